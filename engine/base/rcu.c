@@ -7,6 +7,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/base/thread.h"
 #include "engine/base/tsan.h"
 #include "engine/prochub.h"
 
@@ -51,7 +52,10 @@ void ph_rcu_exit(void)
 
 void ph_rcu_start(void)
 {
+    sigset_t before;
+    ph_thread_block_signals(&before);
     struct call_rcu_data *callbacks = urcu_memb_get_default_call_rcu_data();
+    ph_thread_restore_signals(&before);
     pthread_setname_np(urcu_memb_get_call_rcu_thread(callbacks), "ph-rcu");
 }
 

@@ -34,6 +34,7 @@
 #include "engine/base/base.h"
 #include "engine/base/limits.h"
 #include "engine/base/rcu.h"
+#include "engine/base/thread.h"
 #include "engine/base/waiter.h"
 
 enum { ACTOR_BUSY = 1, ACTOR_WOKEN = 2, ACTOR_DEAD = 4 };
@@ -447,11 +448,11 @@ static struct worker *create_worker(struct ph_sched *sched)
     struct worker *worker = ph_alloc(sizeof *worker);
     worker->sched = sched;
     worker->number = number;
-    if (pthread_create(&worker->thread, NULL, worker_main, worker)) {
+    const char *name = number ? "ph-worker" : "ph-hub"; /* 0: the system lane */
+    if (ph_thread_start(&worker->thread, name, worker_main, worker, 0) < 0) {
         ph_free(worker);
         return NULL;
     }
-    pthread_setname_np(worker->thread, number ? "ph-worker" : "ph-hub"); /* 0: the system lane */
     sched->workers[number] = worker;
     atomic_store_explicit(&sched->worker_count, number + 1, memory_order_release);
     return worker;
@@ -628,12 +629,11 @@ int ph_sched_create(unsigned workers, uint64_t seed, struct ph_sched **result)
     for (unsigned i = 0; i < sched->slot_count && rc == 0; i++)
         rc = add_worker(sched, &sched->slots[i]);
     if (rc == 0)
-        rc = -pthread_create(&sched->watchdog, NULL, watchdog_main, sched);
+        rc = ph_thread_start(&sched->watchdog, "ph-watchdog", watchdog_main, sched, 0);
     if (rc) {
         end_workers(sched);
         return rc;
     }
-    pthread_setname_np(sched->watchdog, "ph-watchdog");
     *result = sched;
     return 0;
 }

@@ -4,19 +4,32 @@
 #include <signal.h>
 #include <time.h>
 
+void ph_thread_block_signals(sigset_t *before)
+{
+    static const int faults[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGSYS};
+    sigset_t all;
+    sigfillset(&all);
+    for (size_t i = 0; i < sizeof faults / sizeof *faults; i++)
+        sigdelset(&all, faults[i]);
+    pthread_sigmask(SIG_SETMASK, &all, before);
+}
+
+void ph_thread_restore_signals(const sigset_t *before)
+{
+    pthread_sigmask(SIG_SETMASK, before, NULL);
+}
+
 int ph_thread_start(pthread_t *thread, const char *name, void *(*run)(void *), void *arg,
                     size_t stack_bytes)
 {
-    sigset_t all, before;
+    sigset_t before;
     pthread_attr_t attributes;
     pthread_attr_init(&attributes);
     if (stack_bytes)
         pthread_attr_setstacksize(&attributes, stack_bytes);
-    /* The new thread inherits the mask, so no signal can reach it before it blocks them itself. */
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
+    ph_thread_block_signals(&before);
     int rc = pthread_create(thread, &attributes, run, arg);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    ph_thread_restore_signals(&before);
     pthread_attr_destroy(&attributes);
     if (rc == 0)
         pthread_setname_np(*thread, name);

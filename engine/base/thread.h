@@ -6,14 +6,21 @@
 #define PH_ENGINE_BASE_THREAD_H
 
 #include <pthread.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "engine/prochub.h"
 
-/* Starts a thread with all signals blocked, so that the kernel delivers them to the threads of the
- * program that uses prochub. `stack_bytes` 0: the default size. Returns 0 or -errno. */
+/* Around a call that starts a thread. The thread inherits the mask, so it never takes a signal that
+ * is meant for the program. Faults stay open: blocked, they would pass the program's handlers by.
+ */
+void ph_thread_block_signals(sigset_t *before);
+void ph_thread_restore_signals(const sigset_t *before);
+
+/* Starts a thread with those signals blocked, so that the kernel delivers them to the threads of
+ * the program that uses prochub. `stack_bytes` 0: the default size. Returns 0 or -errno. */
 PH_MUST_CHECK int ph_thread_start(pthread_t *, const char *name, void *(*run)(void *), void *arg,
                                   size_t stack_bytes);
 
