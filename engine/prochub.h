@@ -17,7 +17,11 @@
  *
  * Errors are negative ints (see PH_ERROR_MAP and -errno); ph_error_text() explains them. Pointers
  * that are passed in are borrowed until return unless the text says "copied" or "moved".
- * Times are milliseconds, sizes bytes.
+ * Times are milliseconds, sizes bytes. A configuration, options and `error` may always be NULL.
+ *
+ * Structures grow into their member `reserved`, and zero is the default of every member. So zero
+ * what you fill, as `= {.name = "n1"}` does, and the compiled program works with later versions.
+ * Structures that the library hands out by pointer grow at their end.
  */
 #ifndef PROCHUB_H
 #define PROCHUB_H
@@ -80,7 +84,7 @@ struct ph_record;
 
 struct ph_node_config {
     const char *name;        /* [A-Za-z0-9._-]{1,64}; NULL: the host's name */
-    const char *keeper_path; /* prochub-keeper; NULL: beside the program, else from PATH */
+    const char *keeper_path; /* prochub-keeper; NULL: beside program or library, else PATH */
     const char *modules_dir; /* where module=NAME finds NAME.so; NULL: built-in modules only */
     /* Where what is wanted is kept, crash-safe; made when it is missing, used by one node at a
      * time. NULL: nothing is kept. */
@@ -97,6 +101,7 @@ struct ph_node_config {
     /* Told every event of every hub, on a worker; must be quick. NULL: nobody listens. */
     void (*trace)(void *arg, const struct ph_hub *, const struct ph_record *);
     void *trace_arg;
+    uint64_t reserved[8];
 };
 
 /* One event of a hub. `type` is a name of docs/events.md or a custom event's name. */
@@ -114,13 +119,12 @@ struct ph_record {
 PH_MUST_CHECK int ph_node_create(const struct ph_node_config *config, struct ph_node **node,
                                  struct ph_error *error);
 
-/* Stops every hub: children are handed over to other nodes, or ended. Waits as ph_node_destroy
- * does; for a node whose links are to be ended between the two. False: the time is up, some child's
- * handler does not return, and its hub may still use the links. */
+/* Ends the node's clients and stops every hub: children are handed over to other nodes, or ended.
+ * Put all hubs first. False: the time is up, because some child's handler does not return. */
 bool ph_node_stop(struct ph_node *);
+uint64_t ph_node_stop_ms(struct ph_node *); /* how long that would take at most */
 
-/* Stops every hub (each within its shutdown.timeout), ends all children, joins the threads.
- * NULL is fine. Waits. Never call it in a handler. */
+/* The same, then closes the links and joins the threads. NULL is fine. Never in a handler. */
 void ph_node_destroy(struct ph_node *);
 
 const char *ph_node_name(const struct ph_node *);
@@ -152,6 +156,12 @@ PH_MUST_CHECK int ph_hub_create(struct ph_node *, const char *name, const char *
 struct ph_hub *ph_hub_get(struct ph_node *, const char *name);
 void ph_hub_put(struct ph_hub *);
 const char *ph_hub_name(const struct ph_hub *);
+
+/* Calls `fn` for each hub until it returns false. Each hub is referenced meanwhile. */
+void ph_node_each_hub(struct ph_node *, bool (*fn)(void *arg, struct ph_hub *), void *arg);
+
+/* A sign of life: the op is done when the hub has worked off its queue. No lock holds it. */
+struct ph_op *ph_hub_ping(struct ph_hub *);
 
 /* Stops all children and ends the hub; the op completes when it is gone. */
 PH_MUST_CHECK int ph_hub_stop(struct ph_hub *, struct ph_op **op, struct ph_error *error);
@@ -233,6 +243,17 @@ bool ph_op_is_done(const struct ph_op *);
 const struct ph_op_result *ph_op_result(struct ph_op *);
 void ph_op_put(struct ph_op *); /* NULL is fine; a request goes on without its op */
 
+struct ph_op_outcome {
+    const char *id;
+    int code;         /* 0, or why this child failed */
+    const char *text; /* for people; "" when code is 0 */
+    bool changed;
+};
+
+/* Of an op that is done: calls `fn` for each child of the request until it returns false. */
+void ph_op_each(const struct ph_op *, bool (*fn)(void *arg, const struct ph_op_outcome *),
+                void *arg);
+
 /* Where a thread waits for several things at once and can be called off. */
 struct ph_waiter *ph_waiter_create(void);
 void ph_waiter_destroy(struct ph_waiter *); /* nobody waits on it any more */
@@ -255,6 +276,7 @@ struct ph_start_options {
      * when it was applied last. 0: it had none. */
     uint64_t applied;
     bool force; /* with PH_IF_EXISTS_KEEP: also a line that the hub has replaced by another one */
+    uint64_t reserved[4];
 };
 
 /* Starts a child for every id, all with `spec` (referenced). `ids` is moved. `options` may be NULL.
@@ -345,6 +367,7 @@ struct ph_lock_options {
     uint8_t level;      /* events below this priority wait; 1..100, 0 means 10 */
     uint64_t for_ms;    /* 0: the hub's lock.timeout */
     bool discard;       /* events below the level are dropped instead of held */
+    uint64_t reserved[4];
 };
 
 /* Takes a lock of its own. The op's reply is the lock's name. */
@@ -363,6 +386,7 @@ struct ph_dispatch_options {
     /* Lock together with the dispatch, in one step: NULL, or a lock taken as the event passes. It
      * is ignored when the event is held. */
     const struct ph_lock_options *lock;
+    uint64_t reserved[4];
 };
 
 /* Sends a custom event through this hub's gate to its listeners. The op's reply is "passed", "held"
@@ -393,6 +417,7 @@ struct ph_hook_options {
     const char *exec;    /* an executable; or NULL and: */
     ph_hook_fn function;
     void *arg; /* kept until the handler is removed */
+    uint64_t reserved[4];
 };
 
 /* Adds a handler; the op's reply is its name. All copied but `arg`. Custom events' listeners are
@@ -445,6 +470,7 @@ struct ph_status {
     uint64_t events;      /* sequence number of the last event */
     uint64_t steps, starts, restarts, gave_up;
     uint64_t conflicts; /* states in this node's conflict store */
+    uint64_t reserved[8];
 };
 
 /* Copies the newest snapshot. */
@@ -467,9 +493,10 @@ struct ph_child_info {
     uint32_t queue;    /* unread messages */
     uint64_t since_ms; /* when it entered its state, on the node's clock */
     uint64_t handled;  /* messages and timers that its present or last instance has handled */
+    uint64_t reserved[4];
 };
 
-/* PH_ENOTFOUND when there is no such child. */
+/* PH_ENOTFOUND when there is no such child on this node; ph_find looks at the whole hub. */
 PH_MUST_CHECK int ph_lookup(const struct ph_hub *, const char *id, struct ph_child_info *info);
 
 /* ---- Modules ------------------------------------------------------------------------------- */

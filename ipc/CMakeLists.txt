@@ -9,6 +9,13 @@ add_library(ph_mesh STATIC
 target_link_libraries(ph_mesh PUBLIC ph_engine)
 
 add_library(ph_ipc STATIC
+  api/caller_sink.c
+  api/frontend.c
+  api/lists.c
+  api/metrics.c
+  api/metrics_server.c
+  api/shell.c
+  api/watch.c
   command/changes.c
   command/child_row.c
   command/client.c
@@ -42,10 +49,12 @@ add_library(ph_ipc STATIC
   command/configure.c
   command/each.c
   command/include.c
+  command/key_list.c
   command/log_colours.c
   command/log_feeds.c
   command/log_lines.c
   command/new_ids.c
+  command/node_list.c
   command/path_word.c
   command/pick.c
   command/plan.c
@@ -90,4 +99,30 @@ add_library(ph_ipc STATIC
   output/form_table.c
   output/row.c
 )
-target_link_libraries(ph_ipc PUBLIC ph_mesh ph_engine PRIVATE PkgConfig::ZMQ PkgConfig::SODIUM)
+target_link_libraries(ph_ipc PUBLIC ph_mesh ph_engine
+  PRIVATE PkgConfig::ZMQ PkgConfig::SODIUM PkgConfig::MICROHTTPD)
+
+# libprochub: the objects that the program has, with only the names of prochub.h. It is never
+# unloaded, because liburcu's thread may still have callbacks into it.
+set(exports ${CMAKE_CURRENT_SOURCE_DIR}/api/libprochub.map)
+add_library(libprochub SHARED
+  $<TARGET_OBJECTS:ph_engine> $<TARGET_OBJECTS:ph_mesh> $<TARGET_OBJECTS:ph_ipc>)
+target_link_libraries(libprochub PRIVATE ph_ipc)
+target_link_options(libprochub PRIVATE
+  LINKER:--version-script=${exports},--no-undefined-version,-Bsymbolic-functions,-z,nodelete)
+set_target_properties(libprochub PROPERTIES
+  OUTPUT_NAME prochub EXPORT_NAME prochub VERSION ${PROJECT_VERSION} SOVERSION 0
+  LINK_DEPENDS ${exports} LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+
+# Users get one header. Here each half stands in the layer that implements it.
+set(halves ${PROJECT_SOURCE_DIR}/engine/prochub.h ${PROJECT_SOURCE_DIR}/ipc/prochub.h)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${halves})
+file(READ ${PROJECT_SOURCE_DIR}/engine/prochub.h first)
+file(READ ${PROJECT_SOURCE_DIR}/ipc/prochub.h second)
+string(FIND "${first}" "#ifdef __cplusplus" first_end REVERSE)
+string(FIND "${second}" "/* ---- " second_begin)
+string(SUBSTRING "${first}" 0 ${first_end} first)
+string(SUBSTRING "${second}" ${second_begin} -1 second)
+file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/include/prochub.h CONTENT "@first@@second@" @ONLY)
+target_include_directories(libprochub INTERFACE
+  $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include> $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)

@@ -344,6 +344,26 @@ if(NOT PH_SANITIZE STREQUAL "thread")
 endif()
 set_tests_properties(accept/many accept/idle accept/blocked PROPERTIES RUN_SERIAL TRUE)
 
+# The library as embedders get it, the node as a service, and what is installed.
+ph_test(contract abi ph_flags)
+ph_test(contract library ph_flags libprochub)
+target_compile_definitions(test_contract_library PRIVATE
+  PH_KEEPER_PATH="$<TARGET_FILE:prochub-keeper>")
+ph_e2e(service)
+ph_e2e(metrics)
+if(NOT PH_SANITIZE STREQUAL "thread")
+  ph_test(contract library_links ph_flags libprochub)
+  target_compile_definitions(test_contract_library_links PRIVATE
+    PH_KEEPER_PATH="$<TARGET_FILE:prochub-keeper>")
+  ph_e2e(cluster_metrics)
+endif()
+ph_e2e(completion)
+if(PH_SANITIZE STREQUAL "")
+  ph_scaled(accept install)
+  ph_scaled(accept package) # fetches a Debian system
+  set_tests_properties(accept/package PROPERTIES LABELS slow TIMEOUT 1800)
+endif()
+
 # What the pages tell users to type, taken out of them. It holds the pages, not the memory: once.
 if(PH_SANITIZE STREQUAL "")
   ph_test_command(accept examples

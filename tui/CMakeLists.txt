@@ -29,9 +29,9 @@ target_link_libraries(ph_tui PUBLIC ph_ipc PRIVATE PkgConfig::NCURSES)
 
 add_executable(prochub
   program/allocator.c
+  program/completion.c
   program/config_run.c
   program/keygen.c
-  program/linking.c
   program/main.c
   program/node_log.c
   program/options.c
@@ -42,6 +42,7 @@ add_executable(prochub
   program/setup.c
   program/signals.c
   program/state.c
+  program/usage.c
   program/verb.c
 )
 target_link_libraries(prochub PRIVATE ph_tui ph_ipc ph_bench)
@@ -51,4 +52,3 @@ endif()
 # Modules in shared objects call what prochub.h declares.
 set_target_properties(prochub PROPERTIES ENABLE_EXPORTS ON)
 add_dependencies(prochub prochub-keeper)
-install(TARGETS prochub prochub-keeper) # the one looks for the other beside itself

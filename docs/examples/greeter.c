@@ -1,13 +1,17 @@
 /*
  * A module child in one file: counts whom it greeted and remembers it every second.
  *
- *     cc -shared -fPIC -I PROCHUB_SOURCE -o greeter.so greeter.c
+ *     cc -shared -fPIC $(pkg-config --cflags prochub) -o greeter.so greeter.c
  *     prochub --modules . -e 'start g module=greeter args=Hello' -e 'call g Ada'
  */
 #include <stdlib.h>
 #include <string.h>
 
-#include "engine/prochub.h"
+#if __has_include(<prochub.h>)
+#include <prochub.h>
+#else
+#include "engine/prochub.h" /* not installed: -I names the source tree */
+#endif
 
 enum { TIMER_SECOND };
 
@@ -29,8 +33,7 @@ static int greeter_init(struct ph_context *context, const char *args, void **sta
     return ph_timer(context, TIMER_SECOND, 1000);
 }
 
-static int greeter_handle(struct ph_context *context, void *state,
-                          const struct ph_message *message)
+static int greeter_handle(struct ph_context *context, void *state, const struct ph_message *message)
 {
     struct greeter *greeter = state;
     if (message->type == PH_MESSAGE_TIMER) {

@@ -7,6 +7,8 @@
 #include "engine/base/alloc.h"
 #include "engine/base/limits.h"
 
+enum { OUTCOME_SAME, OUTCOME_CHANGED }; /* or the negative code of a failure */
+
 struct ph_op *ph_op_create(void)
 {
     struct ph_op *op = ph_alloc(sizeof *op);
@@ -36,6 +38,7 @@ static void destroy(struct ph_op *op)
     ph_free(op->failures);
     ph_text_fini(&op->text);
     ph_text_fini(&op->reply);
+    ph_text_fini(&op->outcomes);
     ph_waitlist_fini(&op->waiters);
     ph_free(op);
 }
@@ -47,23 +50,39 @@ void ph_op_put(struct ph_op *op)
         destroy(op);
 }
 
-void ph_op_changed(struct ph_op *op)
+void ph_op_expect(struct ph_op *op, const struct ph_ids *ids)
 {
-    if (op)
-        atomic_fetch_add_explicit(&op->changed, 1, memory_order_relaxed);
+    if (op && !op->outcomes.data)
+        ph_text_reserve(&op->outcomes, ids->length + ids->count);
 }
 
-void ph_op_same(struct ph_op *op)
+static void count_outcome(struct ph_op *op, _Atomic uint64_t *counter, const char *id, int outcome)
+{
+    int16_t stored = (int16_t)(outcome < INT16_MIN ? PH_EFAILED : outcome);
+    atomic_fetch_add_explicit(counter, 1, memory_order_relaxed);
+    if (!id)
+        return;
+    ph_text_append(&op->outcomes, &stored, sizeof stored);
+    ph_text_append(&op->outcomes, id, strlen(id) + 1);
+}
+
+void ph_op_changed(struct ph_op *op, const char *id)
 {
     if (op)
-        atomic_fetch_add_explicit(&op->same, 1, memory_order_relaxed);
+        count_outcome(op, &op->changed, id, OUTCOME_CHANGED);
+}
+
+void ph_op_same(struct ph_op *op, const char *id)
+{
+    if (op)
+        count_outcome(op, &op->same, id, OUTCOME_SAME);
 }
 
 void ph_op_fail(struct ph_op *op, const char *id, int code, const char *text)
 {
     if (!op)
         return;
-    atomic_fetch_add_explicit(&op->failed, 1, memory_order_relaxed);
+    count_outcome(op, &op->failed, id, code < 0 ? code : PH_EFAILED);
     if (op->failure_count == PH_FAILURES_MAX)
         return;
     if (op->failure_count == op->failure_capacity) {
@@ -135,6 +154,29 @@ const struct ph_op_result *ph_op_result(struct ph_op *op)
     op->unfinished.same = atomic_load_explicit(&op->same, memory_order_relaxed);
     op->unfinished.failed = atomic_load_explicit(&op->failed, memory_order_relaxed);
     return &op->unfinished;
+}
+
+void ph_op_each(const struct ph_op *op, bool (*fn)(void *arg, const struct ph_op_outcome *),
+                void *arg)
+{
+    size_t length = ph_op_is_done(op) ? op->outcomes.length : 0, listed = 0;
+    for (size_t at = 0; at < length;) {
+        int16_t stored;
+        memcpy(&stored, op->outcomes.data + at, sizeof stored);
+        struct ph_op_outcome outcome = {
+            .id = op->outcomes.data + at + sizeof stored,
+            .text = "",
+            .changed = stored == OUTCOME_CHANGED,
+        };
+        if (stored < 0) {
+            outcome.code = stored;
+            outcome.text =
+                listed < op->failure_count ? op->failures[listed++].text : ph_error_text(stored);
+        }
+        if (!fn(arg, &outcome))
+            return;
+        at += sizeof stored + strlen(outcome.id) + 1;
+    }
 }
 
 static int wait_with(struct ph_op *op, uint64_t deadline_ms, struct ph_waiter *waiter)

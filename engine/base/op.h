@@ -24,6 +24,7 @@ struct ph_op {
     struct ph_op_result result;             /* valid as soon as `done` is set */
     struct ph_op_result unfinished;         /* what ph_op_result returns until then */
     struct ph_text text, reply;
+    struct ph_text outcomes; /* for each child an int16_t, then its id with the NUL */
     struct ph_op_failure *failures;
     size_t failure_count, failure_capacity;
     /* Called once, when the op is done; NULL: no callback. */
@@ -40,8 +41,11 @@ struct ph_op {
 struct ph_op *ph_op_create(void);
 struct ph_op *ph_op_get(struct ph_op *);
 
-void ph_op_changed(struct ph_op *);
-void ph_op_same(struct ph_op *);
+/* Makes room for the outcomes of these children, so that no step of a hub has to copy them. */
+void ph_op_expect(struct ph_op *, const struct ph_ids *);
+/* Count an outcome. `id` is NULL if the request is not about children. */
+void ph_op_changed(struct ph_op *, const char *id);
+void ph_op_same(struct ph_op *, const char *id);
 /* Counts a failure, and lists the first PH_FAILURES_MAX. The texts are copied. */
 void ph_op_fail(struct ph_op *, const char *id, int code, const char *text);
 /* Sets the reply, which is copied. */

@@ -59,6 +59,7 @@ void ph_waiter_init(struct ph_waiter *waiter)
     pthread_mutex_init(&waiter->lock, NULL);
     waiter->woken = false;
     waiter->canceled = false;
+    waiter->roused = NULL;
 }
 
 void ph_waiter_fini(struct ph_waiter *waiter)
@@ -85,6 +86,8 @@ void ph_waiter_destroy(struct ph_waiter *waiter)
 static void rouse(struct ph_waiter *waiter, bool *flag)
 {
     pthread_mutex_lock(&waiter->lock);
+    if (!*flag && waiter->roused)
+        waiter->roused(waiter);
     *flag = true;
     pthread_cond_signal(&waiter->cond);
     pthread_mutex_unlock(&waiter->lock);

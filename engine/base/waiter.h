@@ -26,6 +26,7 @@ struct ph_waiter {
     pthread_cond_t cond; /* on CLOCK_MONOTONIC */
     bool woken;
     bool canceled;
+    void (*roused)(struct ph_waiter *); /* called under the lock when a flag is raised; or NULL */
 };
 
 struct ph_wait_entry {

@@ -79,7 +79,7 @@ static void drop_all(struct ph_hub *hub, struct ph_conflicts *store, struct ph_o
                       store->count);
     while (store->first) {
         ph_conflicts_drop(store, store->first->number);
-        ph_op_changed(op);
+        ph_op_changed(op, NULL);
     }
 }
 
@@ -89,7 +89,7 @@ static void drop_one(struct ph_hub *hub, struct ph_conflicts *store,
     ph_hub_record(hub, "conflict_dropped", conflict->id, 0, "conflict %llu: as was asked for",
                   (unsigned long long)conflict->number);
     ph_conflicts_drop(store, conflict->number);
-    ph_op_changed(op);
+    ph_op_changed(op, NULL);
 }
 
 void ph_cluster_on_conflict(struct ph_hub *hub, struct ph_event *event)

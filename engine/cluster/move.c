@@ -157,6 +157,8 @@ void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_p
     ph_wheel_cancel(&hub->wheel, &move->deadline.timer);
     move->phase = phase;
     move->ended_ms = hub->now_ms;
+    if (phase == PH_MOVE_DONE && !move->incoming)
+        ph_histogram_add(&cluster->move_times, move->ended_ms - move->began_ms);
     if (error != move->error && (*error || *move->error))
         snprintf(move->error, sizeof move->error, "%s", error);
     if (entry->move == move)

@@ -69,9 +69,9 @@ void ph_cluster_on_moves(struct ph_hub *hub, struct ph_event *event)
         return;
     }
     if (atomic_load_explicit(&entry->setting, memory_order_relaxed) == event->place.order)
-        ph_op_same(op);
+        ph_op_same(op, NULL);
     else
-        ph_op_changed(op);
+        ph_op_changed(op, NULL);
     ph_cluster_want(hub, entry, NULL, event->place.order);
     ph_due_at_end(hub->cluster, PH_DUE_OWNERS);
     ph_hub_finish_op(hub, op, 0, NULL);

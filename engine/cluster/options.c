@@ -491,7 +491,7 @@ void ph_options_on_set(struct ph_hub *hub, struct ph_event *event)
     else
         publish(hub);
     for (unsigned i = 0; rc == 0 && event->op && i < count; i++)
-        ph_op_changed(event->op);
+        ph_op_changed(event->op, NULL);
     if (rc)
         ph_hub_finish_op(hub, event->op, rc, error.text);
     else

@@ -11,6 +11,7 @@
 #include <stdint.h>
 #include <urcu/list.h>
 
+#include "engine/base/histogram.h"
 #include "engine/cluster/directory.h"
 #include "engine/cluster/frames.h"
 #include "engine/cluster/journal.h"
@@ -171,6 +172,7 @@ struct ph_cluster {
     /* Entries that wait until another move may start. */
     struct ph_entry *waiting_first, **waiting_last;
     uint64_t moved_out, moved_in, move_aborts, refused_epoch; /* counters for `stats` */
+    struct ph_histogram move_times;                           /* of moves from here */
 
     /* By merge.c, conflict_requests.c: */
     struct ph_merges merges;

@@ -110,14 +110,15 @@ static void count_outcome(struct ph_job *job, const char *id, enum ph_outcome ou
 {
     if (job->rolling_back)
         return; /* the result remains that of the start */
+    ph_op_expect(job->op, &job->ids);
     switch (outcome) {
     case PH_OUTCOME_CHANGED:
-        ph_op_changed(job->op);
+        ph_op_changed(job->op, id);
         if (job->verb == PH_EVENT_START)
             note_changed(job, id);
         break;
     case PH_OUTCOME_SAME:
-        ph_op_same(job->op);
+        ph_op_same(job->op, id);
         break;
     case PH_OUTCOME_FAILED:
         ph_op_fail(job->op, id, code, text);

@@ -80,13 +80,13 @@ void ph_hub_on_unlock(struct ph_hub *hub, struct ph_event *event)
     int rc = 0;
     if (lock && lock->user) {
         unlock(hub, lock);
-        ph_op_changed(event->op);
+        ph_op_changed(event->op, NULL);
     } else if (name[0]) {
         rc = PH_ENOTFOUND;
     }
     while (!name[0] && (lock = any_user_lock(&hub->gate))) {
         unlock(hub, lock);
-        ph_op_changed(event->op);
+        ph_op_changed(event->op, NULL);
     }
     ph_hub_answer(hub, event, rc, rc ? "no lock of that name is held" : NULL);
 }

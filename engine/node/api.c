@@ -286,7 +286,7 @@ int ph_call(struct ph_hub *hub, const char *id, const void *data, size_t length,
     struct ph_op *made = ph_op_create();
     box->op = made;
     rc = send_box(hub, id, box);
-    if (rc)
+    if (rc || !op)
         ph_op_put(made);
     else
         *op = made;
@@ -431,8 +431,9 @@ static int lock_event(const struct ph_lock_options *options, struct ph_event **r
 
 int ph_lock(struct ph_hub *hub, const struct ph_lock_options *options, struct ph_op **op)
 {
+    static const struct ph_lock_options defaults = {0};
     struct ph_event *event;
-    int rc = lock_event(options, &event);
+    int rc = lock_event(options ? options : &defaults, &event);
     return rc ? rc : post(hub, event, op);
 }
 
@@ -466,6 +467,8 @@ int ph_dispatch(struct ph_hub *hub, const char *name, const char *payload,
                 const struct ph_dispatch_options *options, struct ph_op **op,
                 struct ph_error *error)
 {
+    static const struct ph_dispatch_options defaults = {0};
+    options = options ? options : &defaults;
     if (!ph_name_is_valid(name))
         return ph_error_set(error, PH_EUSAGE,
                             "event '%s': use 1 to 64 characters of A-Z a-z 0-9 . _ -", name);
@@ -499,9 +502,9 @@ int ph_dispatch(struct ph_hub *hub, const char *name, const char *payload,
 int ph_hook_add(struct ph_hub *hub, const struct ph_hook_options *options, struct ph_op **op,
                 struct ph_error *error)
 {
-    if (!options->hook || !ph_name_is_valid(options->hook))
+    if (!options || !options->hook || !ph_name_is_valid(options->hook))
         return ph_error_set(error, PH_EUSAGE, "hook '%s': use the name of a hook or of an event",
-                            options->hook ? options->hook : "");
+                            options && options->hook ? options->hook : "");
     if (options->id && !ph_name_is_valid(options->id))
         return ph_error_set(error, PH_EUSAGE,
                             "handler name '%s': use 1 to 64 characters of A-Z a-z 0-9 . _ -",

@@ -125,11 +125,15 @@ int ph_wait_change(struct ph_hub *hub, uint64_t version, uint64_t timeout_ms,
     uint64_t now = ph_now_ms();
     uint64_t deadline = timeout_ms > UINT64_MAX - now ? UINT64_MAX : now + timeout_ms;
     struct ph_wait_entry entry;
+    struct ph_waiter own;
     int rc = 0;
+    ph_waiter_init(&own);
+    waiter = waiter ? waiter : &own;
     ph_waitlist_join(&host->changes, &entry, waiter);
     while (version_of(host) <= version && rc == 0)
         rc = ph_waiter_sleep(waiter, deadline);
     ph_waitlist_leave(&host->changes, &entry);
+    ph_waiter_fini(&own);
     return version_of(host) > version ? 0 : rc;
 }
 
@@ -564,6 +568,20 @@ int ph_hub_inspect(struct ph_hub *hub, ph_inspect_fn fn, struct ph_op **op)
     event->op = ph_op_create();
     *op = event->op;
     return ph_host_post(ph_host_of(hub), event);
+}
+
+static void inspect_nothing(const struct ph_hub *hub, struct ph_text *out)
+{
+    (void)hub, (void)out;
+}
+
+struct ph_op *ph_hub_ping(struct ph_hub *hub)
+{
+    struct ph_event *event = ph_event_create(PH_EVENT_INSPECT);
+    struct ph_op *op = event->op = ph_op_create();
+    event->inspect = inspect_nothing;
+    ph_host_post_system(ph_host_of(hub), event); /* a hub with a full queue is busy, not dead */
+    return op;
 }
 
 int ph_hub_judge(struct ph_hub *hub, struct ph_ids *ids, struct ph_spec *line,

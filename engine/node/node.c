@@ -102,6 +102,8 @@ static void init_lock(struct ph_node *node)
 
 static void destroy_parts(struct ph_node *node)
 {
+    if (node->frontend)
+        node->frontend->destroy(node->frontend);
     ph_monitor_destroy(node->monitor);
     ph_sched_destroy(node->sched);
     ph_rcu_barrier();
@@ -121,6 +123,8 @@ static void destroy_parts(struct ph_node *node)
 int ph_node_create(const struct ph_node_config *config, struct ph_node **result,
                    struct ph_error *error)
 {
+    static const struct ph_node_config defaults = {0};
+    config = config ? config : &defaults;
     struct ph_node *node = ph_alloc(sizeof *node);
     int rc = choose_name(config->name, node->name, error);
     if (rc == 0)
@@ -506,13 +510,18 @@ int ph_hub_stop(struct ph_hub *hub, struct ph_op **op, struct ph_error *error)
 
 static bool stop_hub(void *arg, struct ph_hub *hub)
 {
+    (void)arg;
+    return ph_hub_stop(hub, NULL, NULL) == 0;
+}
+
+static bool note_timeout(void *arg, struct ph_hub *hub)
+{
     uint64_t *longest_ms = arg;
-    struct ph_error error;
     struct ph_hub_options options;
     ph_hub_options_now(hub, &options, NULL);
     if (options.shutdown_timeout_ms > *longest_ms)
         *longest_ms = options.shutdown_timeout_ms;
-    return ph_hub_stop(hub, NULL, &error) == 0;
+    return true;
 }
 
 /* Waits until all hosts are freed. Returns false if time is up, because a child's handler does not
@@ -528,11 +537,23 @@ static bool wait_released(struct ph_node *node, uint64_t deadline_ms)
     return released;
 }
 
-bool ph_node_stop(struct ph_node *node)
+uint64_t ph_node_stop_ms(struct ph_node *node)
 {
     uint64_t longest_ms = 0;
-    ph_node_each_hub(node, stop_hub, &longest_ms);
-    return wait_released(node, ph_now_ms() + longest_ms + DESTROY_GRACE_MS);
+    ph_node_each_hub(node, note_timeout, &longest_ms);
+    return longest_ms + DESTROY_GRACE_MS;
+}
+
+bool ph_node_stop(struct ph_node *node)
+{
+    pthread_mutex_lock(&node->lock);
+    struct ph_node_frontend *frontend = node->frontend;
+    pthread_mutex_unlock(&node->lock);
+    if (frontend)
+        frontend->close(frontend);
+    uint64_t deadline_ms = ph_now_ms() + ph_node_stop_ms(node);
+    ph_node_each_hub(node, stop_hub, NULL);
+    return wait_released(node, deadline_ms);
 }
 
 void ph_node_destroy(struct ph_node *node)

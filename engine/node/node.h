@@ -21,6 +21,12 @@
 #include "engine/node/link_port.h"
 #include "engine/node/state_dir.h"
 
+/* What a layer above has added to a node, and what ends with it. */
+struct ph_node_frontend {
+    void (*close)(struct ph_node_frontend *);   /* ends clients, which hold hubs; may be repeated */
+    void (*destroy)(struct ph_node_frontend *); /* after the last hub has said goodbye */
+};
+
 struct ph_node {
     char name[PH_NAME_MAX + 1];
     uint64_t started_ms;
@@ -39,6 +45,7 @@ struct ph_node {
     struct ph_node_peer *peers; /* present peers, for hubs that are created later; under `lock` */
     void (*trace)(void *arg, const struct ph_hub *, const struct ph_record *);
     void *trace_arg;
+    struct ph_node_frontend *frontend; /* set once, under `lock`; NULL: there is none */
     /* Held while a hub is created, so that its journal is read before other threads find the
      * hub. */
     pthread_mutex_t creating;
@@ -54,9 +61,6 @@ struct ph_node {
      * Relaxed. */
     atomic_uint waits;
 };
-
-/* Any thread: calls `fn` for each hub until it returns false. Each hub is referenced meanwhile. */
-void ph_node_each_hub(struct ph_node *, bool (*fn)(void *arg, struct ph_hub *), void *arg);
 
 /* Waits until all hubs have handled their journals. Returns 0 or PH_ECANCELED. Any thread but that
  * of a hub. */

@@ -341,3 +341,8 @@ unsigned ph_hub_options_differ(const struct ph_hub_options *now,
     }
     return count;
 }
+
+const struct ph_spec_key *ph_hub_option_at(size_t index)
+{
+    return index < PH_COUNT_OF(options) ? &options[index].key : NULL;
+}

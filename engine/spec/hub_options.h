@@ -87,4 +87,7 @@ unsigned ph_hub_options_differ(const struct ph_hub_options *, const struct ph_hu
  * separated by \x1f, and ends in \x1e. */
 void ph_hub_options_print(const struct ph_hub_options *, struct ph_text *out);
 
+/* The key of a row of the table, or NULL behind the last one. */
+const struct ph_spec_key *ph_hub_option_at(size_t index);
+
 #endif

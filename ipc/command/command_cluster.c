@@ -10,6 +10,7 @@
 #include "engine/base/op.h"
 #include "engine/cluster/cluster.h"
 #include "engine/node/host.h"
+#include "ipc/command/node_list.h"
 #include "ipc/command/plan.h"
 #include "ipc/command/subject.h"
 #include "ipc/link/links.h"
@@ -29,85 +30,19 @@ static const struct ph_column node_columns[] = {
     {.key = "since", .type = PH_COLUMN_TIME, .wide = true},
 };
 
-/* Copies of the members, because output must not be written inside a read section. NULL: the node
- * has no links. */
-struct members {
-    size_t count;
-    struct member {
-        struct ph_member_info info;
-        uint64_t children;
-    } list[];
-};
-
-static struct members *copy_members(struct ph_hub *hub)
+static bool put_member(void *rows, const struct ph_node_item *member)
 {
-    struct members *copy = NULL;
-    ph_rcu_enter();
-    const struct ph_members *members = ph_hub_directory(hub) ? ph_members_rcu(hub) : NULL;
-    if (members) {
-        copy = ph_alloc(sizeof *copy + members->count * sizeof *copy->list);
-        for (uint16_t slot = 0; slot < members->count; slot++) {
-            if (members->list[slot].state == PH_MEMBER_LEFT)
-                continue;
-            copy->list[copy->count].info = members->list[slot];
-            copy->list[copy->count++].children = ph_directory_placed(ph_hub_directory(hub), slot);
-        }
-    }
-    ph_rcu_exit();
-    return copy;
-}
-
-/* The state that operators see. A node that is linked, but has never sent a frame of this hub, does
- * not run it: "no-hub". */
-static const char *shown_state(const struct ph_member_info *info)
-{
-    if (info->state == PH_MEMBER_DOWN && info->peer && !info->generation)
-        return "no-hub";
-    return info->draining && info->state == PH_MEMBER_UP ? "draining"
-                                                         : ph_member_state_name(info->state);
-}
-
-static uint64_t rtt_of(const struct ph_session *session, const struct ph_member_info *info)
-{
-    struct ph_mesh_stats stats = {0};
-    if (ph_session_links(session) && info->peer)
-        ph_links_stats(ph_session_links(session), info->peer, &stats);
-    return stats.frames_in ? stats.rtt_ms * 1000 : UINT64_MAX;
-}
-
-static void put_member(struct ph_session *session, struct ph_rows *rows,
-                       const struct member *member)
-{
-    const struct ph_member_info *info = &member->info;
-    bool gone = info->state == PH_MEMBER_DOWN;
-    uint64_t now_ms = ph_now_ms();
-    bool began = info->started_ms && info->started_ms < now_ms;
-    uint64_t uptime_ms = began && !gone ? now_ms - info->started_ms : 0;
-    ph_rows_str(rows, info->name);
-    ph_rows_str(rows, info->endpoint[0] ? info->endpoint : NULL);
-    ph_rows_str(rows, shown_state(info));
-    ph_rows_bool(rows, info->self);
+    ph_rows_str(rows, member->name);
+    ph_rows_str(rows, *member->endpoint ? member->endpoint : NULL);
+    ph_rows_str(rows, member->state);
+    ph_rows_bool(rows, member->self);
     ph_rows_uint(rows, member->children);
-    ph_rows_uint(rows, info->self ? ph_node_uptime_ms(session->node) : uptime_ms);
-    ph_rows_uint(rows, rtt_of(session, info));
-    ph_rows_bool(rows, info->in_view);
-    ph_rows_bool(rows, info->draining);
-    ph_rows_time(rows, ph_wall_of(info->since_ms));
-    ph_rows_end_row(rows);
-}
-
-/* Prints the only member of a hub on a node without links. */
-static void put_self(struct ph_session *session, struct ph_rows *rows)
-{
-    struct member self = {
-        .info = {.state = PH_MEMBER_UP,
-                 .self = true,
-                 .in_view = true,
-                 .since_ms = session->node->started_ms},
-        .children = ph_count(session->hub),
-    };
-    memcpy(self.info.name, session->node->name, sizeof self.info.name);
-    put_member(session, rows, &self);
+    ph_rows_uint(rows, member->uptime_ms);
+    ph_rows_uint(rows, member->rtt_us);
+    ph_rows_bool(rows, member->in_view);
+    ph_rows_bool(rows, member->draining);
+    ph_rows_time(rows, ph_wall_of(member->since_ms));
+    return ph_rows_end_row(rows) == 0;
 }
 
 static bool note_link_error(void *arg, const char *endpoint, const char *text)
@@ -119,15 +54,9 @@ static bool note_link_error(void *arg, const char *endpoint, const char *text)
 int ph_command_nodes(struct ph_session *session, const struct ph_args *args)
 {
     (void)args;
-    struct ph_hub *hub = session->hub;
-    struct members *members = copy_members(hub);
     struct ph_rows *rows =
         ph_session_rows(session, "node", node_columns, PH_COUNT_OF(node_columns), false);
-    for (size_t i = 0; members && i < members->count; i++)
-        put_member(session, rows, &members->list[i]);
-    if (!members)
-        put_self(session, rows);
-    ph_free(members);
+    ph_node_list(session->hub, ph_session_links(session), put_member, rows);
     int finished = ph_rows_finish(rows);
     if (ph_session_links(session) && !ph_session_is_json(session))
         ph_links_each_error(ph_session_links(session), note_link_error, session);

@@ -1,6 +1,7 @@
 /* The commands listen, join and leave: the way of a node into a cluster and out of it. */
 #include "engine/base/error.h"
 #include "ipc/command/command_run.h"
+#include "ipc/command/settings.h"
 #include "ipc/link/links.h"
 
 /* The node reads the keys, and may run in another directory. */
@@ -28,8 +29,10 @@ static bool await_hub(void *arg, struct ph_hub *hub)
 int ph_command_listen(struct ph_session *session, const struct ph_args *args)
 {
     const struct ph_linking *linking = session->place.linking;
-    const struct ph_listen listen = {
-        .endpoint = args->words[0]->text,
+    const struct ph_settings *settings = session->place.settings;
+    const struct ph_listen_options listen = {
+        .cluster = settings ? ph_settings_get(settings, PH_SETTING_CLUSTER) : NULL,
+        .listen = args->words[0]->text,
         .advertise = ph_args_text(args, "advertise"),
         .keys = ph_args_text(args, "keys"),
     };

@@ -60,6 +60,10 @@ static int write_picked(struct ph_session *session, const struct ph_pick *pick, 
     int rc = 0;
     for (size_t i = offset; i < pick->count && rc == 0; i++) {
         const char *id = pick->entries[i].id;
+        if (session->items) {
+            rc = session->items->child(session->items, id);
+            continue;
+        }
         if (!ph_child_row_find(&row, session->hub, id, strlen(id)))
             continue;
         listing->put(rows, &row);

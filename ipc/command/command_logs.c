@@ -112,6 +112,10 @@ static void put_line(struct reader *reader, const char *id, size_t id_length,
 {
     if (reader->rc < 0)
         return;
+    if (reader->session->items) {
+        reader->rc = reader->session->items->line(reader->session->items, id, id_length, line);
+        return;
+    }
     if (!reader->rows) {
         put_plain(reader, id, id_length, line);
         return;

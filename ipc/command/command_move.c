@@ -31,7 +31,7 @@ static struct ph_op *unchanged(struct ph_hub *hub, struct ph_ids *ids)
         if (ph_lookup(hub, id, &info) == PH_ENOTFOUND)
             ph_op_fail(op, id, PH_ENOTFOUND, "there is no such child");
         else
-            ph_op_same(op);
+            ph_op_same(op, id);
     }
     ph_op_complete(op, 0, NULL);
     return op;

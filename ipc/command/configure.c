@@ -1,5 +1,8 @@
 #include "ipc/command/configure.h"
 
+#include <string.h>
+
+#include "engine/base/alloc.h"
 #include "engine/base/error.h"
 #include "ipc/command/changes.h"
 #include "ipc/command/client.h"
@@ -94,6 +97,15 @@ static void take_changes(struct ph_configuration *lines, struct ph_reload *reloa
     reload->changes = ph_text_take(&ph_configuration_changes(lines)->rows);
 }
 
+/* The event says where, with the first line of the errors. */
+static bool note_refusal(void *notes, struct ph_hub *hub)
+{
+    char *first = ph_copy_text(ph_text_str(notes), strcspn(ph_text_str(notes), "\n"));
+    ph_hub_note(hub, "config_refused", first);
+    ph_free(first);
+    return true;
+}
+
 void ph_configure_again(struct ph_configure *configure, const char *path, struct ph_reload *reload)
 {
     struct ph_configuration *lines = configure->place.lines;
@@ -106,7 +118,9 @@ void ph_configure_again(struct ph_configure *configure, const char *path, struct
     if (reload->code == 0 && (reload->code = look(configure, script, true)) && reload->file)
         ph_configuration_set_file(lines, NULL);
     reload->refused = reload->code != 0;
-    if (!reload->refused) {
+    if (reload->refused) {
+        ph_node_each_hub(configure->node, note_refusal, &reload->notes);
+    } else {
         reload->code = pass(configure, script);
         take_changes(lines, reload);
     }

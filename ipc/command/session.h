@@ -8,6 +8,7 @@
 #include "engine/node/node.h"
 #include "ipc/command/command.h"
 #include "ipc/output/row.h"
+#include "ipc/prochub.h"
 
 struct ph_configuration;
 struct ph_links;
@@ -36,12 +37,6 @@ struct ph_reload {
     struct ph_text changes; /* rows (changes.h) */
 };
 
-/* What `listen` has asked for. */
-struct ph_listen {
-    const char *endpoint;
-    const char *advertise, *keys; /* NULL: as the node was started */
-};
-
 /* The links of the node of a program, which may start while there are sessions. They stay until the
  * last session has ended. */
 struct ph_linking {
@@ -49,13 +44,13 @@ struct ph_linking {
     _Atomic(struct ph_links *) links;
     _Atomic(struct ph_remote *) remote; /* runs statements on other nodes; set first */
     /* Starts them. Any thread. PH_EEXISTS: the node listens already. */
-    int (*listen)(void *arg, const struct ph_listen *, struct ph_error *);
+    int (*listen)(void *arg, const struct ph_listen_options *, struct ph_error *);
     void *arg;
 };
 
 /* What a session knows about its program. All members may be NULL; they are not copied. */
 struct ph_session_place {
-    const struct ph_settings *settings; /* for `config` and `node` */
+    struct ph_settings *settings; /* for `config` and `node` */
     struct ph_linking *linking;
     /* Runs a statement there: ph_remote_run. A pointer, because ipc/control/ is above this
      * folder. */
@@ -73,6 +68,13 @@ struct ph_session_place {
     void *arg;
 };
 
+/* Takes what `children` and `logs` would print, for the library. A negative code ends the list. */
+struct ph_session_items {
+    int (*child)(struct ph_session_items *, const char *id);
+    int (*line)(struct ph_session_items *, const char *id, size_t id_length,
+                const struct ph_log_line *);
+};
+
 struct ph_session {
     struct ph_node *node;
     struct ph_hub *hub;      /* in use, with a reference; NULL: the node has none */
@@ -88,6 +90,7 @@ struct ph_session {
     char (*locks)[65]; /* locks that this session has taken, oldest first */
     size_t lock_count;
     struct ph_session_place place;
+    struct ph_session_items *items; /* NULL: they are printed */
     /* Runs for another node: what is not here is PH_EGONE, and no further node is asked. */
     bool served;
 };

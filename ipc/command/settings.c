@@ -10,6 +10,7 @@
 #include "engine/base/error.h"
 #include "engine/base/nearest.h"
 #include "engine/node/node.h"
+#include "engine/spec/endpoint.h"
 
 enum { JOIN_MAX = 64 }; /* most seeds in `join` */
 
@@ -160,6 +161,31 @@ static int check_beacon(const char *key, const char *value, struct ph_error *err
     return ph_error_set(error, PH_EUSAGE, "%s '%.80s': ADDR:PORT", key, value);
 }
 
+/* Also takes ":PORT", and an address with the scheme that other settings have. */
+int ph_settings_metrics_endpoint(const char *value, char endpoint[PH_ENDPOINT_MAX + 1],
+                                 struct ph_error *error)
+{
+    struct ph_endpoint parsed;
+    const char *rest = value;
+    if (strncmp(value, "tcp://", 6) == 0 || strncmp(value, "http://", 7) == 0)
+        rest = strstr(value, "//") + 2;
+    rest += *rest == ':';
+    int length = snprintf(endpoint, PH_ENDPOINT_MAX + 1, "tcp://%s%s",
+                          strchr(rest, ':') ? "" : "127.0.0.1:", rest);
+    if (length <= PH_ENDPOINT_MAX && ph_endpoint_parse(endpoint, true, &parsed, NULL) == 0)
+        return 0;
+    return ph_error_set(error, PH_EUSAGE,
+                        "metrics '%.80s': PORT for loopback, or ADDRESS:PORT such as 0.0.0.0:9760",
+                        value);
+}
+
+static int check_metrics(const char *key, const char *value, struct ph_error *error)
+{
+    char endpoint[PH_ENDPOINT_MAX + 1];
+    (void)key;
+    return ph_settings_metrics_endpoint(value, endpoint, error);
+}
+
 static const struct {
     const char *name, *unit;
     check_fn check; /* NULL: any text, or a duration if the unit is ms */
@@ -184,6 +210,7 @@ static const struct {
     [PH_SETTING_LEASE] = {"lease", "ms", NULL},
     [PH_SETTING_LOG_FORMAT] = {"log-format", "", check_log_format},
     [PH_SETTING_LOG_LEVEL] = {"log-level", "", check_log_level},
+    [PH_SETTING_METRICS] = {"metrics", "", check_metrics},
 };
 
 void ph_settings_fini(struct ph_settings *settings)

@@ -12,6 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "engine/base/limits.h"
 #include "engine/base/text.h"
 #include "engine/prochub.h"
 
@@ -38,6 +39,7 @@ enum ph_setting_key {
     PH_SETTING_LEASE,
     PH_SETTING_LOG_FORMAT,
     PH_SETTING_LOG_LEVEL,
+    PH_SETTING_METRICS,
     PH_SETTINGS,
 };
 
@@ -74,6 +76,11 @@ uint64_t ph_settings_ms(const struct ph_settings *, enum ph_setting_key);
  * `*have` is the current value or NULL. Errors are those of ph_settings_set. */
 PH_MUST_CHECK int ph_settings_differ(const struct ph_settings *, const char *key, const char *value,
                                      bool *differ, const char **have, struct ph_error *);
+
+/* The TCP endpoint that a value of `metrics` stands for. PH_EUSAGE says which values are valid. */
+PH_MUST_CHECK int ph_settings_metrics_endpoint(const char *value,
+                                               char endpoint[PH_ENDPOINT_MAX + 1],
+                                               struct ph_error *);
 
 /* Why this build does not support a key of the language, or NULL. */
 const char *ph_settings_refusal(const char *key);

@@ -635,6 +635,7 @@ void ph_control_on_shutdown(struct ph_control *control, void (*fn)(void *arg), v
 {
     pthread_mutex_lock(&control->lock);
     control->on_shutdown = fn;
+    control->place.shutdown = fn ? shutdown_once : NULL;
     control->shutdown_arg = arg;
     pthread_mutex_unlock(&control->lock);
 }

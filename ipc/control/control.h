@@ -38,7 +38,8 @@ void ph_control_where(const struct ph_control *, struct ph_text *endpoint);
  * server's thread. */
 void ph_control_on_move(struct ph_control *, void (*fn)(void *arg, const char *endpoint),
                         void *arg);
-/* Sets the function that is called when a client runs `shutdown`: once, on any thread. */
+/* Sets the function that is called when a client runs `shutdown`: once, on any thread. NULL: the
+ * command is refused. */
 void ph_control_on_shutdown(struct ph_control *, void (*fn)(void *arg), void *arg);
 /* Sets what later connections know about the program: settings, links, `ask` and others. The
  * rest of `place` is ignored. */

@@ -133,6 +133,7 @@ plant_layers()
     local checks=(folders layers own_header_first banned_calls)
     plant 'a folder that is none of the tree' stray/x.txt 'stray/x.txt:1: folder:' <<<'x'
     plant 'engine includes ipc' engine/up.c 'engine/up.c:1: layer:' <<<'#include "ipc/output/row.h"'
+    plant 'tui passes the library by' tui/by.c 'tui/by.c:1: layer:' <<<'#include "engine/node/node.h"'
     plant 'ipc includes tui' ipc/up.c 'ipc/up.c:1: layer:' <<<'#include "tui/app.h"'
     plant 'include without its room' ipc/up.c 'ipc/up.c:1: layer:' <<<'#include "row.h"'
     plant 'engine knows zmq' engine/child/x.c 'engine/child/x.c:1: layer:' <<<'#include <zmq.h>'

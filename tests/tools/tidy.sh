@@ -98,6 +98,7 @@ engine/node
 ipc/output ipc/language ipc/link
 ipc/command
 ipc/control
+ipc/api
 tui/terminal
 tui/view
 tui/console
@@ -211,6 +212,9 @@ check_layers()
         header = $3
         if (header ~ /^"/ && header !~ may[layer])
             fault("layer: " layer " may not include " header " (paths start at the root)")
+        if (layer == "tui" && header !~ /^"engine\/(base\/|prochub\.h)/ && \
+            header ~ /^"(engine\/|ipc\/link\/|ipc\/control\/(control|remote)\.h)/)
+            fault("layer: the program drives a node by prochub.h and the commands, not by " header)
         if (layer == "engine" && header ~ /^</) {
             if (header in files) {
                 if ($1 ~ /^engine\/(hub|cluster)\/|^engine\/node\/(machine|jobs)\./)

@@ -9,17 +9,28 @@
 #include "engine/base/text.h"
 #include "engine/prochub.h"
 #include "ipc/command/run.h"
+#include "tui/program/completion.h"
 #include "tui/program/keygen.h"
 #include "tui/program/options.h"
 #include "tui/program/output.h"
 #include "tui/program/program.h"
 #include "tui/program/signals.h"
+#include "tui/program/usage.h"
 
 static int write_text(const char *text)
 {
     struct ph_output_sink output;
     ph_output_init(&output);
     return output.sink.data(&output.sink, text, strlen(text)) < 0 ? PH_CLASS_FAILED : 0;
+}
+
+static int write_made(void (*make)(struct ph_text *))
+{
+    struct ph_text text = PH_TEXT_INIT;
+    make(&text);
+    int code = write_text(ph_text_str(&text));
+    ph_text_fini(&text);
+    return code;
 }
 
 /* `help` of the command language needs no node. */
@@ -53,7 +64,7 @@ static int run(struct ph_options *options)
     case PH_MODE_VERSION:
         return write_text("prochub " PH_VERSION "\n");
     case PH_MODE_HELP:
-        return options->language ? help(options) : write_text(ph_options_help());
+        return options->language ? help(options) : write_made(ph_usage_help);
     case PH_MODE_EMBEDDED:
     case PH_MODE_NODE:
     case PH_MODE_ATTACH:
@@ -78,6 +89,10 @@ int main(int argc, char **argv)
     struct ph_error error = {0};
     open_standard_descriptors();
     setlocale(LC_CTYPE, "");
+    if (argc == 2 && strcmp(argv[1], "--tables") == 0)
+        return write_made(ph_usage_tables);
+    if (argc > 2 && strcmp(argv[1], "--complete") == 0)
+        return ph_completion_main(argc - 2, argv + 2);
     if (argc > 1 && strcmp(argv[1], "bench") == 0)
         return ph_bench_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "keygen") == 0) {

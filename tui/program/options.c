@@ -106,42 +106,58 @@ static int set_version(struct reader *reader, const char *value)
 }
 
 static const struct {
-    const char *name;
-    char message;
-    bool takes_value;
+    struct ph_usage usage;
     option_fn set; /* NULL: it is the setting of that name */
 } table[] = {
-    {.name = "config", .message = 'c', .takes_value = true, .set = set_config},
-    {.name = "name", .takes_value = true},
-    {.name = "hub", .takes_value = true, .set = add_hub},
-    {.name = "control", .takes_value = true},
-    {.name = "control-group", .takes_value = true},
-    {.name = "readers", .takes_value = true},
-    {.name = "modules", .takes_value = true},
-    {.name = "state", .takes_value = true},
-    {.name = "workers", .takes_value = true},
-    {.name = "keeper", .takes_value = true},
-    {.name = "listen", .takes_value = true},
-    {.name = "join", .takes_value = true},
-    {.name = "advertise", .takes_value = true},
-    {.name = "beacon", .takes_value = true},
-    {.name = "cluster", .takes_value = true},
-    {.name = "keys", .takes_value = true},
-    {.name = "heartbeat", .takes_value = true},
-    {.name = "dead-after", .takes_value = true},
-    {.name = "lease", .takes_value = true},
-    {.name = "log-format", .takes_value = true},
-    {.name = "log-level", .takes_value = true},
-    {.name = "execute", .message = 'e', .takes_value = true, .set = add_command},
-    {.name = "output", .message = 'o', .takes_value = true, .set = set_form},
-    {.name = "keep-going", .message = 'k', .set = set_keep_going},
-    {.name = "check", .message = 'n', .set = set_check},
-    {.name = "yes", .set = set_yes},
-    {.name = "mono", .set = set_mono},
-    {.name = "ascii", .set = set_ascii},
-    {.name = "fps", .takes_value = true, .set = set_fps},
-    {.name = "help", .message = 'h', .set = set_help},
-    {.name = "version", .message = 'V', .set = set_version},
+    {{"config", "FILE", "the configuration; SIGHUP applies it again", 'c'}, set_config},
+    {{"name", "NAME", "the node's name (the host's)", 0}, NULL},
+    {{"listen", "ENDPOINT", "where other nodes link to: tcp://ADDRESS:PORT, * for a free port", 0},
+     NULL},
+    {{"keys", "DIR", "the keys of this node; needed to listen beyond this machine", 0}, NULL},
+    {{"join", "ENDPOINT[,ENDPOINT]", "nodes to link to; tried for ever, in any order of starting",
+      0},
+     NULL},
+    {{"advertise", "ENDPOINT", "where others reach this node, if not where it listens", 0}, NULL},
+    {{"beacon", "ADDR:PORT", "find nodes of the cluster by UDP datagrams to there", 0}, NULL},
+    {{"cluster", "NAME", "nodes of another cluster are refused (default)", 0}, NULL},
+    {{"heartbeat", "D", "nodes hear of each other at least every D (500ms)", 0}, NULL},
+    {{"dead-after", "D", "silence after which a node is dead (3s)", 0}, NULL},
+    {{"lease", "D", "without a quorum for that long a node stops its children (2.5s)", 0}, NULL},
+    {{"hub", "NAME[:KEY=VALUE,...]", "start this hub; repeatable, the first is in use (default)",
+      0},
+     add_hub},
+    {{"control", "ENDPOINT",
+      "the control socket, ipc://PATH or none (node: $XDG_RUNTIME_DIR/prochub/NAME.sock, "
+      "/run/prochub for root, or ~/.prochub; else none)",
+      0},
+     NULL},
+    {{"control-group", "GROUP", "who else may use that socket, for everything", 0}, NULL},
+    {{"readers", "GROUP|all", "who may use a second control socket, which only reads", 0}, NULL},
+    {{"metrics", "[ADDR:]PORT", "serve Prometheus metrics over HTTP; on loopback without ADDR", 0},
+     NULL},
+    {{"modules", "DIR", "where module=NAME finds NAME.so", 0}, NULL},
+    {{"state", "DIR",
+      "keep what is wanted there; a node that is started again with it goes on where it was", 0},
+     NULL},
+    {{"workers", "N", "threads for children (one per core)", 0}, NULL},
+    {{"keeper", "PATH", "the program prochub-keeper (beside prochub, else from PATH)", 0}, NULL},
+    {{"log-format", "text|json|journal",
+      "what a node says on standard error; journal is for systemd (text)", 0},
+     NULL},
+    {{"log-level", "error|warning|notice|info", "the least that is said (notice)", 0}, NULL},
+    {{"execute", "COMMAND", "run COMMAND instead of a script; repeatable, in order", 'e'},
+     add_command},
+    {{"output", "table|wide|json|jsonl|tsv", "the form of results (table on a terminal, else tsv)",
+      'o'},
+     set_form},
+    {{"keep-going", NULL, "do not stop at the first failing command", 'k'}, set_keep_going},
+    {{"check", NULL, "check the whole script and run nothing", 'n'}, set_check},
+    {{"yes", NULL, "the console asks nothing before it stops children or ends a node", 0}, set_yes},
+    {{"mono", NULL, "the console has no colours", 0}, set_mono},
+    {{"ascii", NULL, "the console has no line characters", 0}, set_ascii},
+    {{"fps", "N", "frames of the console a second", 0}, set_fps},
+    {{"help", NULL, "print the usage", 'h'}, set_help},
+    {{"version", NULL, "print the version", 'V'}, set_version},
 };
 
 static int refuse_unknown(struct reader *reader, const char *name)
@@ -151,7 +167,7 @@ static int refuse_unknown(struct reader *reader, const char *name)
     if (refusal)
         return ph_error_set(reader->error, PH_EREFUSED, "--%s: %s", name, refusal);
     for (size_t i = 0; i < PH_COUNT_OF(table); i++)
-        ph_nearest_offer(&nearest, name, table[i].name);
+        ph_nearest_offer(&nearest, name, table[i].usage.name);
     return ph_error_set(reader->error, PH_EUSAGE, "--%.60s: no such option%s%s%s; see --help", name,
                         nearest.word ? ", did you mean --" : "", nearest.word ? nearest.word : "",
                         nearest.word ? "?" : "");
@@ -166,7 +182,7 @@ static int apply(struct reader *reader, size_t row, const char *value)
     if (strncmp(value, "~/", 2) == 0 && ph_home_directory(&path))
         value++;
     ph_text_put(&path, value);
-    int rc = ph_settings_set(&reader->options->settings, table[row].name, path.data, "option",
+    int rc = ph_settings_set(&reader->options->settings, table[row].usage.name, path.data, "option",
                              reader->error);
     ph_text_fini(&path);
     return rc;
@@ -192,9 +208,9 @@ static int read_long(struct reader *reader, const char *word)
     char name[64];
     snprintf(name, sizeof name, "%.*s", (int)(length < 63 ? length : 63), word);
     for (size_t i = 0; i < PH_COUNT_OF(table); i++) {
-        if (strcmp(table[i].name, name) != 0)
+        if (strcmp(table[i].usage.name, name) != 0)
             continue;
-        if (!table[i].takes_value)
+        if (!table[i].usage.value)
             return equals ? ph_error_set(reader->error, PH_EUSAGE, "--%s takes no value", name)
                           : apply(reader, i, NULL);
         char shown[80];
@@ -205,23 +221,23 @@ static int read_long(struct reader *reader, const char *word)
     return refuse_unknown(reader, name);
 }
 
-static int read_messages(struct reader *reader, const char *messages)
+static int read_letters(struct reader *reader, const char *letters)
 {
-    for (; *messages; messages++) {
+    for (; *letters; letters++) {
         size_t i = 0;
-        while (i < PH_COUNT_OF(table) && table[i].message != *messages)
+        while (i < PH_COUNT_OF(table) && table[i].usage.letter != *letters)
             i++;
         if (i == PH_COUNT_OF(table))
             return ph_error_set(reader->error, PH_EUSAGE, "-%c: no such option; see --help",
-                                *messages);
+                                *letters);
         const char *value = NULL;
-        char shown[3] = {'-', *messages, '\0'};
+        char shown[3] = {'-', *letters, '\0'};
         int rc = 0;
-        if (table[i].takes_value)
-            rc = take_value(reader, messages[1] ? messages + 1 : NULL, shown, &value);
+        if (table[i].usage.value)
+            rc = take_value(reader, letters[1] ? letters + 1 : NULL, shown, &value);
         if (rc == 0)
             rc = apply(reader, i, value);
-        if (rc < 0 || table[i].takes_value)
+        if (rc < 0 || table[i].usage.value)
             return rc;
     }
     return 0;
@@ -298,7 +314,7 @@ static int read_words(struct reader *reader)
         else if (word[1] == '-')
             rc = read_long(reader, word + 2);
         else
-            rc = read_messages(reader, word + 1);
+            rc = read_letters(reader, word + 1);
         if (rc < 0)
             return rc;
     }
@@ -348,9 +364,6 @@ int ph_options_read(struct ph_options *options, int argc, char **argv, struct ph
         .commands = ph_alloc((size_t)argc * sizeof *options->commands),
         .hubs = ph_alloc((size_t)argc * sizeof *options->hubs),
     };
-    if (argc > 1 && strcmp(argv[1], "keygen") == 0)
-        return ph_error_set(error, PH_EREFUSED,
-                            "keygen: links have no keys in this build yet; they stay on loopback");
     read_mode(&reader);
     if (options->mode == PH_MODE_HELP) {
         read_topic(&reader);
@@ -375,69 +388,33 @@ void ph_options_fini(struct ph_options *options)
     ph_free(options->verb);
 }
 
-const char *ph_options_help(void)
+const struct ph_usage *ph_options_at(size_t index)
 {
-    return "prochub [OPTIONS] [SCRIPT]     a node in this process: a console on a terminal, else "
-           "a\n"
-           "                               script from SCRIPT or standard input\n"
-           "prochub node [OPTIONS]         a node in the foreground until SIGTERM or SIGINT\n"
-           "prochub attach [ENDPOINT] [OPTIONS] [SCRIPT]\n"
-           "                               the same console or script against a running node\n"
-           "prochub COMMAND [OPTIONS]      a command of the language on the running node, like\n"
-           "                               attach -e: prochub stop web (if no script is called "
-           "so)\n"
-           "prochub keygen [DIR]           keys for links between machines\n"
-           "prochub bench SUITE [OPTIONS]  the benchmarks\n"
-           "prochub help [COMMAND]         the command language\n"
-           "\n"
-           "  -c, --config FILE     a script that is run first; SIGHUP runs it again\n"
-           "      --name NAME       the node's name (the host's)\n"
-           "      --listen ENDPOINT where other nodes link to: tcp://ADDRESS:PORT, * for a free "
-           "one\n"
-           "      --keys DIR        the keys of this node; needed to listen beyond this machine\n"
-           "      --join ENDPOINT[,ENDPOINT]\n"
-           "                        nodes to link to; tried for ever, in any order of starting\n"
-           "      --advertise ENDPOINT\n"
-           "                        where others reach this node, if not where it listens\n"
-           "      --beacon ADDR:PORT\n"
-           "                        find nodes of the cluster by UDP datagrams to there\n"
-           "      --cluster NAME    nodes of another cluster are refused (default)\n"
-           "      --heartbeat D     nodes hear of each other at least every D (500ms)\n"
-           "      --dead-after D    silence after which a node is dead (3s)\n"
-           "      --lease D         without a quorum for that long a node stops its children "
-           "(2.5s)\n"
-           "      --hub NAME[:KEY=VALUE,...]\n"
-           "                        start this hub; repeatable, the first is in use (default)\n"
-           "      --control ENDPOINT\n"
-           "                        the control socket, ipc://PATH or none\n"
-           "                        (node: $XDG_RUNTIME_DIR/prochub/NAME.sock, /run/prochub for\n"
-           "                        root, or ~/.prochub; else none)\n"
-           "      --control-group GROUP\n"
-           "                        who else may use that socket, for everything\n"
-           "      --readers GROUP|all\n"
-           "                        who may use a second one, which only reads\n"
-           "      --modules DIR     where module=NAME finds NAME.so\n"
-           "      --state DIR       keep what is wanted there; a node that is started again with "
-           "it\n"
-           "                        goes on where it was\n"
-           "      --workers N       threads for children (one per core)\n"
-           "      --keeper PATH     the program prochub-keeper (beside prochub, else from PATH)\n"
-           "      --log-format FORM what a node says on standard error: text, json, or journal "
-           "for\n"
-           "                        systemd (text)\n"
-           "      --log-level LEVEL the least that is said: error, warning, notice or info "
-           "(notice)\n"
-           "  -e, --execute COMMAND run COMMAND instead of a script; repeatable, in order\n"
-           "  -o, --output FORM     table, wide, json, jsonl or tsv (table on a terminal, else "
-           "tsv)\n"
-           "  -k, --keep-going      do not stop at the first failing command\n"
-           "  -n, --check           check the whole script and run nothing\n"
-           "      --yes             the console asks nothing before it stops children or ends a "
-           "node\n"
-           "      --mono --ascii --fps N\n"
-           "                        the console: no colours, no line characters, frames a second\n"
-           "      --version --help\n"
-           "\n"
-           "Exit code: 0 ok, 1 failed, 2 usage, 3 not found, 4 refused, 5 timed out,\n"
-           "6 no connection, 7 done in part, 130 interrupted.\n";
+    return index < PH_COUNT_OF(table) ? &table[index].usage : NULL;
+}
+
+bool ph_options_is_setting(size_t index)
+{
+    return !table[index].set;
+}
+
+const struct ph_usage *ph_options_mode_at(size_t index)
+{
+    static const struct ph_usage modes[] = {
+        {"", "[OPTIONS] [SCRIPT]",
+         "a node in this process: a console on a terminal, else a script from SCRIPT or standard "
+         "input",
+         0},
+        {"node", "[OPTIONS]", "a node in the foreground until SIGTERM or SIGINT", 0},
+        {"attach", "[ENDPOINT] [OPTIONS] [SCRIPT]",
+         "the same console or script against a running node", 0},
+        {"", "COMMAND [OPTIONS]",
+         "a command of the language on the running node, like attach -e: prochub stop web (if no "
+         "script is called so)",
+         0},
+        {"keygen", "[DIR [INVITATION]]", "keys for links between machines", 0},
+        {"bench", "SUITE [OPTIONS]", "the benchmarks", 0},
+        {"help", "[COMMAND]", "the command language", 0},
+    };
+    return index < PH_COUNT_OF(modes) ? &modes[index] : NULL;
 }

@@ -45,7 +45,18 @@ struct ph_options {
 PH_MUST_CHECK int ph_options_read(struct ph_options *, int argc, char **argv, struct ph_error *);
 void ph_options_fini(struct ph_options *);
 
-/* The text of --help. */
-const char *ph_options_help(void);
+/* An option, or a way to call the program, as help, manual and completion show it. */
+struct ph_usage {
+    const char *name;
+    const char *value; /* what follows it, or NULL; words in lower case between '|' are choices */
+    const char *summary;
+    char letter; /* of a short option, or 0 */
+};
+
+/* The rows of both tables; NULL behind the last one. */
+const struct ph_usage *ph_options_at(size_t index);
+const struct ph_usage *ph_options_mode_at(size_t index);
+/* May a `node` line set that option, too? */
+bool ph_options_is_setting(size_t index);
 
 #endif

@@ -12,16 +12,11 @@
 #include "engine/base/text.h"
 #include "engine/base/thread.h"
 #include "engine/base/waiter.h"
-#include "engine/node/node.h"
+#include "ipc/api/frontend.h"
 #include "ipc/command/configuration.h"
-#include "ipc/control/control.h"
-#include "ipc/control/control_access.h"
 #include "ipc/control/control_find.h"
-#include "ipc/control/control_socket.h"
-#include "ipc/link/links.h"
 #include "tui/console/console.h"
 #include "tui/program/config_run.h"
-#include "tui/program/linking.h"
 #include "tui/program/service.h"
 #include "tui/program/setup.h"
 
@@ -237,51 +232,67 @@ static void on_move(void *arg, const char *endpoint)
                     "the directory of the control socket is gone: it is now %s", endpoint);
 }
 
-/* The second socket, beside the first one. */
-static int start_readers(struct ph_program *program, const struct ph_session_place *place,
-                         struct ph_error *error)
+/* Gives all sessions the commands that need a configuration: `config`, `reload`, `diff`. */
+static void share_configuration(struct ph_program *program)
 {
-    const char *who = ph_settings_get(&program->options->settings, PH_SETTING_READERS);
-    struct ph_control_access access = {0};
-    struct ph_text endpoint = PH_TEXT_INIT;
-    if (!who)
-        return 0;
-    int rc = ph_control_access_parse(who, &access, error);
-    access.reads = true;
-    ph_control_readers_endpoint(program->endpoint.data, &endpoint);
-    if (rc == 0)
-        rc = ph_control_start(program->node, endpoint.data, &access, &program->readers, error);
-    if (rc == 0)
-        ph_control_set_place(program->readers, place);
-    ph_text_fini(&endpoint);
-    return rc;
+    struct ph_options *options = program->options;
+    struct ph_session_place *place = ph_frontend_place(program->node);
+    program->lines = ph_configuration_create(ph_settings_get(&options->settings, PH_SETTING_STATE));
+    if (program->config)
+        ph_configuration_set_file(program->lines, options->config);
+    place->settings = &options->settings;
+    place->lines = program->lines;
+    place->reload = options->mode == PH_MODE_NODE ? ph_config_on_reload : NULL;
+    place->shutdown = ph_program_on_shutdown;
+    place->reload_arg = place->arg = program;
+}
+
+static int start_links(struct ph_program *program, struct ph_error *error)
+{
+    const struct ph_settings *settings = &program->options->settings;
+    const struct ph_listen_options options = {
+        .listen = ph_settings_get(settings, PH_SETTING_LISTEN),
+        .join = ph_settings_get(settings, PH_SETTING_JOIN),
+        .keys = ph_settings_get(settings, PH_SETTING_KEYS),
+        .advertise = ph_settings_get(settings, PH_SETTING_ADVERTISE),
+        .cluster = ph_settings_get(settings, PH_SETTING_CLUSTER),
+        .beacon = ph_settings_get(settings, PH_SETTING_BEACON),
+    };
+    return options.listen ? ph_node_listen(program->node, &options, error) : 0;
 }
 
 static int start_control(struct ph_program *program, struct ph_error *error)
 {
     const struct ph_settings *settings = &program->options->settings;
-    const char *control = ph_settings_get(settings, PH_SETTING_CONTROL);
-    const char *group = ph_settings_get(settings, PH_SETTING_CONTROL_GROUP);
-    struct ph_control_access access = {
-        .beside = ph_settings_get(settings, PH_SETTING_READERS),
+    const struct ph_control_options options = {
+        .endpoint = ph_settings_get(settings, PH_SETTING_CONTROL),
+        .group = ph_settings_get(settings, PH_SETTING_CONTROL_GROUP),
+        .readers = ph_settings_get(settings, PH_SETTING_READERS),
+        .shutdown = ph_program_on_shutdown,
+        .moved = on_move,
+        .arg = program,
     };
-    bool wanted = control ? strcmp(control, "none") != 0 : program->options->mode == PH_MODE_NODE;
-    int rc = ph_control_access_parse(group, &access, error);
-    if (rc == 0 && wanted)
-        rc = ph_control_start(program->node, control, &access, &program->control, error);
+    bool wanted = options.endpoint ? strcmp(options.endpoint, "none") != 0
+                                   : program->options->mode == PH_MODE_NODE;
+    if (wanted)
+        return ph_node_control(program->node, &options, error);
+    return ph_settings_set(&program->options->settings, "control", "none", "default", error);
+}
+
+/* The port of the metrics comes first: if it is taken, no other node has seen this one yet. */
+static int open_node(struct ph_program *program, struct ph_error *error)
+{
+    const char *metrics = ph_settings_get(&program->options->settings, PH_SETTING_METRICS);
+    share_configuration(program);
+    int rc = metrics ? ph_node_metrics(program->node, metrics, error) : 0;
+    if (rc == 0)
+        rc = start_links(program, error);
+    if (rc == 0)
+        rc = create_hubs(program, error);
     if (rc < 0)
         return rc;
-    if (wanted)
-        ph_control_where(program->control, &program->endpoint);
-    ph_setup_defaults(&program->options->settings, program->node,
-                      wanted ? program->endpoint.data : NULL);
-    if (!wanted)
-        return 0;
-    ph_control_on_shutdown(program->control, ph_program_on_shutdown, program);
-    ph_control_on_move(program->control, on_move, program);
-    struct ph_session_place place = ph_program_place(program);
-    ph_control_set_place(program->control, &place);
-    return start_readers(program, &place, error);
+    ph_setup_defaults(&program->options->settings, program->node);
+    return start_control(program, error);
 }
 
 static int start_node(struct ph_program *program)
@@ -293,16 +304,8 @@ static int start_node(struct ph_program *program)
     open_log(program);
     int rc = create_node(program, &error);
     raise_descriptors(); /* not before: children of a configuration get the limit of before */
-    program->lines =
-        ph_configuration_create(ph_settings_get(&program->options->settings, PH_SETTING_STATE));
-    if (program->config)
-        ph_configuration_set_file(program->lines, program->options->config);
     if (rc == 0)
-        rc = ph_program_link(program, &error);
-    if (rc == 0)
-        rc = create_hubs(program, &error);
-    if (rc == 0)
-        rc = start_control(program, &error);
+        rc = open_node(program, &error);
     if (rc < 0)
         return ph_program_fail(program, &error);
     if (!program->config)
@@ -314,10 +317,6 @@ static int start_node(struct ph_program *program)
 static void stop_node(struct ph_program *program)
 {
     ph_reloads_end(&program->reloads);
-    ph_control_stop(program->readers);
-    ph_control_stop(program->control);
-    program->control = program->readers = NULL;
-    ph_program_unlink(program);
     ph_node_destroy(program->node);
     program->node = NULL;
 }
@@ -335,10 +334,15 @@ static void close_log(struct ph_program *program)
 static void say_ready(struct ph_program *program)
 {
     struct ph_text line = PH_TEXT_INIT;
-    const struct ph_links *links = ph_program_links(program);
-    ph_text_printf(&line, "node %s is ready, %s%s%scontrol %s, pid %d", ph_node_name(program->node),
-                   links ? "listen " : "", links ? ph_links_endpoint(links) : "", links ? ", " : "",
-                   program->endpoint.length ? program->endpoint.data : "none", (int)getpid());
+    const char *links = ph_node_endpoint(program->node, PH_PORT_LINKS);
+    const char *control = ph_node_endpoint(program->node, PH_PORT_CONTROL);
+    const char *metrics = ph_node_endpoint(program->node, PH_PORT_METRICS);
+    ph_text_printf(&line, "node %s is ready, ", ph_node_name(program->node));
+    if (links)
+        ph_text_printf(&line, "listen %s, ", links);
+    if (metrics)
+        ph_text_printf(&line, "metrics %s, ", metrics);
+    ph_text_printf(&line, "control %s, pid %d", control ? control : "none", (int)getpid());
     ph_program_note(program, PH_LOG_NOTICE, line.data);
     ph_text_fini(&line);
     const char *config = program->options->config;
@@ -351,7 +355,7 @@ static void serve(struct ph_program *program)
 {
     program->served = true;
     say_ready(program);
-    ph_service_say("READY=1");
+    program->service = ph_service_start(program->node);
     /* Acquire: pairs with whoever set the flag and woke us. */
     while (!atomic_load_explicit(&program->signal, memory_order_acquire) &&
            !atomic_load_explicit(&program->shutdown, memory_order_acquire)) {
@@ -360,7 +364,8 @@ static void serve(struct ph_program *program)
         int rc = ph_waiter_sleep(program->waiter, ph_node_log_tick(program->log));
         (void)rc; /* whatever woke us, the flags say why */
     }
-    ph_service_say("STOPPING=1");
+    ph_service_stop(program->service);
+    program->service = NULL;
     int signal_number = ph_program_signal(program);
     ph_node_log_say(program->log, PH_LOG_NOTICE, "node %s ends: %s", ph_node_name(program->node),
                     signal_number ? strsignal(signal_number) : "it was asked to");
@@ -464,11 +469,9 @@ static void init(struct ph_program *program, struct ph_options *options)
         .console = terminal && !has_script && options->mode != PH_MODE_NODE,
         .waiter = ph_waiter_create(),
         .thread = pthread_self(),
-        .on_reload = ph_config_on_reload,
     };
     pthread_mutex_init(&program->lock, NULL);
     ph_reloads_init(&program->reloads);
-    ph_program_init_linking(program);
     ph_output_init(&program->output);
     program->write_note = program->output.sink.note;
     ph_run_init(&program->run, NULL, &program->output.sink, form, options->keep_going);

@@ -6,9 +6,10 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/error.h"
+#include "engine/base/limits.h"
 #include "engine/base/text.h"
-#include "engine/node/node.h"
 #include "ipc/language/home.h"
+#include "ipc/prochub.h"
 
 enum { HUB_OPTIONS_MAX = 64 };
 
@@ -103,13 +104,11 @@ static void set_default_ms(struct ph_settings *settings, enum ph_setting_key key
     set_default(settings, key, text);
 }
 
-void ph_setup_defaults(struct ph_settings *settings, const struct ph_node *node,
-                       const char *control)
+void ph_setup_defaults(struct ph_settings *settings, struct ph_node *node)
 {
     char workers[24];
     snprintf(workers, sizeof workers, "%ld", sysconf(_SC_NPROCESSORS_ONLN));
     set_default(settings, PH_SETTING_NAME, ph_node_name(node));
-    set_default(settings, PH_SETTING_CONTROL, control ? control : "none");
     set_default(settings, PH_SETTING_WORKERS, workers);
     set_default(settings, PH_SETTING_KEEPER, "prochub-keeper");
     set_default(settings, PH_SETTING_LOG_FORMAT, "text");
@@ -117,8 +116,8 @@ void ph_setup_defaults(struct ph_settings *settings, const struct ph_node *node,
     if (!ph_settings_get(settings, PH_SETTING_LISTEN))
         return;
     set_default(settings, PH_SETTING_CLUSTER, PH_CLUSTER_DEFAULT);
-    set_default(settings, PH_SETTING_ADVERTISE, node->listen);
-    set_default_ms(settings, PH_SETTING_HEARTBEAT, node->heartbeat_ms);
-    set_default_ms(settings, PH_SETTING_DEAD_AFTER, node->dead_after_ms);
-    set_default_ms(settings, PH_SETTING_LEASE, node->lease_ms);
+    set_default(settings, PH_SETTING_ADVERTISE, ph_node_endpoint(node, PH_PORT_LINKS));
+    set_default_ms(settings, PH_SETTING_HEARTBEAT, PH_HEARTBEAT_MS);
+    set_default_ms(settings, PH_SETTING_DEAD_AFTER, PH_DEAD_AFTER_MS);
+    set_default_ms(settings, PH_SETTING_LEASE, PH_LEASE_MS);
 }

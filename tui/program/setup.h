@@ -17,7 +17,7 @@ PH_MUST_CHECK int ph_setup_read(const struct ph_script *, struct ph_settings *, 
 /* Creates the hub that --hub NAME[:KEY=VALUE,…] describes. */
 PH_MUST_CHECK int ph_setup_hub(struct ph_node *, const char *text, struct ph_error *);
 
-/* Fills in what was neither an option nor configured. */
-void ph_setup_defaults(struct ph_settings *, const struct ph_node *, const char *control);
+/* Fills in what was neither an option nor configured, but for `control`: see ph_frontend_place. */
+void ph_setup_defaults(struct ph_settings *, struct ph_node *);
 
 #endif

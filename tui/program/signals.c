@@ -1,6 +1,8 @@
 #include "tui/program/signals.h"
 
 #include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 static const int taken[] = {SIGINT, SIGTERM, SIGHUP, SIGUSR2};
 static const int of_console[] = {SIGWINCH, SIGQUIT, SIGTSTP, SIGCONT};
@@ -11,11 +13,25 @@ static void add(sigset_t *set, const int *numbers, size_t count)
         sigaddset(set, numbers[i]);
 }
 
+/* As process 1 of a container the program inherits every orphan, and has to reap it. */
+static void fill_taken(sigset_t *set)
+{
+    sigemptyset(set);
+    add(set, taken, sizeof taken / sizeof taken[0]);
+    if (getpid() == 1)
+        sigaddset(set, SIGCHLD);
+}
+
+static void reap_orphans(void)
+{
+    while (waitpid(-1, NULL, WNOHANG) > 0)
+        continue;
+}
+
 void ph_signals_block(bool console)
 {
     sigset_t set;
-    sigemptyset(&set);
-    add(&set, taken, sizeof taken / sizeof taken[0]);
+    fill_taken(&set);
     if (console)
         add(&set, of_console, sizeof of_console / sizeof of_console[0]);
     pthread_sigmask(SIG_BLOCK, &set, NULL);
@@ -28,8 +44,7 @@ static void *take_signals(void *arg)
 {
     struct ph_signals *signals = arg;
     sigset_t set;
-    sigemptyset(&set);
-    add(&set, taken, sizeof taken / sizeof taken[0]);
+    fill_taken(&set);
     for (;;) {
         int number = 0;
         if (sigwait(&set, &number) != 0)
@@ -37,7 +52,9 @@ static void *take_signals(void *arg)
         /* Acquire: pairs with the release in ph_signals_stop. */
         if (atomic_load_explicit(&signals->stop, memory_order_acquire))
             return NULL;
-        if (number != SIGUSR2)
+        if (number == SIGCHLD)
+            reap_orphans();
+        else if (number != SIGUSR2)
             signals->fn(signals->arg, number);
     }
 }

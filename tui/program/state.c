@@ -6,8 +6,8 @@
 #include "engine/base/error.h"
 #include "engine/base/text.h"
 #include "engine/base/waiter.h"
+#include "ipc/api/frontend.h"
 #include "ipc/control/control_client.h"
-#include "ipc/control/remote.h"
 #include "tui/console/console.h"
 
 int ph_program_signal(struct ph_program *program)
@@ -85,20 +85,6 @@ void ph_program_on_shutdown(void *arg)
     }
 }
 
-struct ph_session_place ph_program_place(struct ph_program *program)
-{
-    return (struct ph_session_place){
-        .settings = &program->options->settings,
-        .linking = &program->linking,
-        .ask = ph_remote_run,
-        .lines = program->lines,
-        .reload = program->options->mode == PH_MODE_NODE ? program->on_reload : NULL,
-        .reload_arg = program,
-        .shutdown = ph_program_on_shutdown,
-        .arg = program,
-    };
-}
-
 int ph_program_open_client(struct ph_program *program, struct ph_client **client,
                            struct ph_error *error)
 {
@@ -108,7 +94,6 @@ int ph_program_open_client(struct ph_program *program, struct ph_client **client
     rc = ph_client_local(program->node, NULL, client);
     if (rc < 0)
         return ph_error_set(error, rc, "no session: %s", ph_error_text(rc));
-    struct ph_session_place place = ph_program_place(program);
-    ph_client_set_place(*client, &place);
+    ph_client_set_place(*client, ph_frontend_place(program->node));
     return 0;
 }

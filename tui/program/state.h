@@ -30,16 +30,14 @@ struct ph_program {
     struct ph_configuration *lines; /* what it names; NULL before there is a node */
     bool config_creates_hubs;
     bool console;            /* a console instead of scripts */
-    struct ph_text endpoint; /* of the node's control socket, or of the node attached to */
+    struct ph_text endpoint; /* of the node attached to */
     struct ph_node_log *log; /* NULL before there is a node, and with a console */
     /* That of the output, which writes what it gets. */
     int (*write_note)(struct ph_sink *, const char *, size_t);
     bool served; /* the node was ready, so its end is news */
     struct ph_node *node;
-    struct ph_control *control, *readers; /* the second one only reads; NULL: there is none */
+    struct ph_service *service; /* NULL: there is no service manager, or the node is not ready */
     struct ph_signals signals;
-    /* Runs the configuration again, for the thread of a session: ph_config_on_reload. */
-    void (*on_reload)(void *program, struct ph_reload *);
     pthread_t thread; /* main's */
 
     /* Shared. */
@@ -48,9 +46,7 @@ struct ph_program {
     atomic_bool reload, shutdown;
     pthread_mutex_t lock;
     struct ph_reloads reloads;
-    struct ph_linking linking; /* by linking.c */
-    atomic_bool links_begun;   /* somebody starts the links, or has */
-    struct ph_run *running;    /* what a signal has to cancel */
+    struct ph_run *running; /* what a signal has to cancel */
     bool reading; /* scripts are being read: nothing has begun, a signal ends it at once */
 };
 
@@ -68,8 +64,6 @@ void ph_program_note(struct ph_program *, enum ph_log_level, const char *text);
 /* Reads and checks the script at `path`, or that of the standard input. Returns an exit code. */
 int ph_program_read(struct ph_program *, const char *path, struct ph_script **);
 
-/* What the commands of a session may know and do in this process. */
-struct ph_session_place ph_program_place(struct ph_program *);
 /* A client of the node of this process, or of the one that it is attached to. Any thread, as soon
  * as the node runs: the console has several clients. */
 PH_MUST_CHECK int ph_program_open_client(struct ph_program *, struct ph_client **,

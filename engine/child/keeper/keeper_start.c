@@ -1,4 +1,5 @@
 /* Starts prochub-keeper for the monitor, and waits for its end. */
+#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -83,6 +84,18 @@ static void path_beside_us(char *path, size_t size)
         *path = '\0';
 }
 
+/* The path of the prochub-keeper that was installed with libprochub. False: this code is not in a
+ * shared library. */
+static bool path_by_library(char *path, size_t size)
+{
+    static const char relative[] = PH_LIBDIR_TO_BINDIR "/prochub-keeper";
+    Dl_info object;
+    const char *name = dladdr(relative, &object) ? strrchr(object.dli_fname, '/') : NULL;
+    return name && strncmp(name, "/libprochub.so", strlen("/libprochub.so")) == 0 &&
+           snprintf(path, size, "%.*s/%s", (int)(name - object.dli_fname), object.dli_fname,
+                    relative) < (int)size;
+}
+
 static int spawn_any(struct ph_keeper_client *client, int fd, pid_t *pid)
 {
     if (*client->path) {
@@ -91,6 +104,8 @@ static int spawn_any(struct ph_keeper_client *client, int fd, pid_t *pid)
     }
     path_beside_us(client->started, sizeof client->started);
     int error = *client->started ? spawn_keeper(posix_spawn, client->started, fd, pid) : ENOENT;
+    if (error == ENOENT && path_by_library(client->started, sizeof client->started))
+        error = spawn_keeper(posix_spawn, client->started, fd, pid);
     if (error != ENOENT)
         return error;
     return spawn_keeper(posix_spawnp, "prochub-keeper", fd, pid);

@@ -1,0 +1,22 @@
+/*
+ * The frontend of a node: its links, control sockets and metrics server, which the engine does not
+ * know. It is made when it is first needed, and the node ends it (struct ph_node_frontend).
+ *
+ * Any thread may start the links, once. They stay until the node ends, so whoever has seen them may
+ * use them. The rest belongs to the owner of the node.
+ */
+#ifndef PH_IPC_API_FRONTEND_H
+#define PH_IPC_API_FRONTEND_H
+
+#include "ipc/command/session.h"
+#include "ipc/prochub.h"
+
+/* What every session of the node knows. A program with a configuration adds `settings`, `lines` and
+ * `reload` to it, before it opens a port or a session. The default of the setting `control` is
+ * filled in here, when the socket has found its place and before its sessions see the settings. */
+struct ph_session_place *ph_frontend_place(struct ph_node *);
+
+/* Any thread: the links, or NULL. */
+struct ph_links *ph_frontend_links(struct ph_node *);
+
+#endif

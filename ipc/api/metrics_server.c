@@ -1,0 +1,119 @@
+#include "ipc/api/metrics_server.h"
+
+#include <microhttpd.h>
+#include <string.h>
+
+#include "engine/base/alloc.h"
+#include "engine/base/error.h"
+#include "engine/base/fds.h"
+#include "engine/base/thread.h"
+#include "engine/child/process/listen.h"
+#include "ipc/api/metrics.h"
+#include "ipc/command/session.h"
+#include "ipc/command/settings.h"
+
+struct ph_metrics_server {
+    struct ph_node *node;
+    struct ph_linking *linking;
+    struct ph_listen socket;
+    struct MHD_Daemon *daemon;
+};
+
+/* Writes the body, and returns the status. */
+static unsigned answer(struct ph_metrics_server *server, const char *method, const char *path,
+                       struct ph_text *body)
+{
+    bool reads = strcmp(method, "GET") == 0 || strcmp(method, "HEAD") == 0;
+    if (!reads || strcmp(path, "/metrics") != 0) {
+        ph_text_put(body, "prochub answers only GET /metrics\n");
+        return reads ? MHD_HTTP_NOT_FOUND : MHD_HTTP_METHOD_NOT_ALLOWED;
+    }
+    /* Acquire: pairs with the release of the thread that starts the links. */
+    struct ph_links *links = atomic_load_explicit(&server->linking->links, memory_order_acquire);
+    ph_metrics_write(server->node, links, body);
+    ph_thread_leave(); /* the thread is libmicrohttpd's, which does not tell when it ends */
+    return MHD_HTTP_OK;
+}
+
+/* NOLINTBEGIN(readability-function-size,readability-non-const-parameter): libmicrohttpd's type */
+static enum MHD_Result on_request(void *server, struct MHD_Connection *connection, const char *path,
+                                  const char *method, const char *version, const char *upload,
+                                  size_t *upload_bytes, void **request)
+{
+    (void)version, (void)upload, (void)upload_bytes, (void)request;
+    struct ph_text body = PH_TEXT_INIT;
+    unsigned status = answer(server, method, path, &body);
+    struct MHD_Response *response =
+        MHD_create_response_from_buffer(body.length, body.data, MHD_RESPMEM_MUST_COPY);
+    ph_text_fini(&body);
+    if (!response)
+        return MHD_NO;
+    MHD_add_response_header(response, "Content-Type", "text/plain; version=0.0.4; charset=utf-8");
+    MHD_add_response_header(response, "Allow", "GET, HEAD");
+    enum MHD_Result queued = MHD_queue_response(connection, status, response);
+    MHD_destroy_response(response);
+    return queued;
+}
+/* NOLINTEND(readability-function-size,readability-non-const-parameter) */
+
+/* Clients never take the descriptors that journal and links need. */
+static enum MHD_Result on_accept(void *arg, const struct sockaddr *address, socklen_t length)
+{
+    (void)arg, (void)address, (void)length;
+    return ph_fds_have_room(PH_FDS_CLIENTS) ? MHD_YES : MHD_NO;
+}
+
+static int start_daemon(struct ph_metrics_server *server)
+{
+    sigset_t before;
+    ph_thread_block_signals(&before);
+    server->daemon = MHD_start_daemon(
+        MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC, 0, on_accept, NULL, on_request, server,
+        MHD_OPTION_LISTEN_SOCKET, server->socket.fd, MHD_OPTION_CONNECTION_LIMIT,
+        (unsigned)PH_METRICS_CLIENTS_MAX, MHD_OPTION_CONNECTION_TIMEOUT,
+        (unsigned)PH_METRICS_IDLE_S, MHD_OPTION_END);
+    ph_thread_restore_signals(&before);
+    return server->daemon ? 0 : PH_EFAILED;
+}
+
+int ph_metrics_server_start(struct ph_node *node, struct ph_linking *linking, const char *address,
+                            struct ph_metrics_server **result, struct ph_error *error)
+{
+    char endpoint[PH_ENDPOINT_MAX + 1];
+    int rc = ph_settings_metrics_endpoint(address, endpoint, error);
+    if (rc < 0)
+        return rc;
+    struct ph_metrics_server *server = ph_alloc(sizeof *server);
+    *server = (struct ph_metrics_server){.node = node, .linking = linking, .socket.fd = -1};
+    rc = ph_listen_make(&server->socket, endpoint);
+    if (rc == 0)
+        rc = ph_listen_bind(&server->socket);
+    if (rc == 0)
+        rc = start_daemon(server);
+    if (rc < 0) {
+        ph_metrics_server_stop(server);
+        return ph_error_set(error, rc, "metrics: cannot listen at %s: %s; choose another port",
+                            endpoint, ph_error_text(rc));
+    }
+    *result = server;
+    return 0;
+}
+
+void ph_metrics_server_url(const struct ph_metrics_server *server, struct ph_text *out)
+{
+    char endpoint[PH_ENDPOINT_MAX + 1];
+    ph_listen_describe(&server->socket, endpoint);
+    ph_text_printf(out, "http://%s/metrics", endpoint + strlen("tcp://"));
+}
+
+void ph_metrics_server_stop(struct ph_metrics_server *server)
+{
+    if (!server)
+        return;
+    if (server->daemon) {
+        MHD_quiesce_daemon(server->daemon); /* gives the socket back, which is closed below */
+        MHD_stop_daemon(server->daemon);
+    }
+    ph_listen_close(&server->socket);
+    ph_free(server);
+}

@@ -1,0 +1,15 @@
+#compdef prochub
+# zsh completion for prochub(1). The program itself knows what may follow.
+local line word result=1
+local -a whole keys
+for line in ${(f)"$($words[1] --complete "${(@Q)words[2,CURRENT]}" 2>/dev/null)"}; do
+    word=${line%%$'\t'*}
+    line=${${line/$'\t'/:}%:}
+    case $word in
+    :files) _files && result=0 ;;
+    *[=.]) keys+=($line) ;;
+    *) whole+=($line) ;;
+    esac
+done
+_describe prochub whole -- keys -S '' && result=0
+return result

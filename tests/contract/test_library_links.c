@@ -1,0 +1,71 @@
+/* The shared library with linked nodes. */
+#include "tests/contract/library.h"
+
+static bool see_node(void *seen, const struct ph_node_item *node)
+{
+    SEE(seen, "%s %s %d;", node->name, node->state, (int)node->children);
+    return true;
+}
+
+/* Lists, lookups and logs answer for another node, whose end hands its children over. */
+static void lists_cover_the_whole_hub(void **state)
+{
+    (void)state;
+    struct embedded one = embed("n1", &(struct ph_listen_options){0});
+    const char *endpoint = ph_node_endpoint(one.node, PH_PORT_LINKS);
+    struct embedded two = embed("n2", &(struct ph_listen_options){.join = endpoint});
+    struct ph_child_item *child;
+    char seen[SEEN_BYTES] = "";
+    run(one.shell,
+        "wait nodes = 2 ; wait settled = true ; drain n1\n"
+        "start c module=counter tags=a,b meta.zone=west ; send c inc 5 ; call c get\n"
+        "start p stdin=open -- sh -c 'printf \"\\377\\tx\\nlast\\n\"; exec cat'\n"
+        "wait settled = true",
+        NULL);
+    expect_children(one.hub, NULL, "c running on n2 #a #b zone=west;p running on n2;");
+    expect_children(one.hub, "scope=local", "");
+    assert_int_equal(ph_find(one.hub, "nobody", &child), PH_ENOTFOUND);
+    assert_int_equal(ph_find(one.hub, "p", &child), 0);
+    assert_true(child->info.pid > 0);
+    assert_memory_equal(child->spec, "stdin=open -- sh", 16);
+    ph_child_item_destroy(child);
+    expect_logs(one.hub, "p follow", "p 1 \377\tx;p 2 last;");
+    expect_logs(one.hub, "p n=1", "p 2 last;");
+    expect_logs(two.hub, NULL, "p 1 \377\tx;p 2 last;");
+    ph_nodes(one.hub, see_node, seen);
+    assert_string_equal(seen, "n1 draining 0;n2 up 2;");
+    run(one.shell, "migrate c to n2 ; undrain n1 ; wait settled = true", NULL);
+    end(&two);
+    run(one.shell, "call c get", "5\n");
+    end(&one);
+}
+
+/* A refusal leaves the node as it was: it may listen and join later, with its children. */
+static void node_listens_after_a_refusal(void **state)
+{
+    (void)state;
+    struct embedded one = embed("n1", NULL), two = embed("n2", &(struct ph_listen_options){0});
+    const struct ph_listen_options open = {.listen = "tcp://0.0.0.0:*"}, keys = {.keys = "missing"};
+    struct ph_error error = {0};
+    run(one.shell, "start c module=counter ; send c inc 7", NULL);
+    assert_int_equal(ph_node_listen(one.node, &open, &error), PH_EREFUSED);
+    assert_non_null(strstr(error.text, "keygen"));
+    assert_true(ph_node_listen(one.node, &keys, NULL) < 0);
+    assert_null(ph_node_endpoint(one.node, PH_PORT_LINKS));
+    assert_int_equal(ph_node_listen(one.node, NULL, NULL), 0);
+    assert_int_equal(ph_node_listen(one.node, NULL, NULL), PH_EEXISTS);
+    assert_int_equal(ph_node_join(one.node, ph_node_endpoint(two.node, PH_PORT_LINKS), NULL), 0);
+    run(two.shell, "wait nodes = 2 ; wait count = 1 ; wait settled = true", NULL);
+    run(two.shell, "call c get", "7\n");
+    end(&one);
+    end(&two);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(lists_cover_the_whole_hub),
+        cmocka_unit_test(node_listens_after_a_refusal),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

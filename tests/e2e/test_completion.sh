@@ -1,0 +1,28 @@
+#!/usr/bin/env bash
+# What the program offers to the completion of shells.
+source "$PH_SOURCE_DIR/tests/lib/e2e.sh"
+
+offers() { "$PROCHUB" --complete --control "ipc://$DIR/control" "$@" | cut -f1 | paste -sd' '; }
+
+expect 'migrate migrations' offers mig
+expect 'hubs hub' offers hu
+expect 'create set stop' offers hub ''
+expect '--log-format --log-level' offers node --log
+expect 'json jsonl' offers -o js
+expect ':files' offers node -c ''
+expect 'restart=transient restart=temporary' offers start web restart=t
+expect 'partition=' offers hub set part
+expect ':files' offers start web -- ''
+expect '' offers stop web
+
+# Names come from the node, but none that a shell would read as more than a word.
+node n1 --control "ipc://$DIR/control" -e "start web-[1..3] 'web\$(x)' 'web;x' module=echo" -e 'stop web-3'
+SOON=60 eventually eval '[ "$(offers stop web)" = "web-1 web-2" ]'
+eventually eval '[ "$(offers start web)" = web-3 ]'
+eventually eval '[ "$(offers migrate web-1 to "")" = n1 ]'
+expect '' offers stop 'x ; stop all ; children '
+expect 4 "$PROCHUB" count --control "ipc://$DIR/control"
+
+kill -STOP "$LAST"
+expect 'wait=' offers stop w
+kill -CONT "$LAST"

@@ -1,0 +1,223 @@
+#include "tui/program/completion.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "engine/base/text.h"
+#include "ipc/command/key_list.h"
+#include "ipc/control/control_find.h"
+#include "ipc/prochub.h"
+#include "tui/program/options.h"
+
+/* What a word may consist of that is put on a command line without quotes. */
+static const char harmless[] =
+    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-+@/";
+
+/* The command line so far. */
+struct typed {
+    const char *begun;
+    const char *first, *second, *last; /* words that are no options, or "" */
+    const char *name, *control;        /* of the node that is meant, or NULL */
+    const struct ph_usage *option;     /* waits for its value */
+    bool program;                      /* there was a `--` */
+};
+
+static bool begins(const char *text, const char *begin)
+{
+    return strncmp(text, begin, strlen(begin)) == 0;
+}
+
+/* Offers `before` and `word` up to one of the characters `ends`, if that continues the begun one.
+ */
+static void offer(const struct typed *typed, const char *before, const char *word, const char *ends,
+                  const char *meaning)
+{
+    char whole[320];
+    snprintf(whole, sizeof whole, "%s%.*s", before, (int)strcspn(word, ends), word);
+    if (*whole && begins(whole, typed->begun))
+        printf("%s\t%s\n", whole, meaning);
+}
+
+static void offer_choices(const struct typed *typed, const char *before, const char *choices)
+{
+    for (const char *at = choices; *at; at += strcspn(at, "|"), at += *at == '|')
+        if (islower((unsigned char)*at))
+            offer(typed, before, at, "|", "");
+}
+
+/* ---- Names on the running node -------------------------------------------------------------- */
+
+static bool collect(void *rows, const char *bytes, size_t length)
+{
+    ph_text_append(rows, bytes, length);
+    return true;
+}
+
+static void ask_node(const struct typed *typed, const char *script, struct ph_text *rows)
+{
+    const struct ph_shell_options options = {.form = "tsv", .output = collect, .arg = rows};
+    struct ph_text endpoint = PH_TEXT_INIT;
+    struct ph_shell *shell = NULL;
+    int rc = typed->control ? 0 : ph_control_find(typed->name, &endpoint, NULL);
+    if (rc == 0)
+        rc = ph_shell_connect(typed->control ? typed->control : endpoint.data, &shell, NULL);
+    if (rc == 0 && ph_shell_run(shell, script, &options, NULL) < 0)
+        ph_text_clear(rows);
+    ph_shell_close(shell);
+    ph_text_fini(&endpoint);
+}
+
+/* Offers the first column. SIGALRM ends the process, so that a hanging node cannot hold a shell. */
+static void offer_names(const struct typed *typed, const char *script, const char *meaning)
+{
+    struct ph_text rows = PH_TEXT_INIT;
+    char *state = NULL;
+    fflush(stdout);
+    alarm(1);
+    ask_node(typed, script, &rows);
+    alarm(0);
+    for (char *row = rows.length ? strtok_r(rows.data, "\n", &state) : NULL; row;
+         row = strtok_r(NULL, "\n", &state))
+        if (row[strspn(row, harmless)] == '\t')
+            offer(typed, "", row, "\t", meaning);
+    ph_text_fini(&rows);
+}
+
+static void offer_children(const struct typed *typed, bool ended)
+{
+    char script[400];
+    if (typed->begun[strspn(typed->begun, harmless)])
+        return;
+    snprintf(script, sizeof script, "children %.255s* limit=1000%s", typed->begun,
+             ended ? " where state = stopped or state = done" : "");
+    offer_names(typed, script, "child");
+}
+
+/* ---- Commands ------------------------------------------------------------------------------- */
+
+static void offer_key(void *arg, const char *key, const char *choices)
+{
+    const struct typed *typed = arg;
+    if (*choices && begins(typed->begun, key))
+        offer_choices(typed, key, choices);
+    else
+        offer(typed, "", key, "", choices);
+}
+
+static void offer_arguments(struct typed *typed, const struct ph_command *command)
+{
+    const char *takes = command->usage + strlen(command->name);
+    if (strcmp(typed->last, "to") == 0 || begins(takes, " NODE")) {
+        offer_names(typed, "nodes", "node");
+        return;
+    }
+    ph_key_list(command, offer_key, typed);
+    if (strstr(takes, "FILE") || begins(takes, " PATH"))
+        puts(":files");
+    if (strstr(takes, "TARGET") || begins(takes, " ID"))
+        offer_children(typed, command->flags & PH_COMMAND_SPEC || begins(command->name, "forget"));
+}
+
+static void offer_verbs(const struct typed *typed)
+{
+    const char *before = "";
+    for (size_t i = 0; i < ph_command_count; i++) {
+        const char *name = ph_commands[i].name;
+        if (strncmp(name, before, strcspn(name, " ") + 1) != 0)
+            offer(typed, "", name, " ", strchr(name, ' ') ? "" : ph_commands[i].summary);
+        before = name;
+    }
+}
+
+static void continue_command(struct typed *typed)
+{
+    for (size_t i = 0; i < ph_command_count; i++) {
+        const struct ph_command *row = &ph_commands[i];
+        if (!begins(row->name, typed->first))
+            continue;
+        const char *rest = row->name + strlen(typed->first);
+        if (!*rest || (*rest == ' ' && strcmp(rest + 1, typed->second) == 0))
+            offer_arguments(typed, row);
+        else if (*rest == ' ' && !*typed->second)
+            offer(typed, "", rest + 1, "", row->summary);
+    }
+}
+
+/* ---- The command line ----------------------------------------------------------------------- */
+
+static const struct ph_usage *option_with_value(const char *word)
+{
+    const struct ph_usage *option;
+    for (size_t i = 0; (option = ph_options_at(i)); i++) {
+        const char letter[] = {'-', option->letter, '\0'};
+        bool named = begins(word, "--") ? strcmp(word + 2, option->name) == 0
+                                        : option->letter && strcmp(word, letter) == 0;
+        if (named && option->value)
+            break;
+    }
+    return option;
+}
+
+static void read_word(struct typed *typed, const char *word)
+{
+    if (typed->option) {
+        if (strcmp(typed->option->name, "name") == 0)
+            typed->name = word;
+        else if (strcmp(typed->option->name, "control") == 0)
+            typed->control = word;
+        typed->option = NULL;
+    } else if (*word == '-') {
+        typed->program |= strcmp(word, "--") == 0;
+        typed->option = option_with_value(word);
+    } else {
+        typed->second = *typed->first && !*typed->second ? word : typed->second;
+        typed->first = *typed->first ? typed->first : word;
+        typed->last = word;
+    }
+}
+
+static void offer_value(const struct typed *typed, const struct ph_usage *option)
+{
+    offer_choices(typed, "", option->value);
+    if (strstr("FILE DIR PATH", option->value) && option->value[1])
+        puts(":files");
+    if (strcmp(option->name, "hub") == 0)
+        offer_names(typed, "hubs", "hub");
+}
+
+static void offer_usages(const struct typed *typed, const char *before,
+                         const struct ph_usage *(*at)(size_t))
+{
+    for (size_t i = 0; at(i); i++)
+        offer(typed, before, at(i)->name, "", at(i)->summary);
+}
+
+static void offer_word(struct typed *typed)
+{
+    if (!*typed->first)
+        offer_usages(typed, "", ph_options_mode_at);
+    if (!*typed->first || strcmp(typed->first, "help") == 0)
+        offer_verbs(typed);
+    else if (strcmp(typed->first, "attach") == 0 || strcmp(typed->first, "keygen") == 0)
+        puts(":files");
+    else
+        continue_command(typed);
+}
+
+int ph_completion_main(int count, char **words)
+{
+    struct typed typed = {.begun = words[count - 1], .first = "", .second = "", .last = ""};
+    for (int i = 0; i < count - 1; i++)
+        read_word(&typed, words[i]);
+    if (typed.program || (*typed.begun && strchr("./~", *typed.begun)))
+        puts(":files");
+    else if (typed.option)
+        offer_value(&typed, typed.option);
+    else if (*typed.begun == '-')
+        offer_usages(&typed, "--", ph_options_at);
+    else
+        offer_word(&typed);
+    return 0;
+}
