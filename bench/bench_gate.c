@@ -34,13 +34,6 @@ static void ignore_hook(void *context, const struct ph_hook_request *request)
     (void)request;
 }
 
-static void ignore_work(void *context, enum ph_work work, uint64_t amount)
-{
-    (void)context;
-    (void)work;
-    (void)amount;
-}
-
 static void ignore_record(void *context, const struct ph_record *record)
 {
     (void)context;
@@ -51,7 +44,6 @@ static const struct ph_exec_port exec_port = {
     .lease = ignore_lease,
     .hook = ignore_hook,
 };
-static const struct ph_work_port work_port = {.submit = ignore_work};
 static const struct ph_link_port link_port = {0}; /* a hub without links never calls it */
 static const struct ph_trace_port trace_port = {.record = ignore_record};
 
@@ -62,7 +54,7 @@ static struct ph_hub *create_hub(const struct ph_bench_setup *bench)
         .ports =
             {
                 .exec = &exec_port,
-                .work = &work_port,
+
                 .link = &link_port,
                 .trace = &trace_port,
             },

@@ -34,6 +34,14 @@ void *ph_alloc(size_t bytes)
     return memory;
 }
 
+void *ph_alloc_lines(size_t bytes)
+{
+    void *memory = aligned_alloc(PH_CACHE_LINE, bytes);
+    if (!memory)
+        out_of_memory(bytes);
+    return memset(memory, 0, bytes);
+}
+
 void *ph_realloc(void *old, size_t bytes)
 {
     void *memory = realloc(old, bytes ? bytes : 1);

@@ -14,6 +14,9 @@
 /* Zeroed memory, to be freed with ph_free. Aborts with a message if there is none. */
 void *ph_alloc(size_t bytes) __attribute__((malloc, returns_nonnull));
 
+/* The same for whole cache lines, at the beginning of one. */
+void *ph_alloc_lines(size_t bytes) __attribute__((malloc, returns_nonnull));
+
 /* Changes the size of a block. New bytes are not zeroed. `old` may be NULL. Aborts as ph_alloc. */
 void *ph_realloc(void *old, size_t bytes) __attribute__((returns_nonnull));
 

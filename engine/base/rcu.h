@@ -21,8 +21,7 @@
 void ph_rcu_enter(void);
 void ph_rcu_exit(void);
 
-/* Any thread: registers the calling thread with liburcu, if it is not yet. Needed before a thread
- * uses a hash table of liburcu outside of a read section. */
+/* Any thread: registers the calling thread with liburcu, if it is not yet. */
 void ph_rcu_join_thread(void);
 void ph_rcu_leave_thread(void);
 

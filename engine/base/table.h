@@ -1,34 +1,53 @@
 /*
- * The lock-free hash tables of children and directory entries (liburcu's rculfhash), and how they
- * grow.
+ * A hash table of records by id, with one writer and readers that never wait: that of the registry
+ * and of the directory.
  *
- * A table does not grow by itself, because that would happen within a step of a hub and delay it.
- * The hub's actor asks ph_table_wanted which size the table should have. A worker of the user lane
- * then calls ph_table_grow, while all other threads continue to use the table.
+ * A bucket is one cache line with five records and their hashes, so a lookup reads one line of the
+ * table and then only the record that it wants. A full bucket counts the records that have passed
+ * it on their way to a later one. So a removal leaves no tombstone, and no record ever changes its
+ * slot under the eyes of a reader.
+ *
+ * The table grows in pieces (extendible hashing): the top bits of a hash choose a segment of at
+ * most 64 KiB. The writer copies a full segment into a larger one or into two, and frees it after a
+ * grace period. No call copies more than that and the index of segments. A table never shrinks.
+ *
+ * Ids are hashed by XXH3 with a secret, so that nobody outside can choose ids that collide.
  */
 #ifndef PH_ENGINE_BASE_TABLE_H
 #define PH_ENGINE_BASE_TABLE_H
 
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stddef.h>
-
-#include "engine/base/rcu.h"
-
-#include <urcu/rculfhash.h>
+#include <stdint.h>
 
 struct ph_table {
-    struct cds_lfht *nodes;
-    _Atomic size_t buckets;
+    _Atomic(struct ph_table_index *) index;
+    uint64_t secret;
+    size_t length_at, id_at;
 };
 
-/* The calling thread must be registered (ph_rcu_join_thread). */
-void ph_table_init(struct ph_table *);
+/* Each record has its id at the offset `id_at`, and the id's length as a byte at `length_at`. */
+void ph_table_init(struct ph_table *, uint64_t secret, size_t length_at, size_t id_at);
+/* Nobody uses it any more. The records stay the caller's. */
+void ph_table_fini(struct ph_table *);
 
-/* Hub's actor: the number of buckets that the table should grow to for so many entries; 0: it is
- * large enough. */
-size_t ph_table_wanted(struct ph_table *, size_t entries);
+/* The writer, or any thread in a read section: the record with that id, or NULL. */
+void *ph_table_find_rcu(const struct ph_table *, const char *id, size_t length);
+/* The same threads: begins to load the bucket of an id that will be looked up soon. */
+void ph_table_prefetch_rcu(const struct ph_table *, const char *id, size_t length);
 
-/* A worker of the user lane, outside of read sections. */
-void ph_table_grow(struct ph_table *, size_t buckets);
+/* In one read section: walks the records, from a zeroed cursor until NULL. Each one that stays is
+ * seen once; those that are added or removed meanwhile may be seen or not. */
+struct ph_table_cursor {
+    const struct ph_table_index *index;
+    size_t segment, bucket, slot;
+};
+void *ph_table_next_rcu(const struct ph_table *, struct ph_table_cursor *);
+
+/* The writer: adds a complete record. False: its id is taken. */
+bool ph_table_add(struct ph_table *, void *record);
+/* The writer: removes a record of the table. Readers may have it until a grace period is over. */
+void ph_table_remove(struct ph_table *, const void *record);
 
 #endif

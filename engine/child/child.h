@@ -16,7 +16,6 @@
 #include "engine/base/rcu.h"
 #include "engine/child/kind.h"
 #include "engine/prochub.h"
-#include <urcu/rculfhash.h>
 
 struct ph_supervision;
 struct ph_child_report;
@@ -76,7 +75,6 @@ enum ph_child_past { PH_CHILD_STOPPED = PH_STATES, PH_CHILD_DONE };
 
 struct ph_child {
     /* 1. Constant while the child is published. */
-    struct cds_lfht_node node;
     struct ph_child_host *host;
     const struct ph_kind *kind;
     struct ph_entry *entry; /* Entry in the hub's directory, or NULL. Only for the hub's actor. */

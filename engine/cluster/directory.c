@@ -5,8 +5,6 @@
 
 #include <string.h>
 
-#include <xxhash.h>
-
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/limits.h"
@@ -28,19 +26,13 @@ struct garbage {
     } items[GARBAGE_ITEMS];
 };
 
-struct key {
-    const char *id;
-    size_t length;
-};
-
 /* ---- Creation and removal -------------------------------------------------------------------- */
 
 struct ph_directory *ph_directory_create(uint64_t secret)
 {
-    ph_rcu_join_thread();
     struct ph_directory *directory = ph_alloc(sizeof *directory);
-    directory->secret = secret;
-    ph_table_init(&directory->table);
+    ph_table_init(&directory->table, secret, offsetof(struct ph_entry, id_length),
+                  offsetof(struct ph_entry, id));
     directory->tombstones_last = &directory->tombstones;
     return directory;
 }
@@ -112,10 +104,7 @@ void ph_directory_label(struct ph_directory *directory, struct ph_entry *entry,
 static void free_entry(struct ph_directory *directory, struct ph_entry *entry)
 {
     struct ph_placement *placement = ph_entry_first_rcu(entry);
-    ph_rcu_enter();
-    int rc = cds_lfht_del(directory->table.nodes, &entry->node);
-    ph_rcu_exit();
-    ph_assert(rc == 0);
+    ph_table_remove(&directory->table, entry);
     while (placement) {
         struct ph_placement *next = ph_placement_next_rcu(placement);
         discard(directory, placement, free_placement);
@@ -136,7 +125,6 @@ void ph_directory_destroy(struct ph_directory *directory)
 {
     if (!directory)
         return;
-    ph_rcu_join_thread();
     for (size_t i = 0; i < directory->all_count; i++)
         free_entry(directory, *ph_directory_slot(directory, i));
     while (directory->log_first) {
@@ -146,7 +134,7 @@ void ph_directory_destroy(struct ph_directory *directory)
     }
     ph_directory_reclaim(directory);
     ph_rcu_barrier();
-    cds_lfht_destroy(directory->table.nodes, NULL);
+    ph_table_fini(&directory->table);
     for (size_t i = 0; i < PH_DIRECTORY_CHUNKS; i++)
         ph_free(directory->chunks[i]);
     ph_free(directory);
@@ -154,38 +142,17 @@ void ph_directory_destroy(struct ph_directory *directory)
 
 /* ---- Reading ------------------------------------------------------------------------------- */
 
-static int matches(struct cds_lfht_node *node, const void *key_pointer)
-{
-    const struct key *key = key_pointer;
-    const struct ph_entry *entry = ph_container_of(node, struct ph_entry, node);
-    PH_TSAN_ACQUIRE(entry);
-    return entry->id_length == key->length && memcmp(entry->id, key->id, key->length) == 0;
-}
-
-static unsigned long hash_of(const struct ph_directory *directory, const char *id, size_t length)
-{
-    return (unsigned long)XXH3_64bits_withSeed(id, length, directory->secret);
-}
-
 struct ph_entry *ph_directory_find_rcu(const struct ph_directory *directory, const char *id,
                                        size_t length)
 {
-    struct key key = {.id = id, .length = length};
-    struct cds_lfht_iter iterator;
-    cds_lfht_lookup(directory->table.nodes, hash_of(directory, id, length), matches, &key,
-                    &iterator);
-    struct cds_lfht_node *node = cds_lfht_iter_get_node(&iterator);
-    return node ? ph_container_of(node, struct ph_entry, node) : NULL;
+    return ph_table_find_rcu(&directory->table, id, length);
 }
 
 void ph_directory_each_rcu(const struct ph_directory *directory,
                            bool (*fn)(void *arg, struct ph_entry *), void *arg)
 {
-    struct cds_lfht_iter iterator;
-    struct cds_lfht_node *node;
-    cds_lfht_for_each (directory->table.nodes, &iterator, node) {
-        struct ph_entry *entry = ph_container_of(node, struct ph_entry, node);
-        PH_TSAN_ACQUIRE(entry);
+    struct ph_table_cursor cursor = {0};
+    for (struct ph_entry *entry; (entry = ph_table_next_rcu(&directory->table, &cursor));) {
         if (ph_entry_spec_rcu(entry) && !fn(arg, entry))
             return;
     }
@@ -233,7 +200,8 @@ static void forget(struct ph_directory *directory, struct ph_entry *entry)
 /* Changes a figure that only the hub's actor writes. Relaxed, because it orders nothing. */
 static void add(_Atomic uint64_t *count, int64_t difference)
 {
-    atomic_fetch_add_explicit(count, (uint64_t)difference, memory_order_relaxed);
+    uint64_t before = atomic_load_explicit(count, memory_order_relaxed);
+    atomic_store_explicit(count, before + (uint64_t)difference, memory_order_relaxed);
 }
 
 struct ph_entry *ph_directory_make(struct ph_directory *directory, const char *id, size_t length)
@@ -251,26 +219,15 @@ struct ph_entry *ph_directory_make(struct ph_directory *directory, const char *i
     memcpy(entry->id, id, length);
     entry->hash = ph_name_hash(id, length);
     entry->shown = PH_STATES;
-    struct key key = {.id = id, .length = length};
-    cds_lfht_node_init(&entry->node);
-    PH_TSAN_RELEASE(entry);
-    ph_rcu_enter();
-    cds_lfht_add_unique(directory->table.nodes, hash_of(directory, id, length), matches, &key,
-                        &entry->node);
-    ph_rcu_exit();
+    ph_table_add(&directory->table, entry);
     remember(directory, entry);
     add(&directory->entries, 1);
     return entry;
 }
 
-size_t ph_directory_wanted(const struct ph_directory *directory, size_t entries)
+void ph_directory_prefetch(const struct ph_directory *directory, const char *id, size_t length)
 {
-    return ph_table_wanted(&((struct ph_directory *)(uintptr_t)directory)->table, entries);
-}
-
-void ph_directory_grow(struct ph_directory *directory, size_t buckets)
-{
-    ph_table_grow(&directory->table, buckets);
+    ph_table_prefetch_rcu(&directory->table, id, length);
 }
 
 unsigned ph_directory_walk(struct ph_directory *directory, struct ph_cursor *cursor,

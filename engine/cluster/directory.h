@@ -140,10 +140,8 @@ bool ph_directory_purge(struct ph_directory *, uint64_t before_ms, unsigned limi
 /* At the end of a step: frees what was removed, after a grace period. */
 void ph_directory_reclaim(struct ph_directory *);
 
-/* The number of buckets that the hash table should grow to; 0: none. ph_directory_grow does that,
- * on a worker. */
-size_t ph_directory_wanted(const struct ph_directory *, size_t entries);
-void ph_directory_grow(struct ph_directory *, size_t buckets);
+/* That id will be looked up soon. */
+void ph_directory_prefetch(const struct ph_directory *, const char *id, size_t length);
 
 /* Walks all entries in slices: returns up to `limit` of them, in no order; fewer mean that the walk
  * is over. Entries that exist during the whole walk are seen at least once; others may be missed.

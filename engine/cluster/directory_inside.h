@@ -30,7 +30,6 @@ enum {
  * each member. */
 struct ph_directory {
     struct ph_table table;
-    uint64_t secret;
     struct ph_entry **chunks[PH_DIRECTORY_CHUNKS]; /* all entries, see ph_directory_slot */
     size_t all_count;
     _Atomic uint64_t wanted, entries;

@@ -18,7 +18,6 @@
 #include "engine/cluster/placed.h"
 #include "engine/cluster/rendezvous.h"
 #include "engine/prochub.h"
-#include <urcu/rculfhash.h>
 
 struct ph_child;
 struct ph_entry;
@@ -42,7 +41,6 @@ static inline int ph_version_compare(struct ph_version a, struct ph_version b)
 struct ph_entry {
     /* By directory.c: the id, intent and placements. Written by the hub's actor, read by any
      * thread. */
-    struct cds_lfht_node node;
     uint64_t hash; /* hash of the id, the same on each node: for placement and buckets */
     _Atomic(struct ph_spec *) spec;            /* the spec to run; NULL: stopped */
     _Atomic(struct ph_spec *) labeled;         /* the spec with changed labels, see labels.h */

@@ -538,7 +538,7 @@ void ph_mail_begin_grace(struct ph_hub *hub)
         return;
     cluster->mail.parted = cluster->mail.parting;
     cluster->mail.parting = NULL;
-    hub->ports.work->submit(hub->ports.context, PH_WORK_GRACE, 0);
+    hub->ports.work->await_grace(hub->ports.context);
 }
 
 static void release_all(struct ph_hub *hub, struct ph_child *child)

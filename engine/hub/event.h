@@ -186,7 +186,6 @@ struct ph_event {
             struct ph_journal_mark done; /* the newest call that is done */
             uint64_t bytes;              /* present size of the journal */
         } journal;
-        enum ph_work work;
         ph_inspect_fn inspect;
     };
 };

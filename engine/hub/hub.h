@@ -95,8 +95,6 @@ struct ph_hub {
     bool gate_fell; /* the gate's level fell in this step */
     _Atomic uint64_t *restart_slot_us; /* time of the next free restart, for the restart rate */
     _Atomic uint64_t own_slot_us;      /* the same, for a hub that shares it with no other */
-    bool growing;                      /* a worker is growing the registry's table */
-    bool directory_growing;            /* a worker is growing the directory's table */
     struct ph_hub_timer shutdown_timer;
     struct ph_op *shutdown; /* op of the request that stops the hub */
     bool stepping, stopping, stopped;

@@ -44,15 +44,9 @@ struct ph_exec_port {
                    struct ph_hook_task *); /* the hub does not need the answer any more */
 };
 
-enum ph_work {
-    PH_WORK_GROW, /* grow the registry's table to `amount` buckets */
-    PH_WORK_GROW_DIRECTORY,
-    PH_WORK_GRACE, /* wait until no thread reads objects that were removed before */
-};
-
-/* Long work for a worker of the user lane. The answer is one WORK_DONE of that type. */
+/* Long work for a worker of the user lane. The answer is one WORK_DONE. */
 struct ph_work_port {
-    void (*submit)(void *context, enum ph_work, uint64_t amount);
+    void (*await_grace)(void *context); /* until no thread reads objects that were removed before */
 };
 
 /* Other nodes of this hub: as struct ph_links_port, which gets the hub's name, too. Not used if the

@@ -1,10 +1,4 @@
-/* The registry. The annotations tell ThreadSanitizer that a child is complete before others find
- * it. */
 #include "engine/hub/registry.h"
-
-#include <string.h>
-
-#include <xxhash.h>
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
@@ -13,37 +7,16 @@
 
 struct ph_registry {
     struct ph_table table;
-    uint64_t secret;
     _Atomic bool open; /* a step of the hub is running */
     _Atomic uint64_t stray_writes;
     struct ph_child *retracted; /* children released since the last ph_registry_reclaim */
 };
 
-/* An id, as the table passes it to `matches`. */
-struct key {
-    const char *id;
-    size_t length;
-};
-
-static int matches(struct cds_lfht_node *node, const void *key_pointer)
-{
-    const struct key *key = key_pointer;
-    const struct ph_child *child = ph_container_of(node, struct ph_child, node);
-    PH_TSAN_ACQUIRE(child);
-    return child->id_length == key->length && memcmp(child->id, key->id, key->length) == 0;
-}
-
-static unsigned long hash_of(const struct ph_registry *registry, const char *id, size_t length)
-{
-    return (unsigned long)XXH3_64bits_withSeed(id, length, registry->secret);
-}
-
 struct ph_registry *ph_registry_create(uint64_t secret)
 {
-    ph_rcu_join_thread();
     struct ph_registry *registry = ph_alloc(sizeof *registry);
-    registry->secret = secret;
-    ph_table_init(&registry->table);
+    ph_table_init(&registry->table, secret, offsetof(struct ph_child, id_length),
+                  offsetof(struct ph_child, id));
     return registry;
 }
 
@@ -51,57 +24,39 @@ void ph_registry_destroy(struct ph_registry *registry)
 {
     if (!registry)
         return;
-    ph_rcu_join_thread();
-    ph_registry_open(registry);
-    struct cds_lfht_iter iterator;
-    struct cds_lfht_node *node;
-    ph_rcu_enter();
-    cds_lfht_for_each (registry->table.nodes, &iterator, node) {
-        PH_TSAN_ACQUIRE(node);
-        ph_registry_retract(registry, ph_container_of(node, struct ph_child, node));
-    }
-    ph_rcu_exit();
+    struct ph_table_cursor cursor = {0};
+    for (struct ph_child *child; (child = ph_table_next_rcu(&registry->table, &cursor));)
+        ph_registry_release(registry, child);
     ph_registry_reclaim(registry);
     ph_rcu_barrier();
-    cds_lfht_destroy(registry->table.nodes, NULL);
+    ph_table_fini(&registry->table);
     ph_free(registry);
 }
 
-static struct ph_child *find(const struct ph_registry *registry, const char *id, size_t length)
+void ph_registry_prefetch(const struct ph_registry *registry, const char *id, size_t length)
 {
-    struct key key = {.id = id, .length = length};
-    struct cds_lfht_iter iterator;
-    cds_lfht_lookup(registry->table.nodes, hash_of(registry, id, length), matches, &key, &iterator);
-    struct cds_lfht_node *node = cds_lfht_iter_get_node(&iterator);
-    if (!node)
-        return NULL;
-    struct ph_child *child = ph_container_of(node, struct ph_child, node);
-    PH_TSAN_ACQUIRE(child);
-    return child;
+    ph_table_prefetch_rcu(&registry->table, id, length);
 }
 
 struct ph_child *ph_registry_find_rcu(const struct ph_registry *registry, const char *id,
                                       size_t length)
 {
-    struct ph_child *child = find(registry, id, length);
+    struct ph_child *child = ph_table_find_rcu(&registry->table, id, length);
     return child && !ph_child_is_past(child) ? child : NULL;
 }
 
 struct ph_child *ph_registry_find_past_rcu(const struct ph_registry *registry, const char *id,
                                            size_t length)
 {
-    struct ph_child *child = find(registry, id, length);
+    struct ph_child *child = ph_table_find_rcu(&registry->table, id, length);
     return child && ph_child_is_past(child) ? child : NULL;
 }
 
 static void each(const struct ph_registry *registry, bool past,
                  bool (*fn)(void *arg, struct ph_child *), void *arg)
 {
-    struct cds_lfht_iter iterator;
-    struct cds_lfht_node *node;
-    cds_lfht_for_each (registry->table.nodes, &iterator, node) {
-        struct ph_child *child = ph_container_of(node, struct ph_child, node);
-        PH_TSAN_ACQUIRE(child);
+    struct ph_table_cursor cursor = {0};
+    for (struct ph_child *child; (child = ph_table_next_rcu(&registry->table, &cursor));) {
         if (ph_child_is_past(child) == past && !fn(arg, child))
             return;
     }
@@ -128,24 +83,13 @@ static void note_write(struct ph_registry *registry)
 int ph_registry_publish(struct ph_registry *registry, struct ph_child *child)
 {
     note_write(registry);
-    struct key key = {.id = child->id, .length = child->id_length};
-    cds_lfht_node_init(&child->node);
-    PH_TSAN_RELEASE(child);
-    ph_rcu_enter();
-    struct cds_lfht_node *there =
-        cds_lfht_add_unique(registry->table.nodes, hash_of(registry, child->id, child->id_length),
-                            matches, &key, &child->node);
-    ph_rcu_exit();
-    return there == &child->node ? 0 : PH_EEXISTS;
+    return ph_table_add(&registry->table, child) ? 0 : PH_EEXISTS;
 }
 
 void ph_registry_remove(struct ph_registry *registry, struct ph_child *child)
 {
     note_write(registry);
-    ph_rcu_enter();
-    int rc = cds_lfht_del(registry->table.nodes, &child->node);
-    ph_rcu_exit();
-    ph_assert(rc == 0);
+    ph_table_remove(&registry->table, child);
 }
 
 void ph_registry_release(struct ph_registry *registry, struct ph_child *child)
@@ -183,16 +127,6 @@ void ph_registry_reclaim(struct ph_registry *registry)
     for (struct ph_child *child = first; child; child = child->next_retracted)
         PH_TSAN_RELEASE(child);
     ph_rcu_call(&first->rcu, reclaim);
-}
-
-size_t ph_registry_wanted(const struct ph_registry *registry, size_t children)
-{
-    return ph_table_wanted(&((struct ph_registry *)(uintptr_t)registry)->table, children);
-}
-
-void ph_registry_grow(struct ph_registry *registry, size_t buckets)
-{
-    ph_table_grow(&registry->table, buckets);
 }
 
 void ph_registry_open(struct ph_registry *registry)

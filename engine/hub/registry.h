@@ -1,16 +1,10 @@
 /*
- * The registry of a hub: a hash table from child ids to children (liburcu's cds_lfht).
+ * The registry of a hub: a hash table from child ids to children (engine/base/table.h).
  *
  * The hub's actor writes, within a step. Any thread may read within a read section, and never
  * waits. A child is published once and removed once. In between its id, host and kind are constant,
  * and only the atomic fields of group 2 in struct ph_child change. Removed children are freed in
  * batches, each after one grace period.
- *
- * The hub decides when the table grows, because the automatic growth of liburcu 0.13 can stop for
- * ever. A worker of the user lane then does it.
- *
- * Ids are hashed by XXH3 with a secret of the process, so that nobody outside can choose ids that
- * collide.
  */
 #ifndef PH_ENGINE_HUB_REGISTRY_H
 #define PH_ENGINE_HUB_REGISTRY_H
@@ -59,11 +53,8 @@ void ph_registry_release(struct ph_registry *, struct ph_child *);
  * Costs nothing if there are none. */
 void ph_registry_reclaim(struct ph_registry *);
 
-/* The number of buckets to which the table should grow; 0: it is large enough. */
-size_t ph_registry_wanted(const struct ph_registry *, size_t children);
-
-/* A worker of the user lane, outside of read sections: grows the table while others use it. */
-void ph_registry_grow(struct ph_registry *, size_t buckets);
+/* Hub's actor: that id will be looked up soon. */
+void ph_registry_prefetch(const struct ph_registry *, const char *id, size_t length);
 
 /* For tests: writes outside of a step are counted. There must be none. */
 void ph_registry_open(struct ph_registry *);  /* begin of a step */

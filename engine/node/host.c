@@ -143,19 +143,12 @@ int ph_wait_change(struct ph_hub *hub, uint64_t version, uint64_t timeout_ms,
 struct bulk {
     struct ph_actor actor;
     struct ph_host *host;
-    enum ph_work kind;
-    uint64_t amount;
 };
 
 static bool run_bulk(struct ph_actor *actor)
 {
     struct bulk *bulk = ph_container_of(actor, struct bulk, actor);
-    if (bulk->kind == PH_WORK_GROW)
-        ph_registry_grow(bulk->host->hub.registry, bulk->amount);
-    else if (bulk->kind == PH_WORK_GRACE)
-        ph_rcu_synchronize();
-    else
-        ph_directory_grow(bulk->host->hub.directory, bulk->amount);
+    ph_rcu_synchronize();
     ph_sched_kill(bulk->host->node->sched, actor);
     return false;
 }
@@ -164,7 +157,6 @@ static void finish_bulk(struct ph_actor *actor)
 {
     struct bulk *bulk = ph_container_of(actor, struct bulk, actor);
     struct ph_event *event = ph_event_create(PH_EVENT_WORK_DONE);
-    event->work = bulk->kind;
     ph_host_post_system(bulk->host, event);
     ph_host_put(bulk->host);
     ph_free(bulk);
@@ -176,20 +168,18 @@ static const struct ph_actor_class bulk_class = {
     .dead = finish_bulk,
 };
 
-static void submit_work(void *context, enum ph_work kind, uint64_t amount)
+static void await_grace(void *context)
 {
     struct ph_host *host = context;
     struct bulk *bulk = ph_alloc(sizeof *bulk);
     ph_actor_init(&bulk->actor, &bulk_class);
     bulk->host = host;
-    bulk->kind = kind;
-    bulk->amount = amount;
     ph_host_get(host);
     ph_sched_wake(host->node->sched, &bulk->actor);
 }
 
 static const struct ph_work_port work_port = {
-    .submit = submit_work,
+    .await_grace = await_grace,
 };
 
 static void link_send(void *context, uint64_t peer, enum ph_link_class class, struct ph_text *frame)
@@ -485,20 +475,13 @@ static struct ph_cluster_setup cluster_setup(const struct ph_host *host)
     };
 }
 
-/* The directory is made for the children that the hub has now: it grows by itself, but not within
- * the step that adopts them. */
 void ph_host_link(struct ph_host *host)
 {
     struct ph_event *event = ph_event_create(PH_EVENT_LINKED);
     struct ph_cluster_setup *setup = event->linked = ph_alloc(sizeof *setup);
-    struct ph_status status;
     *setup = cluster_setup(host);
     if (!host->directory) {
-        ph_status(&host->hub, &status);
         host->directory = ph_directory_create(ph_now_ns());
-        size_t buckets = ph_directory_wanted(host->directory, status.children);
-        if (buckets)
-            ph_directory_grow(host->directory, buckets);
         setup->began_ms = host->began_ms;
         setup->directory = host->directory;
     }

@@ -5,24 +5,18 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
-#include "engine/cluster/directory.h"
 #include "engine/node/host.h"
 #include "engine/node/node.h"
 
 /* The records of a journal, collected before they are posted. */
 struct reading {
     struct ph_queue events;
-    uint64_t bytes;
 };
-
-enum { ENTRY_BYTES = 50 /* typical size of a record */ };
 
 static void keep(struct reading *reading, struct ph_event *event, struct ph_text *bytes)
 {
-    if (bytes) {
-        reading->bytes += bytes->length;
+    if (bytes)
         event->journal.record = *bytes;
-    }
     ph_queue_push(&reading->events, &event->link);
 }
 
@@ -40,18 +34,10 @@ static void journal_flaw(void *arg, enum ph_journal_flaw flaw, struct ph_text *b
     keep(arg, event, bytes);
 }
 
-/* Makes the hash tables large enough, then posts the records. Otherwise the tables would be too
- * small while the records are handled, because they grow in the background. */
+/* The hub runs from its first event on, and must find its journal open then. */
 static void tell_read(struct ph_host *host, struct reading *reading)
 {
     struct ph_queue_node *node;
-    size_t entries = reading->bytes / ENTRY_BYTES;
-    size_t buckets = ph_directory_wanted(host->hub.directory, entries);
-    if (buckets)
-        ph_directory_grow(host->hub.directory, buckets);
-    buckets = ph_registry_wanted(host->hub.registry, entries);
-    if (buckets)
-        ph_registry_grow(host->hub.registry, buckets);
     while (ph_queue_pop(&reading->events, &node) == PH_QUEUE_OK)
         ph_host_post_system(host, ph_container_of(node, struct ph_event, link));
 }
@@ -71,7 +57,7 @@ int ph_host_read_journal(struct ph_host *host, struct ph_error *error)
 {
     if (!host->node->state)
         return 0;
-    struct reading reading = {.bytes = 0};
+    struct reading reading;
     const struct ph_journal_owner owner = {
         .reader = {.record = journal_read, .flaw = journal_flaw, .arg = &reading},
         .done = journal_done,

@@ -417,31 +417,16 @@ bool ph_hub_jobs_active(const struct ph_hub *hub)
     return hub->jobs.runnable || hub->jobs.parked;
 }
 
-static void maybe_grow(struct ph_hub *hub, size_t children)
+/* The memory loads the buckets of all ids of a slice at the same time. */
+static void prefetch_slice(struct ph_hub *hub, const struct ph_job *job)
 {
-    size_t buckets = hub->growing ? 0 : ph_registry_wanted(hub->registry, children);
-    if (!buckets)
-        return;
-    hub->growing = true;
-    hub->ports.work->submit(hub->ports.context, PH_WORK_GROW, buckets);
-}
-
-static void maybe_grow_directory(struct ph_hub *hub, size_t more)
-{
-    if (!hub->directory || hub->directory_growing)
-        return;
-    size_t buckets =
-        ph_directory_wanted(hub->directory, (size_t)ph_directory_entries(hub->directory) + more);
-    if (!buckets)
-        return;
-    hub->directory_growing = true;
-    hub->ports.work->submit(hub->ports.context, PH_WORK_GROW_DIRECTORY, buckets);
-}
-
-void ph_hub_grow_tables(struct ph_hub *hub)
-{
-    maybe_grow(hub, hub->snapshot.children);
-    maybe_grow_directory(hub, 0);
+    size_t cursor = job->cursor, length;
+    const char *id;
+    for (unsigned i = 0; i < PH_JOB_SLICE && (id = ph_ids_next(&job->ids, &cursor, &length)); i++) {
+        ph_registry_prefetch(hub->registry, id, length);
+        if (hub->directory)
+            ph_directory_prefetch(hub->directory, id, length);
+    }
 }
 
 static void run_slice(struct ph_hub *hub, struct ph_job *job)
@@ -469,14 +454,13 @@ static void run_slice(struct ph_hub *hub, struct ph_job *job)
 void ph_hub_jobs_run(struct ph_hub *hub)
 {
     struct ph_job *job = hub->jobs.runnable;
-    maybe_grow_directory(hub, 0);
     if (!ph_hub_jobs_runnable(hub))
         return;
     /* The job goes to the end of the list, so that jobs take turns. */
     ph_job_unlink(hub, job);
     ph_job_link(hub, job);
+    prefetch_slice(hub, job);
     run_slice(hub, job);
-    maybe_grow(hub, hub->snapshot.children);
 }
 
 /* ---- Requests ------------------------------------------------------------------------------ */
@@ -521,8 +505,6 @@ void ph_hub_on_start(struct ph_hub *hub, struct ph_event *event)
     job->cause = ph_hub_record(hub, "start", count == 1 ? first : "", 0, "%zu %s", count,
                                count == 1 ? "child" : "children");
     fire_with_ids(hub, PH_HOOK_PRE_CHILDREN_START, count, &job->ids);
-    maybe_grow(hub, hub->snapshot.children + count);
-    maybe_grow_directory(hub, count);
     begin_job(hub, job);
 }
 

@@ -16,8 +16,5 @@ void ph_hub_stop_all(struct ph_hub *);
 void ph_hub_jobs_fini(struct ph_hub *);
 
 bool ph_hub_jobs_active(const struct ph_hub *);
-/* Has tables grown that are too small. Needed in each step of a hub with a cluster, because other
- * nodes also send children and entries, without a request that says how many. */
-void ph_hub_grow_tables(struct ph_hub *);
 
 #endif

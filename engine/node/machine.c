@@ -194,11 +194,8 @@ static void on_note(struct ph_hub *hub, struct ph_event *event)
 
 static void on_work_done(struct ph_hub *hub, struct ph_event *event)
 {
-    if (event->work == PH_WORK_GROW)
-        hub->growing = false;
-    else if (event->work == PH_WORK_GROW_DIRECTORY)
-        hub->directory_growing = false;
-    else if (hub->cluster)
+    (void)event;
+    if (hub->cluster)
         hub->cluster->mail.fetching = true;
 }
 
@@ -348,8 +345,6 @@ void ph_hub_step(struct ph_hub *hub, struct ph_event *event)
     ph_cluster_end_step(hub);
     stop_in_order(hub);
     ph_hub_jobs_end(hub);
-    if (hub->cluster)
-        ph_hub_grow_tables(hub);
     check_stopped(hub);
     ph_registry_reclaim(hub->registry);
     ph_registry_close(hub->registry);

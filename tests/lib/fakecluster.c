@@ -369,19 +369,13 @@ static const struct ph_kind *kind_of(const struct ph_spec *spec)
 
 /* ---- Bulk work ----------------------------------------------------------------------------- */
 
-static void port_submit(void *context, enum ph_work work, uint64_t amount)
+static void await_grace(void *context)
 {
     struct fc_node *node = context;
-    struct ph_event *event = ph_event_create(PH_EVENT_WORK_DONE);
-    event->work = work;
-    if (work == PH_WORK_GROW)
-        ph_registry_grow(node->fake.hub.registry, amount);
-    else if (work == PH_WORK_GROW_DIRECTORY)
-        ph_directory_grow(node->directory, amount);
-    fc_post_event(&node->fake.hub, event);
+    fc_post_event(&node->fake.hub, ph_event_create(PH_EVENT_WORK_DONE));
 }
 
-static const struct ph_work_port work_port = {.submit = port_submit};
+static const struct ph_work_port work_port = {.await_grace = await_grace};
 
 /* ---- The journal --------------------------------------------------------------------------- */
 

@@ -68,16 +68,6 @@ static const struct ph_exec_port exec_port = {
     .hook = port_hook,
 };
 
-static void port_submit(void *context, enum ph_work work, uint64_t amount)
-{
-    struct fake_hub *fake = context;
-    (void)work;
-    add_call(fake, FAKE_GROW, "", amount);
-    fake->grow_to = amount;
-}
-
-static const struct ph_work_port work_port = {.submit = port_submit};
-
 static void port_send(void *context, uint64_t peer, enum ph_link_class class, struct ph_text *frame)
 {
     (void)class;
@@ -216,7 +206,7 @@ struct fake_hub *fake_create(const char *options, uint64_t seed)
         .ports =
             {
                 .exec = &exec_port,
-                .work = &work_port,
+
                 .link = &link_port,
                 .trace = &fake_trace_port,
                 .context = fake,
@@ -486,24 +476,11 @@ void fake_hook_done(struct fake_hub *fake, uint64_t handler, int code, struct ph
 
 /* ---- Time and work ------------------------------------------------------------------------- */
 
-/* Grows the registry's table when the hub asked for it. */
-static void do_grow(struct fake_hub *fake)
-{
-    uint64_t buckets = fake->grow_to;
-    if (!buckets)
-        return;
-    fake->grow_to = 0;
-    ph_registry_grow(fake->hub.registry, buckets);
-    fake_submit(fake, ph_event_create(PH_EVENT_WORK_DONE));
-}
-
 void fake_work(struct fake_hub *fake)
 {
-    do_grow(fake);
     while (ph_hub_has_work(&fake->hub, fake->now_ms)) {
         ph_hub_work(&fake->hub, fake->now_ms);
         ph_hub_end_batch(&fake->hub);
-        do_grow(fake);
     }
 }
 

@@ -21,10 +21,6 @@ struct waiting {
 
 void ph_rcu_join_thread(void)
 {
-    static bool joined;
-    if (!joined)
-        urcu_memb_register_thread(); /* the hash tables look at their own readers */
-    joined = true;
 }
 
 void ph_rcu_leave_thread(void)

@@ -175,7 +175,6 @@ static void readers_see_only_whole_entries(void **state)
                 specs[i] = ph_spec_create();
                 assert_int_equal(ph_spec_set(specs[i], "module", "counter", NULL), 0);
             }
-            ph_directory_grow(arena.directory, (size_t)512 << (round / (ROUNDS / 4)));
         }
     }
     atomic_store_explicit(&arena.stop, true, memory_order_relaxed);

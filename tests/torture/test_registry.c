@@ -18,7 +18,7 @@ enum { ROUNDS = 20000 };
 #else
 enum { ROUNDS = 150000 };
 #endif
-enum { IDS = 3000, READERS = 3, FRESH = 0x600d600d, FREED = 0x0bad0bad };
+enum { IDS = 12000, READERS = 3, FRESH = 0x600d600d, FREED = 0x0bad0bad };
 
 /* The tail of a child: what a reader may see of it. */
 struct tail {
@@ -162,15 +162,6 @@ static unsigned long step(struct arena *arena, struct ph_prng *prng, struct ph_c
     return created;
 }
 
-static void *grower_main(void *arg)
-{
-    struct arena *arena = arg;
-    for (size_t buckets = 512; buckets <= 8192; buckets *= 2)
-        ph_registry_grow(arena->registry, buckets);
-    ph_thread_leave();
-    return NULL;
-}
-
 static struct ph_spec *some_spec(void)
 {
     struct ph_spec *spec = ph_spec_create();
@@ -187,20 +178,17 @@ static void readers_see_only_whole_and_living_children(void **state)
     struct ph_child **children = test_calloc(IDS, sizeof *children);
     struct ph_spec *spec = some_spec();
     struct ph_prng prng;
-    pthread_t readers[READERS], grower;
+    pthread_t readers[READERS];
     unsigned long created = 0;
     ph_prng_init(&prng, 42);
     for (unsigned i = 0; i < READERS; i++)
         assert_int_equal(pthread_create(&readers[i], NULL, reader_main, &arena), 0);
     for (unsigned i = 0; i < ROUNDS / 8; i++) {
-        if (i == ROUNDS / 16)
-            assert_int_equal(pthread_create(&grower, NULL, grower_main, &arena), 0);
         created += step(&arena, &prng, children, spec);
     }
     atomic_store_explicit(&arena.stop, true, memory_order_relaxed);
     for (unsigned i = 0; i < READERS; i++)
         pthread_join(readers[i], NULL);
-    pthread_join(grower, NULL);
     assert_int_equal(ph_registry_stray_writes(arena.registry), 0);
     ph_registry_destroy(arena.registry);
     assert_int_equal(arena.wrong_id, 0);
@@ -245,27 +233,12 @@ static void write_outside_a_step_is_counted(void **state)
     ph_spec_put(spec);
 }
 
-/* The table wants to grow when it gets dense, to a power of two, and has a largest size. */
-static void table_wants_to_grow_in_time(void **state)
-{
-    (void)state;
-    struct ph_registry *registry = ph_registry_create(1);
-    assert_int_equal(ph_registry_wanted(registry, 100), 0);
-    size_t wanted = ph_registry_wanted(registry, 1000);
-    assert_true(wanted >= 1000 && (wanted & (wanted - 1)) == 0);
-    ph_registry_grow(registry, wanted);
-    assert_int_equal(ph_registry_wanted(registry, 1000), 0);
-    assert_int_equal(ph_registry_wanted(registry, 100000000), 1 << 22);
-    ph_registry_destroy(registry);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(readers_see_only_whole_and_living_children),
         cmocka_unit_test(id_is_published_once),
         cmocka_unit_test(write_outside_a_step_is_counted),
-        cmocka_unit_test(table_wants_to_grow_in_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
