@@ -182,33 +182,6 @@ static const struct ph_work_port work_port = {
     .await_grace = await_grace,
 };
 
-static void link_send(void *context, uint64_t peer, enum ph_link_class class, struct ph_text *frame)
-{
-    struct ph_host *host = context;
-    const struct ph_links_port_binding *links = &host->node->links;
-    links->port->send(links->context, peer, host->hub.name, class, frame);
-}
-
-static uint64_t link_room(void *context, uint64_t peer)
-{
-    struct ph_host *host = context;
-    const struct ph_links_port_binding *links = &host->node->links;
-    return links->port->room(links->context, peer);
-}
-
-static void link_reset(void *context, uint64_t peer)
-{
-    struct ph_host *host = context;
-    const struct ph_links_port_binding *links = &host->node->links;
-    links->port->reset(links->context, peer);
-}
-
-static const struct ph_link_port link_port = {
-    .send = link_send,
-    .room = link_room,
-    .reset = link_reset,
-};
-
 static void journal_call(void *context, enum ph_journal_verb verb, struct ph_journal_mark mark,
                          struct ph_text *record)
 {
@@ -348,6 +321,7 @@ static void end_batch(struct ph_host *host, bool changed)
     if (is_reading(host) && !host->hub.cluster->journal.restoring)
         end_reading(host);
     ph_hub_end_batch(&host->hub);
+    ph_host_send_held(host);
     if (news)
         ph_waitlist_wake(&host->changes);
 }
@@ -509,7 +483,7 @@ void ph_host_create(struct ph_node *node, const char *name, const struct ph_hub_
             {
                 .exec = &ph_host_exec_port,
                 .work = &work_port,
-                .link = &link_port,
+                .link = &ph_host_link_port,
                 .journal = &journal_port,
                 .trace = &trace_port,
                 .context = host,

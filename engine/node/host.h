@@ -23,6 +23,7 @@
 #include "engine/base/timer.h"
 #include "engine/base/waiter.h"
 #include "engine/hub/hub.h"
+#include "engine/node/host_link.h"
 #include "engine/node/stats.h"
 
 struct ph_looks;
@@ -55,6 +56,7 @@ struct ph_host {
     /* Set by the node. Called when the hub has ended, and before the host is freed. */
     void (*ended)(struct ph_host *);
     void (*freed)(struct ph_host *);
+    struct ph_held_frames held;
 };
 
 static inline struct ph_host *ph_host_of(const struct ph_hub *hub)

@@ -1,0 +1,45 @@
+#include "engine/node/host_link.h"
+
+#include "engine/node/node.h"
+
+void ph_host_send_held(struct ph_host *host)
+{
+    const struct ph_links_port_binding *links = &host->node->links;
+    struct ph_held_frames *held = &host->held;
+    for (struct ph_held_frame *frame = held->list; frame < held->list + held->count; frame++)
+        links->port->send(links->context, frame->peer, host->hub.name, frame->class, &frame->bytes);
+    held->count = held->bytes = 0;
+}
+
+static void link_send(void *context, uint64_t peer, enum ph_link_class class, struct ph_text *frame)
+{
+    struct ph_host *host = context;
+    struct ph_held_frames *held = &host->held;
+    held->bytes += frame->length;
+    held->list[held->count++] = (struct ph_held_frame){peer, class, ph_text_take(frame)};
+    if (class != PH_LINK_STREAM || held->count == PH_HELD_FRAMES || held->bytes >= PH_HELD_BYTES)
+        ph_host_send_held(host);
+}
+
+/* All that is held counts, as if it were for this peer. */
+static uint64_t link_room(void *context, uint64_t peer)
+{
+    struct ph_host *host = context;
+    const struct ph_links_port_binding *links = &host->node->links;
+    uint64_t room = links->port->room(links->context, peer);
+    return room > host->held.bytes ? room - host->held.bytes : 0;
+}
+
+static void link_reset(void *context, uint64_t peer)
+{
+    struct ph_host *host = context;
+    const struct ph_links_port_binding *links = &host->node->links;
+    ph_host_send_held(host);
+    links->port->reset(links->context, peer);
+}
+
+const struct ph_link_port ph_host_link_port = {
+    .send = link_send,
+    .room = link_room,
+    .reset = link_reset,
+};
