@@ -2,6 +2,7 @@
  * knows only the length, so that it can skip them. */
 #include "engine/base/pack.h"
 
+#include <endian.h>
 #include <string.h>
 
 /* The first byte of each type. Where it also contains a small value or length, this is the lowest
@@ -37,16 +38,16 @@ enum first {
 /* ---- The writer ----------------------------------------------------------------------------- */
 
 /* Appends a first byte and `width` bytes of a number, in big endian. */
-static void put(struct ph_text *out, unsigned first, uint64_t value, unsigned width)
+static inline void put(struct ph_text *out, unsigned first, uint64_t value, unsigned width)
 {
-    if (out->capacity - out->length < 2 + (size_t)width) /* spares most calls */
+    uint64_t big = htobe64(value);
+    if (__builtin_expect(out->capacity - out->length < 2 + (size_t)width, 0))
         ph_text_reserve(out, 1 + (size_t)width);
     char *at = out->data + out->length;
-    *at++ = (char)first;
-    while (width)
-        *at++ = (char)(value >> (8 * --width));
-    *at = '\0';
-    out->length = (size_t)(at - out->data);
+    out->length += 1 + (size_t)width;
+    at[0] = (char)first;
+    memcpy(at + 1, (const char *)&big + sizeof big - width, width);
+    at[1 + width] = '\0';
 }
 
 void ph_pack_nil(struct ph_text *out)
@@ -138,13 +139,18 @@ static unsigned take_first(struct ph_unpack *in)
 }
 
 /* Reads a number of `width` bytes in big endian. */
-static uint64_t take_number(struct ph_unpack *in, unsigned width)
+static inline uint64_t take_number(struct ph_unpack *in, unsigned width)
 {
     if (left(in) < width) {
         ph_unpack_fail(in);
         return 0;
     }
     uint64_t value = 0;
+    if (left(in) >= sizeof value) { /* one load, whatever the width */
+        memcpy(&value, in->at, sizeof value);
+        in->at += width;
+        return be64toh(value) >> (64 - 8 * width);
+    }
     for (unsigned i = 0; i < width; i++)
         value = value << 8 | *in->at++;
     return value;
@@ -319,6 +325,25 @@ void ph_unpack_skip(struct ph_unpack *in)
         if (shape.elements)
             waiting[++depth] = shape.elements;
     }
+}
+
+const char *ph_unpack_next_str(struct ph_unpack *in, size_t *length)
+{
+    while (left(in)) {
+        unsigned first = *in->at;
+        if (first <= FIX_STR) { /* small numbers and the heads of arrays and maps: one byte */
+            in->at++;
+        } else if (first >= UINT_8 && first <= UINT_64) {
+            take_bytes(in, 1 + (1U << (first - UINT_8)), SIZE_MAX, length);
+        } else if (first < NIL || (first >= STR_8 && first <= STR_32)) {
+            const char *text = ph_unpack_str(in, SIZE_MAX, length);
+            if (*length)
+                return text;
+        } else {
+            take_bytes(in, take_shape(in).bytes, SIZE_MAX, length);
+        }
+    }
+    return NULL;
 }
 
 int ph_unpack_end(const struct ph_unpack *in)

@@ -49,6 +49,9 @@ uint32_t ph_unpack_array(struct ph_unpack *, uint32_t max);
 bool ph_unpack_nil(struct ph_unpack *);
 /* Skips one value of any type, with at most PH_UNPACK_DEPTH_MAX levels of nesting. */
 void ph_unpack_skip(struct ph_unpack *);
+/* Skips to the next text that is not empty, at whatever depth, and reads it. NULL: there is none.
+ */
+const char *ph_unpack_next_str(struct ph_unpack *, size_t *length);
 /* Marks the input as broken. For values that can be read but make no sense. */
 void ph_unpack_fail(struct ph_unpack *);
 /* 0, or PH_EUSAGE if the input was broken or has bytes left. */

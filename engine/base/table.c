@@ -115,11 +115,22 @@ void *ph_table_find_rcu(const struct ph_table *table, const char *id, size_t len
     return find(table, hash_of(table, id, length), id, length);
 }
 
-void ph_table_prefetch_rcu(const struct ph_table *table, const char *id, size_t length)
+void ph_table_prefetch_rcu(const struct ph_table *table, const struct ph_ahead *ahead)
 {
     const struct ph_table_index *index = ph_rcu_load(&table->index);
-    uint32_t hash = hash_of(table, id, length);
-    __builtin_prefetch(&segment_of(index, hash)->buckets[home_of(index, hash)]);
+    const struct bucket *homes[PH_AHEAD_MAX];
+    uint32_t hashes[PH_AHEAD_MAX];
+    for (size_t i = 0; i < ahead->count; i++) {
+        hashes[i] = hash_of(table, ahead->ids[i], ahead->lengths[i]);
+        homes[i] = &segment_of(index, hashes[i])->buckets[home_of(index, hashes[i])];
+        __builtin_prefetch(homes[i]);
+    }
+    for (size_t i = 0; i < ahead->count; i++) {
+        unsigned slots = candidates(homes[i], hashes[i]);
+        const char *record = slots ? ph_rcu_load(&homes[i]->records[__builtin_ctz(slots)]) : NULL;
+        for (size_t at = 0; record && at <= table->id_at; at += PH_CACHE_LINE)
+            __builtin_prefetch(record + at);
+    }
 }
 
 static void advance(struct ph_table_cursor *cursor)

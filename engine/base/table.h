@@ -34,8 +34,18 @@ void ph_table_fini(struct ph_table *);
 
 /* The writer, or any thread in a read section: the record with that id, or NULL. */
 void *ph_table_find_rcu(const struct ph_table *, const char *id, size_t length);
-/* The same threads: begins to load the bucket of an id that will be looked up soon. */
-void ph_table_prefetch_rcu(const struct ph_table *, const char *id, size_t length);
+
+/* Ids that will be looked up soon. They are borrowed. */
+enum { PH_AHEAD_MAX = 64 };
+struct ph_ahead {
+    size_t count;
+    const char *ids[PH_AHEAD_MAX];
+    size_t lengths[PH_AHEAD_MAX];
+};
+
+/* The same threads: has the memory load their buckets, and then their records up to the id, all at
+ * the same time. One lookup after the other would wait for each. */
+void ph_table_prefetch_rcu(const struct ph_table *, const struct ph_ahead *);
 
 /* In one read section: walks the records, from a zeroed cursor until NULL. Each one that stays is
  * seen once; those that are added or removed meanwhile may be seen or not. */

@@ -21,12 +21,6 @@ void ph_text_reserve(struct ph_text *text, size_t more)
     text->capacity = capacity;
 }
 
-void ph_text_fini(struct ph_text *text)
-{
-    ph_free(text->data);
-    *text = (struct ph_text)PH_TEXT_INIT;
-}
-
 void ph_text_clear(struct ph_text *text)
 {
     text->length = 0;
@@ -237,7 +231,7 @@ static bool read_digits(const char **text, uint64_t max, uint64_t *value)
     uint64_t sum = 0;
     for (; *at >= '0' && *at <= '9'; at++) {
         uint64_t digit = (uint64_t)(*at - '0');
-        if (sum > max / 10 || sum * 10 > max - digit)
+        if (digit > max || sum > max / 10 || sum * 10 > max - digit)
             return false;
         sum = sum * 10 + digit;
     }

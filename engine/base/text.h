@@ -14,6 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "engine/base/alloc.h"
 #include "engine/base/units.h" /* for files that parse both numbers and units */
 
 struct ph_text {
@@ -28,7 +29,14 @@ struct ph_text {
         0            \
     }
 
-void ph_text_fini(struct ph_text *);
+/* Inline, because most texts of events and orders never get memory. */
+static inline void ph_text_fini(struct ph_text *text)
+{
+    if (text->data)
+        ph_free(text->data);
+    *text = PH_TEXT_INIT;
+}
+
 void ph_text_clear(struct ph_text *);            /* keeps the memory */
 const char *ph_text_str(const struct ph_text *); /* never NULL */
 struct ph_text ph_text_take(struct ph_text *);   /* moves the text out and leaves an empty one */

@@ -110,6 +110,23 @@ static bool is_for_us(const struct ph_hub *hub, const struct ph_member *member, 
     return member->connected && from == member->info.generation && to == hub->cluster->generation;
 }
 
+/* Nearly all texts of these frames are ids that their reader will look up. Another text does no
+ * harm, so the frame need not be understood here. */
+static void prefetch_ids(const struct ph_hub *hub, uint64_t type, struct ph_unpack frame)
+{
+    bool moves = type == PH_FRAME_MOVE_REQUESTS || type == PH_FRAME_MOVE_REPLIES;
+    if (!moves && type != PH_FRAME_INTENTS && type != PH_FRAME_PLACEMENTS)
+        return;
+    struct ph_ahead ahead;
+    ahead.count = 0;
+    while (ahead.count < PH_AHEAD_MAX &&
+           (ahead.ids[ahead.count] = ph_unpack_next_str(&frame, &ahead.lengths[ahead.count])))
+        ahead.count++;
+    ph_directory_prefetch(hub->directory, &ahead);
+    if (type != PH_FRAME_PLACEMENTS)
+        ph_registry_prefetch(hub->registry, &ahead);
+}
+
 void ph_cluster_on_frame(struct ph_hub *hub, struct ph_event *event)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -134,6 +151,7 @@ void ph_cluster_on_frame(struct ph_hub *hub, struct ph_event *event)
         return;
     }
     ph_session_heard(hub, member, from, clock);
+    prefetch_ids(hub, type, frame);
     readers[type](hub, member, &frame);
     if (ph_unpack_end(&frame) < 0)
         ph_cluster_count_refused(cluster);

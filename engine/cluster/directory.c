@@ -225,9 +225,9 @@ struct ph_entry *ph_directory_make(struct ph_directory *directory, const char *i
     return entry;
 }
 
-void ph_directory_prefetch(const struct ph_directory *directory, const char *id, size_t length)
+void ph_directory_prefetch(const struct ph_directory *directory, const struct ph_ahead *ahead)
 {
-    ph_table_prefetch_rcu(&directory->table, id, length);
+    ph_table_prefetch_rcu(&directory->table, ahead);
 }
 
 unsigned ph_directory_walk(struct ph_directory *directory, struct ph_cursor *cursor,

@@ -26,6 +26,7 @@
 
 #include "engine/base/limits.h"
 #include "engine/base/rcu.h"
+#include "engine/base/table.h"
 #include "engine/cluster/entry.h"
 #include "engine/cluster/rendezvous.h"
 #include "engine/prochub.h"
@@ -140,8 +141,8 @@ bool ph_directory_purge(struct ph_directory *, uint64_t before_ms, unsigned limi
 /* At the end of a step: frees what was removed, after a grace period. */
 void ph_directory_reclaim(struct ph_directory *);
 
-/* That id will be looked up soon. */
-void ph_directory_prefetch(const struct ph_directory *, const char *id, size_t length);
+/* These ids will be looked up soon. */
+void ph_directory_prefetch(const struct ph_directory *, const struct ph_ahead *);
 
 /* Walks all entries in slices: returns up to `limit` of them, in no order; fewer mean that the walk
  * is over. Entries that exist during the whole walk are seen at least once; others may be missed.

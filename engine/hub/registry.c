@@ -33,9 +33,9 @@ void ph_registry_destroy(struct ph_registry *registry)
     ph_free(registry);
 }
 
-void ph_registry_prefetch(const struct ph_registry *registry, const char *id, size_t length)
+void ph_registry_prefetch(const struct ph_registry *registry, const struct ph_ahead *ahead)
 {
-    ph_table_prefetch_rcu(&registry->table, id, length);
+    ph_table_prefetch_rcu(&registry->table, ahead);
 }
 
 struct ph_child *ph_registry_find_rcu(const struct ph_registry *registry, const char *id,

@@ -13,6 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "engine/base/table.h"
 #include "engine/child/child.h"
 
 struct ph_registry;
@@ -53,8 +54,8 @@ void ph_registry_release(struct ph_registry *, struct ph_child *);
  * Costs nothing if there are none. */
 void ph_registry_reclaim(struct ph_registry *);
 
-/* Hub's actor: that id will be looked up soon. */
-void ph_registry_prefetch(const struct ph_registry *, const char *id, size_t length);
+/* Hub's actor: these ids will be looked up soon. */
+void ph_registry_prefetch(const struct ph_registry *, const struct ph_ahead *);
 
 /* For tests: writes outside of a step are counted. There must be none. */
 void ph_registry_open(struct ph_registry *);  /* begin of a step */

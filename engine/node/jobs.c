@@ -417,16 +417,16 @@ bool ph_hub_jobs_active(const struct ph_hub *hub)
     return hub->jobs.runnable || hub->jobs.parked;
 }
 
-/* The memory loads the buckets of all ids of a slice at the same time. */
 static void prefetch_slice(struct ph_hub *hub, const struct ph_job *job)
 {
-    size_t cursor = job->cursor, length;
-    const char *id;
-    for (unsigned i = 0; i < PH_JOB_SLICE && (id = ph_ids_next(&job->ids, &cursor, &length)); i++) {
-        ph_registry_prefetch(hub->registry, id, length);
-        if (hub->directory)
-            ph_directory_prefetch(hub->directory, id, length);
-    }
+    _Static_assert((int)PH_JOB_SLICE <= (int)PH_AHEAD_MAX, "a slice is fetched at once");
+    struct ph_ahead ahead;
+    size_t cursor = job->cursor;
+    for (ahead.count = 0; ahead.count < PH_JOB_SLICE && cursor < job->ids.length; ahead.count++)
+        ahead.ids[ahead.count] = ph_ids_next(&job->ids, &cursor, &ahead.lengths[ahead.count]);
+    ph_registry_prefetch(hub->registry, &ahead);
+    if (hub->directory)
+        ph_directory_prefetch(hub->directory, &ahead);
 }
 
 static void run_slice(struct ph_hub *hub, struct ph_job *job)

@@ -315,9 +315,33 @@ static void random_bytes_are_read_within_bounds(void **state)
     }
 }
 
+/* The search for texts is not fooled by bytes inside other values, and ends where the input does.
+ */
+static void texts_are_found_at_any_depth(void **state)
+{
+    (void)state;
+    struct ph_text out = PH_TEXT_INIT;
+    ph_pack_array(&out, 300);
+    ph_pack_uint(&out, UINT64_C(0xa1a1a1a1a1a1a1a1));
+    ph_pack_bin(&out, "\xa1x", 2);
+    ph_pack_str(&out, "", 0);
+    ph_pack_bool(&out, true);
+    ph_pack_array(&out, 1);
+    ph_pack_str(&out, "id", 2);
+    for (size_t cut = 0, length; cut <= out.length; cut++) {
+        struct ph_unpack in;
+        ph_unpack_init(&in, out.data, cut);
+        assert_ptr_equal(ph_unpack_next_str(&in, &length),
+                         cut < out.length ? NULL : out.data + cut - 2);
+        assert_null(ph_unpack_next_str(&in, &length));
+    }
+    ph_text_fini(&out);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(texts_are_found_at_any_depth),
         cmocka_unit_test(numbers_are_those_of_libmsgpack),
         cmocka_unit_test(texts_and_arrays_are_those_of_libmsgpack),
         cmocka_unit_test(longer_forms_of_a_number_are_read),

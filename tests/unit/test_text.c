@@ -232,6 +232,7 @@ static void numbers_are_read(void **state)
     uint64_t value = 5;
     assert_true(ph_parse_uint("18446744073709551615", UINT64_MAX, &value));
     assert_true(value == UINT64_MAX);
+    assert_false(ph_parse_uint("6", 5, &value));
     assert_true(ph_parse_uint("0", 0, &value));
     assert_int_equal(value, 0);
     assert_true(ph_parse_uint("0010", 10, &value));
