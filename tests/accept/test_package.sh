@@ -6,7 +6,7 @@ source "$PH_SOURCE_DIR/tests/lib/e2e.sh"
 SOON=90
 root=$DIR/debian
 cd "$DIR" || exit
-ok() { expect_code 0 "$@"; }
+ok() { "$@" >out 2>err || fail "$*: $(tail -n 20 out err)"; }
 ok git clone -q "file://$PH_SOURCE_DIR" tree
 ok debootstrap --variant=minbase --include=systemd,dbus,busybox,python3,gcc,libc6-dev,pkgconf,man-db,ninja-build \
     bookworm "$root" ${PH_MIRROR:+"$PH_MIRROR"}
