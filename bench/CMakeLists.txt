@@ -13,6 +13,7 @@ add_library(ph_bench STATIC
   bench_sync.c
   blobs.c
   keyring.c
+  machine.c
   measure.c
   peers.c
   pipeline.c

@@ -5,7 +5,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "bench/machine.h"
 #include "bench/measure.h"
+#include "bench/peers.h"
 #include "bench/suite.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
@@ -15,10 +17,12 @@
 #include "ipc/output/row.h"
 
 enum { EXIT_FAILED = 1, EXIT_USAGE = 2, ROUNDS = 5, SECONDS_MAX = 60 };
+enum { STATES_USUAL = 256 << 20, STATES_MAX = 1 << 30 }; /* bytes of all children together */
 
 static const struct ph_bench_suite *const suites[] = {
-    &ph_bench_start, &ph_bench_registry, &ph_bench_gate,    &ph_bench_messages, &ph_bench_owners,
-    &ph_bench_spawn, &ph_bench_migrate,  &ph_bench_recover, &ph_bench_sync,     &ph_bench_steps,
+    &ph_bench_migrate, &ph_bench_curve,    &ph_bench_start,  &ph_bench_registry,
+    &ph_bench_gate,    &ph_bench_messages, &ph_bench_owners, &ph_bench_spawn,
+    &ph_bench_recover, &ph_bench_sync,     &ph_bench_steps,
 #ifdef PH_BENCH_LINK
     &ph_bench_link,
 #endif
@@ -33,6 +37,8 @@ struct options {
     const char *keys; /* NULL: no */
     enum ph_form form;
     const char *keeper_path;
+    struct ph_bench_move move; /* 0: as in the case */
+    bool quick;
 };
 
 /* ---- Output -------------------------------------------------------------------------------- */
@@ -70,7 +76,13 @@ static const struct ph_column row_columns[] = {
     {.key = "ceiling_min", .type = PH_COLUMN_JSON, .wide = true},
     {.key = "ceiling_max", .type = PH_COLUMN_JSON, .wide = true},
     {.key = "rounds", .type = PH_COLUMN_UINT, .wide = true},
+    {.key = "machine", .type = PH_COLUMN_JSON}, /* last, and only in the JSON forms */
 };
+
+static bool is_json(const struct options *options)
+{
+    return options->form == PH_FORM_JSON || options->form == PH_FORM_JSONL;
+}
 
 static void put_number(struct ph_rows *rows, double number)
 {
@@ -96,6 +108,8 @@ static int put_row(struct ph_rows *rows, const struct options *options, const ch
     put_number(rows, result->ceiling_min);
     put_number(rows, result->ceiling_max);
     ph_rows_uint(rows, options->rounds);
+    if (is_json(options))
+        ph_bench_put_machine(rows);
     int rc = ph_rows_end_row(rows);
     /* A table waits for its last row: its widths are not known before. */
     bool at_once = options->form == PH_FORM_JSONL || options->form == PH_FORM_TSV;
@@ -104,42 +118,91 @@ static int put_row(struct ph_rows *rows, const struct options *options, const ch
 
 /* ---- Running ------------------------------------------------------------------------------- */
 
+static void name_move(const struct ph_bench_move *move, struct ph_text *name)
+{
+    static const char *const units[] = {"B", "KiB", "MiB"};
+    unsigned size = (unsigned)move->state_bytes, unit = 0;
+    for (; size % 1024 == 0 && unit + 1 < PH_COUNT_OF(units); unit++)
+        size /= 1024;
+    if (move->nodes > 2)
+        ph_text_printf(name, ", %u nodes", move->nodes);
+    ph_text_printf(name, "%s, %u %s of state", move->load ? ", under load" : "", size, units[unit]);
+}
+
 static void name_case(const struct ph_bench_figure *figure, const struct ph_bench_setup *setup,
                       struct ph_text *name)
 {
     uint64_t children = setup->children;
     ph_text_clear(name);
     ph_text_printf(name, "%s%s", setup->keys ? "with keys: " : "", figure->name);
+    if (setup->move.state_bytes)
+        name_move(&setup->move, name);
     if (children)
         ph_text_printf(name, " %llu", (unsigned long long)children);
 }
 
-/* Whoever waits sees what is being measured. */
-static void note_progress(const char *suite, const char *name)
+struct progress {
+    const struct options *options;
+    const char *suite, *name;
+};
+
+/* Whoever waits sees what is being measured: in one line on a terminal, and elsewhere in a line for
+ * each case of a table, which comes only at the end. */
+static void note_progress(void *arg, unsigned round)
 {
+    const struct progress *at = arg;
+    bool table = at->options->form == PH_FORM_TABLE || at->options->form == PH_FORM_WIDE;
     if (isatty(STDERR_FILENO))
-        fprintf(stderr, "\r\033[K%s%s%s", suite, *suite ? ": " : "", name);
+        fprintf(stderr, "\r\033[K%s: %s, round %u of %u", at->suite, at->name, round + 1,
+                at->options->rounds);
+    else if (table && round == 0)
+        fprintf(stderr, "measuring %s: %s\n", at->suite, at->name);
+}
+
+static bool shapes_moves(const struct options *options)
+{
+    return options->move.state_bytes || options->move.nodes || options->move.load;
+}
+
+static struct ph_bench_setup setup_of(const struct options *options,
+                                      const struct ph_bench_case *which, bool keys)
+{
+    struct ph_bench_setup setup = {
+        .children = which->children,
+        .threads = which->threads,
+        .seconds = options->seconds,
+        .keeper_path = options->keeper_path,
+        .keys = keys,
+        .move = which->move,
+    };
+    if (options->move.state_bytes) {
+        setup.move.state_bytes = options->move.state_bytes;
+        if (setup.children > STATES_USUAL / setup.move.state_bytes)
+            setup.children = STATES_USUAL / setup.move.state_bytes;
+    }
+    if (options->move.nodes)
+        setup.move.nodes = options->move.nodes;
+    setup.move.load |= options->move.load;
+    if (options->children && which->children && !which->fixed)
+        setup.children = options->children;
+    if (setup.children * setup.move.state_bytes > STATES_MAX)
+        setup.children = STATES_MAX / setup.move.state_bytes;
+    return setup;
 }
 
 static int run_case(const struct options *options, const struct ph_bench_suite *suite,
                     const struct ph_bench_case *which, bool keys, struct ph_rows *rows)
 {
-    uint64_t children =
-        options->children && which->children && !which->fixed ? options->children : which->children;
-    const struct ph_bench_setup setup = {
-        .children = children,
-        .threads = which->threads,
-        .seconds = options->seconds,
-        .keeper_path = options->keeper_path,
-        .keys = keys,
-    };
+    struct ph_bench_setup setup = setup_of(options, which, keys);
     struct ph_bench_result results[PH_BENCH_FIGURES_MAX];
     struct ph_error error = {0};
     struct ph_text name = PH_TEXT_INIT;
     name_case(&which->figures[0], &setup, &name);
-    note_progress(suite->name, ph_text_str(&name));
+    setup.progress = note_progress;
+    setup.progress_arg = &(struct progress){options, suite->name, ph_text_str(&name)};
     int rc = ph_bench_measure(which, &setup, options->rounds, results, &error);
-    note_progress("", "");
+    if (isatty(STDERR_FILENO))
+        fputs("\r\033[K", stderr);
     if (rc)
         fprintf(stderr, "prochub bench: %s, %s: %s\n", suite->name, ph_text_str(&name),
                 error.text[0] ? error.text : ph_error_text(rc));
@@ -160,16 +223,25 @@ static bool has_modes(const struct ph_bench_suite *suite)
     return false;
 }
 
+static bool is_chosen(const struct options *options, const struct ph_bench_suite *suite,
+                      const struct ph_bench_case *which)
+{
+    if ((options->children && which->repeated) ||
+        (shapes_moves(options) && !which->move.state_bytes))
+        return false;
+    if (!which->mode || (!options->mode && suite->all_modes))
+        return true;
+    return strcmp(which->mode, options->mode ? options->mode : "cold") == 0;
+}
+
 static int run_suite(const struct options *options, const struct ph_bench_suite *suite,
                      struct ph_rows *rows)
 {
-    const char *mode = options->mode ? options->mode : "cold";
     const char *keys = options->keys && suite->linked ? options->keys : "no";
     int first = 0;
     for (size_t i = 0; i < suite->case_count; i++) {
         const struct ph_bench_case *which = &suite->cases[i];
-        if ((options->children && which->repeated) ||
-            (which->mode && strcmp(which->mode, mode) != 0))
+        if (!is_chosen(options, suite, which))
             continue;
         int rc = 0;
         if (strcmp(keys, "yes") != 0)
@@ -178,6 +250,8 @@ static int run_suite(const struct options *options, const struct ph_bench_suite 
         if (strcmp(keys, "no") != 0)
             rc = run_case(options, suite, which, true, rows);
         first = first ? first : rc;
+        if (options->quick)
+            break;
     }
     return first;
 }
@@ -185,11 +259,12 @@ static int run_suite(const struct options *options, const struct ph_bench_suite 
 static int run_suites(const struct options *options)
 {
     struct ph_sink sink = standard_sink();
-    struct ph_rows *rows =
-        ph_rows_begin(&sink, options->form, "bench", row_columns, PH_COUNT_OF(row_columns), false);
+    struct ph_rows *rows = ph_rows_begin(&sink, options->form, "bench", row_columns,
+                                         PH_COUNT_OF(row_columns) - !is_json(options), false);
     int first = 0;
     for (size_t i = 0; i < PH_COUNT_OF(suites); i++) {
-        if (strcmp(options->suite, "all") != 0 && strcmp(options->suite, suites[i]->name) != 0)
+        bool among_all = strcmp(options->suite, "all") == 0 && !suites[i]->apart;
+        if (!among_all && strcmp(options->suite, suites[i]->name) != 0)
             continue;
         int rc = run_suite(options, suites[i], rows);
         first = first ? first : rc;
@@ -251,6 +326,32 @@ static bool read_keys(struct options *options, const char *text)
     return strcmp(text, "yes") == 0 || strcmp(text, "no") == 0 || strcmp(text, "both") == 0;
 }
 
+static bool read_state(struct options *options, const char *text)
+{
+    uint64_t *bytes = &options->move.state_bytes;
+    return ph_parse_size(text, bytes) && *bytes > 0 && *bytes <= STATES_USUAL / 4;
+}
+
+static bool read_nodes(struct options *options, const char *text)
+{
+    uint64_t nodes = 0;
+    bool valid = ph_parse_uint(text, PH_PEERS_OTHERS_MAX + 1, &nodes);
+    options->move.nodes = (unsigned)nodes;
+    return valid && nodes >= 2;
+}
+
+static bool set_load(struct options *options, const char *text)
+{
+    (void)text;
+    return options->move.load = true;
+}
+
+static bool set_quick(struct options *options, const char *text)
+{
+    (void)text;
+    return options->quick = true;
+}
+
 static bool read_form(struct options *options, const char *text)
 {
     return ph_form_parse(text, &options->form);
@@ -266,11 +367,16 @@ static const struct option {
     const char *name;
     bool (*read)(struct options *, const char *text);
     const char *use;
+    bool flag; /* it takes no value */
 } option_table[] = {
+    {.name = "--quick", .read = set_quick, .use = " one round of the first case", .flag = true},
     {.name = "--rounds", .read = read_rounds, .use = "N  rounds of every case, 1 to 100 (5)"},
     {.name = "--children", .read = read_children, .use = "N  children instead of a case's own"},
     {.name = "--seconds", .read = read_seconds, .use = "S  length of a measurement, to 60 (0.5)"},
     {.name = "--mode", .read = read_mode, .use = "cold|hot  how children move, in migrate (cold)"},
+    {.name = "--state", .read = read_state, .use = "BYTES  of each child that moves, to 64M (64)"},
+    {.name = "--nodes", .read = read_nodes, .use = "N  between which children move, 2 to 5 (2)"},
+    {.name = "--load", .read = set_load, .use = " call children while they move", .flag = true},
     {.name = "--keys",
      .read = read_keys,
      .use = "no|yes|both  links with keys; both: one case after the other (no)"},
@@ -305,6 +411,8 @@ static int refuse(const char *what, const char *why)
             ph_shown(what, strlen(what)).text, why);
     for (size_t i = 0; i < PH_COUNT_OF(option_table); i++)
         fprintf(stderr, "  %s %s\n", option_table[i].name, option_table[i].use);
+    fputs("   or: prochub bench compare OLD.json NEW.json\n   or: prochub bench plot CURVE.json\n",
+          stderr);
     return EXIT_USAGE;
 }
 
@@ -322,15 +430,16 @@ static int read_arguments(struct options *options, int argc, char **argv)
             options->suite = argv[i];
             continue;
         }
-        if (i + 1 == argc)
-            return refuse(argv[i], "needs a value");
-        if (!option->read(options, argv[i + 1]))
-            return refuse(argv[i + 1], option->use);
-        i++;
+        if (!option->flag && ++i == argc)
+            return refuse(option->name, "needs a value");
+        if (!option->read(options, argv[i]))
+            return refuse(argv[i], option->use);
     }
     const struct ph_bench_suite *suite = options->suite ? find_suite(options->suite) : NULL;
     if (options->mode && suite && !has_modes(suite))
         return refuse(suite->name, "nothing of it has a --mode");
+    if (shapes_moves(options) && options->suite && !(suite && suite->cases->move.state_bytes))
+        return refuse(options->suite, "--state, --nodes and --load are for migrate and curve");
     if (options->keys && suite && !suite->linked)
         return refuse(suite->name, "it has no links, and needs no --keys");
     return 0;
@@ -338,9 +447,11 @@ static int read_arguments(struct options *options, int argc, char **argv)
 
 int ph_bench_main(int argc, char **argv)
 {
-    struct options options = {.rounds = ROUNDS, .seconds = 0.5, .form = PH_FORM_TABLE};
+    struct options options = {.seconds = 0.5, .form = PH_FORM_TABLE};
     int rc = read_arguments(&options, argc, argv);
     if (rc)
         return rc;
+    if (!options.rounds)
+        options.rounds = options.quick ? 1 : ROUNDS;
     return options.suite ? run_suites(&options) : list_suites(&options);
 }

@@ -1,30 +1,89 @@
 /*
- * migrate: children moved from one node to another, both over links on loopback.
+ * migrate, curve: children moved from one node to others, over links on loopback.
  *
- * Those with 64 bytes of state by one request; done when all of them run there and are forgotten
- * here. The ceiling is the bare pipeline of as many records with as much state. With --mode hot
- * also how long a child with more state does not answer, and what many of them need (blobs.h).
+ * One request for each target; done when all children run there and are forgotten here. The ceiling
+ * is the bare pipeline of as many records with as much state. With --mode hot `migrate` also has
+ * how long a child with more state does not answer, and what many of them need (blobs.h).
  */
+#include <stdio.h>
+#include <string.h>
+
 #include "bench/blobs.h"
 #include "bench/peers.h"
 #include "bench/pipeline.h"
 #include "engine/base/base.h"
+#include "engine/base/op.h"
+#include "engine/base/prng.h"
 #include "engine/base/waiter.h"
 
-enum { STATE_BYTES = PH_PIPELINE_STATE_MAX };
+enum { CALLS = 64 }; /* at a time */
+
+/* Sends a text to the same CALLS children each time for one seed. Returns a digest of the replies,
+ * which have the checksums of their states. */
+static uint64_t call_some(struct ph_stage *stage, uint64_t seed, const char *text)
+{
+    struct ph_op *calls[CALLS];
+    uint64_t digest = 0;
+    for (unsigned i = 0; i < CALLS; i++) {
+        char id[PH_STAGE_ID_BYTES];
+        snprintf(id, sizeof id, "w-%u", 1 + (unsigned)(ph_mix(seed, i) % stage->setup->children));
+        ph_bench_check(stage->setup, ph_call(stage->hub, id, text, strlen(text), &calls[i]), NULL);
+    }
+    for (unsigned i = 0; i < CALLS; i++) {
+        ph_stage_wait(stage, ph_op_get(calls[i]));
+        for (const char *at = ph_op_result(calls[i])->reply; *at; at++)
+            digest = ph_mix(digest, (uint64_t)*at);
+        ph_op_put(calls[i]);
+    }
+    return digest;
+}
+
+static struct ph_op *begin_share(struct ph_peers *peers, unsigned other, enum ph_move_mode mode)
+{
+    const struct ph_bench_setup *setup = peers->stage.setup;
+    const char node[] = {(char)('b' + other), '\0'};
+    unsigned first = 1 + (unsigned)(setup->children * other / peers->count);
+    unsigned last = (unsigned)(setup->children * (other + 1) / peers->count);
+    struct ph_ids ids = {0};
+    struct ph_op *op;
+    char range[64];
+    snprintf(range, sizeof range, "w-[%u..%u]", first, last);
+    ph_bench_check(setup, first <= last ? ph_ids_add_range(&ids, range, NULL) : 0, NULL);
+    ph_bench_check(setup, ph_migrate(peers->stage.hub, &ids, node, mode, &op, NULL), NULL);
+    return op;
+}
+
+static void move_all(struct ph_peers *peers, enum ph_move_mode mode)
+{
+    struct ph_op *moves[PH_PEERS_OTHERS_MAX];
+    unsigned targets = peers->count;
+    uint64_t seed = 0;
+    for (unsigned i = 0; i < targets; i++)
+        moves[i] = begin_share(peers, i, mode);
+    for (unsigned i = 0; i < targets; i++) {
+        while (peers->stage.setup->move.load && !ph_op_is_done(moves[i]))
+            call_some(&peers->stage, ++seed, "check");
+        ph_stage_wait(&peers->stage, moves[i]);
+    }
+}
 
 static void measure(const struct ph_bench_setup *setup, enum ph_move_mode mode, double *values)
 {
-    static const char *const keys[] = {"module", "blob", "args", "64", NULL};
+    char size[24];
+    const char *const keys[] = {"module", "blob", "args", size, NULL};
     struct ph_peers peers;
-    ph_peers_open(&peers, setup, 1, NULL);
+    snprintf(size, sizeof size, "%llu", (unsigned long long)setup->move.state_bytes);
+    ph_peers_open(&peers, setup, setup->move.nodes - 1, NULL);
     ph_stage_start_all(&peers.stage, setup->children, keys);
-    /* Half of them are there already: all of them are here before the clock starts. */
+    /* Some start on the others: all of them are here before the clock starts. */
     ph_peers_migrate(&peers, setup->children, "a", mode);
     ph_peers_settle(&peers);
-    uint64_t start_ns = ph_now_ns();
-    ph_peers_migrate(&peers, setup->children, "b", mode);
+    call_some(&peers.stage, 0, "stir 8"); /* so that a child that began anew would differ */
+    uint64_t before = call_some(&peers.stage, 0, "check"), start_ns = ph_now_ns();
+    move_all(&peers, mode);
     values[0] = (double)setup->children / ph_stage_since(start_ns);
+    if (call_some(&peers.stage, 0, "check") != before)
+        ph_bench_fail(setup, PH_EFAILED, "children have not kept their state");
 }
 
 static void measure_cold(const struct ph_bench_setup *setup, double *values)
@@ -39,7 +98,7 @@ static void measure_hot(const struct ph_bench_setup *setup, double *values)
 
 static void measure_ceiling(const struct ph_bench_setup *setup, double *values)
 {
-    values[0] = (double)setup->children / ph_pipeline_run(setup, STATE_BYTES);
+    values[0] = (double)setup->children / ph_pipeline_run(setup, (unsigned)setup->move.state_bytes);
 }
 
 #define GAP_OF(size, argument)                                                    \
@@ -76,17 +135,18 @@ WHOLE_GAP_OF(mib_64, "64M")
         .ours = (measured), .ceiling = (bare), .children = (times), .mode = "hot" \
     }
 
+#define MOVE_CASE(how, count, ...)                                                \
+    {                                                                             \
+        .figures = {{.name = #how, .unit = "children/s"}}, .ours = measure_##how, \
+        .ceiling = measure_ceiling, .children = (count), .mode = #how, .move = {  \
+            __VA_ARGS__                                                           \
+        }                                                                         \
+    }
+/* Children; their state, the nodes, and whether they are called meanwhile. */
+#define BOTH_WAYS(...) MOVE_CASE(cold, __VA_ARGS__), MOVE_CASE(hot, __VA_ARGS__)
+
 static const struct ph_bench_case cases[] = {
-    {.figures = {{.name = "cold, 64 B of state", .unit = "children/s"}},
-     .ours = measure_cold,
-     .ceiling = measure_ceiling,
-     .children = 100000,
-     .mode = "cold"},
-    {.figures = {{.name = "hot, 64 B of state", .unit = "children/s"}},
-     .ours = measure_hot,
-     .ceiling = measure_ceiling,
-     .children = 100000,
-     .mode = "hot"},
+    BOTH_WAYS(100000, 64, 2, false),
     GAP_CASE("1 KiB", gap_of_kib, bare_kib, 500),
     GAP_CASE("1 MiB", gap_of_mib, bare_mib, 200),
     GAP_CASE("4 MiB", gap_of_mib_4, bare_mib_4, 50),
@@ -111,5 +171,23 @@ const struct ph_bench_suite ph_bench_migrate = {
     .summary = "children moved from one node to another, cold or with --mode hot",
     .cases = cases,
     .case_count = PH_COUNT_OF(cases),
+    .linked = true,
+};
+
+static const struct ph_bench_case curve[] = {
+    BOTH_WAYS(100000, 64, 2, false),     BOTH_WAYS(10000, 64, 2, false),
+    BOTH_WAYS(1000000, 64, 2, false),    BOTH_WAYS(50000, 4 << 10, 2, false),
+    BOTH_WAYS(4000, 64 << 10, 2, false), BOTH_WAYS(250, 1 << 20, 2, false),
+    BOTH_WAYS(100000, 64, 3, false),     BOTH_WAYS(100000, 64, 5, false),
+    BOTH_WAYS(100000, 64, 2, true),
+};
+
+const struct ph_bench_suite ph_bench_curve = {
+    .name = "curve",
+    .summary = "moves by children, size of state, nodes and load; not part of `all`",
+    .cases = curve,
+    .case_count = PH_COUNT_OF(curve),
+    .all_modes = true,
+    .apart = true,
     .linked = true,
 };

@@ -163,6 +163,8 @@ int ph_bench_measure(const struct ph_bench_case *which, const struct ph_bench_se
     struct series series[PH_BENCH_FIGURES_MAX];
     for (unsigned round = 0; round < rounds; round++) {
         double ours[PH_BENCH_FIGURES_MAX], ceiling[PH_BENCH_FIGURES_MAX];
+        if (setup->progress)
+            setup->progress(setup->progress_arg, round);
         int rc = run_apart(which->ours, setup, ours, error);
         if (rc == 0)
             rc = run_apart(which->ceiling, setup, ceiling, error);

@@ -33,6 +33,7 @@ struct record {
 struct batch {
     uint32_t bytes; /* that follow */
     uint32_t count;
+    uint64_t rest_bytes; /* then the states, as far as they do not fit the records */
 };
 
 static struct cds_lfht *create_table(uint64_t count)
@@ -100,7 +101,9 @@ static void take_all(int fd, uint64_t count)
         if (!receive(fd, bytes, batch.bytes))
             return;
         struct ph_unpack frame;
-        struct record *records = ph_alloc(batch.count * sizeof *records);
+        struct record *records = ph_alloc(batch.count * sizeof *records + batch.rest_bytes);
+        if (batch.rest_bytes && !receive(fd, records + batch.count, batch.rest_bytes))
+            return;
         ph_unpack_init(&frame, bytes, batch.bytes);
         for (uint32_t i = 0; i < batch.count; i++) {
             if (!decode(&frame, &records[i]))
@@ -114,6 +117,11 @@ static void take_all(int fd, uint64_t count)
 
 /* ---- The sending process --------------------------------------------------------------------- */
 
+static size_t rest_of(unsigned state_bytes)
+{
+    return state_bytes > PH_PIPELINE_STATE_MAX ? state_bytes - PH_PIPELINE_STATE_MAX : 0;
+}
+
 static void encode(struct ph_text *out, const struct record *record, unsigned state_bytes)
 {
     ph_pack_str(out, record->id, strlen(record->id));
@@ -121,12 +129,14 @@ static void encode(struct ph_text *out, const struct record *record, unsigned st
     ph_pack_str(out, record->args, strlen(record->args));
     ph_pack_uint(out, record->epoch);
     ph_pack_uint(out, record->number);
-    ph_pack_bin(out, record->state, state_bytes);
+    ph_pack_bin(out, record->state, state_bytes - rest_of(state_bytes));
 }
 
-static struct record *make_records(uint64_t count, struct cds_lfht *table)
+/* The rests of all states lie behind the records. */
+static struct record *make_records(uint64_t count, size_t rest, struct cds_lfht *table)
 {
-    struct record *records = ph_alloc(count * sizeof *records);
+    struct record *records = ph_alloc(count * (sizeof *records + rest));
+    memset(records + count, 1, count * rest);
     for (uint64_t i = 0; i < count; i++) {
         struct record *record = &records[i];
         snprintf(record->id, sizeof record->id, "w-%u", (unsigned)(i + 1));
@@ -166,7 +176,10 @@ static bool give_all(int fd, struct cds_lfht *table, struct record *records, uin
         for (uint32_t i = 0; i < batch.count; i++)
             encode(&bytes, &records[sent + i], state_bytes);
         batch.bytes = (uint32_t)bytes.length;
-        alive = transmit(fd, &batch, sizeof batch) && transmit(fd, bytes.data, bytes.length);
+        batch.rest_bytes = batch.count * rest_of(state_bytes);
+        alive =
+            transmit(fd, &batch, sizeof batch) && transmit(fd, bytes.data, bytes.length) &&
+            transmit(fd, (char *)(records + count) + sent * rest_of(state_bytes), batch.rest_bytes);
         sent += batch.count;
         if (alive && sent - dropped >= (uint64_t)IN_FLIGHT * BATCH)
             alive = drop_batch(fd, table, records, &dropped);
@@ -217,7 +230,7 @@ double ph_pipeline_run(const struct ph_bench_setup *setup, unsigned state_bytes)
     int fd = fork_other(setup, take_all, count, &pid);
     ph_rcu_join_thread();
     struct cds_lfht *table = create_table(count);
-    struct record *records = make_records(count, table);
+    struct record *records = make_records(count, rest_of(state_bytes), table);
     uint64_t start_ns = ph_now_ns();
     bool done = give_all(fd, table, records, count, state_bytes);
     double seconds = ph_stage_since(start_ns);

@@ -10,7 +10,7 @@
 
 #include "bench/suite.h"
 
-enum { PH_PIPELINE_STATE_MAX = 64 };
+enum { PH_PIPELINE_STATE_MAX = 64 }; /* in a record; the rest of a state follows its batch */
 
 /* Seconds for `setup->children` records with so many bytes of state. Call it in a process without
  * threads. */

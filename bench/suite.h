@@ -16,6 +16,13 @@
 
 enum { PH_BENCH_FIGURES_MAX = 4 };
 
+/* How children move in `migrate` and `curve`. */
+struct ph_bench_move {
+    uint64_t state_bytes; /* of each child; 0: the case is no such move */
+    unsigned nodes;       /* the children leave one of them, and each other one takes a share */
+    bool load;            /* they are called all the time */
+};
+
 /* What a measurement is made with. */
 struct ph_bench_setup {
     uint64_t children;
@@ -25,6 +32,9 @@ struct ph_bench_setup {
     const char *hub_option;  /* KEY=VALUE of the hub on all nodes, or NULL */
     bool keys;               /* the links have keys (keyring.h) */
     int answer_fd;           /* of a measuring process: where its values or its failure go */
+    struct ph_bench_move move;
+    void (*progress)(void *arg, unsigned round); /* before each round, from 0; or NULL */
+    void *progress_arg;
 };
 
 /* Fills one value per figure, in its unit. What fails ends the measuring process at once. */
@@ -49,18 +59,23 @@ struct ph_bench_case {
     bool fixed;        /* --children does not change it */
     bool repeated;     /* the case before with more children: --children leaves it out */
     unsigned threads;
-    const char *mode; /* measured for this --mode only; NULL: for each */
+    const char *mode;          /* measured for this --mode only; NULL: for each */
+    struct ph_bench_move move; /* described behind the figure's name; options may change it */
 };
 
 struct ph_bench_suite {
     const char *name, *summary;
     const struct ph_bench_case *cases; /* the first figure of the first one is the headline */
     size_t case_count;
-    bool linked; /* its nodes are linked, so it can be measured with keys */
+    bool all_modes; /* without --mode it runs both */
+    bool apart;     /* it takes long, and `all` leaves it out */
+    bool linked;    /* its nodes are linked, so it can be measured with keys */
 };
 
 /* The least one first. */
 void ph_bench_sort(double *samples, size_t count);
+
+extern const struct ph_bench_suite ph_bench_curve;
 
 /* Not under ThreadSanitizer: PH_BENCH_LINK tells. */
 extern const struct ph_bench_suite ph_bench_link;

@@ -286,6 +286,22 @@ target_compile_definitions(test_unit_bench PRIVATE
   PH_KEEPER_PATH="$<TARGET_FILE:prochub-keeper>")
 add_dependencies(test_unit_bench prochub-keeper)
 
+if(NOT PH_SANITIZE STREQUAL "thread")
+  ph_e2e(bench)
+endif()
+
+# The instructions of fixed work. Their budgets hold for the compiler and the flags of CI.
+if(PH_SANITIZE STREQUAL "" AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND
+    "${CMAKE_C_COMPILER_ID} ${CMAKE_C_COMPILER_VERSION}" MATCHES "^GNU 12")
+  add_executable(fixed_work cost/fixed_work.c sim/rcu.c)
+  target_link_libraries(fixed_work PRIVATE ph_fakecluster)
+  add_executable(fixed_messages cost/fixed_messages.c)
+  target_link_libraries(fixed_messages PRIVATE ph_engine)
+  set_target_properties(fixed_work fixed_messages PROPERTIES
+    RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+  ph_test_command(cost instructions ${CMAKE_CURRENT_SOURCE_DIR}/cost/test_instructions.sh)
+endif()
+
 # The program as its users see it. Under a sanitizer their sizes are divided by PH_SCALE. Those that
 # measure times have the machine for themselves.
 set(PH_ACCEPT_ENVIRONMENT ${PH_TEST_ENVIRONMENT})

@@ -29,6 +29,8 @@ target_link_libraries(ph_tui PUBLIC ph_ipc PRIVATE PkgConfig::NCURSES)
 
 add_executable(prochub
   program/allocator.c
+  program/bench_plot.c
+  program/bench_report.c
   program/completion.c
   program/config_run.c
   program/keygen.c
@@ -45,7 +47,7 @@ add_executable(prochub
   program/usage.c
   program/verb.c
 )
-target_link_libraries(prochub PRIVATE ph_tui ph_ipc ph_bench)
+target_link_libraries(prochub PRIVATE ph_tui ph_ipc ph_bench m)
 if(PH_SANITIZE STREQUAL "") # see docs/decisions/0009-jemalloc.md; sanitizers bring their own
   target_link_libraries(prochub PRIVATE PkgConfig::JEMALLOC)
 endif()

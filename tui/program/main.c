@@ -9,6 +9,7 @@
 #include "engine/base/text.h"
 #include "engine/prochub.h"
 #include "ipc/command/run.h"
+#include "tui/program/bench_report.h"
 #include "tui/program/completion.h"
 #include "tui/program/keygen.h"
 #include "tui/program/options.h"
@@ -93,6 +94,10 @@ int main(int argc, char **argv)
         return write_made(ph_usage_tables);
     if (argc > 2 && strcmp(argv[1], "--complete") == 0)
         return ph_completion_main(argc - 2, argv + 2);
+    if (argc > 2 && strcmp(argv[1], "bench") == 0 && ph_bench_is_report(argv[2])) {
+        int rc = ph_bench_report_main(argc - 2, argv + 2, &error);
+        return rc < 0 ? complain(&error, rc) : 0;
+    }
     if (argc > 1 && strcmp(argv[1], "bench") == 0)
         return ph_bench_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "keygen") == 0) {

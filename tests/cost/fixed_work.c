@@ -1,0 +1,42 @@
+/* fixed_work start|move|hot|dispatch COUNT: that work on two hubs with virtual time. callgrind is
+ * told where it begins. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <valgrind/callgrind.h>
+
+#include "tests/lib/fakecluster.h"
+
+static int move(struct fake_cluster *cluster, const char *ids, const char *to,
+                enum ph_move_mode mode)
+{
+    return fc_wait(cluster, fc_pin_mode(cluster, 0, ids, to, mode), 60000);
+}
+
+static int work(struct fake_cluster *cluster, const char *what, unsigned long count)
+{
+    char ids[32];
+    int failed = 0;
+    snprintf(ids, sizeof ids, "w-[1..%lu]", count);
+    if (strcmp(what, "start") == 0 || strcmp(what, "dispatch") == 0)
+        CALLGRIND_START_INSTRUMENTATION;
+    if (strcmp(what, "dispatch") == 0) {
+        for (unsigned long i = 0; i < count; i++)
+            failed |= ph_op_result(fake_dispatch(fc_hub(cluster, 0), "news", 0))->code;
+        return failed;
+    }
+    fc_start(cluster, 0, ids);
+    if (strcmp(what, "start") == 0)
+        return 0;
+    failed = move(cluster, ids, "n1", PH_MOVE_COLD);
+    CALLGRIND_START_INSTRUMENTATION;
+    failed |= move(cluster, ids, "n2", strcmp(what, "hot") == 0 ? PH_MOVE_HOT : PH_MOVE_COLD);
+    return failed || fc_local(cluster, 1) != count;
+}
+
+int main(int argc, char **argv)
+{
+    struct fake_cluster *cluster = fc_create_settled(2, "");
+    fc_hub(cluster, 0)->quiet = fc_hub(cluster, 1)->quiet = true;
+    return argc != 3 || work(cluster, argv[1], strtoul(argv[2], NULL, 10)) != 0;
+}

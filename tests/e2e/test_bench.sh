@@ -1,0 +1,41 @@
+#!/usr/bin/env bash
+# `prochub bench`: the options of moves, and what is made of saved results. No figure is judged.
+source "$PH_SOURCE_DIR/tests/lib/e2e.sh"
+cd "$DIR" || exit
+
+expect_code 0 "$PROCHUB" bench migrate --quick --mode hot --nodes 3 --state 4k --load --children 50 -o json
+has '^\[\{"t":"bench","suite":"migrate","case":"hot, 3 nodes, under load, 4 KiB of state 50",' out
+has '"rounds":1,"machine":\{"cpu":"[^"]+",[^}]*"cores":[1-9][^}]*\}\}\]$' out
+mv out real.json
+python3 -m json.tool real.json | sed '1s/^/\xef\xbb\xbf/; s/$/\r/' >edited.json
+expect_code 0 "$PROCHUB" bench compare real.json edited.json -o jsonl
+has '"gain":1,.*"verdict":"overlap"' out
+expect_code 0 "$PROCHUB" bench curve --quick --children 2 --nodes 5
+has '^measuring curve: cold, 5 nodes' err
+for wrong in 'migrate --nodes 6' 'migrate --state 0' 'all --load' 'gate --nodes 3' 'compare real.json' \
+    'plot real.json'; do
+    expect_code 2 "$PROCHUB" bench $wrong
+done
+
+# row CASE UNIT VALUE: as the first version prints it.
+row()
+{
+    printf '{"suite":"s","case":"%s","unit":"%s","value":%d,"min":%d,"max":%d,"ceiling":9000,"ratio":1}\n' \
+        "$@" $(($3 - 10)) $(($3 + 10))
+}
+{ row a children/s 100; row b ms 100; row c ms 100; row d ms 100; } >old.json
+{ row a children/s 200; row b ms 200; row c ms 80; row e ms 100; } >new.json
+changes() { "$PROCHUB" bench compare old.json new.json -o tsv | cut -f2,6,8 | xargs; }
+expect 'a 2 better b 0.5 worse c 1.25 overlap e new d gone' changes
+head -c 150 new.json >cut.json
+expect_code 2 "$PROCHUB" bench compare old.json cut.json
+has 'cut.json: result 2 ' err
+
+# A name stays text, and points are drawn in the order of their children.
+{ row '<a>&} 1000' children/s 1000; row '<a>&} 10' children/s 100; row 'alone 10' children/s 50; } >curve.json
+expect_code 0 "$PROCHUB" bench plot curve.json
+has "points='80,290 520,170 '" out
+python3 -c '
+import xml.etree.ElementTree as tree
+words = list(tree.parse("out").getroot().itertext())
+assert "<a>&}" in words and "alone" not in words' || fail "the picture is wrong"

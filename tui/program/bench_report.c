@@ -1,0 +1,211 @@
+#include "tui/program/bench_report.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "engine/base/alloc.h"
+#include "engine/base/base.h"
+#include "tui/program/bench_plot.h"
+#include "tui/program/output.h"
+#include "tui/view/json.h"
+
+struct saved {
+    size_t count;
+    struct ph_saved_figure figures[PH_BENCH_SAVED_MAX];
+};
+
+/* ---- Reading -------------------------------------------------------------------------------- */
+
+/* The length of the object that begins at `text`, or of all that is left. */
+static size_t object_length(const char *text)
+{
+    const char *at = text;
+    bool quoted = false;
+    int depth = 0;
+    do {
+        if (quoted && at[0] == '\\' && at[1])
+            at++;
+        else if (*at == '"')
+            quoted = !quoted;
+        else if (!quoted)
+            depth += (*at == '{') - (*at == '}');
+    } while (*++at && depth > 0);
+    return (size_t)(at - text);
+}
+
+static bool take_text(const struct ph_json *json, const char *key, char *text, size_t size)
+{
+    return ph_json_text(json, key) && snprintf(text, size, "%s", ph_json_text(json, key)) > 0;
+}
+
+static bool take_number(const struct ph_json *json, const char *key, double *number)
+{
+    char *end = NULL;
+    *number = ph_json_text(json, key) ? strtod(ph_json_text(json, key), &end) : 0;
+    return end && !*end && isfinite(*number);
+}
+
+static bool take_figure(const struct ph_json *json, struct ph_saved_figure *figure)
+{
+    const char *cpu = ph_json_text(json, "machine.cpu");
+    if (cpu)
+        snprintf(figure->machine, sizeof figure->machine, "%u cores of %s",
+                 (unsigned)ph_json_uint(json, "machine.cores", 0), cpu);
+    else
+        snprintf(figure->machine, sizeof figure->machine, "an unknown machine");
+    return take_text(json, "suite", figure->suite, sizeof figure->suite) &&
+           take_text(json, "case", figure->name, sizeof figure->name) &&
+           take_text(json, "unit", figure->unit, sizeof figure->unit) &&
+           take_number(json, "value", &figure->value) && take_number(json, "min", &figure->min) &&
+           take_number(json, "max", &figure->max) && take_number(json, "ratio", &figure->ratio) &&
+           take_number(json, "ceiling", &figure->ceiling);
+}
+
+/* Takes objects on lines or in arrays. Returns where it could not go on. */
+static const char *take_all(const char *at, struct saved *saved)
+{
+    while (*(at += strspn(at, "[], \t\r\n\xef\xbb\xbf")) && saved->count < PH_BENCH_SAVED_MAX) {
+        struct ph_json json = {0};
+        struct ph_error ignored;
+        size_t length = object_length(at);
+        bool whole = ph_json_read(at, length, &json, &ignored) == 0 &&
+                     take_figure(&json, &saved->figures[saved->count]);
+        ph_json_fini(&json);
+        if (!whole)
+            break;
+        saved->count++;
+        at += length;
+    }
+    return at;
+}
+
+static int read_saved(const char *path, struct saved *saved, struct ph_error *error)
+{
+    struct ph_text text = PH_TEXT_INIT;
+    int rc = ph_input_read(path, &text, error);
+    bool whole = rc == 0 && !*take_all(ph_text_str(&text), saved) && saved->count;
+    ph_text_fini(&text);
+    if (rc < 0 || whole)
+        return rc;
+    if (saved->count == PH_BENCH_SAVED_MAX)
+        return ph_error_set(error, PH_ELIMIT, "%s: more than %d results", path, PH_BENCH_SAVED_MAX);
+    return ph_error_set(error, PH_EUSAGE,
+                        "%s: result %zu is not what `prochub bench SUITE -o json` prints", path,
+                        saved->count + 1);
+}
+
+/* ---- Comparing ------------------------------------------------------------------------------ */
+
+static const struct ph_saved_figure *find_same(const struct saved *saved,
+                                               const struct ph_saved_figure *figure)
+{
+    for (const struct ph_saved_figure *at = saved->figures; at < saved->figures + saved->count;
+         at++)
+        if (strcmp(at->suite, figure->suite) == 0 && strcmp(at->name, figure->name) == 0)
+            return at;
+    return NULL;
+}
+
+static void put_number(struct ph_rows *rows, double number)
+{
+    char text[32];
+    snprintf(text, sizeof text, number >= 100 && number < 1e15 ? "%.0f" : "%.3g", number);
+    ph_rows_str(rows, isfinite(number) ? text : NULL);
+}
+
+/* Of a time or a size less is better. Idle traffic has the unit of a rate, but is a cost. */
+static bool is_rate(const struct ph_saved_figure *figure)
+{
+    return strstr(figure->unit, "/s") && strcmp(figure->unit, "B/s") != 0;
+}
+
+static const char *verdict_of(const struct ph_saved_figure *old,
+                              const struct ph_saved_figure *fresh)
+{
+    if (!old || !fresh)
+        return old ? "gone" : "new";
+    if (old->min <= fresh->max && fresh->min <= old->max)
+        return "overlap";
+    return (fresh->value > old->value) == is_rate(fresh) ? "better" : "worse";
+}
+
+/* One of the two may be NULL. */
+static void put_change(struct ph_rows *rows, const struct ph_saved_figure *old,
+                       const struct ph_saved_figure *fresh)
+{
+    const struct ph_saved_figure *any = fresh ? fresh : old;
+    double before = old ? old->value : NAN, now = fresh ? fresh->value : NAN;
+    ph_rows_str(rows, any->suite);
+    ph_rows_str(rows, any->name);
+    put_number(rows, before);
+    put_number(rows, now);
+    ph_rows_str(rows, any->unit);
+    put_number(rows, is_rate(any) ? now / before : before / now);
+    put_number(rows, old && fresh ? fresh->ratio / old->ratio : NAN);
+    ph_rows_str(rows, verdict_of(old, fresh));
+    ph_rows_end_row(rows);
+}
+
+static int compare(const struct saved *old, const struct saved *fresh, enum ph_form form,
+                   struct ph_sink *sink)
+{
+    static const struct ph_column columns[] = {
+        {.key = "suite", .type = PH_COLUMN_TEXT},      {.key = "case", .type = PH_COLUMN_TEXT},
+        {.key = "old", .type = PH_COLUMN_JSON},        {.key = "new", .type = PH_COLUMN_JSON},
+        {.key = "unit", .type = PH_COLUMN_TEXT},       {.key = "gain", .type = PH_COLUMN_JSON},
+        {.key = "ratio_gain", .type = PH_COLUMN_JSON}, {.key = "verdict", .type = PH_COLUMN_TEXT},
+    };
+    struct ph_rows *rows =
+        ph_rows_begin(sink, form, "bench_change", columns, PH_COUNT_OF(columns), false);
+    for (size_t i = 0; i < fresh->count; i++)
+        put_change(rows, find_same(old, &fresh->figures[i]), &fresh->figures[i]);
+    for (size_t i = 0; i < old->count; i++)
+        if (!find_same(fresh, &old->figures[i]))
+            put_change(rows, &old->figures[i], NULL);
+    if (strcmp(old->figures->machine, fresh->figures->machine) != 0)
+        fputs("prochub bench: the files do not name the same machine: go by ratio_gain\n", stderr);
+    return ph_rows_finish(rows);
+}
+
+/* ---- The verbs ------------------------------------------------------------------------------ */
+
+static int plot(const struct saved *saved, struct ph_sink *sink, struct ph_error *error)
+{
+    struct ph_text picture = PH_TEXT_INIT;
+    if (!ph_bench_plot(saved->figures, saved->count, &picture))
+        return ph_error_set(
+            error, PH_EUSAGE,
+            "no case has several numbers of children: `prochub bench curve -o json` measures some");
+    int rc = sink->data(sink, picture.data, picture.length);
+    ph_text_fini(&picture);
+    return rc;
+}
+
+bool ph_bench_is_report(const char *verb)
+{
+    return strcmp(verb, "compare") == 0 || strcmp(verb, "plot") == 0;
+}
+
+int ph_bench_report_main(int argc, char **argv, struct ph_error *error)
+{
+    bool compares = strcmp(argv[0], "compare") == 0;
+    enum ph_form form = PH_FORM_TABLE;
+    if (argc == 5 && strcmp(argv[3], "-o") == 0 && ph_form_parse(argv[4], &form))
+        argc = 3;
+    if (argc != 2 + compares)
+        return ph_error_set(error, PH_EUSAGE, "prochub bench %s",
+                            compares ? "compare OLD.json NEW.json [-o FORM]" : "plot CURVE.json");
+    struct ph_output_sink output;
+    struct saved *saved = ph_alloc(2 * sizeof *saved);
+    int rc = 0;
+    ph_output_init(&output);
+    for (int i = 1; i < argc && rc == 0; i++)
+        rc = read_saved(argv[i], &saved[i - 1], error);
+    if (rc == 0)
+        rc = compares ? compare(&saved[0], &saved[1], form, &output.sink)
+                      : plot(saved, &output.sink, error);
+    ph_free(saved);
+    return rc < 0 && !error->code ? ph_error_set(error, rc, "%s", ph_error_text(rc)) : rc;
+}
