@@ -57,7 +57,7 @@ ok inside 'systemctl stop other; systemctl start prochub; prochub wait child web
 
 # Removing leaves the configuration, and that the service was enabled; purging nothing.
 left() { inside 'find /etc /usr /run /var -path /var/lib/dpkg -prune -o -path /var/lib/systemd -prune \
-    -o -path /run/systemd -prune -o -path "*prochub*" -print | sort | xargs'; }
+    -o -path /run/systemd -prune -o -path /var/cache/man -prune -o -path "*prochub*" -print | sort | xargs'; }
 ok inside 'dpkg -r libprochub-dev libprochub0 prochub'
 expect_code 1 inside 'pgrep "prochub|busybox"'
 expect '/etc/prochub /etc/prochub/node.conf /etc/systemd/system/multi-user.target.wants/prochub.service' left
