@@ -28,20 +28,19 @@ struct ph_stats {
 
 struct ph_stats *ph_stats_create(void)
 {
-    struct ph_stats *stats = aligned_alloc(PH_CACHE_LINE, sizeof *stats);
-    ph_assert(stats);
-    memset(stats, 0, sizeof *stats);
-    return stats;
+    return ph_alloc_lines(sizeof(struct ph_stats));
 }
 
 void ph_stats_destroy(struct ph_stats *stats)
 {
-    free(stats);
+    ph_free(stats);
 }
 
+/* Steps of one hub never run at the same time, so no locked instruction is needed. */
 static void add(_Atomic uint64_t *counter, uint64_t amount)
 {
-    atomic_fetch_add_explicit(counter, amount, memory_order_relaxed);
+    uint64_t before = atomic_load_explicit(counter, memory_order_relaxed);
+    atomic_store_explicit(counter, before + amount, memory_order_relaxed);
 }
 
 static unsigned bucket_of(uint64_t ns)

@@ -182,10 +182,16 @@ static bool cancel(void *shell, const char *bytes, size_t length)
     return true;
 }
 
+static bool refuse(void *arg, const char *bytes, size_t length)
+{
+    (void)arg, (void)bytes, (void)length;
+    return false;
+}
+
 static void try_shell(struct ph_shell *shell)
 {
     const struct ph_shell_options cancels = {.output = cancel, .arg = shell};
-    const struct ph_shell_options plain = {.form = "tsv"};
+    const struct ph_shell_options plain = {.form = "tsv"}, refuses = {.output = refuse};
     struct ph_error error = {0};
     run(shell, "let who e ; start $who module=echo ; exit", NULL);
     assert_int_equal(ph_shell_run(shell, "count\nchild nobody", &plain, &error), PH_ENOTFOUND);
@@ -193,6 +199,7 @@ static void try_shell(struct ph_shell *shell)
     assert_int_equal(ph_shell_run(shell, "shutdown", NULL, NULL), PH_EREFUSED);
     assert_int_equal(ph_shell_run(shell, "reload", NULL, NULL), PH_EREFUSED);
     assert_int_equal(ph_shell_run(shell, "echo go ; sleep 1h", &cancels, NULL), PH_ECANCELED);
+    assert_int_equal(ph_shell_run(shell, "events follow", &refuses, NULL), PH_ECANCELED);
     assert_int_equal(ph_shell_run(shell, "wait count = 9 timeout=100ms", NULL, NULL), PH_ETIMEOUT);
     run(shell, "call $who hello", "hello\n");
 }
