@@ -148,7 +148,7 @@ struct ph_shell;
 struct ph_shell_options {
     const char *form; /* "table", "wide", "json", "jsonl" or "tsv"; NULL: "jsonl" */
     bool keep_going;  /* do not stop at the first command that fails */
-    /* Gets the output in pieces; false ends the command. NULL: it is dropped. */
+    /* Gets the output in pieces; false cancels the script. NULL: it is dropped. */
     bool (*output)(void *arg, const char *bytes, size_t length);
     void *arg;
     uint64_t reserved[8];

@@ -3,10 +3,10 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 
-static int take_data(struct ph_sink *sink, const char *bytes, size_t length)
+static int drop_data(struct ph_sink *sink, const char *bytes, size_t length)
 {
-    const struct ph_caller_sink *caller = ph_container_of(sink, struct ph_caller_sink, sink);
-    return !caller->output || caller->output(caller->arg, bytes, length) ? 0 : PH_ECANCELED;
+    (void)sink, (void)bytes, (void)length;
+    return 0;
 }
 
 static int take_note(struct ph_sink *sink, const char *bytes, size_t length)
@@ -24,7 +24,7 @@ static int take_note(struct ph_sink *sink, const char *bytes, size_t length)
 
 void ph_caller_sink_init(struct ph_caller_sink *caller)
 {
-    *caller = (struct ph_caller_sink){.sink = {.data = take_data, .note = take_note}};
+    *caller = (struct ph_caller_sink){.sink = {.data = drop_data, .note = take_note}};
 }
 
 int ph_caller_sink_result(const struct ph_caller_sink *caller, int code, struct ph_error *error)

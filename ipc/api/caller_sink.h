@@ -1,6 +1,6 @@
 /*
- * The sink of a command that a caller of the library runs: data goes to the caller's function, and
- * the last line of errors is kept for a struct ph_error. For one thread.
+ * The sink of a command that a caller of the library runs: it drops data, and the last line
+ * of errors is kept for a struct ph_error. For one thread.
  */
 #ifndef PH_IPC_API_CALLER_SINK_H
 #define PH_IPC_API_CALLER_SINK_H
@@ -10,8 +10,6 @@
 
 struct ph_caller_sink {
     struct ph_sink sink;
-    bool (*output)(void *arg, const char *bytes, size_t length); /* NULL: data is dropped */
-    void *arg;
     char line[sizeof(struct ph_error)]; /* the last line of errors, cut */
     size_t length;
     bool ended; /* the line has had its line feed */

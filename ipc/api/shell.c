@@ -13,6 +13,8 @@
 struct ph_shell {
     struct ph_run run;
     struct ph_caller_sink sink;
+    struct ph_shell_options options; /* of the script that runs */
+    bool enough;                     /* the caller wants no more of its output */
 };
 
 static struct ph_shell *create(struct ph_client *client)
@@ -57,6 +59,17 @@ static int code_of(int exit_code)
     return PH_EFAILED;
 }
 
+/* Cancels instead of failing, because a sink that fails costs the connection to the node. */
+static int pass_output(struct ph_sink *sink, const char *bytes, size_t length)
+{
+    struct ph_shell *shell = ph_container_of(sink, struct ph_shell, sink.sink);
+    if (!shell->enough && !shell->options.output(shell->options.arg, bytes, length)) {
+        shell->enough = true;
+        ph_run_cancel(&shell->run);
+    }
+    return 0;
+}
+
 /* A client keeps a cancellation that came between two statements for the next one. A statement
  * without effect uses it up, so that it does not end a second script. */
 static void forget_cancellation(struct ph_shell *shell)
@@ -75,12 +88,15 @@ int ph_shell_run(struct ph_shell *shell, const char *script, const struct ph_she
         return ph_error_set(error, PH_EUSAGE, "form '%.60s': table, wide, json, jsonl or tsv",
                             options.form);
     ph_caller_sink_init(&shell->sink);
-    shell->sink.output = options.output;
-    shell->sink.arg = options.arg;
+    if (options.output)
+        shell->sink.sink.data = pass_output;
+    shell->options = options;
+    shell->enough = false;
     run->keep_going = options.keep_going;
     run->exited = run->exit_given = false;
     run->exit_code = 0;
     int code = code_of(ph_run_text(run, "script", script, strlen(script)));
+    code = shell->enough ? PH_ECANCELED : code;
     if (ph_caller_sink_result(&shell->sink, code, error) == PH_ECANCELED)
         forget_cancellation(shell);
     return code;

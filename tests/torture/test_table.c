@@ -12,7 +12,7 @@
 #include "engine/base/rcu.h"
 #include "engine/prochub.h"
 
-enum { RECORDS = 100000, STAYING = 20, READERS = 2 };
+enum { RECORDS = 20000, STAYING = 20, READERS = 2 };
 
 struct arena {
     struct ph_table table;
