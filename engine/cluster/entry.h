@@ -107,7 +107,8 @@ struct ph_entry {
     bool moved_here;      /* the child came by a move, with the receive sequences of its messages */
     uint32_t parting;     /* ended instances whose last messages have not been collected yet */
     struct ph_mail *mail; /* what messages to the child need on this node, or NULL */
-    bool sole; /* no other instance was seen than those that this one came from by moves */
+    bool sole;     /* no other instance was seen than those that this one came from by moves */
+    bool returned; /* the child has come back from a move that failed after its state was sent */
 
     /* By sync.c, want.c: */
     bool pushing; /* queued in the list of intents to send */

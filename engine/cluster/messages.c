@@ -144,7 +144,7 @@ static struct ph_mail *mail_of(struct ph_hub *hub, struct ph_entry *entry)
         return mail;
     mail = entry->mail = ph_alloc(sizeof *mail);
     mail->entry = entry;
-    mail->anew = !entry->moved_here && !entry->sole;
+    mail->anew = !entry->moved_here && !entry->returned && !entry->sole;
     ph_routed_messages_init(&mail->waiting);
     mail->next = cluster->mail.mails;
     mail->link = &cluster->mail.mails;
@@ -438,6 +438,7 @@ void ph_mail_child_here(struct ph_hub *hub, struct ph_entry *entry, bool moved)
 {
     struct ph_mail *mail = entry->mail;
     entry->moved_here = moved;
+    entry->returned = false;
     if (!moved)
         entry->sole = !entry->seen_epoch;
     if (mail && !moved) {
@@ -448,6 +449,15 @@ void ph_mail_child_here(struct ph_hub *hub, struct ph_entry *entry, bool moved)
         mail->anew = false;
     }
     ph_mail_look(hub, entry);
+}
+
+/* Messages may be on a detour over the target. So a sender's first one to arrive need not be the
+ * first that it sent, and earlier ones are waited for, as after a move that succeeds. */
+void ph_mail_child_returned(struct ph_entry *entry)
+{
+    entry->returned = true;
+    if (entry->mail)
+        entry->mail->anew = false;
 }
 
 void ph_mail_take_sequences(struct ph_hub *hub, struct ph_entry *entry, struct ph_unpack *frame)

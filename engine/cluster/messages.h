@@ -119,6 +119,8 @@ void ph_mail_route(struct ph_hub *, const char *id, size_t length, struct ph_rou
 void ph_mail_take_sequences(struct ph_hub *, struct ph_entry *, struct ph_unpack *);
 /* The child was created here. `moved`: it came by a move, with its sequences. */
 void ph_mail_child_here(struct ph_hub *, struct ph_entry *, bool moved);
+/* The child continues here, although its state was sent to the target of a move. */
+void ph_mail_child_returned(struct ph_entry *);
 /* The way to the child may have changed, so waiting messages are tried again. Moves call this when
  * they pause or resume the child. */
 void ph_mail_look(struct ph_hub *, struct ph_entry *);

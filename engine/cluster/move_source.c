@@ -611,6 +611,8 @@ void ph_move_bring_back(struct ph_hub *hub, struct ph_transfer *move, const char
     failed(hub, move, why);
     if (move->state.length)
         ph_rivals_load(entry, &move->state);
+    if (move->sent_session)
+        ph_mail_child_returned(entry);
     ph_mail_give_back(hub, entry, child, &move->unread);
     ph_move_finish(hub, move, PH_MOVE_FAILED, why);
     ph_super_handle(hub, child, &call);

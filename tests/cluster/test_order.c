@@ -427,6 +427,22 @@ static void straggler_is_handled_where_its_child_moved_to(void **state)
     assert_int_equal(fc_heard(c, id, "n7 3"), 1);
 }
 
+/* Messages that went to the target of a failed move come back late. They are not overtaken, even if
+ * they are the first of their sender to a child that was started anew. */
+static void failed_move_keeps_the_order_after_a_fresh_start(void **state)
+{
+    static const struct stream stream = {.origin = 77, .number = 1};
+    struct fake_cluster *c = *state;
+    char id[16];
+    start_again(c, id);
+    c->nodes[2]->fails = id;
+    assert_true(fc_wait(c, fc_pin_mode(c, 0, id, "n3", PH_MOVE_COLD), 5000) < 0);
+    fc_run_until_at(c, id, 0);
+    inject_message(c, id, stream, 2);
+    inject_message(c, id, stream, 1);
+    assert_in_order(c, 7, 2);
+}
+
 /* Unread calls go with the child and are answered there; those of a move that fails are handled
  * where it stays, once. */
 static void unread_calls_are_answered_once(void **state)
@@ -742,6 +758,7 @@ int main(void)
         ORDER_TEST(doubled_messages_are_dropped),
         ORDER_TEST(straggler_is_handled_where_its_child_began_anew),
         ORDER_TEST(straggler_is_handled_where_its_child_moved_to),
+        ORDER_TEST(failed_move_keeps_the_order_after_a_fresh_start),
         ORDER_TEST(unread_calls_are_answered_once),
         cmocka_unit_test(late_message_is_not_overtaken_by_the_next_stream),
         cmocka_unit_test(next_stream_follows_at_once_what_a_sequence_speaks_of),
