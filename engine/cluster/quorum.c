@@ -4,21 +4,7 @@
 #include "engine/base/base.h"
 #include "engine/cluster/decide.h"
 #include "engine/cluster/inside.h"
-
-static struct ph_quorum_size own_size(const struct ph_cluster *cluster)
-{
-    return (struct ph_quorum_size){cluster->quorum_max, cluster->quorum_clock};
-}
-
-static bool is_newer(struct ph_quorum_size size, struct ph_quorum_size than)
-{
-    return size.clock > than.clock || (size.clock == than.clock && size.size > than.size);
-}
-
-static uint64_t majority_of(uint64_t size)
-{
-    return size / 2 + 1;
-}
+#include "engine/cluster/quorum_inside.h"
 
 static void take(struct ph_cluster *cluster, struct ph_quorum_size size)
 {
@@ -172,12 +158,6 @@ static uint64_t silent_ms(const struct ph_cluster *cluster, const struct ph_memb
     return member->gone ? 0 : member->heard_ms + cluster->dead_after_ms;
 }
 
-/* The member has not been in the view in its present generation. */
-static bool is_newcomer(const struct ph_member *member)
-{
-    return !member->info.in_view && member->known_generation != member->info.generation;
-}
-
 /* The size that a member counts from. Before its first heartbeat this is estimated by the number of
  * known nodes that were never in a view with this one, since its hello has listed those of its hub.
  */
@@ -214,14 +194,6 @@ static bool is_above(const struct ph_hub *hub, const struct ph_member *member)
         return (alone || size.size >= own.size) && is_newer(size, own);
     return member->info.generation < cluster->generation &&
            (alone || !(member->flags & PH_HEARTBEAT_FENCED));
-}
-
-/* Does the member belong to the hub that this node is joining? This stays true until both are in
- * one view, even if this side becomes the larger one meanwhile because other nodes join it. */
-static bool is_our_hub(const struct ph_cluster *cluster, const struct ph_member *member)
-{
-    return is_newcomer(member) && member->info.generation &&
-           member->hub_generation == member->info.generation && !cluster->quorum.left.clock;
 }
 
 /* Was the member alone in its hub when it ended? Then no other node of that hub may still run. It
@@ -597,59 +569,6 @@ bool ph_quorum_is_taken_in(struct ph_hub *hub, const bool *keep)
     }
     cluster->quorum.waits = grows && (yet || lost) && !taken_in && ph_cluster_needs_quorum(hub);
     return !cluster->quorum.waits;
-}
-
-/* ---- Sides that are about to join ------------------------------------------------------------ */
-
-/* Has a node that has ended a journal, from which it may go on alone? Its goodbye says so, and
- * `quorum reset` denies it. Without either one it may, unless its heartbeats said otherwise. */
-static bool may_return(const struct ph_member *member)
-{
-    if (member->left)
-        return member->remembers;
-    return (member->flags & PH_HEARTBEAT_KEEPS) || !member->quorum.size;
-}
-
-/* May another side still run its children? Yes if it has ended, but may return from a disk. Yes
- * while any member here reaches it, and then until it has noticed the loss and its leases have
- * expired. A fenced node is waited for too, because others on its side may notice later. */
-static bool may_run(const struct ph_hub *hub, const struct ph_member *member)
-{
-    const struct ph_cluster *cluster = hub->cluster;
-    bool heard = member->heard_ms && hub->now_ms < member->heard_ms + 2 * cluster->dead_after_ms;
-    for (uint16_t slot = 1; slot < cluster->count; slot++)
-        heard |= cluster->members[slot]->info.in_view &&
-                 ph_member_lists(cluster->members[slot], member->info.name_hash);
-    bool over = (member->flags & PH_HEARTBEAT_FENCED) &&
-                hub->now_ms >= member->fenced_ms + cluster->dead_after_ms;
-    bool returns = member->gone && member->connected_ms && may_return(member);
-    return returns || (heard && !member->gone && !over);
-}
-
-/* Was the intent written by a node of this side: in its present generation, or in an earlier one
- * that was in the view? */
-static bool is_inside(const struct ph_cluster *cluster, const struct ph_entry *entry)
-{
-    const struct ph_member *author =
-        ph_member_by_hash((struct ph_cluster *)(uintptr_t)cluster, entry->version.author);
-    if (!author || author->info.self)
-        return author && entry->written == entry->version.clock;
-    bool before = entry->version.clock < ph_incarnation_ms(author->info.generation);
-    return before ? author->was_here : author->info.generation && !is_newcomer(author);
-}
-
-/* If the size is still majority.initial_size, all sides consist of the same configured nodes. Then
- * only one of them can have a majority, and no other one runs the child. */
-bool ph_quorum_is_outside(const struct ph_hub *hub, const struct ph_entry *entry)
-{
-    const struct ph_cluster *cluster = hub->cluster;
-    bool outside = false, given = cluster->quorum_max <= hub->options.majority_initial_size;
-    if (!ph_cluster_needs_quorum(hub) || (given && cluster->quorum_max > 1) ||
-        is_inside(cluster, entry))
-        return false;
-    for (uint16_t slot = 1; slot < cluster->count; slot++)
-        outside |= is_newcomer(cluster->members[slot]) && may_run(hub, cluster->members[slot]);
-    return outside;
 }
 
 /* ---- Settling the size ----------------------------------------------------------------------- */

@@ -108,10 +108,6 @@ uint64_t ph_quorum_digest(const struct ph_cluster *);
  * changed. */
 void ph_quorum_learn(struct ph_hub *, bool anew);
 
-/* Is the child wanted by a side that has yet to join this one, and may run it meanwhile? That side
- * may have nodes that are not reachable from here. */
-bool ph_quorum_is_outside(const struct ph_hub *, const struct ph_entry *);
-
 /* May the nodes of `keep` become the view? A node that joins a larger hub waits until a node of
  * that hub has accepted it. Otherwise it would be alone in a view of all of them, without a quorum,
  * and a lock at the gate may delay the others for long. */
@@ -121,6 +117,11 @@ void ph_quorum_settle(struct ph_hub *);
 
 /* Do all voters count from the same size as this node? */
 bool ph_quorum_is_known_to_all(const struct ph_cluster *);
+
+/* outsiders.c */
+/* Is the child wanted by a side that has yet to join this one, and may run it meanwhile? That side
+ * may have nodes that are not reachable from here. */
+bool ph_quorum_is_outside(const struct ph_hub *, const struct ph_entry *);
 
 /* resign.c */
 /* The size after one more node has left in an orderly way. */
