@@ -83,6 +83,9 @@ static void child_ended(struct ph_hub *hub, struct ph_child *child, const char *
     struct ph_entry *entry = child->entry;
     if (!entry || !ph_entry_spec_rcu(entry) || hub->fenced)
         return;
+    /* The child was replaced just before its end, and the new spec has yet to run. */
+    if (ph_cluster_has_other_spec(entry))
+        return;
     ph_cluster_tell_ended(hub, entry, PH_EFAILED, why);
     ph_cluster_want(hub, entry, NULL, 0);
 }

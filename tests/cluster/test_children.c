@@ -355,6 +355,25 @@ static void start_is_not_done_because_a_hub_ends(void **state)
     assert_int_equal(fake_code(start), 1);
 }
 
+/* A job ends just after its replacement has arrived: that end says nothing about the new spec. */
+static void job_that_ends_while_it_is_replaced_runs_the_new_spec(void **state)
+{
+    (void)state;
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    struct fake_cluster *c = fc_create_settled(2, "");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "job", "restart=temporary"), 1000), 0);
+    fc_settle(c);
+    unsigned node = (unsigned)fc_where(c, "job");
+    c->nodes[node]->paused_ms = c->now_ms + 10;
+    struct ph_op *op =
+        fake_start_with(fc_hub(c, 1 - node), "job", "args=2 restart=temporary", replace);
+    fc_run(c, 5);
+    fc_crash(c, node, "job");
+    assert_int_equal(fc_wait(c, op, 1000), 0);
+    assert_int_equal(fc_starts(c), 2);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -374,6 +393,7 @@ int main(void)
         CHILDREN_TEST(messages_and_calls_reach_the_child_from_every_node),
         CHILDREN_TEST(call_fails_when_the_node_dies_before_it_answers),
         CHILDREN_TEST(message_waits_for_a_child_that_starts),
+        cmocka_unit_test(job_that_ends_while_it_is_replaced_runs_the_new_spec),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
