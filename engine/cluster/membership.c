@@ -221,12 +221,12 @@ static void lose_member(struct ph_hub *hub, struct ph_member *member)
     ph_mail_lost(hub, member->slot);
 }
 
-/* A member is new in the view. If it has been there before in the same generation, messages may
- * have been lost meanwhile, so new send sequences begin. */
+/* A member is new in the view. If it has been there before in the same generation, its side may
+ * have instances that do not know the send sequences of this node. */
 static void find_member(struct ph_hub *hub, struct ph_member *member)
 {
     if (member->known_generation == member->info.generation)
-        ph_mail_begin_anew(hub->cluster);
+        ph_mail_node_returned(hub->cluster);
     member->known_generation = member->info.generation;
 }
 

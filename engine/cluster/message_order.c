@@ -14,10 +14,10 @@
  *   another lower number    it is a duplicate, and dropped
  *
  * A sender begins a new sequence when messages may have been lost (a node or session was lost, or a
- * node has returned), or after 30 s without messages. After the loss of a node each message also
- * names the previous sequence and its last number, so the new sequence waits until the previous one
- * is complete. After the loss of a session it does not, because messages were probably lost with
- * it.
+ * node has returned with another instance), or after 30 s without messages. After the loss of a
+ * node each message also names the previous sequence and its last number, so the new sequence waits
+ * until the previous one is complete. After the loss of a session it does not, because messages
+ * were probably lost with it.
  *
  * How long missing messages are waited for (patience_ms):
  *
@@ -88,10 +88,26 @@ static bool has_lost_session(const struct ph_cluster *cluster, const struct ph_m
     return mail->sent_to && cluster->members[mail->sent_to]->info.peer != mail->sent_peer;
 }
 
+/* When the instance began that messages go to now; moves keep this. 0: it is not known. */
+static uint64_t receiver_born(const struct ph_cluster *cluster, const struct ph_mail *mail)
+{
+    const struct ph_placement *at = ph_cluster_live_placement(cluster, mail->entry, PH_NO_MEMBER);
+    return at ? at->claim.born : 0;
+}
+
+/* Has a node returned with another instance, which does not know the sequence? Otherwise the
+ * sequence continues, since the first message of a new one could overtake it during a move. */
+static bool has_other_receiver(const struct ph_cluster *cluster, const struct ph_mail *mail)
+{
+    return mail->returns != cluster->mail.returns &&
+           (!mail->born || mail->born != receiver_born(cluster, mail));
+}
+
 /* May some messages of this node have been lost, with a session or a node? */
 static bool has_broken(const struct ph_cluster *cluster, const struct ph_mail *mail)
 {
-    return mail->renewals != cluster->mail.renewals || has_lost_session(cluster, mail);
+    return mail->renewals != cluster->mail.renewals || has_lost_session(cluster, mail) ||
+           has_other_receiver(cluster, mail);
 }
 
 /* `follows`: the messages of the previous sequence have arrived, or are in transit, so the new one
@@ -103,6 +119,8 @@ static void begin_stream(struct ph_cluster *cluster, struct ph_mail *mail, bool 
     mail->stream = ph_cluster_number(cluster);
     mail->sent = 0;
     mail->renewals = cluster->mail.renewals;
+    mail->returns = cluster->mail.returns;
+    mail->born = receiver_born(cluster, mail);
 }
 
 void ph_order_stamp(struct ph_hub *hub, struct ph_mail *mail, struct ph_routed_message *message,

@@ -69,7 +69,8 @@ struct ph_mail {
     struct ph_mail *next, **link; /* list of all, see ph_mail_desk */
     /* This node's own send sequence to the child. */
     uint64_t stream;             /* its number; 0: there is none */
-    uint64_t renewals;           /* `renewals` of the hub when it began */
+    uint64_t renewals, returns;  /* those of the hub when it began */
+    uint64_t born;               /* of the instance that it began with, see struct ph_claim */
     uint64_t sent;               /* number of its last message */
     uint64_t after, after_sent;  /* previous sequence, as in the messages */
     uint64_t sent_ms, sent_peer; /* time and session of the last message … */
@@ -89,20 +90,20 @@ struct ph_mail_desk {
     /* Ended instances. Other threads may still send to them, so their last messages are collected
      * after a grace period: `parting` wait for the next one … */
     struct ph_child *parting;
-    struct ph_child *parted; /* … `parted` for the present one */
-    bool fetching;           /* that one is over */
-    uint64_t flush_ms;       /* when the other nodes were asked for the flush; 0: not yet */
-    uint32_t route_keys;     /* last key given to a route */
-    uint64_t renewals; /* how often nodes were lost or returned: then new send sequences begin */
-    uint64_t early;    /* number of messages that arrived early */
-    uint64_t lost_ms;  /* when a node or a session was lost last, perhaps with messages */
+    struct ph_child *parted;    /* … `parted` for the present one */
+    bool fetching;              /* that one is over */
+    uint64_t flush_ms;          /* when the other nodes were asked for the flush; 0: not yet */
+    uint32_t route_keys;        /* last key given to a route */
+    uint64_t renewals, returns; /* how often nodes were lost; how often they have returned */
+    uint64_t early;             /* number of messages that arrived early */
+    uint64_t lost_ms;           /* when a node or a session was lost last, perhaps with messages */
     struct ph_call_waiting *calls[PH_CALL_BUCKETS]; /* calls that other nodes will answer */
     uint64_t dropped, gaps, doubled;                /* counters for `stats` */
 };
 
 /* ---- Notifications --------------------------------------------------------------------------- */
 
-/* A node was lost, or has returned. */
+/* A node was lost. */
 void ph_mail_begin_anew(struct ph_cluster *);
 /* A key for the direct route of a child that begins here. */
 uint32_t ph_mail_next_route_key(struct ph_cluster *);

@@ -443,6 +443,26 @@ static void failed_move_keeps_the_order_after_a_fresh_start(void **state)
     assert_in_order(c, 7, 2);
 }
 
+/* A sender keeps its sequence when a node returns and the instance is still the same. */
+static void return_of_a_node_keeps_the_order(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(4, "partition=majority");
+    char id[16];
+    start_again(c, id);
+    fc_split(c, 1 << 3);
+    fc_run(c, 5000);
+    c->pipes[2][0].stream_ms = 1000;
+    fc_send(c, 2, id, "n3 1");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n2"), 100), 0);
+    fc_heal(c);
+    fc_run(c, 700);
+    fc_send(c, 2, id, "n3 2");
+    fc_run(c, 2000);
+    assert_in_order(c, 3, 2);
+    fc_destroy(c);
+}
+
 /* Unread calls go with the child and are answered there; those of a move that fails are handled
  * where it stays, once. */
 static void unread_calls_are_answered_once(void **state)
@@ -759,6 +779,7 @@ int main(void)
         ORDER_TEST(straggler_is_handled_where_its_child_began_anew),
         ORDER_TEST(straggler_is_handled_where_its_child_moved_to),
         ORDER_TEST(failed_move_keeps_the_order_after_a_fresh_start),
+        cmocka_unit_test(return_of_a_node_keeps_the_order),
         ORDER_TEST(unread_calls_are_answered_once),
         cmocka_unit_test(late_message_is_not_overtaken_by_the_next_stream),
         cmocka_unit_test(next_stream_follows_at_once_what_a_sequence_speaks_of),
