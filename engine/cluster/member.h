@@ -77,10 +77,12 @@ struct ph_member {
     bool dropped; /* removed from the view, but it may not know that yet and still run children */
     uint64_t dropped_ms;
 
-    /* By quorum.c: its part in the quorum, see quorum.h. */
+    /* By quorum.c, quorum_record.c: its part in the quorum, see quorum.h. */
     struct ph_quorum_size quorum; /* the quorum size that it announces */
     /* Generation in which it belongs to the larger hub that this node is joining; 0: none. */
     uint64_t hub_generation;
+    /* Size of that hub, if the member or this node has restarted since; size 0: none. */
+    struct ph_quorum_size lost_hub;
     bool ended;        /* an earlier generation of it is known, and has ended */
     bool was_here;     /* such a generation was in the view */
     bool counted;      /* the settled size counts this node, in whatever generation */
