@@ -22,6 +22,7 @@
  *   membership.c           the view, its changes, and agreement on who starts what
  *   meet.c                 a starting node waits until it has met the others
  *   quorum.c               the quorum size, and who votes
+ *   quorum_record.c        what the journal keeps of that
  *   outsiders.c            children that a side may run which has yet to join
  *   resign.c               a node that leaves gives up its vote
  *   fence.c                quorum, lease and fence: may anything run here?

@@ -51,6 +51,8 @@ enum {
     PH_HEARTBEAT_RESIGNED = 512,
     PH_HEARTBEAT_GUEST = 1024, /* the size in this heartbeat may not count the sender yet */
     PH_HEARTBEAT_KEEPS = 2048, /* it has a journal, and may return with its children */
+    /* All nodes that it reaches outside of its view have been fenced for dead-after. */
+    PH_HEARTBEAT_REST_FENCED = 4096,
     /* The flags that decide which children the sender may start. */
     PH_HEARTBEAT_MINE = PH_HEARTBEAT_IN_VIEW | PH_HEARTBEAT_KNOWS | PH_HEARTBEAT_OWNS,
 };

@@ -4,20 +4,59 @@
 #include "engine/cluster/inside.h"
 #include "engine/cluster/quorum_inside.h"
 
-/* May another side still run its children? Yes if it has ended, but may return from a disk. Yes
- * while any member here reaches it, and then until it has noticed the loss and its leases have
- * expired. A fenced node is waited for too, because others on its side may notice later. */
+/* A node that is fenced is waited for a while, because others on its side may notice later. */
+static bool has_stopped(const struct ph_hub *hub, const struct ph_member *member)
+{
+    return (member->flags & PH_HEARTBEAT_FENCED) &&
+           hub->now_ms >= member->fenced_ms + hub->cluster->dead_after_ms;
+}
+
+bool ph_quorum_reaches_only_fenced(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    bool any = false;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        if (member->info.in_view || !ph_member_is_heard(cluster, member, hub->now_ms))
+            continue;
+        if (!has_stopped(hub, member))
+            return false;
+        any = true;
+    }
+    return any;
+}
+
+/* Does a member of the view reach the node, without knowing that it has stopped its children? */
+static bool is_reported_running(const struct ph_cluster *cluster, const struct ph_member *outsider)
+{
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        bool fenced = (member->flags & PH_HEARTBEAT_REST_FENCED) && member->view == cluster->view;
+        if (member->info.in_view && !fenced && ph_member_lists(member, outsider->info.name_hash))
+            return true;
+    }
+    return false;
+}
+
+/* May a node that has ended return from its disk, and run children without this side? Not a voter
+ * of this hub, nor a node that waited to join: its journal makes it wait again. A fenced one may
+ * have brought the intents of a third hub. */
+static bool may_return_alone(const struct ph_member *member)
+{
+    bool waited = (member->flags & PH_HEARTBEAT_HOLDS) && !(member->flags & PH_HEARTBEAT_FENCED) &&
+                  member->quorum.size == 1;
+    return member->connected_ms && may_return(member) && !member->counted && !waited;
+}
+
+/* May another side still run its children? Yes while any member here reaches it, and then until it
+ * has noticed the loss and its leases have expired. */
 static bool may_run(const struct ph_hub *hub, const struct ph_member *member)
 {
     const struct ph_cluster *cluster = hub->cluster;
+    if (member->gone)
+        return may_return_alone(member);
     bool heard = member->heard_ms && hub->now_ms < member->heard_ms + 2 * cluster->dead_after_ms;
-    for (uint16_t slot = 1; slot < cluster->count; slot++)
-        heard |= cluster->members[slot]->info.in_view &&
-                 ph_member_lists(cluster->members[slot], member->info.name_hash);
-    bool over = (member->flags & PH_HEARTBEAT_FENCED) &&
-                hub->now_ms >= member->fenced_ms + cluster->dead_after_ms;
-    bool returns = member->gone && member->connected_ms && may_return(member);
-    return returns || (heard && !member->gone && !over);
+    return (heard || is_reported_running(cluster, member)) && !has_stopped(hub, member);
 }
 
 /* Was the intent written by a node of this side: in its present generation, or in an earlier one

@@ -66,7 +66,7 @@ uint64_t ph_quorum_needed_before(const struct ph_hub *hub)
     return counts ? majority_of(change->settled) : 0;
 }
 
-/* Does another member of the view run children, being neither a guest nor fenced? Any other one
+/* Does another voter of the view run children, being neither a guest nor fenced? Any other one
  * counts too until it has echoed a heartbeat of this node as a guest: it may have lacked only this
  * node for a quorum, and then its fence ends. A fence of this node ends only by a member that has
  * the same view already: a new node runs for itself before it becomes a guest, too. */
@@ -79,7 +79,7 @@ static bool others_run(const struct ph_hub *hub)
         bool runs = !(member->flags & (PH_HEARTBEAT_FENCED | PH_HEARTBEAT_GUEST)) &&
                     (!hub->fenced || member->view == cluster->view);
         bool may_yet = !hub->fenced && member->echoed_ms < cluster->quorum.guest_ms;
-        run |= member->info.in_view && (runs || may_yet);
+        run |= ph_quorum_has_vote(cluster, member) && (runs || may_yet);
     }
     return run;
 }
@@ -158,23 +158,6 @@ static uint64_t silent_ms(const struct ph_cluster *cluster, const struct ph_memb
     return member->gone ? 0 : member->heard_ms + cluster->dead_after_ms;
 }
 
-/* The size that a member counts from. Before its first heartbeat this is estimated by the number of
- * known nodes that were never in a view with this one, since its hello has listed those of its hub.
- */
-static struct ph_quorum_size size_of(const struct ph_cluster *cluster,
-                                     const struct ph_member *member)
-{
-    struct ph_quorum_size size = member->quorum;
-    if (size.size || !member->connected_ms)
-        return size;
-    for (uint16_t slot = 1; slot < cluster->count; slot++) {
-        const struct ph_member *other = cluster->members[slot];
-        size.size +=
-            other == member || (other->info.generation && !other->left && is_newcomer(other));
-    }
-    return size;
-}
-
 /* Has that hub grown beyond majority.initial_size? Smaller ones consist of the same configured
  * nodes, so at most one of them has a majority of these, and they need no other rule. */
 static bool has_grown(const struct ph_hub *hub, struct ph_quorum_size size)
@@ -196,14 +179,20 @@ static bool is_above(const struct ph_hub *hub, const struct ph_member *member)
            (alone || !(member->flags & PH_HEARTBEAT_FENCED));
 }
 
+/* Until its first heartbeat a member is assumed to have a journal if this node has one. */
+static bool has_journal(const struct ph_cluster *cluster, const struct ph_member *member)
+{
+    return member->quorum.size ? (member->flags & PH_HEARTBEAT_KEEPS) != 0 : cluster->journal.on;
+}
+
 /* Was the member alone in its hub when it ended? Then no other node of that hub may still run. It
  * must not have a journal from which it may go on alone, have waited for another hub, or have lost
  * the contact to this node before it ended. */
 static bool was_alone(const struct ph_cluster *cluster, const struct ph_member *member)
 {
     return size_of(cluster, member).size <= 1 && !member->resigned &&
-           !(member->flags & (PH_HEARTBEAT_HOLDS | PH_HEARTBEAT_FENCED | PH_HEARTBEAT_KEEPS)) &&
-           !member->remembers &&
+           !(member->flags & (PH_HEARTBEAT_HOLDS | PH_HEARTBEAT_FENCED)) &&
+           !has_journal(cluster, member) && !member->remembers &&
            member->gone_ms < member->heard_ms + ph_cluster_suspect_ms(cluster);
 }
 
@@ -214,17 +203,31 @@ static bool is_of_hub(const struct ph_cluster *cluster, const struct ph_member *
     return !(member->flags & PH_HEARTBEAT_GUEST) && !is_newer(member->quorum, own_size(cluster));
 }
 
+/* Is the member fenced, and does it wait for a larger hub? That may be the one of this node. */
+static bool waits_itself(const struct ph_member *member)
+{
+    return (member->flags & PH_HEARTBEAT_HOLDS) && (member->flags & PH_HEARTBEAT_FENCED);
+}
+
 /* Is another node of the member's hub heard? Then that hub is not lost, and may accept this one. */
 static bool has_heir(const struct ph_hub *hub, const struct ph_member *member)
 {
     const struct ph_cluster *cluster = hub->cluster;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *heir = cluster->members[slot];
-        if (heir != member && hub->now_ms < silent_ms(cluster, heir) &&
+        if (heir != member && hub->now_ms < silent_ms(cluster, heir) && !waits_itself(heir) &&
             !is_newer(member->quorum, heir->quorum) && is_our_hub(cluster, heir))
             return true;
     }
     return false;
+}
+
+/* A hub of that size is lost. This side needs as many further nodes as a majority of it has. */
+static void stay_apart(struct ph_cluster *cluster, struct ph_quorum_size lost)
+{
+    uint64_t needed = majority_of(lost.size) + ph_quorum_voters(cluster);
+    if (needed > cluster->quorum.apart)
+        cluster->quorum.apart = needed;
 }
 
 /* Decides how a member outside of the view affects this node. If its hub is the larger one, it may
@@ -235,7 +238,6 @@ static bool has_heir(const struct ph_hub *hub, const struct ph_member *member)
 static void learn_of_stranger(struct ph_hub *hub, struct ph_member *member)
 {
     struct ph_cluster *cluster = hub->cluster;
-    uint64_t all = majority_of(size_of(cluster, member).size) + ph_quorum_voters(cluster);
     bool above = is_above(hub, member), fenced = member->flags & PH_HEARTBEAT_FENCED;
     if (above && hub->now_ms < silent_ms(cluster, member))
         member->hub_generation = member->info.generation;
@@ -248,16 +250,20 @@ static void learn_of_stranger(struct ph_hub *hub, struct ph_member *member)
     } else if (hub->now_ms < silent_ms(cluster, member)) {
         cluster->quorum.behind = true;
         ph_cluster_look_again(cluster, silent_ms(cluster, member));
-    } else if (all > cluster->quorum.apart && !has_heir(hub, member)) {
-        cluster->quorum.apart = all;
+    } else if (!has_heir(hub, member)) {
+        stay_apart(cluster, size_of(cluster, member));
     }
 }
 
-/* A former member that did not say goodbye, and may still run somewhere. */
+/* A former member that did not say goodbye, and may still run somewhere, or return from its journal
+ * and count by the voters that it knew. */
 static bool is_absent(const struct ph_cluster *cluster, const struct ph_member *member)
 {
-    return !member->info.in_view && member->known_generation && !member->left && !member->gone &&
-           !is_newcomer(member) && !is_left_out(cluster, member);
+    bool runs = member->known_generation && !member->gone && !is_newcomer(member);
+    /* A guest only guesses who the voters are. */
+    bool returns = member->counted && !cluster->quorum.guest_ms && has_journal(cluster, member);
+    return !member->info.in_view && !member->left && !is_left_out(cluster, member) &&
+           (runs || returns);
 }
 
 /* A node that has ended, or that only others have reported. The settled size may count it. */
@@ -292,9 +298,11 @@ static void count_view(struct ph_cluster *cluster)
 {
     cluster->quorum.settled = cluster->quorum_max;
     cluster->quorum.guest_ms = 0;
-    for (uint16_t slot = 1; slot < cluster->count; slot++)
-        cluster->members[slot]->counted |= ph_quorum_has_vote(cluster, cluster->members[slot]) ||
-                                           is_absent(cluster, cluster->members[slot]);
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        struct ph_member *member = cluster->members[slot];
+        member->counted = !is_left_out(cluster, member) &&
+                          (member->counted || member->info.in_view || is_absent(cluster, member));
+    }
     fill_settled(cluster);
 }
 
@@ -351,26 +359,46 @@ static void grow(struct ph_hub *hub)
         take(cluster, (struct ph_quorum_size){size, cluster->quorum_clock});
 }
 
-static void forget_hub(struct ph_cluster *cluster)
+static void forget_hubs(struct ph_cluster *cluster)
 {
-    for (uint16_t slot = 1; slot < cluster->count; slot++)
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
         cluster->members[slot]->hub_generation = 0;
-    cluster->quorum.lost = (struct ph_quorum_hub){0};
+        cluster->members[slot]->lost_hub = (struct ph_quorum_size){0};
+    }
 }
 
-/* Does the size that this node has adopted count every node that it knows of? */
+/* Does the size that this node has adopted count every node that it knows of? No size counts a node
+ * that was seen to end without a journal. */
 static bool counts_all(const struct ph_cluster *cluster)
 {
     uint64_t nodes = 0;
-    for (uint16_t slot = 0; slot < cluster->count; slot++)
-        nodes += ph_member_may_want(cluster->members[slot]);
+    for (uint16_t slot = 0; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        nodes += ph_member_may_want(member) && (!member->gone || may_return(member));
+    }
     return cluster->in_view > 1 && nodes <= cluster->quorum_max;
 }
 
+/* Is a node outside of the view, which counted from `other`, of another hub than the one that was
+ * `joined`? It is if that has all its nodes in the view, and none has left it since. */
+static bool has_no_seat(const struct ph_cluster *cluster, struct ph_quorum_size joined,
+                        struct ph_quorum_size other)
+{
+    return joined.size <= cluster->in_view && joined.clock == other.clock;
+}
+
+/* Has the member had children, and may it go on with them without waiting for another hub? */
+static bool runs_apart(const struct ph_member *member)
+{
+    return !member->info.in_view && member->log_hi && !member->gone &&
+           !(member->flags & (PH_HEARTBEAT_HOLDS | PH_HEARTBEAT_FENCED));
+}
+
 /* Once a member of a hub is in the view, this node belongs to that hub, even if the other members
- * are lost later. It does not belong to newer or larger hubs that it has lost as well. Sizes with
- * the same clock are of the same hub, since each one is written with its own clock; clock 0 was
- * never written. A node that has sent no size is of this hub if the size has room for it. */
+ * are lost later. It does not belong to newer or larger hubs that it has lost as well, nor to one
+ * for whose nodes the size has no seats. Sizes with the same clock are of the same hub, since each
+ * one is written with its own clock; clock 0 was never written. A node that has sent no size is of
+ * this hub if the size has room for it. */
 static void note_taken_in(struct ph_cluster *cluster)
 {
     struct ph_quorum_size taken = {0};
@@ -386,8 +414,9 @@ static void note_taken_in(struct ph_cluster *cluster)
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];
         bool told = member->info.in_view || member->quorum.size;
-        if ((told ? taken.size && !is_newer(member->quorum, taken) : all) ||
-            (written && member->quorum.clock == written))
+        bool other = is_newer(member->quorum, taken) ||
+                     (runs_apart(member) && has_no_seat(cluster, taken, member->quorum));
+        if ((told ? taken.size && !other : all) || (written && member->quorum.clock == written))
             member->hub_generation = 0;
     }
 }
@@ -398,9 +427,8 @@ void ph_quorum_end_generation(struct ph_hub *hub, struct ph_member *member)
     struct ph_quorum_size size = size_of(cluster, member);
     bool ours = is_our_hub(cluster, member) && !was_alone(cluster, member);
     /* The size that a member has left to its hub does not count it, so its end lowers nothing. */
-    if (ours && (member->resigned || has_grown(hub, size)) &&
-        is_newer(size, cluster->quorum.lost.size))
-        cluster->quorum.lost = (struct ph_quorum_hub){size, member->info.name_hash};
+    if (ours && (member->resigned || has_grown(hub, size)) && is_newer(size, member->lost_hub))
+        member->lost_hub = size;
     member->ended = member->info.generation && !member->resigned;
     member->was_here |=
         member->info.generation && member->known_generation == member->info.generation;
@@ -408,40 +436,58 @@ void ph_quorum_end_generation(struct ph_hub *hub, struct ph_member *member)
     member->resigned = 0;
 }
 
-/* The hub that this node has met, but not joined yet; of several the one that was lost first, since
- * it is from there that the children are known. */
-static struct ph_quorum_hub awaited_hub(const struct ph_cluster *cluster)
+/* Has the member restarted, and lost what it knew of a hub of that size? */
+static bool has_forgotten(const struct ph_cluster *cluster, const struct ph_member *member,
+                          struct ph_quorum_size size)
 {
-    struct ph_quorum_hub awaited = cluster->quorum.lost;
-    for (uint16_t slot = 1; slot < cluster->count && !cluster->quorum.lost.size.size; slot++) {
-        const struct ph_member *member = cluster->members[slot];
-        struct ph_quorum_size size = size_of(cluster, member);
-        if (is_our_hub(cluster, member) && is_newer(size, awaited.size))
-            awaited = (struct ph_quorum_hub){size, member->info.name_hash};
-    }
-    return awaited;
+    bool lost_disk = member->lost_hub.size && member->quorum.size && is_newer(size, member->quorum);
+    return member->ended && !is_our_hub(cluster, member) &&
+           (!has_journal(cluster, member) || lost_disk);
 }
 
-/* A node of the hub that this one was joining has restarted, and does not remember that hub; or
- * this one has, and only its journal does. The others may have a majority. This ends when so many
- * have restarted that the rest has none, or when one of them is in the view. A node with the same
- * or a newer size is one of them, unless the size was never written (clock 0), and so is any node
- * if the size counts all that are known. */
-static void remember_lost(struct ph_cluster *cluster)
+/* Have so many nodes of a lost hub forgotten it that the rest has no majority? */
+static bool is_dissolved(const struct ph_cluster *cluster, const struct ph_member *contact)
 {
-    struct ph_quorum_size lost = cluster->quorum.lost.size;
-    uint64_t ended = 0, all = majority_of(lost.size) + ph_quorum_voters(cluster);
-    bool found = counts_all(cluster);
+    struct ph_quorum_size size = contact->lost_hub;
+    uint64_t forgotten = 0;
+    for (uint16_t slot = 1; slot < cluster->count; slot++)
+        forgotten += has_forgotten(cluster, cluster->members[slot], size);
+    return forgotten + majority_of(size.size) > size.size;
+}
+
+/* Is a node of the lost hub in the view? Another contact is such a node, unless its hub was smaller
+ * or has no seat for this one. So is one with the same or a newer size, unless the size was never
+ * written (clock 0). */
+static bool is_found(const struct ph_cluster *cluster, const struct ph_member *contact)
+{
+    struct ph_quorum_size lost = contact->lost_hub;
+    bool needs_seat = !contact->info.in_view && lost.size > 1 && has_journal(cluster, contact);
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
-        ended += member->ended && !is_our_hub(cluster, member);
-        found |= member->info.in_view && (member->info.name_hash == cluster->quorum.lost.node ||
-                                          (lost.clock && !is_newer(lost, member->quorum)));
+        bool other = is_newer(lost, member->lost_hub) ||
+                     (needs_seat && has_no_seat(cluster, member->quorum, lost));
+        if (member->info.in_view && (!other || (lost.clock && !is_newer(lost, member->quorum))))
+            return true;
     }
-    if (found || ended + majority_of(lost.size) > lost.size)
-        cluster->quorum.lost = (struct ph_quorum_hub){0};
-    else if (all > cluster->quorum.apart)
-        cluster->quorum.apart = all;
+    return false;
+}
+
+/* A node of a hub that this one was joining has restarted, and does not remember that hub; or this
+ * one has, and only its journal does. The others may have a majority, so this node waits for each
+ * such hub. None is forgotten before all are judged, because contacts vouch for each other. */
+static void remember_lost(struct ph_cluster *cluster)
+{
+    bool over[PH_MEMBERS_MAX] = {false};
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *contact = cluster->members[slot];
+        over[slot] = !contact->lost_hub.size || counts_all(cluster) || is_found(cluster, contact) ||
+                     is_dissolved(cluster, contact);
+    }
+    for (uint16_t slot = 1; slot < cluster->count; slot++)
+        if (over[slot])
+            cluster->members[slot]->lost_hub = (struct ph_quorum_size){0};
+        else
+            stay_apart(cluster, cluster->members[slot]->lost_hub);
 }
 
 /* Strangers come last: whether they belong to a larger hub depends on the size that this node has
@@ -470,10 +516,11 @@ void ph_quorum_learn(struct ph_hub *hub, bool anew)
     struct ph_quorum_size before = own_size(cluster);
     cluster->quorum.behind = false;
     cluster->quorum.apart = 0;
+    cluster->quorum.rest_fenced = ph_quorum_reaches_only_fenced(hub);
     note_taken_in(cluster);
     if (!cluster->quorum.left.clock)
         learn_sizes(hub, anew);
-    if (cluster->quorum.lost.size.size && ph_cluster_needs_quorum(hub))
+    if (ph_cluster_needs_quorum(hub))
         remember_lost(cluster);
     if (anew)
         grow(hub);
@@ -486,66 +533,13 @@ void ph_quorum_learn(struct ph_hub *hub, bool anew)
         ph_due_at_end(hub->cluster, PH_DUE_PUBLISH);
 }
 
-/* ---- In the journal -------------------------------------------------------------------------- */
-
-uint64_t ph_quorum_digest(const struct ph_cluster *cluster)
+/* Are these all nodes that are known? Then no hub is left out of sight that could be waited for. */
+static bool is_everyone(const struct ph_cluster *cluster, const bool *keep)
 {
-    struct ph_quorum_hub hub = awaited_hub(cluster);
-    uint64_t digest = ph_mix(cluster->quorum_max, cluster->quorum_clock);
-    digest = ph_mix(digest, ph_mix(hub.size.size, hub.size.clock ^ hub.node));
     for (uint16_t slot = 1; slot < cluster->count; slot++)
-        digest = ph_mix(digest, cluster->members[slot]->counted);
-    return ph_mix(digest, cluster->quorum.settled);
-}
-
-void ph_quorum_pack(const struct ph_cluster *cluster, struct ph_text *record, bool more)
-{
-    struct ph_quorum_hub hub = awaited_hub(cluster);
-    uint32_t voters = 0;
-    if (!hub.size.size && cluster->quorum.settled <= 1 && !more)
-        return;
-    ph_pack_uint(record, hub.size.size);
-    ph_pack_uint(record, hub.size.clock);
-    ph_pack_uint(record, hub.node);
-    ph_pack_uint(record, cluster->quorum_clock);
-    ph_pack_uint(record, cluster->quorum.settled);
-    for (uint16_t slot = 1; slot < cluster->count; slot++)
-        voters += cluster->members[slot]->counted;
-    ph_pack_array(record, voters);
-    for (uint16_t slot = 1; slot < cluster->count; slot++)
-        if (cluster->members[slot]->counted)
-            ph_pack_uint(record, cluster->members[slot]->info.name_hash);
-}
-
-/* Each record replaces what earlier ones said. An older version copies these fields as they are:
- * then the clock no longer fits the size, and the voters are unknown. */
-void ph_quorum_unpack(struct ph_cluster *cluster, struct ph_unpack *record)
-{
-    cluster->quorum.lost = (struct ph_quorum_hub){0};
-    cluster->quorum.settled = 1;
-    for (uint16_t slot = 1; slot < cluster->count; slot++)
-        cluster->members[slot]->counted = false;
-    if (record->broken || record->at == record->end)
-        return;
-    cluster->quorum.lost.size.size = ph_unpack_uint(record, PH_MEMBERS_MAX);
-    cluster->quorum.lost.size.clock = ph_unpack_uint(record, UINT64_MAX / 2);
-    cluster->quorum.lost.node = ph_unpack_uint(record, UINT64_MAX);
-    bool fits = ph_unpack_uint(record, UINT64_MAX / 2) == cluster->quorum_clock;
-    uint64_t settled = ph_unpack_uint(record, PH_MEMBERS_MAX);
-    uint32_t voters = ph_unpack_array(record, PH_MEMBERS_MAX);
-    if (fits && settled)
-        cluster->quorum.settled = settled;
-    for (uint32_t i = 0; i < voters && !record->broken; i++) {
-        struct ph_member *member = ph_member_by_hash(cluster, ph_unpack_uint(record, UINT64_MAX));
-        if (member && fits)
-            member->counted = true;
-    }
-}
-
-/* Is the member fenced, and does it wait for a larger hub? That may be the one of this node. */
-static bool waits_itself(const struct ph_member *member)
-{
-    return (member->flags & PH_HEARTBEAT_HOLDS) && (member->flags & PH_HEARTBEAT_FENCED);
+        if (!keep[slot] && ph_member_may_want(cluster->members[slot]))
+            return false;
+    return true;
 }
 
 /* This node waits if one of the nodes that join belongs to a larger hub and has not accepted it
@@ -554,19 +548,20 @@ static bool waits_itself(const struct ph_member *member)
 bool ph_quorum_is_taken_in(struct ph_hub *hub, const bool *keep)
 {
     struct ph_cluster *cluster = hub->cluster;
-    bool grows = false, lost = cluster->quorum.lost.size.size != 0, taken_in = false, yet = false;
+    bool grows = false, lost = false, taken_in = false, yet = false;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
         bool joins = keep[slot] && !member->info.in_view;
         bool ours = is_our_hub(cluster, member) && member->quorum.size;
         grows |= joins;
-        lost |= ours && !joins;
+        lost |= member->lost_hub.size || (ours && !joins);
         if (!joins)
             continue;
         bool above = is_above(hub, member), in = member->flags & PH_HEARTBEAT_IN_VIEW;
         taken_in |= in && (above || ours || is_of_hub(cluster, member));
         yet |= !in && (above || (ours && !waits_itself(member)));
     }
+    lost &= !is_everyone(cluster, keep);
     cluster->quorum.waits = grows && (yet || lost) && !taken_in && ph_cluster_needs_quorum(hub);
     return !cluster->quorum.waits;
 }
@@ -594,6 +589,18 @@ static bool is_known_guest(const struct ph_cluster *cluster)
     return true;
 }
 
+/* Has the view all nodes that the size counts, and all that are known? Then there is no other side,
+ * whoever the voters of the settled size were. */
+static bool is_complete(const struct ph_cluster *cluster)
+{
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        if (!member->info.in_view && (member->counted || ph_member_may_want(member)))
+            return false;
+    }
+    return ph_quorum_voters(cluster) >= cluster->quorum_max;
+}
+
 /* A fenced node whose view runs without it is not counted by the size of the others, so it becomes
  * their guest. A guest whose view turns out to have no quorum is about to be fenced, and stays a
  * guest: otherwise it would count itself as a voter of that size. */
@@ -602,7 +609,7 @@ void ph_quorum_settle(struct ph_hub *hub)
     struct ph_cluster *cluster = hub->cluster;
     if (cluster->quorum.apart || !ph_quorum_is_known_to_all(cluster) || !is_known_guest(cluster))
         return;
-    if (!hub->fenced && ph_quorum_is_there(hub))
+    if (hub->fenced ? is_complete(cluster) : ph_quorum_is_there(hub))
         count_view(cluster);
     else if (!cluster->quorum.guest_ms && !ph_quorum_is_there(hub) && others_run(hub))
         become_guest(hub);
@@ -621,7 +628,8 @@ unsigned ph_quorum_flags(const struct ph_cluster *cluster)
     if (change->left.clock)
         return PH_HEARTBEAT_RESIGNED | (change->parted ? 0 : PH_HEARTBEAT_ASKS);
     return (change->parts_ms && !change->parted ? PH_HEARTBEAT_PARTS | PH_HEARTBEAT_ASKS : 0u) |
-           (change->guest_ms ? PH_HEARTBEAT_GUEST : 0u);
+           (change->guest_ms ? PH_HEARTBEAT_GUEST : 0u) |
+           (change->rest_fenced ? PH_HEARTBEAT_REST_FENCED : 0u);
 }
 
 void ph_quorum_stand_alone(struct ph_cluster *cluster)
@@ -630,6 +638,7 @@ void ph_quorum_stand_alone(struct ph_cluster *cluster)
     cluster->quorum_max = 1;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         cluster->members[slot]->quorum = (struct ph_quorum_size){0};
+        cluster->members[slot]->lost_hub = (struct ph_quorum_size){0};
         cluster->members[slot]->counted = false;
     }
 }
@@ -658,7 +667,7 @@ void ph_cluster_on_quorum(struct ph_hub *hub, struct ph_event *event)
     if (cluster) {
         uint64_t size = event->place.size ? event->place.size : cluster->in_view;
         take(cluster, (struct ph_quorum_size){size, ph_hub_clock(hub)});
-        forget_hub(cluster);
+        forget_hubs(cluster);
         forget_absent(hub);
         ph_due_at_end(cluster, PH_DUE_HEARTBEAT);
         ph_hub_record(hub, "quorum_reset", "", 0, "counted from %llu nodes",

@@ -9,7 +9,8 @@
  * *Growing.* The size grows with the view. Until all members of the view know the new size, a
  * majority of the *settled* one is needed too, in which only the old members vote. So new nodes
  * give no quorum to a side that has none without them. A new node does not know the old members. It
- * is a *guest* until then, and runs as long as others in its view do.
+ * is a *guest* until then, and runs as long as others in its view do. A view with all nodes that
+ * are known or counted settles the size in any case, because no other side is left.
  *
  * *Shrinking.* The size shrinks by one when a node leaves in an orderly way. It does not shrink
  * after a crash, without a quorum, beside a member with protocol 1, when all other nodes leave as
@@ -34,7 +35,7 @@
  * the other one has long been silent. What a node wants that has ended with a journal waits until
  * it returns, or for `quorum reset`.
  *
- * A node with a journal keeps the size, the voters and the hub that it was joining over its
+ * A node with a journal keeps the size, the voters and each hub that it was joining over its
  * restarts.
  *
  * Part of a hub's cluster half (cluster.h): only for the hub's actor.
@@ -57,22 +58,16 @@ struct ph_quorum_size {
     uint64_t size, clock; /* the newest clock counts; of equal clocks the largest size */
 };
 
-/* A hub that this node was about to join, by its size and a node of it; size 0: there is none. */
-struct ph_quorum_hub {
-    struct ph_quorum_size size;
-    uint64_t node; /* hash of its name */
-};
-
 /* The state of this node's membership in the quorum, as described above. */
 struct ph_quorum_change {
     uint64_t settled; /* last size that all members of the view knew; 0: none */
     /* This node is a guest, and its heartbeats say so from then on; 0: it is none. */
     uint64_t guest_ms;
-    bool seated;               /* that size counts this guest: it is the number of nodes in view */
-    bool waits;                /* no new view until a larger hub has accepted this node */
-    bool behind;               /* a larger hub is known, which has yet to accept this node */
-    uint64_t apart;            /* votes needed since that hub was lost; 0: none was */
-    struct ph_quorum_hub lost; /* that hub, if a node of it, or this one, has restarted */
+    bool seated;      /* that size counts this guest: it is the number of nodes in view */
+    bool waits;       /* no new view until a larger hub has accepted this node */
+    bool behind;      /* a larger hub is known, which has yet to accept this node */
+    bool rest_fenced; /* see ph_quorum_reaches_only_fenced */
+    uint64_t apart;   /* votes needed since that hub was lost; 0: none was */
     /* This node leaves, and its heartbeats say so from then on; 0: it does not. */
     uint64_t parts_ms;
     /* The size that it leaves to the others; clock 0: not written yet. */
@@ -96,14 +91,6 @@ bool ph_quorum_is_there(const struct ph_hub *);
 void ph_quorum_note_heartbeat(struct ph_member *, struct ph_quorum_size, unsigned flags);
 /* The member has restarted, but the hub that it belonged to may continue without it. */
 void ph_quorum_end_generation(struct ph_hub *, struct ph_member *);
-/* What the journal keeps besides the size: the voters of the settled size, so that after a restart
- * new nodes cannot replace them; and the hub that this node has met, but not joined yet, because
- * nothing else tells then that this hub may run the children found there. Nothing is written for a
- * node that has met no other one, unless more fields follow. */
-void ph_quorum_pack(const struct ph_cluster *, struct ph_text *record, bool more);
-void ph_quorum_unpack(struct ph_cluster *, struct ph_unpack *record);
-/* Changes with what ph_quorum_pack writes, and with the size. */
-uint64_t ph_quorum_digest(const struct ph_cluster *);
 /* Adopts sizes that other nodes have announced, when it is safe. `anew`: the view has just
  * changed. */
 void ph_quorum_learn(struct ph_hub *, bool anew);
@@ -118,7 +105,19 @@ void ph_quorum_settle(struct ph_hub *);
 /* Do all voters count from the same size as this node? */
 bool ph_quorum_is_known_to_all(const struct ph_cluster *);
 
+/* quorum_record.c */
+/* What the journal keeps besides the size: the voters of the settled size, so that after a restart
+ * new nodes cannot replace them; and the hubs that this node has met, but not joined yet, because
+ * nothing else tells then that these hubs may run the children found there. Nothing is written for
+ * a node that has met no other one, unless more fields follow. */
+void ph_quorum_pack(const struct ph_cluster *, struct ph_text *record, bool more);
+void ph_quorum_unpack(struct ph_cluster *, struct ph_unpack *record);
+/* Changes with what ph_quorum_pack writes, and with the size. */
+uint64_t ph_quorum_digest(const struct ph_cluster *);
+
 /* outsiders.c */
+/* Does this node reach nodes outside of its view, and have all of them stopped their children? */
+bool ph_quorum_reaches_only_fenced(const struct ph_hub *);
 /* Is the child wanted by a side that has yet to join this one, and may run it meanwhile? That side
  * may have nodes that are not reachable from here. */
 bool ph_quorum_is_outside(const struct ph_hub *, const struct ph_entry *);

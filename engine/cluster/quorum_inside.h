@@ -25,6 +25,23 @@ static inline bool is_newcomer(const struct ph_member *member)
     return !member->info.in_view && member->known_generation != member->info.generation;
 }
 
+/* The size that a member counts from. Before its first heartbeat this is estimated by the number of
+ * known nodes that were never in a view with this one, since its hello has listed those of its hub.
+ */
+static inline struct ph_quorum_size size_of(const struct ph_cluster *cluster,
+                                            const struct ph_member *member)
+{
+    struct ph_quorum_size size = member->quorum;
+    if (size.size || !member->connected_ms)
+        return size;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *other = cluster->members[slot];
+        size.size +=
+            other == member || (other->info.generation && !other->left && is_newcomer(other));
+    }
+    return size;
+}
+
 /* Does the member belong to the hub that this node is joining? This stays true until both are in
  * one view, even if this side becomes the larger one meanwhile because other nodes join it. */
 static inline bool is_our_hub(const struct ph_cluster *cluster, const struct ph_member *member)

@@ -104,6 +104,7 @@ SAME(PH_HEARTBEAT_PARTS, 256);
 SAME(PH_HEARTBEAT_RESIGNED, 512);
 SAME(PH_HEARTBEAT_GUEST, 1024);
 SAME(PH_HEARTBEAT_KEEPS, 2048);
+SAME(PH_HEARTBEAT_REST_FENCED, 4096);
 
 /* Sizes of the units that both sides compare: blocks of a state, buckets of intents. */
 SAME(PH_BLOCK_BYTES, 4096);

@@ -275,20 +275,19 @@ static void describe_size(const struct sim_hub *hub)
 {
     const struct ph_cluster *cluster = hub->hub.cluster;
     const struct ph_quorum_change *change = &cluster->quorum;
-    sim_note(hub->node->sim, hub->node, "size",
-             "%llu at %llu, settled %llu%s%s%s, apart %llu, lost %llu at %llu",
+    sim_note(hub->node->sim, hub->node, "size", "%llu at %llu, settled %llu%s%s%s, apart %llu",
              (unsigned long long)cluster->quorum_max, (unsigned long long)cluster->quorum_clock,
              (unsigned long long)change->settled, change->guest_ms ? " guest" : "",
              change->waits ? " waits" : "", change->behind ? " behind" : "",
-             (unsigned long long)change->apart, (unsigned long long)change->lost.size.size,
-             (unsigned long long)change->lost.size.clock);
+             (unsigned long long)change->apart);
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
-        sim_note(hub->node->sim, hub->node, "size", "of %s: %llu at %llu%s%s%s%s, resigned %llu",
-                 member->info.name, (unsigned long long)member->quorum.size,
-                 (unsigned long long)member->quorum.clock, member->counted ? " counted" : "",
-                 member->hub_generation ? " hub" : "", member->ended ? " ended" : "",
-                 member->was_here ? " was_here" : "", (unsigned long long)member->resigned);
+        sim_note(hub->node->sim, hub->node, "size",
+                 "of %s: %llu at %llu%s%s%s%s, resigned %llu, lost hub of %llu", member->info.name,
+                 (unsigned long long)member->quorum.size, (unsigned long long)member->quorum.clock,
+                 member->counted ? " counted" : "", member->hub_generation ? " hub" : "",
+                 member->ended ? " ended" : "", member->was_here ? " was_here" : "",
+                 (unsigned long long)member->resigned, (unsigned long long)member->lost_hub.size);
     }
 }
 

@@ -1,0 +1,333 @@
+/* Who counts as a voter and who as another side, when nodes end, return, or meet several hubs. */
+#include "tests/lib/fakecluster_quorum.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#define MAJORITY "partition=majority"
+#define CHILDREN "a-[1..30]"
+
+enum { COUNT = 30, LONG_MS = 15000 /* all leases and waits are over by then */ };
+
+/* Begins the node, and links it to the nodes of a bit set. */
+static void begin_with(struct fake_cluster *c, unsigned node, unsigned others)
+{
+    fc_begin(c, node, MAJORITY);
+    for (unsigned other = 0; other < FC_NODES; other++)
+        if (other != node && c->nodes[other] && (others >> other & 1))
+            fc_link(c, node, other);
+}
+
+static void restart_with(struct fake_cluster *c, unsigned node, unsigned others)
+{
+    fc_kill(c, node, false);
+    begin_with(c, node, others);
+}
+
+static struct fake_cluster *create_hub(unsigned nodes, bool journals)
+{
+    struct fake_cluster *c = fc_create(0, MAJORITY);
+    c->keeps = journals;
+    for (unsigned node = 0; node < nodes; node++)
+        begin_with(c, node, ~0u);
+    fc_settle(c);
+    fc_start(c, 0, CHILDREN);
+    fc_run_as_one(c, LONG_MS);
+    return c;
+}
+
+static void lock_first(struct fake_cluster *c, unsigned nodes)
+{
+    for (unsigned node = 0; node < nodes; node++)
+        fake_lock(fc_hub(c, node), "people", 10, 5000);
+}
+
+static void expect_all_running(struct fake_cluster *c)
+{
+    uint64_t running = 0;
+    fc_run_as_one(c, LONG_MS);
+    for (unsigned node = 0; node < FC_NODES; node++)
+        running += c->nodes[node] ? fc_local(c, node) : 0;
+    assert_int_equal(running, COUNT);
+}
+
+static void expect_one_hub_after_a_heal(struct fake_cluster *c)
+{
+    fc_heal(c);
+    fc_link_all(c);
+    expect_all_running(c);
+    fc_settle(c);
+    fc_assert_listed_everywhere(c, CHILDREN);
+}
+
+/* ---- Nodes outside of the view --------------------------------------------------------------- */
+
+/* A node that has never heard the fenced one learns from the others that it runs nothing. */
+static void fenced_node_that_others_hear_holds_up_no_child(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_hub(5, false);
+    fc_kill(c, 4, false);
+    fc_split(c, 1 << 0);
+    c->pipes[0][1].cut = c->pipes[1][0].cut = false;
+    fc_run_as_one(c, LONG_MS);
+    assert_true(fc_is_fenced(c, 0));
+    begin_with(c, 4, ~0u);
+    fc_run_as_one(c, LONG_MS);
+    fc_kill(c, 2, false);
+    expect_all_running(c);
+    fc_destroy(c);
+}
+
+/* Neither a voter nor a new node that dies before it has joined can run children alone later. */
+static void node_that_dies_while_it_joins_holds_up_no_child(void **state)
+{
+    (void)state;
+    for (unsigned voter = 0; voter < 2; voter++) {
+        struct fake_cluster *c = create_hub(4 + voter, true);
+        for (unsigned node = 0; node < 4 + voter; node++)
+            fc_kill(c, node, false);
+        for (unsigned node = 0; node < 4; node++)
+            begin_with(c, node, ~0u);
+        expect_all_running(c);
+        lock_first(c, 4);
+        begin_with(c, 4, ~0u);
+        fc_run_as_one(c, 1000);
+        fc_kill(c, 4, false);
+        fc_kill(c, 0, false);
+        expect_all_running(c);
+        fc_destroy(c);
+    }
+}
+
+/* The size has a seat for a member that said only hello, and needs none for one that has died. */
+static void member_known_by_its_hello_fences_nobody(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_hub(3, false);
+    c->drop[PH_FRAME_HEARTBEAT] = 99;
+    begin_with(c, 4, 1 << 2);
+    fc_run(c, 5);
+    fc_split(c, 1 << 2);
+    c->drop[PH_FRAME_HEARTBEAT] = 0;
+    begin_with(c, 3, 1 << 4);
+    fc_run_as_one(c, 1000);
+    fc_kill(c, 3, false);
+    fc_link_all(c);
+    expect_all_running(c);
+    assert_false(fc_is_fenced(c, 4));
+    fc_destroy(c);
+}
+
+/* ---- Hubs that were lost --------------------------------------------------------------------- */
+
+/* A node meets two hubs, loses both, and joins one. The children of the other one are not started
+ * there, whether the node has restarted meanwhile or not. */
+static void each_lost_hub_is_remembered(void **state)
+{
+    (void)state;
+    for (unsigned restarts = 0; restarts < 2; restarts++) {
+        struct fake_cluster *c = create_hub(2, true);
+        begin_with(c, 2, 0);
+        begin_with(c, 3, 1 << 2);
+        fc_run_as_one(c, LONG_MS);
+        lock_first(c, 4);
+        begin_with(c, 4, 1 << 2 | 1 << 3);
+        fc_link(c, 4, 0);
+        fc_link(c, 4, 1);
+        fc_run_as_one(c, 400);
+        fc_split(c, 1 << 4);
+        if (restarts)
+            restart_with(c, 4, ~0u);
+        fc_run_as_one(c, LONG_MS);
+        fc_heal(c);
+        fc_split(c, 1 << 0 | 1 << 1);
+        expect_all_running(c);
+        expect_one_hub_after_a_heal(c);
+        fc_destroy(c);
+    }
+}
+
+/* Nodes that restart with their journals are still that hub. */
+static void hub_with_journals_outlasts_its_restarts(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_hub(2, true);
+    lock_first(c, 2);
+    begin_with(c, 2, ~0u);
+    fc_run_as_one(c, 1000);
+    fc_split(c, 1 << 2);
+    restart_with(c, 0, ~0u);
+    restart_with(c, 1, ~0u);
+    expect_all_running(c);
+    lock_first(c, 2);
+    fc_heal(c);
+    fc_run_as_one(c, 1000);
+    restart_with(c, 2, 0);
+    expect_all_running(c);
+    assert_true(fc_is_fenced(c, 2));
+    expect_one_hub_after_a_heal(c);
+    fc_destroy(c);
+}
+
+/* ---- Voters ---------------------------------------------------------------------------------- */
+
+/* When a node leaves, the seat that goes is its own, not that of a node that has crashed. */
+static void crashed_voter_keeps_its_seat_when_another_leaves(void **state)
+{
+    (void)state;
+    for (unsigned journals = 0; journals < 2; journals++) {
+        struct fake_cluster *c = create_hub(5, journals);
+        fc_kill(c, 0, false);
+        fc_kill(c, 1, true);
+        fc_run_as_one(c, LONG_MS);
+        fc_end(c, 4);
+        fc_run_as_one(c, LONG_MS);
+        assert_int_equal(fc_sides(c), 0);
+        begin_with(c, journals, ~0u);
+        expect_all_running(c);
+        fc_destroy(c);
+    }
+}
+
+/* A node that has given up its vote runs until it ends, but the others do not become its guests. */
+static void leave_that_ends_the_quorum_makes_no_guests(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_hub(3, true);
+    fc_kill(c, 0, true);
+    fc_run_as_one(c, LONG_MS);
+    c->pipes[2][1].stream_ms = 600;
+    fc_end(c, 2);
+    assert_true(fc_is_fenced(c, 1));
+    assert_int_equal(fc_hub(c, 1)->hub.cluster->quorum.guest_ms, 0);
+    begin_with(c, 0, ~0u);
+    expect_all_running(c);
+    fc_destroy(c);
+}
+
+/* A voter that may return from its journal is not replaced: it would still count the old voters. */
+static void new_node_takes_no_seat_of_a_voter_with_a_journal(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_hub(3, true);
+    fc_kill(c, 0, false);
+    begin_with(c, 3, ~0u);
+    expect_all_running(c);
+    fc_split(c, 1 << 1 | 1 << 3);
+    fc_run_as_one(c, LONG_MS);
+    begin_with(c, 0, ~0u);
+    begin_with(c, 4, ~0u);
+    fc_run_as_one(c, LONG_MS);
+    assert_in_range(fc_sides(c), 0, 1);
+    expect_one_hub_after_a_heal(c);
+    fc_destroy(c);
+}
+
+/* The guest of a minority does not become its second voter by a restart. */
+static void guest_stays_a_guest_over_a_restart(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_hub(3, true);
+    fc_split(c, 1 << 1 | 1 << 2);
+    restart_with(c, 0, ~0u);
+    for (unsigned node = 3; node < 5; node++)
+        begin_with(c, node, ~0u);
+    fc_run_as_one(c, LONG_MS);
+    for (unsigned node = 3; node < 5; node++)
+        restart_with(c, node, ~0u);
+    expect_all_running(c);
+    for (unsigned node = 3; node < 5; node++)
+        assert_int_not_equal(fc_hub(c, node)->hub.cluster->quorum.guest_ms, 0);
+    expect_one_hub_after_a_heal(c);
+    fc_destroy(c);
+}
+
+/* A node that missed a leave counts one too many, so a seat belongs to nobody after its own leave.
+ * The hub runs again when all its nodes are back. */
+static void complete_view_has_a_quorum(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_hub(3, true);
+    fc_split(c, 1 << 1);
+    fc_run_as_one(c, LONG_MS);
+    fc_end(c, 2);
+    fc_heal(c);
+    fc_run_as_one(c, LONG_MS);
+    fc_end(c, 1);
+    begin_with(c, 1, ~0u);
+    begin_with(c, 2, ~0u);
+    expect_one_hub_after_a_heal(c);
+    fc_destroy(c);
+}
+
+/* Two lone nodes have restarted and lost each other: when they meet, one takes the other in. */
+static void nobody_waits_when_all_nodes_meet(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_hub(1, true);
+    lock_first(c, 1);
+    begin_with(c, 1, ~0u);
+    fc_run_as_one(c, 1000);
+    restart_with(c, 1, 0);
+    fc_run_as_one(c, 1000);
+    restart_with(c, 0, 0);
+    expect_one_hub_after_a_heal(c);
+    fc_destroy(c);
+}
+
+/* A node that has lost the hub too is no way into it, so the one with the children stops. */
+static void node_that_waits_itself_is_no_heir_of_a_hub(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create(3, MAJORITY);
+    fc_start(c, 2, CHILDREN);
+    fc_run_as_one(c, 1000);
+    fc_link_all(c);
+    fc_run(c, 3);
+    fc_split(c, 1 << 0);
+    fc_run_as_one(c, LONG_MS);
+    expect_one_hub_after_a_heal(c);
+    fc_destroy(c);
+}
+
+/* A lone node that dies before its first heartbeat may have a journal like this one. */
+static void hub_that_dies_at_its_hello_may_return(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_hub(1, true);
+    c->drop[PH_FRAME_HEARTBEAT] = 99;
+    begin_with(c, 1, ~0u);
+    fc_run(c, 10);
+    fc_kill(c, 0, false);
+    c->drop[PH_FRAME_HEARTBEAT] = 0;
+    fc_run_as_one(c, 1000);
+    begin_with(c, 2, ~0u);
+    fc_run_as_one(c, LONG_MS);
+    begin_with(c, 0, 0);
+    expect_all_running(c);
+    expect_one_hub_after_a_heal(c);
+    fc_destroy(c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(fenced_node_that_others_hear_holds_up_no_child),
+        cmocka_unit_test(node_that_dies_while_it_joins_holds_up_no_child),
+        cmocka_unit_test(member_known_by_its_hello_fences_nobody),
+        cmocka_unit_test(each_lost_hub_is_remembered),
+        cmocka_unit_test(hub_with_journals_outlasts_its_restarts),
+        cmocka_unit_test(crashed_voter_keeps_its_seat_when_another_leaves),
+        cmocka_unit_test(leave_that_ends_the_quorum_makes_no_guests),
+        cmocka_unit_test(new_node_takes_no_seat_of_a_voter_with_a_journal),
+        cmocka_unit_test(guest_stays_a_guest_over_a_restart),
+        cmocka_unit_test(complete_view_has_a_quorum),
+        cmocka_unit_test(nobody_waits_when_all_nodes_meet),
+        cmocka_unit_test(node_that_waits_itself_is_no_heir_of_a_hub),
+        cmocka_unit_test(hub_that_dies_at_its_hello_may_return),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
