@@ -383,6 +383,7 @@ static void note_written(struct sim_hub *hub, const struct ph_entry *entry, unsi
         .node = hub->node->index,
         .life = hub->generation,
         .stopped = !ph_entry_spec_rcu(entry),
+        .by_exit = hub->handles_exit,
     };
     if (news && !ph_entry_spec_rcu(entry))
         sim_check_unwanted(hub, id);
@@ -496,7 +497,7 @@ void sim_check_acknowledged(const struct sim_request *request)
     for (size_t i = request->mark; i < oracle->written_count && !written; i++) {
         const struct sim_written *at = &oracle->written[i];
         if (at->id == id && at->life == hub->generation && at->node == hub->node->index &&
-            at->stopped == stop)
+            at->stopped == stop && !at->by_exit)
             written = at;
     }
     if (!written)

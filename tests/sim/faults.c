@@ -368,19 +368,27 @@ uint64_t sim_absence_begin(struct sim *sim)
 
 /* ---- Healing ------------------------------------------------------------------------------- */
 
-/* Who spoke no protocol of the others was in no hub with them, and gives them no quorum: more than
- * half of those that were have to stay, unless the size of it was given. */
+static bool speak_alike(const struct sim_node *one, const struct sim_node *other)
+{
+    return one->protocol == other->protocol ||
+           (one->protocol < SIM_PROTOCOL_HIGHER && other->protocol < SIM_PROTOCOL_HIGHER);
+}
+
+/* Nodes without a common protocol were separate hubs, and give each other no quorum: more than half
+ * of each hub have to stay, unless the size was given. Nodes with a foreign protocol restart at the
+ * healing, so their hub lasts only in journals. */
 static bool is_half_without(const struct sim *sim, unsigned node)
 {
     unsigned members = 0, left = 0;
-    if (sim->config.strict || sim->nodes[node].protocol >= SIM_PROTOCOL_HIGHER)
+    bool foreign = sim->nodes[node].protocol >= SIM_PROTOCOL_HIGHER;
+    if (sim->config.strict || (foreign && !sim->config.journals))
         return false;
     for (unsigned i = 0; i < sim->config.nodes; i++) {
-        bool member = sim->nodes[i].protocol < SIM_PROTOCOL_HIGHER;
+        bool member = speak_alike(&sim->nodes[i], &sim->nodes[node]);
         members += member;
         left += member && sim->core[i];
     }
-    return 2 * (left - 1) <= members;
+    return (!foreign || members > 1) && 2 * (left - 1) <= members;
 }
 
 /* Nodes that have just come have no vote yet in the settled size of the others. So a running hub

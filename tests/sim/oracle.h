@@ -37,6 +37,7 @@ struct sim_written {
     unsigned id, node;
     uint64_t life;
     bool stopped;
+    bool by_exit; /* the end of an instance wrote it, not a request */
 };
 
 /* What a hub had at the end of its last step. */

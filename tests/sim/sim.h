@@ -63,6 +63,7 @@ struct sim_hub {
     struct ph_queue inbox;
     unsigned batch; /* events that are taken before deadlines are looked at again */
     _Atomic uint64_t restart_slot_us;
+    bool handles_exit; /* the present step is about the end of an instance */
 };
 
 struct sim_node {
