@@ -24,7 +24,7 @@ void ph_rivals_inherit(struct ph_entry *entry, struct ph_claim claim)
 {
     entry->has_state = true;
     if (!claim.born)
-        return; /* its node speaks protocol 1 and has no claims */
+        return; /* it begins from scratch, or its node speaks protocol 1 and has no claims */
     entry->claim = claim;
     entry->claimed = atomic_load_explicit(&entry->child->instance, memory_order_relaxed);
     if (claim.obeys > entry->anew)

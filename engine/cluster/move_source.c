@@ -133,7 +133,7 @@ static bool may_begin(struct ph_hub *hub, struct ph_entry *entry, const struct p
 /* ---- To the target --------------------------------------------------------------------------- */
 
 /* The child waits here for a node that can run it, or nothing of it ran, and there is no state: the
- * target starts it from scratch, so it gets a new claim. */
+ * target starts it from scratch, and gives it a new claim then, which may be much later. */
 static bool begins_anew(const struct ph_transfer *move)
 {
     bool waits = move->entry->fit && move->entry->fit->waits;
@@ -158,7 +158,7 @@ struct ph_text *ph_move_put(struct ph_hub *hub, struct ph_transfer *move, enum p
     if (target->protocol >= PH_PROTOCOL_EXTRAS) {
         const uint64_t extras[PH_MOVE_EXTRAS] = {
             [PH_MOVE_OBEYS] = entry->claim.obeys,
-            [PH_MOVE_BORN] = begins_anew(move) ? ph_hub_clock(hub) : entry->claim.born,
+            [PH_MOVE_BORN] = begins_anew(move) ? 0 : entry->claim.born,
             [PH_MOVE_HANDED_ON] = ph_entry_first_unfit_rcu(entry) != NULL,
             [PH_MOVE_LEFT] = move->left,
         };

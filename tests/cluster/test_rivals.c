@@ -194,6 +194,28 @@ static void higher_epoch_decides_with_protocol_1(void **state)
 
 #define RIVALS_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* A child that never ran is handed to a node that hangs. What that node starts when it wakes up is
+ * younger than the instance that has worked meanwhile. */
+static void child_handed_on_is_as_old_as_its_start(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    char id[16];
+    fc_start_one(c, id);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), id), 1000), 0);
+    fc_settle(c);
+    c->nodes[1]->paused_ms = c->now_ms + 10000;
+    c->nodes[0]->fails = id;
+    fake_start(fc_hub(c, 0), id, "");
+    fc_run(c, 100);
+    c->nodes[0]->fails = NULL;
+    fc_run(c, 20000);
+    fc_settle(c);
+    assert_int_equal(c->doubled, 1);
+    assert_string_equal(fc_state(c, id), "born n1");
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -206,6 +228,7 @@ int main(void)
         RIVALS_TEST(one_that_crashed_is_young_again),
         RIVALS_TEST(one_of_two_that_gave_up_stays),
         RIVALS_TEST(higher_epoch_decides_with_protocol_1),
+        cmocka_unit_test(child_handed_on_is_as_old_as_its_start),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
