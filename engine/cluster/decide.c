@@ -170,6 +170,21 @@ static bool fill_matrix(struct ph_cluster *cluster, const struct nodes *nodes, u
     return complete;
 }
 
+/* Is a row too short to list all nodes that this one reaches? Then the matrix is incomplete. While
+ * nodes join, each heartbeat brings a new row, and this test saves filling the matrix for it. */
+static bool has_short_row(const struct ph_cluster *cluster, uint64_t now_ms)
+{
+    uint32_t heard = 0, shortest = UINT32_MAX;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        if (!ph_member_is_heard(cluster, member, now_ms))
+            continue;
+        heard++;
+        shortest = member->hears_count < shortest ? member->hears_count : shortest;
+    }
+    return shortest < heard;
+}
+
 /* ---- The decision -------------------------------------------------------------------------- */
 
 static uint64_t pause_ms(const struct ph_cluster *cluster)
@@ -238,11 +253,14 @@ bool ph_cluster_decide(struct ph_hub *hub, bool *keep)
     struct ph_view_set view = {{0}};
     if (anyone_suspect(hub))
         return false;
-    gather_nodes(cluster, hub->now_ms, &nodes);
-    bool complete = fill_matrix(cluster, &nodes, hub->now_ms, &matrix);
     uint64_t settled_ms = cluster->matrix_since_ms + cluster->heartbeat_ms;
-    cluster->undecided = !complete && hub->now_ms < settled_ms;
-    if (!complete && hub->now_ms < settled_ms) {
+    bool settled = hub->now_ms >= settled_ms, complete = false;
+    if (settled || !has_short_row(cluster, hub->now_ms)) {
+        gather_nodes(cluster, hub->now_ms, &nodes);
+        complete = fill_matrix(cluster, &nodes, hub->now_ms, &matrix);
+    }
+    cluster->undecided = !complete && !settled;
+    if (cluster->undecided) {
         ph_view_decide_at(cluster, settled_ms);
         return false;
     }
