@@ -77,13 +77,10 @@ void ph_due_scan(struct ph_hub *hub)
     ph_cluster_scan(hub);
 }
 
-/* If a heartbeat is still due at the end of a step, it was held back by the limit on early ones.
- * Then the timer fires at once, and again, until it may be sent. */
 void ph_due_arm(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    uint64_t deadline =
-        ph_is_due(cluster, PH_DUE_HEARTBEAT) ? hub->now_ms : cluster->next_heartbeat_ms;
+    uint64_t deadline = ph_heartbeat_deadline_ms(hub);
     if (cluster->review_ms < deadline)
         deadline = cluster->review_ms;
     if (cluster->retry_ms < deadline)
@@ -94,9 +91,9 @@ void ph_due_arm(struct ph_hub *hub)
         cluster->moves_hold_ms < deadline)
         deadline = cluster->moves_hold_ms;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
-        uint64_t congested_ms = cluster->members[slot]->congested_ms;
-        if (congested_ms > hub->now_ms && congested_ms < deadline)
-            deadline = congested_ms;
+        uint64_t resume_ms = ph_sync_resume_ms(cluster->members[slot]);
+        if (resume_ms > hub->now_ms && resume_ms < deadline)
+            deadline = resume_ms;
     }
     if (deadline <= hub->now_ms)
         deadline = hub->now_ms + 1;

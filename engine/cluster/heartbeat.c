@@ -14,10 +14,9 @@
 #include "engine/cluster/inside.h"
 
 enum {
-    HEARTBEAT_GAP_MS = 20, /* interval of early heartbeats … */
-    /* … after this many at once, since agreement on a view takes several rounds. */
-    HEARTBEAT_BURST = 5,
-    DIGEST_GAP_MS = 100, /* shortest pause before a heartbeat that only announces a new digest */
+    HEARTBEAT_GAP_MS = 20, /* interval of early heartbeats after a burst, see pace.h */
+    DIGEST_GAP_MS = 100,   /* shortest pause before a heartbeat that only announces a new digest */
+    PATIENCE_PERIODS = 20, /* a large hub waits so many periods longer before it repairs */
 };
 
 static unsigned heartbeat_flags(const struct ph_hub *hub, const struct ph_member *member)
@@ -43,15 +42,28 @@ static unsigned heartbeat_flags(const struct ph_hub *hub, const struct ph_member
            ph_quorum_flags(cluster);
 }
 
+/* The own row of the reachability matrix. It is the same for all members, so it is packed once. */
+static void pack_own_row(const struct ph_hub *hub, struct ph_text *row)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    uint32_t heard = 0;
+    for (uint16_t slot = 1; slot < cluster->count; slot++)
+        heard += ph_member_is_heard(cluster, cluster->members[slot], hub->now_ms);
+    ph_pack_array(row, heard);
+    for (uint16_t slot = 1; slot < cluster->count; slot++)
+        if (ph_member_is_heard(cluster, cluster->members[slot], hub->now_ms))
+            ph_pack_uint(row, cluster->members[slot]->info.name_hash);
+}
+
 /* HEARTBEAT: own time; time of the newest heartbeat received, and its age; end of the own log;
  * number of `intents` frames received; hash of the intents; digest; view; flags; quorum size and
  * its clock; name hashes of the reachable nodes. */
-static void send_heartbeat(struct ph_hub *hub, struct ph_member *member, enum ph_link_class class)
+static void send_heartbeat(struct ph_hub *hub, struct ph_member *member, enum ph_link_class class,
+                           const struct ph_text *row)
 {
     struct ph_cluster *cluster = hub->cluster;
     struct ph_quorum_size quorum = ph_quorum_told(cluster);
     struct ph_text frame = PH_TEXT_INIT;
-    uint32_t heard = 0;
     ph_frame_start(hub, &frame, PH_FRAME_HEARTBEAT, member->info.generation);
     ph_pack_uint(&frame, hub->now_ms);
     ph_pack_uint(&frame, member->heartbeat_sent_ms);
@@ -64,21 +76,17 @@ static void send_heartbeat(struct ph_hub *hub, struct ph_member *member, enum ph
     ph_pack_uint(&frame, heartbeat_flags(hub, member));
     ph_pack_uint(&frame, quorum.size);
     ph_pack_uint(&frame, quorum.clock);
-    for (uint16_t slot = 1; slot < cluster->count; slot++)
-        heard += ph_member_is_heard(cluster, cluster->members[slot], hub->now_ms);
-    ph_pack_array(&frame, heard);
-    for (uint16_t slot = 1; slot < cluster->count; slot++)
-        if (ph_member_is_heard(cluster, cluster->members[slot], hub->now_ms))
-            ph_pack_uint(&frame, cluster->members[slot]->info.name_hash);
+    ph_text_append(&frame, row->data, row->length);
     ph_member_send(hub, member, class, &frame);
 }
 
 /* If intents or placements differ for several heartbeats although none are in transit, something
- * was lost. Then a new hello compares all hashes. */
+ * was lost. Then a new hello compares all hashes. A large hub waits longer: a member that is only
+ * late would be sent all intents by every other one, and fall behind for good. */
 static void check_member(struct ph_hub *hub, struct ph_member *member)
 {
     struct ph_cluster *cluster = hub->cluster;
-    uint64_t patience_ms = 3 * cluster->heartbeat_ms;
+    uint64_t patience_ms = 3 * cluster->heartbeat_ms + PATIENCE_PERIODS * cluster->period_ms;
     if (hub->options.sync_interval_ms && hub->options.sync_interval_ms < patience_ms)
         patience_ms = hub->options.sync_interval_ms;
     if (member->differs_ms && hub->now_ms - member->differs_ms >= patience_ms) {
@@ -94,33 +102,44 @@ static void check_member(struct ph_hub *hub, struct ph_member *member)
 void ph_cluster_heartbeat(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    uint64_t digest = ph_cluster_digest(cluster);
-    bool early = ph_is_due(cluster, PH_DUE_HEARTBEAT) &&
-                 cluster->early_ms <= hub->now_ms + HEARTBEAT_BURST * HEARTBEAT_GAP_MS;
+    struct ph_text row = PH_TEXT_INIT;
+    bool early = ph_is_due(cluster, PH_DUE_HEARTBEAT) && cluster->early.next_ms <= hub->now_ms;
     if ((hub->now_ms < cluster->next_heartbeat_ms && !early) || hub->now_ms < cluster->basis_ms ||
         hub->now_ms < cluster->quorum.parts_ms)
         return;
+    cluster->period_ms = ph_pace_period_ms(cluster);
     if (early)
-        cluster->early_ms =
-            HEARTBEAT_GAP_MS + (cluster->early_ms > hub->now_ms ? cluster->early_ms : hub->now_ms);
+        ph_pace_take(hub, &cluster->early, HEARTBEAT_GAP_MS);
     (void)ph_due_take(cluster, PH_DUE_HEARTBEAT);
-    cluster->told_digest = digest;
+    cluster->told_digest = ph_cluster_digest(cluster);
     cluster->last_heartbeat_ms = hub->now_ms;
-    cluster->next_heartbeat_ms = hub->now_ms + cluster->heartbeat_ms;
+    cluster->next_heartbeat_ms = ph_pace_end_ms(hub, cluster->heartbeat_ms);
+    pack_own_row(hub, &row);
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];
         if (!ph_member_is_linked(member))
             continue;
         check_member(hub, member);
-        send_heartbeat(hub, member, PH_LINK_HEARTBEAT);
+        send_heartbeat(hub, member, PH_LINK_HEARTBEAT, &row);
     }
+    ph_text_fini(&row);
+}
+
+/* A heartbeat that is still due at the end of a step was held back. In a small hub that lasts some
+ * milliseconds, and it is tried in each one. */
+uint64_t ph_heartbeat_deadline_ms(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    uint64_t early_ms = cluster->period_ms ? cluster->early.next_ms : hub->now_ms;
+    bool early = ph_is_due(cluster, PH_DUE_HEARTBEAT) && early_ms < cluster->next_heartbeat_ms;
+    return early ? early_ms : cluster->next_heartbeat_ms;
 }
 
 /* Members compare digests to see that the whole hub has settled (`settled` in `status`). */
 void ph_cluster_tell_rest(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    uint64_t soon_ms = cluster->last_heartbeat_ms + DIGEST_GAP_MS;
+    uint64_t soon_ms = cluster->last_heartbeat_ms + ph_pace_gap_ms(cluster, DIGEST_GAP_MS);
     if (cluster->next_heartbeat_ms > soon_ms && ph_cluster_digest(cluster) != cluster->told_digest)
         cluster->next_heartbeat_ms = soon_ms;
 }
@@ -128,9 +147,12 @@ void ph_cluster_tell_rest(struct ph_hub *hub)
 void ph_cluster_tell_leaving(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
+    struct ph_text row = PH_TEXT_INIT;
+    pack_own_row(hub, &row);
     for (uint16_t slot = 1; slot < cluster->count; slot++)
         if (ph_member_is_linked(cluster->members[slot]))
-            send_heartbeat(hub, cluster->members[slot], PH_LINK_STREAM);
+            send_heartbeat(hub, cluster->members[slot], PH_LINK_STREAM, &row);
+    ph_text_fini(&row);
 }
 
 /* Stores the member's row of the reachability matrix. Returns true if it has changed. */

@@ -80,6 +80,8 @@ void ph_member_flush(struct ph_hub *hub, struct ph_member *member, enum ph_hub_f
     ph_text_append(&frame, batch->records.data, batch->records.length);
     ph_text_clear(&batch->records);
     batch->count = 0;
+    if (type == PH_FRAME_MOVE_REQUESTS || type == PH_FRAME_MOVE_REPLIES)
+        ph_sync_hurry(member);
     ph_member_send(hub, member, PH_LINK_STREAM, &frame);
 }
 

@@ -16,6 +16,7 @@
 #include "engine/base/text.h"
 #include "engine/cluster/directory.h"
 #include "engine/cluster/members.h"
+#include "engine/cluster/pace.h"
 #include "engine/cluster/quorum.h"
 
 /* Records collected for one member. They are sent as one frame. */
@@ -96,6 +97,7 @@ struct ph_member {
     uint64_t log_announced; /* end of its log when it said hello */
     uint32_t log_round; /* round of the incoming snapshot, see ph_directory_next_round; 0: none */
     uint64_t congested_ms; /* nothing more is queued for it until then, because its link is full */
+    struct ph_pace pace;   /* limits frames of placements that are not full */
     uint64_t sent_hi;      /* last number of the own log that was sent to it */
     /* It is sent all placements, not only changes; the first frame has been sent. */
     bool snapshot, snapshot_begun;

@@ -118,6 +118,12 @@ static inline void ph_heartbeat_differs_not(struct ph_member *member)
 
 /* ---- Intents and placements ------------------------------------------------------------------ */
 
+/* The member takes part in a move, which must not wait for the pace of placements. */
+static inline void ph_sync_hurry(struct ph_member *member)
+{
+    member->pace = (struct ph_pace){0};
+}
+
 /* The session with the member has ended. */
 static inline void ph_sync_end(struct ph_member *member)
 {

@@ -111,7 +111,8 @@ struct ph_cluster {
     /* By heartbeat.c: */
     uint64_t next_heartbeat_ms; /* time of the next regular heartbeat */
     uint64_t last_heartbeat_ms;
-    uint64_t early_ms;    /* limits early heartbeats, see HEARTBEAT_BURST */
+    struct ph_pace early; /* limits early heartbeats */
+    uint64_t period_ms;   /* ph_pace_period_ms at the last heartbeat */
     uint64_t told_digest; /* digest in the last heartbeat */
 
     /* By sync.c, want.c: intents to be sent to the other members. Each one appended gets the next

@@ -496,6 +496,24 @@ static bool member_has_work(const struct ph_hub *hub, const struct ph_member *me
                                            !ph_directory_log_at_end(hub->directory, member->slot));
 }
 
+/* Results follow the placements that they are about, so a member that waits for one is not paced.
+ */
+uint64_t ph_sync_resume_ms(const struct ph_member *member)
+{
+    uint64_t paced_ms = member->outcomes_first ? 0 : member->pace.next_ms;
+    return paced_ms > member->congested_ms ? paced_ms : member->congested_ms;
+}
+
+/* Only a frame that ends the log counts for the pace, because a full one gains nothing by waiting.
+ */
+static void send_rows_paced(struct ph_hub *hub, struct ph_member *member)
+{
+    send_rows(hub, member);
+    if (member->pace.next_ms <= hub->now_ms &&
+        ph_directory_log_at_end(hub->directory, member->slot))
+        ph_pace_take(hub, &member->pace, 0);
+}
+
 bool ph_cluster_sync_has_work(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
@@ -503,7 +521,7 @@ bool ph_cluster_sync_has_work(const struct ph_hub *hub)
         return true;
     for (uint16_t slot = 1; slot < cluster->count; slot++)
         if (member_has_work(hub, cluster->members[slot]) &&
-            cluster->members[slot]->congested_ms <= hub->now_ms)
+            ph_sync_resume_ms(cluster->members[slot]) <= hub->now_ms)
             return true;
     return false;
 }
@@ -531,7 +549,7 @@ void ph_cluster_sync_work(struct ph_hub *hub)
     push_intents(hub);
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];
-        if (!member_has_work(hub, member) || member->congested_ms > hub->now_ms)
+        if (!member_has_work(hub, member) || ph_sync_resume_ms(member) > hub->now_ms)
             continue;
         if (!has_room(hub, member)) {
             member->congested_ms = hub->now_ms + CONGESTED_MS;
@@ -541,6 +559,6 @@ void ph_cluster_sync_work(struct ph_hub *hub)
             repair(hub, member);
         if (ph_directory_log_find(hub->directory, member->slot, LOG_LOOKS) &&
             (member->snapshot || !ph_directory_log_at_end(hub->directory, member->slot)))
-            send_rows(hub, member);
+            send_rows_paced(hub, member);
     }
 }

@@ -1,0 +1,47 @@
+/* Periods and token buckets. See pace.h. */
+#include "engine/cluster/pace.h"
+
+#include "engine/cluster/state.h"
+
+enum {
+    BURST = 5,       /* frames that may follow at once, since agreement takes several rounds */
+    SMALL_HUB = 10,  /* nodes */
+    PER_NODE_MS = 8, /* the period has at least this much for each further node */
+};
+
+uint64_t ph_pace_period_ms(const struct ph_cluster *cluster)
+{
+    uint64_t nodes = 1, period_ms = cluster->heartbeat_ms;
+    for (uint16_t slot = 1; slot < cluster->count; slot++)
+        nodes += cluster->members[slot]->info.peer != 0;
+    if (nodes <= SMALL_HUB)
+        return 0;
+    while (period_ms / 2 >= (nodes - SMALL_HUB) * PER_NODE_MS)
+        period_ms /= 2;
+    return period_ms;
+}
+
+uint64_t ph_pace_end_ms(const struct ph_hub *hub, uint64_t length_ms)
+{
+    uint64_t wall_ms = hub->now_ms + (uint64_t)hub->wall_offset_ms;
+    return hub->now_ms + length_ms - (hub->cluster->period_ms ? wall_ms % length_ms : 0);
+}
+
+uint64_t ph_pace_gap_ms(const struct ph_cluster *cluster, uint64_t least_ms)
+{
+    return cluster->period_ms > least_ms ? cluster->period_ms : least_ms;
+}
+
+void ph_pace_take(const struct ph_hub *hub, struct ph_pace *pace, uint64_t least_ms)
+{
+    uint64_t gap_ms = ph_pace_gap_ms(hub->cluster, least_ms);
+    pace->full_ms = gap_ms + (pace->full_ms > hub->now_ms ? pace->full_ms : hub->now_ms);
+    if (pace->full_ms <= hub->now_ms + BURST * gap_ms) {
+        pace->next_ms = 0;
+    } else if (hub->cluster->period_ms) {
+        pace->next_ms = ph_pace_end_ms(hub, gap_ms);
+        pace->full_ms = pace->next_ms + BURST * gap_ms;
+    } else {
+        pace->next_ms = pace->full_ms - BURST * gap_ms;
+    }
+}
