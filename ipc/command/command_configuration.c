@@ -7,6 +7,8 @@
 #include <string.h>
 
 #include "engine/base/error.h"
+#include "ipc/link/keys.h"
+#include "ipc/link/links.h"
 
 int ph_command_configured(struct ph_session *session, const struct ph_args *args)
 {
@@ -74,6 +76,25 @@ static int choose_file(struct ph_session *session, const struct ph_args *args, c
     return rc;
 }
 
+static bool has_only_keys(struct ph_session *session)
+{
+    struct ph_text file = PH_TEXT_INIT;
+    struct ph_links *links = ph_session_links(session);
+    bool configured = ph_configuration_file(session->place.lines, &file);
+    ph_text_fini(&file);
+    return !configured && links && ph_links_keys(links);
+}
+
+static int reload_keys(struct ph_session *session)
+{
+    struct ph_error error = {0};
+    struct ph_links *links = ph_session_links(session);
+    if (ph_keys_reload(ph_links_keys(links), &error) < 0)
+        return ph_session_error(session, NULL, PH_EFAILED, "%s", error.text);
+    ph_links_keys_changed(links);
+    return answer_reload(session, &(struct ph_reload){0});
+}
+
 int ph_command_reload(struct ph_session *session, const struct ph_args *args)
 {
     const char *force = ph_args_text(args, "force");
@@ -83,6 +104,8 @@ int ph_command_reload(struct ph_session *session, const struct ph_args *args)
     if (!session->place.reload || !session->place.lines)
         return ph_session_error(session, NULL, PH_EREFUSED,
                                 "only `prochub node` has a configuration that can be reloaded");
+    if (!args->word_count && has_only_keys(session))
+        return reload_keys(session);
     int rc = choose_file(session, args, &reload.file);
     if (rc < 0)
         return rc;
