@@ -91,6 +91,8 @@ void ph_link_guard_accepted(struct ph_link_guard *guard, int fd)
             ph_realloc(guard->connections, guard->room * sizeof *guard->connections);
     }
     guard->connections[guard->count++] = (struct ph_guarded){.fd = fd, .from = from};
+    if (guard->look_at > guard->looked_ms + PH_GUARD_CALM_MS)
+        guard->look_at = guard->looked_ms + PH_GUARD_CALM_MS;
 }
 
 void ph_link_guard_closed(struct ph_link_guard *guard, int fd)
@@ -113,6 +115,13 @@ void ph_link_guard_brought(struct ph_link_guard *guard, int fd)
         connection->brought = true;
 }
 
+void ph_link_guard_trust(struct ph_link_guard *guard, int fd, uint64_t now_ms)
+{
+    struct ph_guarded *connection = find(guard, fd);
+    if (connection)
+        connection->trusted_ms = now_ms + PH_GUARD_TRUST_MS;
+}
+
 /* Bytes that the kernel has received on a connection; 0: not known. */
 static uint64_t taken_bytes(int fd)
 {
@@ -121,24 +130,32 @@ static uint64_t taken_bytes(int fd)
     return getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 ? info.tcpi_bytes_received : 0;
 }
 
+/* Returns the milliseconds after which the connection needs its next check. */
+static uint64_t check(struct ph_link_guard *guard, struct ph_guarded *connection, uint64_t now_ms)
+{
+    if (connection->trusted_ms > now_ms + PH_GUARD_CALM_MS)
+        return connection->trusted_ms - now_ms;
+    uint64_t taken = taken_bytes(connection->fd);
+    if (connection->brought || taken < connection->base)
+        connection->base = taken;
+    connection->brought = false;
+    if (taken - connection->base > PH_GUARD_BYTES)
+        cut(guard, connection->fd);
+    return taken - connection->base > PH_GUARD_SUSPECT_BYTES ? PH_GUARD_ALERT_MS : PH_GUARD_CALM_MS;
+}
+
 int ph_link_guard_look(struct ph_link_guard *guard, uint64_t now_ms)
 {
     if (guard->count == 0)
         return -1;
     if (now_ms < guard->look_at)
         return (int)(guard->look_at - now_ms);
-    bool alert = false;
+    uint64_t pause_ms = PH_GUARD_TRUST_MS;
     for (size_t i = 0; i < guard->count; i++) {
-        struct ph_guarded *connection = &guard->connections[i];
-        uint64_t taken = taken_bytes(connection->fd);
-        if (connection->brought || taken < connection->base)
-            connection->base = taken;
-        connection->brought = false;
-        alert |= taken - connection->base > PH_GUARD_SUSPECT_BYTES;
-        if (taken - connection->base > PH_GUARD_BYTES)
-            cut(guard, connection->fd);
+        uint64_t again_ms = check(guard, &guard->connections[i], now_ms);
+        pause_ms = again_ms < pause_ms ? again_ms : pause_ms;
     }
-    int pause_ms = alert ? PH_GUARD_ALERT_MS : PH_GUARD_CALM_MS;
-    guard->look_at = now_ms + (uint64_t)pause_ms;
-    return pause_ms;
+    guard->looked_ms = now_ms;
+    guard->look_at = now_ms + pause_ms;
+    return (int)pause_ms;
 }

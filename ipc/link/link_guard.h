@@ -7,7 +7,8 @@
  * themselves. It closes a connection that has received more than PH_GUARD_BYTES since its last
  * complete message, and new connections if there are too many, also from one host, or the node runs
  * out of descriptors (engine/base/fds.h). It checks every PH_GUARD_CALM_MS, or every
- * PH_GUARD_ALERT_MS while a connection is suspicious.
+ * PH_GUARD_ALERT_MS while a connection is suspicious. A connection is left out for
+ * PH_GUARD_TRUST_MS after a frame of a verified peer, so that an idle hub needs no checks.
  *
  * The guard only knows descriptors, from the monitor of the socket, and the thread of libzmq may
  * close and reuse them at any time. So it only touches a descriptor that is a TCP socket with the
@@ -28,6 +29,7 @@ enum {
     PH_GUARD_SUSPECT_BYTES = 1024 * 1024,
     PH_GUARD_CALM_MS = 100,
     PH_GUARD_ALERT_MS = 5,
+    PH_GUARD_TRUST_MS = 1000,
     PH_GUARD_PER_HOST = 256, /* connections from one address that is not this machine's */
 };
 
@@ -35,6 +37,7 @@ struct ph_guarded {
     int fd;
     struct in6_addr from; /* IPv4 addresses are mapped; zeros: loopback, which has no limit */
     uint64_t base;        /* bytes received up to the last complete message, as far as known */
+    uint64_t trusted_ms;  /* it is not checked before this time */
     bool brought;         /* a message has arrived since the last check */
 };
 
@@ -43,8 +46,8 @@ struct ph_link_guard {
     size_t most;   /* limit of connections */
     struct ph_guarded *connections;
     size_t count, room;
-    uint64_t look_at;
-    uint64_t cut; /* closed connections; the caller reads and resets it */
+    uint64_t looked_ms, look_at; /* times of the last and of the next check */
+    uint64_t cut;                /* closed connections; the caller reads and resets it */
 };
 
 void ph_link_guard_init(struct ph_link_guard *, uint16_t port);
@@ -56,6 +59,8 @@ void ph_link_guard_closed(struct ph_link_guard *, int fd);
 void ph_link_guard_cut_last(struct ph_link_guard *);
 /* A complete message has arrived on the connection. */
 void ph_link_guard_brought(struct ph_link_guard *, int fd);
+/* That message was a frame of an open session. */
+void ph_link_guard_trust(struct ph_link_guard *, int fd, uint64_t now_ms);
 
 /* Checks the connections if it is time. Returns the milliseconds until the next check; -1: there is
  * no connection. */

@@ -37,6 +37,11 @@ enum {
     KEYS_AGAIN_MS = 1000,    /* pause after all keys were tried in vain */
     LOOKUP_AGAIN_MS = 1000,  /* shortest time between two lookups of a host */
     STOP_LINGER_MS = 200,
+    /* Hubs send heartbeats all the time, so this finds a dead connection first. */
+    UNACKNOWLEDGED_MS = 3500,
+    /* The pings of libzmq find the rest. They are rare, because each costs two packets. */
+    PING_MS = 30000,
+    PONG_MS = 3000,
 };
 
 /* Values of epoll events. ABOUT_CHANNEL plus a number stands for a channel. */
@@ -50,9 +55,9 @@ enum {
     ABOUT_CHANNEL,
 };
 
-#define HANDSHAKE_FAILURES                                                        \
-    (ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | \
-     ZMQ_EVENT_HANDSHAKE_FAILED_AUTH)
+#define BROKEN_HANDSHAKE \
+    (ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL)
+#define HANDSHAKE_FAILURES (BROKEN_HANDSHAKE | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH)
 
 /* An endpoint with the name of a host. Its addresses are tried in turn, and looked up again after
  * the last one: the host may have moved. */
@@ -85,10 +90,11 @@ struct carrier {
     int listener; /* copy of the listening descriptor */
     int spare;    /* see shed_one() */
     int epoll_fd, wake_fd, extra_fd;
-    bool more;                  /* the last wait left frames unread */
-    bool fresh;                 /* some channel is fresh */
-    bool probing;               /* a channel has a probe_ms */
-    unsigned monitors;          /* created so far, for their names */
+    bool more;         /* the last wait left frames unread */
+    bool called;       /* the gate or the monitor of the router may have something to read */
+    bool fresh;        /* some channel is fresh */
+    bool probing;      /* a channel has a probe_ms */
+    unsigned monitors; /* created so far, for their names */
     struct ph_lookups *lookups; /* NULL: no name was looked up yet */
     struct channel *channels;   /* sorted by number */
     size_t count, room;
@@ -111,9 +117,9 @@ static void set_common(void *socket, const struct ph_endpoint *address)
     set_int(socket, ZMQ_RCVHWM, RECEIVE_HWM);
     set_int(socket, ZMQ_SNDHWM, SEND_HWM);
     set_int(socket, ZMQ_HANDSHAKE_IVL, 3000);
-    set_int(socket, ZMQ_HEARTBEAT_IVL, 1000);
-    set_int(socket, ZMQ_HEARTBEAT_TIMEOUT, 3000);
-    set_int(socket, ZMQ_HEARTBEAT_TTL, 3000);
+    set_int(socket, ZMQ_HEARTBEAT_IVL, PING_MS);
+    set_int(socket, ZMQ_HEARTBEAT_TIMEOUT, PONG_MS);
+    set_int(socket, ZMQ_HEARTBEAT_TTL, PING_MS + PONG_MS);
 }
 
 static int watch(struct carrier *carrier, int fd, uint64_t about)
@@ -177,7 +183,7 @@ static int bind_router(struct carrier *carrier, const struct ph_endpoint *addres
     ph_curve_listen(&carrier->curve, carrier->router);
     carrier->accepts = monitor_of(carrier, carrier->router, "inproc://accepts",
                                   ZMQ_EVENT_ACCEPTED | ZMQ_EVENT_ACCEPT_FAILED |
-                                      ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_CLOSED,
+                                      ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_CLOSED | BROKEN_HANDSHAKE,
                                   ABOUT_ACCEPTS);
     int fd = ph_link_listen(address, error);
     if (fd < 0)
@@ -260,6 +266,7 @@ static int zmq_transport_start(const struct ph_transport_setup *setup, void **tr
         return rc;
     struct carrier *carrier = ph_alloc(sizeof *carrier);
     carrier->wake_fd = setup->wake_fd;
+    carrier->called = true; /* a socket signals nothing before it was read once */
     carrier->extra_fd = carrier->listener = -1;
     carrier->spare = ph_fds_spare();
     carrier->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
@@ -353,7 +360,7 @@ static void connect_channel(struct carrier *carrier, struct channel *channel)
     set_int(channel->dealer, ZMQ_RECONNECT_IVL, 100);
     set_int(channel->dealer, ZMQ_RECONNECT_IVL_MAX, 2000);
     set_int(channel->dealer, ZMQ_CONNECT_TIMEOUT, 3000);
-    set_int(channel->dealer, ZMQ_TCP_MAXRT, 5000);
+    set_int(channel->dealer, ZMQ_TCP_MAXRT, UNACKNOWLEDGED_MS);
     int events = ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_DISCONNECTED |
                  ZMQ_EVENT_CONNECT_RETRIED | ZMQ_EVENT_CLOSED | HANDSHAKE_FAILURES;
     channel->monitor =
@@ -489,7 +496,7 @@ static void shed_one(struct carrier *carrier)
     carrier->spare = ph_fds_spare();
 }
 
-static void take_accepts(struct carrier *carrier)
+static void take_accepts(struct carrier *carrier, struct ph_mesh *mesh)
 {
     int fd;
     for (unsigned event; carrier->accepts && (event = next_event(carrier->accepts, &fd));) {
@@ -497,9 +504,21 @@ static void take_accepts(struct carrier *carrier)
             ph_link_guard_accepted(&carrier->guard, fd);
         else if (event == ZMQ_EVENT_ACCEPT_FAILED && (fd == EMFILE || fd == ENFILE))
             shed_one(carrier);
+        else if (event & BROKEN_HANDSHAKE)
+            ph_mesh_cut_off(mesh, PH_MESH_HANDSHAKE, 1);
         else if (event != ZMQ_EVENT_ACCEPT_FAILED)
             ph_link_guard_closed(&carrier->guard, fd);
     }
+}
+
+/* Reads only after a signal, because each look at a socket costs system calls. */
+static void take_callers(struct carrier *carrier, struct ph_mesh *mesh)
+{
+    if (!carrier->called)
+        return;
+    carrier->called = false;
+    ph_curve_answer(&carrier->curve, mesh);
+    take_accepts(carrier, mesh);
 }
 
 /* Checks whether something still listens at the channel's endpoint. A dying process may close its
@@ -654,6 +673,19 @@ static void take_events(struct carrier *carrier, struct ph_mesh *mesh, uint32_t 
     ph_mesh_connected(mesh, number, ph_now_ms());
 }
 
+static void pass_frame(struct carrier *carrier, struct ph_mesh *mesh, zmq_msg_t *body)
+{
+    uint64_t now_ms = ph_now_ms();
+    const void *bytes = zmq_msg_data(body);
+    size_t length = zmq_msg_size(body);
+    bool in_session = carrier->curve.keys
+                          ? ph_mesh_receive_from(mesh, ph_curve_sender(&carrier->curve, body),
+                                                 bytes, length, now_ms)
+                          : ph_mesh_receive(mesh, bytes, length, now_ms);
+    if (in_session)
+        ph_link_guard_trust(&carrier->guard, zmq_msg_get(body, ZMQ_SRCFD), now_ms);
+}
+
 /* Receives one message; false: there is none. A valid one has exactly two parts, an identity and a
  * body. */
 static bool receive_one(struct carrier *carrier, struct ph_mesh *mesh)
@@ -665,11 +697,8 @@ static bool receive_one(struct carrier *carrier, struct ph_mesh *mesh)
         ph_link_guard_brought(&carrier->guard, zmq_msg_get(&part, ZMQ_SRCFD));
     bool framed = got && zmq_msg_more(&part) &&
                   zmq_msg_recv(&part, carrier->router, ZMQ_DONTWAIT) >= 0 && !zmq_msg_more(&part);
-    if (framed && carrier->curve.keys)
-        ph_mesh_receive_from(mesh, ph_curve_sender(&carrier->curve, &part), zmq_msg_data(&part),
-                             zmq_msg_size(&part), ph_now_ms());
-    else if (framed)
-        ph_mesh_receive(mesh, zmq_msg_data(&part), zmq_msg_size(&part), ph_now_ms());
+    if (framed)
+        pass_frame(carrier, mesh, &part);
     else if (got)
         ph_mesh_receive(mesh, "", 0, ph_now_ms());
     while (got && zmq_msg_more(&part))
@@ -707,10 +736,9 @@ static void zmq_transport_wait(void *transport, struct ph_mesh *mesh, int extra_
     watch_extra(carrier, extra_fd);
     if (carrier->fresh)
         take_first_events(carrier, mesh);
-    ph_curve_answer(&carrier->curve, mesh);
-    take_accepts(carrier);
+    take_callers(carrier, mesh);
     timeout_ms = ph_sooner_ms(timeout_ms, ph_link_guard_look(&carrier->guard, ph_now_ms()));
-    ph_mesh_cut_off(mesh, carrier->guard.cut);
+    ph_mesh_cut_off(mesh, PH_MESH_LIMIT, carrier->guard.cut);
     carrier->guard.cut = 0;
     timeout_ms = ph_sooner_ms(timeout_ms, take_lookups(carrier, mesh));
     timeout_ms = ph_sooner_ms(timeout_ms, next_probe(carrier));
@@ -721,14 +749,15 @@ static void zmq_transport_wait(void *transport, struct ph_mesh *mesh, int extra_
             uint64_t wakes;
             ssize_t got = read(carrier->wake_fd, &wakes, sizeof wakes);
             (void)got;
+        } else if (events[i].data.u64 == ABOUT_ACCEPTS || events[i].data.u64 == ABOUT_GATE) {
+            carrier->called = true;
         } else if (events[i].data.u64 >= ABOUT_CHANNEL) {
             take_events(carrier, mesh, (uint32_t)(events[i].data.u64 - ABOUT_CHANNEL));
         }
     }
     if (carrier->probing)
         probe_again(carrier, mesh);
-    ph_curve_answer(&carrier->curve, mesh);
-    take_accepts(carrier);
+    take_callers(carrier, mesh);
     /* Reads until nothing is left, because the descriptor signals changes and not a state. */
     int taken = 0;
     while (taken < FRAMES_PER_WAIT && receive_one(carrier, mesh))

@@ -386,8 +386,9 @@ static int take_commands(struct ph_links *links)
 }
 
 /* Publishes the room of each peer, which changes with every acknowledgement. The other figures are
- * only for display, and are updated less often. */
-static void publish(struct ph_links *links, uint64_t now_ms)
+ * only for display, and are updated less often. Returns the milliseconds until they are due; -1:
+ * they are up to date. */
+static int publish(struct ph_links *links, uint64_t now_ms)
 {
     bool all = now_ms - links->told_ms >= STATS_EVERY_MS;
     bool left = ph_mesh_has_left(links->mesh);
@@ -409,6 +410,7 @@ static void publish(struct ph_links *links, uint64_t now_ms)
     pthread_mutex_unlock(&links->lock);
     if (all)
         links->told_ms = now_ms;
+    return all ? -1 : (int)(links->told_ms + STATS_EVERY_MS - now_ms);
 }
 
 static int mesh_wait(const struct ph_links *links, uint64_t now_ms)
@@ -443,7 +445,7 @@ static void turn(struct ph_links *links)
     if (links->discovery)
         wait_ms = ph_sooner_ms(wait_ms, ph_discovery_turn(links->discovery, links->mesh, now_ms));
     ph_mesh_tick(links->mesh, now_ms);
-    publish(links, now_ms);
+    wait_ms = ph_sooner_ms(wait_ms, publish(links, now_ms));
     wait_ms = links->quit ? 0 : ph_sooner_ms(wait_ms, mesh_wait(links, now_ms));
     if (wait_ms != 0) {
         atomic_store_explicit(&links->asleep, true, memory_order_relaxed);

@@ -20,9 +20,9 @@ const char *ph_mesh_refusal_name(enum ph_mesh_refusal why)
     return (unsigned)why < PH_COUNT_OF(names) ? names[why] : "unknown";
 }
 
-void ph_mesh_cut_off(struct ph_mesh *mesh, uint64_t connections)
+void ph_mesh_cut_off(struct ph_mesh *mesh, enum ph_mesh_refusal why, uint64_t connections)
 {
-    mesh->totals.refused[PH_MESH_LIMIT] += connections;
+    mesh->totals.refused[why] += connections;
 }
 
 /* ---- Life ----------------------------------------------------------------------------------- */
@@ -220,28 +220,29 @@ static struct ph_mesh_link *link_of_frame(struct ph_mesh *mesh, const struct ph_
     return NULL;
 }
 
-/* Handles a frame of an open session. */
-static void take_frame(struct ph_mesh *mesh, const struct ph_wire_header *header, const void *body)
+/* Handles a frame of an open session. False: there is no such session. */
+static bool take_frame(struct ph_mesh *mesh, const struct ph_wire_header *header, const void *body)
 {
     struct ph_mesh_link *link = link_of_frame(mesh, header);
     if (!link || link->broken)
-        return;
+        return false;
     link->heard_ms = mesh->now_ms;
     link->spoken_ms = 0;
     link->stats.frames_in++;
     link->stats.bytes_in += PH_WIRE_HEADER + header->body_length;
     if (header->class == PH_WIRE_GOODBYE) {
         take_goodbye(mesh, link);
-        return;
+        return true;
     }
     ph_mesh_take_ack(mesh, link, header);
     if (header->class == PH_WIRE_STREAM)
         ph_mesh_take_stream(mesh, link, header, body);
     else if (header->class == PH_WIRE_HEARTBEAT)
         take_heartbeat(mesh, link, header, body);
+    return true;
 }
 
-void ph_mesh_receive(struct ph_mesh *mesh, const void *bytes, size_t length, uint64_t now_ms)
+bool ph_mesh_receive(struct ph_mesh *mesh, const void *bytes, size_t length, uint64_t now_ms)
 {
     static const enum ph_mesh_refusal refusals[] = {
         [PH_WIRE_MALFORMED] = PH_MESH_MALFORMED,
@@ -255,30 +256,33 @@ void ph_mesh_receive(struct ph_mesh *mesh, const void *bytes, size_t length, uin
     enum ph_wire_fault fault = ph_wire_read(bytes, length, &header);
     if (fault != PH_WIRE_GOOD) {
         ph_mesh_refuse(mesh, refusals[fault]);
-        return;
+        return false;
     }
+    bool in_session = false;
     const char *body = (const char *)bytes + PH_WIRE_HEADER;
     if (header.class == PH_WIRE_HELLO)
         ph_mesh_take_hello(mesh, &header, body);
     else if (header.class == PH_WIRE_REFUSE)
         ph_mesh_take_refuse(mesh, &header, body);
     else if (header.class >= PH_WIRE_STREAM && header.class <= PH_WIRE_GOODBYE)
-        take_frame(mesh, &header, body);
+        in_session = take_frame(mesh, &header, body);
     else
         ph_mesh_refuse(mesh, PH_MESH_MALFORMED);
     ph_mesh_sweep(mesh);
+    return in_session;
 }
 
-void ph_mesh_receive_from(struct ph_mesh *mesh, const char *name, const void *bytes, size_t length,
+bool ph_mesh_receive_from(struct ph_mesh *mesh, const char *name, const void *bytes, size_t length,
                           uint64_t now_ms)
 {
     if (!name) {
         ph_mesh_refuse(mesh, PH_MESH_KEY);
-        return;
+        return false;
     }
     mesh->sender = name;
-    ph_mesh_receive(mesh, bytes, length, now_ms);
+    bool in_session = ph_mesh_receive(mesh, bytes, length, now_ms);
     mesh->sender = NULL;
+    return in_session;
 }
 
 void ph_mesh_refused(struct ph_mesh *mesh, uint32_t channel, uint64_t now_ms)

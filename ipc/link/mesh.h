@@ -95,20 +95,16 @@ int ph_mesh_join(struct ph_mesh *, const char *endpoint, uint64_t now_ms);
 /* Another source has named a node. It is called for PH_MESH_MEET_MS, unless it is known. */
 void ph_mesh_meet(struct ph_mesh *, const char *name, const char *endpoint, uint64_t now_ms);
 
-/* Handles a frame that has arrived. */
-void ph_mesh_receive(struct ph_mesh *, const void *bytes, size_t length, uint64_t now_ms);
+/* Handles a frame that has arrived. Returns true if it belongs to an open session. */
+bool ph_mesh_receive(struct ph_mesh *, const void *bytes, size_t length, uint64_t now_ms);
 /* The same for links with keys. `name` is the one that the sender's key belongs to: a frame from a
  * node with another name is refused. NULL: the key may not link any more. */
-void ph_mesh_receive_from(struct ph_mesh *, const char *name, const void *bytes, size_t length,
+bool ph_mesh_receive_from(struct ph_mesh *, const char *name, const void *bytes, size_t length,
                           uint64_t now_ms);
 
 /* The transport has refused a connection from that address, because its key may not link. `key` is
  * "" if it had none. */
 void ph_mesh_refuse_key(struct ph_mesh *, const char *address, const char *key);
-
-/* The transport has closed that many connections that received too much or were too many. Counted
- * as PH_MESH_LIMIT. */
-void ph_mesh_cut_off(struct ph_mesh *, uint64_t connections);
 
 /* The transport has found that nothing listens at the channel's endpoint. */
 void ph_mesh_refused(struct ph_mesh *, uint32_t channel, uint64_t now_ms);
@@ -151,22 +147,23 @@ void ph_mesh_each_peer(const struct ph_mesh *, bool (*fn)(void *arg, const struc
                        void *arg);
 
 /* Why a frame was dropped. */
-#define PH_MESH_REFUSAL_MAP(X)                                                       \
-    X(MALFORMED, "malformed") /* no header, or an invalid body */                    \
-    X(VERSION, "version")     /* another version of the protocol */                  \
-    X(CHECKSUM, "checksum")                                                          \
-    X(UNVERIFIED, "stranger") /* there is no session with its source */              \
-    X(NONCE, "nonce")         /* for another incarnation of this node */             \
-    X(SESSION, "session")     /* for another session, or one that is not open yet */ \
-    X(WINDOW, "window")       /* more than may be in flight */                       \
-    X(GAP, "gap")             /* an earlier frame is missing; both are sent again */ \
-    X(DUPLICATE, "duplicate")                                                        \
-    X(TOKEN, "token") /* does not answer a token of this node */                     \
-    X(OWN, "own")     /* sent by this node, or with its endpoint */                  \
-    X(CLUSTER, "cluster")                                                            \
-    X(NAME_CONFLICT, "clash")                                                        \
-    X(LIMIT, "limit") /* too many peers, unverified peers or bytes */                \
-    X(KEY, "key")     /* the sender's key may not link, or belongs to another name */
+#define PH_MESH_REFUSAL_MAP(X)                                                                \
+    X(MALFORMED, "malformed") /* no header, or an invalid body */                             \
+    X(VERSION, "version")     /* another version of the protocol */                           \
+    X(CHECKSUM, "checksum")                                                                   \
+    X(UNVERIFIED, "stranger") /* there is no session with its source */                       \
+    X(NONCE, "nonce")         /* for another incarnation of this node */                      \
+    X(SESSION, "session")     /* for another session, or one that is not open yet */          \
+    X(WINDOW, "window")       /* more than may be in flight */                                \
+    X(GAP, "gap")             /* an earlier frame is missing; both are sent again */          \
+    X(DUPLICATE, "duplicate")                                                                 \
+    X(TOKEN, "token") /* does not answer a token of this node */                              \
+    X(OWN, "own")     /* sent by this node, or with its endpoint */                           \
+    X(CLUSTER, "cluster")                                                                     \
+    X(NAME_CONFLICT, "clash")                                                                 \
+    X(LIMIT, "limit")         /* too many peers, unverified peers or bytes */                 \
+    X(KEY, "key")             /* the sender's key may not link, or belongs to another name */ \
+    X(HANDSHAKE, "handshake") /* a connection ended before its handshake was complete */
 
 enum ph_mesh_refusal {
 #define PH_MESH_REFUSAL_ENUM(name, text) PH_MESH_##name,
@@ -174,6 +171,9 @@ enum ph_mesh_refusal {
 #undef PH_MESH_REFUSAL_ENUM
         PH_MESH_REFUSALS,
 };
+
+/* The transport has closed that many connections for that reason. */
+void ph_mesh_cut_off(struct ph_mesh *, enum ph_mesh_refusal, uint64_t connections);
 
 const char *ph_mesh_refusal_name(enum ph_mesh_refusal);
 

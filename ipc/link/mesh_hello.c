@@ -428,6 +428,7 @@ static void go_up(struct ph_mesh *mesh, struct ph_mesh_link *link)
     link->token = ph_prng_next(&mesh->prng) | 1; /* makes late answers invalid */
     link->hello_at = mesh->now_ms;
     link->peer.number = ++mesh->number;
+    mesh->by_number[mesh->number % PH_COUNT_OF(mesh->by_number)] = link;
     link->stats = (struct ph_mesh_stats){0};
     mesh->totals.peers++;
     tell_error(mesh, link->peer.endpoint, "");

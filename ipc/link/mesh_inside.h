@@ -116,7 +116,10 @@ struct ph_mesh {
     struct ph_prng prng;
     struct ph_mesh_link *links, **links_end; /* in order of creation */
     struct ph_mesh_link *recent;             /* result of the last search; NULL: none */
+    /* Open sessions by their numbers. Of two with the same place the older one is searched for. */
+    struct ph_mesh_link *by_number[PH_MESH_PEERS_MAX];
     unsigned count, unverified;
+    bool dropped; /* a link is `gone` */
     uint32_t channel;
     uint64_t number, session; /* last ones used */
     uint64_t now_ms;

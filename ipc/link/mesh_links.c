@@ -99,11 +99,19 @@ static void hang_up(struct ph_mesh *mesh, struct ph_mesh_link *link)
     link->channel = 0;
 }
 
+static void unindex(struct ph_mesh *mesh, const struct ph_mesh_link *link)
+{
+    size_t at = link->peer.number % PH_COUNT_OF(mesh->by_number);
+    if (mesh->by_number[at] == link)
+        mesh->by_number[at] = NULL;
+}
+
 void ph_mesh_link_drop(struct ph_mesh *mesh, struct ph_mesh_link *link)
 {
     ph_mesh_link_prove(mesh, link); /* keeps the count of unverified peers right */
     hang_up(mesh, link);
-    link->gone = true;
+    unindex(mesh, link);
+    link->gone = mesh->dropped = true;
     mesh->count--;
     mesh->recent = NULL;
 }
@@ -121,6 +129,9 @@ void ph_mesh_link_dial(struct ph_mesh *mesh, struct ph_mesh_link *link)
 
 void ph_mesh_sweep(struct ph_mesh *mesh)
 {
+    if (!mesh->dropped)
+        return;
+    mesh->dropped = false;
     for (struct ph_mesh_link **at = &mesh->links; *at;) {
         struct ph_mesh_link *link = *at;
         if (!link->gone) {
@@ -158,8 +169,9 @@ struct ph_mesh_link *ph_mesh_link_by_nonce(struct ph_mesh *mesh, uint64_t nonce)
 
 struct ph_mesh_link *ph_mesh_link_by_number(const struct ph_mesh *mesh, uint64_t peer)
 {
-    if (mesh->recent && mesh->recent->peer.number == peer)
-        return peer ? mesh->recent : NULL;
+    struct ph_mesh_link *indexed = mesh->by_number[peer % PH_COUNT_OF(mesh->by_number)];
+    if (indexed && indexed->peer.number == peer)
+        return indexed;
     for (struct ph_mesh_link *link = peer ? mesh->links : NULL; link; link = link->next)
         if (link->peer.number == peer && !link->gone)
             return link;
@@ -268,6 +280,7 @@ bool ph_mesh_close(struct ph_mesh *mesh, struct ph_mesh_link *link)
     init_streams(mesh, link);
     link->state = PH_MESH_CALLING;
     link->session = ph_mesh_next_session(mesh, link->session + 1);
+    unindex(mesh, link);
     link->peer.number = 0;
     link->broken = false;
     link->spoken_ms = 0;

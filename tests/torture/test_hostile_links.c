@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include <zmq.h>
@@ -49,7 +50,10 @@ static bool has_heard(void *arg)
 static bool are_linked(void *arg)
 {
     const struct pair *pair = arg;
-    return ph_links_find_peer(pair->links[0], "n1") && ph_links_find_peer(pair->links[1], "n0");
+    struct ph_mesh_stats stats;
+    ph_links_stats(pair->links[0], 0, &stats);
+    return stats.peers == 1 && ph_links_find_peer(pair->links[0], "n1") &&
+           ph_links_find_peer(pair->links[1], "n0");
 }
 
 static int set_up(void **state)
@@ -221,20 +225,25 @@ static void huge_lengths_are_hung_up_on(void **state)
     assert_linked(pair);
 }
 
-/* Half a handshake is hung up on after some seconds; many of them stop nobody. */
+/* Half a handshake is hung up on after some seconds, and counted; a thousand of them stop nobody.
+ */
 static void silent_connections_stop_nobody(void **state)
 {
     struct pair *pair = *state;
-    int fds[100];
+    int fds[1000];
+    size_t before = resident_bytes();
+    struct refusals refusals = {.pair = pair, .wanted = refused(pair) + PH_COUNT_OF(fds)};
     for (size_t i = 0; i < PH_COUNT_OF(fds); i++) {
         fds[i] = dial(pair);
         say(fds[i], greeting, i % 65);
     }
     assert_linked(pair);
+    assert_true(resident_bytes() < before + 64 * MIB);
     for (size_t i = 0; i < PH_COUNT_OF(fds); i++) {
         assert_true(eventually(is_closed, &fds[i], SOON_MS));
         close(fds[i]);
     }
+    assert_true(eventually(are_refused, &refusals, SOON_MS));
     assert_linked(pair);
 }
 
@@ -362,6 +371,15 @@ static void other_kinds_of_sockets_are_refused(void **state)
     assert_linked(pair);
 }
 
+/* Both ends of a thousand connections are in this process. */
+static void allow_all_descriptors(void)
+{
+    struct rlimit limit;
+    ph_assert(getrlimit(RLIMIT_NOFILE, &limit) == 0);
+    limit.rlim_cur = limit.rlim_max;
+    ph_assert(setrlimit(RLIMIT_NOFILE, &limit) == 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -374,5 +392,6 @@ int main(void)
         cmocka_unit_test(stolen_identity_gets_nothing),
         cmocka_unit_test(other_kinds_of_sockets_are_refused),
     };
+    allow_all_descriptors();
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
