@@ -50,17 +50,17 @@ unsigned sim_id_of(const char *id)
 /* Of each third child, at least one node can run it. */
 void sim_draw_unable(struct sim *sim)
 {
-    uint64_t all = (UINT64_C(1) << sim->config.nodes) - 1;
+    uint64_t all = sim->config.nodes < 32 ? (UINT64_C(1) << sim->config.nodes) - 1 : UINT32_MAX;
     for (unsigned id = 0; id < sim->config.ids; id++) {
         bool special = sim_chance(&sim->lines, 330);
-        uint64_t able = UINT64_C(1) << ph_prng_below(&sim->lines, sim->config.nodes);
+        uint64_t able = UINT64_C(1) << ph_prng_below(&sim->lines, sim->config.nodes) % 32;
         sim->unable[id] = special ? (uint32_t)(ph_prng_next(&sim->lines) & all & ~able) : 0;
     }
 }
 
 bool sim_is_able(const struct sim_node *node, unsigned id)
 {
-    return !(node->sim->unable[id] >> node->index & 1);
+    return !(node->sim->unable[id] >> node->index % 32 & 1);
 }
 
 bool sim_acts(const struct sim_instance *instance)

@@ -63,11 +63,12 @@ static void isolate_one(struct sim *sim)
 static void cut_halves(struct sim *sim)
 {
     uint64_t sides = ph_prng_next(&sim->faults);
-    sim_note(sim, NULL, "fault", "two sides: %llx",
-             (unsigned long long)(sides & ((UINT64_C(1) << sim->config.nodes) - 1)));
+    if (sim->config.nodes < 64)
+        sides &= (UINT64_C(1) << sim->config.nodes) - 1;
+    sim_note(sim, NULL, "fault", "two sides: %llx", (unsigned long long)sides);
     for (unsigned a = 0; a < sim->config.nodes; a++)
         for (unsigned b = 0; b < sim->config.nodes; b++)
-            if ((sides >> a & 1) != (sides >> b & 1))
+            if ((sides >> a % 64 & 1) != (sides >> b % 64 & 1))
                 cut(sim, a, b, false);
 }
 

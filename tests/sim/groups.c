@@ -50,40 +50,44 @@ static bool is_torn(const struct sim *sim, unsigned a, unsigned b)
     return sim->nodes[a].alive && sim->nodes[b].alive && sim->cut[a][b] != sim->cut[b][a];
 }
 
-/* The nodes that `from` reaches, over others, too; 0 when the side is not closed and sound. */
-static uint32_t side_of(const struct sim *sim, unsigned from)
+/* The nodes that `from` reaches; none when the side is not closed and sound. */
+static struct ph_view_set side_of(const struct sim *sim, unsigned from)
 {
-    uint32_t side = 1u << from, next = side;
-    while (next) {
-        unsigned a = (unsigned)__builtin_ctz(next);
-        next &= next - 1;
-        for (unsigned b = 0; b < sim->config.nodes; b++) {
-            if (!reach(sim, a, b) || side >> b & 1)
-                continue;
-            side |= 1u << b;
-            next |= 1u << b;
-        }
+    struct ph_view_set side = {{0}};
+    for (unsigned a = 0; a < sim->config.nodes; a++) {
+        if (!reach(sim, from, a))
+            continue;
+        bool closed = is_sound(sim, &sim->nodes[a]);
+        for (unsigned b = 0; closed && b < sim->config.nodes; b++)
+            closed = !is_torn(sim, a, b) && reach(sim, a, b) == reach(sim, from, b);
+        if (!closed)
+            return (struct ph_view_set){{0}};
+        ph_view_add(&side, a);
     }
-    for (unsigned a = 0; a < sim->config.nodes; a++)
-        for (unsigned b = 0; side >> a & 1 && b < sim->config.nodes; b++)
-            if (is_torn(sim, a, b) || (side >> b & 1 && !reach(sim, a, b)))
-                return 0;
-    for (unsigned a = 0; a < sim->config.nodes; a++)
-        if (side >> a & 1 && !is_sound(sim, &sim->nodes[a]))
-            return 0;
     return side;
+}
+
+/* The first node on the side of that one. */
+static unsigned first_of(const struct sim *sim, unsigned node)
+{
+    unsigned first = 0;
+    while (!reach(sim, node, first))
+        first++;
+    return first;
 }
 
 static void look_at_sides(struct sim *sim)
 {
     for (unsigned i = 0; i < sim->config.nodes; i++) {
         struct sim_side *side = &sim->oracle->sides[i];
-        uint32_t nodes = sim->nodes[i].alive ? side_of(sim, i) : 0;
+        unsigned first = first_of(sim, i);
+        struct ph_view_set nodes = first < i ? sim->oracle->sides[first].nodes : side_of(sim, i);
         uint64_t lives = 0;
         for (unsigned n = 0; n < sim->config.nodes; n++)
-            if (nodes >> n & 1)
+            if (ph_view_has(&nodes, n))
                 lives = lives * 31 + sim->nodes[n].hub->generation;
-        if (nodes && nodes == side->nodes && lives == side->lives)
+        if (ph_view_has(&nodes, i) && memcmp(&nodes, &side->nodes, sizeof nodes) == 0 &&
+            lives == side->lives)
             continue;
         *side = (struct sim_side){.nodes = nodes, .lives = lives, .since_us = sim->now_us};
     }
@@ -93,7 +97,8 @@ static void check_side(struct sim *sim, const struct sim_side *side, unsigned id
 {
     const struct sim_instance *first = NULL;
     for (unsigned i = 0; i < sim->config.nodes; i++) {
-        const struct sim_instance *at = side->nodes >> i & 1 ? sim->oracle->acting[id][i] : NULL;
+        const struct sim_instance *at =
+            ph_view_has(&side->nodes, i) ? sim->oracle->acting[id][i] : NULL;
         if (!at || !at->hub || !sim_acts(at))
             continue;
         if (first)
@@ -119,12 +124,12 @@ void sim_check_groups(struct sim *sim)
     sim_check_orphans(sim);
     if (!fair) {
         for (unsigned i = 0; i < config->nodes; i++)
-            oracle->sides[i].nodes = 0;
+            oracle->sides[i].nodes = (struct ph_view_set){{0}};
         return;
     }
     for (unsigned i = 0; i < config->nodes; i++) {
         const struct sim_side *side = &oracle->sides[i];
-        bool first = side->nodes && (unsigned)__builtin_ctz(side->nodes) == i;
+        bool first = ph_view_has(&side->nodes, i) && first_of(sim, i) == i;
         if (!first || sim->now_us - side->since_us < grace_us(config))
             continue;
         for (unsigned id = 0; id < config->ids; id++)

@@ -83,7 +83,7 @@ struct sim_asked {
 
 /* Who can reach whom: see groups.c. */
 struct sim_side {
-    uint32_t nodes;
+    struct ph_view_set nodes; /* empty: the node is on no closed and sound side */
     uint64_t lives, since_us;
 };
 

@@ -34,7 +34,7 @@
 #include "tests/sim/config.h"
 #include "tests/sim/disks.h"
 
-enum { SIM_NODES_MAX = 32, SIM_IDS_MAX = 48, SIM_CHANNELS_MAX = 256 };
+enum { SIM_NODES_MAX = 200, SIM_IDS_MAX = 48, SIM_CHANNELS_MAX = 512 };
 
 #define SIM_NEVER UINT64_MAX
 
@@ -107,7 +107,7 @@ struct sim {
     unsigned node_count;
     bool cut[SIM_NODES_MAX][SIM_NODES_MAX];         /* from, to */
     uint64_t last_us[SIM_NODES_MAX][SIM_NODES_MAX]; /* when what was sent last arrives */
-    uint32_t unable[SIM_IDS_MAX];                   /* nodes that cannot run it */
+    uint32_t unable[SIM_IDS_MAX];                   /* nodes that cannot run it, modulo 32 */
     bool core[SIM_NODES_MAX];                       /* nodes that must agree in the end */
     bool healing; /* no more faults; children do as they are told */
     bool absent;  /* the long split: nothing else goes wrong, … */

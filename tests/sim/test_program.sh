@@ -87,7 +87,7 @@ read -ra words <<<"$replay"
 [ "$(grep '^case=' canary)" = "$(tail -n 1 replayed)" ] || fail "the replay is another case"
 
 # What it does not understand.
-for words in "--world" "--world x" "--world quiet,x" "--rule x" "--seed" "--seed x" "--seed -1" "--steps 1x" "--nodes 1" "--nodes 99" "--wrong" "--case" \
+for words in "--world" "--world x" "--world quiet,x" "--rule x" "--seed" "--seed x" "--seed -1" "--steps 1x" "--nodes 1" "--nodes 201" "--wrong" "--case" \
     "--share 0" "--handovers --case x" "--handovers --case hot.strict/target.crash/" \
     "--handovers --case hot.strict/link.crash/1" "--handovers --case hot.strict/none/1x"; do
     rc=0
