@@ -4,6 +4,7 @@ add_executable(prochub-sim
   checks.c
   children.c
   config.c
+  costs.c
   disks.c
   ../lib/fakedisk.c
   faults.c

@@ -9,6 +9,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "tests/sim/checks.h"
+#include "tests/sim/costs.h"
 #include "tests/sim/handover.h"
 #include "tests/sim/report.h"
 #include "tests/sim/sim.h"
@@ -23,7 +24,7 @@ struct options {
     uint64_t seed, seeds, minutes, share;
     struct sim_choice choice;
     bool canary, narrates, quiet, stops; /* stops: at the first failure */
-    bool handovers;
+    bool handovers, costs;
     const char *only;  /* one case of the handovers … */
     const char *fault; /* … or one fault of them */
 };
@@ -281,6 +282,7 @@ static const char help[] =
     "                   [--world LIST] [--narrative] [--quiet] [--stop] [--canary]\n"
     "       prochub-sim --handovers [--seed N] [--seeds N] [--share N] [--fault NAME]\n"
     "                   [--case NAME] [--narrative] [--quiet] [--stop] [--canary]\n"
+    "       prochub-sim --costs --nodes K [--seed N] [--narrative]\n"
     "\n"
     "Runs hubs of several nodes on virtual time, with faults drawn from the seed, and checks "
     "them.\n"
@@ -299,7 +301,9 @@ static const char help[] =
     "  --handovers    each fault at each step of a handover; the seed is that of the wire\n"
     "  --share N      every Nth case\n"
     "  --fault NAME   one fault at one place, such as source.pause-long\n"
-    "  --case NAME    one case, as a failure names it\n";
+    "  --case NAME    one case, as a failure names it\n"
+    "\n"
+    "  --costs        what each node sends while a hub forms, idles and changes\n";
 
 static int usage(const char *what)
 {
@@ -337,6 +341,8 @@ static const char *read_options(int argc, char **argv, struct options *options)
                 return "there is no such rule";
         } else if (strcmp(argv[i], "--handovers") == 0) {
             options->handovers = true;
+        } else if (strcmp(argv[i], "--costs") == 0) {
+            options->costs = true;
         } else if (strcmp(argv[i], "--canary") == 0) {
             options->canary = true;
         } else if (strcmp(argv[i], "--narrative") == 0) {
@@ -350,7 +356,9 @@ static const char *read_options(int argc, char **argv, struct options *options)
         }
     }
     if (nodes && (nodes < 2 || nodes > SIM_NODES_MAX))
-        return "--nodes takes 2 to 32";
+        return "--nodes takes 2 to 200";
+    if (options->costs && !nodes)
+        return "--costs needs --nodes";
     if (!options->share)
         return "--share takes 1 or more";
     options->choice.nodes = (unsigned)nodes;
@@ -386,6 +394,8 @@ int main(int argc, char **argv)
     const char *wrong = read_options(argc, argv, &options);
     if (wrong)
         return usage(wrong);
+    if (options.costs)
+        return sim_costs_run(options.seed, options.choice.nodes, options.narrates) ? 0 : 1;
     signal(SIGABRT, tell_seed);
     signal(SIGSEGV, tell_seed);
     return options.handovers ? run_handovers(&options) : run_all(options);
