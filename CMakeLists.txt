@@ -48,8 +48,9 @@ elseif(NOT PH_SANITIZE STREQUAL "")
 endif()
 
 if(PH_FUZZ)
-  target_compile_options(ph_flags INTERFACE -fsanitize=fuzzer-no-link,address)
-  target_link_options(ph_flags INTERFACE -fsanitize=address)
+  target_compile_options(ph_flags INTERFACE -fsanitize=fuzzer-no-link,address,undefined
+    -fno-sanitize-recover=undefined)
+  target_link_options(ph_flags INTERFACE -fsanitize=address,undefined)
 endif()
 
 add_subdirectory(engine)
