@@ -9,6 +9,7 @@ fi
 . "${PH_SOURCE_DIR:?}/tests/lib/accept.sh"
 . "$PH_SOURCE_DIR/tests/lib/cluster.sh"
 . "$PH_SOURCE_DIR/tests/lib/hosts.sh"
+. "$PH_SOURCE_DIR/tests/lib/host_faults.sh"
 
 network 3
 
@@ -43,6 +44,17 @@ eventually 20 says_on 1 "its key is that of 'n3'"
 exits 4 on_host 3 "$prochub" node --name n6 --listen tcp://10.0.0.3:7603
 says 'prochub keygen'
 wait_on 1 'assert nodes = 3'
+node_end n4
+node_end n5
+
+rule "a caller that offers no key at all is counted"
+before=$(refusals 1 handshake)
+on_host 3 "$python" -c 'import socket
+caller = socket.create_connection(("10.0.0.1", 7600), timeout=20)
+caller.sendall(b"\xff" + bytes(8) + b"\x7f\3\0NULL" + bytes(48))
+while caller.recv(4096):
+    pass'
+eventually 20 refused 1 handshake "$before"
 
 rule "one address has 256 connections at most, and leaves room for others"
 cat >"$dir/many.py" <<'END'
@@ -62,11 +74,11 @@ exec {hold}>&-
 
 rule "a host that hears the others, and is not heard, is replaced; then it comes back"
 for host in 1 2; do
-    on_host $host ip route add blackhole 10.0.0.3/32
+    lose 3 $host 100
 done
 wait_on 1 'wait nodes = 2 timeout=30s' 'wait settled = true timeout=30s'
 for host in 1 2; do
-    on_host $host ip route del blackhole 10.0.0.3/32
+    lose_nothing $host
 done
 wait_on 1 'wait nodes = 3 timeout=60s' 'wait settled = true timeout=60s'
 

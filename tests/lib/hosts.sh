@@ -62,6 +62,55 @@ host_node()
     await_node "$name"
 }
 
+# invited_node HOST [OPTION…]: the node nHOST, with keys. n1 invites the others, and they join it.
+invited_node()
+{
+    local host=$1 line=()
+    shift
+    [ "$host" = 1 ] || line=("$(on_host 1 "$prochub" attach -e "invite n$host" 2>"$dir/err")")
+    on_host "$host" "$prochub" keygen keys "${line[@]}" >/dev/null 2>"$dir/err"
+    host_node "$host" "n$host" --keys keys --listen "tcp://10.0.0.$host:7600" --join tcp://10.0.0.1:7600 "$@"
+}
+
+# hosts_settled HUB HOST…: their nodes form that hub without others, and all runs where it belongs.
+hosts_settled()
+{
+    local hub=$1 host
+    shift
+    for host in "$@"; do
+        wait_on "$host" "use $hub" "wait nodes = $# timeout=${patience}s" "wait settled = true timeout=${patience}s"
+    done
+}
+
+# start_holders HUB COUNT: processes p-1 …, which write to $dir/clashes if their child runs already.
+start_holders()
+{
+    need flock
+    program holder dash
+    mkdir "$dir/locks"
+    mkfifo "$dir/never"
+    cat >"$dir/hold" <<END
+exec 9>$dir/locks/\$PROCHUB_ID
+flock -n 9 || echo "\$PROCHUB_ID \$PROCHUB_EPOCH" >>$dir/clashes
+read -r forever <$dir/never
+END
+    wait_on 1 "use $1" "start p-[1..$2] -- $dir/bin/holder $dir/hold"
+}
+
+# holders HUB: "ID NODE PID" of each of them, sorted.
+holders()
+{
+    on_host 1 "$prochub" attach -o json -e "use $1" -e 'children p-*' | value \
+        '"\n".join(" ".join((c["id"], c["nodes"][0], str(c["pid"]))) for c in v[-1])' /dev/stdin | sort
+}
+
+# holders_kept HUB FILE: the processes in that list of `holders` still run, and no child ever ran twice.
+holders_kept()
+{
+    same '' "$(holders "$1" | comm -23 "$2" -)"
+    silent "$dir/clashes"
+}
+
 # wait_on HOST COMMAND…: the commands succeed at its first node.
 wait_on()
 {
@@ -74,11 +123,16 @@ wait_on()
         fail "on host $host: $* $(cat "$dir/err")"
 }
 
-# refused HOST REASON: its links have refused something for that reason.
+# refusals HOST REASON: how often its links have refused something for that reason.
+refusals()
+{
+    on_host "$1" "$prochub" attach --name "n$1" -o json -e stats | value "v[0]['links']['refused']['$2']" /dev/stdin
+}
+
+# refused HOST REASON [BEFORE]: that has happened, or more often than before.
 refused()
 {
-    [ "$(on_host "$1" "$prochub" attach --name "n$1" -o json -e stats |
-        value "v[0]['links']['refused']['$2']" /dev/stdin)" -gt 0 ]
+    [ "$(refusals "$1" "$2")" -gt "${3:-0}" ]
 }
 
 # says_on HOST TEXT: its node says that about its links.
