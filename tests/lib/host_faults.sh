@@ -27,13 +27,13 @@ delay_line()
     ip link set "near$1" master "bridge$1" up
     ip link set "far$1" master bridge0 up
     delay "$1" 0
-    "$python" "$PH_SOURCE_DIR/tests/lib/delay_line.py" "near$1" "far$1" "$dir/delay$1" 2>"$dir/delay$1.err" &
+    "$python" "$PH_SOURCE_DIR/tests/lib/delay_line.py" "near$1" "far$1" "/run/delay$1" 2>"$dir/delay$1.err" &
     own $!
 }
 
-# delay HOST MS: in each direction.
+# delay HOST MS: in each direction. The file is in memory, since a busy disk would stop the cable.
 delay()
 {
-    echo "$2" >"$dir/delay$1.new"
-    mv "$dir/delay$1.new" "$dir/delay$1"
+    echo "$2" >"/run/delay$1.new"
+    mv "/run/delay$1.new" "/run/delay$1"
 }
