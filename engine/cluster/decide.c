@@ -9,7 +9,8 @@
  *      that fail together are removed in one change.
  *   2. All pairs reach each other: decide at once.
  *   3. The matrix has changed within the last heartbeat interval: wait, since other rows may
- *      follow.
+ *      follow. Wait up to 4 intervals while a member's heartbeat is late here: what looks like one
+ *      broken link may be a dead node whose last frame did not reach all others.
  *   4. It has changed within the last 4 intervals: decide, but prefer the members of the present
  *      view, because some nodes may not have noticed yet who is silent, or back.
  *   5. It has been stable for longer: decide by the matrix alone.
@@ -22,6 +23,7 @@
 
 enum {
     NOTICED_HEARTBEATS = 4, /* by then all nodes have noticed a change */
+    LATE_HEARTBEATS = 2,    /* a member that is silent for so long has missed a heartbeat */
     AWAKE_HEARTBEATS = 2, /* a suspended node waits this long, to read what has arrived meanwhile */
 };
 
@@ -230,6 +232,18 @@ static bool anyone_suspect(struct ph_hub *hub)
     return suspect;
 }
 
+/* Step 3 above: the earliest decision about an incomplete matrix. */
+static uint64_t settled_at_ms(const struct ph_cluster *cluster, uint64_t now_ms)
+{
+    bool late = false;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        late |= member->info.in_view && ph_member_is_heard(cluster, member, now_ms) &&
+                now_ms - member->heard_ms >= LATE_HEARTBEATS * cluster->heartbeat_ms;
+    }
+    return cluster->matrix_since_ms + (late ? NOTICED_HEARTBEATS : 1) * cluster->heartbeat_ms;
+}
+
 /* Step 4 above. A node that is alone has no members to prefer. */
 static void prefer_present(struct ph_hub *hub, const struct nodes *nodes,
                            struct ph_view_matrix *matrix)
@@ -253,7 +267,7 @@ bool ph_cluster_decide(struct ph_hub *hub, bool *keep)
     struct ph_view_set view = {{0}};
     if (anyone_suspect(hub))
         return false;
-    uint64_t settled_ms = cluster->matrix_since_ms + cluster->heartbeat_ms;
+    uint64_t settled_ms = settled_at_ms(cluster, hub->now_ms);
     bool settled = hub->now_ms >= settled_ms, complete = false;
     if (settled || !has_short_row(cluster, hub->now_ms)) {
         gather_nodes(cluster, hub->now_ms, &nodes);

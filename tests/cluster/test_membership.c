@@ -554,6 +554,29 @@ static void rows_on_their_way_are_not_asked_for_again(void **state)
 
 #define MEMBERSHIP_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* A node falls silent for one member up to a second before the other. That looks like one broken
+ * link for a while, which must not cost the healthy end of it its place. */
+static void node_that_fades_takes_no_other_with_it(void **state)
+{
+    (void)state;
+    for (unsigned order = 0; order < 6; order++) {
+        for (uint64_t apart_ms = 250; apart_ms <= 1000; apart_ms += 250) {
+            unsigned fading = order / 2, first = (fading + 1 + order % 2) % 3;
+            unsigned second = 3 - fading - first;
+            struct fake_cluster *c = fc_create_settled(3, "partition=majority");
+            fc_cut(c, fading, first);
+            fc_run(c, apart_ms);
+            fc_cut(c, fading, second);
+            fc_run(c, 8000);
+            assert_int_equal(fake_count_records(fc_hub(c, first), "node_down"), 1);
+            assert_int_equal(fake_count_records(fc_hub(c, second), "node_down"), 1);
+            assert_int_equal(fake_count_records(fc_hub(c, first), "partitioned"), 0);
+            assert_int_equal(fake_count_records(fc_hub(c, second), "partitioned"), 0);
+            fc_destroy(c);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -579,6 +602,7 @@ int main(void)
         MEMBERSHIP_TEST(paused_node_takes_nobody_for_dead),
         MEMBERSHIP_TEST(node_that_is_often_paused_decides),
         MEMBERSHIP_TEST(rows_on_their_way_are_not_asked_for_again),
+        cmocka_unit_test(node_that_fades_takes_no_other_with_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
