@@ -18,6 +18,7 @@
  *   outbox.c               records collected for members, sent as frames
  *   wire_numbers.c         numbers on the wire that differ from those in the program
  *   heartbeat.c            heartbeats: who is alive, and what it knows
+ *   pace.c                 how often a large hub tells all members of changes
  *   view.c, decide.c       which members should form this side of the hub
  *   membership.c           the view, its changes, and agreement on who starts what
  *   meet.c                 a starting node waits until it has met the others
