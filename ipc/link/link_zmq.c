@@ -338,6 +338,16 @@ static void take_address(struct channel *channel)
     channel->probe_ms = channel->pause_ms = 0;
 }
 
+/* The candidate to try (ph_keys_candidate). A handshake also fails with the right key if a node is
+ * too busy, so every second attempt uses the key of the expected name. */
+static unsigned key_turn(const struct channel *channel)
+{
+    unsigned tried = channel->keys_tried;
+    if (!channel->name[0])
+        return tried;
+    return tried % 2 ? tried / 2 + 1 : 0;
+}
+
 /* Connects the channel. If there is no descriptor, socket or key left, the channel stays
  * unconnected and loses its frames. Each frame tries to connect again. */
 static void connect_channel(struct carrier *carrier, struct channel *channel)
@@ -365,7 +375,7 @@ static void connect_channel(struct carrier *carrier, struct channel *channel)
                  ZMQ_EVENT_CONNECT_RETRIED | ZMQ_EVENT_CLOSED | HANDSHAKE_FAILURES;
     channel->monitor =
         monitor_of(carrier, channel->dealer, name, events, ABOUT_CHANNEL + channel->number);
-    if (!ph_curve_connect(&carrier->curve, channel->dealer, channel->name, channel->keys_tried) ||
+    if (!ph_curve_connect(&carrier->curve, channel->dealer, channel->name, key_turn(channel)) ||
         !channel->monitor || zmq_connect(channel->dealer, endpoint) != 0) {
         hang_up(carrier, channel, 0);
         channel->dealer = channel->monitor = NULL;
@@ -571,7 +581,8 @@ static void try_next_key(struct carrier *carrier, struct ph_mesh *mesh, struct c
     struct ph_key next;
     hang_up(carrier, channel, 0);
     channel->dealer = channel->monitor = NULL;
-    if (!ph_keys_candidate(carrier->curve.keys, channel->name, ++channel->keys_tried, &next)) {
+    channel->keys_tried++;
+    if (!ph_keys_candidate(carrier->curve.keys, channel->name, key_turn(channel), &next)) {
         channel->keys_tried = 0;
         channel->again_ms = ph_now_ms() + KEYS_AGAIN_MS;
         channel->keys_version = ph_keys_version(carrier->curve.keys);

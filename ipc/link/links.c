@@ -177,13 +177,15 @@ static const struct ph_links_port links_port = {
 /* ---- Keys, on the links' thread ---------------------------------------------------------------
  */
 
+/* Not through the queue of commands, because a new peer needs the keys before the list of nodes
+ * that it is to call. */
 static void send_keys(struct ph_links *links, uint64_t peer)
 {
     struct ph_text frame = PH_TEXT_INIT;
     if (!links->share.keys)
         return;
     ph_keys_share_put(&links->share, &frame);
-    port_send(links, peer, "", PH_LINK_STREAM, &frame);
+    ph_mesh_send(links->mesh, peer, "", PH_LINK_STREAM, &frame, ph_now_ms());
 }
 
 static void send_keys_to_all(struct ph_links *links)

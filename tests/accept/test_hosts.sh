@@ -26,6 +26,9 @@ host_node 3 n3 --keys keys --listen tcp://10.0.0.3:7600 --join tcp://10.0.0.2:76
 wait_on 1 'wait nodes = 3 timeout=30s'
 wait_on 3 'wait settled = true timeout=30s'
 
+rule "it had the key of the first one before it called there"
+same 0 "$(refusals 1 handshake)"
+
 rule "a state of 2 MiB moves over a network with small packets"
 mtu 600
 wait_on 1 'start blob module=blob args=2M' 'migrate blob to n3 mode=hot timeout=60s'
