@@ -77,10 +77,20 @@ void ph_due_scan(struct ph_hub *hub)
     ph_cluster_scan(hub);
 }
 
+/* A heartbeat that is still due at the end of a step was held back. In a small hub that lasts some
+ * milliseconds, and it is tried in each one. */
+static uint64_t heartbeat_deadline_ms(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    uint64_t early_ms = cluster->period_ms ? cluster->early.next_ms : hub->now_ms;
+    bool early = ph_is_due(cluster, PH_DUE_HEARTBEAT) && early_ms < cluster->next_heartbeat_ms;
+    return early ? early_ms : cluster->next_heartbeat_ms;
+}
+
 void ph_due_arm(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    uint64_t deadline = ph_heartbeat_deadline_ms(hub);
+    uint64_t deadline = heartbeat_deadline_ms(hub);
     if (cluster->review_ms < deadline)
         deadline = cluster->review_ms;
     if (cluster->retry_ms < deadline)

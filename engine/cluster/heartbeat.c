@@ -125,16 +125,6 @@ void ph_cluster_heartbeat(struct ph_hub *hub)
     ph_text_fini(&row);
 }
 
-/* A heartbeat that is still due at the end of a step was held back. In a small hub that lasts some
- * milliseconds, and it is tried in each one. */
-uint64_t ph_heartbeat_deadline_ms(const struct ph_hub *hub)
-{
-    const struct ph_cluster *cluster = hub->cluster;
-    uint64_t early_ms = cluster->period_ms ? cluster->early.next_ms : hub->now_ms;
-    bool early = ph_is_due(cluster, PH_DUE_HEARTBEAT) && early_ms < cluster->next_heartbeat_ms;
-    return early ? early_ms : cluster->next_heartbeat_ms;
-}
-
 /* Members compare digests to see that the whole hub has settled (`settled` in `status`). */
 void ph_cluster_tell_rest(struct ph_hub *hub)
 {

@@ -16,8 +16,6 @@
 /* ---- heartbeat.c ----------------------------------------------------------------------------- */
 
 void ph_cluster_heartbeat(struct ph_hub *); /* to all members, if one is due */
-/* When ph_cluster_heartbeat has to be called next. */
-uint64_t ph_heartbeat_deadline_ms(const struct ph_hub *);
 /* This node has no work left: sends its digest soon, so that the others see that it has settled. */
 void ph_cluster_tell_rest(struct ph_hub *);
 /* Announces that this node leaves. Unlike other heartbeats this one is sent in order with the
@@ -121,8 +119,6 @@ void ph_cluster_pushed_again(struct ph_hub *); /* after all entries were checked
 /* Removes tombstones that all members which may still want the child have confirmed. */
 void ph_cluster_purge(struct ph_hub *);
 bool ph_cluster_sync_has_work(const struct ph_hub *);
-/* Until then no placements or repairs are sent to the member. */
-uint64_t ph_sync_resume_ms(const struct ph_member *);
 void ph_cluster_sync_work(struct ph_hub *);
 
 /* ---- move.c ---------------------------------------------------------------------------------- */

@@ -118,6 +118,15 @@ static inline void ph_heartbeat_differs_not(struct ph_member *member)
 
 /* ---- Intents and placements ------------------------------------------------------------------ */
 
+/* Until then no placements or repairs are sent to the member. Results follow the placements that
+ * they are about, so a member that waits for one is not paced.
+ */
+static inline uint64_t ph_sync_resume_ms(const struct ph_member *member)
+{
+    uint64_t paced_ms = member->outcomes_first ? 0 : member->pace.next_ms;
+    return paced_ms > member->congested_ms ? paced_ms : member->congested_ms;
+}
+
 /* The member takes part in a move, which must not wait for the pace of placements. */
 static inline void ph_sync_hurry(struct ph_member *member)
 {

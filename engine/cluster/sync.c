@@ -496,14 +496,6 @@ static bool member_has_work(const struct ph_hub *hub, const struct ph_member *me
                                            !ph_directory_log_at_end(hub->directory, member->slot));
 }
 
-/* Results follow the placements that they are about, so a member that waits for one is not paced.
- */
-uint64_t ph_sync_resume_ms(const struct ph_member *member)
-{
-    uint64_t paced_ms = member->outcomes_first ? 0 : member->pace.next_ms;
-    return paced_ms > member->congested_ms ? paced_ms : member->congested_ms;
-}
-
 /* Only a frame that ends the log counts for the pace, because a full one gains nothing by waiting.
  */
 static void send_rows_paced(struct ph_hub *hub, struct ph_member *member)
