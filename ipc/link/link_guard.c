@@ -38,9 +38,14 @@ static bool is_ours(const struct ph_link_guard *guard, int fd)
            ((struct sockaddr_in6 *)&address)->sin6_port == guard->port;
 }
 
+/* Without a linger time the close resets the connection, so that a blocked sender notices it. */
 static void cut(struct ph_link_guard *guard, int fd)
 {
-    if (is_ours(guard, fd) && shutdown(fd, SHUT_RDWR) == 0)
+    const struct linger reset = {.l_onoff = 1};
+    if (!is_ours(guard, fd))
+        return;
+    (void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
+    if (shutdown(fd, SHUT_RDWR) == 0)
         guard->cut++;
 }
 

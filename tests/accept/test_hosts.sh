@@ -61,8 +61,11 @@ eventually 20 refused 1 handshake "$before"
 
 rule "one address has 256 connections at most, and leaves room for others"
 cat >"$dir/many.py" <<'END'
-import socket, sys
-held = [socket.create_connection(("10.0.0.1", 7600)) for _ in range(300)]
+import contextlib, socket, sys
+held = []
+for _ in range(300):
+    with contextlib.suppress(ConnectionResetError):
+        held.append(socket.create_connection(("10.0.0.1", 7600)))
 print("held", flush=True)
 sys.stdin.read()
 END
