@@ -88,7 +88,7 @@ static void walk_outlives_the_growth(void **state)
     ph_rcu_enter();
     for (struct record *record; (record = ph_table_next_rcu(&arena->table, &cursor));) {
         seen += record < arena->records + STAYING ? 1u << (record - arena->records) : 0;
-        for (unsigned i = 0; i < 1000; i++)
+        for (unsigned i = 0; i < RECORDS / 40; i++)
             toggle(arena, &arena->records[added++]);
     }
     ph_rcu_exit();
