@@ -20,6 +20,7 @@ add_library(ph_ipc STATIC
   command/child_row.c
   command/client.c
   command/command.c
+  command/command_activity.c
   command/command_child.c
   command/command_children.c
   command/command_cluster.c
@@ -27,6 +28,7 @@ add_library(ph_ipc STATIC
   command/command_conflict.c
   command/command_ended.c
   command/command_events.c
+  command/command_flow.c
   command/command_gate.c
   command/command_help.c
   command/command_hooks.c
@@ -41,13 +43,18 @@ add_library(ph_ipc STATIC
   command/command_recall.c
   command/command_remote.c
   command/command_report.c
+  command/command_rewind.c
   command/command_say.c
+  command/command_tail.c
+  command/command_timeline.c
+  command/command_top.c
   command/command_wait.c
   command/condition.c
   command/config_sink.c
   command/configuration.c
   command/configure.c
   command/each.c
+  command/gather.c
   command/include.c
   command/key_list.c
   command/log_colours.c
@@ -58,6 +65,7 @@ add_library(ph_ipc STATIC
   command/path_word.c
   command/pick.c
   command/plan.c
+  command/rewind.c
   command/run.c
   command/session.c
   command/settings.c
@@ -66,6 +74,8 @@ add_library(ph_ipc STATIC
   command/subject.c
   command/subject_fields.c
   command/target.c
+  command/top_fields.c
+  command/top_groups.c
   command/unchanged.c
   control/control.c
   control/control_access.c
@@ -82,6 +92,7 @@ add_library(ph_ipc STATIC
   language/expr_lex.c
   language/home.c
   language/lex.c
+  language/moment.c
   language/script.c
   language/target_word.c
   language/variables.c

@@ -36,6 +36,12 @@ enum {
 
     PH_CONFLICTS_MAX = 1000, /* states that one hub's conflict store keeps */
 
+    /* What a hub keeps for those who watch it. */
+    PH_ACTIVITY_PERIODS = 3600, /* seconds with events, and as many minutes */
+    PH_LEFT_LOGS = 256,         /* logs of OS processes that have moved away */
+    PH_USAGE_TREE_MAX = 32768,  /* processes that are measured for one child */
+    PH_USAGE_PAUSE = 250,       /* pause after a sample, as a multiple of its processor time */
+
     /* Slices: the most that is done before others get their turn. */
     PH_HUB_BATCH = 256,   /* events of one run of a hub's actor */
     PH_JOB_SLICE = 32,    /* children that one step of a job handles */

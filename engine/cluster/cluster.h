@@ -173,6 +173,9 @@ void ph_cluster_child_merged(struct ph_hub *, struct ph_child *, int code, const
 /* ---- For `migrations`, `conflicts` and `stats` (inspect functions) --------------------------- */
 
 void ph_moves_inspect(const struct ph_hub *, struct ph_text *);
+/* For `moves` and `flow`, which add up the answers of all nodes: each move is in one of them. */
+void ph_moves_inspect_progress(const struct ph_hub *, struct ph_text *);
+void ph_moves_inspect_flow(const struct ph_hub *, struct ph_text *);
 void ph_conflicts_inspect(const struct ph_hub *, struct ph_text *);
 void ph_cluster_inspect(const struct ph_hub *, struct ph_text *);
 

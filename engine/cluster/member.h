@@ -24,6 +24,11 @@ struct ph_batch {
     uint32_t count;
 };
 
+/* The moves in one direction that are done. */
+struct ph_flow {
+    uint64_t moves, bytes;
+};
+
 struct ph_member {
     struct ph_member_info info; /* the part that readers see, see members.h */
 
@@ -124,6 +129,9 @@ struct ph_member {
     /* By messages.c, flush.c: */
     uint64_t flush;   /* number of the flush that it was asked for; 0: none */
     bool asked_flush; /* it has answered the flush */
+
+    /* By move.c: */
+    struct ph_flow sent, received;
 
     /* By moves.c: */
     uint32_t losses; /* how often it left the view */

@@ -142,6 +142,13 @@ static void evict_oldest(struct ph_hub *hub)
     ph_move_free(oldest);
 }
 
+static void count_flow(struct ph_member *member, const struct ph_transfer *move)
+{
+    struct ph_flow *flow = move->incoming ? &member->received : &member->sent;
+    flow->moves++;
+    flow->bytes += move->bytes;
+}
+
 void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_phase phase,
                     const char *error)
 {
@@ -159,6 +166,8 @@ void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_p
     move->ended_ms = hub->now_ms;
     if (phase == PH_MOVE_DONE && !move->incoming)
         ph_histogram_add(&cluster->move_times, move->ended_ms - move->began_ms);
+    if (phase == PH_MOVE_DONE)
+        count_flow(cluster->members[move->member], move);
     if (error != move->error && (*error || *move->error))
         snprintf(move->error, sizeof move->error, "%s", error);
     if (entry->move == move)

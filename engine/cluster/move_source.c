@@ -408,6 +408,7 @@ void ph_move_look(struct ph_hub *hub, struct ph_entry *entry)
     if (!move->arrived || !(move->confirmed ? is_seen(hub, move) : is_seen_unconfirmed(hub, move)))
         return;
     cluster->moved_out++;
+    ph_hub_record(hub, "child_left", entry->id, 0, "to %s", member->info.name);
     log_target(hub, move);
     if (move->sent_session == ph_member_session(member))
         ph_mail_forget_unread(hub, &move->unread);

@@ -290,7 +290,9 @@ static void put_row(const struct ph_hub *hub, const struct ph_transfer *move, st
                    seen_error(move));
 }
 
-void ph_moves_inspect(const struct ph_hub *hub, struct ph_text *out)
+typedef void put_move_fn(const struct ph_hub *, const struct ph_transfer *, struct ph_text *);
+
+static void list_moves(const struct ph_hub *hub, put_move_fn *put, struct ph_text *out)
 {
     const struct ph_cluster *cluster = hub->cluster;
     unsigned listed = 0;
@@ -298,9 +300,52 @@ void ph_moves_inspect(const struct ph_hub *hub, struct ph_text *out)
         return;
     for (const struct ph_transfer *move = cluster->moves_first; move && listed < LISTED;
          move = move->next, listed++)
-        put_row(hub, move, out);
+        put(hub, move, out);
     for (const struct ph_transfer *move = cluster->done_first; move; move = move->next)
-        put_row(hub, move, out);
+        put(hub, move, out);
+}
+
+void ph_moves_inspect(const struct ph_hub *hub, struct ph_text *out)
+{
+    list_moves(hub, put_row, out);
+}
+
+/* Appends a row with three more fields: the bytes of the state, those that have arrived, and the
+ * time since the move began. The source speaks for a move as long as it is in the view. */
+static void put_progress(const struct ph_hub *hub, const struct ph_transfer *move,
+                         struct ph_text *out)
+{
+    if (move->incoming && ph_cluster_in_view(hub->cluster, move->member))
+        return;
+    uint64_t whole = move->copy ? move->copy->length : move->bytes;
+    uint64_t sent = move->copy ? move->copy->done : move->phase == PH_MOVE_DONE ? whole : 0;
+    ph_text_printf(out, "%llu\x1f%llu\x1f%llu\x1f", (unsigned long long)whole,
+                   (unsigned long long)sent, (unsigned long long)(hub->now_ms - move->began_ms));
+    put_row(hub, move, out);
+}
+
+void ph_moves_inspect_progress(const struct ph_hub *hub, struct ph_text *out)
+{
+    list_moves(hub, put_progress, out);
+}
+
+static void put_flow(const char *from, const char *to, struct ph_flow flow, struct ph_text *out)
+{
+    if (flow.moves)
+        ph_text_printf(out, "%s\x1f%s\x1f%llu\x1f%llu\x1e", from, to,
+                       (unsigned long long)flow.moves, (unsigned long long)flow.bytes);
+}
+
+void ph_moves_inspect_flow(const struct ph_hub *hub, struct ph_text *out)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    for (uint16_t slot = 1; cluster && slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        const char *self = cluster->members[0]->info.name;
+        put_flow(member->info.name, self, member->received, out);
+        if (!ph_cluster_in_view(cluster, slot))
+            put_flow(self, member->info.name, member->sent, out);
+    }
 }
 
 void ph_moves_fini(struct ph_hub *hub)

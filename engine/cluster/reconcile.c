@@ -51,6 +51,15 @@ static void drop_void(struct ph_hub *hub, struct ph_entry *entry)
 
 /* ---- Commands ------------------------------------------------------------------------------ */
 
+/* The history of a lost node is lost with it, so only this record says where the child was. */
+static void record_origin(struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const struct ph_placement *at = ph_entry_first_rcu(entry);
+    if (at && !ph_cluster_in_view(hub->cluster, at->member))
+        ph_hub_record(hub, "child_taken_over", entry->id, 0, "from %s",
+                      hub->cluster->members[at->member]->info.name);
+}
+
 /* Starts a child that no member of the view runs and that this node has to start. */
 static void take_over(struct ph_hub *hub, struct ph_entry *entry)
 {
@@ -61,6 +70,7 @@ static void take_over(struct ph_hub *hub, struct ph_entry *entry)
     if (hub->stopping || hub->snapshot.children >= PH_CHILDREN_MAX)
         return;
     struct ph_text state = PH_TEXT_INIT;
+    record_origin(hub, entry);
     if (ph_move_take_retained(hub, entry, &state))
         ph_hub_record(hub, "child_restored", entry->id, 0,
                       "with what it had when it left this node, %zu bytes", state.length);

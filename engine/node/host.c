@@ -196,6 +196,10 @@ static const struct ph_journal_port journal_port = {
 static void trace_record(void *context, const struct ph_record *record)
 {
     struct ph_host *host = context;
+    ph_activity_count(host->activity, record, host->hub.gate.level > 0);
+    if (host->hub.child_host.has_processes && strcmp(record->type, "child_left") == 0)
+        ph_left_logs_keep(&host->left_logs,
+                          ph_registry_find_rcu(host->hub.registry, record->id, strlen(record->id)));
     if (host->node->trace)
         host->node->trace(host->node->trace_arg, &host->hub, record);
 }
@@ -391,6 +395,9 @@ static void destroy(struct ph_actor *actor)
     ph_rcu_free(atomic_load_explicit(&host->snapshot, memory_order_relaxed));
     ph_history_destroy(host->hub.history);
     ph_stats_destroy(host->stats);
+    ph_activity_destroy(host->activity);
+    ph_usage_destroy(host->usage);
+    ph_left_logs_fini(&host->left_logs);
     ph_waitlist_fini(&host->changes);
     ph_host_lease(host, UINT64_MAX); /* another hub will get the lease's number */
     host->freed(host);
@@ -466,6 +473,8 @@ void ph_host_create(struct ph_node *node, const char *name, const struct ph_hub_
                     uint64_t seed, struct ph_host **result)
 {
     struct ph_host *host = ph_alloc(sizeof *host);
+    host->activity = ph_activity_create();
+    host->usage = ph_usage_create();
     struct ph_prng prng;
     ph_prng_init(&prng, seed);
     bool spans = node->links.port || node->state;

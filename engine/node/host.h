@@ -23,8 +23,11 @@
 #include "engine/base/timer.h"
 #include "engine/base/waiter.h"
 #include "engine/hub/hub.h"
+#include "engine/node/activity.h"
 #include "engine/node/host_link.h"
+#include "engine/node/left_logs.h"
 #include "engine/node/stats.h"
+#include "engine/node/usage.h"
 
 struct ph_looks;
 struct ph_node;
@@ -45,6 +48,9 @@ struct ph_host {
     unsigned retired_count;
     uint64_t version;
     struct ph_stats *stats;
+    struct ph_activity *activity;
+    struct ph_usage *usage;
+    struct ph_left_logs left_logs;
     uint64_t generation, began_ms; /* of the hub */
     /* That of the hub. Without links and journal it has none, until the node links it. */
     struct ph_directory *directory;

@@ -4,8 +4,9 @@
 #include <limits.h>
 
 #include "engine/base/base.h"
-#include "ipc/command/command_run.h"
+#include "ipc/command/command_watch.h"
 #include "ipc/command/condition.h"
+#include "ipc/command/top_fields.h"
 
 #define OPTION(kind, word)                     \
     {                                          \
@@ -14,6 +15,11 @@
 #define CHOICE(word, words)                                    \
     {                                                          \
         .name = word, .type = PH_OPTION_WORD, .choices = words \
+    }
+#define AT OPTION(TEXT, "at")
+#define ROWS                                                          \
+    {                                                                 \
+        .name = "n", .type = PH_OPTION_UINT, .max = PH_WATCH_ROWS_MAX \
     }
 #define SCOPE CHOICE("scope", "local|global")
 #define TIMEOUT OPTION(DURATION, "timeout")
@@ -212,12 +218,12 @@ const struct ph_command ph_commands[] = {
     },
     {
         .name = "status",
-        .usage = "status [after=VERSION] [timeout=D]",
+        .usage = "status [after=VERSION] [timeout=D] [at=TIME]",
         .summary = "one screen: node, hub, children by state, gate; with after= once there is a "
                    "newer version of it",
         .group = "Hub and node",
         .flags = PH_COMMAND_HUB | PH_COMMAND_READS,
-        .options = {OPTION(UINT, "after"), TIMEOUT},
+        .options = {OPTION(UINT, "after"), TIMEOUT, AT},
         .run = ph_command_status,
     },
     {
@@ -265,9 +271,10 @@ const struct ph_command ph_commands[] = {
     },
     {
         .name = "nodes",
-        .usage = "nodes",
+        .usage = "nodes [at=TIME]",
         .summary = "the members of the hub",
         .flags = PH_COMMAND_HUB | PH_COMMAND_READS,
+        .options = {AT},
         .run = ph_command_nodes,
     },
     {
@@ -367,11 +374,12 @@ const struct ph_command ph_commands[] = {
     },
     {
         .name = "plan",
-        .usage = "plan join NAME | leave NODE | drain NODE",
+        .usage = "plan join NAME | leave NODE | drain NODE [limit=N]",
         .summary = "what would move; nothing happens",
         .flags = PH_COMMAND_READS,
         .min = 2,
         .max = 2,
+        .options = {OPTION(UINT, "limit")},
         .run = ph_command_plan,
     },
     {
@@ -529,9 +537,10 @@ const struct ph_command ph_commands[] = {
     },
     {
         .name = "hooks",
-        .usage = "hooks",
+        .usage = "hooks [at=TIME]",
         .summary = "the handlers of hooks and custom events",
-        .flags = PH_COMMAND_READS,
+        .flags = PH_COMMAND_HUB | PH_COMMAND_READS,
+        .options = {AT},
         .run = ph_command_hooks,
     },
     {
@@ -552,6 +561,73 @@ const struct ph_command ph_commands[] = {
         .min = 1,
         .max = 1,
         .run = ph_command_hook_remove,
+    },
+    {
+        .name = "top",
+        .usage = "top [TARGET] [sort=[-]FIELD] [first=failures] [by=FIELD] [limit=N] [offset=N] "
+                 "[at=TIME]",
+        .summary = "children with their CPU, memory and messages a second; by=: sums of groups",
+        .group = "The whole hub, now or at=-5m, at=03:12",
+        .flags = PH_COMMAND_HUB | PH_COMMAND_TARGET | PH_COMMAND_READS,
+        .max = UINT_MAX,
+        .options = {OPTION(TEXT, "sort"), CHOICE("first", "failures"), OPTION(TEXT, "by"),
+                    OPTION(UINT, "limit"), OPTION(UINT, "offset"), AT},
+        .resolver = &ph_top_resolver,
+        .run = ph_command_top,
+    },
+    {
+        .name = "tail",
+        .usage = "tail [TARGET] [n=100] [match=TEXT] [at=TIME]",
+        .summary = "the latest output and events of children, across restarts and moves",
+        .flags = PH_COMMAND_HUB | PH_COMMAND_TARGET | PH_COMMAND_READS,
+        .max = UINT_MAX,
+        .options = {ROWS, OPTION(TEXT, "match"), AT},
+        .run = ph_command_tail,
+    },
+    {
+        .name = "timeline",
+        .usage = "timeline [n=100] [at=TIME] [where EXPR]",
+        .summary = "the latest events of all nodes; where trouble: what went wrong",
+        .flags = PH_COMMAND_HUB | PH_COMMAND_WHERE | PH_COMMAND_READS,
+        .options = {ROWS, AT},
+        .resolver = &ph_timeline_resolver,
+        .run = ph_command_timeline,
+    },
+    {
+        .name = "causes",
+        .usage = "causes SEQ [node=NODE]",
+        .summary = "an event and those that led to it",
+        .flags = PH_COMMAND_HUB | PH_COMMAND_READS,
+        .min = 1,
+        .max = 1,
+        .options = {OPTION(TEXT, "node")},
+        .run = ph_command_causes,
+    },
+    {
+        .name = "activity",
+        .usage = "activity [n=60] [step=1s] [at=TIME]",
+        .summary = "events, restarts, moves, failures and locks of each node over time",
+        .flags = PH_COMMAND_HUB | PH_COMMAND_READS,
+        .options = {{.name = "n", .type = PH_OPTION_UINT, .max = PH_WATCH_STEPS_MAX},
+                    OPTION(DURATION, "step"),
+                    AT},
+        .run = ph_command_activity,
+    },
+    {
+        .name = "moves",
+        .usage = "moves [n=100] [at=TIME]",
+        .summary = "the moves between all nodes, with bytes sent and time left",
+        .flags = PH_COMMAND_HUB | PH_COMMAND_READS,
+        .options = {ROWS, AT},
+        .run = ph_command_moves,
+    },
+    {
+        .name = "flow",
+        .usage = "flow [at=TIME]",
+        .summary = "how many children and bytes have moved from which node to which",
+        .flags = PH_COMMAND_HUB | PH_COMMAND_READS,
+        .options = {AT},
+        .run = ph_command_flow,
     },
     {
         .name = "wait",

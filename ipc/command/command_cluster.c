@@ -1,5 +1,5 @@
 /* The commands nodes, owner, plan and quorum, for the members of a hub. */
-#include "ipc/command/command_run.h"
+#include "ipc/command/command_watch.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -53,7 +53,8 @@ static bool note_link_error(void *arg, const char *endpoint, const char *text)
 
 int ph_command_nodes(struct ph_session *session, const struct ph_args *args)
 {
-    (void)args;
+    if (ph_args_value(args, "at"))
+        return ph_command_nodes_at(session, args);
     struct ph_rows *rows =
         ph_session_rows(session, "node", node_columns, PH_COUNT_OF(node_columns), false);
     ph_node_list(session->hub, ph_session_links(session), put_member, rows);
@@ -154,6 +155,8 @@ static int say_plan_object(struct ph_session *session, const struct ph_plan *pla
         PH_JSON("unavailable", unavailable.data),
         PH_JSON("rows", rows_json.data),
         PH_NUMBER("ends_quorum", BOOL, plan->ends_quorum),
+        PH_NUMBER("homeless", UINT, plan->unavailable),
+        PH_JSON("to", plan->targets.data),
         {.text = NULL},
     };
     int rc = ph_session_object(session, "plan", values);
@@ -217,6 +220,9 @@ int ph_command_plan(struct ph_session *session, const struct ph_args *args)
     rc = ph_plan_make(hub, (enum ph_plan_kind)kind, node->text, &plan, &error);
     if (rc < 0)
         return ph_session_error(session, node, rc, "%s", error.text);
+    uint64_t limit;
+    if (ph_args_number(args, "limit", &limit))
+        ph_plan_shorten(&plan, limit);
     rc = ph_session_is_json(session) ? say_plan_object(session, &plan)
                                      : say_plan_rows(session, &plan);
     ph_plan_fini(&plan);

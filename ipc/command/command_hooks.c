@@ -1,5 +1,5 @@
 /* The commands hooks, hook add and hook remove. */
-#include "ipc/command/command_run.h"
+#include "ipc/command/command_watch.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -64,7 +64,8 @@ int ph_command_hooks(struct ph_session *session, const struct ph_args *args)
         {.key = "elapsed_ms", .type = PH_COLUMN_DURATION, .wide = true},
         {.key = "last_error", .type = PH_COLUMN_TEXT, .optional = true},
     };
-    (void)args;
+    if (ph_args_value(args, "at"))
+        return ph_command_hooks_at(session, args);
     return ph_session_table(session, "hook", columns, PH_COUNT_OF(columns), inspect_hooks);
 }
 

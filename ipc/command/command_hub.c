@@ -1,5 +1,5 @@
 /* The commands status, hubs, hub create, hub set, hub stop, use and shutdown. */
-#include "ipc/command/command_run.h"
+#include "ipc/command/command_watch.h"
 #include "ipc/command/configuration.h"
 
 #include <stdio.h>
@@ -85,6 +85,8 @@ int ph_command_status(struct ph_session *session, const struct ph_args *args)
     struct ph_hub *hub = session->hub;
     struct ph_status status;
     uint64_t after;
+    if (ph_args_value(args, "at"))
+        return ph_command_status_at(session, args);
     if (ph_args_number(args, "after", &after)) {
         uint64_t timeout_ms = ph_args_timeout(args, UINT64_MAX);
         int rc = ph_wait_change(hub, after, timeout_ms, &session->waiter);

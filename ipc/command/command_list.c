@@ -1,5 +1,5 @@
 /* The commands children, count, pids and registry, which list children. */
-#include "ipc/command/command_run.h"
+#include "ipc/command/command_watch.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -20,9 +20,8 @@ static int target_error(struct ph_session *session, const struct ph_script_error
     return error->error.code;
 }
 
-/* Reads the TARGET and `where` of the command. */
-static int read_target(struct ph_session *session, const struct ph_args *args,
-                       struct ph_target *target)
+int ph_session_read_target(struct ph_session *session, const struct ph_args *args,
+                           struct ph_target *target)
 {
     struct ph_hub *hub;
     struct ph_script_error error = {0};
@@ -96,7 +95,7 @@ static int list(struct ph_session *session, const struct ph_args *args,
     uint64_t limit = 0, offset = 0;
     int rc = check_sort(session, args, &field, &descending);
     if (rc == 0)
-        rc = read_target(session, args, &target);
+        rc = ph_session_read_target(session, args, &target);
     if (rc < 0)
         return rc;
     bool limited = ph_args_number(args, "limit", &limit);
@@ -168,7 +167,7 @@ int ph_command_count_children(struct ph_session *session, const struct ph_args *
 {
     struct ph_target target;
     uint64_t count = 0;
-    int rc = read_target(session, args, &target);
+    int rc = ph_session_read_target(session, args, &target);
     if (rc < 0)
         return rc;
     if (args->word_count || args->expr || target.local)

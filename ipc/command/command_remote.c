@@ -37,7 +37,7 @@ static enum place find(struct ph_hub *hub, const struct ph_word *word, char node
     return place;
 }
 
-static int ask_for(struct ph_session *session, const char *node, struct ph_sink *sink)
+int ph_session_ask_quietly(struct ph_session *session, const char *node, struct ph_sink *sink)
 {
     if (!ph_session_remote(session))
         return PH_ECONNECTION;
@@ -55,7 +55,7 @@ static int ask_for(struct ph_session *session, const char *node, struct ph_sink 
 
 static int ask(struct ph_session *session, const char *node)
 {
-    return ask_for(session, node, session->sink);
+    return ph_session_ask_quietly(session, node, session->sink);
 }
 
 /* Prints the errors for which `ask` prints no message. */
@@ -131,7 +131,7 @@ int ph_session_on_node(struct ph_session *session, const struct ph_word *word, c
 
 int ph_session_ask(struct ph_session *session, const char *node, struct ph_sink *sink)
 {
-    int rc = ask_for(session, node, sink);
+    int rc = ph_session_ask_quietly(session, node, sink);
     return rc < 0 ? explain(session, NULL, node, rc) : 0;
 }
 

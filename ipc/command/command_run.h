@@ -101,9 +101,9 @@ PH_MUST_CHECK int ph_session_elsewhere(struct ph_session *, const struct ph_word
 PH_MUST_CHECK int ph_session_on_node(struct ph_session *, const struct ph_word *word,
                                      const char *node, bool *here);
 
-/* Runs the statement on the node with that name, in addition to this one. Its output goes to
- * `sink`, and errors are printed. */
+/* Runs the statement on that node, too, with output to `sink`. Only the first prints errors. */
 PH_MUST_CHECK int ph_session_ask(struct ph_session *, const char *node, struct ph_sink *sink);
+PH_MUST_CHECK int ph_session_ask_quietly(struct ph_session *, const char *node, struct ph_sink *);
 
 /* Runs `VERB ID` on another node, and appends the rows, tab-separated. Errors are not printed. */
 PH_MUST_CHECK int ph_session_ask_about(struct ph_session *, const struct ph_hub *, const char *node,

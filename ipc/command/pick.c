@@ -26,6 +26,8 @@ static int compare_values(const struct ph_pick_entry *a, const struct ph_pick_en
 static int compare(const struct ph_pick *pick, const struct ph_pick_entry *a,
                    const struct ph_pick_entry *b)
 {
+    if (a->tier != b->tier)
+        return a->tier < b->tier ? -1 : 1;
     int order = pick->field ? compare_values(a, b) : 0;
     if (order)
         return pick->descending ? -order : order;
@@ -109,33 +111,20 @@ static void offer(struct ph_pick *pick, const struct ph_pick_entry *view)
 static bool offer_child(void *arg, struct ph_subject *subject)
 {
     struct ph_pick *pick = arg;
-    struct ph_value value;
+    struct ph_value value = {.type = PH_VALUE_NONE};
     size_t length;
-    struct ph_pick_entry view = {.number = UINT64_MAX,
-                                 .id = (char *)(uintptr_t)ph_subject_id(subject, &length)};
-    if (pick->field) {
+    if (pick->field)
         ph_child_resolver.value(subject, pick->field, &value);
-        if (value.type == PH_VALUE_TEXT || value.type == PH_VALUE_LIST)
-            view.text = (char *)(uintptr_t)value.text;
-        else if (value.type != PH_VALUE_NONE)
-            view.number = value.number;
-    }
-    offer(pick, &view);
+    ph_pick_offer(pick, ph_subject_id(subject, &length), &value, 0);
     return true;
 }
 
 void ph_pick_run(struct ph_pick *pick, const struct ph_target *target, const char *field,
                  bool descending, uint64_t offset, uint64_t limit)
 {
-    uint64_t wanted = offset > SIZE_MAX - limit ? SIZE_MAX : offset + limit;
-    *pick = (struct ph_pick){
-        .field = field && strcmp(field, "id") != 0 ? field : NULL,
-        .descending = descending,
-        .keep = limit ? (size_t)wanted : SIZE_MAX,
-    };
+    ph_pick_init(pick, field, descending, offset, limit);
     ph_target_each(target, offer_child, pick);
-    if (pick->count)
-        qsort_r(pick->entries, pick->count, sizeof *pick->entries, compare_entries, pick);
+    ph_pick_sort(pick);
 }
 
 void ph_pick_fini(struct ph_pick *pick)
@@ -143,4 +132,32 @@ void ph_pick_fini(struct ph_pick *pick)
     for (size_t i = 0; i < pick->count; i++)
         drop(&pick->entries[i]);
     ph_free(pick->entries);
+}
+
+void ph_pick_init(struct ph_pick *pick, const char *field, bool descending, uint64_t offset,
+                  uint64_t limit)
+{
+    uint64_t wanted = offset > SIZE_MAX - limit ? SIZE_MAX : offset + limit;
+    *pick = (struct ph_pick){
+        .field = field && strcmp(field, "id") != 0 ? field : NULL,
+        .descending = descending,
+        .keep = limit ? (size_t)wanted : SIZE_MAX,
+    };
+}
+
+void ph_pick_offer(struct ph_pick *pick, const char *id, const struct ph_value *value,
+                   unsigned tier)
+{
+    struct ph_pick_entry view = {.number = UINT64_MAX, .id = (char *)(uintptr_t)id, .tier = tier};
+    if (value->type == PH_VALUE_TEXT || value->type == PH_VALUE_LIST)
+        view.text = (char *)(uintptr_t)value->text;
+    else if (value->type != PH_VALUE_NONE)
+        view.number = value->number;
+    offer(pick, &view);
+}
+
+void ph_pick_sort(struct ph_pick *pick)
+{
+    if (pick->count)
+        qsort_r(pick->entries, pick->count, sizeof *pick->entries, compare_entries, pick);
 }

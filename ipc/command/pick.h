@@ -19,6 +19,7 @@ struct ph_pick_entry {
     uint64_t number; /* value of the field if it is a number */
     char *text;      /* value if it is a text, in natural order */
     char *id;
+    unsigned tier; /* a lower one comes first, whatever the values are */
 };
 
 struct ph_pick {
@@ -34,5 +35,11 @@ struct ph_pick {
 void ph_pick_run(struct ph_pick *, const struct ph_target *, const char *field, bool descending,
                  uint64_t offset, uint64_t limit);
 void ph_pick_fini(struct ph_pick *);
+
+/* The steps of ph_pick_run, for children and values that come from elsewhere. Both are copied. */
+void ph_pick_init(struct ph_pick *, const char *field, bool descending, uint64_t offset,
+                  uint64_t limit);
+void ph_pick_offer(struct ph_pick *, const char *id, const struct ph_value *, unsigned tier);
+void ph_pick_sort(struct ph_pick *);
 
 #endif

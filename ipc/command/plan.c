@@ -18,7 +18,7 @@ struct planner {
     struct ph_plan *plan;
     struct ph_owners before, after;
     struct {
-        uint64_t hash;
+        uint64_t hash, arrivals;
         char name[PH_NAME_MAX + 1];
     } names[PH_OWNERS_MAX + 1];
     uint32_t name_count;
@@ -126,6 +126,8 @@ static bool look(void *arg, struct ph_subject *subject)
         return true;
     plan->moves++;
     plan->unavailable += after == 0;
+    for (uint32_t i = 0; i < planner->name_count; i++)
+        planner->names[i].arrivals += planner->names[i].hash == after;
     if (plan->count == PH_PLAN_ROWS_MAX)
         return true;
     struct ph_plan_row *row = &plan->rows[plan->count++];
@@ -139,6 +141,16 @@ static int compare_rows(const void *a, const void *b)
 {
     const struct ph_plan_row *x = a, *y = b;
     return ph_natural_compare(x->id, y->id);
+}
+
+static void put_targets(const struct planner *planner, struct ph_text *out)
+{
+    ph_text_put(out, "{");
+    for (uint32_t i = 0; i < planner->name_count; i++)
+        if (planner->names[i].arrivals)
+            ph_text_printf(out, "%s\"%s\":%llu", out->length > 1 ? "," : "", planner->names[i].name,
+                           (unsigned long long)planner->names[i].arrivals);
+    ph_text_put(out, "}");
 }
 
 int ph_plan_make(struct ph_hub *hub, enum ph_plan_kind kind, const char *node, struct ph_plan *plan,
@@ -160,15 +172,22 @@ int ph_plan_make(struct ph_hub *hub, enum ph_plan_kind kind, const char *node, s
         ph_rcu_exit();
         ph_subject_fini(&subject);
         qsort(plan->rows, plan->count, sizeof *plan->rows, compare_rows);
+        put_targets(planner, &plan->targets);
     }
     ph_free(planner);
     return rc;
 }
 
+void ph_plan_shorten(struct ph_plan *plan, size_t count)
+{
+    while (plan->count > count)
+        ph_free(plan->rows[--plan->count].id);
+}
+
 void ph_plan_fini(struct ph_plan *plan)
 {
-    for (size_t i = 0; i < plan->count; i++)
-        ph_free(plan->rows[i].id);
+    ph_plan_shorten(plan, 0);
+    ph_text_fini(&plan->targets);
     ph_free(plan->rows);
     *plan = (struct ph_plan){0};
 }

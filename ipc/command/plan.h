@@ -33,11 +33,14 @@ struct ph_plan {
     uint32_t left, needed;
     struct ph_plan_row *rows;
     size_t count;
+    struct ph_text targets; /* a JSON object: the number of children that each node would get */
 };
 
 /* PH_ENOTFOUND: no member has that name (leave, drain). PH_EEXISTS: a member has it (join). */
 PH_MUST_CHECK int ph_plan_make(struct ph_hub *, enum ph_plan_kind, const char *node,
                                struct ph_plan *plan, struct ph_error *);
+/* Lists at most `count` of the moves. */
+void ph_plan_shorten(struct ph_plan *, size_t count);
 void ph_plan_fini(struct ph_plan *);
 
 #endif

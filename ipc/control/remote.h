@@ -1,6 +1,7 @@
 /*
  * Runs statements on another node: `logs`, `history` and `child` for a child that runs there, and
- * `events`, `conflicts` and `conflict show` with `node=NODE`.
+ * `events`, `conflicts` and `conflict show` with `node=NODE`, and the commands that gather a part
+ * from each node (ipc/command/gather.h).
  *
  * A statement goes to the other node as a run frame of the control socket (frame.h), over the
  * links' service channel. Output, errors and the result come back as they are produced. The asking

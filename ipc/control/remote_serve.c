@@ -92,11 +92,14 @@ static int sink_note(struct ph_sink *sink, const char *bytes, size_t length)
 /* The commands that other nodes may run. None of them changes anything. */
 static bool is_served(const struct ph_statement *statement)
 {
-    static const char *const served[] = {"logs",      "history",    "child", "events",
-                                         "conflicts", "configured", "ended", "recall"};
+    static const char *const served[] = {"logs",       "history", "child",    "events", "conflicts",
+                                         "configured", "ended",   "recall",   "top",    "tail",
+                                         "timeline",   "causes",  "activity", "moves",  "flow"};
     for (size_t i = 0; i < PH_COUNT_OF(served); i++)
         if (strcmp(statement->words[0].text, served[i]) == 0)
             return true;
+    if (ph_word_is(&statement->words[0], "status") || ph_word_is(&statement->words[0], "nodes"))
+        return statement->count > 1 && strncmp(statement->words[1].text, "at=", 3) == 0;
     return statement->count > 1 && strcmp(statement->words[0].text, "conflict") == 0 &&
            strcmp(statement->words[1].text, "show") == 0;
 }

@@ -327,7 +327,9 @@ static int parse_value(struct parser *parser, struct ph_expr *node)
     node->length = token->length;
     node->is_number = ph_parse_uint(node->text, UINT64_MAX, &node->number) ||
                       ph_parse_duration(node->text, &node->number) ||
-                      ph_parse_size(node->text, &node->number);
+                      ph_parse_size(node->text, &node->number) ||
+                      (strcmp(node->text + strspn(node->text, "0123456789"), "%") == 0 &&
+                       ph_parse_digits(node->text, node->length - 1, &node->number));
     int rc = token->hidden ? 0 : check_value(parser, node);
     if (!rc && !token->hidden && node->op == PH_OP_MATCH)
         rc = compile(parser, node);

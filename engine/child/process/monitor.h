@@ -90,6 +90,9 @@ void ph_process_inspect_any(const struct ph_process *, struct ph_process_info *)
 /* Only the process id (0: none). Costs one load. */
 uint64_t ph_process_pid_any(const struct ph_process *);
 
+/* Only `log_dropped`, without a look at /proc. */
+uint64_t ph_process_log_dropped_any(struct ph_process *);
+
 /* One line of output. */
 struct ph_log_line {
     uint64_t seq; /* 1, 2, … over all instances */

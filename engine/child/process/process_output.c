@@ -259,6 +259,14 @@ uint64_t ph_process_log_any(struct ph_process *process, uint64_t after, size_t l
     return reading.after;
 }
 
+uint64_t ph_process_log_dropped_any(struct ph_process *process)
+{
+    pthread_mutex_lock(&process->lock);
+    uint64_t dropped = ph_logring_dropped(&process->ring);
+    pthread_mutex_unlock(&process->lock);
+    return dropped;
+}
+
 struct ph_waitlist *ph_process_log_waiters(struct ph_process *process)
 {
     return &process->log_waiters;

@@ -1,0 +1,275 @@
+#include "ipc/command/rewind.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "engine/base/alloc.h"
+#include "engine/base/base.h"
+#include "ipc/command/child_row.h"
+#include "ipc/command/command_run.h"
+
+/* The fields of a clue. ABOUT is "child", "node", "drain" or "reach". A STATE of "" means that it
+ * did not exist. */
+enum { TIME, SEQ, ABOUT, NAME, STATE, NODE, REASON };
+
+/* ---- The clues of one node ------------------------------------------------------------------ */
+
+/* What a record says about the time before it and after it. NULL: nothing. */
+static const struct meaning {
+    const char *type, *about, *before, *after;
+    const char *verb; /* begins the reason */
+} meanings[] = {
+    {"child_started", "child", "", "running", ""},
+    {"child_restarted", "child", "running", "running", "restarted: "},
+    {"child_exited", "child", "running", "done", ""},
+    {"child_backoff", "child", NULL, "backoff", ""},
+    {"child_waits", "child", NULL, "backoff", ""},
+    {"child_failed", "child", NULL, "failed", ""},
+    {"child_retry", "child", NULL, "failed", ""},
+    {"child_stopped", "child", "running", "stopped", ""},
+    {"start_failed", "child", "", NULL, ""},
+    {"child_moved", "child", "running", "running", "moved "},
+    {"child_left", "child", "running", "running", "moved "},
+    {"child_taken_over", "child", "running", "starting", "taken over "},
+    {"node_up", "node", "", "up", ""},
+    {"node_down", "node", "up", "down", ""},
+    {"node_left", "node", "up", "", ""},
+    {"drain", "drain", "", "draining", ""},
+    {"undrain", "drain", "draining", "", ""},
+};
+
+struct witness {
+    struct ph_text *out;
+    const char *self;
+    int64_t at_ms;
+    int64_t zero_ms;   /* the wall clock at the start of the monotonic one */
+    int64_t oldest_ms; /* time of the oldest record */
+    struct ph_child_row row;
+};
+
+static const struct meaning *meaning_of(const char *type)
+{
+    for (size_t i = 0; i < PH_COUNT_OF(meanings); i++)
+        if (strcmp(meanings[i].type, type) == 0)
+            return &meanings[i];
+    return NULL;
+}
+
+static void put_clue(struct ph_text *out, const char *about, uint64_t seq, struct ph_was was)
+{
+    const char *texts[] = {about, was.name, was.state, was.node, was.reason};
+    ph_field_uint(out, (uint64_t)was.since_ms);
+    ph_field_uint(out, seq);
+    for (size_t i = 0; i < PH_COUNT_OF(texts); i++)
+        ph_gather_put_text(out, texts[i], strlen(texts[i]));
+    ph_field_row(out);
+}
+
+/* Copies the name of a node that follows `prefix` at the start of a text; NULL: there is none. */
+static const char *name_after(const char *text, const char *prefix, char name[PH_NAME_MAX + 1])
+{
+    size_t length = strlen(prefix);
+    if (strncmp(text, prefix, length) != 0)
+        return NULL;
+    snprintf(name, PH_NAME_MAX + 1, "%.*s", (int)strcspn(text + length, ",: "), text + length);
+    return name;
+}
+
+static bool read_record(void *arg, const struct ph_record *record)
+{
+    struct witness *witness = arg;
+    const struct meaning *meaning = meaning_of(record->type);
+    char name[PH_NAME_MAX + 1], reason[512];
+    struct ph_was was = {.name = record->id,
+                         .node = witness->self,
+                         .reason = "",
+                         .since_ms = witness->zero_ms + (int64_t)record->now_ms};
+    bool later = was.since_ms > witness->at_ms;
+    witness->oldest_ms = witness->oldest_ms ? witness->oldest_ms : was.since_ms;
+    if (!meaning || !(was.state = later ? meaning->before : meaning->after))
+        return true;
+    if (strcmp(meaning->about, "child") != 0)
+        was.name = name_after(record->text, "", name);
+    else if (*meaning->verb && name_after(record->text, later ? "from " : "to ", name))
+        was.node = name;
+    if (!later && *record->text) {
+        snprintf(reason, sizeof reason, "%s%s", meaning->verb, record->text);
+        was.reason = reason;
+    }
+    if (*was.name)
+        put_clue(witness->out, meaning->about, record->seq, was);
+    return true;
+}
+
+/* A child that has not changed since the moment is its own clue, however old its records are. */
+static bool read_child(void *arg, struct ph_subject *subject)
+{
+    struct witness *witness = arg;
+    struct ph_child_row *row = &witness->row;
+    ph_child_row_read_rcu(row, subject);
+    struct ph_was was = {row->info.id, ph_state_name(row->info.state), witness->self,
+                         ph_text_str(&row->reason), witness->zero_ms + (int64_t)row->info.since_ms};
+    if (was.since_ms <= witness->at_ms)
+        put_clue(witness->out, "child", INT64_MAX, was);
+    return true;
+}
+
+int ph_rewind_part(struct ph_session *session, const struct ph_args *args, int64_t at_ms,
+                   struct ph_text *out)
+{
+    (void)args;
+    struct witness witness = {
+        .out = out, .self = session->node->name, .at_ms = at_ms, .zero_ms = ph_wall_of(0)};
+    struct ph_subject subject = {0};
+    int64_t began_ms = witness.zero_ms + (int64_t)ph_host_of(session->hub)->began_ms;
+    ph_rcu_enter();
+    bool dropped = ph_history_each_rcu(session->hub->history, 0, read_record, &witness) > 1;
+    ph_subject_open_rcu(&subject, session->hub);
+    ph_subject_each_rcu(&subject, true, read_child, &witness);
+    ph_rcu_exit();
+    put_clue(out, "node", 0,
+             (struct ph_was){witness.self, began_ms > at_ms ? "" : "up", "", "", began_ms});
+    put_clue(out, "reach", 0,
+             (struct ph_was){witness.self, dropped ? "dropped" : "", "", "",
+                             dropped ? witness.oldest_ms : began_ms});
+    ph_subject_fini(&subject);
+    ph_child_row_fini(&witness.row);
+    return 0;
+}
+
+/* ---- Conclusions ---------------------------------------------------------------------------- */
+
+static bool says(const struct ph_gather_row *clue, size_t field, const char *text)
+{
+    return strcmp(clue->fields[field], text) == 0;
+}
+
+/* Nodes come first, then drains, then children, because each needs those before it. */
+static int compare_subjects(const struct ph_gather_row *a, const struct ph_gather_row *b)
+{
+    int order = strcmp(b->fields[ABOUT], a->fields[ABOUT]);
+    return order ? order : strcmp(a->fields[NAME], b->fields[NAME]);
+}
+
+static int compare_clues(const void *a, const void *b)
+{
+    int64_t order = compare_subjects(a, b);
+    order = order ? order : ph_gather_number(a, TIME) - ph_gather_number(b, TIME);
+    order = order ? order : ph_gather_number(a, SEQ) - ph_gather_number(b, SEQ);
+    return (order > 0) - (order < 0);
+}
+
+/* The start that follows a takeover or a move does not hide that reason, nor does a back-off hide
+ * the exit that led to it. */
+static bool keeps_reason(const struct ph_was *was, const struct ph_gather_row *clue)
+{
+    if (says(clue, STATE, "backoff") && strcmp(was->state, "done") == 0)
+        return true;
+    return says(clue, NODE, was->node) && says(clue, REASON, "") && says(clue, STATE, "running") &&
+           (strcmp(was->state, "starting") == 0 || strcmp(was->state, "running") == 0);
+}
+
+/* The source records a move after the target, and a duplicate stops while the other instance goes
+ * on. Neither changes what the node of the child has said. */
+static bool is_hearsay(const struct ph_was *was, const struct ph_gather_row *clue)
+{
+    return says(clue, ABOUT, "child") && strcmp(clue->node, was->node) != 0 &&
+           (says(clue, NODE, was->node) ||
+            (says(clue, STATE, "stopped") && strcmp(was->state, "running") == 0));
+}
+
+/* From later clues only. A start means that the child did not exist, unless it is that of a move.
+ */
+static struct ph_was look_back(const struct ph_gather_row *clues, size_t count)
+{
+    bool arrives = count > 1 && says(clues, ABOUT, "child") && says(clues, STATE, "") &&
+                   !says(&clues[1], NODE, clues->node);
+    const struct ph_gather_row *clue = &clues[arrives];
+    return (struct ph_was){clue->fields[NAME], clue->fields[STATE], clue->fields[NODE], "", 0};
+}
+
+static struct ph_was conclude(const struct ph_gather_row *clues, size_t count, int64_t at_ms)
+{
+    struct ph_was was = {clues->fields[NAME], "", "", "", 0};
+    if (ph_gather_number(clues, TIME) > at_ms)
+        return look_back(clues, count);
+    for (const struct ph_gather_row *clue = clues;
+         clue < clues + count && ph_gather_number(clue, TIME) <= at_ms; clue++) {
+        if (is_hearsay(&was, clue))
+            continue;
+        if (!keeps_reason(&was, clue))
+            was.reason = clue->fields[REASON];
+        was.state = clue->fields[STATE];
+        was.node = clue->fields[NODE];
+        was.since_ms = ph_gather_number(clue, TIME);
+    }
+    return was;
+}
+
+static struct ph_was *find_node(const struct ph_rewind *rewind, const char *name, const char *state)
+{
+    for (size_t i = 0; i < rewind->node_count; i++)
+        if (strcmp(rewind->nodes[i].name, name) == 0 && strcmp(rewind->nodes[i].state, state) == 0)
+            return &rewind->nodes[i];
+    return NULL;
+}
+
+static void add_child(struct ph_rewind *rewind, struct ph_was child)
+{
+    const struct ph_was *lost = find_node(rewind, child.node, "down");
+    if (strcmp(child.state, "stopped") == 0 || strcmp(child.state, "done") == 0)
+        return;
+    if (lost && lost->since_ms > child.since_ms)
+        child =
+            (struct ph_was){child.name, "unknown", child.node, "its node was lost", lost->since_ms};
+    rewind->children[rewind->child_count++] = child;
+}
+
+static void add(struct ph_rewind *rewind, const struct ph_gather_row *clue, struct ph_was was)
+{
+    struct ph_was *node;
+    if (says(clue, ABOUT, "child"))
+        add_child(rewind, was);
+    else if (says(clue, ABOUT, "node") && rewind->node_count < PH_MEMBERS_MAX)
+        rewind->nodes[rewind->node_count++] = was;
+    else if (says(clue, ABOUT, "drain") && (node = find_node(rewind, was.name, "up")))
+        *node = was;
+}
+
+/* The start of the oldest node, or the latest time before which one has dropped records. */
+static int64_t find_reach(const struct ph_gather *gather)
+{
+    int64_t began_ms = INT64_MAX, dropped_ms = 0;
+    for (size_t i = 0; i < gather->count && says(&gather->rows[i], ABOUT, "reach"); i++) {
+        int64_t ms = ph_gather_number(&gather->rows[i], TIME);
+        began_ms = ms < began_ms ? ms : began_ms;
+        if (says(&gather->rows[i], STATE, "dropped") && ms > dropped_ms)
+            dropped_ms = ms;
+    }
+    return dropped_ms || began_ms == INT64_MAX ? dropped_ms : began_ms;
+}
+
+void ph_rewind_init(struct ph_rewind *rewind, struct ph_gather *gather)
+{
+    struct ph_gather_row *clues = gather->rows;
+    qsort(clues, gather->count, sizeof *clues, compare_clues);
+    *rewind = (struct ph_rewind){
+        .children = ph_alloc(gather->count * sizeof *rewind->children),
+        .nodes = ph_alloc(PH_MEMBERS_MAX * sizeof *rewind->nodes),
+        .reach_ms = find_reach(gather),
+    };
+    for (size_t first = 0, end = 0; first < gather->count; first = end) {
+        while (end < gather->count && compare_subjects(&clues[first], &clues[end]) == 0)
+            end++;
+        struct ph_was was = conclude(clues + first, end - first, gather->at_ms);
+        if (*was.state)
+            add(rewind, &clues[first], was);
+    }
+}
+
+void ph_rewind_fini(struct ph_rewind *rewind)
+{
+    ph_free(rewind->children);
+    ph_free(rewind->nodes);
+}

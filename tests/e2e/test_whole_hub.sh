@@ -1,0 +1,83 @@
+#!/usr/bin/env bash
+# The commands that show the whole hub from any node, now and at a moment of the past.
+. "$PH_SOURCE_DIR/tests/lib/e2e.sh"
+
+on() { "$PROCHUB" attach --name "$1" "${@:3}" -e "$2"; }
+act() { on n1 "$1" >/dev/null || fail "$1"; }
+# columns LIST COMMAND: those columns of what n1 answers, on one line.
+columns() { on n1 "$2" | cut -f "$1" | tr '\t' ' ' | paste -sd,; }
+shows() { [ "$(columns "$2" "$3")" = "$1" ]; }
+# Events have whole milliseconds, so a moment keeps its distance from those before and after it.
+moment() { tick && date -u +%FT%T.%3NZ && tick; }
+
+node n1 --listen 'tcp://127.0.0.1:*'
+seed=$(sed -n 's/.* is ready, listen \([^,]*\), control .*/\1/p' "$DIR/n1.log")
+node n2 --listen 'tcp://127.0.0.1:*' --join "$seed"
+node n3 --listen 'tcp://127.0.0.1:*' --join "$seed"
+n3=$LAST
+act 'wait nodes = 3 ; wait settled = true'
+empty=$(moment)
+
+# CPU and memory are those of the whole tree, on whichever node: the shell itself only waits.
+printf 'ballast = b"x" * (64 << 20)\nwhile True: pass\n' >"$DIR/hog.py"
+act "start hog shutdown=200ms tags=a,b -- sh -c 'python3 $DIR/hog.py; true' ; start calm tags=b -- sleep 1000"
+act 'start m-1 module=counter ; migrate hog m-1 to n2'
+eventually shows 'hog n2' 1,2 'top where memory > 60M and cpu > 2%'
+eventually shows 'hog,calm,m-1' 1 'top sort=-memory'
+expect 'calm,hog,m-1' columns 1 'top sort=memory'
+expect ' 1,a 1,b 2' columns 1,2 'top by=tag'
+expect '{"t":"total","count":3}' on n1 'top limit=0' -o jsonl
+act 'stop hog calm'
+is_busy() { act 'send m-1 inc ; send m-1 inc' && shows m-1 1 'top where rate > 0'; }
+eventually is_busy
+
+# A log goes on across a move, and separators in it stay text.
+echo 'first' >"$DIR/word"
+act 'drain n1 ; drain n3'
+act "start talk shutdown=200ms -- sh -c 'cat $DIR/word; exec sleep 1000' ; migrate talk to n2"
+eventually shows 'n2 first' 2,5 'tail talk match=FIRST'
+on_n2=$(moment)
+printf 'not first\036\037\n' >"$DIR/word"
+act 'undrain n1 ; undrain n3 ; migrate talk to n3'
+eventually shows 'n2 first,n3 not first\\x1E\\x1F' 2,5 'tail talk match=first'
+expect 'n2 first' columns 2,5 "tail talk match=first at=$on_n2"
+
+# The flow counts more moves than are listed, also between two other nodes.
+act 'start w-[1..1500] module=counter ; migrate w-* to n2 ; wait settled = true'
+from_n2_to_n3() { on n1 "flow $*" | awk '$1 == "n2" && $2 == "n3" { print $3 }'; }
+before=$(from_n2_to_n3)
+unmoved=$(moment)
+act 'migrate w-* to n3 ; wait settled = true'
+expect $((before + 1500)) from_n2_to_n3
+expect "$before" from_n2_to_n3 "at=$unmoved"
+expect 'n2 n3 done' columns 2-4 'moves n=1'
+
+act 'start bad module=crash max_restarts=0 ; migrate bad to n2 ; send bad crash'
+act 'wait child bad state = failed ; lock name=deploy ; hook add x exec=/bin/true id=h'
+expect 'bad,w-1500' columns 1 'top first=failures sort=-id limit=2'
+expect 'n2 child_exited,n2 child_failed' columns 2,4 'timeline n=2 where trouble and id = bad'
+seq=$(columns 3 'timeline n=1 where type = child_failed')
+expect 'child_started,child_exited,child_failed' columns 4 "causes $seq node=n2"
+night=$(moment)
+
+# The past is known although the child has been stopped, and a node has died with its history.
+act 'unlock name=deploy ; hook remove h ; stop bad'
+kill -KILL "$n3"
+act 'wait nodes = 2 ; wait settled = true ; wait running = 1502'
+expect '' columns 1 "top at=$empty"
+expect 'm-1 n2 running,talk n2 running' columns 1-3 "top at=$on_n2"
+expect 'n1 draining 0,n2 up 2,n3 draining 0' columns 1,2,4 "nodes at=$on_n2"
+expect 'n2 2,n3 1501' columns 1,2 "top by=node at=$night"
+expect 'bad n2 failed' columns 1-3 "top at=$night where unwell"
+expect '3 1503 1 10 deploy' columns 3,4,8,12,13 "status at=$night"
+expect 'h x' columns 1,2 "hooks at=$night"
+expect '' columns 1 "hooks at=$(moment)"
+expect 'taken over from n3' columns 15 "top at=$(moment) where id = talk"
+expect "$(columns 1-3 top)" columns 1-3 "top at=$(moment)"
+expect $((before + 1500)) from_n2_to_n3
+
+for wrong in 'top at=yesterday' 'top sort=size' 'top by=size' 'top w-1 at=-1s' 'causes x' \
+    'top where cpu > much' 'activity step=0' 'activity step=90s' 'status at=-1s after=1'; do
+    expect_code 2 on n1 "$wrong"
+done
+expect_code 3 on n1 'causes 99999999'
