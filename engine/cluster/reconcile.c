@@ -55,9 +55,14 @@ static void drop_void(struct ph_hub *hub, struct ph_entry *entry)
 static void record_origin(struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_placement *at = ph_entry_first_rcu(entry);
-    if (at && !ph_cluster_in_view(hub->cluster, at->member))
-        ph_hub_record(hub, "child_taken_over", entry->id, 0, "from %s",
-                      hub->cluster->members[at->member]->info.name);
+    struct ph_placed placed;
+    if (!at || ph_cluster_in_view(hub->cluster, at->member))
+        return;
+    ph_placement_read_rcu(at, &placed);
+    ph_hub_record(
+        hub, "child_taken_over", entry->id, 0, "from %s, where instance %u was %s for %llu ms",
+        hub->cluster->members[at->member]->info.name, placed.instance, ph_state_name(placed.state),
+        (unsigned long long)(hub->now_ms > placed.since_ms ? hub->now_ms - placed.since_ms : 0));
 }
 
 /* Starts a child that no member of the view runs and that this node has to start. */

@@ -76,6 +76,22 @@ static const char *name_after(const char *text, const char *prefix, char name[PH
     return name;
 }
 
+/* The record of a takeover stands in for the last record that the lost node had of the child. */
+static void read_origin(const struct witness *witness, const struct ph_record *record)
+{
+    char node[PH_NAME_MAX + 1], state[16];
+    unsigned instance;
+    long long for_ms;
+    if (!*record->id || sscanf(record->text, "from %64[^,], where instance %9u was %15s for %15lld",
+                               node, &instance, state, &for_ms) != 4)
+        return;
+    struct ph_was was = {record->id, state, node, "",
+                         witness->zero_ms + (int64_t)record->now_ms - for_ms};
+    if (was.since_ms > witness->at_ms)
+        was.state = instance > 1 ? "running" : "";
+    put_clue(witness->out, "child", 0, was);
+}
+
 static bool read_record(void *arg, const struct ph_record *record)
 {
     struct witness *witness = arg;
@@ -89,6 +105,8 @@ static bool read_record(void *arg, const struct ph_record *record)
     witness->oldest_ms = witness->oldest_ms ? witness->oldest_ms : was.since_ms;
     if (!meaning || !(was.state = later ? meaning->before : meaning->after))
         return true;
+    if (strcmp(record->type, "child_taken_over") == 0)
+        read_origin(witness, record);
     if (strcmp(meaning->about, "child") != 0)
         was.name = name_after(record->text, "", name);
     else if (*meaning->verb && name_after(record->text, later ? "from " : "to ", name))
@@ -184,9 +202,10 @@ static bool is_hearsay(const struct ph_was *was, const struct ph_gather_row *clu
 static struct ph_was look_back(const struct ph_gather_row *clues, size_t count)
 {
     bool arrives = count > 1 && says(clues, ABOUT, "child") && says(clues, STATE, "") &&
-                   !says(&clues[1], NODE, clues->node);
+                   !says(&clues[1], NODE, clues->fields[NODE]);
     const struct ph_gather_row *clue = &clues[arrives];
-    return (struct ph_was){clue->fields[NAME], clue->fields[STATE], clue->fields[NODE], "", 0};
+    return (struct ph_was){clue->fields[NAME], clue->fields[STATE], clue->fields[NODE],
+                           "presumed from later events", 0};
 }
 
 static struct ph_was conclude(const struct ph_gather_row *clues, size_t count, int64_t at_ms)
@@ -210,7 +229,8 @@ static struct ph_was conclude(const struct ph_gather_row *clues, size_t count, i
 static struct ph_was *find_node(const struct ph_rewind *rewind, const char *name, const char *state)
 {
     for (size_t i = 0; i < rewind->node_count; i++)
-        if (strcmp(rewind->nodes[i].name, name) == 0 && strcmp(rewind->nodes[i].state, state) == 0)
+        if (strcmp(rewind->nodes[i].name, name) == 0 &&
+            (!state || strcmp(rewind->nodes[i].state, state) == 0))
             return &rewind->nodes[i];
     return NULL;
 }
@@ -219,6 +239,8 @@ static void add_child(struct ph_rewind *rewind, struct ph_was child)
 {
     const struct ph_was *lost = find_node(rewind, child.node, "down");
     if (strcmp(child.state, "stopped") == 0 || strcmp(child.state, "done") == 0)
+        return;
+    if (!child.since_ms && !find_node(rewind, child.node, NULL))
         return;
     if (lost && lost->since_ms > child.since_ms)
         child =

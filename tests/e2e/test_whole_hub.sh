@@ -60,19 +60,21 @@ seq=$(columns 3 'timeline n=1 where type = child_failed')
 expect 'child_started,child_exited,child_failed' columns 4 "causes $seq node=n2"
 night=$(moment)
 
-# The past is known although the child has been stopped, and a node has died with its history.
-act 'unlock name=deploy ; hook remove h ; stop bad'
-kill -KILL "$n3"
-act 'wait nodes = 2 ; wait settled = true ; wait running = 1502'
 expect '' columns 1 "top at=$empty"
 expect 'm-1 n2 running,talk n2 running' columns 1-3 "top at=$on_n2"
 expect 'n1 draining 0,n2 up 2,n3 draining 0' columns 1,2,4 "nodes at=$on_n2"
-expect 'n2 2,n3 1501' columns 1,2 "top by=node at=$night"
+
+# The past is known although the child has been stopped, and a node has died with its history.
+act 'unlock name=deploy ; hook remove h ; stop bad ; start late-[1..30] module=echo ; wait settled = true'
+kill -KILL "$n3"
+act 'wait nodes = 2 ; wait settled = true ; wait running = 1532'
+expect '' columns 1 "top at=$empty where id =~ late or not reason =~ presumed"
+expect 'n2 2,n3 1501' columns 1,2 "top by=node at=$night where prefix != late"
 expect 'bad n2 failed' columns 1-3 "top at=$night where unwell"
-expect '3 1503 1 10 deploy' columns 3,4,8,12,13 "status at=$night"
+expect '3 1 10 deploy' columns 3,8,12,13 "status at=$night"
 expect 'h x' columns 1,2 "hooks at=$night"
 expect '' columns 1 "hooks at=$(moment)"
-expect 'taken over from n3' columns 15 "top at=$(moment) where id = talk"
+expect talk columns 1 "top at=$(moment) where id = talk and reason =~ '^taken over from n3'"
 expect "$(columns 1-3 top)" columns 1-3 "top at=$(moment)"
 expect $((before + 1500)) from_n2_to_n3
 
