@@ -1,29 +1,46 @@
 add_library(ph_tui STATIC
+  console/complete.c
   console/connection.c
   console/consent.c
   console/console.c
+  console/errands.c
+  console/keymap.c
   console/plain.c
+  console/question.c
   console/runner.c
   console/screen.c
+  console/screen_act.c
+  console/screen_draw.c
   console/screen_overlay.c
+  console/screen_run.c
   console/source.c
   terminal/burst.c
   terminal/cell.c
   terminal/line.c
   terminal/term.c
   terminal/theme.c
+  view/alerts.c
   view/data.c
+  view/graph.c
+  view/human.c
   view/json.c
   view/keys.c
+  view/list.c
   view/model.c
   view/page.c
   view/page_children.c
   view/page_events.c
+  view/page_hooks.c
+  view/page_logs.c
   view/page_moves.c
   view/page_nodes.c
   view/page_overview.c
-  view/page_rows.c
   view/pages.c
+  view/preview.c
+  view/stream.c
+  view/table.c
+  view/tags.c
+  view/want.c
 )
 target_link_libraries(ph_tui PUBLIC ph_ipc PRIVATE PkgConfig::NCURSES)
 
@@ -33,6 +50,7 @@ add_executable(prochub
   program/bench_report.c
   program/completion.c
   program/config_run.c
+  program/demo.c
   program/keygen.c
   program/main.c
   program/node_log.c

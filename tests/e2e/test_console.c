@@ -107,7 +107,7 @@ static void children_are_listed_filtered_and_sorted(void **state)
     vt_send(vt, ":start w-[1..500] module=counter\r2");
     vt_await(vt, "500 of 500");
     vt_await(vt, "> w-1 ");
-    vt_send(vt, "\x1bG");
+    vt_send(vt, "G");
     vt_await(vt, "> w-500 ");
     vt_send(vt, "/w-49\r");
     vt_await(vt, "11 of 500");

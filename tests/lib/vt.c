@@ -120,7 +120,8 @@ static size_t take(struct vt *vt)
         vt->ended = count == 0 || errno == EIO;
         return 0;
     }
-    vterm_input_write(vt->vterm, bytes, (size_t)count);
+    if (!vt->by_hand)
+        vterm_input_write(vt->vterm, bytes, (size_t)count);
     if (vt->raw_length + (size_t)count <= VT_RAW_MAX) {
         memcpy(vt->raw + vt->raw_length, bytes, (size_t)count);
         vt->raw_length += (size_t)count;

@@ -28,6 +28,8 @@ struct vt {
     struct termios before;
     char *raw; /* everything that was written */
     size_t raw_length;
+    /* If it is set, what is written only goes to `raw`, and the test feeds the screen itself. */
+    bool by_hand;
     char text[VT_TEXT_MAX];
 };
 

@@ -12,128 +12,78 @@
 #include <cmocka.h>
 
 #include "engine/base/base.h"
+#include "tests/lib/canned.h"
 #include "tui/console/screen.h"
 
 enum { NOW_MS = 1000000 };
 
-static void feed(struct ph_screen *screen, enum ph_slot slot, uint64_t tag, const char *format, ...)
-    __attribute__((format(printf, 4, 5)));
-
 /* Lets the model take rows: one JSON line, or several separated by newlines. */
-static void feed(struct ph_screen *screen, enum ph_slot slot, uint64_t tag, const char *format, ...)
+__attribute__((format(printf, 3, 4))) static void feed(struct ph_screen *screen, enum ph_slot slot,
+                                                       const char *format, ...)
 {
-    char text[8192];
+    char text[16384];
     va_list args;
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    struct ph_data *data = ph_data_create(tag);
+    struct ph_data *data = ph_data_create(screen->wants.slot[slot].tag);
     char *next = text;
     for (char *line; (line = strsep(&next, "\n"));)
         if (*line)
             assert_int_equal(ph_data_add(data, line, strlen(line)), 0);
     ph_model_take(&screen->model, slot, data);
+    ph_screen_update(screen, screen->rows, screen->cols);
 }
 
 static void feed_status(struct ph_screen *screen, unsigned events, unsigned children, bool locked)
 {
-    feed(screen, PH_SLOT_STATUS, 0,
+    feed(screen, PH_SLOT_STATUS,
          "{\"t\":\"status\",\"version\":%u,\"node\":\"n1\",\"hub\":\"default\",\"nodes\":1,"
          "\"children\":%u,\"running\":%u,\"backoff\":2,\"failed\":1,\"restarts\":7,\"level\":%d,"
          "\"holder\":%s,\"reason\":%s,\"lock_left_ms\":%s,\"held\":%d,\"events\":%u,"
-         "\"settled\":%s,\"uptime_ms\":11000000}",
+         "\"locks\":2,\"settled\":%s,\"uptime_ms\":11000000}",
          events, children, children - 3, locked ? 10 : 0, locked ? "\"deploy\"" : "null",
          locked ? "\"lock\"" : "null", locked ? "42000" : "null", locked ? 49 : 0, events,
          locked ? "false" : "true");
 }
 
-/* Five minutes of snapshots with a burst in each. */
-static void feed_history(struct ph_screen *screen)
+/* One node with two locks. */
+static void feed_locks(struct ph_screen *screen)
 {
-    unsigned events = 100;
-    for (unsigned s = 0; s < 200; s++) {
-        events += s % 50 < 20 ? s % 50 * 12 : 3;
-        screen->model.now_ms = NOW_MS - (200 - s) * 1000;
-        feed_status(screen, events, 1204, false);
-    }
-    screen->model.now_ms = NOW_MS;
-    feed_status(screen, events + 40, 1204, true);
-    feed(screen, PH_SLOT_LOCKS, 0, "%s\n%s",
-         "{\"t\":\"lock\",\"name\":\"deploy\",\"priority\":10,\"reason\":\"lock\",\"left_ms\":"
-         "42000}",
-         "{\"t\":\"lock\",\"name\":\"nightly\",\"priority\":5,\"reason\":\"backup\",\"left_ms\":"
-         "null}");
+    feed_status(screen, 100, 1204, true);
+    feed(screen, PH_SLOT_NODES, "{\"name\":\"n1\",\"state\":\"up\"}");
+    feed(screen, PH_SLOT_LOCKS, "%s\n%s",
+         "{\"name\":\"deploy\",\"priority\":10,\"reason\":\"lock\",\"left_ms\":42000}",
+         "{\"name\":\"nightly\",\"priority\":5,\"reason\":\"backup\",\"left_ms\":null}");
 }
 
-static void feed_events(struct ph_screen *screen)
+static void feed_children(struct ph_screen *screen, unsigned first, unsigned count)
 {
-    static const char *const types[] = {"child_started", "lock_set", "child_exited",
-                                        "child_backoff"};
-    for (unsigned i = 0; i < 40; i++)
-        feed(screen, PH_SLOT_EVENTS, 0,
-             "{\"t\":\"event\",\"seq\":%u,\"time\":\"2026-11-22T14:02:%02u.%03uZ\",\"type\":\"%s\","
-             "\"id\":%s,\"priority\":%u,\"cause\":%u,\"text\":\"%s\"}",
-             9900 + i, i, i * 17 % 1000, types[i % 4], i % 4 == 1 ? "null" : "\"pay-eu-0017\"",
-             i % 4 == 1 ? 10 : 0, i % 4 == 3 ? 9899 + i : 0, i % 4 == 2 ? "killed by SIGKILL" : "");
+    struct ph_text rows = PH_TEXT_INIT;
+    for (unsigned i = first; i < first + count; i++)
+        ph_text_printf(&rows, "{\"id\":\"worker-%05u\",\"state\":\"running\",\"epoch\":1}\n", i);
+    feed(screen, PH_SLOT_CHILDREN, "%s{\"t\":\"total\",\"count\":1000}", rows.data);
+    ph_text_fini(&rows);
 }
 
-static void feed_children(struct ph_screen *screen, uint64_t tag, unsigned first, unsigned count)
-{
-    static const char *const states[] = {"running", "running", "starting", "backoff", "failed"};
-    char rows[8000] = "";
-    size_t used = 0;
-    for (unsigned i = first; i < first + count && used + 300 < sizeof rows; i++)
-        used += (size_t)snprintf(
-            rows + used, sizeof rows - used,
-            "{\"t\":\"child\",\"id\":\"worker-%05u\",\"kind\":\"%s\",\"nodes\":[\"n1\"],"
-            "\"state\":\"%s\",\"pid\":%s,\"restarts\":%u,\"queue\":%u,\"uptime_ms\":%u,"
-            "\"tags\":[\"web\",\"eu\"]}\n",
-            i, i % 3 ? "module" : "process", states[i % 5], i % 3 ? "null" : "31007", i % 7,
-            i * 37 % 2000, i * 100000);
-    feed(screen, PH_SLOT_CHILDREN, tag, "%s", rows);
-}
-
-/* Four nodes: one drains, one is gone; children move. */
+/* Answers all that is wanted as the canned hub does. One answer may lead to a later want. */
 static void feed_cluster(struct ph_screen *screen)
 {
-    feed(screen, PH_SLOT_STATUS, 0,
-         "{\"t\":\"status\",\"version\":9999,\"node\":\"n1\",\"hub\":\"default\",\"nodes\":3,"
-         "\"children\":1204,\"local\":402,\"running\":1180,\"moving\":24,\"failed\":1,"
-         "\"migrating\":310,\"restarts\":7,\"level\":0,\"events\":9700,\"settled\":false,"
-         "\"uptime_ms\":11000000}");
-    feed(
-        screen, PH_SLOT_NODES, 0, "%s\n%s\n%s\n%s",
-        "{\"t\":\"node\",\"name\":\"n1\",\"endpoint\":\"tcp://127.0.0.1:41001\",\"state\":\"up\","
-        "\"self\":true,\"children\":402,\"uptime_ms\":11000000,\"rtt_us\":null,\"draining\":false}",
-        "{\"t\":\"node\",\"name\":\"n2\",\"endpoint\":\"tcp://127.0.0.1:41002\",\"state\":"
-        "\"draining\",\"self\":false,\"children\":310,\"uptime_ms\":7200000,\"rtt_us\":412,"
-        "\"draining\":true}",
-        "{\"t\":\"node\",\"name\":\"n3\",\"endpoint\":\"tcp://127.0.0.1:41003\",\"state\":"
-        "\"suspect\",\"self\":false,\"children\":492,\"uptime_ms\":61000,\"rtt_us\":12500,"
-        "\"draining\":false}",
-        "{\"t\":\"node\",\"name\":\"n4\",\"endpoint\":\"tcp://127.0.0.1:41004\",\"state\":\"down\","
-        "\"self\":false,\"children\":0,\"uptime_ms\":0,\"rtt_us\":null,\"draining\":false}");
-}
-
-static void feed_moves(struct ph_screen *screen)
-{
-    static const char *const phases[] = {"preparing", "standby",  "saving", "sent",
-                                         "failed",    "starting", "done"};
-    char rows[8000] = "";
-    size_t used = 0;
-    for (unsigned i = 0; i < 20; i++)
-        used += (size_t)snprintf(
-            rows + used, sizeof rows - used,
-            "{\"t\":\"migration\",\"id\":\"worker-%05u\",\"from\":\"n2\",\"to\":\"n%u\","
-            "\"phase\":\"%s\",\"mode\":\"%s\",\"bytes\":%u,\"age_ms\":%u,\"error\":%s}\n",
-            i, i % 2 ? 1 : 3, phases[i % 7], i % 7 < 4 ? "hot" : "cold", i * 4096, i * 137,
-            i % 7 == 4 ? "\"n3 did not answer in time\"" : "null");
-    feed(screen, PH_SLOT_MOVES, 0, "%s", rows);
+    for (enum ph_slot slot = 0; slot < PH_SLOTS; slot++) {
+        struct ph_text rows = PH_TEXT_INIT;
+        const char *command = slot ? ph_text_str(&screen->wants.slot[slot].command) : "status";
+        if (!*command)
+            continue;
+        canned_answer(command, &rows);
+        feed(screen, slot, "%s", ph_text_str(&rows));
+        ph_text_fini(&rows);
+    }
 }
 
 static void open_screen(struct ph_screen *screen)
 {
     ph_screen_init(screen);
+    screen->model.zero_ms = 1795348800000 - NOW_MS; /* 2026-11-22T12:00Z */
     screen->model.now_ms = NOW_MS;
 }
 
@@ -158,128 +108,50 @@ static void dump(const struct ph_screen *screen, int rows, int cols, bool ascii,
     ph_grid_fini(&grid);
 }
 
-static void compare_file(const char *name, const struct ph_text *text)
+static bool shows(const struct ph_screen *screen, const char *part)
 {
-    char path[512];
-    const char *root = getenv("PH_SOURCE_DIR");
-    snprintf(path, sizeof path, "%s/tests/golden/%s.txt", root ? root : ".", name);
-    bool generate = getenv("GENERATE") != NULL;
-    FILE *file = fopen(path, generate ? "w" : "r");
-    if (!file)
-        fail_msg("%s cannot be opened: run with GENERATE=1 to write it", path);
-    char *golden = calloc(1, 200000);
-    size_t length =
-        generate ? fwrite(text->data, 1, text->length, file) : fread(golden, 1, 199999, file);
-    fclose(file);
-    if (!generate && (length != text->length || memcmp(golden, text->data, length)))
-        print_error("%s differs; the screen is now:\n%s", path, ph_text_str(text));
-    assert_true(generate || (length == text->length && !memcmp(golden, text->data, length)));
-    free(golden);
+    struct ph_text text = PH_TEXT_INIT;
+    dump(screen, screen->rows, screen->cols, true, &text);
+    bool found = strstr(text.data, part);
+    ph_text_fini(&text);
+    return found;
 }
 
-static const struct {
-    int rows, cols;
-} sizes[] = {{24, 80}, {10, 40}, {40, 120}};
-
-/* Settles the screen at a size as the console does: twice, because rows lead to other wants. */
-static void settle(struct ph_screen *screen, int rows, int cols, unsigned page)
+static void check_view(const char *name, const char *keys, void (*more)(struct ph_screen *))
 {
-    ph_screen_update(screen, rows, cols);
-    if (page == 1) {
-        const struct ph_want *want = &screen->wants.slot[PH_SLOT_CHILDREN];
-        feed_children(screen, want->tag, (unsigned)(want->tag & 0xffffffff), 36);
-        ph_screen_update(screen, rows, cols);
-    }
-}
-
-static void check_view_with(const char *name, const char *keys, unsigned page,
-                            void (*more)(struct ph_screen *))
-{
+    static const int sizes[][2] = {{24, 80}, {10, 40}, {40, 120}};
     struct ph_text text = PH_TEXT_INIT;
     for (size_t i = 0; i < PH_COUNT_OF(sizes); i++) {
         struct ph_screen screen;
         char file[64];
         open_screen(&screen);
-        feed_history(&screen);
-        feed_events(&screen);
+        ph_screen_update(&screen, sizes[i][0], sizes[i][1]);
+        for (const char *key = keys; *key; key++) {
+            press(&screen, (char[]){*key, 0});
+            feed_cluster(&screen);
+        }
         if (more)
             more(&screen);
-        ph_screen_update(&screen, sizes[i].rows, sizes[i].cols);
-        press(&screen, keys);
-        settle(&screen, sizes[i].rows, sizes[i].cols, page);
-        dump(&screen, sizes[i].rows, sizes[i].cols, true, &text);
-        snprintf(file, sizeof file, "%s_%dx%d", name, sizes[i].cols, sizes[i].rows);
-        compare_file(file, &text);
+        dump(&screen, screen.rows, screen.cols, true, &text);
+        snprintf(file, sizeof file, "%s_%dx%d", name, screen.cols, screen.rows);
+        golden_assert(file, text.data);
         ph_screen_fini(&screen);
     }
     ph_text_fini(&text);
 }
 
-static void check_view(const char *name, const char *keys, unsigned page)
-{
-    check_view_with(name, keys, page, NULL);
-}
-
-/* The node, its gate, its throughput, its locks and its last events, small screens less. */
-static void overview_looks_as_drawn(void **state)
+/* In ASCII: one node with its locks, and the pages of a cluster with the cursor on a failure. */
+static void pages_look_as_drawn(void **state)
 {
     (void)state;
-    check_view("overview", "1", 0);
-}
-
-/* Columns go by priority when there is less room; the id stays. */
-static void children_look_as_drawn(void **state)
-{
-    (void)state;
-    check_view("children", "2", 1);
-}
-
-/* The newest event is first; the one under the cursor is explained. */
-static void events_look_as_drawn(void **state)
-{
-    (void)state;
-    check_view("events", "4jjjj", 3);
-}
-
-/* With several nodes the overview lists them and says what moves. */
-static void overview_of_several_nodes_looks_as_drawn(void **state)
-{
-    (void)state;
-    check_view_with("overview_nodes", "1", 0, feed_cluster);
-}
-
-/* With several nodes every child has its node; the queue makes room for it. */
-static void children_of_several_nodes_look_as_drawn(void **state)
-{
-    (void)state;
-    check_view_with("children_nodes", "2", 1, feed_cluster);
-}
-
-/* Each node with its state, its share of the children and its distance. */
-static void nodes_look_as_drawn(void **state)
-{
-    (void)state;
-    check_view_with("nodes", "7j", 6, feed_cluster);
-}
-
-static void feed_cluster_and_moves(struct ph_screen *screen)
-{
-    feed_cluster(screen);
-    feed_moves(screen);
-}
-
-/* What is left to move, each move with its phase, and why one failed. */
-static void moves_look_as_drawn(void **state)
-{
-    (void)state;
-    check_view_with("moves", "3jjjj", 2, feed_cluster_and_moves);
-}
-
-/* Every key of the page with its command. */
-static void help_looks_as_drawn(void **state)
-{
-    (void)state;
-    check_view("help", "2?", 1);
+    check_view("overview", "1", feed_locks);
+    check_view("overview_nodes", "1", NULL);
+    check_view("children", "2", NULL);
+    check_view("children_nodes", "2p  G", NULL);
+    check_view("events", "4f", NULL);
+    check_view("nodes", "7jjj", NULL);
+    check_view("moves", "3jj", NULL);
+    check_view("help", "2?", NULL);
 }
 
 /* ---- What keys do ---- */
@@ -316,11 +188,11 @@ static void children_are_fetched_by_the_window(void **state)
 {
     struct ph_screen *screen = &((struct fixture *)*state)->screen;
     press(screen, "2");
-    assert_string_equal(want_of(screen, PH_SLOT_CHILDREN), "children sort=id limit=57 offset=0");
+    assert_string_equal(want_of(screen, PH_SLOT_CHILDREN), "top limit=36 offset=0 sort=id");
     press(screen, "G");
-    assert_string_equal(want_of(screen, PH_SLOT_CHILDREN), "children sort=id limit=57 offset=962");
+    assert_string_equal(want_of(screen, PH_SLOT_CHILDREN), "top limit=36 offset=976 sort=id");
     press(screen, "ssr");
-    assert_string_equal(want_of(screen, PH_SLOT_CHILDREN), "children sort=-kind limit=57 offset=0");
+    assert_string_equal(want_of(screen, PH_SLOT_CHILDREN), "top limit=36 offset=0 sort=-node");
 }
 
 /* A word is looked for in ids; what has an operator is an expression. Both go to the node. */
@@ -328,12 +200,13 @@ static void filters_are_the_nodes_work(void **state)
 {
     struct ph_screen *screen = &((struct fixture *)*state)->screen;
     press(screen, "2/web\r");
-    assert_string_equal(want_of(screen, PH_SLOT_COUNT), "count where id =~ 'web'");
+    assert_string_equal(want_of(screen, PH_SLOT_CHILDREN),
+                        "top limit=36 offset=0 sort=id where id =~ 'web'");
     press(screen, "/state != running\r");
     assert_string_equal(want_of(screen, PH_SLOT_CHILDREN),
-                        "children sort=id limit=57 offset=0 where state != running");
+                        "top limit=36 offset=0 sort=id where state != running");
     press(screen, "/\r");
-    assert_string_equal(want_of(screen, PH_SLOT_COUNT), "");
+    assert_string_equal(want_of(screen, PH_SLOT_CHILDREN), "top limit=36 offset=0 sort=id");
 }
 
 /* The row under the cursor stays the same child when others come in above it. */
@@ -341,14 +214,13 @@ static void the_cursor_sticks_to_its_child(void **state)
 {
     struct ph_screen *screen = &((struct fixture *)*state)->screen;
     press(screen, "2");
-    uint64_t tag = screen->wants.slot[PH_SLOT_CHILDREN].tag;
-    feed_children(screen, tag, 100, 30);
+    feed_children(screen, 100, 30);
     ph_screen_update(screen, 24, 80);
     press(screen, "jjj");
-    assert_string_equal(screen->wants.selected, "worker-00103");
-    feed_children(screen, tag, 98, 30);
+    assert_string_equal(ph_json_str(screen->wants.row, "id"), "worker-00103");
+    feed_children(screen, 98, 30);
     ph_screen_update(screen, 24, 80);
-    assert_string_equal(screen->wants.selected, "worker-00103");
+    assert_string_equal(ph_json_str(screen->wants.row, "id"), "worker-00103");
 }
 
 /* Nothing is stopped without consent, and Cancel is what Enter means at first. */
@@ -357,7 +229,7 @@ static void stopping_asks_first(void **state)
     struct ph_screen *screen = &((struct fixture *)*state)->screen;
     press(screen, "2K");
     assert_int_equal(screen->overlay, PH_OVERLAY_NONE);
-    feed_children(screen, screen->wants.slot[PH_SLOT_CHILDREN].tag, 5, 3);
+    feed_children(screen, 5, 3);
     ph_screen_update(screen, 24, 80);
     press(screen, "K");
     assert_int_equal(screen->overlay, PH_OVERLAY_CONFIRM);
@@ -376,7 +248,7 @@ static void moving_asks_where_and_then_whether(void **state)
 {
     struct ph_screen *screen = &((struct fixture *)*state)->screen;
     press(screen, "2");
-    feed_children(screen, screen->wants.slot[PH_SLOT_CHILDREN].tag, 5, 3);
+    feed_children(screen, 5, 3);
     ph_screen_update(screen, 24, 80);
     press(screen, "Mn2\r");
     assert_int_equal(screen->overlay, PH_OVERLAY_CONFIRM);
@@ -393,19 +265,19 @@ static void moves_are_held_retried_and_aborted_with_consent(void **state)
 {
     struct ph_screen *screen = &((struct fixture *)*state)->screen;
     press(screen, "3");
-    feed_cluster_and_moves(screen);
+    feed_cluster(screen);
     ph_screen_update(screen, 24, 80);
     press(screen, "W");
     assert_int_equal(screen->overlay, PH_OVERLAY_CONFIRM);
     assert_string_equal(ph_text_str(&screen->question.command), "migrations pause");
-    assert_int_equal(screen->question.children, 310);
+    assert_true(shows(screen, "It works on 3 children."));
     press(screen, "nX");
     assert_int_equal(screen->overlay, PH_OVERLAY_CONFIRM);
-    assert_string_equal(ph_text_str(&screen->question.command), "migrations abort 'worker-00000'");
+    assert_string_equal(ph_text_str(&screen->question.command), "migrations abort 'cart-4'");
     assert_int_equal(screen->question.children, 1);
     press(screen, "nR");
-    assert_string_equal(ph_text_str(&screen->question.command), "migrations retry 'worker-00000'");
-    feed(screen, PH_SLOT_STATUS, 0, "%s", "{\"t\":\"status\",\"migrating\":310,\"paused\":true}");
+    assert_string_equal(ph_text_str(&screen->question.command), "migrations retry 'cart-4'");
+    feed(screen, PH_SLOT_STATUS, "%s", "{\"t\":\"status\",\"migrating\":310,\"paused\":true}");
     press(screen, "nW");
     assert_string_equal(ph_text_str(&screen->question.command), "migrations resume");
 }
@@ -427,12 +299,14 @@ static void nodes_are_planned_at_once_and_drained_with_consent(void **state)
     press(screen, "D");
     assert_int_equal(screen->overlay, PH_OVERLAY_CONFIRM);
     assert_string_equal(ph_text_str(&screen->question.command), "drain 'n1'");
-    assert_int_equal(screen->question.children, 402);
+    feed_cluster(screen);
+    assert_true(shows(screen, "| It moves 4 children: 4 to n3."));
     press(screen, "njD");
     assert_string_equal(ph_text_str(&screen->question.command), "undrain 'n2'");
     press(screen, "n\r");
     assert_int_equal(screen->page, 1);
-    assert_string_equal(want_of(screen, PH_SLOT_COUNT), "count where node = 'n2'");
+    assert_string_equal(want_of(screen, PH_SLOT_CHILDREN),
+                        "top limit=36 offset=0 sort=id where node = 'n2'");
 }
 
 /* A signal can be changed before the question is asked. */
@@ -440,19 +314,14 @@ static void signals_are_edited_first(void **state)
 {
     struct ph_screen *screen = &((struct fixture *)*state)->screen;
     press(screen, "2");
-    feed_children(screen, screen->wants.slot[PH_SLOT_CHILDREN].tag, 5, 3);
+    feed_children(screen, 5, 3);
     ph_screen_update(screen, 24, 80);
     press(screen, "S");
     ph_screen_key(screen, PH_CTRL('w'));
     press(screen, "HUP\r\t");
+    feed(screen, PH_SLOT_QUESTION, "{\"name\":\"n1\",\"children\":1}");
     assert_string_equal(ph_text_str(&screen->question.command), "signal 'worker-00005' HUP");
     assert_true(ph_screen_key(screen, '\r') & PH_EFFECT_RUN);
-}
-
-static const char *command_at(size_t index)
-{
-    static const char *const names[] = {"start", "status", "stop", "wait", NULL};
-    return names[index];
 }
 
 /* The command line completes, remembers, and keeps a pasted line end from running anything: each
@@ -460,9 +329,8 @@ static const char *command_at(size_t index)
 static void the_line_completes_and_remembers(void **state)
 {
     struct ph_screen *screen = &((struct fixture *)*state)->screen;
-    screen->command_at = command_at;
     press(screen, ":sta\t");
-    assert_string_equal(ph_text_str(&screen->line.hint), "start  status");
+    assert_string_equal(ph_text_str(&screen->line.hint), "start  status  stats");
     press(screen, "r\t");
     assert_string_equal(ph_text_str(&screen->line.text), "start ");
     ph_screen_key(screen, PH_KEY_PASTE_BEGIN);
@@ -521,8 +389,8 @@ static void typed_commands_on_many_ask(void **state)
     struct ph_text text = PH_TEXT_INIT;
     press(screen, ":stop web-*\r");
     assert_int_equal(screen->overlay, PH_OVERLAY_CONFIRM);
-    assert_string_equal(want_of(screen, PH_SLOT_QUESTION), "count web-*");
-    feed(screen, PH_SLOT_QUESTION, 0, "%s", "{\"t\":\"count\",\"count\":12}");
+    assert_string_equal(want_of(screen, PH_SLOT_QUESTION), "top by=node web-*");
+    feed(screen, PH_SLOT_QUESTION, "%s", "{\"name\":\"n1\",\"children\":12}");
     dump(screen, 24, 80, true, &text);
     assert_non_null(strstr(text.data, "It works on 12 children."));
     press(screen, "\r");
@@ -575,7 +443,7 @@ static void actions_are_commands(void **state)
     press(screen, ":view events\r");
     assert_int_equal(screen->page, 3);
     press(screen, ":filter type = lock_set\r");
-    assert_string_equal(want_of(screen, PH_SLOT_EVENTS), "events since=0 where type = lock_set");
+    assert_string_equal(want_of(screen, PH_SLOT_EVENTS), "timeline n=13 where type = lock_set");
     press(screen, ":");
     press(screen, "quit");
     assert_true(ph_screen_key(screen, '\r') & PH_EFFECT_QUIT);
@@ -586,11 +454,18 @@ static void logs_are_of_the_selected_child(void **state)
 {
     struct ph_screen *screen = &((struct fixture *)*state)->screen;
     press(screen, "2");
-    feed_children(screen, screen->wants.slot[PH_SLOT_CHILDREN].tag, 5, 3);
+    feed_children(screen, 5, 3);
     ph_screen_update(screen, 24, 80);
     press(screen, "jl");
     assert_int_equal(screen->page, 5);
-    assert_string_equal(want_of(screen, PH_SLOT_ROWS), "logs 'worker-00006' n=200");
+    assert_string_equal(want_of(screen, PH_SLOT_LOG), "tail n=20 'worker-00006'");
+    press(screen, "2");
+    feed_children(screen, 5, 3);
+    press(screen, "  l/it's\r");
+    assert_string_equal(want_of(screen, PH_SLOT_LOG),
+                        "tail n=20 match=\"it's\" 'worker-00006' 'worker-00007'");
+    press(screen, "6");
+    assert_string_equal(want_of(screen, PH_SLOT_LOG), "tail n=20 all");
 }
 
 /* A line of a log has all the room there is, and the rest of it comes from the side. */
@@ -599,13 +474,10 @@ static void log_lines_are_not_cut_short(void **state)
     struct ph_screen *screen = &((struct fixture *)*state)->screen;
     struct ph_text text = PH_TEXT_INIT;
     press(screen, "2");
-    feed_children(screen, screen->wants.slot[PH_SLOT_CHILDREN].tag, 5, 3);
+    feed_children(screen, 5, 3);
     ph_screen_update(screen, 24, 80);
     press(screen, "l");
-    feed(screen, PH_SLOT_ROWS, screen->wants.slot[PH_SLOT_ROWS].tag, "%s",
-         "{\"t\":\"log\",\"id\":\"worker-00005\",\"seq\":1,\"time\":\"2026-11-22T14:02:01.000Z\","
-         "\"stream\":\"stdout\",\"text\":\"0123456789 0123456789 0123456789 0123456789 end "
-         "and what is beyond the edge\",\"partial\":false}");
+    feed_cluster(screen);
     ph_screen_update(screen, 24, 80);
     dump(screen, 24, 80, true, &text);
     assert_non_null(strstr(text.data, "0123456789 0123456789 0123456789 0123456789 end"));
@@ -615,7 +487,9 @@ static void log_lines_are_not_cut_short(void **state)
     assert_non_null(strstr(text.data, "beyond the edge"));
     ph_screen_key(screen, PH_KEY_LEFT);
     dump(screen, 24, 80, true, &text);
-    assert_non_null(strstr(text.data, "stdout  0123456789"));
+    assert_non_null(strstr(text.data, "api 0123456789"));
+    press(screen, "w");
+    assert_true(shows(screen, "the edge"));
     ph_text_fini(&text);
 }
 
@@ -635,63 +509,136 @@ static void a_lost_connection_is_said(void **state)
     ph_text_fini(&text);
 }
 
-/* A million children in two seconds of snapshots: rates stay hashes of what was counted. */
-static void throughput_counts_every_event_once(void **state)
+/* Nothing scrolls under a reader: a move or a search fixes the time, and G follows again. */
+static void a_log_stands_still_for_its_reader(void **state)
 {
-    (void)state;
-    struct ph_screen screen;
-    open_screen(&screen);
-    unsigned events = 500;
-    for (unsigned ms = 0; ms <= 20000; ms += 370) {
-        screen.model.now_ms = NOW_MS + ms;
-        feed_status(&screen, events, 10, false);
-        events += 1000;
+    struct ph_screen *screen = &((struct fixture *)*state)->screen;
+    press(screen, "6");
+    feed_cluster(screen);
+    press(screen, "sget\r");
+    assert_string_equal(want_of(screen, PH_SLOT_LOG),
+                        "tail n=4000 at=2099-11-22T14:01:38.155Z all");
+    feed_cluster(screen);
+    press(screen, "n");
+    assert_true(shows(screen, ">14:01:33.000 n2 api GET /cart/7"));
+    press(screen, "n");
+    assert_true(shows(screen, "no further get"));
+    press(screen, "G");
+    assert_string_equal(want_of(screen, PH_SLOT_LOG), "tail n=20 all");
+}
+
+/* For some seconds after a key the rows keep their places, and only their values change. */
+static void the_order_is_held_for_a_reader(void **state)
+{
+    struct ph_screen *screen = &((struct fixture *)*state)->screen;
+    press(screen, "2:sort cpu\r");
+    feed_children(screen, 5, 2);
+    press(screen, "j");
+    assert_int_equal(screen->wants.slot[PH_SLOT_CHILDREN].pace, PH_ONCE);
+    assert_string_equal(want_of(screen, PH_SLOT_HELD), "top 'worker-00005' 'worker-00006'");
+    feed(screen, PH_SLOT_HELD, "{\"id\":\"worker-00005\",\"cpu_percent\":77}");
+    assert_true(shows(screen, "77%") && shows(screen, "> worker-00006  is gone"));
+    press(screen, "K");
+    assert_int_equal(screen->overlay, PH_OVERLAY_NONE);
+    screen->model.now_ms += 3000;
+    ph_screen_update(screen, 24, 80);
+    assert_int_equal(screen->wants.slot[PH_SLOT_CHILDREN].pace, PH_LIVE);
+}
+
+/* Many children and the quorum need their number typed, and haste does not get past the count. */
+static void grave_commands_need_a_number(void **state)
+{
+    struct ph_screen *screen = &((struct fixture *)*state)->screen;
+    press(screen, ":stop all\r\t\r");
+    feed(screen, PH_SLOT_QUESTION,
+         "{\"name\":\"n1\",\"children\":60}\n{\"name\":\"n2\",\"children\":41}");
+    assert_true(shows(screen, "It works on 101 children. 60 on n1, 41 on n2."));
+    press(screen, "100\r");
+    assert_false(screen->running);
+    press(screen, ":shutdown\r");
+    feed_cluster(screen);
+    assert_true(shows(screen, "It ends the quorum") && shows(screen, "3 nodes now, 3 needed."));
+    press(screen, "12\r");
+    assert_true(screen->running);
+}
+
+/* If the child restarts while the dialog is open, the choice falls back to Cancel. */
+static void consent_is_for_one_instance(void **state)
+{
+    struct ph_screen *screen = &((struct fixture *)*state)->screen;
+    press(screen, "2");
+    feed_children(screen, 5, 2);
+    press(screen, "aj\r\t");
+    assert_string_equal(ph_text_str(&screen->question.command), "stop 'worker-00005'");
+    feed(screen, PH_SLOT_AFFECTED, "{\"id\":\"worker-00005\",\"epoch\":2}");
+    press(screen, "\r");
+    assert_false(screen->running);
+}
+
+/* In the past every page asks only for that moment, also in its wide layout. */
+static void every_page_is_rewound(void **state)
+{
+    struct ph_screen *screen = &((struct fixture *)*state)->screen;
+    ph_screen_update(screen, 48, 160);
+    press(screen, "{[[]");
+    for (char page = '1'; page <= '7'; page++) {
+        press(screen, (char[]){page, 0});
+        feed_cluster(screen);
+        for (enum ph_slot slot = 0; slot < PH_SLOTS; slot++)
+            if (*want_of(screen, slot) && slot != PH_SLOT_CAUSES)
+                assert_non_null(strstr(want_of(screen, slot), " at=2026-11-22T11:58:59.000Z"));
     }
-    uint64_t sum = 0;
-    for (unsigned i = 0; i < PH_RATES; i++)
-        sum += ph_model_rate(&screen.model, i);
-    assert_int_equal(sum, events - 1000 - 500);
-    screen.model.now_ms = NOW_MS + 600000;
-    ph_model_tick(&screen.model);
-    for (unsigned i = 0; i < PH_RATES; i++)
-        assert_int_equal(ph_model_rate(&screen.model, i), 0);
-    ph_screen_fini(&screen);
+    press(screen, "}}");
+    assert_int_equal(screen->model.at_ms, 0);
+}
+
+/* Tab knows fields and values; Enter on a group narrows the filter to it. */
+static void queries_are_completed_and_narrowed(void **state)
+{
+    struct ph_screen *screen = &((struct fixture *)*state)->screen;
+    press(screen, "2");
+    feed_cluster(screen);
+    press(screen, "/mem\t> 1G o\tsta\t= f\ta\ttag=fr\t\rb");
+    feed_cluster(screen);
+    press(screen, "j\r");
+    assert_string_equal(
+        screen->wants.whole.data,
+        "top sort=id where node = 'n2' and ( memory > 1G or state = failed and tag=front )");
+}
+
+/* A key that the operator has bound asks like any other, and what is wrong is refused by name. */
+static void bound_keys_ask_as_well(void **state)
+{
+    struct ph_screen *screen = &((struct fixture *)*state)->screen;
+    static const char *const wrong[] = {":bind nowhere x count\r",
+                                        ":bind all F99 count\r",
+                                        ":bind all : count\r",
+                                        ":sort size\r",
+                                        "@soon\r",
+                                        ":step 5\r",
+                                        ":wrap\r"};
+    press(screen, "2:bind children x signal ID HUP\r");
+    feed_children(screen, 5, 2);
+    press(screen, "x");
+    assert_int_equal(screen->overlay, PH_OVERLAY_CONFIRM);
+    assert_string_equal(ph_text_str(&screen->question.command), "signal 'worker-00005' HUP");
+    press(screen, "n:bind all x\r");
+    for (size_t i = 0; i < PH_COUNT_OF(wrong); i++) {
+        press(screen, "x");
+        assert_true(shows(screen, "x means nothing here"));
+        press(screen, wrong[i]);
+        assert_int_equal(screen->message_kind, PH_MESSAGE_BAD);
+    }
 }
 
 /* Any key in any state at any size: it draws, and no cell outside the grid is touched. */
 static void random_keys_at_random_sizes_are_survived(void **state)
 {
     struct ph_screen *screen = &((struct fixture *)*state)->screen;
-    static const int keys[] = {'1',
-                               '2',
-                               '3',
-                               '4',
-                               '5',
-                               '6',
-                               '7',
-                               'M',
-                               'U',
-                               'P',
-                               'D',
-                               'W',
-                               'X',
-                               'j',
-                               'k',
-                               'g',
-                               'G',
-                               's',
-                               'r',
-                               '/',
-                               ':',
-                               '?',
-                               'K',
-                               'R',
-                               'S',
-                               'l',
-                               'f',
-                               'Z',
-                               'o',
-                               'q',
+    static const int keys[] = {PH_CLICK(2, 9),
+                               PH_CLICK(5, 70),
+                               PH_KEY_RIGHT,
+                               27,
                                27,
                                '\r',
                                '\t',
@@ -706,10 +653,10 @@ static void random_keys_at_random_sizes_are_survived(void **state)
                                PH_KEY_PASTE_END};
     struct ph_text text = PH_TEXT_INIT;
     uint64_t seed = 11;
-    feed_events(screen);
     for (int i = 0; i < 20000; i++) {
         seed = seed * 6364136223846793005u + 1442695040888963407u;
-        unsigned effect = ph_screen_key(screen, keys[(seed >> 33) % PH_COUNT_OF(keys)]);
+        unsigned effect = ph_screen_key(screen, i % 3 ? ' ' + (int)((seed >> 33) % 95)
+                                                      : keys[(seed >> 33) % PH_COUNT_OF(keys)]);
         int rows = (int)(seed >> 40) % 60, cols = (int)(seed >> 48) % 200;
         if (effect & PH_EFFECT_RUN) {
             ph_text_put(&screen->output, "one\ntwo\nthree\n");
@@ -717,11 +664,11 @@ static void random_keys_at_random_sizes_are_survived(void **state)
         }
         ph_screen_update(screen, rows, cols);
         if (i % 7 == 0)
-            feed_children(screen, screen->wants.slot[PH_SLOT_CHILDREN].tag, (unsigned)i, 20);
+            feed_children(screen, (unsigned)i, 20);
         if (i % 5 == 0)
-            feed_cluster_and_moves(screen);
+            feed_cluster(screen);
         if (i % 11 == 0)
-            feed(screen, PH_SLOT_DETAIL, 0, "{\"t\":\"child\",\"id\":\"x\",\"state\":\"failed\"}");
+            feed(screen, PH_SLOT_DETAIL, "{\"t\":\"child\",\"id\":\"x\",\"state\":\"failed\"}");
         dump(screen, rows, cols, i % 2, &text);
     }
     ph_text_fini(&text);
@@ -732,15 +679,9 @@ static void random_keys_at_random_sizes_are_survived(void **state)
 int main(void)
 {
     setlocale(LC_CTYPE, "C.UTF-8");
+    setenv("TZ", "UTC", 1);
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(overview_looks_as_drawn),
-        cmocka_unit_test(children_look_as_drawn),
-        cmocka_unit_test(events_look_as_drawn),
-        cmocka_unit_test(overview_of_several_nodes_looks_as_drawn),
-        cmocka_unit_test(children_of_several_nodes_look_as_drawn),
-        cmocka_unit_test(nodes_look_as_drawn),
-        cmocka_unit_test(moves_look_as_drawn),
-        cmocka_unit_test(help_looks_as_drawn),
+        cmocka_unit_test(pages_look_as_drawn),
         WITH_SCREEN(children_are_fetched_by_the_window),
         WITH_SCREEN(filters_are_the_nodes_work),
         WITH_SCREEN(the_cursor_sticks_to_its_child),
@@ -758,7 +699,13 @@ int main(void)
         WITH_SCREEN(logs_are_of_the_selected_child),
         WITH_SCREEN(log_lines_are_not_cut_short),
         WITH_SCREEN(a_lost_connection_is_said),
-        cmocka_unit_test(throughput_counts_every_event_once),
+        WITH_SCREEN(a_log_stands_still_for_its_reader),
+        WITH_SCREEN(the_order_is_held_for_a_reader),
+        WITH_SCREEN(grave_commands_need_a_number),
+        WITH_SCREEN(consent_is_for_one_instance),
+        WITH_SCREEN(every_page_is_rewound),
+        WITH_SCREEN(queries_are_completed_and_narrowed),
+        WITH_SCREEN(bound_keys_ask_as_well),
         WITH_SCREEN(random_keys_at_random_sizes_are_survived),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,18 +5,26 @@
 
 #include "engine/base/base.h"
 #include "ipc/command/command.h"
-#include "tui/view/page.h"
+#include "tui/view/want.h"
 
 /* The harm of each command. `many`: only if it is not for named children. */
 static const struct rule {
     const char *command;
     enum ph_harm harm;
-    bool many;
+    bool many, interrupts;
+    const char *inverse;
 } rules[] = {
-    {"stop", PH_HARM_CHILDREN, true},   {"restart", PH_HARM_CHILDREN, true},
-    {"signal", PH_HARM_CHILDREN, true}, {"hub stop", PH_HARM_CHILDREN, false},
-    {"leave", PH_HARM_CHILDREN, false}, {"shutdown", PH_HARM_NODE, false},
-    {"exit", PH_HARM_EXIT, false},
+    {"stop", PH_HARM_CHILDREN, .many = true, .interrupts = true, .inverse = "start"},
+    {"restart", PH_HARM_CHILDREN, .many = true, .interrupts = true},
+    {"signal", PH_HARM_CHILDREN, .many = true, .interrupts = true},
+    {"migrate", PH_HARM_CHILDREN, .many = true, .inverse = "unpin"},
+    {"unpin", PH_HARM_NONE, .many = true},
+    {"drain", PH_HARM_CHILDREN, .inverse = "undrain"},
+    {"undrain", PH_HARM_NONE, .inverse = "drain"},
+    {"hub stop", .harm = PH_HARM_CHILDREN},
+    {"leave", .harm = PH_HARM_CHILDREN},
+    {"shutdown", .harm = PH_HARM_NODE},
+    {"exit", .harm = PH_HARM_EXIT},
 };
 
 static const struct rule *find_rule(const char *command)
@@ -81,36 +89,74 @@ static bool is_behind(const struct ph_args *args, const struct ph_word *word)
     return false;
 }
 
-/* Makes a `count` command with the same TARGET. It stays empty if the TARGET has variables, because
- * only the runner knows their values. */
-static void put_count(const struct ph_args *args, struct ph_text *count)
+/* Only the runner knows the values of variables. */
+static bool has_variables(const struct ph_statement *statement)
+{
+    for (size_t i = 0; i < statement->argv; i++)
+        if (statement->words[i].variable)
+            return true;
+    return false;
+}
+
+static void read_target(const struct ph_args *args, struct ph_deed *deed)
 {
     const struct ph_statement *statement = args->statement;
-    ph_text_clear(count);
-    for (size_t i = 1; i < statement->argv; i++) {
-        if (statement->words[i].variable)
-            return;
-    }
-    ph_text_put(count, "count");
     for (size_t i = 1; i < statement->argv; i++) {
         const struct ph_word *word = &statement->words[i];
         if (!is_option(args, word) && !is_behind(args, word))
-            put_source(count, word);
+            put_source(&deed->target, word);
+    }
+    for (size_t i = 0, count = is_about_many(args) ? 0 : args->target_count; i < count; i++)
+        ph_deed_add_undo(deed, args->words[i]->text);
+}
+
+static void describe(const struct ph_args *args, const struct rule *rule, struct ph_deed *deed)
+{
+    deed->verb = args->command->name;
+    deed->interrupts = rule && rule->interrupts;
+    deed->inverse = rule ? rule->inverse : NULL;
+    if (has_variables(args->statement))
+        return;
+    if (rule && rule->many) {
+        read_target(args, deed);
+    } else if (deed->inverse) {
+        put_source(&deed->target, args->words[0]);
+        ph_deed_add_undo(deed, args->words[0]->text);
+    } else if (ph_deed_is(deed, "migrations") && ph_word_is(args->words[0], "pause")) {
+        ph_text_put(&deed->undo, "migrations resume");
+    } else if (ph_deed_is(deed, "migrations") ||
+               (ph_deed_is(deed, "start") && args->spec && args->word_count == 1)) {
+        for (size_t i = ph_deed_is(deed, "migrations"); i < args->word_count; i++)
+            put_source(&deed->target, args->words[i]);
     }
 }
 
-static enum ph_harm judge(struct ph_statement statement, struct ph_text *count)
+static bool changes(const struct ph_args *args)
+{
+    const struct ph_command *command = args->command;
+    if (!command || strcmp(command->name, "source") == 0)
+        return true;
+    return !(command->flags & (PH_COMMAND_READS | PH_COMMAND_CLIENT)) &&
+           !(command->flags & PH_COMMAND_READS_BARE && !args->word_count);
+}
+
+static void judge(struct ph_statement statement, struct ph_deed *deed)
 {
     struct ph_args args;
     struct ph_script_error ignored = {0};
     if (ph_command_read(&statement, true, &args, &ignored) < 0)
-        return PH_HARM_NONE;
+        return;
     const struct rule *rule = args.command ? find_rule(args.command->name) : NULL;
-    bool harms = rule && (!rule->many || is_about_many(&args));
-    if (harms && rule->many)
-        put_count(&args, count);
+    if (rule && (!rule->many || is_about_many(&args)) && rule->harm > deed->harm)
+        deed->harm = rule->harm;
+    if (changes(&args)) {
+        struct ph_deed so_far = {.harm = deed->harm, .changes = deed->changes + 1};
+        ph_deed_fini(deed);
+        *deed = so_far;
+        if (deed->changes == 1 && args.command)
+            describe(&args, rule, deed);
+    }
     ph_args_fini(&args);
-    return harms ? rule->harm : PH_HARM_NONE;
 }
 
 /* The command that `watch` repeats, or the statement itself. */
@@ -127,24 +173,35 @@ static struct ph_statement innermost(const struct ph_statement *statement)
     return inner;
 }
 
-enum ph_harm ph_consent_harm(const char *line, struct ph_text *count)
+void ph_deed_read(struct ph_deed *deed, const char *line)
 {
     struct ph_script *script;
     struct ph_script_error ignored = {0};
-    enum ph_harm worst = PH_HARM_NONE;
-    struct ph_text counted = PH_TEXT_INIT;
-    unsigned about_children = 0;
-    ph_text_clear(count);
+    ph_deed_fini(deed);
     if (ph_script_parse("console", line, strlen(line), &script, &ignored) < 0)
-        return worst;
-    for (size_t i = 0; i < ph_script_count(script); i++) {
-        enum ph_harm harm = judge(innermost(ph_script_at(script, i)), &counted);
-        about_children += harm == PH_HARM_CHILDREN;
-        worst = harm > worst ? harm : worst;
-    }
-    if (about_children == 1) /* the count of only one of several commands would mislead */
-        ph_text_put(count, ph_text_str(&counted));
-    ph_text_fini(&counted);
+        return;
+    for (size_t i = 0; i < ph_script_count(script); i++)
+        judge(innermost(ph_script_at(script, i)), deed);
     ph_script_destroy(script);
-    return worst;
+}
+
+void ph_deed_fini(struct ph_deed *deed)
+{
+    ph_text_fini(&deed->target);
+    ph_text_fini(&deed->undo);
+    *deed = (struct ph_deed){0};
+}
+
+bool ph_deed_is(const struct ph_deed *deed, const char *verb)
+{
+    return deed->verb && strcmp(deed->verb, verb) == 0;
+}
+
+/* Each child gets a command of its own, because only then other nodes are asked for its spec. */
+void ph_deed_add_undo(struct ph_deed *deed, const char *name)
+{
+    if (!deed->inverse)
+        return;
+    ph_text_printf(&deed->undo, "%s%s ", deed->undo.length ? " ; " : "", deed->inverse);
+    ph_put_word(&deed->undo, name);
 }

@@ -1,9 +1,10 @@
 /*
- * Decides which typed commands need the consent of the operator.
+ * Reads what a line of commands would do, to decide whether it needs the consent of the operator.
  *
- * The console asks before a command that ends children which were not named one by one (`stop all`,
- * a glob, `where`), and before `shutdown`, `hub stop` and `leave`. Commands for named children run
- * at once. Scripts (-e, a file, standard input) are never asked about. No state; for any thread.
+ * The console asks before a typed command that ends or moves children which were not named one by
+ * one (`stop all`, a glob, `where`), and before `drain`, `shutdown`, `hub stop` and `leave`.
+ * Scripts
+ * (-e, a file, standard input) are never asked about. No state; for any thread.
  */
 #ifndef PH_TUI_CONSOLE_CONSENT_H
 #define PH_TUI_CONSOLE_CONSENT_H
@@ -20,9 +21,23 @@ enum ph_harm {
     PH_HARM_NODE,     /* ends the node: ask */
 };
 
-/* The greatest harm of the commands in a line. For PH_HARM_CHILDREN, `count` gets a command that
- * counts the affected children, or "" if they cannot be counted in advance. A line with an error
- * does no harm. */
-enum ph_harm ph_consent_harm(const char *line, struct ph_text *count);
+/* A line with an error does nothing, and neither does a zeroed struct. */
+struct ph_deed {
+    enum ph_harm harm; /* the greatest of its commands */
+    size_t changes;    /* number of its commands that change something */
+    /* The rest describes the only such command. The figures of one of several would mislead. */
+    const char *verb;      /* its name in the table of commands, or NULL */
+    struct ph_text target; /* " TARGET", or " NODE" of a drain; "": none, or it has variables */
+    bool interrupts;       /* the instances of the target may end */
+    const char *inverse;   /* the verb that takes it back for one child or node, or NULL */
+    struct ph_text undo;   /* the commands that take it back, if its words are enough to tell */
+};
+
+/* Replaces what the deed held. */
+void ph_deed_read(struct ph_deed *, const char *line);
+void ph_deed_fini(struct ph_deed *);
+bool ph_deed_is(const struct ph_deed *, const char *verb);
+/* Adds the inverse for one more child or node to `undo`. */
+void ph_deed_add_undo(struct ph_deed *, const char *name);
 
 #endif

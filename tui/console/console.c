@@ -22,6 +22,7 @@
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/signalfd.h>
@@ -30,7 +31,8 @@
 #include "engine/base/base.h"
 #include "engine/base/thread.h"
 #include "engine/base/waiter.h"
-#include "ipc/command/command.h"
+#include "ipc/language/home.h"
+#include "tui/console/errands.h"
 #include "tui/console/plain.h"
 #include "tui/console/runner.h"
 #include "tui/console/screen.h"
@@ -44,8 +46,6 @@ enum {
     GATHER_MS = 50, /* rows that arrive together become one frame */
     TICK_MS = 1000,
     QUIT_TWICE_MS = 1000,
-    LOGS_PAGE = 5,
-    NODES_PAGE = 6,
 };
 
 /* The eventfd of the running console + 1; 0: no console runs. Only for ph_console_interrupt. */
@@ -59,13 +59,15 @@ struct console {
     struct ph_source *source;
     struct ph_runner *runner;
     struct ph_grid grid;
-    struct ph_text asked[PH_SLOTS]; /* key of the data that was requested for each slot */
+    struct ph_cursor cursor;
+    struct ph_errands errands;
     int event_fd, signal_fd;
     bool repaint, ended;
+    bool draining; /* the terminal has not taken all of the last frame */
     int code;
     uint64_t draw_at_ms;   /* UINT64_MAX: nothing has changed */
     uint64_t resize_at_ms; /* UINT64_MAX: the size has not changed */
-    uint64_t tick_at_ms;   /* UINT64_MAX: nothing changes with time */
+    uint64_t tick_at_ms;   /* when to look for what changes without a new status */
     uint64_t canceled_ms;  /* time of the last Ctrl-C */
 };
 
@@ -89,78 +91,51 @@ static void draw_within(struct console *console, uint64_t ms)
 
 /* ---- What is on the screen, and what for ---------------------------------------------------- */
 
-/* Requests the data that the pages want. Other rows than before are requested at once, the same
- * rows only if `refresh` is set. */
-static void ask(struct console *console, bool refresh)
+/* `due`: the paces of the data that is requested again. */
+static void update(struct console *console, unsigned due)
 {
-    for (enum ph_slot slot = PH_SLOT_STATUS + 1; slot < PH_SLOTS; slot++) {
-        const struct ph_want *want = &console->screen.wants.slot[slot];
-        struct ph_text *asked = &console->asked[slot];
-        bool same = !strcmp(ph_text_str(asked), ph_text_str(&want->key));
-        if (same && !(refresh && want->command.length))
-            continue;
-        ph_text_clear(asked);
-        ph_text_put(asked, ph_text_str(&want->key));
-        ph_source_ask(console->source, slot, want->command.length ? want->command.data : NULL,
-                      want->tag, !same);
-    }
+    ph_screen_update(&console->screen, console->grid.rows, console->grid.cols);
+    ph_source_ask(console->source, &console->screen.wants, due);
 }
 
-static void update(struct console *console, bool refresh)
+/* The terminal may have moved its text even if the size is the old one again, so all is painted. */
+static void resize(struct console *console)
 {
     int rows, cols;
-    struct ph_screen *screen = &console->screen;
     ph_term_size(console->term, &rows, &cols);
-    if (rows != console->grid.rows || cols != console->grid.cols) {
-        ph_grid_fini(&console->grid);
-        ph_grid_init(&console->grid, rows, cols, ph_term_ascii(console->term));
-    }
-    ph_screen_update(screen, rows, cols);
-    ask(console, refresh);
+    ph_grid_fini(&console->grid);
+    ph_grid_init(&console->grid, rows, cols, ph_term_ascii(console->term));
+    console->resize_at_ms = UINT64_MAX;
+    console->repaint = true;
+    update(console, 0);
+    ph_screen_draw(&console->screen, &console->grid, &console->cursor);
 }
 
+/* A repaint shows the cells as they are. So it changes the screen only if that was wrong. */
 static void draw(struct console *console)
 {
-    struct ph_cursor cursor;
-    console->draw_at_ms = UINT64_MAX;
-    ph_screen_draw(&console->screen, &console->grid, &cursor);
-    ph_term_show(console->term, &console->grid, cursor.shown ? cursor.row : -1, cursor.col,
+    struct ph_cursor *cursor = &console->cursor;
+    if (!console->repaint) {
+        console->draw_at_ms = UINT64_MAX;
+        ph_screen_draw(&console->screen, &console->grid, cursor);
+    }
+    ph_term_show(console->term, &console->grid, cursor->shown ? cursor->row : -1, cursor->col,
                  console->repaint);
     console->repaint = false;
 }
 
-/* ---- Data ----------------------------------------------------------------------------------- */
-
-static bool is_wanted(const struct console *console, enum ph_slot slot, const struct ph_data *data)
-{
-    const struct ph_want *want = &console->screen.wants.slot[slot];
-    return slot == PH_SLOT_STATUS || (want->command.length && want->tag == data->tag) ||
-           slot == PH_SLOT_CHILDREN || slot == PH_SLOT_COUNT;
-}
-
 static void take_data(struct console *console)
 {
-    bool news = false, any = false;
     struct ph_model *model = &console->screen.model;
-    for (enum ph_slot slot = 0; slot < PH_SLOTS; slot++) {
-        if (slot == PH_SLOT_STATUS && model->paused)
-            continue;
-        struct ph_data *data = ph_source_take(console->source, slot);
-        if (!data)
-            continue;
-        if (!is_wanted(console, slot, data)) {
-            ph_data_destroy(data);
-            continue;
-        }
-        ph_model_take(model, slot, data);
-        news |= slot == PH_SLOT_STATUS;
-        any = true;
-    }
-    if (!any)
+    uint32_t taken = ph_source_take(console->source, &console->screen.wants, model);
+    bool news = taken & 1u << PH_SLOT_STATUS;
+    if (!taken)
         return;
-    if (news && model->link == PH_LINK_LOST)
+    if (news && model->link == PH_LINK_LOST) {
         ph_runner_reopen(console->runner);
-    update(console, news);
+        ph_runner_reopen(console->errands.runner);
+    }
+    update(console, news && model->link == PH_LINK_LIVE ? PH_ON_CHANGE : 0);
     draw_within(console, ph_source_busy(console->source) ? GATHER_MS : 0);
 }
 
@@ -191,14 +166,16 @@ static void carry_out(struct console *console, unsigned effect)
 {
     if (effect & PH_EFFECT_PAUSE)
         ph_source_hold(console->source, console->screen.model.paused);
+    if (effect & PH_EFFECT_CANCEL)
+        on_cancel(console);
     if (effect & PH_EFFECT_FETCH)
-        update(console, false);
+        update(console, 0);
     if (effect & PH_EFFECT_PAUSE)
         take_data(console);
     if (effect & PH_EFFECT_RUN)
         ph_runner_start(console->runner, ph_text_str(&console->screen.command));
-    if (effect & PH_EFFECT_CANCEL)
-        on_cancel(console);
+    if (effect & PH_EFFECT_ERRAND)
+        ph_errands_do(&console->errands);
     if (effect & PH_EFFECT_SUSPEND)
         suspend(console);
     if (effect & PH_EFFECT_REDRAW)
@@ -226,11 +203,13 @@ static void take_output(struct console *console)
         console->ended = true;
         console->code = result.code;
     } else if (result.done) {
+        ph_errands_record(&console->errands, result.code);
         carry_out(console, ph_screen_done(screen, result.code, result.took_ms));
     } else {
-        screen->output_open = true;
+        /* The page of the moves shows the progress of a drain better than its output does. */
+        screen->output_open |= strncmp(ph_text_str(&screen->command), "drain ", 6) != 0;
     }
-    update(console, false);
+    update(console, result.done && !screen->model.paused ? PH_ON_CHANGE : 0);
     draw_within(console, result.done ? 0 : GATHER_MS);
 }
 
@@ -247,6 +226,8 @@ static void on_event(struct console *console)
     }
     take_data(console);
     take_output(console);
+    if (ph_errands_finish(&console->errands))
+        draw_within(console, 0);
 }
 
 static void on_keys(struct console *console, short revents)
@@ -290,23 +271,15 @@ static void on_signal(struct console *console)
 
 /* ---- The loop ------------------------------------------------------------------------------- */
 
-/* Does the screen show data that changes without a new status snapshot? That is true for a log and
- * for the links of nodes, which are therefore fetched every second. */
-static bool watches(const struct console *console)
-{
-    const struct ph_screen *screen = &console->screen;
-    bool log = screen->page == LOGS_PAGE && *screen->model.selected;
-    return (log || screen->page == NODES_PAGE) && !screen->model.paused;
-}
-
 static void on_tick(struct console *console)
 {
     struct ph_model *model = &console->screen.model;
-    console->tick_at_ms = UINT64_MAX;
-    ph_model_tick(model);
-    if (watches(console))
-        update(console, true);
-    draw_within(console, 0);
+    console->tick_at_ms = model->now_ms + TICK_MS;
+    model->zero_ms = ph_wall_of(0);
+    if (model->paused || model->link != PH_LINK_LIVE)
+        return;
+    update(console, PH_POLLED | PH_FOLLOWED);
+    draw_within(console, GATHER_MS);
 }
 
 /* Does what is due, and returns the time of the next thing to do. */
@@ -314,17 +287,12 @@ static uint64_t run_due(struct console *console)
 {
     uint64_t now = ph_now_ms();
     console->screen.model.now_ms = now;
-    if (console->resize_at_ms <= now) {
-        console->resize_at_ms = UINT64_MAX;
-        update(console, false);
-        draw_within(console, 0);
-    }
+    if (console->resize_at_ms <= now)
+        resize(console);
     if (console->tick_at_ms <= now)
         on_tick(console);
-    bool ticks = !console->screen.model.paused && ph_model_ticks(&console->screen.model);
-    if (console->tick_at_ms == UINT64_MAX && (ticks || watches(console)))
-        console->tick_at_ms = now + TICK_MS;
-    if (console->draw_at_ms <= now && !ph_term_drain(console->term))
+    while (!(console->draining = ph_term_drain(console->term)) &&
+           (console->repaint || console->draw_at_ms <= now))
         draw(console);
     uint64_t next = console->resize_at_ms;
     next = console->tick_at_ms < next ? console->tick_at_ms : next;
@@ -347,13 +315,12 @@ static void loop(struct console *console)
 {
     while (!console->ended) {
         uint64_t next = run_due(console);
-        bool draining = ph_term_drain(console->term);
         struct pollfd fds[] = {
             {.fd = console->signal_fd, .events = POLLIN},
             {.fd = STDIN_FILENO, .events = POLLIN},
             {.fd = console->event_fd, .events = POLLIN},
             {.fd = ph_term_stderr(console->term), .events = POLLIN},
-            {.fd = draining ? ph_term_output(console->term) : -1, .events = POLLOUT},
+            {.fd = console->draining ? ph_term_output(console->term) : -1, .events = POLLOUT},
         };
         if (poll(fds, PH_COUNT_OF(fds), timeout_until(next)) < 0)
             continue;
@@ -371,13 +338,48 @@ static void loop(struct console *console)
 
 /* ---- Opening and closing -------------------------------------------------------------------- */
 
-static const char *command_name(size_t index)
+static FILE *open_settings(void)
 {
-    const struct ph_binding *binding;
-    if (index < ph_command_count)
-        return ph_commands[index].name;
-    binding = ph_keys_at((unsigned)(index - ph_command_count));
-    return binding ? binding->command : NULL;
+    struct ph_text path = PH_TEXT_INIT;
+    const char *directory = getenv("XDG_CONFIG_HOME");
+    if (directory && *directory == '/')
+        ph_text_printf(&path, "%s/prochub/console", directory);
+    else if (ph_home_directory(&path))
+        ph_text_put(&path, "/.config/prochub/console");
+    FILE *file = fopen(ph_text_str(&path), "re");
+    ph_text_fini(&path);
+    return file;
+}
+
+/* Runs the operator's own lines, such as `bind`, until the first one that fails. Commands for the
+ * node are refused, because opening a console must not change anything. */
+static void read_settings(struct console *console)
+{
+    struct ph_screen *screen = &console->screen;
+    char line[PH_LINE_MAX];
+    const char *argument;
+    FILE *file = open_settings();
+    for (int number = 1;
+         file && screen->message_kind != PH_MESSAGE_BAD && fgets(line, sizeof line, file);
+         number++) {
+        line[strcspn(line, "\r\n")] = '\0';
+        const struct ph_binding *binding = ph_keys_command(line, screen->page, &argument);
+        if (binding && binding->group != PH_GROUP_ACT)
+            carry_out(console, ph_screen_line(screen, line, false));
+        else if (*line && *line != '#')
+            ph_screen_say(screen, true, "no command of this view");
+        if (screen->message_kind == PH_MESSAGE_BAD)
+            ph_text_printf(&screen->message, " (line %d of prochub/console)", number);
+    }
+    if (file)
+        fclose(file);
+}
+
+static bool wants_plain(const struct ph_console_options *options)
+{
+    const char *accessible = getenv("ACCESSIBLE");
+    bool yes = false;
+    return options->plain || (accessible && ph_parse_yes(accessible, &yes) && yes);
 }
 
 static int open_signals(sigset_t *before)
@@ -403,20 +405,22 @@ static void run_screen(struct console *console, ph_console_open open_client, voi
                        const struct ph_console_options *options)
 {
     ph_screen_init(&console->screen);
-    console->screen.command_at = command_name;
+    console->screen.model.ascii = ph_term_ascii(console->term);
+    console->screen.model.zero_ms = ph_wall_of(0);
     console->screen.model.now_ms = ph_now_ms();
     console->screen.yes = options->yes;
     console->screen.own_children = options->own_children;
     console->screen.own_arg = arg;
-    console->tick_at_ms = console->resize_at_ms = UINT64_MAX;
-    console->draw_at_ms = ph_now_ms() + GATHER_MS; /* the first snapshot has arrived by then */
-    console->source = ph_source_create(open_client, arg, console->event_fd, period_of(options));
-    update(console, false);
+    console->errands =
+        (struct ph_errands){.screen = &console->screen,
+                            .term = console->term,
+                            .runner = ph_runner_create(open_client, arg, console->event_fd)};
+    resize(console);
+    read_settings(console);
     loop(console);
     ph_term_close(console->term);
-    ph_source_destroy(console->source);
-    for (enum ph_slot slot = 0; slot < PH_SLOTS; slot++)
-        ph_text_fini(&console->asked[slot]);
+    ph_runner_destroy(console->errands.runner);
+    ph_errands_fini(&console->errands);
     ph_grid_fini(&console->grid);
     ph_screen_fini(&console->screen);
 }
@@ -454,17 +458,19 @@ int ph_console_run(ph_console_open open_client, void *arg, const struct ph_conso
     console.signal_fd = open_signals(&before);
     console.event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     console.runner = ph_runner_create(open_client, arg, console.event_fd);
-    rc = ph_term_open(&look, &console.term, &error);
+    console.source = ph_source_create(open_client, arg, console.event_fd, period_of(options));
+    rc = wants_plain(options) ? PH_EUNSUPPORTED : ph_term_open(&look, &console.term, &error);
     /* Release: pairs with the acquire in ph_console_interrupt. */
     atomic_store_explicit(&interrupt_fd, console.event_fd + 1, memory_order_release);
     if (rc == 0)
         run_screen(&console, open_client, arg, options);
     else if (rc == PH_EUNSUPPORTED)
-        console.code =
-            ph_plain_run(console.runner, console.event_fd, console.signal_fd, options, arg);
+        console.code = ph_plain_run(console.runner, console.source, console.event_fd,
+                                    console.signal_fd, options, arg);
     else
         console.code = complain(rc, &error);
     atomic_store_explicit(&interrupt_fd, 0, memory_order_relaxed);
+    ph_source_destroy(console.source);
     ph_runner_destroy(console.runner);
     close(console.event_fd);
     close(console.signal_fd);

@@ -1,10 +1,10 @@
 /*
  * The console: a full-screen user interface for a node in this process or behind a control socket.
  *
- * It uses the node only through clients (ipc/command/client.h). It opens three, each for one
- * thread: one waits for a newer status snapshot, one fetches the rows on the screen, and one runs
- * what the operator types. The calling thread becomes the UI thread. It owns the terminal and never
- * waits for a client, so a node that hangs does not block the console.
+ * It uses the node only through clients (ipc/command/client.h). It opens four, each for one
+ * thread: one waits for a newer status snapshot, one fetches the rows on the screen, one runs what
+ * the operator types, and one writes exports. The calling thread becomes the UI thread. It owns the
+ * terminal and never waits for a client, so a node that hangs does not block the console.
  *
  * Signals: while the console runs, its UI thread receives SIGWINCH, SIGTERM, SIGINT, SIGHUP,
  * SIGQUIT, SIGTSTP and SIGCONT through a signalfd. All other threads must block them. A SIGHUP that
@@ -23,6 +23,7 @@
 struct ph_console_options {
     bool monochrome; /* also if NO_COLOR is set and not empty, or the terminal has no colours */
     bool ascii;      /* also if the locale is not UTF-8 */
+    bool plain;      /* line by line, for screen readers; also with ACCESSIBLE=1 */
     unsigned fps;    /* frames per second while data changes: 1..30; 0: the default of 2 */
     bool yes;        /* do not ask before harmful commands, or before leaving */
     /* The number of children that end with this process, because their node is part of it. NULL:

@@ -11,11 +11,17 @@
 
 #include "engine/base/base.h"
 #include "tui/console/consent.h"
+#include "tui/view/alerts.h"
 
 enum { LINE_MAX_BYTES = 8192 };
 
 struct plain {
     struct ph_runner *runner;
+    struct ph_source *source;
+    struct ph_model model;
+    struct ph_wants wants;
+    struct ph_alerts said; /* the alerts as they were announced */
+    bool lost;             /* it was announced that the node does not answer */
     const struct ph_console_options *options;
     void *arg; /* for options->own_children */
     struct ph_text line, output;
@@ -28,6 +34,50 @@ static void prompt(void)
 {
     fputs("prochub> ", stdout);
     fflush(stdout);
+}
+
+/* Only what needs an operator is announced, because every line interrupts a screen reader. */
+static void put_new(const struct ph_alerts *alerts, const struct ph_alerts *known, bool ended,
+                    struct ph_text *out)
+{
+    for (const struct ph_alert *alert = alerts->list; alert < alerts->list + alerts->count;
+         alert++) {
+        bool found = alert->style != PH_STYLE_BAD;
+        for (const struct ph_alert *other = known->list; other < known->list + known->count;
+             other++)
+            found |= ended ? other->mark == alert->mark : strcmp(other->text, alert->text) == 0;
+        if (found)
+            continue;
+        ph_text_put(out, ended ? "\nover: " : "\nalert: ");
+        ph_text_printable(out, alert->text, strlen(alert->text));
+    }
+}
+
+static void announce(struct plain *plain)
+{
+    struct ph_alerts alerts;
+    struct ph_text news = PH_TEXT_INIT;
+    uint32_t taken = ph_source_take(plain->source, &plain->wants, &plain->model);
+    bool lost = plain->model.link == PH_LINK_LOST;
+    ph_wants_reset(&plain->wants, 0);
+    ph_alerts_update(&alerts, &plain->model, &plain->wants);
+    if (!ph_wanted(&plain->wants, &plain->model, PH_SLOT_UNWELL))
+        ph_model_drop(&plain->model, PH_SLOT_UNWELL);
+    ph_source_ask(plain->source, &plain->wants,
+                  taken & 1u << PH_SLOT_STATUS && !lost ? PH_ON_CHANGE : 0);
+    if (plain->running || plain->ended || plain->question.length || ph_source_busy(plain->source))
+        return;
+    if (lost != plain->lost)
+        ph_text_printf(&news, "\n%s: the node does not answer", lost ? "alert" : "over");
+    put_new(&plain->said, &alerts, true, &news);
+    put_new(&alerts, &plain->said, false, &news);
+    plain->said = alerts;
+    plain->lost = lost;
+    if (news.length) {
+        puts(news.data);
+        prompt();
+    }
+    ph_text_fini(&news);
 }
 
 static void on_event(struct plain *plain, int event_fd)
@@ -75,10 +125,11 @@ static void start(struct plain *plain, const char *text)
 /* Asks for consent if the command needs it. False: it does not. */
 static bool ask(struct plain *plain, const char *text)
 {
-    struct ph_text count = PH_TEXT_INIT;
-    enum ph_harm harm = plain->options->yes ? PH_HARM_NONE : ph_consent_harm(text, &count);
+    struct ph_deed deed = {0};
+    ph_deed_read(&deed, text);
+    enum ph_harm harm = plain->options->yes ? PH_HARM_NONE : deed.harm;
     uint64_t children = 0;
-    ph_text_fini(&count);
+    ph_deed_fini(&deed);
     if ((harm == PH_HARM_EXIT || harm == PH_HARM_NODE) && plain->options->own_children)
         children = plain->options->own_children(plain->arg);
     if (harm == PH_HARM_NONE || (harm == PH_HARM_EXIT && !children))
@@ -137,10 +188,10 @@ static void on_input(struct plain *plain)
     run_line(plain);
 }
 
-int ph_plain_run(struct ph_runner *runner, int event_fd, int signal_fd,
+int ph_plain_run(struct ph_runner *runner, struct ph_source *source, int event_fd, int signal_fd,
                  const struct ph_console_options *options, void *arg)
 {
-    struct plain plain = {.runner = runner, .options = options, .arg = arg};
+    struct plain plain = {.runner = runner, .source = source, .options = options, .arg = arg};
     prompt();
     while (!plain.ended) {
         struct pollfd fds[] = {
@@ -156,7 +207,10 @@ int ph_plain_run(struct ph_runner *runner, int event_fd, int signal_fd,
             on_event(&plain, event_fd);
         if (fds[2].revents && !plain.ended)
             on_input(&plain);
+        announce(&plain);
     }
+    ph_model_fini(&plain.model);
+    ph_wants_fini(&plain.wants);
     ph_text_fini(&plain.line);
     ph_text_fini(&plain.output);
     ph_text_fini(&plain.question);

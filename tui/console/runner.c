@@ -2,6 +2,7 @@
  * (runner.h). */
 #include "tui/console/runner.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <string.h>
@@ -24,6 +25,8 @@ struct ph_runner {
     pthread_mutex_t lock; /* guards the rest */
     pthread_cond_t changed;
     char *text; /* command to run; NULL: none */
+    int fd;     /* where its rows go, or -1; like `form`, constant while it runs */
+    enum ph_form form;
     bool stopping, stale;
     struct ph_run *run; /* the current run, or NULL */
     struct ph_text output;
@@ -52,6 +55,21 @@ static int collect(struct ph_sink *sink, const char *bytes, size_t length)
     pthread_mutex_unlock(&runner->lock);
     if (first)
         wake_ui(runner);
+    return 0;
+}
+
+static int write_rows(struct ph_sink *sink, const char *bytes, size_t length)
+{
+    const struct ph_runner *runner = ph_container_of(sink, struct ph_runner, sink);
+    if (runner->fd < 0)
+        return collect(sink, bytes, length);
+    for (ssize_t count; length; bytes += count, length -= (size_t)count) {
+        if ((count = write(runner->fd, bytes, length)) >= 0)
+            continue;
+        const char *why = strerrordesc_np(errno);
+        collect(sink, why, strlen(why));
+        return PH_EFAILED;
+    }
     return 0;
 }
 
@@ -87,6 +105,7 @@ static void run_one(struct ph_runner *runner, struct ph_run *run, char *text)
     result.code = rc < 0 ? (int)ph_error_class(rc) : 0;
     if (!rc) {
         run->exit_code = 0;
+        run->form = runner->form;
         ph_run_reset(run);
         pthread_mutex_lock(&runner->lock);
         runner->run = run;
@@ -135,7 +154,7 @@ struct ph_runner *ph_runner_create(ph_console_open open_client, void *arg, int e
 {
     struct ph_runner *runner = ph_alloc(sizeof *runner);
     runner->event_fd = fcntl(event_fd, F_DUPFD_CLOEXEC, 3);
-    runner->sink = (struct ph_sink){.data = collect, .note = collect};
+    runner->sink = (struct ph_sink){.data = write_rows, .note = collect};
     ph_connection_init(&runner->connection, open_client, arg);
     pthread_mutex_init(&runner->lock, NULL);
     pthread_cond_init(&runner->changed, NULL);
@@ -178,7 +197,14 @@ void ph_runner_destroy(struct ph_runner *runner)
 
 void ph_runner_start(struct ph_runner *runner, const char *text)
 {
+    ph_runner_start_into(runner, text, -1, PH_FORM_TABLE);
+}
+
+void ph_runner_start_into(struct ph_runner *runner, const char *text, int fd, enum ph_form form)
+{
     pthread_mutex_lock(&runner->lock);
+    runner->fd = fd;
+    runner->form = form;
     runner->text = ph_copy_text(text, strlen(text));
     ph_text_clear(&runner->output);
     runner->result = (struct ph_runner_result){0};

@@ -24,6 +24,8 @@ void ph_runner_destroy(struct ph_runner *);
 
 /* Runs a command, whose text is copied. No other command may be running. */
 void ph_runner_start(struct ph_runner *, const char *text);
+/* The same, but its rows are written to `fd` in that form. `fd` is borrowed until it has ended. */
+void ph_runner_start_into(struct ph_runner *, const char *text, int fd, enum ph_form);
 void ph_runner_cancel(struct ph_runner *);
 /* The connection was lost: the next command opens a new client. */
 void ph_runner_reopen(struct ph_runner *);

@@ -1,5 +1,5 @@
-/* Draws the parts that cover a page: help, the details of a child, the dialog that asks for
- * consent, and the output pane. */
+/* Draws the parts that cover a page: help, the details of a child, the action menu, and the output
+ * pane. */
 #include <stdio.h>
 #include <string.h>
 
@@ -8,7 +8,7 @@
 
 /* ---- Help: the keys of a page with their commands, as the key table has them ---- */
 
-enum { NAMES_COL = 2, COMMAND_COL = 13, WHAT_COL = 31 };
+enum { NAMES_COL = 2, COMMAND_COL = 13, WHAT_COL = 34 };
 
 /* Position in the help while it is drawn. Without a grid, the lines are only counted. */
 struct help {
@@ -31,18 +31,21 @@ static void put_binding(struct help *help, const struct ph_binding *binding)
         return;
     ph_grid_put(help->grid, row, NAMES_COL, COMMAND_COL - NAMES_COL - 1, PH_STYLE_KEY,
                 binding->names);
-    ph_grid_put(help->grid, row, COMMAND_COL, WHAT_COL - COMMAND_COL - 1, PH_STYLE_TEXT,
-                binding->command);
+    ph_grid_printf(help->grid, row, COMMAND_COL,
+                   binding->what[0] ? WHAT_COL - COMMAND_COL - 1 : help->grid->cols, PH_STYLE_TEXT,
+                   "%s %s", binding->command,
+                   binding->takes   ? binding->takes
+                   : binding->given ? binding->given
+                                    : "");
     ph_grid_put(help->grid, row, WHAT_COL, help->grid->cols - WHAT_COL, PH_STYLE_DIM,
                 binding->what);
 }
 
 static void put_group(struct help *help, enum ph_key_group group, unsigned page)
 {
-    const struct ph_binding *binding;
     bool headed = false;
-    for (unsigned i = 0; (binding = ph_keys_at(i)); i++) {
-        if (binding->group != group || !(binding->pages & 1u << page))
+    for (const struct ph_binding *binding = NULL; (binding = ph_keys_next(binding, page));) {
+        if (binding->group != group)
             continue;
         int row = headed ? -1 : row_of(help);
         if (row >= 0)
@@ -67,32 +70,38 @@ static void put_states(struct help *help)
     }
 }
 
-static uint64_t put_all(struct ph_grid *grid, unsigned page, uint64_t scroll)
+static uint64_t put_all(struct ph_grid *grid, const struct ph_screen *screen)
 {
-    struct help help = {.grid = grid, .scroll = scroll};
+    struct help help = {.grid = grid, .scroll = screen->scroll};
+    for (size_t i = 0; i < screen->keymap.count; i++) {
+        const struct ph_bound_key *bound = &screen->keymap.list[i];
+        if (bound->pages & 1u << screen->page)
+            put_binding(&help, &(struct ph_binding){
+                                   .names = bound->name, .command = bound->command, .what = ""});
+    }
     for (enum ph_key_group group = 0; group < PH_GROUPS; group++)
-        put_group(&help, group, page);
+        put_group(&help, group, screen->page);
     put_states(&help);
     return help.line;
 }
 
-uint64_t ph_help_rows(unsigned page)
+uint64_t ph_help_rows(const struct ph_screen *screen)
 {
-    return put_all(NULL, page, 0);
+    return put_all(NULL, screen);
 }
 
-static void draw_help(struct ph_grid *grid, unsigned page, uint64_t scroll)
+static void draw_help(const struct ph_screen *screen, struct ph_grid *grid)
 {
     char text[128];
     ph_grid_fill(grid, 0, 0, grid->rows, grid->cols, PH_STYLE_TEXT);
-    uint64_t rows = ph_help_rows(page);
+    uint64_t rows = ph_help_rows(screen), scroll = screen->scroll;
     int room = grid->rows - 2;
     uint64_t last = scroll + (uint64_t)(room > 0 ? room : 0);
     snprintf(text, sizeof text, "HELP for %s: a key, its command, what it does",
-             ph_page_at(page)->title);
+             ph_page_at(screen->page)->title);
     ph_grid_rule(grid, 0, PH_STYLE_HEAD, text);
     struct ph_grid part = ph_grid_part(grid, 1, 0, room, grid->cols);
-    put_all(&part, page, scroll);
+    put_all(&part, screen);
     snprintf(text, sizeof text, "%llu-%llu of %llu  j k=scroll  Esc=close",
              (unsigned long long)scroll + 1, (unsigned long long)(last < rows ? last : rows),
              (unsigned long long)rows);
@@ -151,70 +160,34 @@ static void draw_detail(const struct ph_screen *screen, struct ph_grid *grid)
                       " j k=scroll  Esc=close ");
 }
 
-/* ---- The confirm dialog ---- */
+/* ---- The action menu ---- */
 
-static void draw_buttons(const struct ph_screen *screen, struct ph_grid *grid, int row)
+static void put_subject(const struct ph_screen *screen, struct ph_text *out)
 {
-    uint16_t cancel = screen->question.consent ? PH_STYLE_TEXT : PH_STYLE_TEXT | PH_CURSOR;
-    uint16_t run = screen->question.consent ? PH_STYLE_BAD | PH_CURSOR : PH_STYLE_TEXT;
-    ph_grid_put(grid, row, 2, 10, cancel, "[ Cancel ]");
-    ph_grid_put(grid, row, 14, 7, run, "[ Run ]");
-    ph_grid_put(grid, row, 23, grid->cols - 24, PH_STYLE_DIM, "Tab=choose  Esc=cancel");
+    const struct ph_json *row = screen->wants.row;
+    if (screen->page == PH_PAGE_CHILDREN && screen->model.tags.count)
+        ph_text_printf(out, "%zu tagged", screen->model.tags.count);
+    else
+        ph_text_printf(out, "%s%s", ph_json_str(row, "id"), ph_json_str(row, "name"));
 }
 
-static void put_children(struct ph_text *out, const char *before, uint64_t children)
+static void draw_menu(const struct ph_screen *screen, struct ph_grid *grid)
 {
-    ph_text_printf(out, "%s%llu %s", before, (unsigned long long)children,
-                   children == 1 ? "child" : "children");
-}
-
-/* Describes a command that ends the node, and its children if no other node can run them. */
-static void put_end(const struct ph_screen *screen, struct ph_text *out)
-{
-    const struct ph_model *model = &screen->model;
-    uint64_t children = screen->question.children;
-    if (!children)
-        children = ph_model_uint(model, "local");
-    ph_text_printf(out, "It ends node %s", ph_model_text(model, "node"));
-    if (ph_model_uint(model, "nodes") > 1) {
-        put_children(out, "; other nodes take over its ", children);
-        ph_text_put(out, ".");
-        return;
+    struct ph_text subject = PH_TEXT_INIT;
+    int count = 0, cols = grid->cols < 42 ? grid->cols : 42, choice = (int)screen->scroll;
+    while (ph_keys_menu(screen->page, (size_t)count) && count + 2 < grid->rows)
+        count++;
+    struct ph_grid box =
+        ph_grid_part(grid, (grid->rows - count - 2) / 2, (grid->cols - cols) / 2, count + 2, cols);
+    int top = choice < count ? 0 : choice - count + 1;
+    put_subject(screen, &subject);
+    ph_grid_box(&box, PH_STYLE_TEXT, subject.data);
+    for (int i = 0; i < count; i++) {
+        const struct ph_binding *binding = ph_keys_menu(screen->page, (size_t)top + (size_t)i);
+        ph_grid_printf(&box, 1 + i, 1, cols - 2, top + i == choice ? PH_CURSOR : 0, "%c %s  %s ",
+                       top + i == choice ? '>' : ' ', binding->names, binding->what);
     }
-    put_children(out, " and its ", children);
-    ph_text_put(out, ".");
-}
-
-void ph_question_put(const struct ph_screen *screen, struct ph_text *out)
-{
-    const struct ph_question *question = &screen->question;
-    const struct ph_data *data = screen->model.data[PH_SLOT_QUESTION];
-    bool counted = data && !data->code && data->count;
-    if (question->harm == PH_HARM_NODE || question->harm == PH_HARM_EXIT) {
-        put_end(screen, out);
-    } else if (question->children || counted) {
-        put_children(out, "It works on ",
-                     counted ? ph_json_uint(&data->rows[0], "count", 0) : question->children);
-        ph_text_put(out, ".");
-    } else if (question->count.length && !data) {
-        ph_text_put(out, "It works on ... (being counted)");
-    } else {
-        ph_text_put(out, "It may work on any number of children.");
-    }
-}
-
-static void draw_confirm(const struct ph_screen *screen, struct ph_grid *grid)
-{
-    int cols = grid->cols < 64 ? grid->cols : 64, rows = grid->rows < 7 ? grid->rows : 7;
-    struct ph_grid part =
-        ph_grid_part(grid, (grid->rows - rows) / 2, (grid->cols - cols) / 2, rows, cols);
-    struct ph_text effect = PH_TEXT_INIT;
-    ph_question_put(screen, &effect);
-    ph_grid_box(&part, PH_STYLE_TEXT, "Run this command?");
-    ph_grid_put(&part, 1, 2, cols - 4, PH_STYLE_HEAD, ph_text_str(&screen->question.command));
-    ph_grid_put(&part, 3, 2, cols - 4, PH_STYLE_WARN, ph_text_str(&effect));
-    draw_buttons(screen, &part, rows - 2);
-    ph_text_fini(&effect);
+    ph_text_fini(&subject);
 }
 
 void ph_overlay_draw(const struct ph_screen *screen, struct ph_grid *grid)
@@ -223,13 +196,16 @@ void ph_overlay_draw(const struct ph_screen *screen, struct ph_grid *grid)
     case PH_OVERLAY_NONE:
         return;
     case PH_OVERLAY_HELP:
-        draw_help(grid, screen->page, screen->scroll);
+        draw_help(screen, grid);
+        return;
+    case PH_OVERLAY_MENU:
+        draw_menu(screen, grid);
         return;
     case PH_OVERLAY_DETAIL:
         draw_detail(screen, grid);
         return;
     case PH_OVERLAY_CONFIRM:
-        draw_confirm(screen, grid);
+        ph_question_draw(&screen->question, &screen->model, grid);
         return;
     }
 }

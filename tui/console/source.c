@@ -16,6 +16,7 @@
 enum {
     RETRY_MS = 1000,
     IDLE_FACTOR = 9,    /* pause after a fetch, as a multiple of its time */
+    POLL_FACTOR = 400,  /* the same if nothing says that the data has changed */
     IDLE_MAX_MS = 5000, /* longest pause: a slow node may have recovered */
 };
 
@@ -23,7 +24,11 @@ struct slot {
     char *command; /* request that has not begun; NULL: none */
     uint64_t tag;
     bool urgent, running;
-    uint64_t not_before_ms; /* earliest time of a request that is not urgent */
+    bool polled;
+    unsigned pace;
+    uint64_t not_before_ms; /* earliest time of a request that is not urgent … */
+    uint64_t poll_ms;       /* … and of one that is polled */
+    uint64_t took_us;       /* time of the last fetch of the same command */
     struct ph_data *ready;
 };
 
@@ -33,6 +38,8 @@ struct ph_source {
     unsigned period_ms;
     pthread_t watcher, fetcher;
     struct ph_connection watch, fetch;
+
+    struct ph_text asked[PH_SLOTS]; /* the latest command of each slot; only for the UI thread */
 
     pthread_mutex_t lock; /* guards the rest */
     pthread_cond_t changed;
@@ -123,6 +130,11 @@ static void *watch(void *arg)
 
 /* ---- The fetcher ---------------------------------------------------------------------------- */
 
+static uint64_t due_ms(const struct slot *slot)
+{
+    return slot->urgent ? 0 : slot->polled ? slot->poll_ms : slot->not_before_ms;
+}
+
 /* The slot to fetch next, or PH_SLOTS. Then `deadline_ms` is the time when one may be due. */
 static enum ph_slot next_locked(struct ph_source *source, uint64_t *deadline_ms)
 {
@@ -131,36 +143,69 @@ static enum ph_slot next_locked(struct ph_source *source, uint64_t *deadline_ms)
     *deadline_ms = UINT64_MAX;
     for (enum ph_slot i = 0; i < PH_SLOTS; i++) {
         const struct slot *slot = &source->slots[i];
-        if (!slot->command)
-            continue;
-        if (slot->urgent)
-            return i;
-        if (slot->not_before_ms <= now)
-            found = found == PH_SLOTS ? i : found;
-        else if (slot->not_before_ms < *deadline_ms)
-            *deadline_ms = slot->not_before_ms;
+        if (slot->command && due_ms(slot) < *deadline_ms) {
+            *deadline_ms = due_ms(slot);
+            found = i;
+        }
     }
-    return found;
+    return *deadline_ms <= now ? found : PH_SLOTS;
+}
+
+/* The shorter of the last two times counts for polling, so that one hiccup does not stop it. */
+static void note_time(struct slot *slot, uint64_t took_us, bool failed)
+{
+    uint64_t now = ph_now_ms(), idle_ms = took_us * IDLE_FACTOR / 1000;
+    uint64_t most_ms = failed ? RETRY_MS : IDLE_MAX_MS;
+    slot->not_before_ms = now + (idle_ms < most_ms ? idle_ms : most_ms);
+    slot->poll_ms = now + (took_us < slot->took_us ? took_us : slot->took_us) * POLL_FACTOR / 1000;
+    slot->took_us = failed ? 0 : took_us;
+}
+
+/* A node of an earlier version lacks the commands for the whole hub. It has similar ones, whose
+ * rows fill most of the screen. */
+static struct ph_data *run_or_older(struct ph_connection *connection, const char *command,
+                                    uint64_t tag)
+{
+    static const struct {
+        const char *verb, *older;
+        bool options;
+    } table[] = {{"top ", "children", true},
+                 {"timeline ", "events", true},
+                 {"tail ", "logs", true},
+                 {"moves ", "migrations", false}};
+    struct ph_data *data = ph_data_create(tag);
+    ph_connection_run(connection, command, data);
+    for (size_t i = 0;
+         i < PH_COUNT_OF(table) && strstr(ph_text_str(&data->error), "unknown command"); i++) {
+        struct ph_text older = PH_TEXT_INIT;
+        size_t length = strlen(table[i].verb);
+        if (strncmp(command, table[i].verb, length) != 0 || strstr(command, " at="))
+            continue;
+        ph_text_printf(&older, "%s %s", table[i].older, table[i].options ? command + length : "");
+        ph_data_destroy(data);
+        data = ph_data_create(tag);
+        ph_connection_run(connection, older.data, data);
+        ph_text_fini(&older);
+    }
+    return data;
 }
 
 static void fetch_locked(struct ph_source *source, enum ph_slot index)
 {
     struct slot *slot = &source->slots[index];
     char *command = slot->command;
-    struct ph_data *data = ph_data_create(slot->tag);
+    uint64_t tag = slot->tag;
+    slot->took_us = slot->urgent ? 0 : slot->took_us;
     slot->command = NULL;
     slot->urgent = false;
     slot->running = true;
     pthread_mutex_unlock(&source->lock);
-    uint64_t began = ph_now_ms();
-    ph_connection_run(&source->fetch, command, data);
-    uint64_t ended = ph_now_ms();
+    uint64_t began_ns = ph_now_ns();
+    struct ph_data *data = run_or_older(&source->fetch, command, tag);
     ph_free(command);
     pthread_mutex_lock(&source->lock);
     slot->running = false;
-    uint64_t idle_ms = (ended - began) * IDLE_FACTOR;
-    uint64_t most_ms = data->code ? RETRY_MS : IDLE_MAX_MS;
-    slot->not_before_ms = ended + (idle_ms < most_ms ? idle_ms : most_ms);
+    note_time(slot, (ph_now_ns() - began_ns) / 1000, data->code != 0);
     publish_locked(source, index, data);
 }
 
@@ -215,6 +260,7 @@ void ph_source_destroy(struct ph_source *source)
         return; /* the thread still hangs in its client and uses the memory */
     for (enum ph_slot i = 0; i < PH_SLOTS; i++) {
         ph_free(source->slots[i].command);
+        ph_text_fini(&source->asked[i]);
         ph_data_destroy(source->slots[i].ready);
     }
     ph_connection_fini(&source->watch);
@@ -225,26 +271,64 @@ void ph_source_destroy(struct ph_source *source)
     ph_free(source);
 }
 
-void ph_source_ask(struct ph_source *source, enum ph_slot index, const char *command, uint64_t tag,
-                   bool urgent)
+static void ask_locked(struct ph_source *source, enum ph_slot index, const struct ph_want *want,
+                       unsigned due)
+{
+    struct slot *slot = &source->slots[index];
+    const char *command = ph_text_str(&want->command);
+    bool same = strcmp(ph_text_str(&source->asked[index]), command) == 0;
+    /* Rows that stood still may have missed a change. */
+    due |= slot->pace == PH_ONCE ? PH_ON_CHANGE : 0;
+    slot->pace = want->pace;
+    if (same && (!*command || !(want->pace & due)))
+        return;
+    ph_text_clear(&source->asked[index]);
+    ph_text_put(&source->asked[index], command);
+    slot->polled = (want->pace & due) == PH_POLLED && (!slot->command || slot->polled);
+    slot->urgent |= !same;
+    slot->tag = want->tag;
+    ph_free(slot->command);
+    slot->command = *command ? ph_copy_text(command, want->command.length) : NULL;
+    pthread_cond_broadcast(&source->changed);
+}
+
+void ph_source_ask(struct ph_source *source, const struct ph_wants *wants, unsigned due)
 {
     pthread_mutex_lock(&source->lock);
-    struct slot *slot = &source->slots[index];
-    ph_free(slot->command);
-    slot->command = command ? ph_copy_text(command, strlen(command)) : NULL;
-    slot->tag = tag;
-    slot->urgent = urgent || (slot->urgent && command);
-    pthread_cond_broadcast(&source->changed);
+    for (enum ph_slot slot = PH_SLOT_STATUS + 1; slot < PH_SLOTS; slot++)
+        ask_locked(source, slot, &wants->slot[slot], due);
     pthread_mutex_unlock(&source->lock);
 }
 
-struct ph_data *ph_source_take(struct ph_source *source, enum ph_slot index)
+/* Rows that are to stand still are not replaced by a request that was still under way. Nor are
+ * those of a node that is gone. */
+static bool is_wanted(const struct ph_want *want, const struct ph_data *data,
+                      const struct ph_data *shown, bool paused)
 {
-    pthread_mutex_lock(&source->lock);
-    struct ph_data *data = source->slots[index].ready;
-    source->slots[index].ready = NULL;
-    pthread_mutex_unlock(&source->lock);
-    return data;
+    bool stands = (want->pace == PH_ONCE || paused) && shown && !shown->code &&
+                  shown->tag == want->tag && shown->count >= data->count;
+    return ph_want_fits(want, data) && !stands && !(shown && data->code == PH_ECONNECTION);
+}
+
+uint32_t ph_source_take(struct ph_source *source, const struct ph_wants *wants,
+                        struct ph_model *model)
+{
+    uint32_t taken = 0;
+    for (enum ph_slot slot = model->paused ? PH_SLOT_STATUS + 1 : PH_SLOT_STATUS; slot < PH_SLOTS;
+         slot++) {
+        pthread_mutex_lock(&source->lock);
+        struct ph_data *data = source->slots[slot].ready;
+        source->slots[slot].ready = NULL;
+        pthread_mutex_unlock(&source->lock);
+        if (data && (slot == PH_SLOT_STATUS ||
+                     is_wanted(&wants->slot[slot], data, model->data[slot], model->paused))) {
+            ph_model_take(model, slot, data);
+            taken |= 1u << slot;
+        } else {
+            ph_data_destroy(data);
+        }
+    }
+    return taken;
 }
 
 bool ph_source_busy(struct ph_source *source)
@@ -254,7 +338,7 @@ bool ph_source_busy(struct ph_source *source)
     pthread_mutex_lock(&source->lock);
     for (enum ph_slot i = 0; i < PH_SLOTS; i++) {
         const struct slot *slot = &source->slots[i];
-        busy |= slot->running || (slot->command && (slot->urgent || slot->not_before_ms <= now));
+        busy |= slot->running || (slot->command && due_ms(slot) <= now);
     }
     pthread_mutex_unlock(&source->lock);
     return busy;

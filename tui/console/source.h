@@ -7,8 +7,9 @@
  * request for a slot replaces one that has not begun. Results are passed on as a whole, and the
  * eventfd signals them. A lost connection is opened again every second.
  *
- * The same data is fetched again only after nine times the time that the last fetch took. So the
- * console never uses more than a tenth of a core of the node. Only for the UI thread.
+ * The same data is fetched again only after nine times the time that the last fetch took, or after
+ * 400 times if it is only polled. So a large hub is looked at more seldom, and an idle console
+ * costs next to nothing. Only for the UI thread.
  */
 #ifndef PH_TUI_CONSOLE_SOURCE_H
 #define PH_TUI_CONSOLE_SOURCE_H
@@ -17,7 +18,7 @@
 #include <stdint.h>
 
 #include "tui/console/console.h"
-#include "tui/view/model.h"
+#include "tui/view/want.h"
 
 struct ph_source;
 
@@ -28,13 +29,10 @@ struct ph_source *ph_source_create(ph_console_open open_client, void *arg, int e
  * with its memory. */
 void ph_source_destroy(struct ph_source *);
 
-/* Requests the result of `command` for a slot, and replaces an older request that has not begun.
- * `urgent`: the operator waits for it. NULL: removes the request. */
-void ph_source_ask(struct ph_source *, enum ph_slot, const char *command, uint64_t tag,
-                   bool urgent);
-/* The new data of the slot, or NULL. PH_SLOT_STATUS is the latest snapshot. The caller owns the
- * data. */
-struct ph_data *ph_source_take(struct ph_source *, enum ph_slot);
+/* Requests what is newly wanted at once, and again what has one of the bits `due` in its pace. */
+void ph_source_ask(struct ph_source *, const struct ph_wants *, unsigned due);
+/* Moves new data that is still wanted into the model. Returns a bit for each slot that got some. */
+uint32_t ph_source_take(struct ph_source *, const struct ph_wants *, struct ph_model *);
 /* Is a request running or about to run? */
 bool ph_source_busy(struct ph_source *);
 /* Pauses (true) or continues (false) the snapshots. */

@@ -11,6 +11,7 @@
 #include "ipc/command/run.h"
 #include "tui/program/bench_report.h"
 #include "tui/program/completion.h"
+#include "tui/program/demo.h"
 #include "tui/program/keygen.h"
 #include "tui/program/options.h"
 #include "tui/program/output.h"
@@ -106,6 +107,8 @@ int main(int argc, char **argv)
     }
     ph_signals_block(isatty(STDIN_FILENO) && isatty(STDOUT_FILENO));
     int rc = ph_options_read(&options, argc, argv, &error);
+    if (rc == 0 && options.demo)
+        rc = ph_demo_prepare(&options, &error);
     int code;
     if (rc < 0) {
         code = complain(&error, rc);

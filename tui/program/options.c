@@ -91,6 +91,20 @@ static int set_ascii(struct reader *reader, const char *value)
     return 0;
 }
 
+static int set_plain(struct reader *reader, const char *value)
+{
+    (void)value;
+    reader->options->console.plain = true;
+    return 0;
+}
+
+static int set_demo(struct reader *reader, const char *value)
+{
+    (void)value;
+    reader->options->demo = true;
+    return 0;
+}
+
 static int set_help(struct reader *reader, const char *value)
 {
     (void)value;
@@ -155,6 +169,8 @@ static const struct {
     {{"yes", NULL, "the console asks nothing before it stops children or ends a node", 0}, set_yes},
     {{"mono", NULL, "the console has no colours", 0}, set_mono},
     {{"ascii", NULL, "the console has no line characters", 0}, set_ascii},
+    {{"plain", NULL, "the console line by line, for screen readers", 0}, set_plain},
+    {{"demo", NULL, "three nodes in this process with traffic, failures and moves", 0}, set_demo},
     {{"fps", "N", "frames of the console a second", 0}, set_fps},
     {{"help", NULL, "print the usage", 'h'}, set_help},
     {{"version", NULL, "print the version", 'V'}, set_version},

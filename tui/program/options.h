@@ -36,7 +36,7 @@ struct ph_options {
     const char **hubs; /* of --hub */
     size_t hub_count;
     enum ph_form form;
-    bool form_given, keep_going, check;
+    bool form_given, keep_going, check, demo;
     struct ph_console_options console;
 };
 

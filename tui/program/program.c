@@ -17,6 +17,7 @@
 #include "ipc/control/control_find.h"
 #include "tui/console/console.h"
 #include "tui/program/config_run.h"
+#include "tui/program/demo.h"
 #include "tui/program/service.h"
 #include "tui/program/setup.h"
 
@@ -196,7 +197,7 @@ static int create_node(struct ph_program *program, struct ph_error *error)
         count = 0;
     struct ph_node_config config = {
         .name = ph_settings_get(settings, PH_SETTING_NAME),
-        .sole_parent = true,
+        .sole_parent = !program->options->demo,
         .keeper_path = ph_settings_get(settings, PH_SETTING_KEEPER),
         .modules_dir = ph_settings_get(settings, PH_SETTING_MODULES),
         .state_dir = ph_settings_get(settings, PH_SETTING_STATE),
@@ -289,6 +290,8 @@ static int open_node(struct ph_program *program, struct ph_error *error)
         rc = start_links(program, error);
     if (rc == 0)
         rc = create_hubs(program, error);
+    if (rc == 0 && program->options->demo)
+        rc = ph_demo_start(program, error);
     if (rc < 0)
         return rc;
     ph_setup_defaults(&program->options->settings, program->node);
@@ -317,6 +320,7 @@ static int start_node(struct ph_program *program)
 static void stop_node(struct ph_program *program)
 {
     ph_reloads_end(&program->reloads);
+    ph_demo_stop(program);
     ph_node_destroy(program->node);
     program->node = NULL;
 }
@@ -429,7 +433,7 @@ static uint64_t own_children(void *arg)
 static int run_console(struct ph_program *program)
 {
     struct ph_console_options options = program->options->console;
-    if (program->options->mode == PH_MODE_EMBEDDED)
+    if (program->options->mode == PH_MODE_EMBEDDED && !program->demo)
         options.own_children = own_children;
     int code = ph_console_run(open_for_console, program, &options);
     /* Acquire: pairs with the release in ph_program_on_shutdown. */

@@ -36,6 +36,7 @@ struct ph_program {
     int (*write_note)(struct ph_sink *, const char *, size_t);
     bool served; /* the node was ready, so its end is news */
     struct ph_node *node;
+    struct ph_demo *demo;       /* NULL: there is none */
     struct ph_service *service; /* NULL: there is no service manager, or the node is not ready */
     struct ph_signals signals;
     pthread_t thread; /* main's */

@@ -43,6 +43,13 @@ struct ph_grid ph_grid_part(const struct ph_grid *grid, int row, int col, int ro
     return part;
 }
 
+struct ph_grid ph_grid_cut(struct ph_grid *grid, int rows)
+{
+    struct ph_grid top = ph_grid_part(grid, 0, 0, rows, grid->cols);
+    *grid = ph_grid_part(grid, top.rows, 0, grid->rows, grid->cols);
+    return top;
+}
+
 static struct ph_cell *cell_at(const struct ph_grid *grid, int row, int col)
 {
     if (row < 0 || col < 0 || row >= grid->rows || col >= grid->cols)
@@ -161,6 +168,48 @@ int ph_grid_put(struct ph_grid *grid, int row, int col, int width, uint16_t styl
         set_cell(grid, row, col + used++, style, ' ');
     ph_grid_rune(grid, row, col + used, style, MARK_CUT, '~');
     return width;
+}
+
+size_t ph_grid_fit(const struct ph_grid *grid, const char *text, int width)
+{
+    size_t at = 0;
+    while (text[at]) {
+        struct piece piece;
+        size_t bytes = next_piece(grid, text + at, strnlen(text + at, 4), &piece);
+        if ((width -= piece.width) < 0)
+            break;
+        at += bytes;
+    }
+    return at;
+}
+
+/* The bytes of one wrapped row. It ends behind a blank, unless that would leave it half empty. */
+static size_t row_length(const struct ph_grid *grid, const char *text, int width)
+{
+    size_t length = ph_grid_fit(grid, text, width);
+    const char *blank = text[length] ? memrchr(text, ' ', length) : NULL;
+    return blank && blank > text + length / 2 ? (size_t)(blank + 1 - text) : length;
+}
+
+int ph_grid_wrap(struct ph_grid *grid, int row, int col, uint16_t style, const char *text)
+{
+    int first = row, width = grid->cols - col;
+    for (size_t length; row + 1 < grid->rows && text[length = row_length(grid, text, width)];
+         text += length) {
+        char *part = ph_copy_text(text, length);
+        ph_grid_put(grid, row++, col, width, style, part);
+        ph_free(part);
+    }
+    ph_grid_put(grid, row, col, width, style, text);
+    return row + 1 - first;
+}
+
+int ph_grid_wrapped_rows(const struct ph_grid *grid, int col, const char *text)
+{
+    int rows = 1;
+    while (rows < grid->rows && *(text += row_length(grid, text, grid->cols - col)))
+        rows++;
+    return rows;
 }
 
 int ph_grid_printf(struct ph_grid *grid, int row, int col, int width, uint16_t style,

@@ -38,6 +38,9 @@ void ph_grid_fini(struct ph_grid *);
 /* The part of the grid inside the given area. The grid must outlive it. */
 struct ph_grid ph_grid_part(const struct ph_grid *, int row, int col, int rows, int cols);
 
+/* Cuts `rows` rows off the top of the grid, and returns them. */
+struct ph_grid ph_grid_cut(struct ph_grid *, int rows);
+
 /* Draws text in at most `width` columns, with a mark at the end if it is cut. Returns the number of
  * columns, including those outside the grid. */
 int ph_grid_put(struct ph_grid *, int row, int col, int width, uint16_t style, const char *text);
@@ -48,6 +51,12 @@ void ph_grid_put_right(struct ph_grid *, int row, int col, int width, uint16_t s
                        const char *text);
 /* Number of columns that `text` needs. */
 int ph_grid_width(const struct ph_grid *, const char *text);
+/* Number of bytes at the start of `text` that fit into `width` columns. */
+size_t ph_grid_fit(const struct ph_grid *, const char *text, int width);
+/* Draws text from column `col` on in as many rows as it needs and the grid has, and returns their
+ * number. ph_grid_wrapped_rows only counts them, and needs no cells. */
+int ph_grid_wrap(struct ph_grid *, int row, int col, uint16_t style, const char *text);
+int ph_grid_wrapped_rows(const struct ph_grid *, int col, const char *text);
 
 /* Draws one character, or `ascii` on an ASCII grid. */
 void ph_grid_rune(struct ph_grid *, int row, int col, uint16_t style, uint32_t rune, char ascii);

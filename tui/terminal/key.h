@@ -19,10 +19,15 @@ enum ph_key {
     PH_KEY_F10 = PH_KEY_F1 + 9,
     PH_KEY_PASTE_BEGIN,
     PH_KEY_PASTE_END,
+    PH_KEY_CLICK = 0x400000, /* and above: see PH_CLICK */
     PH_KEY_ENTER = '\r',
     PH_KEY_ESCAPE = 27,
     PH_KEY_TAB = '\t',
 };
+
+/* A click of the mouse. Row and column count from 0, and are less than PH_CLICK_MAX. */
+enum { PH_CLICK_MAX = 1024 };
+#define PH_CLICK(row, col) (PH_KEY_CLICK + (row)*PH_CLICK_MAX + (col))
 
 #define PH_CTRL(letter) ((letter)&0x1f)
 

@@ -215,34 +215,31 @@ void ph_line_remember(struct ph_line *line)
 static size_t shared_prefix(const char *one, const char *other)
 {
     size_t length = 0;
-    while (one[length] && one[length] == other[length])
+    while (one[length] != '\n' && one[length] == other[length])
         length++;
     return length;
 }
 
-void ph_line_complete(struct ph_line *line, const char *(*name_at)(size_t index))
+bool ph_line_complete(struct ph_line *line, size_t from, const char *names)
 {
-    size_t length = line->cursor, shared = 0, found = 0;
-    const char *text = ph_text_str(&line->text), *first = NULL, *name;
-    if (line->cursor != line->text.length || !length)
-        return;
-    for (size_t i = 0; (name = name_at(i)); i++) {
-        if (strncmp(name, text, length) || (first && !strcmp(first, name)))
+    size_t length = line->cursor - from, shared = SIZE_MAX, found = 0;
+    const char *text = ph_text_str(&line->text) + from, *first = NULL;
+    for (const char *name = names, *end; (end = strchr(name, '\n')); name = end + 1) {
+        if (strncmp(name, text, length))
             continue;
-        shared = first && shared_prefix(first, name) < shared ? shared_prefix(first, name)
-                 : first                                      ? shared
-                                                              : strlen(name);
         first = first ? first : name;
+        shared = shared_prefix(first, name) < shared ? shared_prefix(first, name) : shared;
         if (line->hint.length < HINT_MAX)
-            ph_text_printf(&line->hint, "%s%s", found ? "  " : "", name);
+            ph_text_printf(&line->hint, "%s%.*s", found ? "  " : "", (int)(end - name), name);
         found++;
     }
-    if (found < 2)
-        ph_text_clear(&line->hint);
-    if (!found)
-        ph_text_printf(&line->hint, "no command begins with \"%s\"", text);
+    while (first && shared > length && is_continuation(first[shared]))
+        shared--;
     if (first && shared > length)
         insert(line, first + length, shared - length);
     if (found == 1)
+        ph_text_clear(&line->hint);
+    if (found == 1 && shared && !strchr("=.", first[shared - 1]))
         insert(line, " ", 1);
+    return found > 0;
 }

@@ -46,8 +46,9 @@ enum ph_line_result ph_line_key(struct ph_line *, int key);
 /* Adds the text to the history, unless it is empty or the same as the latest entry. */
 void ph_line_remember(struct ph_line *);
 
-/* Completes the text before the cursor as far as all matching names agree. If there are several,
- * `hint` lists them. `name_at` returns NULL after the last name. */
-void ph_line_complete(struct ph_line *, const char *(*name_at)(size_t index));
+/* Completes the text between offset `from` and the cursor as far as all matching names agree. If
+ * there are several, `hint` lists them. Each of the names ends with a line feed. False: none
+ * matches. */
+bool ph_line_complete(struct ph_line *, size_t from, const char *names);
 
 #endif

@@ -31,11 +31,18 @@ enum {
     CLOSE_WAIT_MS = 500,
     CODE_PASTE_BEGIN = 600, /* unused codes, for define_key */
     CODE_PASTE_END = 601,
+    CODE_REPORT = 602, /* begin of a report of the mouse, or of a mode */
+    MOUSE_WHEEL_UP = 64,
+    MOUSE_WHEEL_DOWN = 65,
 };
 
 /* Bracketed paste: the terminal marks pasted text. Terminals that do not support it ignore the
  * request. */
 static const char PASTES_ON[] = "\x1b[?2004h", PASTES_OFF[] = "\x1b[?2004l";
+
+static const char MOUSE_ON[] = "\x1b[?1000h\x1b[?1006h", MOUSE_OFF[] = "\x1b[?1006l\x1b[?1000l";
+static const char SYNC_BEGIN[] = "\x1b[?2026h", SYNC_END[] = "\x1b[?2026l",
+                  SYNC_ASK[] = "\x1b[?2026$p";
 
 static const int fatal_signals[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT};
 
@@ -48,6 +55,10 @@ struct ph_term {
     struct termios before, during;
     bool marks_pastes; /* the terminal marks pasted text; else `burst` does */
     struct ph_burst burst;
+    bool mouse, sync;
+    bool in_report; /* the next characters are no keys, but the rest of a report */
+    char report[32];
+    size_t report_length;
     int rows, cols;
     struct ph_cell *shown;
     cchar_t *run;
@@ -129,6 +140,8 @@ static void add_restore(const char *text)
 static void prepare_restore(const struct ph_term *term)
 {
     guard.length = 0;
+    add_restore(SYNC_END);
+    add_restore(MOUSE_OFF);
     add_restore(PASTES_OFF);
     add_restore(tigetstr("sgr0"));
     add_restore(tigetstr("cnorm"));
@@ -269,12 +282,23 @@ static attr_t attributes(struct ph_look look)
     return attrs;
 }
 
+/* A pane or a dialog may cover one half of a wide character. The other half becomes a blank, or the
+ * rest of the row would shift. */
+static wchar_t rune_at(const struct ph_cell *cells, int col, int cols)
+{
+    wchar_t rune = (wchar_t)cells[col].rune;
+    if (!rune)
+        return col && wcwidth((wchar_t)cells[col - 1].rune) == 2 ? 0 : L' ';
+    return rune > 0x7f && wcwidth(rune) == 2 && (col + 1 == cols || cells[col + 1].rune) ? L' '
+                                                                                         : rune;
+}
+
 static void put_row(struct ph_term *term, const struct ph_grid *grid, int row)
 {
     const struct ph_cell *cells = grid->cells + (ptrdiff_t)row * grid->stride;
     int count = 0;
     for (int col = 0; col < grid->cols; col++) {
-        wchar_t text[2] = {(wchar_t)cells[col].rune, 0};
+        wchar_t text[2] = {rune_at(cells, col, grid->cols), 0};
         struct ph_look look = ph_theme_look(cells[col].style, term->options.monochrome);
         short pair = look.foreground > 0 ? look.foreground : 0;
         if (text[0])
@@ -297,6 +321,18 @@ static void follow_size(struct ph_term *term, const struct ph_grid *grid)
     clearok(stdscr, TRUE);
 }
 
+static void send_frame(struct ph_term *term)
+{
+    ph_text_put(&term->pending, term->sync ? SYNC_BEGIN : "");
+    size_t empty = term->pending.length;
+    collect(term);
+    if (term->pending.length == empty)
+        ph_text_clear(&term->pending);
+    else if (term->sync)
+        ph_text_put(&term->pending, SYNC_END);
+    ph_term_drain(term);
+}
+
 void ph_term_show(struct ph_term *term, const struct ph_grid *grid, int cursor_row, int cursor_col,
                   bool repaint)
 {
@@ -309,7 +345,7 @@ void ph_term_show(struct ph_term *term, const struct ph_grid *grid, int cursor_r
     for (int row = 0; row < grid->rows; row++) {
         const struct ph_cell *cells = grid->cells + (ptrdiff_t)row * grid->stride;
         struct ph_cell *shown = term->shown + (ptrdiff_t)row * grid->cols;
-        if (!memcmp(shown, cells, bytes))
+        if (!repaint && !memcmp(shown, cells, bytes))
             continue;
         memcpy(shown, cells, bytes);
         put_row(term, grid, row);
@@ -321,8 +357,33 @@ void ph_term_show(struct ph_term *term, const struct ph_grid *grid, int cursor_r
         move(cursor_row, cursor_col);
     wnoutrefresh(stdscr);
     doupdate();
-    collect(term);
-    ph_term_drain(term);
+    send_frame(term);
+}
+
+void ph_term_set_mouse(struct ph_term *term, bool on)
+{
+    term->mouse = on;
+    ph_text_put(&term->pending, on ? MOUSE_ON : MOUSE_OFF);
+}
+
+void ph_term_set_sync(struct ph_term *term, bool on)
+{
+    term->sync = on;
+}
+
+void ph_term_copy(struct ph_term *term, const char *text, size_t length)
+{
+    static const char base64[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    ph_text_put(&term->pending, "\x1b]52;c;");
+    for (size_t at = 0; at < length; at += 3) {
+        uint32_t bits = 0;
+        for (size_t i = 0; i < 3; i++)
+            bits = bits << 8 | (at + i < length ? (unsigned char)text[at + i] : 0u);
+        for (size_t i = 0; i < 4; i++)
+            ph_text_append(&term->pending,
+                           at + i <= length ? &base64[bits >> (18 - 6 * i) & 63] : "=", 1);
+    }
+    ph_text_put(&term->pending, "\a");
 }
 
 void ph_term_size(const struct ph_term *term, int *rows, int *cols)
@@ -380,12 +441,39 @@ static int translate(int code)
     return 0;
 }
 
+/* The key that a complete report stands for, or 0. */
+static int read_report(struct ph_term *term, wint_t last)
+{
+    int code, col, row;
+    if (last == 'y' && sscanf(term->report, "2026;%1d", &code) == 1)
+        term->sync = code == 1 || code == 2;
+    if (last != 'M' || sscanf(term->report, "%3d;%3d;%3d", &code, &col, &row) != 3 || col < 1 ||
+        row < 1)
+        return 0;
+    if (code == MOUSE_WHEEL_UP || code == MOUSE_WHEEL_DOWN)
+        return code == MOUSE_WHEEL_UP ? PH_KEY_UP : PH_KEY_DOWN;
+    return code == 0 ? PH_CLICK(row - 1, col - 1) : 0;
+}
+
+static int continue_report(struct ph_term *term, wint_t code)
+{
+    term->in_report = code >= ' ' && code < '@' && term->report_length + 1 < sizeof term->report;
+    term->report[term->report_length++] = term->in_report ? (char)code : '\0';
+    return term->in_report ? 0 : read_report(term, code);
+}
+
 static int read_key(struct ph_term *term)
 {
     wint_t code;
     int rc = wget_wch(term->keys, &code);
     if (rc == ERR)
         return PH_KEY_NONE;
+    if (rc == KEY_CODE_YES) {
+        term->in_report = code == CODE_REPORT;
+        term->report_length = 0;
+    } else if (term->in_report) {
+        return continue_report(term, code);
+    }
     if (rc == KEY_CODE_YES)
         return translate((int)code);
     return code == 127 || code == 8 ? PH_KEY_BACKSPACE : (int)code;
@@ -437,7 +525,11 @@ static void define_keys(void)
         {"\033OM", KEY_ENTER},
         {"\033[200~", CODE_PASTE_BEGIN},
         {"\033[201~", CODE_PASTE_END},
+        {"\033[<", CODE_REPORT},
+        {"\033[?", CODE_REPORT},
     };
+    define_key(NULL,
+               KEY_MOUSE); /* ncurses would read these reports itself, and wait for their end */
     for (size_t i = 0; i < PH_COUNT_OF(keys); i++)
         define_key(keys[i].sequence, keys[i].code);
 }
@@ -540,9 +632,11 @@ static bool locale_is_utf8(void)
     return !strcmp(nl_langinfo(CODESET), "UTF-8") && wcwidth(0x2588) == 1;
 }
 
-static void switch_pastes(struct ph_term *term, bool on)
+static void switch_modes(struct ph_term *term, bool on)
 {
     ph_text_put(&term->pending, on ? PASTES_ON : PASTES_OFF);
+    if (term->mouse)
+        ph_text_put(&term->pending, on ? MOUSE_ON : MOUSE_OFF);
 }
 
 int ph_term_open(const struct ph_term_options *options, struct ph_term **out,
@@ -569,7 +663,10 @@ int ph_term_open(const struct ph_term_options *options, struct ph_term **out,
     prepare_restore(term);
     arm(term);
     set_raw(term);
-    switch_pastes(term, true);
+    switch_modes(term, true);
+    /* Only terminals like xterm are asked, because others may print the question. */
+    if (term->marks_pastes)
+        ph_text_put(&term->pending, SYNC_ASK);
     *out = term;
     return 0;
 err_close:
@@ -584,11 +681,10 @@ err_free:
     return rc;
 }
 
-/* Restores the terminal. */
-static void leave(struct ph_term *term)
+void ph_term_lend(struct ph_term *term)
 {
     drain_all(term);
-    switch_pastes(term, false);
+    switch_modes(term, false);
     curs_set(1);
     endwin();
     collect(term);
@@ -600,7 +696,7 @@ static void leave(struct ph_term *term)
 void ph_term_reclaim(struct ph_term *term)
 {
     set_raw(term);
-    switch_pastes(term, true);
+    switch_modes(term, true);
     clearok(stdscr, TRUE);
 }
 
@@ -610,7 +706,7 @@ void ph_term_suspend(struct ph_term *term)
     struct sigaction stop = {.sa_handler = SIG_DFL}, old;
     sigemptyset(&set);
     sigaddset(&set, SIGTSTP);
-    leave(term);
+    ph_term_lend(term);
     /* Stops the whole job, as Ctrl-Z does for other programs. The signal is blocked in all other
      * threads, so it is delivered here. */
     sigaction(SIGTSTP, &stop, &old);
@@ -618,6 +714,11 @@ void ph_term_suspend(struct ph_term *term)
     pthread_sigmask(SIG_UNBLOCK, &set, &before);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     sigaction(SIGTSTP, &old, NULL);
+    ph_term_take_back(term);
+}
+
+void ph_term_take_back(struct ph_term *term)
+{
     tcgetattr(STDIN_FILENO, &term->before);
     guard.before = term->before;
     guard.armed = 1;
@@ -628,7 +729,7 @@ void ph_term_close(struct ph_term *term)
 {
     if (!term)
         return;
-    leave(term);
+    ph_term_lend(term);
     disarm(term);
     replay_stderr(term);
     delwin(term->keys);

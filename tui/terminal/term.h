@@ -33,6 +33,17 @@ void ph_term_close(struct ph_term *); /* may be NULL */
 /* Restores the terminal, stops the process until it is continued, and opens the terminal again. */
 void ph_term_suspend(struct ph_term *);
 
+/* Restores the terminal for another program, and takes it back afterwards. */
+void ph_term_lend(struct ph_term *);
+void ph_term_take_back(struct ph_term *);
+
+/* The mouse is off at first, so that the terminal's own selection works. */
+void ph_term_set_mouse(struct ph_term *, bool on);
+/* Marks the begin and end of each frame. It is switched on if the terminal says that it can. */
+void ph_term_set_sync(struct ph_term *, bool on);
+/* Puts text on the clipboard of the terminal (OSC 52), which may ignore that. */
+void ph_term_copy(struct ph_term *, const char *text, size_t length);
+
 /* Opens the terminal again after another process has stopped and continued this one. */
 void ph_term_reclaim(struct ph_term *);
 

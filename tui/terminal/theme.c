@@ -61,8 +61,20 @@ static const struct ph_state_look states[] = {
     {"failed", '!', '!', PH_STYLE_BAD},      {"unknown", '?', '?', PH_STYLE_LOST},
 };
 
+/* The states of nodes, and of children that have ended. */
+static const struct ph_state_look others[] = {
+    {"up", 0x25cf, '+', PH_STYLE_GOOD},      {"joining", 0x25cc, '~', PH_STYLE_BUSY},
+    {"suspect", '?', '?', PH_STYLE_WARN},    {"draining", 0x25b8, '^', PH_STYLE_MOVE},
+    {"leaving", 0x25b8, '^', PH_STYLE_MOVE}, {"no-hub", 0xb7, '.', PH_STYLE_DIM},
+    {"down", '!', '!', PH_STYLE_LOST},       {"stopped", 0xb7, '.', PH_STYLE_DIM},
+    {"done", 0xb7, '.', PH_STYLE_DIM},
+};
+
 const struct ph_state_look *ph_theme_state(const char *state)
 {
+    for (size_t i = 0; state && i < PH_COUNT_OF(others); i++)
+        if (!strcmp(others[i].state, state))
+            return &others[i];
     size_t last = PH_COUNT_OF(states) - 1;
     for (size_t i = 0; i < last; i++) {
         if (state && !strcmp(states[i].state, state))

@@ -22,6 +22,8 @@ void ph_data_destroy(struct ph_data *data)
     for (size_t i = 0; i < data->count; i++)
         ph_json_fini(&data->rows[i]);
     ph_free(data->rows);
+    ph_json_fini(&data->total);
+    ph_json_fini(&data->missing);
     ph_text_fini(&data->error);
     ph_free(data);
 }
@@ -46,12 +48,36 @@ int ph_data_add(struct ph_data *data, const char *line, size_t length)
         fail(data, rc, error.text);
         return rc;
     }
+    if (ph_json_is(&row, "t", "total") || ph_json_is(&row, "t", "missing")) {
+        struct ph_json *apart = ph_json_is(&row, "t", "total") ? &data->total : &data->missing;
+        ph_json_fini(apart);
+        *apart = row;
+        return 0;
+    }
     if (data->count == data->capacity) {
         data->capacity = data->capacity ? data->capacity * 2 : 16;
         data->rows = ph_realloc(data->rows, data->capacity * sizeof *data->rows);
     }
     data->rows[data->count++] = row;
     return 0;
+}
+
+size_t ph_data_count(const struct ph_data *data)
+{
+    return data ? data->count : 0;
+}
+
+const struct ph_json *ph_data_row(const struct ph_data *data, uint64_t index)
+{
+    return index < ph_data_count(data) ? &data->rows[index] : NULL;
+}
+
+const struct ph_json *ph_data_find(const struct ph_data *data, const char *key, const char *text)
+{
+    for (size_t i = 0; i < ph_data_count(data); i++)
+        if (ph_json_is(&data->rows[i], key, text))
+            return &data->rows[i];
+    return NULL;
 }
 
 static int collect_line(struct ph_collector *collector)

@@ -25,6 +25,8 @@ struct ph_data {
     bool cut;             /* the command had more output */
     uint64_t tag;         /* chosen by the page that wants the data */
     struct ph_text error; /* one line */
+    /* Two rows speak of the others, and are kept apart. Each is empty if it did not come. */
+    struct ph_json total, missing;
 };
 
 struct ph_data *ph_data_create(uint64_t tag);
@@ -32,6 +34,11 @@ void ph_data_destroy(struct ph_data *); /* may be NULL */
 
 /* Adds one JSON line. Negative: the line is invalid, or a limit is reached. */
 PH_MUST_CHECK int ph_data_add(struct ph_data *, const char *line, size_t length);
+
+/* In these three, NULL is data without rows. A row that does not exist is NULL. */
+size_t ph_data_count(const struct ph_data *);
+const struct ph_json *ph_data_row(const struct ph_data *, uint64_t index);
+const struct ph_json *ph_data_find(const struct ph_data *, const char *key, const char *text);
 
 /* A sink that fills `data`. Call ph_collector_init, run the command, and call ph_collector_finish
  * with its result. */

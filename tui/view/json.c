@@ -6,6 +6,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/prochub.h"
+#include "ipc/language/moment.h"
 
 struct reader {
     const char *start, *at, *end;
@@ -354,7 +355,7 @@ const char *ph_json_value_at(const struct ph_json *json, size_t index)
 
 static const struct ph_json_field *find(const struct ph_json *json, const char *key)
 {
-    for (size_t i = 0; i < json->count; i++) {
+    for (size_t i = 0; json && i < json->count; i++) {
         if (!strcmp(ph_json_key_at(json, i), key))
             return &json->fields[i];
     }
@@ -365,6 +366,23 @@ const char *ph_json_text(const struct ph_json *json, const char *key)
 {
     const struct ph_json_field *field = find(json, key);
     return field && field->type != PH_JSON_NULL ? json->text.data + field->value : NULL;
+}
+
+const char *ph_json_str(const struct ph_json *json, const char *key)
+{
+    const char *text = ph_json_text(json, key);
+    return text ? text : "";
+}
+
+bool ph_json_is(const struct ph_json *json, const char *key, const char *text)
+{
+    return strcmp(ph_json_str(json, key), text) == 0;
+}
+
+int64_t ph_json_time(const struct ph_json *json, const char *key)
+{
+    int64_t wall_ms;
+    return ph_moment_parse(ph_json_str(json, key), 0, &wall_ms) ? wall_ms : 0;
 }
 
 uint64_t ph_json_uint(const struct ph_json *json, const char *key, uint64_t fallback)

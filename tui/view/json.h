@@ -48,6 +48,11 @@ const char *ph_json_value_at(const struct ph_json *, size_t index); /* "" for nu
 
 /* The text of the value; NULL: the field does not exist or is null. Valid as long as the object. */
 const char *ph_json_text(const struct ph_json *, const char *key);
+/* The same with "" instead of NULL. In all these functions a NULL object has no fields. */
+const char *ph_json_str(const struct ph_json *, const char *key);
+bool ph_json_is(const struct ph_json *, const char *key, const char *text);
+/* A time in milliseconds since 1970, or 0. */
+int64_t ph_json_time(const struct ph_json *, const char *key);
 /* The number, or `fallback` if there is no such field or it is not an unsigned number. */
 uint64_t ph_json_uint(const struct ph_json *, const char *key, uint64_t fallback);
 bool ph_json_bool(const struct ph_json *, const char *key); /* false if there is no such field */

@@ -1,178 +1,75 @@
-/* Helpers for pages: requests for data, number formats and cursors (page.h). */
+/* Helpers for pages: requests and the division of the grid (page.h). */
 #include "tui/view/page.h"
 
-#include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
-#include "engine/base/base.h"
+enum { LABEL_COLS = 11, FACT_ROWS_MAX = 4 };
 
-/* Number of earlier events that a stream begins with, also after it has missed some. */
-enum { EVENTS_BACK = 500 };
-
-void ph_want(struct ph_wants *wants, enum ph_slot slot, uint64_t tag, const char *format, ...)
+enum ph_reaction ph_page_refuse(struct ph_request *request, const char *why)
 {
-    char text[4096];
-    va_list args;
-    va_start(args, format);
-    vsnprintf(text, sizeof text, format, args);
-    va_end(args);
-    struct ph_want *want = &wants->slot[slot];
-    ph_text_clear(&want->command);
-    ph_text_clear(&want->key);
-    ph_text_put(&want->command, text);
-    ph_text_put(&want->key, text);
-    want->tag = tag;
+    ph_text_clear(&request->text);
+    ph_text_put(&request->text, why);
+    return PH_REACT_REFUSE;
 }
 
-void ph_wants_fini(struct ph_wants *wants)
+enum ph_reaction ph_page_run(struct ph_request *request, const char *verb, const char *key)
 {
-    for (enum ph_slot slot = 0; slot < PH_SLOTS; slot++) {
-        ph_text_fini(&wants->slot[slot].command);
-        ph_text_fini(&wants->slot[slot].key);
+    if (!ph_json_text(request->row, key))
+        return ph_page_refuse(request, "nothing is under the cursor");
+    ph_text_printf(&request->text, "%s ", verb);
+    ph_put_word(&request->text, ph_json_text(request->row, key));
+    return PH_REACT_RUN;
+}
+
+bool ph_put_target(struct ph_text *out, const struct ph_tags *tags, const struct ph_json *row)
+{
+    size_t count = tags ? tags->count : 0;
+    for (size_t i = 0; i < count; i++) {
+        ph_text_put(out, i ? " " : "");
+        ph_put_word(out, tags->list[i].id);
     }
-    *wants = (struct ph_wants){0};
+    if (!count && ph_json_text(row, "id"))
+        ph_put_word(out, ph_json_text(row, "id"));
+    return count || ph_json_text(row, "id");
 }
 
-/* Hash of a text; 0 if it is empty. */
-static uint64_t hash_text(const char *text)
+const char *ph_short_reason(const char *reason)
 {
-    uint64_t hash = *text ? 14695981039346656037u : 0;
-    for (; *text; text++)
-        hash = (hash ^ (unsigned char)*text) * 1099511628211u;
-    return hash;
+    const char *cause = strncmp(reason, "gave up after ", 14) == 0 ? strstr(reason, ": ") : NULL;
+    return cause ? cause + 2 : reason;
 }
 
-void ph_want_events(struct ph_wants *wants, const struct ph_model *model, const char *filter)
+void ph_page_summary(struct ph_grid *grid, const char *left, const char *right)
 {
-    uint64_t newest = ph_model_uint(model, "events"), since = model->events.last_seq;
-    if (newest > since + PH_EVENTS_KEPT || !since)
-        since = newest > EVENTS_BACK ? newest - EVENTS_BACK : 0;
-    struct ph_text where = PH_TEXT_INIT;
-    ph_put_filter(&where, "type", filter);
-    ph_want(wants, PH_SLOT_EVENTS, hash_text(filter), "events since=%llu%s",
-            (unsigned long long)since, ph_text_str(&where));
-    struct ph_text *key = &wants->slot[PH_SLOT_EVENTS].key;
-    ph_text_clear(key);
-    ph_text_printf(key, "events%s", ph_text_str(&where));
-    ph_text_fini(&where);
+    int width = ph_grid_width(grid, right);
+    width = width < grid->cols - 12 ? width : grid->cols - 12;
+    ph_grid_put(grid, 0, 1, grid->cols - width - 4, PH_STYLE_HEAD, left);
+    ph_grid_put(grid, 0, grid->cols - width - 1, width, PH_STYLE_TEXT, right);
 }
 
-void ph_put_word(struct ph_text *out, const char *text)
+struct ph_grid ph_page_pane(struct ph_grid *rest, int rows, const char *heading)
 {
-    if (!strchr(text, '\'') && !strchr(text, '\n')) {
-        ph_text_put(out, "'");
-        ph_text_put(out, text);
-        ph_text_put(out, "'");
+    struct ph_grid pane = ph_grid_cut(rest, rows);
+    ph_grid_rule(&pane, 0, PH_STYLE_HEAD, heading);
+    ph_grid_cut(&pane, 1);
+    return pane;
+}
+
+struct ph_grid ph_page_beside(struct ph_grid *rest, int cols)
+{
+    struct ph_grid side = ph_grid_part(rest, 0, cols + 1, rest->rows, rest->cols);
+    for (int y = 0; y < rest->rows; y++)
+        ph_grid_rune(rest, y, cols, PH_STYLE_DIM, 0x2502, '|');
+    *rest = ph_grid_part(rest, 0, 0, rest->rows, cols);
+    return side;
+}
+
+void ph_page_fact(struct ph_grid *rest, const char *label, uint16_t style, const char *text)
+{
+    struct ph_grid room =
+        ph_grid_part(rest, 0, 0, rest->rows > 2 * FACT_ROWS_MAX ? FACT_ROWS_MAX : 1, rest->cols);
+    if (!*text)
         return;
-    }
-    ph_text_put(out, "\"");
-    for (; *text; text++) {
-        if (*text == '"' || *text == '\\' || *text == '$')
-            ph_text_put(out, "\\");
-        ph_text_append(out, *text == '\n' ? "\\n" : text, *text == '\n' ? 2 : 1);
-    }
-    ph_text_put(out, "\"");
-}
-
-void ph_put_filter(struct ph_text *out, const char *field, const char *typed)
-{
-    if (!*typed)
-        return;
-    if (strpbrk(typed, " =<>!~()'\"")) {
-        ph_text_printf(out, " where %s", typed);
-        return;
-    }
-    ph_text_printf(out, " where %s =~ ", field);
-    ph_put_word(out, typed);
-}
-
-const char *ph_human_count(uint64_t value, char *out)
-{
-    char digits[24];
-    int length = snprintf(digits, sizeof digits, "%llu", (unsigned long long)value);
-    int at = 0;
-    for (int i = 0; i < length; i++) {
-        if (i && (length - i) % 3 == 0)
-            out[at++] = ',';
-        out[at++] = digits[i];
-    }
-    out[at] = '\0';
-    return out;
-}
-
-const char *ph_human_short(uint64_t value, char *out)
-{
-    static const struct {
-        uint64_t unit;
-        const char *name;
-    } units[] = {{1000000000, "G"}, {1000000, "M"}, {1000, "k"}};
-    for (size_t i = 0; i < PH_COUNT_OF(units); i++) {
-        if (value < units[i].unit * (units[i].unit == 1000 ? 10 : 1))
-            continue;
-        bool whole = value % units[i].unit == 0;
-        snprintf(out, PH_HUMAN_MAX, "%.*f%s", whole ? 0 : 1, (double)value / (double)units[i].unit,
-                 units[i].name);
-        return out;
-    }
-    snprintf(out, PH_HUMAN_MAX, "%llu", (unsigned long long)value);
-    return out;
-}
-
-const char *ph_human_duration(uint64_t ms, char *out)
-{
-    unsigned long long s = ms / 1000;
-    if (ms < 1000)
-        snprintf(out, PH_HUMAN_MAX, "%llu ms", (unsigned long long)ms);
-    else if (s < 60)
-        snprintf(out, PH_HUMAN_MAX, "%llu.%llu s", s, (unsigned long long)(ms % 1000 / 100));
-    else if (s < 3600)
-        snprintf(out, PH_HUMAN_MAX, "%llum%02llus", s / 60, s % 60);
-    else if (s < 86400)
-        snprintf(out, PH_HUMAN_MAX, "%lluh%02llum", s / 3600, s % 3600 / 60);
-    else
-        snprintf(out, PH_HUMAN_MAX, "%llud%02lluh", s / 86400, s % 86400 / 3600);
-    return out;
-}
-
-const char *ph_human_clock(const char *time, char *out)
-{
-    const char *clock = time ? strchr(time, 'T') : NULL;
-    snprintf(out, PH_HUMAN_MAX, "%.12s", clock ? clock + 1 : time ? time : "-");
-    return out;
-}
-
-bool ph_cursor_key(enum ph_action action, uint64_t count, uint64_t shown, uint64_t *cursor)
-{
-    uint64_t last = count ? count - 1 : 0, step = shown > 1 ? shown - 1 : 1;
-    uint64_t at = *cursor < last ? *cursor : last;
-    if (action == PH_ACTION_DOWN)
-        *cursor = at < last ? at + 1 : last;
-    else if (action == PH_ACTION_UP)
-        *cursor = at ? at - 1 : 0;
-    else if (action == PH_ACTION_PAGE_DOWN)
-        *cursor = last - at > step ? at + step : last;
-    else if (action == PH_ACTION_PAGE_UP)
-        *cursor = at > step ? at - step : 0;
-    else if (action == PH_ACTION_TOP)
-        *cursor = 0;
-    else if (action == PH_ACTION_BOTTOM)
-        *cursor = last;
-    else
-        return false;
-    return true;
-}
-
-void ph_cursor_settle(uint64_t count, uint64_t shown, uint64_t *cursor, uint64_t *top)
-{
-    if (!shown)
-        shown = 1;
-    if (*cursor >= count)
-        *cursor = count ? count - 1 : 0;
-    if (*top > *cursor)
-        *top = *cursor;
-    if (*cursor - *top >= shown)
-        *top = *cursor - shown + 1;
-    if (*top && count - *top < shown)
-        *top = count > shown ? count - shown : 0;
+    ph_grid_put(&room, 0, 1, LABEL_COLS, PH_STYLE_DIM, label);
+    ph_grid_cut(rest, ph_grid_wrap(&room, 0, LABEL_COLS, style, text));
 }

@@ -8,105 +8,83 @@
 #ifndef PH_TUI_VIEW_PAGE_H
 #define PH_TUI_VIEW_PAGE_H
 
-#include "tui/terminal/cell.h"
-#include "tui/view/keys.h"
-#include "tui/view/model.h"
+#include "tui/terminal/theme.h"
+#include "tui/view/human.h"
+#include "tui/view/stream.h"
+#include "tui/view/table.h"
 
-/* The result of a key; bits. */
-enum {
-    PH_REACT_NONE = 0,        /* the key has no meaning here */
-    PH_REACT_DRAW = 1 << 0,   /* the screen has changed */
-    PH_REACT_UPDATE = 1 << 1, /* the page wants other rows */
-    /* Run request->command after a question, because it changes something. */
-    PH_REACT_RUN = 1 << 2,
-    PH_REACT_EDIT = 1 << 3,   /* let the operator complete request->command */
-    PH_REACT_DETAIL = 1 << 4, /* show the details of child request->id */
-    PH_REACT_GO = 1 << 5,     /* go to page request->page */
-    PH_REACT_SAY = 1 << 6,    /* show request->message */
-    PH_REACT_SHOW = 1 << 7,   /* run request->command without a question, because it only reads */
-    PH_REACT_FILTER = 1 << 8, /* request->command becomes the filter of the new page */
+/* From these widths on a page has a pane beside its list, and the overview is a dashboard. */
+enum { PH_WIDE_COLS = 120, PH_DASHBOARD_COLS = 160 };
+
+/* What the screen has to do after a key. */
+enum ph_reaction {
+    PH_REACT_NONE,   /* the action is not the page's own */
+    PH_REACT_UPDATE, /* the state has changed */
+    PH_REACT_REFUSE, /* show the text as an error */
+    PH_REACT_RUN,    /* run the text; if it changes something, after a question */
+    PH_REACT_EDIT,   /* the same, after the operator has completed it */
+    PH_REACT_GO,     /* go to `page`, and give it the action `then` with the text */
 };
 
+/* An action for a page, and its answer. */
 struct ph_request {
-    struct ph_text command;
-    uint64_t children; /* number of children that the command affects */
-    char id[PH_ID_MAX + 1];
+    enum ph_action action;
+    const char *argument;      /* "": there is none */
+    const struct ph_json *row; /* at the cursor, or NULL */
+
+    struct ph_text text;
     unsigned page;
-    const char *message;
-};
-
-/* The data that a page wants: a command for each slot. If `key` is the same as before, the same
- * rows are wanted, and are fetched again when the node has changed. With another key they are
- * fetched at once. */
-struct ph_want {
-    struct ph_text command; /* empty: no data is wanted */
-    struct ph_text key;
-    uint64_t tag; /* returned with the data */
-};
-
-struct ph_wants {
-    struct ph_want slot[PH_SLOTS];
-    char selected[PH_ID_MAX + 1]; /* child at the cursor, if the page has one */
+    enum ph_action then;
 };
 
 struct ph_page {
-    const char *name;  /* name in `view children` */
-    const char *title; /* text in the title bar */
-    void *(*init)(const struct ph_page *);
-    void (*fini)(void *state);
+    const char *name;   /* name in `view children` */
+    const char *title;  /* text in the title bar */
+    size_t state_bytes; /* the state begins as zeros, and owns no memory */
     /* Called after a change of data, size or state: moves the cursor to a valid row and fills
      * `wants`. */
-    void (*update)(void *state, const struct ph_model *, int rows, int cols, struct ph_wants *);
-    unsigned (*key)(void *state, const struct ph_model *, enum ph_action, struct ph_request *);
+    void (*update)(void *state, struct ph_model *, int rows, int cols, struct ph_wants *);
+    enum ph_reaction (*key)(void *state, struct ph_model *, struct ph_request *);
     void (*draw)(const void *state, const struct ph_model *, struct ph_grid *);
-    /* Sets the filter that the operator has typed. NULL: the page has no filter. */
-    void (*filter)(void *state, const char *text);
+    /* The field of the heading at that place, or NULL. May be NULL itself. */
+    const char *(*heading_at)(const void *state, int row, int col);
 };
 
-enum { PH_PAGES = 7 };
 const struct ph_page *ph_page_at(unsigned index);
 
-extern const struct ph_page ph_page_overview;
-extern const struct ph_page ph_page_children;
-extern const struct ph_page ph_page_events;
-extern const struct ph_page ph_page_moves;
-extern const struct ph_page ph_page_hooks;
-extern const struct ph_page ph_page_logs;
-extern const struct ph_page ph_page_nodes;
+extern const struct ph_page ph_page_overview, ph_page_children, ph_page_events, ph_page_moves,
+    ph_page_hooks, ph_page_logs, ph_page_nodes;
 
 /* ---- Help for pages ---- */
 
-void ph_want(struct ph_wants *, enum ph_slot, uint64_t tag, const char *format, ...)
-    __attribute__((format(printf, 4, 5)));
-void ph_wants_fini(struct ph_wants *);
+enum ph_reaction ph_page_refuse(struct ph_request *, const char *why);
+/* Requests `VERB WORD`, where the word is that member of the row at the cursor. */
+enum ph_reaction ph_page_run(struct ph_request *, const char *verb, const char *key);
+/* Appends the tagged children as a TARGET, or else the child of the row. False: there is none. */
+bool ph_put_target(struct ph_text *, const struct ph_tags *, const struct ph_json *row);
 
-/* Wants the events after the latest one in the model that match `filter`. */
-void ph_want_events(struct ph_wants *, const struct ph_model *, const char *filter);
+/* A reason without the number of restarts in front, which would push the cause out of sight. */
+const char *ph_short_reason(const char *reason);
 
-/* Appends text as one word of the command language, quoted if necessary. */
-void ph_put_word(struct ph_text *, const char *text);
-/* Appends `where EXPR` for a typed filter. A single word without an operator is searched in
- * `field`. */
-void ph_put_filter(struct ph_text *, const char *field, const char *typed);
+/* Draws the first line of a page. */
+void ph_page_summary(struct ph_grid *, const char *left, const char *right);
+/* Cuts `rows` rows off the top of `rest`, draws a heading in the first, and returns the others. */
+struct ph_grid ph_page_pane(struct ph_grid *rest, int rows, const char *heading);
+/* Cuts `rest` to `cols` columns, draws a line beside them, and returns what is beyond it. */
+struct ph_grid ph_page_beside(struct ph_grid *rest, int cols);
+/* Draws a label and a wrapped text at the top of `rest`, and cuts them off. Nothing for "". */
+void ph_page_fact(struct ph_grid *rest, const char *label, uint16_t style, const char *text);
 
-/* Format numbers for display: 1,204 · 48.2k · 12.5M; 412 ms · 5.0 s · 3h02m; the time of an RFC
- * 3339 text as 14:02:13.201. */
-enum { PH_HUMAN_MAX = 32 };
-const char *ph_human_count(uint64_t value, char *out);
-const char *ph_human_short(uint64_t value, char *out);
-const char *ph_human_duration(uint64_t ms, char *out);
-const char *ph_human_clock(const char *time, char *out);
+/* ---- Parts of pages that others show, too; each draws the data of its slot ---- */
 
-/* Moves the cursor in a list of `count` rows, of which `shown` are visible. False: the action is
- * not a move. */
-bool ph_cursor_key(enum ph_action, uint64_t count, uint64_t shown, uint64_t *cursor);
-/* Keeps the cursor inside the list and visible. */
-void ph_cursor_settle(uint64_t count, uint64_t shown, uint64_t *cursor, uint64_t *top);
-
-/* Draws one node (page_nodes.c): state with a glyph, children with a bar, round trip, uptime and
- * endpoint. `node` NULL: draws the heading. A node with `most` children has a full bar. Narrow
- * grids show fewer columns. */
-void ph_nodes_draw_row(struct ph_grid *, int row, const struct ph_json *node, uint64_t most);
-uint64_t ph_nodes_most_children(const struct ph_data *nodes);
+/* `quiet` leaves out what changes while nothing happens. */
+void ph_nodes_draw(struct ph_grid *, const struct ph_model *, uint64_t top, bool quiet);
+size_t ph_nodes_rows(const struct ph_model *);
+/* Describes the result of `plan`, in sentences. */
+void ph_nodes_put_plan(const struct ph_json *plan, struct ph_text *out);
+void ph_moves_draw(struct ph_grid *, const struct ph_model *, uint64_t top);
+void ph_events_draw(struct ph_grid *, const struct ph_model *, uint64_t top);
+void ph_logs_draw_latest(struct ph_grid *, const struct ph_model *, bool names);
+extern const struct ph_table_column ph_children_columns[];
 
 #endif

@@ -1,399 +1,498 @@
 /*
- * The children page: a window of a list that the node sorts and filters.
+ * The children page: a window of a list that the node sorts, filters and groups.
  *
  * Only the visible rows and one screen before and after them are fetched, so a million children
- * cost no more than a hundred. The cursor belongs to an id: if rows are added or removed above it,
- * list and cursor move with the child.
+ * cost no more than a hundred. While the operator reads or has tags, the order is *held*: the
+ * window is not fetched again, and only the values of its children are, by their ids.
  */
 #include <stdio.h>
 #include <string.h>
 
-#include "engine/base/alloc.h"
 #include "engine/base/base.h"
-#include "tui/terminal/theme.h"
-#include "tui/view/page.h"
+#include "ipc/command/top_fields.h"
+#include "tui/view/preview.h"
 
-/* The tag of the data has the generation in the upper bits, and the offset of the window below. */
-enum { FILTER_MAX = 1000, WINDOW_MAX = 600, OFFSET_BITS = 32 };
+enum { HOLD_MS = 3000, FIELD_MAX = 80, PREVIEW_ROWS_MIN = 16, SKIPPED_MAX = 8 };
 
 struct children {
-    uint64_t cursor, top; /* rows of the whole list */
-    uint64_t shown;       /* rows on the screen */
-    unsigned sort;        /* index into `columns` */
-    bool reverse;
-    char filter[FILTER_MAX];
-    char id[PH_ID_MAX + 1]; /* child at the cursor; "" until its row is loaded */
-    /* Changes with filter and order; rows of an older generation are not shown. */
-    uint64_t generation;
-    uint64_t filtered; /* first generation with the current filter; the count is valid since then */
-    uint64_t wanted, wanted_rows; /* requested window */
+    struct ph_list list;
+    struct ph_table_view table;
+    char filter[PH_FILTER_MAX];
+    char sort[FIELD_MAX], group[FIELD_MAX]; /* "": by id, and no groups */
+    bool reverse, failures_first, no_preview;
+    uint64_t window, window_rows; /* the rows that are wanted */
+    bool hold;                    /* the operator has asked for it */
+    uint64_t reads_until_ms;
+    bool held;
+    bool tagging; /* all matches are tagged as soon as they have come */
 };
 
-struct column {
-    const char *key, *title;
-    const char *sort; /* its name for `sort=`; NULL: none */
-    int width;        /* 0: the remaining width */
-    int priority;     /* columns with a higher number are left out first */
-    bool right;
+static void draw_reason(struct ph_grid *cell, const struct ph_json *row,
+                        const struct ph_model *model)
+{
+    (void)model;
+    const char *reason = ph_json_text(row, "reason");
+    enum ph_style style = reason ? ph_theme_state(ph_json_str(row, "state"))->style : PH_STYLE_DIM;
+    ph_grid_put(cell, 0, 0, cell->cols, (uint16_t)style,
+                reason ? ph_short_reason(reason) : ph_json_str(row, "command"));
+}
+
+const struct ph_table_column ph_children_columns[] = {
+    PH_COLUMN("CHILD", "id", 12, 0, PH_AS_TEXT, 48, "id"),
+    PH_COLUMN("STATE", "state", 10, 0, PH_AS_STATE, 0, "state"),
+    PH_COLUMN("NODE", "node", 6, 1, PH_AS_TEXT, 24, "node"),
+    PH_COLUMN("CPU", "cpu_percent", 5, 2, PH_AS_PERCENT, 0, "cpu"),
+    PH_COLUMN("MEM", "memory_bytes", 5, 3, PH_AS_BYTES, 0, "memory"),
+    PH_COLUMN("EV/s", "rate", 6, 6, PH_AS_SHORT, 0, "rate"),
+    PH_COLUMN("REST", "restarts", 5, 4, PH_AS_SHORT, 0, "restarts"),
+    PH_COLUMN("QUEUE", "queue", 6, 10, PH_AS_SHORT, 0, "queue"),
+    PH_COLUMN("SINCE", "since", 8, 11, PH_AS_SINCE, 0, "since"),
+    PH_COLUMN("PID", "pid", 7, 12, PH_AS_NUMBER, 0, "pid"),
+    PH_COLUMN("KIND", "kind", 7, 14, PH_AS_TEXT, 0, "kind"),
+    PH_COLUMN("TAGS", "tags", 10, 13, PH_AS_TEXT, 24, "tag"),
+    PH_COLUMN("REASON or COMMAND", "command", 20, 5, PH_AS_TEXT, PH_GRID_MAX, "command",
+              draw_reason),
+    {0},
 };
 
-static const struct column columns[] = {
-    {.key = "id", .title = "CHILD", .sort = "id", .priority = 1},
-    {.key = "state", .title = "STATE", .sort = "state", .width = 11, .priority = 1},
-    {.key = "kind", .title = "KIND", .sort = "kind", .width = 8, .priority = 4},
-    {.key = "nodes", .title = "NODE", .sort = "node", .width = 12, .priority = 5},
-    {.key = "pid", .title = "PID", .sort = "pid", .width = 9, .priority = 2, .right = true},
-    {.key = "restarts",
-     .title = "RESTARTS",
-     .sort = "restarts",
-     .width = 9,
-     .priority = 3,
-     .right = true},
-    {.key = "queue", .title = "QUEUE", .sort = "queue", .width = 8, .priority = 3, .right = true},
-    {.key = "uptime_ms",
-     .title = "UPTIME",
-     .sort = "uptime",
-     .width = 9,
-     .priority = 2,
-     .right = true},
-    {.key = "tags", .title = "TAGS", .width = 20, .priority = 6},
+/* What children used is not kept, so the past has room for when and why. */
+static const struct ph_table_column past_columns[] = {
+    PH_COLUMN("CHILD", "id", 12, 0, PH_AS_TEXT, 48, "id"),
+    PH_COLUMN("STATE", "state", 10, 0, PH_AS_STATE, 0, "state"),
+    PH_COLUMN("NODE", "node", 6, 1, PH_AS_TEXT, 24, "node"),
+    PH_COLUMN("SINCE", "since", 8, 2, PH_AS_SINCE, 0, "since"),
+    PH_COLUMN("WHY", "reason", 10, 9, PH_AS_TEXT, PH_GRID_MAX, "reason"),
+    {0},
 };
 
-static void *children_init(const struct ph_page *page)
+static const struct ph_table_column group_columns[] = {
+    PH_COLUMN("GROUP", "name", 12, 0, PH_AS_TEXT, 48, "id"),
+    PH_COLUMN("CHILDREN", "children", 9, 0, PH_AS_COUNT),
+    PH_COLUMN("UNWELL", "unwell", 7, 1, PH_AS_SHORT, 0, "unwell"),
+    PH_COLUMN("CPU", "cpu_percent", 6, 2, PH_AS_PERCENT, 0, "cpu"),
+    PH_COLUMN("MEM", "memory_bytes", 6, 3, PH_AS_BYTES, 0, "memory"),
+    PH_COLUMN("EV/s", "rate", 7, 5, PH_AS_SHORT, 0, "rate"),
+    PH_COLUMN("REST", "restarts", 7, 4, PH_AS_SHORT, 0, "restarts"),
+    PH_COLUMN("QUEUE", "queue", 7, 9, PH_AS_SHORT, 0, "queue"),
+    {0},
+};
+
+static const char *sort_of(const struct children *children)
 {
-    (void)page;
-    return ph_alloc(sizeof(struct children));
+    return *children->sort ? children->sort : "id";
 }
 
-static void children_fini(void *state)
-{
-    ph_free(state);
-}
-
-static uint64_t tag_of(const struct children *children, uint64_t offset)
-{
-    return children->generation << OFFSET_BITS | offset;
-}
-
-/* The data of the slot, if it was fetched with the current filter and order; else NULL. */
-static const struct ph_data *fresh(const struct ph_model *model, const struct children *children,
-                                   enum ph_slot slot)
-{
-    const struct ph_data *data = model->data[slot];
-    uint64_t least = slot == PH_SLOT_COUNT ? children->filtered : children->generation;
-    return data && data->tag >> OFFSET_BITS >= least ? data : NULL;
-}
-
-static bool count_of(const struct ph_model *model, const struct children *children, uint64_t *count)
-{
-    const struct ph_data *data = fresh(model, children, PH_SLOT_COUNT);
-    if (!*children->filter) {
-        *count = ph_model_uint(model, "children");
-        return true;
-    }
-    bool known = data && data->count && !data->code;
-    *count = known ? ph_json_uint(&data->rows[0], "count", 0) : 0;
-    return known;
-}
+/* ---- Data ----------------------------------------------------------------------------------- */
 
 static uint64_t first_row(const struct ph_data *data)
 {
-    return data->tag & (((uint64_t)1 << OFFSET_BITS) - 1);
+    return data ? (uint32_t)data->tag : 0;
 }
 
-/* The object of the row; NULL: it is outside of the fetched window. */
-static const struct ph_json *row_at(const struct ph_model *model, const struct children *children,
-                                    uint64_t index)
+/* A row of the window with its latest values. NULL: it is held, but does not exist any more. */
+static const struct ph_json *renewed(const struct ph_data *held, const struct ph_json *row)
 {
-    const struct ph_data *data = fresh(model, children, PH_SLOT_CHILDREN);
-    if (!data || index < first_row(data) || index - first_row(data) >= data->count)
-        return NULL;
-    return &data->rows[index - first_row(data)];
+    return held && !held->code ? ph_data_find(held, "id", ph_json_str(row, "id")) : row;
 }
 
-static const char *id_at(const struct ph_model *model, const struct children *children,
-                         uint64_t index)
+static void put_where(const struct children *children, struct ph_text *out)
 {
-    const struct ph_json *row = row_at(model, children, index);
-    const char *id = row ? ph_json_text(row, "id") : NULL;
-    return id ? id : "";
+    ph_put_filter(out, children->filter, "unwell", (const char *const[]){"id", NULL});
 }
 
-/* Moves the cursor to the new row of its child after new data has arrived. */
-static void stick(struct children *children, const struct ph_model *model)
+static void want_topic(const struct children *children, struct ph_wants *wants)
 {
-    const struct ph_data *data = fresh(model, children, PH_SLOT_CHILDREN);
-    if (!data || !*children->id || !strcmp(id_at(model, children, children->cursor), children->id))
-        return;
-    for (size_t i = 0; i < data->count; i++) {
-        uint64_t index = first_row(data) + i;
-        if (strcmp(id_at(model, children, index), children->id))
-            continue;
-        uint64_t line = children->cursor - children->top;
-        children->cursor = index;
-        children->top = index > line ? index - line : 0;
-        return;
-    }
-}
-
-static void want_window(struct children *children, struct ph_wants *wants, uint64_t count)
-{
-    uint64_t end = children->top + children->shown;
-    bool covered = children->wanted <= children->top &&
-                   (end <= children->wanted + children->wanted_rows ||
-                    (count && end > count && children->wanted + children->wanted_rows >= count));
-    uint64_t rows = children->shown * 3 < WINDOW_MAX ? children->shown * 3 : WINDOW_MAX;
-    if (!covered || children->wanted_rows != rows) {
-        uint64_t before = (rows - children->shown) / 2;
-        children->wanted_rows = rows;
-        children->wanted = children->top > before ? children->top - before : 0;
-    }
     struct ph_text where = PH_TEXT_INIT;
-    ph_put_filter(&where, "id", children->filter);
-    ph_want(wants, PH_SLOT_CHILDREN, tag_of(children, children->wanted),
-            "children sort=%s%s limit=%llu offset=%llu%s", children->reverse ? "-" : "",
-            columns[children->sort].sort, (unsigned long long)children->wanted_rows,
-            (unsigned long long)children->wanted, ph_text_str(&where));
-    if (*children->filter)
-        ph_want(wants, PH_SLOT_COUNT, tag_of(children, 0), "count%s", ph_text_str(&where));
+    put_where(children, &where);
+    ph_want(wants, PH_SLOT_CHILDREN, PH_LIVE, "top sort=%s%s%s%s%s%s", children->reverse ? "-" : "",
+            sort_of(children), children->failures_first ? " first=failures" : "",
+            *children->group ? " by=" : "", children->group, ph_text_str(&where));
+    ph_want_whole(wants, PH_SLOT_CHILDREN, "");
+    if (children->tagging)
+        ph_want(wants, PH_SLOT_MATCHES, PH_ONCE, "top limit=%d%s", PH_TAGGED_MAX,
+                ph_text_str(&where));
     ph_text_fini(&where);
 }
 
-/* Visible rows of the list: without the filter line and the heading. */
-static uint64_t list_rows(int rows)
+static void want_window(struct children *children, struct ph_wants *wants)
 {
-    return rows > 3 ? (uint64_t)(rows - 2) : 1;
+    uint64_t shown = (uint64_t)children->list.rows, top = children->list.top;
+    if (top < children->window || top > children->window + 2 * shown ||
+        children->window_rows != 3 * shown) {
+        children->window = top > shown ? top - shown : 0;
+        children->window_rows = 3 * shown;
+    }
+    ph_want_window(wants, PH_SLOT_CHILDREN, (uint32_t)children->window, "limit=%llu offset=%llu",
+                   (unsigned long long)children->window_rows, (unsigned long long)children->window);
 }
 
-static void children_update(void *state, const struct ph_model *model, int rows, int cols,
+static bool wants_hold(const struct children *children, const struct ph_model *model)
+{
+    bool may_change =
+        strcmp(sort_of(children), "id") != 0 || children->failures_first || *children->filter;
+    bool reads = model->tags.count || model->now_ms < children->reads_until_ms;
+    return !model->at_ms && !*children->group && (children->hold || (may_change && reads));
+}
+
+static void want_held(const struct ph_data *window, struct ph_wants *wants)
+{
+    struct ph_text ids = PH_TEXT_INIT;
+    for (size_t i = 0; i < window->count; i++) {
+        ph_text_put(&ids, " ");
+        ph_put_target(&ids, NULL, &window->rows[i]);
+    }
+    wants->slot[PH_SLOT_CHILDREN].pace = PH_ONCE;
+    ph_want(wants, PH_SLOT_HELD, PH_LIVE, "top%s", ids.data);
+    ph_text_fini(&ids);
+}
+
+static void tag_matches(struct children *children, struct ph_model *model, struct ph_wants *wants)
+{
+    const struct ph_data *matches = ph_wanted(wants, model, PH_SLOT_MATCHES);
+    if (!matches)
+        return;
+    for (size_t i = 0; i < matches->count; i++)
+        ph_tags_add(&model->tags, &matches->rows[i]);
+    children->tagging = false;
+    ph_text_clear(&wants->slot[PH_SLOT_MATCHES].command);
+}
+
+/* Places the list, and returns the rows of the preview. */
+static int lay_out(struct children *children, int rows, int cols)
+{
+    bool preview = !children->no_preview && !*children->group;
+    bool beside = preview && cols >= PH_WIDE_COLS;
+    int below = preview && !beside && rows >= PREVIEW_ROWS_MIN ? rows / 3 : 0;
+    ph_list_place(&children->list, 2, 0, rows - 2 - below, beside ? cols / 2 + 18 : cols);
+    return beside ? rows : below;
+}
+
+/* A node of an earlier version gives no total: then a window that is not full is the last one. */
+static uint64_t count_of(const struct children *children, const struct ph_model *model,
+                         const struct ph_data *data)
+{
+    uint64_t all = ph_model_uint(model, "children");
+    if (!data)
+        return all > children->list.count ? all : children->list.count;
+    return ph_json_uint(&data->total, "count",
+                        data->count < children->window_rows ? first_row(data) + data->count : all);
+}
+
+static void children_update(void *state, struct ph_model *model, int rows, int cols,
                             struct ph_wants *wants)
 {
-    (void)cols;
     struct children *children = state;
-    uint64_t count;
-    children->shown = list_rows(rows);
-    stick(children, model);
-    if (count_of(model, children, &count))
-        ph_cursor_settle(count, children->shown, &children->cursor, &children->top);
-    snprintf(children->id, sizeof children->id, "%s", id_at(model, children, children->cursor));
-    snprintf(wants->selected, sizeof wants->selected, "%s", children->id);
-    want_window(children, wants, count);
+    int preview_rows = lay_out(children, rows, cols);
+    want_topic(children, wants);
+    tag_matches(children, model, wants);
+    const struct ph_data *data = ph_wanted(wants, model, PH_SLOT_CHILDREN);
+    const struct ph_json *row =
+        ph_list_follow(&children->list, data, first_row(data), count_of(children, model, data));
+    want_window(children, wants);
+    children->held = ph_data_count(data) && wants_hold(children, model);
+    if (children->held)
+        want_held(data, wants);
+    wants->row = renewed(ph_wanted(wants, model, PH_SLOT_HELD), row);
+    wants->list = &children->list;
+    ph_preview_want(wants, wants->row, preview_rows);
+    children->table.columns = *children->group ? group_columns
+                              : model->at_ms   ? past_columns
+                                               : ph_children_columns;
+    children->table.model = model;
+    children->table.sorted = sort_of(children);
+    ph_table_fit(&children->table, data, children->list.cols);
 }
 
-static unsigned ask(const struct children *children, const char *verb, const char *rest,
-                    struct ph_request *request, unsigned reaction)
-{
-    if (!*children->id) {
-        request->message = "no child under the cursor";
-        return PH_REACT_SAY;
-    }
-    ph_text_printf(&request->command, "%s ", verb);
-    ph_put_word(&request->command, children->id);
-    ph_text_put(&request->command, rest);
-    request->children = 1;
-    snprintf(request->id, sizeof request->id, "%s", children->id);
-    return reaction;
-}
+/* ---- Keys ----------------------------------------------------------------------------------- */
+
+typedef enum ph_reaction action_fn(struct children *, struct ph_model *, struct ph_request *);
 
 /* Goes back to the top, because the list will have other rows. */
-static unsigned restart_list(struct children *children)
+static enum ph_reaction restart_list(struct children *children)
 {
-    children->cursor = children->top = 0;
-    children->generation++;
-    *children->id = '\0';
-    return PH_REACT_DRAW | PH_REACT_UPDATE;
+    ph_list_reset(&children->list);
+    children->reads_until_ms = 0;
+    children->tagging = false;
+    return PH_REACT_UPDATE;
 }
 
-static unsigned sort_next(struct children *children)
+static bool is_field(const char *name)
 {
-    do {
-        children->sort = (children->sort + 1) % (unsigned)PH_COUNT_OF(columns);
-    } while (!columns[children->sort].sort);
+    return ph_top_resolver.known(name) && strlen(name) < FIELD_MAX && !strpbrk(name, " '\"$\\\n");
+}
+
+static enum ph_reaction refuse_field(struct ph_request *request)
+{
+    ph_text_printf(&request->text, "%s is no field; one of %s", request->argument,
+                   ph_top_resolver.fields);
+    return PH_REACT_REFUSE;
+}
+
+static const struct ph_table_column *column_of(const struct children *children, const char *field)
+{
+    const struct ph_table_column *column = children->table.columns;
+    while (column->title && !(column->field && strcmp(column->field, field) == 0))
+        column++;
+    return column;
+}
+
+static const char *next_field(const struct children *children)
+{
+    const struct ph_table_column *column = column_of(children, sort_of(children));
+    while (column->title && !(++column)->field)
+        continue;
+    return column->title ? column->field : "id";
+}
+
+/* Numbers begin with the largest. The same field again, as by a second click, turns the order. */
+static enum ph_reaction sort(struct children *children, struct ph_model *model,
+                             struct ph_request *request)
+{
+    (void)model;
+    bool minus = *request->argument == '-';
+    const char *field = *request->argument ? request->argument + minus : next_field(children);
+    if (!is_field(field))
+        return refuse_field(request);
+    bool same = strcmp(field, sort_of(children)) == 0;
+    children->reverse =
+        minus || (same ? !children->reverse : column_of(children, field)->format >= PH_AS_SINCE);
+    snprintf(children->sort, sizeof children->sort, "%s", field);
     return restart_list(children);
 }
 
-static unsigned children_key(void *state, const struct ph_model *model, enum ph_action action,
+static enum ph_reaction group(struct children *children, struct ph_model *model,
+                              struct ph_request *request)
+{
+    static const char *const cycle[] = {"", "node", "tag", "prefix"};
+    const char *field = strcmp(request->argument, "none") == 0 ? "" : request->argument;
+    (void)model;
+    for (size_t i = 0; !*request->argument && i + 1 < PH_COUNT_OF(cycle); i++)
+        if (strcmp(cycle[i], children->group) == 0)
+            field = cycle[i + 1];
+    if (*field && !is_field(field))
+        return refuse_field(request);
+    snprintf(children->group, sizeof children->group, "%s", field);
+    return restart_list(children);
+}
+
+static enum ph_reaction set_filter(struct children *children, struct ph_request *request,
+                                   const char *text)
+{
+    if (strlen(text) >= sizeof children->filter)
+        return ph_page_refuse(request, "the filter is too long");
+    snprintf(children->filter, sizeof children->filter, "%s", text);
+    return restart_list(children);
+}
+
+static enum ph_reaction filter(struct children *children, struct ph_model *model,
+                               struct ph_request *request)
+{
+    (void)model;
+    return set_filter(children, request, request->argument);
+}
+
+/* Lists the children of the group at the cursor. */
+static enum ph_reaction open_group(struct children *children, struct ph_model *model,
+                                   struct ph_request *request)
+{
+    struct ph_text where = PH_TEXT_INIT;
+    (void)model;
+    if (!*children->group || !request->row)
+        return PH_REACT_NONE;
+    put_where(children, &where);
+    ph_text_printf(&request->text, "%s = ", children->group);
+    ph_put_word(&request->text, ph_json_str(request->row, "name"));
+    if (where.length)
+        ph_text_printf(&request->text, " and ( %s )", where.data + strlen(" where "));
+    ph_text_fini(&where);
+    *children->group = '\0';
+    return set_filter(children, request, request->text.data);
+}
+
+/* Shows the child of an alert: the newest failures come first, so it is in the first window. */
+static enum ph_reaction seek(struct children *children, struct ph_model *model,
                              struct ph_request *request)
 {
+    (void)model;
+    *children = (struct children){.sort = "since", .reverse = true, .failures_first = true};
+    children->list.chosen = true;
+    children->list.mark = ph_hash_text(0, request->argument);
+    return PH_REACT_UPDATE;
+}
+
+static enum ph_reaction toggle(struct children *children, struct ph_model *model,
+                               struct ph_request *request)
+{
+    enum ph_action action = request->action;
+    int *skipped = &children->table.skipped;
+    (void)model;
+    children->reverse ^= action == PH_ACTION_REVERSE;
+    children->failures_first ^= action == PH_ACTION_FAILURES;
+    children->hold ^= action == PH_ACTION_HOLD_ORDER;
+    children->no_preview ^= action == PH_ACTION_PREVIEW;
+    if (action == PH_ACTION_LEFT || action == PH_ACTION_RIGHT)
+        *skipped = action == PH_ACTION_RIGHT ? SKIPPED_MAX : 0;
+    return action == PH_ACTION_REVERSE || action == PH_ACTION_FAILURES ? restart_list(children)
+                                                                       : PH_REACT_UPDATE;
+}
+
+static enum ph_reaction tag(struct children *children, struct ph_model *model,
+                            struct ph_request *request)
+{
+    static const char too_many[] = "at most 1,000 can be tagged; for more, type :stop where EXPR";
+    if (!ph_json_text(request->row, "id"))
+        return ph_page_refuse(request, "no child under the cursor");
+    if (request->action == PH_ACTION_TAG_ALL) {
+        children->tagging = children->list.count + model->tags.count <= PH_TAGGED_MAX;
+        return children->tagging ? PH_REACT_UPDATE : ph_page_refuse(request, too_many);
+    }
+    if (ph_tags_find(&model->tags, request->row))
+        ph_tags_remove(&model->tags, request->row);
+    else if (!ph_tags_add(&model->tags, request->row))
+        return ph_page_refuse(request, too_many);
+    ph_list_key(&children->list, PH_ACTION_DOWN);
+    return PH_REACT_UPDATE;
+}
+
+static enum ph_reaction command(struct children *children, struct ph_model *model,
+                                struct ph_request *request)
+{
+    /* The operator completes those that have a rest. */
+    static const struct {
+        const char *verb, *rest;
+    } commands[PH_ACTIONS] = {
+        [PH_ACTION_STOP] = {"stop", ""},           [PH_ACTION_RESTART] = {"restart", ""},
+        [PH_ACTION_UNPIN] = {"unpin", ""},         [PH_ACTION_SIGNAL] = {"signal", " TERM"},
+        [PH_ACTION_MIGRATE] = {"migrate", " to "}, [PH_ACTION_SEND] = {"send", " "},
+    };
+    const char *rest = commands[request->action].rest;
+    if (children->tagging)
+        return ph_page_refuse(request, "the tags are still being set");
+    ph_text_printf(&request->text, "%s ", commands[request->action].verb);
+    /* ID stands for the tagged, because a thousand ids do not fit into the prompt. */
+    if (*rest && model->tags.count && request->action != PH_ACTION_SEND)
+        ph_text_put(&request->text, "ID");
+    else if (!ph_put_target(&request->text, *rest ? NULL : &model->tags, request->row))
+        return ph_page_refuse(request, "no child under the cursor");
+    ph_text_put(&request->text, rest);
+    ph_list_key(&children->list, PH_ACTION_SELECT);
+    return *rest ? PH_REACT_EDIT : PH_REACT_RUN;
+}
+
+static enum ph_reaction edit(struct children *children, struct ph_model *model,
+                             struct ph_request *request)
+{
+    const char *spec = ph_json_text(ph_data_row(model->data[PH_SLOT_PREVIEW], 0), "spec");
+    if (!spec)
+        return ph_page_refuse(request, "no spec is known for this row");
+    ph_page_run(request, "start", "id");
+    ph_text_printf(&request->text, " if_exists=replace %s", spec);
+    ph_list_key(&children->list, PH_ACTION_SELECT);
+    return PH_REACT_EDIT;
+}
+
+static enum ph_reaction children_key(void *state, struct ph_model *model,
+                                     struct ph_request *request)
+{
+    static action_fn *const actions[PH_ACTIONS] = {
+        [PH_ACTION_SORT] = sort,       [PH_ACTION_GROUP] = group,
+        [PH_ACTION_FILTER] = filter,   [PH_ACTION_OPEN] = open_group,
+        [PH_ACTION_SEEK] = seek,       [PH_ACTION_REVERSE] = toggle,
+        [PH_ACTION_FAILURES] = toggle, [PH_ACTION_HOLD_ORDER] = toggle,
+        [PH_ACTION_PREVIEW] = toggle,  [PH_ACTION_LEFT] = toggle,
+        [PH_ACTION_RIGHT] = toggle,    [PH_ACTION_TAG] = tag,
+        [PH_ACTION_TAG_ALL] = tag,     [PH_ACTION_STOP] = command,
+        [PH_ACTION_RESTART] = command, [PH_ACTION_UNPIN] = command,
+        [PH_ACTION_SIGNAL] = command,  [PH_ACTION_MIGRATE] = command,
+        [PH_ACTION_SEND] = command,    [PH_ACTION_EDIT] = edit,
+    };
     struct children *children = state;
-    uint64_t count;
-    (void)count_of(model, children, &count);
-    if (ph_cursor_key(action, count, children->shown, &children->cursor)) {
-        *children->id = '\0';
-        return PH_REACT_DRAW | PH_REACT_UPDATE;
+    if (ph_list_key(&children->list, request->action)) {
+        children->reads_until_ms = model->now_ms + HOLD_MS;
+        return PH_REACT_UPDATE;
     }
-    if (action == PH_ACTION_SORT)
-        return sort_next(children);
-    if (action == PH_ACTION_REVERSE) {
-        children->reverse = !children->reverse;
-        return restart_list(children);
-    }
-    if (action == PH_ACTION_OPEN)
-        return ask(children, "child", "", request, PH_REACT_DETAIL);
-    if (action == PH_ACTION_LOGS) {
-        request->page = 5;
-        return ask(children, "logs", "", request, PH_REACT_GO);
-    }
-    if (action == PH_ACTION_STOP)
-        return ask(children, "stop", "", request, PH_REACT_RUN);
-    if (action == PH_ACTION_RESTART)
-        return ask(children, "restart", "", request, PH_REACT_RUN);
-    if (action == PH_ACTION_SIGNAL)
-        return ask(children, "signal", " TERM", request, PH_REACT_EDIT | PH_REACT_RUN);
-    if (action == PH_ACTION_MIGRATE)
-        return ask(children, "migrate", " to ", request, PH_REACT_EDIT | PH_REACT_RUN);
-    if (action == PH_ACTION_UNPIN)
-        return ask(children, "unpin", "", request, PH_REACT_RUN);
-    return PH_REACT_NONE;
+    return actions[request->action] ? actions[request->action](children, model, request)
+                                    : PH_REACT_NONE;
 }
 
-static void children_filter(void *state, const char *text)
+static const char *children_heading_at(const void *state, int row, int col)
 {
-    struct children *children = state;
-    snprintf(children->filter, sizeof children->filter, "%s", text);
-    restart_list(children);
-    children->filtered = children->generation;
+    const struct children *children = state;
+    const struct ph_table_column *column =
+        row == 1 ? ph_table_column_at(&children->table, col) : NULL;
+    return column ? column->field : NULL;
 }
 
-/* ---- Drawing ---- */
-
-/* Priority of a column. With several nodes, the node of a child is more important than its
- * queue. */
-static int priority_of(const struct column *column, bool several)
-{
-    if (several && strcmp(column->key, "nodes") == 0)
-        return 2;
-    if (several && (strcmp(column->key, "queue") == 0 || strcmp(column->key, "kind") == 0))
-        return column->priority + 1;
-    return column->priority;
-}
-
-/* Chooses as many columns as fit into `cols`, by priority. */
-static int fit_columns(int cols, bool several, int *id_width)
-{
-    for (int priority = 6; priority > 1; priority--) {
-        int used = 2;
-        for (size_t i = 0; i < PH_COUNT_OF(columns); i++)
-            used += priority_of(&columns[i], several) <= priority ? columns[i].width + 1 : 0;
-        *id_width = cols - used;
-        if (*id_width >= 20)
-            return priority;
-    }
-    *id_width = cols - 2 - columns[1].width - 1;
-    return 1;
-}
-
-static const char *cell_text(const struct column *column, const struct ph_json *row, char *out)
-{
-    const char *text = ph_json_text(row, column->key);
-    if (!text || !*text)
-        return "-";
-    if (!strcmp(column->key, "uptime_ms"))
-        return ph_human_duration(ph_json_uint(row, column->key, 0), out);
-    if (!strcmp(column->key, "queue") || !strcmp(column->key, "restarts"))
-        return ph_human_count(ph_json_uint(row, column->key, 0), out);
-    return text;
-}
-
-static void draw_cell(struct ph_grid *grid, int row, int col, int width,
-                      const struct column *column, const struct ph_json *object)
-{
-    char human[PH_HUMAN_MAX];
-    const char *text = cell_text(column, object, human);
-    if (!strcmp(column->key, "state")) {
-        const struct ph_state_look *look = ph_theme_state(text);
-        ph_grid_rune(grid, row, col, (uint16_t)look->style, look->glyph, look->ascii);
-        ph_grid_put(grid, row, col + 2, width - 2, (uint16_t)look->style, text);
-    } else if (column->right) {
-        ph_grid_put_right(grid, row, col, width, PH_STYLE_TEXT, text);
-    } else {
-        ph_grid_put(grid, row, col, width, PH_STYLE_TEXT, text);
-    }
-}
-
-/* Draws one child, or the heading if `object` is NULL. */
-static void draw_row(struct ph_grid *grid, int row, const struct children *children,
-                     const struct ph_model *model, const struct ph_json *object)
-{
-    bool several = ph_model_uint(model, "nodes") > 1;
-    int id_width, col = 2, priority = fit_columns(grid->cols, several, &id_width);
-    for (unsigned i = 0; i < PH_COUNT_OF(columns); i++) {
-        const struct column *column = &columns[i];
-        int width = column->width ? column->width : id_width;
-        if (priority_of(column, several) > priority)
-            continue;
-        uint16_t style = i == children->sort ? PH_STYLE_HEAD | PH_TAGGED : PH_STYLE_HEAD;
-        if (object)
-            draw_cell(grid, row, col, width, column, object);
-        else if (column->right)
-            ph_grid_put_right(grid, row, col, width, style, column->title);
-        else
-            ph_grid_put(grid, row, col, width, style, column->title);
-        col += width + 1;
-    }
-}
+/* ---- Drawing -------------------------------------------------------------------------------- */
 
 static void draw_summary(struct ph_grid *grid, const struct children *children,
                          const struct ph_model *model)
 {
-    char shown[PH_HUMAN_MAX], all[PH_HUMAN_MAX], text[128];
-    uint64_t count;
-    bool known = count_of(model, children, &count);
-    snprintf(text, sizeof text, " %s of %s  sort %s %s", known ? ph_human_count(count, shown) : "?",
-             ph_human_count(ph_model_uint(model, "children"), all), columns[children->sort].sort,
-             children->reverse ? "desc" : "asc");
-    int width = ph_grid_width(grid, text);
-    ph_grid_printf(grid, 0, 1, grid->cols - width - 3, PH_STYLE_HEAD, "/ %s",
-                   *children->filter ? children->filter : "all children");
-    ph_grid_put_right(grid, 0, grid->cols - width - 1, width, PH_STYLE_TEXT, text);
+    const struct ph_data *data = model->data[PH_SLOT_CHILDREN];
+    struct ph_text left = PH_TEXT_INIT, right = PH_TEXT_INIT;
+    ph_text_printf(&left, "/ %s", *children->filter ? children->filter : "all children");
+    if (model->tags.count)
+        ph_text_printf(&right, "%zu tagged  ", model->tags.count);
+    ph_text_put(&right, children->held ? "ORDER HELD  " : "");
+    ph_text_put(&right, data && !data->code ? ph_human_count(children->list.count, PH_HUMAN) : "?");
+    if (*children->group)
+        ph_text_printf(&right, " by %s", children->group);
+    else
+        ph_text_printf(&right, " of %s",
+                       ph_human_count(ph_model_uint(model, "children"), PH_HUMAN));
+    ph_text_printf(&right, "  sort %s%s %s", children->failures_first ? "failures, " : "",
+                   sort_of(children), children->reverse ? "desc" : "asc");
+    ph_page_summary(grid, left.data, right.data);
+    ph_text_fini(&left);
+    ph_text_fini(&right);
 }
 
-static const struct ph_data *failure(const struct ph_model *model, const struct children *children)
+static void draw_child(struct ph_grid *grid, int y, const struct children *children,
+                       const struct ph_model *model, const struct ph_json *listed)
 {
-    static const enum ph_slot slots[] = {PH_SLOT_CHILDREN, PH_SLOT_COUNT};
-    for (size_t i = 0; i < PH_COUNT_OF(slots); i++) {
-        const struct ph_data *data = fresh(model, children, slots[i]);
-        if (data && data->code)
-            return data;
-    }
-    return NULL;
+    const struct ph_json *row = renewed(model->data[PH_SLOT_HELD], listed);
+    enum ph_tagged tagged = ph_tags_find(&model->tags, row ? row : listed);
+    if (row)
+        ph_table_draw_row(&children->table, grid, y, row);
+    else
+        ph_grid_printf(grid, y, 2, grid->cols - 2, PH_STYLE_DIM, "%s%s", ph_json_str(listed, "id"),
+                       listed ? "  is gone" : "...");
+    if (!tagged)
+        return;
+    ph_grid_put(grid, y, 1, 1, PH_STYLE_WARN, tagged == PH_TAGGED_SAME ? "*" : "~");
+    ph_grid_mark(grid, y, 2, children->table.widths[0], PH_TAGGED);
 }
 
 static void children_draw(const void *state, const struct ph_model *model, struct ph_grid *grid)
 {
     const struct children *children = state;
-    draw_summary(grid, children, model);
-    draw_row(grid, 1, children, model, NULL);
-    const struct ph_data *failed = failure(model, children);
-    if (failed) {
-        ph_grid_put(grid, 2, 2, grid->cols - 2, PH_STYLE_BAD, ph_text_str(&failed->error));
+    const struct ph_list *list = &children->list;
+    const struct ph_data *data = model->data[PH_SLOT_CHILDREN];
+    struct ph_grid below = *grid, beside = ph_page_beside(&below, list->cols);
+    struct ph_grid table = ph_grid_cut(&below, list->row + list->rows);
+    draw_summary(&table, children, model);
+    ph_table_draw_row(&children->table, &table, 1, NULL);
+    ph_table_draw_empty(&table, 2, data,
+                        *children->filter ? "no child matches"
+                        : model->at_ms    ? "no children then"
+                                          : "no children yet  (:start ID SPEC)");
+    if (!ph_data_count(data))
         return;
-    }
-    uint64_t count;
-    if (count_of(model, children, &count) && !count)
-        ph_grid_put(grid, 2, 2, grid->cols - 2, PH_STYLE_DIM,
-                    *children->filter ? "no child matches" : "no children yet  (:start ID SPEC)");
-    for (uint64_t i = 0; i < children->shown; i++) {
-        int row = 2 + (int)i;
-        const struct ph_json *object = row_at(model, children, children->top + i);
-        if (object)
-            draw_row(grid, row, children, model, object);
-        else if (children->top + i < count)
-            ph_grid_put(grid, row, 2, grid->cols - 2, PH_STYLE_DIM, "...");
-        if (children->top + i == children->cursor && children->cursor < count) {
-            ph_grid_rune(grid, row, 0, PH_STYLE_TEXT, '>', '>');
-            ph_grid_mark(grid, row, 0, grid->cols, PH_CURSOR);
-        }
-    }
+    for (uint64_t i = list->top; i < list->count && i - list->top < (uint64_t)list->rows; i++)
+        draw_child(&table, 2 + (int)(i - list->top), children, model,
+                   ph_data_row(data, i - first_row(data)));
+    ph_list_draw_cursor(list, grid);
+    ph_preview_draw(
+        beside.cols ? &beside : &below, model,
+        renewed(model->data[PH_SLOT_HELD], ph_data_row(data, list->cursor - first_row(data))));
 }
 
 const struct ph_page ph_page_children = {
     .name = "children",
     .title = "Children",
-    .init = children_init,
-    .fini = children_fini,
+    .state_bytes = sizeof(struct children),
     .update = children_update,
     .key = children_key,
     .draw = children_draw,
-    .filter = children_filter,
+    .heading_at = children_heading_at,
 };

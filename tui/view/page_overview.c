@@ -1,79 +1,164 @@
-/* The overview page: the node, its children by state, the gate, throughput, locks and the latest
- * events. */
-#include <stdio.h>
+/* The overview page: children by state, the gate, nodes, throughput and alerts. A wide screen is a
+ * dashboard, which also has the busiest children, moves, events and logs. */
 #include <string.h>
 
-#include "engine/base/alloc.h"
-#include "engine/base/base.h"
-#include "tui/terminal/theme.h"
-#include "tui/view/page.h"
+#include "tui/view/alerts.h"
+#include "tui/view/graph.h"
 
-static void *overview_init(const struct ph_page *page)
-{
-    (void)page;
-    return ph_alloc(1);
-}
+enum { LOCK_ROWS_MAX = 4, GRAPH_ROWS_MAX = 16, DASHBOARD_ROWS_MIN = 28, EVENT_ROWS_MIN = 5 };
 
-static void overview_fini(void *state)
-{
-    ph_free(state);
-}
-
-static void overview_update(void *state, const struct ph_model *model, int rows, int cols,
-                            struct ph_wants *wants)
-{
-    (void)state;
-    (void)rows;
-    (void)cols;
-    ph_want_events(wants, model, "");
-    ph_want(wants, PH_SLOT_LOCKS, 0, "locks");
-    ph_want(wants, PH_SLOT_NODES, 0, "nodes");
-}
-
-static unsigned overview_key(void *state, const struct ph_model *model, enum ph_action action,
-                             struct ph_request *request)
-{
-    (void)state;
-    (void)model;
-    (void)action;
-    (void)request;
-    return PH_REACT_NONE;
-}
-
-struct line {
-    struct ph_grid *grid;
-    int row, col;
+struct overview {
+    struct ph_list list; /* of the alerts */
+    struct ph_alerts alerts;
+    unsigned zoom;
+    /* The rows of each part; 0: it is left out. */
+    int head_rows, node_rows, graph_rows, event_rows;
+    int left_cols; /* of a dashboard; 0: it is none */
 };
 
-/* Draws a label with a number: "Children 1,204". */
-static void put_number(struct line *line, const char *label, uint64_t value)
+static int least(int a, int b)
 {
-    char number[PH_HUMAN_MAX];
-    line->col += ph_grid_printf(line->grid, line->row, line->col, line->grid->cols - line->col - 1,
-                                PH_STYLE_TEXT, "%s %s  ", label, ph_human_count(value, number));
+    return a < b ? a : b;
 }
 
-static void draw_node(struct ph_grid *grid, const struct ph_model *model)
+/* ---- Layout and data ------------------------------------------------------------------------ */
+
+static int gate_rows(const struct ph_model *model, int rows)
 {
-    struct line line = {grid, 0, 1};
-    char uptime[PH_HUMAN_MAX];
-    put_number(&line, "Children", ph_model_uint(model, "children"));
-    put_number(&line, "Nodes", ph_model_uint(model, "nodes"));
-    if (ph_model_uint(model, "migrating"))
-        put_number(&line, "Migrating", ph_model_uint(model, "migrating"));
+    int locks = (int)ph_data_count(model->data[PH_SLOT_LOCKS]);
+    if (!ph_model_uint(model, "level"))
+        return 0;
+    return rows < 12 ? 1 : 2 + (locks > 1 ? least(locks, LOCK_ROWS_MAX) : 0);
+}
+
+/* Alerts always get rows. Then come the nodes, the graph and the events, as far as there is room.
+ */
+static void lay_out_column(struct overview *overview, const struct ph_model *model, int rest,
+                           int cols)
+{
+    int nodes = (int)ph_nodes_rows(model), alerts = least(rest, rest / 5 + 2);
+    rest -= alerts;
+    overview->node_rows = nodes > 2 && rest >= 8 ? least(nodes, rest / 2 - 1) : 0;
+    rest -= overview->node_rows;
+    overview->graph_rows = rest >= PH_GRAPH_ROWS_MIN ? least(rest, GRAPH_ROWS_MAX - 3) : 0;
+    rest -= overview->graph_rows;
+    overview->event_rows = rest >= EVENT_ROWS_MIN ? rest : 0;
+    ph_list_place(&overview->list,
+                  overview->head_rows + overview->node_rows + overview->graph_rows + 1, 0,
+                  alerts - 1 + rest - overview->event_rows, cols);
+}
+
+static void lay_out_dashboard(struct overview *overview, int rest, int cols)
+{
+    overview->node_rows = rest / 6 + 1;
+    overview->graph_rows = least(rest * 3 / 10, GRAPH_ROWS_MAX);
+    overview->event_rows = (rest - overview->node_rows - overview->graph_rows) / 2;
+    ph_list_place(&overview->list, overview->head_rows + 1, overview->left_cols + 1,
+                  overview->node_rows - 1, cols - overview->left_cols - 1);
+}
+
+static void want_dashboard(const struct overview *overview, struct ph_wants *wants)
+{
+    ph_want(wants, PH_SLOT_BUSIEST, PH_POLLED, "top sort=-%s first=failures",
+            wants->at_ms ? "since" : "cpu");
+    ph_want_window(wants, PH_SLOT_BUSIEST, 0, "limit=%d", overview->event_rows);
+    ph_want(wants, PH_SLOT_MOVES, PH_ON_CHANGE, "moves");
+    ph_want_window(wants, PH_SLOT_MOVES, 0, "n=%d", overview->event_rows);
+    ph_want(wants, PH_SLOT_LOG, PH_POLLED, "tail all");
+    ph_want_window(wants, PH_SLOT_LOG, 0, "n=%d", overview->event_rows);
+    if (!wants->at_ms)
+        ph_want(wants, PH_SLOT_LOAD, PH_POLLED, "top by=node");
+}
+
+static void follow_alert(struct ph_list *list, const struct ph_alerts *alerts)
+{
+    for (size_t i = 0; i < alerts->count; i++)
+        if (alerts->list[i].mark == list->mark)
+            list->cursor = i;
+    ph_list_settle(list, alerts->count);
+    list->mark = list->chosen && alerts->count ? alerts->list[list->cursor].mark : 0;
+}
+
+static void overview_update(void *state, struct ph_model *model, int rows, int cols,
+                            struct ph_wants *wants)
+{
+    struct overview *overview = state;
+    ph_alerts_update(&overview->alerts, model, wants);
+    overview->head_rows = 2 + gate_rows(model, rows);
+    overview->left_cols =
+        cols >= PH_DASHBOARD_COLS && rows >= DASHBOARD_ROWS_MIN ? cols / 2 - 1 : 0;
+    if (overview->left_cols) {
+        lay_out_dashboard(overview, rows - overview->head_rows, cols);
+        want_dashboard(overview, wants);
+    } else {
+        lay_out_column(overview, model, rows - overview->head_rows, cols);
+    }
+    follow_alert(&overview->list, &overview->alerts);
+    ph_graph_want(wants, overview->zoom, cols);
+    if (ph_model_uint(model, "locks") > 1)
+        ph_want(wants, PH_SLOT_LOCKS, PH_LIVE, "locks");
+    if (overview->event_rows) {
+        ph_want(wants, PH_SLOT_EVENTS, PH_FOLLOWED, "timeline");
+        ph_want_window(wants, PH_SLOT_EVENTS, 0, "n=%d", overview->event_rows);
+    }
+    ph_want_whole(wants, PH_SLOT_TROUBLE, "");
+    wants->list = &overview->list;
+}
+
+/* ---- Keys ----------------------------------------------------------------------------------- */
+
+static enum ph_reaction open_alert(const struct overview *overview, struct ph_request *request)
+{
+    if (!overview->alerts.count)
+        return PH_REACT_UPDATE;
+    const struct ph_alert *alert = &overview->alerts.list[overview->list.cursor];
+    request->page = alert->page;
+    request->then = alert->action;
+    ph_text_put(&request->text, alert->argument);
+    return PH_REACT_GO;
+}
+
+static enum ph_reaction zoom(struct overview *overview, struct ph_request *request)
+{
+    if (strcmp(request->argument, "out") == 0)
+        overview->zoom += overview->zoom + 1 < PH_GRAPH_ZOOMS;
+    else if (strcmp(request->argument, "in") == 0)
+        overview->zoom -= overview->zoom > 0;
     else
-        put_number(&line, "Restarts", ph_model_uint(model, "restarts"));
-    put_number(&line, "Events", ph_model_uint(model, "events"));
-    ph_grid_printf(grid, 0, line.col, grid->cols - line.col, PH_STYLE_TEXT, "Up %s  ",
-                   ph_human_duration(ph_model_uint(model, "uptime_ms"), uptime));
-    bool settled = ph_model_flag(model, "settled");
-    if (ph_model_flag(model, "partitioned"))
-        ph_grid_put_right(grid, 0, grid->cols - 12, 12, PH_STYLE_LOST, "PARTITIONED");
-    else if (ph_model_flag(model, "paused"))
-        ph_grid_put_right(grid, 0, grid->cols - 13, 13, PH_STYLE_BUSY, " moves paused");
-    else if (model->data[PH_SLOT_STATUS])
-        ph_grid_put_right(grid, 0, grid->cols - 10, 10, settled ? PH_STYLE_GOOD : PH_STYLE_BUSY,
-                          settled ? " settled" : " changing");
+        return ph_page_refuse(request, "write: zoom in|out");
+    return PH_REACT_UPDATE;
+}
+
+static enum ph_reaction overview_key(void *state, struct ph_model *model,
+                                     struct ph_request *request)
+{
+    struct overview *overview = state;
+    (void)model;
+    if (request->action == PH_ACTION_OPEN)
+        return open_alert(overview, request);
+    if (request->action == PH_ACTION_ZOOM)
+        return zoom(overview, request);
+    return ph_list_key(&overview->list, request->action) ? PH_REACT_UPDATE : PH_REACT_NONE;
+}
+
+/* ---- Drawing -------------------------------------------------------------------------------- */
+
+static void draw_counts(struct ph_grid *grid, const struct ph_model *model)
+{
+    struct ph_text text = PH_TEXT_INIT;
+    ph_text_printf(&text, "Children %s  Nodes %s",
+                   ph_human_count(ph_model_uint(model, "children"), PH_HUMAN),
+                   ph_model_text(model, "nodes"));
+    if (ph_model_uint(model, "quorum_needed"))
+        ph_text_printf(&text, " (quorum %s)", ph_model_text(model, "quorum_needed"));
+    if (!ph_model_uint(model, "level"))
+        ph_text_put(&text, "  Gate open");
+    ph_page_summary(grid, text.data,
+                    ph_model_flag(model, "partitioned") ? "PARTITIONED"
+                    : model->at_ms                      ? ""
+                    : ph_model_flag(model, "settled")   ? "settled"
+                                                        : "changing");
+    ph_text_fini(&text);
 }
 
 static void draw_states(struct ph_grid *grid, int row, const struct ph_model *model)
@@ -85,200 +170,104 @@ static void draw_states(struct ph_grid *grid, int row, const struct ph_model *mo
         bool always = !strcmp(look->state, "running") || !strcmp(look->state, "failed");
         if (!count && !always)
             continue;
-        char number[PH_HUMAN_MAX];
         uint16_t style = count ? (uint16_t)look->style : PH_STYLE_TEXT;
         ph_grid_rune(grid, row, col, style, look->glyph, look->ascii);
         col += 2 + ph_grid_printf(grid, row, col + 2, grid->cols - col - 2, style, "%s %s  ",
-                                  look->state, ph_human_count(count, number));
+                                  look->state, ph_human_count(count, PH_HUMAN));
     }
 }
 
 static void draw_gate(struct ph_grid *grid, int row, const struct ph_model *model)
 {
-    char number[PH_HUMAN_MAX], whole[PH_HUMAN_MAX];
-    uint64_t level = ph_model_uint(model, "level");
-    if (!level) {
-        ph_grid_put(grid, row, 1, grid->cols - 1, PH_STYLE_TEXT, "Gate open");
-        return;
-    }
-    const char *reason = ph_model_text(model, "reason");
-    int col = 1;
-    col += ph_grid_printf(grid, row, col, grid->cols - col, PH_STYLE_WARN,
-                          "Gate at level %llu  held by %s%s%s%s  ", (unsigned long long)level,
-                          ph_model_text(model, "holder"), *reason ? " (" : "", reason,
-                          *reason ? ")" : "");
-    ph_grid_printf(grid, row, col, grid->cols - col, PH_STYLE_TEXT, "%s events wait",
-                   ph_human_count(ph_model_uint(model, "held"), number));
+    const char *holder = ph_model_text(model, "holder"), *reason = ph_model_text(model, "reason");
     uint64_t left = ph_model_lock_left(model);
+    int width = grid->cols / 3;
+    int col = 1 + ph_grid_printf(grid, row, 1, grid->cols - 1, PH_STYLE_WARN,
+                                 "Gate at level %s  %s%s%s%s%s  ", ph_model_text(model, "level"),
+                                 *holder ? "held by " : "", holder, *reason ? " (" : "", reason,
+                                 *reason ? ")" : "");
+    if (model->at_ms)
+        return;
+    ph_grid_printf(grid, row, col, grid->cols - col, PH_STYLE_TEXT, "%s events wait",
+                   ph_human_count(ph_model_uint(model, "held"), PH_HUMAN));
     if (left == UINT64_MAX) {
         ph_grid_put(grid, row + 1, 1, grid->cols - 1, PH_STYLE_WARN, "until it is released");
         return;
     }
-    int width = grid->cols / 3;
     ph_grid_bar(grid, row + 1, 1, width, PH_STYLE_WARN,
                 (struct ph_share){left, model->lock_whole_ms});
     ph_grid_printf(grid, row + 1, width + 2, grid->cols - width - 2, PH_STYLE_TEXT,
-                   "opens in %s of %s", ph_human_duration(left, number),
-                   ph_human_duration(model->lock_whole_ms, whole));
+                   "opens in %s of %s", ph_human_duration(left, PH_HUMAN),
+                   ph_human_duration(model->lock_whole_ms, PH_HUMAN));
 }
 
-/* Rounds up for the axis of the graph, to 1, 2 or 5 times a power of ten. */
-static uint64_t round_up(uint64_t value)
+static void draw_locks(struct ph_grid *grid, int row, const struct ph_data *locks)
 {
-    static const uint64_t steps[] = {1, 2, 5};
-    for (uint64_t power = 1;; power *= 10) {
-        for (size_t i = 0; i < PH_COUNT_OF(steps); i++) {
-            if (power * steps[i] >= value)
-                return power * steps[i];
-        }
+    for (size_t i = 0; i < ph_data_count(locks); i++) {
+        const struct ph_json *lock = &locks->rows[i];
+        uint64_t left = ph_json_uint(lock, "left_ms", UINT64_MAX);
+        ph_grid_printf(grid, row++, 3, grid->cols - 3, PH_STYLE_TEXT, "%-16s level %-4s %s  %s",
+                       ph_json_str(lock, "name"), ph_json_str(lock, "priority"),
+                       left == UINT64_MAX ? "until released" : ph_human_duration(left, PH_HUMAN),
+                       ph_json_str(lock, "reason"));
     }
 }
 
-static uint64_t highest_rate(const struct ph_model *model, int columns)
+static void draw_column(const struct overview *overview, const struct ph_model *model,
+                        struct ph_grid *rest)
 {
-    uint64_t high = 0;
-    for (int i = 0; i < columns; i++) {
-        uint64_t rate = ph_model_rate(model, (unsigned)i);
-        high = rate > high ? rate : high;
-    }
-    return high;
+    struct ph_grid pane = ph_grid_cut(rest, overview->node_rows);
+    ph_nodes_draw(&pane, model, 0, true);
+    pane = ph_grid_cut(rest, overview->graph_rows);
+    ph_graph_draw(&pane, model, overview->zoom);
+    pane = ph_page_pane(rest, overview->list.rows + 1, "ALERTS");
+    ph_alerts_draw(&overview->alerts, model, &pane, overview->list.top);
+    pane = ph_page_pane(rest, overview->event_rows, "EVENTS");
+    ph_events_draw(&pane, model, 0);
 }
 
-static void draw_axis(struct ph_grid *grid, int columns)
+static void draw_dashboard(const struct overview *overview, const struct ph_model *model,
+                           struct ph_grid *rest)
 {
-    int row = grid->rows - 1;
-    char text[16];
-    snprintf(text, sizeof text, "-%d s", columns);
-    ph_grid_put(grid, row, 7, 10, PH_STYLE_DIM, text);
-    if (columns > 30) {
-        snprintf(text, sizeof text, "-%d s", columns / 2);
-        ph_grid_put(grid, row, 7 + columns / 2, 10, PH_STYLE_DIM, text);
-    }
-    ph_grid_put_right(grid, row, grid->cols - 6, 5, PH_STYLE_DIM, "now");
+    struct ph_grid left = ph_grid_cut(rest, overview->node_rows),
+                   right = ph_page_beside(&left, overview->left_cols);
+    struct ph_grid pane = ph_page_pane(&left, left.rows, "NODES");
+    ph_nodes_draw(&pane, model, 0, true);
+    pane = ph_page_pane(&right, right.rows, "ALERTS");
+    ph_alerts_draw(&overview->alerts, model, &pane, overview->list.top);
+    pane = ph_grid_cut(rest, overview->graph_rows);
+    ph_graph_draw(&pane, model, overview->zoom);
+    right = ph_page_beside(rest, overview->left_cols);
+    pane = ph_page_pane(rest, overview->event_rows, "CHILDREN");
+    ph_table_draw(&pane, ph_children_columns, model, PH_SLOT_BUSIEST, 0, "no children");
+    pane = ph_page_pane(rest, rest->rows, "MOVES");
+    ph_moves_draw(&pane, model, 0);
+    pane = ph_page_pane(&right, overview->event_rows, "LOGS");
+    ph_logs_draw_latest(&pane, model, true);
+    pane = ph_page_pane(&right, right.rows, "EVENTS");
+    ph_events_draw(&pane, model, 0);
 }
 
-/* Draws the throughput: one column for each second, with the latest on the right. */
-static void draw_graph(struct ph_grid *grid, const struct ph_model *model)
-{
-    int columns = grid->cols - 8;
-    columns = columns > PH_RATES ? PH_RATES : columns < 0 ? 0 : columns;
-    uint64_t high = highest_rate(model, columns), scale = round_up(high > 10 ? high : 10);
-    char now[PH_HUMAN_MAX], max[PH_HUMAN_MAX], heading[128];
-    uint32_t last = ph_model_rate(model, 1), current = ph_model_rate(model, 0);
-    snprintf(heading, sizeof heading, "EVENTS/s  now %s  max %s",
-             ph_human_short(last > current ? last : current, now), ph_human_short(high, max));
-    ph_grid_rule(grid, 0, PH_STYLE_HEAD, heading);
-    int height = grid->rows - 2;
-    for (int y = 0; y < height; y++)
-        ph_grid_rune(grid, 1 + y, 6, PH_STYLE_DIM, y + 1 < height ? 0x2502 : 0x2514,
-                     y + 1 < height ? '|' : '+');
-    ph_grid_put_right(grid, 1, 0, 5, PH_STYLE_DIM, ph_human_short(scale, now));
-    ph_grid_put_right(grid, height, 0, 5, PH_STYLE_DIM, "0");
-    struct ph_grid plot = ph_grid_part(grid, 1, grid->cols - 1 - columns, height, columns);
-    for (int i = 0; i < columns; i++)
-        ph_grid_column(&plot, columns - 1 - i, PH_STYLE_GOOD,
-                       (struct ph_share){ph_model_rate(model, (unsigned)i), scale});
-    draw_axis(grid, columns);
-}
-
-static void draw_lock(struct ph_grid *grid, int row, const struct ph_json *lock)
-{
-    char number[PH_HUMAN_MAX];
-    uint64_t left = ph_json_uint(lock, "left_ms", UINT64_MAX);
-    const char *name = ph_json_text(lock, "name"), *reason = ph_json_text(lock, "reason");
-    ph_grid_put(grid, row, 1, 24, PH_STYLE_WARN, name ? name : "?");
-    ph_grid_printf(
-        grid, row, 26, 12, PH_STYLE_TEXT, "level %llu",
-        (unsigned long long)ph_json_uint(lock, "priority", ph_json_uint(lock, "level", 0)));
-    ph_grid_printf(grid, row, 38, grid->cols - 38, PH_STYLE_TEXT, "%s%s%s",
-                   left == UINT64_MAX ? "until released" : ph_human_duration(left, number),
-                   reason ? "  " : "", reason ? reason : "");
-}
-
-static void draw_locks(struct ph_grid *grid, const struct ph_model *model)
-{
-    const struct ph_data *locks = model->data[PH_SLOT_LOCKS];
-    char heading[32];
-    size_t count = locks ? locks->count : 0;
-    snprintf(heading, sizeof heading, "LOCKS %zu", count);
-    ph_grid_rule(grid, 0, PH_STYLE_HEAD, heading);
-    for (size_t i = 0; i < count && (int)i + 1 < grid->rows; i++)
-        draw_lock(grid, (int)i + 1, &locks->rows[i]);
-}
-
-static void draw_event(struct ph_grid *grid, int row, const struct ph_json *event)
-{
-    char clock[PH_HUMAN_MAX];
-    const char *type = ph_json_text(event, "type"), *id = ph_json_text(event, "id");
-    const char *text = ph_json_text(event, "text");
-    ph_grid_printf(grid, row, 1, 8, PH_STYLE_DIM, "%.8s",
-                   ph_human_clock(ph_json_text(event, "time"), clock));
-    int col = 11 + ph_grid_put(grid, row, 11, grid->cols - 11, PH_STYLE_TEXT, type ? type : "?");
-    ph_grid_printf(grid, row, col, grid->cols - col, PH_STYLE_TEXT, "  %s%s%s", id ? id : "",
-                   id && text && *id && *text ? "  " : "", text ? text : "");
-}
-
-static void draw_events(struct ph_grid *grid, const struct ph_model *model)
-{
-    ph_grid_rule(grid, 0, PH_STYLE_HEAD, "LAST EVENTS");
-    for (int row = 1; row < grid->rows; row++) {
-        const struct ph_json *event = ph_model_event(model, (size_t)row - 1);
-        if (!event)
-            return;
-        draw_event(grid, row, event);
-    }
-}
-
-/* Draws the members if there are several. Returns the number of rows, including a blank one
- * below. */
-static int draw_nodes(struct ph_grid *grid, int top, const struct ph_model *model)
-{
-    const struct ph_data *nodes = model->data[PH_SLOT_NODES];
-    int room = (grid->rows - top) / 3 - 2;
-    if (!nodes || nodes->code || nodes->count < 2 || room < 1)
-        return 0;
-    int shown = (size_t)room < nodes->count ? room : (int)nodes->count;
-    uint64_t most = ph_nodes_most_children(nodes);
-    struct ph_grid part = ph_grid_part(grid, top, 0, shown + 2, grid->cols);
-    ph_nodes_draw_row(&part, 0, NULL, most);
-    for (int i = 0; i < shown; i++)
-        ph_nodes_draw_row(&part, 1 + i, &nodes->rows[i], most);
-    if ((size_t)shown < nodes->count)
-        ph_grid_printf(&part, shown + 1, 2, grid->cols - 2, PH_STYLE_DIM, "%zu more  (7)",
-                       nodes->count - (size_t)shown);
-    return shown + 1 + ((size_t)shown < nodes->count);
-}
-
-/* Divides the rows below the gate among nodes, graph, locks and events. Small screens have no
- * locks. */
 static void overview_draw(const void *state, const struct ph_model *model, struct ph_grid *grid)
 {
-    (void)state;
-    const struct ph_data *locks = model->data[PH_SLOT_LOCKS];
-    int top = 4 + draw_nodes(grid, 4, model), rest = grid->rows - top, lock_rows = 0;
-    draw_node(grid, model);
-    draw_states(grid, 1, model);
-    draw_gate(grid, 2, model);
-    if (locks && locks->count && rest >= 14)
-        lock_rows = 1 + (locks->count < 4 ? (int)locks->count : 4);
-    int graph_rows = rest >= 10 ? (rest - lock_rows) * 3 / 5 : 0;
-    graph_rows = graph_rows > 16 ? 16 : graph_rows;
-    struct ph_grid part = ph_grid_part(grid, top, 0, graph_rows, grid->cols);
-    if (graph_rows)
-        draw_graph(&part, model);
-    part = ph_grid_part(grid, top + graph_rows, 0, lock_rows, grid->cols);
-    if (lock_rows)
-        draw_locks(&part, model);
-    top += graph_rows + lock_rows;
-    part = ph_grid_part(grid, top, 0, grid->rows - top, grid->cols);
-    draw_events(&part, model);
+    const struct overview *overview = state;
+    struct ph_grid rest = *grid, head = ph_grid_cut(&rest, overview->head_rows);
+    if (!ph_model_status(model)) {
+        ph_table_draw_empty(grid, 0, model->data[PH_SLOT_THEN], "");
+        return;
+    }
+    draw_counts(&head, model);
+    draw_states(&head, 1, model);
+    draw_gate(&head, 2, model);
+    draw_locks(&head, 4, model->data[PH_SLOT_LOCKS]);
+    (overview->left_cols ? draw_dashboard : draw_column)(overview, model, &rest);
+    ph_list_draw_cursor(&overview->list, grid);
 }
 
 const struct ph_page ph_page_overview = {
     .name = "overview",
     .title = "Overview",
-    .init = overview_init,
-    .fini = overview_fini,
+    .state_bytes = sizeof(struct overview),
     .update = overview_update,
     .key = overview_key,
     .draw = overview_draw,

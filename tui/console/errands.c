@@ -1,0 +1,243 @@
+#include "tui/console/errands.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <spawn.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "ipc/language/home.h"
+
+static void say(struct ph_errands *errands, bool bad, const char *what, const char *how)
+{
+    struct ph_text text = PH_TEXT_INIT;
+    ph_text_printf(&text, "%s: %s", what, how);
+    ph_screen_say(errands->screen, bad, text.data);
+    ph_text_fini(&text);
+}
+
+/* ---- Files ---------------------------------------------------------------------------------- */
+
+static FILE *create(struct ph_errands *errands, const char *name)
+{
+    struct ph_text path = PH_TEXT_INIT;
+    ph_text_put(&path, strncmp(name, "~/", 2) == 0 && ph_home_directory(&path) ? name + 1 : name);
+    FILE *file = fopen(ph_text_str(&path), "wxe");
+    if (!file)
+        say(errands, true, name, strerrordesc_np(errno));
+    ph_text_fini(&path);
+    return file;
+}
+
+static void close_file(struct ph_errands *errands, FILE *file, const char *what)
+{
+    bool failed = ferror(file);
+    failed |= fclose(file) != 0;
+    say(errands, failed, what, failed ? "the file could not be written" : "written");
+}
+
+static void save_screen(struct ph_errands *errands, const char *name)
+{
+    struct ph_screen *screen = errands->screen;
+    struct ph_text text = PH_TEXT_INIT;
+    struct ph_cursor cursor;
+    struct ph_grid grid;
+    FILE *file = create(errands, name);
+    if (!file)
+        return;
+    ph_grid_init(&grid, screen->rows, screen->cols, screen->model.ascii);
+    ph_screen_draw(screen, &grid, &cursor);
+    ph_grid_dump(&grid, &text);
+    fputs(ph_text_str(&text), file);
+    close_file(errands, file, name);
+    ph_grid_fini(&grid);
+    ph_text_fini(&text);
+}
+
+static void record(struct ph_errands *errands, const char *name)
+{
+    bool off = strcmp(name, "off") == 0;
+    if (off != (errands->record != NULL)) {
+        say(errands, true, "record",
+            off ? "nothing is recorded" : "end the last one with record off");
+    } else if (off) {
+        close_file(errands, errands->record, "record");
+        errands->record = NULL;
+    } else if ((errands->record = create(errands, name))) {
+        say(errands, false, name, "commands are recorded until record off");
+    }
+}
+
+/* ---- All rows of a page --------------------------------------------------------------------- */
+
+/* A typed filter is part of the command, and must not bring a second one along. */
+static bool is_one_command(const struct ph_text *text)
+{
+    struct ph_script *script;
+    struct ph_script_error ignored = {0};
+    if (ph_script_parse("export", ph_text_str(text), text->length, &script, &ignored) < 0)
+        return false;
+    bool one = ph_script_count(script) == 1;
+    ph_script_destroy(script);
+    return one;
+}
+
+static FILE *create_in_memory(struct ph_errands *errands)
+{
+    int fd = memfd_create("prochub-pager", MFD_CLOEXEC);
+    if (fd < 0)
+        say(errands, true, "pager", strerrordesc_np(errno));
+    return fd < 0 ? NULL : fdopen(fd, "w");
+}
+
+static void export_rows(struct ph_errands *errands, const char *name)
+{
+    const struct ph_text *command = &errands->screen->wants.whole;
+    const char *dot = strrchr(name, '.');
+    enum ph_form form;
+    if (errands->export || !is_one_command(command)) {
+        say(errands, true, "export",
+            errands->export ? "the last one is not done yet" : "the filter has an error");
+        return;
+    }
+    errands->for_pager = errands->screen->errand == PH_ACTION_PAGER;
+    errands->export = errands->for_pager ? create_in_memory(errands) : create(errands, name);
+    if (!errands->export)
+        return;
+    say(errands, false, "export", "the rows are being fetched");
+    ph_runner_start_into(errands->runner, command->data, fileno(errands->export),
+                         dot && ph_form_parse(dot + 1, &form) ? form : PH_FORM_TABLE);
+}
+
+static int spawn_pager(int input, pid_t *pid)
+{
+    char shell[] = "/bin/sh", option[] = "-c",
+         line[] = "trap : INT QUIT; eval \"${PAGER:-$(command -v less || echo more)}\"";
+    char *argv[] = {shell, option, line, NULL};
+    posix_spawn_file_actions_t files;
+    posix_spawnattr_t attributes;
+    sigset_t signals;
+    posix_spawn_file_actions_init(&files);
+    posix_spawn_file_actions_adddup2(&files, input, STDIN_FILENO);
+    posix_spawn_file_actions_adddup2(&files, STDOUT_FILENO, STDERR_FILENO);
+    posix_spawnattr_init(&attributes);
+    sigemptyset(&signals);
+    posix_spawnattr_setsigmask(&attributes, &signals);
+    sigaddset(&signals, SIGPIPE);
+    posix_spawnattr_setsigdefault(&attributes, &signals);
+    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+    int rc = posix_spawn(pid, shell, &files, &attributes, argv, environ);
+    posix_spawnattr_destroy(&attributes);
+    posix_spawn_file_actions_destroy(&files);
+    return rc;
+}
+
+/* Ctrl-C and the like were meant for the pager, and must not end the console and its node. */
+static void drop_signals_of_keys(void)
+{
+    sigset_t signals;
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGINT);
+    sigaddset(&signals, SIGQUIT);
+    sigaddset(&signals, SIGTSTP);
+    while (sigtimedwait(&signals, NULL, &(struct timespec){0}) > 0)
+        continue;
+}
+
+static void page(struct ph_errands *errands, int input)
+{
+    pid_t pid;
+    int status = 0;
+    lseek(input, 0, SEEK_SET);
+    ph_term_lend(errands->term);
+    int rc = spawn_pager(input, &pid);
+    /* Ctrl-Z stops only the pager, which would leave the console waiting for ever. */
+    while (rc == 0 && waitpid(pid, &status, WUNTRACED) == pid && WIFSTOPPED(status))
+        kill(0, SIGCONT);
+    ph_term_take_back(errands->term);
+    drop_signals_of_keys();
+    bool failed =
+        rc || (WIFEXITED(status) && (WEXITSTATUS(status) == 126 || WEXITSTATUS(status) == 127));
+    say(errands, failed, "pager", failed ? "it cannot be run; see $PAGER" : "closed");
+}
+
+/* ---- The terminal --------------------------------------------------------------------------- */
+
+/* The text is escaped, because it may be pasted into a shell. */
+static void copy(struct ph_errands *errands, const char *argument)
+{
+    const struct ph_json *row = errands->screen->wants.row;
+    const char *key = *ph_json_str(row, "text") ? "text" : ph_json_text(row, "id") ? "id" : "name";
+    struct ph_text text = PH_TEXT_INIT;
+    (void)argument;
+    ph_text_printable(&text, ph_json_str(row, key), strlen(ph_json_str(row, key)));
+    if (text.length)
+        ph_term_copy(errands->term, text.data, text.length);
+    say(errands, !text.length, "copy", text.length ? text.data : "no row under the cursor");
+    ph_text_fini(&text);
+}
+
+static void switch_mode(struct ph_errands *errands, const char *argument)
+{
+    bool mouse = errands->screen->errand == PH_ACTION_MOUSE, on = !errands->mouse;
+    if (*argument && !ph_parse_yes(argument, &on)) {
+        say(errands, true, argument, "write on or off");
+        return;
+    }
+    errands->mouse = mouse ? on : errands->mouse;
+    (mouse ? ph_term_set_mouse : ph_term_set_sync)(errands->term, on);
+    say(errands, false, mouse ? "mouse" : "sync", on ? "on" : "off");
+}
+
+void ph_errands_fini(struct ph_errands *errands)
+{
+    if (errands->record)
+        fclose(errands->record);
+    if (errands->export)
+        fclose(errands->export);
+    ph_text_fini(&errands->notes);
+}
+
+void ph_errands_do(struct ph_errands *errands)
+{
+    static void (*const table[PH_ACTIONS])(struct ph_errands *, const char *) = {
+        [PH_ACTION_SAVE] = save_screen,   [PH_ACTION_RECORD] = record,
+        [PH_ACTION_EXPORT] = export_rows, [PH_ACTION_PAGER] = export_rows,
+        [PH_ACTION_COPY] = copy,          [PH_ACTION_MOUSE] = switch_mode,
+        [PH_ACTION_SYNC] = switch_mode,
+    };
+    table[errands->screen->errand](errands, ph_text_str(&errands->screen->errand_argument));
+}
+
+bool ph_errands_finish(struct ph_errands *errands)
+{
+    struct ph_runner_result result;
+    if (!ph_runner_take(errands->runner, &errands->notes, &result) || !result.done)
+        return false;
+    if (errands->for_pager && !result.code) {
+        page(errands, fileno(errands->export));
+        fclose(errands->export);
+    } else {
+        close_file(errands, errands->export, "export");
+    }
+    if (result.code || errands->notes.length)
+        say(errands, true, "export", errands->notes.length ? errands->notes.data : "it has failed");
+    errands->export = NULL;
+    ph_text_clear(&errands->notes);
+    return true;
+}
+
+/* A command that has failed becomes a comment, so that the script runs to its end. */
+void ph_errands_record(struct ph_errands *errands, int code)
+{
+    if (!errands->record)
+        return;
+    for (const char *line = ph_text_str(&errands->screen->command); *line; line += *line == '\n') {
+        int length = (int)strcspn(line, "\n");
+        fprintf(errands->record, "%s%.*s\n", code ? "# failed: " : "", length, line);
+        line += length;
+    }
+    fflush(errands->record);
+}
