@@ -1,6 +1,7 @@
 add_library(ph_bench STATIC
   actors.c
   bench.c
+  bench_console.c
   bench_gate.c
   bench_messages.c
   bench_migrate.c
@@ -18,6 +19,7 @@ add_library(ph_bench STATIC
   peers.c
   pipeline.c
   stage.c
+  viewer.c
 )
 target_link_libraries(ph_bench PUBLIC ph_ipc)
 # libzmq does not run under ThreadSanitizer.

@@ -192,6 +192,21 @@ static void sync_prints_its_figures(void **state)
     check_suite("sync", 3);
 }
 
+/* The suite console runs the real program. Its figures of bytes may well be 0. */
+static void console_prints_its_figures(void **state)
+{
+    (void)state;
+    const char *words[WORDS_MAX] = {"console",      "--rounds",   "1",    "--seconds",
+                                    "0.001",        "--children", "20",   "--keeper",
+                                    PH_KEEPER_PATH, "-o",         "jsonl"};
+    unsigned rows = 0;
+    assert_int_equal(run_bench(words), 0);
+    for (char *rest = output, *row; (row = strsep(&rest, "\n")) && *row; rows++)
+        if (!strstr(row, "\"B/s\""))
+            check_row(row, "console");
+    assert_int_equal(rows, 10);
+}
+
 /* Every figure of the suite steps is a row with its ceiling. */
 static void steps_prints_its_figures(void **state)
 {
@@ -272,6 +287,7 @@ int main(void)
         cmocka_unit_test(recover_prints_its_figures),
         cmocka_unit_test(sync_prints_its_figures),
         cmocka_unit_test(steps_prints_its_figures),
+        cmocka_unit_test(console_prints_its_figures),
 #endif
         cmocka_unit_test(bench_alone_lists_the_suites),
         cmocka_unit_test(wrong_arguments_are_refused),
