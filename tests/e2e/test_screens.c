@@ -119,10 +119,11 @@ static void tmux_shows_the_same(void **state)
 {
     struct fixture *fixture = *state;
     char name[64];
-    tmux(fixture, "new-session -d -x 80 -y 24 \"$PH_BUILD_DIR/prochub\" attach", fixture->endpoint);
+    tmux(fixture, "new-session -d -x 160 -y 48 \"$PH_BUILD_DIR/prochub\" attach",
+         fixture->endpoint);
     for (size_t i = 0; i < 7; i++) {
         uint64_t deadline = ph_now_ms() + DEADLINE_MS;
-        snprintf(name, sizeof name, "terminal/%s_80x24", views[i].name);
+        snprintf(name, sizeof name, "terminal/%s_160x48", views[i].name);
         tmux(fixture, "send-keys", views[i].keys);
         while (!golden_matches(name, tmux(fixture, "capture-pane", "-p")))
             if (ph_now_ms() > deadline)

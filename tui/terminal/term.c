@@ -307,6 +307,18 @@ static void put_row(struct ph_term *term, const struct ph_grid *grid, int row)
     mvadd_wchnstr(row, 0, term->run, count);
 }
 
+/* ncurses sets the scrolling region once, for the 24 rows that it starts with. Below the region a
+ * terminal ignores the deletion of characters, and at its edge a line feed scrolls. */
+static void set_scrolling_region(struct ph_term *term)
+{
+    const char *csr = tigetstr("csr");
+    collect(term);
+    if (csr && csr != (const char *)-1) {
+        const char *bytes = tiparm(csr, 0, term->rows - 1);
+        ph_text_append(&term->pending, bytes, strcspn(bytes, "$"));
+    }
+}
+
 static void follow_size(struct ph_term *term, const struct ph_grid *grid)
 {
     if (term->rows == grid->rows && term->cols == grid->cols)
@@ -314,6 +326,7 @@ static void follow_size(struct ph_term *term, const struct ph_grid *grid)
     term->rows = grid->rows;
     term->cols = grid->cols;
     resize_term(grid->rows, grid->cols);
+    set_scrolling_region(term);
     size_t cells = (size_t)grid->rows * (size_t)grid->cols;
     term->shown = ph_realloc(term->shown, (cells + 1) * sizeof *term->shown);
     memset(term->shown, 0xff, cells * sizeof *term->shown);
