@@ -408,7 +408,9 @@ void ph_move_look(struct ph_hub *hub, struct ph_entry *entry)
     if (!move->arrived || !(move->confirmed ? is_seen(hub, move) : is_seen_unconfirmed(hub, move)))
         return;
     cluster->moved_out++;
-    ph_hub_record(hub, "child_left", entry->id, 0, "to %s", member->info.name);
+    char to[sizeof "to " + PH_NAME_MAX] = "to "; /* printf would cost a part of each move */
+    memcpy(to + strlen("to "), member->info.name, PH_NAME_MAX);
+    ph_hub_record_text(hub, "child_left", entry->id, 0, to);
     log_target(hub, move);
     if (move->sent_session == ph_member_session(member))
         ph_mail_forget_unread(hub, &move->unread);
