@@ -204,8 +204,7 @@ static const struct ph_bench_case cases[] = {
     {.figures = {{"sampled processes CPU", "%", true}},
      .ours = processes_ours,
      .ceiling = processes_ceiling,
-     .children = 1000,
-     .fixed = true},
+     .children = 1000},
 };
 
 const struct ph_bench_suite ph_bench_console = {

@@ -396,6 +396,15 @@ static void log_target(struct ph_hub *hub, const struct ph_transfer *move)
         ph_directory_log_moved(move->entry, target->info.name_hash, target->info.generation);
 }
 
+/* This does without printf, which would cost a noticeable part of each move. */
+static void record_departure(struct ph_hub *hub, const struct ph_entry *entry,
+                             const struct ph_member *member)
+{
+    char to[sizeof "to " + PH_NAME_MAX] = "to ";
+    memcpy(to + strlen("to "), member->info.name, PH_NAME_MAX);
+    ph_hub_record_text(hub, "child_left", entry->id, 0, to);
+}
+
 /* Ends a successful move, but only when the child's new placement is known here. Between the
  * target's answer and that update no node would seem to have the child, and it would be started
  * again. */
@@ -407,10 +416,8 @@ void ph_move_look(struct ph_hub *hub, struct ph_entry *entry)
     const struct ph_member *member = cluster->members[move->member];
     if (!move->arrived || !(move->confirmed ? is_seen(hub, move) : is_seen_unconfirmed(hub, move)))
         return;
+    record_departure(hub, entry, member);
     cluster->moved_out++;
-    char to[sizeof "to " + PH_NAME_MAX] = "to "; /* printf would cost a part of each move */
-    memcpy(to + strlen("to "), member->info.name, PH_NAME_MAX);
-    ph_hub_record_text(hub, "child_left", entry->id, 0, to);
     log_target(hub, move);
     if (move->sent_session == ph_member_session(member))
         ph_mail_forget_unread(hub, &move->unread);

@@ -37,10 +37,18 @@ static void draw_reason(struct ph_grid *cell, const struct ph_json *row,
                 reason ? ph_short_reason(reason) : ph_json_str(row, "command"));
 }
 
+/* A node of an earlier version names the place in `nodes`. */
+static void draw_node(struct ph_grid *cell, const struct ph_json *row, const struct ph_model *model)
+{
+    (void)model;
+    const char *node = ph_json_str(row, ph_json_text(row, "node") ? "node" : "nodes");
+    ph_grid_put(cell, 0, 0, cell->cols, PH_STYLE_TEXT, *node ? node : "-");
+}
+
 const struct ph_table_column ph_children_columns[] = {
     PH_COLUMN("CHILD", "id", 12, 0, PH_AS_TEXT, 48, "id"),
     PH_COLUMN("STATE", "state", 10, 0, PH_AS_STATE, 0, "state"),
-    PH_COLUMN("NODE", "node", 6, 1, PH_AS_TEXT, 24, "node"),
+    PH_COLUMN("NODE", "node", 6, 1, PH_AS_TEXT, 24, "node", draw_node),
     PH_COLUMN("CPU", "cpu_percent", 5, 2, PH_AS_PERCENT, 0, "cpu"),
     PH_COLUMN("MEM", "memory_bytes", 5, 3, PH_AS_BYTES, 0, "memory"),
     PH_COLUMN("EV/s", "rate", 6, 6, PH_AS_SHORT, 0, "rate"),
