@@ -416,13 +416,13 @@ void ph_move_look(struct ph_hub *hub, struct ph_entry *entry)
     const struct ph_member *member = cluster->members[move->member];
     if (!move->arrived || !(move->confirmed ? is_seen(hub, move) : is_seen_unconfirmed(hub, move)))
         return;
-    record_departure(hub, entry, member);
     cluster->moved_out++;
     log_target(hub, move);
     if (move->sent_session == ph_member_session(member))
         ph_mail_forget_unread(hub, &move->unread);
     else /* a lost session brings no replies to calls */
         ph_mail_lose_unread(hub, &move->unread);
+    record_departure(hub, entry, member);
     ph_move_finish(hub, move, PH_MOVE_DONE, "");
     ph_super_handle(hub, entry->child, &call);
 }
