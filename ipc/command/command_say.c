@@ -152,8 +152,11 @@ void ph_field_row(struct ph_text *out)
 
 bool ph_field_next(char **cursor, const char **fields, size_t count)
 {
-    char *end = *cursor ? strchr(*cursor, PH_ROW_END) : NULL;
-    if (!end)
+    /* This is no strchr, because a sanitizer would read all the rows that follow, for each row. */
+    char *end = *cursor;
+    while (end && *end && *end != PH_ROW_END)
+        end++;
+    if (!end || !*end)
         return false;
     *end = '\0';
     char *field = *cursor;
