@@ -163,6 +163,8 @@ static void log_of_a_dead_mount_says_that_it_is_full(void **state)
     assert_int_equal(ph_loop_init(&loop), 0);
     assert_int_equal(ph_blocking_create(&loop, &threads), 0);
     ph_logs_init(&logs, &loop, threads);
+    /* The open fails, too, if its thread comes only after the mount is gone. */
+    snprintf(dead.log, sizeof dead.log, "log=%s/x/y", dead.dir);
     struct ph_log *log = ph_log_open(&logs, dead.log + strlen("log="), 0, 0, &calls, &owner);
     for (int i = 0; i < 5; i++) {
         assert_false(ph_log_is_full(log));
