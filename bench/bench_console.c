@@ -209,7 +209,9 @@ static const struct ph_bench_case cases[] = {
 
 const struct ph_bench_suite ph_bench_console = {
     .name = "console",
-    .summary = "the console on a terminal: key to paint, bytes written, processor time",
+    .summary =
+        "the console on a terminal: key to paint, bytes written, processor time; not in `all`",
     .cases = cases,
     .case_count = PH_COUNT_OF(cases),
+    .apart = true,
 };
