@@ -21,9 +21,9 @@ hold()
 
 failed=0
 hub='ph_hub_submit ph_hub_work ph_hub_end_batch' # of both nodes
-hold start 23001 "$hub" fixed_work start 2000
-hold move 46266 "$hub" fixed_work move 2000
-hold hot 54176 "$hub" fixed_work hot 2000
-hold dispatch 3312 "$hub" fixed_work dispatch 2000
+hold start 22907 "$hub" fixed_work start 2000
+hold move 46783 "$hub" fixed_work move 2000
+hold hot 54386 "$hub" fixed_work hot 2000
+hold dispatch 3249 "$hub" fixed_work dispatch 2000
 hold message 673 run fixed_messages 50000
 exit $failed
