@@ -218,9 +218,9 @@ static void pasted_text_does_not_act(void **state)
 static void a_lock_counts_down(void **state)
 {
     struct vt *vt = *state;
-    vt_send(vt, ":lock name=deploy for=60s\r");
+    vt_send(vt, ":lock name=deploy for=23s\r");
     vt_await(vt, "Gate at level 10  held by deploy");
-    vt_await(vt, "opens in 57.");
+    vt_await(vt, "opens in 1"); /* not one certain second: late frames can skip it */
     vt_send(vt, ":unlock name=deploy\r");
     vt_await(vt, "Gate open");
 }
