@@ -49,8 +49,9 @@ for i in $(seq 70); do
     background "follow$i" "$PROCHUB" attach -e 'events follow'
 done
 eventually refused
-is_refused() # a hook that still ran may have left a place
+is_refused() # one more follower takes a place that has become free since
 {
+    background "follow$((++i))" "$PROCHUB" attach -e 'events follow'
     timeout 10 "$PROCHUB" attach -e status >"$DIR/out" 2>"$DIR/err"
     [ $? = 6 ]
 }
