@@ -1,3 +1,4 @@
+#include "engine/base/extras.h"
 #include "tests/lib/fakecluster.h"
 
 #include <setjmp.h>
@@ -249,6 +250,8 @@ static void run_seed(uint64_t seed, bool majority)
     };
     ph_prng_init(&run.prng, seed);
     run.c = fc_create_settled(FC_NODES, run.options);
+    if (seed % 2) /* their later sessions are without batches */
+        run.c->protocols[0] = run.c->protocols[1] = PH_PROTOCOL_EXTRAS;
     for (unsigned i = 0; i < STEPS; i++) {
         step(&run);
         fc_run(run.c, pick(&run, 3) ? pick(&run, 20) : pick(&run, 1500));

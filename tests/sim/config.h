@@ -19,7 +19,8 @@ struct sim;
     X(SIM_OLD, "old", 50)            /* some nodes speak the first protocol alone */            \
     X(SIM_OPTIONS, "options", 100)   /* some nodes come with other options of the hub */        \
     X(SIM_UNABLE, "unable", 150)     /* some nodes cannot run some children */                  \
-    X(SIM_SHRINKS, "shrinks", 150)   /* at last all but two nodes leave, one after the other */
+    X(SIM_SHRINKS, "shrinks", 150)   /* at last all but two nodes leave, one after the other */ \
+    X(SIM_SECOND, "second", 150)     /* some nodes speak no protocol above the second */
 
 enum { SIM_LIST_TEXT = 100 }; /* bytes of all their names */
 
@@ -91,6 +92,7 @@ enum sim_protocol {
     SIM_PROTOCOL_OURS,
     SIM_PROTOCOL_NEWER,  /* one more than this tree, and hellos with a field more: understood */
     SIM_PROTOCOL_FIRST,  /* 1 alone, as a node that was not upgraded yet: understood */
+    SIM_PROTOCOL_SECOND, /* 1 and 2, which have no batches: understood */
     SIM_PROTOCOL_HIGHER, /* only later ones: refused, with a reason */
     SIM_PROTOCOL_HEADER, /* another header: not even read */
 };

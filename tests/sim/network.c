@@ -169,6 +169,9 @@ static void translate(const struct sim_node *from, struct packet *packet)
         rewrite_hello(packet, header, PH_WIRE_PROTOCOL_MAX + 2, PH_WIRE_PROTOCOL_MAX + 3, false);
     else if (hello && (from->protocol == SIM_PROTOCOL_FIRST || to->protocol == SIM_PROTOCOL_FIRST))
         rewrite_hello(packet, header, 1, 1, from->protocol == SIM_PROTOCOL_NEWER);
+    else if (hello &&
+             (from->protocol == SIM_PROTOCOL_SECOND || to->protocol == SIM_PROTOCOL_SECOND))
+        rewrite_hello(packet, header, 1, 2, from->protocol == SIM_PROTOCOL_NEWER);
     else if (hello && from->protocol == SIM_PROTOCOL_NEWER)
         rewrite_hello(packet, header, PH_WIRE_PROTOCOL_MIN, PH_WIRE_PROTOCOL_MAX + 1, true);
 }
