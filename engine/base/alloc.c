@@ -34,6 +34,14 @@ void *ph_alloc(size_t bytes)
     return memory;
 }
 
+void *ph_alloc_raw(size_t bytes)
+{
+    void *memory = malloc(bytes ? bytes : 1);
+    if (!memory)
+        out_of_memory(bytes);
+    return memory;
+}
+
 void *ph_alloc_lines(size_t bytes)
 {
     void *memory = aligned_alloc(PH_CACHE_LINE, bytes);
@@ -57,15 +65,11 @@ void *ph_try_alloc(size_t bytes)
 
 char *ph_copy_text(const char *text, size_t length)
 {
-    char *copy = ph_alloc(length + 1);
+    char *copy = ph_alloc_raw(length + 1);
+    copy[length] = '\0';
     if (length)
         memcpy(copy, text, length);
     return copy;
-}
-
-void ph_free(void *memory)
-{
-    free(memory);
 }
 
 void ph_assert_failed(const char *condition, const char *file, int line)

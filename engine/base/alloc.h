@@ -10,12 +10,16 @@
 #define PH_ENGINE_BASE_ALLOC_H
 
 #include <stddef.h>
+#include <stdlib.h>
 
 /* Zeroed memory, to be freed with ph_free. Aborts with a message if there is none. */
 void *ph_alloc(size_t bytes) __attribute__((malloc, returns_nonnull));
 
 /* The same for whole cache lines, at the beginning of one. */
 void *ph_alloc_lines(size_t bytes) __attribute__((malloc, returns_nonnull));
+
+/* Memory that is not zeroed, for a caller that writes all that it reads. Aborts as ph_alloc. */
+void *ph_alloc_raw(size_t bytes) __attribute__((malloc, returns_nonnull));
 
 /* Changes the size of a block. New bytes are not zeroed. `old` may be NULL. Aborts as ph_alloc. */
 void *ph_realloc(void *old, size_t bytes) __attribute__((returns_nonnull));
@@ -26,6 +30,11 @@ void *ph_try_alloc(size_t bytes) __attribute__((malloc));
 /* A copy of `length` bytes with a NUL after them. */
 char *ph_copy_text(const char *text, size_t length) __attribute__((returns_nonnull));
 
-void ph_free(void *memory);
+/* Inline, because most optional fields of a record are NULL. */
+static inline void ph_free(void *memory)
+{
+    if (memory)
+        free(memory);
+}
 
 #endif

@@ -10,7 +10,7 @@
 enum first {
     FIX_MAP = 0x80,
     FIX_ARRAY = 0x90,
-    FIX_STR = 0xa0,
+    FIX_STR = PH_PACK_SHORT_STR,
     NIL = 0xc0,
     UNUSED = 0xc1,
     FALSE = 0xc2,
@@ -60,7 +60,7 @@ void ph_pack_bool(struct ph_text *out, bool value)
     put(out, value ? TRUE : FALSE, 0, 0);
 }
 
-void ph_pack_uint(struct ph_text *out, uint64_t value)
+void ph_pack_any_uint(struct ph_text *out, uint64_t value)
 {
     if (value < FIX_MAP)
         put(out, (unsigned)value, 0, 0);
@@ -74,7 +74,7 @@ void ph_pack_uint(struct ph_text *out, uint64_t value)
         put(out, UINT_64, value, 8);
 }
 
-void ph_pack_str(struct ph_text *out, const char *text, size_t length)
+void ph_pack_any_str(struct ph_text *out, const char *text, size_t length)
 {
     if (length < 32)
         put(out, FIX_STR | (unsigned)length, 0, 0);
@@ -156,7 +156,7 @@ static inline uint64_t take_number(struct ph_unpack *in, unsigned width)
     return value;
 }
 
-uint64_t ph_unpack_uint(struct ph_unpack *in, uint64_t max)
+uint64_t ph_unpack_any_uint(struct ph_unpack *in, uint64_t max)
 {
     unsigned first = take_first(in);
     uint64_t value = 0;
@@ -201,7 +201,7 @@ static const void *take_bytes(struct ph_unpack *in, uint64_t length, size_t max,
     return bytes;
 }
 
-const char *ph_unpack_str(struct ph_unpack *in, size_t max, size_t *length)
+const char *ph_unpack_any_str(struct ph_unpack *in, size_t max, size_t *length)
 {
     unsigned first = take_first(in);
     uint64_t declared = 0;

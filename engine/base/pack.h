@@ -21,8 +21,8 @@ enum { PH_UNPACK_DEPTH_MAX = 8 };
 
 void ph_pack_nil(struct ph_text *);
 void ph_pack_bool(struct ph_text *, bool value);
-void ph_pack_uint(struct ph_text *, uint64_t value);
-void ph_pack_str(struct ph_text *, const char *text, size_t length);
+static inline void ph_pack_uint(struct ph_text *, uint64_t value);
+static inline void ph_pack_str(struct ph_text *, const char *text, size_t length);
 void ph_pack_bin(struct ph_text *, const void *bytes, size_t length);
 void ph_pack_array(struct ph_text *, uint32_t count); /* the caller then writes `count` values */
 
@@ -34,11 +34,11 @@ struct ph_unpack {
 void ph_unpack_init(struct ph_unpack *, const void *bytes, size_t length);
 
 /* An unsigned number of at most `max`. */
-uint64_t ph_unpack_uint(struct ph_unpack *, uint64_t max);
+static inline uint64_t ph_unpack_uint(struct ph_unpack *, uint64_t max);
 bool ph_unpack_bool(struct ph_unpack *);
 /* A text (str) or bytes (bin) of at most `max` bytes. The result is never NULL: it is "" after an
  * error. */
-const char *ph_unpack_str(struct ph_unpack *, size_t max, size_t *length);
+static inline const char *ph_unpack_str(struct ph_unpack *, size_t max, size_t *length);
 const void *ph_unpack_bin(struct ph_unpack *, size_t max, size_t *length);
 /* Copies a str of at most `size` - 1 bytes, and terminates it. A NUL inside the str is an error. */
 void ph_unpack_name(struct ph_unpack *, char *name, size_t size);
@@ -56,5 +56,53 @@ const char *ph_unpack_next_str(struct ph_unpack *, size_t *length);
 void ph_unpack_fail(struct ph_unpack *);
 /* 0, or PH_EUSAGE if the input was broken or has bytes left. */
 PH_MUST_CHECK int ph_unpack_end(const struct ph_unpack *);
+
+/* ---- Inline: small numbers and short texts, which are most of a frame ------------------------ */
+
+enum { PH_PACK_SMALL_MAX = 0x7f, PH_PACK_SHORT_STR = 0xa0, PH_PACK_SHORT_MAX = 31 };
+
+void ph_pack_any_uint(struct ph_text *, uint64_t value);
+void ph_pack_any_str(struct ph_text *, const char *text, size_t length);
+uint64_t ph_unpack_any_uint(struct ph_unpack *, uint64_t max);
+const char *ph_unpack_any_str(struct ph_unpack *, size_t max, size_t *length);
+
+static inline void ph_pack_uint(struct ph_text *out, uint64_t value)
+{
+    if (value <= PH_PACK_SMALL_MAX)
+        *ph_text_extend(out, 1) = (char)value;
+    else
+        ph_pack_any_uint(out, value);
+}
+
+static inline void ph_pack_str(struct ph_text *out, const char *text, size_t length)
+{
+    if (length > PH_PACK_SHORT_MAX) {
+        ph_pack_any_str(out, text, length);
+        return;
+    }
+    char *at = ph_text_extend(out, 1 + length);
+    at[0] = (char)(PH_PACK_SHORT_STR | length);
+    if (length)
+        memcpy(at + 1, text, length);
+}
+
+/* A broken input has no bytes left, so these two need not ask whether it is. */
+static inline uint64_t ph_unpack_uint(struct ph_unpack *in, uint64_t max)
+{
+    if (in->at != in->end && *in->at <= PH_PACK_SMALL_MAX && *in->at <= max)
+        return *in->at++;
+    return ph_unpack_any_uint(in, max);
+}
+
+static inline const char *ph_unpack_str(struct ph_unpack *in, size_t max, size_t *length)
+{
+    const unsigned char *at = in->at;
+    size_t bytes = at != in->end ? (size_t)(*at ^ PH_PACK_SHORT_STR) : SIZE_MAX;
+    if (bytes > PH_PACK_SHORT_MAX || bytes > max || bytes >= (size_t)(in->end - at))
+        return ph_unpack_any_str(in, max, length);
+    in->at = at + 1 + bytes;
+    *length = bytes;
+    return (const char *)at + 1;
+}
 
 #endif

@@ -33,22 +33,6 @@ const char *ph_text_str(const struct ph_text *text)
     return text->data ? text->data : "";
 }
 
-struct ph_text ph_text_take(struct ph_text *text)
-{
-    struct ph_text taken = *text;
-    *text = PH_TEXT_INIT;
-    return taken;
-}
-
-void ph_text_append(struct ph_text *text, const void *bytes, size_t length)
-{
-    ph_text_reserve(text, length);
-    if (length)
-        memcpy(text->data + text->length, bytes, length);
-    text->length += length;
-    text->data[text->length] = '\0';
-}
-
 void ph_text_resize(struct ph_text *text, size_t length)
 {
     size_t before = text->length;

@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "engine/base/alloc.h"
 #include "engine/base/units.h" /* for files that parse both numbers and units */
@@ -32,21 +33,45 @@ struct ph_text {
 /* Inline, because most texts of events and orders never get memory. */
 static inline void ph_text_fini(struct ph_text *text)
 {
-    if (text->data)
-        ph_free(text->data);
+    ph_free(text->data);
     *text = PH_TEXT_INIT;
 }
 
 void ph_text_clear(struct ph_text *);            /* keeps the memory */
 const char *ph_text_str(const struct ph_text *); /* never NULL */
-struct ph_text ph_text_take(struct ph_text *);   /* moves the text out and leaves an empty one */
 
-void ph_text_append(struct ph_text *, const void *bytes, size_t length);
+/* Moves the text out and leaves an empty one. */
+static inline struct ph_text ph_text_take(struct ph_text *text)
+{
+    struct ph_text taken = *text;
+    *text = PH_TEXT_INIT;
+    return taken;
+}
+
 void ph_text_reserve(struct ph_text *, size_t more);  /* makes room for `more` bytes and a NUL */
 void ph_text_resize(struct ph_text *, size_t length); /* new bytes are 0 */
 void ph_text_put(struct ph_text *, const char *text);
 void ph_text_printf(struct ph_text *, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+
+/* Makes the text `more` bytes longer, and returns them for the caller to fill. */
+static inline char *ph_text_extend(struct ph_text *text, size_t more)
+{
+    if (__builtin_expect(text->capacity <= text->length || text->capacity - text->length <= more,
+                         0))
+        ph_text_reserve(text, more);
+    char *at = text->data + text->length;
+    text->length += more;
+    at[more] = '\0';
+    return at;
+}
+
+static inline void ph_text_append(struct ph_text *text, const void *bytes, size_t length)
+{
+    char *at = ph_text_extend(text, length);
+    if (length)
+        memcpy(at, bytes, length);
+}
 
 /* Appends a JSON string with its quotes. Bytes that are not UTF-8 become U+FFFD, control characters
  * \u00XX. */

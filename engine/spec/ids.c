@@ -25,10 +25,30 @@ static bool is_space_or_control(uint32_t rune)
     return false;
 }
 
-bool ph_id_is_valid(const char *id, size_t length)
+/* Are all eight bytes from '!' to '~'? Any other sets its top bit in one of the terms. */
+static bool is_plain_word(uint64_t word)
 {
-    if (!id || length == 0 || length > PH_ID_MAX)
+    const uint64_t ones = 0x0101010101010101;
+    return !((word | (word + ones) | (word - '!' * ones)) & 0x80 * ones);
+}
+
+/* The quick way for most ids: four or more bytes of ASCII, read from both ends to the middle. */
+static bool is_plain(const char *id, size_t length)
+{
+    uint32_t front, back;
+    if (length < sizeof front)
         return false;
+    for (size_t at = 0; 2 * at < length; at += sizeof front) {
+        memcpy(&front, id + at, sizeof front);
+        memcpy(&back, id + length - sizeof back - at, sizeof back);
+        if (!is_plain_word((uint64_t)front << 32 | back))
+            return false;
+    }
+    return true;
+}
+
+static __attribute__((noinline)) bool has_valid_runes(const char *id, size_t length)
+{
     for (size_t at = 0; at < length;) {
         if (id[at] > ' ' && id[at] <= '~') { /* most ids have nothing else */
             at++;
@@ -41,6 +61,13 @@ bool ph_id_is_valid(const char *id, size_t length)
         at += bytes;
     }
     return true;
+}
+
+bool ph_id_is_valid(const char *id, size_t length)
+{
+    if (!id || length == 0 || length > PH_ID_MAX)
+        return false;
+    return is_plain(id, length) || has_valid_runes(id, length);
 }
 
 /* Makes room for `more` bytes. The size comes from outside, so a lack of memory is an error and not

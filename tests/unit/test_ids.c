@@ -159,11 +159,29 @@ static void too_many_ids_are_refused(void **state)
     ph_ids_fini(&ids);
 }
 
+/* One wrong byte spoils an id, wherever it stands. */
+static void every_byte_counts_at_every_place(void **state)
+{
+    (void)state;
+    char id[20];
+    for (size_t length = 1; length <= sizeof id; length++) {
+        for (size_t i = 0; i < 256 * length; i++) {
+            size_t byte = i % 256;
+            memset(id, length % 2 ? '!' : '~', sizeof id);
+            id[i / 256] = (char)byte;
+            assert_int_equal(ph_id_is_valid(id, length), byte >= '!' && byte <= '~');
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(ids_are_checked),          cmocka_unit_test(ids_are_walked_in_order),
-        cmocka_unit_test(ranges_are_expanded),      cmocka_unit_test(malformed_ranges_are_refused),
+        cmocka_unit_test(every_byte_counts_at_every_place),
+        cmocka_unit_test(ids_are_checked),
+        cmocka_unit_test(ids_are_walked_in_order),
+        cmocka_unit_test(ranges_are_expanded),
+        cmocka_unit_test(malformed_ranges_are_refused),
         cmocka_unit_test(too_many_ids_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
