@@ -78,6 +78,7 @@ add_dependencies(test_e2e_stories prochub prochub-keeper)
 
 ph_test(unit birth ph_engine)
 ph_test(unit error ph_engine)
+ph_test(unit fifo ph_engine)
 ph_test(torture rcu ph_engine)
 ph_test(torture table ph_engine)
 ph_test(unit block_hashes ph_engine)

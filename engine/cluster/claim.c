@@ -8,7 +8,7 @@ void ph_rivals_claim(struct ph_entry *entry, const struct ph_child_info *info)
     if (entry->claimed == instance)
         return;
     if (!entry->goes_on || !entry->claim.born)
-        entry->claim = (struct ph_claim){.obeys = entry->anew, .born = info->epoch};
+        entry->claim = (struct ph_claim){.obeys = ph_entry_rare(entry)->anew, .born = info->epoch};
     entry->claimed = instance;
     entry->goes_on = false;
 }
@@ -27,8 +27,8 @@ void ph_rivals_inherit(struct ph_entry *entry, struct ph_claim claim)
         return; /* it begins from scratch, or its node speaks protocol 1 and has no claims */
     entry->claim = claim;
     entry->claimed = atomic_load_explicit(&entry->child->instance, memory_order_relaxed);
-    if (claim.obeys > entry->anew)
-        entry->anew = claim.obeys;
+    if (claim.obeys > ph_entry_rare(entry)->anew)
+        ph_entry_edit(entry)->anew = claim.obeys;
 }
 
 void ph_rivals_forget(struct ph_entry *entry)
@@ -41,5 +41,5 @@ void ph_rivals_forget(struct ph_entry *entry)
 void ph_cluster_note_restart(struct ph_hub *hub, struct ph_child *child)
 {
     if (child->entry)
-        child->entry->anew = ph_hub_clock(hub);
+        ph_entry_edit(child->entry)->anew = ph_hub_clock(hub);
 }

@@ -41,9 +41,6 @@ void ph_cluster_create(struct ph_hub *hub, const struct ph_cluster_setup *setup)
     cluster->dead_after_ms = setup->dead_after_ms;
     cluster->lease_ms = setup->lease_ms;
     cluster->meets_until_ms = setup->meets_until_ms;
-    cluster->push_last = &cluster->push_first;
-    cluster->dirty_last = &cluster->dirty_first;
-    cluster->waiting_last = &cluster->waiting_first;
     cluster->done_last = &cluster->done_first;
     CDS_INIT_LIST_HEAD(&cluster->ready);
     CDS_INIT_LIST_HEAD(&cluster->refused);
@@ -83,6 +80,9 @@ void ph_cluster_destroy(struct ph_hub *hub)
         ph_member_fini(cluster->members[slot]);
     }
     ph_intents_fini(cluster);
+    ph_fifo_fini(&cluster->push);
+    ph_fifo_fini(&cluster->dirty);
+    ph_fifo_fini(&cluster->waiting);
     ph_rcu_free(atomic_load_explicit(&cluster->published, memory_order_relaxed));
     ph_journal_fini(&cluster->journal);
     hub->cluster = NULL;

@@ -33,7 +33,6 @@ struct ph_directory *ph_directory_create(uint64_t secret)
     struct ph_directory *directory = ph_alloc(sizeof *directory);
     ph_table_init(&directory->table, secret, offsetof(struct ph_entry, id_length),
                   offsetof(struct ph_entry, id));
-    directory->tombstones_last = &directory->tombstones;
     return directory;
 }
 
@@ -94,10 +93,11 @@ bool ph_directory_has_order(const struct ph_directory *directory)
 void ph_directory_label(struct ph_directory *directory, struct ph_entry *entry,
                         struct ph_spec *labeled)
 {
-    struct ph_spec *before = atomic_load_explicit(&entry->labeled, memory_order_relaxed);
+    struct ph_spec *before =
+        atomic_load_explicit(&ph_entry_rare(entry)->labeled, memory_order_relaxed);
     if (!before && !labeled)
         return;
-    atomic_store_explicit(&entry->labeled, labeled, memory_order_release);
+    atomic_store_explicit(&ph_entry_edit(entry)->labeled, labeled, memory_order_release);
     discard(directory, before, release_spec);
 }
 
@@ -115,9 +115,10 @@ static void free_entry(struct ph_directory *directory, struct ph_entry *entry)
         discard(directory, unfit, ph_free);
         unfit = next;
     }
-    ph_free(entry->fit);
+    ph_free(ph_entry_rare(entry)->fit);
     discard(directory, ph_entry_spec_rcu(entry), release_spec);
     ph_directory_label(directory, entry, NULL);
+    discard(directory, ph_rcu_load(&entry->rare), ph_free);
     discard(directory, entry, ph_free);
 }
 
@@ -135,6 +136,7 @@ void ph_directory_destroy(struct ph_directory *directory)
     ph_directory_reclaim(directory);
     ph_rcu_barrier();
     ph_table_fini(&directory->table);
+    ph_fifo_fini(&directory->tombstones);
     for (size_t i = 0; i < PH_DIRECTORY_CHUNKS; i++)
         ph_free(directory->chunks[i]);
     ph_free(directory);
@@ -256,7 +258,7 @@ static struct ph_placement *find_placement(const struct ph_entry *entry, uint16_
 static void take_unfit(struct ph_directory *directory, struct ph_entry *entry,
                        struct ph_unfit *unfit)
 {
-    _Atomic(struct ph_unfit *) *link = &entry->unfits;
+    _Atomic(struct ph_unfit *) *link = &ph_entry_edit(entry)->unfits;
     struct ph_unfit *at;
     while ((at = atomic_load_explicit(link, memory_order_relaxed)) != unfit)
         link = &at->next;
@@ -276,7 +278,7 @@ static void put_unfit(struct ph_directory *directory, struct ph_entry *entry,
     memcpy(unfit->why, note->why, length);
     atomic_init(&unfit->next, ph_entry_first_unfit_rcu(entry));
     PH_TSAN_RELEASE(unfit);
-    atomic_store_explicit(&entry->unfits, unfit, memory_order_release);
+    atomic_store_explicit(&ph_entry_edit(entry)->unfits, unfit, memory_order_release);
 }
 
 bool ph_directory_note_unfit(struct ph_directory *directory, struct ph_entry *entry,
@@ -333,8 +335,7 @@ static uint64_t mix(uint64_t a, uint64_t b)
  * member has removed it and another one has not. */
 static uint64_t fingerprint(const struct ph_entry *entry)
 {
-    uint64_t setting =
-        atomic_load_explicit(&((struct ph_entry *)(uintptr_t)entry)->setting, memory_order_relaxed);
+    uint64_t setting = ph_entry_setting(entry);
     if (!ph_entry_spec_rcu(entry) && !setting)
         return 0;
     uint64_t pinned = mix(entry->pinned.clock, entry->pinned.author);
@@ -344,9 +345,7 @@ static uint64_t fingerprint(const struct ph_entry *entry)
 static void put_tombstone(struct ph_directory *directory, struct ph_entry *entry)
 {
     entry->in_tombstones = true;
-    entry->next_tombstone = NULL;
-    *directory->tombstones_last = entry;
-    directory->tombstones_last = &entry->next_tombstone;
+    ph_fifo_put(&directory->tombstones, entry);
 }
 
 /* An entry with neither a spec nor a setting. A pin alone does not count. */
@@ -381,7 +380,8 @@ static void take_want(struct ph_directory *directory, struct ph_entry *entry,
     /* A different spec for a known child is a replacement: instances that follow it win over older
      * ones (rivals.h). */
     if (known && !again && wanted && (!before || !ph_spec_equal(before, wanted)))
-        entry->anew = intent->version.clock;
+        ph_entry_edit(entry)->anew = intent->version.clock;
+    entry->written &= intent->version.clock == entry->version.clock;
     entry->version = intent->version;
     if (wanted != before) {
         struct ph_spec *spec = wanted ? ph_spec_get(wanted) : NULL;
@@ -389,7 +389,9 @@ static void take_want(struct ph_directory *directory, struct ph_entry *entry,
         atomic_store_explicit(&entry->spec, spec, memory_order_release);
         discard(directory, before, release_spec);
     }
-    atomic_store_explicit(&entry->setting, intent->setting, memory_order_relaxed);
+    if (intent->setting != ph_entry_setting(entry))
+        atomic_store_explicit(&ph_entry_edit(entry)->setting, intent->setting,
+                              memory_order_relaxed);
     add(&directory->wanted, (wanted != NULL) - (before != NULL));
 }
 
@@ -441,7 +443,8 @@ void ph_directory_forget(struct ph_directory *directory, struct ph_entry *entry)
     ph_assert(taken); /* no other version is that high */
     entry->version = entry->pinned = (struct ph_version){0};
     entry->ran = false;
-    entry->written = entry->anew = 0;
+    if (ph_entry_rare(entry)->anew)
+        ph_entry_edit(entry)->anew = 0;
     while (ph_entry_first_rcu(entry))
         ph_directory_place(directory, entry, ph_entry_first_rcu(entry)->member, NULL, NULL);
 }
@@ -450,25 +453,24 @@ void ph_directory_forget(struct ph_directory *directory, struct ph_entry *entry)
  * again. */
 static bool is_needed(const struct ph_entry *entry)
 {
+    const struct ph_rare *rare = ph_entry_rare(entry);
     return !is_tombstone(entry) || ph_entry_first_rcu(entry) || ph_entry_first_unfit_rcu(entry) ||
-           entry->child || entry->pending || entry->move || entry->merge || entry->retained ||
-           entry->parting || entry->mail || entry->fit || entry->own || entry->queued ||
-           entry->pushing || entry->noted || entry->waiting || entry->next_dirty;
+           entry->child || entry->pending || entry->move || rare->merge || rare->retained ||
+           entry->parting || rare->mail || rare->fit || entry->own || entry->queued ||
+           entry->pushing || entry->noted || entry->waiting;
 }
 
 bool ph_directory_purge(struct ph_directory *directory, uint64_t before_ms, unsigned limit)
 {
-    for (unsigned i = 0; i < limit && directory->tombstones; i++) {
-        struct ph_entry *entry = directory->tombstones;
+    for (unsigned i = 0; i < limit && directory->tombstones.count; i++) {
+        struct ph_entry *entry = ph_fifo_peek(&directory->tombstones, 0);
+        const struct ph_entry *next = ph_fifo_peek(&directory->tombstones, 1);
         bool young = is_tombstone(entry) && entry->stopped_ms >= before_ms;
         /* An entry that was stopped again has a new time, but its old place in the list. It must
          * not hold up the older ones behind it, so it goes to the end. */
-        if (young &&
-            (!entry->next_tombstone || entry->next_tombstone->stopped_ms >= entry->stopped_ms))
+        if (young && (!next || next->stopped_ms >= entry->stopped_ms))
             return false;
-        directory->tombstones = entry->next_tombstone;
-        if (!directory->tombstones)
-            directory->tombstones_last = &directory->tombstones;
+        ph_fifo_take(&directory->tombstones);
         entry->in_tombstones = false;
         if (young) {
             put_tombstone(directory, entry);
@@ -481,7 +483,7 @@ bool ph_directory_purge(struct ph_directory *directory, uint64_t before_ms, unsi
             free_entry(directory, entry);
         }
     }
-    return directory->tombstones != NULL;
+    return directory->tombstones.count != 0;
 }
 
 /* ---- Placements ---------------------------------------------------------------------------- */
@@ -537,9 +539,7 @@ static bool is_same(const struct ph_placement *placement, const struct ph_placed
            have.instance == placed->instance && have.restarts == placed->restarts &&
            placement->claim.born == placed->claim.born &&
            placement->claim.obeys == placed->claim.obeys &&
-           same_text(atomic_load_explicit(&((struct ph_placement *)(uintptr_t)placement)->reason,
-                                          memory_order_relaxed),
-                     reason);
+           same_text(ph_placement_reason_rcu(placement), reason);
 }
 
 static void fill(struct ph_directory *directory, struct ph_placement *placement,

@@ -24,13 +24,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "engine/base/fifo.h"
 #include "engine/base/limits.h"
 #include "engine/base/rcu.h"
 #include "engine/base/table.h"
 #include "engine/cluster/entry.h"
 #include "engine/cluster/rendezvous.h"
 #include "engine/prochub.h"
-#include <urcu/rculfhash.h>
 
 struct ph_directory;
 
@@ -114,8 +114,8 @@ static inline void ph_entry_saw(struct ph_entry *entry, uint64_t epoch)
 {
     if (epoch > entry->seen_epoch)
         entry->seen_epoch = epoch;
-    if (epoch > entry->moved_epoch)
-        entry->moved_to = 0;
+    if (ph_entry_rare(entry)->moved_to && epoch > ph_entry_rare(entry)->moved_epoch)
+        ph_entry_edit(entry)->moved_to = 0;
 }
 
 /* The instance of that epoch has moved to the node with that name hash and generation. */
@@ -124,10 +124,11 @@ static inline void ph_entry_moved(struct ph_entry *entry, uint64_t epoch, uint64
 {
     if (epoch < entry->seen_epoch)
         return;
-    entry->moved_epoch = epoch;
-    entry->moved_to = to;
-    entry->moved_generation = generation;
-    entry->moved_ms = now_ms;
+    struct ph_rare *rare = ph_entry_edit(entry);
+    rare->moved_epoch = epoch;
+    rare->moved_to = to;
+    rare->moved_generation = generation;
+    rare->moved_ms = now_ms;
 }
 
 /* The placement of a member, or NULL if it has none or a void one. */

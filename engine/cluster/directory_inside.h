@@ -38,7 +38,7 @@ struct ph_directory {
     bool has_order;   /* see ph_directory_has_order */
     uint64_t touched; /* entries looked at so far */
     uint32_t round[PH_MEMBERS_MAX], valid_from[PH_MEMBERS_MAX];
-    struct ph_entry *tombstones, **tombstones_last;
+    struct ph_fifo tombstones;
     struct garbage *garbage;
 
     struct ph_own *log_first, *log_last, *gone_first, *gone_last;

@@ -48,7 +48,7 @@ static bool all_stay(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
     uint64_t placed = 0;
-    if (cluster->scanning || cluster->dirty_first || hub->fenced || cluster->misplaced)
+    if (cluster->scanning || cluster->dirty.count || hub->fenced || cluster->misplaced)
         return false;
     for (uint16_t slot = 0; slot < cluster->count; slot++)
         if (cluster->members[slot]->info.in_view)

@@ -10,9 +10,7 @@ void ph_cluster_touch(struct ph_hub *hub, struct ph_entry *entry)
     if (entry->queued)
         return;
     entry->queued = true;
-    entry->next_dirty = NULL;
-    *cluster->dirty_last = entry;
-    cluster->dirty_last = &entry->next_dirty;
+    ph_fifo_put(&cluster->dirty, entry);
 }
 
 /* Does a linked member speak protocol 1? */
@@ -97,7 +95,7 @@ void ph_due_arm(struct ph_hub *hub)
         deadline = cluster->retry_ms;
     if (cluster->purge_ms < deadline)
         deadline = cluster->purge_ms;
-    if (cluster->waiting_first && cluster->moves_hold_ms > hub->now_ms &&
+    if (cluster->waiting.count && cluster->moves_hold_ms > hub->now_ms &&
         cluster->moves_hold_ms < deadline)
         deadline = cluster->moves_hold_ms;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {

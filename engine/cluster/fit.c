@@ -66,7 +66,7 @@ static void time_has_come(struct ph_hub *, struct ph_hub_timer *);
 static void forget(struct ph_hub *hub, struct ph_fit *fit)
 {
     ph_wheel_cancel(&hub->wheel, &fit->timer.timer);
-    fit->entry->fit = NULL;
+    ph_entry_edit(fit->entry)->fit = NULL;
     ph_free(fit);
 }
 
@@ -77,10 +77,10 @@ static void arm(struct ph_hub *hub, struct ph_fit *fit, uint64_t after_ms)
 
 static struct ph_fit *fit_of(struct ph_hub *hub, struct ph_entry *entry)
 {
-    struct ph_fit *fit = entry->fit;
+    struct ph_fit *fit = ph_entry_rare(entry)->fit;
     uint64_t wanted = ph_entry_wanted(entry);
     if (!fit) {
-        fit = entry->fit = ph_alloc(sizeof *fit);
+        fit = ph_entry_edit(entry)->fit = ph_alloc(sizeof *fit);
         fit->entry = entry;
         fit->timer.fire = time_has_come;
         arm(hub, fit, PAUSE_MAX_MS);
@@ -176,7 +176,7 @@ void ph_fit_looked(struct ph_hub *hub, struct ph_event *event)
     const char *id = event->note.id;
     struct ph_entry *entry =
         hub->cluster ? ph_directory_find_rcu(hub->directory, id, strlen(id)) : NULL;
-    struct ph_fit *fit = entry ? entry->fit : NULL;
+    struct ph_fit *fit = entry ? ph_entry_rare(entry)->fit : NULL;
     if (!fit || fit->look != event->note.number)
         return;
     fit->look = 0;
@@ -243,7 +243,7 @@ bool ph_fit_never_ran(const struct ph_child *child)
     struct ph_child *readable = (struct ph_child *)(uintptr_t)child;
     if (atomic_load_explicit(&readable->instance, memory_order_relaxed) == 1)
         return !ph_cluster_child_ran_elsewhere(child);
-    return entry && entry->fit && entry->fit->fresh && !entry->ran;
+    return entry && ph_entry_rare(entry)->fit && ph_entry_rare(entry)->fit->fresh && !entry->ran;
 }
 
 /* Is there another node that may run the child? Then the child waits here until it is moved. */
@@ -251,11 +251,12 @@ static bool wait_for_next(struct ph_hub *hub, struct ph_child *child, const char
 {
     struct ph_entry *entry = child->entry;
     uint16_t next = ph_cluster_owner(hub->cluster, entry);
-    entry->fit->waits = next != 0 && next != PH_NO_MEMBER && !ph_entry_unfit_rcu(entry, next);
-    if (entry->fit->waits)
+    struct ph_fit *fit = ph_entry_rare(entry)->fit;
+    fit->waits = next != 0 && next != PH_NO_MEMBER && !ph_entry_unfit_rcu(entry, next);
+    if (fit->waits)
         ph_hub_record(hub, "child_handed_on", entry->id, child->cause, "%s is to run it: %s",
                       hub->cluster->members[next]->info.name, why);
-    return entry->fit->waits;
+    return fit->waits;
 }
 
 bool ph_fit_hands_on(struct ph_hub *hub, struct ph_child *child, struct ph_exit *exit,
@@ -266,10 +267,10 @@ bool ph_fit_hands_on(struct ph_hub *hub, struct ph_child *child, struct ph_exit 
     if (!entry || hub->stopping || !ph_entry_spec_rcu(entry) || ph_cluster_child_arrives(child) ||
         !(exit->how == PH_EXIT_EXEC || found_nothing(hub, entry, exit, generation_ms)))
         return false;
-    bool tried = entry->fit && entry->fit->waits;
+    bool tried = ph_entry_rare(entry)->fit && ph_entry_rare(entry)->fit->waits;
     ph_exit_describe(exit, &why);
     ph_fit_refuse(hub, entry, ph_text_str(&why));
-    entry->fit->fresh = !entry->ran;
+    ph_entry_rare(entry)->fit->fresh = !entry->ran;
     bool waits = wait_for_next(hub, child, ph_text_str(&why));
     if (!waits && tried)
         snprintf(exit->text, sizeof exit->text, "%.150s; no other node can run it", why.data);
@@ -291,20 +292,21 @@ bool ph_fit_gives_up(struct ph_hub *hub, struct ph_child *child, const char *why
 
 void ph_fit_runs(struct ph_hub *hub, struct ph_entry *entry)
 {
-    if (entry->fit)
-        entry->fit->waits = entry->fit->fresh = false;
+    if (ph_entry_rare(entry)->fit)
+        ph_entry_rare(entry)->fit->waits = ph_entry_rare(entry)->fit->fresh = false;
     if (own_word(entry))
         take_back(hub, entry);
 }
 
 bool ph_fit_is_stranded(const struct ph_entry *entry)
 {
-    return entry->fit && entry->fit->waits && ph_child_state(entry->child) == PH_STATE_BACKOFF;
+    return ph_entry_rare(entry)->fit && ph_entry_rare(entry)->fit->waits &&
+           ph_child_state(entry->child) == PH_STATE_BACKOFF;
 }
 
 void ph_fit_review(struct ph_hub *hub, struct ph_entry *entry)
 {
-    struct ph_fit *fit = entry->fit;
+    struct ph_fit *fit = ph_entry_rare(entry)->fit;
     ph_directory_drop_unfits(hub->directory, entry);
     if (!fit)
         return;

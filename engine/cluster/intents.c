@@ -34,7 +34,7 @@ void ph_intents_add(struct ph_intents *intents, const struct ph_entry *entry_con
     ph_pack_uint(&intents->entries, entry->version.clock);
     ph_pack_uint(&intents->entries, entry->version.author);
     ph_pack_uint(&intents->entries, spec_index(intents, ph_entry_spec_rcu(entry)));
-    ph_pack_uint(&intents->entries, atomic_load_explicit(&entry->setting, memory_order_relaxed));
+    ph_pack_uint(&intents->entries, ph_entry_setting(entry));
     ph_pack_uint(&intents->entries, entry->pinned.clock);
     ph_pack_uint(&intents->entries, entry->pinned.author);
     ph_pack_uint(&intents->entries, atomic_load_explicit(&entry->pin, memory_order_relaxed));
@@ -185,7 +185,7 @@ static void read_intent(struct ph_hub *hub, struct ph_unpack *frame, struct ph_s
         hub->last_epoch = intent.version.clock;
     if (intent.pinned.clock > hub->last_epoch)
         hub->last_epoch = intent.pinned.clock;
-    bool setting = intent.setting || atomic_load_explicit(&entry->setting, memory_order_relaxed);
+    bool setting = intent.setting || ph_entry_setting(entry);
     if (length > sizeof PH_MARK_SETTING &&
         strncmp(id, PH_MARK_SETTING, sizeof PH_MARK_SETTING - 1) == 0)
         setting = false; /* who starts the job next reads it */

@@ -116,12 +116,9 @@ static uint64_t hub_digest(const struct ph_cluster *cluster)
 
 static struct ph_entry *take_noted(struct ph_journal *journal)
 {
-    struct ph_entry *entry = journal->first;
+    struct ph_entry *entry = ph_fifo_take(&journal->changed);
     if (!entry)
         return NULL;
-    journal->first = entry->next_noted;
-    if (!journal->first)
-        journal->last = &journal->first;
     entry->noted = false;
     journal->written++;
     return entry;
@@ -131,7 +128,7 @@ static void append_noted(struct ph_hub *hub)
 {
     struct ph_journal *journal = journal_of(hub);
     struct ph_intents intents = {.count = 0};
-    while (journal->first && intents.count < PH_INTENTS_MAX)
+    while (journal->changed.count && intents.count < PH_INTENTS_MAX)
         ph_intents_add(&intents, take_noted(journal));
     write_intents(hub, PH_JOURNAL_APPEND, &intents);
 }
@@ -451,7 +448,6 @@ void ph_journal_begin(struct ph_hub *hub, bool on)
 {
     struct ph_journal *journal = journal_of(hub);
     journal->on = journal->restoring = on;
-    journal->last = &journal->first;
     journal->renew_bytes = RENEW_BYTES;
     journal->retry.fire = retry_fired;
 }
@@ -460,6 +456,7 @@ void ph_journal_fini(struct ph_journal *journal)
 {
     ph_salvage_fini(&journal->salvage);
     ph_text_fini(&journal->hub_rest);
+    ph_fifo_fini(&journal->changed);
 }
 
 bool ph_journal_has(const struct ph_journal *journal, uint64_t noted)
@@ -480,8 +477,8 @@ bool ph_journal_has_work(const struct ph_hub *hub)
     const struct ph_journal *journal = journal_of(hub);
     return ph_journal_is_written(journal) && !journal->emptied &&
            journal->calls - journal->done < CALLS_MAX &&
-           (journal->first || ph_journal_past_is_due(hub) || journal->renewing || is_due(hub) ||
-            hub_changed(hub) || ph_options_are_unsaved(hub));
+           (journal->changed.count || ph_journal_past_is_due(hub) || journal->renewing ||
+            is_due(hub) || hub_changed(hub) || ph_options_are_unsaved(hub));
 }
 
 void ph_journal_work(struct ph_hub *hub)
@@ -495,7 +492,7 @@ void ph_journal_work(struct ph_hub *hub)
         write_options(hub, PH_JOURNAL_APPEND);
     if (ph_journal_past_is_due(hub))
         append_past(hub);
-    if (journal->first)
+    if (journal->changed.count)
         append_noted(hub);
     if (is_due(hub))
         begin_renewal(hub);
@@ -537,7 +534,7 @@ bool ph_journal_has_ended(struct ph_hub *hub)
         write_options(hub, PH_JOURNAL_APPEND); /* keeps the options of this node's configuration */
     }
     return journal->done == journal->calls &&
-           (journal->emptied || !(journal->first || ph_journal_past_is_due(hub)));
+           (journal->emptied || !(journal->changed.count || ph_journal_past_is_due(hub)));
 }
 
 bool ph_journal_stays(const struct ph_hub *hub)

@@ -55,7 +55,7 @@ struct ph_journal {
     bool flawed;  /* damage was found: renew it */
     bool lost;    /* some records could not be read */
     struct ph_cursor walk;
-    struct ph_entry *first, **last;     /* entries with changed intents */
+    struct ph_fifo changed;             /* entries with changed intents */
     uint64_t noted, written, persisted; /* changes noted, written, persisted */
     uint64_t
         past_noted; /* changes of remembered children among those that are noted, not written */

@@ -19,7 +19,5 @@ void ph_journal_note(struct ph_hub *hub, struct ph_entry *entry)
         return;
     }
     entry->noted = true;
-    entry->next_noted = NULL;
-    *journal->last = entry;
-    journal->last = &entry->next_noted;
+    ph_fifo_put(&journal->changed, entry);
 }

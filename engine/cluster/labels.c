@@ -26,8 +26,7 @@ static bool same_labels(const struct ph_spec *a, const struct ph_spec *b)
 
 static struct ph_spec *labeled_of(const struct ph_entry *entry)
 {
-    return atomic_load_explicit(&((struct ph_entry *)(uintptr_t)entry)->labeled,
-                                memory_order_acquire);
+    return atomic_load_explicit(&ph_entry_rare(entry)->labeled, memory_order_acquire);
 }
 
 struct ph_spec *ph_labels_shown_rcu(const struct ph_entry *entry)
@@ -79,10 +78,11 @@ void ph_labels_review(struct ph_hub *hub, struct ph_entry *entry)
     struct ph_spec *wanted = ph_entry_spec_rcu(entry), *labeled = labeled_of(entry);
     if (!labeled)
         return;
-    bool newer = entry->version.clock > entry->labeled_for;
-    if (newer && (!wanted || entry->anew > entry->labeled_for))
+    bool newer = entry->version.clock > ph_entry_rare(entry)->labeled_for;
+    if (newer && (!wanted || ph_entry_rare(entry)->anew > ph_entry_rare(entry)->labeled_for))
         ph_directory_label(hub->directory, entry, NULL);
-    else if (wanted && labeled->asked != wanted && entry->version.clock >= entry->labeled_for)
+    else if (wanted && labeled->asked != wanted &&
+             entry->version.clock >= ph_entry_rare(entry)->labeled_for)
         ph_directory_label(hub->directory, entry, dress(hub, wanted, labeled));
 }
 
@@ -97,10 +97,12 @@ void ph_labels_note_own(struct ph_hub *hub, struct ph_entry *entry)
         (asked != wanted && !ph_spec_equal(asked, wanted)))
         return; /* it has not begun, or is about to be replaced */
     entry->labeled_epoch = epoch;
-    entry->labeled_for = entry->version.clock;
-    if (spec == asked || same_labels(spec, wanted))
+    if (spec == asked || same_labels(spec, wanted)) {
         ph_directory_label(hub->directory, entry, NULL);
-    else if (!labeled || labeled->asked != wanted || !same_labels(labeled, spec))
+        return;
+    }
+    ph_entry_edit(entry)->labeled_for = entry->version.clock;
+    if (!labeled || labeled->asked != wanted || !same_labels(labeled, spec))
         ph_directory_label(hub->directory, entry, dress(hub, wanted, spec));
 }
 
@@ -108,7 +110,8 @@ void ph_labels_note_own(struct ph_hub *hub, struct ph_entry *entry)
 
 uint64_t ph_labels_of(const struct ph_entry *entry, uint64_t epoch)
 {
-    return epoch == entry->labeled_epoch && labeled_of(entry) ? entry->labeled_for : 0;
+    return epoch == entry->labeled_epoch && labeled_of(entry) ? ph_entry_rare(entry)->labeled_for
+                                                              : 0;
 }
 
 /* Packs the tags as one text, then keys and values of the metadata. */
@@ -163,7 +166,8 @@ void ph_labels_read(struct ph_hub *hub, struct ph_entry *entry, uint64_t epoch, 
         return;
     }
     entry->labeled_epoch = epoch;
-    entry->labeled_for = wanted;
+    if (labels)
+        ph_entry_edit(entry)->labeled_for = wanted;
     if (labels && labeled && same_labels(labels, labeled))
         ph_spec_put(labels);
     else

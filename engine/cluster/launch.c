@@ -90,7 +90,7 @@ static bool is_ours(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_member *author = ph_member_by_hash(hub->cluster, entry->version.author);
     if (author && author->info.self)
-        return entry->written == entry->version.clock;
+        return entry->written;
     return author && author->info.in_view;
 }
 
@@ -119,11 +119,11 @@ static bool outsider_has(const struct ph_hub *hub, const struct ph_entry *entry,
 static bool is_on_its_way(struct ph_hub *hub, const struct ph_entry *entry)
 {
     struct ph_cluster *cluster = hub->cluster;
-    const struct ph_member *to =
-        entry->moved_to ? ph_member_by_hash(cluster, entry->moved_to) : NULL;
-    if (!to || !to->info.in_view || to->info.generation != entry->moved_generation)
+    const struct ph_rare *rare = ph_entry_rare(entry);
+    const struct ph_member *to = rare->moved_to ? ph_member_by_hash(cluster, rare->moved_to) : NULL;
+    if (!to || !to->info.in_view || to->info.generation != rare->moved_generation)
         return false;
-    uint64_t until_ms = entry->moved_ms + cluster->dead_after_ms;
+    uint64_t until_ms = rare->moved_ms + cluster->dead_after_ms;
     if (hub->now_ms >= until_ms && to->log_hi >= to->heartbeat_hi)
         return false; /* the child arrived there and ended */
     ph_due_scan_at(cluster,

@@ -103,7 +103,7 @@ static void finish_leave(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     if (!cluster->leave_asked || cluster->forgetting || hub->snapshot.children ||
-        cluster->scanning || cluster->dirty_first || cluster->moves_out ||
+        cluster->scanning || cluster->dirty.count || cluster->moves_out ||
         !ph_cluster_is_quiet(hub))
         return;
     ph_cluster_goodbye(hub);

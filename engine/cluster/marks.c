@@ -21,7 +21,7 @@ uint64_t ph_marks_get(struct ph_hub *hub, const struct ph_child *child)
         return 0;
     size_t length = id_of(child->entry, id);
     struct ph_entry *mark = ph_directory_find_rcu(hub->directory, id, length);
-    return mark ? atomic_load_explicit(&mark->setting, memory_order_relaxed) : 0;
+    return mark ? ph_entry_setting(mark) : 0;
 }
 
 static void set(struct ph_hub *hub, const struct ph_entry *entry, uint64_t value)

@@ -345,8 +345,7 @@ static void note_drains(struct ph_cluster *cluster)
         int length = snprintf(setting, sizeof setting, "drain %s", member->info.name);
         struct ph_entry *entry = ph_directory_find_rcu(cluster->directory, setting, (size_t)length);
         bool was = member->info.draining;
-        member->info.draining =
-            entry && atomic_load_explicit(&entry->setting, memory_order_relaxed);
+        member->info.draining = entry && ph_entry_setting(entry);
         for (uint16_t to = 1; slot == 0 && entry && to < cluster->count; to++)
             /* The nodes that take its children must know the reason. */
             if (member->info.draining != was)

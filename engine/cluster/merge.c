@@ -100,7 +100,7 @@ static struct ph_merge *add(struct ph_hub *hub, struct ph_entry *entry, enum pha
     merge->before = list->last;
     *(merge->before ? &merge->before->next : &list->first) = merge;
     list->last = merge;
-    entry->merge = merge;
+    ph_entry_edit(entry)->merge = merge;
     ph_mail_has_rival(entry);
     return merge;
 }
@@ -118,7 +118,7 @@ static void finish(struct ph_hub *hub, struct ph_merge *merge)
     *(merge->before ? &merge->before->next : &list->first) = merge->next;
     *(merge->next ? &merge->next->before : &list->last) = merge->before;
     ph_wheel_cancel(&hub->wheel, &merge->deadline.timer);
-    merge->entry->merge = NULL;
+    ph_entry_edit(merge->entry)->merge = NULL;
     ph_cluster_touch(hub, merge->entry);
     free_merge(merge);
 }
@@ -148,12 +148,12 @@ static void wake_at(struct ph_hub *hub, struct ph_merge *merge, uint64_t delay_m
 
 bool ph_merge_is_loser(const struct ph_entry *entry)
 {
-    return entry->merge && entry->merge->phase != JOINING;
+    return ph_entry_rare(entry)->merge && ph_entry_rare(entry)->merge->phase != JOINING;
 }
 
 bool ph_merge_is_winner(const struct ph_entry *entry)
 {
-    return entry->merge && entry->merge->phase == JOINING;
+    return ph_entry_rare(entry)->merge && ph_entry_rare(entry)->merge->phase == JOINING;
 }
 
 /* ---- The winner's node ----------------------------------------------------------------------- */
@@ -225,7 +225,7 @@ struct offer {
 
 static bool can_join(const struct ph_hub *hub, const struct ph_entry *entry)
 {
-    return entry && ph_entry_spec_rcu(entry) && entry->child && !entry->merge &&
+    return entry && ph_entry_spec_rcu(entry) && entry->child && !ph_entry_rare(entry)->merge &&
            ph_child_state(entry->child) == PH_STATE_RUNNING && !hub->fenced;
 }
 
@@ -256,8 +256,9 @@ static void join(struct ph_hub *hub, struct ph_member *member, const struct offe
 static bool is_joining(const struct ph_entry *entry, const struct ph_member *member,
                        uint64_t number)
 {
-    return entry && ph_merge_is_winner(entry) && entry->merge->member == member->slot &&
-           entry->merge->generation == member->info.generation && entry->merge->number == number;
+    const struct ph_merge *merge = entry ? ph_entry_rare(entry)->merge : NULL;
+    return merge && ph_merge_is_winner(entry) && merge->member == member->slot &&
+           merge->generation == member->info.generation && merge->number == number;
 }
 
 /* The order matters: a known outcome is repeated before anything else, so that no duplicate of a
@@ -315,7 +316,7 @@ static void end_join(struct ph_hub *hub, struct ph_merge *merge, enum outcome ou
 
 void ph_cluster_child_merged(struct ph_hub *hub, struct ph_child *child, int code, const char *why)
 {
-    struct ph_merge *merge = child->entry ? child->entry->merge : NULL;
+    struct ph_merge *merge = child->entry ? ph_entry_rare(child->entry)->merge : NULL;
     if (!merge || merge->phase != JOINING)
         return;
     const struct ph_saved_state *saved_state = merge->saved_state;
@@ -339,8 +340,9 @@ void ph_merge_check(struct ph_hub *hub, struct ph_entry *entry)
         return;
     enum ph_state state = child ? ph_child_state(child) : PH_STATES;
     if (!child || state == PH_STATE_BACKOFF || state == PH_STATE_FAILED ||
-        atomic_load_explicit(&child->instance, memory_order_relaxed) != entry->merge->instance)
-        end_join(hub, entry->merge, NOT_NOW);
+        atomic_load_explicit(&child->instance, memory_order_relaxed) !=
+            ph_entry_rare(entry)->merge->instance)
+        end_join(hub, ph_entry_rare(entry)->merge, NOT_NOW);
 }
 
 /* ---- The loser's node ------------------------------------------------------------------------ */
@@ -426,7 +428,7 @@ static void take_state(struct ph_hub *hub, struct ph_merge *merge, struct ph_tex
 
 bool ph_merge_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *state)
 {
-    struct ph_merge *merge = child->entry ? child->entry->merge : NULL;
+    struct ph_merge *merge = child->entry ? ph_entry_rare(child->entry)->merge : NULL;
     bool ours = merge && merge->phase == SAVING;
     if (ours)
         take_state(hub, merge, state);
@@ -437,7 +439,7 @@ bool ph_merge_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *
 
 bool ph_merge_not_saved(struct ph_hub *hub, struct ph_child *child, const char *why)
 {
-    struct ph_merge *merge = child->entry ? child->entry->merge : NULL;
+    struct ph_merge *merge = child->entry ? ph_entry_rare(child->entry)->merge : NULL;
     struct ph_super_call call = {.event = PH_SUPER_STOP};
     if (!merge || merge->phase != SAVING)
         return false;
@@ -616,7 +618,7 @@ static void look_saved(struct ph_hub *hub, struct ph_merge *merge)
 
 void ph_merge_look(struct ph_hub *hub, struct ph_entry *entry)
 {
-    struct ph_merge *merge = entry->merge;
+    struct ph_merge *merge = ph_entry_rare(entry)->merge;
     if (hub->cluster->abandoned)
         abandon(hub, merge);
     else if (merge->phase == SAVED && hub->now_ms >= merge->hold_ms)
@@ -678,7 +680,7 @@ void ph_cluster_read_merge_replies(struct ph_hub *hub, struct ph_member *member,
 void ph_merge_child_gone(struct ph_hub *hub, struct ph_entry *entry)
 {
     if (ph_merge_is_winner(entry))
-        end_join(hub, entry->merge, NOT_NOW);
-    else if (entry->merge)
-        finish(hub, entry->merge);
+        end_join(hub, ph_entry_rare(entry)->merge, NOT_NOW);
+    else if (ph_entry_rare(entry)->merge)
+        finish(hub, ph_entry_rare(entry)->merge);
 }

@@ -139,10 +139,10 @@ static void silence(const struct ph_routed_message *message)
 static struct ph_mail *mail_of(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_cluster *cluster = hub->cluster;
-    struct ph_mail *mail = entry->mail;
+    struct ph_mail *mail = ph_entry_rare(entry)->mail;
     if (mail)
         return mail;
-    mail = entry->mail = ph_alloc(sizeof *mail);
+    mail = ph_entry_edit(entry)->mail = ph_alloc(sizeof *mail);
     mail->entry = entry;
     mail->anew = !entry->moved_here && !entry->returned && !entry->sole;
     ph_routed_messages_init(&mail->waiting);
@@ -159,7 +159,7 @@ static void free_mail(struct ph_mail *mail)
     *mail->link = mail->next;
     if (mail->next)
         mail->next->link = mail->link;
-    mail->entry->mail = NULL;
+    ph_entry_edit(mail->entry)->mail = NULL;
     ph_free(mail);
 }
 
@@ -182,7 +182,7 @@ static void drop_all(struct ph_hub *hub, struct ph_routed_messages *messages, in
 
 void ph_mail_drop(struct ph_hub *hub, struct ph_entry *entry, int code, const char *why)
 {
-    struct ph_mail *mail = entry->mail;
+    struct ph_mail *mail = ph_entry_rare(entry)->mail;
     if (!mail)
         return;
     ph_order_take_early(hub, mail, &mail->waiting);
@@ -292,8 +292,8 @@ static void receive(struct ph_hub *hub, struct ph_entry *entry, struct ph_routed
 {
     struct ph_routed_messages due;
     struct ph_routed_message next;
-    if (!message->origin && entry->mail && entry->mail->stream)
-        ph_order_stamp(hub, entry->mail, message, NULL);
+    if (!message->origin && ph_entry_rare(entry)->mail && ph_entry_rare(entry)->mail->stream)
+        ph_order_stamp(hub, ph_entry_rare(entry)->mail, message, NULL);
     if (!message->origin) {
         deliver(hub, entry->child, message);
         return;
@@ -349,7 +349,7 @@ static void keep_waiting(struct ph_hub *hub, struct ph_entry *entry,
 static void set_route(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_child *child = entry->child;
-    struct ph_mail *mail = entry->mail;
+    struct ph_mail *mail = ph_entry_rare(entry)->mail;
     struct ph_member *to;
     if (!child)
         return;
@@ -368,7 +368,7 @@ static void set_route(struct ph_hub *hub, struct ph_entry *entry)
 /* Sends or delivers waiting messages, in order. Returns true if there are more. */
 static bool let_out(struct ph_hub *hub, struct ph_entry *entry)
 {
-    struct ph_mail *mail = entry->mail;
+    struct ph_mail *mail = ph_entry_rare(entry)->mail;
     struct ph_member *to;
     struct ph_routed_message message;
     for (unsigned i = 0; i < OUT_AT_A_TIME && mail->waiting.first; i++) {
@@ -388,7 +388,7 @@ static bool let_out(struct ph_hub *hub, struct ph_entry *entry)
  * ordered on the child's node. */
 void ph_mail_look(struct ph_hub *hub, struct ph_entry *entry)
 {
-    struct ph_mail *mail = entry->mail;
+    struct ph_mail *mail = ph_entry_rare(entry)->mail;
     struct ph_member *to;
     if (mail && mail->sequences && !entry->parting && !entry->child)
         ph_order_take_early(hub, mail, &mail->waiting);
@@ -409,7 +409,7 @@ void ph_mail_route(struct ph_hub *hub, const char *id, size_t length,
         return;
     }
     enum way way = way_of(hub, entry, &to);
-    bool behind = entry->mail && entry->mail->waiting.first;
+    bool behind = ph_entry_rare(entry)->mail && ph_entry_rare(entry)->mail->waiting.first;
     if (message->hops > HOPS_MAX && way == WAY_AWAY) {
         message->hops = 0;
         behind = true; /* the nodes that forwarded it do not know yet where the child is */
@@ -436,7 +436,7 @@ void ph_mail_linked(struct ph_hub *hub)
 
 void ph_mail_child_here(struct ph_hub *hub, struct ph_entry *entry, bool moved)
 {
-    struct ph_mail *mail = entry->mail;
+    struct ph_mail *mail = ph_entry_rare(entry)->mail;
     entry->moved_here = moved;
     entry->returned = false;
     if (!moved)
@@ -456,15 +456,15 @@ void ph_mail_child_here(struct ph_hub *hub, struct ph_entry *entry, bool moved)
 void ph_mail_child_returned(struct ph_entry *entry)
 {
     entry->returned = true;
-    if (entry->mail)
-        entry->mail->anew = false;
+    if (ph_entry_rare(entry)->mail)
+        ph_entry_rare(entry)->mail->anew = false;
 }
 
 void ph_mail_take_sequences(struct ph_hub *hub, struct ph_entry *entry, struct ph_unpack *frame)
 {
     entry->sole = ph_unpack_bool(frame);
     struct ph_unpack at = *frame;
-    if (entry->mail || ph_unpack_array(&at, UINT32_MAX))
+    if (ph_entry_rare(entry)->mail || ph_unpack_array(&at, UINT32_MAX))
         (void)ph_order_unpack(hub, mail_of(hub, entry), frame); /* it was checked before */
 }
 

@@ -90,8 +90,8 @@ void ph_move_reserve(struct ph_hub *hub, struct ph_transfer *move, uint64_t byte
 static void drop_retained(struct ph_hub *hub, struct ph_transfer *move)
 {
     struct ph_entry *entry = ph_directory_find_rcu(hub->directory, move->id, strlen(move->id));
-    if (entry && entry->retained == move)
-        entry->retained = NULL;
+    if (entry && ph_entry_rare(entry)->retained == move)
+        ph_entry_edit(entry)->retained = NULL;
     hub->cluster->retained_bytes -= move->state.length;
     ph_wheel_cancel(&hub->wheel, &move->deadline.timer);
     ph_text_fini(&move->state);
@@ -111,9 +111,9 @@ static bool keep_state(struct ph_hub *hub, struct ph_transfer *move, struct ph_e
         !hub->options.hot_retention_ms ||
         cluster->retained_bytes + move->state.length > RETAINED_BYTES_MAX)
         return false;
-    if (entry->retained)
-        drop_retained(hub, entry->retained);
-    entry->retained = move;
+    if (ph_entry_rare(entry)->retained)
+        drop_retained(hub, ph_entry_rare(entry)->retained);
+    ph_entry_edit(entry)->retained = move;
     cluster->retained_bytes += move->state.length;
     move->deadline.fire = retention_over;
     ph_wheel_add(&hub->wheel, &move->deadline.timer, hub->now_ms + hub->options.hot_retention_ms);
@@ -122,7 +122,7 @@ static bool keep_state(struct ph_hub *hub, struct ph_transfer *move, struct ph_e
 
 bool ph_move_take_retained(struct ph_hub *hub, struct ph_entry *entry, struct ph_text *state)
 {
-    struct ph_transfer *move = entry->retained;
+    struct ph_transfer *move = ph_entry_rare(entry)->retained;
     bool same = move && ph_version_compare(move->version, entry->version) == 0;
     if (same)
         ph_text_append(state, move->state.data, move->state.length);
@@ -267,9 +267,7 @@ void ph_move_wait_for_budget(struct ph_cluster *cluster, struct ph_entry *entry)
     if (entry->waiting)
         return;
     entry->waiting = true;
-    entry->next_waiting = NULL;
-    *cluster->waiting_last = entry;
-    cluster->waiting_last = &entry->next_waiting;
+    ph_fifo_put(&cluster->waiting, entry);
 }
 
 void ph_moves_hold_no_longer(struct ph_cluster *cluster)

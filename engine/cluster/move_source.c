@@ -36,8 +36,8 @@ enum {
  * others that are due by then. */
 static void retry_later(struct ph_hub *hub, struct ph_entry *entry, uint64_t after_ms)
 {
-    entry->retry_ms = hub->now_ms + after_ms;
-    ph_due_scan_at(hub->cluster, entry->retry_ms);
+    ph_entry_edit(entry)->retry_ms = hub->now_ms + after_ms;
+    ph_due_scan_at(hub->cluster, ph_entry_rare(entry)->retry_ms);
 }
 
 static uint64_t epoch_of(const struct ph_child *child)
@@ -110,10 +110,10 @@ static bool is_view_known(const struct ph_hub *hub, const struct ph_member *targ
 static bool may_begin(struct ph_hub *hub, struct ph_entry *entry, const struct ph_member *target)
 {
     struct ph_cluster *cluster = hub->cluster;
-    if (!ph_member_is_linked(target) && entry->retry_ms <= hub->now_ms)
-        entry->retry_ms = hub->now_ms + PH_MOVE_RETRY_MS;
-    if (hub->now_ms < entry->retry_ms) {
-        ph_due_scan_at(cluster, entry->retry_ms);
+    if (!ph_member_is_linked(target) && ph_entry_rare(entry)->retry_ms <= hub->now_ms)
+        ph_entry_edit(entry)->retry_ms = hub->now_ms + PH_MOVE_RETRY_MS;
+    if (hub->now_ms < ph_entry_rare(entry)->retry_ms) {
+        ph_due_scan_at(cluster, ph_entry_rare(entry)->retry_ms);
         return false;
     }
     bool urgent = is_urgent(hub, entry, target);
@@ -136,7 +136,7 @@ static bool may_begin(struct ph_hub *hub, struct ph_entry *entry, const struct p
  * target starts it from scratch, and gives it a new claim then, which may be much later. */
 static bool begins_anew(const struct ph_transfer *move)
 {
-    bool waits = move->entry->fit && move->entry->fit->waits;
+    bool waits = ph_entry_rare(move->entry)->fit && ph_entry_rare(move->entry)->fit->waits;
     return (waits || move->idle) && !move->state.length;
 }
 
@@ -189,7 +189,7 @@ static void pack_state(struct ph_hub *hub, struct ph_transfer *move, struct ph_b
     }
     ph_mail_pack_unread(records, &move->unread);
     ph_pack_bool(records, move->entry->sole);
-    ph_order_pack(hub, move->entry->mail, records);
+    ph_order_pack(hub, ph_entry_rare(move->entry)->mail, records);
 }
 
 /* Tells the target to stop its standby instance. */
@@ -313,7 +313,8 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
     struct ph_cluster *cluster = hub->cluster;
     bool last = ph_move_is_last(hub, entry, target);
     if (last)
-        entry->retry_ms = 0; /* the target only keeps the child, so there is no reason to wait */
+        /* The target only keeps the child, so there is no reason to wait. */
+        ph_entry_edit(entry)->retry_ms = 0;
     if (!may_begin(hub, entry, cluster->members[target]))
         return;
     tell_pin(hub, entry, cluster->members[target]);
@@ -602,7 +603,7 @@ int ph_cluster_retry_or_abort(struct ph_hub *hub, struct ph_child *child, bool a
         ph_move_cancel(hub, move, "called off by a request");
     if (abort && atomic_load_explicit(&entry->pin, memory_order_relaxed))
         ph_cluster_pin(hub, entry, 0);
-    entry->retry_ms = abort ? PH_NEVER : 0;
+    ph_entry_edit(entry)->retry_ms = abort ? PH_NEVER : 0;
     ph_cluster_touch(hub, entry);
     return 0;
 }

@@ -258,8 +258,8 @@ static void take_mail(struct ph_hub *hub, struct ph_entry *entry, struct offer *
 {
     ph_mail_comes(entry);
     entry->came_epoch = offer->epoch;
-    if (entry->mail)
-        entry->mail->anew = false;
+    if (ph_entry_rare(entry)->mail)
+        ph_entry_rare(entry)->mail->anew = false;
     ph_mail_take_sequences(hub, entry, &offer->sequences);
 }
 

@@ -45,7 +45,7 @@ static bool has_review(const struct ph_hub *hub)
 static bool may_begin_waiting(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    return cluster->waiting_first && cluster->moves_hold_ms <= hub->now_ms &&
+    return cluster->waiting.count && cluster->moves_hold_ms <= hub->now_ms &&
            cluster->moves_out < hub->options.move_in_flight && ph_moves_may_save(hub);
 }
 
@@ -68,7 +68,7 @@ void ph_cluster_on_moves(struct ph_hub *hub, struct ph_event *event)
         ph_hub_finish_op(hub, op, PH_EREFUSED, "this node has no links: nothing moves");
         return;
     }
-    if (atomic_load_explicit(&entry->setting, memory_order_relaxed) == event->place.order)
+    if (ph_entry_setting(entry) == event->place.order)
         ph_op_same(op, NULL);
     else
         ph_op_changed(op, NULL);
@@ -83,7 +83,7 @@ void ph_moves_note_order(struct ph_hub *hub)
     struct ph_cluster *cluster = hub->cluster;
     struct ph_entry *entry =
         ph_directory_find_rcu(hub->directory, PH_MOVES_SETTING, sizeof PH_MOVES_SETTING - 1);
-    uint64_t setting = entry ? atomic_load_explicit(&entry->setting, memory_order_relaxed) : 0;
+    uint64_t setting = entry ? ph_entry_setting(entry) : 0;
     enum ph_moves_order order = (enum ph_moves_order)(setting > PH_MOVES_CANCEL ? 0 : setting);
     if (order == cluster->moves_order)
         return;
@@ -245,11 +245,8 @@ void ph_moves_work_waiting(struct ph_hub *hub)
     struct ph_cluster *cluster = hub->cluster;
     if (!may_begin_waiting(hub))
         return;
-    for (unsigned i = 0; i < SLICE && cluster->waiting_first; i++) {
-        struct ph_entry *entry = cluster->waiting_first;
-        cluster->waiting_first = entry->next_waiting;
-        if (!cluster->waiting_first)
-            cluster->waiting_last = &cluster->waiting_first;
+    for (unsigned i = 0; i < SLICE && cluster->waiting.count; i++) {
+        struct ph_entry *entry = ph_fifo_take(&cluster->waiting);
         entry->waiting = false;
         ph_cluster_touch(hub, entry);
     }

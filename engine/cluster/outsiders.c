@@ -66,7 +66,7 @@ static bool is_inside(const struct ph_cluster *cluster, const struct ph_entry *e
     const struct ph_member *author =
         ph_member_by_hash((struct ph_cluster *)(uintptr_t)cluster, entry->version.author);
     if (!author || author->info.self)
-        return author && entry->written == entry->version.clock;
+        return author && entry->written;
     bool before = entry->version.clock < ph_incarnation_ms(author->info.generation);
     return before ? author->was_here : author->info.generation && !is_newcomer(author);
 }

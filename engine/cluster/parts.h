@@ -185,8 +185,9 @@ static inline void ph_mail_comes(struct ph_entry *entry)
  * moves. */
 static inline void ph_move_try_now(struct ph_entry *entry)
 {
-    if (entry->retry_ms != PH_NEVER)
-        entry->retry_ms = 0;
+    uint64_t retry_ms = ph_entry_rare(entry)->retry_ms;
+    if (retry_ms && retry_ms != PH_NEVER)
+        ph_entry_edit(entry)->retry_ms = 0;
 }
 
 #endif

@@ -66,6 +66,12 @@ static inline struct ph_placement *ph_placement_next_rcu(const struct ph_placeme
                                 memory_order_acquire);
 }
 
+/* Why the child fails or waits there, or NULL. */
+static inline const char *ph_placement_reason_rcu(const struct ph_placement *placement)
+{
+    return atomic_load_explicit(&placement->reason, memory_order_acquire);
+}
+
 static inline struct ph_unfit *ph_unfit_next_rcu(const struct ph_unfit *unfit)
 {
     return atomic_load_explicit(&((struct ph_unfit *)(uintptr_t)unfit)->next, memory_order_acquire);

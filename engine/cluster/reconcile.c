@@ -34,7 +34,7 @@ enum { SLICE = PH_JOB_SLICE };
 
 bool ph_cluster_reconcile_has_work(const struct ph_hub *hub)
 {
-    return hub->cluster->dirty_first || hub->cluster->scanning;
+    return hub->cluster->dirty.count || hub->cluster->scanning;
 }
 
 /* Removes placements of former generations and snapshots: they are void, and nobody updates
@@ -308,7 +308,7 @@ static void reconcile(struct ph_hub *hub, struct ph_entry *entry)
     }
     if (!ph_entry_spec_rcu(entry))
         ph_mail_drop(hub, entry, PH_ENOTFOUND, "no such child");
-    if (entry->mail)
+    if (ph_entry_rare(entry)->mail)
         ph_mail_look(hub, entry);
 }
 
@@ -316,12 +316,8 @@ static void reconcile(struct ph_hub *hub, struct ph_entry *entry)
 
 static struct ph_entry *take_dirty(struct ph_cluster *cluster)
 {
-    struct ph_entry *entry = cluster->dirty_first;
-    cluster->dirty_first = entry->next_dirty;
-    if (!cluster->dirty_first)
-        cluster->dirty_last = &cluster->dirty_first;
+    struct ph_entry *entry = ph_fifo_take(&cluster->dirty);
     entry->queued = false;
-    entry->next_dirty = NULL;
     return entry;
 }
 
@@ -376,10 +372,10 @@ static void work_scan(struct ph_hub *hub)
 void ph_cluster_reconcile_work(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    if (!cluster->dirty_first && cluster->scanning)
+    if (!cluster->dirty.count && cluster->scanning)
         work_scan(hub);
     else
-        for (unsigned i = 0; i < SLICE && cluster->dirty_first; i++)
+        for (unsigned i = 0; i < SLICE && cluster->dirty.count; i++)
             reconcile(hub, take_dirty(cluster));
 }
 
@@ -401,7 +397,7 @@ static bool all_agree(const struct ph_hub *hub)
 void ph_cluster_snapshot(const struct ph_hub *hub, struct ph_status *status)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    bool busy = cluster->scanning || cluster->dirty_first || cluster->view_wanted ||
+    bool busy = cluster->scanning || cluster->dirty.count || cluster->view_wanted ||
                 cluster->journal.restoring || !cluster->met || cluster->mail.early;
     status->children = ph_directory_wanted_count(cluster->directory);
     status->nodes = cluster->in_view;
@@ -411,6 +407,6 @@ void ph_cluster_snapshot(const struct ph_hub *hub, struct ph_status *status)
     status->paused = cluster->moves_order != PH_MOVES_RESUME;
     status->conflicts = cluster->merges.conflicts.count;
     status->settled = status->settled && !busy && status->migrating == 0 &&
-                      status->by_state[PH_STATE_STARTING] == 0 && !cluster->push_first &&
+                      status->by_state[PH_STATE_STARTING] == 0 && !cluster->push.count &&
                       all_agree(hub);
 }

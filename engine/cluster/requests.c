@@ -324,8 +324,9 @@ static void start_new(struct ph_hub *hub, struct ph_job *job, struct ph_entry *e
     /* The child starts at once if it belongs here and cannot run elsewhere: no instance is known or
      * was moved away, and the other members agree that this node is its owner. Otherwise the
      * request waits for whoever starts it. */
-    if (!entry->child && !hub->stopping && !entry->moved_to && cluster->agreed && !hub->fenced &&
-        ph_cluster_owner(cluster, entry) == 0 && !ph_cluster_live_placement(cluster, entry, 0))
+    if (!entry->child && !hub->stopping && !ph_entry_rare(entry)->moved_to && cluster->agreed &&
+        !hub->fenced && ph_cluster_owner(cluster, entry) == 0 &&
+        !ph_cluster_live_placement(cluster, entry, 0))
         ph_cluster_launch(hub, entry, &(struct ph_launch){.job = job});
     else
         wait_for(hub, entry, job, PH_EVENT_START, PH_NO_MEMBER)->spec = ph_spec_get(spec);

@@ -104,7 +104,7 @@ void ph_rivals_outlive(struct ph_hub *hub, struct ph_entry *entry)
     struct ph_child *child = entry->child;
     uint64_t highest = 0;
     bool goes = entry->move && !ph_move_is_early(entry->move);
-    if (!child || goes || entry->merge || ph_child_state(child) == PH_STATE_FAILED ||
+    if (!child || goes || ph_entry_rare(entry)->merge || ph_child_state(child) == PH_STATE_FAILED ||
         ph_child_state(child) == PH_STATE_STOPPING || !claims_count(hub, entry))
         return;
     const struct ph_placement *winner = find_winner(hub, entry, true);

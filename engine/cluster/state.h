@@ -117,7 +117,7 @@ struct ph_cluster {
 
     /* By sync.c, want.c: intents to be sent to the other members. Each one appended gets the next
      * number. */
-    struct ph_entry *push_first, **push_last;
+    struct ph_fifo push;
     uint64_t push_queued; /* last number appended to the list */
     uint64_t push_sent;   /* last number sent */
     uint64_t push_acked;  /* last number that another member of the view is known to have */
@@ -135,7 +135,7 @@ struct ph_cluster {
 
     /* By reconcile.c, due.c, placement.c: */
     bool mixed; /* a member spoke protocol 1 when the last scan began */
-    struct ph_entry *dirty_first, **dirty_last;
+    struct ph_fifo dirty;
     struct ph_cursor scan;
     bool scanning;
     uint64_t misplaced;
@@ -171,7 +171,7 @@ struct ph_cluster {
     enum ph_moves_order moves_order;
     bool moves_cancel; /* the review cancels all moves whose state has not been sent */
     /* Entries that wait until another move may start. */
-    struct ph_entry *waiting_first, **waiting_last;
+    struct ph_fifo waiting;
     uint64_t moved_out, moved_in, move_aborts, refused_epoch; /* counters for `stats` */
     struct ph_histogram move_times;                           /* of moves from here */
 

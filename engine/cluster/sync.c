@@ -84,11 +84,8 @@ static void push_intents(struct ph_hub *hub)
     struct ph_cluster *cluster = hub->cluster;
     struct ph_intents intents = {.count = 0};
     struct ph_text body = PH_TEXT_INIT;
-    while (cluster->push_first && intents.count < PH_INTENTS_MAX) {
-        struct ph_entry *entry = cluster->push_first;
-        cluster->push_first = entry->next_push;
-        if (!cluster->push_first)
-            cluster->push_last = &cluster->push_first;
+    while (cluster->push.count && intents.count < PH_INTENTS_MAX) {
+        struct ph_entry *entry = ph_fifo_take(&cluster->push);
         entry->pushing = false;
         ph_intents_add(&intents, entry);
         ph_cluster_settle(hub, entry); /* questions follow the intent */
@@ -246,7 +243,7 @@ void ph_cluster_pushed_again(struct ph_hub *hub)
     hub->cluster->repushing = false;
     hub->cluster->push_full = hub->cluster->repush_from;
     hub->cluster->push_whole = hub->cluster->push_queued;
-    if (hub->cluster->push_queued == hub->cluster->repush_from && !hub->cluster->push_first) {
+    if (hub->cluster->push_queued == hub->cluster->repush_from && !hub->cluster->push.count) {
         /* Newer intents of other nodes have replaced all that was not held. */
         hub->cluster->push_acked = hub->cluster->push_sent;
         hub->jobs.durability_changed = true;
@@ -318,8 +315,7 @@ static void pack_row(struct ph_hub *hub, const struct ph_member *member,
     const char *reason = unfit ? unfit->why : NULL;
     if (row->placement) {
         ph_placement_read_rcu(row->placement, &placed);
-        reason = atomic_load_explicit(&((struct ph_placement *)(uintptr_t)row->placement)->reason,
-                                      memory_order_relaxed);
+        reason = ph_placement_reason_rcu(row->placement);
     }
     ph_pack_str(rows, row->entry->id, row->entry->id_length);
     ph_pack_uint(rows, ph_state_number(placed.state));
@@ -509,7 +505,7 @@ static void send_rows_paced(struct ph_hub *hub, struct ph_member *member)
 bool ph_cluster_sync_has_work(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    if (cluster->push_first)
+    if (cluster->push.count)
         return true;
     for (uint16_t slot = 1; slot < cluster->count; slot++)
         if (member_has_work(hub, cluster->members[slot]) &&

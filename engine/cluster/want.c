@@ -12,9 +12,7 @@ void ph_cluster_push(struct ph_cluster *cluster, struct ph_entry *entry)
     if (entry->pushing)
         return;
     entry->pushing = true;
-    entry->next_push = NULL;
-    *cluster->push_last = entry;
-    cluster->push_last = &entry->next_push;
+    ph_fifo_put(&cluster->push, entry);
     cluster->push_queued++;
 }
 
@@ -23,7 +21,7 @@ static void write_intent(struct ph_hub *hub, struct ph_entry *entry, const struc
     bool taken = ph_directory_want(hub->directory, entry, intent, hub->now_ms);
     ph_assert(taken); /* the hub's clock is above every version seen so far */
     if (intent->version.clock)
-        entry->written = intent->version.clock;
+        entry->written = true;
     ph_cluster_push(hub->cluster, entry);
     ph_journal_note(hub, entry);
     ph_cluster_touch(hub, entry);
@@ -99,7 +97,7 @@ void ph_cluster_disown(struct ph_hub *hub, struct ph_entry *entry)
     /* Requests, moves and kept states refer to the present version, so the intent must not change
      * under them. One that no other member holds keeps its author, too, or it would not be pushed
      * again. */
-    bool waits = entry->pending || entry->move || entry->retained ||
+    bool waits = entry->pending || entry->move || ph_entry_rare(entry)->retained ||
                  ph_cluster_is_unheld(cluster, entry->version) ||
                  (entry->child && ph_cluster_owner(cluster, entry) != 0);
     if (nobodys.spec && cluster->agreed && !waits &&

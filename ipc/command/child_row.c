@@ -85,10 +85,7 @@ static void read_exit_rcu(struct ph_child_row *row, const struct ph_child *child
 static void read_reason_rcu(struct ph_child_row *row, const struct ph_placement *placement)
 {
     /* Acquire: pairs with the hub's release when it publishes the text. */
-    const char *reason =
-        placement ? atomic_load_explicit(&((struct ph_placement *)(uintptr_t)placement)->reason,
-                                         memory_order_acquire)
-                  : NULL;
+    const char *reason = placement ? ph_placement_reason_rcu(placement) : NULL;
     if (reason)
         ph_text_put(&row->reason, reason);
 }

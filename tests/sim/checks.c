@@ -645,7 +645,7 @@ static void check_counters(struct sim_hub *hub)
     if (local != hub->hub.snapshot.children)
         sim_fail(hub->node->sim, "%s has %llu children and %llu by their states", hub->node->name,
                  (unsigned long long)hub->hub.snapshot.children, (unsigned long long)local);
-    if (cluster->scanning || cluster->dirty_first)
+    if (cluster->scanning || cluster->dirty.count)
         return;
     if (sum != ph_directory_wanted_count(hub->hub.directory))
         sim_fail(hub->node->sim, "%s wants %llu children and counts %llu by their states",

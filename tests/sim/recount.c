@@ -31,9 +31,7 @@ static bool is_reconciled(const struct sim_hub *hub, const struct ph_entry *entr
 
 static bool is_in_hash(const struct ph_entry *entry)
 {
-    return ph_entry_spec_rcu(entry) ||
-           atomic_load_explicit(&((struct ph_entry *)(uintptr_t)entry)->setting,
-                                memory_order_relaxed);
+    return ph_entry_spec_rcu(entry) || ph_entry_setting(entry);
 }
 
 /* ---- Entries ------------------------------------------------------------------------------- */
@@ -191,24 +189,16 @@ static void check_bytes(const struct sim_hub *hub)
 static void check_lists(const struct sim_hub *hub, const struct hashes *hashes)
 {
     const struct ph_cluster *cluster = hub->hub.cluster;
-    uint64_t dirty = 0, push = 0, waiting = 0, pendings = 0, tombstones = 0;
-    for (const struct ph_entry *at = cluster->dirty_first; at; at = at->next_dirty)
-        dirty++;
-    for (const struct ph_entry *at = cluster->push_first; at; at = at->next_push)
-        push++;
-    for (const struct ph_entry *at = cluster->waiting_first; at; at = at->next_waiting)
-        waiting++;
+    uint64_t push = cluster->push.count, pendings = 0;
     for (const struct ph_pending *at = cluster->pendings; at; at = at->after)
         pendings++;
-    for (const struct ph_entry *at = hub->hub.directory->tombstones; at; at = at->next_tombstone)
-        tombstones++;
-    compare(hub, "entries to look at", dirty, hashes->queued);
+    compare(hub, "entries to look at", cluster->dirty.count, hashes->queued);
     compare(hub, "intents to push", push, hashes->pushing);
     compare(hub, "intents that were queued and not sent", cluster->push_queued - cluster->push_sent,
             push);
-    compare(hub, "moves that wait", waiting, hashes->waiting);
+    compare(hub, "moves that wait", cluster->waiting.count, hashes->waiting);
     compare(hub, "requests that wait", pendings, hashes->pendings);
-    compare(hub, "tombstones", tombstones, hashes->tombstones);
+    compare(hub, "tombstones", hub->hub.directory->tombstones.count, hashes->tombstones);
 }
 
 static void check_log(const struct sim_hub *hub)
@@ -241,7 +231,7 @@ static void check_members(const struct sim_hub *hub)
         char setting[PH_NAME_MAX + 8];
         int length = snprintf(setting, sizeof setting, "drain %s", member->info.name);
         struct ph_entry *entry = ph_directory_find_rcu(hub->hub.directory, setting, (size_t)length);
-        bool drains = entry && atomic_load_explicit(&entry->setting, memory_order_relaxed);
+        bool drains = entry && ph_entry_setting(entry);
         in_view += member->info.in_view;
         EXPECT(hub, !member->info.in_view || member->info.draining == drains,
                "%s takes %s for one that is %sdrained, and %s", hub->node->name, member->info.name,

@@ -71,17 +71,17 @@ static const char *check_idle(const struct sim_node *node)
 {
     const struct ph_hub *hub = &node->hub->hub;
     const struct ph_cluster *cluster = hub->cluster;
-    if (cluster->scanning || cluster->dirty_first)
+    if (cluster->scanning || cluster->dirty.count)
         return because("%s still reconciles", node->name);
     if (cluster->moves_first)
         return because("%s has %llu moves out and %llu in", node->name,
                        (unsigned long long)cluster->moves_out,
                        (unsigned long long)cluster->moves_in);
-    if (cluster->waiting_first)
+    if (cluster->waiting.count)
         return because("%s has children that wait to be moved", node->name);
     if (cluster->pendings)
         return because("%s waits for a request for %s", node->name, cluster->pendings->entry->id);
-    if (cluster->push_first || hub->jobs.undurable || hub->jobs.runnable || hub->jobs.parked)
+    if (cluster->push.count || hub->jobs.undurable || hub->jobs.runnable || hub->jobs.parked)
         return because("%s has requests under way", node->name);
     if (hub->gate.level || hub->gate.held_count)
         return because("%s has its gate at level %u, %u events wait", node->name, hub->gate.level,
@@ -303,8 +303,10 @@ static void describe_id(const struct sim_hub *hub, unsigned id)
              (unsigned long long)entry->version.clock, (unsigned long long)entry->pinned.clock,
              entry->child ? ph_state_name(ph_child_state(entry->child)) : "none",
              entry->pending ? ", pending" : "", entry->move ? ", moving" : "",
-             entry->mail && entry->mail->waiting.first ? ", mail waits" : "",
-             entry->moved_to ? ", on its way" : "");
+             ph_entry_rare(entry)->mail && ph_entry_rare(entry)->mail->waiting.first
+                 ? ", mail waits"
+                 : "",
+             ph_entry_rare(entry)->moved_to ? ", on its way" : "");
     for (const struct ph_unfit *unfit = ph_entry_first_unfit_rcu(entry); unfit;
          unfit = ph_unfit_next_rcu(unfit))
         sim_note(hub->node->sim, hub->node, "entry", "%s is unfit on %s, for version %llu", name,
@@ -333,7 +335,7 @@ static void describe_drain(const struct sim_hub *hub, unsigned node)
     struct ph_entry *entry = ph_directory_find_rcu(hub->hub.directory, setting, (size_t)length);
     if (entry)
         sim_note(hub->node->sim, hub->node, "entry", "%s: %llu, version %llu of %llx", setting,
-                 (unsigned long long)atomic_load_explicit(&entry->setting, memory_order_relaxed),
+                 (unsigned long long)ph_entry_setting(entry),
                  (unsigned long long)entry->version.clock,
                  (unsigned long long)entry->version.author);
 }

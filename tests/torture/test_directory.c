@@ -42,7 +42,7 @@ static void inspect_reason_rcu(struct arena *arena, const struct ph_entry *entry
 {
     char id[32] = "";
     unsigned member = 0;
-    const char *reason = atomic_load_explicit(&placement->reason, memory_order_acquire);
+    const char *reason = ph_placement_reason_rcu(placement);
     if (!reason)
         return;
     if (sscanf(reason, "%31s at %u", id, &member) != 2 || strcmp(id, entry->id) != 0 ||
