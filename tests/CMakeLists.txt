@@ -231,6 +231,7 @@ ph_test(cluster handover ph_fakecluster)
 target_sources(test_cluster_handover PRIVATE sim/rcu.c)
 ph_test(cluster journals ph_fakecluster)
 ph_test(cluster called_back ph_fakecluster)
+ph_test(cluster batches ph_fakecluster)
 ph_test(cluster redistribution ph_ipc ph_fakecluster)
 ph_test(cluster random ph_fakecluster)
 

@@ -30,6 +30,12 @@ struct ph_flow {
     uint64_t moves, bytes;
 };
 
+/* The place of a child in a batch of moves, see move_batch.h. */
+struct ph_move_place {
+    uint64_t generation, batch; /* of the source; number of the batch, 0: none */
+    uint32_t index;
+};
+
 struct ph_member {
     struct ph_member_info info; /* the part that readers see, see members.h */
 
@@ -117,8 +123,8 @@ struct ph_member {
     /* Intents to send first at the end of this step, see ph_cluster_tell; or NULL. */
     struct ph_intents *told;
 
-    /* By requests.c, move.c, messages.c, flush.c, merge.c: records that outbox.c sends after the
-     * step. */
+    /* By requests.c, move.c, move_batch.c, messages.c, flush.c, merge.c: records that outbox.c
+     * sends after the step. */
     struct ph_batch requests, move_requests, move_replies, mail, answers, merge_requests,
         merge_replies;
 
@@ -134,6 +140,11 @@ struct ph_member {
 
     /* By move.c: */
     struct ph_flow sent, received;
+
+    /* By move_batch.c: */
+    struct ph_move_batch *open_batches; /* for it, not sent yet */
+    struct ph_move_place range;         /* first of range_count places that are to be confirmed */
+    uint32_t range_count, confirmed_places; /* confirmed_places: in all ranges of the outbox */
 
     /* By moves.c: */
     uint32_t losses; /* how often it left the view */

@@ -462,7 +462,6 @@ void ph_mail_child_returned(struct ph_entry *entry)
 
 void ph_mail_take_sequences(struct ph_hub *hub, struct ph_entry *entry, struct ph_unpack *frame)
 {
-    entry->sole = ph_unpack_bool(frame);
     struct ph_unpack at = *frame;
     if (ph_entry_rare(entry)->mail || ph_unpack_array(&at, UINT32_MAX))
         (void)ph_order_unpack(hub, mail_of(hub, entry), frame); /* it was checked before */

@@ -115,8 +115,7 @@ void ph_routed_message_pack_head(struct ph_text *records, const struct ph_routed
                                  const char *id, size_t length);
 /* Delivers a message, forwards it, or keeps it until its way is known. Takes its content. */
 void ph_mail_route(struct ph_hub *, const char *id, size_t length, struct ph_routed_message *);
-/* Reads what arrives with a moving child: the receive sequences, and whether other instances were
- * seen. */
+/* Reads the receive sequences that arrive with a moving child. */
 void ph_mail_take_sequences(struct ph_hub *, struct ph_entry *, struct ph_unpack *);
 /* The child was created here. `moved`: it came by a move, with its sequences. */
 void ph_mail_child_here(struct ph_hub *, struct ph_entry *, bool moved);

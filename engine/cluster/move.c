@@ -2,11 +2,11 @@
  * many states may be in flight. See move.h for the states of a move. */
 #include "engine/cluster/move.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/cluster/move_batch.h"
 #include "engine/cluster/move_copy.h"
 
 enum {
@@ -39,7 +39,7 @@ void ph_move_free(struct ph_transfer *move)
 {
     ph_move_copy_drop(move);
     ph_text_fini(&move->state);
-    ph_free(move->id);
+    ph_free(move->error);
     ph_free(move);
 }
 
@@ -47,9 +47,9 @@ struct ph_transfer *ph_move_add(struct ph_hub *hub, struct ph_entry *entry, uint
                                 bool incoming, enum ph_move_phase phase)
 {
     struct ph_cluster *cluster = hub->cluster;
-    struct ph_transfer *move = ph_alloc(sizeof *move);
+    struct ph_transfer *move = ph_alloc(sizeof *move + entry->id_length + 1);
     move->entry = entry;
-    move->id = ph_copy_text(entry->id, entry->id_length);
+    memcpy(move->id, entry->id, entry->id_length);
     move->fences = cluster->fences;
     move->member = member;
     move->losses = cluster->members[member]->losses;
@@ -74,6 +74,19 @@ void ph_move_arm(struct ph_hub *hub, struct ph_transfer *move, uint64_t after_ms
     ph_wheel_add(&hub->wheel, &move->deadline.timer, hub->now_ms + after_ms);
 }
 
+void ph_move_disarm(struct ph_hub *hub, struct ph_transfer *move)
+{
+    ph_wheel_cancel(&hub->wheel, &move->deadline.timer);
+    ph_move_batch_leave(hub, move);
+}
+
+void ph_move_set_error(struct ph_transfer *move, const char *error)
+{
+    char *copy = *error ? ph_copy_text(error, strnlen(error, PH_MOVE_TEXT_MAX)) : NULL;
+    ph_free(move->error);
+    move->error = copy;
+}
+
 bool ph_move_is_early(const struct ph_transfer *move)
 {
     return !move->incoming && (move->phase == PH_MOVE_PREPARING || move->phase == PH_MOVE_COPYING);
@@ -89,9 +102,8 @@ void ph_move_reserve(struct ph_hub *hub, struct ph_transfer *move, uint64_t byte
 
 static void drop_retained(struct ph_hub *hub, struct ph_transfer *move)
 {
-    struct ph_entry *entry = ph_directory_find_rcu(hub->directory, move->id, strlen(move->id));
-    if (entry && ph_entry_rare(entry)->retained == move)
-        ph_entry_edit(entry)->retained = NULL;
+    ph_entry_edit(move->entry)->retained = NULL;
+    move->entry = NULL;
     hub->cluster->retained_bytes -= move->state.length;
     ph_wheel_cancel(&hub->wheel, &move->deadline.timer);
     ph_text_fini(&move->state);
@@ -161,21 +173,21 @@ void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_p
     cds_list_del_init(&move->queued);
     move->ready = false;
     unlink_move(cluster, move);
-    ph_wheel_cancel(&hub->wheel, &move->deadline.timer);
+    ph_move_disarm(hub, move);
     move->phase = phase;
     move->ended_ms = hub->now_ms;
     if (phase == PH_MOVE_DONE && !move->incoming)
         ph_histogram_add(&cluster->move_times, move->ended_ms - move->began_ms);
     if (phase == PH_MOVE_DONE)
         count_flow(cluster->members[move->member], move);
-    if (error != move->error && (*error || *move->error))
-        snprintf(move->error, sizeof move->error, "%s", error);
+    ph_move_set_error(move, error);
     if (entry->move == move)
         entry->move = NULL;
-    if (!keep_state(hub, move, entry))
+    if (!keep_state(hub, move, entry)) {
         ph_text_fini(&move->state);
+        move->entry = NULL;
+    }
     ph_cluster_touch(hub, entry);
-    move->entry = NULL;
     move->next = NULL;
     *cluster->done_last = move;
     cluster->done_last = &move->next;
@@ -288,6 +300,7 @@ void ph_move_answer(struct ph_member *member, struct ph_move_subject about, int 
 {
     struct ph_text *records = &member->move_replies.records;
     size_t length = strlen(why);
+    ph_move_batch_end_range(member); /* answers about one child stay in their order */
     ph_pack_uint(records, about.verb);
     ph_pack_uint(records, about.number);
     ph_pack_str(records, about.id, about.length);

@@ -27,6 +27,8 @@
  *
  *   moves.c        moves in doubt, queue for the budget, the command `migrations`
  *   move.c         list of moves, retained states, records of answers
+ *   move_budget.c  when a move may begin
+ *   move_batch.c   one request for many children, both sides
  *   move_source.c  the source
  *   move_target.c  the target
  *   move_copy.c    copies of large states, both sides
@@ -50,6 +52,7 @@ enum ph_move_verb {
     PH_MOVE_COPY,  /* a piece of the state, while the child runs */
     PH_MOVE_PATCH, /* as TAKE, for a state that the target has a copy of */
     PH_MOVE_ASK,   /* can the target run the child? Needs PH_PROTOCOL_EXTRAS */
+    PH_MOVE_BATCH, /* many requests, or answers, in one record: see move_batch.h */
     PH_MOVE_VERBS
 };
 
@@ -75,26 +78,17 @@ enum ph_move_phase {
         PH_MOVE_PHASES
 };
 
-/* A copy of the state that is sent while the child runs. */
-struct ph_precopy {
-    uint64_t length;      /* bytes of the whole state */
-    uint64_t done;        /* bytes sent or received so far */
-    struct ph_text bytes; /* source: the copy; later its memory is reused */
-    struct ph_block_hashes hashes;
-    uint32_t piece_bytes; /* source: size of the next piece */
-    uint32_t unanswered;  /* source: number of unanswered pieces */
-};
-
 /* One move, as one of its two nodes sees it. Its record stays when it has ended. */
 struct ph_transfer {
     struct ph_hub_timer deadline; /* deadline of the current phase */
     struct ph_transfer *next, *before;
     struct cds_list_head queued; /* in cluster->ready or cluster->refused */
-    struct ph_entry *entry;      /* NULL: the move has ended */
-    char *id;
-    uint64_t number;           /* number that the source gave to the move */
-    uint64_t epoch;            /* epoch of the source's instance */
-    struct ph_version version; /* version of the intent when the child was saved */
+    struct ph_entry *entry;      /* NULL: the move has ended, and no state is retained */
+    struct ph_move_batch *batch; /* source: the batch that has its last request, or NULL */
+    struct ph_move_place place;  /* its place there, or in the batch that the target got */
+    uint64_t number;             /* number that the source gave to the move */
+    uint64_t epoch;              /* epoch of the source's instance */
+    struct ph_version version;   /* version of the intent when the child was saved */
     uint64_t began_ms, ended_ms, bytes;
     uint64_t taken_ms;        /* target: time when the state arrived */
     uint64_t last_bytes;      /* target: bytes sent during the pause */
@@ -123,7 +117,8 @@ struct ph_transfer {
     enum ph_move_phase phase;
     struct ph_text state;             /* kept until the answer, then for `hot.retention` */
     struct ph_routed_messages unread; /* kept until the answer */
-    char error[PH_MOVE_TEXT_MAX + 1];
+    char *error;                      /* NULL: none */
+    char id[];
 };
 
 /* ---- move.c ---------------------------------------------------------------------------------- */
@@ -132,6 +127,9 @@ struct ph_transfer *ph_move_add(struct ph_hub *, struct ph_entry *, uint16_t mem
                                 enum ph_move_phase);
 /* Ends a move and keeps its record for operators. The caller has dealt with the unread messages. */
 void ph_move_finish(struct ph_hub *, struct ph_transfer *, enum ph_move_phase, const char *error);
+void ph_move_set_error(struct ph_transfer *, const char *error);
+/* The move waits for nothing any more: it has no deadline, and leaves its batch. */
+void ph_move_disarm(struct ph_hub *, struct ph_transfer *);
 /* Has the child arrived here by that move? Exact for the last 1000 moves. For older ones the answer
  * is whether the present child arrived by any move. `entry` may be NULL. */
 bool ph_move_has_come(const struct ph_hub *, const struct ph_entry *, uint16_t member,
@@ -143,6 +141,13 @@ bool ph_moves_may_save(const struct ph_hub *);
 void ph_move_note_saved(struct ph_hub *, struct ph_transfer *);
 /* Sets how many bytes the move counts against that limit. */
 void ph_move_reserve(struct ph_hub *, struct ph_transfer *, uint64_t bytes);
+
+/* ---- move_budget.c --------------------------------------------------------------------------- */
+
+/* May the move begin now? Otherwise arranges for another look: at retry_ms, when the budget allows
+ * it, or when the pause or lock ends. */
+bool ph_move_may_begin(struct ph_hub *, struct ph_entry *, const struct ph_member *target);
+bool ph_move_may_be_large(const struct ph_child *); /* does its state count against the budget? */
 
 /* ---- move_source.c ---------------------------------------------------------------------- */
 

@@ -7,6 +7,16 @@
 
 #include "engine/cluster/move.h"
 
+/* A copy of the state that is sent while the child runs. */
+struct ph_precopy {
+    uint64_t length;      /* bytes of the whole state */
+    uint64_t done;        /* bytes sent or received so far */
+    struct ph_text bytes; /* source: the copy; later its memory is reused */
+    struct ph_block_hashes hashes;
+    uint32_t piece_bytes; /* source: size of the next piece */
+    uint32_t unanswered;  /* source: number of unanswered pieces */
+};
+
 enum { PH_MOVE_PIECE_MAX = 128 * PH_BLOCK_BYTES /* size of a piece of a copy */ };
 
 void ph_move_copy_drop(struct ph_transfer *);

@@ -11,7 +11,6 @@
  * A cancel is safe until the state is sent, because the child still has everything. Afterwards the
  * target may run the child, so only its answer decides.
  */
-#include <stdio.h>
 #include <string.h>
 #include <xxhash.h>
 
@@ -19,6 +18,7 @@
 #include "engine/base/base.h"
 #include "engine/base/extras.h"
 #include "engine/cluster/fit.h"
+#include "engine/cluster/move_batch.h"
 #include "engine/cluster/move_copy.h"
 #include "engine/cluster/rivals.h"
 #include "engine/spec/spec.h"
@@ -28,8 +28,6 @@ enum {
      * need no longer pause than necessary. The work for one piece stays below a millisecond. */
     PIECE_FIRST = 4 * PH_BLOCK_BYTES,
     PIECES_UNDER_WAY = 4,
-    ROOM_WANTED = 1024 * 1024,
-    HOLD_MS = 5,
 };
 
 /* Delays the next attempt to move this child. A scan of all entries at that time finds it, and
@@ -44,90 +42,6 @@ static uint64_t epoch_of(const struct ph_child *child)
 {
     return atomic_load_explicit(&((struct ph_child *)(uintptr_t)child)->epoch,
                                 memory_order_relaxed);
-}
-
-/* ---- The budget ------------------------------------------------------------------------------ */
-
-/* Programs that keep no state may take long to end, but send nothing. They are exempt from the
- * limit on bytes in flight, so that they neither wait for it nor use it up. */
-static bool may_be_large(const struct ph_child *child)
-{
-    return child->kind->can_prepare(ph_child_spec_rcu(child));
-}
-
-/* The rate limit is a virtual clock (GCRA): each move occupies 1/rate seconds of it. An idle source
- * may catch up on 10 ms at most, so that it never starts a burst. */
-static bool has_slot(struct ph_hub *hub, const struct ph_child *child)
-{
-    struct ph_cluster *cluster = hub->cluster;
-    uint64_t rate = hub->options.move_rate;
-    if (cluster->moves_out >= hub->options.move_in_flight ||
-        (may_be_large(child) && !ph_moves_may_save(hub)))
-        return false;
-    if (!rate)
-        return true;
-    uint64_t now_us = hub->now_ms * 1000;
-    if (cluster->move_slot_us > now_us) {
-        cluster->moves_hold_ms = (cluster->move_slot_us + 999) / 1000;
-        return false;
-    }
-    uint64_t from_us = cluster->move_slot_us + 10000 > now_us ? cluster->move_slot_us : now_us;
-    cluster->move_slot_us = from_us + 1000000 / rate;
-    return true;
-}
-
-static bool has_room(struct ph_hub *hub, const struct ph_member *target)
-{
-    if (hub->ports.link->room(hub->ports.context, target->info.peer) >= ROOM_WANTED)
-        return true;
-    hub->cluster->moves_hold_ms = hub->now_ms + HOLD_MS;
-    return false;
-}
-
-/* Urgent moves are not delayed by a pause of all moves, by locks or by joining nodes: this node
- * leaves, an operator has pinned the child to the target, or this node cannot run the child. */
-static bool is_urgent(const struct ph_hub *hub, const struct ph_entry *entry,
-                      const struct ph_member *target)
-{
-    const struct ph_member *self = hub->cluster->members[0];
-    uint64_t pin =
-        atomic_load_explicit(&((struct ph_entry *)(uintptr_t)entry)->pin, memory_order_relaxed);
-    return self->leaving || ph_pin_is_to(pin, target->info.name_hash) || ph_fit_refusal(entry);
-}
-
-/* Do the target and this node have the same view? If not, the target would refuse the child. Under
- * a quorum strategy all members must have it: those that do not know the target would start the
- * child as soon as this node is lost. */
-static bool is_view_known(const struct ph_hub *hub, const struct ph_member *target)
-{
-    const struct ph_cluster *cluster = hub->cluster;
-    return target->view == cluster->view &&
-           (!ph_cluster_needs_quorum(hub) || cluster->same_view_ms);
-}
-
-/* May the move begin now? Otherwise arranges for another look: at retry_ms, when the budget allows
- * it, or when the pause or lock ends. */
-static bool may_begin(struct ph_hub *hub, struct ph_entry *entry, const struct ph_member *target)
-{
-    struct ph_cluster *cluster = hub->cluster;
-    if (!ph_member_is_linked(target) && ph_entry_rare(entry)->retry_ms <= hub->now_ms)
-        ph_entry_edit(entry)->retry_ms = hub->now_ms + PH_MOVE_RETRY_MS;
-    if (hub->now_ms < ph_entry_rare(entry)->retry_ms) {
-        ph_due_scan_at(cluster, ph_entry_rare(entry)->retry_ms);
-        return false;
-    }
-    bool urgent = is_urgent(hub, entry, target);
-    bool locked = hub->gate.level > 0 && !cluster->members[0]->info.draining;
-    if ((cluster->moves_order != PH_MOVES_RESUME || locked) && !urgent)
-        return false; /* the end of the pause or lock causes a scan of all entries */
-    if (hub->now_ms < cluster->join_hold_ms && !urgent && !cluster->members[0]->info.draining)
-        cluster->moves_hold_ms = cluster->join_hold_ms;
-    else if (!is_view_known(hub, target))
-        cluster->moves_hold_ms = hub->now_ms + cluster->heartbeat_ms;
-    else if (has_room(hub, target) && has_slot(hub, entry->child))
-        return true;
-    ph_move_wait_for_budget(cluster, entry);
-    return false;
 }
 
 /* ---- To the target --------------------------------------------------------------------------- */
@@ -147,6 +61,8 @@ struct ph_text *ph_move_put(struct ph_hub *hub, struct ph_transfer *move, enum p
     struct ph_member *target = hub->cluster->members[move->member];
     struct ph_batch *batch = &target->move_requests;
     struct ph_text *records = &batch->records;
+    if (verb == PH_MOVE_CANCEL) /* it must not overtake the request that it cancels */
+        ph_move_batches_close(hub, target);
     move->asked_session = ph_member_session(target);
     batch->count++;
     ph_pack_uint(records, verb);
@@ -192,6 +108,41 @@ static void pack_state(struct ph_hub *hub, struct ph_transfer *move, struct ph_b
     ph_order_pack(hub, ph_entry_rare(move->entry)->mail, records);
 }
 
+/* Does a batch have fields for all that the request has to say? */
+static bool fits_batch(const struct ph_hub *hub, const struct ph_transfer *move,
+                       enum ph_move_verb verb)
+{
+    const struct ph_entry *entry = move->entry;
+    if (hub->cluster->members[move->member]->protocol < PH_PROTOCOL_BATCHES || move->left ||
+        ph_entry_first_unfit_rcu(entry))
+        return false;
+    const struct ph_mail *mail = ph_entry_rare(entry)->mail;
+    bool has_mail = move->unread.first || (mail && mail->sequences);
+    return verb != PH_MOVE_TAKE ||
+           (!has_mail && !move->copy && move->state.length <= PH_MOVE_BATCH_STATE_MAX);
+}
+
+static void put_in_batch(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_verb verb,
+                         uint64_t after_ms)
+{
+    const struct ph_entry *entry = move->entry;
+    const struct ph_batched child = {
+        .numbers[PH_BATCHED_NUMBER] = move->number,
+        .numbers[PH_BATCHED_CLOCK] = entry->version.clock,
+        .numbers[PH_BATCHED_AUTHOR] = entry->version.author,
+        .numbers[PH_BATCHED_EPOCH] = move->epoch,
+        .numbers[PH_BATCHED_OBEYS] = entry->claim.obeys,
+        .numbers[PH_BATCHED_BORN] = begins_anew(move) ? 0 : entry->claim.born,
+        .numbers[PH_BATCHED_SOLE] = entry->sole,
+        .id = entry->id,
+        .id_length = entry->id_length,
+        .state = ph_text_str(&move->state),
+        .state_length = sent_bytes(hub, move),
+    };
+    move->asked_session = ph_member_session(hub->cluster->members[move->member]);
+    ph_move_batch_add(hub, move, verb, &child, after_ms);
+}
+
 /* Tells the target to stop its standby instance. */
 static void cancel_standby(struct ph_hub *hub, struct ph_transfer *move)
 {
@@ -221,6 +172,23 @@ static void save_late(struct ph_hub *hub, struct ph_hub_timer *timer)
     move->late = true;
     (void)ph_move_put(hub, move, PH_MOVE_CANCEL);
     ph_hub_record(hub, "move_late", move->id, 0, "it was not saved within hot.state_timeout");
+}
+
+/* Sends an ASK, a PREPARE, or a TAKE with the hashes of its state, and sets its deadline. */
+static void request(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_verb verb,
+                    struct ph_block_hashes *hashes)
+{
+    bool takes = verb == PH_MOVE_TAKE;
+    uint64_t after_ms = takes ? hub->options.migrate_timeout_ms : hub->options.hot_child_timeout_ms;
+    move->deadline.fire = takes ? cancel_late : prepare_late;
+    if (fits_batch(hub, move, verb)) {
+        put_in_batch(hub, move, verb, after_ms);
+        return;
+    }
+    struct ph_text *records = ph_move_put(hub, move, move->copy ? PH_MOVE_PATCH : verb);
+    if (takes)
+        pack_state(hub, move, hashes, records);
+    ph_wheel_add(&hub->wheel, &move->deadline.timer, hub->now_ms + after_ms);
 }
 
 /* ---- From the decision to the saved state ---------------------------------------------------- */
@@ -262,9 +230,9 @@ static void hold_still(struct ph_hub *hub, struct ph_transfer *move)
     struct ph_text room = PH_TEXT_INIT;
     struct ph_super_call call = {.event = PH_SUPER_MOVE, .hot = move->hot, .room = &room};
     call.copy_from = copies_from(hub, move, &room);
-    ph_wheel_cancel(&hub->wheel, &move->deadline.timer);
+    ph_move_disarm(hub, move);
     move->phase = PH_MOVE_SAVING;
-    move->counted = !move->reserved && may_be_large(entry->child);
+    move->counted = !move->reserved && ph_move_may_be_large(entry->child);
     hub->cluster->moves_saving += move->counted;
     ph_mail_look(hub, entry); /* closes the route: messages wait from now on */
     if (move->hot)
@@ -312,10 +280,9 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
 {
     struct ph_cluster *cluster = hub->cluster;
     bool last = ph_move_is_last(hub, entry, target);
-    if (last)
-        /* The target only keeps the child, so there is no reason to wait. */
+    if (last) /* the target only keeps the child, so there is no reason to wait */
         ph_entry_edit(entry)->retry_ms = 0;
-    if (!may_begin(hub, entry, cluster->members[target]))
+    if (!ph_move_may_begin(hub, entry, cluster->members[target]))
         return;
     tell_pin(hub, entry, cluster->members[target]);
     struct ph_transfer *move = ph_move_add(hub, entry, target, false, PH_MOVE_PREPARING);
@@ -333,13 +300,12 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
         move->whole = entry->copies_not;
         entry->copies_not = false;
     }
-    (void)ph_move_put(hub, move, move->hot ? PH_MOVE_PREPARE : PH_MOVE_ASK);
-    ph_move_arm(hub, move, hub->options.hot_child_timeout_ms, prepare_late);
+    request(hub, move, move->hot ? PH_MOVE_PREPARE : PH_MOVE_ASK, NULL);
 }
 
 void ph_move_queue(struct ph_hub *hub, struct ph_transfer *move)
 {
-    ph_wheel_cancel(&hub->wheel, &move->deadline.timer);
+    ph_move_disarm(hub, move);
     if (!is_the_same(move)) {
         ph_move_cancel(hub, move, "it was restarted meanwhile");
         return;
@@ -502,7 +468,7 @@ void ph_move_copied(struct ph_hub *hub, struct ph_child *child, struct ph_text *
     const struct ph_member *target = hub->cluster->members[move->member];
     move->bytes = state->length;
     ph_move_note_saved(hub, move);
-    ph_wheel_cancel(&hub->wheel, &move->deadline.timer);
+    ph_move_disarm(hub, move);
     if (move->late)
         ph_move_cancel(hub, move, "it was not saved in time");
     else if (ph_move_is_lost(hub, move) || !ph_member_is_linked(target))
@@ -533,7 +499,7 @@ void ph_move_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *s
     move->bytes = move->state.length;
     ph_move_note_saved(hub, move);
     move->bytes = sent_bytes(hub, move);
-    ph_wheel_cancel(&hub->wheel, &move->deadline.timer);
+    ph_move_disarm(hub, move);
     ph_move_reserve(hub, move, move->state.length);
     move->phase = PH_MOVE_SENT;
     ph_mail_take_unread(hub, child, move->member, &move->unread);
@@ -545,11 +511,9 @@ void ph_move_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *s
     } else if (ph_move_is_lost(hub, move) || !ph_member_is_linked(cluster->members[move->member])) {
         ph_move_bring_back(hub, move, "the node is gone");
     } else {
-        pack_state(hub, move, hashes,
-                   ph_move_put(hub, move, move->copy ? PH_MOVE_PATCH : PH_MOVE_TAKE));
+        request(hub, move, PH_MOVE_TAKE, hashes);
         move->sent_session = ph_member_session(cluster->members[move->member]);
         move->sent_generation = cluster->members[move->member]->info.generation;
-        ph_move_arm(hub, move, hub->options.migrate_timeout_ms, cancel_late);
         if (move->hot && !hub->options.hot_confirm) { /* the answer does not matter */
             move->arrived = true;
             ph_move_look(hub, child->entry);
@@ -672,7 +636,6 @@ struct answer {
 static void read_answer(struct ph_unpack *frame, struct answer *answer)
 {
     size_t length;
-    answer->about = (enum ph_move_verb)ph_unpack_uint(frame, PH_MOVE_VERBS - 1);
     answer->number = ph_unpack_uint(frame, UINT64_MAX);
     answer->id = ph_unpack_str(frame, PH_ID_MAX, &answer->length);
     answer->code = -(int)ph_unpack_uint(frame, 1 << 16);
@@ -711,7 +674,7 @@ static void handle_refusal(struct ph_hub *hub, struct ph_transfer *move,
     } else {
         /* Not rolled back in this step: another node may run the child and its update may be on the
          * way. See settle_sent. */
-        snprintf(move->error, sizeof move->error, "%s", answer->why);
+        ph_move_set_error(move, answer->why);
         move->entry->copies_not = move->patched;
         move->refused_clock = hub->cluster->members[move->member]->clock;
         if (!move->refused)
@@ -749,12 +712,37 @@ static void handle_answer(struct ph_hub *hub, struct ph_transfer *move, const st
     }
 }
 
+/* The target confirms a range of places. The batch ends with its last move, maybe in this loop. */
+static void read_range(struct ph_hub *hub, const struct ph_member *member, struct ph_unpack *frame)
+{
+    uint64_t generation = ph_unpack_uint(frame, UINT64_MAX);
+    uint64_t number = ph_unpack_uint(frame, UINT64_MAX);
+    uint64_t place = ph_unpack_uint(frame, PH_MOVE_BATCH_MAX);
+    uint64_t end = place + ph_unpack_uint(frame, PH_MOVE_BATCH_MAX);
+    struct answer answer = {.code = 0};
+    if (frame->broken || generation != hub->cluster->generation)
+        return;
+    for (; place < end; place++) {
+        const struct ph_move_batch *batch = ph_move_batch_find(hub->cluster, member->slot, number);
+        if (!batch || end > batch->count)
+            return;
+        answer.about = batch->verb;
+        if (batch->moves[place])
+            handle_answer(hub, batch->moves[place], &answer);
+    }
+}
+
 void ph_cluster_read_move_replies(struct ph_hub *hub, struct ph_member *member,
                                   struct ph_unpack *frame)
 {
     uint32_t count = ph_unpack_array(frame, PH_MOVE_RECORDS_MAX);
     for (uint32_t i = 0; i < count; i++) {
         struct answer answer;
+        answer.about = (enum ph_move_verb)ph_unpack_uint(frame, PH_MOVE_VERBS - 1);
+        if (answer.about == PH_MOVE_BATCH) {
+            read_range(hub, member, frame);
+            continue;
+        }
         read_answer(frame, &answer);
         if (frame->broken)
             return;

@@ -18,21 +18,23 @@
 #include "engine/base/base.h"
 #include "engine/base/extras.h"
 #include "engine/cluster/fit.h"
+#include "engine/cluster/move_batch.h"
 #include "engine/cluster/move_copy.h"
 #include "engine/cluster/rivals.h"
 
 struct offer {
     struct ph_move_subject about;
+    struct ph_move_place place;
     uint64_t epoch;
     struct ph_claim claim;
-    bool handed_on, left;
+    bool handed_on, left, sole;
     struct ph_version version;
     const void *state; /* state of a TAKE */
     size_t state_length;
     struct ph_patch patch;
     struct ph_piece piece;
     struct ph_routed_messages unread;
-    struct ph_unpack sequences; /* a reader placed at the message sequences */
+    struct ph_unpack sequences; /* a reader placed at the message sequences, if there are any */
 };
 
 /* ---- Reading --------------------------------------------------------------------------------- */
@@ -52,9 +54,10 @@ static void read_load(struct ph_hub *hub, struct ph_member *member, struct ph_un
         read_state(frame, offer);
     else
         ph_move_read_patch(frame, &offer->patch);
-    if (!frame->broken && ph_mail_unpack_unread(hub, member, frame, &offer->unread))
-        offer->sequences = *frame;
-    (void)ph_unpack_bool(frame);
+    if (!frame->broken)
+        (void)ph_mail_unpack_unread(hub, member, frame, &offer->unread);
+    offer->sole = ph_unpack_bool(frame);
+    offer->sequences = *frame;
     if (!frame->broken)
         (void)ph_order_unpack(hub, NULL, frame);
 }
@@ -62,9 +65,6 @@ static void read_load(struct ph_hub *hub, struct ph_member *member, struct ph_un
 static bool read_offer(struct ph_hub *hub, struct ph_member *member, struct ph_unpack *frame,
                        struct offer *offer)
 {
-    *offer =
-        (struct offer){.about.verb = (enum ph_move_verb)ph_unpack_uint(frame, PH_MOVE_VERBS - 1)};
-    ph_routed_messages_init(&offer->unread);
     offer->about.number = ph_unpack_uint(frame, UINT64_MAX);
     offer->about.id = ph_unpack_str(frame, PH_ID_MAX, &offer->about.length);
     offer->version.clock = ph_unpack_uint(frame, UINT64_MAX / 2);
@@ -81,8 +81,6 @@ static bool read_offer(struct ph_hub *hub, struct ph_member *member, struct ph_u
         read_load(hub, member, frame, offer);
     if (offer->about.verb == PH_MOVE_COPY && !frame->broken)
         ph_move_read_piece(frame, &offer->piece);
-    if (frame->broken)
-        ph_mail_disown(&offer->unread);
     return !frame->broken;
 }
 
@@ -172,6 +170,15 @@ static struct ph_transfer *add_move(struct ph_hub *hub, struct ph_member *member
     return move;
 }
 
+/* Answers the last request of the move. */
+static void answer(struct ph_hub *hub, const struct ph_transfer *move, enum ph_move_verb verb,
+                   int code, const char *why)
+{
+    struct ph_member *member = hub->cluster->members[move->member];
+    if (!ph_move_is_lost(hub, move) && (code || !ph_move_batch_confirm(member, &move->place)))
+        ph_move_answer(member, ph_move_about(move->entry, verb, move->number), code, why);
+}
+
 /* ---- Prepare --------------------------------------------------------------------------------- */
 
 static void stand_down_late(struct ph_hub *hub, struct ph_hub_timer *timer)
@@ -211,6 +218,7 @@ static void prepare(struct ph_hub *hub, struct ph_member *member, struct offer *
         return;
     struct ph_transfer *move = add_move(hub, member, offer, entry, PH_MOVE_PREPARING);
     move->hot = true;
+    move->place = offer->place;
     arm_standby(hub, move);
     ph_cluster_launch(hub, entry, &(struct ph_launch){.standby = true});
 }
@@ -225,9 +233,7 @@ void ph_cluster_child_prepared(struct ph_hub *hub, struct ph_child *child)
     if (move->phase != PH_MOVE_PREPARING)
         return;
     move->phase = PH_MOVE_STANDBY;
-    if (!ph_move_is_lost(hub, move))
-        ph_move_answer(hub->cluster->members[move->member],
-                       ph_move_about(entry, PH_MOVE_PREPARE, move->number), 0, "");
+    answer(hub, move, PH_MOVE_PREPARE, 0, "");
 }
 
 void ph_move_stand_down(struct ph_hub *hub, struct ph_transfer *move)
@@ -256,11 +262,12 @@ static void copy(struct ph_hub *hub, struct ph_member *member, struct offer *off
 /* Takes over the message sequences of the child that arrives. */
 static void take_mail(struct ph_hub *hub, struct ph_entry *entry, struct offer *offer)
 {
-    ph_mail_comes(entry);
+    ph_mail_comes(entry, offer->sole);
     entry->came_epoch = offer->epoch;
     if (ph_entry_rare(entry)->mail)
         ph_entry_rare(entry)->mail->anew = false;
-    ph_mail_take_sequences(hub, entry, &offer->sequences);
+    if (offer->sequences.at)
+        ph_mail_take_sequences(hub, entry, &offer->sequences);
 }
 
 /* Puts the state together: from a TAKE as it came, from a PATCH with the copy of `move`, which is
@@ -307,6 +314,7 @@ static void take(struct ph_hub *hub, struct ph_member *member, struct offer *off
     bool standby = move->phase == PH_MOVE_STANDBY;
     ph_wheel_cancel(&hub->wheel, &move->deadline.timer);
     move->phase = PH_MOVE_STARTING;
+    move->place = offer->place;
     move->taken_ms = hub->now_ms;
     move->left = offer->left;
     move->bytes = state.length;
@@ -359,17 +367,74 @@ static void (*const handlers[PH_MOVE_VERBS])(struct ph_hub *, struct ph_member *
     [PH_MOVE_TAKE] = take, [PH_MOVE_PATCH] = take,      [PH_MOVE_CANCEL] = cancel,
 };
 
+static void handle(struct ph_hub *hub, struct ph_member *member, struct offer *offer)
+{
+    handlers[offer->about.verb](
+        hub, member, offer,
+        ph_directory_find_rcu(hub->directory, offer->about.id, offer->about.length));
+}
+
+static void fill_offer(struct offer *offer, const struct ph_batched *child)
+{
+    offer->about.number = child->numbers[PH_BATCHED_NUMBER];
+    offer->about.id = child->id;
+    offer->about.length = child->id_length;
+    offer->version.clock = child->numbers[PH_BATCHED_CLOCK];
+    offer->version.author = child->numbers[PH_BATCHED_AUTHOR];
+    offer->epoch = child->numbers[PH_BATCHED_EPOCH];
+    offer->claim.obeys = child->numbers[PH_BATCHED_OBEYS];
+    offer->claim.born = child->numbers[PH_BATCHED_BORN];
+    offer->sole = child->numbers[PH_BATCHED_SOLE];
+    offer->state = child->state;
+    offer->state_length = child->state_length;
+}
+
+/* Reads some children at a time, so that their entries can be fetched together. */
+static void handle_some(struct ph_hub *hub, struct ph_member *member,
+                        struct ph_move_batch_reader *batch, struct offer *offer)
+{
+    struct ph_batched children[PH_AHEAD_MAX];
+    struct ph_ahead ahead;
+    uint32_t left = batch->count - offer->place.index;
+    ahead.count = left < PH_AHEAD_MAX ? left : PH_AHEAD_MAX;
+    for (unsigned i = 0; i < ahead.count; i++) {
+        ph_move_batch_next(batch, &children[i]);
+        ahead.ids[i] = children[i].id;
+        ahead.lengths[i] = children[i].id_length;
+    }
+    ph_directory_prefetch(hub->directory, &ahead);
+    for (unsigned i = 0; i < ahead.count && !batch->body.broken; i++, offer->place.index++) {
+        fill_offer(offer, &children[i]);
+        handle(hub, member, offer);
+    }
+}
+
+static void handle_batch(struct ph_hub *hub, struct ph_member *member, struct ph_unpack *frame,
+                         struct offer *offer)
+{
+    struct ph_move_batch_reader batch;
+    if (!ph_move_batch_read(&batch, frame))
+        return;
+    offer->about.verb = batch.verb;
+    offer->place = (struct ph_move_place){member->info.generation, batch.number, 0};
+    while (offer->place.index < batch.count && !batch.body.broken)
+        handle_some(hub, member, &batch, offer);
+    if (ph_unpack_end(&batch.body) < 0)
+        ph_unpack_fail(frame);
+}
+
 void ph_cluster_read_move_requests(struct ph_hub *hub, struct ph_member *member,
                                    struct ph_unpack *frame)
 {
     uint32_t count = ph_unpack_array(frame, PH_MOVE_RECORDS_MAX);
-    for (uint32_t i = 0; i < count; i++) {
-        struct offer offer;
-        if (!read_offer(hub, member, frame, &offer))
-            return;
-        struct ph_entry *entry =
-            ph_directory_find_rcu(hub->directory, offer.about.id, offer.about.length);
-        handlers[offer.about.verb](hub, member, &offer, entry);
+    for (uint32_t i = 0; i < count && !frame->broken; i++) {
+        struct offer offer = {.about.verb =
+                                  (enum ph_move_verb)ph_unpack_uint(frame, PH_MOVE_VERBS - 1)};
+        ph_routed_messages_init(&offer.unread);
+        if (offer.about.verb == PH_MOVE_BATCH)
+            handle_batch(hub, member, frame, &offer);
+        else if (read_offer(hub, member, frame, &offer))
+            handle(hub, member, &offer);
         ph_mail_disown(&offer.unread);
     }
 }
@@ -393,8 +458,7 @@ void ph_move_arrived(struct ph_hub *hub, struct ph_entry *entry, int code, const
     if (!move->incoming)
         return;
     enum ph_move_verb verb = ph_move_is_standby(entry) ? PH_MOVE_PREPARE : PH_MOVE_TAKE;
-    if (!ph_move_is_lost(hub, move))
-        ph_move_answer(member, ph_move_about(entry, verb, move->number), code, why);
+    answer(hub, move, verb, code, why);
     if (code) {
         if (source_may_not_wait(hub, move))
             ph_mail_lose_unread(hub, &move->unread);

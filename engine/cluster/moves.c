@@ -20,6 +20,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/cluster/move_batch.h"
 #include "engine/cluster/move_copy.h"
 
 enum {
@@ -28,6 +29,11 @@ enum {
     LISTED = 1000,
     JOIN_HEARTBEATS_MAX = 4, /* limit for a delay by joining nodes, in heartbeats */
 };
+
+static const char *error_of(const struct ph_transfer *move)
+{
+    return move->error ? move->error : "";
+}
 
 /* May moves in doubt be settled now? See the head of this file. */
 static bool may_settle(const struct ph_hub *hub)
@@ -170,7 +176,7 @@ static void settle_sent(struct ph_hub *hub, struct ph_transfer *move)
 {
     struct ph_cluster *cluster = hub->cluster;
     char why[PH_MOVE_TEXT_MAX + 1];
-    snprintf(why, sizeof why, "%s", move->refused ? move->error : "the node was lost");
+    snprintf(why, sizeof why, "%s", move->refused ? error_of(move) : "the node was lost");
     if (!move->refused && ph_cluster_in_view(cluster, move->member)) {
         move->losses = cluster->members[move->member]->losses; /* the target has rejoined */
         ask_again(hub, move);
@@ -266,7 +272,7 @@ static enum ph_move_phase seen_phase(const struct ph_transfer *move)
 static const char *seen_error(const struct ph_transfer *move)
 {
     bool late = move->late && !move->ended_ms;
-    return late ? "called off: it was not saved within hot.state_timeout" : move->error;
+    return late ? "called off: it was not saved within hot.state_timeout" : error_of(move);
 }
 
 static void put_row(const struct ph_hub *hub, const struct ph_transfer *move, struct ph_text *out)
@@ -349,6 +355,7 @@ void ph_moves_fini(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     /* The deadlines stay in the wheel, which is freed together with them. */
+    ph_move_batches_fini(cluster);
     while (cluster->moves_first) {
         struct ph_transfer *move = cluster->moves_first;
         cluster->moves_first = move->next;

@@ -2,6 +2,7 @@
  * each type. */
 #include "engine/base/base.h"
 #include "engine/cluster/inside.h"
+#include "engine/cluster/move_batch.h"
 #include "engine/cluster/requests.h"
 
 enum { BATCH_BYTES = 1024 * 1024 }; /* size at which a batch is sent before the end of the steps */
@@ -24,6 +25,7 @@ static void flush_member(struct ph_hub *hub, struct ph_member *member)
      * that the session has ended. */
     bool linked = ph_member_is_linked(member);
     ph_cluster_flush_outcomes(hub, member);
+    ph_move_batches_flush(hub, member);
     for (size_t i = 0; i < PH_COUNT_OF(batches); i++) {
         if (!linked) {
             ph_text_clear(&batches[i].batch->records);
@@ -44,7 +46,8 @@ void ph_cluster_flush(struct ph_hub *hub)
 /* The receiver handles a frame in one step, so its size is limited. */
 static bool is_full(const struct ph_member *member)
 {
-    return member->move_requests.records.length >= BATCH_BYTES ||
+    return ph_move_batches_are_full(member) ||
+           member->move_requests.records.length >= BATCH_BYTES ||
            member->mail.records.length >= BATCH_BYTES ||
            member->move_requests.count >= PH_JOB_SLICE ||
            member->move_replies.count >= PH_JOB_SLICE || member->requests.count >= PH_JOB_SLICE ||

@@ -174,8 +174,9 @@ static inline void ph_mail_has_rival(struct ph_entry *entry)
 }
 
 /* The child arrives with the receive sequences of its messages. */
-static inline void ph_mail_comes(struct ph_entry *entry)
+static inline void ph_mail_comes(struct ph_entry *entry, bool sole)
 {
+    entry->sole = sole;
     entry->moved_here = true;
 }
 

@@ -26,7 +26,7 @@
 
 struct ph_pending;
 struct ph_transfer;
-enum { PH_SPECS_KNOWN = 32 };
+enum { PH_SPECS_KNOWN = 32, PH_MOVE_BATCH_BUCKETS = 256 };
 
 /* A spec that was read lately: thousands of children may have the same one, and then share it. */
 struct ph_known_spec {
@@ -147,8 +147,8 @@ struct ph_cluster {
     /* By messages.c, message_order.c, flush.c: */
     struct ph_mail_desk mail;
 
-    /* By move.c, moves.c, move_source.c, move_target.c: moves, the newest first. The last finished
-     * ones are kept for the command `migrations`. */
+    /* By move.c, moves.c, move_budget.c, move_source.c, move_target.c: moves, the newest first. The
+     * last finished ones are kept for the command `migrations`. */
     struct ph_transfer *moves_first, *done_first, **done_last;
     uint64_t moves_out, moves_in; /* moves in progress */
     /* Children being saved; bytes sent or copied, but not acknowledged. */
@@ -174,6 +174,10 @@ struct ph_cluster {
     struct ph_fifo waiting;
     uint64_t moved_out, moved_in, move_aborts, refused_epoch; /* counters for `stats` */
     struct ph_histogram move_times;                           /* of moves from here */
+
+    /* By move_batch.c: batches from here by their numbers, and the last number. */
+    struct ph_move_batch *batches[PH_MOVE_BATCH_BUCKETS];
+    uint64_t batch_count;
 
     /* By merge.c, conflict_requests.c: */
     struct ph_merges merges;

@@ -75,6 +75,7 @@ SAME(PH_MOVE_TAKE, 1);
 SAME(PH_MOVE_CANCEL, 2);
 SAME(PH_MOVE_COPY, 3);
 SAME(PH_MOVE_PATCH, 4);
+SAME(PH_MOVE_BATCH, 6);
 
 /* Modes of a move: a part of the pin, in INTENTS and in the journal. */
 SAME(PH_MOVE_ANY, 0);

@@ -14,7 +14,7 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/op.h"
-#include "engine/cluster/move.h"
+#include "engine/cluster/move_copy.h"
 
 enum { BALLAST = 300000, MANY = 12 };
 

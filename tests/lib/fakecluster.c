@@ -702,9 +702,11 @@ static bool work_node(struct fake_cluster *cluster, struct fc_node *node)
         return false;
     node->fake.now_ms = cluster->now_ms;
     while ((event = take_post(node))) {
-        fake_submit(&node->fake, event);
+        ph_hub_submit(&node->fake.hub, event, cluster->now_ms);
         worked = true;
     }
+    if (worked) /* as on a real node, the events that wait together share the outbox */
+        ph_hub_end_batch(&node->fake.hub);
     if (ph_hub_has_work(&node->fake.hub, cluster->now_ms)) {
         fake_work(&node->fake);
         worked = true;

@@ -10,7 +10,7 @@
 
 #include "engine/base/base.h"
 #include "engine/cluster/directory_inside.h"
-#include "engine/cluster/move.h"
+#include "engine/cluster/move_copy.h"
 #include "engine/cluster/requests.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/report.h"

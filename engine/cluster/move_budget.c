@@ -1,0 +1,86 @@
+/* When a move may begin: the limits on moves and bytes in flight and on their rate, the room in the
+ * link, and what holds a redistribution back. See move.h. */
+#include "engine/cluster/fit.h"
+#include "engine/cluster/move.h"
+
+enum { ROOM_WANTED = 1024 * 1024, HOLD_MS = 5 };
+
+/* Programs that keep no state may take long to end, but send nothing. They are exempt from the
+ * limit on bytes in flight, so that they neither wait for it nor use it up. */
+bool ph_move_may_be_large(const struct ph_child *child)
+{
+    return child->kind->can_prepare(ph_child_spec_rcu(child));
+}
+
+/* The rate limit is a virtual clock (GCRA): each move occupies 1/rate seconds of it. An idle source
+ * may catch up on 10 ms at most, so that it never starts a burst. */
+static bool has_slot(struct ph_hub *hub, const struct ph_child *child)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    uint64_t rate = hub->options.move_rate;
+    if (cluster->moves_out >= hub->options.move_in_flight ||
+        (ph_move_may_be_large(child) && !ph_moves_may_save(hub)))
+        return false;
+    if (!rate)
+        return true;
+    uint64_t now_us = hub->now_ms * 1000;
+    if (cluster->move_slot_us > now_us) {
+        cluster->moves_hold_ms = (cluster->move_slot_us + 999) / 1000;
+        return false;
+    }
+    uint64_t from_us = cluster->move_slot_us + 10000 > now_us ? cluster->move_slot_us : now_us;
+    cluster->move_slot_us = from_us + 1000000 / rate;
+    return true;
+}
+
+static bool has_room(struct ph_hub *hub, const struct ph_member *target)
+{
+    if (hub->ports.link->room(hub->ports.context, target->info.peer) >= ROOM_WANTED)
+        return true;
+    hub->cluster->moves_hold_ms = hub->now_ms + HOLD_MS;
+    return false;
+}
+
+/* Urgent moves are not delayed by a pause of all moves, by locks or by joining nodes: this node
+ * leaves, an operator has pinned the child to the target, or this node cannot run the child. */
+static bool is_urgent(const struct ph_hub *hub, const struct ph_entry *entry,
+                      const struct ph_member *target)
+{
+    const struct ph_member *self = hub->cluster->members[0];
+    uint64_t pin =
+        atomic_load_explicit(&((struct ph_entry *)(uintptr_t)entry)->pin, memory_order_relaxed);
+    return self->leaving || ph_pin_is_to(pin, target->info.name_hash) || ph_fit_refusal(entry);
+}
+
+/* Do the target and this node have the same view? If not, the target would refuse the child. Under
+ * a quorum strategy all members must have it: those that do not know the target would start the
+ * child as soon as this node is lost. */
+static bool is_view_known(const struct ph_hub *hub, const struct ph_member *target)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    return target->view == cluster->view &&
+           (!ph_cluster_needs_quorum(hub) || cluster->same_view_ms);
+}
+
+bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, const struct ph_member *target)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    if (!ph_member_is_linked(target) && ph_entry_rare(entry)->retry_ms <= hub->now_ms)
+        ph_entry_edit(entry)->retry_ms = hub->now_ms + PH_MOVE_RETRY_MS;
+    if (hub->now_ms < ph_entry_rare(entry)->retry_ms) {
+        ph_due_scan_at(cluster, ph_entry_rare(entry)->retry_ms);
+        return false;
+    }
+    bool urgent = is_urgent(hub, entry, target);
+    bool locked = hub->gate.level > 0 && !cluster->members[0]->info.draining;
+    if ((cluster->moves_order != PH_MOVES_RESUME || locked) && !urgent)
+        return false; /* the end of the pause or lock causes a scan of all entries */
+    if (hub->now_ms < cluster->join_hold_ms && !urgent && !cluster->members[0]->info.draining)
+        cluster->moves_hold_ms = cluster->join_hold_ms;
+    else if (!is_view_known(hub, target))
+        cluster->moves_hold_ms = hub->now_ms + cluster->heartbeat_ms;
+    else if (has_room(hub, target) && has_slot(hub, entry->child))
+        return true;
+    ph_move_wait_for_budget(cluster, entry);
+    return false;
+}

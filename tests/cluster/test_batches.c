@@ -1,0 +1,191 @@
+/* Batches of moves: many children in one request, each with its own fate. */
+#include "tests/lib/fakecluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <xxhash.h>
+
+#include <cmocka.h>
+
+#include "engine/base/base.h"
+#include "engine/base/extras.h"
+#include "engine/cluster/move_batch.h"
+
+enum { MANY = 2500 };
+static const char many[] = "w-[1..2500]", few[] = "w-[1..8]";
+
+static int set_up(void **state)
+{
+    *state = fc_create_settled(3, "");
+    return 0;
+}
+
+static struct ph_cluster *half(struct fake_cluster *c, unsigned node)
+{
+    return fc_hub(c, node)->hub.cluster;
+}
+
+static int tear_down(void **state)
+{
+    struct fake_cluster *c = *state;
+    assert_int_equal(c->doubled, 0);
+    fc_destroy(c);
+    return 0;
+}
+
+/* They are born on n1, and stay there. */
+static void start_on_first(struct fake_cluster *c, const char *ids)
+{
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n2", true), 9000), 0);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n3", true), 9000), 0);
+    fc_settle(c);
+    fc_start(c, 0, ids);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, ids, "n1"), 9000), 0);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n2", false), 9000), 0);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n3", false), 9000), 0);
+    fc_settle(c);
+}
+
+static void assert_states(struct fake_cluster *c, unsigned count, const char *state)
+{
+    fc_settle(c);
+    for (unsigned i = 1; i <= count; i++) {
+        char id[16];
+        snprintf(id, sizeof id, "w-%u", i);
+        assert_string_equal(fc_state(c, id), state);
+    }
+    for (unsigned i = 0; i < PH_MOVE_BATCH_BUCKETS; i++)
+        assert_null(half(c, 0)->batches[i]);
+}
+
+/* Less than a byte a child comes back, whoever asks for the moves. */
+static void many_share_requests_and_answers(void **state)
+{
+    struct fake_cluster *c = *state;
+    start_on_first(c, many);
+    assert_int_equal(fc_wait(c, fc_pin_mode(c, 0, many, "n2", PH_MOVE_COLD), 1000), 0);
+    assert_int_equal(fc_wait(c, fc_pin_mode(c, 0, many, "n3", PH_MOVE_HOT), 1000), 0);
+    assert_states(c, MANY, "born n1 n2 n3");
+    assert_int_equal(c->nodes[2]->prepares, MANY);
+    assert_in_range(c->sent_bytes[PH_FRAME_MOVE_REPLIES], 1, 2 * MANY);
+    assert_in_range(c->sent[PH_FRAME_MOVE_REQUESTS], 1, 3 * MANY / PH_JOB_SLICE);
+    fc_assert_listed_everywhere(c, many);
+}
+
+/* A node of the release before would refuse the whole frame. */
+static void older_node_gets_no_batch(void **state)
+{
+    struct fake_cluster *c = *state;
+    c->protocols[1] = PH_PROTOCOL_EXTRAS;
+    fc_break(c, 0, 1);
+    start_on_first(c, few);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, few, "n2"), 1000), 0);
+    assert_states(c, 8, "born n1 n2");
+    assert_int_equal(half(c, 0)->batch_count, 0);
+}
+
+/* One is not saved, one cannot start there, one has an unread message. */
+static void exceptions_do_not_hold_the_others(void **state)
+{
+    struct fake_cluster *c = *state;
+    start_on_first(c, few);
+    c->nodes[0]->lazy = "w-2";
+    c->nodes[1]->fails = "w-4";
+    c->nodes[0]->mute = true;
+    fc_send(c, 0, "w-6", "hello");
+    fc_pin(c, 0, few, "n2");
+    fc_run(c, 20);
+    assert_int_equal(half(c, 0)->members[1]->sent.moves, 6);
+    assert_int_equal(half(c, 0)->move_aborts, 1);
+    assert_int_equal(fc_where(c, "w-2"), 0);
+    assert_memory_equal(fc_state(c, "w-4"), "born n1", strlen("born n1"));
+    assert_int_equal(fc_heard(c, "w-6", "hello"), 1);
+}
+
+/* The deadline of the batch is that of each move in it. */
+static void lost_batch_returns_each_child(void **state)
+{
+    struct fake_cluster *c = *state;
+    start_on_first(c, few);
+    c->drop[PH_FRAME_MOVE_REQUESTS] = 1;
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, few, "n2"), 60000), 0);
+    assert_int_equal(half(c, 0)->move_aborts, 8);
+    assert_states(c, 8, "born n1 n1 n2");
+}
+
+static void inject(struct fake_cluster *c, unsigned from, enum ph_hub_frame type,
+                   const uint64_t *numbers, const struct ph_text *body)
+{
+    struct ph_text frame = PH_TEXT_INIT;
+    ph_frame_start(&fc_hub(c, from)->hub, &frame, type, half(c, 0)->generation);
+    ph_pack_array(&frame, 1);
+    ph_pack_uint(&frame, PH_MOVE_BATCH);
+    for (unsigned i = 0; i < 3; i++)
+        ph_pack_uint(&frame, numbers[i]);
+    if (body)
+        ph_pack_bin(&frame, body->data, body->length);
+    ph_pack_uint(&frame, numbers[3]);
+    fc_inject(c, from, 0, &frame);
+    fc_run(c, 2);
+}
+
+/* An answer has no ids: only generation, sender and number tie it to its children. */
+static void answer_counts_for_its_batch_alone(void **state)
+{
+    struct fake_cluster *c = *state;
+    start_on_first(c, few);
+    c->drop[PH_FRAME_MOVE_REPLIES] = UINT32_MAX;
+    fc_pin(c, 0, few, "n2");
+    fc_run(c, 20);
+    uint64_t now = half(c, 0)->generation;
+    const struct {
+        unsigned from;
+        uint64_t numbers[4], left;
+    } answers[] = {
+        {1, {now - 1, 1, 0, 8}, 8}, {2, {now, 1, 0, 8}, 8}, {1, {now, 257, 0, 8}, 8},
+        {1, {now, 1, 4, 5}, 8},     {1, {now, 1, 2, 3}, 5}, {1, {now, 1, 2, 3}, 5},
+        {1, {now, 1, 0, 8}, 0},     {1, {now, 1, 0, 8}, 0},
+    };
+    for (size_t i = 0; i < PH_COUNT_OF(answers); i++) {
+        inject(c, answers[i].from, PH_FRAME_MOVE_REPLIES, answers[i].numbers, NULL);
+        assert_int_equal(half(c, 0)->moves_out, answers[i].left);
+    }
+    assert_states(c, 8, "born n1 n2");
+}
+
+/* The first one is sound; then a wrong checksum, count or verb. */
+static void damaged_batch_is_refused(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_text body = PH_TEXT_INIT;
+    ph_pack_str(&body, "w", 1);
+    for (unsigned i = 0; i < PH_BATCHED_NUMBERS; i++)
+        ph_pack_uint(&body, 2);
+    uint64_t sum = XXH3_64bits(body.data, body.length), before = half(c, 0)->refused_frames;
+    const uint64_t heads[][4] = {
+        {PH_MOVE_PREPARE, 1, 1, sum}, {PH_MOVE_PREPARE, 1, 1, sum + 1},
+        {PH_MOVE_PREPARE, 1, 2, sum}, {PH_MOVE_PREPARE, 1, 0, sum},
+        {PH_MOVE_TAKE, 1, 1, sum},    {PH_MOVE_BATCH, 1, 1, sum},
+        {PH_MOVE_PATCH, 1, 1, sum},
+    };
+    for (size_t i = 0; i < PH_COUNT_OF(heads); i++) {
+        inject(c, 1, PH_FRAME_MOVE_REQUESTS, heads[i], &body);
+        assert_int_equal(half(c, 0)->refused_frames, before + i);
+    }
+    assert_int_equal(c->sent[PH_FRAME_MOVE_REPLIES], 1);
+    ph_text_fini(&body);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(many_share_requests_and_answers),   TEST(older_node_gets_no_batch),
+        TEST(exceptions_do_not_hold_the_others), TEST(lost_batch_returns_each_child),
+        TEST(answer_counts_for_its_batch_alone), TEST(damaged_batch_is_refused),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
