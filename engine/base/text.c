@@ -48,9 +48,73 @@ void ph_text_put(struct ph_text *text, const char *string)
     ph_text_append(text, string, strlen(string));
 }
 
+/* Returns the end of the copy; NULL: it would not end before `end`. */
+static inline char *put_piece(char *at, const char *end, const char *piece, size_t length)
+{
+    if (length >= (size_t)(end - at))
+        return NULL;
+    ph_copy_short(at, piece, length);
+    return at + length;
+}
+
+static char *put_number(char *at, const char *end, unsigned long long number)
+{
+    size_t digits = 1;
+    for (unsigned long long rest = number; rest >= 10; rest /= 10)
+        digits++;
+    if (digits >= (size_t)(end - at))
+        return NULL;
+    for (size_t i = digits; i > 0; i--, number /= 10)
+        at[i - 1] = (char)('0' + number % 10);
+    return at + digits;
+}
+
+/* False: the format has another conversion, or the text is too long. */
+static bool format_plainly(char *at, const char *end, const char *format, va_list args)
+{
+    while (at && *format) {
+        size_t used = 2;
+        if (*format != '%') {
+            used = (size_t)(strchrnul(format, '%') - format);
+            at = put_piece(at, end, format, used);
+        } else if (format[1] == 's') {
+            const char *text = va_arg(args, const char *);
+            at = text ? put_piece(at, end, text, strlen(text)) : NULL;
+        } else if (format[1] == 'u') {
+            at = put_number(at, end, va_arg(args, unsigned));
+        } else if (format[1] == 'l' && format[2] == 'l' && format[3] == 'u') {
+            at = put_number(at, end, va_arg(args, unsigned long long));
+            used = 4;
+        } else {
+            return false;
+        }
+        format += used;
+    }
+    if (at)
+        *at = '\0';
+    return at != NULL;
+}
+
+void ph_format(char *text, size_t size, const char *format, va_list args)
+{
+    va_list again;
+    va_copy(again, args);
+    if (!size || !format_plainly(text, text + size, format, args))
+        vsnprintf(text, size, format, again);
+    va_end(again);
+}
+
 void ph_text_printf(struct ph_text *text, const char *format, ...)
 {
+    char plain[128];
     va_list args, again;
+    va_start(args, format);
+    bool is_plain = format_plainly(plain, plain + sizeof plain, format, args);
+    va_end(args);
+    if (is_plain) {
+        ph_text_put(text, plain);
+        return;
+    }
     va_start(args, format);
     va_copy(again, args);
     int length = vsnprintf(NULL, 0, format, args);
@@ -77,7 +141,12 @@ void ph_text_json(struct ph_text *out, const char *text, size_t length)
 {
     ph_text_reserve(out, length + 2);
     ph_text_put(out, "\"");
-    for (size_t at = 0; at < length;) {
+    size_t plain = 0; /* most texts need no escape at all */
+    while (plain < length && text[plain] >= ' ' && text[plain] <= '~' && text[plain] != '"' &&
+           text[plain] != '\\')
+        plain++;
+    ph_text_append(out, text, plain);
+    for (size_t at = plain; at < length;) {
         uint32_t rune;
         size_t bytes = ph_utf8_next(text + at, length - at, &rune);
         if (bytes)

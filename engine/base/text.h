@@ -73,6 +73,29 @@ static inline void ph_text_append(struct ph_text *text, const void *bytes, size_
         memcpy(at, bytes, length);
 }
 
+/* memcpy, without a call for the few bytes of an id or a name. Both ends are copied, which may
+ * overlap in the middle. */
+static inline void ph_copy_short(char *to, const char *from, size_t length)
+{
+    if (length > 16) {
+        memcpy(to, from, length);
+    } else if (length >= 8) {
+        memcpy(to, from, 8);
+        memcpy(to + length - 8, from + length - 8, 8);
+    } else if (length >= 4) {
+        memcpy(to, from, 4);
+        memcpy(to + length - 4, from + length - 4, 4);
+    } else if (length) {
+        to[0] = from[0];
+        to[length / 2] = from[length / 2];
+        to[length - 1] = from[length - 1];
+    }
+}
+
+/* Writes what vsnprintf would, but several times as fast if the format has only %s, %u and %llu. */
+void ph_format(char *text, size_t size, const char *format, va_list args)
+    __attribute__((format(printf, 3, 0)));
+
 /* Appends a JSON string with its quotes. Bytes that are not UTF-8 become U+FFFD, control characters
  * \u00XX. */
 void ph_text_json(struct ph_text *, const char *text, size_t length);

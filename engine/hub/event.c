@@ -2,9 +2,11 @@
 #include "engine/hub/event.h"
 
 #include <stddef.h>
+#include <string.h>
 
 #include "engine/base/alloc.h"
 #include "engine/base/op.h"
+#include "engine/base/pool.h"
 #include "engine/spec/spec.h"
 
 static const struct {
@@ -33,9 +35,14 @@ static const uint16_t sizes[PH_EVENT_TYPES] = {
     [PH_EVENT_TICK] = PH_EVENT_SIZE(op),
 };
 
+static size_t size_of(enum ph_event_type type)
+{
+    return sizes[type] ? sizes[type] : sizeof(struct ph_event);
+}
+
 struct ph_event *ph_event_create(enum ph_event_type type)
 {
-    struct ph_event *event = ph_alloc(sizes[type] ? sizes[type] : sizeof *event);
+    struct ph_event *event = memset(ph_pool_take(size_of(type)), 0, size_of(type));
     event->type = type;
     event->gated.priority = types[type].priority;
     return event;
@@ -145,8 +152,9 @@ static void (*const releases[PH_EVENT_TYPES])(struct ph_event *) = {
 
 void ph_event_destroy(struct ph_event *event)
 {
-    ph_op_complete(event->op, PH_ESTOPPING, "the hub is stopping");
+    if (event->op)
+        ph_op_complete(event->op, PH_ESTOPPING, "the hub is stopping");
     if (releases[event->type])
         releases[event->type](event);
-    ph_free(event);
+    ph_pool_give(event, size_of(event->type));
 }

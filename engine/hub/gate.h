@@ -87,6 +87,16 @@ static inline bool ph_gate_releasing(const struct ph_gate *gate)
     return gate->held_count && *gate->cursor;
 }
 
+/* The quick case of ph_gate_admit: the event passes, and overtakes no held one. False: nothing is
+ * decided yet. */
+static inline bool ph_gate_try_pass(struct ph_gate *gate, struct ph_gated *event)
+{
+    if (event->priority < gate->level || ph_gate_releasing(gate))
+        return false;
+    event->arrival = gate->next_arrival++;
+    return true;
+}
+
 /* Removes and returns any held event, whatever its priority, or NULL. For the end of the hub. */
 struct ph_gated *ph_gate_take_all(struct ph_gate *);
 

@@ -9,13 +9,14 @@
 #include "engine/base/base.h"
 #include "engine/base/limits.h"
 #include "engine/base/rcu.h"
+#include "engine/base/text.h"
 
 enum { TEXT_MAX = 4000, NAME_MAX_BYTES = 255 };
 
 /* A record in a chunk: 13 bytes, then three texts (type, id, text), each with a NUL. Its sequence
  * number follows from its place in the chunk. */
 struct entry {
-    uint32_t now_delta;   /* ms since the chunk's first record */
+    uint32_t now_delta;   /* ms since the chunk's first_ms */
     uint32_t cause_delta; /* distance to the record of the cause; 0: no cause */
     uint16_t text_length;
     uint8_t type_length, id_length, priority;
@@ -25,9 +26,8 @@ struct entry {
 struct chunk {
     _Atomic(struct chunk *) next; /* set once, when this chunk is full */
     uint64_t first_seq;           /* constant */
-    /* Time of the first record; readers see it once `committed` is not 0. */
-    uint64_t first_ms;
-    atomic_size_t committed; /* number of bytes that readers may read */
+    uint64_t first_ms;            /* constant; no record is older */
+    atomic_size_t committed;      /* number of bytes that readers may read */
     _Alignas(4) char bytes[];
 };
 
@@ -46,12 +46,13 @@ struct ph_history {
     _Atomic uint64_t last;
 };
 
-static struct chunk *create_chunk(uint64_t first_seq)
+static struct chunk *create_chunk(uint64_t first_seq, uint64_t first_ms)
 {
-    struct chunk *chunk = ph_alloc(PH_HISTORY_CHUNK_BYTES);
+    struct chunk *chunk = ph_alloc_raw(PH_HISTORY_CHUNK_BYTES);
     atomic_init(&chunk->next, NULL);
     atomic_init(&chunk->committed, 0);
     chunk->first_seq = first_seq;
+    chunk->first_ms = first_ms;
     return chunk;
 }
 
@@ -59,7 +60,7 @@ struct ph_history *ph_history_create(void)
 {
     struct ph_history *history = ph_alloc(sizeof *history);
     history->next_seq = 1;
-    history->newest = create_chunk(1);
+    history->newest = create_chunk(1, 0);
     history->chunk_count = 1;
     atomic_init(&history->last, 0);
     atomic_init(&history->oldest, history->newest);
@@ -80,9 +81,9 @@ void ph_history_destroy(struct ph_history *history)
 }
 
 /* Starts a new chunk, and removes the oldest one if there are enough. */
-static void turn_over(struct ph_history *history)
+static __attribute__((noinline)) void turn_over(struct ph_history *history, uint64_t now_ms)
 {
-    struct chunk *chunk = create_chunk(history->next_seq);
+    struct chunk *chunk = create_chunk(history->next_seq, now_ms);
     ph_rcu_publish(&history->newest->next, chunk); /* pairs with the load in ph_history_each_rcu */
     history->newest = chunk;
     if (history->chunk_count < PH_HISTORY_CHUNKS) {
@@ -94,70 +95,61 @@ static void turn_over(struct ph_history *history)
     ph_rcu_free(oldest);
 }
 
-/* The length to which a text is cut: at most `most` bytes, and not within a character. */
-static size_t kept_length(const char *text, size_t most)
+/* The length to which a longer text is cut: at most `most` bytes, and not within a character. */
+static __attribute__((noinline)) size_t cut_length(const char *text, size_t most)
 {
-    size_t length = text && *text ? strnlen(text, most + 1) : 0;
-    if (length <= most)
-        return length;
-    length = most;
+    size_t length = most;
     while (length > most - 4 && ((unsigned char)text[length] & 0xc0) == 0x80)
         length--;
     return length;
 }
 
-static char *put_text(char *at, const char *text, size_t length)
+static inline size_t kept_length(const char *text, size_t most)
+{
+    size_t length = text && *text ? strlen(text) : 0;
+    return length <= most ? length : cut_length(text, most);
+}
+
+static inline __attribute__((always_inline)) char *put_text(char *at, const char *text,
+                                                            size_t length)
 {
     if (length)
-        memcpy(at, text, length);
+        ph_copy_short(at, text, length);
     at[length] = '\0';
     return at + length + 1;
 }
 
-static size_t entry_bytes(const struct entry *lengths)
+static size_t entry_bytes(size_t lengths)
 {
-    size_t bytes = offsetof(struct entry, texts) + lengths->type_length + lengths->id_length +
-                   lengths->text_length + 3u;
+    size_t bytes = offsetof(struct entry, texts) + lengths + 3;
     return (bytes + 3) / 4 * 4;
-}
-
-/* The chunk for a new entry. Starts a new one if the newest is full, or if its first record is too
- * old for a relative time of 32 bits. */
-static struct chunk *chunk_for(struct ph_history *history, size_t bytes, uint64_t now_ms)
-{
-    struct chunk *chunk = history->newest;
-    size_t used = atomic_load_explicit(&chunk->committed, memory_order_relaxed);
-    bool old = used && (now_ms < chunk->first_ms || now_ms - chunk->first_ms > UINT32_MAX);
-    if (bytes > CHUNK_CAPACITY - used || old) {
-        turn_over(history);
-        chunk = history->newest;
-        used = 0;
-    }
-    if (used == 0)
-        chunk->first_ms = now_ms;
-    return chunk;
 }
 
 uint64_t ph_history_append(struct ph_history *history, const struct ph_record *record)
 {
+    size_t type_length = kept_length(record->type, NAME_MAX_BYTES);
+    size_t id_length = kept_length(record->id, NAME_MAX_BYTES);
+    size_t text_length = kept_length(record->text, TEXT_MAX);
+    size_t bytes = entry_bytes(type_length + id_length + text_length);
+    size_t used = atomic_load_explicit(&history->newest->committed, memory_order_relaxed);
+    /* A time before that of the chunk wraps around, so it does not fit 32 bits either. */
+    if (used + bytes > CHUNK_CAPACITY || record->now_ms - history->newest->first_ms > UINT32_MAX) {
+        turn_over(history, record->now_ms);
+        used = 0;
+    }
+    struct chunk *chunk = history->newest;
+    struct entry *entry = (void *)(chunk->bytes + used);
     uint64_t seq = history->next_seq;
     uint64_t back = record->cause && record->cause < seq ? seq - record->cause : 0;
-    struct entry head = {
-        .cause_delta = back <= UINT32_MAX ? (uint32_t)back : 0,
-        .text_length = (uint16_t)kept_length(record->text, TEXT_MAX),
-        .type_length = (uint8_t)kept_length(record->type, NAME_MAX_BYTES),
-        .id_length = (uint8_t)kept_length(record->id, NAME_MAX_BYTES),
-        .priority = record->priority,
-    };
-    size_t bytes = entry_bytes(&head);
-    struct chunk *chunk = chunk_for(history, bytes, record->now_ms);
-    size_t used = atomic_load_explicit(&chunk->committed, memory_order_relaxed);
-    struct entry *entry = (void *)(chunk->bytes + used);
-    head.now_delta = (uint32_t)(record->now_ms - chunk->first_ms);
-    memcpy(entry, &head, offsetof(struct entry, texts));
-    char *at = put_text(entry->texts, record->type, head.type_length);
-    at = put_text(at, record->id, head.id_length);
-    put_text(at, record->text, head.text_length);
+    entry->now_delta = (uint32_t)(record->now_ms - chunk->first_ms);
+    entry->cause_delta = back <= UINT32_MAX ? (uint32_t)back : 0;
+    entry->text_length = (uint16_t)text_length;
+    entry->type_length = (uint8_t)type_length;
+    entry->id_length = (uint8_t)id_length;
+    entry->priority = record->priority;
+    char *at = put_text(entry->texts, record->type, type_length);
+    at = put_text(at, record->id, id_length);
+    put_text(at, record->text, text_length);
     history->next_seq++;
     /* release: pairs with the acquire in each_of, so that readers see the complete entry. */
     atomic_store_explicit(&chunk->committed, used + bytes, memory_order_release);
@@ -186,7 +178,7 @@ static bool each_of(const struct chunk *chunk, const struct visit *visit)
     uint64_t seq = chunk->first_seq;
     for (size_t at = 0; at < end; seq++) {
         const struct entry *entry = (const void *)(chunk->bytes + at);
-        at += entry_bytes(entry);
+        at += entry_bytes((size_t)entry->type_length + entry->id_length + entry->text_length);
         if (seq <= visit->after)
             continue;
         const char *id = entry->texts + entry->type_length + 1;

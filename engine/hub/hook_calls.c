@@ -252,8 +252,9 @@ void ph_hooks_fire(struct ph_hub *hub, enum ph_hook hook, const char *fields)
 
 void ph_hooks_fire_custom(struct ph_hub *hub, const struct ph_record *record)
 {
-    if (!hub->hooks.custom)
-        return;
+    const struct ph_hook_news now = {.before = hub->hooks.next_number};
+    if (!find(hub->hooks.handlers, -1, record->type, &now))
+        return; /* nobody listens to this name, so its fields are not needed */
     struct ph_text fields = PH_TEXT_INIT;
     ph_text_printf(&fields,
                    "\"seq\":%llu,\"priority\":%u,\"payload\":", (unsigned long long)record->seq,

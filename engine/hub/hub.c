@@ -4,17 +4,9 @@
 #include "engine/hub/hub.h"
 
 #include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "engine/base/alloc.h"
-
-void ph_hub_append(struct ph_hub *hub, struct ph_record *record)
-{
-    record->seq = ph_history_append(hub->history, record);
-    hub->snapshot.events = record->seq;
-    hub->ports.trace->record(hub->ports.context, record);
-}
 
 uint64_t ph_hub_record_text(struct ph_hub *hub, const char *type, const char *id, uint64_t cause,
                             const char *text)
@@ -36,7 +28,7 @@ uint64_t ph_hub_record(struct ph_hub *hub, const char *type, const char *id, uin
     char text[1024];
     va_list args;
     va_start(args, format);
-    vsnprintf(text, sizeof text, format, args);
+    ph_format(text, sizeof text, format, args);
     va_end(args);
     return ph_hub_record_text(hub, type, id, cause, text);
 }

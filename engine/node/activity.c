@@ -22,7 +22,8 @@ struct period {
 };
 
 struct ring {
-    uint64_t ends_ms; /* end of the newest period; only for the writer */
+    uint64_t ends_ms;      /* end of the newest period; only for the writer */
+    struct period *newest; /* likewise */
     _Atomic uint64_t count;
     struct period periods[SLOTS];
 };
@@ -34,38 +35,42 @@ struct ph_activity {
 #define LOAD(field) atomic_load_explicit(&(field), memory_order_relaxed)
 #define STORE(field, value) atomic_store_explicit(&(field), value, memory_order_relaxed)
 
+/* The compiler turns each of these into a comparison of two words. */
+#define IS(name) (length == sizeof(name) - 1 && memcmp(type, name, sizeof(name) - 1) == 0)
+
 static enum ph_activity_series series_of(const char *type)
 {
-    static const struct {
-        const char *type;
-        enum ph_activity_series series;
-    } types[] = {
-        {"child_started", PH_ACTIVITY_EVENTS}, {"child_restarted", PH_ACTIVITY_RESTARTS},
-        {"child_moved", PH_ACTIVITY_MOVES},    {"child_failed", PH_ACTIVITY_FAILURES},
-        {"node_down", PH_ACTIVITY_FAILURES},   {"partitioned", PH_ACTIVITY_FAILURES},
-    };
-    for (size_t i = 0; i < PH_COUNT_OF(types); i++)
-        if (strcmp(types[i].type, type) == 0)
-            return types[i].series;
+    size_t length = strlen(type);
+    if (IS("child_moved"))
+        return PH_ACTIVITY_MOVES;
+    if (IS("child_restarted"))
+        return PH_ACTIVITY_RESTARTS;
+    if (IS("child_failed") || IS("node_down") || IS("partitioned"))
+        return PH_ACTIVITY_FAILURES;
     return PH_ACTIVITY_EVENTS;
 }
 
-static struct period *period_for(struct ring *ring, uint64_t length_ms, uint64_t now_ms)
+static __attribute__((noinline)) void begin_period(struct ring *ring, uint64_t length_ms,
+                                                   uint64_t now_ms)
 {
     uint64_t count = LOAD(ring->count);
-    if (now_ms < ring->ends_ms)
-        return &ring->periods[(count - 1) % SLOTS];
-    struct period *period = &ring->periods[count % SLOTS];
+    struct period *period = ring->newest = &ring->periods[count % SLOTS];
     STORE(period->first_ms, now_ms);
     for (int i = 0; i < PH_ACTIVITY_SERIES; i++)
         STORE(period->counts[i], 0);
     ring->ends_ms = (now_ms / length_ms + 1) * length_ms;
     /* Release: pairs with the acquire in `kept`, so that readers find the slot cleared. */
     atomic_store_explicit(&ring->count, count + 1, memory_order_release);
-    return period;
 }
 
-static void count_in(struct period *period, enum ph_activity_series series, bool locked)
+static struct period *period_for(struct ring *ring, uint64_t length_ms, uint64_t now_ms)
+{
+    if (now_ms >= ring->ends_ms)
+        begin_period(ring, length_ms, now_ms);
+    return ring->newest;
+}
+
+static inline void count_in(struct period *period, enum ph_activity_series series, bool locked)
 {
     STORE(period->counts[series], LOAD(period->counts[series]) + 1);
     if (series != PH_ACTIVITY_EVENTS)
@@ -78,7 +83,7 @@ static void count_in(struct period *period, enum ph_activity_series series, bool
 /* Returns the number behind the newest period, and sets that of the oldest one. */
 static uint64_t kept(const struct ring *ring, uint64_t *first)
 {
-    /* Acquire: pairs with the release in period_for. */
+    /* Acquire: pairs with the release in begin_period. */
     uint64_t count = atomic_load_explicit(&ring->count, memory_order_acquire);
     *first = count > PH_ACTIVITY_PERIODS ? count - PH_ACTIVITY_PERIODS : 0;
     return count;

@@ -15,6 +15,8 @@
 
 enum {
     SNAPSHOTS_PER_GRACE = 32,
+    LIGHT_PER_STEP = 32,
+    LIGHT_PAYLOAD_MAX = 256,   /* bytes; a longer one may take long to escape or send */
     LONG_STEP_NS = 100 * 1000, /* the processor time of a step is measured from this duration on */
 };
 
@@ -254,6 +256,28 @@ static void end_step(struct ph_host *host, struct step_clock *clock, enum ph_eve
                          ph_directory_touched(host->hub.directory) - clock->touched);
 }
 
+static bool shares_step(const struct ph_event *event)
+{
+    return event && ph_event_is_light(event) &&
+           (!event->dispatch.payload ||
+            strnlen(event->dispatch.payload, LIGHT_PAYLOAD_MAX) < LIGHT_PAYLOAD_MAX);
+}
+
+/* Light events that follow each other are one step, because measuring a step costs more than one of
+ * them. Returns their number. */
+static unsigned submit_light(struct ph_host *host, struct step_clock *clock)
+{
+    unsigned count = 0;
+    uint64_t now_ms = clock->now_ns / 1000000;
+    begin_step(host, clock, false);
+    do
+        ph_hub_submit(&host->hub, ph_host_next_event(host), now_ms);
+    while (++count < LIGHT_PER_STEP && shares_step(ph_host_peek_event(host)));
+    end_step(host, clock, PH_EVENT_DISPATCH, false);
+    ph_stats_more(host->stats, ph_sched_worker(), PH_EVENT_DISPATCH, count - 1);
+    return count;
+}
+
 static void timed_submit(struct ph_host *host, struct ph_event *event, struct step_clock *clock)
 {
     enum ph_event_type type = event->type;
@@ -321,6 +345,7 @@ int ph_host_await_journal(struct ph_host *host, struct ph_waiter *waiter)
  * changes. */
 static void end_batch(struct ph_host *host, bool changed)
 {
+    ph_host_free_places(host);
     bool news = changed && publish(host);
     if (is_reading(host) && !host->hub.cluster->journal.restoring)
         end_reading(host);
@@ -354,6 +379,9 @@ static bool run_host(struct ph_actor *actor)
     while (done < 2 * PH_HUB_BATCH) {
         if (ph_gate_releasing(&host->hub.gate)) {
             done += work_once(host, &clock);
+        } else if (shares_step(ph_host_peek_event(host))) {
+            done += submit_light(host, &clock);
+            changed = true;
         } else if ((event = ph_host_next_event(host))) {
             changed |= event->type != PH_EVENT_INSPECT && event->type != PH_EVENT_JUDGE;
             timed_submit(host, event, &clock);
@@ -373,7 +401,8 @@ static bool run_host(struct ph_actor *actor)
     if (host->alarm_ms <= clock.now_ns / 1000000)
         host->alarm_ms = PH_NEVER;
     set_alarm(host);
-    return !ph_queue_is_empty(&host->queue) || ph_hub_has_work(&host->hub, clock.now_ns / 1000000);
+    return host->oldest || !ph_queue_is_empty(&host->taken) || !ph_queue_is_empty(&host->queue) ||
+           ph_hub_has_work(&host->hub, clock.now_ns / 1000000);
 }
 
 static void destroy(struct ph_actor *actor)
@@ -472,7 +501,7 @@ void ph_host_link(struct ph_host *host)
 void ph_host_create(struct ph_node *node, const char *name, const struct ph_hub_options *options,
                     uint64_t seed, struct ph_host **result)
 {
-    struct ph_host *host = ph_alloc(sizeof *host);
+    struct ph_host *host = ph_alloc_lines(sizeof *host);
     host->activity = ph_activity_create();
     host->usage = ph_usage_create();
     struct ph_prng prng;
@@ -518,6 +547,7 @@ void ph_host_create(struct ph_node *node, const char *name, const struct ph_hub_
     host->hub.utc_offset = ph_utc_offset;
     ph_actor_init(&host->actor, &host_class);
     ph_queue_init(&host->queue);
+    ph_queue_init(&host->taken);
     atomic_init(&host->refs, 1);
     host->alarm.fire = alarm_fired;
     host->alarm_ms = PH_NEVER;

@@ -18,6 +18,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "engine/base/base.h"
 #include "engine/base/queue.h"
 #include "engine/base/sched.h"
 #include "engine/base/timer.h"
@@ -35,10 +36,16 @@ struct ph_snapshot;
 
 struct ph_host {
     struct ph_hub hub; /* first; only for the actor */
-    struct ph_node *node;
-    struct ph_actor actor;
+    /* Only for the actor: events that it has taken from `queue` all at once, so that it need not
+     * share a cache line with the senders for each; the oldest of them; how many requests it has
+     * removed without telling `queued`. */
+    struct ph_queue taken;
+    struct ph_event *oldest;
+    unsigned removed;
+    _Alignas(PH_CACHE_LINE) struct ph_actor actor; /* senders write this line */
     struct ph_queue queue;
-    atomic_uint queued; /* number of requests in `queue` */
+    atomic_uint queued; /* number of requests that wait */
+    _Alignas(PH_CACHE_LINE) struct ph_node *node;
     atomic_uint refs;
     struct ph_timers_alarm alarm; /* wakes the actor at the hub's next deadline */
     uint64_t alarm_ms;            /* time to which the alarm is set; only for the actor */
@@ -86,6 +93,10 @@ void ph_host_put(struct ph_host *);
 
 /* Only for the host's actor: removes the oldest event from the queue; NULL: it is empty. */
 struct ph_event *ph_host_next_event(struct ph_host *);
+/* The same, but the event stays in the queue. */
+struct ph_event *ph_host_peek_event(struct ph_host *);
+/* Gives the places of the removed requests to new ones. */
+void ph_host_free_places(struct ph_host *);
 
 /* Any thread: queues an event, which is moved. PH_ELIMIT if PH_QUEUE_MAX requests wait: the event
  * is then destroyed, and its op fails with the same code. Events of the system are always

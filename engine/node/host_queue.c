@@ -13,15 +13,32 @@ static bool is_request(const struct ph_event *event)
     return event->gated.priority < PH_PRIORITY_SYSTEM || event->type == PH_EVENT_SEND;
 }
 
-struct ph_event *ph_host_next_event(struct ph_host *host)
+struct ph_event *ph_host_peek_event(struct ph_host *host)
 {
     struct ph_queue_node *node;
-    if (ph_queue_pop(&host->queue, &node) != PH_QUEUE_OK)
-        return NULL;
-    struct ph_event *event = ph_container_of(node, struct ph_event, link);
-    if (is_request(event))
-        atomic_fetch_sub_explicit(&host->queued, 1, memory_order_relaxed);
+    if (host->oldest)
+        return host->oldest;
+    enum ph_queue_result result = ph_queue_pop(&host->taken, &node);
+    if (result == PH_QUEUE_EMPTY && ph_queue_take_all(&host->queue, &host->taken) == PH_QUEUE_OK)
+        result = ph_queue_pop(&host->taken, &node);
+    if (result == PH_QUEUE_OK)
+        host->oldest = ph_container_of(node, struct ph_event, link);
+    return host->oldest;
+}
+
+struct ph_event *ph_host_next_event(struct ph_host *host)
+{
+    struct ph_event *event = ph_host_peek_event(host);
+    host->oldest = NULL;
+    host->removed += event && is_request(event);
     return event;
+}
+
+void ph_host_free_places(struct ph_host *host)
+{
+    if (host->removed)
+        atomic_fetch_sub_explicit(&host->queued, host->removed, memory_order_relaxed);
+    host->removed = 0;
 }
 
 void ph_host_get(struct ph_host *host)

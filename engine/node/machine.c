@@ -120,7 +120,7 @@ static bool is_for_us(const struct ph_hub *hub, const struct ph_event *event)
 }
 
 /* Takes the lock that comes with a dispatch, and answers. */
-static void answer_with_lock(struct ph_hub *hub, struct ph_event *event)
+static __attribute__((noinline)) void answer_with_lock(struct ph_hub *hub, struct ph_event *event)
 {
     const struct ph_lock *lock;
     struct ph_error error = {0};
@@ -138,14 +138,15 @@ static void on_dispatch(struct ph_hub *hub, struct ph_event *event)
         .text = event->dispatch.payload ? event->dispatch.payload : "",
     };
     ph_hub_append(hub, &record);
-    if (is_for_us(hub, event))
+    if (hub->hooks.custom && is_for_us(hub, event))
         ph_hooks_fire_custom(hub, &record);
     if (event->dispatch.members != PH_MEMBERS_LOCAL && hub->cluster)
         ph_cluster_dispatch(hub, event);
-    ph_op_set_reply(event->op, "passed", 6);
+    if (event->op)
+        ph_op_set_reply(event->op, "passed", 6);
     if (event->dispatch.lock)
         answer_with_lock(hub, event);
-    else
+    else if (event->op)
         ph_hub_answer(hub, event, 0, NULL);
 }
 
@@ -334,11 +335,8 @@ static void check_stopped(struct ph_hub *hub)
     hub->shutdown = NULL;
 }
 
-void ph_hub_step(struct ph_hub *hub, struct ph_event *event)
+static __attribute__((noinline)) void handle_and_review(struct ph_hub *hub, struct ph_event *event)
 {
-    ph_assert(!hub->stepping);
-    hub->stepping = true;
-    hub->now_ms = event->now_ms;
     ph_registry_open(hub->registry);
     ph_cluster_begin_step(hub);
     handlers[event->type](hub, event);
@@ -348,6 +346,17 @@ void ph_hub_step(struct ph_hub *hub, struct ph_event *event)
     check_stopped(hub);
     ph_registry_reclaim(hub->registry);
     ph_registry_close(hub->registry);
+}
+
+void ph_hub_step(struct ph_hub *hub, struct ph_event *event)
+{
+    ph_assert(!hub->stepping);
+    hub->stepping = true;
+    hub->now_ms = event->now_ms;
+    if (ph_event_is_light(event))
+        on_dispatch(hub, event);
+    else
+        handle_and_review(hub, event);
     hub->snapshot.steps++;
     hub->stepping = false;
     ph_event_destroy(event);
@@ -385,11 +394,11 @@ static bool release_one(struct ph_hub *hub, uint64_t now_ms)
     return true;
 }
 
-void ph_hub_submit(struct ph_hub *hub, struct ph_event *event, uint64_t now_ms)
+static __attribute__((noinline)) void ask_gate(struct ph_hub *hub, struct ph_event *event,
+                                               uint64_t now_ms)
 {
     while (release_one(hub, now_ms)) {
     }
-    event->now_ms = now_ms;
     char full[96];
     switch (ph_gate_admit(&hub->gate, &event->gated, now_ms)) {
     case PH_GATE_PASS:
@@ -409,6 +418,15 @@ void ph_hub_submit(struct ph_hub *hub, struct ph_event *event, uint64_t now_ms)
         break;
     }
     ph_event_destroy(event);
+}
+
+void ph_hub_submit(struct ph_hub *hub, struct ph_event *event, uint64_t now_ms)
+{
+    event->now_ms = now_ms;
+    if (ph_gate_try_pass(&hub->gate, &event->gated))
+        ph_hub_step(hub, event);
+    else
+        ask_gate(hub, event, now_ms);
 }
 
 bool ph_hub_has_work(const struct ph_hub *hub, uint64_t now_ms)

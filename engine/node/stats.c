@@ -85,6 +85,11 @@ void ph_stats_step(struct ph_stats *stats, int worker, enum ph_event_type type, 
     }
 }
 
+void ph_stats_more(struct ph_stats *stats, int worker, enum ph_event_type type, uint64_t events)
+{
+    add(&slot_of(stats, worker)->count[type], events);
+}
+
 static uint64_t get(const _Atomic uint64_t *counter)
 {
     return atomic_load_explicit((_Atomic uint64_t *)(uintptr_t)counter, memory_order_relaxed);
@@ -121,9 +126,11 @@ static void add_slot(const struct slot *slot, unsigned index, struct ph_stats_su
 }
 
 /* The upper end of the histogram's bucket that contains the given per mille of the steps. */
-static uint64_t percentile(const uint64_t *buckets, uint64_t total, uint64_t share)
+static uint64_t percentile(const uint64_t *buckets, uint64_t share)
 {
-    uint64_t seen = 0;
+    uint64_t seen = 0, total = 0;
+    for (unsigned i = 0; i < PH_STATS_BUCKETS; i++)
+        total += buckets[i];
     for (unsigned i = 0; i < PH_STATS_BUCKETS; i++) {
         seen += buckets[i];
         if (seen * 1000 >= total * share && seen)
@@ -138,6 +145,6 @@ void ph_stats_read(const struct ph_stats *stats, struct ph_stats_sum *sum)
     *sum = (struct ph_stats_sum){0};
     for (unsigned i = 0; i < PH_STATS_WORKERS; i++)
         add_slot(&stats->slots[i], i, sum, buckets);
-    sum->p50_ns = percentile(buckets, sum->steps, 500);
-    sum->p99_ns = percentile(buckets, sum->steps, 990);
+    sum->p50_ns = percentile(buckets, 500);
+    sum->p99_ns = percentile(buckets, 990);
 }

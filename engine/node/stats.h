@@ -23,6 +23,9 @@ void ph_stats_destroy(struct ph_stats *);
 /* Records a step of that type, which took `ns`. `worker` -1: a thread that is no worker. */
 void ph_stats_step(struct ph_stats *, int worker, enum ph_event_type type, uint64_t ns);
 
+/* Counts events that shared a step with the one that ph_stats_step has recorded. */
+void ph_stats_more(struct ph_stats *, int worker, enum ph_event_type type, uint64_t events);
+
 /* Records the processor time of the same step, which excludes the time that the machine gave to
  * other threads. Only for steps that may be long. */
 void ph_stats_cpu(struct ph_stats *, int worker, enum ph_event_type type, uint64_t cpu_ns);

@@ -450,6 +450,36 @@ static void listener_hears_events_until_it_is_removed(void **state)
     real_end(hub, node);
 }
 
+/* Events that share a step keep their place before and behind a lock, are counted one by one, and
+ * leave their places in the queue to others. */
+static void a_backlog_of_events_keeps_its_order(void **state)
+{
+    (void)state;
+    enum { BEFORE = 1001, BEHIND = 50 };
+    struct barrier barrier = {.armed = true};
+    struct ph_node *node =
+        real_node_with((struct ph_node_config){.trace = blocking_trace, .trace_arg = &barrier});
+    struct ph_hub *hub = real_hub(node, "backlog", "");
+    const struct ph_dispatch_options locks = {.lock = &(struct ph_lock_options){.level = 10}};
+    struct ph_stats_sum sum;
+    struct ph_status status;
+    ph_op_put(dispatch(hub, "stop-here"));
+    assert_true(eventually(somebody_is_inside, &barrier, REAL_SOON_MS));
+    for (unsigned i = 1; i < BEFORE + BEHIND; i++)
+        assert_int_equal(ph_dispatch(hub, "news", NULL, i == BEFORE ? &locks : NULL, NULL, NULL),
+                         0);
+    struct ph_op *last = dispatch(hub, "news");
+    barrier.let_go = true;
+    assert_int_equal(real_finish(last), 0);
+    ph_status(hub, &status);
+    assert_int_equal(status.held, BEHIND);
+    ph_stats_read(ph_host_of(hub)->stats, &sum);
+    assert_int_equal(sum.count[PH_EVENT_DISPATCH], 1 + BEFORE + BEHIND);
+    assert_true(sum.p99_ns > 0);
+    assert_int_equal(atomic_load(&ph_host_of(hub)->queued), 0);
+    real_end(hub, node);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -466,6 +496,7 @@ int main(void)
         cmocka_unit_test(readers_and_messages_go_on_while_a_hub_is_held_up),
         cmocka_unit_test(deadlines_and_calls_go_on_while_handlers_block),
         cmocka_unit_test(hubs_end_while_their_children_report),
+        cmocka_unit_test(a_backlog_of_events_keeps_its_order),
         cmocka_unit_test(listener_hears_events_until_it_is_removed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

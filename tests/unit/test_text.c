@@ -3,6 +3,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -245,9 +246,35 @@ static void numbers_are_read(void **state)
     assert_int_equal(value, 10);
 }
 
+static __attribute__((format(printf, 1, 2))) void expect_as_printf(const char *format, ...)
+{
+    for (size_t size = 0; size < 80; size++) {
+        char ours[80] = {0}, theirs[80] = {0};
+        va_list args, again;
+        va_start(args, format);
+        va_copy(again, args);
+        ph_format(ours, size, format, args);
+        vsnprintf(theirs, size, format, again);
+        va_end(again);
+        va_end(args);
+        assert_memory_equal(ours, theirs, sizeof ours);
+    }
+}
+
+/* The quick way of formatting writes what the C library does, also where the room ends. */
+static void formats_are_those_of_printf(void **state)
+{
+    (void)state;
+    for (const char *name = "abcdefghijklmnopqrs"; *name; name++)
+        expect_as_printf("from %s, %llu bytes%s", name, 100ULL, "");
+    expect_as_printf("%u %u %u%llu", 0U, 9U, ~0U, ~0ULL);
+    expect_as_printf("%s: %d%% of %.2s, %llx", "a", -1, "xyz", 255ULL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(formats_are_those_of_printf),
         cmocka_unit_test(empty_text_is_a_string),
         cmocka_unit_test(text_grows_and_stays_terminated),
         cmocka_unit_test(json_escapes_everything_foreign),
