@@ -115,7 +115,7 @@ static bool is_for_us(const struct ph_hub *hub, const struct ph_member *member, 
 static void prefetch_ids(const struct ph_hub *hub, uint64_t type, struct ph_unpack frame)
 {
     bool moves = type == PH_FRAME_MOVE_REQUESTS || type == PH_FRAME_MOVE_REPLIES;
-    if (!moves && type != PH_FRAME_INTENTS && type != PH_FRAME_PLACEMENTS)
+    if (!moves)
         return;
     struct ph_ahead ahead;
     ahead.count = 0;
@@ -123,8 +123,7 @@ static void prefetch_ids(const struct ph_hub *hub, uint64_t type, struct ph_unpa
            (ahead.ids[ahead.count] = ph_unpack_next_str(&frame, &ahead.lengths[ahead.count])))
         ahead.count++;
     ph_directory_prefetch(hub->directory, &ahead);
-    if (type != PH_FRAME_PLACEMENTS)
-        ph_registry_prefetch(hub->registry, &ahead);
+    ph_registry_prefetch(hub->registry, &ahead);
 }
 
 void ph_cluster_on_frame(struct ph_hub *hub, struct ph_event *event)

@@ -367,7 +367,7 @@ static bool is_told_again(const struct ph_entry *entry, const struct ph_intent *
 static bool says_less(const struct ph_spec *spec, const struct ph_spec *other)
 {
     return spec && other && spec != other &&
-           ph_spec_protocol(spec, NULL) < ph_spec_protocol(other, NULL);
+           ph_spec_packed(spec)->protocol < ph_spec_packed(other)->protocol;
 }
 
 static void take_want(struct ph_directory *directory, struct ph_entry *entry,

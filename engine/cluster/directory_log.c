@@ -182,6 +182,11 @@ bool ph_directory_log_next(struct ph_directory *directory, uint16_t member,
     return true;
 }
 
+void ph_directory_log_follow(struct ph_directory *directory, uint16_t member, uint16_t other)
+{
+    directory->cursor[member] = directory->cursor[other];
+}
+
 bool ph_directory_log_at_end(const struct ph_directory *directory, uint16_t member)
 {
     return directory->cursor[member] == NULL;

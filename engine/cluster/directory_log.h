@@ -35,6 +35,8 @@ struct ph_log_entry {
     uint64_t epoch, moved_to, moved_generation; /* of the last instance, if the child is gone */
 };
 bool ph_directory_log_next(struct ph_directory *, uint16_t member, struct ph_log_entry *);
+/* The member is sent what the other one was sent: its cursor takes the same place. */
+void ph_directory_log_follow(struct ph_directory *, uint16_t member, uint16_t other);
 bool ph_directory_log_at_end(const struct ph_directory *, uint16_t member);
 /* Forgets up to `limit` removals that all cursors have passed. True: there are more. */
 bool ph_directory_log_purge(struct ph_directory *, unsigned limit);

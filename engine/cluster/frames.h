@@ -33,6 +33,10 @@ enum ph_hub_frame {
         PH_FRAMES
 };
 
+/* Records in a frame of intents or placements, from protocol 3 on. A frame is one step of its
+ * reader, so fewer are sent than the protocol allows. */
+enum { PH_SERIES_MAX = 1024, PH_SERIES_SENT = 256 };
+
 /* Flags of a heartbeat. "Sender" and "receiver" are those of the heartbeat: a member gets its own
  * flags, because IN_VIEW and KNOWS are about the receiver. */
 enum {

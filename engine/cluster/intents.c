@@ -9,6 +9,7 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/extras.h"
+#include "engine/base/series.h"
 #include "engine/cluster/journal.h"
 #include "engine/spec/spec_pack.h"
 
@@ -25,34 +26,37 @@ static uint32_t spec_index(struct ph_intents *intents, const struct ph_spec *spe
     return ++intents->spec_count;
 }
 
-/* Fields per entry: id, clock, author, number of its spec (0: stopped), setting; clock and author
- * of its pin, the pin. */
-void ph_intents_add(struct ph_intents *intents, const struct ph_entry *entry_const)
+void ph_intents_add(struct ph_intents *intents, const struct ph_entry *entry)
 {
-    struct ph_entry *entry = (struct ph_entry *)(uintptr_t)entry_const;
+    const uint64_t numbers[PH_INTENT_NUMBERS] = {
+        [PH_INTENT_CLOCK] = entry->version.clock,
+        [PH_INTENT_AUTHOR] = entry->version.author,
+        [PH_INTENT_SPEC] = spec_index(intents, ph_entry_spec_rcu(entry)),
+        [PH_INTENT_SETTING] = ph_entry_setting(entry),
+        [PH_INTENT_PIN_CLOCK] = entry->pinned.clock,
+        [PH_INTENT_PIN_AUTHOR] = entry->pinned.author,
+        [PH_INTENT_PIN] = atomic_load_explicit(&entry->pin, memory_order_relaxed),
+    };
     ph_pack_str(&intents->entries, entry->id, entry->id_length);
-    ph_pack_uint(&intents->entries, entry->version.clock);
-    ph_pack_uint(&intents->entries, entry->version.author);
-    ph_pack_uint(&intents->entries, spec_index(intents, ph_entry_spec_rcu(entry)));
-    ph_pack_uint(&intents->entries, ph_entry_setting(entry));
-    ph_pack_uint(&intents->entries, entry->pinned.clock);
-    ph_pack_uint(&intents->entries, entry->pinned.author);
-    ph_pack_uint(&intents->entries, atomic_load_explicit(&entry->pin, memory_order_relaxed));
+    if (intents->series)
+        ph_pack_changes(&intents->entries, intents->before, numbers, PH_INTENT_NUMBERS);
+    else
+        for (unsigned i = 0; i < PH_INTENT_NUMBERS; i++)
+            ph_pack_uint(&intents->entries, numbers[i]);
     intents->count++;
 }
 
 void ph_intents_pack(struct ph_intents *intents, struct ph_text *body)
 {
-    struct ph_text spec = PH_TEXT_INIT;
     ph_pack_array(body, intents->spec_count);
     for (uint32_t i = 0; i < intents->spec_count; i++) {
-        ph_text_clear(&spec);
-        ph_spec_pack(intents->specs[i], &spec);
-        ph_pack_bin(body, spec.data, spec.length);
+        const struct ph_packed_spec *spec = ph_spec_packed(intents->specs[i]);
+        ph_pack_bin(body, spec->bytes, spec->length);
     }
+    if (intents->series)
+        ph_pack_nil(body);
     ph_pack_array(body, intents->count);
     ph_text_append(body, ph_text_str(&intents->entries), intents->entries.length);
-    ph_text_fini(&spec);
     ph_text_fini(&intents->entries);
     *intents = (struct ph_intents){.count = 0};
 }
@@ -159,25 +163,38 @@ static bool is_id(const char *id, size_t length)
            (length == sizeof PH_MOVES_SETTING - 1 && memcmp(id, PH_MOVES_SETTING, length) == 0);
 }
 
-static void read_intent(struct ph_hub *hub, struct ph_unpack *frame, struct ph_spec **specs,
-                        uint32_t spec_count)
+struct reader {
+    struct ph_spec *specs[PH_INTENTS_MAX];
+    uint32_t spec_count;
+    bool series;
+    uint64_t numbers[PH_INTENT_NUMBERS]; /* of the intent that was read last */
+};
+
+/* Reads what follows the id. False: it is malformed. */
+static bool read_intent(struct reader *reader, struct ph_unpack *frame, struct ph_intent *intent)
+{
+    uint64_t *numbers = reader->numbers;
+    if (reader->series)
+        ph_unpack_changes(frame, numbers, PH_INTENT_NUMBERS);
+    else
+        for (unsigned i = 0; i < PH_INTENT_NUMBERS; i++)
+            numbers[i] = ph_unpack_uint(frame, UINT64_MAX);
+    if (frame->broken || numbers[PH_INTENT_SPEC] > reader->spec_count ||
+        (numbers[PH_INTENT_CLOCK] | numbers[PH_INTENT_PIN_CLOCK]) > UINT64_MAX / 2)
+        return false;
+    *intent = (struct ph_intent){
+        .version = {.clock = numbers[PH_INTENT_CLOCK], .author = numbers[PH_INTENT_AUTHOR]},
+        .spec = numbers[PH_INTENT_SPEC] ? reader->specs[numbers[PH_INTENT_SPEC] - 1] : NULL,
+        .setting = numbers[PH_INTENT_SETTING],
+        .pinned = {.clock = numbers[PH_INTENT_PIN_CLOCK], .author = numbers[PH_INTENT_PIN_AUTHOR]},
+        .pin = numbers[PH_INTENT_PIN],
+    };
+    return true;
+}
+
+static void take_intent(struct ph_hub *hub, const char *id, size_t length, struct ph_intent intent)
 {
     struct ph_cluster *cluster = hub->cluster;
-    size_t length;
-    struct ph_intent intent;
-    const char *id = ph_unpack_str(frame, PH_ID_MAX, &length);
-    intent.version.clock = ph_unpack_uint(frame, UINT64_MAX / 2);
-    intent.version.author = ph_unpack_uint(frame, UINT64_MAX);
-    uint64_t index = ph_unpack_uint(frame, spec_count);
-    intent.setting = ph_unpack_uint(frame, UINT64_MAX);
-    intent.pinned.clock = ph_unpack_uint(frame, UINT64_MAX / 2);
-    intent.pinned.author = ph_unpack_uint(frame, UINT64_MAX);
-    intent.pin = ph_unpack_uint(frame, UINT64_MAX);
-    if (!frame->broken && !is_id(id, length))
-        ph_unpack_fail(frame);
-    if (frame->broken)
-        return;
-    intent.spec = index ? specs[index - 1] : NULL;
     struct ph_entry *entry = ph_directory_make(cluster->directory, id, length);
     if (!entry)
         return;
@@ -200,22 +217,48 @@ static void read_intent(struct ph_hub *hub, struct ph_unpack *frame, struct ph_s
         ph_cluster_touch(hub, entry);
 }
 
-void ph_intents_read(struct ph_hub *hub, struct ph_unpack *frame)
+/* Reads some of the `left` intents before it applies them, so that their entries are fetched from
+ * memory together. Returns how many. */
+static size_t take_some(struct ph_hub *hub, struct reader *reader, struct ph_unpack *frame,
+                        size_t left)
 {
-    struct ph_spec *specs[PH_INTENTS_MAX];
-    uint32_t spec_count = ph_unpack_array(frame, PH_INTENTS_MAX);
-    for (uint32_t i = 0; i < spec_count && !frame->broken; i++) {
-        specs[i] = read_spec(hub->cluster, frame);
-        if (specs[i])
-            ph_spec_get(specs[i]); /* reading more specs may drop this one from the list */
-        else
-            spec_count = i;
+    struct ph_intent intents[PH_AHEAD_MAX];
+    struct ph_ahead ahead;
+    size_t count = 0;
+    for (; count < left && count < PH_AHEAD_MAX; count++) {
+        ahead.ids[count] = ph_unpack_str(frame, PH_ID_MAX, &ahead.lengths[count]);
+        if (!is_id(ahead.ids[count], ahead.lengths[count]) ||
+            !read_intent(reader, frame, &intents[count])) {
+            ph_unpack_fail(frame);
+            break;
+        }
     }
-    uint32_t count = ph_unpack_array(frame, PH_INTENTS_MAX);
-    for (uint32_t i = 0; i < count && !frame->broken; i++)
-        read_intent(hub, frame, specs, spec_count);
-    for (uint32_t i = 0; i < spec_count; i++)
-        ph_spec_put(specs[i]);
+    ahead.count = count;
+    ph_directory_prefetch(hub->directory, &ahead);
+    for (size_t i = 0; i < count; i++)
+        take_intent(hub, ahead.ids[i], ahead.lengths[i], intents[i]);
+    return count;
+}
+
+void ph_intents_read_from(struct ph_hub *hub, uint32_t protocol, struct ph_unpack *frame)
+{
+    struct reader reader = {.spec_count = 0};
+    uint32_t specs = ph_unpack_array(frame, PH_INTENTS_MAX);
+    struct ph_spec *spec;
+    /* Each is referenced, because reading more specs may drop it from the list of known ones. */
+    while (reader.spec_count < specs && (spec = read_spec(hub->cluster, frame)))
+        reader.specs[reader.spec_count++] = ph_spec_get(spec);
+    reader.series = protocol >= PH_PROTOCOL_BATCHES && ph_unpack_nil(frame);
+    size_t left = ph_unpack_array(frame, reader.series ? PH_SERIES_MAX : PH_INTENTS_MAX);
+    while (left && !frame->broken)
+        left -= take_some(hub, &reader, frame, left);
+    for (uint32_t i = 0; i < reader.spec_count; i++)
+        ph_spec_put(reader.specs[i]);
+}
+
+void ph_intents_read(struct ph_hub *hub, struct ph_unpack *record)
+{
+    ph_intents_read_from(hub, PH_PROTOCOL_EXTRAS, record);
 }
 
 void ph_intents_fini(struct ph_cluster *cluster)

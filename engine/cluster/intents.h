@@ -9,15 +9,38 @@
 
 enum { PH_INTENTS_MAX = PH_JOB_SLICE };
 
+/* The numbers of an intent, in their order in a record and their places in a series; fixed. */
+enum {
+    PH_INTENT_CLOCK,
+    PH_INTENT_AUTHOR,
+    PH_INTENT_SPEC, /* number of its spec in the record; 0: stopped */
+    PH_INTENT_SETTING,
+    PH_INTENT_PIN_CLOCK,
+    PH_INTENT_PIN_AUTHOR,
+    PH_INTENT_PIN,
+    PH_INTENT_NUMBERS,
+};
+
 /* Entries that are gathered for one record, and the specs that they share. Begins zeroed. */
 struct ph_intents {
     struct ph_text entries;
     uint32_t count;
     const struct ph_spec *specs[PH_INTENTS_MAX];
     uint32_t spec_count;
+    bool
+        series; /* set by the caller, if only members of protocol 3 read the record: see series.h */
+    uint64_t before[PH_INTENT_NUMBERS];
 };
 
-/* Adds the intent of an entry; at most PH_INTENTS_MAX. */
+/* How many more intents fit, whatever their specs. PH_INTENTS_MAX fit an empty list. */
+static inline uint32_t ph_intents_room(const struct ph_intents *intents)
+{
+    uint32_t entries = (intents->series ? PH_SERIES_SENT : PH_INTENTS_MAX) - intents->count;
+    uint32_t specs = PH_INTENTS_MAX - intents->spec_count;
+    return entries < specs ? entries : specs;
+}
+
+/* Adds the intent of an entry, for which there must be room. */
 void ph_intents_add(struct ph_intents *, const struct ph_entry *);
 /* Appends the record (specs, then entries), and empties the list. */
 void ph_intents_pack(struct ph_intents *, struct ph_text *record);
@@ -38,6 +61,8 @@ PH_MUST_CHECK int ph_intents_check(const struct ph_hub *, const struct ph_spec *
 /* Reads a record and applies every intent that is newer than the known one. If a part is malformed,
  * reading fails there; the intents before it are applied. */
 void ph_intents_read(struct ph_hub *, struct ph_unpack *record);
+/* The same for the record of a member, which from protocol 3 on may be a series. */
+void ph_intents_read_from(struct ph_hub *, uint32_t protocol, struct ph_unpack *record);
 void ph_intents_fini(struct ph_cluster *); /* frees the recently read specs */
 
 #endif

@@ -21,15 +21,17 @@
 #include "engine/cluster/journal.h"
 #include "engine/cluster/labels.h"
 #include "engine/cluster/requests.h"
+#include "engine/cluster/rows.h"
 #include "engine/cluster/wire_numbers.h"
 
 enum {
-    BATCH = PH_JOB_SLICE,     /* records per frame */
-    REPAIR_LOOKS = 512,       /* entries that a repair looks at per step */
+    BATCH = PH_JOB_SLICE,                 /* records per frame, up to protocol 2 */
+    LABELED_ROW = PH_SERIES_SENT / BATCH, /* a row with labels is as much work as so many without */
+    ROWS_PER_STEP = 2 * PH_SERIES_SENT,   /* once so many are packed, frames have only BATCH */
+    REPAIR_LOOKS = 512,                   /* entries that a repair looks at per step */
     LOG_LOOKS = 1024,         /* log entries searched per step for what a member lacks */
     ROOM_WANTED = 512 * 1024, /* below this much room the links are left to drain */
     CONGESTED_MS = 5,
-    REASON_MAX = 300,
     STONE_MIN_MS = 60000, /* more than any frame stays in a link */
     REMOVALS_PER_STEP = 512,
     STONES_PER_STEP = 128,
@@ -79,19 +81,28 @@ void ph_cluster_send_told(struct ph_hub *hub, struct ph_member *member)
     member->told = NULL;
 }
 
+static bool all_read_series(const struct ph_cluster *cluster)
+{
+    for (uint16_t slot = 1; slot < cluster->count; slot++)
+        if (ph_member_is_linked(cluster->members[slot]) &&
+            cluster->members[slot]->protocol < PH_PROTOCOL_BATCHES)
+            return false;
+    return true;
+}
+
 static void push_intents(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    struct ph_intents intents = {.count = 0};
+    if (!cluster->push.count)
+        return;
+    struct ph_intents intents = {.series = all_read_series(cluster)};
     struct ph_text body = PH_TEXT_INIT;
-    while (cluster->push.count && intents.count < PH_INTENTS_MAX) {
+    while (cluster->push.count && ph_intents_room(&intents)) {
         struct ph_entry *entry = ph_fifo_take(&cluster->push);
         entry->pushing = false;
         ph_intents_add(&intents, entry);
         ph_cluster_settle(hub, entry); /* questions follow the intent */
     }
-    if (!intents.count)
-        return;
     cluster->push_sent += intents.count;
     ph_intents_pack(&intents, &body);
     for (uint16_t slot = 1; slot < cluster->count; slot++)
@@ -150,13 +161,14 @@ static void finish_repair(struct ph_hub *hub, struct ph_member *member)
 /* One step of a repair: sends the member all intents of the buckets that differ, then REPAIRED. */
 static void repair(struct ph_hub *hub, struct ph_member *member)
 {
-    struct ph_entry *entries[BATCH];
-    struct ph_intents intents = {.count = 0};
+    struct ph_entry *entries[PH_INTENTS_MAX];
+    struct ph_intents intents = {.series = member->protocol >= PH_PROTOCOL_BATCHES};
     struct ph_text body = PH_TEXT_INIT;
     unsigned got = 0;
-    for (unsigned looked = 0; any_bucket(member) && looked < REPAIR_LOOKS && !intents.count;
-         looked += BATCH) {
-        got = ph_directory_walk(hub->directory, &member->repair, entries, BATCH);
+    for (unsigned looked = 0;
+         any_bucket(member) && looked < REPAIR_LOOKS && ph_intents_room(&intents); looked += got) {
+        got =
+            ph_directory_walk(hub->directory, &member->repair, entries, ph_intents_room(&intents));
         for (unsigned i = 0; i < got; i++) {
             if (member->protocol < PH_PROTOCOL_EXTRAS)
                 ph_cluster_disown(hub, entries[i]);
@@ -188,7 +200,7 @@ void ph_cluster_read_intents(struct ph_hub *hub, struct ph_member *member, struc
 {
     uint64_t number = ph_unpack_uint(frame, UINT64_MAX);
     member->intents_had++;
-    ph_intents_read(hub, frame);
+    ph_intents_read_from(hub, member->protocol, frame);
     if (number && !frame->broken)
         member->ack_owed = number;
 }
@@ -296,64 +308,95 @@ void ph_sync_begin(struct ph_hub *hub, struct ph_member *member, uint64_t log_hi
     ph_cluster_scan(hub);
 }
 
-enum { ROW_OBEYS, ROW_BORN, ROW_LABELED, ROW_UNFIT, ROW_EXTRAS };
-
-/* Fields of a placement update: id, state (PH_STATES: gone), epoch, pid, instance, restarts, age,
- * reason; if it is gone, the node that it moved to: name hash and generation (0: none). Extra
- * numbers: the claim of the instance, the intent that its labels belong to (0: no labels), and if
- * this node cannot run the child, the clock of the intent that this is about (the reason is then in
- * `reason`). Then the labels. */
-static void pack_row(struct ph_hub *hub, const struct ph_member *member,
-                     const struct ph_log_entry *row, struct ph_text *rows)
+/* Returns whether labels follow the row. */
+static bool pack_row(const struct ph_hub *hub, struct ph_row_codec *codec,
+                     const struct ph_log_entry *logged, struct ph_text *out)
 {
-    struct ph_placed placed = {
-        .state = PH_STATES,
-        .since_ms = hub->now_ms,
-        .epoch = row->epoch,
-    };
-    const struct ph_unfit *unfit = ph_entry_unfit_rcu(row->entry, 0);
+    const struct ph_entry *entry = logged->entry;
+    const struct ph_placement *placement = logged->placement;
+    const struct ph_unfit *unfit = ph_entry_unfit_rcu(entry, 0);
     const char *reason = unfit ? unfit->why : NULL;
-    if (row->placement) {
-        ph_placement_read_rcu(row->placement, &placed);
-        reason = ph_placement_reason_rcu(row->placement);
+    struct ph_placed placed = {.state = PH_STATES, .since_ms = hub->now_ms, .epoch = logged->epoch};
+    struct ph_claim claim = {.born = logged->epoch};
+    uint64_t labeled = 0;
+    if (placement) {
+        ph_placement_read_rcu(placement, &placed);
+        reason = ph_placement_reason_rcu(placement);
+        claim = placement->claim;
+        labeled = codec->protocol >= PH_PROTOCOL_EXTRAS ? ph_labels_of(entry, placed.epoch) : 0;
     }
-    ph_pack_str(rows, row->entry->id, row->entry->id_length);
-    ph_pack_uint(rows, ph_state_number(placed.state));
-    ph_pack_uint(rows, placed.epoch);
-    ph_pack_uint(rows, placed.pid);
-    ph_pack_uint(rows, placed.instance);
-    ph_pack_uint(rows, placed.restarts);
-    ph_pack_uint(rows, hub->now_ms - placed.since_ms);
-    ph_pack_str(rows, reason ? reason : "", reason ? strnlen(reason, REASON_MAX) : 0);
-    ph_pack_uint(rows, row->placement ? 0 : row->moved_to);
-    ph_pack_uint(rows, row->placement ? 0 : row->moved_generation);
-    if (member->protocol < PH_PROTOCOL_EXTRAS)
-        return;
-    uint64_t extras[ROW_EXTRAS] = {[ROW_UNFIT] = unfit ? unfit->wanted : 0};
-    if (row->placement) {
-        extras[ROW_OBEYS] = row->placement->claim.obeys;
-        extras[ROW_BORN] = row->placement->claim.born;
-        extras[ROW_LABELED] = ph_labels_of(row->entry, placed.epoch);
+    const struct ph_placement_row row = {
+        .id = entry->id,
+        .id_length = entry->id_length,
+        .reason = reason ? reason : "",
+        .numbers[PH_ROW_EPOCH] = placed.epoch,
+        .numbers[PH_ROW_LINE] = placed.epoch - claim.born,
+        .numbers[PH_ROW_STATE] = ph_state_number(placed.state),
+        .numbers[PH_ROW_AGE_MS] = hub->now_ms - placed.since_ms,
+        .numbers[PH_ROW_PID] = placed.pid,
+        .numbers[PH_ROW_INSTANCE] = placed.instance,
+        .numbers[PH_ROW_RESTARTS] = placed.restarts,
+        .numbers[PH_ROW_MOVED_TO] = placement ? 0 : logged->moved_to,
+        .numbers[PH_ROW_MOVED_GENERATION] = placement ? 0 : logged->moved_generation,
+        .numbers[PH_ROW_OBEYS] = claim.obeys,
+        .numbers[PH_ROW_LABELED] = labeled,
+        .numbers[PH_ROW_UNFIT] = unfit ? unfit->wanted : 0,
+        .numbers[PH_ROW_REASON] = reason ? strnlen(reason, PH_ROW_REASON_MAX) : 0,
+    };
+    ph_row_pack(codec, &row, out);
+    if (labeled)
+        ph_labels_pack(entry, out);
+    return labeled != 0;
+}
+
+/* The rows that were packed last. Most members are at the same place in the log, and get the same
+ * bytes. Begins zeroed, and holds while the log does not change. */
+struct packed_rows {
+    struct ph_text bytes;
+    const struct ph_member *member; /* for which they were packed */
+    uint64_t first, last;           /* their numbers in the log */
+    uint32_t count;
+    uint32_t total; /* rows that were packed for all members */
+};
+
+/* Takes the member's next rows from the log. False: there is none. */
+static bool pack_rows(const struct ph_hub *hub, const struct ph_member *member,
+                      struct packed_rows *rows)
+{
+    struct ph_log_entry row;
+    if (!ph_directory_log_next(hub->directory, member->slot, &row))
+        return false;
+    if (rows->member && rows->first == row.number && rows->member->protocol == member->protocol) {
+        ph_directory_log_follow(hub->directory, member->slot, rows->member->slot);
+        return true;
     }
-    ph_pack_extras(rows, extras, ROW_EXTRAS);
-    if (extras[ROW_LABELED])
-        ph_labels_pack(row->entry, rows);
+    struct ph_row_codec codec = {.protocol = member->protocol};
+    bool many = member->protocol >= PH_PROTOCOL_BATCHES && rows->total < ROWS_PER_STEP;
+    uint32_t work = 0, most = many ? PH_SERIES_SENT : BATCH;
+    ph_text_clear(&rows->bytes);
+    rows->member = member;
+    rows->first = row.number;
+    rows->count = 0;
+    do {
+        bool labeled = pack_row(hub, &codec, &row, &rows->bytes);
+        work += labeled && many ? LABELED_ROW : 1;
+        rows->last = row.number;
+        rows->count++;
+    } while (work < most && ph_directory_log_next(hub->directory, member->slot, &row));
+    rows->total += work;
+    return true;
 }
 
 /* Fields of PLACEMENTS: kind, begins (a snapshot), ends, number before, number after, updates. */
-static void send_rows(struct ph_hub *hub, struct ph_member *member)
+static void send_rows(struct ph_hub *hub, struct ph_member *member, struct packed_rows *rows)
 {
     struct ph_cluster *cluster = hub->cluster;
-    struct ph_text frame = PH_TEXT_INIT, rows = PH_TEXT_INIT;
-    struct ph_log_entry row;
-    uint32_t count = 0;
+    struct ph_text frame = PH_TEXT_INIT;
     bool begins = member->snapshot && member->sent_hi == 0 && !member->snapshot_begun;
     uint64_t before = member->sent_hi;
-    while (count < BATCH && ph_directory_log_next(cluster->directory, member->slot, &row)) {
-        pack_row(hub, member, &row, &rows);
-        member->sent_hi = row.number;
-        count++;
-    }
+    bool any = pack_rows(hub, member, rows);
+    if (any)
+        member->sent_hi = rows->last;
     bool ends = ph_directory_log_at_end(cluster->directory, member->slot);
     if (ends)
         member->sent_hi = ph_directory_log_hi(cluster->directory);
@@ -363,9 +406,8 @@ static void send_rows(struct ph_hub *hub, struct ph_member *member)
     ph_pack_bool(&frame, ends);
     ph_pack_uint(&frame, before);
     ph_pack_uint(&frame, member->sent_hi);
-    ph_pack_array(&frame, count);
-    ph_text_append(&frame, ph_text_str(&rows), rows.length);
-    ph_text_fini(&rows);
+    ph_pack_array(&frame, any ? rows->count : 0);
+    ph_text_append(&frame, ph_text_str(&rows->bytes), any ? rows->bytes.length : 0);
     member->snapshot_begun = member->snapshot && !ends;
     if (ends)
         member->snapshot = false;
@@ -374,31 +416,32 @@ static void send_rows(struct ph_hub *hub, struct ph_member *member)
 
 /* ---- Placements: reading ------------------------------------------------------------------- */
 
-static void read_row(struct ph_hub *hub, struct ph_member *member, struct ph_unpack *frame)
+static struct ph_placed placed_of(const uint64_t *numbers)
+{
+    return (struct ph_placed){
+        .state = ph_state_of_number(numbers[PH_ROW_STATE]),
+        .epoch = numbers[PH_ROW_EPOCH],
+        .pid = numbers[PH_ROW_PID],
+        .instance = (uint32_t)numbers[PH_ROW_INSTANCE],
+        .restarts = (uint32_t)numbers[PH_ROW_RESTARTS],
+        .claim.obeys = numbers[PH_ROW_OBEYS],
+        .claim.born = numbers[PH_ROW_EPOCH] - numbers[PH_ROW_LINE],
+    };
+}
+
+/* If the row has labels, they are next in the frame. */
+static void take_row(struct ph_hub *hub, struct ph_member *member,
+                     const struct ph_placement_row *row, struct ph_unpack *frame)
 {
     struct ph_cluster *cluster = hub->cluster;
-    size_t length, reason_length;
-    struct ph_placed placed;
-    char reason[REASON_MAX + 1];
-    const char *id = ph_unpack_str(frame, PH_ID_MAX, &length);
-    placed.state = ph_state_of_number(ph_unpack_uint(frame, PH_STATE_NUMBER_MAX));
-    placed.epoch = ph_unpack_uint(frame, UINT64_MAX / 2);
-    placed.pid = ph_unpack_uint(frame, UINT32_MAX);
-    placed.instance = (uint32_t)ph_unpack_uint(frame, UINT32_MAX);
-    placed.restarts = (uint32_t)ph_unpack_uint(frame, UINT32_MAX);
-    uint64_t age_ms = ph_unpack_uint(frame, UINT64_MAX);
-    const char *why = ph_unpack_str(frame, REASON_MAX, &reason_length);
-    uint64_t moved_to = ph_unpack_uint(frame, UINT64_MAX);
-    uint64_t moved_generation = ph_unpack_uint(frame, UINT64_MAX);
-    uint64_t extras[ROW_EXTRAS] = {0};
-    if (member->protocol >= PH_PROTOCOL_EXTRAS)
-        ph_unpack_extras(frame, extras, ROW_EXTRAS);
-    placed.claim = (struct ph_claim){.obeys = extras[ROW_OBEYS], .born = extras[ROW_BORN]};
-    if (!frame->broken && !ph_id_is_valid(id, length))
-        ph_unpack_fail(frame);
-    if (frame->broken)
-        return;
-    memcpy(reason, why, reason_length);
+    const char *id = row->id;
+    size_t length = row->id_length, reason_length = row->numbers[PH_ROW_REASON];
+    uint64_t age_ms = row->numbers[PH_ROW_AGE_MS], moved_to = row->numbers[PH_ROW_MOVED_TO];
+    uint64_t moved_generation = row->numbers[PH_ROW_MOVED_GENERATION];
+    struct ph_placed placed = placed_of(row->numbers);
+    char reason[PH_ROW_REASON_MAX + 1];
+    if (reason_length)
+        memcpy(reason, row->reason, reason_length);
     reason[reason_length] = '\0';
     placed.since_ms = hub->now_ms > age_ms ? hub->now_ms - age_ms : 0;
     if (placed.epoch > hub->last_epoch)
@@ -406,7 +449,7 @@ static void read_row(struct ph_hub *hub, struct ph_member *member, struct ph_unp
     struct ph_entry *entry = ph_directory_make(cluster->directory, id, length);
     bool gone = placed.state == PH_STATES;
     if (member->protocol >= PH_PROTOCOL_EXTRAS)
-        ph_labels_read(hub, entry, gone ? 0 : placed.epoch, extras[ROW_LABELED], frame);
+        ph_labels_read(hub, entry, gone ? 0 : placed.epoch, row->numbers[PH_ROW_LABELED], frame);
     if (!entry || frame->broken)
         return;
     ph_entry_saw(entry, placed.epoch);
@@ -417,7 +460,7 @@ static void read_row(struct ph_hub *hub, struct ph_member *member, struct ph_unp
     const struct ph_unfit_note unfit = {
         .member = member->slot,
         .node = member->info.name_hash,
-        .wanted = extras[ROW_UNFIT],
+        .wanted = row->numbers[PH_ROW_UNFIT],
         .why = reason,
     };
     bool changed = ph_directory_note_unfit(cluster->directory, entry, &unfit);
@@ -427,6 +470,27 @@ static void read_row(struct ph_hub *hub, struct ph_member *member, struct ph_unp
                                   reason_length ? reason : NULL);
     if (changed)
         ph_cluster_touch(hub, entry);
+}
+
+/* Reads some of the `left` rows before it applies them, so that their entries are fetched from
+ * memory together. One with labels is the last of them. Returns how many. */
+static size_t take_rows(struct ph_hub *hub, struct ph_member *member, struct ph_row_codec *codec,
+                        struct ph_unpack *frame, size_t left)
+{
+    struct ph_placement_row rows[PH_AHEAD_MAX];
+    struct ph_ahead ahead;
+    size_t count = 0;
+    for (bool labeled = false; !labeled && count < left && count < PH_AHEAD_MAX; count++) {
+        ph_row_unpack(codec, frame, &rows[count]);
+        ahead.ids[count] = rows[count].id;
+        ahead.lengths[count] = rows[count].id_length;
+        labeled = rows[count].numbers[PH_ROW_LABELED] != 0;
+    }
+    ahead.count = count;
+    ph_directory_prefetch(hub->directory, &ahead);
+    for (size_t i = 0; i < count && !frame->broken; i++)
+        take_row(hub, member, &rows[i], frame);
+    return count;
 }
 
 /* Do the updates continue what is known of the member's log? Otherwise some are missing, and the
@@ -453,7 +517,9 @@ void ph_cluster_read_placements(struct ph_hub *hub, struct ph_member *member,
     unsigned kind = (unsigned)ph_unpack_uint(frame, ROWS_KINDS - 1);
     bool begins = ph_unpack_bool(frame), ends = ph_unpack_bool(frame);
     uint64_t before = ph_unpack_uint(frame, UINT64_MAX), after = ph_unpack_uint(frame, UINT64_MAX);
-    uint32_t count = ph_unpack_array(frame, BATCH);
+    struct ph_row_codec codec = {.protocol = member->protocol};
+    size_t left =
+        ph_unpack_array(frame, codec.protocol >= PH_PROTOCOL_BATCHES ? PH_SERIES_MAX : BATCH);
     if (frame->broken || after < before)
         return;
     if ((kind == ROWS_DELTA && after <= member->log_hi && !member->log_round) ||
@@ -462,8 +528,8 @@ void ph_cluster_read_placements(struct ph_hub *hub, struct ph_member *member,
         return;
     }
     bool had_caught_up = member->caught_up, had_basis = ph_member_has_basis(member);
-    for (uint32_t i = 0; i < count && !frame->broken; i++)
-        read_row(hub, member, frame);
+    while (left && !frame->broken)
+        left -= take_rows(hub, member, &codec, frame, left);
     if (frame->broken)
         return;
     member->log_hi = after;
@@ -494,9 +560,9 @@ static bool member_has_work(const struct ph_hub *hub, const struct ph_member *me
 
 /* Only a frame that ends the log counts for the pace, because a full one gains nothing by waiting.
  */
-static void send_rows_paced(struct ph_hub *hub, struct ph_member *member)
+static void send_rows_paced(struct ph_hub *hub, struct ph_member *member, struct packed_rows *rows)
 {
-    send_rows(hub, member);
+    send_rows(hub, member, rows);
     if (member->pace.next_ms <= hub->now_ms &&
         ph_directory_log_at_end(hub->directory, member->slot))
         ph_pace_take(hub, &member->pace, 0);
@@ -534,6 +600,7 @@ void ph_cluster_purge(struct ph_hub *hub)
 void ph_cluster_sync_work(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
+    struct packed_rows rows = {.count = 0};
     push_intents(hub);
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];
@@ -543,10 +610,13 @@ void ph_cluster_sync_work(struct ph_hub *hub)
             member->congested_ms = hub->now_ms + CONGESTED_MS;
             continue;
         }
-        if (member->repairing)
+        if (member->repairing) {
             repair(hub, member);
+            rows.member = NULL; /* it may have changed the log */
+        }
         if (ph_directory_log_find(hub->directory, member->slot, LOG_LOOKS) &&
             (member->snapshot || !ph_directory_log_at_end(hub->directory, member->slot)))
-            send_rows_paced(hub, member);
+            send_rows_paced(hub, member, &rows);
     }
+    ph_text_fini(&rows.bytes);
 }

@@ -111,6 +111,10 @@ SAME(PH_HEARTBEAT_REST_FENCED, 4096);
 SAME(PH_BLOCK_BYTES, 4096);
 SAME(PH_BUCKETS, 256);
 
+/* The limit of protocol 3 for a series. */
+SAME(PH_SERIES_MAX, 1024);
+MOST(PH_SERIES_SENT, 1024);
+
 /* The limits of protocol 1 for a frame, a text or a state. Larger ones may only go to members with
  * a later protocol. */
 MOST(PH_JOB_SLICE, 32);

@@ -41,8 +41,15 @@ static void free_pairs(struct ph_pair *pairs, size_t count)
     ph_free(pairs);
 }
 
+/* A spec that nobody else uses any more may be changed again. */
+static void forget_packed(struct ph_spec *spec)
+{
+    ph_free(atomic_exchange_explicit(&spec->packed, NULL, memory_order_relaxed));
+}
+
 static void destroy(struct ph_spec *spec)
 {
+    forget_packed(spec);
     for (size_t i = 0; i < ph_spec_key_count(); i++) {
         const struct ph_spec_key *row = ph_spec_key_at(i);
         if (row->type == PH_KEY_TEXT)
@@ -321,6 +328,7 @@ int ph_spec_set(struct ph_spec *spec, const char *key, const char *value, struct
         return ph_error_set(error, PH_EUSAGE, "%s: a value is missing", key);
     if (is_frozen(spec))
         return ph_error_set(error, PH_EREFUSED, "%s: the spec is in use and cannot change", key);
+    forget_packed(spec);
     const char *name;
     const struct ph_spec_key *row = ph_spec_key_find(key, &name);
     if (!row)
@@ -352,6 +360,7 @@ int ph_spec_add_arg(struct ph_spec *spec, const char *arg, struct ph_error *erro
         return ph_error_set(error, PH_EUSAGE, "a word of the program is missing");
     if (is_frozen(spec))
         return ph_error_set(error, PH_EREFUSED, "program: the spec is in use and cannot change");
+    forget_packed(spec);
     if (spec->argc == 0 && !*arg)
         return ph_error_set(error, PH_EUSAGE, "program: the first word after -- is empty");
     int rc = account(spec, "program", 0, bytes_of(arg), error);

@@ -28,7 +28,8 @@ struct ph_pair {
 
 struct ph_spec {
     atomic_uint refs;
-    size_t bytes;  /* size of all texts, at most PH_SPEC_BYTES_MAX */
+    _Atomic(struct ph_packed_spec *) packed; /* see ph_spec_packed; NULL: not made yet */
+    size_t bytes;                            /* size of all texts, at most PH_SPEC_BYTES_MAX */
     uint64_t keys; /* which keys were set explicitly: a bit for each row of the key table */
 
     char *module; /* set if argv is not, and the reverse */

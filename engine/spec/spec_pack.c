@@ -111,6 +111,33 @@ uint32_t ph_spec_protocol(const struct ph_spec *spec, const char **key)
     return protocol;
 }
 
+static struct ph_packed_spec *create_packed(const struct ph_spec *spec)
+{
+    struct ph_text bytes = PH_TEXT_INIT;
+    ph_spec_pack(spec, &bytes);
+    struct ph_packed_spec *packed = ph_alloc_raw(sizeof *packed + bytes.length);
+    packed->protocol = ph_spec_protocol(spec, NULL);
+    packed->length = (uint32_t)bytes.length;
+    memcpy(packed->bytes, ph_text_str(&bytes), bytes.length);
+    ph_text_fini(&bytes);
+    return packed;
+}
+
+const struct ph_packed_spec *ph_spec_packed(const struct ph_spec *spec_const)
+{
+    struct ph_spec *spec = (struct ph_spec *)(uintptr_t)spec_const;
+    /* Acquire: pairs with the exchange below, because several hubs may share a spec. */
+    struct ph_packed_spec *known = atomic_load_explicit(&spec->packed, memory_order_acquire);
+    if (known)
+        return known;
+    struct ph_packed_spec *made = create_packed(spec);
+    if (atomic_compare_exchange_strong_explicit(&spec->packed, &known, made, memory_order_acq_rel,
+                                                memory_order_acquire))
+        return made;
+    ph_free(made);
+    return known;
+}
+
 uint64_t ph_spec_hash(const struct ph_spec *spec)
 {
     struct ph_text said = PH_TEXT_INIT;

@@ -20,6 +20,14 @@
 enum { PH_SPEC_PACKED_MAX = 4 * PH_SPEC_BYTES_MAX };
 
 void ph_spec_pack(const struct ph_spec *, struct ph_text *out);
+
+/* The same bytes for a spec that is in use. They are made once, and last as long as that use. */
+struct ph_packed_spec {
+    uint32_t protocol; /* see ph_spec_protocol */
+    uint32_t length;
+    char bytes[];
+};
+const struct ph_packed_spec *ph_spec_packed(const struct ph_spec *);
 /* Leaves out what a member with that protocol could not read. */
 void ph_spec_pack_for(uint32_t protocol, const struct ph_spec *, struct ph_text *out);
 

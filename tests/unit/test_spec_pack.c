@@ -439,9 +439,29 @@ static void text_with_a_nul_inside_is_refused(void **state)
     ph_text_fini(&bytes);
 }
 
+/* The kept bytes are made once, and anew after a change. */
+static void kept_bytes_follow_the_spec(void **state)
+{
+    (void)state;
+    struct ph_spec *spec = ph_spec_create();
+    for (int i = 0; i < 3; i++) {
+        struct ph_text bytes = PH_TEXT_INIT;
+        assert_int_equal(
+            i % 2 ? ph_spec_set(spec, "tags", "a", NULL) : ph_spec_add_arg(spec, "x", NULL), 0);
+        ph_spec_pack(spec, &bytes);
+        const struct ph_packed_spec *packed = ph_spec_packed(spec);
+        assert_ptr_equal(ph_spec_packed(spec), packed);
+        assert_int_equal(packed->length, bytes.length);
+        assert_memory_equal(packed->bytes, bytes.data, bytes.length);
+        ph_text_fini(&bytes);
+    }
+    ph_spec_put(spec);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(kept_bytes_follow_the_spec),
         cmocka_unit_test(plain_spec_survives),
         cmocka_unit_test(every_key_survives),
         cmocka_unit_test(specs_that_differ_give_other_bytes),
