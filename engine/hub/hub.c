@@ -8,6 +8,13 @@
 
 #include "engine/base/alloc.h"
 
+void ph_hub_append(struct ph_hub *hub, struct ph_record *record)
+{
+    record->seq = ph_history_append(hub->history, record);
+    hub->snapshot.events = record->seq;
+    hub->ports.trace->record(hub->ports.context, record);
+}
+
 uint64_t ph_hub_record_text(struct ph_hub *hub, const char *type, const char *id, uint64_t cause,
                             const char *text)
 {

@@ -142,13 +142,6 @@ void ph_hub_submit(struct ph_hub *, struct ph_event *event, uint64_t now_ms);
 /* Handles one event, which is moved and has passed the gate. Must not be called within a step. */
 void ph_hub_step(struct ph_hub *, struct ph_event *event);
 
-/* A custom event without a lock changes no child, job or member. So none of them is reviewed after
- * it, and the host handles many such events as one step. */
-static inline bool ph_event_is_light(const struct ph_event *event)
-{
-    return event->type == PH_EVENT_DISPATCH && !event->dispatch.lock;
-}
-
 /* Is there something to do without a new event: the next slice of a job, or a deadline that has
  * passed? ph_hub_work then does a bounded part of it. */
 bool ph_hub_has_work(const struct ph_hub *, uint64_t now_ms);
@@ -183,12 +176,7 @@ uint64_t ph_hub_record_text(struct ph_hub *, const char *type, const char *id, u
 uint64_t ph_hub_clock(struct ph_hub *);
 
 /* Adds a complete record, and sets its sequence number. */
-static inline void ph_hub_append(struct ph_hub *hub, struct ph_record *record)
-{
-    record->seq = ph_history_append(hub->history, record);
-    hub->snapshot.events = record->seq;
-    hub->ports.trace->record(hub->ports.context, record);
-}
+void ph_hub_append(struct ph_hub *, struct ph_record *);
 
 /* Completes an op as soon as the next status snapshot is published. NULL is allowed. */
 void ph_hub_finish_op(struct ph_hub *, struct ph_op *, int code, const char *text);

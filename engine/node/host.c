@@ -11,6 +11,7 @@
 #include "engine/cluster/directory.h"
 #include "engine/node/host_exec.h"
 #include "engine/node/jobs.h"
+#include "engine/node/machine.h"
 #include "engine/node/node.h"
 
 enum {

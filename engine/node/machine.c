@@ -18,6 +18,7 @@
 #include "engine/hub/supervisor.h"
 #include "engine/node/configured.h"
 #include "engine/node/jobs.h"
+#include "engine/node/machine.h"
 #include "engine/spec/spec.h"
 
 enum { DEADLINES_PER_STEP = 128, RELEASES_PER_WORK = 128 };
