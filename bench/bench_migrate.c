@@ -38,33 +38,40 @@ static uint64_t call_some(struct ph_stage *stage, uint64_t seed, const char *tex
     return digest;
 }
 
-static struct ph_op *begin_share(struct ph_peers *peers, unsigned other, enum ph_move_mode mode)
+/* The children that go to one of the other nodes. */
+static struct ph_ids share_of(const struct ph_peers *peers, unsigned other)
 {
     const struct ph_bench_setup *setup = peers->stage.setup;
-    const char node[] = {(char)('b' + other), '\0'};
     unsigned first = 1 + (unsigned)(setup->children * other / peers->count);
     unsigned last = (unsigned)(setup->children * (other + 1) / peers->count);
     struct ph_ids ids = {0};
-    struct ph_op *op;
     char range[64];
     snprintf(range, sizeof range, "w-[%u..%u]", first, last);
     ph_bench_check(setup, first <= last ? ph_ids_add_range(&ids, range, NULL) : 0, NULL);
-    ph_bench_check(setup, ph_migrate(peers->stage.hub, &ids, node, mode, &op, NULL), NULL);
-    return op;
+    return ids;
 }
 
-static void move_all(struct ph_peers *peers, enum ph_move_mode mode)
+/* Returns the seconds from the first request until the last one is complete. */
+static double move_all(struct ph_peers *peers, enum ph_move_mode mode)
 {
     struct ph_op *moves[PH_PEERS_OTHERS_MAX];
+    struct ph_ids shares[PH_PEERS_OTHERS_MAX];
     unsigned targets = peers->count;
     uint64_t seed = 0;
     for (unsigned i = 0; i < targets; i++)
-        moves[i] = begin_share(peers, i, mode);
+        shares[i] = share_of(peers, i);
+    uint64_t start_ns = ph_now_ns();
+    for (unsigned i = 0; i < targets; i++) {
+        const char node[] = {(char)('b' + i), '\0'};
+        int rc = ph_migrate(peers->stage.hub, &shares[i], node, mode, &moves[i], NULL);
+        ph_bench_check(peers->stage.setup, rc, NULL);
+    }
     for (unsigned i = 0; i < targets; i++) {
         while (peers->stage.setup->move.load && !ph_op_is_done(moves[i]))
             call_some(&peers->stage, ++seed, "check");
         ph_stage_wait(&peers->stage, moves[i]);
     }
+    return ph_stage_since(start_ns);
 }
 
 static void measure(const struct ph_bench_setup *setup, enum ph_move_mode mode, double *values)
@@ -79,9 +86,8 @@ static void measure(const struct ph_bench_setup *setup, enum ph_move_mode mode, 
     ph_peers_migrate(&peers, setup->children, "a", mode);
     ph_peers_settle(&peers);
     call_some(&peers.stage, 0, "stir 8"); /* so that a child that began anew would differ */
-    uint64_t before = call_some(&peers.stage, 0, "check"), start_ns = ph_now_ns();
-    move_all(&peers, mode);
-    values[0] = (double)setup->children / ph_stage_since(start_ns);
+    uint64_t before = call_some(&peers.stage, 0, "check");
+    values[0] = (double)setup->children / move_all(&peers, mode);
     if (call_some(&peers.stage, 0, "check") != before)
         ph_bench_fail(setup, PH_EFAILED, "children have not kept their state");
 }
