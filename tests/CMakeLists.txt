@@ -265,6 +265,7 @@ target_link_libraries(ph_realnode PUBLIC ph_engine PkgConfig::CMOCKA)
 target_compile_definitions(ph_realnode PUBLIC
   PH_KEEPER_PATH="$<TARGET_FILE:prochub-keeper>" PH_TEST_MODULES_DIR="${PH_TEST_MODULES_DIR}")
 add_dependencies(ph_realnode prochub-keeper ${PH_TEST_MODULES})
+ph_test(torture batches ph_realnode)
 ph_test(torture mailbox ph_realnode)
 ph_test(torture forward ph_realnode)
 target_sources(test_torture_forward PRIVATE contract/kind_contract.c)

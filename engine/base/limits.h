@@ -48,6 +48,10 @@ enum {
     PH_JOB_WINDOW = 4096, /* children of one job that are in progress at a time */
     PH_ACTOR_BATCH = 64,  /* messages of one run of a child's actor */
 
+    /* A batch of orders to module children, and of their reports. */
+    PH_ORDER_BATCH = 128,
+    PH_ORDER_BATCH_BYTES = 256 * 1024, /* it ends with the saved state that reaches this sum */
+
     /* Times, in milliseconds. */
     PH_HANDLER_SLOW_MS = 10,  /* after this time another thread takes over the worker's queue */
     PH_HOOKS_END_MS = 5000,   /* the longest that a hub waits at its end for calls of its hooks */

@@ -6,7 +6,7 @@
  * The bits of an actor's state:
  *
  *   0            idle       wake: to BUSY | WOKEN, and into a queue
- *   BUSY         queued or running; a run without more work ends in 0
+ *   BUSY         queued, claimed or running; a run without more work ends in 0
  *   BUSY|WOKEN   new work came since the run began: it will run again
  *   DEAD         killed: the next worker that takes it frees it
  *
@@ -308,6 +308,23 @@ static void settle(struct ph_sched *sched, struct ph_actor *actor)
         enqueue(sched, actor);
 }
 
+bool ph_sched_claim(struct ph_sched *sched, struct ph_actor *actor)
+{
+    (void)sched;
+    unsigned idle = 0;
+    /* Acquire: the caller sees what the last run did. */
+    return atomic_compare_exchange_strong_explicit(&actor->state, &idle, ACTOR_BUSY,
+                                                   memory_order_acquire, memory_order_relaxed);
+}
+
+void ph_sched_release(struct ph_sched *sched, struct ph_actor *actor, bool more)
+{
+    if (more)
+        enqueue(sched, actor);
+    else
+        settle(sched, actor);
+}
+
 static void run_actor(struct worker *worker, struct ph_actor *actor)
 {
     unsigned state =
@@ -321,15 +338,12 @@ static void run_actor(struct worker *worker, struct ph_actor *actor)
     /* Release: the watchdog uses the actor, and must see it completely. */
     atomic_store_explicit(&worker->running, actor, memory_order_release);
     bool more = actor->class->run(actor);
-    /* seq_cst, pairs with report_slow: either the watchdog sees NULL, or this thread sees
+    /* seq_cst, pairs with tell_class: either the watchdog sees NULL, or this thread sees
      * `inspected` and waits until the watchdog has finished with the actor. */
     atomic_exchange_explicit(&worker->running, NULL, memory_order_seq_cst);
     while (atomic_load_explicit(&worker->inspected, memory_order_seq_cst))
         sched_yield();
-    if (more)
-        enqueue(worker->sched, actor);
-    else
-        settle(worker->sched, actor);
+    ph_sched_release(worker->sched, actor, more);
 }
 
 static void start_watchdog(struct ph_sched *sched)
@@ -495,16 +509,19 @@ static bool replace_owner(struct ph_sched *sched, struct slot *slot, struct work
     return true;
 }
 
-static void report_slow(struct ph_sched *sched, struct worker *worker, uint64_t seq)
+/* Calls `slow` or `lingers`, if the worker is still in that run. */
+static void tell_class(struct worker *worker, uint64_t seq, bool slow)
 {
-    atomic_fetch_add_explicit(&sched->slow, 1, memory_order_relaxed);
     /* seq_cst, pairs with run_actor: while `inspected` is set, a worker cannot leave its run, so
      * the actor that is seen here exists until it is cleared. */
     atomic_store_explicit(&worker->inspected, true, memory_order_seq_cst);
     struct ph_actor *actor = atomic_load_explicit(&worker->running, memory_order_seq_cst);
-    if (actor && atomic_load_explicit(&worker->seq, memory_order_relaxed) == seq &&
-        actor->class->slow)
-        actor->class->slow(actor, PH_HANDLER_SLOW_MS);
+    if (actor && atomic_load_explicit(&worker->seq, memory_order_relaxed) == seq) {
+        if (slow && actor->class->slow)
+            actor->class->slow(actor, PH_HANDLER_SLOW_MS);
+        else if (!slow && actor->class->lingers)
+            actor->class->lingers(actor);
+    }
     atomic_store_explicit(&worker->inspected, false, memory_order_release);
 }
 
@@ -519,15 +536,19 @@ static bool sample(struct ph_sched *sched, struct slot *slot)
         slot->seen_ticks = 0;
         return running || atomic_load_explicit(&worker->parked, memory_order_seq_cst) == 0;
     }
-    if (++slot->seen_ticks < SLOW_TICKS)
+    if (++slot->seen_ticks == 1)
+        tell_class(worker, seq, false);
+    if (slot->seen_ticks < SLOW_TICKS)
         return true;
     bool first = slot->seen_ticks == SLOW_TICKS;
     if (replace_owner(sched, slot, worker)) {
         slot->seen_ticks = 0;
         slot->seen_seq = 0;
     }
-    if (first)
-        report_slow(sched, worker, seq);
+    if (first) {
+        atomic_fetch_add_explicit(&sched->slow, 1, memory_order_relaxed);
+        tell_class(worker, seq, true);
+    }
     return true;
 }
 

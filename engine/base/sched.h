@@ -46,6 +46,8 @@ struct ph_actor_class {
     /* Told once when `run` has taken at least `ms`. Called on the watchdog's thread, which keeps
      * the actor alive meanwhile. May be NULL. */
     void (*slow)(struct ph_actor *, uint64_t ms);
+    /* Told in the same way, and earlier: when `run` has taken 4 to 8 ms. May be NULL. */
+    void (*lingers)(struct ph_actor *);
 };
 
 struct ph_actor {
@@ -65,6 +67,12 @@ void ph_actor_init(struct ph_actor *, const struct ph_actor_class *class);
 /* Any thread. The caller must be in a read section or own the actor, so that the actor is not freed
  * meanwhile. */
 void ph_sched_wake(struct ph_sched *, struct ph_actor *);
+
+/* Takes an idle actor, so that the caller can do its work in place of a run. Returns false if it is
+ * not idle. Wakes and a kill take effect when any thread releases it. With `more` it runs then in
+ * any case. */
+PH_MUST_CHECK bool ph_sched_claim(struct ph_sched *, struct ph_actor *);
+void ph_sched_release(struct ph_sched *, struct ph_actor *, bool more);
 
 /* Ends an actor. `dead` is called at once if the actor is idle, otherwise by the worker that has
  * it. A concurrent ph_sched_wake has no effect, provided that the actor's memory remains valid

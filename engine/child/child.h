@@ -15,13 +15,14 @@
 
 #include "engine/base/rcu.h"
 #include "engine/child/kind.h"
+#include "engine/child/report.h"
 #include "engine/prochub.h"
 
 struct ph_supervision;
-struct ph_child_report;
 struct ph_entry;
 struct ph_modules;
 struct ph_monitor;
+struct ph_open_batch;
 struct ph_sched;
 struct ph_spec;
 struct ph_timers;
@@ -44,29 +45,7 @@ struct ph_child_host {
     void (*report)(struct ph_child *, struct ph_child_report *);
     /* Any thread: sends a message to another child of the hub; see ph_send. */
     int (*send)(struct ph_child_host *, const char *id, const void *data, size_t length);
-};
-
-enum ph_report_type {
-    PH_REPORT_UP,          /* the instance runs and is ready */
-    PH_REPORT_STANDBY,     /* the instance exists and waits for its activation */
-    PH_REPORT_ENDING,      /* the state is saved, and the instance was told to end */
-    PH_REPORT_ASKS_TIME,   /* the instance was told to end, and needs `more_ms` from now on */
-    PH_REPORT_DOWN,        /* the instance has ended; nothing more is reported about it */
-    PH_REPORT_COPIED,      /* the instance continues; `state` is a copy of its state */
-    PH_REPORT_SAVE_FAILED, /* the instance continues; `exit->text` says why it was not saved */
-    PH_REPORT_MERGED,      /* result of a merge: `exit->value`, and `exit->text` for a failure */
-    PH_REPORT_NOTE,        /* something for the history: `note` and `text` */
-};
-
-struct ph_child_report {
-    enum ph_report_type type;
-    uint32_t instance;
-    const struct ph_exit *exit; /* borrowed; for DOWN, NULL: exit code 0 */
-    /* Owned. For DOWN it has data if the state was saved, or if the instance could not load it. */
-    struct ph_text state;
-    struct ph_block_hashes hashes; /* owned; hashes of the state's blocks, or none */
-    const char *note, *text;       /* borrowed */
-    uint32_t more_ms;
+    struct ph_open_batch *batch; /* see module_batch.h; NULL: each order goes by itself */
 };
 
 /* More states, behind those of enum ph_state: the child does not run, but is remembered

@@ -28,6 +28,14 @@ void ph_message_box_destroy(struct ph_message_box *box, int code, const char *te
     ph_free(box);
 }
 
+void ph_plain_reports_fini(struct ph_plain_reports *reports)
+{
+    for (unsigned i = 0; i < reports->count; i++)
+        if (reports->list[i].state.data)
+            ph_text_fini(&reports->list[i].state);
+    ph_free(reports->list);
+}
+
 static void report(struct ph_child *child, struct ph_child_report *report)
 {
     child->host->report(child, report);

@@ -13,7 +13,7 @@
 
 const char *ph_self(const struct ph_context *context)
 {
-    return context->self->child->id;
+    return ph_module_child_of(context->self)->id;
 }
 
 static bool wants_answer(const struct ph_context *context)
@@ -72,7 +72,7 @@ void ph_fail(struct ph_context *context, const char *format, ...)
 
 int ph_cast(struct ph_context *context, const char *id, const void *data, size_t length)
 {
-    struct ph_child_host *host = context->self->child->host;
+    struct ph_child_host *host = ph_module_child_of(context->self)->host;
     return host->send(host, id, data, length);
 }
 
@@ -113,12 +113,12 @@ int ph_timer(struct ph_context *context, int number, uint64_t delay_ms)
     if (!self->timers)
         self->timers = make_timers(self);
     struct ph_timers_alarm *alarm = &self->timers->slots[number].alarm;
-    ph_timers_cancel(self->child->host->timers, alarm);
+    ph_timers_cancel(ph_module_child_of(self)->host->timers, alarm);
     /* If the timer was due already, that does not count any more. Relaxed: no other data depends on
      * it. */
     atomic_fetch_and_explicit(&self->timers->fired, ~(1u << number), memory_order_relaxed);
     if (delay_ms != UINT64_MAX)
-        ph_timers_set(self->child->host->timers, alarm, ph_now_ms() + delay_ms);
+        ph_timers_set(ph_module_child_of(self)->host->timers, alarm, ph_now_ms() + delay_ms);
     return 0;
 }
 
@@ -127,7 +127,7 @@ void ph_module_drop_timers(struct ph_module_child *self)
     if (!self->timers)
         return;
     for (unsigned i = 0; i < PH_MODULE_TIMERS_MAX; i++)
-        ph_timers_cancel(self->child->host->timers, &self->timers->slots[i].alarm);
+        ph_timers_cancel(ph_module_child_of(self)->host->timers, &self->timers->slots[i].alarm);
     ph_free(self->timers);
     self->timers = NULL;
 }

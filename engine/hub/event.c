@@ -127,6 +127,11 @@ static void release_child(struct ph_event *event)
     ph_block_hashes_fini(&event->child.hashes);
 }
 
+static void release_reports(struct ph_event *event)
+{
+    ph_plain_reports_fini(&event->reports);
+}
+
 static void release_options(struct ph_event *event)
 {
     ph_free(event->options.said);
@@ -147,7 +152,7 @@ static void (*const releases[PH_EVENT_TYPES])(struct ph_event *) = {
     [PH_EVENT_MOVES] = release_place,        [PH_EVENT_SEND] = release_send,
     [PH_EVENT_ANSWER] = release_answer,      [PH_EVENT_JOURNAL] = release_journal,
     [PH_EVENT_OPTIONS] = release_options,    [PH_EVENT_JUDGE] = release_start,
-    [PH_EVENT_LINKED] = release_linked,
+    [PH_EVENT_LINKED] = release_linked,      [PH_EVENT_REPORTS] = release_reports,
 };
 
 void ph_event_destroy(struct ph_event *event)

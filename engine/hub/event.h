@@ -9,11 +9,10 @@
 
 #include <stdint.h>
 
-#include "engine/base/block_hashes.h"
 #include "engine/base/limits.h"
 #include "engine/base/queue.h"
 #include "engine/base/text.h"
-#include "engine/child/kind.h"
+#include "engine/child/report.h"
 #include "engine/hub/gate.h"
 #include "engine/hub/peer.h"
 #include "engine/hub/ports.h"
@@ -41,6 +40,7 @@ struct ph_hub;
     X(PH_EVENT_CHILD_NOT_SAVED, "child_kept", PH_PRIORITY_SYSTEM)    \
     X(PH_EVENT_CHILD_COPIED, "child_copied", PH_PRIORITY_SYSTEM)     \
     X(PH_EVENT_CHILD_MERGED, "child_merged", PH_PRIORITY_SYSTEM)     \
+    X(PH_EVENT_REPORTS, "reports", PH_PRIORITY_SYSTEM)               \
     X(PH_EVENT_CHILD_NOTE, "child_note", PH_PRIORITY_SYSTEM)         \
     X(PH_EVENT_WORK_DONE, "work_done", PH_PRIORITY_SYSTEM)           \
     X(PH_EVENT_INSPECT, "inspect", PH_PRIORITY_SYSTEM)               \
@@ -136,6 +136,7 @@ struct ph_event {
             struct ph_text saved;
             struct ph_block_hashes hashes; /* hashes of the state's blocks, or none; owned */
         } child;
+        struct ph_plain_reports reports;
         struct ph_cluster_setup *linked; /* owned; what it points to outlives the hub */
         struct {
             struct ph_peer peer; /* down: only the number is set */

@@ -283,7 +283,7 @@ static void timed_submit(struct ph_host *host, struct ph_event *event, struct st
 {
     enum ph_event_type type = event->type;
     /* A frame may contain many records, and LINKED concerns all children. */
-    bool long_one = type == PH_EVENT_FRAME || type == PH_EVENT_LINKED;
+    bool long_one = type == PH_EVENT_FRAME || type == PH_EVENT_LINKED || type == PH_EVENT_REPORTS;
     begin_step(host, clock, long_one);
     ph_hub_submit(&host->hub, event, clock->now_ns / 1000000);
     end_step(host, clock, type, long_one);
@@ -385,8 +385,8 @@ static bool run_host(struct ph_actor *actor)
             changed = true;
         } else if ((event = ph_host_next_event(host))) {
             changed |= event->type != PH_EVENT_INSPECT && event->type != PH_EVENT_JUDGE;
+            done += event->type == PH_EVENT_REPORTS ? event->reports.count : 1;
             timed_submit(host, event, &clock);
-            done++;
         } else {
             break;
         }
@@ -398,6 +398,7 @@ static bool run_host(struct ph_actor *actor)
     }
     if (done)
         end_batch(host, changed);
+    ph_module_batch_flush(&host->hub.child_host);
     /* An alarm that has fired is not set any more, so the same deadline must be set again. */
     if (host->alarm_ms <= clock.now_ns / 1000000)
         host->alarm_ms = PH_NEVER;
@@ -545,6 +546,8 @@ void ph_host_create(struct ph_node *node, const char *name, const struct ph_hub_
     host->hub.child_host.monitor = node->monitor;
     host->hub.child_host.report = ph_host_report;
     host->hub.child_host.send = ph_host_send;
+    host->hub.child_host.batch = &host->batch;
+    host->batch.report = ph_host_report_many;
     host->hub.utc_offset = ph_utc_offset;
     ph_actor_init(&host->actor, &host_class);
     ph_queue_init(&host->queue);

@@ -23,6 +23,7 @@
 #include "engine/base/sched.h"
 #include "engine/base/timer.h"
 #include "engine/base/waiter.h"
+#include "engine/child/module_batch.h"
 #include "engine/hub/hub.h"
 #include "engine/node/activity.h"
 #include "engine/node/host_link.h"
@@ -70,6 +71,7 @@ struct ph_host {
     void (*ended)(struct ph_host *);
     void (*freed)(struct ph_host *);
     struct ph_held_frames held;
+    struct ph_open_batch batch;
 };
 
 static inline struct ph_host *ph_host_of(const struct ph_hub *hub)

@@ -58,6 +58,13 @@ void ph_host_report(struct ph_child *child, struct ph_child_report *report)
     ph_host_post_system(ph_host_of(hub), event);
 }
 
+void ph_host_report_many(struct ph_child_host *host, struct ph_plain_reports *reports)
+{
+    struct ph_event *event = ph_event_create(PH_EVENT_REPORTS);
+    event->reports = *reports;
+    ph_host_post_system(ph_container_of(host, struct ph_host, hub.child_host), event);
+}
+
 int ph_host_send(struct ph_child_host *host, const char *id, const void *data, size_t length)
 {
     return ph_send(ph_container_of(host, struct ph_hub, child_host), id, data, length);

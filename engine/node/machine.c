@@ -182,6 +182,24 @@ static void on_prepared(struct ph_hub *hub, struct ph_event *event)
         ph_cluster_child_prepared(hub, child);
 }
 
+static void on_reports(struct ph_hub *hub, struct ph_event *event)
+{
+    for (unsigned i = 0; i < event->reports.count; i++) {
+        struct ph_plain_report *report = &event->reports.list[i];
+        struct ph_child *child = report->child;
+        struct ph_super_call call = {
+            .event = report->type == PH_REPORT_UP ? PH_SUPER_UP : PH_SUPER_DOWN,
+            .saved = &report->state,
+        };
+        if (atomic_load_explicit(&child->instance, memory_order_relaxed) != report->instance)
+            continue;
+        if (report->type == PH_REPORT_STANDBY)
+            ph_cluster_child_prepared(hub, child);
+        else
+            ph_super_handle(hub, child, &call);
+    }
+}
+
 static void on_merged(struct ph_hub *hub, struct ph_event *event)
 {
     struct ph_child *child = event->child.child;
@@ -285,6 +303,7 @@ static void (*const handlers[PH_EVENT_TYPES])(struct ph_hub *, struct ph_event *
     [PH_EVENT_CHILD_NOT_SAVED] = on_child,
     [PH_EVENT_CHILD_COPIED] = on_child,
     [PH_EVENT_CHILD_MERGED] = on_merged,
+    [PH_EVENT_REPORTS] = on_reports,
     [PH_EVENT_CHILD_NOTE] = on_note,
     [PH_EVENT_WORK_DONE] = on_work_done,
     [PH_EVENT_INSPECT] = on_inspect,

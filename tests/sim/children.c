@@ -26,6 +26,9 @@ struct tail {
     struct ph_saved_state *saved_state; /* that its instance is to join */
 };
 
+/* Instances that are like modules carry out orders at multiples of this time, and so together. */
+enum { BATCH_US = 2000 };
+
 enum what { COMES_UP, STANDS_BY, FAILS, CRASHES, FINISHES, ENDS, SAVES, MERGES, HANDLES };
 
 /* Something that an instance does later. */
@@ -83,13 +86,42 @@ static void later(struct sim_instance *instance, enum what what, uint64_t delay_
     deed->item.act = act;
     deed->instance = instance;
     deed->what = what;
-    sim_at(instance->node->sim, instance->node->sim->now_us + delay_us, &deed->item);
+    uint64_t at_us = instance->node->sim->now_us + delay_us;
+    bool ordered = what == COMES_UP || what == STANDS_BY || what == ENDS || what == SAVES;
+    if (ordered && !instance->like_process)
+        at_us += BATCH_US - at_us % BATCH_US;
+    sim_at(instance->node->sim, at_us, &deed->item);
+}
+
+/* Adds a report to the newest event of the hub, if that has reports, so that it overtakes none. */
+static void gather(struct sim_instance *instance, enum ph_event_type type, struct ph_text *saved)
+{
+    struct ph_event *event = instance->hub->newest;
+    bool joins = event && event->type == PH_EVENT_REPORTS && event->reports.count < PH_ORDER_BATCH;
+    if (!joins)
+        event = ph_event_create(PH_EVENT_REPORTS);
+    struct ph_plain_reports *reports = &event->reports;
+    reports->list = ph_realloc(reports->list, (reports->count + 1) * sizeof *reports->list);
+    reports->list[reports->count++] = (struct ph_plain_report){
+        .child = instance->child,
+        .instance = instance->instance,
+        .type = type == PH_EVENT_CHILD_UP     ? PH_REPORT_UP
+                : type == PH_EVENT_CHILD_DOWN ? PH_REPORT_DOWN
+                                              : PH_REPORT_STANDBY,
+        .state = saved ? ph_text_take(saved) : PH_TEXT_INIT,
+    };
+    if (!joins)
+        sim_post(instance->hub, event);
 }
 
 /* `saved`: moved, or NULL. */
 static void tell(struct sim_instance *instance, enum ph_event_type type, struct ph_exit *exit,
                  struct ph_text *saved)
 {
+    if (!instance->like_process && !exit && type != PH_EVENT_CHILD_COPIED) {
+        gather(instance, type, saved);
+        return;
+    }
     struct ph_event *event = ph_event_create(type);
     event->child.child = instance->child;
     event->child.instance = instance->instance;

@@ -61,7 +61,8 @@ struct sim_hub {
     bool ending; /* it was asked to end */
     bool dead;   /* being taken apart: events are dropped */
     struct ph_queue inbox;
-    unsigned batch; /* events that are taken before deadlines are looked at again */
+    struct ph_event *newest; /* the last event in the inbox, or NULL */
+    unsigned batch;          /* events that are taken before deadlines are looked at again */
     _Atomic uint64_t restart_slot_us;
     bool handles_exit; /* the present step is about the end of an instance */
 };

@@ -1,0 +1,503 @@
+/*
+ * Module children: actors whose state belongs to a module.
+ *
+ * The actor exists as long as its child, over all instances, so that a restarted child still has
+ * its unread messages. The hub gives orders by setting control bits. The actor's run carries them
+ * out in ph_module_obey, and reports to the hub:
+ *
+ *   no instance  START ─▶ running, or with PREPARE a standby instance; messages wait
+ *   standby      ACTIVATE ─▶ running; messages and timers wait
+ *   running      handles timers and messages, PH_ACTOR_BATCH in a run
+ *   any          STOP, a failed handler, a completed SAVE ─▶ no instance
+ *
+ * The data that the hub and the run share needs no lock. From a `start` to its `down` it belongs to
+ * the run, otherwise to the hub: setting the start bit is a release, and the `down` is an event. A
+ * run without an instance touches neither the messages nor the state to load.
+ */
+#include "engine/child/module_child.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "engine/base/alloc.h"
+#include "engine/base/base.h"
+#include "engine/base/error.h"
+#include "engine/base/op.h"
+#include "engine/child/modules.h"
+#include "engine/child/saved_state.h"
+#include "engine/spec/spec.h"
+
+/* ---- One instance ---------------------------------------------------------------------------- */
+
+/* Called for each order and message, so only the first byte of `why` is cleared. */
+static void init_context(struct ph_context *context, struct ph_module_child *self,
+                         struct ph_message_box *call)
+{
+    context->self = self;
+    context->call = call;
+    context->replied = false;
+    context->why[0] = '\0';
+    context->saved = NULL;
+    context->overflow = false;
+}
+
+static uint32_t instance_of(const struct ph_module_child *self)
+{
+    return atomic_load_explicit(&ph_module_child_of(self)->instance, memory_order_relaxed);
+}
+
+void ph_module_drop_load(struct ph_module_child *self)
+{
+    if (!self->load)
+        return;
+    ph_text_fini(self->load);
+    ph_free(self->load);
+    self->load = NULL;
+}
+
+static void forget_live(struct ph_module_child *self)
+{
+    /* Release: pairs with slow, where a thread that still sees LIVE relies on the hub to exist. */
+    atomic_fetch_and_explicit(&self->control, (uint8_t)~PH_MODULE_LIVE, memory_order_release);
+}
+
+/* Leaves a report to the batch. Returns false if there is none. */
+static bool gather(struct ph_module_child *self, struct ph_module_turn *turn,
+                   enum ph_report_type type)
+{
+    if (!turn->report)
+        return false;
+    turn->report->child = ph_module_child_of(self);
+    turn->report->instance = instance_of(self);
+    turn->report->type = type;
+    return true;
+}
+
+/* Reports the end of an instance. The hub may free the child right afterwards. */
+static void report_down(struct ph_module_child *self, const struct ph_exit *exit)
+{
+    struct ph_text unused = self->load ? *self->load : PH_TEXT_INIT;
+    ph_free(self->load);
+    self->load = NULL;
+    forget_live(self);
+    ph_kind_down(ph_module_child_of(self), instance_of(self), exit, &unused);
+}
+
+/* Describes the failure of a module's function. Returns its code, or PH_EFAILED if that is no error
+ * code. */
+static int explain(struct ph_exit *exit, const struct ph_context *context,
+                   const struct ph_module *module, const char *function, int rc)
+{
+    *exit = (struct ph_exit){.how = PH_EXIT_EXEC, .value = rc < 0 ? rc : PH_EFAILED};
+    snprintf(exit->text, sizeof exit->text, "module %.64s: %s failed: %.110s", module->name,
+             function, context->why[0] ? context->why : ph_error_text(exit->value));
+    return exit->value;
+}
+
+static void free_state(struct ph_module_child *self, const struct ph_module *module)
+{
+    struct ph_context context;
+    init_context(&context, self, NULL);
+    ph_module_drop_timers(self);
+    if (module->terminate)
+        module->terminate(&context, self->state);
+    ph_module_drop_timers(self); /* `terminate` may have set a timer */
+    self->state = NULL;
+}
+
+/* Loads the state that another instance has saved, if there is one, into a new instance. */
+static int load(struct ph_module_child *self, const struct ph_module *module, struct ph_exit *exit)
+{
+    struct ph_context context;
+    init_context(&context, self, NULL);
+    int rc = PH_EUNSUPPORTED;
+    if (!self->load || (!module->load && !self->load->length))
+        return 0;
+    if (module->load)
+        rc = module->load(&context, self->state, ph_text_str(self->load), self->load->length);
+    else
+        ph_fail(&context, "it cannot load the %zu bytes that it comes with", self->load->length);
+    return rc ? explain(exit, &context, module, "load", rc) : 0;
+}
+
+static int make_state(struct ph_module_child *self, const struct ph_module *module,
+                      const char *args, struct ph_exit *exit)
+{
+    struct ph_context context;
+    init_context(&context, self, NULL);
+    int rc = module->init(&context, args, &self->state);
+    if (rc) {
+        ph_module_drop_timers(self);
+        return explain(exit, &context, module, "init", rc);
+    }
+    return 0;
+}
+
+static void drop_instance(struct ph_module_child *self)
+{
+    ph_module_drop_load(self); /* a standby instance may not have loaded it */
+    free_state(self, self->module);
+    self->module = NULL;
+}
+
+/* Ends the instance and reports it. */
+static void end(struct ph_module_child *self, const struct ph_exit *exit)
+{
+    drop_instance(self);
+    report_down(self, exit);
+}
+
+static void stop(struct ph_module_child *self, struct ph_module_turn *turn)
+{
+    drop_instance(self);
+    if (gather(self, turn, PH_REPORT_DOWN))
+        forget_live(self);
+    else
+        report_down(self, NULL);
+}
+
+static void tell_role(struct ph_module_child *self, bool active)
+{
+    struct ph_context context;
+    init_context(&context, self, NULL);
+    if (self->module->role)
+        self->module->role(&context, self->state, active);
+}
+
+/* Activates the instance. Ends it if it cannot load its state. */
+static void activate(struct ph_module_child *self, struct ph_module_turn *turn)
+{
+    struct ph_exit exit;
+    int rc = load(self, self->module, &exit);
+    ph_module_drop_load(self);
+    if (rc) {
+        end(self, &exit);
+        return;
+    }
+    self->standby = false;
+    tell_role(self, true);
+    if (!gather(self, turn, PH_REPORT_UP))
+        ph_kind_up(ph_module_child_of(self), instance_of(self));
+}
+
+/* Puts the child's spec and module into `turn`. The children of a batch usually share them. */
+static int find_module(struct ph_child *child, struct ph_module_turn *turn, struct ph_exit *exit)
+{
+    if (turn->module && turn->spec == ph_child_spec_rcu(child))
+        return 0;
+    struct ph_error error = {0};
+    ph_spec_put(turn->spec);
+    ph_rcu_enter();
+    turn->spec = ph_spec_get(ph_child_spec_rcu(child));
+    ph_rcu_exit();
+    turn->module = NULL;
+    int rc = ph_modules_find(child->host->modules, turn->spec->module, &turn->module, &error);
+    if (rc) {
+        *exit = (struct ph_exit){.how = PH_EXIT_EXEC, .value = rc};
+        snprintf(exit->text, sizeof exit->text, "%.190s", error.text);
+    }
+    return rc;
+}
+
+static void begin(struct ph_module_child *self, struct ph_module_turn *turn, bool standby)
+{
+    struct ph_exit exit;
+    atomic_store_explicit(&self->handled, 0, memory_order_relaxed);
+    atomic_fetch_or_explicit(&self->control, PH_MODULE_LIVE, memory_order_relaxed);
+    if (find_module(ph_module_child_of(self), turn, &exit) ||
+        make_state(self, turn->module, turn->spec->args ? turn->spec->args : "", &exit)) {
+        report_down(self, &exit); /* the state to load goes back to the hub */
+        return;
+    }
+    self->module = turn->module;
+    self->standby = standby;
+    if (!standby) {
+        activate(self, turn);
+        return;
+    }
+    tell_role(self, false);
+    if (!gather(self, turn, PH_REPORT_STANDBY))
+        ph_kind_prepared(ph_module_child_of(self), instance_of(self));
+}
+
+/* Saves the instance's state and ends it. If saving fails, or if the state has `copy_from` bytes or
+ * more, the instance continues. `state` may contain memory for the result. */
+static void save(struct ph_module_child *self, struct ph_module_turn *turn, uint64_t copy_from,
+                 struct ph_text state)
+{
+    struct ph_block_hashes hashes = {0};
+    bool sum = state.data;
+    struct ph_context context;
+    init_context(&context, self, NULL);
+    context.saved = &state;
+    int rc = self->module->save ? self->module->save(&context, self->state) : 0;
+    if (context.overflow) {
+        ph_fail(&context, "the state is larger than %d bytes", PH_STATE_BYTES_MAX);
+        rc = PH_ELIMIT;
+    }
+    if (rc) {
+        struct ph_exit exit;
+        explain(&exit, &context, self->module, "save", rc);
+        ph_text_fini(&state);
+        ph_kind_not_saved(ph_module_child_of(self), instance_of(self), exit.text);
+        return;
+    }
+    if (state.length >= copy_from) {
+        ph_kind_copied(ph_module_child_of(self), instance_of(self), &state);
+        return;
+    }
+    if (sum)
+        hashes = ph_block_hashes_of(&state);
+    drop_instance(self);
+    forget_live(self);
+    if (sum || !gather(self, turn, PH_REPORT_DOWN)) {
+        ph_kind_down_saved(ph_module_child_of(self), instance_of(self), &state, &hashes);
+        return;
+    }
+    if (!state.data) /* an empty state differs from none */
+        ph_text_put(&state, "");
+    turn->report->state = state;
+}
+
+void ph_module_drop_copy(struct ph_module_child *self)
+{
+    if (self->copy)
+        ph_text_fini(&self->copy->room);
+    ph_free(self->copy);
+    self->copy = NULL;
+}
+
+static void copy(struct ph_module_child *self, struct ph_module_turn *turn)
+{
+    struct ph_copy_demand demand = *self->copy;
+    ph_free(self->copy);
+    self->copy = NULL;
+    if (self->module)
+        save(self, turn, demand.from, demand.room);
+    else
+        ph_text_fini(&demand.room);
+}
+
+/* Merges the state of another instance into the present one. If the module refuses, the hub still
+ * has that state. */
+static void merge(struct ph_module_child *self)
+{
+    struct ph_saved_state *saved_state =
+        atomic_exchange_explicit(&self->saved_state, NULL, memory_order_acquire);
+    struct ph_context context;
+    init_context(&context, self, NULL);
+    struct ph_exit exit = {0};
+    int rc = PH_EUNSUPPORTED;
+    if (!saved_state)
+        return;
+    const struct ph_merge_info info = {
+        .from = saved_state->from,
+        .ran_ms = saved_state->stays_ms,
+        .other_ran_ms = saved_state->ran_ms,
+        .updates = atomic_load_explicit(&self->handled, memory_order_relaxed),
+        .other_updates = saved_state->updates,
+    };
+    if (self->module->merge)
+        rc = self->module->merge(&context, self->state, saved_state->state, saved_state->length,
+                                 &info);
+    ph_saved_state_put(saved_state);
+    if (rc == PH_EUNSUPPORTED)
+        snprintf(exit.text, sizeof exit.text, "module %.64s does not merge states%s%.100s",
+                 self->module->name, context.why[0] ? ": " : "", context.why);
+    else if (rc)
+        rc = explain(&exit, &context, self->module, "merge", rc);
+    ph_kind_merged(ph_module_child_of(self), instance_of(self), rc, exit.text);
+}
+
+/* ---- Messages -------------------------------------------------------------------------------- */
+
+static void end_by(struct ph_context *context, int rc)
+{
+    struct ph_exit exit = {.how = PH_EXIT_FAILED, .value = rc};
+    if (rc == PH_HANDLER_STOP)
+        exit = (struct ph_exit){.how = PH_EXIT_CODE};
+    else if (context->why[0])
+        snprintf(exit.text, sizeof exit.text, "%s", context->why);
+    else if (rc < 0)
+        snprintf(exit.text, sizeof exit.text, "handler returned %d (%s)", rc, ph_error_text(rc));
+    else
+        snprintf(exit.text, sizeof exit.text, "handler returned %d, which is no code", rc);
+    end(context->self, &exit);
+}
+
+/* Ends the instance if its handler returned anything but PH_HANDLER_OK. Returns true if it
+ * continues. */
+static bool judge(struct ph_context *context, int rc)
+{
+    if (rc != PH_HANDLER_OK)
+        end_by(context, rc);
+    return rc == PH_HANDLER_OK;
+}
+
+/* Relaxed: there is one writer, and readers only need the number. */
+static void count_handled(struct ph_module_child *self)
+{
+    atomic_store_explicit(&self->handled,
+                          atomic_load_explicit(&self->handled, memory_order_relaxed) + 1,
+                          memory_order_relaxed);
+}
+
+static bool handle(struct ph_module_child *self, struct ph_message_box *box)
+{
+    struct ph_context context;
+    init_context(&context, self, box->op ? box : NULL);
+    const struct ph_message message = {
+        .type = box->type,
+        .data = box->data,
+        .length = box->length,
+    };
+    count_handled(self);
+    int rc = self->module->handle(&context, self->state, &message);
+    if (context.call && !context.replied) {
+        ph_op_complete(box->op, PH_EFAILED,
+                       rc < 0 ? "the child failed while it handled the call" : "it gave no reply");
+        box->op = NULL;
+    }
+    ph_message_box_destroy(box, 0, NULL);
+    return judge(&context, rc);
+}
+
+/* Has the lease ended, so that nothing may be handled? Relaxed: only this value matters. */
+static bool lease_is_over(const struct ph_module_child *self)
+{
+    return ph_now_ms() >= atomic_load_explicit(&ph_module_child_of(self)->host->lease_until_ms,
+                                               memory_order_relaxed);
+}
+
+/* Handles the timers that are due. `leased`: checks the lease before each. Returns false if the
+ * instance has ended or must wait. */
+static bool handle_timers(struct ph_module_child *self, bool leased)
+{
+    if (!self->timers)
+        return true;
+    unsigned due = atomic_load_explicit(&self->timers->fired, memory_order_relaxed);
+    for (; due; due &= due - 1) {
+        int number = __builtin_ctz(due);
+        if (leased && lease_is_over(self))
+            return false;
+        /* Acquire: the handler sees everything that was written before its timer was set. An
+         * earlier handler may have cancelled this timer. */
+        if (!(atomic_fetch_and_explicit(&self->timers->fired, ~(1u << number),
+                                        memory_order_acq_rel) &
+              1u << number))
+            continue;
+        struct ph_context context;
+        init_context(&context, self, NULL);
+        const struct ph_message message = {
+            .type = PH_MESSAGE_TIMER,
+            .timer = number,
+            .data = "",
+        };
+        count_handled(self);
+        if (!judge(&context, self->module->handle(&context, self->state, &message)))
+            return false;
+    }
+    return true;
+}
+
+/* A stop cancels a start that has not begun, and comes
+ * before all other orders. */
+bool ph_module_obey(struct ph_module_child *self, struct ph_module_turn *turn)
+{
+    unsigned control =
+        atomic_fetch_and_explicit(&self->control, PH_MODULE_LIVE, memory_order_acq_rel);
+    unsigned orders = control & ~(unsigned)(PH_MODULE_LIVE | PH_MODULE_STANDBY);
+    if (orders & (orders - 1)) /* a second report would overtake one that the batch keeps */
+        turn->report = NULL;
+    switch (control & (PH_MODULE_START | PH_MODULE_STOP)) {
+    case PH_MODULE_START:
+        begin(self, turn, control & PH_MODULE_STANDBY);
+        break;
+    case PH_MODULE_STOP:
+        if (self->module)
+            stop(self, turn);
+        break;
+    case PH_MODULE_START | PH_MODULE_STOP:
+        ph_module_drop_load(self);
+        report_down(self, NULL);
+        break;
+    default:
+        break;
+    }
+    if (control & PH_MODULE_ACTIVATE && self->module) /* not after a stop */
+        activate(self, turn);
+    if (control & PH_MODULE_MERGE && self->module)
+        merge(self);
+    if (control & PH_MODULE_SAVE && self->module)
+        save(self, turn, UINT64_MAX, PH_TEXT_INIT);
+    if (control & PH_MODULE_COPY)
+        copy(self, turn);
+    return self->module && !self->standby &&
+           (!ph_queue_is_empty(&self->mail) ||
+            (self->timers && atomic_load_explicit(&self->timers->fired, memory_order_relaxed)));
+}
+
+static bool run(struct ph_actor *actor)
+{
+    struct ph_module_child *self = ph_container_of(actor, struct ph_module_child, actor);
+    struct ph_queue_node *node;
+    /* Relaxed: the hub wakes the actor after each order. */
+    if (atomic_load_explicit(&self->control, memory_order_relaxed) & ~PH_MODULE_LIVE) {
+        struct ph_module_turn turn = {0};
+        ph_module_obey(self, &turn);
+        ph_spec_put(turn.spec);
+    }
+    if (!self->module || self->standby)
+        return false; /* unread messages wait for the next instance or its activation */
+    /* Most hubs have no lease, and then no clock is read. A first lease is respected from the next
+     * batch on. */
+    bool leased = atomic_load_explicit(&ph_module_child_of(self)->host->lease_until_ms,
+                                       memory_order_relaxed) != UINT64_MAX;
+    if (!handle_timers(self, leased))
+        return false;
+    for (unsigned i = 0; i < PH_ACTOR_BATCH; i++) {
+        if (leased && lease_is_over(self))
+            return false; /* until kind_resume */
+        if (ph_queue_pop(&self->mail, &node) != PH_QUEUE_OK)
+            break;
+        atomic_fetch_sub_explicit(&self->queued, 1, memory_order_relaxed);
+        if (!handle(self, ph_container_of(node, struct ph_message_box, link)))
+            return false;
+    }
+    return !ph_queue_is_empty(&self->mail);
+}
+
+/* Frees the child, which nobody can find any more. Unread messages are refused. */
+static void dead(struct ph_actor *actor)
+{
+    struct ph_module_child *self = ph_container_of(actor, struct ph_module_child, actor);
+    struct ph_queue_node *node;
+    while (ph_queue_pop(&self->mail, &node) == PH_QUEUE_OK)
+        ph_message_box_destroy(ph_container_of(node, struct ph_message_box, link), PH_EGONE,
+                               "the child was stopped before it read the message");
+    ph_module_drop_load(self);
+    ph_module_drop_copy(self);
+    ph_saved_state_put(atomic_load_explicit(&self->saved_state, memory_order_relaxed));
+    ph_child_free(ph_module_child_of(self));
+}
+
+static void slow(struct ph_actor *actor, uint64_t ms)
+{
+    struct ph_module_child *self = ph_container_of(actor, struct ph_module_child, actor);
+    char text[96];
+    snprintf(text, sizeof text, "a handler has been running for %llu ms; a spare worker stepped in",
+             (unsigned long long)ms);
+    /* This is the watchdog's thread. The hub exists as long as the instance, and at least until the
+     * end of this read section. */
+    ph_rcu_enter();
+    if (atomic_load_explicit(&self->control, memory_order_acquire) & PH_MODULE_LIVE)
+        ph_kind_note(ph_module_child_of(self), "handler_slow", text);
+    ph_rcu_exit();
+}
+
+const struct ph_actor_class ph_module_actor_class = {
+    .lane = PH_LANE_USER,
+    .run = run,
+    .dead = dead,
+    .slow = slow,
+};
