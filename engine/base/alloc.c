@@ -42,12 +42,17 @@ void *ph_alloc_raw(size_t bytes)
     return memory;
 }
 
+void *ph_alloc_aligned(size_t alignment, size_t bytes)
+{
+    void *memory;
+    if (posix_memalign(&memory, alignment, bytes))
+        out_of_memory(bytes);
+    return memory;
+}
+
 void *ph_alloc_lines(size_t bytes)
 {
-    void *memory = aligned_alloc(PH_CACHE_LINE, bytes);
-    if (!memory)
-        out_of_memory(bytes);
-    return memset(memory, 0, bytes);
+    return memset(ph_alloc_aligned(PH_CACHE_LINE, bytes), 0, bytes);
 }
 
 void *ph_realloc(void *old, size_t bytes)

@@ -21,6 +21,9 @@ void *ph_alloc_lines(size_t bytes) __attribute__((malloc, returns_nonnull));
 /* Memory that is not zeroed, for a caller that writes all that it reads. Aborts as ph_alloc. */
 void *ph_alloc_raw(size_t bytes) __attribute__((malloc, returns_nonnull));
 
+/* The same at a multiple of `alignment`, which is a power of two. */
+void *ph_alloc_aligned(size_t alignment, size_t bytes) __attribute__((malloc, returns_nonnull));
+
 /* Changes the size of a block. New bytes are not zeroed. `old` may be NULL. Aborts as ph_alloc. */
 void *ph_realloc(void *old, size_t bytes) __attribute__((returns_nonnull));
 
