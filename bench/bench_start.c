@@ -8,6 +8,7 @@
 
 #include <xxhash.h>
 
+#include "bench/peers.h"
 #include "bench/stage.h"
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
@@ -34,6 +35,23 @@ static void measure_ours(const struct ph_bench_setup *setup, double *values)
     ph_bench_check(setup, ph_stop(stage.hub, &same, &op), NULL);
     ph_stage_wait(&stage, op);
     values[STOPPED] = (double)setup->children / ph_stage_since(start_ns);
+}
+
+enum { HERE, ELSEWHERE };
+
+/* All children run on one of two linked nodes. The other one only knows of them. */
+static void measure_linked(const struct ph_bench_setup *setup, double *values)
+{
+    struct ph_peers peers;
+    ph_peers_open(&peers, setup, 1, NULL);
+    ph_peers_drain(&peers, "b", true);
+    ph_peers_settle(&peers);
+    const pid_t pids[] = {[HERE] = 0, [ELSEWHERE] = peers.others[0].pid};
+    double before[] = {ph_peers_resident_bytes(pids[0]), ph_peers_resident_bytes(pids[1])};
+    ph_stage_start_all(&peers.stage, setup->children, ph_stage_counter);
+    ph_peers_settle(&peers);
+    for (size_t i = 0; i < PH_COUNT_OF(pids); i++)
+        values[i] = (ph_peers_resident_bytes(pids[i]) - before[i]) / (double)setup->children;
 }
 
 /* ---- The ceiling --------------------------------------------------------------------------- */
@@ -125,6 +143,13 @@ static void measure_ceiling(const struct ph_bench_setup *setup, double *values)
     values[STOPPED] = (double)setup->children / ph_stage_since(start_ns);
 }
 
+static void measure_linked_ceiling(const struct ph_bench_setup *setup, double *values)
+{
+    double all[BYTES + 1];
+    measure_ceiling(setup, all);
+    values[HERE] = values[ELSEWHERE] = all[BYTES];
+}
+
 #define START_FIGURES                                                   \
     {                                                                   \
         [STARTED] = {.name = "started", .unit = "children/s"},          \
@@ -142,6 +167,13 @@ static const struct ph_bench_case cases[] = {
      .ceiling = measure_ceiling,
      .children = 1000000,
      .repeated = true},
+    {.figures = {[HERE] = {.name = "bytes a child, linked", .unit = "B", .cost = true},
+                 [ELSEWHERE] = {.name = "bytes a child of another node",
+                                .unit = "B",
+                                .cost = true}},
+     .ours = measure_linked,
+     .ceiling = measure_linked_ceiling,
+     .children = 1000000},
 };
 
 const struct ph_bench_suite ph_bench_start = {

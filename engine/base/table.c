@@ -13,6 +13,9 @@ enum {
     SLOTS = 5,
     /* Records for each bucket at which a segment is full. With more, searches get long. */
     LOAD = 3,
+    /* Records at which two halves are joined: far below a split, so that neither follows the other.
+     */
+    FEW = 384,
     /* One less than powers of two, because the head of a segment takes a line. */
     BUCKETS_FIRST = 7,
     BUCKETS_MAX = 1023,
@@ -25,7 +28,7 @@ enum {
 struct bucket {
     _Alignas(PH_CACHE_LINE) _Atomic uint32_t hashes[SLOTS];
     _Atomic uint32_t passed;
-    _Atomic(void *) records[SLOTS]; /* NULL: the slot is free */
+    _Atomic(char *) records[SLOTS]; /* NULL: the slot is free */
 };
 
 struct segment {
@@ -49,16 +52,6 @@ static uint32_t peek(const _Atomic uint32_t *word)
 static uint32_t hash_of(const struct ph_table *table, const char *id, size_t length)
 {
     return (uint32_t)XXH3_64bits_withSeed(id, length, table->secret);
-}
-
-static const char *id_of(const struct ph_table *table, const void *record)
-{
-    return (const char *)record + table->id_at;
-}
-
-static size_t length_of(const struct ph_table *table, const void *record)
-{
-    return ((const uint8_t *)record)[table->length_at];
 }
 
 static struct segment *segment_of(const struct ph_table_index *index, uint32_t hash)
@@ -94,32 +87,49 @@ static unsigned candidates(const struct bucket *bucket, uint32_t hash)
     return slots;
 }
 
-static void *find(const struct ph_table *table, uint32_t hash, const char *id, size_t length)
+static bool same_bytes(const char *a, const char *b, size_t bytes)
+{
+    return memcmp(a, b, bytes) == 0;
+}
+
+/* Most ids are short, and two words that overlap cover them without a call. */
+static inline bool has_id(const char *key, const char *id, size_t length)
+{
+    if ((uint8_t)key[-1] != length)
+        return false;
+    if (length >= 4 && length <= 8)
+        return same_bytes(key, id, 4) && same_bytes(key + length - 4, id + length - 4, 4);
+    if (length > 8 && length <= 16)
+        return same_bytes(key, id, 8) && same_bytes(key + length - 8, id + length - 8, 8);
+    return same_bytes(key, id, length);
+}
+
+static char *find(const struct ph_table *table, uint32_t hash, const char *id, size_t length)
 {
     const struct ph_table_index *index = ph_rcu_load(&table->index);
     const struct bucket *buckets = segment_of(index, hash)->buckets;
     uint32_t home = home_of(index, hash), at = home;
     do {
         for (unsigned slots = candidates(&buckets[at], hash); slots; slots &= slots - 1) {
-            void *record = ph_rcu_load(&buckets[at].records[__builtin_ctz(slots)]);
-            if (record && length_of(table, record) == length &&
-                memcmp(id_of(table, record), id, length) == 0)
+            char *record = ph_rcu_load(&buckets[at].records[__builtin_ctz(slots)]);
+            if (record && has_id(record, id, length))
                 return record;
         }
     } while (peek(&buckets[at].passed) && (at = after(index, at)) != home);
     return NULL;
 }
 
-void *ph_table_find_rcu(const struct ph_table *table, const char *id, size_t length)
+char *ph_table_find_rcu(const struct ph_table *table, const char *id, size_t length)
 {
     return find(table, hash_of(table, id, length), id, length);
 }
 
-void ph_table_prefetch_rcu(const struct ph_table *table, const struct ph_ahead *ahead)
+void ph_table_prefetch_rcu(const struct ph_table *table, struct ph_ahead *ahead,
+                           const char *likely[PH_AHEAD_MAX])
 {
     const struct ph_table_index *index = ph_rcu_load(&table->index);
     const struct bucket *homes[PH_AHEAD_MAX];
-    uint32_t hashes[PH_AHEAD_MAX];
+    uint32_t *hashes = ahead->hashes;
     for (size_t i = 0; i < ahead->count; i++) {
         hashes[i] = hash_of(table, ahead->ids[i], ahead->lengths[i]);
         homes[i] = &segment_of(index, hashes[i])->buckets[home_of(index, hashes[i])];
@@ -127,9 +137,7 @@ void ph_table_prefetch_rcu(const struct ph_table *table, const struct ph_ahead *
     }
     for (size_t i = 0; i < ahead->count; i++) {
         unsigned slots = candidates(homes[i], hashes[i]);
-        const char *record = slots ? ph_rcu_load(&homes[i]->records[__builtin_ctz(slots)]) : NULL;
-        for (size_t at = 0; record && at <= table->id_at; at += PH_CACHE_LINE)
-            __builtin_prefetch(record + at);
+        likely[i] = slots ? ph_rcu_load(&homes[i]->records[__builtin_ctz(slots)]) : NULL;
     }
 }
 
@@ -145,9 +153,9 @@ static void advance(struct ph_table_cursor *cursor)
 
 /* A walk keeps the index that it began with. Segments that were replaced since do not change any
  * more, and their records outlive the read section. */
-void *ph_table_next_rcu(const struct ph_table *table, struct ph_table_cursor *cursor)
+char *ph_table_next_rcu(const struct ph_table *table, struct ph_table_cursor *cursor)
 {
-    void *record = NULL;
+    char *record = NULL;
     if (!cursor->index)
         cursor->index = ph_rcu_load(&table->index);
     for (; !record && cursor->segment >> cursor->index->depth == 0; advance(cursor)) {
@@ -164,10 +172,10 @@ void *ph_table_next_rcu(const struct ph_table *table, struct ph_table_cursor *cu
 
 /* Puts `next` into the first slot on the way of that hash that has `old`: NULL for one of them adds
  * or removes a record. The buckets before that slot count it in or out. */
-static void exchange(const struct ph_table_index *index, uint32_t hash, const void *old, void *next)
+static void exchange(const struct ph_table_index *index, uint32_t hash, const char *old, char *next)
 {
     struct segment *segment = segment_of(index, hash);
-    int change = next ? 1 : -1;
+    int change = (next != NULL) - (old != NULL);
     segment->count += (size_t)change;
     for (uint32_t at = home_of(index, hash);; at = after(index, at)) {
         struct bucket *bucket = &segment->buckets[at];
@@ -178,7 +186,7 @@ static void exchange(const struct ph_table_index *index, uint32_t hash, const vo
             ph_rcu_publish(&bucket->records[slot], next);
             return;
         }
-        ph_assert(next || peek(&bucket->passed)); /* or the record is not in the table */
+        ph_assert(!old || peek(&bucket->passed)); /* or the record is not in the table */
         atomic_store_explicit(&bucket->passed, peek(&bucket->passed) + (uint32_t)change,
                               memory_order_relaxed);
     }
@@ -222,45 +230,89 @@ static struct ph_table_index *index_with_halves(const struct ph_table_index *old
     return index;
 }
 
+static void copy_records(const struct ph_table_index *index, const struct segment *from,
+                         uint32_t buckets)
+{
+    for (const struct bucket *at = from->buckets; at < from->buckets + buckets; at++) {
+        for (unsigned slot = 0; slot < SLOTS; slot++) {
+            char *record = atomic_load_explicit(&at->records[slot], memory_order_relaxed);
+            if (record)
+                exchange(index, peek(&at->hashes[slot]), NULL, record);
+        }
+    }
+}
+
 static struct ph_table_index *grow(struct ph_table *table, struct ph_table_index *old,
                                    struct segment *full)
 {
     struct ph_table_index *index = old->buckets < BUCKETS_MAX ? index_of_one(2 * old->buckets + 1)
                                                               : index_with_halves(old, full);
-    for (const struct bucket *at = full->buckets; at < full->buckets + old->buckets; at++) {
-        for (unsigned slot = 0; slot < SLOTS; slot++) {
-            void *record = atomic_load_explicit(&at->records[slot], memory_order_relaxed);
-            if (record)
-                exchange(index, peek(&at->hashes[slot]), NULL, record);
-        }
-    }
+    copy_records(index, full, old->buckets);
     ph_rcu_publish(&table->index, index);
     ph_rcu_free(full);
     ph_rcu_free(old);
     return index;
 }
 
-bool ph_table_add(struct ph_table *table, void *record)
+/* Joins the segment of that hash with its other half, if both are nearly empty. */
+static void shrink(struct ph_table *table, struct ph_table_index *old, uint32_t hash)
+{
+    struct segment *half = segment_of(old, hash);
+    if (half->count > FEW || !half->depth)
+        return;
+    struct segment *other = segment_of(old, hash ^ UINT32_C(1) << (32 - half->depth));
+    if (other->depth != half->depth || half->count + other->count > FEW)
+        return;
+    struct ph_table_index *index = create_index(old->buckets, old->depth);
+    struct segment *whole = create_segment(old->buckets, half->depth - 1);
+    for (size_t place = 0; place >> index->depth == 0; place++) {
+        struct segment *was = old->segments[place];
+        index->segments[place] = was == half || was == other ? whole : was;
+    }
+    copy_records(index, half, old->buckets);
+    copy_records(index, other, old->buckets);
+    ph_rcu_publish(&table->index, index);
+    ph_rcu_free(half);
+    ph_rcu_free(other);
+    ph_rcu_free(old);
+}
+
+struct ph_table_place ph_table_seek(const struct ph_table *table, const char *id, size_t length)
+{
+    uint32_t hash = hash_of(table, id, length);
+    return (struct ph_table_place){.key = find(table, hash, id, length), .hash = hash};
+}
+
+struct ph_table_place ph_table_seek_ahead(const struct ph_table *table,
+                                          const struct ph_ahead *ahead, size_t at)
+{
+    char *key = find(table, ahead->hashes[at], ahead->ids[at], ahead->lengths[at]);
+    return (struct ph_table_place){.key = key, .hash = ahead->hashes[at]};
+}
+
+void ph_table_put(struct ph_table *table, struct ph_table_place place, char *key)
 {
     struct ph_table_index *index = ph_rcu_load(&table->index);
-    uint32_t hash = hash_of(table, id_of(table, record), length_of(table, record));
-    if (find(table, hash, id_of(table, record), length_of(table, record)))
-        return false;
-    if (segment_of(index, hash)->count >= (size_t)LOAD * index->buckets)
-        index = grow(table, index, segment_of(index, hash));
-    exchange(index, hash, NULL, record);
-    return true;
+    struct segment *segment = segment_of(index, place.hash);
+    if (!place.key && segment->count >= (size_t)LOAD * index->buckets)
+        index = grow(table, index, segment);
+    exchange(index, place.hash, place.key, key);
+    if (!key)
+        shrink(table, index, place.hash);
 }
 
-void ph_table_remove(struct ph_table *table, const void *record)
+size_t ph_table_bytes(const struct ph_table *table)
 {
-    uint32_t hash = hash_of(table, id_of(table, record), length_of(table, record));
-    exchange(ph_rcu_load(&table->index), hash, record, NULL);
+    const struct ph_table_index *index = ph_rcu_load(&table->index);
+    size_t bytes = 0;
+    for (size_t place = 0; place >> index->depth == 0; place = next_segment(index, place))
+        bytes += sizeof(struct segment) + index->buckets * sizeof(struct bucket);
+    return bytes;
 }
 
-void ph_table_init(struct ph_table *table, uint64_t secret, size_t length_at, size_t id_at)
+void ph_table_init(struct ph_table *table, uint64_t secret)
 {
-    *table = (struct ph_table){.secret = secret, .length_at = length_at, .id_at = id_at};
+    *table = (struct ph_table){.secret = secret};
     atomic_init(&table->index, index_of_one(BUCKETS_FIRST));
 }
 

@@ -1,6 +1,7 @@
 /*
- * A hash table of records by id, with one writer and readers that never wait: that of the registry
- * and of the directory.
+ * A hash table of records by id, with one writer and readers that never wait. A hub has one, in
+ * its registry. A record is known by its *key*: the address of its id, which has its length in the
+ * byte before it. So records of different types can share a table.
  *
  * A bucket is one cache line with five records and their hashes, so a lookup reads one line of the
  * table and then only the record that it wants. A full bucket counts the records that have passed
@@ -9,7 +10,8 @@
  *
  * The table grows in pieces (extendible hashing): the top bits of a hash choose a segment of at
  * most 64 KiB. The writer copies a full segment into a larger one or into two, and frees it after a
- * grace period. No call copies more than that and the index of segments. A table never shrinks.
+ * grace period. No call copies more than that and the index of segments. Two segments that are
+ * nearly empty become one again.
  *
  * Ids are hashed by XXH3 with a secret, so that nobody outside can choose ids that collide.
  */
@@ -24,16 +26,14 @@
 struct ph_table {
     _Atomic(struct ph_table_index *) index;
     uint64_t secret;
-    size_t length_at, id_at;
 };
 
-/* Each record has its id at the offset `id_at`, and the id's length as a byte at `length_at`. */
-void ph_table_init(struct ph_table *, uint64_t secret, size_t length_at, size_t id_at);
+void ph_table_init(struct ph_table *, uint64_t secret);
 /* Nobody uses it any more. The records stay the caller's. */
 void ph_table_fini(struct ph_table *);
 
-/* The writer, or any thread in a read section: the record with that id, or NULL. */
-void *ph_table_find_rcu(const struct ph_table *, const char *id, size_t length);
+/* The writer, or any thread in a read section: the key of the record with that id, or NULL. */
+char *ph_table_find_rcu(const struct ph_table *, const char *id, size_t length);
 
 /* Ids that will be looked up soon. They are borrowed. */
 enum { PH_AHEAD_MAX = 64 };
@@ -41,11 +41,14 @@ struct ph_ahead {
     size_t count;
     const char *ids[PH_AHEAD_MAX];
     size_t lengths[PH_AHEAD_MAX];
+    uint32_t hashes[PH_AHEAD_MAX]; /* set when they are fetched */
 };
 
-/* The same threads: has the memory load their buckets, and then their records up to the id, all at
- * the same time. One lookup after the other would wait for each. */
-void ph_table_prefetch_rcu(const struct ph_table *, const struct ph_ahead *);
+/* The same threads: has the memory load their buckets, all at the same time. One lookup after the
+ * other would wait for each. Gives the key that each id probably has, or NULL, for the caller to
+ * load. */
+void ph_table_prefetch_rcu(const struct ph_table *, struct ph_ahead *,
+                           const char *likely[PH_AHEAD_MAX]);
 
 /* In one read section: walks the records, from a zeroed cursor until NULL. Each one that stays is
  * seen once; those that are added or removed meanwhile may be seen or not. */
@@ -53,11 +56,25 @@ struct ph_table_cursor {
     const struct ph_table_index *index;
     size_t segment, bucket, slot;
 };
-void *ph_table_next_rcu(const struct ph_table *, struct ph_table_cursor *);
+char *ph_table_next_rcu(const struct ph_table *, struct ph_table_cursor *);
 
-/* The writer: adds a complete record. False: its id is taken. */
-bool ph_table_add(struct ph_table *, void *record);
-/* The writer: removes a record of the table. Readers may have it until a grace period is over. */
-void ph_table_remove(struct ph_table *, const void *record);
+/* The writer: the memory of its segments. */
+size_t ph_table_bytes(const struct ph_table *);
+
+/* The place of an id, so that a lookup and the change that follows it need one hash. It is valid
+ * until the next change of that id. */
+struct ph_table_place {
+    char *key; /* NULL: the id is not in the table */
+    uint32_t hash;
+};
+struct ph_table_place ph_table_seek(const struct ph_table *, const char *id, size_t length);
+/* The same for an id that was fetched ahead, with the hash that it got then. */
+struct ph_table_place ph_table_seek_ahead(const struct ph_table *, const struct ph_ahead *,
+                                          size_t at);
+
+/* The writer: puts a complete record with that id at the place, or with NULL removes the one that
+ * is there. Readers find the old record or the new one, and may have the old one until a grace
+ * period is over. */
+void ph_table_put(struct ph_table *, struct ph_table_place, char *key);
 
 #endif

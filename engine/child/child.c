@@ -6,6 +6,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/base/slab.h"
 #include "engine/base/tsan.h"
 #include "engine/spec/spec.h"
 
@@ -18,7 +19,7 @@ struct ph_child *ph_child_create(struct ph_child_host *host, const struct ph_kin
                                  const char *id, size_t length, struct ph_spec *spec)
 {
     size_t tail = aligned(offsetof(struct ph_child, id) + length + 1);
-    struct ph_child *child = ph_alloc(tail + kind->child_bytes);
+    struct ph_child *child = ph_slab_alloc(host->slabs, tail + kind->child_bytes);
     child->host = host;
     child->kind = kind;
     child->id_length = (uint8_t)length;
@@ -33,7 +34,7 @@ void ph_child_free(struct ph_child *child)
 {
     ph_spec_put(ph_child_spec_rcu(child));
     ph_free(atomic_load_explicit(&child->last_exit, memory_order_relaxed));
-    ph_free(child);
+    ph_slab_free(child);
 }
 
 struct old_spec {

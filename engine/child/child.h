@@ -24,12 +24,14 @@ struct ph_modules;
 struct ph_monitor;
 struct ph_open_batch;
 struct ph_sched;
+struct ph_slabs;
 struct ph_spec;
 struct ph_timers;
 
 /* What the children of one hub run on. Does not change while there are children, except for the
  * lease and `has_processes`. */
 struct ph_child_host {
+    struct ph_slabs *slabs;     /* their memory */
     struct ph_sched *sched;     /* runs module children */
     struct ph_timers *timers;   /* fires their timers */
     struct ph_modules *modules; /* the modules that they may use */
@@ -52,40 +54,36 @@ struct ph_child_host {
  * (engine/hub/past.h). */
 enum ph_child_past { PH_CHILD_STOPPED = PH_STATES, PH_CHILD_DONE };
 
+/* What a lookup reads comes last, next to the id and the kind's part. */
 struct ph_child {
-    /* 1. Constant while the child is published. */
-    struct ph_child_host *host;
-    const struct ph_kind *kind;
-    struct ph_entry *entry; /* Entry in the hub's directory, or NULL. Only for the hub's actor. */
-
-    /* 2. The hub writes, any thread reads. */
-    _Atomic(struct ph_spec *) spec;      /* replaced by a start with if_exists=replace */
-    _Atomic(struct ph_exit *) last_exit; /* how the last instance ended; NULL: none did */
-    _Atomic uint64_t since_ms;           /* when it entered its state */
-    _Atomic uint64_t epoch;
-    /* Not 0 in the lower half: messages must go through the hub (ph_route_enter). */
-    _Atomic uint64_t route;
-    _Atomic uint32_t restarts;
-    _Atomic uint32_t instance; /* number of starts */
-    _Atomic uint8_t state;     /* enum ph_state, or ph_child_past */
-
-    /* 3. Constant. */
-    uint8_t id_length;
-    uint16_t tail_offset; /* place of the kind's part, from the start of the child */
-
-    /* 4. Only for the hub's actor; after the child's removal for the registry. */
+    /* 1. Only for the hub's actor. */
+    struct ph_entry *entry;             /* in the hub's directory, or NULL */
+    struct ph_supervision *supervision; /* supervision record, which few children have */
     union {
-        struct {
-            struct ph_supervision *supervision; /* supervision record, which few children have */
-            uint64_t cause; /* number of the record that caused the present state */
-            bool announced; /* the child ran at least once, and hooks know of it */
-        };
-        struct {
-            struct rcu_head rcu;
-            struct ph_child *next_retracted;
-        };
+        uint64_t cause;                  /* number of the record that caused the present state */
+        struct ph_child *next_retracted; /* after its end */
     };
 
+    /* 2. Constant. */
+    struct ph_child_host *host;
+
+    /* 3. The hub writes, any thread reads. */
+    _Atomic(struct ph_exit *) last_exit; /* how the last instance ended; NULL: none did */
+    _Atomic(struct ph_spec *) spec;      /* replaced by a start with if_exists=replace */
+    /* Not 0 in the lower half: messages must go through the hub (ph_route_enter). */
+    _Atomic uint64_t route;
+    _Atomic uint64_t since_ms; /* when it entered its state */
+    _Atomic uint64_t epoch;
+    _Atomic uint32_t restarts;
+    _Atomic uint32_t instance; /* number of starts */
+
+    /* 4. Constant, except for two bytes that would take a word each in their groups. */
+    const struct ph_kind *kind;
+    uint16_t tail_offset;  /* place of the kind's part, from the start of the child */
+    _Atomic uint8_t state; /* as group 3: enum ph_state, or ph_child_past */
+    bool announced;        /* as group 1: the child ran at least once, and hooks know of it */
+    bool is_entry;         /* false; see struct ph_entry_end in engine/hub/registry.h */
+    uint8_t id_length;
     char id[]; /* id_length bytes and a NUL, then the kind's part, aligned */
 };
 

@@ -123,7 +123,6 @@ static void prefetch_ids(const struct ph_hub *hub, uint64_t type, struct ph_unpa
            (ahead.ids[ahead.count] = ph_unpack_next_str(&frame, &ahead.lengths[ahead.count])))
         ahead.count++;
     ph_directory_prefetch(hub->directory, &ahead);
-    ph_registry_prefetch(hub->registry, &ahead);
 }
 
 void ph_cluster_on_frame(struct ph_hub *hub, struct ph_event *event)

@@ -1,5 +1,5 @@
-/* The directory: a hash table of entries for lookups, and an array of them for walks. Removed
- * memory is collected during a step and freed together after one RCU grace period. See
+/* The directory: entries in the registry's table for lookups, and an array of them for walks.
+ * Removed memory is collected during a step and freed together after one RCU grace period. See
  * directory.h. */
 #include "engine/cluster/directory.h"
 
@@ -8,10 +8,16 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/limits.h"
+#include "engine/base/slab.h"
 #include "engine/base/tsan.h"
 #include "engine/cluster/directory_inside.h"
+#include "engine/hub/registry.h"
 #include "engine/spec/spec.h"
 #include "engine/spec/spec_pack.h"
+
+_Static_assert(offsetof(struct ph_entry, id) - offsetof(struct ph_entry, published) ==
+                   offsetof(struct ph_entry_end, id),
+               "an entry ends as the registry expects");
 
 enum { GARBAGE_ITEMS = 60 };
 
@@ -19,6 +25,9 @@ enum { GARBAGE_ITEMS = 60 };
 struct garbage {
     struct rcu_head rcu;
     struct garbage *next;
+    struct ph_directory
+        *directory; /* in the first of a chain, as is the number of its grace period */
+    uint32_t grace;
     unsigned count;
     struct {
         void *memory;
@@ -28,11 +37,12 @@ struct garbage {
 
 /* ---- Creation and removal -------------------------------------------------------------------- */
 
-struct ph_directory *ph_directory_create(uint64_t secret)
+struct ph_directory *ph_directory_create(struct ph_registry *registry)
 {
     struct ph_directory *directory = ph_alloc(sizeof *directory);
-    ph_table_init(&directory->table, secret, offsetof(struct ph_entry, id_length),
-                  offsetof(struct ph_entry, id));
+    directory->registry = registry;
+    directory->table = ph_registry_table(registry);
+    directory->slabs = ph_slabs_create();
     return directory;
 }
 
@@ -41,16 +51,24 @@ static void release_spec(void *memory)
     ph_spec_put(memory);
 }
 
-static void discard(struct ph_directory *directory, void *memory, void (*release)(void *))
+/* Garbage with room for an item. That there is any makes the step end with a grace period. */
+static struct garbage *open_garbage(struct ph_directory *directory)
 {
     struct garbage *garbage = directory->garbage;
-    if (!memory)
-        return;
     if (!garbage || garbage->count == GARBAGE_ITEMS) {
-        garbage = ph_alloc(sizeof *garbage);
+        garbage = ph_alloc_raw(sizeof *garbage);
+        garbage->count = 0;
         garbage->next = directory->garbage;
         directory->garbage = garbage;
     }
+    return garbage;
+}
+
+static void discard(struct ph_directory *directory, void *memory, void (*release)(void *))
+{
+    if (!memory)
+        return;
+    struct garbage *garbage = open_garbage(directory);
     garbage->items[garbage->count].memory = memory;
     garbage->items[garbage->count++].release = release;
 }
@@ -59,7 +77,11 @@ static void collect(struct rcu_head *head)
 {
     ph_rcu_callback_begin();
     struct garbage *garbage = ph_container_of(head, struct garbage, rcu);
+    struct ph_slab_batch batch;
     PH_TSAN_ACQUIRE(head);
+    /* Release: the readers have left before the hub uses the room of an entry again. */
+    atomic_store_explicit(&garbage->directory->graces_over, garbage->grace, memory_order_release);
+    ph_slab_batch_begin(&batch);
     while (garbage) {
         struct garbage *next = garbage->next;
         for (unsigned i = 0; i < garbage->count; i++)
@@ -67,6 +89,7 @@ static void collect(struct rcu_head *head)
         ph_free(garbage);
         garbage = next;
     }
+    ph_slab_batch_end(&batch);
     ph_rcu_callback_end();
 }
 
@@ -74,15 +97,33 @@ void ph_directory_reclaim(struct ph_directory *directory)
 {
     struct garbage *garbage = directory->garbage;
     directory->garbage = NULL;
-    if (garbage)
-        ph_rcu_call(&garbage->rcu, collect);
+    if (!garbage)
+        return;
+    garbage->directory = directory;
+    garbage->grace = ++directory->graces_begun;
+    ph_rcu_call(&garbage->rcu, collect);
 }
 
-static void free_placement(void *memory)
+static void discard_placement(struct ph_directory *directory, struct ph_entry *entry,
+                              struct ph_placement *placement)
 {
-    struct ph_placement *placement = memory;
-    ph_free(atomic_load_explicit(&placement->reason, memory_order_relaxed));
-    ph_free(placement);
+    placement->listed = false;
+    discard(directory, ph_rcu_load(&placement->detail), ph_free);
+    if (placement != &entry->room) {
+        discard(directory, placement, ph_slab_free);
+        return;
+    }
+    open_garbage(directory);
+    placement->grace = directory->graces_begun + 1;
+}
+
+void ph_directory_trim(struct ph_directory *directory, struct ph_entry *entry)
+{
+    struct ph_rare *rare = ph_rcu_load(&entry->rare);
+    if (!rare || !ph_rare_is_empty(rare))
+        return;
+    ph_rcu_publish(&entry->rare, NULL);
+    discard(directory, rare, ph_slab_free);
 }
 
 bool ph_directory_has_order(const struct ph_directory *directory)
@@ -104,10 +145,9 @@ void ph_directory_label(struct ph_directory *directory, struct ph_entry *entry,
 static void free_entry(struct ph_directory *directory, struct ph_entry *entry)
 {
     struct ph_placement *placement = ph_entry_first_rcu(entry);
-    ph_table_remove(&directory->table, entry);
     while (placement) {
         struct ph_placement *next = ph_placement_next_rcu(placement);
-        discard(directory, placement, free_placement);
+        discard_placement(directory, entry, placement);
         placement = next;
     }
     for (struct ph_unfit *unfit = ph_entry_first_unfit_rcu(entry); unfit;) {
@@ -118,8 +158,9 @@ static void free_entry(struct ph_directory *directory, struct ph_entry *entry)
     ph_free(ph_entry_rare(entry)->fit);
     discard(directory, ph_entry_spec_rcu(entry), release_spec);
     ph_directory_label(directory, entry, NULL);
-    discard(directory, ph_rcu_load(&entry->rare), ph_free);
-    discard(directory, entry, ph_free);
+    discard(directory, ph_rcu_load(&entry->rare), ph_slab_free);
+    discard(directory, entry->own.departure, ph_slab_free);
+    discard(directory, entry, ph_slab_free);
 }
 
 void ph_directory_destroy(struct ph_directory *directory)
@@ -128,14 +169,9 @@ void ph_directory_destroy(struct ph_directory *directory)
         return;
     for (size_t i = 0; i < directory->all_count; i++)
         free_entry(directory, *ph_directory_slot(directory, i));
-    while (directory->log_first) {
-        struct ph_own *own = directory->log_first;
-        directory->log_first = own->next;
-        ph_free(own);
-    }
     ph_directory_reclaim(directory);
     ph_rcu_barrier();
-    ph_table_fini(&directory->table);
+    ph_slabs_close(directory->slabs);
     ph_fifo_fini(&directory->tombstones);
     for (size_t i = 0; i < PH_DIRECTORY_CHUNKS; i++)
         ph_free(directory->chunks[i]);
@@ -144,20 +180,35 @@ void ph_directory_destroy(struct ph_directory *directory)
 
 /* ---- Reading ------------------------------------------------------------------------------- */
 
+/* The table also has children without an entry: remembered ones, and those not adopted yet. */
+static struct ph_entry *entry_of(const char *key)
+{
+    if (!key || !ph_key_is_entry(key))
+        return NULL;
+    return (struct ph_entry *)((uintptr_t)key - offsetof(struct ph_entry, id));
+}
+
 struct ph_entry *ph_directory_find_rcu(const struct ph_directory *directory, const char *id,
                                        size_t length)
 {
-    return ph_table_find_rcu(&directory->table, id, length);
+    return entry_of(ph_table_find_rcu(directory->table, id, length));
 }
 
 void ph_directory_each_rcu(const struct ph_directory *directory,
                            bool (*fn)(void *arg, struct ph_entry *), void *arg)
 {
     struct ph_table_cursor cursor = {0};
-    for (struct ph_entry *entry; (entry = ph_table_next_rcu(&directory->table, &cursor));) {
-        if (ph_entry_spec_rcu(entry) && !fn(arg, entry))
+    for (const char *key; (key = ph_table_next_rcu(directory->table, &cursor));) {
+        struct ph_entry *entry = entry_of(key);
+        if (entry && ph_entry_spec_rcu(entry) && !fn(arg, entry))
             return;
     }
+}
+
+static uint64_t pid_of(const struct ph_placement *placement)
+{
+    const struct ph_placement_detail *detail = ph_rcu_load(&placement->detail);
+    return detail ? detail->pid : 0;
 }
 
 void ph_placement_read_rcu(const struct ph_placement *placement_const, struct ph_placed *placed)
@@ -167,7 +218,7 @@ void ph_placement_read_rcu(const struct ph_placement *placement_const, struct ph
     *placed = (struct ph_placed){
         .state = (enum ph_state)atomic_load_explicit(&placement->state, memory_order_relaxed),
         .epoch = atomic_load_explicit(&placement->epoch, memory_order_relaxed),
-        .pid = atomic_load_explicit(&placement->pid, memory_order_relaxed),
+        .pid = pid_of(placement),
         .since_ms = atomic_load_explicit(&placement->since_ms, memory_order_relaxed),
         .instance = atomic_load_explicit(&placement->instance, memory_order_relaxed),
         .restarts = atomic_load_explicit(&placement->restarts, memory_order_relaxed),
@@ -206,30 +257,43 @@ static void add(_Atomic uint64_t *count, int64_t difference)
     atomic_store_explicit(count, before + (uint64_t)difference, memory_order_relaxed);
 }
 
-struct ph_entry *ph_directory_make(struct ph_directory *directory, const char *id, size_t length)
+static struct ph_entry *make(struct ph_directory *directory, struct ph_table_place place,
+                             const char *id, size_t length)
 {
-    struct ph_entry *entry = ph_directory_find_rcu(directory, id, length);
+    struct ph_entry *entry = entry_of(place.key);
     if (entry)
         return entry;
     /* room for as many tombstones as children */
     if (ph_directory_entries(directory) >= 2 * (uint64_t)PH_CHILDREN_MAX)
         return NULL;
-    entry = ph_try_alloc(sizeof *entry + length + 1);
-    if (!entry)
-        return NULL;
+    entry = ph_slab_alloc(directory->slabs, offsetof(struct ph_entry, id) + length + 1);
+    entry->room.grace = atomic_load_explicit(&directory->graces_over, memory_order_relaxed);
+    entry->is_entry = true;
     entry->id_length = (uint8_t)length;
     memcpy(entry->id, id, length);
     entry->hash = ph_name_hash(id, length);
     entry->shown = PH_STATES;
-    ph_table_add(&directory->table, entry);
+    ph_registry_add_entry(directory->registry, place, entry, entry->id);
     remember(directory, entry);
     add(&directory->entries, 1);
     return entry;
 }
 
-void ph_directory_prefetch(const struct ph_directory *directory, const struct ph_ahead *ahead)
+struct ph_entry *ph_directory_make(struct ph_directory *directory, const char *id, size_t length)
 {
-    ph_table_prefetch_rcu(&directory->table, ahead);
+    return make(directory, ph_table_seek(directory->table, id, length), id, length);
+}
+
+struct ph_entry *ph_directory_make_ahead(struct ph_directory *directory,
+                                         const struct ph_ahead *ahead, size_t at)
+{
+    struct ph_table_place place = ph_table_seek_ahead(directory->table, ahead, at);
+    return make(directory, place, ahead->ids[at], ahead->lengths[at]);
+}
+
+void ph_directory_prefetch(const struct ph_directory *directory, struct ph_ahead *ahead)
+{
+    ph_registry_prefetch(directory->registry, ahead);
 }
 
 unsigned ph_directory_walk(struct ph_directory *directory, struct ph_cursor *cursor,
@@ -246,14 +310,6 @@ unsigned ph_directory_walk(struct ph_directory *directory, struct ph_cursor *cur
 }
 
 /* ---- Nodes that cannot run a child ----------------------------------------------------------- */
-
-static struct ph_placement *find_placement(const struct ph_entry *entry, uint16_t member)
-{
-    struct ph_placement *placement = ph_entry_first_rcu(entry);
-    while (placement && placement->member != member)
-        placement = ph_placement_next_rcu(placement);
-    return placement;
-}
 
 static void take_unfit(struct ph_directory *directory, struct ph_entry *entry,
                        struct ph_unfit *unfit)
@@ -297,7 +353,7 @@ bool ph_directory_note_unfit(struct ph_directory *directory, struct ph_entry *en
     if (unfit)
         put_unfit(directory, entry, note);
     if (note->member == 0)
-        ph_directory_log_change(directory, entry, find_placement(entry, 0));
+        ph_directory_log_change(directory, entry, ph_entry_placement(entry, 0));
     return true;
 }
 
@@ -313,7 +369,7 @@ static void drop_unfits(struct ph_directory *directory, struct ph_entry *entry, 
             continue;
         take_unfit(directory, entry, at);
         if (member == 0)
-            ph_directory_log_change(directory, entry, find_placement(entry, 0));
+            ph_directory_log_change(directory, entry, ph_entry_placement(entry, 0));
     }
 }
 
@@ -432,7 +488,7 @@ static void take_out(struct ph_directory *directory, struct ph_entry *entry,
         link = &at->next;
     atomic_store_explicit(link, ph_placement_next_rcu(placement), memory_order_release);
     add(&directory->placed[placement->member], -1);
-    discard(directory, placement, free_placement);
+    discard_placement(directory, entry, placement);
 }
 
 void ph_directory_forget(struct ph_directory *directory, struct ph_entry *entry)
@@ -456,7 +512,7 @@ static bool is_needed(const struct ph_entry *entry)
     const struct ph_rare *rare = ph_entry_rare(entry);
     return !is_tombstone(entry) || ph_entry_first_rcu(entry) || ph_entry_first_unfit_rcu(entry) ||
            entry->child || entry->pending || entry->move || rare->merge || rare->retained ||
-           entry->parting || rare->mail || rare->fit || entry->own || entry->queued ||
+           entry->parting || rare->mail || rare->fit || entry->own.number || entry->queued ||
            entry->pushing || entry->noted || entry->waiting;
 }
 
@@ -480,6 +536,7 @@ bool ph_directory_purge(struct ph_directory *directory, uint64_t before_ms, unsi
         } else if (is_tombstone(entry)) {
             forget(directory, entry);
             add(&directory->entries, -1);
+            ph_registry_remove_entry(directory->registry, entry->id);
             free_entry(directory, entry);
         }
     }
@@ -497,7 +554,7 @@ bool ph_directory_is_void(const struct ph_directory *directory,
 struct ph_placement *ph_directory_placement(const struct ph_directory *directory,
                                             const struct ph_entry *entry, uint16_t member)
 {
-    struct ph_placement *placement = find_placement(entry, member);
+    struct ph_placement *placement = ph_entry_placement(entry, member);
     return placement && !ph_directory_is_void(directory, placement) ? placement : NULL;
 }
 
@@ -511,11 +568,20 @@ void ph_directory_void_before(struct ph_directory *directory, uint16_t member, u
     directory->valid_from[member] = round;
 }
 
+/* A reader that still has the last placement in the room must not find another member there. */
+static bool has_room(const struct ph_directory *directory, const struct ph_entry *entry)
+{
+    uint32_t over = atomic_load_explicit(&directory->graces_over, memory_order_acquire);
+    return !entry->room.listed && (int32_t)(over - entry->room.grace) >= 0;
+}
+
 static struct ph_placement *put_in(struct ph_directory *directory, struct ph_entry *entry,
                                    uint16_t member)
 {
-    struct ph_placement *placement = ph_alloc(sizeof *placement);
-    placement->entry = entry;
+    struct ph_placement *placement = has_room(directory, entry)
+                                         ? memset(&entry->room, 0, sizeof *placement)
+                                         : ph_slab_alloc(directory->slabs, sizeof *placement);
+    placement->listed = true;
     placement->member = member;
     atomic_init(&placement->state, PH_STATES);
     atomic_init(&placement->next, ph_entry_first_rcu(entry));
@@ -542,20 +608,31 @@ static bool is_same(const struct ph_placement *placement, const struct ph_placed
            same_text(ph_placement_reason_rcu(placement), reason);
 }
 
+static struct ph_placement_detail *create_detail(uint64_t pid, const char *reason)
+{
+    if (!pid && !reason)
+        return NULL;
+    size_t bytes = reason ? strlen(reason) + 1 : 0;
+    struct ph_placement_detail *detail = ph_alloc(sizeof *detail + bytes);
+    detail->pid = pid;
+    detail->has_reason = reason != NULL;
+    if (reason)
+        memcpy(detail->reason, reason, bytes);
+    return detail;
+}
+
 static void fill(struct ph_directory *directory, struct ph_placement *placement,
                  const struct ph_placed *placed, const char *reason)
 {
-    char *old = atomic_load_explicit(&placement->reason, memory_order_relaxed);
     atomic_store_explicit(&placement->epoch, placed->epoch, memory_order_relaxed);
-    atomic_store_explicit(&placement->pid, placed->pid, memory_order_relaxed);
     atomic_store_explicit(&placement->since_ms, placed->since_ms, memory_order_relaxed);
     atomic_store_explicit(&placement->instance, placed->instance, memory_order_relaxed);
     atomic_store_explicit(&placement->restarts, placed->restarts, memory_order_relaxed);
     placement->claim = placed->claim;
-    if (!same_text(old, reason)) {
-        char *copy = reason ? ph_copy_text(reason, strlen(reason)) : NULL;
-        atomic_store_explicit(&placement->reason, copy, memory_order_release);
-        discard(directory, old, ph_free);
+    if (pid_of(placement) != placed->pid ||
+        !same_text(ph_placement_reason_rcu(placement), reason)) {
+        discard(directory, ph_rcu_load(&placement->detail), ph_free);
+        ph_rcu_publish(&placement->detail, create_detail(placed->pid, reason));
     }
     atomic_store_explicit(&placement->state, (uint8_t)placed->state, memory_order_relaxed);
 }
@@ -563,17 +640,18 @@ static void fill(struct ph_directory *directory, struct ph_placement *placement,
 bool ph_directory_place(struct ph_directory *directory, struct ph_entry *entry, uint16_t member,
                         const struct ph_placed *placed, const char *reason)
 {
-    struct ph_placement *placement = find_placement(entry, member);
+    struct ph_placement *placement = ph_entry_placement(entry, member);
     directory->touched++;
+    if (placed)
+        ph_entry_saw(entry, placed->epoch);
+    ph_directory_trim(directory, entry);
     if (!placed && is_tombstone(entry) && !entry->in_tombstones)
         put_tombstone(directory, entry); /* even if nothing else is known */
     if (!placed && !placement)
         return false;
     if (!placed) {
         take_out(directory, entry, placement);
-        placement = NULL;
     } else {
-        ph_entry_saw(entry, placed->epoch);
         if (!placement)
             placement = put_in(directory, entry, member);
         uint32_t round = directory->round[member];

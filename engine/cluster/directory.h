@@ -1,8 +1,8 @@
 /*
  * The directory of a hub that spans nodes: what is wanted of every child, and where it runs. One
- * `struct ph_entry` per id, in an RCU hash table. An entry holds the *intent* (to run with a spec,
- * or to be stopped; a pin) and the *placements*, one for each node that has the child. They are
- * replicated in different ways:
+ * `struct ph_entry` per id, in the registry's table. An entry holds the *intent* (to run with a
+ * spec, or to be stopped; a pin) and the *placements*, one for each node that has the child. They
+ * are replicated in different ways:
  *
  * - Intents are one map for all members, in which the highest version (hub clock, author) wins. The
  *   order of updates does not matter, so any member can repair any other one. A stopped child stays
@@ -33,14 +33,15 @@
 #include "engine/prochub.h"
 
 struct ph_directory;
+struct ph_registry;
 
 enum {
     PH_NO_MEMBER = 0xffff,
     PH_BUCKETS = 256,
 };
 
-struct ph_directory *ph_directory_create(uint64_t secret);
-void ph_directory_destroy(struct ph_directory *); /* without readers or writers */
+struct ph_directory *ph_directory_create(struct ph_registry *);
+void ph_directory_destroy(struct ph_directory *); /* after its registry, which leads to it */
 
 /* ---- Reading: any thread, in a read section -------------------------------------------------- */
 
@@ -55,7 +56,7 @@ void ph_directory_each_rcu(const struct ph_directory *, bool (*fn)(void *arg, st
 /* ---- Writing: the hub's actor, in a step ----------------------------------------------------- */
 
 /* Returns the entry of that id, and creates it if there is none, with version 0. NULL: the
- * directory is full, or there is no memory. */
+ * directory is full. */
 struct ph_entry *ph_directory_make(struct ph_directory *, const char *id, size_t length);
 
 /* An intent, written here or received. */
@@ -142,8 +143,13 @@ bool ph_directory_purge(struct ph_directory *, uint64_t before_ms, unsigned limi
 /* At the end of a step: frees what was removed, after a grace period. */
 void ph_directory_reclaim(struct ph_directory *);
 
-/* These ids will be looked up soon. */
-void ph_directory_prefetch(const struct ph_directory *, const struct ph_ahead *);
+/* Frees the entry's rare record if that is empty. ph_directory_place does so, too. */
+void ph_directory_trim(struct ph_directory *, struct ph_entry *);
+
+/* These ids will be looked up soon. Their entries and children are fetched, too. */
+void ph_directory_prefetch(const struct ph_directory *, struct ph_ahead *);
+/* After that: ph_directory_make for one of them, without hashing it again. */
+struct ph_entry *ph_directory_make_ahead(struct ph_directory *, const struct ph_ahead *, size_t at);
 
 /* Walks all entries in slices: returns up to `limit` of them, in no order; fewer mean that the walk
  * is over. Entries that exist during the whole walk are seen at least once; others may be missed.

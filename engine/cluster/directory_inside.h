@@ -2,22 +2,19 @@
 #ifndef PH_ENGINE_CLUSTER_DIRECTORY_INSIDE_H
 #define PH_ENGINE_CLUSTER_DIRECTORY_INSIDE_H
 
+#include "engine/base/base.h"
 #include "engine/base/limits.h"
 #include "engine/base/table.h"
 #include "engine/cluster/directory.h"
 
 struct garbage;
 
-/* The log entry of a child that this node has, or had. */
-struct ph_own {
-    struct ph_entry *entry;
-    struct ph_placement *placement; /* NULL: the child is gone */
-    uint64_t number;
-    uint64_t epoch;                         /* epoch of its last instance here */
-    uint64_t moved_to, moved_generation;    /* node that it moved to; 0: none */
-    struct ph_own *next, *before;           /* the log, oldest first */
-    struct ph_own *gone_next, *gone_before; /* list of the removed ones, oldest first */
-    bool gone; /* in that list: nothing but the removal is left to report */
+/* What the log has to say of a child that leaves this node. */
+struct ph_departure {
+    struct ph_own *own; /* set while in the list: nothing but the removal is left to report */
+    struct ph_departure *next, *before;  /* list of the removed ones, oldest first */
+    uint64_t epoch;                      /* epoch of its last instance here */
+    uint64_t moved_to, moved_generation; /* node that it moved to; 0: none */
 };
 
 /* All entries, in slots without gaps. Chunks avoid copying a large array when it grows. */
@@ -29,7 +26,9 @@ enum {
 /* All entries with their counts and hashes, and this node's log of placements with a cursor for
  * each member. */
 struct ph_directory {
-    struct ph_table table;
+    struct ph_registry *registry;
+    const struct ph_table *table; /* the registry's */
+    struct ph_slabs *slabs;
     struct ph_entry **chunks[PH_DIRECTORY_CHUNKS]; /* all entries, see ph_directory_slot */
     size_t all_count;
     _Atomic uint64_t wanted, entries;
@@ -40,8 +39,11 @@ struct ph_directory {
     uint32_t round[PH_MEMBERS_MAX], valid_from[PH_MEMBERS_MAX];
     struct ph_fifo tombstones;
     struct garbage *garbage;
+    uint32_t graces_begun;        /* numbers the grace periods of the garbage */
+    _Atomic uint32_t graces_over; /* written by the thread that frees it */
 
-    struct ph_own *log_first, *log_last, *gone_first, *gone_last;
+    struct ph_own *log_first, *log_last;
+    struct ph_departure *gone_first, *gone_last;
     uint64_t log_hi, log_floor;
     struct ph_own *cursor[PH_MEMBERS_MAX]; /* next log entry to send; NULL: at the end */
     uint64_t sought[PH_MEMBERS_MAX];       /* number that the search looks for; 0: found */
@@ -55,7 +57,22 @@ static inline struct ph_entry **ph_directory_slot(const struct ph_directory *dir
     return &directory->chunks[index / PH_DIRECTORY_CHUNK][index % PH_DIRECTORY_CHUNK];
 }
 
-/* A placement of this node has changed; NULL: the child is gone. */
-void ph_directory_log_change(struct ph_directory *, struct ph_entry *, struct ph_placement *);
+static inline struct ph_entry *ph_own_entry(struct ph_own *own)
+{
+    return ph_container_of(own, struct ph_entry, own);
+}
+
+/* The placement of a member, void or not; or NULL. */
+static inline struct ph_placement *ph_entry_placement(const struct ph_entry *entry, uint16_t member)
+{
+    struct ph_placement *placement = ph_entry_first_rcu(entry);
+    while (placement && placement->member != member)
+        placement = ph_placement_next_rcu(placement);
+    return placement;
+}
+
+/* What this node reports of the child has changed. The placement is its present one, the one that
+ * was just taken out, or NULL. */
+void ph_directory_log_change(struct ph_directory *, struct ph_entry *, const struct ph_placement *);
 
 #endif

@@ -3,7 +3,7 @@
  * directory_log.h. */
 #include "engine/cluster/directory_log.h"
 
-#include "engine/base/alloc.h"
+#include "engine/base/slab.h"
 #include "engine/cluster/directory_inside.h"
 
 enum { REMOVALS_OF_A_READER = 512 /* the others follow later */ };
@@ -29,51 +29,63 @@ static void log_append(struct ph_directory *directory, struct ph_own *own)
             directory->cursor[directory->readers[i]] = own;
 }
 
-static void gone_unlink(struct ph_directory *directory, struct ph_own *own)
+static void gone_unlink(struct ph_directory *directory, struct ph_departure *gone)
 {
-    *(own->gone_before ? &own->gone_before->gone_next : &directory->gone_first) = own->gone_next;
-    *(own->gone_next ? &own->gone_next->gone_before : &directory->gone_last) = own->gone_before;
-    own->gone_next = own->gone_before = NULL;
+    *(gone->before ? &gone->before->next : &directory->gone_first) = gone->next;
+    *(gone->next ? &gone->next->before : &directory->gone_last) = gone->before;
+    gone->own = NULL;
 }
 
 static void gone_append(struct ph_directory *directory, struct ph_own *own)
 {
-    own->gone_next = NULL;
-    own->gone_before = directory->gone_last;
-    *(own->gone_before ? &own->gone_before->gone_next : &directory->gone_first) = own;
-    directory->gone_last = own;
+    struct ph_departure *gone = own->departure;
+    gone->own = own;
+    gone->next = NULL;
+    gone->before = directory->gone_last;
+    *(gone->before ? &gone->before->next : &directory->gone_first) = gone;
+    directory->gone_last = gone;
+}
+
+static uint64_t epoch_of(const struct ph_placement *placement)
+{
+    return placement ? atomic_load_explicit(&placement->epoch, memory_order_relaxed) : 0;
+}
+
+static struct ph_departure *depart(struct ph_entry *entry, const struct ph_placement *last)
+{
+    if (!entry->own.departure) {
+        entry->own.departure = ph_slab_alloc(ph_slabs_of(entry), sizeof(struct ph_departure));
+        entry->own.departure->epoch = epoch_of(last);
+    }
+    return entry->own.departure;
 }
 
 void ph_directory_log_change(struct ph_directory *directory, struct ph_entry *entry,
-                             struct ph_placement *placement)
+                             const struct ph_placement *placement)
 {
-    struct ph_own *own = entry->own;
-    if (!own) {
-        own = entry->own = ph_alloc(sizeof *own);
-        own->entry = entry;
-    } else {
-        if (own->gone)
-            gone_unlink(directory, own);
+    struct ph_own *own = &entry->own;
+    if (own->departure && own->departure->own)
+        gone_unlink(directory, own->departure);
+    if (own->number)
         log_unlink(directory, own);
-    }
-    own->placement = placement;
-    own->gone = !placement && !ph_entry_unfit_rcu(entry, 0);
-    uint64_t epoch =
-        placement ? atomic_load_explicit(&placement->epoch, memory_order_relaxed) : own->epoch;
-    if (epoch != own->epoch)
-        own->moved_to = own->moved_generation = 0;
-    own->epoch = epoch;
     log_append(directory, own);
-    if (own->gone)
-        gone_append(directory, own);
+    if (!placement || !placement->listed) {
+        depart(entry, placement);
+        if (!ph_entry_unfit_rcu(entry, 0))
+            gone_append(directory, own);
+    } else if (own->departure && own->departure->epoch != epoch_of(placement)) {
+        ph_slab_free(own->departure); /* it was of an earlier instance */
+        own->departure = NULL;
+    }
 }
 
 void ph_directory_log_moved(struct ph_entry *entry, uint64_t to, uint64_t generation)
 {
-    if (!entry->own)
+    if (!entry->own.number)
         return;
-    entry->own->moved_to = to;
-    entry->own->moved_generation = generation;
+    struct ph_departure *departure = depart(entry, ph_entry_placement(entry, 0));
+    departure->moved_to = to;
+    departure->moved_generation = generation;
 }
 
 uint64_t ph_directory_log_hi(const struct ph_directory *directory)
@@ -132,6 +144,11 @@ static uint64_t passed_by(const struct ph_directory *directory, uint16_t member)
     return next ? next->number - 1 : UINT64_MAX;
 }
 
+static bool may_forget(const struct ph_directory *directory, uint64_t passed)
+{
+    return directory->gone_first && directory->gone_first->own->number <= passed;
+}
+
 bool ph_directory_log_purge(struct ph_directory *directory, unsigned limit)
 {
     uint64_t passed = UINT64_MAX;
@@ -140,17 +157,18 @@ bool ph_directory_log_purge(struct ph_directory *directory, unsigned limit)
         if (by < passed)
             passed = by;
     }
-    while (directory->gone_first && directory->gone_first->number <= passed) {
-        struct ph_own *own = directory->gone_first;
-        if (limit-- == 0)
-            return true;
+    struct ph_slab_batch batch;
+    ph_slab_batch_begin(&batch);
+    for (; limit && may_forget(directory, passed); limit--) {
+        struct ph_own *own = directory->gone_first->own;
         directory->log_floor = own->number;
-        gone_unlink(directory, own);
+        gone_unlink(directory, own->departure);
         log_unlink(directory, own);
-        own->entry->own = NULL;
-        ph_free(own);
+        ph_slab_free(own->departure);
+        *own = (struct ph_own){0};
     }
-    return false;
+    ph_slab_batch_end(&batch);
+    return may_forget(directory, passed);
 }
 
 void ph_directory_log_close(struct ph_directory *directory, uint16_t member)
@@ -169,14 +187,18 @@ bool ph_directory_log_next(struct ph_directory *directory, uint16_t member,
     struct ph_own *own = directory->cursor[member];
     if (!own || directory->sought[member])
         return false;
+    const struct ph_placement *placement = ph_entry_placement(ph_own_entry(own), 0);
     *next = (struct ph_log_entry){
         .number = own->number,
-        .entry = own->entry,
-        .placement = own->placement,
-        .epoch = own->epoch,
-        .moved_to = own->moved_to,
-        .moved_generation = own->moved_generation,
+        .entry = ph_own_entry(own),
+        .placement = placement,
+        .epoch = epoch_of(placement),
     };
+    if (own->departure) {
+        next->epoch = own->departure->epoch;
+        next->moved_to = own->departure->moved_to;
+        next->moved_generation = own->departure->moved_generation;
+    }
     directory->cursor[member] = own->next;
     directory->touched++;
     return true;

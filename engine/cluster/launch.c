@@ -54,7 +54,8 @@ static struct ph_child *create_child(struct ph_hub *hub, struct ph_entry *entry)
     uint32_t key = ph_mail_next_route_key(hub->cluster);
     atomic_init(&child->route, (uint64_t)key << 32 | PH_ROUTE_CLOSED);
     ph_cluster_enter(entry, child);
-    (void)ph_past_forget(hub, entry->id, entry->id_length);
+    if (ph_rcu_load(&entry->published))
+        (void)ph_past_forget(hub, entry->id, entry->id_length);
     int rc = ph_registry_publish(hub->registry, child);
     ph_assert(rc == 0); /* the entry would have this child already */
     return child;

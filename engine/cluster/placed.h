@@ -12,8 +12,6 @@
 
 #include "engine/prochub.h"
 
-struct ph_entry;
-
 /* The claim of an instance decides which one wins when two instances of a child meet: see
  * rivals.h. */
 struct ph_claim {
@@ -31,21 +29,29 @@ struct ph_placed {
     struct ph_claim claim;
 };
 
-/* A node that has the child, and what the child does there. */
-struct ph_placement {
-    /* Constant. */
-    struct ph_entry *entry;
-    uint16_t member; /* slot of the node that has the child */
+/* The part of a placement that a running module child does not need. Constant. */
+struct ph_placement_detail {
+    uint64_t pid;
+    bool has_reason;
+    char reason[];
+};
 
+/* A node that has the child, and what the child does there. One cache line. */
+struct ph_placement {
     /* Written by the hub's actor, read by any thread. */
-    _Atomic(struct ph_placement *) next; /* next placement of the same entry */
-    _Atomic uint64_t epoch, pid, since_ms;
+    _Atomic(struct ph_placement *) next;          /* next placement of the same entry */
+    _Atomic(struct ph_placement_detail *) detail; /* or NULL */
+    _Atomic uint64_t epoch, since_ms;
     _Atomic uint32_t instance, restarts;
+    uint16_t member; /* slot of the node that has the child; constant */
     _Atomic uint8_t state;
-    _Atomic(char *) reason; /* why the child failed or waits, or NULL */
 
     /* Only for the hub's actor. */
-    uint32_t round; /* round in which it was reported, see ph_directory_next_round */
+    bool listed; /* it is in the list of its entry */
+    union {
+        uint32_t round; /* round in which it was reported, see ph_directory_next_round */
+        uint32_t grace; /* not listed: number of the grace period after which no reader has it */
+    };
     struct ph_claim claim;
 };
 
@@ -69,7 +75,9 @@ static inline struct ph_placement *ph_placement_next_rcu(const struct ph_placeme
 /* Why the child fails or waits there, or NULL. */
 static inline const char *ph_placement_reason_rcu(const struct ph_placement *placement)
 {
-    return atomic_load_explicit(&placement->reason, memory_order_acquire);
+    const struct ph_placement_detail *detail =
+        atomic_load_explicit(&placement->detail, memory_order_acquire);
+    return detail && detail->has_reason ? detail->reason : NULL;
 }
 
 static inline struct ph_unfit *ph_unfit_next_rcu(const struct ph_unfit *unfit)

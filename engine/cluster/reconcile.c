@@ -341,20 +341,16 @@ static void finish_scan(struct ph_hub *hub)
     ph_text_fini(&fields);
 }
 
-/* Entries have several cache lines, and a takeover also looks each id up in the registry. */
-static void prefetch_entries(const struct ph_hub *hub, struct ph_entry **entries, unsigned count)
+/* Entries have several cache lines. */
+static void prefetch_entries(struct ph_entry **entries, unsigned count)
 {
-    _Static_assert((int)SLICE <= (int)PH_AHEAD_MAX, "a slice is fetched at once");
-    struct ph_ahead ahead;
-    for (ahead.count = 0; ahead.count < count; ahead.count++) {
-        const struct ph_entry *entry = entries[ahead.count];
-        for (size_t at = 0; at < sizeof *entry; at += PH_CACHE_LINE)
-            __builtin_prefetch((const char *)entry + at);
-        __builtin_prefetch(ph_entry_first_rcu(entry));
-        ahead.ids[ahead.count] = entry->id;
-        ahead.lengths[ahead.count] = entry->id_length;
+    for (unsigned i = 0; i < count; i++)
+        for (size_t at = 0; at < sizeof **entries; at += PH_CACHE_LINE)
+            __builtin_prefetch((const char *)entries[i] + at);
+    for (unsigned i = 0; i < count; i++) {
+        __builtin_prefetch(ph_entry_first_rcu(entries[i]));
+        __builtin_prefetch(entries[i]->child);
     }
-    ph_registry_prefetch(hub->registry, &ahead);
 }
 
 static void work_scan(struct ph_hub *hub)
@@ -362,7 +358,7 @@ static void work_scan(struct ph_hub *hub)
     struct ph_cluster *cluster = hub->cluster;
     struct ph_entry *entries[SLICE];
     unsigned count = ph_directory_walk(cluster->directory, &cluster->scan, entries, SLICE);
-    prefetch_entries(hub, entries, count);
+    prefetch_entries(entries, count);
     for (unsigned i = 0; i < count; i++)
         reconcile(hub, entries[i]);
     if (count < SLICE && cluster->scanning)

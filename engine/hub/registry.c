@@ -2,22 +2,54 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/base/slab.h"
 #include "engine/base/table.h"
 #include "engine/base/tsan.h"
 
+_Static_assert(offsetof(struct ph_child, id) - offsetof(struct ph_child, is_entry) == 2,
+               "a key tells a child from an entry");
+
 struct ph_registry {
     struct ph_table table;
+    struct ph_slabs *slabs;
+    /* Each step writes what follows, so it is kept off the line that all readers need. */
+    _Alignas(PH_CACHE_LINE) size_t
+        entry_id_at;   /* offset of the id in an entry; 0: none was added */
     _Atomic bool open; /* a step of the hub is running */
     _Atomic uint64_t stray_writes;
     struct ph_child *retracted; /* children released since the last ph_registry_reclaim */
 };
 
+static struct ph_entry_end *end_of(const char *key)
+{
+    return (struct ph_entry_end *)((uintptr_t)key - offsetof(struct ph_entry_end, id));
+}
+
+static struct ph_child *child_of(const char *key)
+{
+    if (!key)
+        return NULL;
+    if (ph_key_is_entry(key))
+        return ph_rcu_load(&end_of(key)->published);
+    return (struct ph_child *)((uintptr_t)key - offsetof(struct ph_child, id));
+}
+
 struct ph_registry *ph_registry_create(uint64_t secret)
 {
-    struct ph_registry *registry = ph_alloc(sizeof *registry);
-    ph_table_init(&registry->table, secret, offsetof(struct ph_child, id_length),
-                  offsetof(struct ph_child, id));
+    struct ph_registry *registry = ph_alloc_lines(sizeof *registry);
+    ph_table_init(&registry->table, secret);
+    registry->slabs = ph_slabs_create();
     return registry;
+}
+
+struct ph_slabs *ph_registry_slabs(const struct ph_registry *registry)
+{
+    return registry->slabs;
+}
+
+const struct ph_table *ph_registry_table(const struct ph_registry *registry)
+{
+    return &registry->table;
 }
 
 void ph_registry_destroy(struct ph_registry *registry)
@@ -25,30 +57,50 @@ void ph_registry_destroy(struct ph_registry *registry)
     if (!registry)
         return;
     struct ph_table_cursor cursor = {0};
-    for (struct ph_child *child; (child = ph_table_next_rcu(&registry->table, &cursor));)
-        ph_registry_release(registry, child);
+    for (const char *key; (key = ph_table_next_rcu(&registry->table, &cursor));)
+        if (child_of(key))
+            ph_registry_release(registry, child_of(key));
     ph_registry_reclaim(registry);
     ph_rcu_barrier();
     ph_table_fini(&registry->table);
+    ph_slabs_close(registry->slabs);
     ph_free(registry);
 }
 
-void ph_registry_prefetch(const struct ph_registry *registry, const struct ph_ahead *ahead)
+/* Has the memory load a record, from its id back to its beginning. */
+static void prefetch_record(const char *key, size_t id_at)
 {
-    ph_table_prefetch_rcu(&registry->table, ahead);
+    for (size_t back = 0; back < id_at; back += PH_CACHE_LINE)
+        __builtin_prefetch(key - back);
+    __builtin_prefetch(key - id_at);
+}
+
+void ph_registry_prefetch(const struct ph_registry *registry, struct ph_ahead *ahead)
+{
+    const char *keys[PH_AHEAD_MAX];
+    const size_t child_id_at = offsetof(struct ph_child, id);
+    ph_table_prefetch_rcu(&registry->table, ahead, keys);
+    for (size_t i = 0; i < ahead->count; i++)
+        if (keys[i])
+            prefetch_record(keys[i], registry->entry_id_at ? registry->entry_id_at : child_id_at);
+    for (size_t i = 0; registry->entry_id_at && i < ahead->count; i++) {
+        const struct ph_child *child = child_of(keys[i]);
+        if (child)
+            prefetch_record(child->id, child_id_at);
+    }
 }
 
 struct ph_child *ph_registry_find_rcu(const struct ph_registry *registry, const char *id,
                                       size_t length)
 {
-    struct ph_child *child = ph_table_find_rcu(&registry->table, id, length);
+    struct ph_child *child = child_of(ph_table_find_rcu(&registry->table, id, length));
     return child && !ph_child_is_past(child) ? child : NULL;
 }
 
 struct ph_child *ph_registry_find_past_rcu(const struct ph_registry *registry, const char *id,
                                            size_t length)
 {
-    struct ph_child *child = ph_table_find_rcu(&registry->table, id, length);
+    struct ph_child *child = child_of(ph_table_find_rcu(&registry->table, id, length));
     return child && ph_child_is_past(child) ? child : NULL;
 }
 
@@ -56,8 +108,9 @@ static void each(const struct ph_registry *registry, bool past,
                  bool (*fn)(void *arg, struct ph_child *), void *arg)
 {
     struct ph_table_cursor cursor = {0};
-    for (struct ph_child *child; (child = ph_table_next_rcu(&registry->table, &cursor));) {
-        if (ph_child_is_past(child) == past && !fn(arg, child))
+    for (const char *key; (key = ph_table_next_rcu(&registry->table, &cursor));) {
+        struct ph_child *child = child_of(key);
+        if (child && ph_child_is_past(child) == past && !fn(arg, child))
             return;
     }
 }
@@ -80,16 +133,47 @@ static void note_write(struct ph_registry *registry)
         atomic_fetch_add_explicit(&registry->stray_writes, 1, memory_order_relaxed);
 }
 
+/* Publishes `next` under the id of that child, if `old` is published there. One of them is NULL. */
+static bool exchange(struct ph_registry *registry, const struct ph_child *child,
+                     const struct ph_child *old, struct ph_child *next)
+{
+    struct ph_table_place place =
+        child->entry ? (struct ph_table_place){.key = (char *)child->entry + registry->entry_id_at}
+                     : ph_table_seek(&registry->table, child->id, child->id_length);
+    note_write(registry);
+    if (child_of(place.key) != old)
+        return false;
+    if (place.key && ph_key_is_entry(place.key))
+        ph_rcu_publish(&end_of(place.key)->published, next);
+    else
+        ph_table_put(&registry->table, place, next ? next->id : NULL);
+    return true;
+}
+
 int ph_registry_publish(struct ph_registry *registry, struct ph_child *child)
 {
-    note_write(registry);
-    return ph_table_add(&registry->table, child) ? 0 : PH_EEXISTS;
+    return exchange(registry, child, NULL, child) ? 0 : PH_EEXISTS;
 }
 
 void ph_registry_remove(struct ph_registry *registry, struct ph_child *child)
 {
-    note_write(registry);
-    ph_table_remove(&registry->table, child);
+    bool was_published = exchange(registry, child, child, NULL);
+    ph_assert(was_published);
+}
+
+void ph_registry_add_entry(struct ph_registry *registry, struct ph_table_place place,
+                           const struct ph_entry *entry, char *key)
+{
+    registry->entry_id_at = (size_t)(key - (const char *)entry);
+    atomic_init(&end_of(key)->published, child_of(place.key));
+    ph_table_put(&registry->table, place, key);
+}
+
+void ph_registry_remove_entry(struct ph_registry *registry, const char *key)
+{
+    struct ph_child *child = child_of(key);
+    struct ph_table_place place = ph_table_seek(&registry->table, key, end_of(key)->id_length);
+    ph_table_put(&registry->table, place, child ? child->id : NULL);
 }
 
 void ph_registry_release(struct ph_registry *registry, struct ph_child *child)
@@ -104,29 +188,37 @@ void ph_registry_retract(struct ph_registry *registry, struct ph_child *child)
     ph_registry_release(registry, child);
 }
 
+/* The children that wait for one grace period. */
+struct retracted {
+    struct rcu_head rcu;
+    struct ph_child *first;
+};
+
 static void reclaim(struct rcu_head *head)
 {
     ph_rcu_callback_begin();
-    struct ph_child *child = ph_container_of(head, struct ph_child, rcu);
+    struct retracted *retracted = ph_container_of(head, struct retracted, rcu);
+    struct ph_slab_batch batch;
     PH_TSAN_ACQUIRE(head);
-    while (child) {
-        struct ph_child *next = child->next_retracted;
-        PH_TSAN_ACQUIRE(child);
+    ph_slab_batch_begin(&batch);
+    for (struct ph_child *child = retracted->first, *next; child; child = next) {
+        next = child->next_retracted;
+        __builtin_prefetch(next, 1);
         child->kind->fini(child);
-        child = next;
     }
+    ph_slab_free(retracted);
+    ph_slab_batch_end(&batch);
     ph_rcu_callback_end();
 }
 
 void ph_registry_reclaim(struct ph_registry *registry)
 {
-    struct ph_child *first = registry->retracted;
-    if (!first)
+    if (!registry->retracted)
         return;
+    struct retracted *retracted = ph_slab_alloc(registry->slabs, sizeof *retracted);
+    retracted->first = registry->retracted;
     registry->retracted = NULL;
-    for (struct ph_child *child = first; child; child = child->next_retracted)
-        PH_TSAN_RELEASE(child);
-    ph_rcu_call(&first->rcu, reclaim);
+    ph_rcu_call(&retracted->rcu, reclaim);
 }
 
 void ph_registry_open(struct ph_registry *registry)

@@ -1,9 +1,13 @@
 /*
  * The registry of a hub: a hash table from child ids to children (engine/base/table.h).
  *
+ * A hub that spans nodes has the entries of its directory in the same table. An id that has an
+ * entry leads to it, and the entry to the child. So a child comes and goes by one store, without a
+ * hash or a change of the table.
+ *
  * The hub's actor writes, within a step. Any thread may read within a read section, and never
  * waits. A child is published once and removed once. In between its id, host and kind are constant,
- * and only the atomic fields of group 2 in struct ph_child change. Removed children are freed in
+ * and only the atomic fields of struct ph_child change. Removed children are freed in
  * batches, each after one grace period.
  */
 #ifndef PH_ENGINE_HUB_REGISTRY_H
@@ -19,6 +23,9 @@
 struct ph_registry;
 
 struct ph_registry *ph_registry_create(uint64_t secret);
+
+/* The memory for its children, see struct ph_child_host. */
+struct ph_slabs *ph_registry_slabs(const struct ph_registry *);
 
 /* Frees the registry and the children in it. Nobody may use it any more. */
 void ph_registry_destroy(struct ph_registry *);
@@ -54,8 +61,32 @@ void ph_registry_release(struct ph_registry *, struct ph_child *);
  * Costs nothing if there are none. */
 void ph_registry_reclaim(struct ph_registry *);
 
-/* Hub's actor: these ids will be looked up soon. */
-void ph_registry_prefetch(const struct ph_registry *, const struct ph_ahead *);
+/* Hub's actor: these ids will be looked up soon, here or in the directory. */
+void ph_registry_prefetch(const struct ph_registry *, struct ph_ahead *);
+
+/* ---- For the directory ----------------------------------------------------------------------- */
+
+/* The last fields of an entry, which are all that the registry knows of it. */
+struct ph_entry_end {
+    _Atomic(struct ph_child *) published; /* the child with that id, also a remembered one */
+    bool is_entry;                        /* true; a child has false at this place before its id */
+    uint8_t id_length;
+    char id[];
+};
+
+static inline bool ph_key_is_entry(const char *key)
+{
+    return key[-2];
+}
+
+/* For lookups and walks. */
+const struct ph_table *ph_registry_table(const struct ph_registry *);
+
+/* Hub's actor: adds an entry, by the key within it, at a place that has none. A child that is there
+ * stays published, and so it does when its entry is removed. */
+void ph_registry_add_entry(struct ph_registry *, struct ph_table_place, const struct ph_entry *,
+                           char *key);
+void ph_registry_remove_entry(struct ph_registry *, const char *key);
 
 /* For tests: writes outside of a step are counted. There must be none. */
 void ph_registry_open(struct ph_registry *);  /* begin of a step */

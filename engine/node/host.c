@@ -493,7 +493,7 @@ void ph_host_link(struct ph_host *host)
     struct ph_cluster_setup *setup = event->linked = ph_alloc(sizeof *setup);
     *setup = cluster_setup(host);
     if (!host->directory) {
-        host->directory = ph_directory_create(ph_now_ns());
+        host->directory = ph_directory_create(host->hub.registry);
         setup->began_ms = host->began_ms;
         setup->directory = host->directory;
     }
@@ -509,11 +509,11 @@ void ph_host_create(struct ph_node *node, const char *name, const struct ph_hub_
     struct ph_prng prng;
     ph_prng_init(&prng, seed);
     bool spans = node->links.port || node->state;
-    uint64_t secret = ph_prng_next(&prng);
+    struct ph_registry *registry = ph_registry_create(ph_prng_next(&prng));
     host->node = node;
     host->generation = generation_of(node);
     host->began_ms = ph_now_ms();
-    host->directory = spans ? ph_directory_create(secret) : NULL;
+    host->directory = spans ? ph_directory_create(registry) : NULL;
     struct ph_cluster_setup cluster = cluster_setup(host);
     cluster.meets_until_ms = meets_until_ms(node);
     const struct ph_hub_setup setup = {
@@ -528,7 +528,7 @@ void ph_host_create(struct ph_node *node, const char *name, const struct ph_hub_
                 .trace = &trace_port,
                 .context = host,
             },
-        .registry = ph_registry_create(secret),
+        .registry = registry,
         .directory = host->directory,
         .cluster = spans ? &cluster : NULL,
         .clock = ph_incarnation_ms(host->generation),

@@ -425,8 +425,6 @@ static void prefetch_slice(struct ph_hub *hub, const struct ph_job *job)
     for (ahead.count = 0; ahead.count < PH_JOB_SLICE && cursor < job->ids.length; ahead.count++)
         ahead.ids[ahead.count] = ph_ids_next(&job->ids, &cursor, &ahead.lengths[ahead.count]);
     ph_registry_prefetch(hub->registry, &ahead);
-    if (hub->directory)
-        ph_directory_prefetch(hub->directory, &ahead);
 }
 
 static void run_slice(struct ph_hub *hub, struct ph_job *job)

@@ -117,6 +117,7 @@ struct contract_stage *contract_open(const struct contract_kind *kind, uint64_t 
     stage->host.send = pass_on;
     atomic_store(&stage->host.lease_until_ms, UINT64_MAX);
     stage->registry = ph_registry_create(seed);
+    stage->host.slabs = ph_registry_slabs(stage->registry);
     ph_registry_open(stage->registry);
     return stage;
 }

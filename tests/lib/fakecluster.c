@@ -587,7 +587,8 @@ void fc_begin(struct fake_cluster *cluster, unsigned index, const char *options)
     node->cluster = cluster;
     node->index = index;
     node->posts_last = &node->posts;
-    node->directory = ph_directory_create(100 + index);
+    struct ph_registry *registry = ph_registry_create(200 + index);
+    node->directory = ph_directory_create(registry);
     node->fake.now_ms = cluster->now_ms;
     snprintf(name, sizeof name, "n%u", index + 1);
     snprintf(endpoint, sizeof endpoint, "tcp://n%u:1", index + 1);
@@ -613,7 +614,7 @@ void fc_begin(struct fake_cluster *cluster, unsigned index, const char *options)
                 .trace = &fake_trace_port,
                 .context = node,
             },
-        .registry = ph_registry_create(200 + index),
+        .registry = registry,
         .history = ph_history_create(),
         .directory = node->directory,
         .cluster = &half,

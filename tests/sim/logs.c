@@ -26,19 +26,20 @@ static struct ph_entry *entry_of(const struct sim_hub *hub, unsigned id)
 
 static void note_row(struct sim_log *log, const struct ph_entry *entry, unsigned id)
 {
-    const struct ph_own *own = entry->own;
+    const struct ph_own *own = &entry->own;
+    const struct ph_placement *placement = ph_entry_placement(entry, 0);
     struct sim_rows *rows = &log->rows[id];
     struct ph_placed placed = {.state = PH_STATES};
-    if (!own || (rows->count && rows->rows[rows->count - 1].number == own->number))
+    if (!own->number || (rows->count && rows->rows[rows->count - 1].number == own->number))
         return;
-    if (own->placement)
-        ph_placement_read_rcu(own->placement, &placed);
+    if (placement)
+        ph_placement_read_rcu(placement, &placed);
     rows->rows = sim_grow(rows->rows, rows->count, &rows->capacity, sizeof *rows->rows);
     rows->rows[rows->count++] = (struct sim_row){
         .number = own->number,
         .epoch = placed.epoch,
         .instance = placed.instance,
-        .gone = !own->placement,
+        .gone = !placement,
         .state = placed.state,
     };
 }

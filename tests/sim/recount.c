@@ -49,7 +49,7 @@ static void add_placements(const struct sim_hub *hub, const struct ph_entry *ent
     bool seen[PH_MEMBERS_MAX] = {0};
     for (const struct ph_placement *at = ph_entry_first_rcu(entry); at;
          at = ph_placement_next_rcu(at)) {
-        EXPECT(hub, at->entry == entry && at->member < hub->hub.cluster->count,
+        EXPECT(hub, at->listed && at->member < hub->hub.cluster->count,
                "%s: a placement of %s belongs elsewhere", hub->node->name, entry->id);
         EXPECT(hub, !seen[at->member], "%s has two placements of %s on one member", hub->node->name,
                entry->id);
@@ -103,9 +103,9 @@ static void check_own(const struct sim_hub *hub, const struct ph_entry *entry)
     struct ph_placed placed;
     while (here && here->member != 0)
         here = ph_placement_next_rcu(here);
-    EXPECT(hub, !here || (entry->own && entry->own->placement == here),
-           "%s has a placement of %s that is not in its log", hub->node->name, entry->id);
-    EXPECT(hub, here || !entry->own || !entry->own->placement,
+    EXPECT(hub, !here || entry->own.number, "%s has a placement of %s that is not in its log",
+           hub->node->name, entry->id);
+    EXPECT(hub, here || !entry->own.number || entry->own.departure,
            "%s has %s in its log and no placement of it", hub->node->name, entry->id);
     EXPECT(hub, !entry->child || entry->child->entry == entry, "%s: %s and its child are apart",
            hub->node->name, entry->id);
@@ -205,16 +205,18 @@ static void check_log(const struct sim_hub *hub)
 {
     const struct ph_directory *directory = hub->hub.directory;
     uint64_t last = 0, placed = 0, gone = 0, in_gone = 0;
-    for (const struct ph_own *own = directory->log_first; own; own = own->next) {
+    for (struct ph_own *own = directory->log_first; own; own = own->next) {
+        const struct ph_entry *entry = ph_own_entry(own);
+        const struct ph_placement *placement = ph_entry_placement(entry, 0);
         EXPECT(hub, own->number > last && own->number <= directory->log_hi,
                "%s's log is out of order at %llu", hub->node->name, (wide)own->number);
-        EXPECT(hub, own->entry->own == own, "%s's log has a row of %s that is not its last",
-               hub->node->name, own->entry->id);
+        EXPECT(hub, (own->before ? own->before->number : 0) == last, "%s's log is broken before %s",
+               hub->node->name, entry->id);
         last = own->number;
-        placed += own->placement != NULL;
-        gone += !own->placement && !ph_entry_unfit_rcu(own->entry, 0);
+        placed += placement != NULL;
+        gone += !placement && !ph_entry_unfit_rcu(entry, 0);
     }
-    for (const struct ph_own *own = directory->gone_first; own; own = own->gone_next)
+    for (const struct ph_departure *at = directory->gone_first; at; at = at->next)
         in_gone++;
     compare(hub, "rows in its log", ph_directory_placed(directory, 0), placed);
     compare(hub, "removals in its log", in_gone, gone);

@@ -14,6 +14,7 @@
 #include "engine/base/prng.h"
 #include "engine/cluster/directory_log.h"
 #include "engine/spec/spec.h"
+#include "tests/lib/lone_directory.h"
 
 #ifdef PH_TSAN
 enum { ROUNDS = 10000 };
@@ -35,6 +36,12 @@ static void count(_Atomic uint64_t *counter)
 }
 
 /* ---- Readers ------------------------------------------------------------------------------- */
+
+/* The number of an instance tells whose placement it is. */
+static uint32_t mark_of(const struct ph_entry *entry, uint16_t member)
+{
+    return (uint32_t)entry->hash + member;
+}
 
 /* A reason names the child and the member that it is of. */
 static void inspect_reason_rcu(struct arena *arena, const struct ph_entry *entry,
@@ -60,7 +67,8 @@ static void inspect_rcu(struct arena *arena, const struct ph_entry *entry)
     for (struct ph_placement *at = ph_entry_first_rcu(entry); at; at = ph_placement_next_rcu(at)) {
         struct ph_placed placed;
         ph_placement_read_rcu(at, &placed);
-        if (at->entry != entry || at->member >= MEMBERS || placed.state > PH_STATES)
+        if ((placed.instance && placed.instance != mark_of(entry, at->member)) ||
+            at->member >= MEMBERS || placed.state > PH_STATES)
             count(&arena->wrong_placement);
         inspect_reason_rcu(arena, entry, at);
         placements++;
@@ -119,6 +127,7 @@ static void change_placement(struct arena *arena, struct ph_prng *prng, struct p
     const struct ph_placed placed = {
         .state = (enum ph_state)ph_prng_below(prng, PH_STATES),
         .epoch = ph_prng_below(prng, 1000),
+        .instance = mark_of(entry, member),
     };
     snprintf(reason, sizeof reason, "%s at %u %u", entry->id, member,
              (unsigned)ph_prng_below(prng, 3));
@@ -156,7 +165,7 @@ static void step(struct arena *arena, struct ph_prng *prng, struct ph_spec **spe
 static void readers_see_only_whole_entries(void **state)
 {
     (void)state;
-    struct arena arena = {.directory = ph_directory_create(9)};
+    struct arena arena = {.directory = lone_directory_create(9)};
     struct ph_spec *specs[SPECS];
     pthread_t readers[READERS];
     struct ph_prng prng;
@@ -186,7 +195,7 @@ static void readers_see_only_whole_entries(void **state)
     assert_int_equal(arena.wrong_reason, 0);
     assert_true(arena.found > 0);
     assert_true(arena.walked > 0);
-    ph_directory_destroy(arena.directory);
+    lone_directory_destroy(arena.directory);
     for (unsigned i = 0; i < SPECS; i++)
         ph_spec_put(specs[i]);
     ph_rcu_barrier();

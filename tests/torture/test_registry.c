@@ -30,6 +30,7 @@ struct tail {
 /* What the threads of one test share; readers record, the test asserts. */
 struct arena {
     struct ph_registry *registry;
+    struct ph_child_host host;
     atomic_bool stop;
     atomic_ulong finis;
     _Atomic uint64_t found, walked, wrong_id, half_made, freed;
@@ -133,7 +134,8 @@ static struct ph_child *create(struct arena *arena, struct ph_spec *spec, uint64
 {
     char id[16];
     name_of(number, id);
-    struct ph_child *child = ph_child_create(NULL, &kind, id, strlen(id), spec);
+    arena->host.slabs = ph_registry_slabs(arena->registry);
+    struct ph_child *child = ph_child_create(&arena->host, &kind, id, strlen(id), spec);
     ((struct tail *)ph_child_tail(child))->finis = &arena->finis;
     return child;
 }

@@ -45,6 +45,7 @@ static void records_do_not_overlap(void **state)
     }
 }
 
+/* Free records are used before a new slab is, and a batch may mix those of several owners. */
 static void gaps_are_filled_and_empty_slabs_go_back(void **state)
 {
     (void)state;
@@ -73,6 +74,7 @@ static void gaps_are_filled_and_empty_slabs_go_back(void **state)
 }
 
 #ifdef PH_ASAN
+/* A free record and the bytes behind a used one are forbidden, and not handed out at once. */
 static void sanitizer_knows_what_is_free(void **state)
 {
     (void)state;
@@ -118,6 +120,7 @@ static void *free_all(void *arg)
     return NULL;
 }
 
+/* No record is handed out twice, whoever frees it and when. */
 static void others_free_while_the_owner_allocates_and_closes(void **state)
 {
     (void)state;

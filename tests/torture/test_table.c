@@ -29,8 +29,7 @@ struct arena {
 static struct arena *create(uint64_t secret)
 {
     struct arena *arena = ph_alloc(sizeof *arena);
-    ph_table_init(&arena->table, secret, offsetof(struct record, length),
-                  offsetof(struct record, id));
+    ph_table_init(&arena->table, secret);
     for (unsigned i = 0; i < RECORDS; i++) {
         struct record *record = &arena->records[i];
         record->length = (uint8_t)snprintf(record->id, sizeof record->id, "r-%u", i);
@@ -45,13 +44,17 @@ static void destroy(struct arena *arena)
     ph_free(arena);
 }
 
+static struct record *record_of(const char *key)
+{
+    return key ? (struct record *)((uintptr_t)key - offsetof(struct record, id)) : NULL;
+}
+
 static void toggle(struct arena *arena, struct record *record)
 {
-    assert_ptr_equal(ph_table_find_rcu(&arena->table, record->id, record->length),
-                     record->inside ? record : NULL);
-    assert_int_equal(ph_table_add(&arena->table, record), !record->inside);
-    if (record->inside)
-        ph_table_remove(&arena->table, record);
+    struct ph_table_place place = ph_table_seek(&arena->table, record->id, record->length);
+    assert_ptr_equal(place.key, record->inside ? record->id : NULL);
+    assert_ptr_equal(ph_table_find_rcu(&arena->table, record->id, record->length), place.key);
+    ph_table_put(&arena->table, place, record->inside ? NULL : record->id);
     record->inside = !record->inside;
 }
 
@@ -66,10 +69,13 @@ static void table_agrees_with_an_array(void **state)
         ph_prng_init(&prng, size);
         for (unsigned i = 0; i < 2 * RECORDS; i++)
             toggle(arena, &arena->records[ph_prng_below(&prng, size)]);
-        for (struct record *record; (record = ph_table_next_rcu(&arena->table, &cursor));) {
+        ph_rcu_enter();
+        for (struct record *record;
+             (record = record_of(ph_table_next_rcu(&arena->table, &cursor)));) {
             assert_true(record->inside);
             toggle(arena, record);
         }
+        ph_rcu_exit();
         for (unsigned i = 0; i < size; i++)
             assert_false(arena->records[i].inside);
         destroy(arena);
@@ -86,7 +92,7 @@ static void walk_outlives_the_growth(void **state)
     while (added < STAYING)
         toggle(arena, &arena->records[added++]);
     ph_rcu_enter();
-    for (struct record *record; (record = ph_table_next_rcu(&arena->table, &cursor));) {
+    for (struct record *record; (record = record_of(ph_table_next_rcu(&arena->table, &cursor)));) {
         seen += record < arena->records + STAYING ? 1u << (record - arena->records) : 0;
         for (unsigned i = 0; i < RECORDS / 40; i++)
             toggle(arena, &arena->records[added++]);
@@ -105,8 +111,8 @@ static void *read_all(void *arg)
         const struct record *first = arena->records, *record;
         ph_rcu_enter();
         for (record = first; record < first + added; record += 2)
-            found += ph_table_find_rcu(&arena->table, record->id, record->length) == record;
-        while ((record = ph_table_next_rcu(&arena->table, &cursor)))
+            found += ph_table_find_rcu(&arena->table, record->id, record->length) == record->id;
+        while ((record = record_of(ph_table_next_rcu(&arena->table, &cursor))))
             seen += record < first + added && (record - first) % 2 == 0;
         ph_rcu_exit();
         arena->missed += found != added / 2 || seen != added / 2;
@@ -140,12 +146,55 @@ static void readers_miss_nothing_that_stays(void **state)
     destroy(arena);
 }
 
+/* The same while the table shrinks to one segment, grows and shrinks again. */
+static void table_shrinks_under_its_readers(void **state)
+{
+    (void)state;
+    struct arena *arena = create(3);
+    pthread_t reader;
+    for (unsigned i = 0; i < STAYING; i++)
+        toggle(arena, &arena->records[i]);
+    atomic_store(&arena->added, STAYING);
+    assert_int_equal(pthread_create(&reader, NULL, read_all, arena), 0);
+    for (unsigned round = 0; round < 4; round++)
+        for (unsigned i = STAYING; i < RECORDS; i++)
+            toggle(arena, &arena->records[i]);
+    atomic_store(&arena->stop, true);
+    pthread_join(reader, NULL);
+    assert_int_equal(arena->missed, 0);
+    assert_int_equal(ph_table_bytes(&arena->table), 64 * 1024);
+    destroy(arena);
+}
+
+/* A record whose id is changed keeps its hash, and so stands for another id that collides. */
+static void each_byte_of_an_id_counts(void **state)
+{
+    (void)state;
+    const char id[] = "abcdefghijklmnopqrstuvwxyz";
+    char record[] = " abcdefghijklmnopqrstuvwxyz";
+    for (size_t length = 1; length < sizeof id; length++) {
+        struct ph_table table;
+        ph_table_init(&table, 4);
+        record[0] = (char)length;
+        ph_table_put(&table, ph_table_seek(&table, id, length), record + 1);
+        for (size_t at = 0; at <= length; at++) {
+            record[at]++;
+            assert_null(ph_table_find_rcu(&table, id, length));
+            record[at]--;
+        }
+        assert_ptr_equal(ph_table_find_rcu(&table, id, length), record + 1);
+        ph_table_fini(&table);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(table_agrees_with_an_array),
         cmocka_unit_test(walk_outlives_the_growth),
         cmocka_unit_test(readers_miss_nothing_that_stays),
+        cmocka_unit_test(table_shrinks_under_its_readers),
+        cmocka_unit_test(each_byte_of_an_id_counts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,10 +11,11 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/prng.h"
+#include "tests/lib/lone_directory.h"
 
 static int set_up(void **state)
 {
-    *state = ph_directory_create(7);
+    *state = lone_directory_create(7);
     ph_rcu_enter();
     return 0;
 }
@@ -22,7 +23,7 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
     ph_rcu_exit();
-    ph_directory_destroy(*state);
+    lone_directory_destroy(*state);
     return 0;
 }
 
@@ -318,7 +319,7 @@ static void readers_end_with_the_exact_state_of_the_owner(void **state)
     for (uint64_t seed = 1; seed <= 5; seed++) {
         struct model *model = ph_alloc(sizeof *model);
         ph_prng_init(&model->prng, seed);
-        model->directory = ph_directory_create(seed);
+        model->directory = lone_directory_create(seed);
         for (unsigned step = 0; step < STEPS; step++) {
             model_step(model);
             ph_directory_purge(model->directory, UINT64_MAX, 2);
@@ -331,7 +332,7 @@ static void readers_end_with_the_exact_state_of_the_owner(void **state)
             assert_memory_equal(model->readers[member].epochs, model->epochs, sizeof model->epochs);
         }
         ph_rcu_exit();
-        ph_directory_destroy(model->directory);
+        lone_directory_destroy(model->directory);
         ph_rcu_enter();
         ph_free(model);
     }

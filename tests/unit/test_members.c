@@ -10,6 +10,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/spec/spec.h"
+#include "tests/lib/lone_directory.h"
 
 enum { NODES = 4 };
 
@@ -48,7 +49,7 @@ static int set_up(void **state)
         info->state = PH_MEMBER_UP;
     }
     set_owners(f->members, 0xf);
-    f->directory = ph_directory_create(3);
+    f->directory = lone_directory_create(3);
     ph_rcu_enter();
     *state = f;
     return 0;
@@ -58,7 +59,7 @@ static int tear_down(void **state)
 {
     struct fixture *f = *state;
     ph_rcu_exit();
-    ph_directory_destroy(f->directory);
+    lone_directory_destroy(f->directory);
     ph_free(f->members);
     ph_free(f);
     return 0;

@@ -83,7 +83,7 @@ static int set_up(void **state)
     memcpy(fixture->node.name, "n1", 3);
     fixture->host.node = &fixture->node;
     hub->registry = ph_registry_create(1);
-    hub->directory = fixture->cluster.directory = ph_directory_create(1);
+    hub->directory = fixture->cluster.directory = ph_directory_create(hub->registry);
     ph_hub_show_directory(hub);
     hub->cluster = &fixture->cluster;
     atomic_init(&fixture->cluster.published, make_members());
@@ -105,8 +105,8 @@ static int tear_down(void **state)
 {
     struct fixture *fixture = *state;
     ph_directory_reclaim(fixture->host.hub.directory);
-    ph_directory_destroy(fixture->host.hub.directory);
     ph_registry_destroy(fixture->host.hub.registry);
+    ph_directory_destroy(fixture->host.hub.directory);
     ph_free(atomic_load_explicit(&fixture->cluster.published, memory_order_relaxed));
     ph_free(fixture);
     ph_thread_leave();

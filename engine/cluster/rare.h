@@ -1,0 +1,51 @@
+/*
+ * The fields that few entries (entry.h) have. The record is made at the first write, by
+ * ph_entry_edit, and freed after a grace period when ph_directory_trim finds it empty.
+ */
+#ifndef PH_ENGINE_CLUSTER_RARE_H
+#define PH_ENGINE_CLUSTER_RARE_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+/* A new field must also be named in ph_rare_is_empty. */
+struct ph_rare {
+    /* By directory.c. Written by the hub's actor, read by any thread. */
+    _Atomic(struct ph_spec *) labeled; /* the spec with changed labels, see labels.h */
+    _Atomic(struct ph_unfit *) unfits; /* list of nodes that cannot run it */
+    /* Value of a hub-wide setting such as a drain, which is an entry without a child. */
+    _Atomic uint64_t setting;
+
+    /* By directory.c: a move whose target has not reported the child yet. Only for the hub's actor,
+     * as are all fields below. */
+    uint64_t moved_to, moved_generation; /* hash of the target's name; 0: no move is known */
+    uint64_t moved_epoch;                /* epoch of the instance that moved */
+    uint64_t moved_ms;                   /* when this node learned of it */
+
+    /* By labels.c: */
+    uint64_t labeled_for; /* with `labeled`: clock of the intent that its instance began for */
+
+    /* By claim.c, directory.c: */
+    uint64_t anew; /* clock of the latest restart or replacement; 0: none */
+
+    /* By fit.c: */
+    struct ph_fit *fit; /* whether this node can run the child, if that is in doubt; or NULL */
+
+    /* By merge.c: */
+    struct ph_merge *merge; /* merge of its state with that of another instance; or NULL */
+
+    /* By move.c, move_budget.c, move_source.c: */
+    struct ph_transfer *retained; /* finished move whose state is kept for a while, or NULL */
+    uint64_t retry_ms; /* earliest time of the next move; PH_NEVER: a user stopped its moves */
+
+    /* By messages.c: */
+    struct ph_mail *mail; /* what messages to the child need on this node, or NULL */
+};
+
+extern const struct ph_rare ph_nothing_rare;
+
+/* Does the record say no more than ph_nothing_rare? */
+bool ph_rare_is_empty(const struct ph_rare *);
+
+#endif

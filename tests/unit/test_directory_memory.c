@@ -1,0 +1,213 @@
+#include "engine/cluster/directory.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "engine/base/alloc.h"
+#include "engine/base/asan.h"
+#include "engine/base/base.h"
+#include "engine/base/prng.h"
+#include "engine/base/slab.h"
+#include "engine/cluster/directory_inside.h"
+#include "engine/cluster/directory_log.h"
+#include "engine/spec/spec.h"
+#include "tests/lib/lone_directory.h"
+
+/* A directory and the specs that its intents share. */
+struct fixture {
+    struct ph_directory *directory;
+    struct ph_spec *spec;
+};
+
+static struct ph_spec *make_spec(const char *args)
+{
+    struct ph_spec *spec = ph_spec_create();
+    assert_int_equal(ph_spec_set(spec, "module", "counter", NULL), 0);
+    assert_int_equal(ph_spec_set(spec, "args", args, NULL), 0);
+    return spec;
+}
+
+static int set_up(void **state)
+{
+    struct fixture *fixture = ph_alloc(sizeof *fixture);
+    fixture->directory = lone_directory_create(7);
+    fixture->spec = make_spec("a");
+    ph_rcu_enter();
+    *state = fixture;
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    struct fixture *fixture = *state;
+    ph_rcu_exit();
+    lone_directory_destroy(fixture->directory);
+    ph_spec_put(fixture->spec);
+    ph_free(fixture);
+    return 0;
+}
+
+static struct ph_entry *make(struct ph_directory *directory, const char *id)
+{
+    struct ph_entry *entry = ph_directory_make(directory, id, strlen(id));
+    assert_non_null(entry);
+    return entry;
+}
+
+static struct ph_entry *find(const struct ph_directory *directory, const char *id)
+{
+    return ph_directory_find_rcu(directory, id, strlen(id));
+}
+
+static bool want(struct ph_directory *directory, const char *id, uint64_t clock, uint64_t author,
+                 struct ph_spec *spec)
+{
+    const struct ph_intent intent = {.version = {clock, author}, .spec = spec};
+    return ph_directory_want(directory, make(directory, id), &intent, clock);
+}
+
+static bool place(struct ph_directory *directory, const char *id, uint16_t member,
+                  enum ph_state state, const char *reason)
+{
+    const struct ph_placed placed = {.state = state, .epoch = 5, .instance = 1};
+    return ph_directory_place(directory, make(directory, id), member, &placed, reason);
+}
+
+static bool take_away(struct ph_directory *directory, const char *id, uint16_t member)
+{
+    return ph_directory_place(directory, make(directory, id), member, NULL, NULL);
+}
+
+/* ---- The shared table, and memory ------------------------------------------------------------ */
+
+static void init_nothing(struct ph_child *child)
+{
+    (void)child;
+}
+
+static struct ph_child *create_child(const struct fixture *f, const char *id)
+{
+    static const struct ph_kind kind = {.init = init_nothing, .fini = ph_child_free};
+    static struct ph_child_host host;
+    host.slabs = ph_registry_slabs(f->directory->registry);
+    return ph_child_create(&host, &kind, id, strlen(id), f->spec);
+}
+
+static void pass_grace_period(struct ph_directory *directory)
+{
+    ph_registry_reclaim(directory->registry);
+    ph_directory_reclaim(directory);
+    ph_rcu_exit();
+    ph_rcu_barrier();
+    ph_rcu_enter();
+}
+
+/* Child and entry of one id come and go in any order, and neither hides the other. */
+static void child_and_entry_share_an_id(void **state)
+{
+    struct fixture *f = *state;
+    struct ph_registry *registry = f->directory->registry;
+    struct ph_child *child = NULL;
+    struct ph_entry *entry = NULL;
+    struct ph_prng prng;
+    ph_prng_init(&prng, 1);
+    for (unsigned i = 0; i < 200; i++) {
+        bool of_child = ph_prng_below(&prng, 2);
+        if (of_child && child) {
+            ph_registry_retract(registry, child);
+            child = NULL;
+        } else if (of_child) {
+            child = create_child(f, "a");
+            assert_int_equal(ph_registry_publish(registry, child), 0);
+            assert_int_equal(ph_registry_publish(registry, child), PH_EEXISTS);
+        } else if (entry) {
+            want(f->directory, "a", 1, 1, NULL);
+            ph_directory_purge(f->directory, 2, 1);
+            entry = NULL;
+        } else {
+            entry = make(f->directory, "a");
+        }
+        assert_ptr_equal(ph_registry_find_rcu(registry, "a", 1), child);
+        assert_ptr_equal(find(f->directory, "a"), entry);
+    }
+}
+
+/* A reader keeps its placement, and the room of the entry is used again when the reader has left.
+ */
+static void room_is_used_again_after_its_readers(void **state)
+{
+    struct fixture *f = *state;
+    const struct ph_entry *entry = make(f->directory, "a");
+    place(f->directory, "a", 1, PH_STATE_RUNNING, NULL);
+    const struct ph_placement *held = ph_entry_first_rcu(entry);
+    assert_ptr_equal(held, &entry->room);
+    take_away(f->directory, "a", 1);
+    ph_directory_reclaim(f->directory);
+    place(f->directory, "a", 2, PH_STATE_RUNNING, NULL);
+    assert_int_equal(held->member, 1);
+    pass_grace_period(f->directory);
+    place(f->directory, "a", 3, PH_STATE_RUNNING, NULL);
+    assert_ptr_equal(ph_directory_placement(f->directory, entry, 3), &entry->room);
+    assert_non_null(ph_directory_placement(f->directory, entry, 2));
+}
+
+/* An entry has a rare record only as long as that says something. */
+static void rare_record_goes_when_the_move_is_over(void **state)
+{
+    struct fixture *f = *state;
+    struct ph_entry *entry = make(f->directory, "a");
+    want(f->directory, "a", 1, 1, f->spec);
+    assert_ptr_equal(ph_entry_rare(entry), &ph_nothing_rare);
+    ph_entry_moved(entry, 4, 77, 1, 0);
+    take_away(f->directory, "a", 1);
+    assert_int_equal(ph_entry_rare(entry)->moved_to, 77);
+    place(f->directory, "a", 2, PH_STATE_RUNNING, NULL);
+    assert_ptr_equal(ph_entry_rare(entry), &ph_nothing_rare);
+}
+
+/* A child that runs needs nothing of the directory but its entry, and leaves nothing behind. */
+static void memory_goes_back_after_a_mass_stop(void **state)
+{
+    enum { MANY = 10000, ENTRY_BYTES_MAX = 280 + PH_ASAN_GAP };
+    struct fixture *f = *state;
+    struct ph_registry *registry = f->directory->registry;
+    struct ph_child *children[MANY];
+    for (unsigned i = 0; i < MANY; i++) {
+        char id[16];
+        snprintf(id, sizeof id, "w-%06u", i);
+        want(f->directory, id, 1, 1, f->spec);
+        place(f->directory, id, 0, PH_STATE_RUNNING, NULL);
+        children[i] = create_child(f, id);
+        children[i]->entry = find(f->directory, id);
+        assert_int_equal(ph_registry_publish(registry, children[i]), 0);
+    }
+    assert_in_range(ph_slabs_count(f->directory->slabs), 10,
+                    MANY * ENTRY_BYTES_MAX / PH_SLAB_BYTES + 1);
+    for (unsigned i = 0; i < MANY; i++) {
+        want(f->directory, children[i]->id, 2, 1, NULL);
+        take_away(f->directory, children[i]->id, 0);
+        ph_registry_retract(registry, children[i]);
+    }
+    ph_directory_log_purge(f->directory, MANY);
+    ph_directory_purge(f->directory, 3, MANY);
+    pass_grace_period(f->directory);
+    assert_in_range(ph_slabs_count(f->directory->slabs), 0, 2); /* one of each size */
+    assert_in_range(ph_slabs_count(ph_registry_slabs(registry)), 0, 2);
+}
+
+#define DIRECTORY_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        DIRECTORY_TEST(child_and_entry_share_an_id),
+        DIRECTORY_TEST(room_is_used_again_after_its_readers),
+        DIRECTORY_TEST(rare_record_goes_when_the_move_is_over),
+        DIRECTORY_TEST(memory_goes_back_after_a_mass_stop),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
