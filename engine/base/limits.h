@@ -44,8 +44,10 @@ enum {
 
     /* Slices: the most that is done before others get their turn. */
     PH_HUB_BATCH = 256,   /* events of one run of a hub's actor */
-    PH_JOB_SLICE = 32,    /* children that one step of a job handles */
+    PH_JOB_SLICE = 32,    /* entries of one step of the cluster half, records of a plain frame */
+    PH_JOB_STEP = 64,     /* children that one step of a job handles */
     PH_JOB_WINDOW = 4096, /* children of one job that are in progress at a time */
+    PH_JOB_MOVES = 8192,  /* the same for a job that moves them, which takes round trips */
     PH_ACTOR_BATCH = 64,  /* messages of one run of a child's actor */
 
     /* A batch of orders to module children, and of their reports. */
@@ -76,7 +78,7 @@ enum {
     PH_PRIORITY_SYSTEM = 255,
 };
 
-_Static_assert(PH_JOB_SLICE <= PH_JOB_WINDOW, "a slice must fit the window");
+_Static_assert(PH_JOB_STEP <= PH_JOB_WINDOW, "a slice must fit the window");
 _Static_assert(PH_STATE_BYTES_MAX <= PH_CONFLICT_BYTES_MAX, "each state can be kept");
 _Static_assert(PH_PRIORITY_LOCKED <= PH_PRIORITY_USER_MAX, "a lock is a user priority");
 _Static_assert(PH_PRIORITY_USER_MAX < PH_PRIORITY_SYSTEM, "system events pass every lock");

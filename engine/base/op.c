@@ -59,7 +59,9 @@ void ph_op_expect(struct ph_op *op, const struct ph_ids *ids)
 static void count_outcome(struct ph_op *op, _Atomic uint64_t *counter, const char *id, int outcome)
 {
     int16_t stored = (int16_t)(outcome < INT16_MIN ? PH_EFAILED : outcome);
-    atomic_fetch_add_explicit(counter, 1, memory_order_relaxed);
+    /* Only the completer writes. */
+    atomic_store_explicit(counter, atomic_load_explicit(counter, memory_order_relaxed) + 1,
+                          memory_order_relaxed);
     if (!id)
         return;
     ph_text_append(&op->outcomes, &stored, sizeof stored);

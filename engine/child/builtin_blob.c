@@ -28,7 +28,7 @@ static int blob_init(struct ph_context *context, const char *args, void **state)
         ph_fail(context, "args=%s: use a size up to 256M", args);
         return PH_EUSAGE;
     }
-    struct blob *blob = ph_try_alloc(sizeof *blob + size);
+    struct blob *blob = ph_try_alloc(sizeof *blob + (size + 7) / 8 * 8);
     if (!blob) {
         ph_fail(context, "no memory for %llu bytes", (unsigned long long)size);
         return PH_EFAILED;
@@ -36,8 +36,10 @@ static int blob_init(struct ph_context *context, const char *args, void **state)
     const char *self = ph_self(context);
     struct ph_prng prng;
     ph_prng_init(&prng, XXH3_64bits(self, strlen(self)));
-    for (size_t i = 0; i < size; i++)
-        blob->bytes[i] = (unsigned char)ph_prng_next(&prng);
+    for (size_t at = 0; at < size; at += sizeof(uint64_t)) {
+        uint64_t word = ph_prng_next(&prng);
+        memcpy(blob->bytes + at, &word, sizeof word);
+    }
     blob->length = size;
     blob->checksum = XXH3_64bits(blob->bytes, blob->length);
     *state = blob;

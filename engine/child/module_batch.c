@@ -44,7 +44,7 @@ static void launch(struct ph_sched *sched, struct ph_module_child *const *childr
 /* Reports for children that have had their turn, then releases their actors. */
 static void hand_in(struct batch *batch, unsigned first, unsigned end)
 {
-    struct ph_plain_reports reports = {.list = ph_alloc((end - first) * sizeof *reports.list)};
+    struct ph_plain_reports reports = {.list = ph_alloc_raw((end - first) * sizeof *reports.list)};
     for (unsigned i = first; i < end; i++)
         if (batch->seats[i].report.child)
             reports.list[reports.count++] = batch->seats[i].report;

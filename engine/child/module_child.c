@@ -4,7 +4,7 @@
 
 #include <sched.h>
 
-#include "engine/base/alloc.h"
+#include "engine/base/pool.h"
 #include "engine/child/module_batch.h"
 #include "engine/child/modules.h"
 #include "engine/child/saved_state.h"
@@ -35,6 +35,7 @@ static void kind_fini(struct ph_child *child)
 
 static void start(struct ph_module_child *self, uint8_t how)
 {
+    ph_module_drop_demands(self);
     /* A stop that came too late for the previous instance is dropped. Release: the run that sees
      * the bit also sees the number of the instance. */
     atomic_store_explicit(&self->control, PH_MODULE_START | how, memory_order_release);
@@ -50,7 +51,7 @@ static bool kind_can_prepare(const struct ph_spec *spec)
 static void set_load(struct ph_module_child *self, struct ph_text *state)
 {
     ph_module_drop_load(self);
-    self->load = ph_alloc(sizeof *self->load);
+    self->load = ph_pool_take(sizeof *self->load);
     *self->load = ph_text_take(state);
 }
 
@@ -61,22 +62,19 @@ static void demand(struct ph_module_child *self, uint8_t what)
     ph_module_batch_add(self);
 }
 
-static void demand_copy(struct ph_module_child *self, struct ph_order *order)
+static void demand_with(struct ph_module_child *self, uint8_t what, struct ph_order *order)
 {
-    ph_module_drop_copy(self); /* left over if the previous instance ended first */
-    self->copy = ph_alloc(sizeof *self->copy);
-    self->copy->from = order->copy_from;
-    self->copy->room = ph_text_take(&order->text);
-    demand(self, PH_MODULE_COPY);
-}
-
-static void demand_merge(struct ph_module_child *self, struct ph_saved_state *saved_state)
-{
-    /* Frees a state that the previous instance was to merge, but did not get to. Release: pairs
-     * with merge. */
-    ph_saved_state_put(atomic_exchange_explicit(&self->saved_state, ph_saved_state_get(saved_state),
-                                                memory_order_acq_rel));
-    demand(self, PH_MODULE_MERGE);
+    struct ph_module_demand *added = ph_pool_take(sizeof *added);
+    *added = (struct ph_module_demand){
+        .saved_state = order->saved_state ? ph_saved_state_get(order->saved_state) : NULL,
+        .copy_from = order->copy_from,
+        .room = ph_text_take(&order->text),
+    };
+    /* Release: pairs with take_demands. */
+    while (!atomic_compare_exchange_weak_explicit(&self->demands, &added->next, added,
+                                                  memory_order_release, memory_order_relaxed))
+        continue;
+    demand(self, what);
 }
 
 static int kind_order(struct ph_child *child, struct ph_order *order)
@@ -105,10 +103,10 @@ static int kind_order(struct ph_child *child, struct ph_order *order)
         demand(self, PH_MODULE_SAVE);
         break;
     case PH_ORDER_COPY:
-        demand_copy(self, order);
+        demand_with(self, PH_MODULE_COPY, order);
         break;
     case PH_ORDER_MERGE:
-        demand_merge(self, order->saved_state);
+        demand_with(self, PH_MODULE_MERGE, order);
         break;
     case PH_ORDER_RENEW:  /* the child contains its epoch */
     case PH_ORDER_UPDATE: /* the child contains its spec */

@@ -43,8 +43,8 @@ struct ph_module_child {
     uint16_t offset; /* from the start of the child; constant */
     /* Messages handled by the present or last instance; written by the actor's run. */
     _Atomic uint64_t handled;
-    /* State to merge, for PH_MODULE_MERGE; referenced. */
-    _Atomic(struct ph_saved_state *) saved_state;
+    /* A stack: the hub adds to it, and the run or the hub takes all of it. */
+    _Atomic(struct ph_module_demand *) demands;
     /* 2. Only for the actor's run. */
     const struct ph_module *module; /* NULL while there is no instance */
     void *state;
@@ -52,14 +52,13 @@ struct ph_module_child {
     /* 3. For the hub's actor while there is no instance or a standby one, for the actor's run when
      * an instance begins or is activated. */
     struct ph_text *load; /* state that the next instance loads, or NULL */
-    /* 4. For PH_MODULE_COPY: for the actor's run from the order to its answer, otherwise for the
-     * hub's actor. */
-    struct ph_copy_demand *copy; /* order to copy the state, or NULL */
 };
 
-/* The parameters of a PH_ORDER_COPY. Allocated separately, because few children ever get one. */
-struct ph_copy_demand {
-    uint64_t from;
+/* The parameters of a PH_ORDER_MERGE or a PH_ORDER_COPY, which few children have at a time. */
+struct ph_module_demand {
+    struct ph_module_demand *next;
+    struct ph_saved_state *saved_state; /* to merge, referenced; NULL: it is a copy */
+    uint64_t copy_from;
     struct ph_text room;
 };
 
@@ -91,9 +90,10 @@ static inline struct ph_child *ph_module_child_of(const struct ph_module_child *
  * if an active instance has messages or timers to handle. */
 bool ph_module_obey(struct ph_module_child *, struct ph_module_turn *);
 
-/* Their present owner: frees `load` and `copy`. */
+/* Its present owner: frees `load`. */
 void ph_module_drop_load(struct ph_module_child *);
-void ph_module_drop_copy(struct ph_module_child *);
+/* Frees the demands that an instance did not get to. */
+void ph_module_drop_demands(struct ph_module_child *);
 
 /* Any thread: has the child's actor run soon. */
 static inline void ph_module_wake(struct ph_module_child *self)

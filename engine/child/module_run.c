@@ -19,10 +19,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/op.h"
+#include "engine/base/pool.h"
 #include "engine/child/modules.h"
 #include "engine/child/saved_state.h"
 #include "engine/spec/spec.h"
@@ -51,7 +51,7 @@ void ph_module_drop_load(struct ph_module_child *self)
     if (!self->load)
         return;
     ph_text_fini(self->load);
-    ph_free(self->load);
+    ph_pool_give(self->load, sizeof *self->load);
     self->load = NULL;
 }
 
@@ -76,9 +76,8 @@ static bool gather(struct ph_module_child *self, struct ph_module_turn *turn,
 /* Reports the end of an instance. The hub may free the child right afterwards. */
 static void report_down(struct ph_module_child *self, const struct ph_exit *exit)
 {
-    struct ph_text unused = self->load ? *self->load : PH_TEXT_INIT;
-    ph_free(self->load);
-    self->load = NULL;
+    struct ph_text unused = self->load ? ph_text_take(self->load) : PH_TEXT_INIT;
+    ph_module_drop_load(self);
     forget_live(self);
     ph_kind_down(ph_module_child_of(self), instance_of(self), exit, &unused);
 }
@@ -259,37 +258,36 @@ static void save(struct ph_module_child *self, struct ph_module_turn *turn, uint
     turn->report->state = state;
 }
 
-void ph_module_drop_copy(struct ph_module_child *self)
+static struct ph_module_demand *take_demands(struct ph_module_child *self)
 {
-    if (self->copy)
-        ph_text_fini(&self->copy->room);
-    ph_free(self->copy);
-    self->copy = NULL;
+    /* Acquire: pairs with demand_with. */
+    return atomic_exchange_explicit(&self->demands, NULL, memory_order_acquire);
 }
 
-static void copy(struct ph_module_child *self, struct ph_module_turn *turn)
+static void free_demands(struct ph_module_demand *demand)
 {
-    struct ph_copy_demand demand = *self->copy;
-    ph_free(self->copy);
-    self->copy = NULL;
-    if (self->module)
-        save(self, turn, demand.from, demand.room);
-    else
-        ph_text_fini(&demand.room);
+    for (struct ph_module_demand *next; demand; demand = next) {
+        next = demand->next;
+        ph_saved_state_put(demand->saved_state);
+        ph_text_fini(&demand->room);
+        ph_pool_give(demand, sizeof *demand);
+    }
+}
+
+void ph_module_drop_demands(struct ph_module_child *self)
+{
+    if (atomic_load_explicit(&self->demands, memory_order_relaxed))
+        free_demands(take_demands(self));
 }
 
 /* Merges the state of another instance into the present one. If the module refuses, the hub still
  * has that state. */
-static void merge(struct ph_module_child *self)
+static void merge(struct ph_module_child *self, const struct ph_saved_state *saved_state)
 {
-    struct ph_saved_state *saved_state =
-        atomic_exchange_explicit(&self->saved_state, NULL, memory_order_acquire);
     struct ph_context context;
     init_context(&context, self, NULL);
     struct ph_exit exit = {0};
     int rc = PH_EUNSUPPORTED;
-    if (!saved_state)
-        return;
     const struct ph_merge_info info = {
         .from = saved_state->from,
         .ran_ms = saved_state->stays_ms,
@@ -300,7 +298,6 @@ static void merge(struct ph_module_child *self)
     if (self->module->merge)
         rc = self->module->merge(&context, self->state, saved_state->state, saved_state->length,
                                  &info);
-    ph_saved_state_put(saved_state);
     if (rc == PH_EUNSUPPORTED)
         snprintf(exit.text, sizeof exit.text, "module %.64s does not merge states%s%.100s",
                  self->module->name, context.why[0] ? ": " : "", context.why);
@@ -426,12 +423,17 @@ bool ph_module_obey(struct ph_module_child *self, struct ph_module_turn *turn)
     }
     if (control & PH_MODULE_ACTIVATE && self->module) /* not after a stop */
         activate(self, turn);
-    if (control & PH_MODULE_MERGE && self->module)
-        merge(self);
+    struct ph_module_demand *demands =
+        control & (PH_MODULE_MERGE | PH_MODULE_COPY) ? take_demands(self) : NULL;
+    for (struct ph_module_demand *demand = demands; demand && self->module; demand = demand->next)
+        if (demand->saved_state)
+            merge(self, demand->saved_state);
     if (control & PH_MODULE_SAVE && self->module)
         save(self, turn, UINT64_MAX, PH_TEXT_INIT);
-    if (control & PH_MODULE_COPY)
-        copy(self, turn);
+    for (struct ph_module_demand *demand = demands; demand && self->module; demand = demand->next)
+        if (!demand->saved_state)
+            save(self, turn, demand->copy_from, ph_text_take(&demand->room));
+    free_demands(demands);
     return self->module && !self->standby &&
            (!ph_queue_is_empty(&self->mail) ||
             (self->timers && atomic_load_explicit(&self->timers->fired, memory_order_relaxed)));
@@ -476,8 +478,7 @@ static void dead(struct ph_actor *actor)
         ph_message_box_destroy(ph_container_of(node, struct ph_message_box, link), PH_EGONE,
                                "the child was stopped before it read the message");
     ph_module_drop_load(self);
-    ph_module_drop_copy(self);
-    ph_saved_state_put(atomic_load_explicit(&self->saved_state, memory_order_relaxed));
+    ph_module_drop_demands(self);
     ph_child_free(ph_module_child_of(self));
 }
 

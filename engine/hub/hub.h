@@ -7,7 +7,7 @@
  * come from a seeded generator. So the same events always lead to the same state, which is what the
  * simulator relies on.
  *
- * A request for many children is a *job*. Each step handles a slice of it (PH_JOB_SLICE children),
+ * A request for many children is a *job*. Each step handles a slice of it (PH_JOB_STEP children),
  * so that other events get their turn. ph_hub_has_work tells that there is more to do.
  *
  * The state belongs to the hub's actor (in tests: to the test). Other threads read the registry,

@@ -24,7 +24,9 @@ bool ph_job_is_runnable(const struct ph_hub *hub, const struct ph_job *job)
     bool waits = job->verb == PH_EVENT_START && !hub->stopping && hub->fenced && !hub->was_whole;
     bool pauses = job->under_way && job->next_pause < job->pause_count &&
                   job->cursor >= job->pauses[job->next_pause];
-    uint32_t window = job->at_a_time ? job->at_a_time : PH_JOB_WINDOW;
+    uint32_t window = job->at_a_time              ? job->at_a_time
+                      : job->verb == PH_EVENT_PIN ? PH_JOB_MOVES
+                                                  : PH_JOB_WINDOW;
     return !job->walked && job->under_way < window && !waits && !pauses;
 }
 
@@ -157,7 +159,7 @@ void ph_job_settle(struct ph_hub *hub, struct ph_job *job, const char *id, enum 
     job->under_way--;
     if (job->walked && job->under_way == 0)
         ph_job_end(hub, job);
-    else
+    else if (job->parked != job->walked) /* otherwise one outcome changes nothing */
         ph_job_relink(hub, job);
 }
 

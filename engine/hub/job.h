@@ -5,8 +5,8 @@
  * ph_job_settle, in the same step or much later. A job is always in one of these lists:
  *
  *   runnable   it has more ids to look at; jobs take turns with their slices
- *   parked     it waits for outcomes: of PH_JOB_WINDOW children in progress, or of the last ones; a
- *              start also waits for the hub's first quorum
+ *   parked     it waits for outcomes: of PH_JOB_WINDOW children in progress (PH_JOB_MOVES if they
+ *              move), or of the last ones; a start also waits for the hub's first quorum
  *   settled    all children have reported: the job ends with the present step
  *   undurable  it has ended, but is answered only when its changes are durable
  *

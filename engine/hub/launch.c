@@ -11,6 +11,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/base/pool.h"
 #include "engine/hub/supervisor_inside.h"
 #include "engine/spec/spec.h"
 
@@ -24,8 +25,8 @@ enum {
 struct ph_supervision *ph_super_record_of(struct ph_child *child)
 {
     if (!child->supervision) {
-        child->supervision = ph_alloc(sizeof *child->supervision);
-        child->supervision->child = child;
+        child->supervision = ph_pool_take(sizeof *child->supervision);
+        *child->supervision = (struct ph_supervision){.child = child};
     }
     return child->supervision;
 }
@@ -38,7 +39,12 @@ static void drop_supervision(struct ph_child *child)
     ph_spec_put(supervision->next_spec);
     ph_text_fini(&supervision->unused);
     ph_free(supervision->restarts);
-    ph_free(supervision);
+    ph_pool_give(supervision, sizeof *supervision);
+}
+
+static bool is_awaited(const struct ph_supervision *supervision)
+{
+    return supervision && (supervision->job || supervision->waiting);
 }
 
 /* Frees the record of a child that runs and has had no trouble lately. So most of a million
@@ -46,7 +52,7 @@ static void drop_supervision(struct ph_child *child)
 void ph_super_maybe_forget(struct ph_child *child)
 {
     struct ph_supervision *supervision = child->supervision;
-    if (supervision && !supervision->waiting && !supervision->restart_count &&
+    if (supervision && !is_awaited(supervision) && !supervision->restart_count &&
         !supervision->failures && !supervision->retries && !supervision->mark)
         drop_supervision(child);
 }
@@ -58,7 +64,7 @@ void ph_super_forget(struct ph_child *child)
     while (child->supervision->waiting) {
         struct ph_super_waiting *waiting = child->supervision->waiting;
         child->supervision->waiting = waiting->next;
-        ph_free(waiting);
+        ph_pool_give(waiting, sizeof *waiting);
     }
     child->supervision->after_waits = false;
     drop_supervision(child);
@@ -97,9 +103,9 @@ void ph_super_kill_late(struct ph_hub *hub, struct ph_child *child)
 
 static struct ph_super_waiting *add_waiting(struct ph_child *child)
 {
-    struct ph_super_waiting *waiting = ph_alloc(sizeof *waiting);
+    struct ph_super_waiting *waiting = ph_pool_take(sizeof *waiting);
     struct ph_supervision *supervision = ph_super_record_of(child);
-    waiting->next = supervision->waiting;
+    *waiting = (struct ph_super_waiting){.next = supervision->waiting};
     supervision->waiting = waiting;
     return waiting;
 }
@@ -113,7 +119,9 @@ void ph_super_await_remote(struct ph_child *child, uint16_t member, uint64_t tok
 
 void ph_super_await(struct ph_child *child, const struct ph_super_call *call)
 {
-    if (call->job)
+    if (call->job && !is_awaited(child->supervision))
+        ph_super_record_of(child)->job = call->job;
+    else if (call->job)
         add_waiting(child)->job = call->job;
     else if (call->member)
         ph_super_await_remote(child, call->member, call->token);
@@ -122,9 +130,11 @@ void ph_super_await(struct ph_child *child, const struct ph_super_call *call)
 void ph_super_settle(struct ph_hub *hub, struct ph_child *child, enum ph_outcome outcome, int code,
                      const char *text)
 {
-    struct ph_super_waiting *waiting = child->supervision ? child->supervision->waiting : NULL;
-    if (!waiting)
+    if (!is_awaited(child->supervision))
         return;
+    struct ph_super_waiting *waiting = child->supervision->waiting;
+    struct ph_job *job = child->supervision->job;
+    child->supervision->job = NULL;
     child->supervision->waiting = NULL;
     hub->watch->settles(hub, child);
     while (waiting) {
@@ -134,9 +144,11 @@ void ph_super_settle(struct ph_hub *hub, struct ph_child *child, enum ph_outcome
         else
             hub->watch->outcome(hub, (struct ph_asker){waiting->member, waiting->token}, child,
                                 outcome, code, text);
-        ph_free(waiting);
+        ph_pool_give(waiting, sizeof *waiting);
         waiting = next;
     }
+    if (job)
+        ph_job_settle(hub, job, child->id, outcome, code, text);
 }
 
 /* ---- State and records --------------------------------------------------------------------- */
@@ -392,8 +404,8 @@ void ph_super_begin(struct ph_hub *hub, struct ph_child *child, struct ph_job *j
     hub->snapshot.children++;
     hub->snapshot.by_state[PH_STATE_STARTING]++;
     atomic_store_explicit(&child->state, PH_STATE_STARTING, memory_order_relaxed);
-    const struct ph_super_call call = {.job = job};
-    ph_super_await(child, &call);
+    if (job)
+        ph_super_await(child, &(struct ph_super_call){.job = job});
     ph_super_launch(hub, child);
 }
 

@@ -23,30 +23,43 @@ static void refuse_messages(struct ph_child *child)
                                "the child was stopped before it read the message");
 }
 
-struct late_messages {
+/* Children that share a grace period. */
+struct ph_past_ended {
     struct rcu_head head;
-    struct ph_child *child;
+    unsigned count;
+    struct ph_child *children[PH_ORDER_BATCH];
 };
 
 static void refuse_late(struct rcu_head *head)
 {
     ph_rcu_callback_begin();
-    struct late_messages *late = ph_container_of(head, struct late_messages, head);
+    struct ph_past_ended *ended = ph_container_of(head, struct ph_past_ended, head);
     PH_TSAN_ACQUIRE(head);
-    refuse_messages(late->child);
-    ph_free(late);
+    for (unsigned i = 0; i < ended->count; i++)
+        refuse_messages(ended->children[i]);
+    ph_free(ended);
     ph_rcu_callback_end();
+}
+
+void ph_past_end_step(struct ph_past *past)
+{
+    ph_rcu_call(&past->ended->head, refuse_late);
+    past->ended = NULL;
 }
 
 /* Refuses all messages, then once more after a grace period, because a sender that found the child
  * before it ended may still add one until then. The child still exists at that time: it is freed
- * after a later grace period. */
-static void refuse_all(struct ph_child *child)
+ * by a later callback. */
+static void refuse_all(struct ph_past *past, struct ph_child *child)
 {
-    struct late_messages *late = ph_alloc(sizeof *late);
     refuse_messages(child);
-    late->child = child;
-    ph_rcu_call(&late->head, refuse_late);
+    if (!past->ended) {
+        past->ended = ph_alloc_raw(sizeof *past->ended);
+        past->ended->count = 0;
+    }
+    past->ended->children[past->ended->count++] = child;
+    if (past->ended->count == PH_COUNT_OF(past->ended->children))
+        ph_past_end_step(past);
 }
 
 /* ---- The list -------------------------------------------------------------------------------- */
@@ -100,7 +113,7 @@ void ph_past_keep(struct ph_hub *hub, struct ph_child *child, enum ph_child_past
 {
     atomic_store_explicit(&child->since_ms, hub->now_ms, memory_order_relaxed);
     atomic_store_explicit(&child->state, (uint8_t)state, memory_order_relaxed);
-    refuse_all(child);
+    refuse_all(&hub->past, child);
     if (!ph_spec_asked(ph_child_spec_rcu(child))->configured)
         list(hub, child);
 }

@@ -31,6 +31,7 @@ struct ph_past {
     bool saves;
     struct ph_child *unsaved;
     struct ph_ids dropped;
+    struct ph_past_ended *ended; /* those of the present step, or NULL */
 };
 
 /* Remembers a child that is being retired. Its unread messages are refused, including those that
@@ -47,6 +48,9 @@ void ph_past_update(struct ph_hub *, struct ph_child *, struct ph_spec *);
 
 /* The remembered child with that id, or NULL. */
 struct ph_child *ph_past_find(const struct ph_hub *, const char *id, size_t length);
+
+/* If there are `ended` ones, and before ph_registry_reclaim: begins their grace period. */
+void ph_past_end_step(struct ph_past *);
 
 void ph_past_fini(struct ph_past *);
 

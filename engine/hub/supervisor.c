@@ -568,7 +568,28 @@ void ph_super_handle(struct ph_hub *hub, struct ph_child *child, struct ph_super
     ph_super_transition act = table[state][call->event];
     (act ? act : ignore)(hub, child, call);
     ph_free(call->exit);
-    ph_spec_put(call->spec);
+    if (call->spec)
+        ph_spec_put(call->spec);
+}
+
+static void prefetch_lines(const void *object, size_t lines)
+{
+    for (size_t line = 0; object && line < lines; line++)
+        __builtin_prefetch((const char *)object + line * PH_CACHE_LINE, 1);
+}
+
+/* First the child, then what it points to. */
+void ph_super_prefetch(const struct ph_plain_reports *reports, unsigned at)
+{
+    enum { FAR = 6, NEAR = 2 };
+    if (at + FAR < reports->count)
+        prefetch_lines(reports->list[at + FAR].child, 3);
+    if (at + NEAR >= reports->count)
+        return;
+    const struct ph_plain_report *report = &reports->list[at + NEAR];
+    prefetch_lines(report->child->supervision, 3);
+    prefetch_lines(report->child->entry, 2);
+    prefetch_lines(report->state.data, 1);
 }
 
 void ph_super_deadline(struct ph_hub *hub, struct ph_hub_timer *timer)

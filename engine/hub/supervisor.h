@@ -104,11 +104,13 @@ struct ph_child_watch {
     bool (*gives_up)(struct ph_hub *, struct ph_child *, const char *why);
 };
 
+/* Made for each event of each child. Up to 80 bytes are cleared by a few stores. */
 struct ph_super_call {
     enum ph_super_event event;
-    struct ph_job *job;   /* job that waits for the outcome; NULL: none, but maybe … */
-    uint16_t member;      /* … another member (0: none), with … */
+    bool hot;             /* MOVE: do not kill the child if it is slow to save its state */
+    uint16_t member;      /* another member that waits for the outcome (0: none), with … */
     uint64_t token;       /* … its number for the request */
+    struct ph_job *job;   /* or a job that waits for it; NULL: none */
     struct ph_spec *spec; /* START: a new spec, or NULL; ALTERED: the result; moved */
     struct ph_exit *exit; /* DOWN, NOT_SAVED; moved */
     /* A state. DOWN of a move, COPIED, ACTIVATE: the saved one. DOWN of a start: the one that the
@@ -116,11 +118,11 @@ struct ph_super_call {
     struct ph_text *saved;
     struct ph_block_hashes *hashes; /* DOWN of a move: its hashes, or none; the same */
     uint64_t cause;                 /* seq of the event behind it */
-    uint64_t more_ms;               /* ASKS_TIME: from now on */
-    /* MOVE: */
-    bool hot;             /* do not kill the child if it is slow to save its state */
-    uint64_t copy_from;   /* copy a state of this size or more while the child runs; 0: never */
-    struct ph_text *room; /* memory of an earlier copy; moved */
+    union {
+        uint64_t more_ms;   /* ASKS_TIME: from now on */
+        uint64_t copy_from; /* MOVE: copy a state of this size or more while it runs; 0: never */
+    };
+    struct ph_text *room; /* MOVE: memory of an earlier copy; moved */
 };
 
 /* Counts and launches a new child, which was just published. */
@@ -143,6 +145,9 @@ PH_MUST_CHECK int ph_super_signal(struct ph_child *, int signal, const char **wh
 
 /* Handles an event of a child. May remove the child. */
 void ph_super_handle(struct ph_hub *, struct ph_child *, struct ph_super_call *);
+
+/* Before report number `at` is handled: has the memory load what the next ones need. */
+void ph_super_prefetch(const struct ph_plain_reports *, unsigned at);
 
 /* Adds another member to those that wait for the outcome of the present change. */
 void ph_super_await_remote(struct ph_child *, uint16_t member, uint64_t token);

@@ -23,18 +23,19 @@ struct ph_super_waiting {
 struct ph_supervision {
     struct ph_hub_timer deadline; /* first */
     struct ph_child *child;
-    struct ph_super_waiting *waiting;
-    struct ph_spec *next_spec; /* spec for the next launch */
-    struct ph_text unused;     /* state that the last instance could not load, for the next one */
-    uint64_t *restarts;        /* times of the restarts that count, oldest first */
+    struct ph_job *job; /* the oldest request that waits, if it is a job; mostly the only one */
+    struct ph_super_waiting *waiting; /* the others, newest first */
+    struct ph_spec *next_spec;        /* spec for the next launch */
+    struct ph_text unused; /* state that the last instance could not load, for the next one */
+    uint64_t *restarts;    /* times of the restarts that count, oldest first */
     uint32_t restart_count, restart_capacity;
     uint32_t failures; /* in a row, for the back-off */
     uint32_t retries;  /* tries since the child was given up, for `retry=` */
-    bool retrying;     /* it has an instance although it is `failed`: see ph_super_is_tried */
-    struct ph_supervision *after_before, *after_next; /* neighbours in the list of after.h … */
-    bool after_waits;                                 /* … while the child is in it */
+    struct ph_supervision *after_before, *after_next; /* neighbours in the list of after.h */
     uint64_t mark;                                    /* of a job with `every=`: see repeat.h */
     int64_t next_ms;   /* it waits for that time of day; 0: it does not */
+    bool retrying;     /* it has an instance although it is `failed`: see ph_super_is_tried */
+    bool after_waits;  /* the child is in the list of after.h */
     bool runs_now;     /* a request runs it before its time */
     bool accepted;     /* the start was answered with success, and no instance has run since */
     bool altering;     /* the alter hooks have its spec */

@@ -385,7 +385,9 @@ static bool run_host(struct ph_actor *actor)
             changed = true;
         } else if ((event = ph_host_next_event(host))) {
             changed |= event->type != PH_EVENT_INSPECT && event->type != PH_EVENT_JUDGE;
-            done += event->type == PH_EVENT_REPORTS ? event->reports.count : 1;
+            /* A report counts as much as its order did, so that reports keep up with jobs. */
+            unsigned reports = event->type == PH_EVENT_REPORTS ? event->reports.count : 0;
+            done += 1 + reports * PH_JOB_SLICE / PH_JOB_STEP;
             timed_submit(host, event, &clock);
         } else {
             break;

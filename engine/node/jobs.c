@@ -162,9 +162,10 @@ static void start_new(struct ph_hub *hub, struct ph_job *job, const char *id, si
     }
     if (!ph_job_note_begun(hub, job, id, length))
         return;
-    (void)ph_past_forget(hub, id, length);
     struct ph_child *child = ph_child_create(&hub->child_host, job->kind, id, length, job->spec);
     int rc = ph_registry_publish(hub->registry, child);
+    if (rc && ph_past_forget(hub, id, length))
+        rc = ph_registry_publish(hub->registry, child);
     ph_assert(rc == 0); /* the id was looked up in this step, and nobody else writes */
     ph_super_begin(hub, child, job, job->cause);
 }
@@ -198,7 +199,7 @@ static void start_existing(struct ph_hub *hub, struct ph_job *job, struct ph_chi
 
 static void start_plain(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
-    struct ph_child *child = ph_registry_find_rcu(hub->registry, id, length);
+    struct ph_child *child = hub->cluster ? NULL : ph_registry_find_rcu(hub->registry, id, length);
     if (hub->stopping)
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ESTOPPING, "the hub is stopping");
     else if (hub->cluster)
@@ -345,23 +346,6 @@ static void retry_or_abort_one(struct ph_hub *hub, struct ph_job *job, struct ph
     ph_job_settle(hub, job, child->id, rc ? PH_OUTCOME_FAILED : PH_OUTCOME_CHANGED, rc, why);
 }
 
-/* Passes a request to the cluster half, if other nodes are concerned. Returns true if it did. */
-static bool target_in_cluster(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length,
-                              bool here)
-{
-    if (!hub->cluster || job->verb == PH_EVENT_SHUTDOWN)
-        return false;
-    if (job->verb == PH_EVENT_PIN)
-        ph_cluster_pin_one(hub, job, job->node, job->mode, id, length);
-    else if (job->verb == PH_EVENT_STOP)
-        ph_cluster_stop_one(hub, job, id, length);
-    else if (!here)
-        ph_cluster_forward_one(hub, job, job->verb, job->signal, id, length);
-    else
-        return false;
-    return true;
-}
-
 static void target_one(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
     struct ph_child *child = ph_registry_find_rcu(hub->registry, id, length);
@@ -376,8 +360,10 @@ static void target_one(struct ph_hub *hub, struct ph_job *job, const char *id, s
         start_known(hub, job, id, length);
         return;
     }
-    if (target_in_cluster(hub, job, id, length, child != NULL))
+    if (!child && hub->cluster && job->verb != PH_EVENT_SHUTDOWN) {
+        ph_cluster_forward_one(hub, job, job->verb, job->signal, id, length);
         return;
+    }
     if (!child) {
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ENOTFOUND, "no such child");
         return;
@@ -419,17 +405,17 @@ bool ph_hub_jobs_active(const struct ph_hub *hub)
 
 static void prefetch_slice(struct ph_hub *hub, const struct ph_job *job)
 {
-    _Static_assert((int)PH_JOB_SLICE <= (int)PH_AHEAD_MAX, "a slice is fetched at once");
+    _Static_assert((int)PH_JOB_STEP <= (int)PH_AHEAD_MAX, "a slice is fetched at once");
     struct ph_ahead ahead;
     size_t cursor = job->cursor;
-    for (ahead.count = 0; ahead.count < PH_JOB_SLICE && cursor < job->ids.length; ahead.count++)
+    for (ahead.count = 0; ahead.count < PH_JOB_STEP && cursor < job->ids.length; ahead.count++)
         ahead.ids[ahead.count] = ph_ids_next(&job->ids, &cursor, &ahead.lengths[ahead.count]);
     ph_registry_prefetch(hub->registry, &ahead);
 }
 
 static void run_slice(struct ph_hub *hub, struct ph_job *job)
 {
-    for (unsigned i = 0; i < PH_JOB_SLICE && ph_job_is_runnable(hub, job); i++) {
+    for (unsigned i = 0; i < PH_JOB_STEP && !job->parked; i++) {
         size_t length;
         ph_job_pass_pauses(job);
         const char *id = ph_ids_next(&job->ids, &job->cursor, &length);
@@ -444,6 +430,10 @@ static void run_slice(struct ph_hub *hub, struct ph_job *job)
             start_own(hub, job, id, length);
         else if (job->verb == PH_EVENT_START)
             start_one(hub, job, id, length);
+        else if (job->verb == PH_EVENT_PIN && hub->cluster)
+            ph_cluster_pin_one(hub, job, job->node, job->mode, id, length);
+        else if (job->verb == PH_EVENT_STOP && hub->cluster)
+            ph_cluster_stop_one(hub, job, id, length);
         else
             target_one(hub, job, id, length);
     }

@@ -188,6 +188,7 @@ static void on_reports(struct ph_hub *hub, struct ph_event *event)
     for (unsigned i = 0; i < event->reports.count; i++) {
         struct ph_plain_report *report = &event->reports.list[i];
         struct ph_child *child = report->child;
+        ph_super_prefetch(&event->reports, i);
         struct ph_super_call call = {
             .event = report->type == PH_REPORT_UP ? PH_SUPER_UP : PH_SUPER_DOWN,
             .saved = &report->state,
@@ -365,6 +366,8 @@ static __attribute__((noinline)) void handle_and_review(struct ph_hub *hub, stru
     stop_in_order(hub);
     ph_hub_jobs_end(hub);
     check_stopped(hub);
+    if (hub->past.ended)
+        ph_past_end_step(&hub->past);
     ph_registry_reclaim(hub->registry);
     ph_registry_close(hub->registry);
 }

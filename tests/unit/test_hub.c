@@ -259,13 +259,13 @@ static struct ph_op *submit_start(struct fake_hub *fake, const char *ids)
     return op;
 }
 
-/* One step of a request for many touches PH_JOB_SLICE children at most. */
+/* One step of a request for many touches PH_JOB_STEP children at most. */
 static void jobs_work_in_slices(void **state)
 {
     struct fake_hub *fake = *state;
     submit_start(fake, "w-[1..1000]");
     assert_int_equal(fake->hub.snapshot.children, 0);
-    for (uint64_t expected = PH_JOB_SLICE; expected < 1000; expected += PH_JOB_SLICE) {
+    for (uint64_t expected = PH_JOB_STEP; expected < 1000; expected += PH_JOB_STEP) {
         assert_true(ph_hub_has_work(&fake->hub, fake->now_ms));
         ph_hub_work(&fake->hub, fake->now_ms);
         assert_int_equal(fake->hub.snapshot.children, expected);
@@ -303,9 +303,9 @@ static void jobs_take_turns(void **state)
     struct ph_op *small = submit_start(fake, "b-[1..20]");
     ph_hub_work(&fake->hub, fake->now_ms);
     ph_hub_work(&fake->hub, fake->now_ms);
-    assert_int_equal(fake_count_calls(fake, FAKE_START, numbered(id, PH_JOB_SLICE)), 1);
+    assert_int_equal(fake_count_calls(fake, FAKE_START, numbered(id, PH_JOB_STEP)), 1);
     assert_int_equal(fake_count_calls(fake, FAKE_START, "b-20"), 1);
-    assert_int_equal(fake_count_calls(fake, FAKE_START, numbered(id, PH_JOB_SLICE + 1)), 0);
+    assert_int_equal(fake_count_calls(fake, FAKE_START, numbered(id, PH_JOB_STEP + 1)), 0);
     fake_up_all(fake);
     assert_int_equal(fake_code(small), 0);
 }
