@@ -518,6 +518,16 @@ static void empty(struct ph_hub *hub)
         append_past(hub);
 }
 
+/* Has a member said that it stays, knowing that this node leaves? Otherwise two nodes that end
+ * without hearing each other would both empty their journals. */
+static bool has_heir_answered(const struct ph_cluster *cluster)
+{
+    for (uint16_t slot = 1; slot < cluster->count; slot++)
+        if (ph_member_may_own(cluster->members[slot]) && cluster->members[slot]->answered)
+            return true;
+    return false;
+}
+
 bool ph_journal_has_ended(struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
@@ -528,6 +538,8 @@ bool ph_journal_has_ended(struct ph_hub *hub)
     if (heirs && cluster->push_acked < cluster->push_queued)
         return false;
     if (heirs && !journal->emptied) {
+        if (!has_heir_answered(cluster))
+            return false;
         journal->emptied = true;
         journal->renewing = false;
         empty(hub);

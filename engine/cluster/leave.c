@@ -70,6 +70,7 @@ bool ph_cluster_hand_over(struct ph_hub *hub)
     cluster->leaving = true;
     ph_member_set_leaving(cluster->members[0], true);
     ph_cluster_tell_leaving(hub);
+    ph_cluster_ask_again(cluster); /* also if this node is drained, so that no owner changes */
     if (nobody) {
         ph_cluster_owners_changed(hub);
         return false;

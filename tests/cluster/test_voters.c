@@ -312,6 +312,90 @@ static void hub_that_dies_at_its_hello_may_return(void **state)
     fc_destroy(c);
 }
 
+/* ---- Returning from a fence ------------------------------------------------------------------ */
+
+/* Members echo the heartbeats of a node that a lock keeps out, but they run its children. */
+static void echoes_from_another_view_give_no_lease(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_hub(3, false);
+    fc_split(c, 1 << 2);
+    expect_all_running(c);
+    lock_first(c, 2);
+    fc_heal(c);
+    fc_run_as_one(c, 4000);
+    assert_int_equal(fc_members(c, 0)->in_view, 2);
+    assert_int_equal(fc_members(c, 2)->in_view, 3);
+    assert_true(fc_is_fenced(c, 2));
+    expect_one_hub_after_a_heal(c);
+    fc_destroy(c);
+}
+
+/* The lease returns by one member while the view is still the same. The other one may have started
+ * children meanwhile, so it has to answer first. */
+static void regained_node_waits_for_all_members(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_hub(3, false);
+    fc_hub(c, 2)->hub.cluster->lease_ms = 1500; /* leaves time until the view changes */
+    fc_split(c, 1 << 2);
+    for (unsigned ms = 0; ms < LONG_MS && !fc_is_fenced(c, 2); ms++)
+        fc_run(c, 1);
+    assert_true(fc_is_fenced(c, 2));
+    fc_heal(c);
+    fc_cut(c, 1, 2);
+    for (unsigned ms = 0; ms < LONG_MS && fc_is_fenced(c, 2); ms++)
+        fc_run(c, 1);
+    fc_run(c, 5);
+    assert_false(fc_is_fenced(c, 2));
+    assert_int_equal(fake_count_records(fc_hub(c, 2), "node_down"), 0);
+    assert_int_equal(fc_local(c, 2), 0);
+    expect_one_hub_after_a_heal(c);
+    fc_destroy(c);
+}
+
+/* n2 restarts and changes sides. It does not remember the lease that it gave to n1. */
+static void restarted_node_outwaits_the_leases_it_gave(void **state)
+{
+    static const char options[] = MAJORITY " majority.initial_size=3";
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, options);
+    fc_start(c, 0, CHILDREN);
+    fc_split(c, 1 << 2);
+    expect_all_running(c);
+    fc_kill(c, 1, true);
+    fc_heal(c);
+    fc_split(c, 1 << 0);
+    fc_begin(c, 1, options);
+    fc_link(c, 1, 2);
+    expect_all_running(c);
+    fc_destroy(c);
+}
+
+/* ---- Journals of nodes that end -------------------------------------------------------------- */
+
+/* Each of two nodes takes the other for its heir, but their link is down. */
+static void nodes_that_end_unheard_keep_their_journals(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create(0, "");
+    c->keeps = true;
+    for (unsigned node = 0; node < 2; node++)
+        fc_begin(c, node, "");
+    fc_link_all(c);
+    fc_settle(c);
+    assert_int_equal(fc_wait(c, fc_moves(c, 0, PH_MOVES_PAUSE), 1000), 0);
+    fc_settle(c);
+    fc_split(c, 1 << 0);
+    fc_break(c, 0, 1);
+    struct ph_op *ends[] = {fc_begin_end(c, 0), fc_begin_end(c, 1)};
+    for (unsigned node = 0; node < 2; node++) {
+        assert_int_equal(fc_wait(c, ends[node], LONG_MS), 0);
+        assert_true(ph_journal_stays(&fc_hub(c, node)->hub));
+    }
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -328,6 +412,10 @@ int main(void)
         cmocka_unit_test(nobody_waits_when_all_nodes_meet),
         cmocka_unit_test(node_that_waits_itself_is_no_heir_of_a_hub),
         cmocka_unit_test(hub_that_dies_at_its_hello_may_return),
+        cmocka_unit_test(echoes_from_another_view_give_no_lease),
+        cmocka_unit_test(regained_node_waits_for_all_members),
+        cmocka_unit_test(restarted_node_outwaits_the_leases_it_gave),
+        cmocka_unit_test(nodes_that_end_unheard_keep_their_journals),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
