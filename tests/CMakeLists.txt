@@ -21,7 +21,7 @@ set(PH_ONE_THREAD
   unit/gate unit/grid unit/hub_options unit/ids unit/json unit/keys unit/line unit/log_lines
   unit/logring unit/mesh unit/mesh_hostile unit/pack unit/paste unit/prng unit/rendezvous unit/row
   unit/script unit/settings unit/spec unit/spec_pack unit/text unit/view unit/views unit/wheel
-  cluster/handover cluster/leaving cluster/quorum)
+  cluster/handover cluster/leaving cluster/quorum cluster/titles)
 
 # ph_test_command(KIND NAME COMMAND...): the test KIND/NAME, run in a fresh directory of its own with
 # PH_BUILD_DIR (the programs) and PH_SOURCE_DIR (the tree) in its environment.
@@ -214,6 +214,8 @@ ph_test(cluster partitions ph_fakecluster)
 ph_test(cluster precopy ph_fakecluster)
 ph_test(cluster quorum ph_ipc ph_fakecluster)
 target_sources(test_cluster_quorum PRIVATE sim/rcu.c)
+ph_test(cluster titles ph_fakecluster)
+target_sources(test_cluster_titles PRIVATE sim/rcu.c)
 ph_test(cluster voters ph_fakecluster)
 target_sources(test_cluster_voters PRIVATE sim/rcu.c)
 target_sources(test_cluster_leaving PRIVATE sim/rcu.c)

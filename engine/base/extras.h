@@ -16,6 +16,7 @@
  * extras. Version 3 has frames for batches of children. */
 enum { PH_PROTOCOL_MIN = 1, PH_PROTOCOL_MAX = 3 };
 enum { PH_EXTRAS_MAX = 64, PH_PROTOCOL_EXTRAS = 2, PH_PROTOCOL_BATCHES = 3 };
+enum { PH_PROTOCOL_TITLES = 3 }; /* see cluster/titles.h */
 
 static inline void ph_pack_extras(struct ph_text *out, const uint64_t *values, uint32_t count)
 {

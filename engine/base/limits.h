@@ -64,6 +64,7 @@ enum {
     PH_DEAD_AFTER_MAX_MS = 3600 * 1000,
 
     PH_MEMBERS_MAX = 256, /* nodes of a cluster, including former ones */
+    PH_TITLES_MAX = 1024, /* hubs of one name that were founded separately, with children */
 
     /* Sizes. */
     PH_HISTORY_CHUNK_BYTES = 64 * 1024,

@@ -25,6 +25,7 @@
  *   quorum.c               the quorum size, and who votes
  *   quorum_record.c        what the journal keeps of that
  *   outsiders.c            children that a side may run which has yet to join
+ *   titles.c               which of several hubs of one name may start a child
  *   resign.c               a node that leaves gives up its vote
  *   fence.c                quorum, lease and fence: may anything run here?
  *   options.c              the options that all members share

@@ -445,9 +445,11 @@ static void take_want(struct ph_directory *directory, struct ph_entry *entry,
         atomic_store_explicit(&entry->spec, spec, memory_order_release);
         discard(directory, before, release_spec);
     }
-    if (intent->setting != ph_entry_setting(entry))
-        atomic_store_explicit(&ph_entry_edit(entry)->setting, intent->setting,
-                              memory_order_relaxed);
+    if (wanted)
+        entry->title = (uint32_t)intent->setting;
+    uint64_t setting = wanted ? 0 : intent->setting;
+    if (setting != ph_entry_setting(entry))
+        atomic_store_explicit(&ph_entry_edit(entry)->setting, setting, memory_order_relaxed);
     add(&directory->wanted, (wanted != NULL) - (before != NULL));
 }
 
@@ -524,7 +526,7 @@ bool ph_directory_purge(struct ph_directory *directory, uint64_t before_ms, unsi
         bool young = is_tombstone(entry) && entry->stopped_ms >= before_ms;
         /* An entry that was stopped again has a new time, but its old place in the list. It must
          * not hold up the older ones behind it, so it goes to the end. */
-        if (young && (!next || next->stopped_ms >= entry->stopped_ms))
+        if (young && (!next || (is_tombstone(next) && next->stopped_ms >= entry->stopped_ms)))
             return false;
         ph_fifo_take(&directory->tombstones);
         entry->in_tombstones = false;

@@ -63,8 +63,8 @@ struct ph_entry *ph_directory_make(struct ph_directory *, const char *id, size_t
 struct ph_intent {
     struct ph_version version; /* version of spec and setting */
     struct ph_spec *spec;      /* borrowed, referenced if kept; NULL: stopped */
-    uint64_t setting;
-    struct ph_version pinned; /* version of the pin, which is written apart from the rest */
+    uint64_t setting;          /* with a spec: the title of the child */
+    struct ph_version pinned;  /* version of the pin, which is written apart from the rest */
     uint64_t pin;
 };
 

@@ -59,7 +59,10 @@ struct ph_entry {
     struct ph_version version; /* version of `spec` and `setting` */
     struct ph_version pinned;  /* version of `pin` */
     uint64_t seen_epoch;       /* highest epoch of any instance seen so far */
-    uint64_t stopped_ms;       /* of a tombstone: when it arrived here */
+    union {
+        uint64_t stopped_ms; /* of a tombstone: when it arrived here */
+        uint32_t title;      /* with a spec: which hub may start the child, see titles.h */
+    };
 
     /* By directory_log.c: */
     struct ph_own own;

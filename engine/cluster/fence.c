@@ -69,11 +69,15 @@ static uint64_t lease_among(const struct ph_hub *hub, bool all, uint64_t needed,
     return until_ms - until_ms % lease_step_ms(cluster->lease_ms);
 }
 
-/* The shorter lease of two: one by the present quorum size, one by the settled size (quorum.h). */
+/* The shortest lease of three: by the present quorum size, by the settled size (quorum.h), and by
+ * the trustees (titles.h). */
 static uint64_t lease_by(const struct ph_hub *hub, bool all)
 {
     uint64_t now_ms = lease_among(hub, all, ph_quorum_needed(hub), ph_quorum_has_vote);
     uint64_t before_ms = lease_among(hub, all, ph_quorum_needed_before(hub), ph_quorum_had_vote);
+    uint64_t titles_ms = lease_among(hub, all, ph_titles_needed(hub->cluster), ph_titles_has_vote);
+    if (titles_ms < before_ms)
+        before_ms = titles_ms;
     return now_ms < before_ms ? now_ms : before_ms;
 }
 
@@ -242,6 +246,7 @@ void ph_cluster_review_fence(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     ph_quorum_learn(hub, false);
+    ph_titles_review(hub);
     uint64_t held_ms = atomic_load_explicit(&hub->child_host.lease_until_ms, memory_order_relaxed);
     uint64_t lease_ms = lease_of(hub, held_ms);
     const char *why = find_trouble(hub, lease_ms, held_ms);

@@ -39,7 +39,7 @@ static unsigned heartbeat_flags(const struct ph_hub *hub, const struct ph_member
            (ph_member_may_own(cluster->members[0]) ? PH_HEARTBEAT_OWNS : 0u) |
            (holds ? PH_HEARTBEAT_HOLDS : 0u) | (asks ? PH_HEARTBEAT_ASKS : 0u) |
            (behind ? PH_HEARTBEAT_BEHIND : 0u) | (ph_journal_stays(hub) ? PH_HEARTBEAT_KEEPS : 0u) |
-           ph_quorum_flags(cluster);
+           ph_quorum_flags(cluster) | cluster->titles.flags;
 }
 
 /* The own row of the reachability matrix. It is the same for all members, so it is packed once. */
@@ -57,7 +57,7 @@ static void pack_own_row(const struct ph_hub *hub, struct ph_text *row)
 
 /* HEARTBEAT: own time; time of the newest heartbeat received, and its age; end of the own log;
  * number of `intents` frames received; hash of the intents; digest; view; flags; quorum size and
- * its clock; name hashes of the reachable nodes. */
+ * its clock; name hashes of the reachable nodes; titles, if the member lacks some. */
 static void send_heartbeat(struct ph_hub *hub, struct ph_member *member, enum ph_link_class class,
                            const struct ph_text *row)
 {
@@ -77,6 +77,7 @@ static void send_heartbeat(struct ph_hub *hub, struct ph_member *member, enum ph
     ph_pack_uint(&frame, quorum.size);
     ph_pack_uint(&frame, quorum.clock);
     ph_text_append(&frame, row->data, row->length);
+    ph_titles_give(cluster, member, &frame);
     ph_member_send(hub, member, class, &frame);
 }
 
@@ -229,11 +230,13 @@ void ph_cluster_read_heartbeat(struct ph_hub *hub, struct ph_member *member,
     ph_quorum_note_heartbeat(member, quorum, flags);
     if (flags & ~member->flags & PH_HEARTBEAT_FENCED)
         member->fenced_ms = hub->now_ms;
+    bool asks = (flags & PH_HEARTBEAT_ASKS) || (flags & ~member->flags & PH_HEARTBEAT_LACKS);
     member->flags = flags;
+    ph_titles_receive(hub, member, frame);
     member->intents_echoed = intents;
     compare_intents(hub, member, log_hi, wants);
     member->heartbeat_hi = log_hi;
-    if (flags & PH_HEARTBEAT_ASKS)
+    if (asks)
         ph_due_at_end(cluster, PH_DUE_HEARTBEAT);
     bool leaving = flags & PH_HEARTBEAT_LEAVING;
     if (leaving != member->leaving) {

@@ -32,7 +32,7 @@ void ph_intents_add(struct ph_intents *intents, const struct ph_entry *entry)
         [PH_INTENT_CLOCK] = entry->version.clock,
         [PH_INTENT_AUTHOR] = entry->version.author,
         [PH_INTENT_SPEC] = spec_index(intents, ph_entry_spec_rcu(entry)),
-        [PH_INTENT_SETTING] = ph_entry_setting(entry),
+        [PH_INTENT_SETTING] = ph_entry_spec_rcu(entry) ? entry->title : ph_entry_setting(entry),
         [PH_INTENT_PIN_CLOCK] = entry->pinned.clock,
         [PH_INTENT_PIN_AUTHOR] = entry->pinned.author,
         [PH_INTENT_PIN] = atomic_load_explicit(&entry->pin, memory_order_relaxed),
@@ -202,12 +202,14 @@ static void take_intent(struct ph_hub *hub, const char *id, size_t length, struc
         hub->last_epoch = intent.version.clock;
     if (intent.pinned.clock > hub->last_epoch)
         hub->last_epoch = intent.pinned.clock;
-    bool setting = intent.setting || ph_entry_setting(entry);
+    bool setting = !intent.spec && (intent.setting || ph_entry_setting(entry));
     if (length > sizeof PH_MARK_SETTING &&
         strncmp(id, PH_MARK_SETTING, sizeof PH_MARK_SETTING - 1) == 0)
         setting = false; /* who starts the job next reads it */
     if (!ph_directory_want(cluster->directory, entry, &intent, hub->now_ms))
         return;
+    if (ph_entry_spec_rcu(entry))
+        ph_titles_note(hub, entry->title);
     ph_journal_note(hub, entry);
     if (cluster->journal.restoring) /* the child ran before this node's restart */
         ph_entry_ran(entry);

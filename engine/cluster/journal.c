@@ -60,8 +60,8 @@ static void write_intents(struct ph_hub *hub, enum ph_journal_verb verb, struct 
 }
 
 /* HUB: limit of the hub's clock, quorum size and its clock, number of nodes in the view, members
- * (name, endpoint, generation, may it still want something), voters and so on (quorum.h), and
- * fields that later versions add. */
+ * (name, endpoint, generation, may it still want something), voters and so on (quorum.h), titles
+ * (titles.h), and fields that later versions add. */
 static void write_hub(struct ph_hub *hub, enum ph_journal_verb verb)
 {
     const struct ph_cluster *cluster = hub->cluster;
@@ -80,7 +80,10 @@ static void write_hub(struct ph_hub *hub, enum ph_journal_verb verb)
         ph_pack_bool(&record, ph_member_may_want(member));
     }
     const struct ph_text *rest = &cluster->journal.hub_rest;
-    ph_quorum_pack(cluster, &record, rest->length != 0);
+    bool titles = rest->length || ph_titles_digest(cluster);
+    ph_quorum_pack(cluster, &record, titles);
+    if (titles)
+        ph_titles_pack(cluster, &record);
     if (rest->length)
         ph_text_append(&record, rest->data, rest->length);
     call(hub, verb, &record);
@@ -104,7 +107,7 @@ static void append_past(struct ph_hub *hub)
 
 static uint64_t hub_digest(const struct ph_cluster *cluster)
 {
-    uint64_t digest = ph_quorum_digest(cluster);
+    uint64_t digest = ph_quorum_digest(cluster) ^ ph_titles_digest(cluster);
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
         digest = ph_mix(digest, member->info.generation * 2 + ph_member_may_want(member));
@@ -145,6 +148,9 @@ static void append_hub(struct ph_hub *hub)
     journal->reserved_clock = hub->last_epoch + CLOCK_STEP;
     journal->told = hub_digest(hub->cluster);
     write_hub(hub, PH_JOURNAL_APPEND);
+    if (journal->size_told != ph_quorum_digest(hub->cluster))
+        journal->size_call = journal->calls;
+    journal->size_told = ph_quorum_digest(hub->cluster);
 }
 
 /* ---- Renewal --------------------------------------------------------------------------------- */
@@ -272,6 +278,8 @@ static void answered(struct ph_hub *hub, const struct ph_event *event)
     struct ph_journal *journal = journal_of(hub);
     if (event->journal.done.call <= journal->voided)
         return;
+    if (journal->done < journal->size_call && hub->cluster->titles.apply)
+        ph_due_at_end(hub->cluster, PH_DUE_REVIEW); /* titles may be given now */
     journal->done = event->journal.done.call;
     if (event->journal.code) {
         fail(hub, event->journal.text);
@@ -316,6 +324,7 @@ static void read_hub(struct ph_hub *hub, struct ph_unpack *record)
     for (uint32_t i = 0; i < count && !record->broken; i++)
         read_member(hub, record);
     ph_quorum_unpack(cluster, record);
+    ph_titles_unpack(cluster, record);
     if (record->broken)
         return;
     ph_text_clear(&cluster->journal.hub_rest);
@@ -462,6 +471,13 @@ void ph_journal_fini(struct ph_journal *journal)
 bool ph_journal_has(const struct ph_journal *journal, uint64_t noted)
 {
     return journal->persisted >= noted || journal->failed || journal->emptied;
+}
+
+bool ph_journal_has_size(const struct ph_cluster *cluster)
+{
+    const struct ph_journal *journal = &cluster->journal;
+    return !journal->on || journal->failed || journal->emptied ||
+           (journal->done >= journal->size_call && journal->size_told == ph_quorum_digest(cluster));
 }
 
 const char *ph_cluster_not_durable(const struct ph_hub *hub, struct ph_commit_point promise)

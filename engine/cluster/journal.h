@@ -69,6 +69,7 @@ struct ph_journal {
     uint64_t restored_clock;       /* clock of the newest intent that was read */
     uint64_t reserved_clock;       /* limit of the hub's clock until the next HUB record */
     uint64_t told;                 /* digest of the last HUB record */
+    uint64_t size_told, size_call; /* digest of the quorum in it; the call that first wrote that */
     uint64_t await_nodes, await_until_ms;
     struct ph_salvage salvage; /* records that this version cannot read */
     size_t salvage_at;         /* renewal: how many of them were copied */
@@ -85,6 +86,8 @@ void ph_journal_note(struct ph_hub *, struct ph_entry *);
 /* Are all changes up to that number on the disk? Also true if waiting is pointless, because the
  * disk fails. */
 bool ph_journal_has(const struct ph_journal *, uint64_t noted);
+/* The same for the quorum size and its voters. */
+bool ph_journal_has_size(const struct ph_cluster *);
 /* Must the start of the child wait, because nodes that may run it have not been met yet? */
 bool ph_journal_holds(struct ph_hub *, const struct ph_entry *);
 

@@ -150,6 +150,8 @@ bool ph_cluster_is_too_early(struct ph_hub *hub, const struct ph_entry *entry)
     bool alone = entry->child ? cluster->released : cluster->agreed;
     if (!alone || hub->fenced)
         return true; /* the change of `released`, `agreed` or the fence causes a scan */
+    if (ph_titles_forbid(hub, entry))
+        return true;
     /* The child may start if nothing suggests another instance: this node is in the view, no node
      * outside has the child, and no such node can still report it, or the intent is of this
      * side. */

@@ -100,6 +100,10 @@ struct ph_member {
     bool counted;      /* the settled size counts this node, in whatever generation */
     uint64_t resigned; /* clock of the size from which on it has no vote; 0: it has one */
 
+    /* By titles.c: */
+    bool trustee;                /* in whatever generation, see titles.h */
+    uint64_t trusted_generation; /* last generation that was in a view with a settled size */
+
     /* By sync.c, want.c: exchange of intents and placements. */
     bool repaired;          /* it has sent all intents that were missing here, in this session */
     bool caught_up;         /* all placements that it had when it said hello have arrived */

@@ -448,8 +448,7 @@ void ph_cluster_agree(struct ph_hub *hub)
     agreed &= released && cluster->met;
     cluster->released = released;
     cluster->agreed = agreed;
-    if (released)
-        ph_quorum_settle(hub);
+    ph_titles_settle(hub, released && ph_quorum_settle(hub));
     if (agreed && !before)
         ph_cluster_scan(hub);
 }
@@ -476,6 +475,7 @@ void ph_cluster_stand_alone(struct ph_hub *hub)
     cluster->in_view = 1;
     cluster->view = hash_view(cluster, (const bool[PH_MEMBERS_MAX]){true});
     ph_quorum_stand_alone(cluster);
+    ph_titles_forget(cluster);
     ph_cluster_review(hub);
     ph_cluster_publish(hub);
 }

@@ -58,7 +58,7 @@ static bool is_urgent(const struct ph_hub *hub, const struct ph_entry *entry,
 static bool is_view_known(const struct ph_hub *hub, const struct ph_member *target)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    return target->view == cluster->view &&
+    return target->view == cluster->view && ph_titles_allow_moves(cluster) &&
            (!ph_cluster_needs_quorum(hub) || cluster->same_view_ms);
 }
 

@@ -80,7 +80,11 @@ bool ph_quorum_is_outside(const struct ph_hub *hub, const struct ph_entry *entry
     if (!ph_cluster_needs_quorum(hub) || (given && cluster->quorum_max > 1) ||
         is_inside(cluster, entry))
         return false;
-    for (uint16_t slot = 1; slot < cluster->count; slot++)
-        outside |= is_newcomer(cluster->members[slot]) && may_run(hub, cluster->members[slot]);
+    /* With a title it is known whether the child belongs to a node that has ended. */
+    bool titled = cluster->titles.apply && entry->title;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        outside |= is_newcomer(member) && !(titled && member->gone) && may_run(hub, member);
+    }
     return outside;
 }

@@ -43,12 +43,6 @@ uint64_t ph_quorum_needed(const struct ph_hub *hub)
     return needed > cluster->quorum.apart ? needed : cluster->quorum.apart;
 }
 
-/* Has the member given up its vote, by the size that this node counts from? */
-static bool is_left_out(const struct ph_cluster *cluster, const struct ph_member *member)
-{
-    return member->resigned && member->resigned <= cluster->quorum_clock;
-}
-
 bool ph_quorum_has_vote(const struct ph_cluster *cluster, const struct ph_member *member)
 {
     return member->info.in_view && !is_left_out(cluster, member);
@@ -293,13 +287,16 @@ static void fill_settled(struct ph_cluster *cluster)
     }
 }
 
-/* The size is settled: all members of the view know it, and it counts them. */
+/* The size is settled: all members of the view know it, and it counts them. A guest guesses again
+ * who has the other seats, since it may have given away those of nodes that joined with it. */
 static void count_view(struct ph_cluster *cluster)
 {
+    bool guessed = cluster->quorum.guest_ms != 0;
     cluster->quorum.settled = cluster->quorum_max;
     cluster->quorum.guest_ms = 0;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];
+        member->counted &= !guessed || member->known_generation;
         member->counted = !is_left_out(cluster, member) &&
                           (member->counted || member->info.in_view || is_absent(cluster, member));
     }
@@ -604,15 +601,17 @@ static bool is_complete(const struct ph_cluster *cluster)
 /* A fenced node whose view runs without it is not counted by the size of the others, so it becomes
  * their guest. A guest whose view turns out to have no quorum is about to be fenced, and stays a
  * guest: otherwise it would count itself as a voter of that size. */
-void ph_quorum_settle(struct ph_hub *hub)
+bool ph_quorum_settle(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     if (cluster->quorum.apart || !ph_quorum_is_known_to_all(cluster) || !is_known_guest(cluster))
-        return;
-    if (hub->fenced ? is_complete(cluster) : ph_quorum_is_there(hub))
+        return false;
+    bool settled = hub->fenced ? is_complete(cluster) : ph_quorum_is_there(hub);
+    if (settled)
         count_view(cluster);
     else if (!cluster->quorum.guest_ms && !ph_quorum_is_there(hub) && others_run(hub))
         become_guest(hub);
+    return settled;
 }
 
 /* ---- What heartbeats say -------------------------------------------------------------------- */
@@ -669,6 +668,7 @@ void ph_cluster_on_quorum(struct ph_hub *hub, struct ph_event *event)
         take(cluster, (struct ph_quorum_size){size, ph_hub_clock(hub)});
         forget_hubs(cluster);
         forget_absent(hub);
+        ph_titles_take_all(hub);
         ph_due_at_end(cluster, PH_DUE_HEARTBEAT);
         ph_hub_record(hub, "quorum_reset", "", 0, "counted from %llu nodes",
                       (unsigned long long)cluster->quorum_max);

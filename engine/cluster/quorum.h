@@ -33,7 +33,8 @@
  * Of two equal hubs that were founded separately, the one of the node that started first counts as
  * the larger one. Neither side starts children that the other one wants until they share a view, or
  * the other one has long been silent. What a node wants that has ended with a journal waits until
- * it returns, or for `quorum reset`.
+ * it returns, or for `quorum reset`. These rules let hubs unite; titles.h keeps their children
+ * apart if they do not.
  *
  * A node with a journal keeps the size, the voters and each hub that it was joining over its
  * restarts.
@@ -99,8 +100,9 @@ void ph_quorum_learn(struct ph_hub *, bool anew);
  * that hub has accepted it. Otherwise it would be alone in a view of all of them, without a quorum,
  * and a lock at the gate may delay the others for long. */
 bool ph_quorum_is_taken_in(struct ph_hub *, const bool *keep);
-/* No node outside of the view has a lease: if all members know the size, it is settled. */
-void ph_quorum_settle(struct ph_hub *);
+/* No node outside of the view has a lease: if all members know the size, it is settled, and true
+ * is returned. */
+bool ph_quorum_settle(struct ph_hub *);
 
 /* Do all voters count from the same size as this node? */
 bool ph_quorum_is_known_to_all(const struct ph_cluster *);

@@ -25,6 +25,12 @@ static inline bool is_newcomer(const struct ph_member *member)
     return !member->info.in_view && member->known_generation != member->info.generation;
 }
 
+/* Has the member given up its vote, by the size that this node counts from? */
+static inline bool is_left_out(const struct ph_cluster *cluster, const struct ph_member *member)
+{
+    return member->resigned && member->resigned <= cluster->quorum_clock;
+}
+
 /* The size that a member counts from. Before its first heartbeat this is estimated by the number of
  * known nodes that were never in a view with this one, since its hello has listed those of its hub.
  */

@@ -20,6 +20,7 @@
 #include "engine/cluster/merge.h"
 #include "engine/cluster/messages.h"
 #include "engine/cluster/quorum.h"
+#include "engine/cluster/titles.h"
 #include "engine/cluster/view.h"
 #include "engine/hub/hub.h"
 #include "engine/hub/supervisor.h"
@@ -93,6 +94,9 @@ struct ph_cluster {
     /* By quorum.c, quorum_record.c: */
     uint64_t quorum_max, quorum_clock;
     struct ph_quorum_change quorum;
+
+    /* By titles.c: */
+    struct ph_titles titles;
 
     /* By leave.c: */
     bool leaving;

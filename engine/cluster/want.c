@@ -41,7 +41,7 @@ void ph_cluster_want(struct ph_hub *hub, struct ph_entry *entry, struct ph_spec 
     const struct ph_intent intent = {
         .version = next_version(hub),
         .spec = spec,
-        .setting = setting,
+        .setting = spec ? ph_titles_choose(hub, entry) : setting,
     };
     write_intent(hub, entry, &intent);
 }
@@ -52,6 +52,7 @@ void ph_cluster_want_since(struct ph_hub *hub, struct ph_entry *entry, struct ph
     const struct ph_intent intent = {
         .version = {.clock = clock, .author = hub->cluster->members[0]->info.name_hash},
         .spec = spec,
+        .setting = spec ? ph_titles_choose(hub, entry) : 0,
     };
     write_intent(hub, entry, &intent);
 }
@@ -93,6 +94,7 @@ void ph_cluster_disown(struct ph_hub *hub, struct ph_entry *entry)
     const struct ph_intent nobodys = {
         .version = {.clock = entry->version.clock, .author = entry->version.author + 1},
         .spec = ph_entry_spec_rcu(entry),
+        .setting = entry->title,
     };
     /* Requests, moves and kept states refer to the present version, so the intent must not change
      * under them. One that no other member holds keeps its author, too, or it would not be pushed

@@ -55,6 +55,7 @@ static const struct row rows[] = {
     {.type = "children_stopped",
      .level = PH_LOG_NOTICE,
      .said = " does not start what a command has stopped: "},
+    {.type = "children_withheld", .level = PH_LOG_WARNING, .said = " withholds children: "},
     {.type = "config_differs",
      .level = PH_LOG_NOTICE,
      .said = "is not as the configuration says: "},
