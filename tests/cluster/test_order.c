@@ -293,7 +293,7 @@ static void own_messages_that_are_late_are_not_overtaken(void **state)
     assert_true(detour_is_closed(c, 0, id));
     assert_int_equal(heard_of_n7(c, id), 0);
     const struct ph_mail *mail =
-        ph_directory_find_rcu(c->nodes[0]->directory, id, strlen(id))->mail;
+        ph_entry_rare(ph_directory_find_rcu(c->nodes[0]->directory, id, strlen(id)))->mail;
     inject_message(c, id,
                    (struct stream){.origin = mail->sequences->origin, .number = mail->stream}, 1);
     assert_in_order(c, 7, 2);
@@ -321,7 +321,7 @@ static void own_messages_of_the_stream_before_are_not_overtaken(void **state)
     fc_send(c, 0, id, "n7 3");
     fc_run(c, 10);
     const struct ph_mail *mail =
-        ph_directory_find_rcu(c->nodes[0]->directory, id, strlen(id))->mail;
+        ph_entry_rare(ph_directory_find_rcu(c->nodes[0]->directory, id, strlen(id)))->mail;
     const struct stream before = {.origin = mail->sequences->origin, .number = mail->after},
                         now = {before.origin, mail->stream, .after = mail->after, .sent = 1};
     inject_message(c, id, now, 1);

@@ -121,6 +121,29 @@ static void later_start_wins(void **state)
     assert_int_equal(strncmp(fc_state(c, id), other == 1 ? "born n2" : "born n3", 7), 0);
 }
 
+/* n1 comes after a replacement and does not know of it, but its instance is younger than that. */
+static void instance_of_a_newcomer_follows_earlier_starts(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    fc_start_one(c, id);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), id), 1000), 0);
+    fc_start(c, 0, id);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n2"), 5000), 0);
+    fc_kill(c, 0, false);
+    fc_begin(c, 0, "");
+    fc_link_all(c);
+    fc_settle(c);
+    fc_kill(c, 1, false);
+    fc_run_until_at(c, id, 0);
+    fc_split(c, 1);
+    fc_run(c, 10000);
+    assert_int_equal(fc_where(c, id), FC_DOUBLED);
+    fc_heal(c);
+    fc_settle(c);
+    assert_string_equal(fc_state(c, id), "born n1");
+}
+
 /* A stop of one side ends both. */
 static void stop_ends_both(void **state)
 {
@@ -224,6 +247,7 @@ int main(void)
         RIVALS_TEST(eldest_of_three_goes_on),
         RIVALS_TEST(later_restart_wins),
         RIVALS_TEST(later_start_wins),
+        RIVALS_TEST(instance_of_a_newcomer_follows_earlier_starts),
         RIVALS_TEST(stop_ends_both),
         RIVALS_TEST(one_that_crashed_is_young_again),
         RIVALS_TEST(one_of_two_that_gave_up_stays),
