@@ -43,12 +43,13 @@ enum {
     PH_USAGE_PAUSE = 250,       /* pause after a sample, as a multiple of its processor time */
 
     /* Slices: the most that is done before others get their turn. */
-    PH_HUB_BATCH = 256,   /* events of one run of a hub's actor */
-    PH_JOB_SLICE = 32,    /* entries of one step of the cluster half, records of a plain frame */
-    PH_JOB_STEP = 64,     /* children that one step of a job handles */
-    PH_JOB_WINDOW = 4096, /* children of one job that are in progress at a time */
-    PH_JOB_MOVES = 8192,  /* the same for a job that moves them, which takes round trips */
-    PH_ACTOR_BATCH = 64,  /* messages of one run of a child's actor */
+    PH_HUB_BATCH = 256,       /* events of one run of a hub's actor */
+    PH_JOB_SLICE = 32,        /* records of a plain frame, and of one step of rare work */
+    PH_RECONCILE_SLICE = 128, /* entries that the cluster half acts on in one step */
+    PH_JOB_STEP = 64,         /* children that one step of a job handles */
+    PH_JOB_WINDOW = 4096,     /* children of one job that are in progress at a time */
+    PH_JOB_MOVES = 8192,      /* the same for a job that moves them, which takes round trips */
+    PH_ACTOR_BATCH = 64,      /* messages of one run of a child's actor */
 
     /* A batch of orders to module children, and of their reports. */
     PH_ORDER_BATCH = 128,

@@ -228,6 +228,7 @@ bool ph_cluster_has_work(const struct ph_hub *hub)
 
 void ph_cluster_work(struct ph_hub *hub)
 {
+    ph_cluster_push_work(hub); /* first, since a move needs the pin on its target */
     ph_cluster_reconcile_work(hub);
     ph_moves_work_review(hub);
     ph_moves_work_ready(hub);

@@ -84,8 +84,8 @@ void ph_cluster_want_since(struct ph_hub *, struct ph_entry *, struct ph_spec *,
 /* The same for the pin alone; 0 removes it. */
 void ph_cluster_pin(struct ph_hub *, struct ph_entry *, uint64_t pin);
 /* Sends an intent to a member before all other frames of this step, because the member may not have
- * received it yet from the node that wrote it. At most PH_INTENTS_MAX a step. */
-void ph_cluster_tell(struct ph_member *, const struct ph_entry *);
+ * received it yet from the node that wrote it. False: no more fit in this step. */
+bool ph_cluster_tell(struct ph_member *, const struct ph_entry *);
 /* Writes the intent again under an author that no node has, for members with protocol 1: see
  * want.c. */
 void ph_cluster_disown(struct ph_hub *, struct ph_entry *);
@@ -119,7 +119,8 @@ void ph_cluster_pushed_again(struct ph_hub *); /* after all entries were checked
 /* Removes tombstones that all members which may still want the child have confirmed. */
 void ph_cluster_purge(struct ph_hub *);
 bool ph_cluster_sync_has_work(const struct ph_hub *);
-void ph_cluster_sync_work(struct ph_hub *);
+void ph_cluster_push_work(struct ph_hub *); /* a frame of the intents that wait */
+void ph_cluster_sync_work(struct ph_hub *); /* repairs and placements */
 
 /* ---- move.c ---------------------------------------------------------------------------------- */
 

@@ -6,6 +6,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/base/pool.h"
 #include "engine/cluster/move_batch.h"
 #include "engine/cluster/move_copy.h"
 
@@ -40,16 +41,17 @@ void ph_move_free(struct ph_transfer *move)
     ph_move_copy_drop(move);
     ph_text_fini(&move->state);
     ph_free(move->error);
-    ph_free(move);
+    ph_pool_give(move, sizeof *move + strlen(move->id) + 1);
 }
 
 struct ph_transfer *ph_move_add(struct ph_hub *hub, struct ph_entry *entry, uint16_t member,
                                 bool incoming, enum ph_move_phase phase)
 {
     struct ph_cluster *cluster = hub->cluster;
-    struct ph_transfer *move = ph_alloc(sizeof *move + entry->id_length + 1);
+    struct ph_transfer *move = ph_pool_take(sizeof *move + entry->id_length + 1);
+    memset(move, 0, sizeof *move);
     move->entry = entry;
-    memcpy(move->id, entry->id, entry->id_length);
+    memcpy(move->id, entry->id, entry->id_length + 1u);
     move->fences = cluster->fences;
     move->member = member;
     move->losses = cluster->members[member]->losses;

@@ -146,7 +146,7 @@ void ph_move_reserve(struct ph_hub *, struct ph_transfer *, uint64_t bytes);
 
 /* May the move begin now? Otherwise arranges for another look: at retry_ms, when the budget allows
  * it, or when the pause or lock ends. */
-bool ph_move_may_begin(struct ph_hub *, struct ph_entry *, const struct ph_member *target);
+bool ph_move_may_begin(struct ph_hub *, struct ph_entry *, struct ph_member *target);
 bool ph_move_may_be_large(const struct ph_child *); /* does its state count against the budget? */
 
 /* ---- move_source.c ---------------------------------------------------------------------- */

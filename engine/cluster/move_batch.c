@@ -1,11 +1,13 @@
 /* Batches of moves: who is in one, and how requests and answers are written. See move_batch.h. */
 #include "engine/cluster/move_batch.h"
 
+#include <string.h>
 #include <xxhash.h>
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/extras.h"
+#include "engine/base/series.h"
 
 enum {
     ROOM_FIRST = 8,
@@ -13,18 +15,6 @@ enum {
     FRAME_CHILDREN = 256,
     FRAME_BYTES = 256 * 1024,
 };
-
-/* Neighbours in a batch have nearly the same numbers, so differences are sent. Zigzag coding keeps
- * the negative ones short, too. */
-static uint64_t zigzag(uint64_t difference)
-{
-    return difference << 1 ^ -(difference >> 63);
-}
-
-static uint64_t unzigzag(uint64_t code)
-{
-    return code >> 1 ^ -(code & 1);
-}
 
 /* ---- The source ------------------------------------------------------------------------------ */
 
@@ -86,10 +76,7 @@ static bool takes(const struct ph_move_batch *batch, enum ph_move_verb verb)
 static void pack_child(struct ph_move_batch *batch, const struct ph_batched *child)
 {
     ph_pack_str(&batch->body, child->id, child->id_length);
-    for (unsigned i = 0; i < PH_BATCHED_NUMBERS; i++) {
-        ph_pack_uint(&batch->body, zigzag(child->numbers[i] - batch->last[i]));
-        batch->last[i] = child->numbers[i];
-    }
+    ph_pack_changes(&batch->body, batch->last, child->numbers, PH_BATCHED_NUMBERS);
     if (batch->verb == PH_MOVE_TAKE)
         ph_pack_bin(&batch->body, child->state, child->state_length);
 }
@@ -198,8 +185,8 @@ void ph_move_batch_next(struct ph_move_batch_reader *reader, struct ph_batched *
 {
     struct ph_unpack *body = &reader->body;
     child->id = ph_unpack_str(body, PH_ID_MAX, &child->id_length);
-    for (unsigned i = 0; i < PH_BATCHED_NUMBERS; i++)
-        child->numbers[i] = reader->last[i] += unzigzag(ph_unpack_uint(body, UINT64_MAX));
+    ph_unpack_changes(body, reader->last, PH_BATCHED_NUMBERS);
+    memcpy(child->numbers, reader->last, sizeof child->numbers);
     child->state = "";
     child->state_length = 0;
     if (reader->verb == PH_MOVE_TAKE)

@@ -19,7 +19,7 @@
 
 enum { PH_MOVE_BATCH_MAX = 1024, PH_MOVE_BATCH_STATE_MAX = 16 * 1024 };
 
-/* The numbers of a child in a batch, in their order on the wire. */
+/* The numbers of a child in a batch, by their places in a series (series.h); fixed. */
 enum {
     PH_BATCHED_NUMBER,
     PH_BATCHED_CLOCK,

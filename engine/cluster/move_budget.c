@@ -62,7 +62,17 @@ static bool is_view_known(const struct ph_hub *hub, const struct ph_member *targ
            (!ph_cluster_needs_quorum(hub) || cluster->same_view_ms);
 }
 
-bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, const struct ph_member *target)
+/* The target refuses a child that does not belong there by its own data, so the pin has to arrive
+ * first. One that a third node has written is passed on. False: it cannot be sent in this step. */
+static bool tell_pin(struct ph_hub *hub, const struct ph_entry *entry, struct ph_member *target)
+{
+    uint64_t author = entry->pinned.author;
+    bool sent = author == hub->cluster->members[0]->info.name_hash && !entry->pushing;
+    return !entry->pinned.clock || sent || author == target->info.name_hash ||
+           ph_cluster_tell(target, entry);
+}
+
+bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, struct ph_member *target)
 {
     struct ph_cluster *cluster = hub->cluster;
     if (!ph_member_is_linked(target) && ph_entry_rare(entry)->retry_ms <= hub->now_ms)
@@ -79,7 +89,7 @@ bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, const struct 
         cluster->moves_hold_ms = cluster->join_hold_ms;
     else if (!is_view_known(hub, target))
         cluster->moves_hold_ms = hub->now_ms + cluster->heartbeat_ms;
-    else if (has_room(hub, target) && has_slot(hub, entry->child))
+    else if (has_room(hub, target) && has_slot(hub, entry->child) && tell_pin(hub, entry, target))
         return true;
     ph_move_wait_for_budget(cluster, entry);
     return false;

@@ -253,16 +253,6 @@ static bool is_hot(const struct ph_hub *hub, const struct ph_entry *entry)
            entry->child->kind->can_prepare(ph_child_spec_rcu(entry->child));
 }
 
-/* The target refuses a child that does not belong there by its own data. It may not yet know a pin
- * that a third node has written, so this node sends it first. */
-static void tell_pin(struct ph_hub *hub, const struct ph_entry *entry, struct ph_member *target)
-{
-    uint64_t author = entry->pinned.author;
-    if (entry->pinned.clock && author != hub->cluster->members[0]->info.name_hash &&
-        author != target->info.name_hash)
-        ph_cluster_tell(target, entry);
-}
-
 /* Without this check a child might be stopped for a target that cannot run it. */
 static bool has_to_ask(const struct ph_hub *hub, const struct ph_entry *entry,
                        const struct ph_member *target)
@@ -284,7 +274,6 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
         ph_entry_edit(entry)->retry_ms = 0;
     if (!ph_move_may_begin(hub, entry, cluster->members[target]))
         return;
-    tell_pin(hub, entry, cluster->members[target]);
     struct ph_transfer *move = ph_move_add(hub, entry, target, false, PH_MOVE_PREPARING);
     move->number = ph_cluster_number(cluster);
     move->epoch = epoch_of(entry->child);
@@ -317,7 +306,7 @@ void ph_move_queue(struct ph_hub *hub, struct ph_transfer *move)
 void ph_moves_work_ready(struct ph_hub *hub)
 {
     struct cds_list_head *ready = &hub->cluster->ready;
-    for (unsigned i = 0; i < PH_JOB_SLICE && !cds_list_empty(ready) && ph_moves_may_save(hub);
+    for (unsigned i = 0; i < PH_RECONCILE_SLICE && !cds_list_empty(ready) && ph_moves_may_save(hub);
          i++) {
         struct ph_transfer *move = cds_list_first_entry(ready, struct ph_transfer, queued);
         cds_list_del_init(&move->queued);

@@ -251,7 +251,7 @@ void ph_moves_work_waiting(struct ph_hub *hub)
     struct ph_cluster *cluster = hub->cluster;
     if (!may_begin_waiting(hub))
         return;
-    for (unsigned i = 0; i < SLICE && cluster->waiting.count; i++) {
+    for (unsigned i = 0; i < PH_RECONCILE_SLICE && cluster->waiting.count; i++) {
         struct ph_entry *entry = ph_fifo_take(&cluster->waiting);
         entry->waiting = false;
         ph_cluster_touch(hub, entry);

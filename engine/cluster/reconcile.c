@@ -28,7 +28,7 @@
 #include "engine/cluster/rivals.h"
 #include "engine/spec/spec.h"
 
-enum { SLICE = PH_JOB_SLICE };
+enum { SLICE = PH_RECONCILE_SLICE };
 
 /* ---- Entries to look at ---------------------------------------------------------------------- */
 
@@ -222,7 +222,7 @@ static void try_here(struct ph_hub *hub, struct ph_entry *entry)
 static void reconcile_local(struct ph_hub *hub, struct ph_entry *entry, uint16_t owner,
                             const struct ph_placement *other)
 {
-    const struct ph_placement *winner = ph_rivals_yields_to(hub, entry);
+    const struct ph_placement *winner = other ? ph_rivals_yields_to(hub, entry) : NULL;
     bool elsewhere = owner != 0 && owner != PH_NO_MEMBER, stranded = ph_fit_is_stranded(entry);
     if (winner)
         begin_merge(hub, entry, winner);
@@ -250,7 +250,7 @@ static void call_off_early(struct ph_hub *hub, struct ph_entry *entry)
 static void note_others(struct ph_entry *entry, const struct ph_placement *other)
 {
     bool runs = entry->child && !ph_move_is_standby(entry);
-    if (runs && other && ph_placement_state(other) != PH_STATE_MOVING &&
+    if (runs && ph_placement_state(other) != PH_STATE_MOVING &&
         ph_placement_epoch(other) != entry->came_epoch)
         ph_mail_has_rival(entry);
 }
@@ -275,15 +275,19 @@ static void reconcile(struct ph_hub *hub, struct ph_entry *entry)
     if (cluster->mixed)
         ph_cluster_disown(hub, entry);
     drop_void(hub, entry);
-    ph_labels_review(hub, entry);
-    ph_fit_review(hub, entry);
+    if (ph_rcu_load(&entry->rare)) {
+        ph_labels_review(hub, entry);
+        ph_fit_review(hub, entry);
+    }
     ph_cluster_note_own(hub, entry);
     ph_cluster_recount(hub, entry);
     ph_cluster_settle(hub, entry);
     ph_merge_check(hub, entry);
     const struct ph_placement *other = ph_cluster_live_placement(cluster, entry, 0);
-    note_others(entry, other);
-    ph_rivals_outlive(hub, entry);
+    if (other) {
+        note_others(entry, other);
+        ph_rivals_outlive(hub, entry);
+    }
     if (entry->move && ph_move_is_early(entry->move))
         call_off_early(hub, entry);
     if (hub->fenced) {
@@ -298,9 +302,8 @@ static void reconcile(struct ph_hub *hub, struct ph_entry *entry)
         else if (entry->child)
             stop_unwanted(hub, entry);
     } else if (!entry->move) {
-        uint16_t owner = ph_cluster_owner(cluster, entry);
         if (entry->child)
-            reconcile_local(hub, entry, owner, other);
+            reconcile_local(hub, entry, ph_cluster_owner(cluster, entry), other);
         else if (!other && ph_cluster_starter(cluster, entry) == 0)
             take_over(hub, entry);
     } else {

@@ -20,6 +20,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/base/pool.h"
 #include "engine/cluster/wire_numbers.h"
 #include "engine/spec/spec.h"
 
@@ -44,7 +45,7 @@ static struct ph_pending *wait_for(struct ph_hub *hub, struct ph_entry *entry, s
                                    enum ph_event_type verb, uint16_t member)
 {
     struct ph_cluster *cluster = hub->cluster;
-    struct ph_pending *pending = ph_alloc(sizeof *pending);
+    struct ph_pending *pending = ph_pool_take(sizeof *pending);
     *pending = (struct ph_pending){
         .next = entry->pending,
         .after = cluster->pendings,
@@ -72,7 +73,7 @@ static void drop(struct ph_pending *pending)
     if (pending->after)
         pending->after->link = pending->link;
     ph_spec_put(pending->spec);
-    ph_free(pending);
+    ph_pool_give(pending, sizeof *pending);
 }
 
 static void settle(struct ph_hub *hub, struct ph_pending *pending, enum ph_outcome outcome,
@@ -93,30 +94,25 @@ static void settle_failed(struct ph_hub *hub, struct ph_pending *pending,
     ph_text_fini(&why);
 }
 
-static enum ph_state state_of(const struct ph_placement *placement)
-{
-    struct ph_placed placed;
-    ph_placement_read_rcu(placement, &placed);
-    return placed.state;
-}
-
-/* Does the child run where the request wants it, in an instance that began after the request's
- * intent? */
+/* Does the child run, in an instance that began after the request's intent? */
 static bool has_started(const struct ph_cluster *cluster, const struct ph_pending *pending)
 {
-    struct ph_placed placed;
-    const struct ph_spec *wanted = ph_entry_spec_rcu(pending->entry);
     const struct ph_placement *placement =
         ph_cluster_live_placement(cluster, pending->entry, PH_NO_MEMBER);
-    if (!placement)
+    return placement && ph_placement_state(placement) == PH_STATE_RUNNING &&
+           ph_placement_epoch(placement) > pending->token;
+}
+
+/* Is the child, with that live placement, on the target of the pin and nowhere else? */
+static bool has_arrived(const struct ph_cluster *cluster, const struct ph_pending *pending,
+                        const struct ph_placement *placement)
+{
+    if (!placement || placement->member != pending->member ||
+        ph_cluster_live_placement(cluster, pending->entry, pending->member))
         return false;
-    ph_placement_read_rcu(placement, &placed);
-    if (pending->verb == PH_EVENT_PIN)
-        return placement->member == pending->member &&
-               !ph_cluster_live_placement(cluster, pending->entry, pending->member) &&
-               (placed.state == PH_STATE_RUNNING || placed.state == PH_STATE_FAILED ||
-                (placed.state == PH_STATE_BACKOFF && wanted && wanted->every));
-    return placed.state == PH_STATE_RUNNING && placed.epoch > pending->token;
+    enum ph_state state = ph_placement_state(placement);
+    return state == PH_STATE_RUNNING || state == PH_STATE_FAILED ||
+           (state == PH_STATE_BACKOFF && ph_entry_spec_rcu(pending->entry)->every);
 }
 
 /* The exit of the child here, if it was started for this request and has failed for good. A failure
@@ -150,10 +146,8 @@ static const char *why_no_target(const struct ph_member *member)
 
 /* The reason why the child will not move to the node that it was pinned to, or 0. */
 static int pin_refusal(const struct ph_cluster *cluster, const struct ph_pending *pending,
-                       const char **why)
+                       const struct ph_placement *placement, const char **why)
 {
-    const struct ph_placement *placement =
-        ph_cluster_live_placement(cluster, pending->entry, PH_NO_MEMBER);
     const struct ph_member *target = cluster->members[pending->member];
     uint64_t pin = atomic_load_explicit(&pending->entry->pin, memory_order_relaxed);
     *why = "another request moved it, or called it off";
@@ -167,9 +161,25 @@ static int pin_refusal(const struct ph_cluster *cluster, const struct ph_pending
     if (*why)
         return PH_EFAILED; /* it moves there once that node can run it */
     *why = "it has given up and stays where it is: start it again";
-    if (placement && placement->member != pending->member && state_of(placement) == PH_STATE_FAILED)
+    if (placement && placement->member != pending->member &&
+        ph_placement_state(placement) == PH_STATE_FAILED)
         return PH_EGAVEUP;
     return 0;
+}
+
+static void try_settle_pin(struct ph_hub *hub, struct ph_pending *pending)
+{
+    const struct ph_placement *placement =
+        ph_cluster_live_placement(hub->cluster, pending->entry, PH_NO_MEMBER);
+    const char *why;
+    int refusal = pin_refusal(hub->cluster, pending, placement, &why);
+    if (!ph_entry_spec_rcu(pending->entry))
+        settle(hub, pending, PH_OUTCOME_FAILED, PH_EGONE,
+               "it has ended, or was stopped, meanwhile");
+    else if (has_arrived(hub->cluster, pending, placement))
+        settle(hub, pending, PH_OUTCOME_CHANGED, 0, NULL);
+    else if (refusal)
+        settle(hub, pending, PH_OUTCOME_FAILED, refusal, why);
 }
 
 static void ask(struct ph_member *member, enum ph_event_type verb, int signal,
@@ -194,7 +204,7 @@ static void ask_whether_up(struct ph_hub *hub, struct ph_pending *pending)
         placement->member == pending->member || pending->entry->pushing)
         return;
     struct ph_member *member = cluster->members[placement->member];
-    enum ph_state state = state_of(placement);
+    enum ph_state state = ph_placement_state(placement);
     if (!ph_member_is_linked(member) || (state != PH_STATE_RUNNING && state != PH_STATE_FAILED))
         return;
     pending->member = placement->member;
@@ -207,23 +217,16 @@ static bool try_settle(struct ph_hub *hub, struct ph_pending *pending)
     const struct ph_cluster *cluster = hub->cluster;
     struct ph_entry *entry = pending->entry;
     bool wanted = ph_entry_spec_rcu(entry) != NULL;
-    bool starts = pending->verb == PH_EVENT_START || pending->verb == PH_EVENT_PIN;
-    const char *why;
-    int refusal = pending->verb == PH_EVENT_PIN ? pin_refusal(cluster, pending, &why) : 0;
+    bool starts = pending->verb == PH_EVENT_START;
     if (pending->verb == PH_EVENT_STOP && wanted)
         settle(hub, pending, PH_OUTCOME_FAILED, PH_ESUPERSEDED, "started again by another request");
     else if (pending->verb == PH_EVENT_STOP && !entry->child &&
              !ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER))
         settle(hub, pending, PH_OUTCOME_CHANGED, 0, NULL);
-    else if (pending->verb == PH_EVENT_PIN && !wanted)
-        settle(hub, pending, PH_OUTCOME_FAILED, PH_EGONE,
-               "it has ended, or was stopped, meanwhile");
     else if (starts && !wanted)
         settle(hub, pending, PH_OUTCOME_FAILED, PH_ESUPERSEDED, "stopped by another request");
     else if (starts && has_started(cluster, pending))
         settle(hub, pending, PH_OUTCOME_CHANGED, 0, NULL);
-    else if (refusal)
-        settle(hub, pending, PH_OUTCOME_FAILED, refusal, why);
     else if (is_overtaken(pending))
         settle(hub, pending, PH_OUTCOME_FAILED, PH_ESUPERSEDED, "another request changed its spec");
     else if (failure_here(pending))
@@ -238,7 +241,9 @@ void ph_cluster_settle(struct ph_hub *hub, struct ph_entry *entry)
     struct ph_pending *next;
     for (struct ph_pending *pending = entry->pending; pending; pending = next) {
         next = pending->next;
-        if (!try_settle(hub, pending))
+        if (pending->verb == PH_EVENT_PIN)
+            try_settle_pin(hub, pending);
+        else if (!try_settle(hub, pending))
             ask_whether_up(hub, pending);
     }
 }
@@ -379,7 +384,7 @@ static void start_existing(struct ph_hub *hub, struct ph_job *job,
     bool equal = ph_spec_equal(wanted, spec);
     const struct ph_placement *placement =
         ph_cluster_live_placement(hub->cluster, entry, PH_NO_MEMBER);
-    bool failed = placement && state_of(placement) == PH_STATE_FAILED;
+    bool failed = placement && ph_placement_state(placement) == PH_STATE_FAILED;
     if (entry->child && !failed)
         failed = ph_child_state(entry->child) == PH_STATE_FAILED;
     if (options->if_exists == PH_IF_EXISTS_FAIL)

@@ -90,7 +90,7 @@ static bool all_read_series(const struct ph_cluster *cluster)
     return true;
 }
 
-static void push_intents(struct ph_hub *hub)
+void ph_cluster_push_work(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     if (!cluster->push.count)
@@ -601,7 +601,6 @@ void ph_cluster_sync_work(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     struct packed_rows rows = {.count = 0};
-    push_intents(hub);
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];
         if (!member_has_work(hub, member) || ph_sync_resume_ms(member) > hub->now_ms)

@@ -3,6 +3,7 @@
  * at the entry. */
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/base/extras.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/intents.h"
 #include "engine/cluster/journal.h"
@@ -107,12 +108,16 @@ void ph_cluster_disown(struct ph_hub *hub, struct ph_entry *entry)
         write_intent(hub, entry, &nobodys);
 }
 
-void ph_cluster_tell(struct ph_member *member, const struct ph_entry *entry)
+bool ph_cluster_tell(struct ph_member *member, const struct ph_entry *entry)
 {
-    if (!member->told)
+    if (!member->told) {
         member->told = ph_alloc(sizeof *member->told);
-    if (member->told->count < PH_INTENTS_MAX)
+        member->told->series = member->protocol >= PH_PROTOCOL_BATCHES;
+    }
+    bool fits = ph_intents_room(member->told);
+    if (fits)
         ph_intents_add(member->told, entry);
+    return fits;
 }
 
 struct ph_spec *ph_cluster_wanted_spec(const struct ph_hub *hub, const char *id, size_t length)

@@ -161,8 +161,7 @@ static void damaged_batch_is_refused(void **state)
     struct fake_cluster *c = *state;
     struct ph_text body = PH_TEXT_INIT;
     ph_pack_str(&body, "w", 1);
-    for (unsigned i = 0; i < PH_BATCHED_NUMBERS; i++)
-        ph_pack_uint(&body, 2);
+    ph_pack_uint(&body, 0); /* no number changes */
     uint64_t sum = XXH3_64bits(body.data, body.length), before = half(c, 0)->refused_frames;
     const uint64_t heads[][4] = {
         {PH_MOVE_PREPARE, 1, 1, sum}, {PH_MOVE_PREPARE, 1, 1, sum + 1},
