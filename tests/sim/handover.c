@@ -8,7 +8,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
-#include "engine/cluster/move.h"
+#include "engine/cluster/move_batch.h"
 #include "engine/spec/spec.h"
 #include "tests/sim/children.h"
 #include "tests/sim/oracle.h"
@@ -17,10 +17,11 @@
 
 enum {
     POINTS_MAX = 20000,
-    LETTERS = 16,      /* from each node */
-    STATE = 1000,      /* what a child has counted before */
-    END_S = 60,        /* in which a hub that was asked to has ended */
-    TWICE_ONE_IN = 50, /* so many cases are run twice */
+    LETTERS = 16,         /* from each node */
+    STATE = 1000,         /* what a child has counted before */
+    END_S = 60,           /* in which a hub that was asked to has ended */
+    TWICE_ONE_IN = 50,    /* so many cases are run twice */
+    QUICK_START_US = 200, /* so quick that children are saved together */
     LINES_SHOWN = 100,
     BALLAST_BYTES = 40000, /* of a state that is copied ahead: it has some blocks, in some pieces */
 };
@@ -29,6 +30,7 @@ static const struct world {
     const char *name;
     bool hot, confirm, strict, copied; /* copied: a copy of its state goes ahead */
     unsigned children;
+    bool batch; /* one request moves all, and only the last one gets messages */
 } worlds[] = {
     {"cold.diverge", .confirm = true, .children = 1},
     {"cold.strict", .confirm = true, .strict = true, .children = 1},
@@ -40,6 +42,9 @@ static const struct world {
     {"hot.diverge.three", .hot = true, .confirm = true, .children = 3},
     {"copied.diverge", .hot = true, .confirm = true, .copied = true, .children = 1},
     {"copied.strict", .hot = true, .confirm = true, .strict = true, .copied = true, .children = 1},
+    {"cold.diverge.batch", .confirm = true, .children = 5, .batch = true},
+    {"hot.strict.batch", .hot = true, .confirm = true, .strict = true, .children = 5,
+     .batch = true},
 };
 
 /* What a child's state is worth in the end, … */
@@ -120,6 +125,8 @@ static void configure(struct sim_config *config, const struct world *world, stru
         .ballast = world->copied ? BALLAST_BYTES : 0,
         .hot_precopy = world->copied ? BALLAST_BYTES / 2 : 0,
     };
+    if (world->batch)
+        config->start_us = QUICK_START_US;
 }
 
 struct ph_spec *sim_play_spec(const char *variant)
@@ -219,8 +226,10 @@ static void speak(struct sim *sim, struct sim_item *item)
         struct sim_hub *hub = hub_of(play, place);
         if (!hub || hub->node->paused_until_us > sim->now_us || play->messages[place] == LETTERS)
             continue;
-        if (sim_chance(&sim->requests, 500))
-            sim_workload_mail(hub, play->messages[place]++ % play->children);
+        if (sim_chance(&sim->requests, 500)) {
+            unsigned id = play->messages[place]++ % play->children;
+            sim_workload_mail(hub, play->batch ? play->children - 1 : id);
+        }
         done = false;
     }
     if (done) {
@@ -240,8 +249,9 @@ static void begin(struct sim_play *play)
     speaker->item.act = speak;
     speaker->play = play;
     sim_at(sim, sim->now_us, &speaker->item);
-    for (unsigned id = 0; id < play->children; id++)
-        sim_workload_pin(sim->nodes[play->asker].hub, id, play->nodes[SIM_TARGET]);
+    unsigned each = play->batch ? play->children : 1;
+    for (unsigned id = 0; id < play->children; id += each)
+        sim_workload_pin_many(sim->nodes[play->asker].hub, id, each, play->nodes[SIM_TARGET]);
 }
 
 static bool is_over(const struct sim_play *play)
@@ -252,15 +262,27 @@ static bool is_over(const struct sim_play *play)
     return !play->sim->pending && all_moved(play);
 }
 
+static bool states_share_batch(const struct sim_play *play)
+{
+    const struct ph_transfer *move = hub_of(play, SIM_SOURCE)->hub.cluster->moves_first;
+    while (move && !(move->phase == PH_MOVE_SENT && move->batch && move->batch->count > 1))
+        move = move->next;
+    return move;
+}
+
 /* What is left of it when nothing strikes: `points` tells of each step. */
 static bool count_points(struct sim_play *play, struct points *points)
 {
+    bool shared = false;
     while (!is_over(play) && points->count < POINTS_MAX) {
+        shared |= states_share_batch(play);
         points->before[points->count++] = play->sim->planted;
         if (!sim_step(play->sim))
             return false;
     }
     points->before[points->count] = play->sim->planted;
+    if (play->batch && !shared)
+        sim_fail(play->sim, "no two states have shared a batch");
     if (points->count == POINTS_MAX)
         sim_fail(play->sim, "the handover is not over after %d steps", POINTS_MAX);
     return !play->sim->failed;
@@ -501,6 +523,7 @@ static void run_act(const struct act *act, bool canary, struct points *points,
         .sim = sim,
         .fault = act->fault,
         .children = act->world->children,
+        .batch = act->world->batch,
         .canary = canary,
     };
     struct sim_config config;

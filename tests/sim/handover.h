@@ -2,7 +2,7 @@
  * Handovers, enumerated: one fault at every step of a move, instead of faults that a seed draws.
  *
  * A *case* is a world, a fault, a place and a point. In each world the source runs a child (or
- * three), a request hands it over to the target, and all three nodes speak to it meanwhile. The
+ * several), a request hands it over to the target, and all three nodes speak to it meanwhile. The
  * world runs once without a fault, which counts its *points*: the steps of the simulator (an event
  * of a hub, a packet, a tick of the links, a deed of an instance) from the request until the child
  * runs at the target and all know so. Then it runs once more for each fault, each place and each
@@ -76,6 +76,7 @@ struct sim_play {
     unsigned other_goal;               /* … or this one: requests crossed each other */
     unsigned messages[SIM_BYSTANDER + 1];
     uint64_t fences[SIM_BYSTANDER + 1]; /* of each, when the fault struck */
+    bool batch;                         /* the children go in batches */
     bool asker_lost;
     bool canary; /* from the request on */
 };

@@ -29,6 +29,7 @@ void sim_workload_replace(struct sim_hub *, unsigned id, struct ph_spec *);
 void sim_workload_target(struct sim_hub *, enum ph_event_type verb, unsigned id);
 /* `node` SIM_NODES_MAX: its pin is taken away. */
 void sim_workload_pin(struct sim_hub *, unsigned id, unsigned node);
+void sim_workload_pin_many(struct sim_hub *, unsigned id, unsigned count, unsigned node);
 /* A cast or a call. */
 void sim_workload_mail(struct sim_hub *, unsigned id);
 /* What the node asks for when its hub begins. */
