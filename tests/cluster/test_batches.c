@@ -115,6 +115,22 @@ static void lost_batch_returns_each_child(void **state)
     assert_states(c, 8, "born n1 n1 n2");
 }
 
+/* Otherwise the target would prepare an instance for a move that is over. */
+static void cancel_follows_the_open_batch(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_hub *hub = &fc_hub(c, 0)->hub;
+    start_on_first(c, few);
+    struct ph_entry *entry = ph_directory_find_rcu(hub->directory, "w-1", 3);
+    ph_cluster_pin(hub, entry, ph_pin(ph_name_hash("n2", 2), PH_MOVE_HOT));
+    ph_hub_work(hub, c->now_ms);
+    assert_true(entry->move->batch->open);
+    ph_move_cancel(hub, entry->move, "called off");
+    fc_run(c, 20);
+    assert_int_equal(c->nodes[1]->prepares, 1);
+    assert_int_equal(half(c, 1)->moves_in, 0);
+}
+
 static void inject(struct fake_cluster *c, unsigned from, enum ph_hub_frame type,
                    const uint64_t *numbers, const struct ph_text *body)
 {
@@ -184,7 +200,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(many_share_requests_and_answers),   TEST(older_node_gets_no_batch),
         TEST(exceptions_do_not_hold_the_others), TEST(lost_batch_returns_each_child),
-        TEST(answer_counts_for_its_batch_alone), TEST(damaged_batch_is_refused),
+        TEST(cancel_follows_the_open_batch),     TEST(answer_counts_for_its_batch_alone),
+        TEST(damaged_batch_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
