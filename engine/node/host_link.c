@@ -6,8 +6,11 @@ void ph_host_send_held(struct ph_host *host)
 {
     const struct ph_links_port_binding *links = &host->node->links;
     struct ph_held_frames *held = &host->held;
-    for (struct ph_held_frame *frame = held->list; frame < held->list + held->count; frame++)
-        links->port->send(links->context, frame->peer, host->hub.name, frame->class, &frame->bytes);
+    for (struct ph_held_frame *frame = held->list; frame < held->list + held->count; frame++) {
+        bool last = frame + 1 == held->list + held->count;
+        (last ? links->port->send : links->port->queue)(links->context, frame->peer, host->hub.name,
+                                                        frame->class, &frame->bytes);
+    }
     held->count = held->bytes = 0;
 }
 

@@ -27,6 +27,10 @@ struct ph_links_port {
     /* Ends the session, drops what is queued, and causes no PEER_DOWN. When the other node answers
      * again, it is a new peer. */
     void (*reset)(void *context, uint64_t peer);
+    /* As `send`, but the frame may wait for the next `send`, which must follow. So the links are
+     * woken once, and the frames share a packet. */
+    void (*queue)(void *context, uint64_t peer, const char *hub, enum ph_link_class,
+                  struct ph_text *frame);
 };
 
 struct ph_links_port_binding {

@@ -124,7 +124,9 @@ static void set_common(void *socket, const struct ph_endpoint *address)
 
 static int watch(struct carrier *carrier, int fd, uint64_t about)
 {
-    struct epoll_event event = {.events = EPOLLIN, .data.u64 = about};
+    /* Each write to the waking descriptor is an edge, so it need not be read. */
+    uint32_t events = about == ABOUT_WAKE ? EPOLLIN | EPOLLET : EPOLLIN;
+    struct epoll_event event = {.events = events, .data.u64 = about};
     return epoll_ctl(carrier->epoll_fd, EPOLL_CTL_ADD, fd, &event) < 0 ? -errno : 0;
 }
 
@@ -197,6 +199,7 @@ static int bind_router(struct carrier *carrier, const struct ph_endpoint *addres
     size_t size = PH_ENDPOINT_MAX + 1;
     ph_assert(zmq_getsockopt(carrier->router, ZMQ_LAST_ENDPOINT, endpoint, &size) == 0);
     ph_link_guard_init(&carrier->guard, port_of(endpoint));
+    carrier->more = true; /* it signals nothing before it was read once */
     return watch(carrier, socket_fd(carrier->router), ABOUT_ROUTER);
 }
 
@@ -756,11 +759,7 @@ static void zmq_transport_wait(void *transport, struct ph_mesh *mesh, int extra_
     bool hurry = carrier->more || carrier->fresh;
     int count = epoll_wait(carrier->epoll_fd, events, EVENTS_PER_WAIT, hurry ? 0 : timeout_ms);
     for (int i = 0; i < count; i++) {
-        if (events[i].data.u64 == ABOUT_WAKE) {
-            uint64_t wakes;
-            ssize_t got = read(carrier->wake_fd, &wakes, sizeof wakes);
-            (void)got;
-        } else if (events[i].data.u64 == ABOUT_ACCEPTS || events[i].data.u64 == ABOUT_GATE) {
+        if (events[i].data.u64 == ABOUT_ACCEPTS || events[i].data.u64 == ABOUT_GATE) {
             carrier->called = true;
         } else if (events[i].data.u64 >= ABOUT_CHANNEL) {
             take_events(carrier, mesh, (uint32_t)(events[i].data.u64 - ABOUT_CHANNEL));
@@ -769,6 +768,8 @@ static void zmq_transport_wait(void *transport, struct ph_mesh *mesh, int extra_
     if (carrier->probing)
         probe_again(carrier, mesh);
     take_callers(carrier, mesh);
+    if (count == 1 && events[0].data.u64 == ABOUT_WAKE && !carrier->more)
+        return; /* a frame waits to be sent, and a look at the router costs system calls */
     /* Reads until nothing is left, because the descriptor signals changes and not a state. */
     int taken = 0;
     while (taken < FRAMES_PER_WAIT && receive_one(carrier, mesh))

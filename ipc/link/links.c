@@ -102,9 +102,8 @@ struct ph_links {
 
 /* ---- Commands, from any thread -------------------------------------------------------------- */
 
-static void push_command(struct ph_links *links, struct command *command)
+static void wake(struct ph_links *links)
 {
-    ph_queue_push(&links->commands, &command->link);
     atomic_thread_fence(memory_order_seq_cst); /* pairs with the one in turn() */
     if (!atomic_load_explicit(&links->asleep, memory_order_relaxed) ||
         !atomic_exchange_explicit(&links->asleep, false, memory_order_relaxed))
@@ -112,6 +111,12 @@ static void push_command(struct ph_links *links, struct command *command)
     const uint64_t one = 1;
     ssize_t written = write(links->wake_fd, &one, sizeof one);
     (void)written; /* fails only if the counter is full, and then the thread is awake */
+}
+
+static void push_command(struct ph_links *links, struct command *command)
+{
+    ph_queue_push(&links->commands, &command->link);
+    wake(links);
 }
 
 static struct command *new_command(enum command_type type)
@@ -129,8 +134,8 @@ static struct known_peer *find_locked(struct ph_links *links, uint64_t peer)
     return NULL;
 }
 
-static void port_send(void *context, uint64_t peer, const char *hub, enum ph_link_class class,
-                      struct ph_text *frame)
+static void port_queue(void *context, uint64_t peer, const char *hub, enum ph_link_class class,
+                       struct ph_text *frame)
 {
     struct ph_links *links = context;
     pthread_mutex_lock(&links->lock);
@@ -147,7 +152,14 @@ static void port_send(void *context, uint64_t peer, const char *hub, enum ph_lin
     command->peer = peer;
     command->frame = ph_text_take(frame);
     memcpy(command->text, hub, strlen(hub));
-    push_command(links, command);
+    ph_queue_push(&links->commands, &command->link);
+}
+
+static void port_send(void *context, uint64_t peer, const char *hub, enum ph_link_class class,
+                      struct ph_text *frame)
+{
+    port_queue(context, peer, hub, class, frame);
+    wake(context);
 }
 
 static uint64_t port_room(void *context, uint64_t peer)
@@ -172,6 +184,7 @@ static const struct ph_links_port links_port = {
     .send = port_send,
     .room = port_room,
     .reset = port_reset,
+    .queue = port_queue,
 };
 
 /* ---- Keys, on the links' thread ---------------------------------------------------------------
@@ -451,7 +464,7 @@ static void turn(struct ph_links *links)
     wait_ms = links->quit ? 0 : ph_sooner_ms(wait_ms, mesh_wait(links, now_ms));
     if (wait_ms != 0) {
         atomic_store_explicit(&links->asleep, true, memory_order_relaxed);
-        atomic_thread_fence(memory_order_seq_cst); /* pairs with the one in push_command() */
+        atomic_thread_fence(memory_order_seq_cst); /* pairs with the one in wake() */
         if (!ph_queue_is_empty(&links->commands))
             wait_ms = 0;
     }
