@@ -16,6 +16,7 @@
 
 enum {
     SNAPSHOTS_PER_GRACE = 32,
+    ENTRIES_PER_EVENT = 4, /* so many entries of a frame count as one event of a run */
     LIGHT_PER_STEP = 32,
     LIGHT_PAYLOAD_MAX = 256,   /* bytes; a longer one may take long to escape or send */
     LONG_STEP_NS = 100 * 1000, /* the processor time of a step is measured from this duration on */
@@ -279,14 +280,22 @@ static unsigned submit_light(struct ph_host *host, struct step_clock *clock)
     return count;
 }
 
-static void timed_submit(struct ph_host *host, struct ph_event *event, struct step_clock *clock)
+/* Returns for how many events of a run it counts. */
+static unsigned timed_submit(struct ph_host *host, struct ph_event *event, struct step_clock *clock)
 {
     enum ph_event_type type = event->type;
     /* A frame may contain many records, and LINKED concerns all children. */
     bool long_one = type == PH_EVENT_FRAME || type == PH_EVENT_LINKED || type == PH_EVENT_REPORTS;
+    /* A report counts as much as its order did, so that reports keep up with jobs. */
+    unsigned reports = event->type == PH_EVENT_REPORTS ? event->reports.count : 0;
+    unsigned weight = 1 + reports * PH_JOB_SLICE / PH_JOB_STEP;
     begin_step(host, clock, long_one);
     ph_hub_submit(&host->hub, event, clock->now_ns / 1000000);
     end_step(host, clock, type, long_one);
+    if (type == PH_EVENT_FRAME && host->hub.directory)
+        weight += (unsigned)(ph_directory_touched(host->hub.directory) - clock->touched) /
+                  ENTRIES_PER_EVENT;
+    return weight;
 }
 
 static void timed_work(struct ph_host *host, struct step_clock *clock)
@@ -302,6 +311,8 @@ static void timed_work(struct ph_host *host, struct step_clock *clock)
 static void set_alarm(struct ph_host *host)
 {
     uint64_t deadline = ph_hub_next_deadline(&host->hub);
+    if (host->held.count && deadline > host->hub.now_ms + PH_LINGER_MS)
+        deadline = host->hub.now_ms + PH_LINGER_MS;
     if (deadline == host->alarm_ms)
         return;
     host->alarm_ms = deadline;
@@ -344,14 +355,14 @@ int ph_host_await_journal(struct ph_host *host, struct ph_waiter *waiter)
 /* Ends a batch: publishes the snapshot, then completes ops, so that callers find their own changes.
  * Requests that only read, which a console sends all the time, wake nobody who waits for
  * changes. */
-static void end_batch(struct ph_host *host, bool changed)
+static void end_batch(struct ph_host *host, bool changed, bool started)
 {
     ph_host_free_places(host);
     bool news = changed && publish(host);
     if (is_reading(host) && !host->hub.cluster->journal.restoring)
         end_reading(host);
     ph_hub_end_batch(&host->hub);
-    ph_host_send_held(host);
+    ph_host_end_frames(host, started);
     if (news)
         ph_waitlist_wake(&host->changes);
 }
@@ -369,6 +380,7 @@ static bool run_host(struct ph_actor *actor)
     struct step_clock clock = {.now_ns = ph_now_ns()};
     unsigned done = 0;
     bool changed = false;
+    uint64_t starting = host->hub.snapshot.by_state[PH_STATE_STARTING];
     host->hub.wall_offset_ms = ph_wall_of(0);
     while (ph_hub_has_work(&host->hub, clock.now_ns / 1000000) && done < PH_HUB_BATCH) {
         done += work_once(host, &clock);
@@ -385,10 +397,11 @@ static bool run_host(struct ph_actor *actor)
             changed = true;
         } else if ((event = ph_host_next_event(host))) {
             changed |= event->type != PH_EVENT_INSPECT && event->type != PH_EVENT_JUDGE;
-            /* A report counts as much as its order did, so that reports keep up with jobs. */
-            unsigned reports = event->type == PH_EVENT_REPORTS ? event->reports.count : 0;
-            done += 1 + reports * PH_JOB_SLICE / PH_JOB_STEP;
-            timed_submit(host, event, &clock);
+            done += timed_submit(host, event, &clock);
+        } else if (done < PH_HUB_BATCH && ph_hub_has_work(&host->hub, clock.now_ns / 1000000)) {
+            /* What follows from the events shares their snapshot and their packet. */
+            done += work_once(host, &clock);
+            changed = true;
         } else {
             break;
         }
@@ -398,8 +411,8 @@ static bool run_host(struct ph_actor *actor)
         ph_host_close_looks(host);
         host->ended(host); /* before the stop is answered, so that the name is free then */
     }
-    if (done)
-        end_batch(host, changed);
+    if (done || host->held.count)
+        end_batch(host, changed, host->hub.snapshot.by_state[PH_STATE_STARTING] > starting);
     ph_module_batch_flush(&host->hub.child_host);
     /* An alarm that has fired is not set any more, so the same deadline must be set again. */
     if (host->alarm_ms <= clock.now_ns / 1000000)

@@ -2,7 +2,7 @@
 
 #include "engine/node/node.h"
 
-void ph_host_send_held(struct ph_host *host)
+static void send_held(struct ph_host *host)
 {
     const struct ph_links_port_binding *links = &host->node->links;
     struct ph_held_frames *held = &host->held;
@@ -14,6 +14,14 @@ void ph_host_send_held(struct ph_host *host)
     held->count = held->bytes = 0;
 }
 
+void ph_host_end_frames(struct ph_host *host, bool started)
+{
+    struct ph_held_frames *held = &host->held;
+    held->lingering = started && held->count && held->bytes <= PH_LINGER_BYTES && !held->lingering;
+    if (!held->lingering)
+        send_held(host);
+}
+
 static void link_send(void *context, uint64_t peer, enum ph_link_class class, struct ph_text *frame)
 {
     struct ph_host *host = context;
@@ -21,7 +29,7 @@ static void link_send(void *context, uint64_t peer, enum ph_link_class class, st
     held->bytes += frame->length;
     held->list[held->count++] = (struct ph_held_frame){peer, class, ph_text_take(frame)};
     if (class != PH_LINK_STREAM || held->count == PH_HELD_FRAMES || held->bytes >= PH_HELD_BYTES)
-        ph_host_send_held(host);
+        send_held(host);
 }
 
 /* All that is held counts, as if it were for this peer. */
@@ -37,7 +45,7 @@ static void link_reset(void *context, uint64_t peer)
 {
     struct ph_host *host = context;
     const struct ph_links_port_binding *links = &host->node->links;
-    ph_host_send_held(host);
+    send_held(host);
     links->port->reset(links->context, peer);
 }
 

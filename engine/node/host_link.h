@@ -11,11 +11,13 @@
 #include "engine/hub/ports.h"
 
 enum { PH_HELD_FRAMES = 128, PH_HELD_BYTES = 128 * 1024 };
+enum { PH_LINGER_MS = 2, PH_LINGER_BYTES = 512 };
 
 struct ph_host;
 
 struct ph_held_frames {
     size_t count, bytes;
+    bool lingering; /* they are of the run before */
     struct ph_held_frame {
         uint64_t peer;
         enum ph_link_class class;
@@ -25,7 +27,9 @@ struct ph_held_frames {
 
 extern const struct ph_link_port ph_host_link_port;
 
-/* At the end of a run. */
-void ph_host_send_held(struct ph_host *);
+/* At the end of a run. If it has started a child, a few bytes wait for the next run: mostly that
+ * has the child's report within microseconds, and one packet tells of both. The caller sees to it
+ * that there is a next run within PH_LINGER_MS while frames are held. */
+void ph_host_end_frames(struct ph_host *, bool started);
 
 #endif

@@ -1,7 +1,7 @@
 /*
  * The steps of a hub: how an event passes the gate, and which function handles each type.
  */
-#include "engine/hub/hub.h"
+#include "engine/node/machine.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -18,7 +18,6 @@
 #include "engine/hub/supervisor.h"
 #include "engine/node/configured.h"
 #include "engine/node/jobs.h"
-#include "engine/node/machine.h"
 #include "engine/spec/spec.h"
 
 enum { DEADLINES_PER_STEP = 128, RELEASES_PER_WORK = 128 };

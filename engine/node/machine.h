@@ -2,7 +2,7 @@
 #ifndef PH_ENGINE_NODE_MACHINE_H
 #define PH_ENGINE_NODE_MACHINE_H
 
-#include "engine/hub/event.h"
+#include "engine/hub/hub.h"
 
 /* A custom event without a lock changes no child, job or member. So none of them is reviewed after
  * it, and the host handles many such events as one step. */
