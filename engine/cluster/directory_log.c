@@ -204,6 +204,13 @@ bool ph_directory_log_next(struct ph_directory *directory, uint16_t member,
     return true;
 }
 
+const struct ph_placement *ph_directory_log_peek(const struct ph_directory *directory,
+                                                 uint16_t member)
+{
+    struct ph_own *own = directory->cursor[member];
+    return own ? ph_entry_placement(ph_own_entry(own), 0) : NULL;
+}
+
 void ph_directory_log_follow(struct ph_directory *directory, uint16_t member, uint16_t other)
 {
     directory->cursor[member] = directory->cursor[other];

@@ -100,6 +100,8 @@ void ph_due_arm(struct ph_hub *hub)
         deadline = cluster->moves_hold_ms;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         uint64_t resume_ms = ph_sync_resume_ms(cluster->members[slot]);
+        if (resume_ms <= hub->now_ms)
+            resume_ms = ph_pace_ripe_ms(hub, cluster->members[slot]);
         if (resume_ms > hub->now_ms && resume_ms < deadline)
             deadline = resume_ms;
     }

@@ -1,12 +1,14 @@
 /* Periods and token buckets. See pace.h. */
 #include "engine/cluster/pace.h"
 
-#include "engine/cluster/state.h"
+#include "engine/cluster/inside.h"
 
 enum {
     BURST = 5,       /* frames that may follow at once, since agreement takes several rounds */
     SMALL_HUB = 10,  /* nodes */
     PER_NODE_MS = 8, /* the period has at least this much for each further node */
+    MASS_START = 32, /* children that are starting here at the same time */
+    UNRIPE_MS = 10,
 };
 
 uint64_t ph_pace_period_ms(const struct ph_cluster *cluster)
@@ -44,4 +46,16 @@ void ph_pace_take(const struct ph_hub *hub, struct ph_pace *pace, uint64_t least
     } else {
         pace->next_ms = pace->full_ms - BURST * gap_ms;
     }
+}
+
+uint64_t ph_pace_ripe_ms(const struct ph_hub *hub, const struct ph_member *member)
+{
+    struct ph_placed placed;
+    if (member->snapshot || hub->snapshot.by_state[PH_STATE_STARTING] < MASS_START)
+        return 0;
+    const struct ph_placement *next = ph_directory_log_peek(hub->directory, member->slot);
+    if (!next || ph_placement_state(next) != PH_STATE_STARTING)
+        return 0;
+    ph_placement_read_rcu(next, &placed);
+    return placed.since_ms + UNRIPE_MS;
 }

@@ -17,6 +17,7 @@
 
 struct ph_cluster;
 struct ph_hub;
+struct ph_member;
 
 /* A token bucket. All zeros is a full one. */
 struct ph_pace {
@@ -34,5 +35,10 @@ uint64_t ph_pace_end_ms(const struct ph_hub *, uint64_t length_ms);
 uint64_t ph_pace_gap_ms(const struct ph_cluster *, uint64_t least_ms);
 /* Counts a frame that is sent now. After a burst, frames keep a gap of at least `least_ms`. */
 void ph_pace_take(const struct ph_hub *, struct ph_pace *, uint64_t least_ms);
+
+/* The time from which the member's next row may be sent. In a mass start most children run before a
+ * member could read that they are starting. So such a row, and with it the rest of the log, waits a
+ * moment for the row that replaces it. */
+uint64_t ph_pace_ripe_ms(const struct ph_hub *, const struct ph_member *);
 
 #endif

@@ -159,10 +159,10 @@ static void finish_repair(struct ph_hub *hub, struct ph_member *member)
 }
 
 /* One step of a repair: sends the member all intents of the buckets that differ, then REPAIRED. */
-static void repair(struct ph_hub *hub, struct ph_member *member)
+static void repair(struct ph_hub *hub, struct ph_member *member, bool many)
 {
     struct ph_entry *entries[PH_INTENTS_MAX];
-    struct ph_intents intents = {.series = member->protocol >= PH_PROTOCOL_BATCHES};
+    struct ph_intents intents = {.series = many && member->protocol >= PH_PROTOCOL_BATCHES};
     struct ph_text body = PH_TEXT_INIT;
     unsigned got = 0;
     for (unsigned looked = 0;
@@ -356,7 +356,7 @@ struct packed_rows {
     const struct ph_member *member; /* for which they were packed */
     uint64_t first, last;           /* their numbers in the log */
     uint32_t count;
-    uint32_t total; /* rows that were packed for all members */
+    uint32_t total; /* records that were packed for all members */
 };
 
 /* Takes the member's next rows from the log. False: there is none. */
@@ -382,7 +382,8 @@ static bool pack_rows(const struct ph_hub *hub, const struct ph_member *member,
         work += labeled && many ? LABELED_ROW : 1;
         rows->last = row.number;
         rows->count++;
-    } while (work < most && ph_directory_log_next(hub->directory, member->slot, &row));
+    } while (work < most && ph_pace_ripe_ms(hub, member) <= hub->now_ms &&
+             ph_directory_log_next(hub->directory, member->slot, &row));
     rows->total += work;
     return true;
 }
@@ -554,8 +555,9 @@ static bool has_room(const struct ph_hub *hub, const struct ph_member *member)
 
 static bool member_has_work(const struct ph_hub *hub, const struct ph_member *member)
 {
-    return ph_member_is_linked(member) && (member->repairing || member->snapshot ||
-                                           !ph_directory_log_at_end(hub->directory, member->slot));
+    bool rows = !ph_directory_log_at_end(hub->directory, member->slot) &&
+                ph_pace_ripe_ms(hub, member) <= hub->now_ms;
+    return ph_member_is_linked(member) && (member->repairing || member->snapshot || rows);
 }
 
 /* Only a frame that ends the log counts for the pace, because a full one gains nothing by waiting.
@@ -610,7 +612,8 @@ void ph_cluster_sync_work(struct ph_hub *hub)
             continue;
         }
         if (member->repairing) {
-            repair(hub, member);
+            repair(hub, member, rows.total < ROWS_PER_STEP);
+            rows.total += PH_SERIES_SENT;
             rows.member = NULL; /* it may have changed the log */
         }
         if (ph_directory_log_find(hub->directory, member->slot, LOG_LOOKS) &&

@@ -90,6 +90,28 @@ static void each_member_gets_its_own_rows(void **state)
     fc_destroy(c);
 }
 
+/* One child that starts is shown at once; many after a moment, even if none of them comes up. */
+static void rows_of_a_mass_start_wait_a_moment(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n2", true), 1000), 0);
+    fc_settle(c);
+    fc_run(c, 1200); /* until both agree on the owners */
+    c->nodes[0]->slow = true;
+    fake_start(fc_hub(c, 0), "one", "");
+    fc_run(c, 4);
+    assert_int_equal(ph_directory_placed(half(c, 1)->directory, 1), 1);
+    fc_run(c, 200);
+    fake_start(fc_hub(c, 0), "a-[1..100]", "");
+    fc_run(c, 6);
+    assert_int_equal(ph_directory_placed(half(c, 1)->directory, 1), 1);
+    assert_true(ph_hub_next_deadline(&fc_hub(c, 0)->hub) <= c->now_ms + 6);
+    fc_run(c, 8);
+    assert_int_equal(ph_directory_placed(half(c, 1)->directory, 1), 101);
+    fc_destroy(c);
+}
+
 /* A frame of equal records, whose numbers are 0 but for one. */
 struct sample {
     enum ph_hub_frame type;
@@ -196,6 +218,7 @@ int main(void)
         cmocka_unit_test(many_children_need_few_frames),
         cmocka_unit_test(many_specs_need_more_frames),
         cmocka_unit_test(each_member_gets_its_own_rows),
+        cmocka_unit_test(rows_of_a_mass_start_wait_a_moment),
         cmocka_unit_test(malformed_series_are_refused),
         cmocka_unit_test(rows_keep_their_bytes),
     };
