@@ -5,7 +5,7 @@
  *
  * The bits of an actor's state:
  *
- *   0            idle       wake: to BUSY | WOKEN, and into a queue
+ *   0            idle       wake: to BUSY, and into a queue
  *   BUSY         queued, claimed or running; a run without more work ends in 0
  *   BUSY|WOKEN   new work came since the run began: it will run again
  *   DEAD         killed: the next worker that takes it frees it
@@ -224,12 +224,12 @@ static bool is_own(const struct slot *slot, const struct worker *worker)
 /* Chooses the slot for an actor that was woken. If a user worker woke it, it goes to the queue of
  * that worker, so that actors that talk to each other share a processor's cache. Otherwise it
  * always goes to the same slot, which follows from its address. */
-static struct slot *slot_for(struct ph_sched *sched, const struct ph_actor *actor)
+static struct slot *slot_for(struct ph_sched *sched, const struct worker *worker,
+                             const struct ph_actor *actor)
 {
     if (actor->class->lane == PH_LANE_SYSTEM)
         return &sched->slots[0];
-    struct worker *worker = current_worker;
-    if (worker && worker->sched == sched && worker->slot && worker->slot->lane == PH_LANE_USER &&
+    if (worker && worker->slot && worker->slot->lane == PH_LANE_USER &&
         is_own(worker->slot, worker))
         return worker->slot;
     uint64_t mixed = ((uint64_t)(uintptr_t)actor >> 4) * UINT64_C(0x9E3779B97F4A7C15);
@@ -239,11 +239,10 @@ static struct slot *slot_for(struct ph_sched *sched, const struct ph_actor *acto
 /* Waking a thread takes longer than starting a child, so a hub that starts a thousand children does
  * not wake a worker for each. Returns true if the present thread runs a hub: the slot is then woken
  * once, when the hub's batch has ended. */
-static bool unpark_later(struct ph_sched *sched, const struct slot *slot)
+static bool unpark_later(struct ph_sched *sched, struct worker *worker, const struct slot *slot)
 {
-    struct worker *worker = current_worker;
-    if (!worker || worker->sched != sched || !worker->slot ||
-        worker->slot->lane != PH_LANE_SYSTEM || slot->lane != PH_LANE_USER)
+    if (!worker || !worker->slot || worker->slot->lane != PH_LANE_SYSTEM ||
+        slot->lane != PH_LANE_USER)
         return false;
     worker->owed |= UINT64_C(1) << (slot - sched->slots - 1);
     return true;
@@ -261,27 +260,40 @@ static void unpark_owed(struct worker *worker)
 
 static void enqueue(struct ph_sched *sched, struct ph_actor *actor)
 {
-    struct slot *slot = slot_for(sched, actor);
+    struct worker *worker =
+        current_worker && current_worker->sched == sched ? current_worker : NULL;
+    struct slot *slot = slot_for(sched, worker, actor);
     bool was_empty = ph_queue_push(&slot->queue, &actor->link);
-    if (unpark_later(sched, slot))
+    if (unpark_later(sched, worker, slot))
         return;
-    /* Pairs with the fence in park: either this thread sees that the worker sleeps, or the worker
-     * sees the actor. The same is true of a thread that becomes the slot's owner in between. */
-    atomic_thread_fence(memory_order_seq_cst);
+    /* The push is a full barrier, which pairs with the fence in park: either this thread sees that
+     * the worker sleeps, or the worker sees the actor. The same is true of a thread that becomes
+     * the slot's owner in between. */
     if (unpark(slot) || slot->lane == PH_LANE_SYSTEM)
         return;
     if (!was_empty)
         unpark_any(sched);
 }
 
+bool ph_sched_claim(struct ph_sched *sched, struct ph_actor *actor)
+{
+    (void)sched;
+    unsigned idle = 0;
+    /* Acquire: the caller sees what the last run did. */
+    return atomic_compare_exchange_strong_explicit(&actor->state, &idle, ACTOR_BUSY,
+                                                   memory_order_acquire, memory_order_relaxed);
+}
+
 void ph_sched_wake(struct ph_sched *sched, struct ph_actor *actor)
 {
+    /* Without WOKEN if it is idle, so that the run has nothing to clear. */
+    bool idle = atomic_load_explicit(&actor->state, memory_order_relaxed) == 0 &&
+                ph_sched_claim(sched, actor);
     /* acq_rel: the run that clears WOKEN sees what the caller did before. */
-    unsigned before =
-        atomic_fetch_or_explicit(&actor->state, ACTOR_BUSY | ACTOR_WOKEN, memory_order_acq_rel);
-    if (before & (ACTOR_BUSY | ACTOR_DEAD))
-        return;
-    enqueue(sched, actor);
+    if (idle ||
+        !(atomic_fetch_or_explicit(&actor->state, ACTOR_BUSY | ACTOR_WOKEN, memory_order_acq_rel) &
+          (ACTOR_BUSY | ACTOR_DEAD)))
+        enqueue(sched, actor);
 }
 
 void ph_sched_kill(struct ph_sched *sched, struct ph_actor *actor)
@@ -308,15 +320,6 @@ static void settle(struct ph_sched *sched, struct ph_actor *actor)
         enqueue(sched, actor);
 }
 
-bool ph_sched_claim(struct ph_sched *sched, struct ph_actor *actor)
-{
-    (void)sched;
-    unsigned idle = 0;
-    /* Acquire: the caller sees what the last run did. */
-    return atomic_compare_exchange_strong_explicit(&actor->state, &idle, ACTOR_BUSY,
-                                                   memory_order_acquire, memory_order_relaxed);
-}
-
 void ph_sched_release(struct ph_sched *sched, struct ph_actor *actor, bool more)
 {
     if (more)
@@ -327,8 +330,10 @@ void ph_sched_release(struct ph_sched *sched, struct ph_actor *actor, bool more)
 
 static void run_actor(struct worker *worker, struct ph_actor *actor)
 {
-    unsigned state =
-        atomic_fetch_and_explicit(&actor->state, ~(unsigned)ACTOR_WOKEN, memory_order_acq_rel);
+    unsigned state = atomic_load_explicit(&actor->state, memory_order_relaxed);
+    if (state != ACTOR_BUSY)
+        state =
+            atomic_fetch_and_explicit(&actor->state, ~(unsigned)ACTOR_WOKEN, memory_order_acq_rel);
     if (state & ACTOR_DEAD) {
         actor->class->dead(actor);
         return;

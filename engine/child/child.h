@@ -29,7 +29,7 @@ struct ph_spec;
 struct ph_timers;
 
 /* What the children of one hub run on. Does not change while there are children, except for the
- * lease and `has_processes`. */
+ * lease, `has_processes` and `retired`. */
 struct ph_child_host {
     struct ph_slabs *slabs;     /* their memory */
     struct ph_sched *sched;     /* runs module children */
@@ -47,6 +47,11 @@ struct ph_child_host {
     void (*report)(struct ph_child *, struct ph_child_report *);
     /* Any thread: sends a message to another child of the hub; see ph_send. */
     int (*send)(struct ph_child_host *, const char *id, const void *data, size_t length);
+    /* Any thread, in a read section: the child of this node with that id, or NULL. */
+    struct ph_child *(*find_rcu)(struct ph_child_host *, const char *id);
+    /* Counts children that are not found any more. While it stays the same, a child that was found
+     * in an earlier read section may be used in the present one. */
+    _Atomic uint64_t retired;
     struct ph_open_batch *batch; /* see module_batch.h; NULL: each order goes by itself */
 };
 
@@ -103,12 +108,17 @@ static inline uint32_t ph_route_key(_Atomic uint64_t *route)
     return (uint32_t)(atomic_load_explicit(route, memory_order_relaxed) >> 32);
 }
 
+static inline bool ph_route_is_open(_Atomic uint64_t *route)
+{
+    /* Acquire: earlier messages are in the mailbox already. */
+    return !(uint32_t)atomic_load_explicit(route, memory_order_acquire);
+}
+
 /* Any thread: returns 0 if a message may go straight into the mailbox. Otherwise the message is
  * counted, and its event must contain the key that is returned. */
 static inline uint32_t ph_route_enter(_Atomic uint64_t *route)
 {
-    /* Acquire: earlier messages are in the mailbox already. */
-    if (!(uint32_t)atomic_load_explicit(route, memory_order_acquire))
+    if (ph_route_is_open(route))
         return 0;
     return (uint32_t)(atomic_fetch_add_explicit(route, 1, memory_order_relaxed) >> 32);
 }

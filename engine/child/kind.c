@@ -6,17 +6,18 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/op.h"
+#include "engine/base/pool.h"
 #include "engine/child/child.h"
 #include "engine/spec/spec.h"
 
 struct ph_message_box *ph_message_box_create(enum ph_message_type type, const void *data,
                                              size_t length)
 {
-    struct ph_message_box *box = ph_try_alloc(sizeof *box + length + 1);
+    struct ph_message_box *box = ph_pool_try_take(sizeof *box + length + 1);
     if (!box)
         return NULL;
-    box->type = type;
-    box->length = length;
+    *box = (struct ph_message_box){.type = type, .length = length};
+    box->data[length] = '\0';
     if (length)
         memcpy(box->data, data, length);
     return box;
@@ -24,8 +25,9 @@ struct ph_message_box *ph_message_box_create(enum ph_message_type type, const vo
 
 void ph_message_box_destroy(struct ph_message_box *box, int code, const char *text)
 {
-    ph_op_complete(box->op, code, text);
-    ph_free(box);
+    if (box->op)
+        ph_op_complete(box->op, code, text);
+    ph_pool_give(box, sizeof *box + box->length + 1);
 }
 
 void ph_plain_reports_fini(struct ph_plain_reports *reports)

@@ -33,6 +33,13 @@ struct ph_module_timers {
     atomic_uint fired; /* a bit for each timer that is due */
 };
 
+/* What only those instances have that set a timer or send a message. */
+struct ph_module_extras {
+    struct ph_module_timers *timers;
+    struct ph_child *receiver; /* of the last message, or NULL; valid only as long as … */
+    uint64_t retired;          /* … the host has this count */
+};
+
 struct ph_module_child {
     struct ph_actor actor;
     /* 1. Any thread. */
@@ -48,7 +55,7 @@ struct ph_module_child {
     /* 2. Only for the actor's run. */
     const struct ph_module *module; /* NULL while there is no instance */
     void *state;
-    struct ph_module_timers *timers;
+    struct ph_module_extras *extras;
     /* 3. For the hub's actor while there is no instance or a standby one, for the actor's run when
      * an instance begins or is activated. */
     struct ph_text *load; /* state that the next instance loads, or NULL */
@@ -101,7 +108,7 @@ static inline void ph_module_wake(struct ph_module_child *self)
     ph_sched_wake(ph_module_child_of(self)->host->sched, &self->actor);
 }
 
-/* In the actor's run: cancels all timers. */
-void ph_module_drop_timers(struct ph_module_child *);
+/* In the actor's run: cancels all timers, and frees the extras. */
+void ph_module_drop_extras(struct ph_module_child *);
 
 #endif

@@ -2,6 +2,7 @@
  * What the functions of a module may call: the functions of prochub.h with a struct ph_context. On
  * the child's worker, during one call of such a function.
  */
+#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,6 +11,8 @@
 #include "engine/base/base.h"
 #include "engine/base/op.h"
 #include "engine/child/module_child.h"
+
+enum { SHORT_BYTES = 4096 }; /* the most that is copied within a read section */
 
 const char *ph_self(const struct ph_context *context)
 {
@@ -70,10 +73,59 @@ void ph_fail(struct ph_context *context, const char *format, ...)
     va_end(args);
 }
 
+static struct ph_module_extras *extras_of(struct ph_module_child *self)
+{
+    if (!self->extras)
+        self->extras = ph_alloc(sizeof *self->extras);
+    return self->extras;
+}
+
+/* Not strcmp: its wide loads reach the mailbox behind a short id, and wait for the stores there. */
+static bool has_id(const struct ph_child *child, const char *id)
+{
+    if (child->id_length >= 16)
+        return strcmp(child->id, id) == 0;
+    for (size_t at = 0; child->id[at] == id[at]; at++)
+        if (!id[at])
+            return true;
+    return false;
+}
+
+/* Most messages go where the one before went, which spares the lookup. */
+static struct ph_child *receiver_rcu(struct ph_child_host *host, struct ph_module_extras *extras,
+                                     const char *id)
+{
+    /* Acquire: pairs with count_retired. */
+    uint64_t retired = atomic_load_explicit(&host->retired, memory_order_acquire);
+    if (extras->retired != retired || !extras->receiver || !has_id(extras->receiver, id)) {
+        extras->receiver = host->find_rcu(host, id);
+        extras->retired = retired;
+    }
+    return extras->receiver;
+}
+
+static int deliver_rcu(struct ph_child *receiver, const void *data, size_t length)
+{
+    struct ph_message_box *box = ph_message_box_create(PH_MESSAGE_CAST, data, length);
+    int rc = box ? receiver->kind->deliver(receiver, box) : -ENOMEM;
+    if (rc && box)
+        ph_message_box_destroy(box, 0, NULL);
+    return rc;
+}
+
+/* Delivers a short message to a child that runs here. The hub's `send` knows all other cases. */
 int ph_cast(struct ph_context *context, const char *id, const void *data, size_t length)
 {
     struct ph_child_host *host = ph_module_child_of(context->self)->host;
-    return host->send(host, id, data, length);
+    if (length > SHORT_BYTES)
+        return host->send(host, id, data, length);
+    ph_rcu_enter();
+    struct ph_child *receiver = receiver_rcu(host, extras_of(context->self), id);
+    bool direct = receiver && ph_child_state(receiver) == PH_STATE_RUNNING &&
+                  ph_route_is_open(&receiver->route);
+    int rc = direct ? deliver_rcu(receiver, data, length) : 0;
+    ph_rcu_exit();
+    return direct ? rc : host->send(host, id, data, length);
 }
 
 void ph_save(struct ph_context *context, const void *data, size_t length)
@@ -110,24 +162,27 @@ int ph_timer(struct ph_context *context, int number, uint64_t delay_ms)
     struct ph_module_child *self = context->self;
     if (number < 0 || number >= PH_MODULE_TIMERS_MAX)
         return PH_EUSAGE;
-    if (!self->timers)
-        self->timers = make_timers(self);
-    struct ph_timers_alarm *alarm = &self->timers->slots[number].alarm;
+    struct ph_module_extras *extras = extras_of(self);
+    if (!extras->timers)
+        extras->timers = make_timers(self);
+    struct ph_timers_alarm *alarm = &extras->timers->slots[number].alarm;
     ph_timers_cancel(ph_module_child_of(self)->host->timers, alarm);
     /* If the timer was due already, that does not count any more. Relaxed: no other data depends on
      * it. */
-    atomic_fetch_and_explicit(&self->timers->fired, ~(1u << number), memory_order_relaxed);
+    atomic_fetch_and_explicit(&extras->timers->fired, ~(1u << number), memory_order_relaxed);
     if (delay_ms != UINT64_MAX)
         ph_timers_set(ph_module_child_of(self)->host->timers, alarm, ph_now_ms() + delay_ms);
     return 0;
 }
 
-void ph_module_drop_timers(struct ph_module_child *self)
+void ph_module_drop_extras(struct ph_module_child *self)
 {
-    if (!self->timers)
+    if (!self->extras)
         return;
-    for (unsigned i = 0; i < PH_MODULE_TIMERS_MAX; i++)
-        ph_timers_cancel(ph_module_child_of(self)->host->timers, &self->timers->slots[i].alarm);
-    ph_free(self->timers);
-    self->timers = NULL;
+    struct ph_module_timers *timers = self->extras->timers;
+    for (unsigned i = 0; timers && i < PH_MODULE_TIMERS_MAX; i++)
+        ph_timers_cancel(ph_module_child_of(self)->host->timers, &timers->slots[i].alarm);
+    ph_free(timers);
+    ph_free(self->extras);
+    self->extras = NULL;
 }

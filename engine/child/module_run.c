@@ -97,10 +97,10 @@ static void free_state(struct ph_module_child *self, const struct ph_module *mod
 {
     struct ph_context context;
     init_context(&context, self, NULL);
-    ph_module_drop_timers(self);
+    ph_module_drop_extras(self);
     if (module->terminate)
         module->terminate(&context, self->state);
-    ph_module_drop_timers(self); /* `terminate` may have set a timer */
+    ph_module_drop_extras(self); /* `terminate` may have set a timer */
     self->state = NULL;
 }
 
@@ -126,7 +126,7 @@ static int make_state(struct ph_module_child *self, const struct ph_module *modu
     init_context(&context, self, NULL);
     int rc = module->init(&context, args, &self->state);
     if (rc) {
-        ph_module_drop_timers(self);
+        ph_module_drop_extras(self);
         return explain(exit, &context, module, "init", rc);
     }
     return 0;
@@ -366,20 +366,23 @@ static bool lease_is_over(const struct ph_module_child *self)
                                                memory_order_relaxed);
 }
 
+static unsigned due_timers(const struct ph_module_child *self)
+{
+    struct ph_module_timers *timers = self->extras ? self->extras->timers : NULL;
+    return timers ? atomic_load_explicit(&timers->fired, memory_order_relaxed) : 0;
+}
+
 /* Handles the timers that are due. `leased`: checks the lease before each. Returns false if the
  * instance has ended or must wait. */
 static bool handle_timers(struct ph_module_child *self, bool leased)
 {
-    if (!self->timers)
-        return true;
-    unsigned due = atomic_load_explicit(&self->timers->fired, memory_order_relaxed);
-    for (; due; due &= due - 1) {
+    for (unsigned due = due_timers(self); due; due &= due - 1) {
         int number = __builtin_ctz(due);
         if (leased && lease_is_over(self))
             return false;
         /* Acquire: the handler sees everything that was written before its timer was set. An
          * earlier handler may have cancelled this timer. */
-        if (!(atomic_fetch_and_explicit(&self->timers->fired, ~(1u << number),
+        if (!(atomic_fetch_and_explicit(&self->extras->timers->fired, ~(1u << number),
                                         memory_order_acq_rel) &
               1u << number))
             continue;
@@ -434,9 +437,7 @@ bool ph_module_obey(struct ph_module_child *self, struct ph_module_turn *turn)
         if (!demand->saved_state)
             save(self, turn, demand->copy_from, ph_text_take(&demand->room));
     free_demands(demands);
-    return self->module && !self->standby &&
-           (!ph_queue_is_empty(&self->mail) ||
-            (self->timers && atomic_load_explicit(&self->timers->fired, memory_order_relaxed)));
+    return self->module && !self->standby && (!ph_queue_is_empty(&self->mail) || due_timers(self));
 }
 
 static bool run(struct ph_actor *actor)
@@ -462,8 +463,9 @@ static bool run(struct ph_actor *actor)
             return false; /* until kind_resume */
         if (ph_queue_pop(&self->mail, &node) != PH_QUEUE_OK)
             break;
-        atomic_fetch_sub_explicit(&self->queued, 1, memory_order_relaxed);
-        if (!handle(self, ph_container_of(node, struct ph_message_box, link)))
+        /* A sender counts its message before it adds it, and wakes the actor afterwards. */
+        bool last = atomic_fetch_sub_explicit(&self->queued, 1, memory_order_relaxed) == 1;
+        if (!handle(self, ph_container_of(node, struct ph_message_box, link)) || last)
             return false;
     }
     return !ph_queue_is_empty(&self->mail);

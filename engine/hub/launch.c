@@ -218,11 +218,22 @@ static bool part(struct ph_hub *hub, struct ph_child *child)
     return hub->watch->gone(hub, child);
 }
 
+/* Voids the addresses that senders keep. The child's grace period begins later, with the end of the
+ * step. */
+static void count_retired(struct ph_hub *hub)
+{
+    _Atomic uint64_t *retired = &hub->child_host.retired;
+    /* Release: a sender that sees the new number does not find the child. */
+    atomic_store_explicit(retired, atomic_load_explicit(retired, memory_order_relaxed) + 1,
+                          memory_order_release);
+}
+
 void ph_super_retire(struct ph_hub *hub, struct ph_child *child)
 {
     ph_registry_remove(hub->registry, child);
     if (!part(hub, child))
         ph_registry_release(hub->registry, child);
+    count_retired(hub);
 }
 
 void ph_super_retire_as(struct ph_hub *hub, struct ph_child *child, enum ph_child_past state)
@@ -233,6 +244,7 @@ void ph_super_retire_as(struct ph_hub *hub, struct ph_child *child, enum ph_chil
         ph_registry_remove(hub->registry, child);
     else
         ph_past_keep(hub, child, state);
+    count_retired(hub);
 }
 
 /* ---- Launching ----------------------------------------------------------------------------- */

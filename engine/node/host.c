@@ -561,6 +561,7 @@ void ph_host_create(struct ph_node *node, const char *name, const struct ph_hub_
     host->hub.child_host.monitor = node->monitor;
     host->hub.child_host.report = ph_host_report;
     host->hub.child_host.send = ph_host_send;
+    host->hub.child_host.find_rcu = ph_host_find_rcu;
     host->hub.child_host.batch = &host->batch;
     host->batch.report = ph_host_report_many;
     host->hub.utc_offset = ph_utc_offset;

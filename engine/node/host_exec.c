@@ -65,6 +65,12 @@ void ph_host_report_many(struct ph_child_host *host, struct ph_plain_reports *re
     ph_host_post_system(ph_container_of(host, struct ph_host, hub.child_host), event);
 }
 
+struct ph_child *ph_host_find_rcu(struct ph_child_host *host, const char *id)
+{
+    struct ph_hub *hub = ph_container_of(host, struct ph_hub, child_host);
+    return ph_registry_find_rcu(hub->registry, id, strlen(id));
+}
+
 int ph_host_send(struct ph_child_host *host, const char *id, const void *data, size_t length)
 {
     return ph_send(ph_container_of(host, struct ph_hub, child_host), id, data, length);

@@ -13,6 +13,7 @@ extern const struct ph_exec_port ph_host_exec_port;
 /* For struct ph_child_host. */
 void ph_host_report(struct ph_child *, struct ph_child_report *);
 void ph_host_report_many(struct ph_child_host *, struct ph_plain_reports *);
+struct ph_child *ph_host_find_rcu(struct ph_child_host *, const char *id);
 int ph_host_send(struct ph_child_host *, const char *id, const void *data, size_t length);
 
 /* Hub's actor: sets the time until which prochub-keeper lets the hub's OS processes run. */

@@ -103,6 +103,13 @@ static int pass_on(struct ph_child_host *host, const char *id, const void *data,
     return rc;
 }
 
+/* So every message goes through pass_on. */
+static struct ph_child *find_none(struct ph_child_host *host, const char *id)
+{
+    (void)host, (void)id;
+    return NULL;
+}
+
 struct contract_stage *contract_open(const struct contract_kind *kind, uint64_t seed)
 {
     struct contract_stage *stage = ph_alloc(sizeof *stage);
@@ -115,6 +122,7 @@ struct contract_stage *contract_open(const struct contract_kind *kind, uint64_t 
     stage->host.monitor = stage->node->monitor;
     stage->host.report = record;
     stage->host.send = pass_on;
+    stage->host.find_rcu = find_none;
     atomic_store(&stage->host.lease_until_ms, UINT64_MAX);
     stage->registry = ph_registry_create(seed);
     stage->host.slabs = ph_registry_slabs(stage->registry);

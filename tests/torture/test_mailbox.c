@@ -12,6 +12,7 @@
 #include "engine/base/base.h"
 #include "engine/base/prng.h"
 #include "engine/base/tsan.h"
+#include "engine/hub/hub.h"
 #include "tests/lib/eventually.h"
 #include "tests/lib/realnode.h"
 
@@ -172,11 +173,67 @@ static void counter_counts_messages_of_all_threads(void **state)
     real_end(hub, node);
 }
 
+/* Sends "inc" to the child that the call names, and answers with the code of that. */
+static int relay(struct probe *probe, struct ph_context *context, const struct ph_message *message)
+{
+    (void)probe;
+    ph_replyf(context, "%d", ph_cast(context, message->data, "inc", 3));
+    return PH_HANDLER_OK;
+}
+
+static long ask(struct ph_hub *hub, const char *id, const char *text)
+{
+    char answer[32];
+    assert_int_equal(real_call(hub, id, text, answer, sizeof answer), 0);
+    return strtol(answer, NULL, 10);
+}
+
+/* The address that a sender keeps leads neither to another child nor to one that is gone. */
+static void casts_follow_the_id(void **state)
+{
+    (void)state;
+    struct probe probe = {.handle = relay};
+    struct ph_node *node = real_node(0);
+    struct ph_hub *hub = real_hub(node, "mail", "remember=0");
+    real_start(hub, "relay", real_probe_spec(&probe, ""));
+    for (unsigned life = 0; life < 3; life++) {
+        real_start(hub, "a ab", real_spec("module=counter"));
+        for (unsigned i = 0; i < 6; i++)
+            assert_int_equal(ask(hub, "relay", i % 3 == 1 ? "ab" : "a"), 0);
+        assert_int_equal(ask(hub, "a", "get"), 4);
+        assert_int_equal(ask(hub, "ab", "get"), 2);
+        real_stop(hub, "a ab");
+        ph_rcu_barrier();
+    }
+    assert_int_equal(ask(hub, "relay", "a"), PH_ENOTFOUND);
+    real_end(hub, node);
+}
+
+/* A message must not overtake those that go through the hub. This hub has no other node, so it
+ * refuses the ones that take that way. */
+static void casts_respect_a_closed_route(void **state)
+{
+    (void)state;
+    struct probe probe = {.handle = relay};
+    struct ph_node *node = real_node(0);
+    struct ph_hub *hub = real_hub(node, "mail", "");
+    real_start(hub, "relay", real_probe_spec(&probe, ""));
+    real_start(hub, "a", real_spec("module=counter"));
+    assert_int_equal(ask(hub, "relay", "a"), 0);
+    ph_rcu_enter();
+    ph_registry_find_rcu(hub->registry, "a", 1)->route = UINT64_C(1) << 32 | PH_ROUTE_CLOSED;
+    ph_rcu_exit();
+    assert_int_equal(ask(hub, "relay", "a"), PH_ENOTFOUND);
+    real_end(hub, node);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(messages_arrive_once_and_in_order_over_restarts),
         cmocka_unit_test(counter_counts_messages_of_all_threads),
+        cmocka_unit_test(casts_follow_the_id),
+        cmocka_unit_test(casts_respect_a_closed_route),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
