@@ -38,6 +38,7 @@ void ph_thread_leave(void)
     ph_rcu_leave_thread();
 }
 
+#ifdef PH_TSAN
 void ph_rcu_enter(void)
 {
     ph_rcu_join_thread();
@@ -49,6 +50,7 @@ void ph_rcu_exit(void)
     PH_TSAN_RELEASE(&grace_period);
     urcu_memb_read_unlock();
 }
+#endif
 
 void ph_rcu_start(void)
 {

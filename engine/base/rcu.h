@@ -17,13 +17,35 @@
 #define URCU_API_MAP
 #include <urcu/urcu-memb.h>
 
-/* Any thread: begins and ends a read section. Sections may be nested. */
-void ph_rcu_enter(void);
-void ph_rcu_exit(void);
-
 /* Any thread: registers the calling thread with liburcu, if it is not yet. */
 void ph_rcu_join_thread(void);
 void ph_rcu_leave_thread(void);
+
+/* Any thread: begins and ends a read section. Sections may be nested. Inline, because two calls
+ * would be a quarter of the instructions of a lookup. */
+#ifdef PH_TSAN
+void ph_rcu_enter(void);
+void ph_rcu_exit(void);
+#else
+static __attribute__((cold, noinline, unused)) void ph_rcu_join_and_enter(void)
+{
+    ph_rcu_join_thread();
+    urcu_memb_read_lock();
+}
+
+static inline __attribute__((always_inline)) void ph_rcu_enter(void)
+{
+    if (caa_likely(URCU_TLS(urcu_memb_reader).registered))
+        urcu_memb_read_lock();
+    else
+        ph_rcu_join_and_enter();
+}
+
+static inline __attribute__((always_inline)) void ph_rcu_exit(void)
+{
+    urcu_memb_read_unlock();
+}
+#endif
 
 /* Starts liburcu's thread for callbacks, if it does not run yet. Otherwise the first ph_rcu_call
  * would do so, and wait for most of a millisecond. */

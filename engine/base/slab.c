@@ -1,4 +1,4 @@
-/* A slab lies at a multiple of its size, so the address of a record leads to it. Free records are
+/* A slab lies at a multiple of 64 KiB, so the address of a record leads to it. Free records are
  * chained through their first word. See slab.h. */
 #include "engine/base/slab.h"
 
@@ -12,7 +12,7 @@
 #include "engine/base/asan.h"
 #include "engine/base/base.h"
 
-enum { STEP = 8, SIZES = PH_SLAB_RECORD_MAX / STEP + 1 };
+enum { ALIGNMENT = 64 * 1024, STEP = 8, SIZES = PH_SLAB_RECORD_MAX / STEP + 1 };
 
 /* What the owner has in stock counts as in use. */
 struct slab {
@@ -47,7 +47,7 @@ static _Thread_local struct ph_slab_batch *open_batch;
 
 static struct slab *slab_of(const void *record)
 {
-    return (struct slab *)((uintptr_t)record & ~(uintptr_t)(PH_SLAB_BYTES - 1));
+    return (struct slab *)((uintptr_t)record & ~(uintptr_t)(ALIGNMENT - 1));
 }
 
 static void *next_of(void *record)
@@ -92,7 +92,7 @@ size_t ph_slabs_count(struct ph_slabs *slabs)
 static struct slab *create_slab(struct ph_slabs *slabs, struct stock *stock, size_t stride)
 {
     size_t room = stock ? PH_SLAB_BYTES - sizeof(struct slab) : stride;
-    struct slab *slab = ph_alloc_aligned(PH_SLAB_BYTES, sizeof *slab + room);
+    struct slab *slab = ph_alloc_aligned(ALIGNMENT, sizeof *slab + room);
     *slab = (struct slab){
         .slabs = slabs,
         .stock = stock,

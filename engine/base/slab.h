@@ -1,7 +1,7 @@
 /*
  * Memory for the records that a hub has millions of: children, entries, placements.
  *
- * Records of one size lie side by side in a slab of 64 KiB, in steps of 8 bytes and without a
+ * Records of one size lie side by side in a slab of 56 KiB, in steps of 8 bytes and without a
  * head. One thread at a time, the owner, allocates. It takes all free records of a slab at once, so
  * it needs the lock once a slab. Any thread frees, best in a batch. A slab without records goes
  * back to malloc, except for the one of each size that the owner is using up.
@@ -15,7 +15,9 @@
 #include <stddef.h>
 
 enum {
-    PH_SLAB_BYTES = 64 * 1024,
+    /* Less than its alignment, so that what malloc adds does not cost a second 64 KiB of addresses.
+     */
+    PH_SLAB_BYTES = 56 * 1024,
     PH_SLAB_RECORD_MAX = 2048, /* a larger record gets a slab of its own size */
     PH_SLAB_BATCH = 128,
 };

@@ -2,71 +2,41 @@
 
 #include <string.h>
 
-#define XXH_INLINE_ALL /* the call would cost as much as the hash of a short id */
-#include <xxhash.h>
-
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/rcu.h"
+#include "engine/base/table_find.h"
 
 enum {
-    SLOTS = 5,
+    SLOTS = PH_BUCKET_SLOTS,
     /* Records for each bucket at which a segment is full. With more, searches get long. */
-    LOAD = 3,
-    /* Records at which two halves are joined: far below a split, so that neither follows the other.
-     */
-    FEW = 384,
-    /* One less than powers of two, because the head of a segment takes a line. */
-    BUCKETS_FIRST = 7,
-    BUCKETS_MAX = 1023,
-    DEPTH_MAX = 16, /* the lower half of a hash chooses the bucket */
-    WALK_AHEAD = 3, /* buckets whose records a walk has begun to load */
+    LOAD = 5,
+    /* Records at which two halves are joined: far below a split, so that they do not alternate. */
+    FEW = 320,
+    BUCKETS_FIRST = 4,
+    BUCKETS_MAX = 512,
+    DEPTH_MAX = 15,        /* the other bits of a hash are its tag and choose the bucket */
+    WALK_AHEAD = 2,        /* buckets whose records a walk has begun to load */
+    PASSED_AT = 8 * SLOTS, /* the bit of the tags at which their count begins */
+    PASSED_MAX = 255,      /* a count that has reached this stays */
 };
 
-/* Hashes and counts are relaxed: they only guide a search, and the id decides. Whoever knows of a
- * record has learned of it after the writer had stored them. */
-struct bucket {
-    _Alignas(PH_CACHE_LINE) _Atomic uint32_t hashes[SLOTS];
-    _Atomic uint32_t passed;
-    _Atomic(char *) records[SLOTS]; /* NULL: the slot is free */
-};
-
-struct segment {
-    size_t count;   /* of its records; the writer's */
-    unsigned depth; /* top bits that their hashes have in common */
-    struct bucket buckets[];
-};
-
-/* Constant. A segment with less than this depth stands at several places in a row. */
-struct ph_table_index {
-    unsigned depth;
-    uint32_t buckets; /* of each segment */
-    struct segment *segments[];
-};
-
-static uint32_t peek(const _Atomic uint32_t *word)
+static uint32_t buckets_of(const struct ph_table_index *index)
 {
-    return atomic_load_explicit(word, memory_order_relaxed);
+    return index->mask + 1;
 }
 
-static uint32_t hash_of(const struct ph_table *table, const char *id, size_t length)
+static size_t segment_bytes(uint32_t buckets)
 {
-    return (uint32_t)XXH3_64bits_withSeed(id, length, table->secret);
+    return sizeof(struct ph_segment) +
+           buckets * (sizeof(struct ph_bucket) + SLOTS * sizeof(uint32_t));
 }
 
-static struct segment *segment_of(const struct ph_table_index *index, uint32_t hash)
+/* The hashes of the slots of one bucket. */
+static uint32_t *hashes_of(struct ph_segment *segment, uint32_t buckets,
+                           const struct ph_bucket *bucket)
 {
-    return index->segments[(uint64_t)hash << index->depth >> 32];
-}
-
-static uint32_t home_of(const struct ph_table_index *index, uint32_t hash)
-{
-    return (hash & 0xffff) * index->buckets >> 16;
-}
-
-static uint32_t after(const struct ph_table_index *index, uint32_t bucket)
-{
-    return bucket + 1 < index->buckets ? bucket + 1 : 0;
+    return (uint32_t *)(void *)&segment->buckets[buckets] + (bucket - segment->buckets) * SLOTS;
 }
 
 /* The place in the index at which the next segment begins. */
@@ -77,68 +47,40 @@ static size_t next_segment(const struct ph_table_index *index, size_t place)
 
 /* ---- Reading -------------------------------------------------------------------------------- */
 
-/* A bit for each slot with that hash. Without branches, because no processor can guess the slot. */
-static unsigned candidates(const struct bucket *bucket, uint32_t hash)
-{
-    unsigned slots = 0;
-#pragma GCC unroll 5
-    for (unsigned slot = 0; slot < SLOTS; slot++)
-        slots |= (unsigned)(peek(&bucket->hashes[slot]) == hash) << slot;
-    return slots;
-}
-
-static bool same_bytes(const char *a, const char *b, size_t bytes)
-{
-    return memcmp(a, b, bytes) == 0;
-}
-
-/* Most ids are short, and two words that overlap cover them without a call. */
-static inline bool has_id(const char *key, const char *id, size_t length)
-{
-    if ((uint8_t)key[-1] != length)
-        return false;
-    if (length >= 4 && length <= 8)
-        return same_bytes(key, id, 4) && same_bytes(key + length - 4, id + length - 4, 4);
-    if (length > 8 && length <= 16)
-        return same_bytes(key, id, 8) && same_bytes(key + length - 8, id + length - 8, 8);
-    return same_bytes(key, id, length);
-}
-
 static char *find(const struct ph_table *table, uint32_t hash, const char *id, size_t length)
 {
     const struct ph_table_index *index = ph_rcu_load(&table->index);
-    const struct bucket *buckets = segment_of(index, hash)->buckets;
-    uint32_t home = home_of(index, hash), at = home;
-    do {
-        for (unsigned slots = candidates(&buckets[at], hash); slots; slots &= slots - 1) {
-            char *record = ph_rcu_load(&buckets[at].records[__builtin_ctz(slots)]);
-            if (record && has_id(record, id, length))
-                return record;
+    for (uint32_t steps = 0; steps <= index->mask; steps++) {
+        const struct ph_bucket *bucket = ph_table_bucket(index, hash, steps);
+        for (uint64_t match = ph_bucket_match(bucket, hash); match; match &= match - 1) {
+            char *key = ph_rcu_load(&bucket->keys[ph_match_slot(match)]);
+            if (key && (uint8_t)key[-1] == length && memcmp(key, id, length) == 0)
+                return key;
         }
-    } while (peek(&buckets[at].passed) && (at = after(index, at)) != home);
+        if (ph_bucket_tags(bucket) >> PASSED_AT == 0)
+            break;
+    }
     return NULL;
 }
 
 char *ph_table_find_rcu(const struct ph_table *table, const char *id, size_t length)
 {
-    return find(table, hash_of(table, id, length), id, length);
+    return find(table, ph_table_hash(table, id, length), id, length);
 }
 
 void ph_table_prefetch_rcu(const struct ph_table *table, struct ph_ahead *ahead,
                            const char *likely[PH_AHEAD_MAX])
 {
     const struct ph_table_index *index = ph_rcu_load(&table->index);
-    const struct bucket *homes[PH_AHEAD_MAX];
+    const struct ph_bucket *homes[PH_AHEAD_MAX];
     uint32_t *hashes = ahead->hashes;
     for (size_t i = 0; i < ahead->count; i++) {
-        hashes[i] = hash_of(table, ahead->ids[i], ahead->lengths[i]);
-        homes[i] = &segment_of(index, hashes[i])->buckets[home_of(index, hashes[i])];
+        hashes[i] = ph_table_hash(table, ahead->ids[i], ahead->lengths[i]);
+        homes[i] = ph_table_bucket(index, hashes[i], 0);
         __builtin_prefetch(homes[i]);
     }
-    for (size_t i = 0; i < ahead->count; i++) {
-        unsigned slots = candidates(homes[i], hashes[i]);
-        likely[i] = slots ? ph_rcu_load(&homes[i]->records[__builtin_ctz(slots)]) : NULL;
-    }
+    for (size_t i = 0; i < ahead->count; i++)
+        likely[i] = ph_bucket_likely(homes[i], hashes[i]);
 }
 
 static void advance(struct ph_table_cursor *cursor)
@@ -146,7 +88,7 @@ static void advance(struct ph_table_cursor *cursor)
     if (++cursor->slot < SLOTS)
         return;
     cursor->slot = 0;
-    cursor->bucket = after(cursor->index, (uint32_t)cursor->bucket);
+    cursor->bucket = (cursor->bucket + 1) & cursor->index->mask;
     if (cursor->bucket == 0)
         cursor->segment = next_segment(cursor->index, cursor->segment);
 }
@@ -159,42 +101,56 @@ char *ph_table_next_rcu(const struct ph_table *table, struct ph_table_cursor *cu
     if (!cursor->index)
         cursor->index = ph_rcu_load(&table->index);
     for (; !record && cursor->segment >> cursor->index->depth == 0; advance(cursor)) {
-        const struct bucket *at =
+        const struct ph_bucket *at =
             &cursor->index->segments[cursor->segment]->buckets[cursor->bucket];
-        if (cursor->bucket + WALK_AHEAD < cursor->index->buckets)
-            __builtin_prefetch(ph_rcu_load(&at[WALK_AHEAD].records[cursor->slot]));
-        record = ph_rcu_load(&at->records[cursor->slot]);
+        if (cursor->bucket + WALK_AHEAD < buckets_of(cursor->index))
+            __builtin_prefetch(ph_rcu_load(&at[WALK_AHEAD].keys[cursor->slot]));
+        record = ph_rcu_load(&at->keys[cursor->slot]);
     }
     return record;
 }
 
 /* ---- Writing -------------------------------------------------------------------------------- */
 
+/* The slot that has that key, or with NULL a free one, whose tag is 0. SLOTS: there is none. */
+static size_t slot_of(const struct ph_bucket *bucket, uint32_t hash, const char *key)
+{
+    for (uint64_t match = ph_bucket_match(bucket, key ? hash : 0); match; match &= match - 1)
+        if (atomic_load_explicit(&bucket->keys[ph_match_slot(match)], memory_order_relaxed) == key)
+            return ph_match_slot(match);
+    return SLOTS;
+}
+
 /* Puts `next` into the first slot on the way of that hash that has `old`: NULL for one of them adds
  * or removes a record. The buckets before that slot count it in or out. */
-static void exchange(const struct ph_table_index *index, uint32_t hash, const char *old, char *next)
+static inline void exchange(const struct ph_table_index *index, uint32_t hash, const char *old,
+                            char *next)
 {
-    struct segment *segment = segment_of(index, hash);
+    struct ph_segment *segment = ph_table_segment(index, hash);
     int change = (next != NULL) - (old != NULL);
     segment->count += (size_t)change;
-    for (uint32_t at = home_of(index, hash);; at = after(index, at)) {
-        struct bucket *bucket = &segment->buckets[at];
-        for (unsigned slot = 0; slot < SLOTS; slot++) {
-            if (atomic_load_explicit(&bucket->records[slot], memory_order_relaxed) != old)
-                continue;
-            atomic_store_explicit(&bucket->hashes[slot], hash, memory_order_relaxed);
-            ph_rcu_publish(&bucket->records[slot], next);
+    for (uint32_t steps = 0;; steps++) {
+        struct ph_bucket *bucket = ph_table_bucket(index, hash, steps);
+        uint64_t tags = ph_bucket_tags(bucket);
+        size_t slot = slot_of(bucket, hash, old);
+        if (slot < SLOTS) {
+            if (!old)
+                hashes_of(segment, buckets_of(index), bucket)[slot] = hash;
+            tags += (uint64_t)change * (uint8_t)hash << 8 * slot;
+            atomic_store_explicit(&bucket->tags, tags, memory_order_relaxed);
+            ph_rcu_publish(&bucket->keys[slot], next);
             return;
         }
-        ph_assert(!old || peek(&bucket->passed)); /* or the record is not in the table */
-        atomic_store_explicit(&bucket->passed, peek(&bucket->passed) + (uint32_t)change,
-                              memory_order_relaxed);
+        ph_assert(!old || tags >> PASSED_AT); /* or the record is not in the table */
+        if (tags >> PASSED_AT < PASSED_MAX)
+            tags += (uint64_t)change << PASSED_AT;
+        atomic_store_explicit(&bucket->tags, tags, memory_order_relaxed);
     }
 }
 
-static struct segment *create_segment(uint32_t buckets, unsigned depth)
+static struct ph_segment *create_segment(uint32_t buckets, unsigned depth)
 {
-    struct segment *segment = ph_alloc_lines(sizeof *segment + buckets * sizeof(struct bucket));
+    struct ph_segment *segment = ph_alloc_lines(segment_bytes(buckets));
     segment->depth = depth;
     return segment;
 }
@@ -203,7 +159,7 @@ static struct ph_table_index *create_index(uint32_t buckets, unsigned depth)
 {
     struct ph_table_index *index = ph_alloc(sizeof *index + (sizeof(void *) << depth));
     index->depth = depth;
-    index->buckets = buckets;
+    index->mask = buckets - 1;
     return index;
 }
 
@@ -216,38 +172,38 @@ static struct ph_table_index *index_of_one(uint32_t buckets)
 
 /* A copy of the index, with two empty segments in the place of one. */
 static struct ph_table_index *index_with_halves(const struct ph_table_index *old,
-                                                const struct segment *full)
+                                                const struct ph_segment *full)
 {
     unsigned depth = full->depth + 1, deeper = depth > old->depth;
     ph_assert(depth <= DEPTH_MAX);
-    struct ph_table_index *index = create_index(old->buckets, old->depth + deeper);
-    struct segment *halves[] = {create_segment(old->buckets, depth),
-                                create_segment(old->buckets, depth)};
+    struct ph_table_index *index = create_index(buckets_of(old), old->depth + deeper);
+    struct ph_segment *halves[] = {create_segment(buckets_of(old), depth),
+                                   create_segment(buckets_of(old), depth)};
     for (size_t place = 0; place >> index->depth == 0; place++) {
-        struct segment *was = old->segments[place >> deeper];
+        struct ph_segment *was = old->segments[place >> deeper];
         index->segments[place] = was == full ? halves[place >> (index->depth - depth) & 1] : was;
     }
     return index;
 }
 
-static void copy_records(const struct ph_table_index *index, const struct segment *from,
+static void copy_records(const struct ph_table_index *index, struct ph_segment *from,
                          uint32_t buckets)
 {
-    for (const struct bucket *at = from->buckets; at < from->buckets + buckets; at++) {
+    for (const struct ph_bucket *at = from->buckets; at < from->buckets + buckets; at++) {
         for (unsigned slot = 0; slot < SLOTS; slot++) {
-            char *record = atomic_load_explicit(&at->records[slot], memory_order_relaxed);
+            char *record = atomic_load_explicit(&at->keys[slot], memory_order_relaxed);
             if (record)
-                exchange(index, peek(&at->hashes[slot]), NULL, record);
+                exchange(index, hashes_of(from, buckets, at)[slot], NULL, record);
         }
     }
 }
 
 static struct ph_table_index *grow(struct ph_table *table, struct ph_table_index *old,
-                                   struct segment *full)
+                                   struct ph_segment *full)
 {
-    struct ph_table_index *index = old->buckets < BUCKETS_MAX ? index_of_one(2 * old->buckets + 1)
-                                                              : index_with_halves(old, full);
-    copy_records(index, full, old->buckets);
+    struct ph_table_index *index = buckets_of(old) < BUCKETS_MAX ? index_of_one(2 * buckets_of(old))
+                                                                 : index_with_halves(old, full);
+    copy_records(index, full, buckets_of(old));
     ph_rcu_publish(&table->index, index);
     ph_rcu_free(full);
     ph_rcu_free(old);
@@ -257,20 +213,20 @@ static struct ph_table_index *grow(struct ph_table *table, struct ph_table_index
 /* Joins the segment of that hash with its other half, if both are nearly empty. */
 static void shrink(struct ph_table *table, struct ph_table_index *old, uint32_t hash)
 {
-    struct segment *half = segment_of(old, hash);
+    struct ph_segment *half = ph_table_segment(old, hash);
     if (half->count > FEW || !half->depth)
         return;
-    struct segment *other = segment_of(old, hash ^ UINT32_C(1) << (32 - half->depth));
+    struct ph_segment *other = ph_table_segment(old, hash ^ UINT32_C(1) << (32 - half->depth));
     if (other->depth != half->depth || half->count + other->count > FEW)
         return;
-    struct ph_table_index *index = create_index(old->buckets, old->depth);
-    struct segment *whole = create_segment(old->buckets, half->depth - 1);
+    struct ph_table_index *index = create_index(buckets_of(old), old->depth);
+    struct ph_segment *whole = create_segment(buckets_of(old), half->depth - 1);
     for (size_t place = 0; place >> index->depth == 0; place++) {
-        struct segment *was = old->segments[place];
+        struct ph_segment *was = old->segments[place];
         index->segments[place] = was == half || was == other ? whole : was;
     }
-    copy_records(index, half, old->buckets);
-    copy_records(index, other, old->buckets);
+    copy_records(index, half, buckets_of(old));
+    copy_records(index, other, buckets_of(old));
     ph_rcu_publish(&table->index, index);
     ph_rcu_free(half);
     ph_rcu_free(other);
@@ -279,7 +235,7 @@ static void shrink(struct ph_table *table, struct ph_table_index *old, uint32_t 
 
 struct ph_table_place ph_table_seek(const struct ph_table *table, const char *id, size_t length)
 {
-    uint32_t hash = hash_of(table, id, length);
+    uint32_t hash = ph_table_hash(table, id, length);
     return (struct ph_table_place){.key = find(table, hash, id, length), .hash = hash};
 }
 
@@ -293,8 +249,8 @@ struct ph_table_place ph_table_seek_ahead(const struct ph_table *table,
 void ph_table_put(struct ph_table *table, struct ph_table_place place, char *key)
 {
     struct ph_table_index *index = ph_rcu_load(&table->index);
-    struct segment *segment = segment_of(index, place.hash);
-    if (!place.key && segment->count >= (size_t)LOAD * index->buckets)
+    struct ph_segment *segment = ph_table_segment(index, place.hash);
+    if (!place.key && segment->count >= (size_t)LOAD * buckets_of(index))
         index = grow(table, index, segment);
     exchange(index, place.hash, place.key, key);
     if (!key)
@@ -306,7 +262,7 @@ size_t ph_table_bytes(const struct ph_table *table)
     const struct ph_table_index *index = ph_rcu_load(&table->index);
     size_t bytes = 0;
     for (size_t place = 0; place >> index->depth == 0; place = next_segment(index, place))
-        bytes += sizeof(struct segment) + index->buckets * sizeof(struct bucket);
+        bytes += segment_bytes(buckets_of(index));
     return bytes;
 }
 

@@ -3,13 +3,13 @@
  * its registry. A record is known by its *key*: the address of its id, which has its length in the
  * byte before it. So records of different types can share a table.
  *
- * A bucket is one cache line with five records and their hashes, so a lookup reads one line of the
- * table and then only the record that it wants. A full bucket counts the records that have passed
- * it on their way to a later one. So a removal leaves no tombstone, and no record ever changes its
- * slot under the eyes of a reader.
+ * A bucket is one cache line with seven records and a byte of their hashes, so a lookup reads one
+ * line of the table and then only the record that it wants. A full bucket counts the records that
+ * have passed it on their way to a later one. So a removal leaves no tombstone, and no record ever
+ * changes its slot under the eyes of a reader.
  *
  * The table grows in pieces (extendible hashing): the top bits of a hash choose a segment of at
- * most 64 KiB. The writer copies a full segment into a larger one or into two, and frees it after a
+ * most 46 KiB. The writer copies a full segment into a larger one or into two, and frees it after a
  * grace period. No call copies more than that and the index of segments. Two segments that are
  * nearly empty become one again.
  *

@@ -65,16 +65,21 @@ void ph_child_update_spec(struct ph_child *child, struct ph_spec *spec)
     ph_child_order(child, (struct ph_order){.type = PH_ORDER_UPDATE});
 }
 
-void ph_child_inspect_rcu(const struct ph_child *child_const, struct ph_child_info *info)
+/* Field by field, because compilers clear a struct of this size with a slow string instruction. */
+void ph_child_figures_rcu(const struct ph_child *child, struct ph_child_info *info)
 {
-    struct ph_child *child = (struct ph_child *)(uintptr_t)child_const;
-    /* Clearing the room behind the id, too, would take as long as the lookup. */
-    memset((char *)info + sizeof info->id, 0, sizeof *info - sizeof info->id);
+    info->pid = info->handled = info->queue = 0;
+    memset(info->reserved, 0, sizeof info->reserved);
     info->state = ph_child_state(child);
     info->instance = atomic_load_explicit(&child->instance, memory_order_relaxed);
     info->epoch = atomic_load_explicit(&child->epoch, memory_order_relaxed);
     info->restarts = atomic_load_explicit(&child->restarts, memory_order_relaxed);
     info->since_ms = atomic_load_explicit(&child->since_ms, memory_order_relaxed);
-    memcpy(info->id, child->id, child->id_length + 1u);
     child->kind->inspect(child, info);
+}
+
+void ph_child_inspect_rcu(const struct ph_child *child, struct ph_child_info *info)
+{
+    memcpy(info->id, child->id, child->id_length + 1u);
+    ph_child_figures_rcu(child, info);
 }

@@ -160,6 +160,8 @@ static inline void *ph_child_tail(const struct ph_child *child)
 
 /* Fills in what the child and its kind know. In a read section. */
 void ph_child_inspect_rcu(const struct ph_child *, struct ph_child_info *);
+/* The same without the id. */
+void ph_child_figures_rcu(const struct ph_child *, struct ph_child_info *);
 
 static inline enum ph_state ph_child_state(const struct ph_child *child)
 {

@@ -18,7 +18,7 @@ void ph_cluster_note_own(struct ph_hub *hub, struct ph_entry *entry)
         ph_directory_place(hub->directory, entry, 0, NULL, NULL);
         return;
     }
-    ph_child_inspect_rcu(child, &info);
+    ph_child_figures_rcu(child, &info);
     ph_rivals_claim(entry, &info);
     ph_labels_note_own(hub, entry);
     const struct ph_placed placed = {

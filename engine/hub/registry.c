@@ -3,7 +3,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/slab.h"
-#include "engine/base/table.h"
+#include "engine/base/table_find.h"
 #include "engine/base/tsan.h"
 
 _Static_assert(offsetof(struct ph_child, id) - offsetof(struct ph_child, is_entry) == 2,
@@ -90,11 +90,34 @@ void ph_registry_prefetch(const struct ph_registry *registry, struct ph_ahead *a
     }
 }
 
-struct ph_child *ph_registry_find_rcu(const struct ph_registry *registry, const char *id,
-                                      size_t length)
+static struct ph_child *unless_past(struct ph_child *child)
 {
-    struct ph_child *child = child_of(ph_table_find_rcu(&registry->table, id, length));
     return child && !ph_child_is_past(child) ? child : NULL;
+}
+
+static __attribute__((noinline)) struct ph_child *search(const struct ph_registry *registry,
+                                                         const char *id, size_t length)
+{
+    return unless_past(child_of(ph_table_find_rcu(&registry->table, id, length)));
+}
+
+static __attribute__((flatten, noinline)) struct ph_child *
+find_longer(const struct ph_registry *registry, const char *id, size_t length)
+{
+    if (length <= 8 || length > 16)
+        return search(registry, id, length);
+    const char *key = ph_table_try_rcu(&registry->table, id, length, 8);
+    return key ? unless_past(child_of(key)) : search(registry, id, length);
+}
+
+/* Each range of lengths has a function of its own, which then needs no stack. */
+__attribute__((flatten)) struct ph_child *ph_registry_find_rcu(const struct ph_registry *registry,
+                                                               const char *id, size_t length)
+{
+    if (length < 4 || length > 8)
+        return find_longer(registry, id, length);
+    const char *key = ph_table_try_rcu(&registry->table, id, length, 4);
+    return key ? unless_past(child_of(key)) : search(registry, id, length);
 }
 
 struct ph_child *ph_registry_find_past_rcu(const struct ph_registry *registry, const char *id,

@@ -404,10 +404,14 @@ int ph_conflict_drop(struct ph_hub *hub, uint64_t number, struct ph_op **op)
 
 int ph_lookup(const struct ph_hub *hub, const char *id, struct ph_child_info *info)
 {
+    size_t length = strlen(id);
     ph_rcu_enter();
-    const struct ph_child *child = ph_registry_find_rcu(hub->registry, id, strlen(id));
-    if (child)
-        ph_child_inspect_rcu(child, info);
+    const struct ph_child *child = ph_registry_find_rcu(hub->registry, id, length);
+    if (child) {
+        /* The caller's id is in the cache, unlike the child's. It may be the one in `info`. */
+        memmove(info->id, id, length + 1);
+        ph_child_figures_rcu(child, info);
+    }
     ph_rcu_exit();
     return child ? 0 : PH_ENOTFOUND;
 }

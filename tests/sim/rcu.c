@@ -31,6 +31,7 @@ void ph_thread_leave(void)
 {
 }
 
+#ifdef PH_TSAN
 void ph_rcu_enter(void)
 {
 }
@@ -38,6 +39,7 @@ void ph_rcu_enter(void)
 void ph_rcu_exit(void)
 {
 }
+#endif
 
 void ph_rcu_start(void)
 {

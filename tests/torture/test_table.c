@@ -10,6 +10,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/prng.h"
 #include "engine/base/rcu.h"
+#include "engine/base/table_find.h"
 #include "engine/prochub.h"
 
 enum { RECORDS = 20000, STAYING = 20, READERS = 2 };
@@ -162,7 +163,7 @@ static void table_shrinks_under_its_readers(void **state)
     atomic_store(&arena->stop, true);
     pthread_join(reader, NULL);
     assert_int_equal(arena->missed, 0);
-    assert_int_equal(ph_table_bytes(&arena->table), 64 * 1024);
+    assert_int_equal(ph_table_bytes(&arena->table) / 1024, 46);
     destroy(arena);
 }
 
@@ -180,11 +181,32 @@ static void each_byte_of_an_id_counts(void **state)
         for (size_t at = 0; at <= length; at++) {
             record[at]++;
             assert_null(ph_table_find_rcu(&table, id, length));
+            for (size_t word = 4; word <= 8; word += 4)
+                if (length >= word && length <= 2 * word)
+                    assert_null(ph_table_try_rcu(&table, id, length, word));
             record[at]--;
         }
         assert_ptr_equal(ph_table_find_rcu(&table, id, length), record + 1);
         ph_table_fini(&table);
     }
+}
+
+/* More records pass one bucket than it can count, and each is found until it is removed. */
+static void crowded_bucket_loses_nothing(void **state)
+{
+    (void)state;
+    enum { CROWD = 300 };
+    struct arena *arena = create(5);
+    struct ph_ahead ahead = {.count = 1, .hashes = {0}};
+    for (unsigned i = 0; i < 2 * CROWD; i++) {
+        struct record *record = &arena->records[i % CROWD];
+        ahead.ids[0] = record->id;
+        ahead.lengths[0] = record->length;
+        struct ph_table_place place = ph_table_seek_ahead(&arena->table, &ahead, 0);
+        assert_ptr_equal(place.key, i < CROWD ? NULL : record->id);
+        ph_table_put(&arena->table, place, i < CROWD ? record->id : NULL);
+    }
+    destroy(arena);
 }
 
 int main(void)
@@ -195,6 +217,7 @@ int main(void)
         cmocka_unit_test(readers_miss_nothing_that_stays),
         cmocka_unit_test(table_shrinks_under_its_readers),
         cmocka_unit_test(each_byte_of_an_id_counts),
+        cmocka_unit_test(crowded_bucket_loses_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -136,6 +136,29 @@ static void child_and_entry_share_an_id(void **state)
     }
 }
 
+/* Short ids are looked up by other code than long ones. */
+static void ids_of_every_length_are_found(void **state)
+{
+    struct fixture *f = *state;
+    struct ph_registry *registry = f->directory->registry;
+    char id[PH_ID_MAX + 1] = "";
+    for (size_t length = 1; length <= PH_ID_MAX; length++) {
+        struct ph_ahead ahead = {.count = 1, .ids = {id}, .lengths = {length}};
+        id[length - 1] = 'a';
+        assert_null(ph_registry_find_rcu(registry, id, length));
+        struct ph_child *child = create_child(f, id);
+        assert_int_equal(ph_registry_publish(registry, child), 0);
+        assert_ptr_equal(ph_registry_find_rcu(registry, id, length), child);
+        ph_directory_prefetch(f->directory, &ahead);
+        struct ph_entry *entry = ph_directory_make_ahead(f->directory, &ahead, 0);
+        assert_ptr_equal(find(f->directory, id), entry);
+        assert_ptr_equal(ph_registry_find_rcu(registry, id, length), child);
+        atomic_store(&child->state, PH_CHILD_STOPPED);
+        assert_null(ph_registry_find_rcu(registry, id, length));
+        assert_ptr_equal(ph_registry_find_past_rcu(registry, id, length), child);
+    }
+}
+
 /* A reader keeps its placement, and the room of the entry is used again when the reader has left.
  */
 static void room_is_used_again_after_its_readers(void **state)
@@ -186,7 +209,7 @@ static void memory_goes_back_after_a_mass_stop(void **state)
         assert_int_equal(ph_registry_publish(registry, children[i]), 0);
     }
     assert_in_range(ph_slabs_count(f->directory->slabs), 10,
-                    MANY * ENTRY_BYTES_MAX / PH_SLAB_BYTES + 1);
+                    MANY / (PH_SLAB_BYTES / ENTRY_BYTES_MAX) + 1);
     for (unsigned i = 0; i < MANY; i++) {
         want(f->directory, children[i]->id, 2, 1, NULL);
         take_away(f->directory, children[i]->id, 0);
@@ -205,6 +228,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         DIRECTORY_TEST(child_and_entry_share_an_id),
+        DIRECTORY_TEST(ids_of_every_length_are_found),
         DIRECTORY_TEST(room_is_used_again_after_its_readers),
         DIRECTORY_TEST(rare_record_goes_when_the_move_is_over),
         DIRECTORY_TEST(memory_goes_back_after_a_mass_stop),
