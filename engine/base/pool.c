@@ -23,12 +23,6 @@ enum {
     STEP = PH_CACHE_LINE, /* between two sizes */
     SIZES = PH_POOL_BYTES_MAX / STEP,
     BUNDLE = PH_POOL_THREAD_BLOCKS / 2, /* blocks that are passed on together */
-    AHEAD = 2,                          /* a block is fetched so many takes before its own */
-};
-
-struct list {
-    size_t count;
-    void *blocks[PH_POOL_THREAD_BLOCKS];
 };
 
 struct depot {
@@ -44,7 +38,7 @@ static struct {
     struct depot depots[SIZES];
 } pool = {.once = PTHREAD_ONCE_INIT};
 
-static _Thread_local struct list *own_lists; /* one for each size, or NULL */
+_Thread_local struct ph_pool_list *ph_pool_lists;
 
 /* SIZES or more: blocks of this size, also of 0 bytes, are not kept. */
 static size_t size_index(size_t bytes)
@@ -66,11 +60,11 @@ static void free_blocks(void **blocks, size_t count)
 
 static void end_thread(void *arg)
 {
-    struct list *lists = arg;
+    struct ph_pool_list *lists = arg;
     for (size_t size = 0; size < SIZES; size++)
         free_blocks(lists[size].blocks, lists[size].count);
     ph_free(lists);
-    own_lists = NULL;
+    ph_pool_lists = NULL;
 }
 
 static void create_key(void)
@@ -79,16 +73,16 @@ static void create_key(void)
 }
 
 /* The calling thread's list for a size. NULL: it keeps no such blocks. */
-static struct list *open_list(size_t size)
+static struct ph_pool_list *open_list(size_t size)
 {
     if (KEEPS_NOTHING || size >= SIZES)
         return NULL;
-    if (!own_lists && pthread_once(&pool.once, create_key) == 0 && pool.has_key) {
-        own_lists = ph_alloc(SIZES * sizeof *own_lists);
-        if (pthread_setspecific(pool.key, own_lists) != 0)
-            end_thread(own_lists);
+    if (!ph_pool_lists && pthread_once(&pool.once, create_key) == 0 && pool.has_key) {
+        ph_pool_lists = ph_alloc(SIZES * sizeof *ph_pool_lists);
+        if (pthread_setspecific(pool.key, ph_pool_lists) != 0)
+            end_thread(ph_pool_lists);
     }
-    return own_lists ? &own_lists[size] : NULL;
+    return ph_pool_lists ? &ph_pool_lists[size] : NULL;
 }
 
 static size_t count_of(struct depot *depot)
@@ -131,42 +125,18 @@ static bool deposit(struct depot *depot, void *const *bundle, size_t bytes)
     return fits;
 }
 
-static __attribute__((noinline)) void *take_elsewhere(size_t bytes, bool may_fail)
+void *ph_pool_take_elsewhere(size_t bytes, bool may_fail)
 {
-    struct list *list = open_list(size_index(bytes));
+    struct ph_pool_list *list = open_list(size_index(bytes));
     if (!list || !withdraw(&pool.depots[size_index(bytes)], list->blocks))
         return may_fail ? malloc(block_bytes(bytes)) : ph_alloc_raw(block_bytes(bytes));
     list->count = BUNDLE - 1;
     return list->blocks[BUNDLE - 1];
 }
 
-static inline void *take(size_t bytes, bool may_fail)
+void ph_pool_give_elsewhere(void *block, size_t bytes)
 {
-    size_t size = size_index(bytes);
-    if (size >= SIZES || !own_lists || !own_lists[size].count)
-        return take_elsewhere(bytes, may_fail);
-    struct list *list = &own_lists[size];
-    if (--list->count >= AHEAD) {
-        const char *later = list->blocks[list->count - AHEAD];
-        for (size_t at = 0; at < bytes; at += STEP)
-            __builtin_prefetch(later + at, 1);
-    }
-    return list->blocks[list->count];
-}
-
-void *ph_pool_take(size_t bytes)
-{
-    return take(bytes, false);
-}
-
-void *ph_pool_try_take(size_t bytes)
-{
-    return take(bytes, true);
-}
-
-static __attribute__((noinline)) void give_elsewhere(void *block, size_t bytes)
-{
-    struct list *list = open_list(size_index(bytes));
+    struct ph_pool_list *list = open_list(size_index(bytes));
     if (!list) {
         /* The sanitizer reports a size that is too large, which would spoil a list elsewhere. */
         if (KEEPS_NOTHING && bytes)
@@ -183,17 +153,8 @@ static __attribute__((noinline)) void give_elsewhere(void *block, size_t bytes)
     list->blocks[list->count++] = block;
 }
 
-void ph_pool_give(void *block, size_t bytes)
-{
-    size_t size = size_index(bytes);
-    if (size >= SIZES || !own_lists || own_lists[size].count == PH_POOL_THREAD_BLOCKS)
-        give_elsewhere(block, bytes);
-    else
-        own_lists[size].blocks[own_lists[size].count++] = block;
-}
-
 size_t ph_pool_kept(size_t bytes)
 {
-    const struct list *list = open_list(size_index(bytes));
+    const struct ph_pool_list *list = open_list(size_index(bytes));
     return list ? list->count + count_of(&pool.depots[size_index(bytes)]) : 0;
 }

@@ -12,7 +12,10 @@
 #ifndef PH_ENGINE_BASE_POOL_H
 #define PH_ENGINE_BASE_POOL_H
 
+#include <stdbool.h>
 #include <stddef.h>
+
+#include "engine/base/base.h"
 
 enum {
     PH_POOL_BYTES_MAX = 512,          /* larger blocks are never kept */
@@ -21,16 +24,68 @@ enum {
 };
 
 /* A block of any size, which is not zeroed. Aborts as ph_alloc. */
-void *ph_pool_take(size_t bytes) __attribute__((malloc, returns_nonnull));
+static inline void *ph_pool_take(size_t bytes);
 
 /* The same for a size that comes from outside: NULL if there is no memory. */
-void *ph_pool_try_take(size_t bytes) __attribute__((malloc));
+static inline void *ph_pool_try_take(size_t bytes);
 
 /* Gives a block back. `bytes` is the size that it was taken with; who does not know that any more
  * calls ph_free instead. */
-void ph_pool_give(void *block, size_t bytes) __attribute__((nonnull));
+static inline void ph_pool_give(void *block, size_t bytes);
 
 /* The number of blocks of this size that the calling thread and the depot keep. */
 size_t ph_pool_kept(size_t bytes);
+
+/* ---- Inline: the thread's own list has a block, or room for one ------------------------------ */
+
+enum { PH_POOL_AHEAD = 2 }; /* a block is fetched so many takes before its own */
+
+struct ph_pool_list {
+    size_t count;
+    void *blocks[PH_POOL_THREAD_BLOCKS];
+};
+
+extern _Thread_local struct ph_pool_list *ph_pool_lists; /* one for each size, or NULL */
+
+void *ph_pool_take_elsewhere(size_t bytes, bool may_fail);
+void ph_pool_give_elsewhere(void *block, size_t bytes);
+
+static inline struct ph_pool_list *ph_pool_list_for(size_t bytes)
+{
+    struct ph_pool_list *lists = ph_pool_lists;
+    return lists && bytes - 1 < PH_POOL_BYTES_MAX ? &lists[(bytes - 1) / PH_CACHE_LINE] : NULL;
+}
+
+static inline void *ph_pool_pop(size_t bytes, bool may_fail)
+{
+    struct ph_pool_list *list = ph_pool_list_for(bytes);
+    if (!list || !list->count)
+        return ph_pool_take_elsewhere(bytes, may_fail);
+    if (--list->count >= PH_POOL_AHEAD) {
+        const char *later = list->blocks[list->count - PH_POOL_AHEAD];
+        for (size_t at = 0; at < bytes; at += PH_CACHE_LINE)
+            __builtin_prefetch(later + at, 1);
+    }
+    return list->blocks[list->count];
+}
+
+static inline void *ph_pool_take(size_t bytes)
+{
+    return ph_pool_pop(bytes, false);
+}
+
+static inline void *ph_pool_try_take(size_t bytes)
+{
+    return ph_pool_pop(bytes, true);
+}
+
+static inline void ph_pool_give(void *block, size_t bytes)
+{
+    struct ph_pool_list *list = ph_pool_list_for(bytes);
+    if (list && list->count < PH_POOL_THREAD_BLOCKS)
+        list->blocks[list->count++] = block;
+    else
+        ph_pool_give_elsewhere(block, bytes);
+}
 
 #endif

@@ -155,11 +155,23 @@ static void (*const releases[PH_EVENT_TYPES])(struct ph_event *) = {
     [PH_EVENT_LINKED] = release_linked,      [PH_EVENT_REPORTS] = release_reports,
 };
 
-void ph_event_destroy(struct ph_event *event)
+static __attribute__((noinline)) void destroy_any(struct ph_event *event)
 {
     if (event->op)
         ph_op_complete(event->op, PH_ESTOPPING, "the hub is stopping");
     if (releases[event->type])
         releases[event->type](event);
     ph_pool_give(event, size_of(event->type));
+}
+
+void ph_event_destroy(struct ph_event *event)
+{
+    /* Custom events come by the million, and most own a payload at most. */
+    if (event->type == PH_EVENT_DISPATCH && !event->op && !event->dispatch.nodes &&
+        !event->dispatch.lock) {
+        ph_free(event->dispatch.payload);
+        ph_pool_give(event, PH_EVENT_SIZE(dispatch));
+    } else {
+        destroy_any(event);
+    }
 }

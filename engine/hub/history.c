@@ -40,7 +40,6 @@ struct ph_history {
     /* Writer only. */
     struct chunk *newest;
     unsigned chunk_count;
-    uint64_t next_seq;
     /* Writer writes, any thread reads. */
     _Atomic(struct chunk *) oldest;
     _Atomic uint64_t last;
@@ -59,7 +58,6 @@ static struct chunk *create_chunk(uint64_t first_seq, uint64_t first_ms)
 struct ph_history *ph_history_create(void)
 {
     struct ph_history *history = ph_alloc(sizeof *history);
-    history->next_seq = 1;
     history->newest = create_chunk(1, 0);
     history->chunk_count = 1;
     atomic_init(&history->last, 0);
@@ -83,7 +81,7 @@ void ph_history_destroy(struct ph_history *history)
 /* Starts a new chunk, and removes the oldest one if there are enough. */
 static __attribute__((noinline)) void turn_over(struct ph_history *history, uint64_t now_ms)
 {
-    struct chunk *chunk = create_chunk(history->next_seq, now_ms);
+    struct chunk *chunk = create_chunk(ph_history_last(history) + 1, now_ms);
     ph_rcu_publish(&history->newest->next, chunk); /* pairs with the load in ph_history_each_rcu */
     history->newest = chunk;
     if (history->chunk_count < PH_HISTORY_CHUNKS) {
@@ -139,7 +137,7 @@ uint64_t ph_history_append(struct ph_history *history, const struct ph_record *r
     }
     struct chunk *chunk = history->newest;
     struct entry *entry = (void *)(chunk->bytes + used);
-    uint64_t seq = history->next_seq;
+    uint64_t seq = ph_history_last(history) + 1;
     uint64_t back = record->cause && record->cause < seq ? seq - record->cause : 0;
     entry->now_delta = (uint32_t)(record->now_ms - chunk->first_ms);
     entry->cause_delta = back <= UINT32_MAX ? (uint32_t)back : 0;
@@ -150,7 +148,6 @@ uint64_t ph_history_append(struct ph_history *history, const struct ph_record *r
     char *at = put_text(entry->texts, record->type, type_length);
     at = put_text(at, record->id, id_length);
     put_text(at, record->text, text_length);
-    history->next_seq++;
     /* release: pairs with the acquire in each_of, so that readers see the complete entry. */
     atomic_store_explicit(&chunk->committed, used + bytes, memory_order_release);
     /* release: pairs with ph_history_last, so that a thread that knows the number finds the

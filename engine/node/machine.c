@@ -129,7 +129,8 @@ static __attribute__((noinline)) void answer_with_lock(struct ph_hub *hub, struc
     ph_hub_answer(hub, event, rc, rc ? error.text : NULL);
 }
 
-static void on_dispatch(struct ph_hub *hub, struct ph_event *event)
+static inline __attribute__((always_inline)) void on_dispatch(struct ph_hub *hub,
+                                                              struct ph_event *event)
 {
     struct ph_record record = {
         .now_ms = hub->now_ms,
