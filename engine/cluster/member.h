@@ -16,6 +16,7 @@
 #include "engine/base/text.h"
 #include "engine/cluster/directory.h"
 #include "engine/cluster/members.h"
+#include "engine/cluster/origin.h"
 #include "engine/cluster/pace.h"
 #include "engine/cluster/quorum.h"
 
@@ -152,6 +153,9 @@ struct ph_member {
 
     /* By moves.c: */
     uint32_t losses; /* how often it left the view */
+
+    /* By origin.c: */
+    struct ph_origin origin;
 
     /* By drain.c: */
     struct ph_op *drain;   /* request that drains it, or NULL */

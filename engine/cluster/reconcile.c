@@ -51,20 +51,6 @@ static void drop_void(struct ph_hub *hub, struct ph_entry *entry)
 
 /* ---- Commands ------------------------------------------------------------------------------ */
 
-/* The history of a lost node is lost with it, so only this record says where the child was. */
-static void record_origin(struct ph_hub *hub, const struct ph_entry *entry)
-{
-    const struct ph_placement *at = ph_entry_first_rcu(entry);
-    struct ph_placed placed;
-    if (!at || ph_cluster_in_view(hub->cluster, at->member))
-        return;
-    ph_placement_read_rcu(at, &placed);
-    ph_hub_record(
-        hub, "child_taken_over", entry->id, 0, "from %s, where instance %u was %s for %llu ms",
-        hub->cluster->members[at->member]->info.name, placed.instance, ph_state_name(placed.state),
-        (unsigned long long)(hub->now_ms > placed.since_ms ? hub->now_ms - placed.since_ms : 0));
-}
-
 /* Starts a child that no member of the view runs and that this node has to start. */
 static void take_over(struct ph_hub *hub, struct ph_entry *entry)
 {
@@ -75,7 +61,7 @@ static void take_over(struct ph_hub *hub, struct ph_entry *entry)
     if (hub->stopping || hub->snapshot.children >= PH_CHILDREN_MAX)
         return;
     struct ph_text state = PH_TEXT_INIT;
-    record_origin(hub, entry);
+    ph_origin_record(hub, entry);
     if (ph_move_take_retained(hub, entry, &state))
         ph_hub_record(hub, "child_restored", entry->id, 0,
                       "with what it had when it left this node, %zu bytes", state.length);

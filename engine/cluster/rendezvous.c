@@ -204,7 +204,7 @@ static uint32_t best_of(const struct ph_owners *owners, const int32_t *keys)
 uint32_t ph_owner_of(const struct ph_owners *owners, uint64_t id_hash)
 {
     int32_t keys[PH_OWNERS_MAX];
-    if (!owners->count)
+    if (!owners->count || (owners->count == 1 && !owners->weighted))
         return 0;
     make_keys(owners, id_hash, keys);
     return best_of(owners, keys);

@@ -1,0 +1,35 @@
+/* The record of a takeover. See origin.h. */
+#include "engine/cluster/origin.h"
+
+#include <stdarg.h>
+
+#include "engine/cluster/inside.h"
+
+static __attribute__((format(printf, 2, 3))) void say(struct ph_origin *origin, const char *format,
+                                                      ...)
+{
+    va_list args;
+    va_start(args, format);
+    ph_format(origin->text, sizeof origin->text, format, args);
+    va_end(args);
+}
+
+void ph_origin_record(struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const struct ph_placement *at = ph_entry_first_rcu(entry);
+    struct ph_placed placed;
+    if (!at || ph_cluster_in_view(hub->cluster, at->member))
+        return;
+    ph_placement_read_rcu(at, &placed);
+    struct ph_member *member = hub->cluster->members[at->member];
+    struct ph_origin *last = &member->origin;
+    uint64_t for_ms = hub->now_ms > placed.since_ms ? hub->now_ms - placed.since_ms : 0;
+    if (!*last->text || last->for_ms != for_ms || last->instance != placed.instance ||
+        last->state != placed.state) {
+        *last = (struct ph_origin){
+            .for_ms = for_ms, .instance = placed.instance, .state = placed.state};
+        say(last, "from %s, where instance %u was %s for %llu ms", member->info.name,
+            placed.instance, ph_state_name(placed.state), (unsigned long long)for_ms);
+    }
+    ph_hub_record_text(hub, "child_taken_over", entry->id, 0, last->text);
+}
