@@ -2,6 +2,7 @@
  * functions through struct ph_child_watch, so that it need not know the cluster half. */
 #include "engine/cluster/directory.h"
 #include "engine/cluster/fit.h"
+#include "engine/cluster/implied.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/journal.h"
 #include "engine/cluster/merge.h"
@@ -9,10 +10,18 @@
 #include "engine/cluster/requests.h"
 #include "engine/cluster/rivals.h"
 
+static void entry_changed(struct ph_hub *hub, struct ph_entry *entry)
+{
+    struct ph_member *asker = entry->implied ? ph_implied_review(hub, entry) : NULL;
+    if (asker)
+        ph_cluster_tell_started(asker, entry);
+    ph_cluster_touch(hub, entry);
+}
+
 static void child_changed(struct ph_hub *hub, struct ph_child *child)
 {
     if (child->entry)
-        ph_cluster_touch(hub, child->entry);
+        entry_changed(hub, child->entry);
 }
 
 static void child_settles(struct ph_hub *hub, struct ph_child *child)
@@ -103,7 +112,7 @@ static bool child_gone(struct ph_hub *hub, struct ph_child *child)
     child->entry = NULL;
     entry->child = NULL;
     ph_rivals_forget(entry);
-    ph_cluster_touch(hub, entry);
+    entry_changed(hub, entry);
     return kept;
 }
 

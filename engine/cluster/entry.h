@@ -114,7 +114,12 @@ struct ph_entry {
 
     /* By directory.c: */
     bool in_tombstones : 1;
-    bool ran : 1;   /* an instance of this intent has run, on whatever node */
+    bool ran : 1; /* an instance of this intent has run, on whatever node */
+
+    /* By implied.c: */
+    bool implied : 1; /* its row `running` stands for the outcome of its start */
+
+    /* By directory.c: */
     uint32_t index; /* position in the walk over all entries */
 
     /* By directory.c: as struct ph_entry_end (engine/hub/registry.h). Read by any thread. */

@@ -21,6 +21,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/pool.h"
+#include "engine/cluster/implied.h"
 #include "engine/cluster/wire_numbers.h"
 #include "engine/spec/spec.h"
 
@@ -605,15 +606,23 @@ void ph_cluster_outcome(struct ph_hub *hub, struct ph_asker asker, const struct 
     struct ph_member *member = hub->cluster->members[asker.member];
     if (!ph_member_is_linked(member))
         return;
+    if (outcome == PH_OUTCOME_CHANGED && ph_implied_by_row(member, child->entry, asker.token))
+        return;
+    if (child->entry)
+        ph_cluster_note_own(hub, child->entry);
     struct ph_outcomes *outcomes = outcomes_for(member);
     /* The asker must find the child running when it hears so: the outcome waits for this placement
      * update. */
-    if (child->entry) {
-        ph_cluster_note_own(hub, child->entry);
+    if (child->entry)
         outcomes->after = ph_directory_log_hi(hub->directory);
-    }
     put_outcome(&outcomes->batch, child->id, child->id_length,
                 &(struct outcome){asker.token, outcome, code}, text);
+}
+
+void ph_cluster_tell_started(struct ph_member *member, const struct ph_entry *entry)
+{
+    const struct outcome outcome = {.token = entry->version.clock, .what = PH_OUTCOME_CHANGED};
+    put_outcome(&outcomes_for(member)->batch, entry->id, entry->id_length, &outcome, NULL);
 }
 
 static void refuse_request(struct ph_member *member, const char *id, size_t length, uint64_t token,

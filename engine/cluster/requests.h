@@ -49,4 +49,7 @@ void ph_cluster_check_drains(struct ph_hub *);
  * that wanted it how its start went, before that node sees the change and takes it for a stop. */
 void ph_cluster_tell_ended(struct ph_hub *, struct ph_entry *, int code, const char *why);
 
+/* Tells the author of the entry's intent that the child has come up, see implied.h. */
+void ph_cluster_tell_started(struct ph_member *, const struct ph_entry *);
+
 #endif

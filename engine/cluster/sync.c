@@ -471,6 +471,10 @@ static void take_row(struct ph_hub *hub, struct ph_member *member,
                                   reason_length ? reason : NULL);
     if (changed)
         ph_cluster_touch(hub, entry);
+    /* The row may stand for an outcome (implied.h), and the next frame may replace it. */
+    if (placed.state == PH_STATE_RUNNING && entry->pending &&
+        entry->pending->verb == PH_EVENT_START)
+        ph_cluster_settle(hub, entry);
 }
 
 /* Reads some of the `left` rows before it applies them, so that their entries are fetched from

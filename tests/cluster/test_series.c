@@ -112,6 +112,64 @@ static void rows_of_a_mass_start_wait_a_moment(void **state)
     fc_destroy(c);
 }
 
+/* Starts and stops on another node are complete by their rows alone. */
+static void rows_stand_for_outcomes(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    fc_start(c, 0, "a-[1..100]");
+    assert_true(fc_local(c, 1) > 0);
+    fc_assert_listed_everywhere(c, "a-[1..100]");
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), "a-[1..100]"), 20), 0);
+    assert_int_equal(fc_local(c, 1), 0);
+    assert_int_equal(c->sent[PH_FRAME_OUTCOMES], 0);
+    fc_destroy(c);
+}
+
+/* A child that came up has started, even if it fails before its row can be sent. */
+static void a_replaced_row_leaves_an_outcome(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    unsigned owner = (unsigned)fc_owner(c, 0, "a"), asker = 1 - owner;
+    c->pipes[owner][asker].full = true;
+    struct ph_op *op = fake_start(fc_hub(c, asker), "a", "max_restarts=0");
+    assert_int_equal(fc_wait(c, op, 1000), 1);
+    fc_crash(c, owner, "a");
+    fc_run(c, 10);
+    c->pipes[owner][asker].full = false;
+    assert_int_equal(fc_wait(c, op, 1000), 0);
+    fc_run(c, 100);
+    assert_int_equal(fc_starts(c), 1);
+    fc_destroy(c);
+}
+
+static bool note_age(void *arg, const struct ph_record *record)
+{
+    long *ages = arg;
+    if (strcmp(record->type, "child_taken_over") == 0)
+        assert_int_equal(sscanf(record->text, "from n2, where instance 1 was running for %9ld ms",
+                                &ages[*record->id - 'a']),
+                         1);
+    return true;
+}
+
+/* Each record of a takeover has the age of its own child. */
+static void a_takeover_tells_each_age(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    long ages[2] = {0};
+    fc_start(c, 0, "a-[1..10]");
+    fc_run(c, 1000);
+    fc_start(c, 0, "b-[1..10]");
+    fc_kill(c, 1, false);
+    fc_settle(c);
+    ph_history_each_rcu(fc_hub(c, 0)->hub.history, 0, note_age, ages);
+    assert_in_range(ages[0] - ages[1], 1000, 1020);
+    fc_destroy(c);
+}
+
 /* A frame of equal records, whose numbers are 0 but for one. */
 struct sample {
     enum ph_hub_frame type;
@@ -219,6 +277,9 @@ int main(void)
         cmocka_unit_test(many_specs_need_more_frames),
         cmocka_unit_test(each_member_gets_its_own_rows),
         cmocka_unit_test(rows_of_a_mass_start_wait_a_moment),
+        cmocka_unit_test(rows_stand_for_outcomes),
+        cmocka_unit_test(a_replaced_row_leaves_an_outcome),
+        cmocka_unit_test(a_takeover_tells_each_age),
         cmocka_unit_test(malformed_series_are_refused),
         cmocka_unit_test(rows_keep_their_bytes),
     };
