@@ -47,7 +47,8 @@ static size_t next_segment(const struct ph_table_index *index, size_t place)
 
 /* ---- Reading -------------------------------------------------------------------------------- */
 
-static char *find(const struct ph_table *table, uint32_t hash, const char *id, size_t length)
+static __attribute__((noinline)) char *search(const struct ph_table *table, uint32_t hash,
+                                              const char *id, size_t length)
 {
     const struct ph_table_index *index = ph_rcu_load(&table->index);
     for (uint32_t steps = 0; steps <= index->mask; steps++) {
@@ -63,13 +64,22 @@ static char *find(const struct ph_table *table, uint32_t hash, const char *id, s
     return NULL;
 }
 
+/* Most ids are short, and the first candidate of their bucket. */
+static inline char *find(const struct ph_table *table, uint32_t hash, const char *id, size_t length)
+{
+    char *key = ph_bucket_likely(ph_table_bucket(ph_rcu_load(&table->index), hash, 0), hash);
+    bool found = length > 8 ? length <= 16 && ph_key_has_words(key, id, length, 8)
+                            : length >= 4 && ph_key_has_words(key, id, length, 4);
+    return found ? key : search(table, hash, id, length);
+}
+
 char *ph_table_find_rcu(const struct ph_table *table, const char *id, size_t length)
 {
     return find(table, ph_table_hash(table, id, length), id, length);
 }
 
-void ph_table_prefetch_rcu(const struct ph_table *table, struct ph_ahead *ahead,
-                           const char *likely[PH_AHEAD_MAX])
+__attribute__((flatten)) void ph_table_prefetch_rcu(const struct ph_table *table,
+                                                    struct ph_ahead *ahead)
 {
     const struct ph_table_index *index = ph_rcu_load(&table->index);
     const struct ph_bucket *homes[PH_AHEAD_MAX];
@@ -80,7 +90,7 @@ void ph_table_prefetch_rcu(const struct ph_table *table, struct ph_ahead *ahead,
         __builtin_prefetch(homes[i]);
     }
     for (size_t i = 0; i < ahead->count; i++)
-        likely[i] = ph_bucket_likely(homes[i], hashes[i]);
+        ahead->likely[i] = ph_bucket_likely(homes[i], hashes[i]);
 }
 
 static void advance(struct ph_table_cursor *cursor)

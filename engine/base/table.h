@@ -41,14 +41,14 @@ struct ph_ahead {
     size_t count;
     const char *ids[PH_AHEAD_MAX];
     size_t lengths[PH_AHEAD_MAX];
-    uint32_t hashes[PH_AHEAD_MAX]; /* set when they are fetched */
+    /* Set when they are fetched: the hash, and the key that the id probably has or NULL. */
+    uint32_t hashes[PH_AHEAD_MAX];
+    const char *likely[PH_AHEAD_MAX];
 };
 
 /* The same threads: has the memory load their buckets, all at the same time. One lookup after the
- * other would wait for each. Gives the key that each id probably has, or NULL, for the caller to
- * load. */
-void ph_table_prefetch_rcu(const struct ph_table *, struct ph_ahead *,
-                           const char *likely[PH_AHEAD_MAX]);
+ * other would wait for each. The caller loads the likely records. */
+void ph_table_prefetch_rcu(const struct ph_table *, struct ph_ahead *);
 
 /* In one read section: walks the records, from a zeroed cursor until NULL. Each one that stays is
  * seen once; those that are added or removed meanwhile may be seen or not. */

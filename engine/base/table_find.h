@@ -85,25 +85,20 @@ static inline char *ph_bucket_likely(const struct ph_bucket *bucket, uint32_t ha
     return match ? ph_rcu_load(&bucket->keys[ph_match_slot(match)]) : NULL;
 }
 
-static inline uint64_t ph_table_word(const char *bytes, size_t word)
+/* Compares an id of one to two words of 4 or 8 bytes, which overlap and cover it without a call. */
+static inline bool ph_key_has_words(const char *key, const char *id, size_t length, size_t word)
 {
-    uint32_t half;
-    uint64_t whole;
-    memcpy(word == 4 ? (void *)&half : &whole, bytes, word);
-    return word == 4 ? half : whole;
+    return key && (uint8_t)key[-1] == length && memcmp(key, id, word) == 0 &&
+           memcmp(key + length - word, id + length - word, word) == 0;
 }
 
-/* Finds most ids of one to two words of 4 or 8 bytes, which overlap and cover the id. NULL: ask
- * ph_table_find_rcu. */
+/* Finds most ids of such a length. NULL: ask ph_table_find_rcu. */
 static inline char *ph_table_try_rcu(const struct ph_table *table, const char *id, size_t length,
                                      size_t word)
 {
-    uint64_t head = ph_table_word(id, word), tail = ph_table_word(id + length - word, word);
     uint32_t hash = ph_table_hash(table, id, length);
     char *key = ph_bucket_likely(ph_table_bucket(ph_rcu_load(&table->index), hash, 0), hash);
-    bool found = key && (uint8_t)key[-1] == length && ph_table_word(key, word) == head &&
-                 ph_table_word(key + length - word, word) == tail;
-    return found ? key : NULL;
+    return __builtin_expect(ph_key_has_words(key, id, length, word), 1) ? key : NULL;
 }
 
 #endif

@@ -284,6 +284,12 @@ struct ph_entry *ph_directory_make(struct ph_directory *directory, const char *i
     return make(directory, ph_table_seek(directory->table, id, length), id, length);
 }
 
+struct ph_entry *ph_directory_find_ahead(const struct ph_directory *directory,
+                                         const struct ph_ahead *ahead, size_t at)
+{
+    return entry_of(ph_table_seek_ahead(directory->table, ahead, at).key);
+}
+
 struct ph_entry *ph_directory_make_ahead(struct ph_directory *directory,
                                          const struct ph_ahead *ahead, size_t at)
 {
@@ -294,6 +300,11 @@ struct ph_entry *ph_directory_make_ahead(struct ph_directory *directory,
 void ph_directory_prefetch(const struct ph_directory *directory, struct ph_ahead *ahead)
 {
     ph_registry_prefetch(directory->registry, ahead);
+    for (size_t i = 0; i < ahead->count; i++) {
+        const struct ph_entry *entry = entry_of(ahead->likely[i]);
+        if (entry)
+            __builtin_prefetch(ph_entry_first_rcu(entry));
+    }
 }
 
 unsigned ph_directory_walk(struct ph_directory *directory, struct ph_cursor *cursor,
@@ -407,7 +418,7 @@ static void put_tombstone(struct ph_directory *directory, struct ph_entry *entry
 /* An entry with neither a spec nor a setting. A pin alone does not count. */
 static bool is_tombstone(const struct ph_entry *entry)
 {
-    return fingerprint(entry) == 0;
+    return !ph_entry_spec_rcu(entry) && !ph_entry_setting(entry);
 }
 
 /* Does the intent only repeat the known one? That happens with protocol 1: a member returns the
@@ -646,7 +657,8 @@ bool ph_directory_place(struct ph_directory *directory, struct ph_entry *entry, 
     directory->touched++;
     if (placed)
         ph_entry_saw(entry, placed->epoch);
-    ph_directory_trim(directory, entry);
+    if (ph_rcu_load(&entry->rare))
+        ph_directory_trim(directory, entry);
     if (!placed && is_tombstone(entry) && !entry->in_tombstones)
         put_tombstone(directory, entry); /* even if nothing else is known */
     if (!placed && !placement)

@@ -146,9 +146,11 @@ void ph_directory_reclaim(struct ph_directory *);
 /* Frees the entry's rare record if that is empty. ph_directory_place does so, too. */
 void ph_directory_trim(struct ph_directory *, struct ph_entry *);
 
-/* These ids will be looked up soon. Their entries and children are fetched, too. */
+/* These ids will be looked up soon. Fetches their entries, children and newest placements. */
 void ph_directory_prefetch(const struct ph_directory *, struct ph_ahead *);
-/* After that: ph_directory_make for one of them, without hashing it again. */
+/* After that: finds or makes the entry of one of them, without hashing the id again. */
+struct ph_entry *ph_directory_find_ahead(const struct ph_directory *, const struct ph_ahead *,
+                                         size_t at);
 struct ph_entry *ph_directory_make_ahead(struct ph_directory *, const struct ph_ahead *, size_t at);
 
 /* Walks all entries in slices: returns up to `limit` of them, in no order; fewer mean that the walk

@@ -192,10 +192,9 @@ static bool read_intent(struct reader *reader, struct ph_unpack *frame, struct p
     return true;
 }
 
-static void take_intent(struct ph_hub *hub, const char *id, size_t length, struct ph_intent intent)
+static void take_intent(struct ph_hub *hub, struct ph_entry *entry, struct ph_intent intent)
 {
     struct ph_cluster *cluster = hub->cluster;
-    struct ph_entry *entry = ph_directory_make(cluster->directory, id, length);
     if (!entry)
         return;
     if (intent.version.clock > hub->last_epoch)
@@ -203,8 +202,8 @@ static void take_intent(struct ph_hub *hub, const char *id, size_t length, struc
     if (intent.pinned.clock > hub->last_epoch)
         hub->last_epoch = intent.pinned.clock;
     bool setting = !intent.spec && (intent.setting || ph_entry_setting(entry));
-    if (length > sizeof PH_MARK_SETTING &&
-        strncmp(id, PH_MARK_SETTING, sizeof PH_MARK_SETTING - 1) == 0)
+    if (entry->id_length > sizeof PH_MARK_SETTING &&
+        strncmp(entry->id, PH_MARK_SETTING, sizeof PH_MARK_SETTING - 1) == 0)
         setting = false; /* who starts the job next reads it */
     if (!ph_directory_want(cluster->directory, entry, &intent, hub->now_ms))
         return;
@@ -238,7 +237,7 @@ static size_t take_some(struct ph_hub *hub, struct reader *reader, struct ph_unp
     ahead.count = count;
     ph_directory_prefetch(hub->directory, &ahead);
     for (size_t i = 0; i < count; i++)
-        take_intent(hub, ahead.ids[i], ahead.lengths[i], intents[i]);
+        take_intent(hub, ph_directory_make_ahead(hub->directory, &ahead, i), intents[i]);
     return count;
 }
 

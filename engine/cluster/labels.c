@@ -98,7 +98,8 @@ void ph_labels_note_own(struct ph_hub *hub, struct ph_entry *entry)
         return; /* it has not begun, or is about to be replaced */
     entry->labeled_epoch = epoch;
     if (spec == asked || same_labels(spec, wanted)) {
-        ph_directory_label(hub->directory, entry, NULL);
+        if (labeled)
+            ph_directory_label(hub->directory, entry, NULL);
         return;
     }
     ph_entry_edit(entry)->labeled_for = entry->version.clock;
@@ -166,6 +167,8 @@ void ph_labels_read(struct ph_hub *hub, struct ph_entry *entry, uint64_t epoch, 
         return;
     }
     entry->labeled_epoch = epoch;
+    if (!labels && !labeled)
+        return;
     if (labels)
         ph_entry_edit(entry)->labeled_for = wanted;
     if (labels && labeled && same_labels(labels, labeled))

@@ -105,6 +105,7 @@ void ph_move_reserve(struct ph_hub *hub, struct ph_transfer *move, uint64_t byte
 static void drop_retained(struct ph_hub *hub, struct ph_transfer *move)
 {
     ph_entry_edit(move->entry)->retained = NULL;
+    ph_directory_trim(hub->directory, move->entry);
     move->entry = NULL;
     hub->cluster->retained_bytes -= move->state.length;
     ph_wheel_cancel(&hub->wheel, &move->deadline.timer);

@@ -405,7 +405,8 @@ static void handle_some(struct ph_hub *hub, struct ph_member *member,
     ph_directory_prefetch(hub->directory, &ahead);
     for (unsigned i = 0; i < ahead.count && !batch->body.broken; i++, offer->place.index++) {
         fill_offer(offer, &children[i]);
-        handle(hub, member, offer);
+        handlers[offer->about.verb](hub, member, offer,
+                                    ph_directory_find_ahead(hub->directory, &ahead, i));
     }
 }
 

@@ -431,12 +431,11 @@ static struct ph_placed placed_of(const uint64_t *numbers)
 }
 
 /* If the row has labels, they are next in the frame. */
-static void take_row(struct ph_hub *hub, struct ph_member *member,
+static void take_row(struct ph_hub *hub, struct ph_member *member, struct ph_entry *entry,
                      const struct ph_placement_row *row, struct ph_unpack *frame)
 {
     struct ph_cluster *cluster = hub->cluster;
-    const char *id = row->id;
-    size_t length = row->id_length, reason_length = row->numbers[PH_ROW_REASON];
+    size_t reason_length = row->numbers[PH_ROW_REASON];
     uint64_t age_ms = row->numbers[PH_ROW_AGE_MS], moved_to = row->numbers[PH_ROW_MOVED_TO];
     uint64_t moved_generation = row->numbers[PH_ROW_MOVED_GENERATION];
     struct ph_placed placed = placed_of(row->numbers);
@@ -447,7 +446,6 @@ static void take_row(struct ph_hub *hub, struct ph_member *member,
     placed.since_ms = hub->now_ms > age_ms ? hub->now_ms - age_ms : 0;
     if (placed.epoch > hub->last_epoch)
         hub->last_epoch = placed.epoch;
-    struct ph_entry *entry = ph_directory_make(cluster->directory, id, length);
     bool gone = placed.state == PH_STATES;
     if (member->protocol >= PH_PROTOCOL_EXTRAS)
         ph_labels_read(hub, entry, gone ? 0 : placed.epoch, row->numbers[PH_ROW_LABELED], frame);
@@ -494,7 +492,7 @@ static size_t take_rows(struct ph_hub *hub, struct ph_member *member, struct ph_
     ahead.count = count;
     ph_directory_prefetch(hub->directory, &ahead);
     for (size_t i = 0; i < count && !frame->broken; i++)
-        take_row(hub, member, &rows[i], frame);
+        take_row(hub, member, ph_directory_make_ahead(hub->directory, &ahead, i), &rows[i], frame);
     return count;
 }
 

@@ -77,9 +77,9 @@ static void prefetch_record(const char *key, size_t id_at)
 
 void ph_registry_prefetch(const struct ph_registry *registry, struct ph_ahead *ahead)
 {
-    const char *keys[PH_AHEAD_MAX];
+    const char **keys = ahead->likely;
     const size_t child_id_at = offsetof(struct ph_child, id);
-    ph_table_prefetch_rcu(&registry->table, ahead, keys);
+    ph_table_prefetch_rcu(&registry->table, ahead);
     for (size_t i = 0; i < ahead->count; i++)
         if (keys[i])
             prefetch_record(keys[i], registry->entry_id_at ? registry->entry_id_at : child_id_at);

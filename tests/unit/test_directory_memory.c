@@ -152,6 +152,7 @@ static void ids_of_every_length_are_found(void **state)
         ph_directory_prefetch(f->directory, &ahead);
         struct ph_entry *entry = ph_directory_make_ahead(f->directory, &ahead, 0);
         assert_ptr_equal(find(f->directory, id), entry);
+        assert_ptr_equal(ph_directory_find_ahead(f->directory, &ahead, 0), entry);
         assert_ptr_equal(ph_registry_find_rcu(registry, id, length), child);
         atomic_store(&child->state, PH_CHILD_STOPPED);
         assert_null(ph_registry_find_rcu(registry, id, length));
