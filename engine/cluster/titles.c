@@ -77,15 +77,17 @@ static void appoint(struct ph_cluster *cluster)
     }
 }
 
+/* One outside of the view, if there is such a one. */
 static const struct ph_member *find_stranger(const struct ph_cluster *cluster)
 {
+    const struct ph_member *found = NULL;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
         if (ph_member_may_want(member) && member->trusted_generation != member->info.generation &&
-            (!member->gone || may_return(member)))
-            return member;
+            (!member->gone || may_return(member)) && (!found || found->info.in_view))
+            found = member;
     }
-    return NULL;
+    return found;
 }
 
 /* Has each member said that it knows no stranger, since the lacked titles came? The one that has

@@ -20,7 +20,8 @@ struct sim;
     X(SIM_OPTIONS, "options", 100)   /* some nodes come with other options of the hub */        \
     X(SIM_UNABLE, "unable", 150)     /* some nodes cannot run some children */                  \
     X(SIM_SHRINKS, "shrinks", 150)   /* at last all but two nodes leave, one after the other */ \
-    X(SIM_SECOND, "second", 150)     /* some nodes speak no protocol above the second */
+    X(SIM_SECOND, "second", 150)     /* some nodes speak no protocol above the second */        \
+    X(SIM_GROWS, "grows", 0)         /* always a majority whose size begins at 1, so with titles */
 
 enum { SIM_LIST_TEXT = 100 }; /* bytes of all their names */
 

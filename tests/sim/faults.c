@@ -4,6 +4,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/op.h"
+#include "engine/cluster/inside.h"
 #include "engine/cluster/quorum.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/disks.h"
@@ -405,11 +406,44 @@ static bool is_voter_of(const struct sim *sim, const struct sim_hub *hub, unsign
             bool same = !strcmp(member->info.name, sim->nodes[i].name);
             if (!same || !sim->core[i] || !ph_quorum_had_vote(cluster, member))
                 continue;
-            votes++;
+            votes += sim->config.strict || !member->leaving; /* else it gives up its vote */
             voter |= i == node;
         }
     }
     return voter && votes <= ph_quorum_needed_before(&hub->hub);
+}
+
+static bool holds(const struct sim_hub *hub, uint32_t title)
+{
+    const struct ph_titles *titles = &hub->hub.cluster->titles;
+    for (uint32_t at = 0; at < titles->held; at++)
+        if (titles->numbers[at] == title)
+            return true;
+    return false;
+}
+
+/* Does the hub know a title that only this node holds, or may hold on its disk? Its children would
+ * wait for `quorum reset`. */
+static bool is_last_holder(const struct sim *sim, const struct sim_hub *hub, unsigned node)
+{
+    const struct ph_titles *titles = &hub->hub.cluster->titles;
+    for (uint32_t at = 0; titles->apply && at < titles->count; at++) {
+        bool last = !sim->nodes[node].hub || holds(sim->nodes[node].hub, titles->numbers[at]);
+        for (unsigned i = 0; i < sim->config.nodes; i++)
+            if (i != node && sim->core[i] && sim->nodes[i].hub)
+                last &= !holds(sim->nodes[i].hub, titles->numbers[at]);
+        if (last)
+            return true;
+    }
+    return false;
+}
+
+/* Has the hub lost this node before it could join it? It would wait for `quorum reset`, too. */
+static bool is_awaited(const struct sim *sim, const struct sim_hub *hub, unsigned node)
+{
+    const struct ph_member *member = ph_member_by_name(hub->hub.cluster, sim->nodes[node].name);
+    return !sim->config.strict && hub->hub.cluster->quorum.apart && member &&
+           (member->hub_generation || member->lost_hub.size);
 }
 
 static bool is_needed(const struct sim *sim, unsigned node)
@@ -421,6 +455,8 @@ static bool is_needed(const struct sim *sim, unsigned node)
     for (unsigned i = 0; i < sim->config.nodes; i++) {
         const struct sim_hub *hub = sim->nodes[i].hub;
         if (hub && !hub->hub.fenced && is_voter_of(sim, hub, node))
+            return true;
+        if (hub && (is_last_holder(sim, hub, node) || is_awaited(sim, hub, node)))
             return true;
     }
     return false;
