@@ -246,7 +246,7 @@ void ph_cluster_review_fence(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     ph_quorum_learn(hub, false);
-    ph_titles_review(hub);
+    ph_titles_review(hub, ph_quorum_is_there(hub));
     uint64_t held_ms = atomic_load_explicit(&hub->child_host.lease_until_ms, memory_order_relaxed);
     uint64_t lease_ms = lease_of(hub, held_ms);
     const char *why = find_trouble(hub, lease_ms, held_ms);

@@ -473,13 +473,6 @@ bool ph_journal_has(const struct ph_journal *journal, uint64_t noted)
     return journal->persisted >= noted || journal->failed || journal->emptied;
 }
 
-bool ph_journal_has_size(const struct ph_cluster *cluster)
-{
-    const struct ph_journal *journal = &cluster->journal;
-    return !journal->on || journal->failed || journal->emptied ||
-           (journal->done >= journal->size_call && journal->size_told == ph_quorum_digest(cluster));
-}
-
 const char *ph_cluster_not_durable(const struct ph_hub *hub, struct ph_commit_point promise)
 {
     const struct ph_cluster *cluster = hub->cluster;

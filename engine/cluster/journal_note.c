@@ -21,3 +21,10 @@ void ph_journal_note(struct ph_hub *hub, struct ph_entry *entry)
     entry->noted = true;
     ph_fifo_put(&journal->changed, entry);
 }
+
+bool ph_journal_has_size(const struct ph_cluster *cluster)
+{
+    const struct ph_journal *journal = &cluster->journal;
+    return !journal->on || journal->failed || journal->emptied ||
+           (journal->done >= journal->size_call && journal->size_told == ph_quorum_digest(cluster));
+}

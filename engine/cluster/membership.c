@@ -448,7 +448,10 @@ void ph_cluster_agree(struct ph_hub *hub)
     agreed &= released && cluster->met;
     cluster->released = released;
     cluster->agreed = agreed;
+    bool gave = cluster->titles.gives;
     ph_titles_settle(hub, released && ph_quorum_settle(hub));
+    if (cluster->titles.gives && !gave && cluster->journal.on)
+        ph_moves_hold_no_longer(cluster); /* see ph_titles_allow_moves */
     if (agreed && !before)
         ph_cluster_scan(hub);
 }

@@ -189,11 +189,12 @@ uint64_t ph_titles_needed(const struct ph_cluster *cluster)
 
 bool ph_titles_has_vote(const struct ph_cluster *cluster, const struct ph_member *member)
 {
-    return ph_quorum_has_vote(cluster, member) && (member->trustee || member->info.self);
+    return member->info.in_view && !is_left_out(cluster, member) &&
+           (member->trustee || member->info.self);
 }
 
 /* Titles are given up only after the fence has ended the children. */
-void ph_titles_review(struct ph_hub *hub)
+void ph_titles_review(struct ph_hub *hub, bool has_quorum)
 {
     struct ph_cluster *cluster = hub->cluster;
     struct ph_titles *titles = &cluster->titles;
@@ -214,7 +215,7 @@ void ph_titles_review(struct ph_hub *hub)
         }
     }
     if (ph_titles_needed(cluster) && !hub->snapshot.children && !has_trustees(cluster) &&
-        ph_quorum_is_there(hub)) {
+        has_quorum) {
         titles->held = 0;
         titles->lacked_ms = hub->now_ms;
     }
@@ -224,14 +225,11 @@ void ph_titles_settle(struct ph_hub *hub, bool settled)
 {
     struct ph_cluster *cluster = hub->cluster;
     struct ph_titles *titles = &cluster->titles;
-    bool gave = titles->gives;
     settled &= titles->apply && !hub->fenced && !cluster->journal.restoring;
     if (settled)
         appoint(cluster);
     titles->view = settled ? cluster->view : 0;
     titles->gives = settled && ph_journal_has_size(cluster);
-    if (titles->gives && !gave && cluster->journal.on)
-        ph_moves_hold_no_longer(cluster);
     bool sure = titles->gives && !find_stranger(cluster);
     if (sure && titles->held < titles->count && are_all_sure(cluster))
         ph_titles_take_all(hub);

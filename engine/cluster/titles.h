@@ -64,7 +64,7 @@ uint64_t ph_titles_needed(const struct ph_cluster *);
 bool ph_titles_has_vote(const struct ph_cluster *, const struct ph_member *);
 
 /* Before the lease is computed: gives up titles that this side must not keep. */
-void ph_titles_review(struct ph_hub *);
+void ph_titles_review(struct ph_hub *, bool has_quorum);
 /* After ph_quorum_settle, with its result. */
 void ph_titles_settle(struct ph_hub *, bool settled);
 void ph_titles_take_all(struct ph_hub *);
