@@ -2,7 +2,7 @@
 
 #include "engine/base/slab.h"
 
-const struct ph_rare ph_nothing_rare = {0};
+const struct ph_rare ph_nothing_rare = {.anew = 0};
 
 struct ph_rare *ph_entry_edit(struct ph_entry *entry)
 {
