@@ -124,7 +124,7 @@ static void links_are_measured_with_and_without_keys(void **state)
 static void start_prints_its_figures(void **state)
 {
     (void)state;
-    check_suite("start", 3);
+    check_suite("start", 5);
 }
 
 /* Every figure of the suite registry is a row with its ceiling. */

@@ -340,6 +340,24 @@ static void readers_end_with_the_exact_state_of_the_owner(void **state)
 
 #define LOG_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* A removal has the epoch and the target of the last instance, not those of one that left before.
+ */
+static void removal_tells_of_the_last_instance(void **state)
+{
+    struct ph_directory *directory = *state;
+    struct ph_log_entry row;
+    ph_directory_log_seek(directory, 1, 0);
+    change(directory, 0, 5);
+    ph_directory_log_moved(entry_of(directory, 0), 77, 3);
+    change(directory, 0, 0);
+    assert_true(ph_directory_log_next(directory, 1, &row));
+    assert_true(row.epoch == 5 && row.moved_to == 77 && row.moved_generation == 3);
+    change(directory, 0, 9);
+    change(directory, 0, 0);
+    assert_true(ph_directory_log_next(directory, 1, &row));
+    assert_true(row.epoch == 9 && row.moved_to == 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -350,6 +368,7 @@ int main(void)
         LOG_TEST(removal_stays_until_every_reader_has_passed_it),
         LOG_TEST(closed_reader_holds_no_removal),
         LOG_TEST(child_that_comes_back_is_no_removal),
+        LOG_TEST(removal_tells_of_the_last_instance),
         LOG_TEST(seek_finds_any_number),
         LOG_TEST(readers_end_with_the_exact_state_of_the_owner),
     };
