@@ -64,8 +64,14 @@ static void count_outcome(struct ph_op *op, _Atomic uint64_t *counter, const cha
                           memory_order_relaxed);
     if (!id)
         return;
-    ph_text_append(&op->outcomes, &stored, sizeof stored);
-    ph_text_append(&op->outcomes, id, strlen(id) + 1);
+    size_t length = strlen(id) + 1;
+    struct ph_text *outcomes = &op->outcomes;
+    ph_text_reserve(outcomes, sizeof stored + length);
+    char *at = outcomes->data + outcomes->length;
+    outcomes->length += sizeof stored + length;
+    at[sizeof stored + length] = '\0';
+    memcpy(at, &stored, sizeof stored);
+    memcpy(at + sizeof stored, id, length);
 }
 
 void ph_op_changed(struct ph_op *op, const char *id)

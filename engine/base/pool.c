@@ -158,3 +158,8 @@ size_t ph_pool_kept(size_t bytes)
     const struct ph_pool_list *list = open_list(size_index(bytes));
     return list ? list->count + count_of(&pool.depots[size_index(bytes)]) : 0;
 }
+
+void *ph_pool_take_zeroed(size_t bytes)
+{
+    return memset(ph_pool_take(bytes), 0, bytes);
+}

@@ -29,6 +29,9 @@ static inline void *ph_pool_take(size_t bytes);
 /* The same for a size that comes from outside: NULL if there is no memory. */
 static inline void *ph_pool_try_take(size_t bytes);
 
+/* A zeroed block. Faster than an initialiser, for which compilers use a string instruction. */
+void *ph_pool_take_zeroed(size_t bytes) __attribute__((malloc, returns_nonnull));
+
 /* Gives a block back. `bytes` is the size that it was taken with; who does not know that any more
  * calls ph_free instead. */
 static inline void ph_pool_give(void *block, size_t bytes);

@@ -144,11 +144,13 @@ void ph_child_replace_spec(struct ph_child *, struct ph_spec *spec);
 /* The same for a spec that an instance can adopt while it runs (ph_spec_runs_same). */
 void ph_child_update_spec(struct ph_child *, struct ph_spec *spec);
 
-/* Hub's actor: gives an order to the child's kind. */
-static inline int ph_child_order(struct ph_child *child, struct ph_order order)
+/* Hub's actor: gives an order, a struct ph_order, to the child's kind. A macro, because the copy of
+ * a struct that was just written stalls the processor for longer than most orders take. */
+#define ph_child_order(child, ...) ph_child_pass_order((child), &(__VA_ARGS__))
+static inline int ph_child_pass_order(struct ph_child *child, struct ph_order *order)
 {
-    int rc = child->kind->order(child, &order);
-    ph_text_fini(&order.text);
+    int rc = child->kind->order(child, order);
+    ph_text_fini(&order->text);
     return rc;
 }
 

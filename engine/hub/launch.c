@@ -25,8 +25,8 @@ enum {
 struct ph_supervision *ph_super_record_of(struct ph_child *child)
 {
     if (!child->supervision) {
-        child->supervision = ph_pool_take(sizeof *child->supervision);
-        *child->supervision = (struct ph_supervision){.child = child};
+        child->supervision = ph_pool_take_zeroed(sizeof *child->supervision);
+        child->supervision->child = child;
     }
     return child->supervision;
 }
@@ -36,7 +36,8 @@ static void drop_supervision(struct ph_child *child)
     struct ph_supervision *supervision = child->supervision;
     ph_assert(!supervision->after_waits);
     child->supervision = NULL;
-    ph_spec_put(supervision->next_spec);
+    if (supervision->next_spec)
+        ph_spec_put(supervision->next_spec);
     ph_text_fini(&supervision->unused);
     ph_free(supervision->restarts);
     ph_pool_give(supervision, sizeof *supervision);

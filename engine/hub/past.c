@@ -10,6 +10,8 @@
 #include "engine/hub/supervisor.h"
 #include "engine/spec/spec.h"
 
+enum { FETCHED_AHEAD = 32 };
+
 /* ---- Unread messages ------------------------------------------------------------------------- */
 
 static void refuse_messages(struct ph_child *child)
@@ -93,6 +95,18 @@ static void take_out(struct ph_hub *hub, struct ph_child *child)
     ph_registry_retract(hub->registry, child);
 }
 
+/* In a mass stop each child displaces one whose place in the registry has left the cache. */
+static void prefetch_oldest(struct ph_hub *hub)
+{
+    struct ph_ahead ahead;
+    const struct ph_child *child = hub->past.first;
+    for (ahead.count = 0; child && ahead.count < FETCHED_AHEAD; child = child->next_retracted) {
+        ahead.ids[ahead.count] = child->id;
+        ahead.lengths[ahead.count++] = child->id_length;
+    }
+    ph_registry_prefetch(hub->registry, &ahead);
+}
+
 /* The oldest ones make room for the child. */
 static void list(struct ph_hub *hub, struct ph_child *child)
 {
@@ -105,8 +119,11 @@ static void list(struct ph_hub *hub, struct ph_child *child)
         past->unsaved = past->unsaved ? past->unsaved : child;
         hub->watch->remembers(hub);
     }
-    while (past->count > hub->options.remember)
+    while (past->count > hub->options.remember) {
+        if (past->displaced++ % FETCHED_AHEAD == 0)
+            prefetch_oldest(hub);
         take_out(hub, past->first);
+    }
 }
 
 void ph_past_keep(struct ph_hub *hub, struct ph_child *child, enum ph_child_past state)

@@ -6,7 +6,7 @@
 . "$PH_SOURCE_DIR/tests/lib/cluster.sh"
 
 n=$(scaled 100000)
-# A step looks at 32 children, each a few times. All at once would be as many as there are.
+# A step looks at a slice of the children, each a few times. All at once would be as many as there are.
 most=2000
 
 # steps NODE WHAT

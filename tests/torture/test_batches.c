@@ -235,13 +235,25 @@ static void large_states_do_not_pile_up(void **state)
     assert_int_equal(stage->oversized, 0);
 }
 
+/* A real hub takes few steps for many children, and still has a record for each. */
+static void hub_records_each_child_of_a_batch(void **state)
+{
+    struct stage *stage = *state;
+    struct ph_status before, after;
+    ph_status(stage->hub, &before);
+    real_start(stage->hub, "w-[1..1000]", real_spec("module=counter"));
+    ph_status(stage->hub, &after);
+    assert_int_equal(after.events - before.events, 1 + 1000);
+    assert_in_range(after.steps - before.steps, 1, 500);
+}
+
 int main(void)
 {
 #define STAGED(test) cmocka_unit_test_setup_teardown(test, open_stage, close_stage)
     const struct CMUnitTest tests[] = {
         STAGED(reports_come_together_and_once),  STAGED(blocked_child_holds_up_no_other),
         STAGED(end_does_not_overtake_the_start), STAGED(two_orders_get_two_reports),
-        STAGED(large_states_do_not_pile_up),
+        STAGED(large_states_do_not_pile_up),     STAGED(hub_records_each_child_of_a_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
