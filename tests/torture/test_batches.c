@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -235,6 +236,12 @@ static void large_states_do_not_pile_up(void **state)
     assert_int_equal(stage->oversized, 0);
 }
 
+static bool count_started(void *arg, const struct ph_record *record)
+{
+    *(unsigned *)arg += strcmp(record->type, "child_started") == 0;
+    return true;
+}
+
 /* A real hub takes few steps for many children, and still has a record for each. */
 static void hub_records_each_child_of_a_batch(void **state)
 {
@@ -243,8 +250,33 @@ static void hub_records_each_child_of_a_batch(void **state)
     ph_status(stage->hub, &before);
     real_start(stage->hub, "w-[1..1000]", real_spec("module=counter"));
     ph_status(stage->hub, &after);
-    assert_int_equal(after.events - before.events, 1 + 1000);
+    unsigned started = 0;
+    ph_rcu_enter();
+    ph_history_each_rcu(stage->hub->history, 0, count_started, &started);
+    ph_rcu_exit();
+    assert_int_equal(started, 1000);
     assert_in_range(after.steps - before.steps, 1, 500);
+}
+
+/* A caller that found children before they were stopped together gets an answer from each. */
+static void late_calls_are_refused(void **state)
+{
+    struct stage *stage = *state;
+    struct ph_child *children[3];
+    struct ph_op *ops[3];
+    real_start(stage->hub, "a b c", real_spec("module=counter"));
+    ph_rcu_enter();
+    for (unsigned i = 0; i < 3; i++)
+        children[i] = ph_registry_find_rcu(stage->hub->registry, &"abc"[i], 1);
+    real_stop(stage->hub, "a b c");
+    for (unsigned i = 0; i < 3; i++) {
+        struct ph_message_box *box = ph_message_box_create(PH_MESSAGE_CALL, "get", 3);
+        ops[i] = box->op = ph_op_create();
+        assert_int_equal(ph_kind_module.deliver(children[i], box), 0);
+    }
+    ph_rcu_exit();
+    for (unsigned i = 0; i < 3; i++)
+        assert_int_equal(real_finish(ops[i]), PH_EGONE);
 }
 
 int main(void)
@@ -254,6 +286,7 @@ int main(void)
         STAGED(reports_come_together_and_once),  STAGED(blocked_child_holds_up_no_other),
         STAGED(end_does_not_overtake_the_start), STAGED(two_orders_get_two_reports),
         STAGED(large_states_do_not_pile_up),     STAGED(hub_records_each_child_of_a_batch),
+        STAGED(late_calls_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
