@@ -76,9 +76,10 @@ static void each_member_gets_its_own_rows(void **state)
     c->protocols[3] = PH_PROTOCOL_EXTRAS;
     fc_link_all(c);
     fc_settle(c);
-    c->pipes[0][1].full = true;
+    fc_run(c, 1200); /* until all agree on the owners, for which they need each other's rows */
+    c->pipes[0][2].full = c->pipes[0][3].full = true; /* these two lack more than the first */
     fc_start(c, 0, "a-[1..200]");
-    c->pipes[0][2].full = c->pipes[0][3].full = true;
+    c->pipes[0][1].full = true;
     fc_start(c, 0, "a-[201..400]");
     for (unsigned node = 1; node < 4; node++) {
         c->pipes[0][node].full = false;
