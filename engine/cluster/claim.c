@@ -27,6 +27,7 @@ void ph_rivals_inherit(struct ph_entry *entry, struct ph_claim claim)
         return; /* it begins from scratch, or its node speaks protocol 1 and has no claims */
     entry->claim = claim;
     entry->claimed = atomic_load_explicit(&entry->child->instance, memory_order_relaxed);
+    entry->goes_on &= !entry->claimed; /* unless an alter hook still delays the instance */
     if (claim.obeys > ph_entry_rare(entry)->anew)
         ph_entry_edit(entry)->anew = claim.obeys;
 }

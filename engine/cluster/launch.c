@@ -8,6 +8,24 @@
 #include "engine/cluster/rivals.h"
 #include "engine/spec/spec.h"
 
+/* Most looks at an entry find its placement up to date. This tells so quickly for a module child
+ * without labels or a reason; false may also mean that it is not known. */
+static bool is_noted(const struct ph_hub *hub, const struct ph_entry *entry,
+                     const struct ph_child *child)
+{
+    const struct ph_placement *own = ph_directory_placement(hub->directory, entry, 0);
+    const struct ph_spec *spec = ph_child_spec_rcu(child);
+    enum ph_state state = ph_child_state(child);
+    if (!own || ph_placement_state(own) != state || state == PH_STATE_BACKOFF ||
+        state == PH_STATE_FAILED || !spec->module || spec != ph_entry_spec_rcu(entry) ||
+        ph_rcu_load(&entry->rare))
+        return false;
+    /* Each instance has a new epoch. */
+    uint64_t epoch = atomic_load_explicit(&child->epoch, memory_order_relaxed);
+    return ph_placement_epoch(own) == epoch && entry->labeled_epoch == epoch &&
+           own->claim.born == entry->claim.born && own->claim.obeys == entry->claim.obeys;
+}
+
 /* Publishes what the child here does now as this node's placement. A standby instance has none,
  * because the child still runs on its source. */
 void ph_cluster_note_own(struct ph_hub *hub, struct ph_entry *entry)
@@ -18,6 +36,8 @@ void ph_cluster_note_own(struct ph_hub *hub, struct ph_entry *entry)
         ph_directory_place(hub->directory, entry, 0, NULL, NULL);
         return;
     }
+    if (is_noted(hub, entry, child))
+        return;
     ph_child_figures_rcu(child, &info);
     ph_rivals_claim(entry, &info);
     ph_labels_note_own(hub, entry);
@@ -78,6 +98,8 @@ struct ph_child *ph_cluster_launch(struct ph_hub *hub, struct ph_entry *entry,
     if (launch->state && launch->state->length)
         ph_rivals_load(entry, launch->state);
     ph_super_begin(hub, child, launch->job, 0);
+    if (launch->moved)
+        ph_rivals_inherit(entry, launch->claim);
     /* The placement must be in the log before the next heartbeat, which says how much of the log
      * there is. Otherwise another node could conclude that this one does not run the child. */
     ph_cluster_note_own(hub, entry);

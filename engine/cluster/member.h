@@ -28,7 +28,7 @@ struct ph_batch {
 
 /* The moves in one direction that are done. */
 struct ph_flow {
-    uint64_t moves, bytes;
+    uint64_t moves, bytes, last_ms;
 };
 
 /* The place of a child in a batch of moves, see move_batch.h. */

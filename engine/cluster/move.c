@@ -161,6 +161,7 @@ static void count_flow(struct ph_member *member, const struct ph_transfer *move)
 {
     struct ph_flow *flow = move->incoming ? &member->received : &member->sent;
     flow->moves++;
+    flow->last_ms = move->ended_ms;
     flow->bytes += move->bytes;
 }
 

@@ -324,13 +324,13 @@ static void take(struct ph_hub *hub, struct ph_member *member, struct offer *off
     if (standby) {
         struct ph_super_call call = {.event = PH_SUPER_ACTIVATE, .saved = &state};
         ph_super_handle(hub, entry->child, &call);
+        ph_rivals_inherit(entry, offer->claim);
+        ph_cluster_note_own(hub, entry);
         ph_cluster_touch(hub, entry);
     } else {
-        const struct ph_launch launch = {.moved = true, .state = &state};
+        const struct ph_launch launch = {.moved = true, .state = &state, .claim = offer->claim};
         ph_cluster_launch(hub, entry, &launch);
     }
-    ph_rivals_inherit(entry, offer->claim);
-    ph_cluster_note_own(hub, entry);
     ph_text_fini(&state);
 }
 

@@ -7,8 +7,8 @@ enum {
     BURST = 5,       /* frames that may follow at once, since agreement takes several rounds */
     SMALL_HUB = 10,  /* nodes */
     PER_NODE_MS = 8, /* the period has at least this much for each further node */
-    MASS_START = 32, /* children that are starting here at the same time */
-    UNRIPE_MS = 10,
+    MASS = 32,       /* children that are starting or moving here at the same time */
+    UNRIPE_MS = 25,
 };
 
 uint64_t ph_pace_period_ms(const struct ph_cluster *cluster)
@@ -48,14 +48,21 @@ void ph_pace_take(const struct ph_hub *hub, struct ph_pace *pace, uint64_t least
     }
 }
 
+/* A member that moves children here needs the later rows to end its moves. If it held its own rows
+ * in turn, each node would wait for the other one. */
+static bool may_hold_moving(const struct ph_hub *hub, const struct ph_member *member)
+{
+    return hub->now_ms - member->received.last_ms > UNRIPE_MS;
+}
+
 uint64_t ph_pace_ripe_ms(const struct ph_hub *hub, const struct ph_member *member)
 {
-    struct ph_placed placed;
-    if (member->snapshot || hub->snapshot.by_state[PH_STATE_STARTING] < MASS_START)
+    const uint64_t *counts = hub->snapshot.by_state;
+    if (member->snapshot || counts[PH_STATE_STARTING] + counts[PH_STATE_MOVING] < MASS)
         return 0;
     const struct ph_placement *next = ph_directory_log_peek(hub->directory, member->slot);
-    if (!next || ph_placement_state(next) != PH_STATE_STARTING)
+    enum ph_state state = next ? ph_placement_state(next) : PH_STATES;
+    if (state != PH_STATE_STARTING && (state != PH_STATE_MOVING || !may_hold_moving(hub, member)))
         return 0;
-    ph_placement_read_rcu(next, &placed);
-    return placed.since_ms + UNRIPE_MS;
+    return atomic_load_explicit(&next->since_ms, memory_order_relaxed) + UNRIPE_MS;
 }

@@ -36,9 +36,9 @@ uint64_t ph_pace_gap_ms(const struct ph_cluster *, uint64_t least_ms);
 /* Counts a frame that is sent now. After a burst, frames keep a gap of at least `least_ms`. */
 void ph_pace_take(const struct ph_hub *, struct ph_pace *, uint64_t least_ms);
 
-/* The time from which the member's next row may be sent. In a mass start most children run before a
- * member could read that they are starting. So such a row, and with it the rest of the log, waits a
- * moment for the row that replaces it. */
+/* The time from which the member's next row may be sent. In a mass start or move most children are
+ * done before a member could read that they are starting or moving. So such a row, and with it the
+ * rest of the log, waits a moment for the row that replaces it. */
 uint64_t ph_pace_ripe_ms(const struct ph_hub *, const struct ph_member *);
 
 #endif

@@ -45,42 +45,37 @@ struct ph_placement *ph_cluster_live_placement(const struct ph_cluster *cluster,
     return best;
 }
 
-static enum ph_state shown_state(const struct ph_cluster *cluster, const struct ph_entry *entry)
+/* Is the child in transit, duplicated, missing, or on another node than its owner? */
+static bool is_misplaced(const struct ph_cluster *cluster, const struct ph_entry *entry,
+                         const struct ph_placement *live)
 {
-    const struct ph_placement *placement = ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER);
-    if (placement)
-        return ph_placement_state(placement);
-    return ph_entry_first_rcu(entry) ? PH_STATE_UNKNOWN : PH_STATE_STARTING;
+    if (!live || ph_placement_state(live) == PH_STATE_MOVING)
+        return true;
+    for (const struct ph_placement *at = ph_entry_first_rcu(entry); at;
+         at = ph_placement_next_rcu(at))
+        if (at != live && counts(cluster, at))
+            return true;
+    uint16_t owner = ph_cluster_owner(cluster, entry);
+    bool stays = ph_placement_state(live) == PH_STATE_FAILED &&
+                 !ph_entry_unfit_rcu(entry, live->member) &&
+                 !cluster->members[live->member]->info.draining;
+    return owner != PH_NO_MEMBER && owner != live->member && !stays;
 }
 
-/* Is the child in transit, duplicated, missing, or on another node than its owner? */
-static bool is_misplaced(const struct ph_cluster *cluster, const struct ph_entry *entry)
+static enum ph_state shown_state(const struct ph_entry *entry, const struct ph_placement *live)
 {
-    const struct ph_placement *only = NULL;
-    for (const struct ph_placement *at = ph_entry_first_rcu(entry); at;
-         at = ph_placement_next_rcu(at)) {
-        if (!counts(cluster, at))
-            continue;
-        if (only)
-            return true;
-        only = at;
-    }
-    if (!only)
-        return true;
-    uint16_t owner = ph_cluster_owner(cluster, entry);
-    bool stays = ph_placement_state(only) == PH_STATE_FAILED &&
-                 !ph_entry_unfit_rcu(entry, only->member) &&
-                 !cluster->members[only->member]->info.draining;
-    return ph_placement_state(only) == PH_STATE_MOVING ||
-           (owner != PH_NO_MEMBER && owner != only->member && !stays);
+    if (live)
+        return ph_placement_state(live);
+    return ph_entry_first_rcu(entry) ? PH_STATE_UNKNOWN : PH_STATE_STARTING;
 }
 
 void ph_cluster_recount(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_cluster *cluster = hub->cluster;
     bool wanted = ph_entry_spec_rcu(entry) != NULL;
-    uint8_t shown = wanted ? (uint8_t)shown_state(cluster, entry) : PH_STATES;
-    bool misplaced = wanted && !hub->fenced && is_misplaced(cluster, entry);
+    const struct ph_placement *live = ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER);
+    uint8_t shown = wanted ? (uint8_t)shown_state(entry, live) : PH_STATES;
+    bool misplaced = wanted && !hub->fenced && is_misplaced(cluster, entry, live);
     if (entry->shown != PH_STATES)
         cluster->by_state[entry->shown]--;
     if (shown != PH_STATES)

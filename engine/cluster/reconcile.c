@@ -28,7 +28,7 @@
 #include "engine/cluster/rivals.h"
 #include "engine/spec/spec.h"
 
-enum { SLICE = PH_RECONCILE_SLICE };
+enum { SLICE = PH_RECONCILE_SLICE, AHEAD = 2 };
 
 /* ---- Entries to look at ---------------------------------------------------------------------- */
 
@@ -303,13 +303,6 @@ static void reconcile(struct ph_hub *hub, struct ph_entry *entry)
 
 /* ---- Work in slices -------------------------------------------------------------------------- */
 
-static struct ph_entry *take_dirty(struct ph_cluster *cluster)
-{
-    struct ph_entry *entry = ph_fifo_take(&cluster->dirty);
-    entry->queued = false;
-    return entry;
-}
-
 static void finish_scan(struct ph_hub *hub)
 {
     hub->cluster->scanning = false;
@@ -330,16 +323,24 @@ static void finish_scan(struct ph_hub *hub)
     ph_text_fini(&fields);
 }
 
-/* Entries have several cache lines. */
-static void prefetch_entries(struct ph_entry **entries, unsigned count)
+static void prefetch_bytes(const void *memory, size_t bytes)
 {
-    for (unsigned i = 0; i < count; i++)
-        for (size_t at = 0; at < sizeof **entries; at += PH_CACHE_LINE)
-            __builtin_prefetch((const char *)entries[i] + at);
-    for (unsigned i = 0; i < count; i++) {
-        __builtin_prefetch(ph_entry_first_rcu(entries[i]));
-        __builtin_prefetch(entries[i]->child);
-    }
+    for (size_t at = 0; memory && at < bytes; at += PH_CACHE_LINE)
+        __builtin_prefetch((const char *)memory + at);
+}
+
+/* While one entry is reconciled, the memory loads a later one, and what a nearer one points to. */
+static void prefetch_after(struct ph_entry **entries, unsigned at, unsigned count)
+{
+    if (at + 2 * AHEAD < count)
+        prefetch_bytes(entries[at + 2 * AHEAD], sizeof **entries + PH_CACHE_LINE);
+    if (at + AHEAD >= count)
+        return;
+    const struct ph_entry *entry = entries[at + AHEAD];
+    prefetch_bytes(ph_entry_first_rcu(entry), sizeof(struct ph_placement));
+    prefetch_bytes(entry->child, sizeof *entry->child + PH_CACHE_LINE);
+    prefetch_bytes(entry->pending, sizeof *entry->pending);
+    prefetch_bytes(entry->move, sizeof *entry->move);
 }
 
 static void work_scan(struct ph_hub *hub)
@@ -347,21 +348,35 @@ static void work_scan(struct ph_hub *hub)
     struct ph_cluster *cluster = hub->cluster;
     struct ph_entry *entries[SLICE];
     unsigned count = ph_directory_walk(cluster->directory, &cluster->scan, entries, SLICE);
-    prefetch_entries(entries, count);
-    for (unsigned i = 0; i < count; i++)
+    for (unsigned i = 0; i < count; i++) {
+        prefetch_after(entries, i, count);
         reconcile(hub, entries[i]);
+    }
     if (count < SLICE && cluster->scanning)
         finish_scan(hub);
 }
 
+/* An entry that a command queues again has its next turn in this step, if the slice has room. */
+static void work_dirty(struct ph_hub *hub)
+{
+    struct ph_entry *entries[SLICE];
+    for (unsigned i = 0, count = 0; i < SLICE; i++) {
+        while (count < SLICE && hub->cluster->dirty.count)
+            entries[count++] = ph_fifo_take(&hub->cluster->dirty);
+        if (i == count)
+            return;
+        prefetch_after(entries, i, count);
+        entries[i]->queued = false;
+        reconcile(hub, entries[i]);
+    }
+}
+
 void ph_cluster_reconcile_work(struct ph_hub *hub)
 {
-    struct ph_cluster *cluster = hub->cluster;
-    if (!cluster->dirty.count && cluster->scanning)
+    if (!hub->cluster->dirty.count && hub->cluster->scanning)
         work_scan(hub);
     else
-        for (unsigned i = 0; i < SLICE && cluster->dirty.count; i++)
-            reconcile(hub, take_dirty(cluster));
+        work_dirty(hub);
 }
 
 /* ---- The hub's status ------------------------------------------------------------------------ */

@@ -86,9 +86,23 @@ static const struct ph_placement *find_winner(const struct ph_hub *hub,
     return best;
 }
 
+/* A sound instance with the highest epoch neither yields nor needs a higher one. That is the case
+ * after each move, so it is checked before any claims are compared. */
+static bool is_ahead(const struct ph_entry *entry)
+{
+    enum ph_state state = ph_child_state(entry->child);
+    uint64_t epoch = atomic_load_explicit(&entry->child->epoch, memory_order_relaxed);
+    for (struct ph_placement *at = ph_entry_first_rcu(entry); at; at = ph_placement_next_rcu(at))
+        if (at->member && ph_placement_epoch(at) >= epoch)
+            return false;
+    return state == PH_STATE_RUNNING || state == PH_STATE_STARTING;
+}
+
 const struct ph_placement *ph_rivals_yields_to(const struct ph_hub *hub,
                                                const struct ph_entry *entry)
 {
+    if (is_ahead(entry))
+        return NULL;
     bool claims = claims_count(hub, entry);
     const struct ph_placement *winner = find_winner(hub, entry, claims);
     if (!winner || winner->member == 0)
@@ -104,8 +118,9 @@ void ph_rivals_outlive(struct ph_hub *hub, struct ph_entry *entry)
     struct ph_child *child = entry->child;
     uint64_t highest = 0;
     bool goes = entry->move && !ph_move_is_early(entry->move);
-    if (!child || goes || ph_entry_rare(entry)->merge || ph_child_state(child) == PH_STATE_FAILED ||
-        ph_child_state(child) == PH_STATE_STOPPING || !claims_count(hub, entry))
+    if (!child || goes || is_ahead(entry) || ph_entry_rare(entry)->merge ||
+        ph_child_state(child) == PH_STATE_FAILED || ph_child_state(child) == PH_STATE_STOPPING ||
+        !claims_count(hub, entry))
         return;
     const struct ph_placement *winner = find_winner(hub, entry, true);
     for (struct ph_placement *at = ph_entry_first_rcu(entry); at; at = ph_placement_next_rcu(at))

@@ -101,7 +101,8 @@ void ph_cluster_push_work(struct ph_hub *hub)
         struct ph_entry *entry = ph_fifo_take(&cluster->push);
         entry->pushing = false;
         ph_intents_add(&intents, entry);
-        ph_cluster_settle(hub, entry); /* questions follow the intent */
+        if (entry->pending && !entry->queued)
+            ph_cluster_settle(hub, entry); /* questions follow the intent */
     }
     cluster->push_sent += intents.count;
     ph_intents_pack(&intents, &body);

@@ -74,6 +74,32 @@ static void many_share_requests_and_answers(void **state)
     fc_assert_listed_everywhere(c, many);
 }
 
+/* Rows of a mass move wait for its result, but not for long. */
+static void lasting_moves_are_seen_by_others(void **state)
+{
+    struct fake_cluster *c = *state;
+    start_on_first(c, "w-[1..100]");
+    c->nodes[0]->busy = true;
+    fc_pin(c, 0, "w-[1..100]", "n2");
+    fc_run(c, 10);
+    assert_int_equal(half(c, 0)->by_state[PH_STATE_MOVING], 100);
+    assert_int_equal(half(c, 2)->by_state[PH_STATE_MOVING], 0);
+    fc_run(c, 20);
+    assert_int_equal(half(c, 2)->by_state[PH_STATE_MOVING], 100);
+}
+
+/* Each node needs the rows of the other one, behind those that wait. */
+static void exchange_of_children_waits_for_no_row(void **state)
+{
+    struct fake_cluster *c = *state;
+    start_on_first(c, "w-[1..200]");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "w-[1..100]", "n2"), 1000), 0);
+    fc_run(c, 1000);
+    struct ph_op *back = fc_pin(c, 1, "w-[1..100]", "n1");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "w-[101..200]", "n2"), 10), 0);
+    assert_int_equal(fc_wait(c, back, 10), 0);
+}
+
 /* A node of the release before would refuse the whole frame. */
 static void older_node_gets_no_batch(void **state)
 {
@@ -198,9 +224,14 @@ static void damaged_batch_is_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(many_share_requests_and_answers),   TEST(older_node_gets_no_batch),
-        TEST(exceptions_do_not_hold_the_others), TEST(lost_batch_returns_each_child),
-        TEST(cancel_follows_the_open_batch),     TEST(answer_counts_for_its_batch_alone),
+        TEST(many_share_requests_and_answers),
+        TEST(lasting_moves_are_seen_by_others),
+        TEST(exchange_of_children_waits_for_no_row),
+        TEST(older_node_gets_no_batch),
+        TEST(exceptions_do_not_hold_the_others),
+        TEST(lost_batch_returns_each_child),
+        TEST(cancel_follows_the_open_batch),
+        TEST(answer_counts_for_its_batch_alone),
         TEST(damaged_batch_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
