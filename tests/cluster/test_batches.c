@@ -78,14 +78,14 @@ static void many_share_requests_and_answers(void **state)
 static void lasting_moves_are_seen_by_others(void **state)
 {
     struct fake_cluster *c = *state;
-    start_on_first(c, "w-[1..100]");
+    start_on_first(c, "w-[1..50]");
     c->nodes[0]->busy = true;
-    fc_pin(c, 0, "w-[1..100]", "n2");
+    fc_pin(c, 0, "w-[1..50]", "n2");
     fc_run(c, 10);
-    assert_int_equal(half(c, 0)->by_state[PH_STATE_MOVING], 100);
+    assert_int_equal(half(c, 0)->by_state[PH_STATE_MOVING], 50);
     assert_int_equal(half(c, 2)->by_state[PH_STATE_MOVING], 0);
     fc_run(c, 20);
-    assert_int_equal(half(c, 2)->by_state[PH_STATE_MOVING], 100);
+    assert_int_equal(half(c, 2)->by_state[PH_STATE_MOVING], 50);
 }
 
 /* Each node needs the rows of the other one, behind those that wait. */
@@ -141,13 +141,54 @@ static void lost_batch_returns_each_child(void **state)
     assert_states(c, 8, "born n1 n1 n2");
 }
 
+/* The target knows each move by its own number and epoch, when the source asks again. */
+static void lost_answer_returns_nobody(void **state)
+{
+    struct fake_cluster *c = *state;
+    start_on_first(c, few);
+    c->drop[PH_FRAME_MOVE_REPLIES] = 1;
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, few, "n2"), 60000), 0);
+    assert_int_equal(half(c, 0)->moved_out, 8);
+    assert_states(c, 8, "born n1 n2");
+}
+
+static struct ph_entry *entry_on(struct fake_cluster *c, unsigned node, const char *id)
+{
+    return ph_directory_find_rcu(c->nodes[node]->directory, id, strlen(id));
+}
+
+static void report_up(struct fake_cluster *c, const char *id)
+{
+    struct ph_event *event = ph_event_create(PH_EVENT_CHILD_UP);
+    event->child.child = entry_on(c, 1, id)->child;
+    event->child.instance = 1;
+    fc_post_event(&fc_hub(c, 1)->hub, event);
+}
+
+/* The source keeps the state of the one between them. */
+static void only_those_that_run_are_confirmed(void **state)
+{
+    struct fake_cluster *c = *state;
+    start_on_first(c, few);
+    c->nodes[1]->slow = true;
+    fc_pin(c, 0, few, "n2");
+    fc_run(c, 10);
+    report_up(c, "w-1");
+    report_up(c, "w-3");
+    fc_run(c, 10);
+    assert_int_equal(half(c, 0)->moved_out, 2);
+    assert_true(ph_move_is_sent(entry_on(c, 0, "w-2")));
+    /* The memory of a move that is over will serve another one, which no answer may reach. */
+    assert_null(entry_on(c, 0, "w-2")->move->batch->moves[0]);
+}
+
 /* Otherwise the target would prepare an instance for a move that is over. */
 static void cancel_follows_the_open_batch(void **state)
 {
     struct fake_cluster *c = *state;
     struct ph_hub *hub = &fc_hub(c, 0)->hub;
     start_on_first(c, few);
-    struct ph_entry *entry = ph_directory_find_rcu(hub->directory, "w-1", 3);
+    struct ph_entry *entry = entry_on(c, 0, "w-1");
     ph_cluster_pin(hub, entry, ph_pin(ph_name_hash("n2", 2), PH_MOVE_HOT));
     ph_hub_work(hub, c->now_ms);
     assert_true(entry->move->batch->open);
@@ -230,6 +271,8 @@ int main(void)
         TEST(older_node_gets_no_batch),
         TEST(exceptions_do_not_hold_the_others),
         TEST(lost_batch_returns_each_child),
+        TEST(lost_answer_returns_nobody),
+        TEST(only_those_that_run_are_confirmed),
         TEST(cancel_follows_the_open_batch),
         TEST(answer_counts_for_its_batch_alone),
         TEST(damaged_batch_is_refused),

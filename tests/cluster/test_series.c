@@ -105,7 +105,7 @@ static void rows_of_a_mass_start_wait_a_moment(void **state)
     assert_int_equal(ph_directory_placed(half(c, 1)->directory, 1), 1);
     fc_run(c, 200);
     fake_start(fc_hub(c, 0), "a-[1..100]", "");
-    fc_run(c, 6);
+    fc_run(c, 21);
     assert_int_equal(ph_directory_placed(half(c, 1)->directory, 1), 1);
     assert_true(ph_hub_next_deadline(&fc_hub(c, 0)->hub) <= c->now_ms + 6);
     fc_run(c, 8);
