@@ -1,5 +1,6 @@
 /*
  * start: many children started and stopped by one request each, and what each of them holds.
+ * memory: what they hold on linked nodes.
  *
  * The ceiling does what nobody can leave out: allocate 128 bytes a child and put it into the same
  * hash table, made large enough in advance; take it out and hand it to RCU in batches.
@@ -167,6 +168,9 @@ static const struct ph_bench_case cases[] = {
      .ceiling = measure_ceiling,
      .children = 1000000,
      .repeated = true},
+};
+
+static const struct ph_bench_case linked_cases[] = {
     {.figures = {[HERE] = {.name = "bytes a child, linked", .unit = "B", .cost = true},
                  [ELSEWHERE] = {.name = "bytes a child of another node",
                                 .unit = "B",
@@ -181,4 +185,12 @@ const struct ph_bench_suite ph_bench_start = {
     .summary = "children started and stopped by one request, memory a child",
     .cases = cases,
     .case_count = PH_COUNT_OF(cases),
+};
+
+const struct ph_bench_suite ph_bench_memory = {
+    .name = "memory",
+    .summary = "bytes a child on the linked node that runs it, and on another one",
+    .cases = linked_cases,
+    .case_count = PH_COUNT_OF(linked_cases),
+    .linked = true,
 };

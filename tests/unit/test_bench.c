@@ -124,7 +124,7 @@ static void links_are_measured_with_and_without_keys(void **state)
 static void start_prints_its_figures(void **state)
 {
     (void)state;
-    check_suite("start", 5);
+    check_suite("start", 3);
 }
 
 /* Every figure of the suite registry is a row with its ceiling. */
@@ -163,6 +163,13 @@ static void spawn_prints_its_figures(void **state)
 }
 
 #ifndef PH_TSAN /* libzmq does not run under ThreadSanitizer */
+/* Every figure of the suite memory is a row with its ceiling. */
+static void memory_prints_its_figures(void **state)
+{
+    (void)state;
+    check_suite("memory", 2);
+}
+
 /* Every figure of the suite migrate is a row with its ceiling. */
 static void migrate_prints_its_figures(void **state)
 {
@@ -282,6 +289,7 @@ int main(void)
         cmocka_unit_test(owners_prints_its_figures),
         cmocka_unit_test(spawn_prints_its_figures),
 #ifndef PH_TSAN
+        cmocka_unit_test(memory_prints_its_figures),
         cmocka_unit_test(migrate_prints_its_figures),
         cmocka_unit_test(migrate_prints_its_hot_figures),
         cmocka_unit_test(recover_prints_its_figures),
