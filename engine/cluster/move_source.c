@@ -516,7 +516,7 @@ static void failed(struct ph_hub *hub, struct ph_transfer *move, const char *why
     uint64_t pause_ms = PH_MOVE_RETRY_MS;
     if (move->unfit)
         pause_ms = ph_fit_told(hub, move->entry, target);
-    else if (move->refused)
+    else if (move->refused || move->late)
         pause_ms = ph_fit_sent_back(hub, move->entry);
     hub->cluster->move_aborts++;
     ph_hub_record(hub, "move_aborted", move->id, 0, "to %s: %s", target->info.name, why);

@@ -146,6 +146,24 @@ static void late_state_stays_where_it_is(void **state)
     fc_assert_at_rest(c);
 }
 
+/* Each such attempt restarts the child, so the pauses grow: 2, 8 and 32 s. */
+static void move_that_is_always_late_backs_off(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct fake_hub *source = fc_hub(c, 0);
+    char id[16];
+    fc_start_one(c, id);
+    fc_pin(c, 1, id, "n3");
+    for (unsigned second = 0; second < 50; second++) {
+        c->nodes[0]->busy = true;
+        fc_run(c, 1000);
+        c->nodes[0]->busy = false;
+        if (fake_count_records(source, "move_late") > fake_count_records(source, "move_aborted"))
+            ph_child_order(fake_child(source, id), (struct ph_order){.type = PH_ORDER_SAVE});
+    }
+    assert_int_equal(fake_count_records(source, "move_aborted"), 3);
+}
+
 /* What the target cannot make leaves it where it is: it was never stopped. */
 static void target_that_cannot_make_it_changes_nothing(void **state)
 {
@@ -498,6 +516,7 @@ int main(void)
         HOT_TEST(source_works_until_the_target_stands_by),
         HOT_TEST(moves_are_shown_with_phase_and_mode),
         HOT_TEST(late_state_stays_where_it_is),
+        HOT_TEST(move_that_is_always_late_backs_off),
         HOT_TEST(target_that_cannot_make_it_changes_nothing),
         HOT_TEST(mode_of_a_migrate_wins_over_the_hubs),
         cmocka_unit_test(without_handover_it_begins_anew_and_once),
