@@ -446,11 +446,20 @@ static bool is_awaited(const struct sim *sim, const struct sim_hub *hub, unsigne
            (member->hub_generation || member->lost_hub.size);
 }
 
+/* Before any size has settled, only a view with all nodes is sure to have a quorum. */
+static bool is_forming(const struct sim *sim)
+{
+    for (unsigned i = 0; i < sim->config.nodes; i++)
+        if (sim->nodes[i].hub && sim->nodes[i].hub->hub.cluster->titles.trustees > 1)
+            return false;
+    return !sim->config.strict;
+}
+
 static bool is_needed(const struct sim *sim, unsigned node)
 {
     if (!sim->config.majority)
         return false;
-    if (is_half_without(sim, node))
+    if (is_half_without(sim, node) || is_forming(sim))
         return true;
     for (unsigned i = 0; i < sim->config.nodes; i++) {
         const struct sim_hub *hub = sim->nodes[i].hub;
