@@ -386,7 +386,8 @@ static bool is_half_without(const struct sim *sim, unsigned node)
     if (sim->config.strict || (foreign && !sim->config.journals))
         return false;
     for (unsigned i = 0; i < sim->config.nodes; i++) {
-        bool member = speak_alike(&sim->nodes[i], &sim->nodes[node]);
+        bool resigns = i != node && sim->nodes[i].hub && sim->nodes[i].hub->hub.cluster->leaving;
+        bool member = speak_alike(&sim->nodes[i], &sim->nodes[node]) && !resigns;
         members += member;
         left += member && sim->core[i];
     }
