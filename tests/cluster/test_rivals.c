@@ -144,6 +144,21 @@ static void instance_of_a_newcomer_follows_earlier_starts(void **state)
     assert_string_equal(fc_state(c, id), "born n1");
 }
 
+/* n1 would start a child that runs nowhere, and hears of the source long before the target. */
+static void moved_child_gets_no_rival(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    fc_start_one(c, id);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n2"), 5000), 0);
+    fc_settle(c);
+    c->pipes[2][0].stream_ms = 400;
+    assert_int_equal(fc_wait(c, fc_pin(c, 2, id, "n3"), 5000), 0);
+    fc_run(c, 1000);
+    assert_int_equal(c->doubled, 0);
+    assert_string_equal(fc_state(c, id), "born n1 n2 n3");
+}
+
 /* A stop of one side ends both. */
 static void stop_ends_both(void **state)
 {
@@ -248,6 +263,7 @@ int main(void)
         RIVALS_TEST(later_restart_wins),
         RIVALS_TEST(later_start_wins),
         RIVALS_TEST(instance_of_a_newcomer_follows_earlier_starts),
+        RIVALS_TEST(moved_child_gets_no_rival),
         RIVALS_TEST(stop_ends_both),
         RIVALS_TEST(one_that_crashed_is_young_again),
         RIVALS_TEST(one_of_two_that_gave_up_stays),
