@@ -59,15 +59,17 @@ static bool has_trustees(const struct ph_cluster *cluster)
     return votes >= majority_of(cluster->titles.trustees);
 }
 
-/* The voters become the trustees. Absent ones may be guessed, so they stay strangers unless they
- * were in the view before. So does a member whose disk may still have the size of another hub. */
-static void appoint(struct ph_cluster *cluster)
+/* The voters become the trustees. Absent voters may be guessed, by each holder differently. So
+ * their seats stay empty, unless they were trustees before, here or at the giver, or `guesses`. A
+ * member whose disk may still have the size of another hub stays a stranger. */
+static void appoint(struct ph_cluster *cluster, bool guesses)
 {
     bool same_hub = has_trustees(cluster);
     cluster->titles.trustees = cluster->quorum.settled;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];
-        member->trustee = member->counted;
+        bool known = member->info.in_view || (member->trustee && same_hub);
+        member->trustee = member->counted && (known || guesses);
         bool saved = !cluster->titles.apply || !(member->flags & PH_HEARTBEAT_KEEPS) ||
                      (member->flags & PH_HEARTBEAT_SAVED);
         if (member->info.in_view && saved)
@@ -193,7 +195,17 @@ bool ph_titles_has_vote(const struct ph_cluster *cluster, const struct ph_member
            (member->trustee || member->info.self);
 }
 
-/* Titles are given up only after the fence has ended the children. */
+/* Titles are given up only after the fence has ended the children. Those in a move outlast it, so
+ * it is enough that no other side is left. */
+static bool may_give_up(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    for (uint16_t slot = 1; slot < cluster->count; slot++)
+        if (!cluster->members[slot]->info.in_view && ph_member_may_want(cluster->members[slot]))
+            return !hub->snapshot.children;
+    return !hub->snapshot.children || (hub->fenced && !cluster->scanning);
+}
+
 void ph_titles_review(struct ph_hub *hub, bool has_quorum)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -214,8 +226,7 @@ void ph_titles_review(struct ph_hub *hub, bool has_quorum)
             titles->trustees -= titles->trustees > 1;
         }
     }
-    if (ph_titles_needed(cluster) && !hub->snapshot.children && !has_trustees(cluster) &&
-        has_quorum) {
+    if (ph_titles_needed(cluster) && has_quorum && !has_trustees(cluster) && may_give_up(hub)) {
         titles->held = 0;
         titles->lacked_ms = hub->now_ms;
     }
@@ -227,12 +238,14 @@ void ph_titles_settle(struct ph_hub *hub, bool settled)
     struct ph_titles *titles = &cluster->titles;
     settled &= titles->apply && !hub->fenced && !cluster->journal.restoring;
     if (settled)
-        appoint(cluster);
+        appoint(cluster, false);
     titles->view = settled ? cluster->view : 0;
     titles->gives = settled && ph_journal_has_size(cluster);
     bool sure = titles->gives && !find_stranger(cluster);
-    if (sure && titles->held < titles->count && are_all_sure(cluster))
-        ph_titles_take_all(hub);
+    if (sure && titles->held < titles->count && are_all_sure(cluster)) {
+        titles->held = titles->count;
+        ph_cluster_scan(hub);
+    }
     bool lacks = settled && titles->held < titles->count;
     unsigned flags = (lacks ? PH_HEARTBEAT_LACKS : 0u) | (titles->gives ? PH_HEARTBEAT_SAVED : 0u);
     if (flags & ~titles->flags)
@@ -247,13 +260,13 @@ void ph_titles_take_all(struct ph_hub *hub)
     if (titles->apply && titles->held < titles->count)
         ph_cluster_scan(hub);
     titles->held = titles->count;
-    appoint(hub->cluster);
+    appoint(hub->cluster, true);
 }
 
 void ph_titles_forget(struct ph_cluster *cluster)
 {
     cluster->titles = (struct ph_titles){.apply = cluster->titles.apply};
-    appoint(cluster);
+    appoint(cluster, false);
 }
 
 /* ---- Heartbeats ------------------------------------------------------------------------------ */
@@ -264,7 +277,7 @@ void ph_titles_give(const struct ph_cluster *cluster, const struct ph_member *me
     const struct ph_titles *titles = &cluster->titles;
     if (titles->gives && titles->view == cluster->view && member->info.in_view &&
         member->protocol >= PH_PROTOCOL_TITLES && (member->flags & PH_HEARTBEAT_LACKS))
-        pack_held(titles, frame);
+        ph_titles_pack(cluster, frame);
 }
 
 void ph_titles_receive(struct ph_hub *hub, const struct ph_member *member, struct ph_unpack *frame)
@@ -277,6 +290,13 @@ void ph_titles_receive(struct ph_hub *hub, const struct ph_member *member, struc
         uint32_t title = (uint32_t)ph_unpack_uint(frame, UINT32_MAX);
         if (!frame->broken && united && hold(titles, title))
             ph_cluster_scan(hub);
+    }
+    united &= ph_unpack_uint(frame, PH_MEMBERS_MAX) == titles->trustees;
+    for (uint32_t left = ph_unpack_array(frame, PH_MEMBERS_MAX); left; left--) {
+        struct ph_member *named =
+            ph_member_by_hash(hub->cluster, ph_unpack_uint(frame, UINT64_MAX));
+        if (!frame->broken && united && named)
+            named->trustee |= named->counted;
     }
 }
 

@@ -339,6 +339,21 @@ static void no_child_runs_in_two_hubs(void **state)
     assert_int_equal(failed, 0);
 }
 
+/* Two holders give an empty seat to different nodes, and then each meets its own. */
+static void guessed_voter_is_no_trustee(void **state)
+{
+    (void)state;
+    assert_true(play_round(11566));
+    assert_true(play_round(15455));
+}
+
+/* A holder without its trustees is fenced while children are still moving away from it. */
+static void unfinished_move_keeps_no_node_fenced(void **state)
+{
+    (void)state;
+    assert_true(play_round(17029));
+}
+
 int main(int argc, char **argv)
 {
     struct rounds rounds = {1, ROUNDS};
@@ -353,6 +368,8 @@ int main(int argc, char **argv)
         cmocka_unit_test(title_is_not_given_before_the_disk_has_the_size),
         cmocka_unit_test(first_children_outlive_their_author),
         cmocka_unit_test(upgraded_hub_holds_its_titles),
+        cmocka_unit_test(guessed_voter_is_no_trustee),
+        cmocka_unit_test(unfinished_move_keeps_no_node_fenced),
         cmocka_unit_test_prestate(no_child_runs_in_two_hubs, &rounds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -414,7 +414,7 @@ static bool is_voter_of(const struct sim *sim, const struct sim_hub *hub, unsign
     return voter && votes <= ph_quorum_needed_before(&hub->hub);
 }
 
-static bool holds(const struct sim_hub *hub, uint32_t title)
+bool sim_holds(const struct sim_hub *hub, uint32_t title)
 {
     const struct ph_titles *titles = &hub->hub.cluster->titles;
     for (uint32_t at = 0; at < titles->held; at++)
@@ -429,10 +429,10 @@ static bool is_last_holder(const struct sim *sim, const struct sim_hub *hub, uns
 {
     const struct ph_titles *titles = &hub->hub.cluster->titles;
     for (uint32_t at = 0; titles->apply && at < titles->count; at++) {
-        bool last = !sim->nodes[node].hub || holds(sim->nodes[node].hub, titles->numbers[at]);
+        bool last = !sim->nodes[node].hub || sim_holds(sim->nodes[node].hub, titles->numbers[at]);
         for (unsigned i = 0; i < sim->config.nodes; i++)
             if (i != node && sim->core[i] && sim->nodes[i].hub)
-                last &= !holds(sim->nodes[i].hub, titles->numbers[at]);
+                last &= !sim_holds(sim->nodes[i].hub, titles->numbers[at]);
         if (last)
             return true;
     }

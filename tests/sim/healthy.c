@@ -275,6 +275,19 @@ void sim_check_moved(const struct sim_instance *instance, const struct sim_insta
 
 /* ---- Children that nobody runs --------------------------------------------------------------- */
 
+/* Has every holder of the child's title ended, while a node is away that may have become one? */
+static bool has_lost_title(const struct sim *sim, unsigned id)
+{
+    bool away = false;
+    for (unsigned i = 0; i < sim->config.nodes; i++) {
+        const struct sim_hub *hub = sim->nodes[i].hub;
+        away |= !hub;
+        if (hub && (!hub->hub.cluster->titles.apply || sim_holds(hub, entry_of(hub, id)->title)))
+            return false;
+    }
+    return away;
+}
+
 static bool is_orphan(const struct sim *sim, unsigned id)
 {
     bool any = false;
@@ -293,7 +306,7 @@ static bool is_orphan(const struct sim *sim, unsigned id)
             return false;
         any |= !hub->ending;
     }
-    return any;
+    return any && !has_lost_title(sim, id);
 }
 
 void sim_check_orphans(struct sim *sim)

@@ -185,6 +185,7 @@ uint64_t sim_absence_begin(struct sim *);
 void sim_leave(struct sim_node *);
 /* Ends every fault that the core can see, or all. */
 void sim_heal(struct sim *);
+bool sim_holds(const struct sim_hub *, uint32_t title);
 
 /* ---- The whole run ------------------------------------------------------------------------- */
 
