@@ -10,18 +10,29 @@
 #include "engine/cluster/requests.h"
 #include "engine/cluster/rivals.h"
 
-static void entry_changed(struct ph_hub *hub, struct ph_entry *entry)
+static void review_start(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_member *asker = entry->implied ? ph_implied_review(hub, entry) : NULL;
     if (asker)
         ph_cluster_tell_started(asker, entry);
-    ph_cluster_touch(hub, entry);
 }
 
+/* While an instance starts for the first time, or is saved for a move, the reconciler could only
+ * wait for its report. So the entry is not queued: ph_cluster_launch publishes the first state, and
+ * the second one is published here. */
 static void child_changed(struct ph_hub *hub, struct ph_child *child)
 {
-    if (child->entry)
-        entry_changed(hub, child->entry);
+    struct ph_entry *entry = child->entry;
+    enum ph_state state = ph_child_state(child);
+    if (!entry || (entry->launching && state == PH_STATE_STARTING))
+        return;
+    review_start(hub, entry);
+    if (entry->move && state == PH_STATE_MOVING) {
+        ph_cluster_note_own(hub, entry);
+        ph_cluster_recount(hub, entry);
+    } else {
+        ph_cluster_touch(hub, entry);
+    }
 }
 
 static void child_settles(struct ph_hub *hub, struct ph_child *child)
@@ -112,7 +123,8 @@ static bool child_gone(struct ph_hub *hub, struct ph_child *child)
     child->entry = NULL;
     entry->child = NULL;
     ph_rivals_forget(entry);
-    entry_changed(hub, entry);
+    review_start(hub, entry);
+    ph_cluster_touch(hub, entry);
     return kept;
 }
 

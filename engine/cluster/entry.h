@@ -104,6 +104,9 @@ struct ph_entry {
     bool written : 1; /* this run of the node wrote the present intent */
     bool pushing : 1; /* queued in the list of intents to send */
 
+    /* By launch.c: */
+    bool launching : 1; /* inside of ph_cluster_launch */
+
     /* By journal.c, journal_note.c: */
     bool noted : 1; /* queued in the list of intents for the journal */
 

@@ -97,12 +97,16 @@ struct ph_child *ph_cluster_launch(struct ph_hub *hub, struct ph_entry *entry,
         ph_mail_child_here(hub, entry, launch->moved);
     if (launch->state && launch->state->length)
         ph_rivals_load(entry, launch->state);
+    entry->launching = true;
     ph_super_begin(hub, child, launch->job, 0);
+    entry->launching = false;
     if (launch->moved)
         ph_rivals_inherit(entry, launch->claim);
     /* The placement must be in the log before the next heartbeat, which says how much of the log
      * there is. Otherwise another node could conclude that this one does not run the child. */
     ph_cluster_note_own(hub, entry);
+    if (!entry->queued)
+        ph_cluster_recount(hub, entry);
     return child;
 }
 

@@ -151,6 +151,10 @@ struct ph_member {
     struct ph_move_place range;         /* first of range_count places that are to be confirmed */
     uint32_t range_count, confirmed_places; /* confirmed_places: in all ranges of the outbox */
 
+    /* By move_target.c: the text of the last `child_moved` from it, and the size in that. */
+    char arrival[PH_NAME_MAX + 40];
+    uint64_t arrival_bytes;
+
     /* By moves.c: */
     uint32_t losses; /* how often it left the view */
 

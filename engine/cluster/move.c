@@ -48,8 +48,7 @@ struct ph_transfer *ph_move_add(struct ph_hub *hub, struct ph_entry *entry, uint
                                 bool incoming, enum ph_move_phase phase)
 {
     struct ph_cluster *cluster = hub->cluster;
-    struct ph_transfer *move = ph_pool_take(sizeof *move + entry->id_length + 1);
-    memset(move, 0, sizeof *move);
+    struct ph_transfer *move = ph_pool_take_zeroed(sizeof *move + entry->id_length + 1);
     move->entry = entry;
     memcpy(move->id, entry->id, entry->id_length + 1u);
     move->fences = cluster->fences;

@@ -326,7 +326,7 @@ static void take(struct ph_hub *hub, struct ph_member *member, struct offer *off
         ph_super_handle(hub, entry->child, &call);
         ph_rivals_inherit(entry, offer->claim);
         ph_cluster_note_own(hub, entry);
-        ph_cluster_touch(hub, entry);
+        ph_cluster_recount(hub, entry);
     } else {
         const struct ph_launch launch = {.moved = true, .state = &state, .claim = offer->claim};
         ph_cluster_launch(hub, entry, &launch);
@@ -450,6 +450,21 @@ static bool source_may_not_wait(const struct ph_hub *hub, const struct ph_transf
     return hot && !hub->options.hot_confirm;
 }
 
+/* Children with states of one size share the text. */
+static void record_arrival(struct ph_hub *hub, struct ph_member *source,
+                           const struct ph_transfer *move)
+{
+    if (!*source->arrival || source->arrival_bytes != move->bytes)
+        snprintf(source->arrival, sizeof source->arrival, "from %s, %llu bytes", source->info.name,
+                 (unsigned long long)move->bytes);
+    source->arrival_bytes = move->bytes;
+    if (move->last_bytes == move->bytes)
+        ph_hub_record_text(hub, "child_moved", move->id, 0, source->arrival);
+    else
+        ph_hub_record(hub, "child_moved", move->id, 0, "%s, %llu of them after its copy",
+                      source->arrival, (unsigned long long)move->last_bytes);
+}
+
 /* The unread messages reach the mailbox only now. Before the child runs the source may still cancel
  * the move, and the same messages would be handled there as well. */
 void ph_move_arrived(struct ph_hub *hub, struct ph_entry *entry, int code, const char *why)
@@ -470,12 +485,7 @@ void ph_move_arrived(struct ph_hub *hub, struct ph_entry *entry, int code, const
     }
     ph_mail_put_unread(hub, entry->child, &move->unread);
     hub->cluster->moved_in++;
-    char copied[64] = "";
-    if (move->last_bytes != move->bytes)
-        snprintf(copied, sizeof copied, ", %llu of them after its copy",
-                 (unsigned long long)move->last_bytes);
-    ph_hub_record(hub, "child_moved", entry->id, 0, "from %s, %llu bytes%s", member->info.name,
-                  (unsigned long long)move->bytes, copied);
+    record_arrival(hub, member, move);
     ph_move_finish(hub, move, PH_MOVE_DONE, why);
     ph_mail_look(hub, entry);
 }
