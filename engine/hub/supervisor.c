@@ -65,6 +65,7 @@ static void backoff_move(struct ph_hub *hub, struct ph_child *child, struct ph_s
         return;
     }
     hub->watch->saved(hub, child, &state, &none);
+    ph_block_hashes_fini(&none);
     ph_text_fini(&state);
 }
 
@@ -82,6 +83,7 @@ static void moving_down(struct ph_hub *hub, struct ph_child *child, struct ph_su
     supervision->saving = supervision->unloading = false;
     hub->watch->saved(hub, child, call->saved ? call->saved : &nothing,
                       call->hashes ? call->hashes : &none);
+    ph_block_hashes_fini(&none); /* a patch makes the hashes that the report lacks */
 }
 
 /* The state is saved, and the instance was told to end. It gets as much time for that as in any
