@@ -120,7 +120,7 @@ static bool child_gone(struct ph_hub *hub, struct ph_child *child)
     ph_move_child_gone(hub, entry);
     ph_merge_child_gone(hub, entry);
     bool kept = ph_mail_child_gone(hub, entry, child);
-    child->entry = NULL;
+    child->entry = kept ? entry : NULL; /* its last messages are fetched for that entry */
     entry->child = NULL;
     ph_rivals_forget(entry);
     review_start(hub, entry);

@@ -523,7 +523,7 @@ void ph_mail_fetch_last(struct ph_hub *hub)
     struct ph_cluster *cluster = hub->cluster;
     for (unsigned i = 0; i < PH_RECONCILE_SLICE && cluster->mail.parted; i++) {
         struct ph_child *child = cluster->mail.parted;
-        struct ph_entry *entry = ph_directory_find_rcu(hub->directory, child->id, child->id_length);
+        struct ph_entry *entry = child->entry;
         struct ph_routed_messages unread;
         cluster->mail.parted = child->next_retracted;
         ph_routed_messages_init(&unread);
