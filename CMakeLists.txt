@@ -53,6 +53,19 @@ if(PH_FUZZ)
   target_link_options(ph_flags INTERFACE -fsanitize=address,undefined)
 endif()
 
+# The path of a move leads through many small functions in many files, which only the linker can
+# inline. With the tests, that would be done again for each of their programs.
+if(NOT PH_BUILD_TESTS AND NOT PH_FUZZ AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug"
+   AND NOT DEFINED CMAKE_INTERPROCEDURAL_OPTIMIZATION)
+  include(CheckIPOSupported)
+  check_ipo_supported(RESULT CMAKE_INTERPROCEDURAL_OPTIMIZATION)
+endif()
+if(CMAKE_INTERPROCEDURAL_OPTIMIZATION AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
+  # gcc 12 folds equal getters of different types, and then misjudges the sizes of their results.
+  target_compile_options(ph_flags INTERFACE -fno-ipa-icf)
+  target_link_options(ph_flags INTERFACE -fno-ipa-icf)
+endif()
+
 add_subdirectory(engine)
 add_subdirectory(ipc)
 add_subdirectory(bench)

@@ -69,6 +69,8 @@ target_link_libraries(prochub PRIVATE ph_tui ph_ipc ph_bench m)
 if(PH_SANITIZE STREQUAL "") # see docs/decisions/0009-jemalloc.md; sanitizers bring their own
   target_link_libraries(prochub PRIVATE PkgConfig::JEMALLOC)
 endif()
+# Link-time optimization then drops the detours that the objects have for the shared library.
+target_link_options(prochub PRIVATE -fPIE -pie)
 # Modules in shared objects call what prochub.h declares.
 set_target_properties(prochub PROPERTIES ENABLE_EXPORTS ON)
 add_dependencies(prochub prochub-keeper)
