@@ -472,7 +472,7 @@ static void take_row(struct ph_hub *hub, struct ph_member *member, struct ph_ent
         ph_cluster_touch(hub, entry);
     /* The row may stand for an outcome (implied.h), and the next frame may replace it. */
     if (placed.state == PH_STATE_RUNNING && entry->pending &&
-        entry->pending->verb == PH_EVENT_START)
+        (entry->pending->verb == PH_EVENT_START || entry->pending->next))
         ph_cluster_settle(hub, entry);
 }
 
