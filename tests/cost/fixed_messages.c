@@ -1,5 +1,6 @@
 /* fixed_messages COUNT: a module child sends so many messages to itself, for callgrind. Each is
- * sent and handled within a run of its actor, so waiting threads do not count. */
+ * sent and handled within a run of its actor, so waiting threads do not count. The first one comes
+ * after the start has been answered, since the address of a starting child is not kept. */
 #include <semaphore.h>
 #include <stdlib.h>
 #include <valgrind/callgrind.h>
@@ -11,8 +12,8 @@ static unsigned long left;
 
 static int begin(struct ph_context *context, const char *args, void **state)
 {
-    (void)args, (void)state;
-    return ph_cast(context, "self", "a message", 9);
+    (void)context, (void)args, (void)state;
+    return 0;
 }
 
 static int pass_on(struct ph_context *context, void *state, const struct ph_message *message)
@@ -38,5 +39,6 @@ int main(int argc, char **argv)
            ph_node_create(&(struct ph_node_config){.name = "n1"}, &node, NULL) ||
            ph_module_add(node, &module, NULL) || ph_hub_create(node, "h", NULL, 0, &hub, NULL) ||
            ph_spec_set(spec, "module", "loop", NULL) || ph_ids_add(&ids, "self", 4) ||
-           ph_start(hub, &ids, spec, NULL, NULL, NULL) || sem_wait(&done);
+           ph_start(hub, &ids, spec, NULL, NULL, NULL) || ph_send(hub, "self", "a message", 9) ||
+           sem_wait(&done);
 }
