@@ -45,8 +45,8 @@
  *   merge.c, conflict*.c   the state of the loser: joined with that of the winner, or stored
  *   messages.c, message_order.c, flush.c   messages to children on other nodes
  *
- * Limits: PH_MEMBERS_MAX members, PH_JOB_SLICE entries a step, PH_MAILBOX_MAX messages that wait
- * for one child. What is queued for a member is limited by the room of its link.
+ * Limits: PH_MEMBERS_MAX members, PH_RECONCILE_SLICE entries a step, PH_MAILBOX_MAX messages that
+ * wait for one child. What is queued for a member is limited by the room of its link.
  */
 #ifndef PH_ENGINE_CLUSTER_CLUSTER_H
 #define PH_ENGINE_CLUSTER_CLUSTER_H

@@ -8,7 +8,7 @@
  * asked, or reports by itself. Its answers are called *outcomes*. They are sent after the placement
  * updates that they refer to, so that the node that receives an outcome also sees its effect.
  *
- * Bounded: PH_JOB_WINDOW requests per job, PH_JOB_SLICE outcomes per frame.
+ * Bounded: PH_JOB_WINDOW requests per job (PH_JOB_MOVES moves), PH_JOB_SLICE outcomes per frame.
  */
 #ifndef PH_ENGINE_CLUSTER_REQUESTS_H
 #define PH_ENGINE_CLUSTER_REQUESTS_H

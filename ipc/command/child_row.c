@@ -84,7 +84,6 @@ static void read_exit_rcu(struct ph_child_row *row, const struct ph_child *child
 /* The same for a child on another node, which reports only the reason. */
 static void read_reason_rcu(struct ph_child_row *row, const struct ph_placement *placement)
 {
-    /* Acquire: pairs with the hub's release when it publishes the text. */
     const char *reason = placement ? ph_placement_reason_rcu(placement) : NULL;
     if (reason)
         ph_text_put(&row->reason, reason);
