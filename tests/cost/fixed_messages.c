@@ -33,12 +33,13 @@ int main(int argc, char **argv)
     struct ph_ids ids = {0};
     struct ph_node *node;
     struct ph_hub *hub;
+    struct ph_op *op;
     left = strtoul(argv[argc - 1], NULL, 10);
     CALLGRIND_START_INSTRUMENTATION;
     return sem_init(&done, 0, 0) ||
            ph_node_create(&(struct ph_node_config){.name = "n1"}, &node, NULL) ||
            ph_module_add(node, &module, NULL) || ph_hub_create(node, "h", NULL, 0, &hub, NULL) ||
            ph_spec_set(spec, "module", "loop", NULL) || ph_ids_add(&ids, "self", 4) ||
-           ph_start(hub, &ids, spec, NULL, NULL, NULL) || ph_send(hub, "self", "a message", 9) ||
-           sem_wait(&done);
+           ph_start(hub, &ids, spec, NULL, &op, NULL) || ph_op_wait(op, 60000, NULL) ||
+           ph_send(hub, "self", "a message", 9) || sem_wait(&done);
 }

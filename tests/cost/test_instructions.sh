@@ -25,5 +25,5 @@ hold start 13429 "$hub" fixed_work start 2000
 hold move 26846 "$hub" fixed_work move 2000
 hold hot 30158 "$hub" fixed_work hot 2000
 hold dispatch 2332 "$hub" fixed_work dispatch 2000
-hold message 576 run fixed_messages 50000
+hold message 388 run fixed_messages 50000
 exit $failed
