@@ -125,13 +125,10 @@ void ph_wire_put_hello(struct ph_text *out, const struct ph_wire_hello *hello)
 
 bool ph_wire_endpoint_is_valid(const char *endpoint)
 {
-    size_t length = strnlen(endpoint, PH_ENDPOINT_MAX + 1);
-    if (length == 0 || length > PH_ENDPOINT_MAX)
-        return false;
-    for (const char *at = endpoint; *at; at++)
-        if (*at <= ' ' || *at > '~')
-            return false;
-    return true;
+    size_t length = 0;
+    while (length < PH_ENDPOINT_MAX && endpoint[length] > ' ' && endpoint[length] <= '~')
+        length++;
+    return length > 0 && endpoint[length] == '\0';
 }
 
 int ph_wire_read_hello(const void *body, size_t length, struct ph_wire_hello *hello)
