@@ -68,6 +68,8 @@ add_executable(prochub
 target_link_libraries(prochub PRIVATE ph_tui ph_ipc ph_bench m)
 if(PH_SANITIZE STREQUAL "") # see docs/decisions/0009-jemalloc.md; sanitizers bring their own
   target_link_libraries(prochub PRIVATE PkgConfig::JEMALLOC)
+  # With link-time optimization the linker sees the calls of malloc too late, and would drop it.
+  target_link_options(prochub PRIVATE LINKER:--no-as-needed)
 endif()
 # Link-time optimization then drops the detours that the objects have for the shared library.
 target_link_options(prochub PRIVATE -fPIE -pie)
