@@ -1,13 +1,15 @@
 /* Memory from the C library's malloc, and the messages with which the process aborts. */
 #include "engine/base/alloc.h"
 
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #include "engine/base/base.h"
 
-enum { CACHED_BYTES_MAX = 1024 };
+enum { CACHED_BYTES_MAX = 1024, PAGE = 4096 };
 
 static _Noreturn void out_of_memory(size_t bytes)
 {
@@ -53,6 +55,12 @@ void *ph_alloc_aligned(size_t alignment, size_t bytes)
 void *ph_alloc_lines(size_t bytes)
 {
     return memset(ph_alloc_aligned(PH_CACHE_LINE, bytes), 0, bytes);
+}
+
+void ph_prefault(void *memory, size_t bytes)
+{
+    size_t before = (uintptr_t)memory % PAGE;
+    (void)madvise((char *)memory - before, before + bytes, MADV_POPULATE_WRITE);
 }
 
 void *ph_realloc(void *old, size_t bytes)

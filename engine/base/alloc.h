@@ -24,6 +24,10 @@ void *ph_alloc_raw(size_t bytes) __attribute__((malloc, returns_nonnull));
 /* The same at a multiple of `alignment`, which is a power of two. */
 void *ph_alloc_aligned(size_t alignment, size_t bytes) __attribute__((malloc, returns_nonnull));
 
+/* A hint that the whole block will be written soon: its pages are mapped by one system call instead
+ * of a fault for each. */
+void ph_prefault(void *memory, size_t bytes);
+
 /* Changes the size of a block. New bytes are not zeroed. `old` may be NULL. Aborts as ph_alloc. */
 void *ph_realloc(void *old, size_t bytes) __attribute__((returns_nonnull));
 

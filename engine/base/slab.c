@@ -121,6 +121,8 @@ static __attribute__((noinline)) void refill(struct ph_slabs *slabs, struct stoc
     if (stock->used)
         return;
     struct slab *slab = create_slab(slabs, stock, stride);
+    if (stock->fresh) /* it is not the first one */
+        ph_prefault(slab, PH_SLAB_BYTES);
     stock->fresh = slab->records;
     stock->fresh_count = slab->capacity;
 }

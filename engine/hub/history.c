@@ -86,6 +86,7 @@ static __attribute__((noinline)) void turn_over(struct ph_history *history, uint
     history->newest = chunk;
     if (history->chunk_count < PH_HISTORY_CHUNKS) {
         history->chunk_count++;
+        ph_prefault(chunk, PH_HISTORY_CHUNK_BYTES); /* later ones reuse memory */
         return;
     }
     struct chunk *oldest = ph_rcu_load(&history->oldest);
