@@ -64,6 +64,8 @@ if(CMAKE_INTERPROCEDURAL_OPTIMIZATION AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
   # gcc 12 folds equal getters of different types, and then misjudges the sizes of their results.
   target_compile_options(ph_flags INTERFACE -fno-ipa-icf)
   target_link_options(ph_flags INTERFACE -fno-ipa-icf)
+  # Inlined, the clearing of a small record becomes `rep stos`, which is slower than memset.
+  target_compile_options(ph_flags INTERFACE -mstringop-strategy=libcall)
 endif()
 
 add_subdirectory(engine)
