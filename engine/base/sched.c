@@ -55,14 +55,16 @@ struct worker;
 struct slot {
     _Alignas(PH_CACHE_LINE) struct ph_queue queue;
     atomic_flag consuming; /* lock of the consumer side, held for one pop or one theft */
-    _Atomic(struct worker *) owner;
+    /* Other workers read this line with each wake, so it is not the one that each run writes. */
+    _Alignas(PH_CACHE_LINE) _Atomic(struct worker *) owner;
     enum ph_lane lane;
     uint64_t seen_seq; /* the watchdog's last sample of the owner */
     unsigned seen_ticks;
 };
 
+/* Each run writes its first cache line, and other workers read the second one. */
 struct worker {
-    struct ph_sched *sched;
+    _Alignas(PH_CACHE_LINE) struct ph_sched *sched;
     struct slot *slot; /* used by its own thread only, once it is hired */
     pthread_t thread;
     unsigned number;
@@ -73,8 +75,8 @@ struct worker {
     /* Futex words of this thread alone. They are not part of the slot, because a thread that has
      * just lost its slot may still be about to sleep on them. If the new owner used the same word,
      * a wake could reach the wrong thread. */
-    atomic_uint parked; /* 1 while it sleeps because its slot has no work */
-    atomic_uint hired;  /* 1 when a spare thread has got a slot */
+    _Alignas(PH_CACHE_LINE) atomic_uint parked; /* 1 while it sleeps because its slot has no work */
+    atomic_uint hired;                          /* 1 when a spare thread has got a slot */
     struct worker *next_spare;
     /* Only for the worker of the system lane: the user slots to wake after the present run, a bit
      * for each. */
@@ -464,7 +466,7 @@ static struct worker *create_worker(struct ph_sched *sched)
     unsigned number = atomic_load_explicit(&sched->worker_count, memory_order_relaxed);
     if (number == PH_COUNT_OF(sched->workers))
         return NULL;
-    struct worker *worker = ph_alloc(sizeof *worker);
+    struct worker *worker = ph_alloc_lines(sizeof *worker);
     worker->sched = sched;
     worker->number = number;
     const char *name = number ? "ph-worker" : "ph-hub"; /* 0: the system lane */
