@@ -21,4 +21,12 @@ _Noreturn void ph_assert_failed(const char *condition, const char *file, int lin
 
 #define PH_CACHE_LINE 64
 
+/* Has the memory load these bytes. NULL is allowed. */
+static inline __attribute__((always_inline)) void ph_prefetch_bytes(const void *memory,
+                                                                    size_t bytes)
+{
+    for (size_t at = 0; memory && at < bytes; at += PH_CACHE_LINE)
+        __builtin_prefetch((const char *)memory + at);
+}
+
 #endif

@@ -302,8 +302,11 @@ void ph_directory_prefetch(const struct ph_directory *directory, struct ph_ahead
     ph_registry_prefetch(directory->registry, ahead);
     for (size_t i = 0; i < ahead->count; i++) {
         const struct ph_entry *entry = entry_of(ahead->likely[i]);
-        if (entry)
-            __builtin_prefetch(ph_entry_first_rcu(entry));
+        if (!entry)
+            continue;
+        ph_prefetch_bytes(ph_entry_first_rcu(entry), sizeof entry->room);
+        ph_prefetch_bytes(ph_placement_next_rcu(&entry->room), sizeof entry->room);
+        ph_prefetch_bytes(entry->pending, PH_CACHE_LINE);
     }
 }
 

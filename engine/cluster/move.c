@@ -151,6 +151,7 @@ static void evict_oldest(struct ph_hub *hub)
     struct ph_transfer *oldest = cluster->done_first;
     cluster->done_first = oldest->next;
     cluster->done_count--;
+    ph_prefetch_bytes(oldest->next, sizeof *oldest + PH_CACHE_LINE);
     if (oldest->state.length)
         drop_retained(hub, oldest);
     ph_move_free(oldest);

@@ -323,24 +323,19 @@ static void finish_scan(struct ph_hub *hub)
     ph_text_fini(&fields);
 }
 
-static void prefetch_bytes(const void *memory, size_t bytes)
-{
-    for (size_t at = 0; memory && at < bytes; at += PH_CACHE_LINE)
-        __builtin_prefetch((const char *)memory + at);
-}
-
 /* While one entry is reconciled, the memory loads a later one, and what a nearer one points to. */
 static void prefetch_after(struct ph_entry **entries, unsigned at, unsigned count)
 {
     if (at + 2 * AHEAD < count)
-        prefetch_bytes(entries[at + 2 * AHEAD], sizeof **entries + PH_CACHE_LINE);
+        ph_prefetch_bytes(entries[at + 2 * AHEAD], sizeof **entries + PH_CACHE_LINE);
     if (at + AHEAD >= count)
         return;
     const struct ph_entry *entry = entries[at + AHEAD];
-    prefetch_bytes(ph_entry_first_rcu(entry), sizeof(struct ph_placement));
-    prefetch_bytes(entry->child, sizeof *entry->child + PH_CACHE_LINE);
-    prefetch_bytes(entry->pending, sizeof *entry->pending);
-    prefetch_bytes(entry->move, sizeof *entry->move);
+    ph_prefetch_bytes(ph_entry_first_rcu(entry), sizeof(struct ph_placement));
+    ph_prefetch_bytes(ph_placement_next_rcu(&entry->room), sizeof(struct ph_placement));
+    ph_prefetch_bytes(entry->child, sizeof *entry->child + PH_CACHE_LINE);
+    ph_prefetch_bytes(entry->pending, sizeof *entry->pending);
+    ph_prefetch_bytes(entry->move, sizeof *entry->move);
 }
 
 static void work_scan(struct ph_hub *hub)
