@@ -60,6 +60,8 @@ struct slot {
     enum ph_lane lane;
     uint64_t seen_seq; /* the watchdog's last sample of the owner */
     unsigned seen_ticks;
+    struct worker *replaced; /* the former owner, until the next sample */
+    uint64_t replaced_seq;   /* its slow run */
 };
 
 /* Each run writes its first cache line, and other workers read the second one. */
@@ -532,9 +534,21 @@ static void tell_class(struct worker *worker, uint64_t seq, bool slow)
     atomic_store_explicit(&worker->inspected, false, memory_order_release);
 }
 
+/* A thread whose slow run ended just as it was replaced may have begun another one. No later sample
+ * would see that run. */
+static void sample_replaced(struct slot *slot)
+{
+    uint64_t seq = atomic_load_explicit(&slot->replaced->seq, memory_order_relaxed);
+    if (seq != slot->replaced_seq)
+        tell_class(slot->replaced, seq, false);
+    slot->replaced = NULL;
+}
+
 /* Takes one sample of a slot. Returns true while its owner is busy. */
 static bool sample(struct ph_sched *sched, struct slot *slot)
 {
+    if (slot->replaced)
+        sample_replaced(slot);
     struct worker *worker = atomic_load_explicit(&slot->owner, memory_order_acquire);
     uint64_t seq = atomic_load_explicit(&worker->seq, memory_order_relaxed);
     bool running = atomic_load_explicit(&worker->running, memory_order_acquire) != NULL;
@@ -551,6 +565,8 @@ static bool sample(struct ph_sched *sched, struct slot *slot)
     if (replace_owner(sched, slot, worker)) {
         slot->seen_ticks = 0;
         slot->seen_seq = 0;
+        slot->replaced = worker;
+        slot->replaced_seq = seq;
     }
     if (first) {
         atomic_fetch_add_explicit(&sched->slow, 1, memory_order_relaxed);

@@ -46,7 +46,8 @@ struct ph_actor_class {
     /* Told once when `run` has taken at least `ms`. Called on the watchdog's thread, which keeps
      * the actor alive meanwhile. May be NULL. */
     void (*slow)(struct ph_actor *, uint64_t ms);
-    /* Told in the same way, and earlier: when `run` has taken 4 to 8 ms. May be NULL. */
+    /* Told in the same way, and earlier: when `run` has taken 4 to 8 ms. Around the replacement of
+     * a thread it may come sooner, or twice. May be NULL. */
     void (*lingers)(struct ph_actor *);
 };
 
