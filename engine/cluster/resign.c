@@ -3,7 +3,7 @@
 #include "engine/base/base.h"
 #include "engine/cluster/decide.h"
 #include "engine/cluster/inside.h"
-#include "engine/cluster/quorum.h"
+#include "engine/cluster/quorum_inside.h"
 
 enum {
     /* Limit of a resignation, in units of dead-after: by then dead members have left the view. */
@@ -12,7 +12,7 @@ enum {
 };
 
 /* The size is lowered only while it is above majority.initial_size, and if all members can adopt
- * it. */
+ * it. A node whose leave ends the quorum anyway keeps its vote, so that its return restores it. */
 uint64_t ph_quorum_size_after_leave(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
@@ -21,6 +21,7 @@ uint64_t ph_quorum_size_after_leave(const struct ph_hub *hub)
      * further. */
     bool lowered = ph_cluster_needs_quorum(hub) && hub->options.majority_track_max && size > 1 &&
                    size > hub->options.majority_initial_size && size >= ph_quorum_voters(cluster);
+    lowered &= ph_quorum_voters(cluster) > majority_of(size - 1);
     for (uint16_t slot = 1; slot < cluster->count; slot++)
         lowered &= !cluster->members[slot]->info.in_view ||
                    cluster->members[slot]->protocol >= PROTOCOL_RESIGNS;

@@ -116,9 +116,35 @@ static void crash_lowers_nothing(void **state)
     assert_int_equal(fc_fences(c), 0);
     fc_end(c, 2);
     fc_run(c, 5000);
-    assert_true(fc_is_fenced(c, 0) && fc_is_fenced(c, 1)); /* two of four */
-    fc_assert_sizes(c, 4);
+    assert_true(fc_is_fenced(c, 0) && fc_is_fenced(c, 1)); /* two of five */
+    fc_assert_sizes(c, 5);
     fc_destroy(c);
+}
+
+/* One node of three is down, and another one is restarted in an orderly way. */
+static void restart_of_a_needed_voter_restores_the_quorum(void **state)
+{
+    (void)state;
+    for (unsigned run = 0; run < 4; run++) {
+        struct fake_cluster *c = fc_create(0, MAJORITY);
+        c->keeps = run & 1;
+        for (unsigned node = 0; node < 3; node++)
+            fc_begin(c, node, MAJORITY);
+        fc_link_all(c);
+        fc_settle(c);
+        fc_start(c, 0, "a-[1..12]");
+        fc_kill(c, 2, run & 2);
+        fc_run(c, 8000);
+        fc_end(c, 1);
+        fc_run(c, 1000);
+        assert_true(fc_is_fenced(c, 0));
+        fc_begin(c, 1, MAJORITY);
+        fc_link_all(c);
+        fc_run(c, 20000);
+        assert_int_equal(fc_local(c, 0) + fc_local(c, 1), 12);
+        assert_int_equal(c->doubled, 0);
+        fc_destroy(c);
+    }
 }
 
 /* Lost heartbeats delay a leave, and do not make it forgotten. */
@@ -255,6 +281,7 @@ int main(void)
         cmocka_unit_test(hub_that_leaves_counts_for_itself),
         cmocka_unit_test(leaves_at_once_all_count),
         cmocka_unit_test(crash_lowers_nothing),
+        cmocka_unit_test(restart_of_a_needed_voter_restores_the_quorum),
         cmocka_unit_test(leave_outlasts_lost_heartbeats),
         cmocka_unit_test(cut_during_leaves_leaves_one_side),
         cmocka_unit_test(leave_outlasts_the_lease_it_gave),

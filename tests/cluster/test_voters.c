@@ -197,10 +197,14 @@ static void leave_that_ends_the_quorum_makes_no_guests(void **state)
 {
     (void)state;
     struct fake_cluster *c = create_hub(3, true);
-    fc_kill(c, 0, true);
-    fc_run_as_one(c, LONG_MS);
     c->pipes[2][1].stream_ms = 600;
-    fc_end(c, 2);
+    struct ph_op *end = fc_begin_end(c, 2);
+    for (unsigned ms = 0; ms < LONG_MS && fc_size(c, 1) == 3; ms++)
+        fc_run(c, 1);
+    fc_kill(c, 0, false);
+    assert_int_equal(fc_wait(c, end, LONG_MS), 0);
+    fc_run(c, 100);
+    fc_kill(c, 2, false);
     assert_true(fc_is_fenced(c, 1));
     assert_int_equal(fc_hub(c, 1)->hub.cluster->quorum.guest_ms, 0);
     begin_with(c, 0, ~0u);
