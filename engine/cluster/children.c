@@ -134,6 +134,7 @@ const struct ph_child_watch ph_cluster_watch = {
     .outcome = ph_cluster_outcome,
     .up = child_up,
     .waits = child_waits,
+    .reloads = ph_rivals_reload,
     .remembers = ph_journal_past_changed,
     .mark = ph_marks_get,
     .marked = ph_marks_set,

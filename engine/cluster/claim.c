@@ -20,6 +20,13 @@ void ph_rivals_load(struct ph_entry *entry, struct ph_text *state)
                    (struct ph_order){.type = PH_ORDER_LOAD, .text = ph_text_take(state)});
 }
 
+void ph_rivals_reload(struct ph_child *child)
+{
+    struct ph_entry *entry = child->entry;
+    if (entry && entry->claim.obeys >= ph_entry_rare(entry)->anew)
+        entry->goes_on = true;
+}
+
 void ph_rivals_inherit(struct ph_entry *entry, struct ph_claim claim)
 {
     entry->has_state = true;

@@ -29,6 +29,9 @@
 void ph_rivals_claim(struct ph_entry *, const struct ph_child_info *);
 /* Sets the state that the next instance here begins with. The text is moved. */
 void ph_rivals_load(struct ph_entry *, struct ph_text *state);
+/* A start has failed, and the next one gets its state. The claim stays, unless a `restart` or a
+ * replacement has come since. */
+void ph_rivals_reload(struct ph_child *);
 /* The instance here arrived by a move and keeps its claim. */
 void ph_rivals_inherit(struct ph_entry *, struct ph_claim);
 /* The child here was removed. */

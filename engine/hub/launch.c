@@ -283,9 +283,11 @@ void ph_super_start_instance(struct ph_hub *hub, struct ph_child *child)
     atomic_store_explicit(&child->instance, instance, memory_order_relaxed);
     uint64_t epoch = ph_hub_clock(hub);
     atomic_store_explicit(&child->epoch, epoch, memory_order_relaxed);
-    if (child->supervision && child->supervision->unused.data)
+    if (child->supervision && child->supervision->unused.data) {
+        hub->watch->reloads(child);
         ph_child_order(child, (struct ph_order){.type = PH_ORDER_LOAD,
                                                 .text = ph_text_take(&child->supervision->unused)});
+    }
     bool standby = child->supervision && child->supervision->standby;
     ph_child_order(child, (struct ph_order){.type = standby ? PH_ORDER_PREPARE : PH_ORDER_START,
                                             .instance = instance});

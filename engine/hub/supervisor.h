@@ -61,6 +61,8 @@ struct ph_child_watch {
     void (*up)(struct ph_hub *, struct ph_child *);
     /* It may not start yet (after.h, repeat.h). That is fine for whoever waits for its start. */
     void (*waits)(struct ph_hub *, struct ph_child *);
+    /* Its next instance gets the state that the last one could not load. */
+    void (*reloads)(struct ph_child *);
     /* The list of children that are remembered has changed (past.h). */
     void (*remembers)(struct ph_hub *);
     /* The mark of a job with `every=` (repeat.h) as the cluster knows it, 0: none; it has changed.

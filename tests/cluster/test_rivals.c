@@ -186,6 +186,26 @@ static void one_that_crashed_is_young_again(void **state)
     assert_int_equal(strncmp(fc_state(c, id), other == 1 ? "born n2" : "born n3", 7), 0);
 }
 
+/* A move fails, and so do the first starts back at the source. The state lasts, and its age too. */
+static void age_outlasts_failed_starts(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    fc_start_one(c, id);
+    fc_split(c, 1 << 2);
+    fc_run(c, 10000);
+    c->nodes[0]->fails = c->nodes[1]->fails = id;
+    fc_pin(c, 0, id, "n2");
+    fc_run(c, 500);
+    assert_int_equal(fc_where(c, id), 2);
+    c->nodes[0]->fails = NULL;
+    fc_run(c, 5000);
+    assert_int_equal(fc_where(c, id), FC_DOUBLED);
+    fc_heal(c);
+    fc_settle(c);
+    assert_memory_equal(fc_state(c, id), "born n1", 7);
+}
+
 /* Both sides have given the child up: it is listed once, and starts again when it is asked to. */
 static void one_of_two_that_gave_up_stays(void **state)
 {
@@ -266,6 +286,7 @@ int main(void)
         RIVALS_TEST(moved_child_gets_no_rival),
         RIVALS_TEST(stop_ends_both),
         RIVALS_TEST(one_that_crashed_is_young_again),
+        RIVALS_TEST(age_outlasts_failed_starts),
         RIVALS_TEST(one_of_two_that_gave_up_stays),
         RIVALS_TEST(higher_epoch_decides_with_protocol_1),
         cmocka_unit_test(child_handed_on_is_as_old_as_its_start),
