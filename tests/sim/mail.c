@@ -135,6 +135,22 @@ static bool seen_given_way(const struct sim *sim, unsigned id)
     return false;
 }
 
+/* Does a second child of that id wait for its next start, after a partition? It collects messages
+ * as a second instance does, and their order is not promised when the two meet. */
+static bool has_idle_rival(const struct sim *sim, unsigned id)
+{
+    bool runs = false, idle = false;
+    for (unsigned i = 0; i < sim->config.nodes; i++) {
+        const struct sim_hub *hub = sim->nodes[i].hub;
+        const struct ph_entry *entry = hub ? entry_of(hub, id) : NULL;
+        if (!entry || !entry->child || entry->move)
+            continue;
+        runs |= ph_child_state(entry->child) == PH_STATE_RUNNING;
+        idle |= ph_child_state(entry->child) == PH_STATE_BACKOFF;
+    }
+    return runs && idle;
+}
+
 struct sim_message *sim_message_of(struct sim_oracle *oracle, uint64_t number)
 {
     while (number >= oracle->message_capacity) {
@@ -161,7 +177,7 @@ void sim_check_sent(struct sim_hub *hub, unsigned id, uint64_t number)
         .losses = oracle->losses,
         .lost_of = oracle->lost_of[id],
         .ended = seen_unsaved(sim, id),
-        .given_way = seen_given_way(sim, id),
+        .given_way = seen_given_way(sim, id) || has_idle_rival(sim, id),
     };
 }
 
