@@ -151,7 +151,7 @@ static bool is_on_its_way(struct ph_hub *hub, const struct ph_entry *entry)
     if (!to || !to->info.in_view || to->info.generation != rare->moved_generation)
         return false;
     uint64_t until_ms = rare->moved_ms + cluster->dead_after_ms;
-    if (hub->now_ms >= until_ms && to->log_hi >= to->heartbeat_hi)
+    if (hub->now_ms >= until_ms && ph_member_has_log_until(to, rare->moved_ms))
         return false; /* the child arrived there and ended */
     ph_due_scan_at(cluster,
                    until_ms > hub->now_ms ? until_ms : hub->now_ms + cluster->heartbeat_ms);

@@ -130,6 +130,11 @@ bool ph_member_is_reached(const struct ph_cluster *cluster, const struct ph_memb
            now_ms - member->heard_ms < ph_cluster_suspect_ms(cluster);
 }
 
+bool ph_member_has_log_until(const struct ph_member *member, uint64_t ms)
+{
+    return member->echoed_ms > ms && member->log_hi >= member->heartbeat_hi;
+}
+
 bool ph_member_has_basis(const struct ph_member *member)
 {
     return !member->log_round && member->log_hi >= member->basis_hi;

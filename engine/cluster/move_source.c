@@ -323,7 +323,7 @@ static bool is_seen(const struct ph_hub *hub, const struct ph_transfer *move)
     const struct ph_cluster *cluster = hub->cluster;
     const struct ph_member *member = cluster->members[move->member];
     bool came_and_went = hub->now_ms >= move->confirmed_ms + cluster->dead_after_ms &&
-                         member->log_hi >= member->heartbeat_hi;
+                         ph_member_has_log_until(member, move->confirmed_ms);
     return came_and_went || move->entry->seen_epoch > move->epoch ||
            ph_cluster_live_placement(cluster, move->entry, 0);
 }

@@ -159,6 +159,25 @@ static void moved_child_gets_no_rival(void **state)
     assert_string_equal(fc_state(c, id), "born n1 n2 n3");
 }
 
+/* The same, but all that n1 still hears of the target was sent before the move. */
+static void old_heartbeat_makes_no_rival(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "partition=majority");
+    char id[16];
+    fc_start_one(c, id);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n2"), 5000), 0);
+    c->pipes[2][0].late_ms = 1000;
+    fc_run(c, 5000);
+    c->pipes[2][0].late_ms = 3300;
+    fc_pin(c, 1, id, "n3");
+    fc_run(c, 100);
+    assert_int_equal(fc_where(c, id), 2);
+    fc_run(c, 10000);
+    assert_int_equal(c->doubled, 0);
+    fc_destroy(c);
+}
+
 /* A stop of one side ends both. */
 static void stop_ends_both(void **state)
 {
@@ -284,6 +303,7 @@ int main(void)
         RIVALS_TEST(later_start_wins),
         RIVALS_TEST(instance_of_a_newcomer_follows_earlier_starts),
         RIVALS_TEST(moved_child_gets_no_rival),
+        cmocka_unit_test(old_heartbeat_makes_no_rival),
         RIVALS_TEST(stop_ends_both),
         RIVALS_TEST(one_that_crashed_is_young_again),
         RIVALS_TEST(age_outlasts_failed_starts),

@@ -25,7 +25,8 @@ other=$("$sim" --seed 8 --steps 4000)
 "$sim" --seed 1 --seeds 3 --steps 500 | tail -n 1 | grep -q '^3 seeds, 0 failed' || fail "a sum"
 
 # Seeds beyond the fixed range that reach rare cases.
-for seed in 3103710 "720282 --nodes 9" 8002010 9002035 9002137 9004672 9100766 9201648 77002338 77003099; do
+for seed in 3103710 "720282 --nodes 9" 8002010 9002035 9002137 9004672 9100766 9201648 \
+    77002338 77003099 78106764; do
     read -ra words <<<"--seed $seed --quiet"
     "$sim" "${words[@]}" || fail "seed $seed"
 done
