@@ -183,8 +183,8 @@ void sim_check_elder(const struct sim_instance *loser, const struct sim_instance
     struct sim *sim = loser->node->sim;
     const struct sim_asked *asked = &sim->oracle->asked[loser->id];
     /* One that another spec was just to take the place of has ended by that. */
-    bool both_run =
-        loser->up && !loser->stopping && winner->up && !winner->ended && !winner->stopping;
+    bool both_run = loser->up && !loser->ended && !loser->stopping && winner->up &&
+                    !winner->ended && !winner->stopping;
     bool by_itself = winner->instance == 1 && !winner->from && !winner->asked;
     bool old = sim_has_old(&sim->config); /* such nodes know epochs alone */
     if (sim->config.majority || old || !both_run || !by_itself || loser->born >= winner->born ||

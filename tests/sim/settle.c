@@ -71,6 +71,8 @@ static const char *check_idle(const struct sim_node *node)
 {
     const struct ph_hub *hub = &node->hub->hub;
     const struct ph_cluster *cluster = hub->cluster;
+    if (node->hub->ending)
+        return because("the hub of %s still ends", node->name);
     if (cluster->scanning || cluster->dirty.count)
         return because("%s still reconciles", node->name);
     if (cluster->moves_first)
