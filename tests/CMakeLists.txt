@@ -320,6 +320,7 @@ if(PH_SANITIZE STREQUAL "" AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND
   set_target_properties(fixed_work fixed_messages PROPERTIES
     RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
   ph_test_command(cost instructions ${CMAKE_CURRENT_SOURCE_DIR}/cost/test_instructions.sh)
+  ph_test_command(cost reload ${CMAKE_CURRENT_SOURCE_DIR}/cost/test_reload.sh)
 endif()
 
 # The program as its users see it. Under a sanitizer their sizes are divided by PH_SCALE. Those that

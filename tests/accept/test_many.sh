@@ -80,7 +80,8 @@ report "after three more rounds: $(((again - before) * 1024 / n)) bytes per chil
     fail "from $before over $after to $again KiB"
 node_end n1
 
-rule "a reload of 10,000 services without a change costs little processor time"
+# cost/reload holds the instructions. This limit is ten times the usual time, so no load reaches it.
+rule "a reload of 10,000 services without a change does not grow with their square"
 services=$(scaled 10000)
 for ((i = 1; i <= services; i++)); do
     echo "start s-$i tags=t$((i % 17)) meta.port=$i module=counter"
@@ -95,7 +96,7 @@ for _ in 1 2 3 4 5; do # other programs cost this one time, too: the least count
     [ $used -ge $least ] || least=$used
 done
 if is_plain; then
-    at_most $least 100 ms "processor time of a reload of $services services"
+    at_most $least 1000 ms "processor time of a reload of $services services"
 else
     report "a reload of $services services under a sanitizer: $least ms"
 fi
