@@ -403,7 +403,8 @@ ph_e2e(completion)
 if(PH_SANITIZE STREQUAL "")
   ph_scaled(accept install)
   ph_scaled(accept package) # fetches a Debian system
-  set_tests_properties(accept/package PROPERTIES LABELS slow TIMEOUT 1800)
+  set_tests_properties(accept/package PROPERTIES LABELS slow TIMEOUT 1800
+    ENVIRONMENT_MODIFICATION PH_DOWNLOADS=set:1)
 endif()
 
 # What the pages tell users to type, taken out of them. It holds the pages, not the memory: once.

@@ -23,11 +23,14 @@ import os
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
 import time
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+from ports import reserve as reserve_port
 
 KINDS = ("sh", "prochub", "output", "text")
 LONGEST = 120  # seconds of a command
@@ -103,9 +106,7 @@ class Page:
     def with_free_ports(self, text):
         def free(match):
             if match[0] not in self.ports:
-                with socket.socket() as probe:
-                    probe.bind(("127.0.0.1", 0))
-                    self.ports[match[0]] = f"127.0.0.1:{probe.getsockname()[1]}"
+                self.ports[match[0]] = f"127.0.0.1:{reserve_port()}"
             return self.ports[match[0]]
         return re.sub(r"127\.0\.0\.1:\d+", free, text)
 

@@ -550,14 +550,14 @@ static void refused_cast_is_noted(void **state)
 
 /* ---- Beside the other conventions ------------------------------------------------------------ */
 
-static uint16_t free_port(void)
+/* While the socket is open, only a server that asks for the port by number gets it. */
+static uint16_t reserve_port(int fd)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     socklen_t length = sizeof address;
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)), 0);
     assert_int_equal(bind(fd, (struct sockaddr *)&address, length), 0);
     assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &length), 0);
-    close(fd);
     return ntohs(address.sin_port);
 }
 
@@ -579,7 +579,8 @@ static void standing_by_is_not_listening(void **state)
     struct contract_stage *stage = *state;
     struct ph_text none = PH_TEXT_INIT;
     char words[96];
-    uint16_t port = free_port();
+    int reservation = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    uint16_t port = reserve_port(reservation);
     snprintf(words, sizeof words, "socket=yes listen=tcp://127.0.0.1:%u", port);
     contract_make_child(stage, real_shell_spec(script, words));
     prepare(stage);
@@ -591,6 +592,7 @@ static void standing_by_is_not_listening(void **state)
     contract_order(stage, PH_ORDER_SAVE);
     contract_wait_downs(stage, 1);
     assert_false(connects(port));
+    close(reservation);
     contract_free_child(stage);
 }
 

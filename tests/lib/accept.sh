@@ -90,13 +90,10 @@ now_ms()
     echo $((${EPOCHREALTIME/./} / 1000))
 }
 
-# free_port: a TCP port that the kernel says is free.
+# free_port: a TCP port that the kernel picks, and gives to nobody else for a minute.
 free_port()
 {
-    "$python" -c 'import socket
-s = socket.socket()
-s.bind(("127.0.0.1", 0))
-print(s.getsockname()[1])'
+    "$python" "$PH_SOURCE_DIR/tests/lib/ports.py"
 }
 
 # ---- Processes ----
