@@ -133,8 +133,10 @@ void sim_check_saved(const struct sim_instance *instance)
 {
     struct sim_oracle *oracle = instance->node->sim->oracle;
     const struct ph_entry *entry = entry_of(instance->hub, instance->id);
+    /* The state of a child that was stopped or replaced meanwhile is for nobody. */
+    bool wanted = entry && ph_entry_spec_rcu(entry);
     oracle->saved[instance->id] = (struct sim_saved){
-        .waits = entry && ph_entry_spec_rcu(entry), /* else nobody is to have it */
+        .waits = wanted && !(entry->child && ph_cluster_has_other_spec(entry)),
         .upheavals = oracle->upheavals,
         .written = sim_version_of(instance->hub, instance->id),
     };

@@ -394,7 +394,7 @@ static bool is_half_without(const struct sim *sim, unsigned node)
     return (!foreign || members > 1) && 2 * (left - 1) <= members;
 }
 
-/* Nodes that have just come have no vote yet in the settled size of the others. So a running hub
+/* Nodes that have just come have no vote yet in the settled size of the others. So a hub
  * loses its quorum for good with too many of its old members, however many nodes are left. */
 static bool is_voter_of(const struct sim *sim, const struct sim_hub *hub, unsigned node)
 {
@@ -403,9 +403,10 @@ static bool is_voter_of(const struct sim *sim, const struct sim_hub *hub, unsign
     bool voter = false;
     for (uint16_t slot = 0; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
+        bool seated = ph_quorum_had_vote(cluster, member) || (hub->hub.fenced && member->counted);
         for (unsigned i = 0; i < sim->config.nodes; i++) {
             bool same = !strcmp(member->info.name, sim->nodes[i].name);
-            if (!same || !sim->core[i] || !ph_quorum_had_vote(cluster, member))
+            if (!same || !sim->core[i] || !seated)
                 continue;
             votes += sim->config.strict || !member->leaving; /* else it gives up its vote */
             voter |= i == node;
@@ -464,7 +465,9 @@ static bool is_needed(const struct sim *sim, unsigned node)
         return true;
     for (unsigned i = 0; i < sim->config.nodes; i++) {
         const struct sim_hub *hub = sim->nodes[i].hub;
-        if (hub && !hub->hub.fenced && is_voter_of(sim, hub, node))
+        bool grows =
+            hub && !sim->config.strict && hub->hub.cluster->quorum.settled < sim->config.nodes;
+        if (hub && (!hub->hub.fenced || grows) && is_voter_of(sim, hub, node))
             return true;
         if (hub && (is_last_holder(sim, hub, node) || is_awaited(sim, hub, node)))
             return true;

@@ -15,6 +15,7 @@ struct packet {
     uint64_t life;    /* of `to`, for what is about a channel of it */
     uint32_t channel; /* refused or connected; 0: bytes arrive */
     bool connected;
+    bool foreign; /* when it was sent, the two nodes had no protocol in common */
     size_t length;
     unsigned char bytes[];
 };
@@ -43,6 +44,7 @@ static void arrive(struct sim *sim, struct sim_item *item)
     bool known = !packet->channel || packet->life == node->lives;
     if (node->alive && known) {
         uint64_t now_ms = sim_local_ms(node);
+        node->reads_foreign = packet->foreign;
         if (!packet->channel)
             ph_mesh_receive(node->mesh, packet->bytes, packet->length, now_ms);
         else if (packet->connected)
@@ -163,6 +165,7 @@ static void translate(const struct sim_node *from, struct packet *packet)
     bool hello = ph_wire_read(packet->bytes, packet->length, &header) == PH_WIRE_GOOD &&
                  header.class == PH_WIRE_HELLO;
     bool speak = sim_speak(from, to);
+    packet->foreign = !speak;
     if (!speak && (from->protocol == SIM_PROTOCOL_HEADER || to->protocol == SIM_PROTOCOL_HEADER))
         packet->bytes[4]++; /* the version of the header */
     else if (hello && !speak)
@@ -236,7 +239,7 @@ static void check_peer(const struct sim_node *node, const struct ph_peer *peer)
     else if (sim_is_rival(node) || sim_is_rival(other))
         sim_fail(sim, "%s at %s speaks with %s at %s: that name was taken", node->name,
                  node->endpoint, other->name, other->endpoint);
-    else if (!sim_speak(node, other))
+    else if (node->reads_foreign) /* the sender may have restarted with another protocol since */
         sim_fail(sim, "%s speaks with %s, which has no protocol in common with it", node->name,
                  other->name);
 }

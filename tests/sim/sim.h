@@ -84,6 +84,7 @@ struct sim_node {
     uint64_t paused_until_us, busy_until_us, slow;
     uint64_t lag_us;                     /* what is sent to it waits so long before it is read */
     enum sim_protocol protocol, foreign; /* foreign: what it speaks until all is healed, or 0 */
+    bool reads_foreign;       /* its latest packet is of a protocol that it does not speak */
     bool half_cut;            /* for good: it reaches some of the core, and is left out */
     uint64_t clashes, fences; /* that it was told of; how often it lost its quorum */
     struct sim_disk disk;
