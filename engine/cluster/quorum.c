@@ -78,13 +78,30 @@ static bool others_run(const struct ph_hub *hub)
     return run;
 }
 
+/* Were all known nodes last heard as guests of this size, and are they as many as it counts? That
+ * happens when all nodes of a fenced hub restart in turn without their state. */
+static bool guests_fill_size(const struct ph_cluster *cluster)
+{
+    uint64_t guests = 1;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        if (!ph_member_may_want(member))
+            continue;
+        if (!(member->flags & PH_HEARTBEAT_GUEST) || member->quorum.size != cluster->quorum_max ||
+            member->quorum.clock != cluster->quorum_clock)
+            return false;
+        guests++;
+    }
+    return guests == cluster->quorum_max;
+}
+
 /* Is every member of the view a guest, and too little of their hub left outside to run children?
  * Then nobody is there who could take the guests in, and they go on as that hub. A guest that the
  * size may not count does not know enough of that hub to decide this. */
 static bool are_all_guests(const struct ph_cluster *cluster)
 {
     uint64_t outside = 0;
-    if (!cluster->quorum.seated)
+    if (!cluster->quorum.seated && !guests_fill_size(cluster))
         return false;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];

@@ -26,7 +26,7 @@ other=$("$sim" --seed 8 --steps 4000)
 
 # Seeds beyond the fixed range that reach rare cases.
 for seed in 3103710 "720282 --nodes 9" 8002010 9002035 9002137 9004672 9100766 9201648 \
-    77002338 77003099 78106764; do
+    77002338 77003099 78106764 78203819 78210737 78304856 79106073; do
     read -ra words <<<"--seed $seed --quiet"
     "$sim" "${words[@]}" || fail "seed $seed"
 done
