@@ -106,6 +106,8 @@ static int device_of(const char *text)
     struct ph_endpoint endpoint;
     struct ifaddrs *devices = NULL;
     unsigned index = 0;
+    if (strncmp(text, "tcp://", 6) != 0)
+        return (int)if_nametoindex("lo"); /* no other machine can reach such an endpoint */
     if (ph_endpoint_parse(text, false, &endpoint, NULL) != 0)
         return 0;
     if (ph_endpoint_is_loopback(&endpoint))
