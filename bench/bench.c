@@ -185,6 +185,8 @@ static struct ph_bench_setup setup_of(const struct options *options,
     setup.move.load |= options->move.load;
     if (options->children && which->children && !which->fixed)
         setup.children = options->children;
+    if (which->at_most && setup.children > which->children)
+        setup.children = which->children;
     if (setup.children * setup.move.state_bytes > STATES_MAX)
         setup.children = STATES_MAX / setup.move.state_bytes;
     return setup;

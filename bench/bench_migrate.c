@@ -133,12 +133,12 @@ GAP_OF(mib_4, "4M")
 WHOLE_GAP_OF(mib_4, "4M")
 WHOLE_GAP_OF(mib_64, "64M")
 
-#define GAP_CASE(text, measured, bare, times)                                     \
-    {                                                                             \
-        .figures = {[PH_BLOBS_P50] = {"hot, " text ": gap, p50 of", "ms", true},  \
-                    [PH_BLOBS_P99] = {"hot, " text ": gap, p99 of", "ms", true},  \
-                    [PH_BLOBS_MAX] = {"hot, " text ": gap, max of", "ms", true}}, \
-        .ours = (measured), .ceiling = (bare), .children = (times), .mode = "hot" \
+#define GAP_CASE(text, measured, bare, times)                                                      \
+    {                                                                                              \
+        .figures = {[PH_BLOBS_P50] = {"hot, " text ": gap, p50 of", "ms", true},                   \
+                    [PH_BLOBS_P99] = {"hot, " text ": gap, p99 of", "ms", true},                   \
+                    [PH_BLOBS_MAX] = {"hot, " text ": gap, max of", "ms", true}},                  \
+        .ours = (measured), .ceiling = (bare), .children = (times), .at_most = true, .mode = "hot" \
     }
 
 #define MOVE_CASE(how, count, ...)                                                \
@@ -169,6 +169,7 @@ static const struct ph_bench_case cases[] = {
      .ours = ph_blobs_mass,
      .ceiling = ph_blobs_bare_mass,
      .children = 512,
+     .at_most = true,
      .mode = "hot"},
 };
 

@@ -57,6 +57,7 @@ struct ph_bench_case {
     ph_bench_fn ours, ceiling;
     uint64_t children; /* at the end of the figures' names; 0: no matter */
     bool fixed;        /* --children does not change it */
+    bool at_most;      /* --children only lowers it, since each one takes long */
     bool repeated;     /* the case before with more children: --children leaves it out */
     unsigned threads;
     const char *mode;          /* measured for this --mode only; NULL: for each */
