@@ -103,6 +103,16 @@ static bool has_state(const struct ph_child *child)
            (idle && (ph_super_keeps_state(child) || child->kind->keeps_state));
 }
 
+/* May the winner have ended long ago? A member that has just joined may still be sending its log,
+ * whose last rows say so. */
+static bool may_be_outdated(struct ph_hub *hub, const struct ph_placement *winner)
+{
+    if (ph_member_has_basis(hub->cluster->members[winner->member]))
+        return false;
+    ph_due_scan_at(hub->cluster, hub->now_ms + hub->cluster->heartbeat_ms);
+    return true;
+}
+
 /* Ends the child here, which is a loser. */
 static void begin_merge(struct ph_hub *hub, struct ph_entry *entry,
                         const struct ph_placement *other)
@@ -111,7 +121,7 @@ static void begin_merge(struct ph_hub *hub, struct ph_entry *entry,
     struct ph_super_call call = {.event = PH_SUPER_STOP};
     bool merges = has_state(child);
     if (ph_super_ends(child) || may_come_up(hub, child) || ph_merge_is_winner(entry) ||
-        (merges && !ph_merge_has_room(hub, entry)))
+        may_be_outdated(hub, other) || (merges && !ph_merge_has_room(hub, entry)))
         return;
     hub->cluster->duplicates++;
     ph_hub_record(hub, "child_duplicate", entry->id, 0, "it runs on %s, too, and stays there",
