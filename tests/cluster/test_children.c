@@ -374,6 +374,28 @@ static void job_that_ends_while_it_is_replaced_runs_the_new_spec(void **state)
     fc_destroy(c);
 }
 
+/* The job ends later than the replacement was accepted, but before that has arrived. */
+static void end_of_a_job_undoes_no_start_on_its_way(void **state)
+{
+    (void)state;
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    struct fake_cluster *c = fc_create_settled(2, "");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "job", "restart=temporary"), 1000), 0);
+    fc_settle(c);
+    unsigned node = (unsigned)fc_where(c, "job");
+    fc_split(c, 1);
+    struct ph_op *op =
+        fake_start_with(fc_hub(c, 1 - node), "job", "args=2 restart=temporary", replace);
+    fc_run(c, 200);
+    fc_crash(c, node, "job");
+    fc_run(c, 200);
+    fc_heal(c);
+    assert_int_equal(fc_wait(c, op, 3000), 0);
+    assert_int_equal(fc_where(c, "job"), node);
+    assert_int_equal(fc_starts(c), 2);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -394,6 +416,7 @@ int main(void)
         CHILDREN_TEST(call_fails_when_the_node_dies_before_it_answers),
         CHILDREN_TEST(message_waits_for_a_child_that_starts),
         cmocka_unit_test(job_that_ends_while_it_is_replaced_runs_the_new_spec),
+        cmocka_unit_test(end_of_a_job_undoes_no_start_on_its_way),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
