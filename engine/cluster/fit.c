@@ -219,6 +219,7 @@ void ph_fit_refuse(struct ph_hub *hub, struct ph_entry *entry, const char *why)
     struct ph_fit *fit = fit_of(hub, entry);
     uint64_t pause_ms = failure_pause_ms(++fit->failures, FAILURES_MAX);
     fit->until_ms = hub->now_ms + pause_ms;
+    fit->shell = entry->child && ph_child_state(entry->child) == PH_STATE_RUNNING;
     say(hub, entry, why);
     if (ph_fit_needs_look(hub, entry))
         begin_look(hub, fit);
@@ -292,8 +293,11 @@ bool ph_fit_gives_up(struct ph_hub *hub, struct ph_child *child, const char *why
 
 void ph_fit_runs(struct ph_hub *hub, struct ph_entry *entry)
 {
-    if (ph_entry_rare(entry)->fit)
-        ph_entry_rare(entry)->fit->waits = ph_entry_rare(entry)->fit->fresh = false;
+    struct ph_fit *fit = ph_entry_rare(entry)->fit;
+    if (fit)
+        fit->waits = fit->fresh = false;
+    if (fit && !fit->shell) /* that a shell runs proves nothing yet */
+        fit->failures = 0;
     if (own_word(entry))
         take_back(hub, entry);
 }

@@ -37,6 +37,7 @@ struct ph_fit {
     uint32_t refusals;     /* moves refused after the child was paused, in a row */
     bool fresh; /* no instance of the intent has run yet: the start fails if no node can run it */
     bool waits; /* the child waits here until another node takes it */
+    bool shell; /* the last start failed although its instance ran: a shell found no program */
 };
 
 /* ---- This node ------------------------------------------------------------------------------- */

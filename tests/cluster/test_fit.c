@@ -179,7 +179,43 @@ static void move_that_keeps_failing_backs_off(void **state)
     assert_in_range(c->nodes[0]->starts - starts, 2, 6);
 }
 
-/* The same with a node of protocol 1, which says nothing of itself. */
+/* Only failures in a row count: after a start that went well the pause is short again. */
+static void start_that_succeeds_ends_the_backoff(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    id_of(c, 2, 0, id);
+    c->nodes[2]->fails = id;
+    fc_start(c, 0, id);
+    fc_run(c, 100000);
+    c->nodes[2]->fails = NULL;
+    fc_run(c, 100000);
+    assert_int_equal(fc_where(c, id), 2);
+    c->nodes[2]->fails = id;
+    fc_crash(c, 2, id);
+    fc_run(c, 1500);
+    assert_int_equal(fc_where(c, id), 0);
+    c->nodes[2]->fails = NULL;
+    fc_run(c, 5000);
+    assert_int_equal(fc_where(c, id), 2);
+}
+
+/* A shell runs before it finds that its program is missing, which is no start that went well. */
+static void shell_without_its_program_backs_off(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    start_well(c, 0, id_of(c, 2, 0, id));
+    for (unsigned second = 0; second < 600; second++) {
+        if (fc_where(c, id) == 2)
+            fc_exit(c, 2, id, 127);
+        fc_run(c, 1000);
+    }
+    assert_int_equal(fc_where(c, id), 0);
+    assert_in_range(c->nodes[0]->starts, 2, 6);
+}
+
+/* A node of protocol 1 says nothing of itself, so the source backs off. */
 static void move_to_an_old_node_backs_off(void **state)
 {
     char id[16];
@@ -424,6 +460,8 @@ int main(void)
         FIT_TEST(nothing_is_stopped_for_a_node_that_cannot_run_it),
         FIT_TEST(child_comes_back_when_its_owner_can),
         FIT_TEST(move_that_keeps_failing_backs_off),
+        FIT_TEST(start_that_succeeds_ends_the_backoff),
+        FIT_TEST(shell_without_its_program_backs_off),
         FIT_TEST(move_to_an_old_node_backs_off),
         FIT_TEST(look_that_hangs_holds_up_nothing),
         FIT_TEST(migrate_has_it_looked_for_again),

@@ -143,7 +143,8 @@ struct ph_op *fc_drain(struct fake_cluster *, unsigned node, const char *of, boo
 struct ph_op *fc_moves(struct fake_cluster *, unsigned node, enum ph_moves_order);
 struct ph_op *fc_leave(struct fake_cluster *, unsigned node);
 struct ph_op *fc_join(struct fake_cluster *, unsigned node); /* after it has left */
-/* The instance there exits with code 1, and its state is lost. */
+/* The instance there exits with that code, or with 1, and its state is lost. */
+void fc_exit(struct fake_cluster *, unsigned node, const char *id, int code);
 void fc_crash(struct fake_cluster *, unsigned node, const char *id);
 void fc_send(struct fake_cluster *, unsigned node, const char *id, const char *text);
 struct ph_op *fc_call(struct fake_cluster *, unsigned node, const char *id, const char *text);

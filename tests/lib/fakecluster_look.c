@@ -101,7 +101,7 @@ struct ph_op *fc_call(struct fake_cluster *cluster, unsigned node, const char *i
     return op;
 }
 
-void fc_crash(struct fake_cluster *cluster, unsigned node, const char *id)
+void fc_exit(struct fake_cluster *cluster, unsigned node, const char *id, int code)
 {
     struct ph_child *child = fake_child(fc_hub(cluster, node), id);
     struct ph_event *event = ph_event_create(PH_EVENT_CHILD_DOWN);
@@ -112,8 +112,13 @@ void fc_crash(struct fake_cluster *cluster, unsigned node, const char *id)
     event->child.instance = atomic_load_explicit(&child->instance, memory_order_relaxed);
     event->child.exit = ph_alloc(sizeof *event->child.exit);
     event->child.exit->how = PH_EXIT_CODE;
-    event->child.exit->value = 1;
+    event->child.exit->value = code;
     fc_post_event(&fc_hub(cluster, node)->hub, event);
+}
+
+void fc_crash(struct fake_cluster *cluster, unsigned node, const char *id)
+{
+    fc_exit(cluster, node, id, 1);
 }
 
 void fc_send(struct fake_cluster *cluster, unsigned node, const char *id, const char *text)
