@@ -79,20 +79,23 @@ static bool others_run(const struct ph_hub *hub)
 }
 
 /* Were all known nodes last heard as guests of this size, and are they as many as it counts? That
- * happens when all nodes of a fenced hub restart in turn without their state. */
+ * happens when all nodes of a fenced hub restart in turn without their state. One node outside of
+ * the view may have said anything, because alone it has no quorum in that hub. */
 static bool guests_fill_size(const struct ph_cluster *cluster)
 {
-    uint64_t guests = 1;
+    uint64_t nodes = 1, others = 0;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
         if (!ph_member_may_want(member))
             continue;
-        if (!(member->flags & PH_HEARTBEAT_GUEST) || member->quorum.size != cluster->quorum_max ||
-            member->quorum.clock != cluster->quorum_clock)
+        bool guest = (member->flags & PH_HEARTBEAT_GUEST) &&
+                     member->quorum.size == cluster->quorum_max &&
+                     member->quorum.clock == cluster->quorum_clock;
+        if (!guest && (member->info.in_view || ++others > 1))
             return false;
-        guests++;
+        nodes++;
     }
-    return guests == cluster->quorum_max;
+    return nodes == cluster->quorum_max;
 }
 
 /* Is every member of the view a guest, and too little of their hub left outside to run children?
@@ -411,8 +414,8 @@ static bool runs_apart(const struct ph_member *member)
 /* Once a member of a hub is in the view, this node belongs to that hub, even if the other members
  * are lost later. It does not belong to newer or larger hubs that it has lost as well, nor to one
  * for whose nodes the size has no seats. Sizes with the same clock are of the same hub, since each
- * one is written with its own clock; clock 0 was never written. A node that has sent no size is of
- * this hub if the size has room for it. */
+ * one is written with its own clock; clock 0 was never written. A node that has sent no newer size
+ * is of this hub if the size has room for all known nodes. */
 static void note_taken_in(struct ph_cluster *cluster)
 {
     struct ph_quorum_size taken = {0};
@@ -430,7 +433,10 @@ static void note_taken_in(struct ph_cluster *cluster)
         bool told = member->info.in_view || member->quorum.size;
         bool other = is_newer(member->quorum, taken) ||
                      (runs_apart(member) && has_no_seat(cluster, taken, member->quorum));
-        if ((told ? taken.size && !other : all) || (written && member->quorum.clock == written))
+        bool has_seat =
+            all && !member->info.in_view && !is_newer(member->quorum, own_size(cluster));
+        if ((told && taken.size && !other) || has_seat ||
+            (written && member->quorum.clock == written))
             member->hub_generation = 0;
     }
 }
@@ -572,7 +578,7 @@ bool ph_quorum_is_taken_in(struct ph_hub *hub, const bool *keep)
         if (!joins)
             continue;
         bool above = is_above(hub, member), in = member->flags & PH_HEARTBEAT_IN_VIEW;
-        taken_in |= in && (above || ours || is_of_hub(cluster, member));
+        taken_in |= in && (above || ours || !(member->flags & PH_HEARTBEAT_GUEST));
         yet |= !in && (above || (ours && !waits_itself(member)));
     }
     lost &= !is_everyone(cluster, keep);
