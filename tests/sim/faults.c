@@ -424,16 +424,32 @@ bool sim_holds(const struct sim_hub *hub, uint32_t title)
     return false;
 }
 
-/* Does the hub know a title that only this node holds, or may hold on its disk? Its children would
- * wait for `quorum reset`. */
+/* Would the holder keep its titles without this node? It needs a majority of its trustees. */
+static bool keeps_titles(const struct sim *sim, const struct sim_hub *holder, unsigned node)
+{
+    struct ph_cluster *cluster = holder->hub.cluster;
+    uint64_t votes = 1;
+    for (unsigned i = 0; i < sim->config.nodes; i++) {
+        const struct ph_member *member = ph_member_by_name(cluster, sim->nodes[i].name);
+        bool resigns = sim->nodes[i].hub && sim->nodes[i].hub->ending;
+        if (i != node && sim->core[i] && !resigns)
+            votes += member && !member->info.self && member->trustee;
+    }
+    return votes >= ph_titles_needed(cluster);
+}
+
+/* Does the hub know a title of which no holder would be left without this node? Its children would
+ * wait for `quorum reset`, since the node that is away may hold it. */
 static bool is_last_holder(const struct sim *sim, const struct sim_hub *hub, unsigned node)
 {
     const struct ph_titles *titles = &hub->hub.cluster->titles;
     for (uint32_t at = 0; titles->apply && at < titles->count; at++) {
-        bool last = !sim->nodes[node].hub || sim_holds(sim->nodes[node].hub, titles->numbers[at]);
-        for (unsigned i = 0; i < sim->config.nodes; i++)
-            if (i != node && sim->core[i] && sim->nodes[i].hub)
-                last &= !sim_holds(sim->nodes[i].hub, titles->numbers[at]);
+        bool last = true;
+        for (unsigned i = 0; i < sim->config.nodes; i++) {
+            const struct sim_hub *holder = i != node && sim->core[i] ? sim->nodes[i].hub : NULL;
+            last &= !holder || holder->ending || !sim_holds(holder, titles->numbers[at]) ||
+                    !keeps_titles(sim, holder, node);
+        }
         if (last)
             return true;
     }

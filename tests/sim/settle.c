@@ -293,6 +293,22 @@ static void describe_size(const struct sim_hub *hub)
     }
 }
 
+/* Which children it may start: see engine/cluster/titles.h. */
+static void describe_titles(const struct sim_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->hub.cluster;
+    const struct ph_titles *titles = &cluster->titles;
+    for (uint32_t at = 0; titles->apply && at < titles->count; at++)
+        sim_note(hub->node->sim, hub->node, "title", "%x %s, %llu trustees", titles->numbers[at],
+                 at < titles->held ? "held" : "lacked", (unsigned long long)titles->trustees);
+    for (uint16_t slot = 1; titles->apply && slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        bool known = member->trusted_generation == member->info.generation;
+        sim_note(hub->node->sim, hub->node, "title", "%s is %s%s", member->info.name,
+                 known ? "known" : "a stranger", member->trustee ? ", trustee" : "");
+    }
+}
+
 static void describe_id(const struct sim_hub *hub, unsigned id)
 {
     char name[16];
@@ -362,6 +378,7 @@ void sim_describe(struct sim *sim)
         for (uint16_t slot = 1; slot < cluster->count; slot++)
             describe_member(hub, cluster->members[slot]);
         describe_size(hub);
+        describe_titles(hub);
         for (unsigned id = 0; id < sim->config.ids; id++)
             describe_id(hub, id);
         for (unsigned n = 0; n < sim->config.nodes; n++)
