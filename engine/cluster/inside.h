@@ -144,7 +144,7 @@ struct ph_launch {
     struct ph_text *state; /* state to start with, or NULL; moved */
     bool moved;            /* it comes from another node; else it is started anew */
     bool standby;          /* only a standby instance, which is not announced to other nodes */
-    struct ph_claim claim; /* of a child that was moved */
+    struct ph_claim claim; /* of a child that was moved, or begins with a retained state */
 };
 
 /* Starts the child here, in this step. */

@@ -100,7 +100,7 @@ struct ph_child *ph_cluster_launch(struct ph_hub *hub, struct ph_entry *entry,
     entry->launching = true;
     ph_super_begin(hub, child, launch->job, 0);
     entry->launching = false;
-    if (launch->moved)
+    if (launch->moved || launch->claim.born)
         ph_rivals_inherit(entry, launch->claim);
     /* The placement must be in the log before the next heartbeat, which says how much of the log
      * there is. Otherwise another node could conclude that this one does not run the child. */

@@ -128,18 +128,23 @@ static bool keep_state(struct ph_hub *hub, struct ph_transfer *move, struct ph_e
     if (ph_entry_rare(entry)->retained)
         drop_retained(hub, ph_entry_rare(entry)->retained);
     ph_entry_edit(entry)->retained = move;
+    /* The target may only be cut off. Its instance is further on, so it has to stay the elder. */
+    move->claim = (struct ph_claim){.obeys = entry->claim.obeys, .born = entry->claim.born + 1};
     cluster->retained_bytes += move->state.length;
     move->deadline.fire = retention_over;
     ph_wheel_add(&hub->wheel, &move->deadline.timer, hub->now_ms + hub->options.hot_retention_ms);
     return true;
 }
 
-bool ph_move_take_retained(struct ph_hub *hub, struct ph_entry *entry, struct ph_text *state)
+bool ph_move_take_retained(struct ph_hub *hub, struct ph_entry *entry, struct ph_text *state,
+                           struct ph_claim *claim)
 {
     struct ph_transfer *move = ph_entry_rare(entry)->retained;
     bool same = move && ph_version_compare(move->version, entry->version) == 0;
-    if (same)
+    if (same) {
         ph_text_append(state, move->state.data, move->state.length);
+        *claim = move->claim;
+    }
     if (move)
         drop_retained(hub, move);
     return same; /* otherwise a newer intent stopped or replaced the child, and the state is void */

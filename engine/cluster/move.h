@@ -89,6 +89,7 @@ struct ph_transfer {
     uint64_t number;             /* number that the source gave to the move */
     uint64_t epoch;              /* epoch of the source's instance */
     struct ph_version version;   /* version of the intent when the child was saved */
+    struct ph_claim claim;       /* of an instance that begins with the retained state */
     uint64_t began_ms, ended_ms, bytes;
     uint64_t taken_ms;        /* target: time when the state arrived */
     uint64_t last_bytes;      /* target: bytes sent during the pause */

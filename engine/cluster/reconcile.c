@@ -61,11 +61,12 @@ static void take_over(struct ph_hub *hub, struct ph_entry *entry)
     if (hub->stopping || hub->snapshot.children >= PH_CHILDREN_MAX)
         return;
     struct ph_text state = PH_TEXT_INIT;
+    struct ph_launch launch = {.state = &state};
     ph_origin_record(hub, entry);
-    if (ph_move_take_retained(hub, entry, &state))
+    if (ph_move_take_retained(hub, entry, &state, &launch.claim))
         ph_hub_record(hub, "child_restored", entry->id, 0,
                       "with what it had when it left this node, %zu bytes", state.length);
-    ph_cluster_launch(hub, entry, &(struct ph_launch){.state = &state});
+    ph_cluster_launch(hub, entry, &launch);
     ph_text_fini(&state);
 }
 

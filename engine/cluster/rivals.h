@@ -32,7 +32,7 @@ void ph_rivals_load(struct ph_entry *, struct ph_text *state);
 /* A start has failed, and the next one gets its state. The claim stays, unless a `restart` or a
  * replacement has come since. */
 void ph_rivals_reload(struct ph_child *);
-/* The instance here arrived by a move and keeps its claim. */
+/* The instance here arrived by a move, or has a retained state, and keeps its claim. */
 void ph_rivals_inherit(struct ph_entry *, struct ph_claim);
 /* The child here was removed. */
 void ph_rivals_forget(struct ph_entry *);

@@ -76,6 +76,46 @@ static void age_goes_with_a_move(void **state)
     assert_string_equal(fc_state(c, id), "born n1 n3");
 }
 
+/* A child of n1 has moved hot to n3, and n1 retains its state. */
+static void move_with_retention(struct fake_cluster *c, char id[16])
+{
+    fc_start_one(c, id);
+    assert_int_equal(fc_wait(c, fc_pin_mode(c, 0, id, "n3", PH_MOVE_HOT), 5000), 0);
+    fc_settle(c);
+}
+
+/* The instance that begins with a retained state has work that one begun meanwhile lacks. */
+static void retained_state_keeps_its_age(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    move_with_retention(c, id);
+    fc_split(c, 1 << 1);
+    fc_run(c, 4000);
+    assert_int_equal(fc_where(c, id), FC_DOUBLED);
+    fc_kill(c, 2, false);
+    fc_run(c, 1000);
+    fc_heal(c);
+    fc_settle(c);
+    assert_int_equal(strncmp(fc_state(c, id), "born n1", 7), 0);
+}
+
+/* It gives way to the instance that the state was moved to, which has worked on since. */
+static void retained_state_yields_to_its_successor(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    move_with_retention(c, id);
+    fc_split(c, 1 << 2);
+    fc_run(c, 4000);
+    assert_int_equal(fc_where(c, id), FC_DOUBLED);
+    uint64_t starts = fc_starts(c);
+    fc_heal(c);
+    fc_settle(c);
+    assert_string_equal(fc_state(c, id), "born n1 n3");
+    assert_int_equal(fc_starts(c), starts);
+}
+
 /* Of three sides the eldest stays, and nobody gives way to one that gives way itself. */
 static void eldest_of_three_goes_on(void **state)
 {
@@ -298,6 +338,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         RIVALS_TEST(elder_goes_on),
         RIVALS_TEST(age_goes_with_a_move),
+        RIVALS_TEST(retained_state_keeps_its_age),
+        RIVALS_TEST(retained_state_yields_to_its_successor),
         RIVALS_TEST(eldest_of_three_goes_on),
         RIVALS_TEST(later_restart_wins),
         RIVALS_TEST(later_start_wins),
