@@ -95,13 +95,20 @@ static void settle_failed(struct ph_hub *hub, struct ph_pending *pending,
     ph_text_fini(&why);
 }
 
-/* Does the child run, in an instance that began after the request's intent? */
+/* Does the child run, in an instance that began after the request's intent? An older one may have a
+ * higher epoch, too, if it has won against a rival. For a state from before the intent only its
+ * node knows which spec runs, and is asked (ask_whether_up). */
 static bool has_started(const struct ph_cluster *cluster, const struct ph_pending *pending)
 {
     const struct ph_placement *placement =
         ph_cluster_live_placement(cluster, pending->entry, PH_NO_MEMBER);
-    return placement && ph_placement_state(placement) == PH_STATE_RUNNING &&
-           ph_placement_epoch(placement) > pending->token;
+    if (!placement || ph_placement_state(placement) != PH_STATE_RUNNING ||
+        ph_placement_epoch(placement) <= pending->token)
+        return false;
+    if (placement->member == 0 && pending->entry->child)
+        return !ph_cluster_has_other_spec(pending->entry);
+    struct ph_claim claim = placement->claim;
+    return !claim.born || claim.born > pending->token || claim.obeys >= pending->token;
 }
 
 /* Is the child, with that live placement, on the target of the pin and nowhere else? */
@@ -133,6 +140,16 @@ static bool is_overtaken(const struct ph_pending *pending)
     struct ph_spec *wanted = ph_entry_spec_rcu(pending->entry);
     return pending->spec && wanted && wanted != pending->spec &&
            !ph_spec_equal(wanted, pending->spec);
+}
+
+/* Has the child ended by itself on a node that is lost? Its tombstone came by way of others then,
+ * without the outcome of the start. See end_intent for the version. */
+static bool has_ended_unheard(struct ph_cluster *cluster, const struct ph_pending *pending)
+{
+    struct ph_version version = pending->entry->version;
+    const struct ph_member *author = ph_member_by_hash(cluster, version.author);
+    return version.clock == pending->token + 1 && author && !author->info.self &&
+           !ph_member_is_linked(author);
 }
 
 /* The reason why no child can move to that node now, or NULL. */
@@ -224,6 +241,9 @@ static bool try_settle(struct ph_hub *hub, struct ph_pending *pending)
     else if (pending->verb == PH_EVENT_STOP && !entry->child &&
              !ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER))
         settle(hub, pending, PH_OUTCOME_CHANGED, 0, NULL);
+    else if (starts && !wanted && has_ended_unheard(hub->cluster, pending))
+        settle(hub, pending, PH_OUTCOME_FAILED, PH_ECONNECTION,
+               "it has ended, and its node was lost before it said how");
     else if (starts && !wanted)
         settle(hub, pending, PH_OUTCOME_FAILED, PH_ESUPERSEDED, "stopped by another request");
     else if (starts && has_started(cluster, pending))
