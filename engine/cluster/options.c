@@ -373,7 +373,10 @@ void ph_cluster_read_options(struct ph_hub *hub, struct ph_member *member, struc
         return;
     bool taken = is_later(&theirs, &shared->version) && take(hub, member, &theirs, said);
     shared->has[member->slot] = is_equal(&theirs, &shared->version);
-    if (asks || taken)
+    /* A version rises without a frame when a second node joins. A member that was sent the lower
+     * one has kept its own options, and learns of the higher one now. */
+    bool behind = is_later(&shared->version, &theirs) && strcmp(said, shared->agreed.said) != 0;
+    if (asks || taken || behind)
         ph_options_tell(hub, member, false);
     answer(hub);
 }

@@ -3,7 +3,8 @@
  *
  * The options are one record, which is replaced as a whole. Members exchange it before their hello,
  * so two nodes never share a view under different options. A node that adopts a record passes it
- * on. Which of two records wins is decided in this order:
+ * on, and one that is sent a losing record answers with its own. Which of two records wins is
+ * decided in this order:
  *
  *   1. the one with the later `hub set`
  *   2. if both come from configurations only: the one that several nodes hold

@@ -117,6 +117,25 @@ static void newcomer_agrees_with_one_node_after_the_other(void **state)
     assert_int_equal(options(c, 3)->partition, PH_PARTITION_DIVERGE);
 }
 
+/* Two nodes exchange their options while each is joined by another one. Each record is then older
+ * than that of its receiver, which several nodes hold by now. */
+static void hubs_agree_that_grow_while_they_meet(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create(0, "");
+    for (unsigned node = 0; node < 4; node++)
+        fc_begin(c, node, node % 2 ? "" : "move.rate=7");
+    c->pipes[0][1].late_ms = 500;
+    fc_link(c, 0, 1);
+    fc_run(c, 10);
+    fc_link(c, 0, 2);
+    fc_link(c, 1, 3);
+    fc_run(c, 1000);
+    for (unsigned node = 0; node < 4; node++)
+        assert_int_equal(options(c, node)->move_rate, 7);
+    fc_destroy(c);
+}
+
 /* A hub that needs a quorum takes a newcomer that knew of none, and stops nothing. */
 static void newcomer_learns_that_a_quorum_is_needed(void **state)
 {
@@ -469,6 +488,7 @@ int main(void)
         OPTIONS_TEST(newcomer_takes_the_hubs_options),
         OPTIONS_TEST(newcomer_with_a_slow_clock_changes_nothing),
         OPTIONS_TEST(newcomer_agrees_with_one_node_after_the_other),
+        cmocka_unit_test(hubs_agree_that_grow_while_they_meet),
         cmocka_unit_test(newcomer_learns_that_a_quorum_is_needed),
         OPTIONS_TEST(set_reaches_all_and_those_that_come_later),
         OPTIONS_TEST(set_of_what_is_so_already_changes_nothing),
