@@ -291,6 +291,7 @@ void ph_mesh_refused(struct ph_mesh *mesh, uint32_t channel, uint64_t now_ms)
     struct ph_mesh_link *link = ph_mesh_link_by_channel(mesh, channel);
     if (!link || link->parted)
         return;
+    link->lost = false;
     if (link->state == PH_MESH_UP) {
         ph_mesh_down(mesh, link, PH_PEER_REFUSED);
         link->hello_at = now_ms + link->pause_ms;

@@ -190,10 +190,14 @@ enum standing { HOLDS, IN_DOUBT, YIELDS };
 
 /* Does a peer keep its name when a node at another endpoint claims it? A peer that was heard
  * recently HOLDS it. Otherwise it is sent a hello, and the caller waits (IN_DOUBT) until the peer
- * has answered, or has been silent for long enough (YIELDS). */
+ * has answered, or has been silent for long enough (YIELDS). The caller also waits for a peer that
+ * was heard recently and has lost its session, since that one is being called again. */
 static enum standing standing_of(struct ph_mesh *mesh, struct ph_mesh_link *holder)
 {
-    if (mesh->now_ms - holder->heard_ms < mesh->setup.name_conflict_ms)
+    bool heard = mesh->now_ms - holder->heard_ms < mesh->setup.name_conflict_ms;
+    if (holder->state != PH_MESH_UP)
+        return heard && holder->lost ? IN_DOUBT : YIELDS;
+    if (heard)
         return HOLDS;
     if (!holder->spoken_ms)
         ph_mesh_say_hello(mesh, holder, true);
@@ -204,7 +208,7 @@ static enum standing standing_of(struct ph_mesh *mesh, struct ph_mesh_link *hold
 static bool name_is_free(struct ph_mesh *mesh, uint64_t from, const struct ph_wire_hello *hello)
 {
     for (struct ph_mesh_link *link = mesh->links; link; link = link->next) {
-        if (link->gone || link->state != PH_MESH_UP || !same(link->peer.name, hello->name) ||
+        if (link->gone || !same(link->peer.name, hello->name) ||
             same(link->peer.endpoint, hello->endpoint))
             continue;
         enum standing standing = standing_of(mesh, link);

@@ -92,6 +92,7 @@ struct ph_mesh_link {
     bool gone;       /* freed by ph_mesh_sweep, because a loop may still use it */
     bool broken;     /* the session ends with the next tick */
     bool parted;     /* the goodbye is sent */
+    bool lost;       /* the last session has ended, but the peer's process may still run */
     uint32_t channel;
     uint64_t token;               /* token that this node has sent */
     uint64_t question;            /* token of the peer, to be answered; 0: none yet */

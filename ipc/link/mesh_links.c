@@ -283,6 +283,7 @@ bool ph_mesh_close(struct ph_mesh *mesh, struct ph_mesh_link *link)
     unindex(mesh, link);
     link->peer.number = 0;
     link->broken = false;
+    link->lost |= was_up;
     link->spoken_ms = 0;
     link->expires_at = link->seed ? UINT64_MAX : mesh->now_ms + PH_MESH_FORGET_MS;
     mesh->totals.peers -= was_up;
@@ -293,6 +294,8 @@ bool ph_mesh_close(struct ph_mesh *mesh, struct ph_mesh_link *link)
 void ph_mesh_down(struct ph_mesh *mesh, struct ph_mesh_link *link, enum ph_peer_end why)
 {
     uint64_t number = link->peer.number;
-    if (ph_mesh_close(mesh, link))
+    bool was_up = ph_mesh_close(mesh, link);
+    link->lost &= why == PH_PEER_LOST;
+    if (was_up)
         mesh->setup.port->peer_down(mesh->setup.context, number, why);
 }

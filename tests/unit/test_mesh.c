@@ -262,6 +262,29 @@ static void silent_holder_keeps_its_name(void **state)
     sim_destroy(net);
 }
 
+/* A session that was interrupted is no chance for another node to take the name. */
+static void holder_keeps_its_name_between_two_sessions(void **state)
+{
+    (void)state;
+    struct numbered_inbox inboxes[SIM_NODES_MAX];
+    struct sim_net *net = numbered_cluster(2, 14, inboxes);
+    uint64_t old = sim_peer(net, 0, "n1");
+    numbered_heartbeat(net, 1, sim_peer(net, 1, "n0"));
+    sim_run(net, 100);
+    net->cut[0][1] = true;
+    ph_mesh_reset(net->nodes[0].mesh, old, net->now_ms);
+    sim_forget(net, 0, old);
+    sim_start(net, 2, "n1", "test");
+    sim_join(net, 2, 0);
+    sim_run(net, 500);
+    net->cut[0][1] = false;
+    sim_run(net, 10000);
+    assert_int_equal(sim_live(net, 2), 0);
+    assert_string_equal(sim_told(net, 0, sim_peer(net, 0, "n1"))->peer.endpoint,
+                        "tcp://127.0.0.1:1001");
+    sim_destroy(net);
+}
+
 /* A node that comes back at another endpoint has its name when the old place is silent. */
 static void moved_node_has_its_name_once_the_old_place_is_silent(void **state)
 {
@@ -591,6 +614,7 @@ int main(void)
         cmocka_unit_test(other_cluster_is_refused_with_a_reason),
         cmocka_unit_test(taken_name_is_a_clash),
         cmocka_unit_test(silent_holder_keeps_its_name),
+        cmocka_unit_test(holder_keeps_its_name_between_two_sessions),
         cmocka_unit_test(moved_node_has_its_name_once_the_old_place_is_silent),
         cmocka_unit_test(own_name_and_own_endpoint_are_no_peers),
         cmocka_unit_test(seed_that_leads_to_ourselves_is_given_up),
