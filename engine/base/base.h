@@ -25,7 +25,10 @@ _Noreturn void ph_assert_failed(const char *condition, const char *file, int lin
 static inline __attribute__((always_inline)) void ph_prefetch_bytes(const void *memory,
                                                                     size_t bytes)
 {
-    for (size_t at = 0; memory && at < bytes; at += PH_CACHE_LINE)
+    if (!memory)
+        return;
+#pragma GCC unroll 8
+    for (size_t at = 0; at < bytes; at += PH_CACHE_LINE)
         __builtin_prefetch((const char *)memory + at);
 }
 

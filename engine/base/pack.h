@@ -82,8 +82,7 @@ static inline void ph_pack_str(struct ph_text *out, const char *text, size_t len
     }
     char *at = ph_text_extend(out, 1 + length);
     at[0] = (char)(PH_PACK_SHORT_STR | length);
-    if (length)
-        memcpy(at + 1, text, length);
+    ph_copy_short(at + 1, text, length);
 }
 
 /* A broken input has no bytes left, so these two need not ask whether it is. */

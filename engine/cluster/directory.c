@@ -616,8 +616,10 @@ static bool is_same(const struct ph_placement *placement, const struct ph_placed
                     const char *reason)
 {
     struct ph_placed have;
+    if (atomic_load_explicit(&placement->state, memory_order_relaxed) != placed->state)
+        return false;
     ph_placement_read_rcu(placement, &have);
-    return have.state == placed->state && have.epoch == placed->epoch && have.pid == placed->pid &&
+    return have.epoch == placed->epoch && have.pid == placed->pid &&
            have.instance == placed->instance && have.restarts == placed->restarts &&
            placement->claim.born == placed->claim.born &&
            placement->claim.obeys == placed->claim.obeys &&

@@ -26,18 +26,10 @@ static bool is_noted(const struct ph_hub *hub, const struct ph_entry *entry,
            own->claim.born == entry->claim.born && own->claim.obeys == entry->claim.obeys;
 }
 
-/* Publishes what the child here does now as this node's placement. A standby instance has none,
- * because the child still runs on its source. */
-void ph_cluster_note_own(struct ph_hub *hub, struct ph_entry *entry)
+static __attribute__((noinline)) void place_own(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_child *child = entry->child;
     struct ph_child_info info;
-    if (!child || ph_move_is_standby(entry)) {
-        ph_directory_place(hub->directory, entry, 0, NULL, NULL);
-        return;
-    }
-    if (is_noted(hub, entry, child))
-        return;
     ph_child_figures_rcu(child, &info);
     ph_rivals_claim(entry, &info);
     ph_labels_note_own(hub, entry);
@@ -56,6 +48,16 @@ void ph_cluster_note_own(struct ph_hub *hub, struct ph_entry *entry)
         ph_exit_reason(exit, info.state == PH_STATE_FAILED, &why);
     ph_directory_place(hub->directory, entry, 0, &placed, why.length ? why.data : NULL);
     ph_text_fini(&why);
+}
+
+/* Publishes what the child here does now as this node's placement. A standby instance has none,
+ * because the child still runs on its source. */
+void ph_cluster_note_own(struct ph_hub *hub, struct ph_entry *entry)
+{
+    if (!entry->child || ph_move_is_standby(entry))
+        ph_directory_place(hub->directory, entry, 0, NULL, NULL);
+    else if (!is_noted(hub, entry, entry->child))
+        place_own(hub, entry);
 }
 
 void ph_cluster_enter(struct ph_entry *entry, struct ph_child *child)

@@ -135,6 +135,12 @@ const struct ph_placement *ph_entry_shown_rcu(const struct ph_members *members,
 
 /* ---- Owners ---------------------------------------------------------------------------------- */
 
+/* Relaxed: the pin is read on its own, so it needs no order with other fields. */
+static uint64_t pin_of(const struct ph_entry *entry)
+{
+    return entry ? atomic_load_explicit(&entry->pin, memory_order_relaxed) : 0;
+}
+
 static bool has_said(const struct ph_entry *entry, uint64_t node)
 {
     const struct ph_unfit *at = ph_entry_first_unfit_rcu(entry);
@@ -178,11 +184,7 @@ static uint32_t next_owner(const struct ph_owners *owners, const struct ph_membe
 uint32_t ph_members_owner_among(const struct ph_members *members, const struct ph_owners *owners,
                                 uint64_t id_hash, const struct ph_entry *entry)
 {
-    /* Relaxed: the pin is read on its own, so it needs no order with other fields. */
-    uint64_t pin = entry ? atomic_load_explicit(&((struct ph_entry *)(uintptr_t)entry)->pin,
-                                                memory_order_relaxed)
-                         : 0;
-    uint32_t first = ph_owner_pinned(owners, id_hash, pin);
+    uint32_t first = ph_owner_pinned(owners, id_hash, pin_of(entry));
     if (!entry || first >= owners->count || !has_said(entry, owners->nodes[first]))
         return first;
     uint32_t owner = ph_owner_of(owners, id_hash);
@@ -204,15 +206,25 @@ static uint16_t keeper_of(const struct ph_members *members, const struct ph_entr
     return keeps ? at->member : PH_NO_MEMBER;
 }
 
-uint16_t ph_members_owner(const struct ph_members *members, uint64_t id_hash,
-                          const struct ph_entry *entry)
+/* The owner of a child that some node cannot run. */
+static __attribute__((noinline)) uint16_t fit_owner(const struct ph_members *members,
+                                                    uint64_t id_hash, const struct ph_entry *entry)
 {
     const struct ph_owners *owners = &members->owners;
     uint32_t owner = ph_members_owner_among(members, owners, id_hash, entry);
     uint16_t keeper = PH_NO_MEMBER;
     if (owner >= owners->count)
         return PH_NO_MEMBER;
-    if (entry && has_said(entry, owners->nodes[owner]))
+    if (has_said(entry, owners->nodes[owner]))
         keeper = keeper_of(members, entry);
     return keeper == PH_NO_MEMBER ? members->owner_slot[owner] : keeper;
+}
+
+uint16_t ph_members_owner(const struct ph_members *members, uint64_t id_hash,
+                          const struct ph_entry *entry)
+{
+    if (entry && ph_entry_first_unfit_rcu(entry))
+        return fit_owner(members, id_hash, entry);
+    uint32_t owner = ph_owner_pinned(&members->owners, id_hash, pin_of(entry));
+    return owner < members->owners.count ? members->owner_slot[owner] : PH_NO_MEMBER;
 }

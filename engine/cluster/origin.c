@@ -2,15 +2,17 @@
 #include "engine/cluster/origin.h"
 
 #include <stdarg.h>
+#include <string.h>
 
 #include "engine/cluster/inside.h"
 
-static __attribute__((format(printf, 2, 3))) void say(struct ph_origin *origin, const char *format,
-                                                      ...)
+/* Replaces the text from `at` on. */
+static __attribute__((format(printf, 3, 4))) void say(struct ph_origin *origin, size_t at,
+                                                      const char *format, ...)
 {
     va_list args;
     va_start(args, format);
-    ph_format(origin->text, sizeof origin->text, format, args);
+    ph_format(origin->text + at, sizeof origin->text - at, format, args);
     va_end(args);
 }
 
@@ -24,12 +26,15 @@ void ph_origin_record(struct ph_hub *hub, const struct ph_entry *entry)
     struct ph_member *member = hub->cluster->members[at->member];
     struct ph_origin *last = &member->origin;
     uint64_t for_ms = hub->now_ms > placed.since_ms ? hub->now_ms - placed.since_ms : 0;
-    if (!*last->text || last->for_ms != for_ms || last->instance != placed.instance ||
-        last->state != placed.state) {
+    if (!last->time_at || last->instance != placed.instance || last->state != placed.state) {
         *last = (struct ph_origin){
-            .for_ms = for_ms, .instance = placed.instance, .state = placed.state};
-        say(last, "from %s, where instance %u was %s for %llu ms", member->info.name,
-            placed.instance, ph_state_name(placed.state), (unsigned long long)for_ms);
+            .for_ms = PH_NEVER, .instance = placed.instance, .state = placed.state};
+        say(last, 0, "from %s, where instance %u was %s for ", member->info.name, placed.instance,
+            ph_state_name(placed.state));
+        last->time_at = strlen(last->text);
     }
+    if (last->for_ms != for_ms)
+        say(last, last->time_at, "%llu ms", (unsigned long long)for_ms);
+    last->for_ms = for_ms;
     ph_hub_record_text(hub, "child_taken_over", entry->id, 0, last->text);
 }

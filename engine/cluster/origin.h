@@ -10,12 +10,13 @@
 
 struct ph_hub;
 
-/* The last such text about a member, and what it says. Children that began together share it. */
+/* The last such text about a member, and what it says. Most children differ only in their time. */
 struct ph_origin {
     uint64_t for_ms;
     uint32_t instance;
     enum ph_state state;
-    char text[PH_NAME_MAX + 96]; /* "": there was none yet */
+    size_t time_at; /* where the time begins in the text; 0: there was no text yet */
+    char text[PH_NAME_MAX + 96];
 };
 
 /* Writes the record, if the child was on a node outside of the view. */

@@ -28,33 +28,44 @@ static bool counts(const struct ph_cluster *cluster, const struct ph_placement *
            !ph_directory_is_void(cluster->directory, placement);
 }
 
+/* The placements of a child in the view. */
+struct survey {
+    struct ph_placement *live;
+    unsigned count;
+};
+
 /* Prefers an instance that is not being moved, then the highest epoch: a node that moves the child
  * away is about to lose it. */
-struct ph_placement *ph_cluster_live_placement(const struct ph_cluster *cluster,
-                                               const struct ph_entry *entry, uint16_t but)
+static inline struct survey survey(const struct ph_cluster *cluster, const struct ph_entry *entry,
+                                   uint16_t but)
 {
     struct ph_placement *best = NULL;
+    unsigned count = 0;
     for (struct ph_placement *at = ph_entry_first_rcu(entry); at; at = ph_placement_next_rcu(at)) {
         if (at->member == but || !counts(cluster, at))
             continue;
+        count++;
         if (!best || (ph_placement_state(at) != PH_STATE_MOVING &&
                       (ph_placement_state(best) == PH_STATE_MOVING ||
                        ph_placement_epoch(at) > ph_placement_epoch(best))))
             best = at;
     }
-    return best;
+    return (struct survey){best, count};
+}
+
+struct ph_placement *ph_cluster_live_placement(const struct ph_cluster *cluster,
+                                               const struct ph_entry *entry, uint16_t but)
+{
+    return survey(cluster, entry, but).live;
 }
 
 /* Is the child in transit, duplicated, missing, or on another node than its owner? */
 static bool is_misplaced(const struct ph_cluster *cluster, const struct ph_entry *entry,
-                         const struct ph_placement *live)
+                         struct survey found)
 {
-    if (!live || ph_placement_state(live) == PH_STATE_MOVING)
+    const struct ph_placement *live = found.live;
+    if (found.count != 1 || ph_placement_state(live) == PH_STATE_MOVING)
         return true;
-    for (const struct ph_placement *at = ph_entry_first_rcu(entry); at;
-         at = ph_placement_next_rcu(at))
-        if (at != live && counts(cluster, at))
-            return true;
     uint16_t owner = ph_cluster_owner(cluster, entry);
     bool stays = ph_placement_state(live) == PH_STATE_FAILED &&
                  !ph_entry_unfit_rcu(entry, live->member) &&
@@ -73,18 +84,21 @@ void ph_cluster_recount(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_cluster *cluster = hub->cluster;
     bool wanted = ph_entry_spec_rcu(entry) != NULL;
-    const struct ph_placement *live = ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER);
-    uint8_t shown = wanted ? (uint8_t)shown_state(entry, live) : PH_STATES;
-    bool misplaced = wanted && !hub->fenced && is_misplaced(cluster, entry, live);
+    struct survey found = survey(cluster, entry, PH_NO_MEMBER);
+    uint8_t shown = wanted ? (uint8_t)shown_state(entry, found.live) : PH_STATES;
+    bool misplaced = wanted && !hub->fenced && is_misplaced(cluster, entry, found);
+    if (entry->misplaced != misplaced) {
+        cluster->misplaced += misplaced ? 1 : -(uint64_t)1;
+        entry->misplaced = misplaced;
+    }
+    if (entry->shown == shown)
+        return;
     if (entry->shown != PH_STATES)
         cluster->by_state[entry->shown]--;
     if (shown != PH_STATES)
         cluster->by_state[shown]++;
-    if (entry->shown != shown)
-        ph_after_changed(hub);
+    ph_after_changed(hub);
     entry->shown = shown;
-    cluster->misplaced += (uint64_t)misplaced - (uint64_t)entry->misplaced;
-    entry->misplaced = misplaced;
 }
 
 /* See placement.h. While messages wait for an earlier one, the digest is inverted: no other member

@@ -278,7 +278,8 @@ static void reconcile(struct ph_hub *hub, struct ph_entry *entry)
     }
     ph_cluster_note_own(hub, entry);
     ph_cluster_recount(hub, entry);
-    ph_cluster_settle(hub, entry);
+    if (entry->pending)
+        ph_cluster_settle(hub, entry);
     ph_merge_check(hub, entry);
     const struct ph_placement *other = ph_cluster_live_placement(cluster, entry, 0);
     if (other) {
