@@ -77,14 +77,6 @@ static bool orders(const struct ph_hub *hub)
     return hub->directory && ph_directory_has_order(hub->directory);
 }
 
-/* The end of a child concerns only the intent that it ran for. So its tombstone gets the next
- * version after that one, and a start that another node has accepted meanwhile still wins. */
-static void end_intent(struct ph_hub *hub, struct ph_entry *entry)
-{
-    (void)ph_hub_clock(hub); /* no intent may be ahead of the clock */
-    ph_cluster_want_since(hub, entry, NULL, entry->version.clock + 1);
-}
-
 static void child_failed_start(struct ph_hub *hub, struct ph_child *child, int code,
                                const char *why)
 {
@@ -103,7 +95,7 @@ static void child_failed_start(struct ph_hub *hub, struct ph_child *child, int c
      * wanted any more. */
     ph_cluster_tell_ended(hub, entry, code, why);
     ph_marks_forget(hub, entry, ph_entry_spec_rcu(entry));
-    end_intent(hub, entry);
+    ph_cluster_want_no_more(hub, entry);
 }
 
 static void child_ended(struct ph_hub *hub, struct ph_child *child, const char *why)
@@ -115,7 +107,7 @@ static void child_ended(struct ph_hub *hub, struct ph_child *child, const char *
     if (ph_cluster_has_other_spec(entry))
         return;
     ph_cluster_tell_ended(hub, entry, PH_EFAILED, why);
-    end_intent(hub, entry);
+    ph_cluster_want_no_more(hub, entry);
 }
 
 /* The order matters: the move, the merge and the messages of the child still need the link between

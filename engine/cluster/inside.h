@@ -83,6 +83,11 @@ void ph_cluster_want(struct ph_hub *, struct ph_entry *, struct ph_spec *, uint6
 void ph_cluster_want_since(struct ph_hub *, struct ph_entry *, struct ph_spec *, uint64_t clock);
 /* The same for the pin alone; 0 removes it. */
 void ph_cluster_pin(struct ph_hub *, struct ph_entry *, uint64_t pin);
+/* Writes the tombstone of a child that has ended by itself. That concerns only the intent that it
+ * ran for, so a start that another node has accepted meanwhile still wins. */
+void ph_cluster_want_no_more(struct ph_hub *, struct ph_entry *);
+/* The clock of that tombstone, for an intent with `clock` on a node of that generation. */
+uint64_t ph_cluster_end_clock(uint64_t clock, uint64_t generation);
 /* Sends an intent to a member before all other frames of this step, because the member may not have
  * received it yet from the node that wrote it. False: no more fit in this step. */
 bool ph_cluster_tell(struct ph_member *, const struct ph_entry *);

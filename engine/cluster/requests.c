@@ -143,13 +143,13 @@ static bool is_overtaken(const struct ph_pending *pending)
 }
 
 /* Has the child ended by itself on a node that is lost? Its tombstone came by way of others then,
- * without the outcome of the start. See end_intent for the version. */
+ * without the outcome of the start. */
 static bool has_ended_unheard(struct ph_cluster *cluster, const struct ph_pending *pending)
 {
     struct ph_version version = pending->entry->version;
     const struct ph_member *author = ph_member_by_hash(cluster, version.author);
-    return version.clock == pending->token + 1 && author && !author->info.self &&
-           !ph_member_is_linked(author);
+    return author && !author->info.self && !ph_member_is_linked(author) &&
+           version.clock == ph_cluster_end_clock(pending->token, author->info.generation);
 }
 
 /* The reason why no child can move to that node now, or NULL. */

@@ -58,6 +58,20 @@ void ph_cluster_want_since(struct ph_hub *hub, struct ph_entry *entry, struct ph
     write_intent(hub, entry, &intent);
 }
 
+/* An earlier generation of the node may have used the next clock for another intent. */
+uint64_t ph_cluster_end_clock(uint64_t clock, uint64_t generation)
+{
+    uint64_t began = ph_incarnation_ms(generation);
+    return (clock > began ? clock : began) + 1;
+}
+
+void ph_cluster_want_no_more(struct ph_hub *hub, struct ph_entry *entry)
+{
+    uint64_t clock = ph_cluster_end_clock(entry->version.clock, hub->cluster->generation);
+    (void)ph_hub_clock(hub); /* no intent may be ahead of the clock */
+    ph_cluster_want_since(hub, entry, NULL, clock);
+}
+
 void ph_cluster_pin(struct ph_hub *hub, struct ph_entry *entry, uint64_t pin)
 {
     const struct ph_intent intent = {
