@@ -212,20 +212,24 @@ static void ask(struct ph_member *member, enum ph_event_type verb, int signal,
 }
 
 /* The child existed before the start was requested. Whether it satisfies the request is known only
- * to its node, which is asked once per session, after it was sent the intent. */
+ * to its node, which is asked after it was sent the intent: once per session, and again for each
+ * newer instance, since a child that is being moved or restarted gives no answer. */
 static void ask_whether_up(struct ph_hub *hub, struct ph_pending *pending)
 {
     struct ph_cluster *cluster = hub->cluster;
     const struct ph_placement *placement =
         ph_cluster_live_placement(cluster, pending->entry, PH_NO_MEMBER);
     if (pending->verb != PH_EVENT_START || !placement || placement->member == 0 ||
-        placement->member == pending->member || pending->entry->pushing)
+        pending->entry->pushing)
         return;
     struct ph_member *member = cluster->members[placement->member];
     enum ph_state state = ph_placement_state(placement);
-    if (!ph_member_is_linked(member) || (state != PH_STATE_RUNNING && state != PH_STATE_FAILED))
+    bool newer = state == PH_STATE_RUNNING && ph_placement_epoch(placement) > pending->epoch;
+    if ((placement->member == pending->member && !newer) || !ph_member_is_linked(member) ||
+        (state != PH_STATE_RUNNING && state != PH_STATE_FAILED))
         return;
     pending->member = placement->member;
+    pending->epoch = ph_placement_epoch(placement);
     ask(member, PH_EVENT_CHILD_UP, 0, pending);
 }
 
@@ -765,6 +769,8 @@ void ph_cluster_read_outcomes(struct ph_hub *hub, struct ph_member *member, stru
         struct ph_pending *pending = find_pending(hub, id, length, token);
         if (!pending)
             continue;
+        if (outcome == PH_OUTCOME_SAME && pending->epoch > token)
+            outcome = PH_OUTCOME_CHANGED; /* the instance is newer than the request */
         if (goes_on_elsewhere(pending, outcome, code))
             ph_cluster_touch(hub, pending->entry);
         else if (code == 0 && is_overtaken(pending))
