@@ -272,6 +272,8 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
     bool last = ph_move_is_last(hub, entry, target);
     if (last) /* the target only keeps the child, so there is no reason to wait */
         ph_entry_edit(entry)->retry_ms = 0;
+    else if (ph_entry_unfit_rcu(entry, target))
+        return; /* it would refuse; the row that takes its report back causes the next look */
     if (!ph_move_may_begin(hub, entry, cluster->members[target]))
         return;
     struct ph_transfer *move = ph_move_add(hub, entry, target, false, PH_MOVE_PREPARING);

@@ -395,6 +395,27 @@ static void state_waits_where_its_node_left_it(void **state)
     }
 }
 
+/* The only other node has failed to start the child, and would refuse it for some time. The child
+ * is stopped for a move only when that node tries again. */
+static void leaving_node_waits_for_the_backoff_of_its_target(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    fc_start(c, 0, "c");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "c", "n1"), 5000), 0);
+    fc_settle(c);
+    size_t starts = c->nodes[0]->starts, tries = c->nodes[1]->starts;
+    c->nodes[1]->fails = "c";
+    struct ph_op *op = fake_shutdown(fc_hub(c, 0));
+    fc_run(c, 30000);
+    assert_int_equal(c->nodes[0]->starts - starts, c->nodes[1]->starts - tries);
+    c->nodes[1]->fails = NULL;
+    assert_int_equal(fc_wait(c, op, 20000), 0);
+    assert_int_equal(fc_where(c, "c"), 1);
+    assert_non_null(strstr(fc_state(c, "c"), "n1"));
+    fc_destroy(c);
+}
+
 /* Two sides meet, and the instance that stays has been restarted where it cannot begin: the other
  * one makes room for it, and leaves its state to operators. */
 static void winner_comes_to_the_node_of_the_loser(void **state)
@@ -470,6 +491,7 @@ int main(void)
         FIT_TEST(node_leaves_although_nobody_can_run_its_children),
         FIT_TEST(crashing_child_is_tried_on_each_node),
         cmocka_unit_test(state_waits_where_its_node_left_it),
+        cmocka_unit_test(leaving_node_waits_for_the_backoff_of_its_target),
         cmocka_unit_test(winner_comes_to_the_node_of_the_loser),
         FIT_TEST(newcomer_is_told),
         FIT_TEST(stop_forgets_who_could_not_run_it),
