@@ -396,6 +396,23 @@ static void end_of_a_job_undoes_no_start_on_its_way(void **state)
     fc_destroy(c);
 }
 
+/* The job ends, and its node dies. Only its tombstone reaches the asker, by way of a third node. */
+static void lost_outcome_of_a_job_blames_no_request(void **state)
+{
+    struct fake_cluster *c = *state;
+    unsigned owner = (unsigned)fc_owner(c, 0, "job"), asker = (owner + 2) % 3;
+    fc_cut(c, owner, asker);
+    struct ph_op *op = fake_start(fc_hub(c, asker), "job", "restart=temporary");
+    fc_run_until_at(c, "job", (int)owner);
+    fc_exit(c, owner, "job", 0);
+    fc_run(c, 50);
+    fc_kill(c, owner, false);
+    fc_run(c, 50);
+    assert_int_not_equal(fc_owner(c, asker, "job"), asker); /* or it would run the job again */
+    assert_int_equal(fc_wait(c, op, 10000), PH_ECONNECTION);
+    assert_non_null(strstr(fc_failure(op), "its node was lost before it said how"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -417,6 +434,7 @@ int main(void)
         CHILDREN_TEST(message_waits_for_a_child_that_starts),
         cmocka_unit_test(job_that_ends_while_it_is_replaced_runs_the_new_spec),
         cmocka_unit_test(end_of_a_job_undoes_no_start_on_its_way),
+        CHILDREN_TEST(lost_outcome_of_a_job_blames_no_request),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
