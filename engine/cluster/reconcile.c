@@ -105,10 +105,11 @@ static bool has_state(const struct ph_child *child)
 }
 
 /* May the winner have ended long ago? A member that has just joined may still be sending its log,
- * whose last rows say so. */
+ * whose last rows say so. Its answer to the new view says how far that log goes. */
 static bool may_be_outdated(struct ph_hub *hub, const struct ph_placement *winner)
 {
-    if (ph_member_has_basis(hub->cluster->members[winner->member]))
+    const struct ph_member *member = hub->cluster->members[winner->member];
+    if (member->answered && ph_member_has_basis(member))
         return false;
     ph_due_scan_at(hub->cluster, hub->now_ms + hub->cluster->heartbeat_ms);
     return true;

@@ -84,6 +84,31 @@ static void move_with_retention(struct fake_cluster *c, char id[16])
     fc_settle(c);
 }
 
+/* The elder crashes while a lock delays the join, and the row that says so is late. Its old row
+ * must not end the other instance, which is the elder now. */
+static void outdated_row_ends_no_instance(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    fc_start_one(c, id);
+    fc_split(c, 1 << 2);
+    fc_run(c, 10000);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n2"), 1000), 0); /* it has the higher epoch now */
+    for (unsigned node = 0; node < 3; node++)
+        fake_lock(fc_hub(c, node), "work", PH_PRIORITY_LOCKED, 60000);
+    fc_heal(c);
+    fc_run(c, 1000);
+    c->pipes[1][2].full = true;
+    fc_crash(c, 1, id);
+    fc_run(c, 1000);
+    for (unsigned node = 0; node < 3; node++)
+        fake_unlock(fc_hub(c, node), "work");
+    fc_run(c, 2000);
+    c->pipes[1][2].full = false;
+    fc_settle(c);
+    assert_int_equal(strncmp(fc_state(c, id), "born n3", 7), 0);
+}
+
 /* The instance that begins with a retained state has work that one begun meanwhile lacks. */
 static void retained_state_keeps_its_age(void **state)
 {
@@ -338,6 +363,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         RIVALS_TEST(elder_goes_on),
         RIVALS_TEST(age_goes_with_a_move),
+        RIVALS_TEST(outdated_row_ends_no_instance),
         RIVALS_TEST(retained_state_keeps_its_age),
         RIVALS_TEST(retained_state_yields_to_its_successor),
         RIVALS_TEST(eldest_of_three_goes_on),
