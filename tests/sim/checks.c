@@ -488,8 +488,6 @@ uint64_t sim_oracle_mark(const struct sim *sim)
     return sim->oracle->written_count;
 }
 
-enum { TOMBSTONE_US = 60 * 1000000 }; /* a tombstone stays at least so long */
-
 void sim_check_acknowledged(const struct sim_request *request)
 {
     struct sim_hub *hub = request->hub;
@@ -512,9 +510,7 @@ void sim_check_acknowledged(const struct sim_request *request)
         sim_fail(sim, "%s has acknowledged the %s of c%u (version %llu), and its disk lacks it",
                  hub->node->name, stop ? "stop" : "start", id,
                  (unsigned long long)written->version.clock);
-    /* A stop may wait for a move in doubt until the others have purged its tombstone. */
-    bool purged = stop && sim->now_us - request->began_us > TOMBSTONE_US;
-    if (!alone && !purged && oracle->crashed_us < request->began_us &&
+    if (!alone && oracle->crashed_us < request->began_us &&
         !holder_of(sim, id, written->version, hub, false))
         sim_fail(sim, "%s has acknowledged the %s of c%u (version %llu), and nobody else has it",
                  hub->node->name, stop ? "stop" : "start", id,

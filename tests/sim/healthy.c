@@ -187,9 +187,6 @@ void sim_check_elder(const struct sim_instance *loser, const struct sim_instance
                     !winner->ended && !winner->stopping;
     bool by_itself = winner->instance == 1 && !winner->from && !winner->asked;
     bool old = sim_has_old(&sim->config); /* such nodes know epochs alone */
-    /* Between the sides of a partition the hub's clocks say which request is the later one. */
-    const struct ph_entry *entry = winner->hub ? entry_of(winner->hub, winner->id) : NULL;
-    by_itself &= !entry || entry->version.clock <= loser->born;
     if (sim->config.majority || old || !both_run || !by_itself || loser->born >= winner->born ||
         asked->last_us >= loser->born_us)
         return;
