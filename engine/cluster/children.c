@@ -9,6 +9,7 @@
 #include "engine/cluster/move.h"
 #include "engine/cluster/requests.h"
 #include "engine/cluster/rivals.h"
+#include "engine/cluster/withdraw.h"
 
 static void review_start(struct ph_hub *hub, struct ph_entry *entry)
 {
@@ -95,7 +96,7 @@ static void child_failed_start(struct ph_hub *hub, struct ph_child *child, int c
      * wanted any more. */
     ph_cluster_tell_ended(hub, entry, code, why);
     ph_marks_forget(hub, entry, ph_entry_spec_rcu(entry));
-    ph_cluster_want_no_more(hub, entry);
+    ph_withdraw(hub, entry);
 }
 
 static void child_ended(struct ph_hub *hub, struct ph_child *child, const char *why)

@@ -449,8 +449,11 @@ static void take_want(struct ph_directory *directory, struct ph_entry *entry,
         wanted = before;
     /* A different spec for a known child is a replacement: instances that follow it win over older
      * ones (rivals.h). */
-    if (known && !again && wanted && (!before || !ph_spec_equal(before, wanted)))
+    if (known && !again && wanted && (!before || !ph_spec_equal(before, wanted))) {
         ph_entry_edit(entry)->anew = intent->version.clock;
+        ph_entry_edit(entry)->replaced = ph_version_origin(entry->version);
+    }
+    entry->first = !known;
     entry->written &= intent->version.clock == entry->version.clock;
     entry->version = intent->version;
     if (wanted != before) {

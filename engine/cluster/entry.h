@@ -37,6 +37,25 @@ static inline int ph_version_compare(struct ph_version a, struct ph_version b)
     return (a.author > b.author) - (a.author < b.author);
 }
 
+/* A lifted version (withdraw.h) has this mark and an origin in place of its author. Fixed. */
+#define PH_LIFTED_MARK UINT64_C(0xfffff00000000000)
+
+static inline struct ph_version ph_version_lifted(uint64_t clock, uint64_t origin)
+{
+    return (struct ph_version){.clock = clock, .author = PH_LIFTED_MARK | origin};
+}
+
+static inline bool ph_version_is_lifted(struct ph_version version)
+{
+    return (version.author & PH_LIFTED_MARK) == PH_LIFTED_MARK;
+}
+
+/* The clock at which the intent was asked for. */
+static inline uint64_t ph_version_origin(struct ph_version version)
+{
+    return ph_version_is_lifted(version) ? version.author & ~PH_LIFTED_MARK : version.clock;
+}
+
 /* The row of an entry in this node's log of placements. It stays for a while after the child. */
 struct ph_own {
     uint64_t number;                /* 0: the entry is not in the log */
@@ -117,7 +136,8 @@ struct ph_entry {
 
     /* By directory.c: */
     bool in_tombstones : 1;
-    bool ran : 1; /* an instance of this intent has run, on whatever node */
+    bool ran : 1;   /* an instance of this intent has run, on whatever node */
+    bool first : 1; /* this node has known no other intent of the child */
 
     /* By implied.c: */
     bool implied : 1; /* its row `running` stands for the outcome of its start */

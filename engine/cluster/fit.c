@@ -238,13 +238,24 @@ static bool found_nothing(const struct ph_hub *hub, const struct ph_entry *entry
            ph_fit_needs_look(hub, entry);
 }
 
-bool ph_fit_never_ran(const struct ph_child *child)
+/* Did the child run before, on whatever node? If the node that asked for it is out of reach, it may
+ * have been told so. */
+static bool may_have_run(struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const struct ph_member *asker = ph_member_by_hash(hub->cluster, entry->version.author);
+    return entry->ran || !asker ||
+           (!asker->info.self && !asker->info.in_view &&
+            !ph_member_is_heard(hub->cluster, asker, hub->now_ms));
+}
+
+bool ph_fit_never_ran(struct ph_hub *hub, const struct ph_child *child)
 {
     const struct ph_entry *entry = child->entry;
     struct ph_child *readable = (struct ph_child *)(uintptr_t)child;
     if (atomic_load_explicit(&readable->instance, memory_order_relaxed) == 1)
-        return !ph_cluster_child_ran_elsewhere(child);
-    return entry && ph_entry_rare(entry)->fit && ph_entry_rare(entry)->fit->fresh && !entry->ran;
+        return !entry || entry->move || !may_have_run(hub, entry);
+    return entry && ph_entry_rare(entry)->fit && ph_entry_rare(entry)->fit->fresh &&
+           !may_have_run(hub, entry);
 }
 
 /* Is there another node that may run the child? Then the child waits here until it is moved. */

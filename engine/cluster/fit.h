@@ -51,7 +51,7 @@ bool ph_fit_hands_on(struct ph_hub *, struct ph_child *, struct ph_exit *, uint6
  * that runs elsewhere is not stopped for that. */
 bool ph_fit_gives_up(struct ph_hub *, struct ph_child *, const char *why);
 /* The instance here could not start. Was it the first one of its intent, on any node? */
-bool ph_fit_never_ran(const struct ph_child *);
+bool ph_fit_never_ran(struct ph_hub *, const struct ph_child *);
 /* Announces that this node cannot run the child, after a failed start. */
 void ph_fit_refuse(struct ph_hub *, struct ph_entry *, const char *why);
 /* The child runs here: takes the announcement back. */

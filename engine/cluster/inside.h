@@ -86,6 +86,8 @@ void ph_cluster_pin(struct ph_hub *, struct ph_entry *, uint64_t pin);
 /* Writes the tombstone of a child that has ended by itself. That concerns only the intent that it
  * ran for, so a start that another node has accepted meanwhile still wins. */
 void ph_cluster_want_no_more(struct ph_hub *, struct ph_entry *);
+/* Writes a tombstone of that version, whose clock is at most the hub's next one. */
+void ph_cluster_want_none_at(struct ph_hub *, struct ph_entry *, struct ph_version);
 /* The clock of that tombstone, for an intent with `clock` on a node of that generation. */
 uint64_t ph_cluster_end_clock(uint64_t clock, uint64_t generation);
 /* Sends an intent to a member before all other frames of this step, because the member may not have
@@ -131,9 +133,6 @@ void ph_cluster_sync_work(struct ph_hub *); /* repairs and placements */
 
 /* Is the child being moved here, so that the source still has its state? */
 bool ph_cluster_child_arrives(const struct ph_child *);
-/* Did the child run before, on whatever node? Then a failed start here is handled by its restart
- * policy, like any other failure. */
-bool ph_cluster_child_ran_elsewhere(const struct ph_child *);
 
 /* ---- launch.c -------------------------------------------------------------------------------- */
 

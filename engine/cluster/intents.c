@@ -11,6 +11,7 @@
 #include "engine/base/extras.h"
 #include "engine/base/series.h"
 #include "engine/cluster/journal.h"
+#include "engine/cluster/withdraw.h"
 #include "engine/spec/spec_pack.h"
 
 /* ---- Writing --------------------------------------------------------------------------------- */
@@ -205,6 +206,8 @@ static void take_intent(struct ph_hub *hub, struct ph_entry *entry, struct ph_in
     if (entry->id_length > sizeof PH_MARK_SETTING &&
         strncmp(entry->id, PH_MARK_SETTING, sizeof PH_MARK_SETTING - 1) == 0)
         setting = false; /* who starts the job next reads it */
+    if (ph_withdraw_lift(entry, &intent))
+        ph_cluster_push(cluster, entry);
     if (!ph_directory_want(cluster->directory, entry, &intent, hub->now_ms))
         return;
     if (ph_entry_spec_rcu(entry))

@@ -140,7 +140,9 @@ bool ph_move_take_retained(struct ph_hub *hub, struct ph_entry *entry, struct ph
                            struct ph_claim *claim)
 {
     struct ph_transfer *move = ph_entry_rare(entry)->retained;
-    bool same = move && ph_version_compare(move->version, entry->version) == 0;
+    bool same =
+        move && ph_version_origin(move->version) == ph_version_origin(entry->version) &&
+        (move->version.author == entry->version.author || ph_version_is_lifted(entry->version));
     if (same) {
         ph_text_append(state, move->state.data, move->state.length);
         *claim = move->claim;
@@ -225,11 +227,6 @@ bool ph_move_is_sent(const struct ph_entry *entry)
 bool ph_cluster_child_arrives(const struct ph_child *child)
 {
     return child->entry && child->entry->move && child->entry->move->incoming;
-}
-
-bool ph_cluster_child_ran_elsewhere(const struct ph_child *child)
-{
-    return child->entry && child->entry->ran && !child->entry->move;
 }
 
 bool ph_cluster_child_is_standby(const struct ph_child *child)

@@ -29,6 +29,9 @@ struct ph_rare {
     /* By claim.c, directory.c: */
     uint64_t anew; /* clock of the latest restart or replacement; 0: none */
 
+    /* By directory.c: */
+    uint64_t replaced; /* with the `anew` of a replacement: origin of the intent before it */
+
     /* By fit.c: */
     struct ph_fit *fit; /* whether this node can run the child, if that is in doubt; or NULL */
 

@@ -148,6 +148,8 @@ static bool has_ended_unheard(struct ph_cluster *cluster, const struct ph_pendin
 {
     struct ph_version version = pending->entry->version;
     const struct ph_member *author = ph_member_by_hash(cluster, version.author);
+    if (ph_version_is_lifted(version))
+        return version.clock == pending->token + 1;
     return author && !author->info.self && !ph_member_is_linked(author) &&
            version.clock == ph_cluster_end_clock(pending->token, author->info.generation);
 }

@@ -65,11 +65,19 @@ uint64_t ph_cluster_end_clock(uint64_t clock, uint64_t generation)
     return (clock > began ? clock : began) + 1;
 }
 
+void ph_cluster_want_none_at(struct ph_hub *hub, struct ph_entry *entry, struct ph_version version)
+{
+    (void)ph_hub_clock(hub); /* no intent may be ahead of the clock */
+    write_intent(hub, entry, &(struct ph_intent){.version = version});
+}
+
 void ph_cluster_want_no_more(struct ph_hub *hub, struct ph_entry *entry)
 {
-    uint64_t clock = ph_cluster_end_clock(entry->version.clock, hub->cluster->generation);
-    (void)ph_hub_clock(hub); /* no intent may be ahead of the clock */
-    ph_cluster_want_since(hub, entry, NULL, clock);
+    const struct ph_version version = {
+        .clock = ph_cluster_end_clock(entry->version.clock, hub->cluster->generation),
+        .author = hub->cluster->members[0]->info.name_hash,
+    };
+    ph_cluster_want_none_at(hub, entry, version);
 }
 
 void ph_cluster_pin(struct ph_hub *hub, struct ph_entry *entry, uint64_t pin)

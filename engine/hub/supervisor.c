@@ -283,7 +283,8 @@ static void starting_down(struct ph_hub *hub, struct ph_child *child, struct ph_
     bool accepted = child->supervision && child->supervision->accepted;
     bool asked =
         !spec->configured && !ph_spec_retry_ms(spec) && !accepted; /* else it stays wanted */
-    bool never_ran = asked && !left && exit->how == PH_EXIT_EXEC && hub->watch->never_ran(child);
+    bool never_ran =
+        asked && !left && exit->how == PH_EXIT_EXEC && hub->watch->never_ran(hub, child);
     if (!never_ran && !hub->watch->arrives(child)) {
         keep_unused(child, call->saved);
         ph_restart_recover(hub, child, exit, 0);
