@@ -538,6 +538,16 @@ void sim_check_request(struct sim_request *request)
     request->known_epoch = placed.epoch;
 }
 
+/* An intent of an earlier life is noted once more when it comes back from a disk or a member. */
+static bool has_come_back(const struct sim_oracle *oracle, size_t at)
+{
+    for (size_t i = 0; i < at; i++)
+        if (oracle->written[i].id == oracle->written[at].id &&
+            ph_version_compare(oracle->written[i].version, oracle->written[at].version) == 0)
+            return true;
+    return false;
+}
+
 /* An instance of what it asked for was there since, or one that is younger than what it wrote. One
  * that runs since before, from another spec, is no answer. */
 void sim_check_started(const struct sim_request *request)
@@ -550,7 +560,7 @@ void sim_check_started(const struct sim_request *request)
     for (size_t i = request->mark; i < oracle->written_count && !written; i++)
         if (oracle->written[i].id == request->id && !oracle->written[i].stopped &&
             oracle->written[i].life == request->hub->generation &&
-            oracle->written[i].node == request->hub->node->index)
+            oracle->written[i].node == request->hub->node->index && !has_come_back(oracle, i))
             written = &oracle->written[i];
     if (!written || (wanted && ph_spec_equal(wanted, request->spec)))
         return;
