@@ -119,12 +119,6 @@ int ph_sched_worker(void)
     return current_worker ? (int)current_worker->number : -1;
 }
 
-void ph_actor_init(struct ph_actor *actor, const struct ph_actor_class *class)
-{
-    actor->class = class;
-    atomic_init(&actor->state, 0);
-}
-
 /* ---- Run queues ---------------------------------------------------------------------------- */
 
 static void lock_consumer(struct slot *slot)
@@ -231,7 +225,7 @@ static bool is_own(const struct slot *slot, const struct worker *worker)
 static struct slot *slot_for(struct ph_sched *sched, const struct worker *worker,
                              const struct ph_actor *actor)
 {
-    if (actor->class->lane == PH_LANE_SYSTEM)
+    if (ph_actor_class(actor)->lane == PH_LANE_SYSTEM)
         return &sched->slots[0];
     if (worker && worker->slot && worker->slot->lane == PH_LANE_USER &&
         is_own(worker->slot, worker))
@@ -305,7 +299,7 @@ void ph_sched_kill(struct ph_sched *sched, struct ph_actor *actor)
     (void)sched;
     unsigned before = atomic_fetch_or_explicit(&actor->state, ACTOR_DEAD, memory_order_acq_rel);
     if (!(before & ACTOR_BUSY))
-        actor->class->dead(actor);
+        ph_actor_class(actor)->dead(actor);
 }
 
 /* ---- Running ------------------------------------------------------------------------------- */
@@ -319,7 +313,7 @@ static void settle(struct ph_sched *sched, struct ph_actor *actor)
                                                 memory_order_acquire))
         return;
     if (expected & ACTOR_DEAD)
-        actor->class->dead(actor);
+        ph_actor_class(actor)->dead(actor);
     else
         enqueue(sched, actor);
 }
@@ -339,14 +333,14 @@ static void run_actor(struct worker *worker, struct ph_actor *actor)
         state =
             atomic_fetch_and_explicit(&actor->state, ~(unsigned)ACTOR_WOKEN, memory_order_acq_rel);
     if (state & ACTOR_DEAD) {
-        actor->class->dead(actor);
+        ph_actor_class(actor)->dead(actor);
         return;
     }
     uint64_t seq = atomic_load_explicit(&worker->seq, memory_order_relaxed);
     atomic_store_explicit(&worker->seq, seq + 1, memory_order_relaxed);
     /* Release: the watchdog uses the actor, and must see it completely. */
     atomic_store_explicit(&worker->running, actor, memory_order_release);
-    bool more = actor->class->run(actor);
+    bool more = ph_actor_class(actor)->run(actor);
     /* seq_cst, pairs with tell_class: either the watchdog sees NULL, or this thread sees
      * `inspected` and waits until the watchdog has finished with the actor. */
     atomic_exchange_explicit(&worker->running, NULL, memory_order_seq_cst);
@@ -526,10 +520,10 @@ static void tell_class(struct worker *worker, uint64_t seq, bool slow)
     atomic_store_explicit(&worker->inspected, true, memory_order_seq_cst);
     struct ph_actor *actor = atomic_load_explicit(&worker->running, memory_order_seq_cst);
     if (actor && atomic_load_explicit(&worker->seq, memory_order_relaxed) == seq) {
-        if (slow && actor->class->slow)
-            actor->class->slow(actor, PH_HANDLER_SLOW_MS);
-        else if (!slow && actor->class->lingers)
-            actor->class->lingers(actor);
+        if (slow && ph_actor_class(actor)->slow)
+            ph_actor_class(actor)->slow(actor, PH_HANDLER_SLOW_MS);
+        else if (!slow && ph_actor_class(actor)->lingers)
+            ph_actor_class(actor)->lingers(actor);
     }
     atomic_store_explicit(&worker->inspected, false, memory_order_release);
 }

@@ -53,9 +53,16 @@ struct ph_actor_class {
 
 struct ph_actor {
     struct ph_queue_node link;
-    const struct ph_actor_class *class;
     atomic_uint state; /* bits that only sched.c uses */
+    int32_t class_distance;
 };
+
+extern const struct ph_actor_class ph_actor_anchor;
+
+static inline const struct ph_actor_class *ph_actor_class(const struct ph_actor *actor)
+{
+    return (const struct ph_actor_class *)((intptr_t)&ph_actor_anchor + actor->class_distance);
+}
 
 /* Starts `workers` threads for the user lane (0: one per core) and one for the system lane. */
 PH_MUST_CHECK int ph_sched_create(unsigned workers, uint64_t seed, struct ph_sched **sched);
@@ -63,6 +70,7 @@ PH_MUST_CHECK int ph_sched_create(unsigned workers, uint64_t seed, struct ph_sch
 /* Runs the actors that are still queued, then ends the threads. Does not free actors. */
 void ph_sched_destroy(struct ph_sched *);
 
+/* `class` is a static object. */
 void ph_actor_init(struct ph_actor *, const struct ph_actor_class *class);
 
 /* Any thread. The caller must be in a read section or own the actor, so that the actor is not freed

@@ -11,11 +11,13 @@
 #include "engine/base/alloc.h"
 #include "engine/base/asan.h"
 #include "engine/base/base.h"
+#include "engine/base/ref.h"
 
-enum { ALIGNMENT = 64 * 1024, STEP = 8, SIZES = PH_SLAB_RECORD_MAX / STEP + 1 };
+enum { STEP = PH_REF_WORD, SIZES = PH_SLAB_RECORD_MAX / STEP + 1 };
 
 /* What the owner has in stock counts as in use. */
 struct slab {
+    uintptr_t ref_offset; /* first, see ref.h */
     struct ph_slabs *slabs;
     struct stock *stock; /* NULL: it has one large record */
     size_t stride, capacity;
@@ -47,7 +49,7 @@ static _Thread_local struct ph_slab_batch *open_batch;
 
 static struct slab *slab_of(const void *record)
 {
-    return (struct slab *)((uintptr_t)record & ~(uintptr_t)(ALIGNMENT - 1));
+    return (struct slab *)((uintptr_t)record & ~(uintptr_t)(PH_SLAB_ALIGNMENT - 1));
 }
 
 static void *next_of(void *record)
@@ -92,8 +94,9 @@ size_t ph_slabs_count(struct ph_slabs *slabs)
 static struct slab *create_slab(struct ph_slabs *slabs, struct stock *stock, size_t stride)
 {
     size_t room = stock ? PH_SLAB_BYTES - sizeof(struct slab) : stride;
-    struct slab *slab = ph_alloc_aligned(ALIGNMENT, sizeof *slab + room);
+    struct slab *slab = ph_alloc_aligned(PH_SLAB_ALIGNMENT, sizeof *slab + room);
     *slab = (struct slab){
+        .ref_offset = ph_ref_add_slab(slab),
         .slabs = slabs,
         .stock = stock,
         .stride = stride,
@@ -182,7 +185,9 @@ static void unlock_and_free(struct ph_slabs *slabs, struct cds_list_head *empty)
     pthread_mutex_unlock(&slabs->lock);
     for (struct cds_list_head *at = empty->next, *next; at != empty; at = next) {
         next = at->next;
-        ph_free(ph_container_of(at, struct slab, link));
+        struct slab *slab = ph_container_of(at, struct slab, link);
+        ph_ref_remove_slab(slab);
+        ph_free(slab);
     }
     if (!last)
         return;

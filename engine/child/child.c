@@ -15,15 +15,26 @@ static size_t aligned(size_t bytes)
     return (bytes + 7) & ~(size_t)7;
 }
 
+static uint8_t number_of(struct ph_child_host *host, const struct ph_kind *kind)
+{
+    uint8_t number = 0;
+    while (number < PH_KINDS_MAX && host->kinds[number] && host->kinds[number] != kind)
+        number++;
+    ph_assert(number < PH_KINDS_MAX);
+    if (!host->kinds[number])
+        host->kinds[number] = kind;
+    return number;
+}
+
 struct ph_child *ph_child_create(struct ph_child_host *host, const struct ph_kind *kind,
                                  const char *id, size_t length, struct ph_spec *spec)
 {
     size_t tail = aligned(offsetof(struct ph_child, id) + length + 1);
     struct ph_child *child = ph_slab_alloc(host->slabs, tail + kind->child_bytes);
     child->host = host;
-    child->kind = kind;
+    child->kind_number = number_of(host, kind);
     child->id_length = (uint8_t)length;
-    child->tail_offset = (uint16_t)tail;
+    child->tail_words = (uint8_t)(tail / PH_REF_WORD);
     memcpy(child->id, id, length);
     atomic_init(&child->spec, ph_spec_get(spec));
     kind->init(child);
@@ -33,8 +44,24 @@ struct ph_child *ph_child_create(struct ph_child_host *host, const struct ph_kin
 void ph_child_free(struct ph_child *child)
 {
     ph_spec_put(ph_child_spec_rcu(child));
-    ph_free(atomic_load_explicit(&child->last_exit, memory_order_relaxed));
+    struct ph_exit_slot *slot = ph_ref_load(&child->last_exit);
+    if (slot) {
+        ph_free(ph_rcu_load(&slot->exit));
+        ph_slab_free(slot);
+    }
     ph_slab_free(child);
+}
+
+void ph_child_set_exit(struct ph_child *child, struct ph_exit *exit)
+{
+    struct ph_exit_slot *slot = ph_ref_load(&child->last_exit);
+    if (!slot && !exit)
+        return;
+    if (!slot) {
+        slot = ph_slab_alloc(child->host->slabs, sizeof *slot);
+        ph_ref_publish(&child->last_exit, slot);
+    }
+    ph_rcu_free(atomic_exchange_explicit(&slot->exit, exit, memory_order_acq_rel));
 }
 
 struct old_spec {
@@ -75,7 +102,7 @@ void ph_child_figures_rcu(const struct ph_child *child, struct ph_child_info *in
     info->epoch = atomic_load_explicit(&child->epoch, memory_order_relaxed);
     info->restarts = atomic_load_explicit(&child->restarts, memory_order_relaxed);
     info->since_ms = atomic_load_explicit(&child->since_ms, memory_order_relaxed);
-    child->kind->inspect(child, info);
+    ph_child_kind(child)->inspect(child, info);
 }
 
 void ph_child_inspect_rcu(const struct ph_child *child, struct ph_child_info *info)

@@ -14,8 +14,10 @@
 #include <stdint.h>
 
 #include "engine/base/rcu.h"
+#include "engine/base/ref.h"
 #include "engine/child/kind.h"
 #include "engine/child/report.h"
+#include "engine/child/route.h"
 #include "engine/prochub.h"
 
 struct ph_supervision;
@@ -28,15 +30,18 @@ struct ph_slabs;
 struct ph_spec;
 struct ph_timers;
 
+enum { PH_KINDS_MAX = 4 };
+
 /* What the children of one hub run on. Does not change while there are children, except for the
- * lease, `has_processes` and `retired`. */
+ * lease, `has_processes`, `kinds` and `retired`. */
 struct ph_child_host {
-    struct ph_slabs *slabs;     /* their memory */
-    struct ph_sched *sched;     /* runs module children */
-    struct ph_timers *timers;   /* fires their timers */
-    struct ph_modules *modules; /* the modules that they may use */
-    struct ph_monitor *monitor; /* watches OS processes */
-    uint32_t lease_number;      /* number of the hub's lease at prochub-keeper */
+    struct ph_slabs *slabs;                    /* their memory */
+    struct ph_sched *sched;                    /* runs module children */
+    struct ph_timers *timers;                  /* fires their timers */
+    struct ph_modules *modules;                /* the modules that they may use */
+    struct ph_monitor *monitor;                /* watches OS processes */
+    const struct ph_kind *kinds[PH_KINDS_MAX]; /* each is entered with its first child */
+    uint32_t lease_number;                     /* number of the hub's lease at prochub-keeper */
     /* An OS process was started, so the keeper must know the lease; hub's actor only. */
     bool has_processes;
     /* Until when (ph_now_ms) module children may handle messages; UINT64_MAX: no lease is needed.
@@ -62,19 +67,16 @@ enum ph_child_past { PH_CHILD_STOPPED = PH_STATES, PH_CHILD_DONE };
 /* What a lookup reads comes last, next to the id and the kind's part. */
 struct ph_child {
     /* 1. Only for the hub's actor. */
-    struct ph_entry *entry;             /* in the hub's directory, or NULL */
     struct ph_supervision *supervision; /* supervision record, which few children have */
     union {
         uint64_t cause;                  /* number of the record that caused the present state */
         struct ph_child *next_retracted; /* after its end */
     };
+    ph_ref entry; /* in the hub's directory, or 0 */
 
-    /* 2. Constant. */
-    struct ph_child_host *host;
-
-    /* 3. The hub writes, any thread reads. */
-    _Atomic(struct ph_exit *) last_exit; /* how the last instance ended; NULL: none did */
-    _Atomic(struct ph_spec *) spec;      /* replaced by a start with if_exists=replace */
+    /* 2. The hub writes, any thread reads. */
+    _Atomic ph_ref last_exit;       /* of a struct ph_exit_slot; 0: no instance has ended */
+    _Atomic(struct ph_spec *) spec; /* replaced by a start with if_exists=replace */
     /* Not 0 in the lower half: messages must go through the hub (ph_route_enter). */
     _Atomic uint64_t route;
     _Atomic uint64_t since_ms; /* when it entered its state */
@@ -82,54 +84,40 @@ struct ph_child {
     _Atomic uint32_t restarts;
     _Atomic uint32_t instance; /* number of starts */
 
-    /* 4. Constant, except for two bytes that would take a word each in their groups. */
-    const struct ph_kind *kind;
-    uint16_t tail_offset;  /* place of the kind's part, from the start of the child */
-    _Atomic uint8_t state; /* as group 3: enum ph_state, or ph_child_past */
+    /* 3. Constant, except for two bytes that would take a word each in their groups. */
+    struct ph_child_host *host;
+    uint8_t kind_number;   /* in the host's `kinds` */
+    uint8_t tail_words;    /* place of the kind's part, from the start of the child */
+    _Atomic uint8_t state; /* as group 2: enum ph_state, or ph_child_past */
     bool announced;        /* as group 1: the child ran at least once, and hooks know of it */
     bool is_entry;         /* false; see struct ph_entry_end in engine/hub/registry.h */
     uint8_t id_length;
     char id[]; /* id_length bytes and a NUL, then the kind's part, aligned */
 };
 
-/*
- * A route decides how the messages of this node reach a child: straight into its mailbox, or
- * through the hub. After a move some messages still have to go through the hub. New ones must then
- * do the same, or they would overtake the older ones.
- *
- * The lower half counts the messages that go through the hub and have not arrived. One of its bits
- * sends all new messages through the hub. The upper half is a key that is never used again. By it a
- * message for this child is not taken for one of a later child with the same id.
- */
-#define PH_ROUTE_CLOSED UINT64_C(0x80000000)
+struct ph_exit_slot {
+    _Atomic(struct ph_exit *) exit;
+};
 
-static inline uint32_t ph_route_key(_Atomic uint64_t *route)
+static inline const struct ph_kind *ph_child_kind(const struct ph_child *child)
 {
-    return (uint32_t)(atomic_load_explicit(route, memory_order_relaxed) >> 32);
+    return child->host->kinds[child->kind_number];
 }
 
-static inline bool ph_route_is_open(_Atomic uint64_t *route)
+static inline struct ph_entry *ph_child_entry(const struct ph_child *child)
 {
-    /* Acquire: earlier messages are in the mailbox already. */
-    return !(uint32_t)atomic_load_explicit(route, memory_order_acquire);
+    return ph_deref(child->entry);
 }
 
-/* Any thread: returns 0 if a message may go straight into the mailbox. Otherwise the message is
- * counted, and its event must contain the key that is returned. */
-static inline uint32_t ph_route_enter(_Atomic uint64_t *route)
+/* How the last instance ended; NULL: none did. Valid as long as the spec. */
+static inline const struct ph_exit *ph_child_exit_rcu(const struct ph_child *child)
 {
-    if (ph_route_is_open(route))
-        return 0;
-    return (uint32_t)(atomic_fetch_add_explicit(route, 1, memory_order_relaxed) >> 32);
+    const struct ph_exit_slot *slot = ph_ref_load_rare(&child->last_exit);
+    return slot ? ph_rcu_load(&slot->exit) : NULL;
 }
 
-/* A counted message has arrived. */
-static inline void ph_route_leave(_Atomic uint64_t *route, uint32_t key)
-{
-    /* Release: a thread that finds the route open also finds this message in the mailbox. */
-    if (key == ph_route_key(route))
-        atomic_fetch_sub_explicit(route, 1, memory_order_release);
-}
+/* Hub's actor: replaces that. Moved; may be NULL. */
+void ph_child_set_exit(struct ph_child *, struct ph_exit *);
 
 /* Hub's actor: creates a child, which is not published yet. Takes a reference to `spec`. */
 struct ph_child *ph_child_create(struct ph_child_host *, const struct ph_kind *kind, const char *id,
@@ -149,7 +137,7 @@ void ph_child_update_spec(struct ph_child *, struct ph_spec *spec);
 #define ph_child_order(child, ...) ph_child_pass_order((child), &(__VA_ARGS__))
 static inline int ph_child_pass_order(struct ph_child *child, struct ph_order *order)
 {
-    int rc = child->kind->order(child, order);
+    int rc = ph_child_kind(child)->order(child, order);
     ph_text_fini(&order->text);
     return rc;
 }
@@ -157,7 +145,7 @@ static inline int ph_child_pass_order(struct ph_child *child, struct ph_order *o
 /* The kind's part of a child. */
 static inline void *ph_child_tail(const struct ph_child *child)
 {
-    return (char *)(uintptr_t)child + child->tail_offset;
+    return (char *)(uintptr_t)child + (size_t)child->tail_words * PH_REF_WORD;
 }
 
 /* Fills in what the child and its kind know. In a read section. */

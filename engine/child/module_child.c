@@ -24,7 +24,7 @@ static void kind_init(struct ph_child *child)
     struct ph_module_child *self = ph_child_tail(child);
     ph_actor_init(&self->actor, &ph_module_actor_class);
     ph_queue_init(&self->mail);
-    self->offset = (uint16_t)((char *)self - (char *)child);
+    self->words = child->tail_words;
 }
 
 static void kind_fini(struct ph_child *child)
@@ -50,9 +50,10 @@ static bool kind_can_prepare(const struct ph_spec *spec)
 
 static void set_load(struct ph_module_child *self, struct ph_text *state)
 {
-    ph_module_drop_load(self);
-    self->load = ph_pool_take(sizeof *self->load);
-    *self->load = ph_text_take(state);
+    struct ph_module_extras *extras = ph_module_extras_of(self);
+    ph_text_fini(&extras->load);
+    extras->load = ph_text_take(state);
+    extras->loads = true;
 }
 
 static void demand(struct ph_module_child *self, uint8_t what)

@@ -33,12 +33,17 @@ struct ph_module_timers {
     atomic_uint fired; /* a bit for each timer that is due */
 };
 
-/* What only those instances have that set a timer or send a message. */
+/* What only those instances have that set a timer, send a message or load a state. It belongs to
+ * the hub's actor while there is no instance or a standby one, and otherwise to the actor's run. */
 struct ph_module_extras {
+    struct ph_text load; /* state that the next instance loads, if `loads` */
+    bool loads;
     struct ph_module_timers *timers;
     struct ph_child *receiver; /* of the last message, or NULL; valid only as long as … */
     uint64_t retired;          /* … the host has this count */
 };
+
+enum ph_module_life { PH_LIFE_NONE, PH_LIFE_STANDBY, PH_LIFE_ACTIVE };
 
 struct ph_module_child {
     struct ph_actor actor;
@@ -46,19 +51,16 @@ struct ph_module_child {
     struct ph_queue mail;
     atomic_uint queued;
     _Atomic uint8_t control;
-    bool standby;    /* only for the actor's run */
-    uint16_t offset; /* from the start of the child; constant */
+    uint8_t words;               /* from the start of the child; constant */
+    uint8_t life, module_number; /* as group 2: of the instance */
     /* Messages handled by the present or last instance; written by the actor's run. */
     _Atomic uint64_t handled;
     /* A stack: the hub adds to it, and the run or the hub takes all of it. */
     _Atomic(struct ph_module_demand *) demands;
     /* 2. Only for the actor's run. */
-    const struct ph_module *module; /* NULL while there is no instance */
     void *state;
+    /* 3. See its type. */
     struct ph_module_extras *extras;
-    /* 3. For the hub's actor while there is no instance or a standby one, for the actor's run when
-     * an instance begins or is activated. */
-    struct ph_text *load; /* state that the next instance loads, or NULL */
 };
 
 /* The parameters of a PH_ORDER_MERGE or a PH_ORDER_COPY, which few children have at a time. */
@@ -84,20 +86,22 @@ struct ph_module_turn {
     struct ph_plain_report *report; /* gets a plain report in place of the hub; may be NULL */
     struct ph_spec *spec;           /* of the last instance that began, or NULL; referenced */
     const struct ph_module *module; /* of that spec; NULL: not found */
+    uint8_t module_number;
 };
 
 extern const struct ph_actor_class ph_module_actor_class;
 
 static inline struct ph_child *ph_module_child_of(const struct ph_module_child *self)
 {
-    return (struct ph_child *)(void *)((char *)(uintptr_t)self - self->offset);
+    return (struct ph_child *)(void *)((char *)(uintptr_t)self - (size_t)self->words * PH_REF_WORD);
 }
 
 /* Whoever runs or has claimed the actor: carries out the orders since the last call. Returns true
  * if an active instance has messages or timers to handle. */
 bool ph_module_obey(struct ph_module_child *, struct ph_module_turn *);
 
-/* Its present owner: frees `load`. */
+/* The present owner of the extras: makes them if there are none; frees `load`. */
+struct ph_module_extras *ph_module_extras_of(struct ph_module_child *);
 void ph_module_drop_load(struct ph_module_child *);
 /* Frees the demands that an instance did not get to. */
 void ph_module_drop_demands(struct ph_module_child *);
@@ -108,7 +112,7 @@ static inline void ph_module_wake(struct ph_module_child *self)
     ph_sched_wake(ph_module_child_of(self)->host->sched, &self->actor);
 }
 
-/* In the actor's run: cancels all timers, and frees the extras. */
+/* In the actor's run: cancels all timers, and frees the extras unless they hold a state. */
 void ph_module_drop_extras(struct ph_module_child *);
 
 #endif

@@ -10,6 +10,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/op.h"
+#include "engine/base/pool.h"
 #include "engine/child/module_child.h"
 
 enum { SHORT_BYTES = 4096 }; /* the most that is copied within a read section */
@@ -73,13 +74,6 @@ void ph_fail(struct ph_context *context, const char *format, ...)
     va_end(args);
 }
 
-static struct ph_module_extras *extras_of(struct ph_module_child *self)
-{
-    if (!self->extras)
-        self->extras = ph_alloc(sizeof *self->extras);
-    return self->extras;
-}
-
 /* Not strcmp: its wide loads reach the mailbox behind a short id, and wait for the stores there. */
 static bool has_id(const struct ph_child *child, const char *id)
 {
@@ -107,7 +101,7 @@ static struct ph_child *receiver_rcu(struct ph_child_host *host, struct ph_modul
 static int deliver_rcu(struct ph_child *receiver, const void *data, size_t length)
 {
     struct ph_message_box *box = ph_message_box_create(PH_MESSAGE_CAST, data, length);
-    int rc = box ? receiver->kind->deliver(receiver, box) : -ENOMEM;
+    int rc = box ? ph_child_kind(receiver)->deliver(receiver, box) : -ENOMEM;
     if (rc && box)
         ph_message_box_destroy(box, 0, NULL);
     return rc;
@@ -120,7 +114,7 @@ int ph_cast(struct ph_context *context, const char *id, const void *data, size_t
     if (length > SHORT_BYTES)
         return host->send(host, id, data, length);
     ph_rcu_enter();
-    struct ph_child *receiver = receiver_rcu(host, extras_of(context->self), id);
+    struct ph_child *receiver = receiver_rcu(host, ph_module_extras_of(context->self), id);
     bool direct = receiver && ph_child_state(receiver) == PH_STATE_RUNNING &&
                   ph_route_is_open(&receiver->route);
     int rc = direct ? deliver_rcu(receiver, data, length) : 0;
@@ -162,7 +156,7 @@ int ph_timer(struct ph_context *context, int number, uint64_t delay_ms)
     struct ph_module_child *self = context->self;
     if (number < 0 || number >= PH_MODULE_TIMERS_MAX)
         return PH_EUSAGE;
-    struct ph_module_extras *extras = extras_of(self);
+    struct ph_module_extras *extras = ph_module_extras_of(self);
     if (!extras->timers)
         extras->timers = make_timers(self);
     struct ph_timers_alarm *alarm = &extras->timers->slots[number].alarm;
@@ -175,6 +169,32 @@ int ph_timer(struct ph_context *context, int number, uint64_t delay_ms)
     return 0;
 }
 
+/* ---- Extras ---------------------------------------------------------------------------------- */
+
+struct ph_module_extras *ph_module_extras_of(struct ph_module_child *self)
+{
+    if (!self->extras)
+        self->extras = ph_pool_take_zeroed(sizeof *self->extras);
+    return self->extras;
+}
+
+static void free_if_unused(struct ph_module_child *self)
+{
+    if (self->extras->loads || self->extras->timers || self->extras->receiver)
+        return;
+    ph_pool_give(self->extras, sizeof *self->extras);
+    self->extras = NULL;
+}
+
+void ph_module_drop_load(struct ph_module_child *self)
+{
+    if (!self->extras)
+        return;
+    ph_text_fini(&self->extras->load);
+    self->extras->loads = false;
+    free_if_unused(self);
+}
+
 void ph_module_drop_extras(struct ph_module_child *self)
 {
     if (!self->extras)
@@ -183,6 +203,7 @@ void ph_module_drop_extras(struct ph_module_child *self)
     for (unsigned i = 0; timers && i < PH_MODULE_TIMERS_MAX; i++)
         ph_timers_cancel(ph_module_child_of(self)->host->timers, &timers->slots[i].alarm);
     ph_free(timers);
-    ph_free(self->extras);
-    self->extras = NULL;
+    self->extras->timers = NULL;
+    self->extras->receiver = NULL;
+    free_if_unused(self);
 }

@@ -46,13 +46,15 @@ static uint32_t instance_of(const struct ph_module_child *self)
     return atomic_load_explicit(&ph_module_child_of(self)->instance, memory_order_relaxed);
 }
 
-void ph_module_drop_load(struct ph_module_child *self)
+static const struct ph_module *module_of(const struct ph_module_child *self)
 {
-    if (!self->load)
-        return;
-    ph_text_fini(self->load);
-    ph_pool_give(self->load, sizeof *self->load);
-    self->load = NULL;
+    return ph_modules_at(ph_module_child_of(self)->host->modules, self->module_number);
+}
+
+/* The state that the next instance loads, or NULL. */
+static struct ph_text *load_of(const struct ph_module_child *self)
+{
+    return self->extras && self->extras->loads ? &self->extras->load : NULL;
 }
 
 static void forget_live(struct ph_module_child *self)
@@ -76,7 +78,7 @@ static bool gather(struct ph_module_child *self, struct ph_module_turn *turn,
 /* Reports the end of an instance. The hub may free the child right afterwards. */
 static void report_down(struct ph_module_child *self, const struct ph_exit *exit)
 {
-    struct ph_text unused = self->load ? ph_text_take(self->load) : PH_TEXT_INIT;
+    struct ph_text unused = load_of(self) ? ph_text_take(load_of(self)) : PH_TEXT_INIT;
     ph_module_drop_load(self);
     forget_live(self);
     ph_kind_down(ph_module_child_of(self), instance_of(self), exit, &unused);
@@ -109,13 +111,14 @@ static int load(struct ph_module_child *self, const struct ph_module *module, st
 {
     struct ph_context context;
     init_context(&context, self, NULL);
+    const struct ph_text *state = load_of(self);
     int rc = PH_EUNSUPPORTED;
-    if (!self->load || (!module->load && !self->load->length))
+    if (!state || (!module->load && !state->length))
         return 0;
     if (module->load)
-        rc = module->load(&context, self->state, ph_text_str(self->load), self->load->length);
+        rc = module->load(&context, self->state, ph_text_str(state), state->length);
     else
-        ph_fail(&context, "it cannot load the %zu bytes that it comes with", self->load->length);
+        ph_fail(&context, "it cannot load the %zu bytes that it comes with", state->length);
     return rc ? explain(exit, &context, module, "load", rc) : 0;
 }
 
@@ -135,8 +138,8 @@ static int make_state(struct ph_module_child *self, const struct ph_module *modu
 static void drop_instance(struct ph_module_child *self)
 {
     ph_module_drop_load(self); /* a standby instance may not have loaded it */
-    free_state(self, self->module);
-    self->module = NULL;
+    free_state(self, module_of(self));
+    self->life = PH_LIFE_NONE;
 }
 
 /* Ends the instance and reports it. */
@@ -159,21 +162,21 @@ static void tell_role(struct ph_module_child *self, bool active)
 {
     struct ph_context context;
     init_context(&context, self, NULL);
-    if (self->module->role)
-        self->module->role(&context, self->state, active);
+    if (module_of(self)->role)
+        module_of(self)->role(&context, self->state, active);
 }
 
 /* Activates the instance. Ends it if it cannot load its state. */
 static void activate(struct ph_module_child *self, struct ph_module_turn *turn)
 {
     struct ph_exit exit;
-    int rc = load(self, self->module, &exit);
+    int rc = load(self, module_of(self), &exit);
     ph_module_drop_load(self);
     if (rc) {
         end(self, &exit);
         return;
     }
-    self->standby = false;
+    self->life = PH_LIFE_ACTIVE;
     tell_role(self, true);
     if (!gather(self, turn, PH_REPORT_UP))
         ph_kind_up(ph_module_child_of(self), instance_of(self));
@@ -194,8 +197,10 @@ static int find_module(struct ph_child *child, struct ph_module_turn *turn, stru
     if (rc) {
         *exit = (struct ph_exit){.how = PH_EXIT_EXEC, .value = rc};
         snprintf(exit->text, sizeof exit->text, "%.190s", error.text);
+        return rc;
     }
-    return rc;
+    turn->module_number = ph_modules_number(child->host->modules, turn->module);
+    return 0;
 }
 
 static void begin(struct ph_module_child *self, struct ph_module_turn *turn, bool standby)
@@ -208,8 +213,8 @@ static void begin(struct ph_module_child *self, struct ph_module_turn *turn, boo
         report_down(self, &exit); /* the state to load goes back to the hub */
         return;
     }
-    self->module = turn->module;
-    self->standby = standby;
+    self->module_number = turn->module_number;
+    self->life = PH_LIFE_STANDBY;
     if (!standby) {
         activate(self, turn);
         return;
@@ -229,14 +234,14 @@ static void save(struct ph_module_child *self, struct ph_module_turn *turn, uint
     struct ph_context context;
     init_context(&context, self, NULL);
     context.saved = &state;
-    int rc = self->module->save ? self->module->save(&context, self->state) : 0;
+    int rc = module_of(self)->save ? module_of(self)->save(&context, self->state) : 0;
     if (context.overflow) {
         ph_fail(&context, "the state is larger than %d bytes", PH_STATE_BYTES_MAX);
         rc = PH_ELIMIT;
     }
     if (rc) {
         struct ph_exit exit;
-        explain(&exit, &context, self->module, "save", rc);
+        explain(&exit, &context, module_of(self), "save", rc);
         ph_text_fini(&state);
         ph_kind_not_saved(ph_module_child_of(self), instance_of(self), exit.text);
         return;
@@ -295,14 +300,14 @@ static void merge(struct ph_module_child *self, const struct ph_saved_state *sav
         .updates = atomic_load_explicit(&self->handled, memory_order_relaxed),
         .other_updates = saved_state->updates,
     };
-    if (self->module->merge)
-        rc = self->module->merge(&context, self->state, saved_state->state, saved_state->length,
-                                 &info);
+    if (module_of(self)->merge)
+        rc = module_of(self)->merge(&context, self->state, saved_state->state, saved_state->length,
+                                    &info);
     if (rc == PH_EUNSUPPORTED)
         snprintf(exit.text, sizeof exit.text, "module %.64s does not merge states%s%.100s",
-                 self->module->name, context.why[0] ? ": " : "", context.why);
+                 module_of(self)->name, context.why[0] ? ": " : "", context.why);
     else if (rc)
-        rc = explain(&exit, &context, self->module, "merge", rc);
+        rc = explain(&exit, &context, module_of(self), "merge", rc);
     ph_kind_merged(ph_module_child_of(self), instance_of(self), rc, exit.text);
 }
 
@@ -349,7 +354,7 @@ static bool handle(struct ph_module_child *self, struct ph_message_box *box)
         .length = box->length,
     };
     count_handled(self);
-    int rc = self->module->handle(&context, self->state, &message);
+    int rc = module_of(self)->handle(&context, self->state, &message);
     if (context.call && !context.replied) {
         ph_op_complete(box->op, PH_EFAILED,
                        rc < 0 ? "the child failed while it handled the call" : "it gave no reply");
@@ -394,7 +399,7 @@ static bool handle_timers(struct ph_module_child *self, bool leased)
             .data = "",
         };
         count_handled(self);
-        if (!judge(&context, self->module->handle(&context, self->state, &message)))
+        if (!judge(&context, module_of(self)->handle(&context, self->state, &message)))
             return false;
     }
     return true;
@@ -414,7 +419,7 @@ bool ph_module_obey(struct ph_module_child *self, struct ph_module_turn *turn)
         begin(self, turn, control & PH_MODULE_STANDBY);
         break;
     case PH_MODULE_STOP:
-        if (self->module)
+        if (self->life)
             stop(self, turn);
         break;
     case PH_MODULE_START | PH_MODULE_STOP:
@@ -424,20 +429,20 @@ bool ph_module_obey(struct ph_module_child *self, struct ph_module_turn *turn)
     default:
         break;
     }
-    if (control & PH_MODULE_ACTIVATE && self->module) /* not after a stop */
+    if (control & PH_MODULE_ACTIVATE && self->life) /* not after a stop */
         activate(self, turn);
     struct ph_module_demand *demands =
         control & (PH_MODULE_MERGE | PH_MODULE_COPY) ? take_demands(self) : NULL;
-    for (struct ph_module_demand *demand = demands; demand && self->module; demand = demand->next)
+    for (struct ph_module_demand *demand = demands; demand && self->life; demand = demand->next)
         if (demand->saved_state)
             merge(self, demand->saved_state);
-    if (control & PH_MODULE_SAVE && self->module)
+    if (control & PH_MODULE_SAVE && self->life)
         save(self, turn, UINT64_MAX, PH_TEXT_INIT);
-    for (struct ph_module_demand *demand = demands; demand && self->module; demand = demand->next)
+    for (struct ph_module_demand *demand = demands; demand && self->life; demand = demand->next)
         if (!demand->saved_state)
             save(self, turn, demand->copy_from, ph_text_take(&demand->room));
     free_demands(demands);
-    return self->module && !self->standby && (!ph_queue_is_empty(&self->mail) || due_timers(self));
+    return self->life == PH_LIFE_ACTIVE && (!ph_queue_is_empty(&self->mail) || due_timers(self));
 }
 
 static bool run(struct ph_actor *actor)
@@ -450,7 +455,7 @@ static bool run(struct ph_actor *actor)
         ph_module_obey(self, &turn);
         ph_spec_put(turn.spec);
     }
-    if (!self->module || self->standby)
+    if (self->life != PH_LIFE_ACTIVE)
         return false; /* unread messages wait for the next instance or its activation */
     /* Most hubs have no lease, and then no clock is read. A first lease is respected from the next
      * batch on. */

@@ -72,6 +72,19 @@ static const struct ph_module *find_locked(const struct ph_modules *modules, con
     return NULL;
 }
 
+uint8_t ph_modules_number(const struct ph_modules *modules, const struct ph_module *module)
+{
+    uint8_t number = 0;
+    while (modules->entries[number].module != module)
+        number++;
+    return number;
+}
+
+const struct ph_module *ph_modules_at(const struct ph_modules *modules, uint8_t number)
+{
+    return modules->entries[number].module;
+}
+
 /* ---- Adding ---------------------------------------------------------------------------------- */
 
 static bool is_name(const char *name)

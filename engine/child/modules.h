@@ -26,6 +26,10 @@ PH_MUST_CHECK int ph_modules_load(struct ph_modules *, const char *path, struct 
 PH_MUST_CHECK int ph_modules_add(struct ph_modules *, const struct ph_module *,
                                  struct ph_error *error);
 
+/* The number of a module that was found, and the module of such a number. They take no lock. */
+uint8_t ph_modules_number(const struct ph_modules *, const struct ph_module *);
+const struct ph_module *ph_modules_at(const struct ph_modules *, uint8_t number);
+
 /* Is the module known, without loading it? */
 bool ph_modules_has(struct ph_modules *, const char *name);
 const char *ph_modules_directory(const struct ph_modules *); /* or NULL */

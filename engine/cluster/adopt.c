@@ -34,8 +34,8 @@ static bool open_route(void *arg, struct ph_child *child)
     struct ph_hub *hub = arg;
     uint32_t key = ph_mail_next_route_key(hub->cluster);
     atomic_fetch_or_explicit(&child->route, (uint64_t)key << 32, memory_order_relaxed);
-    ph_mail_child_here(hub, child->entry, false);
-    ph_cluster_note_own(hub, child->entry);
+    ph_mail_child_here(hub, ph_child_entry(child), false);
+    ph_cluster_note_own(hub, ph_child_entry(child));
     return true;
 }
 

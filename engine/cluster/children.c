@@ -9,7 +9,6 @@
 #include "engine/cluster/move.h"
 #include "engine/cluster/requests.h"
 #include "engine/cluster/rivals.h"
-#include "engine/cluster/withdraw.h"
 
 static void review_start(struct ph_hub *hub, struct ph_entry *entry)
 {
@@ -23,12 +22,12 @@ static void review_start(struct ph_hub *hub, struct ph_entry *entry)
  * the second one is published here. */
 static void child_changed(struct ph_hub *hub, struct ph_child *child)
 {
-    struct ph_entry *entry = child->entry;
+    struct ph_entry *entry = ph_child_entry(child);
     enum ph_state state = ph_child_state(child);
     if (!entry || (entry->launching && state == PH_STATE_STARTING))
         return;
     review_start(hub, entry);
-    if (entry->move && state == PH_STATE_MOVING) {
+    if (ph_entry_move(entry) && state == PH_STATE_MOVING) {
         ph_cluster_note_own(hub, entry);
         ph_cluster_recount(hub, entry);
     } else {
@@ -38,29 +37,29 @@ static void child_changed(struct ph_hub *hub, struct ph_child *child)
 
 static void child_settles(struct ph_hub *hub, struct ph_child *child)
 {
-    if (child->entry)
-        ph_cluster_note_own(hub, child->entry);
+    if (ph_child_entry(child))
+        ph_cluster_note_own(hub, ph_child_entry(child));
 }
 
 static void child_up(struct ph_hub *hub, struct ph_child *child)
 {
-    struct ph_entry *entry = child->entry;
+    struct ph_entry *entry = ph_child_entry(child);
     if (!entry)
         return;
     ph_entry_ran(entry);
     ph_fit_runs(hub, entry);
-    if (entry->move)
+    if (ph_entry_move(entry))
         ph_move_arrived(hub, entry, 0, "");
     ph_cluster_touch(hub, entry);
 }
 
 static void child_waits(struct ph_hub *hub, struct ph_child *child)
 {
-    if (!child->entry)
+    if (!ph_child_entry(child))
         return;
-    if (child->entry->move)
-        ph_move_arrived(hub, child->entry, 0, "");
-    ph_cluster_end_waiting(hub, child->entry, PH_EVENT_START, 0, NULL);
+    if (ph_entry_move(ph_child_entry(child)))
+        ph_move_arrived(hub, ph_child_entry(child), 0, "");
+    ph_cluster_end_waiting(hub, ph_child_entry(child), PH_EVENT_START, 0, NULL);
 }
 
 static const struct ph_spec *wanted(struct ph_hub *hub, const char *id, size_t length,
@@ -81,7 +80,7 @@ static bool orders(const struct ph_hub *hub)
 static void child_failed_start(struct ph_hub *hub, struct ph_child *child, int code,
                                const char *why)
 {
-    struct ph_entry *entry = child->entry;
+    struct ph_entry *entry = ph_child_entry(child);
     if (!entry)
         return;
     if (ph_cluster_child_arrives(child)) {
@@ -96,12 +95,12 @@ static void child_failed_start(struct ph_hub *hub, struct ph_child *child, int c
      * wanted any more. */
     ph_cluster_tell_ended(hub, entry, code, why);
     ph_marks_forget(hub, entry, ph_entry_spec_rcu(entry));
-    ph_withdraw(hub, entry);
+    ph_cluster_withdraw(hub, entry);
 }
 
 static void child_ended(struct ph_hub *hub, struct ph_child *child, const char *why)
 {
-    struct ph_entry *entry = child->entry;
+    struct ph_entry *entry = ph_child_entry(child);
     if (!entry || !ph_entry_spec_rcu(entry) || hub->fenced)
         return;
     /* The child was replaced just before its end, and the new spec has yet to run. */
@@ -115,14 +114,14 @@ static void child_ended(struct ph_hub *hub, struct ph_child *child, const char *
  * it and its entry, which is cut afterwards. */
 static bool child_gone(struct ph_hub *hub, struct ph_child *child)
 {
-    struct ph_entry *entry = child->entry;
+    struct ph_entry *entry = ph_child_entry(child);
     if (!entry)
         return false;
     ph_move_child_gone(hub, entry);
     ph_merge_child_gone(hub, entry);
     bool kept = ph_mail_child_gone(hub, entry, child);
-    child->entry = kept ? entry : NULL; /* its last messages are fetched for that entry */
-    entry->child = NULL;
+    child->entry = kept ? child->entry : 0; /* its last messages are fetched for that entry */
+    entry->has_child = false;
     ph_rivals_forget(entry);
     review_start(hub, entry);
     ph_cluster_touch(hub, entry);

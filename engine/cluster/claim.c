@@ -2,28 +2,68 @@
  * began, and which `restart` or replacement it follows. */
 #include "engine/cluster/rivals.h"
 
-void ph_rivals_claim(struct ph_entry *entry, const struct ph_child_info *info)
+/* A claim lies in this node's placement. Until that has it, it lies in struct ph_more. */
+static const struct ph_placement *holder(const struct ph_entry *entry)
 {
-    uint32_t instance = (uint32_t)info->instance;
-    if (entry->claimed == instance)
+    const struct ph_placement *at = entry->claim_placed ? ph_entry_first_rcu(entry) : NULL;
+    while (at && at->member != 0)
+        at = ph_placement_next_rcu(at);
+    return at;
+}
+
+struct ph_claim ph_rivals_claim(const struct ph_entry *entry)
+{
+    const struct ph_placement *own = holder(entry);
+    return own ? ph_placement_claim(own) : ph_entry_more(entry)->claim;
+}
+
+/* The number of the instance that the claim belongs to; 0: none. */
+static uint32_t claimant(const struct ph_entry *entry)
+{
+    const struct ph_placement *own = holder(entry);
+    return own ? atomic_load_explicit(&own->instance, memory_order_relaxed)
+               : ph_entry_more(entry)->claimed;
+}
+
+static void keep(struct ph_entry *entry, struct ph_claim claim, uint32_t instance)
+{
+    entry->claim_placed = false;
+    if (!claim.born && !ph_entry_more(entry)->claim.born)
         return;
-    if (!entry->goes_on || !entry->claim.born)
-        entry->claim = (struct ph_claim){.obeys = ph_entry_rare(entry)->anew, .born = info->epoch};
-    entry->claimed = instance;
-    entry->goes_on = false;
+    struct ph_more *more = ph_entry_edit_more(entry);
+    more->claim = claim;
+    more->claimed = instance;
+}
+
+struct ph_claim ph_rivals_place(struct ph_entry *entry, const struct ph_child_info *info)
+{
+    struct ph_claim claim = ph_rivals_claim(entry);
+    if (claimant(entry) != (uint32_t)info->instance) {
+        if (!entry->goes_on || !claim.born)
+            claim = (struct ph_claim){.obeys = ph_entry_rare(entry)->anew, .born = info->epoch};
+        entry->goes_on = false;
+    }
+    keep(entry, (struct ph_claim){0}, 0);
+    entry->claim_placed = true;
+    return claim;
+}
+
+void ph_rivals_unplace(struct ph_entry *entry)
+{
+    keep(entry, ph_rivals_claim(entry), claimant(entry));
 }
 
 void ph_rivals_load(struct ph_entry *entry, struct ph_text *state)
 {
     entry->goes_on = entry->has_state = true;
-    ph_child_order(entry->child,
+    ph_child_order(ph_entry_child(entry),
                    (struct ph_order){.type = PH_ORDER_LOAD, .text = ph_text_take(state)});
 }
 
 void ph_rivals_reload(struct ph_child *child)
 {
-    struct ph_entry *entry = child->entry;
-    if (entry && entry->claim.obeys >= ph_entry_rare(entry)->anew)
+    struct ph_entry *entry = ph_child_entry(child);
+    if (entry && ph_rivals_claim(entry).obeys >= ph_entry_rare(entry)->anew)
         entry->goes_on = true;
 }
 
@@ -32,22 +72,22 @@ void ph_rivals_inherit(struct ph_entry *entry, struct ph_claim claim)
     entry->has_state = true;
     if (!claim.born)
         return; /* it begins from scratch, or its node speaks protocol 1 and has no claims */
-    entry->claim = claim;
-    entry->claimed = atomic_load_explicit(&entry->child->instance, memory_order_relaxed);
-    entry->goes_on &= !entry->claimed; /* unless an alter hook still delays the instance */
+    uint32_t instance =
+        atomic_load_explicit(&ph_entry_child(entry)->instance, memory_order_relaxed);
+    keep(entry, claim, instance);
+    entry->goes_on &= !instance; /* unless an alter hook still delays the instance */
     if (claim.obeys > ph_entry_rare(entry)->anew)
         ph_entry_edit(entry)->anew = claim.obeys;
 }
 
 void ph_rivals_forget(struct ph_entry *entry)
 {
-    entry->claim = (struct ph_claim){0};
-    entry->claimed = 0;
+    keep(entry, (struct ph_claim){0}, 0);
     entry->goes_on = entry->has_state = false;
 }
 
 void ph_cluster_note_restart(struct ph_hub *hub, struct ph_child *child)
 {
-    if (child->entry)
-        ph_entry_edit(child->entry)->anew = ph_hub_clock(hub);
+    if (ph_child_entry(child))
+        ph_entry_edit(ph_child_entry(child))->anew = ph_hub_clock(hub);
 }

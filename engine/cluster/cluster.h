@@ -31,7 +31,7 @@
  *   options.c              the options that all members share
  *   directory*.c           intents and placements of all children, and a log of placements
  *   want.c, intents.c      intents: written here, packed and read
- *   withdraw.c             takes back the intent of a start that has failed
+ *   withdraw.c             keeps intents that a failed start would replace
  *   labels.c               tags and metadata that alter hooks have changed
  *   sync.c                 intents and placements: sent, acknowledged, repaired
  *   journal*.c, salvage.c  what the hub reads again after a restart of its node

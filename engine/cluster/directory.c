@@ -1,5 +1,4 @@
-/* The directory: entries in the registry's table for lookups, and an array of them for walks.
- * Removed memory is collected during a step and freed together after one RCU grace period. See
+/* The directory: entries in the registry's table for lookups, and an array of them for walks. See
  * directory.h. */
 #include "engine/cluster/directory.h"
 
@@ -19,22 +18,6 @@ _Static_assert(offsetof(struct ph_entry, id) - offsetof(struct ph_entry, publish
                    offsetof(struct ph_entry_end, id),
                "an entry ends as the registry expects");
 
-enum { GARBAGE_ITEMS = 60 };
-
-/* Removed memory that readers may still use. Freed after one grace period. */
-struct garbage {
-    struct rcu_head rcu;
-    struct garbage *next;
-    struct ph_directory
-        *directory; /* in the first of a chain, as is the number of its grace period */
-    uint32_t grace;
-    unsigned count;
-    struct {
-        void *memory;
-        void (*release)(void *memory);
-    } items[GARBAGE_ITEMS];
-};
-
 /* ---- Creation and removal -------------------------------------------------------------------- */
 
 struct ph_directory *ph_directory_create(struct ph_registry *registry)
@@ -46,84 +29,15 @@ struct ph_directory *ph_directory_create(struct ph_registry *registry)
     return directory;
 }
 
-static void release_spec(void *memory)
-{
-    ph_spec_put(memory);
-}
-
-/* Garbage with room for an item. That there is any makes the step end with a grace period. */
-static struct garbage *open_garbage(struct ph_directory *directory)
-{
-    struct garbage *garbage = directory->garbage;
-    if (!garbage || garbage->count == GARBAGE_ITEMS) {
-        garbage = ph_alloc_raw(sizeof *garbage);
-        garbage->count = 0;
-        garbage->next = directory->garbage;
-        directory->garbage = garbage;
-    }
-    return garbage;
-}
-
-static void discard(struct ph_directory *directory, void *memory, void (*release)(void *))
-{
-    if (!memory)
-        return;
-    struct garbage *garbage = open_garbage(directory);
-    garbage->items[garbage->count].memory = memory;
-    garbage->items[garbage->count++].release = release;
-}
-
-static void collect(struct rcu_head *head)
-{
-    ph_rcu_callback_begin();
-    struct garbage *garbage = ph_container_of(head, struct garbage, rcu);
-    struct ph_slab_batch batch;
-    PH_TSAN_ACQUIRE(head);
-    /* Release: the readers have left before the hub uses the room of an entry again. */
-    atomic_store_explicit(&garbage->directory->graces_over, garbage->grace, memory_order_release);
-    ph_slab_batch_begin(&batch);
-    while (garbage) {
-        struct garbage *next = garbage->next;
-        for (unsigned i = 0; i < garbage->count; i++)
-            garbage->items[i].release(garbage->items[i].memory);
-        ph_free(garbage);
-        garbage = next;
-    }
-    ph_slab_batch_end(&batch);
-    ph_rcu_callback_end();
-}
-
-void ph_directory_reclaim(struct ph_directory *directory)
-{
-    struct garbage *garbage = directory->garbage;
-    directory->garbage = NULL;
-    if (!garbage)
-        return;
-    garbage->directory = directory;
-    garbage->grace = ++directory->graces_begun;
-    ph_rcu_call(&garbage->rcu, collect);
-}
-
 static void discard_placement(struct ph_directory *directory, struct ph_entry *entry,
                               struct ph_placement *placement)
 {
-    placement->listed = false;
-    discard(directory, ph_rcu_load(&placement->detail), ph_free);
-    if (placement != &entry->room) {
-        discard(directory, placement, ph_slab_free);
-        return;
-    }
-    open_garbage(directory);
-    placement->grace = directory->graces_begun + 1;
-}
-
-void ph_directory_trim(struct ph_directory *directory, struct ph_entry *entry)
-{
-    struct ph_rare *rare = ph_rcu_load(&entry->rare);
-    if (!rare || !ph_rare_is_empty(rare))
-        return;
-    ph_rcu_publish(&entry->rare, NULL);
-    discard(directory, rare, ph_slab_free);
+    atomic_store_explicit(&placement->listed, false, memory_order_relaxed);
+    ph_directory_discard(directory, ph_ref_load_rare(&placement->detail), ph_slab_free);
+    if (placement == &entry->room)
+        placement->grace = ph_directory_next_grace(directory);
+    else
+        ph_directory_discard(directory, placement, ph_slab_free);
 }
 
 bool ph_directory_has_order(const struct ph_directory *directory)
@@ -139,7 +53,7 @@ void ph_directory_label(struct ph_directory *directory, struct ph_entry *entry,
     if (!before && !labeled)
         return;
     atomic_store_explicit(&ph_entry_edit(entry)->labeled, labeled, memory_order_release);
-    discard(directory, before, release_spec);
+    ph_directory_discard_spec(directory, before);
 }
 
 static void free_entry(struct ph_directory *directory, struct ph_entry *entry)
@@ -152,15 +66,19 @@ static void free_entry(struct ph_directory *directory, struct ph_entry *entry)
     }
     for (struct ph_unfit *unfit = ph_entry_first_unfit_rcu(entry); unfit;) {
         struct ph_unfit *next = ph_unfit_next_rcu(unfit);
-        discard(directory, unfit, ph_free);
+        ph_directory_discard(directory, unfit, ph_free);
         unfit = next;
     }
     ph_free(ph_entry_rare(entry)->fit);
-    discard(directory, ph_entry_spec_rcu(entry), release_spec);
+    ph_directory_leave_terms(directory, ph_rcu_load(&entry->terms));
     ph_directory_label(directory, entry, NULL);
-    discard(directory, ph_rcu_load(&entry->rare), ph_slab_free);
-    discard(directory, entry->own.departure, ph_slab_free);
-    discard(directory, entry, ph_slab_free);
+    struct ph_more *more = ph_rcu_load(&entry->more);
+    if (ph_entry_has_rare(entry))
+        ph_directory_discard(directory, ph_rcu_load(&more->rare), ph_slab_free);
+    ph_directory_discard(directory, more->departure, ph_slab_free);
+    if (more != &ph_nothing_more)
+        ph_directory_discard(directory, more, ph_slab_free);
+    ph_directory_discard(directory, entry, ph_slab_free);
 }
 
 void ph_directory_destroy(struct ph_directory *directory)
@@ -168,7 +86,7 @@ void ph_directory_destroy(struct ph_directory *directory)
     if (!directory)
         return;
     for (size_t i = 0; i < directory->all_count; i++)
-        free_entry(directory, *ph_directory_slot(directory, i));
+        free_entry(directory, ph_deref(*ph_directory_slot(directory, i)));
     ph_directory_reclaim(directory);
     ph_rcu_barrier();
     ph_slabs_close(directory->slabs);
@@ -207,7 +125,7 @@ void ph_directory_each_rcu(const struct ph_directory *directory,
 
 static uint64_t pid_of(const struct ph_placement *placement)
 {
-    const struct ph_placement_detail *detail = ph_rcu_load(&placement->detail);
+    const struct ph_placement_detail *detail = ph_ref_load_rare(&placement->detail);
     return detail ? detail->pid : 0;
 }
 
@@ -229,21 +147,21 @@ void ph_placement_read_rcu(const struct ph_placement *placement_const, struct ph
 
 static void remember(struct ph_directory *directory, struct ph_entry *entry)
 {
-    struct ph_entry ***chunk = &directory->chunks[directory->all_count / PH_DIRECTORY_CHUNK];
+    ph_ref **chunk = &directory->chunks[directory->all_count / PH_DIRECTORY_CHUNK];
     if (!*chunk)
         *chunk = ph_alloc(PH_DIRECTORY_CHUNK * sizeof **chunk);
     entry->index = (uint32_t)directory->all_count++;
-    *ph_directory_slot(directory, entry->index) = entry;
+    *ph_directory_slot(directory, entry->index) = ph_ref_of(entry);
 }
 
 /* The last entry takes the free slot. Walks go from the last slot to the first one, so they may see
  * that entry twice, but miss none. */
 static void forget(struct ph_directory *directory, struct ph_entry *entry)
 {
-    struct ph_entry *last = *ph_directory_slot(directory, --directory->all_count);
+    struct ph_entry *last = ph_deref(*ph_directory_slot(directory, --directory->all_count));
     size_t unused = directory->all_count / PH_DIRECTORY_CHUNK + 1; /* one spare chunk is kept */
     last->index = entry->index;
-    *ph_directory_slot(directory, entry->index) = last;
+    *ph_directory_slot(directory, entry->index) = ph_ref_of(last);
     if (unused + 1 < PH_DIRECTORY_CHUNKS) {
         ph_free(directory->chunks[unused + 1]);
         directory->chunks[unused + 1] = NULL;
@@ -271,7 +189,8 @@ static struct ph_entry *make(struct ph_directory *directory, struct ph_table_pla
     entry->is_entry = true;
     entry->id_length = (uint8_t)length;
     memcpy(entry->id, id, length);
-    entry->hash = ph_name_hash(id, length);
+    atomic_init(&entry->terms, (struct ph_terms *)(uintptr_t)&ph_no_terms);
+    atomic_init(&entry->more, (struct ph_more *)(uintptr_t)&ph_nothing_more);
     entry->shown = PH_STATES;
     ph_registry_add_entry(directory->registry, place, entry, entry->id);
     remember(directory, entry);
@@ -304,9 +223,8 @@ void ph_directory_prefetch(const struct ph_directory *directory, struct ph_ahead
         const struct ph_entry *entry = entry_of(ahead->likely[i]);
         if (!entry)
             continue;
-        ph_prefetch_bytes(ph_entry_first_rcu(entry), sizeof entry->room);
         ph_prefetch_bytes(ph_placement_next_rcu(&entry->room), sizeof entry->room);
-        ph_prefetch_bytes(entry->pending, PH_CACHE_LINE);
+        ph_prefetch_bytes(ph_entry_more(entry), sizeof(struct ph_more));
     }
 }
 
@@ -318,7 +236,7 @@ unsigned ph_directory_walk(struct ph_directory *directory, struct ph_cursor *cur
         cursor->left = directory->all_count;
     cursor->begun = true;
     while (count < limit && cursor->left)
-        entries[count++] = *ph_directory_slot(directory, --cursor->left);
+        entries[count++] = ph_deref(*ph_directory_slot(directory, --cursor->left));
     directory->touched += count;
     return count;
 }
@@ -333,7 +251,7 @@ static void take_unfit(struct ph_directory *directory, struct ph_entry *entry,
     while ((at = atomic_load_explicit(link, memory_order_relaxed)) != unfit)
         link = &at->next;
     atomic_store_explicit(link, ph_unfit_next_rcu(unfit), memory_order_release);
-    discard(directory, unfit, ph_free);
+    ph_directory_discard(directory, unfit, ph_free);
 }
 
 static void put_unfit(struct ph_directory *directory, struct ph_entry *entry,
@@ -403,13 +321,13 @@ static uint64_t mix(uint64_t a, uint64_t b)
 
 /* What the entry adds to the hashes. A tombstone adds nothing, so that hashes stay equal when one
  * member has removed it and another one has not. */
-static uint64_t fingerprint(const struct ph_entry *entry)
+static uint64_t fingerprint(const struct ph_entry *entry, uint64_t hash)
 {
     uint64_t setting = ph_entry_setting(entry);
     if (!ph_entry_spec_rcu(entry) && !setting)
         return 0;
-    uint64_t pinned = mix(entry->pinned.clock, entry->pinned.author);
-    return mix(mix(mix(entry->hash, entry->version.clock), entry->version.author), pinned);
+    uint64_t pinned = mix(ph_entry_more(entry)->pinned.clock, ph_entry_more(entry)->pinned.author);
+    return mix(mix(mix(hash, entry->clock), ph_entry_version(entry).author), pinned);
 }
 
 static void put_tombstone(struct ph_directory *directory, struct ph_entry *entry)
@@ -429,8 +347,8 @@ static bool is_tombstone(const struct ph_entry *entry)
  * next number. */
 static bool is_told_again(const struct ph_entry *entry, const struct ph_intent *intent)
 {
-    return entry->version.clock && intent->version.clock == entry->version.clock &&
-           intent->version.author - entry->version.author <= 1;
+    return entry->clock && intent->version.clock == entry->clock &&
+           intent->version.author - ph_entry_version(entry).author <= 1;
 }
 
 /* Does the spec lack keys that the other one has? Specs from members with protocol 1 do. */
@@ -441,58 +359,73 @@ static bool says_less(const struct ph_spec *spec, const struct ph_spec *other)
 }
 
 static void take_want(struct ph_directory *directory, struct ph_entry *entry,
-                      const struct ph_intent *intent)
+                      const struct ph_intent *intent, uint64_t now_ms)
 {
     struct ph_spec *before = ph_entry_spec_rcu(entry), *wanted = intent->spec;
-    bool again = is_told_again(entry, intent), known = entry->version.clock != 0;
+    bool again = is_told_again(entry, intent), known = entry->clock != 0;
     if (again && says_less(wanted, before))
         wanted = before;
     /* A different spec for a known child is a replacement: instances that follow it win over older
      * ones (rivals.h). */
     if (known && !again && wanted && (!before || !ph_spec_equal(before, wanted))) {
         ph_entry_edit(entry)->anew = intent->version.clock;
-        ph_entry_edit(entry)->replaced = ph_version_origin(entry->version);
+        ph_entry_edit(entry)->replaced = ph_version_origin(ph_entry_version(entry));
     }
     entry->first = !known;
-    entry->written &= intent->version.clock == entry->version.clock;
-    entry->version = intent->version;
-    if (wanted != before) {
-        struct ph_spec *spec = wanted ? ph_spec_get(wanted) : NULL;
-        directory->has_order |= spec && spec->after;
-        atomic_store_explicit(&entry->spec, spec, memory_order_release);
-        discard(directory, before, release_spec);
-    }
-    if (wanted)
-        entry->title = (uint32_t)intent->setting;
+    entry->written &= intent->version.clock == entry->clock;
+    entry->clock = intent->version.clock;
+    const struct ph_terms terms = {
+        .spec = wanted,
+        .author = intent->version.author,
+        .title_or_ms = wanted ? (uint32_t)intent->setting : now_ms,
+    };
+    ph_directory_set_terms(directory, entry, &terms);
+    directory->has_order |= wanted && wanted->after;
     uint64_t setting = wanted ? 0 : intent->setting;
     if (setting != ph_entry_setting(entry))
         atomic_store_explicit(&ph_entry_edit(entry)->setting, setting, memory_order_relaxed);
     add(&directory->wanted, (wanted != NULL) - (before != NULL));
 }
 
+static uint64_t stopped_ms(const struct ph_entry *tombstone)
+{
+    return ph_rcu_load(&tombstone->terms)->title_or_ms;
+}
+
+static void set_stopped_ms(struct ph_directory *directory, struct ph_entry *tombstone, uint64_t ms)
+{
+    const struct ph_terms terms = {.author = ph_entry_version(tombstone).author, .title_or_ms = ms};
+    ph_directory_set_terms(directory, tombstone, &terms);
+}
+
+static void set_pin(struct ph_entry *entry, struct ph_version version, uint64_t pin)
+{
+    struct ph_more *more = ph_entry_edit_more(entry);
+    more->pinned = version;
+    atomic_store_explicit(&more->pin, pin, memory_order_relaxed);
+}
+
 bool ph_directory_want(struct ph_directory *directory, struct ph_entry *entry,
                        const struct ph_intent *intent, uint64_t now_ms)
 {
-    int order = ph_version_compare(intent->version, entry->version);
+    int order = ph_version_compare(intent->version, ph_entry_version(entry));
     bool wants = order > 0 || (order == 0 && says_less(ph_entry_spec_rcu(entry), intent->spec));
-    bool pins = ph_version_compare(intent->pinned, entry->pinned) > 0;
+    bool pins = ph_version_compare(intent->pinned, ph_entry_more(entry)->pinned) > 0;
     directory->touched++;
     if (!wants && !pins)
         return false;
-    uint64_t old = fingerprint(entry);
+    uint64_t hash = ph_entry_hash(entry), old = fingerprint(entry, hash);
     if (wants)
-        take_want(directory, entry, intent);
-    if (pins) {
-        entry->pinned = intent->pinned;
-        atomic_store_explicit(&entry->pin, intent->pin, memory_order_relaxed);
-    }
-    uint64_t change = old ^ fingerprint(entry);
+        take_want(directory, entry, intent, now_ms);
+    if (pins)
+        set_pin(entry, intent->pinned, intent->pin);
+    uint64_t change = old ^ fingerprint(entry, hash);
     directory->hash ^= change;
-    directory->bucket[ph_entry_bucket(entry)] ^= change;
-    if (is_tombstone(entry) && (wants || !entry->in_tombstones)) {
-        entry->stopped_ms = now_ms;
-        if (!entry->in_tombstones)
-            put_tombstone(directory, entry);
+    directory->bucket[ph_hash_bucket(hash)] ^= change;
+    if (is_tombstone(entry) && !entry->in_tombstones) {
+        if (!wants)
+            set_stopped_ms(directory, entry, now_ms);
+        put_tombstone(directory, entry);
     }
     drop_unfits(directory, entry, false);
     return true;
@@ -501,11 +434,12 @@ bool ph_directory_want(struct ph_directory *directory, struct ph_entry *entry,
 static void take_out(struct ph_directory *directory, struct ph_entry *entry,
                      struct ph_placement *placement)
 {
-    _Atomic(struct ph_placement *) *link = &entry->placements;
-    struct ph_placement *at;
-    while ((at = atomic_load_explicit(link, memory_order_relaxed)) != placement)
-        link = &at->next;
-    atomic_store_explicit(link, ph_placement_next_rcu(placement), memory_order_release);
+    if (placement != &entry->room) {
+        struct ph_placement *before = &entry->room;
+        while (ph_placement_next_rcu(before) != placement)
+            before = ph_placement_next_rcu(before);
+        ph_ref_publish(&before->next, ph_placement_next_rcu(placement));
+    }
     add(&directory->placed[placement->member], -1);
     discard_placement(directory, entry, placement);
 }
@@ -516,7 +450,8 @@ void ph_directory_forget(struct ph_directory *directory, struct ph_entry *entry)
                                       .pinned = {.clock = UINT64_MAX}};
     bool taken = ph_directory_want(directory, entry, &nothing, 0);
     ph_assert(taken); /* no other version is that high */
-    entry->version = entry->pinned = (struct ph_version){0};
+    entry->clock = 0;
+    set_pin(entry, (struct ph_version){0}, 0);
     entry->ran = false;
     if (ph_entry_rare(entry)->anew)
         ph_entry_edit(entry)->anew = 0;
@@ -530,9 +465,10 @@ static bool is_needed(const struct ph_entry *entry)
 {
     const struct ph_rare *rare = ph_entry_rare(entry);
     return !is_tombstone(entry) || ph_entry_first_rcu(entry) || ph_entry_first_unfit_rcu(entry) ||
-           entry->child || entry->pending || entry->move || rare->merge || rare->retained ||
-           entry->parting || rare->mail || rare->fit || entry->own.number || entry->queued ||
-           entry->pushing || entry->noted || entry->waiting;
+           entry->has_child || ph_entry_more(entry)->pending || ph_entry_move(entry) ||
+           rare->merge || rare->retained || ph_entry_more(entry)->parting || rare->mail ||
+           rare->fit || entry->own.number || entry->queued || entry->pushing || entry->noted ||
+           entry->waiting;
 }
 
 bool ph_directory_purge(struct ph_directory *directory, uint64_t before_ms, unsigned limit)
@@ -540,17 +476,17 @@ bool ph_directory_purge(struct ph_directory *directory, uint64_t before_ms, unsi
     for (unsigned i = 0; i < limit && directory->tombstones.count; i++) {
         struct ph_entry *entry = ph_fifo_peek(&directory->tombstones, 0);
         const struct ph_entry *next = ph_fifo_peek(&directory->tombstones, 1);
-        bool young = is_tombstone(entry) && entry->stopped_ms >= before_ms;
+        bool young = is_tombstone(entry) && stopped_ms(entry) >= before_ms;
         /* An entry that was stopped again has a new time, but its old place in the list. It must
          * not hold up the older ones behind it, so it goes to the end. */
-        if (young && (!next || (is_tombstone(next) && next->stopped_ms >= entry->stopped_ms)))
+        if (young && (!next || (is_tombstone(next) && stopped_ms(next) >= stopped_ms(entry))))
             return false;
         ph_fifo_take(&directory->tombstones);
         entry->in_tombstones = false;
         if (young) {
             put_tombstone(directory, entry);
         } else if (is_tombstone(entry) && is_needed(entry)) {
-            entry->stopped_ms = before_ms; /* still in use: looked at again later */
+            set_stopped_ms(directory, entry, before_ms); /* still in use: looked at again later */
             put_tombstone(directory, entry);
         } else if (is_tombstone(entry)) {
             forget(directory, entry);
@@ -591,21 +527,24 @@ void ph_directory_void_before(struct ph_directory *directory, uint16_t member, u
 static bool has_room(const struct ph_directory *directory, const struct ph_entry *entry)
 {
     uint32_t over = atomic_load_explicit(&directory->graces_over, memory_order_acquire);
-    return !entry->room.listed && (int32_t)(over - entry->room.grace) >= 0;
+    return !ph_placement_is_listed(&entry->room) && (int32_t)(over - entry->room.grace) >= 0;
 }
 
 static struct ph_placement *put_in(struct ph_directory *directory, struct ph_entry *entry,
                                    uint16_t member)
 {
-    struct ph_placement *placement = has_room(directory, entry)
-                                         ? memset(&entry->room, 0, sizeof *placement)
-                                         : ph_slab_alloc(directory->slabs, sizeof *placement);
-    placement->listed = true;
+    struct ph_placement *placement = &entry->room;
+    if (!has_room(directory, entry)) {
+        placement = ph_slab_alloc(directory->slabs, sizeof *placement);
+        atomic_init(&placement->next, ph_ref_of(ph_placement_next_rcu(&entry->room)));
+    }
     placement->member = member;
+    atomic_init(&placement->detail, 0);
     atomic_init(&placement->state, PH_STATES);
-    atomic_init(&placement->next, ph_entry_first_rcu(entry));
-    PH_TSAN_RELEASE(placement);
-    atomic_store_explicit(&entry->placements, placement, memory_order_release);
+    /* Release: a reader that finds it sees its member. */
+    atomic_store_explicit(&placement->listed, true, memory_order_release);
+    if (placement != &entry->room)
+        ph_ref_publish(&entry->room.next, placement);
     add(&directory->placed[member], 1);
     return placement;
 }
@@ -624,18 +563,20 @@ static bool is_same(const struct ph_placement *placement, const struct ph_placed
     ph_placement_read_rcu(placement, &have);
     return have.epoch == placed->epoch && have.pid == placed->pid &&
            have.instance == placed->instance && have.restarts == placed->restarts &&
-           placement->claim.born == placed->claim.born &&
-           placement->claim.obeys == placed->claim.obeys &&
+           placement->born == placed->claim.born &&
+           ph_placement_claim(placement).obeys == placed->claim.obeys &&
            same_text(ph_placement_reason_rcu(placement), reason);
 }
 
-static struct ph_placement_detail *create_detail(uint64_t pid, const char *reason)
+static struct ph_placement_detail *create_detail(struct ph_slabs *slabs,
+                                                 const struct ph_placed *placed, const char *reason)
 {
-    if (!pid && !reason)
+    if (!placed->pid && !placed->claim.obeys && !reason)
         return NULL;
     size_t bytes = reason ? strlen(reason) + 1 : 0;
-    struct ph_placement_detail *detail = ph_alloc(sizeof *detail + bytes);
-    detail->pid = pid;
+    struct ph_placement_detail *detail = ph_slab_alloc(slabs, sizeof *detail + bytes);
+    detail->pid = placed->pid;
+    detail->obeys = placed->claim.obeys;
     detail->has_reason = reason != NULL;
     if (reason)
         memcpy(detail->reason, reason, bytes);
@@ -649,11 +590,12 @@ static void fill(struct ph_directory *directory, struct ph_placement *placement,
     atomic_store_explicit(&placement->since_ms, placed->since_ms, memory_order_relaxed);
     atomic_store_explicit(&placement->instance, placed->instance, memory_order_relaxed);
     atomic_store_explicit(&placement->restarts, placed->restarts, memory_order_relaxed);
-    placement->claim = placed->claim;
+    placement->born = placed->claim.born;
     if (pid_of(placement) != placed->pid ||
+        ph_placement_claim(placement).obeys != placed->claim.obeys ||
         !same_text(ph_placement_reason_rcu(placement), reason)) {
-        discard(directory, ph_rcu_load(&placement->detail), ph_free);
-        ph_rcu_publish(&placement->detail, create_detail(placed->pid, reason));
+        ph_directory_discard(directory, ph_ref_load_rare(&placement->detail), ph_slab_free);
+        ph_ref_publish(&placement->detail, create_detail(directory->slabs, placed, reason));
     }
     atomic_store_explicit(&placement->state, (uint8_t)placed->state, memory_order_relaxed);
 }
@@ -665,8 +607,7 @@ bool ph_directory_place(struct ph_directory *directory, struct ph_entry *entry, 
     directory->touched++;
     if (placed)
         ph_entry_saw(entry, placed->epoch);
-    if (ph_rcu_load(&entry->rare))
-        ph_directory_trim(directory, entry);
+    ph_directory_trim(directory, entry);
     if (!placed && is_tombstone(entry) && !entry->in_tombstones)
         put_tombstone(directory, entry); /* even if nothing else is known */
     if (!placed && !placement)

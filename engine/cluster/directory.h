@@ -143,8 +143,14 @@ bool ph_directory_purge(struct ph_directory *, uint64_t before_ms, unsigned limi
 /* At the end of a step: frees what was removed, after a grace period. */
 void ph_directory_reclaim(struct ph_directory *);
 
-/* Frees the entry's rare record if that is empty. ph_directory_place does so, too. */
-void ph_directory_trim(struct ph_directory *, struct ph_entry *);
+/* Frees the entry's further records if they are empty. ph_directory_place does so, too. */
+void ph_directory_trim_more(struct ph_directory *, struct ph_entry *);
+static inline void ph_directory_trim(struct ph_directory *directory, struct ph_entry *entry)
+{
+    if (ph_entry_has_rare(entry) ||
+        (ph_entry_more(entry) != &ph_nothing_more && ph_more_is_empty(ph_entry_more(entry))))
+        ph_directory_trim_more(directory, entry);
+}
 
 /* These ids will be looked up soon. Fetches their entries, children and newest placements. */
 void ph_directory_prefetch(const struct ph_directory *, struct ph_ahead *);
@@ -173,5 +179,10 @@ uint64_t ph_directory_placed(const struct ph_directory *, uint16_t member);
 uint64_t ph_directory_touched(const struct ph_directory *);
 uint64_t ph_directory_hash(const struct ph_directory *); /* hash of all wanted children */
 uint64_t ph_directory_bucket(const struct ph_directory *, unsigned bucket);
+
+static inline unsigned ph_hash_bucket(uint64_t hash)
+{
+    return (unsigned)(hash >> 56);
+}
 
 #endif

@@ -1,4 +1,4 @@
-/* The fields of the directory, for its two files only: directory.c and directory_log.c. */
+/* The fields of the directory, for its own files only: directory*.c. */
 #ifndef PH_ENGINE_CLUSTER_DIRECTORY_INSIDE_H
 #define PH_ENGINE_CLUSTER_DIRECTORY_INSIDE_H
 
@@ -21,6 +21,7 @@ struct ph_departure {
 enum {
     PH_DIRECTORY_CHUNK = 4096,
     PH_DIRECTORY_CHUNKS = 2 * PH_CHILDREN_MAX / PH_DIRECTORY_CHUNK + 2,
+    PH_TERMS_CACHED = 256,
 };
 
 /* All entries with their counts and hashes, and this node's log of placements with a cursor for
@@ -29,7 +30,7 @@ struct ph_directory {
     struct ph_registry *registry;
     const struct ph_table *table; /* the registry's */
     struct ph_slabs *slabs;
-    struct ph_entry **chunks[PH_DIRECTORY_CHUNKS]; /* all entries, see ph_directory_slot */
+    ph_ref *chunks[PH_DIRECTORY_CHUNKS]; /* all entries, see ph_directory_slot */
     size_t all_count;
     _Atomic uint64_t wanted, entries;
     _Atomic uint64_t placed[PH_MEMBERS_MAX];
@@ -38,6 +39,7 @@ struct ph_directory {
     uint64_t touched; /* entries looked at so far */
     uint32_t round[PH_MEMBERS_MAX], valid_from[PH_MEMBERS_MAX];
     struct ph_fifo tombstones;
+    struct ph_terms *terms[PH_TERMS_CACHED]; /* those that were used lately */
     struct garbage *garbage;
     uint32_t graces_begun;        /* numbers the grace periods of the garbage */
     _Atomic uint32_t graces_over; /* written by the thread that frees it */
@@ -51,8 +53,7 @@ struct ph_directory {
     unsigned reader_count;
 };
 
-static inline struct ph_entry **ph_directory_slot(const struct ph_directory *directory,
-                                                  size_t index)
+static inline ph_ref *ph_directory_slot(const struct ph_directory *directory, size_t index)
 {
     return &directory->chunks[index / PH_DIRECTORY_CHUNK][index % PH_DIRECTORY_CHUNK];
 }
@@ -70,6 +71,17 @@ static inline struct ph_placement *ph_entry_placement(const struct ph_entry *ent
         placement = ph_placement_next_rcu(placement);
     return placement;
 }
+
+/* directory_garbage.c. The memory, which may be NULL, is released after a grace period. */
+void ph_directory_discard(struct ph_directory *, void *memory, void (*release)(void *));
+void ph_directory_discard_spec(struct ph_directory *, struct ph_spec *);
+/* The number of a grace period that begins at the end of this step. */
+uint32_t ph_directory_next_grace(struct ph_directory *);
+
+/* directory_terms.c. The entry gets terms that are equal to these, which are borrowed. */
+void ph_directory_set_terms(struct ph_directory *, struct ph_entry *, const struct ph_terms *);
+void ph_directory_leave_terms(struct ph_directory *, struct ph_terms *);
+extern const struct ph_terms ph_no_terms;
 
 /* What this node reports of the child has changed. The placement is its present one, the one that
  * was just taken out, or NULL. */

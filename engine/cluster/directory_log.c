@@ -8,21 +8,43 @@
 
 enum { REMOVALS_OF_A_READER = 512 /* the others follow later */ };
 
+static struct ph_departure *departure_of(struct ph_own *own)
+{
+    return ph_entry_more(ph_own_entry(own))->departure;
+}
+
+static void drop_departure(struct ph_entry *entry)
+{
+    struct ph_more *more = ph_entry_edit_more(entry);
+    ph_slab_free(more->departure);
+    more->departure = NULL;
+}
+
 static void log_unlink(struct ph_directory *directory, struct ph_own *own)
 {
+    struct ph_own *before = ph_deref(own->before), *next = ph_deref(own->next);
     for (unsigned i = 0; i < directory->reader_count; i++)
         if (directory->cursor[directory->readers[i]] == own)
-            directory->cursor[directory->readers[i]] = own->next;
-    *(own->before ? &own->before->next : &directory->log_first) = own->next;
-    *(own->next ? &own->next->before : &directory->log_last) = own->before;
+            directory->cursor[directory->readers[i]] = next;
+    if (before)
+        before->next = own->next;
+    else
+        directory->log_first = next;
+    if (next)
+        next->before = own->before;
+    else
+        directory->log_last = before;
 }
 
 static void log_append(struct ph_directory *directory, struct ph_own *own)
 {
     own->number = ++directory->log_hi;
-    own->next = NULL;
-    own->before = directory->log_last;
-    *(own->before ? &own->before->next : &directory->log_first) = own;
+    own->next = 0;
+    own->before = ph_ref_of(directory->log_last);
+    if (directory->log_last)
+        directory->log_last->next = ph_ref_of(own);
+    else
+        directory->log_first = own;
     directory->log_last = own;
     for (unsigned i = 0; i < directory->reader_count; i++)
         if (!directory->cursor[directory->readers[i]])
@@ -38,7 +60,7 @@ static void gone_unlink(struct ph_directory *directory, struct ph_departure *gon
 
 static void gone_append(struct ph_directory *directory, struct ph_own *own)
 {
-    struct ph_departure *gone = own->departure;
+    struct ph_departure *gone = departure_of(own);
     gone->own = own;
     gone->next = NULL;
     gone->before = directory->gone_last;
@@ -53,29 +75,30 @@ static uint64_t epoch_of(const struct ph_placement *placement)
 
 static struct ph_departure *depart(struct ph_entry *entry, const struct ph_placement *last)
 {
-    if (!entry->own.departure) {
-        entry->own.departure = ph_slab_alloc(ph_slabs_of(entry), sizeof(struct ph_departure));
-        entry->own.departure->epoch = epoch_of(last);
+    struct ph_more *more = ph_entry_edit_more(entry);
+    if (!more->departure) {
+        more->departure = ph_slab_alloc(ph_slabs_of(entry), sizeof *more->departure);
+        more->departure->epoch = epoch_of(last);
     }
-    return entry->own.departure;
+    return more->departure;
 }
 
 void ph_directory_log_change(struct ph_directory *directory, struct ph_entry *entry,
                              const struct ph_placement *placement)
 {
     struct ph_own *own = &entry->own;
-    if (own->departure && own->departure->own)
-        gone_unlink(directory, own->departure);
+    struct ph_departure *departure = departure_of(own);
+    if (departure && departure->own)
+        gone_unlink(directory, departure);
     if (own->number)
         log_unlink(directory, own);
     log_append(directory, own);
-    if (!placement || !placement->listed) {
+    if (!placement || !ph_placement_is_listed(placement)) {
         depart(entry, placement);
         if (!ph_entry_unfit_rcu(entry, 0))
             gone_append(directory, own);
-    } else if (own->departure && own->departure->epoch != epoch_of(placement)) {
-        ph_slab_free(own->departure); /* it was of an earlier instance */
-        own->departure = NULL;
+    } else if (departure && departure->epoch != epoch_of(placement)) {
+        drop_departure(entry); /* it was of an earlier instance */
     }
 }
 
@@ -127,8 +150,9 @@ bool ph_directory_log_find(struct ph_directory *directory, uint16_t member, unsi
     struct ph_own **next = &directory->cursor[member];
     uint64_t *sought = &directory->sought[member];
     for (; *sought && limit; limit--) {
-        if ((*next)->before && (*next)->before->number > *sought)
-            *next = (*next)->before;
+        struct ph_own *before = ph_deref((*next)->before);
+        if (before && before->number > *sought)
+            *next = before;
         else
             *sought = 0;
     }
@@ -162,10 +186,11 @@ bool ph_directory_log_purge(struct ph_directory *directory, unsigned limit)
     for (; limit && may_forget(directory, passed); limit--) {
         struct ph_own *own = directory->gone_first->own;
         directory->log_floor = own->number;
-        gone_unlink(directory, own->departure);
+        gone_unlink(directory, departure_of(own));
         log_unlink(directory, own);
-        ph_slab_free(own->departure);
+        drop_departure(ph_own_entry(own));
         *own = (struct ph_own){0};
+        ph_directory_trim(directory, ph_own_entry(own));
     }
     ph_slab_batch_end(&batch);
     return may_forget(directory, passed);
@@ -194,12 +219,13 @@ bool ph_directory_log_next(struct ph_directory *directory, uint16_t member,
         .placement = placement,
         .epoch = epoch_of(placement),
     };
-    if (own->departure) {
-        next->epoch = own->departure->epoch;
-        next->moved_to = own->departure->moved_to;
-        next->moved_generation = own->departure->moved_generation;
+    const struct ph_departure *departure = departure_of(own);
+    if (departure) {
+        next->epoch = departure->epoch;
+        next->moved_to = departure->moved_to;
+        next->moved_generation = departure->moved_generation;
     }
-    directory->cursor[member] = own->next;
+    directory->cursor[member] = ph_deref(own->next);
     directory->touched++;
     return true;
 }

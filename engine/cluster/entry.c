@@ -4,12 +4,26 @@
 
 const struct ph_rare ph_nothing_rare = {.anew = 0};
 
+const struct ph_more ph_nothing_more = {.rare = (struct ph_rare *)(uintptr_t)&ph_nothing_rare};
+
+struct ph_more *ph_entry_edit_more(struct ph_entry *entry)
+{
+    struct ph_more *more = ph_rcu_load(&entry->more);
+    if (more == &ph_nothing_more) {
+        more = ph_slab_alloc(ph_slabs_of(entry), sizeof *more);
+        atomic_init(&more->rare, ph_rcu_load(&ph_nothing_more.rare));
+        ph_rcu_publish(&entry->more, more);
+    }
+    return more;
+}
+
 struct ph_rare *ph_entry_edit(struct ph_entry *entry)
 {
-    struct ph_rare *rare = ph_rcu_load(&entry->rare);
-    if (!rare) {
+    struct ph_more *more = ph_entry_edit_more(entry);
+    struct ph_rare *rare = ph_rcu_load(&more->rare);
+    if (rare == &ph_nothing_rare) {
         rare = ph_slab_alloc(ph_slabs_of(entry), sizeof *rare);
-        ph_rcu_publish(&entry->rare, rare);
+        ph_rcu_publish(&more->rare, rare);
     }
     return rare;
 }

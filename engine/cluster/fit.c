@@ -142,10 +142,11 @@ static void find_wrong(struct ph_hub *hub, struct ph_fit *fit, const char *why)
 static void begin_again(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_super_call call = {.event = PH_SUPER_RESTART};
-    enum ph_state state = entry->child ? ph_child_state(entry->child) : PH_STATE_RUNNING;
-    if ((state == PH_STATE_FAILED || state == PH_STATE_BACKOFF) && !entry->move &&
+    enum ph_state state =
+        ph_entry_child(entry) ? ph_child_state(ph_entry_child(entry)) : PH_STATE_RUNNING;
+    if ((state == PH_STATE_FAILED || state == PH_STATE_BACKOFF) && !ph_entry_move(entry) &&
         ph_cluster_owner(hub->cluster, entry) == 0)
-        ph_super_handle(hub, entry->child, &call);
+        ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
 /* A check has found nothing missing. If something was missing before, that was the reason for
@@ -219,7 +220,7 @@ void ph_fit_refuse(struct ph_hub *hub, struct ph_entry *entry, const char *why)
     struct ph_fit *fit = fit_of(hub, entry);
     uint64_t pause_ms = failure_pause_ms(++fit->failures, FAILURES_MAX);
     fit->until_ms = hub->now_ms + pause_ms;
-    fit->shell = entry->child && ph_child_state(entry->child) == PH_STATE_RUNNING;
+    fit->shell = entry->has_child && ph_child_state(ph_entry_child(entry)) == PH_STATE_RUNNING;
     say(hub, entry, why);
     if (ph_fit_needs_look(hub, entry))
         begin_look(hub, fit);
@@ -242,7 +243,7 @@ static bool found_nothing(const struct ph_hub *hub, const struct ph_entry *entry
  * have been told so. */
 static bool may_have_run(struct ph_hub *hub, const struct ph_entry *entry)
 {
-    const struct ph_member *asker = ph_member_by_hash(hub->cluster, entry->version.author);
+    const struct ph_member *asker = ph_member_by_hash(hub->cluster, ph_entry_version(entry).author);
     return entry->ran || !asker ||
            (!asker->info.self && !asker->info.in_view &&
             !ph_member_is_heard(hub->cluster, asker, hub->now_ms));
@@ -250,10 +251,10 @@ static bool may_have_run(struct ph_hub *hub, const struct ph_entry *entry)
 
 bool ph_fit_never_ran(struct ph_hub *hub, const struct ph_child *child)
 {
-    const struct ph_entry *entry = child->entry;
+    const struct ph_entry *entry = ph_child_entry(child);
     struct ph_child *readable = (struct ph_child *)(uintptr_t)child;
     if (atomic_load_explicit(&readable->instance, memory_order_relaxed) == 1)
-        return !entry || entry->move || !may_have_run(hub, entry);
+        return !entry || ph_entry_move(entry) || !may_have_run(hub, entry);
     return entry && ph_entry_rare(entry)->fit && ph_entry_rare(entry)->fit->fresh &&
            !may_have_run(hub, entry);
 }
@@ -261,7 +262,7 @@ bool ph_fit_never_ran(struct ph_hub *hub, const struct ph_child *child)
 /* Is there another node that may run the child? Then the child waits here until it is moved. */
 static bool wait_for_next(struct ph_hub *hub, struct ph_child *child, const char *why)
 {
-    struct ph_entry *entry = child->entry;
+    struct ph_entry *entry = ph_child_entry(child);
     uint16_t next = ph_cluster_owner(hub->cluster, entry);
     struct ph_fit *fit = ph_entry_rare(entry)->fit;
     fit->waits = next != 0 && next != PH_NO_MEMBER && !ph_entry_unfit_rcu(entry, next);
@@ -274,7 +275,7 @@ static bool wait_for_next(struct ph_hub *hub, struct ph_child *child, const char
 bool ph_fit_hands_on(struct ph_hub *hub, struct ph_child *child, struct ph_exit *exit,
                      uint64_t generation_ms)
 {
-    struct ph_entry *entry = child->entry;
+    struct ph_entry *entry = ph_child_entry(child);
     struct ph_text why = PH_TEXT_INIT;
     if (!entry || hub->stopping || !ph_entry_spec_rcu(entry) || ph_cluster_child_arrives(child) ||
         !(exit->how == PH_EXIT_EXEC || found_nothing(hub, entry, exit, generation_ms)))
@@ -292,7 +293,7 @@ bool ph_fit_hands_on(struct ph_hub *hub, struct ph_child *child, struct ph_exit 
 
 bool ph_fit_gives_up(struct ph_hub *hub, struct ph_child *child, const char *why)
 {
-    struct ph_entry *entry = child->entry;
+    struct ph_entry *entry = ph_child_entry(child);
     if (!entry || hub->stopping || !ph_entry_spec_rcu(entry) || ph_cluster_child_arrives(child))
         return false;
     struct ph_fit *fit = fit_of(hub, entry);
@@ -316,7 +317,7 @@ void ph_fit_runs(struct ph_hub *hub, struct ph_entry *entry)
 bool ph_fit_is_stranded(const struct ph_entry *entry)
 {
     return ph_entry_rare(entry)->fit && ph_entry_rare(entry)->fit->waits &&
-           ph_child_state(entry->child) == PH_STATE_BACKOFF;
+           ph_child_state(ph_entry_child(entry)) == PH_STATE_BACKOFF;
 }
 
 void ph_fit_review(struct ph_hub *hub, struct ph_entry *entry)
@@ -325,7 +326,7 @@ void ph_fit_review(struct ph_hub *hub, struct ph_entry *entry)
     ph_directory_drop_unfits(hub->directory, entry);
     if (!fit)
         return;
-    if (!entry->child)
+    if (!entry->has_child)
         fit->waits = false;
     if (!fit->look && (fit->wanted != ph_entry_wanted(entry) || !ph_entry_spec_rcu(entry)))
         forget(hub, fit);

@@ -86,13 +86,10 @@ void ph_cluster_pin(struct ph_hub *, struct ph_entry *, uint64_t pin);
 /* Writes the tombstone of a child that has ended by itself. That concerns only the intent that it
  * ran for, so a start that another node has accepted meanwhile still wins. */
 void ph_cluster_want_no_more(struct ph_hub *, struct ph_entry *);
-/* Writes a tombstone of that version, whose clock is at most the hub's next one. */
-void ph_cluster_want_none_at(struct ph_hub *, struct ph_entry *, struct ph_version);
+/* The same for an intent that has failed before any instance of it ran: see withdraw.h. */
+void ph_cluster_withdraw(struct ph_hub *, struct ph_entry *);
 /* The clock of that tombstone, for an intent with `clock` on a node of that generation. */
 uint64_t ph_cluster_end_clock(uint64_t clock, uint64_t generation);
-/* Sends an intent to a member before all other frames of this step, because the member may not have
- * received it yet from the node that wrote it. False: no more fit in this step. */
-bool ph_cluster_tell(struct ph_member *, const struct ph_entry *);
 /* Writes the intent again under an author that no node has, for members with protocol 1: see
  * want.c. */
 void ph_cluster_disown(struct ph_hub *, struct ph_entry *);
@@ -118,7 +115,7 @@ void ph_sync_compare(struct ph_hub *, struct ph_member *, struct ph_unpack *fram
 void ph_sync_acknowledge(struct ph_hub *, struct ph_member *);
 /* Counts again which intents of this node another member of the view has. */
 void ph_sync_count_acked(struct ph_hub *);
-/* Sends the intents of ph_cluster_tell, at the end of a step. */
+/* Sends the intents of ph_intents_tell, at the end of a step. */
 void ph_cluster_send_told(struct ph_hub *, struct ph_member *);
 /* Sends it again, unless another member has it. */
 void ph_cluster_push_again(struct ph_hub *, struct ph_entry *);

@@ -6,6 +6,7 @@
 
 #include <xxhash.h>
 
+#include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/extras.h"
@@ -30,13 +31,14 @@ static uint32_t spec_index(struct ph_intents *intents, const struct ph_spec *spe
 void ph_intents_add(struct ph_intents *intents, const struct ph_entry *entry)
 {
     const uint64_t numbers[PH_INTENT_NUMBERS] = {
-        [PH_INTENT_CLOCK] = entry->version.clock,
-        [PH_INTENT_AUTHOR] = entry->version.author,
+        [PH_INTENT_CLOCK] = entry->clock,
+        [PH_INTENT_AUTHOR] = ph_entry_version(entry).author,
         [PH_INTENT_SPEC] = spec_index(intents, ph_entry_spec_rcu(entry)),
-        [PH_INTENT_SETTING] = ph_entry_spec_rcu(entry) ? entry->title : ph_entry_setting(entry),
-        [PH_INTENT_PIN_CLOCK] = entry->pinned.clock,
-        [PH_INTENT_PIN_AUTHOR] = entry->pinned.author,
-        [PH_INTENT_PIN] = atomic_load_explicit(&entry->pin, memory_order_relaxed),
+        [PH_INTENT_SETTING] =
+            ph_entry_spec_rcu(entry) ? ph_entry_title(entry) : ph_entry_setting(entry),
+        [PH_INTENT_PIN_CLOCK] = ph_entry_more(entry)->pinned.clock,
+        [PH_INTENT_PIN_AUTHOR] = ph_entry_more(entry)->pinned.author,
+        [PH_INTENT_PIN] = ph_entry_pin(entry),
     };
     ph_pack_str(&intents->entries, entry->id, entry->id_length);
     if (intents->series)
@@ -60,6 +62,18 @@ void ph_intents_pack(struct ph_intents *intents, struct ph_text *body)
     ph_text_append(body, ph_text_str(&intents->entries), intents->entries.length);
     ph_text_fini(&intents->entries);
     *intents = (struct ph_intents){.count = 0};
+}
+
+bool ph_intents_tell(struct ph_member *member, const struct ph_entry *entry)
+{
+    if (!member->told) {
+        member->told = ph_alloc(sizeof *member->told);
+        member->told->series = member->protocol >= PH_PROTOCOL_BATCHES;
+    }
+    bool fits = ph_intents_room(member->told);
+    if (fits)
+        ph_intents_add(member->told, entry);
+    return fits;
 }
 
 /* ---- For members of older protocols --------------------------------------------------------- */
@@ -211,7 +225,7 @@ static void take_intent(struct ph_hub *hub, struct ph_entry *entry, struct ph_in
     if (!ph_directory_want(cluster->directory, entry, &intent, hub->now_ms))
         return;
     if (ph_entry_spec_rcu(entry))
-        ph_titles_note(hub, entry->title);
+        ph_titles_note(hub, ph_entry_title(entry));
     ph_journal_note(hub, entry);
     if (cluster->journal.restoring) /* the child ran before this node's restart */
         ph_entry_ran(entry);

@@ -45,6 +45,10 @@ void ph_intents_add(struct ph_intents *, const struct ph_entry *);
 /* Appends the record (specs, then entries), and empties the list. */
 void ph_intents_pack(struct ph_intents *, struct ph_text *record);
 
+/* Sends an intent to a member before all other frames of this step, because the member may not have
+ * received it yet from the node that wrote it. False: no more fit in this step. */
+bool ph_intents_tell(struct ph_member *, const struct ph_entry *);
+
 /* Appends a record in a form that a member with that protocol can read. Protocol 1 refuses a frame
  * with a key that it does not know, so such keys are left out of the specs. */
 void ph_intents_put_for(uint32_t protocol, const struct ph_text *record, struct ph_text *frame);

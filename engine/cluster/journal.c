@@ -174,7 +174,7 @@ static void copy_entries(struct ph_hub *hub)
     struct ph_intents intents = {.count = 0};
     unsigned got = ph_directory_walk(hub->directory, &journal->walk, entries, PH_INTENTS_MAX);
     for (unsigned i = 0; i < got; i++)
-        if (entries[i]->version.clock || entries[i]->pinned.clock)
+        if (entries[i]->clock || ph_entry_more(entries[i])->pinned.clock)
             ph_intents_add(&intents, entries[i]);
     if (intents.count)
         write_intents(hub, PH_JOURNAL_COPY, &intents);
@@ -445,7 +445,7 @@ bool ph_journal_holds(struct ph_hub *hub, const struct ph_entry *entry)
     if (journal->restoring)
         return true;
     if (hub->now_ms >= journal->await_until_ms || cluster->in_view >= journal->await_nodes ||
-        entry->version.clock > journal->restored_clock)
+        entry->clock > journal->restored_clock)
         return false;
     ph_due_scan_at(cluster, journal->await_until_ms);
     return true;

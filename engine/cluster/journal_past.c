@@ -45,7 +45,7 @@ static void put_dropped(struct ph_past *past, struct ph_text *record)
  * ph_exit_how and 1), exit code or signal, spec. */
 static void put_child(const struct ph_hub *hub, struct ph_child *child, struct ph_text *record)
 {
-    const struct ph_exit *exit = atomic_load_explicit(&child->last_exit, memory_order_relaxed);
+    const struct ph_exit *exit = ph_child_exit_rcu(child);
     uint64_t since_ms = atomic_load_explicit(&child->since_ms, memory_order_relaxed);
     struct ph_text spec = PH_TEXT_INIT;
     bool ended = exit && !exit->waits;

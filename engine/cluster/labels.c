@@ -78,31 +78,36 @@ void ph_labels_review(struct ph_hub *hub, struct ph_entry *entry)
     struct ph_spec *wanted = ph_entry_spec_rcu(entry), *labeled = labeled_of(entry);
     if (!labeled)
         return;
-    bool newer = entry->version.clock > ph_entry_rare(entry)->labeled_for;
+    bool newer = entry->clock > ph_entry_rare(entry)->labeled_for;
     if (newer && (!wanted || ph_entry_rare(entry)->anew > ph_entry_rare(entry)->labeled_for))
         ph_directory_label(hub->directory, entry, NULL);
     else if (wanted && labeled->asked != wanted &&
-             entry->version.clock >= ph_entry_rare(entry)->labeled_for)
+             entry->clock >= ph_entry_rare(entry)->labeled_for)
         ph_directory_label(hub->directory, entry, dress(hub, wanted, labeled));
+}
+
+/* Labels are those of the newest instance. */
+static bool is_outdated(const struct ph_entry *entry, uint64_t epoch)
+{
+    return !epoch || epoch < entry->seen_epoch;
 }
 
 void ph_labels_note_own(struct ph_hub *hub, struct ph_entry *entry)
 {
-    const struct ph_child *child = entry->child;
+    const struct ph_child *child = ph_entry_child(entry);
     struct ph_spec *wanted = ph_entry_spec_rcu(entry), *labeled = labeled_of(entry);
     struct ph_spec *spec = ph_child_spec_rcu(child), *asked = ph_spec_asked(spec);
     uint64_t epoch =
         atomic_load_explicit(&((struct ph_child *)(uintptr_t)child)->epoch, memory_order_relaxed);
-    if (!wanted || !epoch || epoch < entry->labeled_epoch ||
-        (asked != wanted && !ph_spec_equal(asked, wanted)))
+    if (!wanted || is_outdated(entry, epoch) || (asked != wanted && !ph_spec_equal(asked, wanted)))
         return; /* it has not begun, or is about to be replaced */
-    entry->labeled_epoch = epoch;
     if (spec == asked || same_labels(spec, wanted)) {
         if (labeled)
             ph_directory_label(hub->directory, entry, NULL);
         return;
     }
-    ph_entry_edit(entry)->labeled_for = entry->version.clock;
+    ph_entry_edit(entry)->labeled_epoch = epoch;
+    ph_entry_edit(entry)->labeled_for = entry->clock;
     if (!labeled || labeled->asked != wanted || !same_labels(labeled, spec))
         ph_directory_label(hub->directory, entry, dress(hub, wanted, spec));
 }
@@ -111,8 +116,8 @@ void ph_labels_note_own(struct ph_hub *hub, struct ph_entry *entry)
 
 uint64_t ph_labels_of(const struct ph_entry *entry, uint64_t epoch)
 {
-    return epoch == entry->labeled_epoch && labeled_of(entry) ? ph_entry_rare(entry)->labeled_for
-                                                              : 0;
+    const struct ph_rare *rare = ph_entry_rare(entry);
+    return labeled_of(entry) && epoch == rare->labeled_epoch ? rare->labeled_for : 0;
 }
 
 /* Packs the tags as one text, then keys and values of the metadata. */
@@ -162,15 +167,16 @@ void ph_labels_read(struct ph_hub *hub, struct ph_entry *entry, uint64_t epoch, 
 {
     struct ph_spec *labels = wanted ? unpack(frame) : NULL;
     const struct ph_spec *labeled = entry ? labeled_of(entry) : NULL;
-    if (!entry || !epoch || epoch < entry->labeled_epoch || frame->broken) {
+    if (!entry || is_outdated(entry, epoch) || frame->broken) {
         ph_spec_put(labels); /* no entry, or an outdated instance */
         return;
     }
-    entry->labeled_epoch = epoch;
     if (!labels && !labeled)
         return;
-    if (labels)
+    if (labels) {
+        ph_entry_edit(entry)->labeled_epoch = epoch;
         ph_entry_edit(entry)->labeled_for = wanted;
+    }
     if (labels && labeled && same_labels(labels, labeled))
         ph_spec_put(labels);
     else

@@ -18,20 +18,19 @@ static bool is_noted(const struct ph_hub *hub, const struct ph_entry *entry,
     enum ph_state state = ph_child_state(child);
     if (!own || ph_placement_state(own) != state || state == PH_STATE_BACKOFF ||
         state == PH_STATE_FAILED || !spec->module || spec != ph_entry_spec_rcu(entry) ||
-        ph_rcu_load(&entry->rare))
+        ph_entry_has_rare(entry))
         return false;
     /* Each instance has a new epoch. */
     uint64_t epoch = atomic_load_explicit(&child->epoch, memory_order_relaxed);
-    return ph_placement_epoch(own) == epoch && entry->labeled_epoch == epoch &&
-           own->claim.born == entry->claim.born && own->claim.obeys == entry->claim.obeys;
+    return ph_placement_epoch(own) == epoch && entry->claim_placed;
 }
 
 static __attribute__((noinline)) void place_own(struct ph_hub *hub, struct ph_entry *entry)
 {
-    struct ph_child *child = entry->child;
+    struct ph_child *child = ph_entry_child(entry);
     struct ph_child_info info;
     ph_child_figures_rcu(child, &info);
-    ph_rivals_claim(entry, &info);
+    struct ph_claim claim = ph_rivals_place(entry, &info);
     ph_labels_note_own(hub, entry);
     const struct ph_placed placed = {
         .state = info.state,
@@ -40,9 +39,9 @@ static __attribute__((noinline)) void place_own(struct ph_hub *hub, struct ph_en
         .since_ms = info.since_ms,
         .instance = (uint32_t)info.instance,
         .restarts = info.restarts,
-        .claim = entry->claim,
+        .claim = claim,
     };
-    const struct ph_exit *exit = atomic_load_explicit(&child->last_exit, memory_order_relaxed);
+    const struct ph_exit *exit = ph_child_exit_rcu(child);
     struct ph_text why = PH_TEXT_INIT;
     if (exit && (info.state == PH_STATE_FAILED || info.state == PH_STATE_BACKOFF))
         ph_exit_reason(exit, info.state == PH_STATE_FAILED, &why);
@@ -54,16 +53,18 @@ static __attribute__((noinline)) void place_own(struct ph_hub *hub, struct ph_en
  * because the child still runs on its source. */
 void ph_cluster_note_own(struct ph_hub *hub, struct ph_entry *entry)
 {
-    if (!entry->child || ph_move_is_standby(entry))
+    if (entry->has_child && !ph_move_is_standby(entry)) {
+        if (!is_noted(hub, entry, ph_entry_child(entry)))
+            place_own(hub, entry);
+    } else if (!ph_entry_spec_rcu(entry) || ph_directory_placement(hub->directory, entry, 0)) {
         ph_directory_place(hub->directory, entry, 0, NULL, NULL);
-    else if (!is_noted(hub, entry, entry->child))
-        place_own(hub, entry);
+    }
 }
 
 void ph_cluster_enter(struct ph_entry *entry, struct ph_child *child)
 {
-    child->entry = entry;
-    entry->child = child;
+    child->entry = ph_ref_of(entry);
+    entry->has_child = true;
 }
 
 /* Creates the child with a closed route: messages go through the hub until ph_mail_child_here has
@@ -75,9 +76,9 @@ static struct ph_child *create_child(struct ph_hub *hub, struct ph_entry *entry)
         ph_child_create(&hub->child_host, hub->kind_of(spec), entry->id, entry->id_length, spec);
     uint32_t key = ph_mail_next_route_key(hub->cluster);
     atomic_init(&child->route, (uint64_t)key << 32 | PH_ROUTE_CLOSED);
-    ph_cluster_enter(entry, child);
-    if (ph_rcu_load(&entry->published))
+    if (ph_ref_load(&entry->published))
         (void)ph_past_forget(hub, entry->id, entry->id_length);
+    ph_cluster_enter(entry, child);
     int rc = ph_registry_publish(hub->registry, child);
     ph_assert(rc == 0); /* the entry would have this child already */
     return child;
@@ -87,12 +88,13 @@ struct ph_child *ph_cluster_launch(struct ph_hub *hub, struct ph_entry *entry,
                                    const struct ph_launch *launch)
 {
     struct ph_child *child = create_child(hub, entry);
-    const struct ph_member *author = ph_member_by_hash(hub->cluster, entry->version.author);
+    const struct ph_member *author =
+        ph_member_by_hash(hub->cluster, ph_entry_version(entry).author);
     /* The node that asked for the start is told when the child is up, or has failed. Not for a
      * move: if that fails the child continues elsewhere, and the start is not over. */
     bool comes = launch->moved || launch->standby;
     if (!launch->job && !comes && !entry->ran && author && !author->info.self)
-        ph_super_await_remote(child, author->slot, entry->version.clock);
+        ph_super_await_remote(child, author->slot, entry->clock);
     if (launch->standby)
         ph_super_stand_by(child);
     else
@@ -117,7 +119,8 @@ struct ph_child *ph_cluster_launch(struct ph_hub *hub, struct ph_entry *entry,
  * run the child. */
 static bool is_ours(const struct ph_hub *hub, const struct ph_entry *entry)
 {
-    const struct ph_member *author = ph_member_by_hash(hub->cluster, entry->version.author);
+    const struct ph_member *author =
+        ph_member_by_hash(hub->cluster, ph_entry_version(entry).author);
     if (author && author->info.self)
         return entry->written;
     return author && author->info.in_view;
@@ -175,7 +178,7 @@ bool ph_cluster_is_too_early(struct ph_hub *hub, const struct ph_entry *entry)
     /* A child that exists here has a published placement, so no other node starts it. It is enough
      * that former members run nothing any more. To start a new one, all members must also agree on
      * the owners. */
-    bool alone = entry->child ? cluster->released : cluster->agreed;
+    bool alone = ph_entry_child(entry) ? cluster->released : cluster->agreed;
     if (!alone || hub->fenced)
         return true; /* the change of `released`, `agreed` or the fence causes a scan */
     if (ph_titles_forbid(hub, entry))
@@ -194,6 +197,6 @@ bool ph_cluster_is_too_early(struct ph_hub *hub, const struct ph_entry *entry)
 bool ph_cluster_has_other_spec(const struct ph_entry *entry)
 {
     struct ph_spec *wanted = ph_entry_spec_rcu(entry);
-    struct ph_spec *asked = ph_spec_asked(ph_child_spec_rcu(entry->child));
+    struct ph_spec *asked = ph_spec_asked(ph_child_spec_rcu(ph_entry_child(entry)));
     return asked != wanted && !ph_spec_equal(asked, wanted);
 }

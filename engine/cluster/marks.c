@@ -11,15 +11,15 @@ enum { MARK_ID_BYTES = sizeof PH_MARK_SETTING + 16 };
 static size_t id_of(const struct ph_entry *entry, char id[MARK_ID_BYTES])
 {
     return (size_t)snprintf(id, MARK_ID_BYTES, PH_MARK_SETTING "%016llx",
-                            (unsigned long long)entry->hash);
+                            (unsigned long long)ph_entry_hash(entry));
 }
 
 uint64_t ph_marks_get(struct ph_hub *hub, const struct ph_child *child)
 {
     char id[MARK_ID_BYTES];
-    if (!child->entry)
+    if (!ph_child_entry(child))
         return 0;
-    size_t length = id_of(child->entry, id);
+    size_t length = id_of(ph_child_entry(child), id);
     struct ph_entry *mark = ph_directory_find_rcu(hub->directory, id, length);
     return mark ? ph_entry_setting(mark) : 0;
 }
@@ -35,8 +35,8 @@ static void set(struct ph_hub *hub, const struct ph_entry *entry, uint64_t value
 
 void ph_marks_set(struct ph_hub *hub, const struct ph_child *child, uint64_t value)
 {
-    if (child->entry && !hub->fenced)
-        set(hub, child->entry, value);
+    if (ph_child_entry(child) && !hub->fenced)
+        set(hub, ph_child_entry(child), value);
 }
 
 void ph_marks_forget(struct ph_hub *hub, const struct ph_entry *entry, const struct ph_spec *spec)

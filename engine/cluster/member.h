@@ -105,7 +105,7 @@ struct ph_member {
     bool trustee;                /* in whatever generation, see titles.h */
     uint64_t trusted_generation; /* last generation that was in a view with a settled size */
 
-    /* By sync.c, want.c: exchange of intents and placements. */
+    /* By sync.c, intents.c: exchange of intents and placements. */
     bool repaired;          /* it has sent all intents that were missing here, in this session */
     bool caught_up;         /* all placements that it had when it said hello have arrived */
     bool was_old;           /* its intents were sent in the form for protocol 1 */
@@ -125,7 +125,7 @@ struct ph_member {
     uint64_t taken;
     uint64_t session_push; /* value of push_sent when the session began */
     uint64_t ack_owed;     /* number of its newest intents that are to be acknowledged; 0: none */
-    /* Intents to send first at the end of this step, see ph_cluster_tell; or NULL. */
+    /* Intents to send first at the end of this step, see ph_intents_tell; or NULL. */
     struct ph_intents *told;
 
     /* By requests.c, move.c, move_batch.c, messages.c, flush.c, merge.c: records that outbox.c

@@ -138,7 +138,7 @@ const struct ph_placement *ph_entry_shown_rcu(const struct ph_members *members,
 /* Relaxed: the pin is read on its own, so it needs no order with other fields. */
 static uint64_t pin_of(const struct ph_entry *entry)
 {
-    return entry ? atomic_load_explicit(&entry->pin, memory_order_relaxed) : 0;
+    return entry ? ph_entry_pin(entry) : 0;
 }
 
 static bool has_said(const struct ph_entry *entry, uint64_t node)

@@ -25,6 +25,7 @@
 
 #include "engine/base/base.h"
 #include "engine/cluster/decide.h"
+#include "engine/cluster/intents.h"
 #include "engine/cluster/options.h"
 #include "engine/cluster/requests.h"
 
@@ -349,7 +350,7 @@ static void note_drains(struct ph_cluster *cluster)
         for (uint16_t to = 1; slot == 0 && entry && to < cluster->count; to++)
             /* The nodes that take its children must know the reason. */
             if (member->info.draining != was)
-                ph_cluster_tell(cluster->members[to], entry);
+                ph_intents_tell(cluster->members[to], entry);
     }
 }
 

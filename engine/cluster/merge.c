@@ -225,14 +225,14 @@ struct offer {
 
 static bool can_join(const struct ph_hub *hub, const struct ph_entry *entry)
 {
-    return entry && ph_entry_spec_rcu(entry) && entry->child && !ph_entry_rare(entry)->merge &&
-           ph_child_state(entry->child) == PH_STATE_RUNNING && !hub->fenced;
+    return entry && ph_entry_spec_rcu(entry) && entry->has_child && !ph_entry_rare(entry)->merge &&
+           ph_child_state(ph_entry_child(entry)) == PH_STATE_RUNNING && !hub->fenced;
 }
 
 static void join(struct ph_hub *hub, struct ph_member *member, const struct offer *offer,
                  struct ph_entry *entry)
 {
-    struct ph_child *child = entry->child;
+    struct ph_child *child = ph_entry_child(entry);
     struct ph_saved_state *saved_state =
         ph_saved_state_create(member->info.name, offer->state, offer->state_length);
     if (!saved_state) {
@@ -316,7 +316,8 @@ static void end_join(struct ph_hub *hub, struct ph_merge *merge, enum outcome ou
 
 void ph_cluster_child_merged(struct ph_hub *hub, struct ph_child *child, int code, const char *why)
 {
-    struct ph_merge *merge = child->entry ? ph_entry_rare(child->entry)->merge : NULL;
+    struct ph_merge *merge =
+        ph_child_entry(child) ? ph_entry_rare(ph_child_entry(child))->merge : NULL;
     if (!merge || merge->phase != JOINING)
         return;
     const struct ph_saved_state *saved_state = merge->saved_state;
@@ -335,7 +336,7 @@ void ph_cluster_child_merged(struct ph_hub *hub, struct ph_child *child, int cod
 
 void ph_merge_check(struct ph_hub *hub, struct ph_entry *entry)
 {
-    const struct ph_child *child = entry->child;
+    const struct ph_child *child = ph_entry_child(entry);
     if (!ph_merge_is_winner(entry))
         return;
     enum ph_state state = child ? ph_child_state(child) : PH_STATES;
@@ -367,19 +368,19 @@ void ph_merge_begin(struct ph_hub *hub, struct ph_entry *entry)
     struct ph_merges *merges = &hub->cluster->merges;
     struct ph_super_call call = {.event = PH_SUPER_MOVE};
     struct ph_merge *merge = add(hub, entry, SAVING);
-    enum ph_state state = ph_child_state(entry->child);
+    enum ph_state state = ph_child_state(ph_entry_child(entry));
     merge->number = ++merges->next_number;
     merge->given_up = state == PH_STATE_FAILED;
     if (state == PH_STATE_RUNNING)
-        merge->figures.ran_ms =
-            hub->now_ms - atomic_load_explicit(&entry->child->since_ms, memory_order_relaxed);
-    ph_super_handle(hub, entry->child, &call);
+        merge->figures.ran_ms = hub->now_ms - atomic_load_explicit(&ph_entry_child(entry)->since_ms,
+                                                                   memory_order_relaxed);
+    ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
 /* Removes the loser: its state was joined, stored, or is not needed. */
 static void complete(struct ph_hub *hub, struct ph_merge *merge, const char *how)
 {
-    struct ph_child *child = merge->entry->child;
+    struct ph_child *child = ph_entry_child(merge->entry);
     struct ph_super_call call = {.event = PH_SUPER_MOVED};
     ph_hub_record_text(hub, "child_stopped", child->id, child->cause, how);
     finish(hub, merge);
@@ -389,7 +390,7 @@ static void complete(struct ph_hub *hub, struct ph_merge *merge, const char *how
 /* Resumes the loser with its state, because no other instance runs any more. */
 static void roll_back(struct ph_hub *hub, struct ph_merge *merge, const char *why)
 {
-    struct ph_child *child = merge->entry->child;
+    struct ph_child *child = ph_entry_child(merge->entry);
     struct ph_super_call call = {.event = PH_SUPER_RETURN};
     ph_hub_record(hub, "merge_aborted", child->id, child->cause, "%s: it goes on here", why);
     if (merge->state.length)
@@ -408,7 +409,7 @@ static void keep(struct ph_hub *hub, struct ph_merge *merge, uint64_t hold_ms)
 
 static void take_state(struct ph_hub *hub, struct ph_merge *merge, struct ph_text *state)
 {
-    const struct ph_child *child = merge->entry->child;
+    const struct ph_child *child = ph_entry_child(merge->entry);
     struct ph_child_info info;
     ph_child_inspect_rcu(child, &info);
     merge->figures.updates = info.handled;
@@ -416,7 +417,7 @@ static void take_state(struct ph_hub *hub, struct ph_merge *merge, struct ph_tex
     *state = PH_TEXT_INIT;
     /* An instance that has handled no message has changed nothing, so there is no state to merge.
      * That only holds if it did not begin with the state of an earlier one. */
-    if (child->kind->counts_work && !info.handled && !merge->entry->has_state)
+    if (ph_child_kind(child)->counts_work && !info.handled && !merge->entry->has_state)
         complete(hub, merge, "it gave way, and had handled nothing");
     else if (merge->state.length)
         keep(hub, merge, 0);
@@ -428,7 +429,8 @@ static void take_state(struct ph_hub *hub, struct ph_merge *merge, struct ph_tex
 
 bool ph_merge_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *state)
 {
-    struct ph_merge *merge = child->entry ? ph_entry_rare(child->entry)->merge : NULL;
+    struct ph_merge *merge =
+        ph_child_entry(child) ? ph_entry_rare(ph_child_entry(child))->merge : NULL;
     bool ours = merge && merge->phase == SAVING;
     if (ours)
         take_state(hub, merge, state);
@@ -439,7 +441,8 @@ bool ph_merge_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *
 
 bool ph_merge_not_saved(struct ph_hub *hub, struct ph_child *child, const char *why)
 {
-    struct ph_merge *merge = child->entry ? ph_entry_rare(child->entry)->merge : NULL;
+    struct ph_merge *merge =
+        ph_child_entry(child) ? ph_entry_rare(ph_child_entry(child))->merge : NULL;
     struct ph_super_call call = {.event = PH_SUPER_STOP};
     if (!merge || merge->phase != SAVING)
         return false;
@@ -522,7 +525,7 @@ static void fire(struct ph_hub *hub, struct ph_hub_timer *timer)
 /* All nodes of the hub end, so no node is left to receive the state. */
 static void abandon(struct ph_hub *hub, struct ph_merge *merge)
 {
-    struct ph_child *child = merge->entry->child;
+    struct ph_child *child = ph_entry_child(merge->entry);
     struct ph_super_call call = {.event = PH_SUPER_STOP};
     if (merge->phase != SAVING)
         complete(hub, merge, "it gave way, and its state is lost: all nodes end");
@@ -540,7 +543,7 @@ static void store_as_conflict(struct ph_hub *hub, struct ph_merge *merge, const 
  * highest epoch resumes, then the one with the lowest name hash; the others merge with it. */
 static bool goes_on_first(const struct ph_cluster *cluster, const struct ph_entry *entry)
 {
-    uint64_t own = atomic_load_explicit(&entry->child->epoch, memory_order_relaxed);
+    uint64_t own = atomic_load_explicit(&ph_entry_child(entry)->epoch, memory_order_relaxed);
     for (const struct ph_placement *at = ph_entry_first_rcu(entry); at;
          at = ph_placement_next_rcu(at)) {
         struct ph_placed placed;

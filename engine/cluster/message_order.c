@@ -92,7 +92,7 @@ static bool has_lost_session(const struct ph_cluster *cluster, const struct ph_m
 static uint64_t receiver_born(const struct ph_cluster *cluster, const struct ph_mail *mail)
 {
     const struct ph_placement *at = ph_cluster_live_placement(cluster, mail->entry, PH_NO_MEMBER);
-    return at ? at->claim.born : 0;
+    return at ? at->born : 0;
 }
 
 /* Has a node returned with another instance, which does not know the sequence? Otherwise the

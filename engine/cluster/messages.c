@@ -187,7 +187,7 @@ void ph_mail_drop(struct ph_hub *hub, struct ph_entry *entry, int code, const ch
         return;
     ph_order_take_early(hub, mail, &mail->waiting);
     drop_all(hub, &mail->waiting, code, why);
-    if (!entry->child)
+    if (!entry->has_child)
         free_mail(mail);
 }
 
@@ -210,11 +210,11 @@ static struct ph_member *route_of(struct ph_hub *hub, const struct ph_entry *ent
  * those come first, and while a child is paused for a move. */
 static enum way way_of(struct ph_hub *hub, const struct ph_entry *entry, struct ph_member **to)
 {
-    if (entry->parting)
+    if (ph_entry_more(entry)->parting)
         return WAY_NONE;
-    if (entry->child && ph_move_takes_mail(entry))
+    if (entry->has_child && ph_move_takes_mail(entry))
         return WAY_HERE;
-    if (entry->child && !ph_move_is_standby(entry))
+    if (entry->has_child && !ph_move_is_standby(entry))
         return WAY_NONE;
     *to = route_of(hub, entry);
     return *to ? WAY_AWAY : WAY_NONE;
@@ -230,7 +230,7 @@ static void deliver(struct ph_hub *hub, struct ph_child *child, struct ph_routed
     else if (ph_child_state(child) == PH_STATE_STOPPING)
         rc = PH_ESTOPPING;
     if (rc == 0)
-        rc = child->kind->deliver(child, message->box);
+        rc = ph_child_kind(child)->deliver(child, message->box);
     if (rc)
         drop(hub, message, rc, ph_error_text(rc));
 }
@@ -248,7 +248,7 @@ static uint64_t give_up(struct ph_hub *hub, struct ph_mail *mail)
     uint64_t next_ms = ph_order_give_up(hub, mail, &due);
     while (ph_routed_messages_take(&due, &message))
         if (here)
-            deliver(hub, mail->entry->child, &message);
+            deliver(hub, ph_entry_child(mail->entry), &message);
         else
             ph_routed_messages_add(&mail->waiting, &(struct ph_routed_message){.box = message.box});
     return next_ms;
@@ -295,14 +295,14 @@ static void receive(struct ph_hub *hub, struct ph_entry *entry, struct ph_routed
     if (!message->origin && ph_entry_rare(entry)->mail && ph_entry_rare(entry)->mail->stream)
         ph_order_stamp(hub, ph_entry_rare(entry)->mail, message, NULL);
     if (!message->origin) {
-        deliver(hub, entry->child, message);
+        deliver(hub, ph_entry_child(entry), message);
         return;
     }
     struct ph_mail *mail = mail_of(hub, entry);
     ph_routed_messages_init(&due);
     ph_order_receive(hub, mail, message, &due);
     while (ph_routed_messages_take(&due, &next))
-        deliver(hub, entry->child, &next);
+        deliver(hub, ph_entry_child(entry), &next);
     if (mail->early)
         look_again(hub, hub->cluster->dead_after_ms);
 }
@@ -348,7 +348,7 @@ static void keep_waiting(struct ph_hub *hub, struct ph_entry *entry,
  * such a message could overtake one that is in transit. */
 static void set_route(struct ph_hub *hub, struct ph_entry *entry)
 {
-    struct ph_child *child = entry->child;
+    struct ph_child *child = ph_entry_child(entry);
     struct ph_mail *mail = ph_entry_rare(entry)->mail;
     struct ph_member *to;
     if (!child)
@@ -390,7 +390,7 @@ void ph_mail_look(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_mail *mail = ph_entry_rare(entry)->mail;
     struct ph_member *to;
-    if (mail && mail->sequences && !entry->parting && !entry->child)
+    if (mail && mail->sequences && !ph_entry_more(entry)->parting && !entry->has_child)
         ph_order_take_early(hub, mail, &mail->waiting);
     if (mail && mail->waiting.first && way_of(hub, entry, &to) != WAY_NONE && let_out(hub, entry))
         ph_cluster_touch(hub, entry);
@@ -421,7 +421,7 @@ void ph_mail_route(struct ph_hub *hub, const char *id, size_t length,
         receive(hub, entry, message);
     else
         send_to(hub, to, entry, message);
-    if (entry->child)
+    if (entry->has_child)
         set_route(hub, entry);
 }
 
@@ -480,7 +480,7 @@ static void take_unread(struct ph_child *child, struct ph_routed_messages *unrea
     struct ph_queue queue;
     struct ph_message_box *box;
     ph_queue_init(&queue);
-    child->kind->forward(child, &queue);
+    ph_child_kind(child)->forward(child, &queue);
     while ((box = next_unread(&queue)))
         ph_routed_messages_add(unread, &(struct ph_routed_message){.box = box});
 }
@@ -506,7 +506,7 @@ bool ph_mail_child_gone(struct ph_hub *hub, struct ph_entry *entry, struct ph_ch
     struct ph_routed_messages unread;
     bool moved = ph_child_state(child) == PH_STATE_MOVING;
     if (ph_entry_spec_rcu(entry) && !hub->fenced && (moved || !hub->stopping)) {
-        entry->parting++;
+        ph_entry_edit_more(entry)->parting++;
         child->next_retracted = cluster->mail.parting;
         cluster->mail.parting = child;
         return true;
@@ -523,13 +523,14 @@ void ph_mail_fetch_last(struct ph_hub *hub)
     struct ph_cluster *cluster = hub->cluster;
     for (unsigned i = 0; i < PH_RECONCILE_SLICE && cluster->mail.parted; i++) {
         struct ph_child *child = cluster->mail.parted;
-        struct ph_entry *entry = child->entry;
+        struct ph_entry *entry = ph_child_entry(child);
         struct ph_routed_messages unread;
         cluster->mail.parted = child->next_retracted;
         ph_routed_messages_init(&unread);
         take_unread(child, &unread);
         ph_registry_release(hub->registry, child);
-        entry->parting--; /* entries with ended instances are not purged before this */
+        ph_entry_edit_more(entry)
+            ->parting--; /* entries with ended instances are not purged before this */
         if (unread.first)
             put_first(mail_of(hub, entry), &unread);
         if (ph_entry_spec_rcu(entry))

@@ -9,6 +9,7 @@
 #include "engine/base/pool.h"
 #include "engine/cluster/move_batch.h"
 #include "engine/cluster/move_copy.h"
+#include "engine/cluster/rivals.h"
 
 enum {
     DONE_MAX = 1000,
@@ -63,7 +64,7 @@ struct ph_transfer *ph_move_add(struct ph_hub *hub, struct ph_entry *entry, uint
     if (move->next)
         move->next->before = move;
     cluster->moves_first = move;
-    entry->move = move;
+    ph_entry_edit_more(entry)->move = move;
     *(incoming ? &cluster->moves_in : &cluster->moves_out) += 1;
     return move;
 }
@@ -129,7 +130,8 @@ static bool keep_state(struct ph_hub *hub, struct ph_transfer *move, struct ph_e
         drop_retained(hub, ph_entry_rare(entry)->retained);
     ph_entry_edit(entry)->retained = move;
     /* The target may only be cut off. Its instance is further on, so it has to stay the elder. */
-    move->claim = (struct ph_claim){.obeys = entry->claim.obeys, .born = entry->claim.born + 1};
+    move->claim = (struct ph_claim){.obeys = ph_rivals_claim(entry).obeys,
+                                    .born = ph_rivals_claim(entry).born + 1};
     cluster->retained_bytes += move->state.length;
     move->deadline.fire = retention_over;
     ph_wheel_add(&hub->wheel, &move->deadline.timer, hub->now_ms + hub->options.hot_retention_ms);
@@ -140,9 +142,10 @@ bool ph_move_take_retained(struct ph_hub *hub, struct ph_entry *entry, struct ph
                            struct ph_claim *claim)
 {
     struct ph_transfer *move = ph_entry_rare(entry)->retained;
-    bool same =
-        move && ph_version_origin(move->version) == ph_version_origin(entry->version) &&
-        (move->version.author == entry->version.author || ph_version_is_lifted(entry->version));
+    bool same = move &&
+                ph_version_origin(move->version) == ph_version_origin(ph_entry_version(entry)) &&
+                (move->version.author == ph_entry_version(entry).author ||
+                 ph_version_is_lifted(ph_entry_version(entry)));
     if (same) {
         ph_text_append(state, move->state.data, move->state.length);
         *claim = move->claim;
@@ -192,8 +195,8 @@ void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_p
     if (phase == PH_MOVE_DONE)
         count_flow(cluster->members[move->member], move);
     ph_move_set_error(move, error);
-    if (entry->move == move)
-        entry->move = NULL;
+    if (ph_entry_move(entry) == move)
+        ph_entry_edit_more(entry)->move = NULL;
     if (!keep_state(hub, move, entry)) {
         ph_text_fini(&move->state);
         move->entry = NULL;
@@ -216,32 +219,34 @@ bool ph_move_has_come(const struct ph_hub *hub, const struct ph_entry *entry, ui
         if (move->incoming && move->phase == PH_MOVE_DONE && move->number == number &&
             move->epoch == epoch && move->member == member)
             return true;
-    return cluster->done_count == DONE_MAX && entry && entry->child && entry->moved_here;
+    return cluster->done_count == DONE_MAX && entry && entry->has_child && entry->moved_here;
 }
 
 bool ph_move_is_sent(const struct ph_entry *entry)
 {
-    return entry->move && !entry->move->incoming && entry->move->phase == PH_MOVE_SENT;
+    return ph_entry_move(entry) && !ph_entry_move(entry)->incoming &&
+           ph_entry_move(entry)->phase == PH_MOVE_SENT;
 }
 
 bool ph_cluster_child_arrives(const struct ph_child *child)
 {
-    return child->entry && child->entry->move && child->entry->move->incoming;
+    return ph_child_entry(child) && ph_entry_move(ph_child_entry(child)) &&
+           ph_entry_move(ph_child_entry(child))->incoming;
 }
 
 bool ph_cluster_child_is_standby(const struct ph_child *child)
 {
-    return child->entry && ph_move_is_standby(child->entry);
+    return ph_child_entry(child) && ph_move_is_standby(ph_child_entry(child));
 }
 
 bool ph_move_takes_mail(const struct ph_entry *entry)
 {
-    return !entry->move || ph_move_is_early(entry->move);
+    return !ph_entry_move(entry) || ph_move_is_early(ph_entry_move(entry));
 }
 
 bool ph_move_is_standby(const struct ph_entry *entry)
 {
-    const struct ph_transfer *move = entry->move;
+    const struct ph_transfer *move = ph_entry_move(entry);
     return move && move->incoming &&
            (move->phase == PH_MOVE_PREPARING || move->phase == PH_MOVE_STANDBY);
 }

@@ -1,6 +1,7 @@
 /* When a move may begin: the limits on moves and bytes in flight and on their rate, the room in the
  * link, and what holds a redistribution back. See move.h. */
 #include "engine/cluster/fit.h"
+#include "engine/cluster/intents.h"
 #include "engine/cluster/move.h"
 
 enum { ROOM_WANTED = 1024 * 1024, HOLD_MS = 5 };
@@ -9,7 +10,7 @@ enum { ROOM_WANTED = 1024 * 1024, HOLD_MS = 5 };
  * limit on bytes in flight, so that they neither wait for it nor use it up. */
 bool ph_move_may_be_large(const struct ph_child *child)
 {
-    return child->kind->can_prepare(ph_child_spec_rcu(child));
+    return ph_child_kind(child)->can_prepare(ph_child_spec_rcu(child));
 }
 
 /* The rate limit is a virtual clock (GCRA): each move occupies 1/rate seconds of it. An idle source
@@ -47,8 +48,7 @@ static bool is_urgent(const struct ph_hub *hub, const struct ph_entry *entry,
                       const struct ph_member *target)
 {
     const struct ph_member *self = hub->cluster->members[0];
-    uint64_t pin =
-        atomic_load_explicit(&((struct ph_entry *)(uintptr_t)entry)->pin, memory_order_relaxed);
+    uint64_t pin = ph_entry_pin(entry);
     return self->leaving || ph_pin_is_to(pin, target->info.name_hash) || ph_fit_refusal(entry);
 }
 
@@ -66,10 +66,10 @@ static bool is_view_known(const struct ph_hub *hub, const struct ph_member *targ
  * first. One that a third node has written is passed on. False: it cannot be sent in this step. */
 static bool tell_pin(struct ph_hub *hub, const struct ph_entry *entry, struct ph_member *target)
 {
-    uint64_t author = entry->pinned.author;
+    uint64_t author = ph_entry_more(entry)->pinned.author;
     bool sent = author == hub->cluster->members[0]->info.name_hash && !entry->pushing;
-    return !entry->pinned.clock || sent || author == target->info.name_hash ||
-           ph_cluster_tell(target, entry);
+    return !ph_entry_more(entry)->pinned.clock || sent || author == target->info.name_hash ||
+           ph_intents_tell(target, entry);
 }
 
 bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, struct ph_member *target)
@@ -89,7 +89,8 @@ bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, struct ph_mem
         cluster->moves_hold_ms = cluster->join_hold_ms;
     else if (!is_view_known(hub, target))
         cluster->moves_hold_ms = hub->now_ms + cluster->heartbeat_ms;
-    else if (has_room(hub, target) && has_slot(hub, entry->child) && tell_pin(hub, entry, target))
+    else if (has_room(hub, target) && has_slot(hub, ph_entry_child(entry)) &&
+             tell_pin(hub, entry, target))
         return true;
     ph_move_wait_for_budget(cluster, entry);
     return false;

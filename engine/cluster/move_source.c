@@ -68,13 +68,13 @@ struct ph_text *ph_move_put(struct ph_hub *hub, struct ph_transfer *move, enum p
     ph_pack_uint(records, verb);
     ph_pack_uint(records, move->number);
     ph_pack_str(records, move->id, strlen(move->id));
-    ph_pack_uint(records, entry->version.clock);
-    ph_pack_uint(records, entry->version.author);
+    ph_pack_uint(records, entry->clock);
+    ph_pack_uint(records, ph_entry_version(entry).author);
     ph_pack_uint(records, move->epoch);
     if (target->protocol >= PH_PROTOCOL_EXTRAS) {
         const uint64_t extras[PH_MOVE_EXTRAS] = {
-            [PH_MOVE_OBEYS] = entry->claim.obeys,
-            [PH_MOVE_BORN] = begins_anew(move) ? 0 : entry->claim.born,
+            [PH_MOVE_OBEYS] = ph_rivals_claim(entry).obeys,
+            [PH_MOVE_BORN] = begins_anew(move) ? 0 : ph_rivals_claim(entry).born,
             [PH_MOVE_HANDED_ON] = ph_entry_first_unfit_rcu(entry) != NULL,
             [PH_MOVE_LEFT] = move->left,
         };
@@ -128,11 +128,11 @@ static void put_in_batch(struct ph_hub *hub, struct ph_transfer *move, enum ph_m
     const struct ph_entry *entry = move->entry;
     const struct ph_batched child = {
         .numbers[PH_BATCHED_NUMBER] = move->number,
-        .numbers[PH_BATCHED_CLOCK] = entry->version.clock,
-        .numbers[PH_BATCHED_AUTHOR] = entry->version.author,
+        .numbers[PH_BATCHED_CLOCK] = entry->clock,
+        .numbers[PH_BATCHED_AUTHOR] = ph_entry_version(entry).author,
         .numbers[PH_BATCHED_EPOCH] = move->epoch,
-        .numbers[PH_BATCHED_OBEYS] = entry->claim.obeys,
-        .numbers[PH_BATCHED_BORN] = begins_anew(move) ? 0 : entry->claim.born,
+        .numbers[PH_BATCHED_OBEYS] = ph_rivals_claim(entry).obeys,
+        .numbers[PH_BATCHED_BORN] = begins_anew(move) ? 0 : ph_rivals_claim(entry).born,
         .numbers[PH_BATCHED_SOLE] = entry->sole,
         .id = entry->id,
         .id_length = entry->id_length,
@@ -197,7 +197,7 @@ static void request(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_v
  * prepared. A cold move also takes a child that waits for its next start. */
 static bool is_the_same(const struct ph_transfer *move)
 {
-    const struct ph_child *child = move->entry->child;
+    const struct ph_child *child = ph_entry_child(move->entry);
     enum ph_state state = ph_child_state(child);
     bool idle = state == PH_STATE_BACKOFF || state == PH_STATE_FAILED;
     return (state == PH_STATE_RUNNING || (idle && !move->hot)) && epoch_of(child) == move->epoch;
@@ -232,25 +232,25 @@ static void hold_still(struct ph_hub *hub, struct ph_transfer *move)
     call.copy_from = copies_from(hub, move, &room);
     ph_move_disarm(hub, move);
     move->phase = PH_MOVE_SAVING;
-    move->counted = !move->reserved && ph_move_may_be_large(entry->child);
+    move->counted = !move->reserved && ph_move_may_be_large(ph_entry_child(entry));
     hub->cluster->moves_saving += move->counted;
     ph_mail_look(hub, entry); /* closes the route: messages wait from now on */
     if (move->hot)
         ph_move_arm(hub, move, hub->options.hot_state_timeout_ms, save_late);
-    ph_super_handle(hub, entry->child, &call);
+    ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
 /* The pin decides between hot and cold, otherwise the hub's option. A hot move needs a running
  * child whose kind supports standby instances. */
 static bool is_hot(const struct ph_hub *hub, const struct ph_entry *entry)
 {
-    uint64_t pin =
-        atomic_load_explicit(&((struct ph_entry *)(uintptr_t)entry)->pin, memory_order_relaxed);
+    uint64_t pin = ph_entry_pin(entry);
     enum ph_move_mode mode = ph_pin_mode(pin);
     bool hot =
         mode == PH_MOVE_HOT || (mode == PH_MOVE_ANY && hub->options.migration == PH_MIGRATION_HOT);
-    return hot && ph_child_state(entry->child) == PH_STATE_RUNNING &&
-           entry->child->kind->can_prepare(ph_child_spec_rcu(entry->child));
+    return hot && ph_child_state(ph_entry_child(entry)) == PH_STATE_RUNNING &&
+           ph_child_kind(ph_entry_child(entry))
+               ->can_prepare(ph_child_spec_rcu(ph_entry_child(entry)));
 }
 
 /* Without this check a child might be stopped for a target that cannot run it. */
@@ -278,8 +278,8 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
         return;
     struct ph_transfer *move = ph_move_add(hub, entry, target, false, PH_MOVE_PREPARING);
     move->number = ph_cluster_number(cluster);
-    move->epoch = epoch_of(entry->child);
-    enum ph_state state = ph_child_state(entry->child);
+    move->epoch = epoch_of(ph_entry_child(entry));
+    enum ph_state state = ph_child_state(ph_entry_child(entry));
     move->idle = state == PH_STATE_BACKOFF || state == PH_STATE_FAILED;
     move->left = last;
     move->hot = !last && is_hot(hub, entry);
@@ -369,7 +369,7 @@ static void record_departure(struct ph_hub *hub, const struct ph_entry *entry,
 void ph_move_look(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_cluster *cluster = hub->cluster;
-    struct ph_transfer *move = entry->move;
+    struct ph_transfer *move = ph_entry_move(entry);
     struct ph_super_call call = {.event = PH_SUPER_MOVED};
     const struct ph_member *member = cluster->members[move->member];
     if (!move->arrived || !(move->confirmed ? is_seen(hub, move) : is_seen_unconfirmed(hub, move)))
@@ -382,7 +382,7 @@ void ph_move_look(struct ph_hub *hub, struct ph_entry *entry)
         ph_mail_lose_unread(hub, &move->unread);
     record_departure(hub, entry, member);
     ph_move_finish(hub, move, PH_MOVE_DONE, "");
-    ph_super_handle(hub, entry->child, &call);
+    ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
 /* ---- Copy of a large state ------------------------------------------------------------------- */
@@ -455,7 +455,7 @@ static void copy_answered(struct ph_hub *hub, struct ph_transfer *move, int code
 
 void ph_move_copied(struct ph_hub *hub, struct ph_child *child, struct ph_text *state)
 {
-    struct ph_transfer *move = child->entry->move;
+    struct ph_transfer *move = ph_entry_move(ph_child_entry(child));
     const struct ph_member *target = hub->cluster->members[move->member];
     move->bytes = state->length;
     ph_move_note_saved(hub, move);
@@ -466,13 +466,14 @@ void ph_move_copied(struct ph_hub *hub, struct ph_child *child, struct ph_text *
         ph_move_cancel(hub, move, "the node is gone");
     else {
         begin_copy(hub, move, state);
-        ph_mail_look(hub, child->entry); /* the child runs again and handles what has waited */
+        ph_mail_look(hub,
+                     ph_child_entry(child)); /* the child runs again and handles what has waited */
     }
 }
 
 void ph_move_ending(struct ph_hub *hub, struct ph_child *child, uint64_t within_ms)
 {
-    struct ph_transfer *move = child->entry->move;
+    struct ph_transfer *move = ph_entry_move(ph_child_entry(child));
     if (!move->late)
         ph_move_arm(hub, move, within_ms, save_late);
 }
@@ -481,12 +482,12 @@ void ph_move_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *s
                    struct ph_block_hashes *hashes)
 {
     struct ph_cluster *cluster = hub->cluster;
-    struct ph_transfer *move = child->entry->move;
+    struct ph_transfer *move = ph_entry_move(ph_child_entry(child));
     if (ph_merge_saved(hub, child, state) || !move)
         return;
     move->state = *state;
     *state = PH_TEXT_INIT;
-    move->version = child->entry->version;
+    move->version = ph_entry_version(ph_child_entry(child));
     move->bytes = move->state.length;
     ph_move_note_saved(hub, move);
     move->bytes = sent_bytes(hub, move);
@@ -494,7 +495,7 @@ void ph_move_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *s
     ph_move_reserve(hub, move, move->state.length);
     move->phase = PH_MOVE_SENT;
     ph_mail_take_unread(hub, child, move->member, &move->unread);
-    if (!ph_entry_spec_rcu(child->entry)) {
+    if (!ph_entry_spec_rcu(ph_child_entry(child))) {
         cancel_standby(hub, move);
         ph_move_discard(hub, move, "stopped meanwhile");
     } else if (move->late) {
@@ -507,7 +508,7 @@ void ph_move_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *s
         move->sent_generation = cluster->members[move->member]->info.generation;
         if (move->hot && !hub->options.hot_confirm) { /* the answer does not matter */
             move->arrived = true;
-            ph_move_look(hub, child->entry);
+            ph_move_look(hub, ph_child_entry(child));
         }
     }
 }
@@ -528,7 +529,7 @@ static void failed(struct ph_hub *hub, struct ph_transfer *move, const char *why
 void ph_move_not_saved(struct ph_hub *hub, struct ph_child *child, const char *why)
 {
     if (!ph_merge_not_saved(hub, child, why))
-        ph_move_cancel(hub, child->entry->move, why);
+        ph_move_cancel(hub, ph_entry_move(ph_child_entry(child)), why);
 }
 
 void ph_move_cancel(struct ph_hub *hub, struct ph_transfer *move, const char *why)
@@ -544,8 +545,8 @@ void ph_move_cancel(struct ph_hub *hub, struct ph_transfer *move, const char *wh
 int ph_cluster_retry_or_abort(struct ph_hub *hub, struct ph_child *child, bool abort,
                               const char **why)
 {
-    struct ph_entry *entry = child->entry;
-    struct ph_transfer *move = entry->move;
+    struct ph_entry *entry = ph_child_entry(child);
+    struct ph_transfer *move = ph_entry_move(entry);
     bool saving = move && move->phase == PH_MOVE_SAVING;
     *why = saving ? "it is being saved: it cannot be called back before it was"
                   : "its state is on its way: it cannot be called back";
@@ -556,7 +557,7 @@ int ph_cluster_retry_or_abort(struct ph_hub *hub, struct ph_child *child, bool a
         return PH_EREFUSED;
     if (abort && move)
         ph_move_cancel(hub, move, "called off by a request");
-    if (abort && atomic_load_explicit(&entry->pin, memory_order_relaxed))
+    if (abort && ph_entry_pin(entry))
         ph_cluster_pin(hub, entry, 0);
     ph_entry_edit(entry)->retry_ms = abort ? PH_NEVER : 0;
     ph_cluster_touch(hub, entry);
@@ -572,7 +573,7 @@ void ph_move_withdraw(struct ph_hub *hub, struct ph_transfer *move, const char *
 void ph_move_bring_back(struct ph_hub *hub, struct ph_transfer *move, const char *why)
 {
     struct ph_entry *entry = move->entry;
-    struct ph_child *child = entry->child;
+    struct ph_child *child = ph_entry_child(entry);
     struct ph_super_call call = {.event = PH_SUPER_RETURN};
     failed(hub, move, why);
     if (move->state.length)
@@ -582,7 +583,7 @@ void ph_move_bring_back(struct ph_hub *hub, struct ph_transfer *move, const char
     ph_mail_give_back(hub, entry, child, &move->unread);
     ph_move_finish(hub, move, PH_MOVE_FAILED, why);
     ph_super_handle(hub, child, &call);
-    if (entry->child)
+    if (entry->has_child)
         ph_mail_look(hub, entry);
 }
 
@@ -599,7 +600,7 @@ void ph_move_discard(struct ph_hub *hub, struct ph_transfer *move, const char *w
     struct ph_super_call call = {.event = PH_SUPER_MOVED};
     ph_mail_give_back(hub, entry, NULL, &move->unread);
     ph_move_finish(hub, move, PH_MOVE_FAILED, why);
-    ph_super_handle(hub, entry->child, &call);
+    ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
 /* The target runs another instance of the child: the state saved here is merged into that one. */
@@ -608,7 +609,7 @@ static void surrender(struct ph_hub *hub, struct ph_transfer *move, const char *
     struct ph_entry *entry = move->entry;
     struct ph_text state = move->state;
     move->state = PH_TEXT_INIT;
-    ph_mail_give_back(hub, entry, entry->child, &move->unread);
+    ph_mail_give_back(hub, entry, ph_entry_child(entry), &move->unread);
     ph_move_finish(hub, move, PH_MOVE_FAILED, why);
     ph_merge_adopt(hub, entry, &state);
 }
@@ -738,7 +739,7 @@ void ph_cluster_read_move_replies(struct ph_hub *hub, struct ph_member *member,
         if (frame->broken)
             return;
         struct ph_entry *entry = ph_directory_find_rcu(hub->directory, answer.id, answer.length);
-        struct ph_transfer *move = entry ? entry->move : NULL;
+        struct ph_transfer *move = entry ? ph_entry_move(entry) : NULL;
         if (move && !move->incoming && move->number == answer.number &&
             move->member == member->slot)
             handle_answer(hub, move, &answer);

@@ -89,7 +89,7 @@ static bool read_offer(struct ph_hub *hub, struct ph_member *member, struct ph_u
 static bool is_ours(const struct ph_entry *entry, const struct ph_member *member,
                     const struct offer *offer)
 {
-    const struct ph_transfer *move = entry ? entry->move : NULL;
+    const struct ph_transfer *move = entry ? ph_entry_move(entry) : NULL;
     return move && move->incoming && move->number == offer->about.number &&
            move->member == member->slot;
 }
@@ -100,10 +100,10 @@ static bool is_awaited(const struct ph_entry *entry, const struct ph_member *mem
                        const struct offer *offer)
 {
     return offer->about.verb != PH_MOVE_PREPARE && is_ours(entry, member, offer) &&
-           entry->move->phase == PH_MOVE_STANDBY &&
-           ph_child_state(entry->child) == PH_STATE_STARTING &&
-           entry->move->prepared ==
-               atomic_load_explicit(&entry->child->instance, memory_order_relaxed);
+           ph_entry_move(entry)->phase == PH_MOVE_STANDBY &&
+           ph_child_state(ph_entry_child(entry)) == PH_STATE_STARTING &&
+           ph_entry_move(entry)->prepared ==
+               atomic_load_explicit(&ph_entry_child(entry)->instance, memory_order_relaxed);
 }
 
 static bool belongs_here(const struct ph_cluster *cluster, const struct ph_entry *entry,
@@ -127,20 +127,20 @@ static int refusal(struct ph_hub *hub, struct ph_member *member, const struct of
     if (!entry || !ph_entry_spec_rcu(entry))
         return PH_ENOTFOUND;
     *why = "it has been moved away from there, and that is not over yet";
-    if (ph_move_is_sent(entry) && entry->move->epoch < offer->epoch)
+    if (ph_move_is_sent(entry) && ph_entry_move(entry)->epoch < offer->epoch)
         return PH_EREFUSED;
     *why = "its own state is on its way to another one";
     if (ph_merge_is_loser(entry))
         return PH_EREFUSED;
     bool awaited = is_awaited(entry, member, offer);
     *why = "what was prepared for an earlier move is still there";
-    if (entry->child && ph_move_is_standby(entry) && !awaited)
+    if (entry->has_child && ph_move_is_standby(entry) && !awaited)
         return PH_EREFUSED;
     *why = "runs there already";
-    if (entry->child && !awaited)
+    if (entry->has_child && !awaited)
         return PH_EEXISTS;
     *why = "the target knows an older version of it";
-    if (ph_version_compare(entry->version, offer->version) < 0)
+    if (ph_version_compare(ph_entry_version(entry), offer->version) < 0)
         return PH_EREFUSED;
     *why = "a younger instance of it is known";
     if (other) {
@@ -225,8 +225,8 @@ static void prepare(struct ph_hub *hub, struct ph_member *member, struct offer *
 
 void ph_cluster_child_prepared(struct ph_hub *hub, struct ph_child *child)
 {
-    struct ph_entry *entry = child->entry;
-    struct ph_transfer *move = entry->move;
+    struct ph_entry *entry = ph_child_entry(child);
+    struct ph_transfer *move = ph_entry_move(entry);
     if (!move || !move->incoming || ph_child_state(child) != PH_STATE_STARTING)
         return;
     move->prepared = atomic_load_explicit(&child->instance, memory_order_relaxed);
@@ -238,7 +238,7 @@ void ph_cluster_child_prepared(struct ph_hub *hub, struct ph_child *child)
 
 void ph_move_stand_down(struct ph_hub *hub, struct ph_transfer *move)
 {
-    struct ph_child *child = move->entry->child;
+    struct ph_child *child = ph_entry_child(move->entry);
     struct ph_super_call call = {.event = PH_SUPER_STOP};
     if (child && !ph_super_ends(child))
         ph_super_handle(hub, child, &call);
@@ -251,19 +251,25 @@ static void copy(struct ph_hub *hub, struct ph_member *member, struct offer *off
     const char *why = "nothing stands by for it there";
     int code = PH_ECANCELED;
     if (is_awaited(entry, member, offer)) {
-        code = ph_move_take_piece(hub, entry->move, &offer->piece, &why);
-        arm_standby(hub, entry->move);
+        code = ph_move_take_piece(hub, ph_entry_move(entry), &offer->piece, &why);
+        arm_standby(hub, ph_entry_move(entry));
     }
     ph_move_answer(member, offer->about, code, code ? why : "");
 }
 
 /* ---- TAKE, PATCH and CANCEL ------------------------------------------------------------------ */
 
+void ph_move_source_is_gone(struct ph_entry *entry)
+{
+    if (!ph_entry_move(entry))
+        ph_entry_edit_more(entry)->came_epoch = 0;
+}
+
 /* Takes over the message sequences of the child that arrives. */
 static void take_mail(struct ph_hub *hub, struct ph_entry *entry, struct offer *offer)
 {
     ph_mail_comes(entry, offer->sole);
-    entry->came_epoch = offer->epoch;
+    ph_entry_edit_more(entry)->came_epoch = offer->epoch;
     if (ph_entry_rare(entry)->mail)
         ph_entry_rare(entry)->mail->anew = false;
     if (offer->sequences.at)
@@ -291,12 +297,12 @@ static bool accept_state(struct ph_hub *hub, struct ph_member *member, const str
     const char *why;
     int code = refusal(hub, member, offer, entry, &why);
     if (code == 0)
-        code =
-            take_state(is_awaited(entry, member, offer) ? entry->move : NULL, offer, state, &why);
+        code = take_state(is_awaited(entry, member, offer) ? ph_entry_move(entry) : NULL, offer,
+                          state, &why);
     if (code == 0)
         return true;
     if (is_ours(entry, member, offer) && ph_move_is_standby(entry))
-        ph_move_stand_down(hub, entry->move);
+        ph_move_stand_down(hub, ph_entry_move(entry));
     ph_move_answer(member, offer->about, code, why);
     ph_text_fini(state);
     return false;
@@ -309,7 +315,7 @@ static void take(struct ph_hub *hub, struct ph_member *member, struct offer *off
     if (!accept_state(hub, member, offer, entry, &state))
         return;
     struct ph_transfer *move = is_ours(entry, member, offer)
-                                   ? entry->move
+                                   ? ph_entry_move(entry)
                                    : add_move(hub, member, offer, entry, PH_MOVE_STARTING);
     bool standby = move->phase == PH_MOVE_STANDBY;
     ph_wheel_cancel(&hub->wheel, &move->deadline.timer);
@@ -323,7 +329,7 @@ static void take(struct ph_hub *hub, struct ph_member *member, struct offer *off
     take_mail(hub, entry, offer);
     if (standby) {
         struct ph_super_call call = {.event = PH_SUPER_ACTIVATE, .saved = &state};
-        ph_super_handle(hub, entry->child, &call);
+        ph_super_handle(hub, ph_entry_child(entry), &call);
         ph_rivals_inherit(entry, offer->claim);
         ph_cluster_note_own(hub, entry);
         ph_cluster_recount(hub, entry);
@@ -347,11 +353,11 @@ static void take(struct ph_hub *hub, struct ph_member *member, struct offer *off
 static void cancel(struct ph_hub *hub, struct ph_member *member, struct offer *offer,
                    struct ph_entry *entry)
 {
-    struct ph_child *child = entry ? entry->child : NULL;
+    struct ph_child *child = entry ? ph_entry_child(entry) : NULL;
     bool younger =
         child && atomic_load_explicit(&child->epoch, memory_order_relaxed) > offer->epoch;
     if (is_ours(entry, member, offer))
-        ph_move_stand_down(hub, entry->move);
+        ph_move_stand_down(hub, ph_entry_move(entry));
     else if (ph_move_has_come(hub, entry, member->slot, offer->about.number, offer->epoch))
         ph_move_answer(member, offer->about, younger ? 0 : PH_EGONE,
                        younger ? "" : "it came there, and is gone");
@@ -469,7 +475,7 @@ static void record_arrival(struct ph_hub *hub, struct ph_member *source,
  * the move, and the same messages would be handled there as well. */
 void ph_move_arrived(struct ph_hub *hub, struct ph_entry *entry, int code, const char *why)
 {
-    struct ph_transfer *move = entry->move;
+    struct ph_transfer *move = ph_entry_move(entry);
     struct ph_member *member = hub->cluster->members[move->member];
     if (!move->incoming)
         return;
@@ -483,7 +489,7 @@ void ph_move_arrived(struct ph_hub *hub, struct ph_entry *entry, int code, const
         ph_move_finish(hub, move, PH_MOVE_FAILED, why);
         return;
     }
-    ph_mail_put_unread(hub, entry->child, &move->unread);
+    ph_mail_put_unread(hub, ph_entry_child(entry), &move->unread);
     hub->cluster->moved_in++;
     record_arrival(hub, member, move);
     ph_move_finish(hub, move, PH_MOVE_DONE, why);
@@ -494,8 +500,9 @@ void ph_move_arrived(struct ph_hub *hub, struct ph_entry *entry, int code, const
  * failed, and the state waits here for the next instance. */
 bool ph_move_stays(struct ph_hub *hub, const struct ph_child *child)
 {
-    struct ph_entry *entry = child->entry;
-    if (!ph_cluster_child_arrives(child) || !entry->move->left || !ph_entry_spec_rcu(entry))
+    struct ph_entry *entry = ph_child_entry(child);
+    if (!ph_cluster_child_arrives(child) || !ph_entry_move(entry)->left ||
+        !ph_entry_spec_rcu(entry))
         return false;
     ph_entry_ran(entry);
     ph_move_arrived(hub, entry, 0, "");
@@ -515,7 +522,7 @@ static bool is_too_slow(const struct ph_hub *hub, const struct ph_transfer *move
 static void end_incoming(struct ph_hub *hub, struct ph_entry *entry)
 {
     static const char slow[] = "it did not come up within migrate.timeout";
-    if (is_too_slow(hub, entry->move)) {
+    if (is_too_slow(hub, ph_entry_move(entry))) {
         ph_fit_refuse(hub, entry, slow);
         ph_move_arrived(hub, entry, PH_EFAILED, slow);
     } else {
@@ -525,7 +532,7 @@ static void end_incoming(struct ph_hub *hub, struct ph_entry *entry)
 
 void ph_move_child_gone(struct ph_hub *hub, struct ph_entry *entry)
 {
-    struct ph_transfer *move = entry->move;
+    struct ph_transfer *move = ph_entry_move(entry);
     if (!move)
         return;
     if (move->incoming)

@@ -194,7 +194,7 @@ static void settle_sent(struct ph_hub *hub, struct ph_transfer *move)
 
 static bool settle_lost(struct ph_hub *hub, struct ph_transfer *move)
 {
-    if (ph_move_is_standby(move->entry) && ph_super_ends(move->entry->child))
+    if (ph_move_is_standby(move->entry) && ph_super_ends(ph_entry_child(move->entry)))
         return false; /* the standby instance is being stopped already */
     if (ph_move_is_standby(move->entry))
         ph_move_stand_down(hub, move);

@@ -45,6 +45,8 @@ void ph_moves_fini(struct ph_hub *);
  * gives its claim. False: there is none. */
 bool ph_move_take_retained(struct ph_hub *, struct ph_entry *, struct ph_text *state,
                            struct ph_claim *);
+/* No other node reports the child any more. */
+void ph_move_source_is_gone(struct ph_entry *);
 /* The child of an incoming move runs (code 0), or could not start. */
 void ph_move_arrived(struct ph_hub *, struct ph_entry *, int code, const char *why);
 

@@ -16,9 +16,18 @@ static __attribute__((format(printf, 3, 4))) void say(struct ph_origin *origin, 
     va_end(args);
 }
 
+static const struct ph_placement *newest_placement(const struct ph_entry *entry)
+{
+    const struct ph_placement *newest = ph_entry_first_rcu(entry);
+    for (const struct ph_placement *at = newest; at; at = ph_placement_next_rcu(at))
+        if (ph_placement_epoch(at) > ph_placement_epoch(newest))
+            newest = at;
+    return newest;
+}
+
 void ph_origin_record(struct ph_hub *hub, const struct ph_entry *entry)
 {
-    const struct ph_placement *at = ph_entry_first_rcu(entry);
+    const struct ph_placement *at = newest_placement(entry);
     struct ph_placed placed;
     if (!at || ph_cluster_in_view(hub->cluster, at->member))
         return;

@@ -64,10 +64,10 @@ static bool may_run(const struct ph_hub *hub, const struct ph_member *member)
 static bool is_inside(const struct ph_cluster *cluster, const struct ph_entry *entry)
 {
     const struct ph_member *author =
-        ph_member_by_hash((struct ph_cluster *)(uintptr_t)cluster, entry->version.author);
+        ph_member_by_hash((struct ph_cluster *)(uintptr_t)cluster, ph_entry_version(entry).author);
     if (!author || author->info.self)
         return author && entry->written;
-    bool before = entry->version.clock < ph_incarnation_ms(author->info.generation);
+    bool before = entry->clock < ph_incarnation_ms(author->info.generation);
     return before ? author->was_here : author->info.generation && !is_newcomer(author);
 }
 
@@ -81,7 +81,7 @@ bool ph_quorum_is_outside(const struct ph_hub *hub, const struct ph_entry *entry
         is_inside(cluster, entry))
         return false;
     /* With a title it is known whether the child belongs to a node that has ended. */
-    bool titled = cluster->titles.apply && entry->title;
+    bool titled = cluster->titles.apply && ph_entry_title(entry);
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
         outside |= is_newcomer(member) && !(titled && member->gone) && may_run(hub, member);

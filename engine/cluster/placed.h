@@ -10,6 +10,7 @@
 #include <stdatomic.h>
 #include <stdint.h>
 
+#include "engine/base/ref.h"
 #include "engine/prochub.h"
 
 /* The claim of an instance decides which one wins when two instances of a child meet: see
@@ -32,27 +33,34 @@ struct ph_placed {
 /* The part of a placement that a running module child does not need. Constant. */
 struct ph_placement_detail {
     uint64_t pid;
+    uint64_t obeys; /* of its claim */
     bool has_reason;
     char reason[];
 };
 
-/* A node that has the child, and what the child does there. One cache line. */
+/* A node that has the child, and what the child does there. */
 struct ph_placement {
     /* Written by the hub's actor, read by any thread. */
-    _Atomic(struct ph_placement *) next;          /* next placement of the same entry */
-    _Atomic(struct ph_placement_detail *) detail; /* or NULL */
+    _Atomic ph_ref next;   /* next placement of the same entry */
+    _Atomic ph_ref detail; /* or 0 */
     _Atomic uint64_t epoch, since_ms;
     _Atomic uint32_t instance, restarts;
     uint16_t member; /* slot of the node that has the child; constant */
     _Atomic uint8_t state;
+    _Atomic bool listed; /* it is in the list of its entry */
 
     /* Only for the hub's actor. */
-    bool listed; /* it is in the list of its entry */
     union {
         uint32_t round; /* round in which it was reported, see ph_directory_next_round */
         uint32_t grace; /* not listed: number of the grace period after which no reader has it */
     };
-    struct ph_claim claim;
+    uint64_t born; /* of its claim */
+};
+
+/* The row of an entry in this node's log of placements. It stays for a while after the child. */
+struct ph_own {
+    uint64_t number;     /* 0: the entry is not in the log */
+    ph_ref next, before; /* the log, oldest first */
 };
 
 /* The report of a node that it cannot run a child: see fit.h. Constant, except for the first two
@@ -68,15 +76,25 @@ struct ph_unfit {
 
 static inline struct ph_placement *ph_placement_next_rcu(const struct ph_placement *placement)
 {
-    return atomic_load_explicit(&((struct ph_placement *)(uintptr_t)placement)->next,
-                                memory_order_acquire);
+    return ph_ref_load_rare(&placement->next);
+}
+
+static inline bool ph_placement_is_listed(const struct ph_placement *placement)
+{
+    return atomic_load_explicit(&placement->listed, memory_order_acquire);
+}
+
+/* For the hub's actor. */
+static inline struct ph_claim ph_placement_claim(const struct ph_placement *placement)
+{
+    const struct ph_placement_detail *detail = ph_ref_load_rare(&placement->detail);
+    return (struct ph_claim){.obeys = detail ? detail->obeys : 0, .born = placement->born};
 }
 
 /* Why the child fails or waits there, or NULL. */
 static inline const char *ph_placement_reason_rcu(const struct ph_placement *placement)
 {
-    const struct ph_placement_detail *detail =
-        atomic_load_explicit(&placement->detail, memory_order_acquire);
+    const struct ph_placement_detail *detail = ph_ref_load_rare(&placement->detail);
     return detail && detail->has_reason ? detail->reason : NULL;
 }
 

@@ -10,7 +10,13 @@
 uint16_t ph_cluster_owner(const struct ph_cluster *cluster, const struct ph_entry *entry)
 {
     struct ph_cluster *writable = (struct ph_cluster *)(uintptr_t)cluster;
-    return ph_members_owner(ph_rcu_load(&writable->published), entry->hash, entry);
+    const struct ph_members *members = ph_rcu_load(&writable->published);
+    const struct ph_owners *owners = &members->owners;
+    bool only_one = owners->count == 1 && !owners->weighted;
+    uint32_t owner = only_one ? 0 : ph_owners_find_pin(owners, ph_entry_pin(entry));
+    if (owner < owners->count && !ph_entry_first_unfit_rcu(entry))
+        return members->owner_slot[owner]; /* this saves hashing the id */
+    return ph_members_owner(members, ph_entry_hash(entry), entry);
 }
 
 /* The node that starts a child that runs nowhere. Pins and announcements of unfit nodes are
@@ -19,7 +25,7 @@ uint16_t ph_cluster_owner(const struct ph_cluster *cluster, const struct ph_entr
 uint16_t ph_cluster_starter(const struct ph_cluster *cluster, const struct ph_entry *entry)
 {
     struct ph_cluster *writable = (struct ph_cluster *)(uintptr_t)cluster;
-    return ph_members_owner(ph_rcu_load(&writable->published), entry->hash, NULL);
+    return ph_members_owner(ph_rcu_load(&writable->published), ph_entry_hash(entry), NULL);
 }
 
 static bool counts(const struct ph_cluster *cluster, const struct ph_placement *placement)
@@ -98,7 +104,7 @@ void ph_cluster_recount(struct ph_hub *hub, struct ph_entry *entry)
     if (shown != PH_STATES)
         cluster->by_state[shown]++;
     ph_after_changed(hub);
-    entry->shown = shown;
+    entry->shown = shown & 15u;
 }
 
 /* See placement.h. While messages wait for an earlier one, the digest is inverted: no other member

@@ -24,7 +24,8 @@ struct ph_rare {
     uint64_t moved_ms;                   /* when this node learned of it */
 
     /* By labels.c: */
-    uint64_t labeled_for; /* with `labeled`: clock of the intent that its instance began for */
+    uint64_t labeled_epoch; /* with `labeled`: epoch of the instance that set the labels */
+    uint64_t labeled_for;   /* with `labeled`: clock of the intent that its instance began for */
 
     /* By claim.c, directory.c: */
     uint64_t anew; /* clock of the latest restart or replacement; 0: none */

@@ -72,14 +72,15 @@ static void take_over(struct ph_hub *hub, struct ph_entry *entry)
 
 static void stop_unwanted(struct ph_hub *hub, struct ph_entry *entry)
 {
-    const struct ph_member *author = ph_member_by_hash(hub->cluster, entry->version.author);
+    const struct ph_member *author =
+        ph_member_by_hash(hub->cluster, ph_entry_version(entry).author);
     struct ph_super_call call = {
         .event = PH_SUPER_STOP,
         .member = author ? author->slot : 0,
-        .token = entry->version.clock,
+        .token = entry->clock,
     };
-    if (!ph_super_ends(entry->child))
-        ph_super_handle(hub, entry->child, &call);
+    if (!ph_super_ends(ph_entry_child(entry)))
+        ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
 /* May the instance here still become `running`? It may have started with a state, which can be
@@ -101,7 +102,7 @@ static bool has_state(const struct ph_child *child)
     bool idle =
         (state == PH_STATE_BACKOFF || state == PH_STATE_FAILED) && !ph_super_is_tried(child);
     return state == PH_STATE_RUNNING ||
-           (idle && (ph_super_keeps_state(child) || child->kind->keeps_state));
+           (idle && (ph_super_keeps_state(child) || ph_child_kind(child)->keeps_state));
 }
 
 /* May the winner have ended long ago? A member that has just joined may still be sending its log,
@@ -119,7 +120,7 @@ static bool may_be_outdated(struct ph_hub *hub, const struct ph_placement *winne
 static void begin_merge(struct ph_hub *hub, struct ph_entry *entry,
                         const struct ph_placement *other)
 {
-    struct ph_child *child = entry->child;
+    struct ph_child *child = ph_entry_child(entry);
     struct ph_super_call call = {.event = PH_SUPER_STOP};
     bool merges = has_state(child);
     if (ph_super_ends(child) || may_come_up(hub, child) || ph_merge_is_winner(entry) ||
@@ -138,12 +139,12 @@ static void begin_merge(struct ph_hub *hub, struct ph_entry *entry,
 static bool update_spec(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_spec *wanted = ph_entry_spec_rcu(entry);
-    const struct ph_spec *has = ph_spec_asked(ph_child_spec_rcu(entry->child));
+    const struct ph_spec *has = ph_spec_asked(ph_child_spec_rcu(ph_entry_child(entry)));
     if (!wanted->configured || !ph_spec_runs_same(has, wanted))
         return false;
     if (!wanted->every)
         ph_marks_forget(hub, entry, has);
-    ph_super_update(hub, entry->child, ph_spec_get(wanted));
+    ph_super_update(hub, ph_entry_child(entry), ph_spec_get(wanted));
     return true;
 }
 
@@ -151,16 +152,17 @@ static void replace_spec(struct ph_hub *hub, struct ph_entry *entry)
 {
     if (update_spec(hub, entry))
         return;
-    const struct ph_member *author = ph_member_by_hash(hub->cluster, entry->version.author);
+    const struct ph_member *author =
+        ph_member_by_hash(hub->cluster, ph_entry_version(entry).author);
     struct ph_super_call call = {
         .event = PH_SUPER_START,
         .spec = ph_spec_get(ph_entry_spec_rcu(entry)),
         .member = author ? author->slot : 0,
-        .token = entry->version.clock,
+        .token = entry->clock,
     };
-    if (!ph_super_has_next_spec(entry->child, ph_entry_spec_rcu(entry)) &&
-        ph_child_state(entry->child) != PH_STATE_STOPPING)
-        ph_super_handle(hub, entry->child, &call);
+    if (!ph_super_has_next_spec(ph_entry_child(entry), ph_entry_spec_rcu(entry)) &&
+        ph_child_state(ph_entry_child(entry)) != PH_STATE_STOPPING)
+        ph_super_handle(hub, ph_entry_child(entry), &call);
     else
         ph_spec_put(call.spec);
 }
@@ -170,8 +172,9 @@ static void replace_spec(struct ph_hub *hub, struct ph_entry *entry)
 static void stop_abandoned(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_super_call call = {.event = PH_SUPER_STOP};
-    if (!hub->jobs.in_order && entry->child && !entry->move && !ph_super_ends(entry->child))
-        ph_super_handle(hub, entry->child, &call);
+    if (!hub->jobs.in_order && entry->has_child && !ph_entry_move(entry) &&
+        !ph_super_ends(ph_entry_child(entry)))
+        ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
 /* Can the child be moved now? One that is starting or stopping is looked at again when its state
@@ -179,10 +182,10 @@ static void stop_abandoned(struct ph_hub *hub, struct ph_entry *entry)
  * that no instance has loaded yet: another node would probably repeat the failure. */
 static bool may_move(const struct ph_entry *entry)
 {
-    enum ph_state state = ph_child_state(entry->child);
+    enum ph_state state = ph_child_state(ph_entry_child(entry));
     return state == PH_STATE_RUNNING || state == PH_STATE_BACKOFF ||
-           (state == PH_STATE_FAILED && !ph_super_is_tried(entry->child) &&
-            (ph_fit_refusal(entry) || ph_super_keeps_state(entry->child)));
+           (state == PH_STATE_FAILED && !ph_super_is_tried(ph_entry_child(entry)) &&
+            (ph_fit_refusal(entry) || ph_super_keeps_state(ph_entry_child(entry))));
 }
 
 /* Removes a child that has nothing to be moved, so that its owner starts it: one that has failed
@@ -193,12 +196,13 @@ static bool leaves_nothing(struct ph_hub *hub, struct ph_entry *entry, uint16_t 
 {
     const struct ph_member *self = hub->cluster->members[0];
     struct ph_super_call call = {.event = PH_SUPER_FENCE};
-    bool given_up = ph_child_state(entry->child) == PH_STATE_FAILED;
+    bool given_up = ph_child_state(ph_entry_child(entry)) == PH_STATE_FAILED;
     bool leaves = given_up && (self->leaving || self->info.draining);
-    if (ph_super_waits(entry->child) && ph_cluster_starter(hub->cluster, entry) == 0)
+    if (ph_super_waits(ph_entry_child(entry)) && ph_cluster_starter(hub->cluster, entry) == 0)
         return true;
-    if ((leaves || ph_super_waits(entry->child)) && !ph_super_keeps_state(entry->child))
-        ph_super_handle(hub, entry->child, &call);
+    if ((leaves || ph_super_waits(ph_entry_child(entry))) &&
+        !ph_super_keeps_state(ph_entry_child(entry)))
+        ph_super_handle(hub, ph_entry_child(entry), &call);
     else if (entry->left_not && ph_move_is_last(hub, entry, owner))
         stop_abandoned(hub, entry); /* no node keeps it: it ends with this node */
     else
@@ -211,7 +215,7 @@ static bool leaves_nothing(struct ph_hub *hub, struct ph_entry *entry, uint16_t 
 static void try_here(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_super_call call = {.event = PH_SUPER_DEADLINE};
-    ph_super_handle(hub, entry->child, &call);
+    ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
 /* The order matters: a loser must not be moved or restarted with a new spec, because the winner
@@ -238,56 +242,39 @@ static void reconcile_local(struct ph_hub *hub, struct ph_entry *entry, uint16_t
 static void call_off_early(struct ph_hub *hub, struct ph_entry *entry)
 {
     if (!ph_entry_spec_rcu(entry))
-        ph_move_cancel(hub, entry->move, "stopped meanwhile");
+        ph_move_cancel(hub, ph_entry_move(entry), "stopped meanwhile");
     else if (ph_rivals_yields_to(hub, entry))
-        ph_move_cancel(hub, entry->move, "it runs elsewhere, too, and stays there");
+        ph_move_cancel(hub, ph_entry_move(entry), "it runs elsewhere, too, and stays there");
 }
 
 /* Notes whether another instance of the child was seen, which may have handled messages. The
  * placement that the child was moved from may still be known, and does not count. */
 static void note_others(struct ph_entry *entry, const struct ph_placement *other)
 {
-    bool runs = entry->child && !ph_move_is_standby(entry);
+    bool runs = entry->has_child && !ph_move_is_standby(entry);
     if (runs && ph_placement_state(other) != PH_STATE_MOVING &&
-        ph_placement_epoch(other) != entry->came_epoch)
+        ph_placement_epoch(other) != ph_entry_more(entry)->came_epoch)
         ph_mail_has_rival(entry);
 }
 
 static void stop_fenced(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_super_call call = {.event = PH_SUPER_FENCE};
-    if (entry->child)
-        ph_super_handle(hub, entry->child, &call);
+    if (entry->has_child)
+        ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
-/* See the head of this file. The order of the first calls matters: void placements are dropped
- * before anything reads the others, and this node's own placement is updated before it is counted
- * and before waiting requests are settled by it. */
-static void reconcile(struct ph_hub *hub, struct ph_entry *entry)
+/* Starts, stops, moves or merges the child, as far as that is this node's part. */
+static void correct(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_cluster *cluster = hub->cluster;
-    if (cluster->forgetting)
-        ph_directory_forget(hub->directory, entry);
-    if (cluster->repushing)
-        ph_cluster_push_again(hub, entry);
-    if (cluster->mixed)
-        ph_cluster_disown(hub, entry);
-    drop_void(hub, entry);
-    if (ph_rcu_load(&entry->rare)) {
-        ph_labels_review(hub, entry);
-        ph_fit_review(hub, entry);
-    }
-    ph_cluster_note_own(hub, entry);
-    ph_cluster_recount(hub, entry);
-    if (entry->pending)
-        ph_cluster_settle(hub, entry);
     ph_merge_check(hub, entry);
     const struct ph_placement *other = ph_cluster_live_placement(cluster, entry, 0);
     if (other) {
         note_others(entry, other);
         ph_rivals_outlive(hub, entry);
     }
-    if (entry->move && ph_move_is_early(entry->move))
+    if (ph_entry_move(entry) && ph_move_is_early(ph_entry_move(entry)))
         call_off_early(hub, entry);
     if (hub->fenced) {
         stop_fenced(hub, entry);
@@ -296,12 +283,12 @@ static void reconcile(struct ph_hub *hub, struct ph_entry *entry)
     } else if (cluster->abandoned) {
         stop_abandoned(hub, entry);
     } else if (!ph_entry_spec_rcu(entry)) {
-        if (entry->move && entry->move->phase != PH_MOVE_SAVING)
+        if (ph_entry_move(entry) && ph_entry_move(entry)->phase != PH_MOVE_SAVING)
             ph_move_look(hub, entry);
-        else if (entry->child)
+        else if (entry->has_child)
             stop_unwanted(hub, entry);
-    } else if (!entry->move) {
-        if (entry->child)
+    } else if (!ph_entry_move(entry)) {
+        if (entry->has_child)
             reconcile_local(hub, entry, ph_cluster_owner(cluster, entry), other);
         else if (!other && ph_cluster_starter(cluster, entry) == 0)
             take_over(hub, entry);
@@ -312,6 +299,46 @@ static void reconcile(struct ph_hub *hub, struct ph_entry *entry)
         ph_mail_drop(hub, entry, PH_ENOTFOUND, "no such child");
     if (ph_entry_rare(entry)->mail)
         ph_mail_look(hub, entry);
+}
+
+/* After the recount: does the child run once, where and as it should, so that nothing is to do?
+ * Most looks end so. */
+static bool is_at_rest(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    if (entry->misplaced || entry->shown != PH_STATE_RUNNING || hub->fenced ||
+        hub->cluster->abandoned || ph_entry_move(entry) || ph_entry_has_rare(entry))
+        return false;
+    return !entry->has_child || !ph_cluster_has_other_spec(entry);
+}
+
+/* See the head of this file. The order of the first calls matters: void placements are dropped
+ * before anything reads the others, and this node's own placement is updated before it is counted
+ * and before waiting requests are settled by it. */
+static void reconcile(struct ph_hub *hub, struct ph_entry *entry)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    if (cluster->forgetting) {
+        ph_rivals_unplace(entry);
+        ph_directory_forget(hub->directory, entry);
+    }
+    if (cluster->repushing)
+        ph_cluster_push_again(hub, entry);
+    if (cluster->mixed)
+        ph_cluster_disown(hub, entry);
+    drop_void(hub, entry);
+    if (ph_entry_has_rare(entry)) {
+        ph_labels_review(hub, entry);
+        ph_fit_review(hub, entry);
+    }
+    ph_cluster_note_own(hub, entry);
+    ph_cluster_recount(hub, entry);
+    if (ph_entry_more(entry)->pending)
+        ph_cluster_settle(hub, entry);
+    if (ph_entry_more(entry)->came_epoch && !entry->misplaced)
+        ph_move_source_is_gone(entry);
+    if (!is_at_rest(hub, entry))
+        correct(hub, entry);
+    ph_directory_trim(hub->directory, entry);
 }
 
 /* ---- Work in slices -------------------------------------------------------------------------- */
@@ -344,11 +371,12 @@ static void prefetch_after(struct ph_entry **entries, unsigned at, unsigned coun
     if (at + AHEAD >= count)
         return;
     const struct ph_entry *entry = entries[at + AHEAD];
-    ph_prefetch_bytes(ph_entry_first_rcu(entry), sizeof(struct ph_placement));
     ph_prefetch_bytes(ph_placement_next_rcu(&entry->room), sizeof(struct ph_placement));
-    ph_prefetch_bytes(entry->child, sizeof *entry->child + PH_CACHE_LINE);
-    ph_prefetch_bytes(entry->pending, sizeof *entry->pending);
-    ph_prefetch_bytes(entry->move, sizeof *entry->move);
+    ph_prefetch_bytes(ph_entry_child(entry), sizeof *ph_entry_child(entry) + PH_CACHE_LINE);
+    ph_prefetch_bytes(ph_entry_more(entry), sizeof(struct ph_more));
+    entry = entries[at + AHEAD / 2];
+    ph_prefetch_bytes(ph_entry_more(entry)->pending, sizeof(struct ph_pending));
+    ph_prefetch_bytes(ph_entry_move(entry), sizeof(struct ph_transfer));
 }
 
 static void work_scan(struct ph_hub *hub)

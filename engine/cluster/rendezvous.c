@@ -4,6 +4,7 @@
 
 #include <stdbool.h>
 
+#define XXH_INLINE_ALL /* the call would cost as much as the hash of a short id */
 #include <xxhash.h>
 
 #include "engine/base/base.h"
@@ -15,7 +16,7 @@ enum { INDEX_BITS = 9, INDEX_MASK = (1 << INDEX_BITS) - 1, NO_KEY = INT32_MIN };
 
 _Static_assert(PH_OWNERS_MAX < 1 << INDEX_BITS, "an index fits a key, and no key is NO_KEY");
 
-uint64_t ph_name_hash(const char *text, size_t length)
+__attribute__((flatten)) uint64_t ph_name_hash(const char *text, size_t length)
 {
     uint64_t hash = XXH3_64bits_withSeed(text, length, UINT64_C(0x70726f636875620a));
     return hash ? hash : 1;
@@ -212,10 +213,8 @@ uint32_t ph_owner_of(const struct ph_owners *owners, uint64_t id_hash)
 
 uint32_t ph_owner_pinned(const struct ph_owners *owners, uint64_t id_hash, uint64_t pin)
 {
-    for (uint32_t i = 0; pin && i < owners->count; i++)
-        if (ph_pin_is_to(pin, owners->nodes[i]))
-            return i;
-    return ph_owner_of(owners, id_hash);
+    uint32_t pinned = ph_owners_find_pin(owners, pin);
+    return pinned < owners->count ? pinned : ph_owner_of(owners, id_hash);
 }
 
 static bool is_among(uint64_t node, const uint64_t *nodes, uint32_t count)

@@ -64,7 +64,16 @@ uint32_t ph_owner_of(const struct ph_owners *, uint64_t id_hash);
 /* The same for a child with a pin (0: none). The pin counts if its node is in the list. */
 uint32_t ph_owner_pinned(const struct ph_owners *, uint64_t id_hash, uint64_t pin);
 
-/* The same without the nodes with these hashes; `count` if no other one is left. */
+/* The index of the node that the pin names; `count`: none. */
+static inline uint32_t ph_owners_find_pin(const struct ph_owners *owners, uint64_t pin)
+{
+    for (uint32_t i = 0; pin && i < owners->count; i++)
+        if (ph_pin_is_to(pin, owners->nodes[i]))
+            return i;
+    return owners->count;
+}
+
+/* The owner without the nodes with these hashes; `count` if no other one is left. */
 uint32_t ph_owner_but(const struct ph_owners *, uint64_t id_hash, const uint64_t *but,
                       uint32_t but_count);
 

@@ -14,6 +14,7 @@
  * A start and a stop survive the loss of a node or session, because the intent does.
  */
 #include "engine/cluster/requests.h"
+#include "engine/cluster/intents.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -38,7 +39,7 @@ static uint64_t token_of(struct ph_cluster *cluster, const struct ph_entry *entr
     if (verb == PH_EVENT_PIN)
         return 0;
     if (verb == PH_EVENT_START || verb == PH_EVENT_STOP)
-        return entry->version.clock;
+        return entry->clock;
     return ph_cluster_number(cluster) | UINT64_C(1) << 63;
 }
 
@@ -48,7 +49,7 @@ static struct ph_pending *wait_for(struct ph_hub *hub, struct ph_entry *entry, s
     struct ph_cluster *cluster = hub->cluster;
     struct ph_pending *pending = ph_pool_take(sizeof *pending);
     *pending = (struct ph_pending){
-        .next = entry->pending,
+        .next = ph_entry_more(entry)->pending,
         .after = cluster->pendings,
         .link = &cluster->pendings,
         .entry = entry,
@@ -57,7 +58,7 @@ static struct ph_pending *wait_for(struct ph_hub *hub, struct ph_entry *entry, s
         .token = token_of(cluster, entry, verb),
         .member = member,
     };
-    entry->pending = pending;
+    ph_entry_edit_more(entry)->pending = pending;
     if (pending->after)
         pending->after->link = &pending->after;
     cluster->pendings = pending;
@@ -66,7 +67,7 @@ static struct ph_pending *wait_for(struct ph_hub *hub, struct ph_entry *entry, s
 
 static void drop(struct ph_pending *pending)
 {
-    struct ph_pending **link = &pending->entry->pending;
+    struct ph_pending **link = &ph_entry_edit_more(pending->entry)->pending;
     while (*link != pending)
         link = &(*link)->next;
     *link = pending->next;
@@ -83,6 +84,7 @@ static void settle(struct ph_hub *hub, struct ph_pending *pending, enum ph_outco
     struct ph_entry *entry = pending->entry;
     struct ph_job *job = pending->job;
     drop(pending);
+    ph_directory_trim(hub->directory, entry);
     ph_job_settle(hub, job, entry->id, outcome, code, text);
 }
 
@@ -105,9 +107,9 @@ static bool has_started(const struct ph_cluster *cluster, const struct ph_pendin
     if (!placement || ph_placement_state(placement) != PH_STATE_RUNNING ||
         ph_placement_epoch(placement) <= pending->token)
         return false;
-    if (placement->member == 0 && pending->entry->child)
+    if (placement->member == 0 && pending->entry->has_child)
         return !ph_cluster_has_other_spec(pending->entry);
-    struct ph_claim claim = placement->claim;
+    struct ph_claim claim = ph_placement_claim(placement);
     return !claim.born || claim.born > pending->token || claim.obeys >= pending->token;
 }
 
@@ -127,11 +129,11 @@ static bool has_arrived(const struct ph_cluster *cluster, const struct ph_pendin
  * on another node is reported by that node. */
 static const struct ph_exit *failure_here(const struct ph_pending *pending)
 {
-    struct ph_child *child = pending->entry->child;
+    struct ph_child *child = ph_entry_child(pending->entry);
     bool failed = pending->verb == PH_EVENT_START && child &&
                   ph_child_state(child) == PH_STATE_FAILED &&
                   atomic_load_explicit(&child->epoch, memory_order_relaxed) > pending->token;
-    return failed ? atomic_load_explicit(&child->last_exit, memory_order_relaxed) : NULL;
+    return failed ? ph_child_exit_rcu(child) : NULL;
 }
 
 /* Has another request replaced the spec that this start asked for? */
@@ -146,7 +148,7 @@ static bool is_overtaken(const struct ph_pending *pending)
  * without the outcome of the start. */
 static bool has_ended_unheard(struct ph_cluster *cluster, const struct ph_pending *pending)
 {
-    struct ph_version version = pending->entry->version;
+    struct ph_version version = ph_entry_version(pending->entry);
     const struct ph_member *author = ph_member_by_hash(cluster, version.author);
     if (ph_version_is_lifted(version))
         return version.clock == pending->token + 1;
@@ -169,7 +171,7 @@ static int pin_refusal(const struct ph_cluster *cluster, const struct ph_pending
                        const struct ph_placement *placement, const char **why)
 {
     const struct ph_member *target = cluster->members[pending->member];
-    uint64_t pin = atomic_load_explicit(&pending->entry->pin, memory_order_relaxed);
+    uint64_t pin = ph_entry_pin(pending->entry);
     *why = "another request moved it, or called it off";
     if (!ph_pin_is_to(pin, target->info.name_hash))
         return PH_ESUPERSEDED;
@@ -244,7 +246,7 @@ static bool try_settle(struct ph_hub *hub, struct ph_pending *pending)
     bool starts = pending->verb == PH_EVENT_START;
     if (pending->verb == PH_EVENT_STOP && wanted)
         settle(hub, pending, PH_OUTCOME_FAILED, PH_ESUPERSEDED, "started again by another request");
-    else if (pending->verb == PH_EVENT_STOP && !entry->child &&
+    else if (pending->verb == PH_EVENT_STOP && !entry->has_child &&
              !ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER))
         settle(hub, pending, PH_OUTCOME_CHANGED, 0, NULL);
     else if (starts && !wanted && has_ended_unheard(hub->cluster, pending))
@@ -266,7 +268,7 @@ static bool try_settle(struct ph_hub *hub, struct ph_pending *pending)
 void ph_cluster_settle(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_pending *next;
-    for (struct ph_pending *pending = entry->pending; pending; pending = next) {
+    for (struct ph_pending *pending = ph_entry_more(entry)->pending; pending; pending = next) {
         next = pending->next;
         if (pending->verb == PH_EVENT_PIN)
             try_settle_pin(hub, pending);
@@ -279,7 +281,7 @@ void ph_cluster_end_waiting(struct ph_hub *hub, struct ph_entry *entry, enum ph_
                             int code, const char *why)
 {
     struct ph_pending *next;
-    for (struct ph_pending *pending = entry->pending; pending; pending = next) {
+    for (struct ph_pending *pending = ph_entry_more(entry)->pending; pending; pending = next) {
         next = pending->next;
         if (pending->verb == verb)
             settle(hub, pending, code ? PH_OUTCOME_FAILED : PH_OUTCOME_CHANGED, code, why);
@@ -351,12 +353,12 @@ static void start_new(struct ph_hub *hub, struct ph_job *job, struct ph_entry *e
         return;
     ph_entry_never_ran(entry);
     ph_cluster_want(hub, entry, spec, 0);
-    if (atomic_load_explicit(&entry->pin, memory_order_relaxed))
+    if (ph_entry_pin(entry))
         ph_cluster_pin(hub, entry, 0); /* the pin of an earlier child with that id */
     /* The child starts at once if it belongs here and cannot run elsewhere: no instance is known or
      * was moved away, and the other members agree that this node is its owner. Otherwise the
      * request waits for whoever starts it. */
-    if (!entry->child && !hub->stopping && !ph_entry_rare(entry)->moved_to && cluster->agreed &&
+    if (!entry->has_child && !hub->stopping && !ph_entry_rare(entry)->moved_to && cluster->agreed &&
         !hub->fenced && ph_cluster_owner(cluster, entry) == 0 &&
         !ph_cluster_live_placement(cluster, entry, 0))
         ph_cluster_launch(hub, entry, &(struct ph_launch){.job = job});
@@ -371,8 +373,8 @@ static void start_failed(struct ph_hub *hub, struct ph_job *job, struct ph_entry
     struct ph_super_call call = {.event = PH_SUPER_START, .job = job};
     if (!ph_job_note_begun(hub, job, entry->id, entry->id_length))
         return;
-    if (entry->child)
-        ph_super_handle(hub, entry->child, &call);
+    if (entry->has_child)
+        ph_super_handle(hub, ph_entry_child(entry), &call);
     else if (!ph_member_is_linked(hub->cluster->members[placement->member]))
         ph_job_settle(hub, job, entry->id, PH_OUTCOME_FAILED, PH_ECONNECTION,
                       "its node is not linked");
@@ -389,18 +391,18 @@ static void replace(struct ph_hub *hub, struct ph_job *job, struct ph_entry *ent
     if (!spec->every)
         ph_marks_forget(hub, entry, ph_entry_spec_rcu(entry));
     ph_cluster_want(hub, entry, spec, 0);
-    bool here = entry->child && ph_child_state(entry->child) != PH_STATE_MOVING &&
-                !ph_super_ends(entry->child);
+    bool here = entry->has_child && ph_child_state(ph_entry_child(entry)) != PH_STATE_MOVING &&
+                !ph_super_ends(ph_entry_child(entry));
     /* A child that is still arriving by a move may continue on its source, so the request does not
      * depend on it. */
-    bool stays = here && !ph_cluster_child_arrives(entry->child);
+    bool stays = here && !ph_cluster_child_arrives(ph_entry_child(entry));
     if (!stays)
         wait_for(hub, entry, job, PH_EVENT_START, PH_NO_MEMBER)->spec = ph_spec_get(spec);
     struct ph_super_call call = {.event = PH_SUPER_START, .job = stays ? job : NULL};
     if (!here)
         return; /* the next node with the child applies it */
     call.spec = ph_spec_get(spec);
-    ph_super_handle(hub, entry->child, &call);
+    ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
 static void start_existing(struct ph_hub *hub, struct ph_job *job,
@@ -412,8 +414,8 @@ static void start_existing(struct ph_hub *hub, struct ph_job *job,
     const struct ph_placement *placement =
         ph_cluster_live_placement(hub->cluster, entry, PH_NO_MEMBER);
     bool failed = placement && ph_placement_state(placement) == PH_STATE_FAILED;
-    if (entry->child && !failed)
-        failed = ph_child_state(entry->child) == PH_STATE_FAILED;
+    if (entry->has_child && !failed)
+        failed = ph_child_state(ph_entry_child(entry)) == PH_STATE_FAILED;
     if (options->if_exists == PH_IF_EXISTS_FAIL)
         ph_job_settle(hub, job, entry->id, PH_OUTCOME_FAILED, PH_EEXISTS, "already exists");
     else if (equal && failed)
@@ -446,7 +448,7 @@ void ph_cluster_start_one(struct ph_hub *hub, struct ph_job *job,
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ELIMIT, "the directory is full");
     else if (ph_entry_spec_rcu(entry))
         start_existing(hub, job, options, spec, entry);
-    else if (entry->child && !ph_super_ends(entry->child))
+    else if (entry->has_child && !ph_super_ends(ph_entry_child(entry)))
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ESTOPPING, "is being stopped");
     else
         start_new(hub, job, entry, spec);
@@ -465,21 +467,21 @@ void ph_cluster_stop_one(struct ph_hub *hub, struct ph_job *job, const char *id,
     bool wanted = entry && ph_entry_spec_rcu(entry);
     struct ph_placement *placement =
         entry ? ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER) : NULL;
-    if (!entry || (!wanted && !entry->child && !placement)) {
+    if (!entry || (!wanted && !entry->has_child && !placement)) {
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ENOTFOUND, "no such child");
         return;
     }
     if (wanted)
         stop_wanting(hub, entry);
     /* Complete when no node has it any more, neither the target of a move nor a duplicate. */
-    bool here = entry->child && !ph_move_is_sent(entry);
+    bool here = entry->has_child && !ph_move_is_sent(entry);
     bool only_here = here && !ph_cluster_live_placement(cluster, entry, 0);
     struct ph_super_call call = {.event = PH_SUPER_STOP, .job = only_here ? job : NULL};
-    if (!only_here && (entry->child || placement))
+    if (!only_here && (ph_entry_child(entry) || placement))
         wait_for(hub, entry, job, PH_EVENT_STOP, placement ? placement->member : 0);
     if (here)
-        ph_super_handle(hub, entry->child, &call);
-    else if (!entry->child && !placement)
+        ph_super_handle(hub, ph_entry_child(entry), &call);
+    else if (!entry->has_child && !placement)
         ph_job_settle(hub, job, id, PH_OUTCOME_CHANGED, 0, NULL);
 }
 
@@ -515,7 +517,7 @@ void ph_cluster_pin_one(struct ph_hub *hub, struct ph_job *job, const char *node
                       spec ? why : "no such child");
         return;
     }
-    bool same = atomic_load_explicit(&entry->pin, memory_order_relaxed) == pin;
+    bool same = ph_entry_pin(entry) == pin;
     if (!same)
         ph_cluster_pin(hub, entry, pin);
     struct ph_placement *placement = ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER);
@@ -605,17 +607,17 @@ static void put_outcome(struct ph_batch *batch, const char *id, size_t length,
  * updates. */
 void ph_cluster_tell_ended(struct ph_hub *hub, struct ph_entry *entry, int code, const char *why)
 {
-    struct ph_member *author = ph_member_by_hash(hub->cluster, entry->version.author);
-    bool ran = ph_child_state(entry->child) == PH_STATE_RUNNING;
+    struct ph_member *author = ph_member_by_hash(hub->cluster, ph_entry_version(entry).author);
+    bool ran = ph_child_state(ph_entry_child(entry)) == PH_STATE_RUNNING;
     struct ph_batch batch = {.count = 0};
     if (!author) /* the intent has no author any more: see ph_cluster_disown */
-        author = ph_member_by_hash(hub->cluster, entry->version.author - 1);
+        author = ph_member_by_hash(hub->cluster, ph_entry_version(entry).author - 1);
     if (author && author->info.self)
         ph_cluster_end_waiting(hub, entry, PH_EVENT_START, ran ? 0 : code, ran ? NULL : why);
     if (!author || author->info.self || !ph_member_is_linked(author))
         return;
     const struct outcome outcome = {
-        .token = entry->version.clock,
+        .token = entry->clock,
         .what = ran ? PH_OUTCOME_CHANGED : PH_OUTCOME_FAILED,
         .code = ran ? 0 : code,
     };
@@ -632,14 +634,15 @@ void ph_cluster_outcome(struct ph_hub *hub, struct ph_asker asker, const struct 
     struct ph_member *member = hub->cluster->members[asker.member];
     if (!ph_member_is_linked(member))
         return;
-    if (outcome == PH_OUTCOME_CHANGED && ph_implied_by_row(member, child->entry, asker.token))
+    if (outcome == PH_OUTCOME_CHANGED &&
+        ph_implied_by_row(member, ph_child_entry(child), asker.token))
         return;
-    if (child->entry)
-        ph_cluster_note_own(hub, child->entry);
+    if (ph_child_entry(child))
+        ph_cluster_note_own(hub, ph_child_entry(child));
     struct ph_outcomes *outcomes = outcomes_for(member);
     /* The asker must find the child running when it hears so: the outcome waits for this placement
      * update. */
-    if (child->entry)
+    if (ph_child_entry(child))
         outcomes->after = ph_directory_log_hi(hub->directory);
     put_outcome(&outcomes->batch, child->id, child->id_length,
                 &(struct outcome){asker.token, outcome, code}, text);
@@ -647,7 +650,7 @@ void ph_cluster_outcome(struct ph_hub *hub, struct ph_asker asker, const struct 
 
 void ph_cluster_tell_started(struct ph_member *member, const struct ph_entry *entry)
 {
-    const struct outcome outcome = {.token = entry->version.clock, .what = PH_OUTCOME_CHANGED};
+    const struct outcome outcome = {.token = entry->clock, .what = PH_OUTCOME_CHANGED};
     put_outcome(&outcomes_for(member)->batch, entry->id, entry->id_length, &outcome, NULL);
 }
 
@@ -680,11 +683,11 @@ static void answer_whether_up(struct ph_hub *hub, struct ph_member *member, stru
 {
     enum ph_state state = ph_child_state(child);
     struct ph_super_call call = {.event = PH_SUPER_START, .member = member->slot, .token = token};
-    if (!child->entry || !ph_entry_spec_rcu(child->entry) ||
-        ph_cluster_has_other_spec(child->entry))
+    if (!ph_child_entry(child) || !ph_entry_spec_rcu(ph_child_entry(child)) ||
+        ph_cluster_has_other_spec(ph_child_entry(child)))
         return;
-    if (child->entry->version.clock > token)
-        ph_cluster_tell(member, child->entry);
+    if (ph_child_entry(child)->clock > token)
+        ph_intents_tell(member, ph_child_entry(child));
     if (state == PH_STATE_RUNNING)
         ph_cluster_outcome(hub, (struct ph_asker){member->slot, token}, child, PH_OUTCOME_SAME, 0,
                            NULL);
@@ -733,7 +736,7 @@ static struct ph_pending *find_pending(const struct ph_hub *hub, const char *id,
                                        uint64_t token)
 {
     struct ph_entry *entry = ph_directory_find_rcu(hub->directory, id, length);
-    struct ph_pending *pending = entry ? entry->pending : NULL;
+    struct ph_pending *pending = entry ? ph_entry_more(entry)->pending : NULL;
     while (pending && pending->token != token)
         pending = pending->next;
     return pending;

@@ -39,8 +39,8 @@ static uint64_t last_order(const struct ph_hub *hub, const struct ph_entry *entr
 {
     uint64_t last = 0;
     for (struct ph_placement *at = ph_entry_first_rcu(entry); at; at = ph_placement_next_rcu(at))
-        if (is_rival(hub->cluster, at) && at->claim.obeys > last)
-            last = at->claim.obeys;
+        if (is_rival(hub->cluster, at) && ph_placement_claim(at).obeys > last)
+            last = ph_placement_claim(at).obeys;
     return last;
 }
 
@@ -48,7 +48,7 @@ static uint64_t last_order(const struct ph_hub *hub, const struct ph_entry *entr
  * intent from its journal, and then does not know that this was a replacement. */
 static bool obeys(const struct ph_placement *placement, uint64_t order)
 {
-    return placement->claim.obeys >= order || placement->claim.born > order;
+    return ph_placement_claim(placement).obeys >= order || placement->born > order;
 }
 
 /* Returns more than 0 if `a` wins. The last comparison makes the order total, so that all nodes
@@ -66,7 +66,7 @@ static int compare(const struct ph_cluster *cluster, const struct ph_placement *
         by = higher(ph_placement_state(a) == PH_STATE_RUNNING,
                     ph_placement_state(b) == PH_STATE_RUNNING);
     if (!by && claims)
-        by = higher(b->claim.born, a->claim.born);
+        by = higher(b->born, a->born);
     if (!by)
         by = higher(ph_placement_epoch(a), ph_placement_epoch(b));
     return by ? by
@@ -90,8 +90,8 @@ static const struct ph_placement *find_winner(const struct ph_hub *hub,
  * after each move, so it is checked before any claims are compared. */
 static bool is_ahead(const struct ph_entry *entry)
 {
-    enum ph_state state = ph_child_state(entry->child);
-    uint64_t epoch = atomic_load_explicit(&entry->child->epoch, memory_order_relaxed);
+    enum ph_state state = ph_child_state(ph_entry_child(entry));
+    uint64_t epoch = atomic_load_explicit(&ph_entry_child(entry)->epoch, memory_order_relaxed);
     for (struct ph_placement *at = ph_entry_first_rcu(entry); at; at = ph_placement_next_rcu(at))
         if (at->member && ph_placement_epoch(at) >= epoch)
             return false;
@@ -109,15 +109,15 @@ const struct ph_placement *ph_rivals_yields_to(const struct ph_hub *hub,
         return NULL;
     if (ph_placement_state(winner) == PH_STATE_FAILED)
         return winner; /* this one has failed, too, and has the lower epoch */
-    uint64_t epoch = atomic_load_explicit(&entry->child->epoch, memory_order_relaxed);
+    uint64_t epoch = atomic_load_explicit(&ph_entry_child(entry)->epoch, memory_order_relaxed);
     return !claims || ph_placement_epoch(winner) > epoch ? winner : NULL;
 }
 
 void ph_rivals_outlive(struct ph_hub *hub, struct ph_entry *entry)
 {
-    struct ph_child *child = entry->child;
+    struct ph_child *child = ph_entry_child(entry);
     uint64_t highest = 0;
-    bool goes = entry->move && !ph_move_is_early(entry->move);
+    bool goes = ph_entry_move(entry) && !ph_move_is_early(ph_entry_move(entry));
     if (!child || goes || is_ahead(entry) || ph_entry_rare(entry)->merge ||
         ph_child_state(child) == PH_STATE_FAILED || ph_child_state(child) == PH_STATE_STOPPING ||
         !claims_count(hub, entry))
@@ -129,8 +129,9 @@ void ph_rivals_outlive(struct ph_hub *hub, struct ph_entry *entry)
     if (!winner || winner->member ||
         highest < atomic_load_explicit(&child->epoch, memory_order_relaxed))
         return;
-    if (entry->move) /* a move may take long, and the other instance waits for the higher epoch */
-        ph_move_cancel(hub, entry->move, "it runs elsewhere, too, and stays here");
+    if (ph_entry_move(
+            entry)) /* a move may take long, and the other instance waits for the higher epoch */
+        ph_move_cancel(hub, ph_entry_move(entry), "it runs elsewhere, too, and stays here");
     atomic_store_explicit(&child->epoch, ph_hub_clock(hub), memory_order_relaxed);
     ph_child_order(child, (struct ph_order){.type = PH_ORDER_RENEW});
     ph_cluster_note_own(hub, entry);

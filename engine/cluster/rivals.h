@@ -24,9 +24,12 @@
 
 #include "engine/cluster/inside.h"
 
-/* Updates the claim of the instance here. A new instance gets a new claim, unless it continues with
- * the state of the one before it (ph_rivals_load). */
-void ph_rivals_claim(struct ph_entry *, const struct ph_child_info *);
+struct ph_claim ph_rivals_claim(const struct ph_entry *); /* of the instance here */
+/* The claim for this node's placement, which the caller writes at once. A new instance gets a new
+ * claim, unless it continues with the state of the one before it (ph_rivals_load). */
+struct ph_claim ph_rivals_place(struct ph_entry *, const struct ph_child_info *);
+/* That placement is about to be removed, while the instance stays. */
+void ph_rivals_unplace(struct ph_entry *);
 /* Sets the state that the next instance here begins with. The text is moved. */
 void ph_rivals_load(struct ph_entry *, struct ph_text *state);
 /* A start has failed, and the next one gets its state. The claim stays, unless a `restart` or a

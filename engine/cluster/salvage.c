@@ -157,9 +157,9 @@ static size_t find(const struct ph_salvage *salvage, uint64_t hash)
 
 void ph_salvage_outdate(struct ph_salvage *salvage, const struct ph_entry *entry)
 {
-    for (size_t i = find(salvage, entry->hash);
-         i < salvage->count && salvage->list[i].hash == entry->hash; i++)
-        if (salvage->list[i].clock && salvage->list[i].clock <= entry->version.clock)
+    for (size_t i = find(salvage, ph_entry_hash(entry));
+         i < salvage->count && salvage->list[i].hash == ph_entry_hash(entry); i++)
+        if (salvage->list[i].clock && salvage->list[i].clock <= entry->clock)
             ph_text_fini(&salvage->list[i].record);
 }
 

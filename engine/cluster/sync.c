@@ -101,7 +101,7 @@ void ph_cluster_push_work(struct ph_hub *hub)
         struct ph_entry *entry = ph_fifo_take(&cluster->push);
         entry->pushing = false;
         ph_intents_add(&intents, entry);
-        if (entry->pending && !entry->queued)
+        if (ph_entry_more(entry)->pending && !entry->queued)
             ph_cluster_settle(hub, entry); /* questions follow the intent */
     }
     cluster->push_sent += intents.count;
@@ -173,8 +173,8 @@ static void repair(struct ph_hub *hub, struct ph_member *member, bool many)
         for (unsigned i = 0; i < got; i++) {
             if (member->protocol < PH_PROTOCOL_EXTRAS)
                 ph_cluster_disown(hub, entries[i]);
-            if (entries[i]->version.clock &&
-                is_in(member->repair_buckets, ph_entry_bucket(entries[i])))
+            if (entries[i]->clock &&
+                is_in(member->repair_buckets, ph_hash_bucket(ph_entry_hash(entries[i]))))
                 ph_intents_add(&intents, entries[i]);
         }
         if (!got)
@@ -243,8 +243,8 @@ void ph_sync_count_acked(struct ph_hub *hub)
 
 void ph_cluster_push_again(struct ph_hub *hub, struct ph_entry *entry)
 {
-    if (ph_cluster_is_unheld(hub->cluster, entry->version) ||
-        ph_cluster_is_unheld(hub->cluster, entry->pinned))
+    if (ph_cluster_is_unheld(hub->cluster, ph_entry_version(entry)) ||
+        ph_cluster_is_unheld(hub->cluster, ph_entry_more(entry)->pinned))
         ph_cluster_push(hub->cluster, entry);
 }
 
@@ -323,7 +323,7 @@ static bool pack_row(const struct ph_hub *hub, struct ph_row_codec *codec,
     if (placement) {
         ph_placement_read_rcu(placement, &placed);
         reason = ph_placement_reason_rcu(placement);
-        claim = placement->claim;
+        claim = ph_placement_claim(placement);
         labeled = codec->protocol >= PH_PROTOCOL_EXTRAS ? ph_labels_of(entry, placed.epoch) : 0;
     }
     const struct ph_placement_row row = {
@@ -471,8 +471,9 @@ static void take_row(struct ph_hub *hub, struct ph_member *member, struct ph_ent
     if (changed)
         ph_cluster_touch(hub, entry);
     /* The row may stand for an outcome (implied.h), and the next frame may replace it. */
-    if (placed.state == PH_STATE_RUNNING && entry->pending &&
-        (entry->pending->verb == PH_EVENT_START || entry->pending->next))
+    if (placed.state == PH_STATE_RUNNING && ph_entry_more(entry)->pending &&
+        (ph_entry_more(entry)->pending->verb == PH_EVENT_START ||
+         ph_entry_more(entry)->pending->next))
         ph_cluster_settle(hub, entry);
 }
 

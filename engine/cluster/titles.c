@@ -131,7 +131,7 @@ uint32_t ph_titles_choose(struct ph_hub *hub, const struct ph_entry *entry)
     struct ph_titles *titles = &cluster->titles;
     uint32_t title = 0;
     if (ph_entry_spec_rcu(entry))
-        return entry->title;
+        return ph_entry_title(entry);
     if (titles->apply) {
         for (uint32_t at = 0; at < titles->held; at++)
             if (titles->numbers[at])
@@ -158,7 +158,7 @@ bool ph_titles_forbid(struct ph_hub *hub, const struct ph_entry *entry)
 {
     struct ph_cluster *cluster = hub->cluster;
     struct ph_titles *titles = &cluster->titles;
-    if (!titles->apply || !is_lacked(titles, entry->title))
+    if (!titles->apply || !is_lacked(titles, ph_entry_title(entry)))
         return false;
     /* Most titles come within a round trip, which is not worth an event. */
     uint64_t since_ms =

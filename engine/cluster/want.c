@@ -1,11 +1,8 @@
 /* Writes intents of this node: what it wants of the hub's children. Each gets a version above all
  * that this node has seen, is queued for the other members and for the journal, and causes a look
  * at the entry. */
-#include "engine/base/alloc.h"
 #include "engine/base/base.h"
-#include "engine/base/extras.h"
 #include "engine/cluster/inside.h"
-#include "engine/cluster/intents.h"
 #include "engine/cluster/journal.h"
 
 void ph_cluster_push(struct ph_cluster *cluster, struct ph_entry *entry)
@@ -65,7 +62,7 @@ uint64_t ph_cluster_end_clock(uint64_t clock, uint64_t generation)
     return (clock > began ? clock : began) + 1;
 }
 
-void ph_cluster_want_none_at(struct ph_hub *hub, struct ph_entry *entry, struct ph_version version)
+static void want_none_at(struct ph_hub *hub, struct ph_entry *entry, struct ph_version version)
 {
     (void)ph_hub_clock(hub); /* no intent may be ahead of the clock */
     write_intent(hub, entry, &(struct ph_intent){.version = version});
@@ -74,10 +71,22 @@ void ph_cluster_want_none_at(struct ph_hub *hub, struct ph_entry *entry, struct 
 void ph_cluster_want_no_more(struct ph_hub *hub, struct ph_entry *entry)
 {
     const struct ph_version version = {
-        .clock = ph_cluster_end_clock(entry->version.clock, hub->cluster->generation),
+        .clock = ph_cluster_end_clock(entry->clock, hub->cluster->generation),
         .author = hub->cluster->members[0]->info.name_hash,
     };
-    ph_cluster_want_none_at(hub, entry, version);
+    want_none_at(hub, entry, version);
+}
+
+/* What was known before the wanted intent is recorded only if that intent changed something. */
+void ph_cluster_withdraw(struct ph_hub *hub, struct ph_entry *entry)
+{
+    uint64_t clock = entry->clock;
+    const struct ph_rare *rare = ph_entry_rare(entry);
+    bool changed = entry->first || rare->anew == clock;
+    if (changed && ph_cluster_end_clock(clock, hub->cluster->generation) == clock + 1)
+        want_none_at(hub, entry, ph_version_lifted(clock + 1, entry->first ? 0 : rare->replaced));
+    else
+        ph_cluster_want_no_more(hub, entry);
 }
 
 void ph_cluster_pin(struct ph_hub *hub, struct ph_entry *entry, uint64_t pin)
@@ -115,31 +124,20 @@ void ph_cluster_disown(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_cluster *cluster = hub->cluster;
     const struct ph_intent nobodys = {
-        .version = {.clock = entry->version.clock, .author = entry->version.author + 1},
+        .version = {.clock = entry->clock, .author = ph_entry_version(entry).author + 1},
         .spec = ph_entry_spec_rcu(entry),
-        .setting = entry->title,
+        .setting = ph_entry_title(entry),
     };
     /* Requests, moves and kept states refer to the present version, so the intent must not change
      * under them. One that no other member holds keeps its author, too, or it would not be pushed
      * again. */
-    bool waits = entry->pending || entry->move || ph_entry_rare(entry)->retained ||
-                 ph_cluster_is_unheld(cluster, entry->version) ||
-                 (entry->child && ph_cluster_owner(cluster, entry) != 0);
+    bool waits = ph_entry_more(entry)->pending || ph_entry_move(entry) ||
+                 ph_entry_rare(entry)->retained ||
+                 ph_cluster_is_unheld(cluster, ph_entry_version(entry)) ||
+                 (ph_entry_child(entry) && ph_cluster_owner(cluster, entry) != 0);
     if (nobodys.spec && cluster->agreed && !waits &&
-        ph_member_by_hash(cluster, entry->version.author) && runs(cluster, entry))
+        ph_member_by_hash(cluster, ph_entry_version(entry).author) && runs(cluster, entry))
         write_intent(hub, entry, &nobodys);
-}
-
-bool ph_cluster_tell(struct ph_member *member, const struct ph_entry *entry)
-{
-    if (!member->told) {
-        member->told = ph_alloc(sizeof *member->told);
-        member->told->series = member->protocol >= PH_PROTOCOL_BATCHES;
-    }
-    bool fits = ph_intents_room(member->told);
-    if (fits)
-        ph_intents_add(member->told, entry);
-    return fits;
 }
 
 struct ph_spec *ph_cluster_wanted_spec(const struct ph_hub *hub, const char *id, size_t length)
@@ -153,7 +151,7 @@ bool ph_cluster_was_stopped(const struct ph_hub *hub, const char *id, size_t len
 {
     const struct ph_entry *entry =
         hub->directory ? ph_directory_find_rcu(hub->directory, id, length) : NULL;
-    return entry && !ph_entry_spec_rcu(entry) && entry->version.clock;
+    return entry && !ph_entry_spec_rcu(entry) && entry->clock;
 }
 
 void ph_cluster_update_spec(struct ph_hub *hub, const char *id, size_t length, struct ph_spec *spec)

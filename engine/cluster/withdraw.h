@@ -1,5 +1,6 @@
 /*
- * Takes back a start that has failed, without harm to intents that this node has not seen.
+ * A start that has failed is taken back (ph_cluster_withdraw) without harm to intents that its node
+ * has not seen.
  *
  * The failed intent has the highest version. A plain tombstone above it would also replace what was
  * asked on the other side of a partition, and stop a healthy child when the sides meet. So that
@@ -16,11 +17,6 @@
 #define PH_ENGINE_CLUSTER_WITHDRAW_H
 
 #include "engine/cluster/directory.h"
-
-struct ph_hub;
-
-/* The wanted intent of the entry has failed before any instance of it ran. */
-void ph_withdraw(struct ph_hub *, struct ph_entry *);
 
 /* Call before a received intent is applied. If the lower one of it and the entry's intent has to be
  * lifted, `received` becomes that. True: so it is, and the other members have yet to learn it. */

@@ -140,8 +140,7 @@ void ph_after_changed(struct ph_hub *hub)
 
 static bool is_told(const struct ph_child *child, const struct ph_text *why)
 {
-    const struct ph_exit *exit = atomic_load_explicit(
-        &((struct ph_child *)(uintptr_t)child)->last_exit, memory_order_relaxed);
+    const struct ph_exit *exit = ph_child_exit_rcu(child);
     return exit && exit->waits && strncmp(exit->text, why->data, sizeof exit->text - 1) == 0;
 }
 

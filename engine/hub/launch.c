@@ -190,16 +190,11 @@ void ph_super_fire_hook(struct ph_hub *hub, enum ph_hook hook, const struct ph_c
     ph_text_fini(&fields);
 }
 
-static void publish_exit(struct ph_child *child, struct ph_exit *exit)
-{
-    ph_rcu_free(atomic_exchange_explicit(&child->last_exit, exit, memory_order_acq_rel));
-}
-
 /* Stores how the last instance ended, for other threads to read. */
 void ph_super_publish_exit(struct ph_hub *hub, struct ph_child *child, struct ph_exit *exit)
 {
     exit->now_ms = hub->now_ms;
-    publish_exit(child, exit);
+    ph_child_set_exit(child, exit);
 }
 
 /* Undoes all that refers to a child before it is removed. Returns true if the cluster half releases
@@ -231,8 +226,9 @@ static void count_retired(struct ph_hub *hub)
 
 void ph_super_retire(struct ph_hub *hub, struct ph_child *child)
 {
+    bool kept = part(hub, child);
     ph_registry_remove(hub->registry, child);
-    if (!part(hub, child))
+    if (!kept)
         ph_registry_release(hub->registry, child);
     count_retired(hub);
 }
@@ -371,7 +367,7 @@ static bool has_to_wait_for_time(struct ph_hub *hub, struct ph_child *child)
         return true; /* only another look at the clock */
     supervision->next_ms = next_ms;
     supervision->accepted = true;
-    publish_exit(child, ph_repeat_exit(hub, child, next_ms));
+    ph_child_set_exit(child, ph_repeat_exit(hub, child, next_ms));
     wait_idle(hub, child);
     struct ph_text when = PH_TEXT_INIT;
     ph_text_time(&when, next_ms);

@@ -19,7 +19,7 @@ static void refuse_messages(struct ph_child *child)
     struct ph_queue unread;
     struct ph_queue_node *node;
     ph_queue_init(&unread);
-    child->kind->forward(child, &unread);
+    ph_child_kind(child)->forward(child, &unread);
     while (ph_queue_pop(&unread, &node) == PH_QUEUE_OK)
         ph_message_box_destroy(ph_container_of(node, struct ph_message_box, link), PH_EGONE,
                                "the child was stopped before it read the message");
@@ -153,7 +153,7 @@ void ph_past_add(struct ph_hub *hub, enum ph_child_past state, const char *id, s
         ph_child_create(&hub->child_host, hub->kind_of(spec), id, length, spec);
     /* Before it is published, so that nobody takes it for one that runs. */
     atomic_store_explicit(&child->state, (uint8_t)state, memory_order_relaxed);
-    atomic_store_explicit(&child->last_exit, exit, memory_order_relaxed);
+    ph_child_set_exit(child, exit);
     int rc = ph_registry_publish(hub->registry, child);
     ph_assert(rc == 0); /* the id was looked up, and nobody else writes */
     ph_past_keep(hub, child, state);

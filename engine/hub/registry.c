@@ -30,7 +30,7 @@ static struct ph_child *child_of(const char *key)
     if (!key)
         return NULL;
     if (ph_key_is_entry(key))
-        return ph_rcu_load(&end_of(key)->published);
+        return ph_ref_load(&end_of(key)->published);
     return (struct ph_child *)((uintptr_t)key - offsetof(struct ph_child, id));
 }
 
@@ -161,13 +161,14 @@ static bool exchange(struct ph_registry *registry, const struct ph_child *child,
                      const struct ph_child *old, struct ph_child *next)
 {
     struct ph_table_place place =
-        child->entry ? (struct ph_table_place){.key = (char *)child->entry + registry->entry_id_at}
-                     : ph_table_seek(&registry->table, child->id, child->id_length);
+        child->entry
+            ? (struct ph_table_place){.key = (char *)ph_child_entry(child) + registry->entry_id_at}
+            : ph_table_seek(&registry->table, child->id, child->id_length);
     note_write(registry);
     if (child_of(place.key) != old)
         return false;
     if (place.key && ph_key_is_entry(place.key))
-        ph_rcu_publish(&end_of(place.key)->published, next);
+        ph_ref_publish(&end_of(place.key)->published, next);
     else
         ph_table_put(&registry->table, place, next ? next->id : NULL);
     return true;
@@ -188,7 +189,7 @@ void ph_registry_add_entry(struct ph_registry *registry, struct ph_table_place p
                            const struct ph_entry *entry, char *key)
 {
     registry->entry_id_at = (size_t)(key - (const char *)entry);
-    atomic_init(&end_of(key)->published, child_of(place.key));
+    atomic_init(&end_of(key)->published, ph_ref_of(child_of(place.key)));
     ph_table_put(&registry->table, place, key);
 }
 
@@ -227,7 +228,7 @@ static void reclaim(struct rcu_head *head)
     for (struct ph_child *child = retracted->first, *next; child; child = next) {
         next = child->next_retracted;
         __builtin_prefetch(next, 1);
-        child->kind->fini(child);
+        ph_child_kind(child)->fini(child);
     }
     ph_slab_free(retracted);
     ph_slab_batch_end(&batch);

@@ -68,8 +68,8 @@ void ph_registry_prefetch(const struct ph_registry *, struct ph_ahead *);
 
 /* The last fields of an entry, which are all that the registry knows of it. */
 struct ph_entry_end {
-    _Atomic(struct ph_child *) published; /* the child with that id, also a remembered one */
-    bool is_entry;                        /* true; a child has false at this place before its id */
+    _Atomic ph_ref published; /* the child with that id, also a remembered one */
+    bool is_entry;            /* true; a child has false at this place before its id */
     uint8_t id_length;
     char id[];
 };

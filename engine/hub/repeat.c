@@ -95,8 +95,7 @@ uint64_t ph_repeat_left(const struct ph_hub *hub, int64_t next_ms)
 struct ph_exit *ph_repeat_exit(const struct ph_hub *hub, const struct ph_child *child,
                                int64_t next_ms)
 {
-    const struct ph_exit *last = atomic_load_explicit(
-        &((struct ph_child *)(uintptr_t)child)->last_exit, memory_order_relaxed);
+    const struct ph_exit *last = ph_child_exit_rcu(child);
     struct ph_exit *exit = ph_alloc(sizeof *exit);
     uint64_t mark = child->supervision->mark;
     if (last && !last->waits) {

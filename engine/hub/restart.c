@@ -113,10 +113,10 @@ static void refuse_calls(struct ph_child *child)
     struct ph_queue unread;
     struct ph_queue_node *node;
     ph_queue_init(&unread);
-    child->kind->forward(child, &unread);
+    ph_child_kind(child)->forward(child, &unread);
     while (ph_queue_pop(&unread, &node) == PH_QUEUE_OK) {
         struct ph_message_box *box = ph_container_of(node, struct ph_message_box, link);
-        int rc = box->op ? PH_EGAVEUP : child->kind->deliver(child, box);
+        int rc = box->op ? PH_EGAVEUP : ph_child_kind(child)->deliver(child, box);
         if (rc)
             ph_message_box_destroy(box, rc, ph_error_text(rc));
     }

@@ -60,7 +60,7 @@ static void backoff_move(struct ph_hub *hub, struct ph_child *child, struct ph_s
     child->cause = call->cause;
     ph_super_clear_deadline(hub, child);
     ph_super_set_state(hub, child, PH_STATE_MOVING);
-    if (!state.data && child->kind->keeps_state) {
+    if (!state.data && ph_child_kind(child)->keeps_state) {
         unload(child);
         return;
     }
@@ -76,7 +76,7 @@ static void moving_down(struct ph_hub *hub, struct ph_child *child, struct ph_su
     struct ph_supervision *supervision = ph_super_record_of(child);
     bool by_itself = !call->saved || !call->saved->data;
     ph_super_clear_deadline(hub, child);
-    if (by_itself && child->kind->keeps_state && !supervision->unloading) {
+    if (by_itself && ph_child_kind(child)->keeps_state && !supervision->unloading) {
         unload(child); /* the instance had ended before it could be saved */
         return;
     }
@@ -427,7 +427,7 @@ static void stopping_deadline(struct ph_hub *hub, struct ph_child *child,
     (void)call;
     if (child->supervision->killed) {
         ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_ETIMEOUT,
-                        child->kind == &ph_kind_process
+                        ph_child_kind(child) == &ph_kind_process
                             ? "does not end although it was killed"
                             : "does not end: its handler is still running");
         return;
@@ -591,7 +591,7 @@ void ph_super_prefetch(const struct ph_plain_reports *reports, unsigned at)
         return;
     const struct ph_plain_report *report = &reports->list[at + NEAR];
     prefetch_lines(report->child->supervision, 3);
-    prefetch_lines(report->child->entry, 2);
+    prefetch_lines(ph_child_entry(report->child), 2);
     prefetch_lines(report->state.data, 1);
 }
 

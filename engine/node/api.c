@@ -199,7 +199,7 @@ static int deliver(struct ph_hub *hub, const char *id, struct ph_message_box *bo
     if (child && rc == 0 && (*route = ph_route_enter(&child->route)))
         rc = PH_ENOTFOUND;
     else if (child && rc == 0)
-        rc = child->kind->deliver(child, box);
+        rc = ph_child_kind(child)->deliver(child, box);
     ph_rcu_exit();
     return rc;
 }

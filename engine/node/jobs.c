@@ -183,7 +183,7 @@ static void start_existing(struct ph_hub *hub, struct ph_job *job, struct ph_chi
     } else if (!equal && job->options.if_exists == PH_IF_EXISTS_SAME) {
         ph_job_settle(hub, job, child->id, PH_OUTCOME_FAILED, PH_EEXISTS,
                       "already exists with another spec: use if_exists=replace, or stop it first");
-    } else if (child->kind != job->kind) {
+    } else if (ph_child_kind(child) != job->kind) {
         ph_job_settle(hub, job, child->id, PH_OUTCOME_FAILED, PH_EREFUSED,
                       "exists as another kind of child: stop it first");
     } else if (ph_job_note_begun(hub, job, child->id, child->id_length)) {
@@ -342,7 +342,8 @@ static void signal_one(struct ph_hub *hub, struct ph_job *job, struct ph_child *
 static void retry_or_abort_one(struct ph_hub *hub, struct ph_job *job, struct ph_child *child)
 {
     const char *why = "this node has no links: nothing moves";
-    int rc = child->entry ? ph_cluster_retry_or_abort(hub, child, job->signal, &why) : PH_EREFUSED;
+    int rc = ph_child_entry(child) ? ph_cluster_retry_or_abort(hub, child, job->signal, &why)
+                                   : PH_EREFUSED;
     ph_job_settle(hub, job, child->id, rc ? PH_OUTCOME_FAILED : PH_OUTCOME_CHANGED, rc, why);
 }
 

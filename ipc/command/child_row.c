@@ -68,8 +68,7 @@ static uint64_t uptime_of(const struct ph_child_info *info, uint64_t now_ms)
 static void read_exit_rcu(struct ph_child_row *row, const struct ph_child *child)
 {
     /* Acquire: pairs with the hub's release when it publishes how the instance ended. */
-    const struct ph_exit *exit = atomic_load_explicit(
-        &((struct ph_child *)(uintptr_t)child)->last_exit, memory_order_acquire);
+    const struct ph_exit *exit = ph_child_exit_rcu(child);
     if (!exit)
         return;
     row->next_ms = row->info.state == PH_STATE_BACKOFF ? exit->next_ms : 0;

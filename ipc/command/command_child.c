@@ -79,10 +79,10 @@ static void put_why(struct ph_hub *hub, const struct ph_child_row *row, struct p
         ph_rcu_exit();
         return;
     }
-    uint16_t slot = ph_members_owner(members, entry->hash, entry);
+    uint16_t slot = ph_members_owner(members, ph_entry_hash(entry), entry);
     const struct ph_member_info *owner = slot < members->count ? &members->list[slot] : NULL;
     /* Relaxed: it is only shown. */
-    uint64_t pin = atomic_load_explicit(&entry->pin, memory_order_relaxed);
+    uint64_t pin = ph_entry_pin(entry);
     if (!owner)
         ph_text_put(out, "no node may have it");
     else if (ph_pin_is_to(pin, owner->name_hash))

@@ -34,7 +34,7 @@ static bool find_here(const struct ph_hub *hub, const char *id, struct end *end)
     struct ph_child *child = ph_registry_find_past_rcu(hub->registry, id, strlen(id));
     if (child) {
         /* Acquire: pairs with the hub's release when it publishes how the instance ended. */
-        const struct ph_exit *exit = atomic_load_explicit(&child->last_exit, memory_order_acquire);
+        const struct ph_exit *exit = ph_child_exit_rcu(child);
         bool stopped = ph_child_state(child) == (enum ph_state)PH_CHILD_STOPPED;
         if (stopped)
             ph_text_put(&how, "was stopped");

@@ -118,7 +118,7 @@ static bool look(void *arg, struct ph_subject *subject)
     struct ph_plan *plan = planner->plan;
     size_t length;
     const char *id = ph_subject_id(subject, &length);
-    uint64_t hash = subject->entry ? subject->entry->hash : ph_name_hash(id, length);
+    uint64_t hash = subject->entry ? ph_entry_hash(subject->entry) : ph_name_hash(id, length);
     const struct ph_members *members = subject->entry ? ph_members_rcu(planner->hub) : NULL;
     uint64_t before = owner_of(members, &planner->before, hash, subject->entry);
     uint64_t after = owner_of(members, &planner->after, hash, subject->entry);

@@ -197,7 +197,7 @@ const struct ph_spec *ph_subject_spec_rcu(const struct ph_subject *subject)
 const char *ph_subject_kind(const struct ph_subject *subject)
 {
     if (!subject->entry)
-        return subject->child->kind->name;
+        return ph_child_kind(subject->child)->name;
     return subject->spec->argc ? "process" : "module";
 }
 

@@ -160,7 +160,7 @@ static struct ph_entry *entry_on(struct fake_cluster *c, unsigned node, const ch
 static void report_up(struct fake_cluster *c, const char *id)
 {
     struct ph_event *event = ph_event_create(PH_EVENT_CHILD_UP);
-    event->child.child = entry_on(c, 1, id)->child;
+    event->child.child = ph_entry_child(entry_on(c, 1, id));
     event->child.instance = 1;
     fc_post_event(&fc_hub(c, 1)->hub, event);
 }
@@ -179,7 +179,7 @@ static void only_those_that_run_are_confirmed(void **state)
     assert_int_equal(half(c, 0)->moved_out, 2);
     assert_true(ph_move_is_sent(entry_on(c, 0, "w-2")));
     /* The memory of a move that is over will serve another one, which no answer may reach. */
-    assert_null(entry_on(c, 0, "w-2")->move->batch->moves[0]);
+    assert_null(ph_entry_move(entry_on(c, 0, "w-2"))->batch->moves[0]);
 }
 
 /* Otherwise the target would prepare an instance for a move that is over. */
@@ -191,8 +191,8 @@ static void cancel_follows_the_open_batch(void **state)
     struct ph_entry *entry = entry_on(c, 0, "w-1");
     ph_cluster_pin(hub, entry, ph_pin(ph_name_hash("n2", 2), PH_MOVE_HOT));
     ph_hub_work(hub, c->now_ms);
-    assert_true(entry->move->batch->open);
-    ph_move_cancel(hub, entry->move, "called off");
+    assert_true(ph_entry_move(entry)->batch->open);
+    ph_move_cancel(hub, ph_entry_move(entry), "called off");
     fc_run(c, 20);
     assert_int_equal(c->nodes[1]->prepares, 1);
     assert_int_equal(half(c, 1)->moves_in, 0);

@@ -34,7 +34,7 @@ static struct fake_cluster *create(const char *options, char id[16])
 static const struct ph_transfer *move_of(const struct fake_cluster *c, const char *id)
 {
     const struct ph_hub *hub = &fc_hub((struct fake_cluster *)(uintptr_t)c, SOURCE)->hub;
-    return ph_directory_find_rcu(hub->directory, id, strlen(id))->move;
+    return ph_entry_move(ph_directory_find_rcu(hub->directory, id, strlen(id)));
 }
 
 /* Until its state is on its way. */

@@ -176,7 +176,7 @@ static uint64_t pin_of(struct fake_cluster *c, const char *id)
 {
     ph_rcu_enter();
     struct ph_entry *entry = ph_directory_find_rcu(c->nodes[0]->directory, id, strlen(id));
-    uint64_t pin = entry ? atomic_load(&entry->pin) : 0;
+    uint64_t pin = entry ? ph_entry_pin(entry) : 0;
     ph_rcu_exit();
     return pin;
 }

@@ -72,7 +72,7 @@ static void node_that_died_knows_what_was_stopped(void **state)
     assert_string_equal(fake_last(fc_hub(c, 0), "children_stopped", NULL)->text, "web, api");
     assert_int_equal(past_state(c, "job"), PH_CHILD_DONE);
     const struct ph_child *job = ph_past_find(&c->nodes[0]->fake.hub, "job", 3);
-    assert_int_equal(atomic_load(&((struct ph_child *)(uintptr_t)job)->last_exit)->value, 1);
+    assert_int_equal(ph_child_exit_rcu(job)->value, 1);
     request(c, PH_EVENT_START, "web");
     assert_string_equal(ph_child_spec_rcu(fake_child(fc_hub(c, 0), "web"))->args, "--port");
     request(c, PH_EVENT_FORGET, "api");

@@ -189,7 +189,7 @@ static bool is_wanted_by(struct fake_cluster *c, unsigned node, const char *id, 
 {
     struct ph_entry *entry = ph_directory_find_rcu(c->nodes[node]->directory, id, strlen(id));
     assert_non_null(entry);
-    return entry->version.author == ph_name_hash(author, strlen(author));
+    return ph_entry_version(entry).author == ph_name_hash(author, strlen(author));
 }
 
 /* The first version takes what is wanted in its own name, or in that of a node that it has met, for

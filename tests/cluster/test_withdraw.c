@@ -84,6 +84,7 @@ static unsigned isolate_owner(struct fake_cluster *c)
     return owner;
 }
 
+/* The failed start is the later one, and its side has never heard of the child. */
 static void failed_start_stops_no_child_of_the_other_side(void **state)
 {
     unsigned owner = isolate_owner(*state);
@@ -92,6 +93,7 @@ static void failed_start_stops_no_child_of_the_other_side(void **state)
     assert_survives(*state, owner);
 }
 
+/* Users try again: each failure remembers what was known before the first one. */
 static void failed_starts_before_and_after_stop_no_child(void **state)
 {
     unsigned owner = isolate_owner(*state);
@@ -102,6 +104,7 @@ static void failed_starts_before_and_after_stop_no_child(void **state)
     assert_survives(*state, owner);
 }
 
+/* The failing side knows the child, but only as stopped. */
 static void failed_start_of_a_stopped_child_stops_no_newer_one(void **state)
 {
     start(*state, 0);
@@ -128,6 +131,7 @@ static void failed_takeover_stops_no_child(void **state)
     assert_int_equal(c->nodes[owner]->starts, 1);
 }
 
+/* What was stopped before the failed start stays stopped, also on a node that missed it. */
 static void failed_start_undoes_no_stop_of_its_side(void **state)
 {
     start(*state, 0);

@@ -96,7 +96,7 @@ static int pass_on(struct ph_child_host *host, const char *id, const void *data,
     struct ph_message_box *box = ph_message_box_create(PH_MESSAGE_CAST, data, length);
     ph_rcu_enter();
     struct ph_child *child = ph_registry_find_rcu(stage->registry, id, strlen(id));
-    int rc = child ? child->kind->deliver(child, box) : PH_ENOTFOUND;
+    int rc = child ? ph_child_kind(child)->deliver(child, box) : PH_ENOTFOUND;
     ph_rcu_exit();
     if (rc)
         ph_message_box_destroy(box, rc, NULL);

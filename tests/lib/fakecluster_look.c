@@ -328,6 +328,16 @@ void fc_settle(struct fake_cluster *cluster)
     fail_msg("the nodes do not settle");
 }
 
+/* What a request or a move needed is given back, or each child that was moved would cost more. */
+static bool assert_slim(void *arg, struct ph_entry *entry)
+{
+    const struct ph_more *more = ph_entry_more(entry);
+    (void)arg;
+    if (!entry->misplaced && !more->pinned.clock && !more->departure && !ph_entry_has_rare(entry))
+        assert_ptr_equal(more, &ph_nothing_more);
+    return true;
+}
+
 void fc_assert_at_rest(struct fake_cluster *cluster)
 {
     for (unsigned node = 0; node < FC_NODES; node++) {
@@ -336,7 +346,11 @@ void fc_assert_at_rest(struct fake_cluster *cluster)
         const struct ph_cluster *of = fc_hub(cluster, node)->hub.cluster;
         assert_int_equal(of->moves_in + of->moves_out, 0);
         assert_int_equal(of->moves_saving + of->moves_bytes, 0);
+        ph_rcu_enter();
+        ph_directory_each_rcu(of->directory, assert_slim, NULL);
+        ph_rcu_exit();
         for (const struct ph_mail *mail = of->mail.mails; mail; mail = mail->next)
-            assert_true(!mail->waiting.first && !mail->early && !mail->entry->parting);
+            assert_true(!mail->waiting.first && !mail->early &&
+                        !ph_entry_more(mail->entry)->parting);
     }
 }

@@ -48,7 +48,7 @@ static unsigned node_of(const struct sim *sim, const char *name)
 struct ph_version sim_version_of(const struct sim_hub *hub, unsigned id)
 {
     const struct ph_entry *entry = entry_of(hub, id);
-    return entry ? entry->version : (struct ph_version){0};
+    return entry ? ph_entry_version(entry) : (struct ph_version){0};
 }
 
 /* ---- One active instance -------------------------------------------------------------------- */
@@ -136,7 +136,7 @@ void sim_check_saved(const struct sim_instance *instance)
     /* The state of a child that was stopped or replaced meanwhile is for nobody. */
     bool wanted = entry && ph_entry_spec_rcu(entry);
     oracle->saved[instance->id] = (struct sim_saved){
-        .waits = wanted && !(entry->child && ph_cluster_has_other_spec(entry)),
+        .waits = wanted && !(ph_entry_child(entry) && ph_cluster_has_other_spec(entry)),
         .upheavals = oracle->upheavals,
         .written = sim_version_of(instance->hub, instance->id),
     };
@@ -335,10 +335,10 @@ static bool contradicts(const struct sim_node *node, const struct ph_entry *writ
     const struct ph_entry *have = node->hub ? entry_of(node->hub, id) : NULL;
     bool stopped = !ph_entry_spec_rcu(written), wanted;
     if (have && have != written && !ph_entry_spec_rcu(have) != stopped &&
-        ph_version_compare(have->version, written->version) == 0)
+        ph_version_compare(ph_entry_version(have), ph_entry_version(written)) == 0)
         return true;
     struct ph_version kept = sim_disk_version(node, id, &wanted);
-    return wanted == stopped && ph_version_compare(kept, written->version) == 0;
+    return wanted == stopped && ph_version_compare(kept, ph_entry_version(written)) == 0;
 }
 
 /* Has a life before written another one of that version? */
@@ -348,7 +348,7 @@ static bool was_written(const struct sim_oracle *oracle, const struct ph_entry *
     for (size_t i = 0; i < oracle->written_count; i++)
         if (oracle->written[i].id == id &&
             oracle->written[i].stopped != !ph_entry_spec_rcu(written) &&
-            ph_version_compare(oracle->written[i].version, written->version) == 0)
+            ph_version_compare(oracle->written[i].version, ph_entry_version(written)) == 0)
             return true;
     return false;
 }
@@ -366,7 +366,7 @@ static void check_unwritten(struct sim_hub *hub, const struct ph_entry *entry, u
         written |= contradicts(&sim->nodes[i], entry, id);
     if (written)
         sim_fail(sim, "%s writes version %llu of c%u, and there is or was another one",
-                 hub->node->name, (unsigned long long)entry->version.clock, id);
+                 hub->node->name, (unsigned long long)entry->clock, id);
 }
 
 static void note_written(struct sim_hub *hub, const struct ph_entry *entry, unsigned id)
@@ -375,12 +375,13 @@ static void note_written(struct sim_hub *hub, const struct ph_entry *entry, unsi
     check_unwritten(hub, entry, id);
     oracle->written = sim_grow(oracle->written, oracle->written_count, &oracle->written_capacity,
                                sizeof *oracle->written);
-    bool news = ph_version_compare(entry->version, oracle->newest[id]) > 0; /* not from its disk */
+    bool news =
+        ph_version_compare(ph_entry_version(entry), oracle->newest[id]) > 0; /* not from its disk */
     if (news)
-        oracle->newest[id] = entry->version;
+        oracle->newest[id] = ph_entry_version(entry);
     sim_mail_lost_of(hub->node->sim, id);
     oracle->written[oracle->written_count++] = (struct sim_written){
-        .version = entry->version,
+        .version = ph_entry_version(entry),
         .id = id,
         .node = hub->node->index,
         .life = hub->generation,
@@ -431,7 +432,7 @@ static void check_forgotten(struct sim_hub *hub, unsigned id)
         const struct sim_hub *other = sim->nodes[i].hub;
         const struct ph_entry *entry = other ? entry_of(other, id) : NULL;
         if (entry && ph_entry_spec_rcu(entry) && has_met(hub, other) &&
-            written_at(sim->oracle, id, entry->version) < stopped)
+            written_at(sim->oracle, id, ph_entry_version(entry)) < stopped)
             sim_fail(sim, "%s forgets that c%u is stopped, and %s still wants it", hub->node->name,
                      id, other->node->name);
         if (wants_when_it_returns(hub, &sim->nodes[i], id, stopped))
@@ -458,7 +459,7 @@ static void check_intents(struct sim_hub *hub)
     struct sim_seen *seen = &oracle->seen[hub->node->index];
     for (unsigned id = 0; id < sim->config.ids; id++) {
         const struct ph_entry *entry = entry_of(hub, id);
-        struct ph_version now = entry ? entry->version : (struct ph_version){0};
+        struct ph_version now = entry ? ph_entry_version(entry) : (struct ph_version){0};
         int order = ph_version_compare(now, seen->version[id]);
         if (order < 0 && entry && now.clock)
             sim_fail(sim, "%s goes back from version %llu of c%u to %llu", hub->node->name,
@@ -473,11 +474,11 @@ static void check_intents(struct sim_hub *hub)
             oracle->commit_point[id] = (struct ph_version){0};
         if (order > 0 && now.author == hub->node->name_hash)
             note_written(hub, entry, id);
-        if (order > 0 && entry && entry->child && ph_entry_spec_rcu(entry) &&
+        if (order > 0 && entry && ph_entry_child(entry) && ph_entry_spec_rcu(entry) &&
             ph_cluster_has_other_spec(entry))
             sim_check_learned(sim, id);
         if (entry)
-            sim_check_pinned(hub, id, entry->pinned);
+            sim_check_pinned(hub, id, ph_entry_more(entry)->pinned);
         sim_check_unfit(hub, id, entry);
         seen->version[id] = now;
     }

@@ -198,7 +198,7 @@ static bool has_moved(const struct sim_play *play, unsigned id)
         const struct ph_entry *entry = entry_of(hub, id);
         const struct ph_placement *only = entry ? ph_entry_first_rcu(entry) : NULL;
         struct ph_placed placed;
-        if (!only || ph_placement_next_rcu(only) || entry->move)
+        if (!only || ph_placement_next_rcu(only) || ph_entry_move(entry))
             return false;
         ph_placement_read_rcu(only, &placed);
         const char *on = hub->hub.cluster->members[only->member]->info.name;
@@ -292,16 +292,16 @@ static enum stage stage_of(const struct sim_play *play, unsigned id)
 {
     const struct ph_entry *source = entry_of(hub_of(play, SIM_SOURCE), id);
     const struct ph_entry *target = entry_of(hub_of(play, SIM_TARGET), id);
-    if (!source || !source->child)
+    if (!source || !ph_entry_child(source))
         return ACKNOWLEDGED;
-    if (!source->move || source->move->phase == PH_MOVE_PREPARING ||
-        source->move->phase == PH_MOVE_COPYING)
+    if (!ph_entry_move(source) || ph_entry_move(source)->phase == PH_MOVE_PREPARING ||
+        ph_entry_move(source)->phase == PH_MOVE_COPYING)
         return RUNS;
-    if (source->move->phase == PH_MOVE_SAVING)
+    if (ph_entry_move(source)->phase == PH_MOVE_SAVING)
         return SAVING;
-    if (!target || !target->child || ph_move_is_standby(target))
+    if (!target || !ph_entry_child(target) || ph_move_is_standby(target))
         return SENT;
-    return target->move ? TAKEN : ANSWERED;
+    return ph_entry_move(target) ? TAKEN : ANSWERED;
 }
 
 /* ---- What is owed --------------------------------------------------------------------------- */
@@ -400,8 +400,7 @@ static enum worth worth_of(const struct sim *sim, unsigned id)
 static bool is_pinned_to(const struct sim_play *play, const struct ph_entry *entry, unsigned node)
 {
     const char *name = play->sim->nodes[node].name;
-    uint64_t pin =
-        atomic_load_explicit(&((struct ph_entry *)(uintptr_t)entry)->pin, memory_order_relaxed);
+    uint64_t pin = ph_entry_pin(entry);
     return ph_pin_is_to(pin, ph_name_hash(name, strlen(name)));
 }
 

@@ -142,9 +142,10 @@ void sim_check_held(const struct sim_instance *instance)
     struct sim *sim = instance->node->sim;
     const struct ph_cluster *cluster = instance->hub->hub.cluster;
     const struct ph_entry *entry = entry_of(instance->hub, instance->id);
-    if (!sim_has(&sim->config, SIM_UNABLE) || !entry || !entry->move || entry->move->left)
+    if (!sim_has(&sim->config, SIM_UNABLE) || !entry || !ph_entry_move(entry) ||
+        ph_entry_move(entry)->left)
         return;
-    const char *target = cluster->members[entry->move->member]->info.name;
+    const char *target = cluster->members[ph_entry_move(entry)->member]->info.name;
     for (unsigned i = 0; i < sim->config.nodes; i++)
         if (strcmp(sim->nodes[i].name, target) == 0 && !sim_is_able(&sim->nodes[i], instance->id))
             BROKEN(sim, SIM_FITS, "c%u holds still on %s to go to %s, which cannot run it",
@@ -282,7 +283,8 @@ static bool has_lost_title(const struct sim *sim, unsigned id)
     for (unsigned i = 0; i < sim->config.nodes; i++) {
         const struct sim_hub *hub = sim->nodes[i].hub;
         away |= !hub;
-        if (hub && (!hub->hub.cluster->titles.apply || sim_holds(hub, entry_of(hub, id)->title)))
+        if (hub &&
+            (!hub->hub.cluster->titles.apply || sim_holds(hub, ph_entry_title(entry_of(hub, id)))))
             return false;
     }
     return away;
@@ -301,7 +303,7 @@ static bool is_orphan(const struct sim *sim, unsigned id)
         const struct ph_entry *entry = hub ? entry_of(hub, id) : NULL;
         if (!hub)
             continue;
-        if (!entry || !ph_entry_spec_rcu(entry) || entry->child || hub->hub.fenced ||
+        if (!entry || !ph_entry_spec_rcu(entry) || ph_entry_child(entry) || hub->hub.fenced ||
             ph_cluster_starter(hub->hub.cluster, entry) == PH_NO_MEMBER)
             return false;
         any |= !hub->ending;

@@ -66,7 +66,8 @@ static const struct ph_entry *entry_of(const struct sim_hub *hub, unsigned id)
 static bool is_up_to_date(const struct sim_hub *hub, unsigned id, struct ph_version newest)
 {
     const struct ph_entry *entry = entry_of(hub, id);
-    if (!entry || !ph_entry_spec_rcu(entry) || ph_version_compare(entry->version, newest) != 0)
+    if (!entry || !ph_entry_spec_rcu(entry) ||
+        ph_version_compare(ph_entry_version(entry), newest) != 0)
         return false;
     return oldest_epoch(entry) > newest.clock;
 }
@@ -94,7 +95,8 @@ static bool all_at_one(const struct sim *sim, unsigned id)
         const struct ph_entry *entry = hub ? entry_of(hub, id) : NULL;
         if (hub && (hub->ending || !is_up_to_date(hub, id, sim->oracle->newest[id])))
             return false;
-        if (entry && entry->child && ph_child_state(entry->child) == PH_STATE_FAILED)
+        if (entry && ph_entry_child(entry) &&
+            ph_child_state(ph_entry_child(entry)) == PH_STATE_FAILED)
             return false; /* that takes no messages */
     }
     return only ? instances == 1 && !only->stopping : sim->oracle->saved[id].waits;
@@ -143,10 +145,10 @@ static bool has_idle_rival(const struct sim *sim, unsigned id)
     for (unsigned i = 0; i < sim->config.nodes; i++) {
         const struct sim_hub *hub = sim->nodes[i].hub;
         const struct ph_entry *entry = hub ? entry_of(hub, id) : NULL;
-        if (!entry || !entry->child || entry->move)
+        if (!entry || !ph_entry_child(entry) || ph_entry_move(entry))
             continue;
-        runs |= ph_child_state(entry->child) == PH_STATE_RUNNING;
-        idle |= ph_child_state(entry->child) == PH_STATE_BACKOFF;
+        runs |= ph_child_state(ph_entry_child(entry)) == PH_STATE_RUNNING;
+        idle |= ph_child_state(ph_entry_child(entry)) == PH_STATE_BACKOFF;
     }
     return runs && idle;
 }

@@ -64,15 +64,15 @@ static void add_entry(const struct sim_hub *hub, const struct ph_entry *entry,
     hashes->entries++;
     hashes->wanted += ph_entry_spec_rcu(entry) != NULL;
     hashes->misplaced += entry->misplaced;
-    hashes->moves += entry->move != NULL;
-    hashes->children += entry->child != NULL;
+    hashes->moves += ph_entry_move(entry) != NULL;
+    hashes->children += ph_entry_child(entry) != NULL;
     hashes->queued += entry->queued;
     hashes->pushing += entry->pushing;
     hashes->waiting += entry->waiting;
     hashes->tombstones += entry->in_tombstones;
     if (entry->shown != PH_STATES)
         hashes->by_state[entry->shown]++;
-    for (const struct ph_pending *at = entry->pending; at; at = at->next)
+    for (const struct ph_pending *at = ph_entry_more(entry)->pending; at; at = at->next)
         hashes->pendings++;
     add_placements(hub, entry, hashes);
 }
@@ -105,30 +105,31 @@ static void check_own(const struct sim_hub *hub, const struct ph_entry *entry)
         here = ph_placement_next_rcu(here);
     EXPECT(hub, !here || entry->own.number, "%s has a placement of %s that is not in its log",
            hub->node->name, entry->id);
-    EXPECT(hub, here || !entry->own.number || entry->own.departure,
+    EXPECT(hub, here || !entry->own.number || ph_entry_more(entry)->departure,
            "%s has %s in its log and no placement of it", hub->node->name, entry->id);
-    EXPECT(hub, !entry->child || entry->child->entry == entry, "%s: %s and its child are apart",
-           hub->node->name, entry->id);
+    EXPECT(hub, !ph_entry_child(entry) || ph_child_entry(ph_entry_child(entry)) == entry,
+           "%s: %s and its child are apart", hub->node->name, entry->id);
     if (!is_reconciled(hub, entry))
         return;
-    bool runs = entry->child && !ph_move_is_standby(entry);
+    bool runs = ph_entry_child(entry) && !ph_move_is_standby(entry);
     EXPECT(hub, runs == (here != NULL), "%s has %s of %s and %s", hub->node->name,
            runs ? "a child" : "no child", entry->id, here ? "a row" : "no row");
-    if (!entry->child || !here)
+    if (!ph_entry_child(entry) || !here)
         return;
     ph_placement_read_rcu(here, &placed);
     EXPECT(hub,
-           placed.state == ph_child_state(entry->child) &&
-               placed.epoch == atomic_load_explicit(&entry->child->epoch, memory_order_relaxed),
+           placed.state == ph_child_state(ph_entry_child(entry)) &&
+               placed.epoch ==
+                   atomic_load_explicit(&ph_entry_child(entry)->epoch, memory_order_relaxed),
            "%s's row of %s says %s in epoch %llu, and it is %s", hub->node->name, entry->id,
            ph_state_name(placed.state), (wide)placed.epoch,
-           ph_state_name(ph_child_state(entry->child)));
+           ph_state_name(ph_child_state(ph_entry_child(entry))));
 }
 
 /* A tombstone that is in no list is never purged. */
 static void check_stone(const struct sim_hub *hub, const struct ph_entry *entry)
 {
-    bool stopped = !is_in_hash(entry) && (entry->version.clock || entry->pinned.clock);
+    bool stopped = !is_in_hash(entry) && (entry->clock || ph_entry_more(entry)->pinned.clock);
     EXPECT(hub, !stopped || entry->in_tombstones, "%s: the tombstone of %s is in no list",
            hub->node->name, entry->id);
 }
@@ -137,7 +138,7 @@ static void sum_entries(const struct sim_hub *hub, struct hashes *hashes)
 {
     const struct ph_directory *directory = hub->hub.directory;
     for (size_t i = 0; i < directory->all_count; i++) {
-        const struct ph_entry *entry = *ph_directory_slot(directory, i);
+        const struct ph_entry *entry = ph_deref(*ph_directory_slot(directory, i));
         EXPECT(hub,
                ph_directory_find_rcu(directory, entry->id, entry->id_length) == entry &&
                    entry->index == i,
@@ -205,12 +206,13 @@ static void check_log(const struct sim_hub *hub)
 {
     const struct ph_directory *directory = hub->hub.directory;
     uint64_t last = 0, placed = 0, gone = 0, in_gone = 0;
-    for (struct ph_own *own = directory->log_first; own; own = own->next) {
+    for (struct ph_own *own = directory->log_first; own; own = ph_deref(own->next)) {
         const struct ph_entry *entry = ph_own_entry(own);
+        const struct ph_own *before = ph_deref(own->before);
         const struct ph_placement *placement = ph_entry_placement(entry, 0);
         EXPECT(hub, own->number > last && own->number <= directory->log_hi,
                "%s's log is out of order at %llu", hub->node->name, (wide)own->number);
-        EXPECT(hub, (own->before ? own->before->number : 0) == last, "%s's log is broken before %s",
+        EXPECT(hub, (before ? before->number : 0) == last, "%s's log is broken before %s",
                hub->node->name, entry->id);
         last = own->number;
         placed += placement != NULL;
@@ -265,7 +267,7 @@ static bool check_child(void *arg, struct ph_child *child)
     enum ph_state state = ph_child_state(child);
     local->children++;
     local->by_state[state]++;
-    EXPECT(hub, child->entry && child->entry->child == child,
+    EXPECT(hub, ph_child_entry(child) && ph_entry_child(ph_child_entry(child)) == child,
            "%s has %s in its registry, and the directory has another one", hub->node->name,
            child->id);
     if (!ph_queue_is_empty((struct ph_queue *)(uintptr_t)&hub->inbox) || hub->batch)
@@ -317,13 +319,14 @@ static void mark_differences(const struct ph_directory *one, const struct ph_dir
                              bool *differs)
 {
     for (size_t i = 0; i < one->all_count; i++) {
-        const struct ph_entry *entry = *ph_directory_slot(one, i);
+        const struct ph_entry *entry = ph_deref(*ph_directory_slot(one, i));
         if (!is_in_hash(entry))
             continue;
         const struct ph_entry *twin = ph_directory_find_rcu(other, entry->id, entry->id_length);
-        if (!twin || !is_in_hash(twin) || ph_version_compare(twin->version, entry->version) != 0 ||
-            ph_version_compare(twin->pinned, entry->pinned) != 0)
-            differs[ph_entry_bucket(entry)] = true;
+        if (!twin || !is_in_hash(twin) ||
+            ph_version_compare(ph_entry_version(twin), ph_entry_version(entry)) != 0 ||
+            ph_version_compare(ph_entry_more(twin)->pinned, ph_entry_more(entry)->pinned) != 0)
+            differs[ph_hash_bucket(ph_entry_hash(entry))] = true;
     }
 }
 

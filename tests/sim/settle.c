@@ -89,7 +89,7 @@ static const char *check_idle(const struct sim_node *node)
         return because("%s has its gate at level %u, %u events wait", node->name, hub->gate.level,
                        hub->gate.held_count);
     for (size_t i = 0; i < hub->directory->all_count; i++) {
-        const struct ph_entry *entry = *ph_directory_slot(hub->directory, i);
+        const struct ph_entry *entry = ph_deref(*ph_directory_slot(hub->directory, i));
         if (entry->misplaced)
             return because("%s counts %s as misplaced", node->name, entry->id);
     }
@@ -154,7 +154,7 @@ static const char *check_id(struct sim *sim, const struct sim_node *node, unsign
     if (placed.state != PH_STATE_RUNNING || running != 1)
         return because("%s is %s on %s in the eyes of %s, and %u instances run", name,
                        ph_state_name(placed.state), on, node->name, running);
-    uint16_t owner = ph_members_owner(ph_members_rcu(hub), entry->hash, entry);
+    uint16_t owner = ph_members_owner(ph_members_rcu(hub), ph_entry_hash(entry), entry);
     bool lacks = sim->unable[id] && owner != only->member && where < SIM_NODES_MAX &&
                  sim_is_able(&sim->nodes[where], id); /* it belongs to one that cannot run it */
     if (lacks)
@@ -316,15 +316,15 @@ static void describe_id(const struct sim_hub *hub, unsigned id)
     const struct ph_entry *entry = ph_directory_find_rcu(hub->hub.directory, name, strlen(name));
     if (!entry)
         return;
-    sim_note(hub->node->sim, hub->node, "entry", "%s %s version %llu, pin %llu, child %s%s%s%s%s",
-             name, ph_entry_spec_rcu(entry) ? "wanted" : "stopped",
-             (unsigned long long)entry->version.clock, (unsigned long long)entry->pinned.clock,
-             entry->child ? ph_state_name(ph_child_state(entry->child)) : "none",
-             entry->pending ? ", pending" : "", entry->move ? ", moving" : "",
-             ph_entry_rare(entry)->mail && ph_entry_rare(entry)->mail->waiting.first
-                 ? ", mail waits"
-                 : "",
-             ph_entry_rare(entry)->moved_to ? ", on its way" : "");
+    sim_note(
+        hub->node->sim, hub->node, "entry", "%s %s version %llu, pin %llu, child %s%s%s%s%s", name,
+        ph_entry_spec_rcu(entry) ? "wanted" : "stopped", (unsigned long long)entry->clock,
+        (unsigned long long)ph_entry_more(entry)->pinned.clock,
+        ph_entry_child(entry) ? ph_state_name(ph_child_state(ph_entry_child(entry))) : "none",
+        ph_entry_more(entry)->pending ? ", pending" : "", ph_entry_move(entry) ? ", moving" : "",
+        ph_entry_rare(entry)->mail && ph_entry_rare(entry)->mail->waiting.first ? ", mail waits"
+                                                                                : "",
+        ph_entry_rare(entry)->moved_to ? ", on its way" : "");
     for (const struct ph_unfit *unfit = ph_entry_first_unfit_rcu(entry); unfit;
          unfit = ph_unfit_next_rcu(unfit))
         sim_note(hub->node->sim, hub->node, "entry", "%s is unfit on %s, for version %llu", name,
@@ -340,8 +340,8 @@ static void describe_id(const struct sim_hub *hub, unsigned id)
         sim_note(hub->node->sim, hub->node, "placement",
                  "%s on %s: %s epoch %llu, born %llu, obeys %llu%s", name,
                  hub->hub.cluster->members[at->member]->info.name, ph_state_name(placed.state),
-                 (unsigned long long)placed.epoch, (unsigned long long)at->claim.born,
-                 (unsigned long long)at->claim.obeys,
+                 (unsigned long long)placed.epoch, (unsigned long long)at->born,
+                 (unsigned long long)ph_placement_claim(at).obeys,
                  ph_directory_is_void(hub->hub.directory, at) ? " void" : "");
     }
 }
@@ -353,9 +353,8 @@ static void describe_drain(const struct sim_hub *hub, unsigned node)
     struct ph_entry *entry = ph_directory_find_rcu(hub->hub.directory, setting, (size_t)length);
     if (entry)
         sim_note(hub->node->sim, hub->node, "entry", "%s: %llu, version %llu of %llx", setting,
-                 (unsigned long long)ph_entry_setting(entry),
-                 (unsigned long long)entry->version.clock,
-                 (unsigned long long)entry->version.author);
+                 (unsigned long long)ph_entry_setting(entry), (unsigned long long)entry->clock,
+                 (unsigned long long)ph_entry_version(entry).author);
 }
 
 void sim_describe(struct sim *sim)

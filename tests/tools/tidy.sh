@@ -133,7 +133,7 @@ check_folder_order()
 check_fields()
 {
     local file headers=()
-    for file in members member entry state; do
+    for file in members member entry more state; do
         [ ! -e "engine/cluster/$file.h" ] || headers+=("engine/cluster/$file.h")
     done
     [ ${#headers[@]} != 0 ] || return 0
@@ -143,7 +143,7 @@ check_fields()
         getline line <(code FILENAME)
         if (match($0, /\/\* By [a-z_., ]+:/))
             owners = " " substr($0, RSTART + 6, RLENGTH - 7) ","
-        if (match(line, /^struct ph_(cluster|member|member_info|entry) \{/)) {
+        if (match(line, /^struct ph_(cluster|member|member_info|entry|more) \{/)) {
             kind = substr(line, 11, RLENGTH - 12)
             owners = ""
         } else if (line ~ /^}/) {
@@ -165,10 +165,13 @@ check_fields()
         file = FILENAME
         sub(/.*\//, "", file)
         line = $0
-        while (match(line, /(^|[^a-z_])(cluster|member|other|self|target|entry|members\[[^]]*\])->[a-z_]+(\.[a-z_]+|\[[^]]*\])* *([-+|&^]?=[^=]|[-+|&^]?=$|\+\+|--)/)) {
+        gsub(/ph_entry_edit_more\([^()]*\)/, "more", line)
+        while (match(line, /(^|[^a-z_])(cluster|member|other|self|target|entry|more|members\[[^]]*\])->[a-z_]+(\.[a-z_]+|\[[^]]*\])* *([-+|&^]?=[^=]|[-+|&^]?=$|\+\+|--)/)) {
             write = substr(line, RSTART, RLENGTH)
             line = substr(line, RSTART + RLENGTH)
             kind = write ~ /cluster->/ ? "cluster" : write ~ /entry->/ ? "entry" : "member"
+            if (write ~ /more->/)
+                kind = "more"
             match(write, /->[a-z_]+(\.[a-z_]+)?/)
             name = substr(write, RSTART + 2, RLENGTH - 2)
             if (name ~ /^info\./)

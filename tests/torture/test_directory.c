@@ -40,7 +40,7 @@ static void count(_Atomic uint64_t *counter)
 /* The number of an instance tells whose placement it is. */
 static uint32_t mark_of(const struct ph_entry *entry, uint16_t member)
 {
-    return (uint32_t)entry->hash + member;
+    return (uint32_t)ph_entry_hash(entry) + member;
 }
 
 /* A reason names the child and the member that it is of. */

@@ -12,6 +12,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/asan.h"
 #include "engine/base/prng.h"
+#include "engine/base/ref.h"
 
 enum { BYTES = 200, MANY = 10000, PLACES = 2000, FREERS = 2 };
 
@@ -43,6 +44,28 @@ static void records_do_not_overlap(void **state)
         assert_true(is_all(records[i], sizes[i % 7], (unsigned char)i));
         ph_slab_free(records[i]);
     }
+}
+
+/* Each record has a reference of its own, and the numbers of freed slabs are used again. */
+static void references_lead_back_to_their_records(void **state)
+{
+    (void)state;
+    static void *records[MANY];
+    ph_ref highest[2] = {0};
+    assert_null(ph_deref(ph_ref_of(NULL)));
+    for (unsigned round = 0; round < 2; round++) {
+        struct ph_slabs *slabs = ph_slabs_create();
+        for (unsigned i = 0; i < MANY; i++)
+            records[i] = make(slabs, BYTES, 1);
+        ph_slabs_close(slabs);
+        for (unsigned i = 0; i < MANY; i++) {
+            ph_ref ref = ph_ref_of(records[i]);
+            assert_ptr_equal(ph_deref(ref), records[i]);
+            highest[round] = ref > highest[round] ? ref : highest[round];
+            ph_slab_free(records[i]);
+        }
+    }
+    assert_in_range(highest[1] >> PH_REF_SHIFT, 1, highest[0] >> PH_REF_SHIFT);
 }
 
 /* Free records are used before a new slab is, and a batch may mix those of several owners. */
@@ -146,6 +169,7 @@ static void others_free_while_the_owner_allocates_and_closes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(references_lead_back_to_their_records), /* first: no number is free */
         cmocka_unit_test(records_do_not_overlap),
         cmocka_unit_test(gaps_are_filled_and_empty_slabs_go_back),
 #ifdef PH_ASAN

@@ -27,7 +27,7 @@ static void assert_state(struct fake_hub *fake, const char *id, enum ph_state st
 /* The child waits for that reason. */
 static void assert_waits(struct fake_hub *fake, const char *id, const char *why)
 {
-    const struct ph_exit *exit = atomic_load(&fake_child(fake, id)->last_exit);
+    const struct ph_exit *exit = ph_child_exit_rcu(fake_child(fake, id));
     assert_state(fake, id, PH_STATE_BACKOFF);
     assert_true(exit->waits);
     assert_string_equal(exit->text, why);

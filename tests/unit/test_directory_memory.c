@@ -191,12 +191,40 @@ static void rare_record_goes_when_the_move_is_over(void **state)
     assert_int_equal(ph_entry_rare(entry)->moved_to, 77);
     place(f->directory, "a", 2, PH_STATE_RUNNING, NULL);
     assert_ptr_equal(ph_entry_rare(entry), &ph_nothing_rare);
+    assert_ptr_equal(ph_entry_more(entry), &ph_nothing_more);
+}
+
+/* Terms are shared, but a change of one entry is no change of another one. */
+static void entries_of_one_request_share_their_terms(void **state)
+{
+    struct fixture *f = *state;
+    want(f->directory, "a", 1, 7, f->spec);
+    want(f->directory, "b", 2, 7, f->spec);
+    want(f->directory, "c", 3, 8, f->spec);
+    const struct ph_entry *a = find(f->directory, "a"), *b = find(f->directory, "b");
+    assert_ptr_equal(a->terms, b->terms);
+    assert_int_equal(ph_entry_version(find(f->directory, "c")).author, 8);
+    want(f->directory, "a", 4, 7, NULL);
+    pass_grace_period(f->directory);
+    assert_null(ph_entry_spec_rcu(a));
+    assert_ptr_equal(ph_entry_spec_rcu(b), f->spec);
+    assert_int_equal(ph_entry_version(b).clock, 2);
+    assert_int_equal(ph_entry_version(b).author, 7);
+}
+
+/* The figure of `bench memory` rests on these sizes, for ids of up to 8 bytes. */
+static void child_at_rest_takes_280_bytes(void **state)
+{
+    (void)state;
+    assert_in_range(offsetof(struct ph_entry, id) + 9, 1, 120);
+    assert_in_range(offsetof(struct ph_child, id) + 9, 1, 88);
+    assert_in_range(ph_kind_module.child_bytes, 1, 72);
 }
 
 /* A child that runs needs nothing of the directory but its entry, and leaves nothing behind. */
 static void memory_goes_back_after_a_mass_stop(void **state)
 {
-    enum { MANY = 10000, ENTRY_BYTES_MAX = 280 + PH_ASAN_GAP };
+    enum { MANY = 10000, ENTRY_BYTES_MAX = 120 + PH_ASAN_GAP };
     struct fixture *f = *state;
     struct ph_registry *registry = f->directory->registry;
     struct ph_child *children[MANY];
@@ -206,11 +234,12 @@ static void memory_goes_back_after_a_mass_stop(void **state)
         want(f->directory, id, 1, 1, f->spec);
         place(f->directory, id, 0, PH_STATE_RUNNING, NULL);
         children[i] = create_child(f, id);
-        children[i]->entry = find(f->directory, id);
+        children[i]->entry = ph_ref_of(find(f->directory, id));
         assert_int_equal(ph_registry_publish(registry, children[i]), 0);
     }
     assert_in_range(ph_slabs_count(f->directory->slabs), 10,
-                    MANY / (PH_SLAB_BYTES / ENTRY_BYTES_MAX) + 1);
+                    MANY / (PH_SLAB_BYTES / ENTRY_BYTES_MAX) +
+                        3); /* with the heads of slabs, and terms */
     for (unsigned i = 0; i < MANY; i++) {
         want(f->directory, children[i]->id, 2, 1, NULL);
         take_away(f->directory, children[i]->id, 0);
@@ -219,7 +248,7 @@ static void memory_goes_back_after_a_mass_stop(void **state)
     ph_directory_log_purge(f->directory, MANY);
     ph_directory_purge(f->directory, 3, MANY);
     pass_grace_period(f->directory);
-    assert_in_range(ph_slabs_count(f->directory->slabs), 0, 2); /* one of each size */
+    assert_in_range(ph_slabs_count(f->directory->slabs), 0, 4); /* one of each size */
     assert_in_range(ph_slabs_count(ph_registry_slabs(registry)), 0, 2);
 }
 
@@ -232,6 +261,8 @@ int main(void)
         DIRECTORY_TEST(ids_of_every_length_are_found),
         DIRECTORY_TEST(room_is_used_again_after_its_readers),
         DIRECTORY_TEST(rare_record_goes_when_the_move_is_over),
+        DIRECTORY_TEST(entries_of_one_request_share_their_terms),
+        cmocka_unit_test(child_at_rest_takes_280_bytes),
         DIRECTORY_TEST(memory_goes_back_after_a_mass_stop),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -35,7 +35,7 @@ static void run_for(struct fake_hub *fake, uint64_t ms, int code)
 static void assert_reason(struct fake_hub *fake, const char *reason)
 {
     struct ph_text text = PH_TEXT_INIT;
-    const struct ph_exit *exit = atomic_load(&fake_child(fake, "job")->last_exit);
+    const struct ph_exit *exit = ph_child_exit_rcu(fake_child(fake, "job"));
     assert_state(fake, "job", PH_STATE_BACKOFF);
     ph_exit_reason(exit, false, &text);
     assert_string_equal(text.data, reason);

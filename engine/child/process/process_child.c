@@ -18,7 +18,7 @@ static struct ph_process *process_of(const struct ph_child *child)
 
 struct ph_process *ph_child_process_rcu(const struct ph_child *child)
 {
-    return child->kind == &ph_kind_process ? process_of(child) : NULL;
+    return ph_child_kind(child) == &ph_kind_process ? process_of(child) : NULL;
 }
 
 static int kind_check(const struct ph_child_host *host, const struct ph_spec *spec,

@@ -1,0 +1,50 @@
+/*
+ * The fields that an entry (entry.h) has only while something happens to its child, or while the
+ * child is pinned. The record is made at the first write, by ph_entry_edit_more, and freed after a
+ * grace period when ph_directory_trim finds it empty.
+ */
+#ifndef PH_ENGINE_CLUSTER_MORE_H
+#define PH_ENGINE_CLUSTER_MORE_H
+
+#include "engine/cluster/intent_version.h"
+#include "engine/cluster/placed.h"
+#include "engine/cluster/rare.h"
+
+/* A new field must also be named in ph_more_is_empty. */
+struct ph_more {
+    /* By directory.c, directory_garbage.c, entry.c. Written by the hub's actor, read by any thread.
+     */
+    _Atomic(struct ph_rare *) rare; /* mostly &ph_nothing_rare */
+    _Atomic uint64_t pin;           /* node to keep it on, see ph_pin; 0: none */
+
+    /* By directory.c: only for the hub's actor, as are all fields below. */
+    struct ph_version pinned; /* version of `pin` */
+
+    /* By requests.c: */
+    struct ph_pending *pending; /* requests of this node that wait for this child */
+
+    /* By move.c, moves.c, move_source.c, move_target.c: */
+    struct ph_transfer *move; /* current move from or to this node, or NULL */
+    uint64_t came_epoch;      /* epoch of the source's instance, while its placement is known */
+
+    /* By directory_log.c: */
+    struct ph_departure *departure; /* of a child that leaves or has left, else NULL */
+
+    /* By claim.c: */
+    struct ph_claim claim; /* of the instance here, until its placement has it; see rivals.h */
+    uint32_t claimed;      /* number of the instance that `claim` belongs to */
+
+    /* By messages.c: */
+    uint32_t parting; /* ended instances whose last messages have not been collected yet */
+};
+
+extern const struct ph_more ph_nothing_more;
+
+static inline bool ph_more_is_empty(const struct ph_more *more)
+{
+    return !more->pinned.clock && !more->move && !more->pending && !more->departure &&
+           !more->came_epoch && !more->claim.born && !more->parting &&
+           atomic_load_explicit(&more->rare, memory_order_relaxed) == &ph_nothing_rare;
+}
+
+#endif
