@@ -101,7 +101,9 @@ struct ph_node_config {
     /* Told every event of every hub, on a worker; must be quick. NULL: nobody listens. */
     void (*trace)(void *arg, const struct ph_hub *, const struct ph_record *);
     void *trace_arg;
-    uint64_t reserved[8];
+    const char *labels; /* KEY or KEY=VALUE, joined by commas, for `on=` of children; NULL: none */
+    uint64_t weight;    /* its share of the children, up to 1,000; 0: 1 */
+    uint64_t reserved[6];
 };
 
 /* One event of a hub. `type` is a name of docs/events.md or a custom event's name. */

@@ -116,6 +116,8 @@ struct ph_node_item {
     uint64_t since_ms; /* when it entered its state, on this node's clock */
     uint64_t rtt_us;   /* round trip; UINT64_MAX: unknown */
     bool self, in_view, draining;
+    uint32_t weight;    /* 0: unknown */
+    const char *labels; /* joined by commas */
 };
 
 /* The members of the hub, this node first. */

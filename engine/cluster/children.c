@@ -2,6 +2,7 @@
  * functions through struct ph_child_watch, so that it need not know the cluster half. */
 #include "engine/cluster/directory.h"
 #include "engine/cluster/fit.h"
+#include "engine/cluster/guide.h"
 #include "engine/cluster/implied.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/journal.h"
@@ -60,6 +61,15 @@ static void child_waits(struct ph_hub *hub, struct ph_child *child)
     if (ph_entry_move(ph_child_entry(child)))
         ph_move_arrived(hub, ph_child_entry(child), 0, "");
     ph_cluster_end_waiting(hub, ph_child_entry(child), PH_EVENT_START, 0, NULL);
+}
+
+static void child_homeless(struct ph_hub *hub, struct ph_child *child, const char *why)
+{
+    struct ph_entry *entry = ph_child_entry(child);
+    if (!entry || !ph_entry_spec_rcu(entry))
+        return;
+    ph_cluster_end_waiting(hub, entry, PH_EVENT_START, PH_EFAILED, why);
+    ph_cluster_tell_ended(hub, entry, PH_EFAILED, why);
 }
 
 static const struct ph_spec *wanted(struct ph_hub *hub, const char *id, size_t length,
@@ -134,6 +144,8 @@ const struct ph_child_watch ph_cluster_watch = {
     .outcome = ph_cluster_outcome,
     .up = child_up,
     .waits = child_waits,
+    .fitting = ph_guide_fitting,
+    .homeless = child_homeless,
     .reloads = ph_rivals_reload,
     .remembers = ph_journal_past_changed,
     .mark = ph_marks_get,

@@ -53,9 +53,13 @@ void ph_rivals_unplace(struct ph_entry *entry)
     keep(entry, ph_rivals_claim(entry), claimant(entry));
 }
 
-void ph_rivals_load(struct ph_entry *entry, struct ph_text *state)
+void ph_rivals_load(struct ph_hub *hub, struct ph_entry *entry, struct ph_text *state)
 {
     entry->goes_on = entry->has_state = true;
+    if (state->data && ph_hub_guides(hub, ph_child_spec_rcu(ph_entry_child(entry)))) {
+        ph_super_keep_state(ph_entry_child(entry), state); /* it may have to wait for its node */
+        return;
+    }
     ph_child_order(ph_entry_child(entry),
                    (struct ph_order){.type = PH_ORDER_LOAD, .text = ph_text_take(state)});
 }

@@ -13,6 +13,7 @@
 #include "engine/cluster/intents.h"
 #include "engine/cluster/options.h"
 #include "engine/cluster/requests.h"
+#include "engine/cluster/spread.h"
 
 /* ---- Creation and end ---------------------------------------------------------------------- */
 
@@ -51,6 +52,7 @@ void ph_cluster_create(struct ph_hub *hub, const struct ph_cluster_setup *setup)
     self->info.in_view = true;
     self->info.state = PH_MEMBER_UP;
     self->info.generation = setup->generation;
+    self->traits = *hub->traits;
     ph_view_enter(self);
     self->info.started_ms = began_ms;
     cluster->in_view = 1;
@@ -74,6 +76,7 @@ void ph_cluster_destroy(struct ph_hub *hub)
     ph_cluster_requests_fini(hub);
     ph_moves_fini(hub);
     ph_merges_fini(hub);
+    ph_spread_fini(hub);
     ph_mail_fini(hub);
     for (uint16_t slot = 0; slot < cluster->count; slot++) {
         ph_hub_finish_op(hub, cluster->members[slot]->drain, PH_ESTOPPING, "the hub is ending");

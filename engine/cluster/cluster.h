@@ -39,6 +39,8 @@
  *   leave.c                a node hands its children over and leaves
  *   reconcile.c            compares intents with what runs, and acts on each difference
  *   placement.c            where a child is, and where it belongs (rendezvous.c)
+ *   owner.c, guide.c       the owner of a child, and how one with placement rules gets there
+ *   spread*.c              children that are spread evenly
  *   launch.c, fit.c        starting a child here, and whether this node can run it
  *   children.c             reactions to events of local children
  *   moves.c, move*.c       moves of children between nodes

@@ -467,8 +467,8 @@ static bool is_needed(const struct ph_entry *entry)
     return !is_tombstone(entry) || ph_entry_first_rcu(entry) || ph_entry_first_unfit_rcu(entry) ||
            entry->has_child || ph_entry_more(entry)->pending || ph_entry_move(entry) ||
            rare->merge || rare->retained || ph_entry_more(entry)->parting || rare->mail ||
-           rare->fit || entry->own.number || entry->queued || entry->pushing || entry->noted ||
-           entry->waiting;
+           rare->fit || rare->seat || entry->own.number || entry->queued || entry->pushing ||
+           entry->noted || entry->waiting;
 }
 
 bool ph_directory_purge(struct ph_directory *directory, uint64_t before_ms, unsigned limit)

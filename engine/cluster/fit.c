@@ -63,8 +63,11 @@ static void take_back(struct ph_hub *hub, struct ph_entry *entry)
 
 static void time_has_come(struct ph_hub *, struct ph_hub_timer *);
 
+/* Without the record nothing would end an announcement, which a lifted intent (withdraw.h) may
+ * find still valid. */
 static void forget(struct ph_hub *hub, struct ph_fit *fit)
 {
+    take_back(hub, fit->entry);
     ph_wheel_cancel(&hub->wheel, &fit->timer.timer);
     ph_entry_edit(fit->entry)->fit = NULL;
     ph_free(fit);
@@ -239,12 +242,12 @@ static bool found_nothing(const struct ph_hub *hub, const struct ph_entry *entry
            ph_fit_needs_look(hub, entry);
 }
 
-/* Did the child run before, on whatever node? If the node that asked for it is out of reach, it may
- * have been told so. */
+/* Did the child run before, on whatever node? This node cannot know if it began after the request,
+ * or if the node that asked is out of reach. */
 static bool may_have_run(struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_member *asker = ph_member_by_hash(hub->cluster, ph_entry_version(entry).author);
-    return entry->ran || !asker ||
+    return entry->ran || !asker || entry->clock < ph_incarnation_ms(hub->cluster->generation) ||
            (!asker->info.self && !asker->info.in_view &&
             !ph_member_is_heard(hub->cluster, asker, hub->now_ms));
 }

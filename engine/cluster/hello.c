@@ -51,7 +51,8 @@ static void pack_known(const struct ph_cluster *cluster, struct ph_text *frame)
 
 /* HELLO: asks for a hello in return; hash of the options; generation and end of the receiver's log
  * as known here; end of the own log; age of the hub; hash of the intents, and of each bucket;
- * members that may still have intents: name, endpoint, generation. */
+ * members that may still have intents: name, endpoint, generation; from protocol 4 on the weight
+ * and the labels of the node. */
 void ph_member_send_hello(struct ph_hub *hub, struct ph_member *member, bool ask)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -69,6 +70,10 @@ void ph_member_send_hello(struct ph_hub *hub, struct ph_member *member, bool ask
     for (unsigned bucket = 0; bucket < PH_BUCKETS; bucket++)
         ph_pack_uint(&frame, ph_directory_bucket(cluster->directory, bucket));
     pack_known(cluster, &frame);
+    if (member->protocol >= PH_PROTOCOL_TRAITS) {
+        ph_pack_uint(&frame, hub->traits->weight);
+        ph_pack_str(&frame, hub->traits->labels, strlen(hub->traits->labels));
+    }
     ph_member_send(hub, member, PH_LINK_STREAM, &frame);
 }
 
@@ -89,6 +94,19 @@ static void read_known(struct ph_hub *hub, struct ph_unpack *frame)
     }
 }
 
+static struct ph_traits read_traits(const struct ph_member *member, struct ph_unpack *frame)
+{
+    struct ph_traits traits = {0};
+    char labels[PH_LABELS_MAX + 1];
+    if (member->protocol < PH_PROTOCOL_TRAITS)
+        return traits;
+    uint64_t weight = ph_unpack_uint(frame, PH_WEIGHT_MAX);
+    ph_unpack_name(frame, labels, sizeof labels);
+    if (!frame->broken && ph_traits_set(&traits, weight, labels, NULL) != 0)
+        ph_unpack_fail(frame);
+    return traits;
+}
+
 void ph_cluster_read_hello(struct ph_hub *hub, struct ph_member *member, struct ph_unpack *frame)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -105,6 +123,7 @@ void ph_cluster_read_hello(struct ph_hub *hub, struct ph_member *member, struct 
         ph_options_refuse(hub, member, ask);
         ph_sync_compare(hub, member, frame, false);
         ph_unpack_skip(frame);
+        (void)read_traits(member, frame);
         /* So that a user of that node is told too. */
         if (ask)
             ph_member_send_hello(hub, member, false);
@@ -123,6 +142,7 @@ void ph_cluster_read_hello(struct ph_hub *hub, struct ph_member *member, struct 
     }
     ph_sync_compare(hub, member, frame, first || ask || member->comparing);
     read_known(hub, frame);
+    member->traits = read_traits(member, frame);
     if (!first && !ask) {
         member->comparing = false;
         return; /* the answer to the hello of this node: the session has begun already */

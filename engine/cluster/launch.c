@@ -100,7 +100,7 @@ struct ph_child *ph_cluster_launch(struct ph_hub *hub, struct ph_entry *entry,
     else
         ph_mail_child_here(hub, entry, launch->moved);
     if (launch->state && launch->state->length)
-        ph_rivals_load(entry, launch->state);
+        ph_rivals_load(hub, entry, launch->state);
     entry->launching = true;
     ph_super_begin(hub, child, launch->job, 0);
     entry->launching = false;

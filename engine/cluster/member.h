@@ -45,10 +45,11 @@ struct ph_member {
     uint16_t slot;
     uint64_t link_peer; /* session of the links, which remains while this node has left the hub */
     uint32_t protocol;  /* highest protocol that both nodes speak, see PH_PROTOCOL_MAX */
-    uint32_t sessions;  /* number of sessions with it so far */
-    uint64_t connected_ms; /* begin of this session */
-    uint64_t sender;       /* sender's generation of the frame being handled */
-    bool hello_due;        /* send a hello that asks for an answer at the end of the step */
+    struct ph_traits traits; /* as its last hello had them */
+    uint32_t sessions;       /* number of sessions with it so far */
+    uint64_t connected_ms;   /* begin of this session */
+    uint64_t sender;         /* sender's generation of the frame being handled */
+    bool hello_due;          /* send a hello that asks for an answer at the end of the step */
     bool connected; /* it has sent its hello in this session; info.generation is its current run */
     bool comparing; /* a hello asked for its hashes, to send it the intents that it lacks */
     bool left;      /* it said goodbye */

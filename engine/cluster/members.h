@@ -19,6 +19,8 @@
 #include "engine/cluster/directory.h"
 #include "engine/cluster/rendezvous.h"
 #include "engine/prochub.h"
+#include "engine/spec/hub_options.h"
+#include "engine/spec/rules.h"
 
 /* name, text shown to users */
 #define PH_MEMBER_STATE_MAP(X)                                                          \
@@ -53,10 +55,12 @@ struct ph_member_info {
     bool in_view; /* its placements count, and children may be placed there */
     bool draining;
     enum ph_member_state state;
-    uint64_t since_ms; /* begin of its state */
+    uint64_t since_ms;       /* begin of its state */
+    struct ph_traits traits; /* of its generation in the view */
 
     /* By members.c: */
-    bool old; /* it speaks protocol 1, and takes no children of other nodes */
+    bool leaving; /* it hands its children over; `state` may not say so yet */
+    bool old;     /* it speaks protocol 1, and takes no children of other nodes */
 };
 
 /* The published list. */
@@ -66,6 +70,8 @@ struct ph_members {
     uint64_t view;    /* hash of the names and generations in the view */
     uint64_t version; /* number of this list, rising */
     bool partitioned;
+    bool has_traits; /* all in the view have them, so weights and rules apply */
+    enum ph_distribution distribution;
     /* Nodes in the view; votes needed, 0: no quorum strategy. */
     uint32_t quorum_seen, quorum_needed;
     uint32_t quorum_max;                 /* current quorum size */
@@ -82,15 +88,28 @@ const struct ph_members *ph_members_rcu(const struct ph_hub *);
 /* In a read section: the slot of the node with that name, or PH_NO_MEMBER. */
 uint16_t ph_members_find(const struct ph_members *, const char *name, size_t length);
 
+/* In a read section: may that member run the child by the rules of its spec, and by what it has
+ * announced (fit.h)? `entry` may be NULL. */
+bool ph_member_may_run(const struct ph_member_info *, const struct ph_spec *,
+                       const struct ph_entry *);
+
+static inline uint64_t ph_entry_spread_to(const struct ph_entry *entry)
+{
+    return atomic_load_explicit(&ph_entry_rare(entry)->spread_to, memory_order_relaxed);
+}
+
 /* In a read section: the slot of the node that owns a child, which need not exist yet. It is the
  * pinned node if that one may own children, else the first node of the rendezvous order that has
- * not announced that it cannot run the child (fit.h). PH_NO_MEMBER: there is no owner, because all
- * nodes drain. `entry` may be NULL. */
+ * not announced that it cannot run the child (fit.h). Rules of its spec and spread.h narrow the
+ * choice. PH_NO_MEMBER: there is no owner, because all nodes drain or none may run the child.
+ * `entry` may be NULL. */
 uint16_t ph_members_owner(const struct ph_members *, uint64_t id_hash, const struct ph_entry *);
-/* The same for a given set of owners. Returns an index into `owners`, or their count if there is no
- * owner. If `entry` is NULL, `members` may be NULL too. */
-uint32_t ph_members_owner_among(const struct ph_members *, const struct ph_owners *,
-                                uint64_t id_hash, const struct ph_entry *);
+/* The same for a child with rules, and the node that it was spread to (0: none). */
+uint16_t ph_members_ruled_owner(const struct ph_members *, uint64_t id_hash,
+                                const struct ph_entry *, const struct ph_spec *,
+                                uint64_t spread_to);
+/* Fills `owners`, `owner_slot` and `has_traits` from the list. `may_own` is by slot. */
+void ph_members_list_owners(struct ph_members *, const bool *may_own);
 
 /* In a read section: the placement that represents a child: preferably one that runs in the view,
  * then any in the view, then one on a lost node. NULL: there is none. `*state` is the state to

@@ -244,7 +244,9 @@ static void apply(struct ph_hub *hub, const bool *keep)
         was[slot] = member->info.in_view;
         fresh[slot] = keep[slot] && member->view_generation != member->info.generation;
         member->info.in_view = keep[slot];
-        member->view_generation = keep[slot] ? member->info.generation : 0;
+        member->view_generation = 0;
+        if (keep[slot])
+            ph_view_enter(member);
         cluster->in_view = (uint16_t)(cluster->in_view + keep[slot]);
     }
     cluster->view = hash_view(cluster, keep);

@@ -394,7 +394,7 @@ static void roll_back(struct ph_hub *hub, struct ph_merge *merge, const char *wh
     struct ph_super_call call = {.event = PH_SUPER_RETURN};
     ph_hub_record(hub, "merge_aborted", child->id, child->cause, "%s: it goes on here", why);
     if (merge->state.length)
-        ph_rivals_load(merge->entry, &merge->state);
+        ph_rivals_load(hub, merge->entry, &merge->state);
     finish(hub, merge);
     ph_super_handle(hub, child, &call);
 }

@@ -18,6 +18,7 @@
 #include "engine/base/base.h"
 #include "engine/base/extras.h"
 #include "engine/cluster/fit.h"
+#include "engine/cluster/guide.h"
 #include "engine/cluster/move_batch.h"
 #include "engine/cluster/move_copy.h"
 #include "engine/cluster/rivals.h"
@@ -54,6 +55,12 @@ static bool begins_anew(const struct ph_transfer *move)
     return (waits || move->idle) && !move->state.length;
 }
 
+/* The target may not know yet that it is the owner, and takes the child all the same. */
+static bool is_chosen_here(const struct ph_entry *entry)
+{
+    return ph_entry_first_unfit_rcu(entry) || ph_entry_spread_to(entry);
+}
+
 /* Fields of each record: verb, number, id, version, epoch, and PH_MOVE_EXTRAS numbers. */
 struct ph_text *ph_move_put(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_verb verb)
 {
@@ -75,7 +82,7 @@ struct ph_text *ph_move_put(struct ph_hub *hub, struct ph_transfer *move, enum p
         const uint64_t extras[PH_MOVE_EXTRAS] = {
             [PH_MOVE_OBEYS] = ph_rivals_claim(entry).obeys,
             [PH_MOVE_BORN] = begins_anew(move) ? 0 : ph_rivals_claim(entry).born,
-            [PH_MOVE_HANDED_ON] = ph_entry_first_unfit_rcu(entry) != NULL,
+            [PH_MOVE_HANDED_ON] = move->left || is_chosen_here(entry),
             [PH_MOVE_LEFT] = move->left,
         };
         ph_pack_extras(records, extras, PH_MOVE_EXTRAS);
@@ -114,7 +121,7 @@ static bool fits_batch(const struct ph_hub *hub, const struct ph_transfer *move,
 {
     const struct ph_entry *entry = move->entry;
     if (hub->cluster->members[move->member]->protocol < PH_PROTOCOL_BATCHES || move->left ||
-        ph_entry_first_unfit_rcu(entry))
+        is_chosen_here(entry))
         return false;
     const struct ph_mail *mail = ph_entry_rare(entry)->mail;
     bool has_mail = move->unread.first || (mail && mail->sequences);
@@ -262,6 +269,8 @@ static bool has_to_ask(const struct ph_hub *hub, const struct ph_entry *entry,
 
 bool ph_move_is_last(const struct ph_hub *hub, const struct ph_entry *entry, uint16_t target)
 {
+    if (ph_rules_exist(ph_entry_spec_rcu(entry)) && ph_guide_keeper(hub, entry) == target)
+        return true;
     return hub->cluster->members[0]->leaving && ph_entry_unfit_rcu(entry, target) &&
            ph_fit_needs_look(hub, entry);
 }
@@ -577,7 +586,7 @@ void ph_move_bring_back(struct ph_hub *hub, struct ph_transfer *move, const char
     struct ph_super_call call = {.event = PH_SUPER_RETURN};
     failed(hub, move, why);
     if (move->state.length)
-        ph_rivals_load(entry, &move->state);
+        ph_rivals_load(hub, entry, &move->state);
     if (move->sent_session)
         ph_mail_child_returned(entry);
     ph_mail_give_back(hub, entry, child, &move->unread);

@@ -39,6 +39,7 @@ static inline void ph_view_rows_changed(struct ph_cluster *cluster)
 static inline void ph_view_enter(struct ph_member *member)
 {
     member->view_generation = member->info.generation;
+    member->info.traits = member->traits;
 }
 
 static inline void ph_view_set_state(struct ph_member *member, enum ph_member_state state)

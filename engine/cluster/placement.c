@@ -14,12 +14,13 @@ uint16_t ph_cluster_owner(const struct ph_cluster *cluster, const struct ph_entr
     const struct ph_owners *owners = &members->owners;
     bool only_one = owners->count == 1 && !owners->weighted;
     uint32_t owner = only_one ? 0 : ph_owners_find_pin(owners, ph_entry_pin(entry));
-    if (owner < owners->count && !ph_entry_first_unfit_rcu(entry))
+    if (owner < owners->count && !ph_entry_has_rare(entry) &&
+        !ph_rules_exist(ph_entry_spec_rcu(entry)))
         return members->owner_slot[owner]; /* this saves hashing the id */
     return ph_members_owner(members, ph_entry_hash(entry), entry);
 }
 
-/* The node that starts a child that runs nowhere. Pins and announcements of unfit nodes are
+/* The node that starts a child that runs nowhere. Pins, rules and announcements of unfit nodes are
  * ignored: members may not know the same ones yet, and would choose different nodes. The child
  * moves to its owner afterwards. */
 uint16_t ph_cluster_starter(const struct ph_cluster *cluster, const struct ph_entry *entry)

@@ -17,6 +17,10 @@ struct ph_rare {
     /* Value of a hub-wide setting such as a drain, which is an entry without a child. */
     _Atomic uint64_t setting;
 
+    /* By spread.c. */
+    _Atomic uint64_t spread_to;  /* hash of the name of the child's node, for any thread; 0: none */
+    struct ph_spread_seat *seat; /* for the hub's actor; NULL: the child is not spread */
+
     /* By directory.c: a move whose target has not reported the child yet. Only for the hub's actor,
      * as are all fields below. */
     uint64_t moved_to, moved_generation; /* hash of the target's name; 0: no move is known */

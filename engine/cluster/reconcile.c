@@ -21,11 +21,13 @@
 #include "engine/base/base.h"
 #include "engine/base/extras.h"
 #include "engine/cluster/fit.h"
+#include "engine/cluster/guide.h"
 #include "engine/cluster/journal.h"
 #include "engine/cluster/labels.h"
 #include "engine/cluster/move.h"
 #include "engine/cluster/requests.h"
 #include "engine/cluster/rivals.h"
+#include "engine/cluster/spread.h"
 #include "engine/spec/spec.h"
 
 enum { SLICE = PH_RECONCILE_SLICE, AHEAD = 2 };
@@ -142,9 +144,12 @@ static bool update_spec(struct ph_hub *hub, struct ph_entry *entry)
     const struct ph_spec *has = ph_spec_asked(ph_child_spec_rcu(ph_entry_child(entry)));
     if (!wanted->configured || !ph_spec_runs_same(has, wanted))
         return false;
+    bool moves = ph_rules_exist(has) || ph_rules_exist(wanted); /* it may have to, afterwards */
     if (!wanted->every)
         ph_marks_forget(hub, entry, has);
     ph_super_update(hub, ph_entry_child(entry), ph_spec_get(wanted));
+    if (moves)
+        ph_cluster_touch(hub, entry);
     return true;
 }
 
@@ -210,8 +215,8 @@ static bool leaves_nothing(struct ph_hub *hub, struct ph_entry *entry, uint16_t 
     return true;
 }
 
-/* No other node can run the child either, so it is tried here once more. If that fails, the
- * supervisor reports the failure. */
+/* No other node can run the child, so it is tried here once more. If that fails, the supervisor
+ * reports the failure. */
 static void try_here(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_super_call call = {.event = PH_SUPER_DEADLINE};
@@ -225,12 +230,18 @@ static void reconcile_local(struct ph_hub *hub, struct ph_entry *entry, uint16_t
                             const struct ph_placement *other)
 {
     const struct ph_placement *winner = other ? ph_rivals_yields_to(hub, entry) : NULL;
+    bool guided = ph_hub_guides(hub, ph_entry_spec_rcu(entry));
+    bool barred = ph_super_is_barred(ph_entry_child(entry));
+    if (guided && owner == PH_NO_MEMBER)
+        owner = ph_guide_keeper(hub, entry);
     bool elsewhere = owner != 0 && owner != PH_NO_MEMBER, stranded = ph_fit_is_stranded(entry);
     if (winner)
         begin_merge(hub, entry, winner);
     else if (ph_cluster_has_other_spec(entry))
         replace_spec(hub, entry);
-    else if (!elsewhere && stranded)
+    else if (guided && ph_spread_is_due(hub, entry))
+        return; /* the assignment causes the next look */
+    else if (!elsewhere && (barred ? ph_guide_has_news(hub, entry) : stranded))
         try_here(hub, entry);
     else if (elsewhere && (!other || stranded) && /* two instances: one ends first */
              !leaves_nothing(hub, entry, owner) && may_move(entry))
@@ -306,7 +317,7 @@ static void correct(struct ph_hub *hub, struct ph_entry *entry)
 static bool is_at_rest(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     if (entry->misplaced || entry->shown != PH_STATE_RUNNING || hub->fenced ||
-        hub->cluster->abandoned || ph_entry_move(entry) || ph_entry_has_rare(entry))
+        hub->cluster->leaving || ph_entry_move(entry) || ph_entry_has_rare(entry))
         return false;
     return !entry->has_child || !ph_cluster_has_other_spec(entry);
 }
@@ -331,6 +342,8 @@ static void reconcile(struct ph_hub *hub, struct ph_entry *entry)
         ph_fit_review(hub, entry);
     }
     ph_cluster_note_own(hub, entry);
+    if (ph_spread_is_used(hub, ph_entry_spec_rcu(entry)))
+        ph_spread_review(hub, entry);
     ph_cluster_recount(hub, entry);
     if (ph_entry_more(entry)->pending)
         ph_cluster_settle(hub, entry);

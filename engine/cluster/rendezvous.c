@@ -225,19 +225,27 @@ static bool is_among(uint64_t node, const uint64_t *nodes, uint32_t count)
     return false;
 }
 
-uint32_t ph_owner_but(const struct ph_owners *owners, uint64_t id_hash, const uint64_t *but,
-                      uint32_t but_count)
+uint32_t ph_owner_among(const struct ph_owners *owners, uint64_t id_hash, const bool *among)
 {
     int32_t keys[PH_OWNERS_MAX];
     uint32_t left = owners->count;
     make_keys(owners, id_hash, keys);
     for (uint32_t i = 0; i < owners->count; i++) {
-        if (!is_among(owners->nodes[i], but, but_count))
+        if (among[i])
             continue;
         keys[i] = NO_KEY;
         left--;
     }
     return left ? best_of(owners, keys) : owners->count;
+}
+
+uint32_t ph_owner_but(const struct ph_owners *owners, uint64_t id_hash, const uint64_t *but,
+                      uint32_t but_count)
+{
+    bool among[PH_OWNERS_MAX];
+    for (uint32_t i = 0; i < owners->count; i++)
+        among[i] = !is_among(owners->nodes[i], but, but_count);
+    return ph_owner_among(owners, id_hash, among);
 }
 
 uint32_t ph_owners_of(const struct ph_owners *owners, uint64_t id_hash, uint32_t factor,

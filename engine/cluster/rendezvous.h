@@ -77,6 +77,9 @@ static inline uint32_t ph_owners_find_pin(const struct ph_owners *owners, uint64
 uint32_t ph_owner_but(const struct ph_owners *, uint64_t id_hash, const uint64_t *but,
                       uint32_t but_count);
 
+/* The owner among the nodes whose flag is set; `count` if there is none. */
+uint32_t ph_owner_among(const struct ph_owners *, uint64_t id_hash, const bool *among);
+
 /* Stores the indices of the `factor` best nodes, best first. Returns how many; fewer if there are
  * not enough nodes with a weight. */
 uint32_t ph_owners_of(const struct ph_owners *, uint64_t id_hash, uint32_t factor, uint32_t *out);

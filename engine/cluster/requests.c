@@ -178,6 +178,11 @@ static int pin_refusal(const struct ph_cluster *cluster, const struct ph_pending
     *why = why_no_target(target);
     if (*why)
         return PH_EREFUSED;
+    const struct ph_spec *spec = ph_entry_spec_rcu(pending->entry);
+    *why = "its on= or not_on= does not allow that node any more";
+    if (ph_rules_exist(spec) && ph_rcu_load(&cluster->published)->has_traits &&
+        !ph_member_may_run(&target->info, spec, NULL))
+        return PH_EREFUSED;
     const struct ph_unfit *unfit = ph_entry_unfit_rcu(pending->entry, pending->member);
     *why = unfit ? unfit->why : NULL;
     if (*why)
@@ -359,7 +364,7 @@ static void start_new(struct ph_hub *hub, struct ph_job *job, struct ph_entry *e
      * was moved away, and the other members agree that this node is its owner. Otherwise the
      * request waits for whoever starts it. */
     if (!entry->has_child && !hub->stopping && !ph_entry_rare(entry)->moved_to && cluster->agreed &&
-        !hub->fenced && ph_cluster_owner(cluster, entry) == 0 &&
+        !hub->fenced && !ph_hub_guides(hub, spec) && ph_cluster_owner(cluster, entry) == 0 &&
         !ph_cluster_live_placement(cluster, entry, 0))
         ph_cluster_launch(hub, entry, &(struct ph_launch){.job = job});
     else
@@ -512,6 +517,9 @@ void ph_cluster_pin_one(struct ph_hub *hub, struct ph_job *job, const char *node
     struct ph_member *member = *node ? ph_member_by_name(cluster, node) : NULL;
     uint64_t pin = member ? ph_pin(member->info.name_hash, mode) : 0;
     const char *why = member ? why_no_target(member) : NULL;
+    if (!why && member && spec && ph_members_rcu(hub)->has_traits &&
+        !ph_member_may_run(&member->info, spec, NULL))
+        why = "its on= or not_on= does not allow that node: change them first";
     if (!spec || why) {
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, spec ? PH_EREFUSED : PH_ENOTFOUND,
                       spec ? why : "no such child");

@@ -31,7 +31,7 @@ struct ph_claim ph_rivals_place(struct ph_entry *, const struct ph_child_info *)
 /* That placement is about to be removed, while the instance stays. */
 void ph_rivals_unplace(struct ph_entry *);
 /* Sets the state that the next instance here begins with. The text is moved. */
-void ph_rivals_load(struct ph_entry *, struct ph_text *state);
+void ph_rivals_load(struct ph_hub *, struct ph_entry *, struct ph_text *state);
 /* A start has failed, and the next one gets its state. The claim stays, unless a `restart` or a
  * replacement has come since. */
 void ph_rivals_reload(struct ph_child *);

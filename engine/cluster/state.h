@@ -132,8 +132,7 @@ struct ph_cluster {
     bool repushing;
     uint64_t purge_ms; /* next removal of tombstones; PH_NEVER: none is planned */
 
-    /* By intents.c: */
-    /* Specs received recently, so that equal ones are shared. */
+    /* By intents.c: specs received recently, so that equal ones are shared. */
     struct ph_known_spec specs[PH_SPECS_KNOWN];
     unsigned specs_next;
 
@@ -144,6 +143,10 @@ struct ph_cluster {
     bool scanning;
     uint64_t misplaced;
     uint64_t by_state[PH_STATES];
+    uint64_t takeovers, duplicates; /* counters for `stats` */
+
+    /* By spread.c: */
+    struct ph_spread *spread; /* NULL: no child is spread */
 
     /* By requests.c: */
     struct ph_pending *pendings;
@@ -188,9 +191,6 @@ struct ph_cluster {
 
     /* By journal.c, journal_note.c, journal_past.c: */
     struct ph_journal journal;
-
-    /* By reconcile.c: counters for `stats`. */
-    uint64_t takeovers, duplicates;
 
     /* By parts.h: counters for `stats` that several files increase. */
     uint64_t refused_frames, resyncs;

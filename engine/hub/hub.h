@@ -45,6 +45,7 @@
 #include "engine/hub/registry.h"
 #include "engine/prochub.h"
 #include "engine/spec/hub_options.h"
+#include "engine/spec/rules.h"
 #include "engine/spec/schedule.h"
 
 struct ph_cluster;
@@ -57,6 +58,8 @@ struct ph_hub {
     struct ph_child_host child_host; /* workers, timers etc. for the children */
     struct ph_hub_options options;   /* only for the hub's actor; others call ph_hub_options_now */
     /* The options as other threads see them (cluster/options.h). */
+    const char *node_name; /* borrowed, as are the node's traits */
+    const struct ph_traits *traits;
     struct ph_shared_options *shared;
     struct ph_ports ports;
     struct ph_prng prng;
@@ -100,10 +103,10 @@ struct ph_hub {
     bool stepping, stopping, stopped;
 };
 
-/* The parameters of a new hub. `registry`, `history` and `directory` are borrowed, the rest is
- * copied. */
+/* The parameters of a new hub. `name` and `cluster` are copied, other pointers borrowed. */
 struct ph_hub_setup {
-    const char *name;
+    const char *name, *node_name;
+    const struct ph_traits *traits; /* NULL: weight 1, no labels */
     struct ph_hub_options options;
     struct ph_ports ports;
     struct ph_registry *registry;

@@ -316,6 +316,24 @@ static void wait_idle(struct ph_hub *hub, struct ph_child *child)
     ph_super_set_state(hub, child, PH_STATE_BACKOFF);
 }
 
+static void wait_with_reason(struct ph_hub *hub, struct ph_child *child, const struct ph_text *why)
+{
+    struct ph_exit *exit = ph_alloc(sizeof *exit);
+    exit->how = PH_EXIT_EXEC;
+    exit->waits = true;
+    snprintf(exit->text, sizeof exit->text, "%s", why->data);
+    ph_super_publish_exit(hub, child, exit);
+    wait_idle(hub, child);
+}
+
+static void accept_waiting(struct ph_hub *hub, struct ph_child *child, const struct ph_text *why)
+{
+    child->supervision->accepted = true;
+    child->cause = ph_hub_record(hub, "child_waits", child->id, child->cause, "%s", why->data);
+    ph_super_settle(hub, child, PH_OUTCOME_CHANGED, 0, why->data);
+    hub->watch->waits(hub, child);
+}
+
 /* Makes a child wait for its dependencies. The requests for its start are answered now. */
 static void wait_for_others(struct ph_hub *hub, struct ph_child *child, const struct ph_text *why)
 {
@@ -325,17 +343,9 @@ static void wait_for_others(struct ph_hub *hub, struct ph_child *child, const st
         ph_super_set_deadline(hub, child, RETRY_WAIT_MS);
         return;
     }
-    struct ph_exit *exit = ph_alloc(sizeof *exit);
-    exit->how = PH_EXIT_EXEC;
-    exit->waits = true;
-    snprintf(exit->text, sizeof exit->text, "%s", why->data);
-    ph_super_publish_exit(hub, child, exit);
-    wait_idle(hub, child);
+    wait_with_reason(hub, child, why);
     ph_after_join(hub, supervision);
-    supervision->accepted = true;
-    child->cause = ph_hub_record(hub, "child_waits", child->id, child->cause, "%s", why->data);
-    ph_super_settle(hub, child, PH_OUTCOME_CHANGED, 0, why->data);
-    hub->watch->waits(hub, child);
+    accept_waiting(hub, child, why);
 }
 
 /* Must the child wait for its dependencies? A child that was moved here has started before. */
@@ -379,11 +389,60 @@ static bool has_to_wait_for_time(struct ph_hub *hub, struct ph_child *child)
     return true;
 }
 
+bool ph_super_is_barred(const struct ph_child *child)
+{
+    return child->supervision && child->supervision->barred &&
+           ph_child_state(child) == PH_STATE_BACKOFF;
+}
+
+void ph_super_keep_state(struct ph_child *child, struct ph_text *state)
+{
+    struct ph_supervision *supervision = ph_super_record_of(child);
+    ph_text_fini(&supervision->unused);
+    supervision->unused = ph_text_take(state);
+}
+
+/* No node may run the child. It stays wanted, since it may have run on a node that is away. Those
+ * who wait for its start are told of a failure, unless its spec says to try again. */
+static void fits_nowhere(struct ph_hub *hub, struct ph_child *child, const struct ph_text *why)
+{
+    const struct ph_spec *spec = ph_child_spec_rcu(child);
+    if (!spec->configured && !ph_spec_retry_ms(spec) && !hub->watch->arrives(child)) {
+        ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_EFAILED, why->data);
+        hub->watch->homeless(hub, child, why->data);
+    }
+    accept_waiting(hub, child, why);
+}
+
+/* Must the child wait for another node? While it has one, the requests for its start wait, too. */
+static bool has_to_wait_for_place(struct ph_hub *hub, struct ph_child *child)
+{
+    struct ph_text why = PH_TEXT_INIT;
+    if (child->supervision && child->supervision->standby)
+        return false;
+    enum ph_fitting fitting = hub->watch->fitting(hub, child, &why);
+    if (fitting == PH_FITS_HERE)
+        return false;
+    ph_super_record_of(child)->barred = true;
+    child->supervision->retrying = false;
+    wait_with_reason(hub, child, &why);
+    if (fitting == PH_FITS_NOWHERE)
+        fits_nowhere(hub, child, &why);
+    else if (hub->watch->arrives(child))
+        hub->watch->waits(hub, child);
+    ph_text_fini(&why);
+    return true;
+}
+
+/* The place comes last, since a child that was moved here does not wait for its dependencies. */
 void ph_super_launch(struct ph_hub *hub, struct ph_child *child)
 {
     ph_super_clear_deadline(hub, child);
     use_next_spec(child);
-    if (has_to_wait_for_time(hub, child) || has_to_wait(hub, child))
+    if (child->supervision)
+        child->supervision->barred = false;
+    if (has_to_wait_for_time(hub, child) || has_to_wait(hub, child) ||
+        (ph_hub_guides(hub, ph_child_spec_rcu(child)) && has_to_wait_for_place(hub, child)))
         return;
     if (!ph_super_is_tried(child))
         ph_super_set_state(hub, child, PH_STATE_STARTING);

@@ -605,7 +605,8 @@ void ph_super_deadline(struct ph_hub *hub, struct ph_hub_timer *timer)
 void ph_super_update(struct ph_hub *hub, struct ph_child *child, struct ph_spec *spec)
 {
     ph_child_update_spec(child, spec);
-    if (child->supervision && child->supervision->next_ms) /* it may wait for another time now */
+    /* It may wait for another time or place now. */
+    if ((child->supervision && child->supervision->next_ms) || ph_super_is_barred(child))
         ph_super_deadline(hub, &child->supervision->deadline);
 }
 

@@ -47,6 +47,9 @@ struct ph_asker {
     uint64_t token; /* the member's number for the request */
 };
 
+/* May an instance of a child begin on this node, by its placement rules? */
+enum ph_fitting { PH_FITS_HERE, PH_FITS_ELSEWHERE, PH_FITS_NOWHERE };
+
 /*
  * The functions by which the cluster half of a hub follows the local children. The supervisor calls
  * them in the step in which something happens. A hub without a cluster has them, too, but its
@@ -61,6 +64,10 @@ struct ph_child_watch {
     void (*up)(struct ph_hub *, struct ph_child *);
     /* It may not start yet (after.h, repeat.h). That is fine for whoever waits for its start. */
     void (*waits)(struct ph_hub *, struct ph_child *);
+    /* Unless it fits here, `why` says what it waits for. */
+    enum ph_fitting (*fitting)(struct ph_hub *, const struct ph_child *, struct ph_text *why);
+    /* It fits nowhere, and that fails its start. */
+    void (*homeless)(struct ph_hub *, struct ph_child *, const char *why);
     /* Its next instance gets the state that the last one could not load. */
     void (*reloads)(struct ph_child *);
     /* The list of children that are remembered has changed (past.h). */
@@ -141,6 +148,17 @@ void ph_super_stand_by(struct ph_child *);
 
 /* The child goes on with another spec (ph_child_update_spec), which is moved. */
 void ph_super_update(struct ph_hub *, struct ph_child *, struct ph_spec *);
+
+/* Is the child's node chosen by more than its id? */
+static inline bool ph_hub_guides(const struct ph_hub *hub, const struct ph_spec *spec)
+{
+    return ph_rules_exist(spec) || hub->options.distribution == PH_DISTRIBUTION_EVEN;
+}
+
+/* Does the child wait, without an instance, for a node that its rules allow? */
+bool ph_super_is_barred(const struct ph_child *);
+/* Sets the state for its next instance, which a move takes along if none begins here. Moved. */
+void ph_super_keep_state(struct ph_child *, struct ph_text *state);
 
 /* Sends a signal to the instance. Returns 0, or a code and the reason in `*why`. */
 PH_MUST_CHECK int ph_super_signal(struct ph_child *, int signal, const char **why);

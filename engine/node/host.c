@@ -543,6 +543,8 @@ void ph_host_create(struct ph_node *node, const char *name, const struct ph_hub_
                 .trace = &trace_port,
                 .context = host,
             },
+        .node_name = node->name,
+        .traits = &node->traits,
         .registry = registry,
         .directory = host->directory,
         .cluster = spans ? &cluster : NULL,

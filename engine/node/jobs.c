@@ -9,6 +9,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/cluster/cluster.h"
+#include "engine/cluster/guide.h"
 #include "engine/cluster/intents.h"
 #include "engine/hub/hub.h"
 #include "engine/hub/job.h"
@@ -474,6 +475,7 @@ void ph_hub_on_start(struct ph_hub *hub, struct ph_event *event)
     struct ph_error refusal;
     if (event->start.spec &&
         (ph_intents_check(hub, event->start.spec, &refusal) ||
+         ph_guide_check(hub, event->start.spec, &refusal) ||
          (!event->start.specs &&
           ph_after_check(hub, &event->start.ids, event->start.spec, &refusal)))) {
         ph_hub_answer(hub, event, PH_EREFUSED, refusal.text);

@@ -24,7 +24,10 @@ enum { DEADLINES_PER_STEP = 128, RELEASES_PER_WORK = 128 };
 
 void ph_hub_init(struct ph_hub *hub, const struct ph_hub_setup *setup)
 {
+    static const struct ph_traits plain = {.weight = 1};
     *hub = (struct ph_hub){
+        .node_name = setup->node_name ? setup->node_name : "",
+        .traits = setup->traits ? setup->traits : &plain,
         .child_host.slabs = ph_registry_slabs(setup->registry),
         .child_host.lease_until_ms = UINT64_MAX,
         .options = setup->options,

@@ -128,6 +128,8 @@ int ph_node_create(const struct ph_node_config *config, struct ph_node **result,
     struct ph_node *node = ph_alloc(sizeof *node);
     int rc = choose_name(config->name, node->name, error);
     if (rc == 0)
+        rc = ph_traits_set(&node->traits, config->weight, config->labels, error);
+    if (rc == 0)
         rc = ph_node_check_times(config->heartbeat_ms, config->dead_after_ms, config->lease_ms,
                                  error);
     if (rc) {

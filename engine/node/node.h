@@ -20,6 +20,7 @@
 #include "engine/node/host.h"
 #include "engine/node/link_port.h"
 #include "engine/node/state_dir.h"
+#include "engine/spec/rules.h"
 
 /* What a layer above has added to a node, and what ends with it. */
 struct ph_node_frontend {
@@ -41,6 +42,7 @@ struct ph_node {
     char listen[PH_ENDPOINT_MAX + 1];
     uint64_t incarnation;         /* rises with each start of the node */
     _Atomic uint32_t generations; /* number of hubs created so far, for their generations */
+    struct ph_traits traits;      /* constant */
     uint64_t heartbeat_ms, dead_after_ms, lease_ms; /* constant, never 0 */
     struct ph_node_peer *peers; /* present peers, for hubs that are created later; under `lock` */
     void (*trace)(void *arg, const struct ph_hub *, const struct ph_record *);

@@ -17,6 +17,7 @@
 enum ph_partition { PH_PARTITION_DIVERGE, PH_PARTITION_MAJORITY };
 
 /* How children move between nodes. */
+enum ph_distribution { PH_DISTRIBUTION_HASH, PH_DISTRIBUTION_GUIDED, PH_DISTRIBUTION_EVEN };
 enum ph_migration { PH_MIGRATION_COLD, PH_MIGRATION_HOT };
 
 enum { PH_OPTIONS_SAID_MAX = 2048 };
@@ -26,6 +27,7 @@ struct ph_hub_options {
     uint64_t shutdown_timeout_ms;
     uint64_t restart_rate; /* restarts per second on this node; 0: no limit */
     uint64_t remember;     /* children that were stopped or have ended, and are remembered */
+    enum ph_distribution distribution;
     enum ph_partition partition;
     uint64_t majority_initial_size; /* quorum size at the start */
     uint64_t majority_track_max;    /* 1: the quorum size grows with the hub */

@@ -492,6 +492,7 @@ static bool is_supervision(const struct ph_spec_key *row)
         "log.max",     "log.keep",    "log_bytes",     "alive",
         "check",       "check.every", "check.timeout", "check.failures",
         "tags",        "meta.",       "after",         "on",
+        "not_on",      "spread",
     };
     for (size_t i = 0; i < PH_COUNT_OF(names); i++)
         if (strcmp(row->name, names[i]) == 0)

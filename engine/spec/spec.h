@@ -73,8 +73,8 @@ struct ph_spec {
     size_t tag_count;
     struct ph_pair *meta; /* sorted by key */
     size_t meta_count;
-    char *after; /* ids joined by commas that have to be there first, or NULL */
-    char *on;    /* nodes joined by commas, or NULL */
+    char *after;                /* ids joined by commas that have to be there first, or NULL */
+    char *on, *not_on, *spread; /* where it may run, see rules.h; or NULL */
 
     /* Where the spec comes from. Specs that differ only in this are equal (ph_spec_equal). */
     bool configured; /* it is a line of a configuration */

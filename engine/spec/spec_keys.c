@@ -10,6 +10,7 @@
 #include "engine/base/nearest.h"
 #include "engine/spec/endpoint.h"
 #include "engine/spec/rlimits.h"
+#include "engine/spec/rules.h"
 #include "engine/spec/schedule.h"
 #include "engine/spec/spec.h"
 
@@ -62,21 +63,7 @@ static bool is_any(const char *text)
     return true;
 }
 
-/* Is it a list of names with commas between them? An empty text is an empty list. */
-static bool is_names(const char *text)
-{
-    while (*text) {
-        size_t length = strcspn(text, ",");
-        if (length > PH_NAME_MAX || !is_word(text, length, "._-"))
-            return false;
-        text += length;
-        if (*text == ',' && *++text == '\0')
-            return false;
-    }
-    return true;
-}
-
-/* The same for ids. */
+/* Is it a list of ids with commas between them? An empty text is an empty list. */
 static bool is_ids(const char *text)
 {
     while (*text) {
@@ -224,7 +211,12 @@ static const struct ph_spec_key keys[] = {
          "meta.KEY with letters, digits and . _ -, at most 64"),
     {KEY("after", ANY, TEXT, after), LATER, .valid = is_ids,
      .use = "ids joined by commas: after=db,cache"},
-    TEXT("on", ANY, TEXT, on, is_names, "node names joined by commas: on=n1,n2"),
+    TEXT("on", ANY, TEXT, on, ph_rule_is_valid,
+         "node names or labels joined by commas: on=n1,n2 or on=label:ssd+zone=a"),
+    {KEY("not_on", ANY, TEXT, not_on), .protocol = PH_PROTOCOL_TRAITS, .valid = ph_rule_is_valid,
+     .use = "node names or labels joined by commas: not_on=n1,label:spot"},
+    {KEY("spread", ANY, TEXT, spread), .protocol = PH_PROTOCOL_TRAITS, .valid = ph_spread_is_valid,
+     .use = "node, or the key of a label: spread=label:zone"},
     {KEY("configured", ANY, CHOICE, configured), .choices = {"no", "yes"}, .aside = true,
      .protocol = PH_PROTOCOL_EXTRAS},
     {KEY("replaced", ANY, TEXT, replaced), .valid = is_filled, .use = "hashes", .aside = true,
@@ -249,8 +241,10 @@ size_t ph_spec_key_index(const struct ph_spec_key *row)
     return (size_t)(row - keys);
 }
 
-uint32_t ph_spec_key_protocol(const struct ph_spec_key *row)
+uint32_t ph_spec_key_protocol(const struct ph_spec_key *row, const struct ph_spec *spec)
 {
+    if (row->offset == offsetof(struct ph_spec, on) && ph_rule_has_labels(spec->on))
+        return PH_PROTOCOL_TRAITS;
     return row->protocol ? row->protocol : PH_PROTOCOL_MIN;
 }
 

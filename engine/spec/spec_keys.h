@@ -50,9 +50,10 @@ size_t ph_spec_key_index(const struct ph_spec_key *);
  * dot. */
 const struct ph_spec_key *ph_spec_key_find(const char *key, const char **name);
 
-/* The first protocol whose nodes all know the key. While a member speaks an older one, a start with
- * this key is refused, and specs are sent to that member without it. */
-uint32_t ph_spec_key_protocol(const struct ph_spec_key *);
+/* The first protocol whose nodes all know the key with its value in that spec. While a member
+ * speaks an older one, a start with this key is refused, and protocol 1 is sent specs without it.
+ */
+uint32_t ph_spec_key_protocol(const struct ph_spec_key *, const struct ph_spec *);
 
 /* Could it be a key of a later version: letters, digits and . _ - :, at most twice PH_KEY_MAX? */
 bool ph_spec_key_may_be(const char *key);

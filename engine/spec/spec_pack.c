@@ -66,7 +66,7 @@ void ph_spec_pack_for(uint32_t protocol, const struct ph_spec *spec, struct ph_t
     /* Such a member also stores keys that it does not know. */
     bool keeps = protocol >= PH_PROTOCOL_EXTRAS;
     for (size_t i = 0; i < ph_spec_key_count(); i++)
-        if (keeps || ph_spec_key_protocol(ph_spec_key_at(i)) <= protocol)
+        if (keeps || ph_spec_key_protocol(ph_spec_key_at(i), spec) <= protocol)
             put_row(spec, ph_spec_key_at(i), &pairs, &count);
     if (!keeps)
         put_for_first(spec, &pairs, &count);
@@ -101,9 +101,9 @@ uint32_t ph_spec_protocol(const struct ph_spec *spec, const char **key)
     uint32_t protocol = spec->foreign_count ? PH_PROTOCOL_EXTRAS : PH_PROTOCOL_MIN;
     for (size_t i = 0; i < ph_spec_key_count(); i++) {
         const struct ph_spec_key *row = ph_spec_key_at(i);
-        if (row->aside || ph_spec_key_protocol(row) <= protocol || !says(spec, row))
+        if (row->aside || ph_spec_key_protocol(row, spec) <= protocol || !says(spec, row))
             continue;
-        protocol = ph_spec_key_protocol(row);
+        protocol = ph_spec_key_protocol(row, spec);
         why = row->name;
     }
     if (key)

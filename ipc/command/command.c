@@ -374,12 +374,12 @@ const struct ph_command ph_commands[] = {
     },
     {
         .name = "plan",
-        .usage = "plan join NAME | leave NODE | drain NODE [limit=N]",
+        .usage = "plan join NAME [label=L] [weight=N] | leave NODE | drain NODE [limit=N]",
         .summary = "what would move; nothing happens",
         .flags = PH_COMMAND_READS,
         .min = 2,
         .max = 2,
-        .options = {OPTION(UINT, "limit")},
+        .options = {OPTION(UINT, "limit"), OPTION(TEXT, "label"), OPTION(UINT, "weight")},
         .run = ph_command_plan,
     },
     {

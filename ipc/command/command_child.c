@@ -66,6 +66,17 @@ static void put_placements(struct ph_text *out, struct ph_hub *hub, const char *
     ph_text_put(out, "]");
 }
 
+static void put_rules(const struct ph_members *members, const struct ph_spec *spec,
+                      struct ph_text *out)
+{
+    if (ph_rules_exist(spec) && !members->has_traits) {
+        ph_text_put(out, "; its rules wait until all nodes are upgraded");
+    } else if (spec && (spec->on || spec->not_on)) {
+        ph_text_put(out, "; it has ");
+        ph_rules_print(spec, out);
+    }
+}
+
 /* Why it is where it is. */
 static void put_why(struct ph_hub *hub, const struct ph_child_row *row, struct ph_text *out)
 {
@@ -87,6 +98,8 @@ static void put_why(struct ph_hub *hub, const struct ph_child_row *row, struct p
         ph_text_put(out, "no node may have it");
     else if (ph_pin_is_to(pin, owner->name_hash))
         ph_text_printf(out, "it is pinned to %s", owner->name);
+    else if (ph_entry_spread_to(entry) == owner->name_hash)
+        ph_text_printf(out, "it is spread to %s", owner->name);
     else
         ph_text_printf(out, "the distribution gives it to %s", owner->name);
     if (owner && strcmp(owner->name, row->node) != 0)
@@ -94,6 +107,7 @@ static void put_why(struct ph_hub *hub, const struct ph_child_row *row, struct p
     else if (owner && pin && !ph_pin_is_to(pin, owner->name_hash) &&
              !ph_entry_first_unfit_rcu(entry))
         ph_text_put(out, ", for the node that it is pinned to may have none");
+    put_rules(members, ph_entry_spec_rcu(entry), out);
     for (const struct ph_unfit *unfit = ph_entry_first_unfit_rcu(entry); unfit;
          unfit = ph_unfit_next_rcu(unfit))
         if (unfit->member < members->count)

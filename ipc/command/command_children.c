@@ -177,11 +177,6 @@ static int start_new(struct ph_session *session, const struct ph_args *args, str
     struct ph_start_options options = start_options(session, args);
     struct ph_op *op = NULL, **result = ph_args_waits(args) ? &op : NULL;
     struct ph_error error = {0};
-    if (args->spec->on)
-        ph_session_note(session,
-                        "warning: on=%s does nothing yet; `migrate ID to NODE` pins a "
-                        "child to a node",
-                        args->spec->on);
     struct ph_ids asked = {0};
     int rc = result && ids->count <= EXPLAINED_MAX ? copy_ids(ids, &asked) : 0;
     if (rc == 0)

@@ -1,6 +1,7 @@
 /* The commands nodes, owner, plan and quorum, for the members of a hub. */
 #include "ipc/command/command_watch.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -28,7 +29,19 @@ static const struct ph_column node_columns[] = {
     {.key = "in_view", .type = PH_COLUMN_BOOL, .wide = true},
     {.key = "draining", .type = PH_COLUMN_BOOL, .wide = true},
     {.key = "since", .type = PH_COLUMN_TIME, .wide = true},
+    {.key = "weight", .type = PH_COLUMN_NULLABLE, .wide = true},
+    {.key = "labels", .type = PH_COLUMN_LIST, .wide = true},
 };
+
+/* The words of a list have blanks between them. */
+static void put_labels(struct ph_rows *rows, const char *labels)
+{
+    char words[PH_LABELS_MAX + 1];
+    snprintf(words, sizeof words, "%s", labels);
+    for (char *comma = words; (comma = strchr(comma, ','));)
+        *comma = ' ';
+    ph_rows_str(rows, words);
+}
 
 static bool put_member(void *rows, const struct ph_node_item *member)
 {
@@ -42,6 +55,8 @@ static bool put_member(void *rows, const struct ph_node_item *member)
     ph_rows_bool(rows, member->in_view);
     ph_rows_bool(rows, member->draining);
     ph_rows_time(rows, ph_wall_of(member->since_ms));
+    ph_rows_uint(rows, member->weight ? member->weight : UINT64_MAX);
+    put_labels(rows, member->labels);
     return ph_rows_end_row(rows) == 0;
 }
 
@@ -197,6 +212,19 @@ static int say_plan_rows(struct ph_session *session, const struct ph_plan *plan)
     return rc;
 }
 
+static int read_traits(const struct ph_args *args, struct ph_plan_change *change,
+                       struct ph_traits *traits, struct ph_error *error)
+{
+    uint64_t weight = 0;
+    const struct ph_word *labels = ph_args_value(args, "label");
+    if (!ph_args_number(args, "weight", &weight) && !labels)
+        return 0;
+    if (change->kind != PH_PLAN_JOIN)
+        return ph_error_set(error, PH_EUSAGE, "label= and weight= are for `plan join`");
+    change->traits = traits;
+    return ph_traits_set(traits, weight, labels ? labels->text : NULL, error);
+}
+
 int ph_command_plan(struct ph_session *session, const struct ph_args *args)
 {
     static const char *const kinds[] = {
@@ -217,7 +245,11 @@ int ph_command_plan(struct ph_session *session, const struct ph_args *args)
     int rc = ph_session_hub(session, &hub);
     if (rc < 0)
         return rc;
-    rc = ph_plan_make(hub, (enum ph_plan_kind)kind, node->text, &plan, &error);
+    struct ph_plan_change change = {.kind = (enum ph_plan_kind)kind, .node = node->text};
+    struct ph_traits traits;
+    rc = read_traits(args, &change, &traits, &error);
+    if (rc == 0)
+        rc = ph_plan_make(hub, change, &plan, &error);
     if (rc < 0)
         return ph_session_error(session, node, rc, "%s", error.text);
     uint64_t limit;

@@ -54,7 +54,8 @@ static struct members *only_self(struct ph_hub *hub)
         .info = {.state = PH_MEMBER_UP,
                  .self = true,
                  .in_view = true,
-                 .since_ms = node->started_ms},
+                 .since_ms = node->started_ms,
+                 .traits = node->traits},
         .children = ph_count(hub),
     };
     memcpy(members->list->info.name, node->name, sizeof node->name);
@@ -97,6 +98,8 @@ void ph_node_list(struct ph_hub *hub, struct ph_links *links,
             .self = info->self,
             .in_view = info->in_view,
             .draining = info->draining,
+            .weight = info->traits.weight,
+            .labels = info->traits.labels,
         };
         if (!fn(arg, &item))
             break;

@@ -7,87 +7,83 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/error.h"
+#include "engine/cluster/spread.h"
 #include "engine/node/host.h"
 #include "engine/node/node.h"
 #include "ipc/command/subject.h"
 #include "ipc/command/target.h"
 
-/* The possible owners before and after the change, and the names of their nodes. */
+/* The members as they are and as they would be. A node has the same slot in both. */
 struct planner {
-    struct ph_hub *hub;
     struct ph_plan *plan;
-    struct ph_owners before, after;
-    struct {
-        uint64_t hash, arrivals;
-        char name[PH_NAME_MAX + 1];
-    } names[PH_OWNERS_MAX + 1];
-    uint32_t name_count;
+    struct ph_members *before, *after;
+    uint64_t arrivals[PH_MEMBERS_MAX];
+    uint64_t children;
+    struct ph_spread_child spread[PH_SPREAD_MAX]; /* these are planned together, at the end */
+    size_t spread_count;
 };
 
-static uint64_t add_name(struct planner *planner, const char *name)
+/* With room for one more. */
+static struct ph_members *copy_members(const struct ph_members *members)
 {
-    uint64_t hash = ph_name_hash(name, strlen(name));
-    planner->names[planner->name_count].hash = hash;
-    snprintf(planner->names[planner->name_count++].name, PH_NAME_MAX + 1, "%s", name);
-    return hash;
+    size_t bytes = sizeof *members + members->count * sizeof *members->list;
+    return memcpy(ph_alloc(bytes + sizeof *members->list), members, bytes);
 }
 
-static const char *name_of(const struct planner *planner, uint64_t hash)
+static void add_member(struct ph_members *members, const char *name, const struct ph_traits *traits)
 {
-    for (uint32_t i = 0; i < planner->name_count; i++)
-        if (planner->names[i].hash == hash)
-            return planner->names[i].name;
-    return "";
+    struct ph_member_info *info = &members->list[members->count++];
+    *info = (struct ph_member_info){.name_hash = ph_name_hash(name, strlen(name))};
+    snprintf(info->name, sizeof info->name, "%s", name);
+    info->traits = *traits;
 }
 
-/* Reads the members. Without links, this node is the only owner. */
-static void read_members(struct planner *planner, struct ph_hub *hub)
+/* Adds a member to the owners, or takes it away. */
+static void set_owner(struct ph_members *members, uint16_t slot, bool owns)
 {
-    ph_rcu_enter();
-    const struct ph_members *members = ph_hub_directory(hub) ? ph_members_rcu(hub) : NULL;
-    if (members) {
-        planner->before = members->owners;
-        for (uint16_t slot = 0; slot < members->count && slot < PH_OWNERS_MAX; slot++)
-            if (members->list[slot].in_view)
-                add_name(planner, members->list[slot].name);
-    }
-    ph_rcu_exit();
-    if (!members) {
-        uint64_t self = add_name(planner, ph_host_of(hub)->node->name);
-        ph_owners_init(&planner->before, &self, NULL, 1, NULL);
-    }
+    bool may_own[PH_MEMBERS_MAX] = {false};
+    for (uint32_t i = 0; i < members->owners.count; i++)
+        may_own[members->owner_slot[i]] = true;
+    may_own[slot] = owns;
+    members->list[slot].in_view = owns;
+    ph_members_list_owners(members, may_own);
 }
 
-static void make_after(struct planner *planner, bool joins, uint64_t node)
+/* Without links, this node is the only member. */
+static struct ph_members *read_members_rcu(struct ph_hub *hub)
 {
-    const struct ph_owners *before = &planner->before;
-    uint64_t hashes[PH_OWNERS_MAX];
-    uint32_t weights[PH_OWNERS_MAX], count = 0;
-    for (uint32_t i = 0; i < before->count; i++) {
-        if (!joins && before->nodes[i] == node)
-            continue;
-        hashes[count] = before->nodes[i];
-        weights[count++] = before->weights[i];
-    }
-    if (joins && count < PH_OWNERS_MAX) {
-        hashes[count] = node;
-        weights[count++] = 1;
-    }
-    ph_owners_init(&planner->after, hashes, weights, count, NULL);
+    if (ph_hub_directory(hub))
+        return copy_members(ph_members_rcu(hub));
+    const struct ph_node *node = ph_host_of(hub)->node;
+    struct ph_members *members = ph_alloc(sizeof *members + sizeof *members->list);
+    add_member(members, node->name, &node->traits);
+    set_owner(members, 0, true);
+    return members;
 }
 
-static int choose(struct planner *planner, enum ph_plan_kind kind, const char *node,
-                  struct ph_error *error)
+static int change_members(struct ph_members *members, const struct ph_plan_change *change,
+                          struct ph_error *error)
 {
-    uint64_t hash = ph_name_hash(node, strlen(node));
-    bool known = *name_of(planner, hash);
-    if (kind == PH_PLAN_JOIN && known)
-        return ph_error_set(error, PH_EEXISTS, "node %s is a member already", node);
-    if (kind != PH_PLAN_JOIN && !known)
-        return ph_error_set(error, PH_ENOTFOUND, "there is no node %s; `nodes` lists them", node);
-    if (kind == PH_PLAN_JOIN)
-        add_name(planner, node);
-    make_after(planner, kind == PH_PLAN_JOIN, hash);
+    static const struct ph_traits plain = {.weight = 1};
+    uint16_t slot = ph_members_find(members, change->node, strlen(change->node));
+    bool known = slot != PH_NO_MEMBER && members->list[slot].in_view;
+    bool joins = change->kind == PH_PLAN_JOIN;
+    if (joins && known)
+        return ph_error_set(error, PH_EEXISTS, "node %s is a member already", change->node);
+    if (!joins && !known)
+        return ph_error_set(error, PH_ENOTFOUND, "there is no node %s; `nodes` lists them",
+                            change->node);
+    if (slot == PH_NO_MEMBER && members->count == PH_MEMBERS_MAX)
+        return ph_error_set(error, PH_ELIMIT, "the hub knows %d nodes already", PH_MEMBERS_MAX);
+    if (slot == PH_NO_MEMBER) {
+        slot = members->count;
+        add_member(members, change->node, &plain);
+    }
+    if (joins && change->traits)
+        members->list[slot].traits = *change->traits;
+    else if (joins && !members->list[slot].traits.weight)
+        members->list[slot].traits = plain;
+    set_owner(members, slot, joins);
     return 0;
 }
 
@@ -104,37 +100,66 @@ static void count_quorum(struct ph_hub *hub, struct ph_plan *plan)
     ph_rcu_exit();
 }
 
-/* Hash of the owner's node; 0: there is no owner. */
-static uint64_t owner_of(const struct ph_members *members, const struct ph_owners *owners,
-                         uint64_t id_hash, const struct ph_entry *entry)
+static void note_move(struct planner *planner, const char *id, uint16_t from, uint16_t to)
 {
-    uint32_t owner = ph_members_owner_among(members, owners, id_hash, entry);
-    return owner < owners->count ? owners->nodes[owner] : 0;
+    struct ph_plan *plan = planner->plan;
+    const struct ph_member_info *list = planner->after->list;
+    if (from == to)
+        return;
+    plan->moves++;
+    if (to == PH_NO_MEMBER)
+        plan->unavailable++;
+    else
+        planner->arrivals[to]++;
+    if (plan->count == PH_PLAN_ROWS_MAX)
+        return;
+    struct ph_plan_row *row = &plan->rows[plan->count++];
+    row->id = ph_copy_text(id, strlen(id));
+    snprintf(row->from, sizeof row->from, "%s", from == PH_NO_MEMBER ? "" : list[from].name);
+    snprintf(row->to, sizeof row->to, "%s", to == PH_NO_MEMBER ? "" : list[to].name);
+}
+
+/* As ph_members_owner, also for a child without an entry. */
+static uint16_t owner_of(const struct ph_members *members, uint64_t id_hash,
+                         const struct ph_entry *entry, const struct ph_spec *spec)
+{
+    if (!entry && ph_rules_exist(spec))
+        return ph_members_ruled_owner(members, id_hash, NULL, spec, 0);
+    return ph_members_owner(members, id_hash, entry);
 }
 
 static bool look(void *arg, struct ph_subject *subject)
 {
     struct planner *planner = arg;
-    struct ph_plan *plan = planner->plan;
+    struct ph_entry *entry = (struct ph_entry *)(uintptr_t)subject->entry;
+    const struct ph_spec *spec = ph_subject_spec_rcu(subject);
     size_t length;
     const char *id = ph_subject_id(subject, &length);
-    uint64_t hash = subject->entry ? ph_entry_hash(subject->entry) : ph_name_hash(id, length);
-    const struct ph_members *members = subject->entry ? ph_members_rcu(planner->hub) : NULL;
-    uint64_t before = owner_of(members, &planner->before, hash, subject->entry);
-    uint64_t after = owner_of(members, &planner->after, hash, subject->entry);
-    if (before == after)
-        return true;
-    plan->moves++;
-    plan->unavailable += after == 0;
-    for (uint32_t i = 0; i < planner->name_count; i++)
-        planner->names[i].arrivals += planner->names[i].hash == after;
-    if (plan->count == PH_PLAN_ROWS_MAX)
-        return true;
-    struct ph_plan_row *row = &plan->rows[plan->count++];
-    row->id = ph_copy_text(id, length);
-    snprintf(row->from, sizeof row->from, "%s", name_of(planner, before));
-    snprintf(row->to, sizeof row->to, "%s", name_of(planner, after));
+    uint64_t hash = ph_name_hash(id, length);
+    if (entry && planner->spread_count < PH_SPREAD_MAX &&
+        ph_spread_applies(planner->after, spec, planner->children))
+        planner->spread[planner->spread_count++] =
+            (struct ph_spread_child){.entry = entry, .spec = spec};
+    else
+        note_move(planner, id, owner_of(planner->before, hash, entry, spec),
+                  owner_of(planner->after, hash, entry, spec));
     return true;
+}
+
+static void look_at_all_rcu(struct planner *planner, struct ph_hub *hub)
+{
+    struct ph_subject subject = {0};
+    planner->children =
+        ph_hub_directory(hub) ? ph_directory_wanted_count(ph_hub_directory(hub)) : 0;
+    ph_subject_open_rcu(&subject, hub);
+    ph_subject_each_rcu(&subject, false, look, planner);
+    ph_subject_fini(&subject);
+    ph_spread_assign(planner->after, planner->spread, planner->spread_count);
+    for (size_t i = 0; i < planner->spread_count; i++) {
+        const struct ph_spread_child *child = &planner->spread[i];
+        note_move(planner, child->entry->id,
+                  ph_members_owner(planner->before, child->hash, child->entry), child->slot);
+    }
 }
 
 static int compare_rows(const void *a, const void *b)
@@ -146,34 +171,36 @@ static int compare_rows(const void *a, const void *b)
 static void put_targets(const struct planner *planner, struct ph_text *out)
 {
     ph_text_put(out, "{");
-    for (uint32_t i = 0; i < planner->name_count; i++)
-        if (planner->names[i].arrivals)
-            ph_text_printf(out, "%s\"%s\":%llu", out->length > 1 ? "," : "", planner->names[i].name,
-                           (unsigned long long)planner->names[i].arrivals);
+    for (uint16_t slot = 0; slot < planner->after->count; slot++)
+        if (planner->arrivals[slot])
+            ph_text_printf(out, "%s\"%s\":%llu", out->length > 1 ? "," : "",
+                           planner->after->list[slot].name,
+                           (unsigned long long)planner->arrivals[slot]);
     ph_text_put(out, "}");
 }
 
-int ph_plan_make(struct ph_hub *hub, enum ph_plan_kind kind, const char *node, struct ph_plan *plan,
+int ph_plan_make(struct ph_hub *hub, struct ph_plan_change change, struct ph_plan *plan,
                  struct ph_error *error)
 {
     struct planner *planner = ph_alloc(sizeof *planner);
-    planner->hub = hub;
-    read_members(planner, hub);
-    int rc = choose(planner, kind, node, error);
+    ph_rcu_enter();
+    planner->before = read_members_rcu(hub);
+    planner->after = copy_members(planner->before);
+    int rc = change_members(planner->after, &change, error);
     if (rc == 0) {
-        struct ph_subject subject = {0};
         *plan = (struct ph_plan){.rows = ph_alloc(PH_PLAN_ROWS_MAX * sizeof *plan->rows)};
         planner->plan = plan;
-        if (kind == PH_PLAN_LEAVE)
+        if (change.kind == PH_PLAN_LEAVE)
             count_quorum(hub, plan);
-        ph_rcu_enter();
-        ph_subject_open_rcu(&subject, hub);
-        ph_subject_each_rcu(&subject, false, look, planner);
-        ph_rcu_exit();
-        ph_subject_fini(&subject);
+        look_at_all_rcu(planner, hub);
+    }
+    ph_rcu_exit();
+    if (rc == 0) {
         qsort(plan->rows, plan->count, sizeof *plan->rows, compare_rows);
         put_targets(planner, &plan->targets);
     }
+    ph_free(planner->before);
+    ph_free(planner->after);
     ph_free(planner);
     return rc;
 }

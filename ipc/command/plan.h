@@ -14,10 +14,17 @@
 
 #include "engine/base/limits.h"
 #include "engine/base/text.h"
+#include "engine/spec/rules.h"
 
 enum { PH_PLAN_ROWS_MAX = 1000 };
 
 enum ph_plan_kind { PH_PLAN_JOIN, PH_PLAN_LEAVE, PH_PLAN_DRAIN };
+
+struct ph_plan_change {
+    enum ph_plan_kind kind;
+    const char *node;
+    const struct ph_traits *traits; /* of a node that joins; NULL: those it had last, if any */
+};
 
 struct ph_plan_row {
     char *id;
@@ -37,8 +44,8 @@ struct ph_plan {
 };
 
 /* PH_ENOTFOUND: no member has that name (leave, drain). PH_EEXISTS: a member has it (join). */
-PH_MUST_CHECK int ph_plan_make(struct ph_hub *, enum ph_plan_kind, const char *node,
-                               struct ph_plan *plan, struct ph_error *);
+PH_MUST_CHECK int ph_plan_make(struct ph_hub *, struct ph_plan_change, struct ph_plan *plan,
+                               struct ph_error *);
 /* Lists at most `count` of the moves. */
 void ph_plan_shorten(struct ph_plan *, size_t count);
 void ph_plan_fini(struct ph_plan *);

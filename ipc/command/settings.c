@@ -32,6 +32,22 @@ static int check_workers(const char *key, const char *value, struct ph_error *er
     return ph_error_set(error, PH_EUSAGE, "%s '%.80s': a number from 1 to 64", key, value);
 }
 
+static int check_weight(const char *key, const char *value, struct ph_error *error)
+{
+    uint64_t number;
+    if (ph_parse_uint(value, PH_WEIGHT_MAX, &number) && number)
+        return 0;
+    return ph_error_set(error, PH_EUSAGE, "%s '%.80s': a number from 1 to %d", key, value,
+                        PH_WEIGHT_MAX);
+}
+
+static int check_labels(const char *key, const char *value, struct ph_error *error)
+{
+    struct ph_traits traits;
+    (void)key;
+    return ph_traits_set(&traits, 1, value, error);
+}
+
 static int check_control(const char *key, const char *value, struct ph_error *error)
 {
     if (strcmp(value, "none") == 0 || (strncmp(value, "ipc://", 6) == 0 && value[6]))
@@ -211,6 +227,8 @@ static const struct {
     [PH_SETTING_LOG_FORMAT] = {"log-format", "", check_log_format},
     [PH_SETTING_LOG_LEVEL] = {"log-level", "", check_log_level},
     [PH_SETTING_METRICS] = {"metrics", "", check_metrics},
+    [PH_SETTING_LABEL] = {"label", "", check_labels},
+    [PH_SETTING_WEIGHT] = {"weight", "", check_weight},
 };
 
 void ph_settings_fini(struct ph_settings *settings)
@@ -227,20 +245,6 @@ const char *ph_setting_name(enum ph_setting_key key)
 const char *ph_setting_unit(enum ph_setting_key key)
 {
     return keys[key].unit;
-}
-
-const char *ph_settings_refusal(const char *key)
-{
-    static const struct {
-        const char *key, *why;
-    } refused[] = {
-        {"weight", "nodes have no weights in this build yet"},
-        {"label", "nodes have no labels in this build yet"},
-    };
-    for (size_t i = 0; i < PH_COUNT_OF(refused); i++)
-        if (strcmp(refused[i].key, key) == 0)
-            return refused[i].why;
-    return NULL;
 }
 
 void ph_settings_names(struct ph_text *out)
@@ -266,9 +270,6 @@ static bool find(const char *name, enum ph_setting_key *found)
 static int unknown(const char *key, struct ph_error *error)
 {
     struct ph_nearest nearest = {0};
-    const char *refusal = ph_settings_refusal(key);
-    if (refusal)
-        return ph_error_set(error, PH_EREFUSED, "%s: %s", key, refusal);
     for (size_t i = 0; i < PH_SETTINGS; i++)
         ph_nearest_offer(&nearest, key, keys[i].name);
     struct ph_text names = PH_TEXT_INIT;
@@ -304,6 +305,25 @@ static int read_setting(const char *name, const char *value, enum ph_setting_key
     return 0;
 }
 
+/* Labels add up within one source. */
+static void add_labels(struct ph_setting *setting, const char *labels)
+{
+    struct ph_text all = PH_TEXT_INIT;
+    ph_text_printf(&all, "%s,%s", setting->value, labels);
+    ph_free(setting->value);
+    setting->value = ph_copy_text(all.data, all.length);
+    ph_text_fini(&all);
+}
+
+static bool has_labels(const char *all, const char *labels)
+{
+    size_t length = strlen(labels);
+    for (const char *at = all; (at = strstr(at, labels)); at++)
+        if ((at == all || at[-1] == ',') && (at[length] == ',' || !at[length]))
+            return true;
+    return false;
+}
+
 int ph_settings_set(struct ph_settings *settings, const char *name, const char *value,
                     const char *source, struct ph_error *error)
 {
@@ -313,6 +333,8 @@ int ph_settings_set(struct ph_settings *settings, const char *name, const char *
     if (rc == 0 && !settings->list[key].value)
         settings->list[key] =
             (struct ph_setting){.value = ph_copy_text(kept.data, kept.length), .source = source};
+    else if (rc == 0 && key == PH_SETTING_LABEL && strcmp(settings->list[key].source, source) == 0)
+        add_labels(&settings->list[key], value);
     ph_text_fini(&kept);
     return rc;
 }
@@ -327,7 +349,10 @@ int ph_settings_differ(const struct ph_settings *settings, const char *name, con
         const struct ph_setting *setting = &settings->list[key];
         bool overruled = setting->source && strcmp(setting->source, "option") == 0;
         *have = setting->value;
-        *differ = !overruled && (!setting->value || strcmp(setting->value, kept.data) != 0);
+        bool same =
+            setting->value && (key == PH_SETTING_LABEL ? has_labels(setting->value, value)
+                                                       : strcmp(setting->value, kept.data) == 0);
+        *differ = !overruled && !same;
     }
     ph_text_fini(&kept);
     return rc;

@@ -40,6 +40,8 @@ enum ph_setting_key {
     PH_SETTING_LOG_FORMAT,
     PH_SETTING_LOG_LEVEL,
     PH_SETTING_METRICS,
+    PH_SETTING_LABEL,
+    PH_SETTING_WEIGHT,
     PH_SETTINGS,
 };
 
@@ -58,9 +60,8 @@ void ph_settings_fini(struct ph_settings *);
 const char *ph_setting_name(enum ph_setting_key);
 const char *ph_setting_unit(enum ph_setting_key);
 
-/* Sets a key unless it is set already. Copies the value, and stores durations as milliseconds.
- * PH_EUSAGE with a message that says which values are valid. PH_EREFUSED if this build does not
- * support the key. */
+/* Sets a key unless it is set already; labels of one source add up. Copies the value, and stores
+ * durations as milliseconds. PH_EUSAGE with a message that says which values are valid. */
 PH_MUST_CHECK int ph_settings_set(struct ph_settings *, const char *key, const char *value,
                                   const char *source, struct ph_error *);
 
@@ -81,9 +82,6 @@ PH_MUST_CHECK int ph_settings_differ(const struct ph_settings *, const char *key
 PH_MUST_CHECK int ph_settings_metrics_endpoint(const char *value,
                                                char endpoint[PH_ENDPOINT_MAX + 1],
                                                struct ph_error *);
-
-/* Why this build does not support a key of the language, or NULL. */
-const char *ph_settings_refusal(const char *key);
 
 /* The names of all keys that a configuration file may set: "name, control, …". */
 void ph_settings_names(struct ph_text *out);

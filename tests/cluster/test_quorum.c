@@ -651,7 +651,10 @@ static bool ends_quorum(struct fake_cluster *c, enum ph_plan_kind kind, const ch
 {
     struct ph_plan plan;
     struct ph_error error = {0};
-    assert_int_equal(ph_plan_make(&fc_hub(c, 0)->hub, kind, node, &plan, &error), 0);
+    assert_int_equal(ph_plan_make(&fc_hub(c, 0)->hub,
+                                  (struct ph_plan_change){.kind = kind, .node = node}, &plan,
+                                  &error),
+                     0);
     bool ends = plan.ends_quorum;
     ph_plan_fini(&plan);
     return ends;

@@ -180,7 +180,8 @@ static struct ph_plan plan_for(struct fake_cluster *c, enum ph_plan_kind kind, c
 {
     struct ph_plan plan;
     struct ph_error error = {0};
-    if (ph_plan_make(&fc_hub(c, 0)->hub, kind, node, &plan, &error))
+    if (ph_plan_make(&fc_hub(c, 0)->hub, (struct ph_plan_change){.kind = kind, .node = node}, &plan,
+                     &error))
         fail_msg("plan: %s", error.text);
     return plan;
 }

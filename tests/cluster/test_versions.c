@@ -19,9 +19,10 @@
 enum { FIRST = 1 };
 
 /* In this test the key `tags` is one that the second protocol has brought. */
-uint32_t __wrap_ph_spec_key_protocol(const struct ph_spec_key *key);
-uint32_t __wrap_ph_spec_key_protocol(const struct ph_spec_key *key)
+uint32_t __wrap_ph_spec_key_protocol(const struct ph_spec_key *key, const struct ph_spec *spec);
+uint32_t __wrap_ph_spec_key_protocol(const struct ph_spec_key *key, const struct ph_spec *spec)
 {
+    (void)spec;
     return strcmp(key->name, "tags") == 0 ? PH_PROTOCOL_EXTRAS : PH_PROTOCOL_MIN;
 }
 

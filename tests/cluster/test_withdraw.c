@@ -131,6 +131,22 @@ static void failed_takeover_stops_no_child(void **state)
     assert_int_equal(c->nodes[owner]->starts, 1);
 }
 
+/* A node that came after the child's last instance has seen no report of it. */
+static void newcomer_that_cannot_start_a_child_keeps_it_wanted(void **state)
+{
+    struct fake_cluster *c = *state;
+    enum ph_state shown;
+    unsigned owner = (unsigned)fc_owner(c, 0, "a"), asker = (owner + 1) % 3;
+    start(c, asker);
+    fail_all(c, "a");
+    fc_kill(c, owner, true);
+    fc_begin(c, owner, "");
+    c->nodes[owner]->fails = "a";
+    fc_link_all(c);
+    fc_run(c, APART_MS);
+    assert_int_not_equal(fc_listed(c, asker, "a", &shown), FC_NOWHERE);
+}
+
 /* What was stopped before the failed start stays stopped, also on a node that missed it. */
 static void failed_start_undoes_no_stop_of_its_side(void **state)
 {
@@ -168,6 +184,7 @@ int main(void)
         TEST(failed_starts_before_and_after_stop_no_child),
         TEST(failed_start_of_a_stopped_child_stops_no_newer_one),
         TEST(failed_takeover_stops_no_child),
+        TEST(newcomer_that_cannot_start_a_child_keeps_it_wanted),
         TEST(failed_start_undoes_no_stop_of_its_side),
         cmocka_unit_test(failed_start_undoes_no_stop_of_a_third_side),
     };

@@ -103,8 +103,3 @@ rule "a node alone has options that can be set, too"
 node alone
 on alone 'hub set lock.timeout=7s'
 same 7000 "$(option alone lock.timeout)"
-
-rule "start … on= says on standard error that it does nothing yet, and starts the child"
-on alone 'start placed module=echo on=n7'
-json 'v[0] == {"t": "started", "changed": 1, "same": 0, "failed": []}'
-grep -q 'warning: on=n7 does nothing yet' "$dir/err" || fail "no warning"

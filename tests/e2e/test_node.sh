@@ -127,8 +127,8 @@ done
 printf 'start x module=echo\nnode color=red\n' >"$DIR/broken"
 expect_code 2 "$PROCHUB" node -c "$DIR/broken" --name n5
 has 'broken:2:6: usage: color' "$DIR/err"
-printf 'node weight=3\n' >"$DIR/broken"
-expect_code 4 "$PROCHUB" node -c "$DIR/broken" --name n5
+printf 'node weight=0\n' >"$DIR/broken"
+expect_code 2 "$PROCHUB" node -c "$DIR/broken" --name n5
 head -c 5000 /dev/urandom >"$DIR/broken"
 expect_code 2 "$PROCHUB" node -c "$DIR/broken" --name n5
 expect_code 3 "$PROCHUB" node -c "$DIR/nothing-there" --name n5

@@ -586,6 +586,7 @@ void fc_begin(struct fake_cluster *cluster, unsigned index, const char *options)
     char name[8], endpoint[24];
     node->cluster = cluster;
     node->index = index;
+    node->traits = cluster->traits[index];
     node->posts_last = &node->posts;
     struct ph_registry *registry = ph_registry_create(200 + index);
     node->directory = ph_directory_create(registry);
@@ -604,6 +605,7 @@ void fc_begin(struct fake_cluster *cluster, unsigned index, const char *options)
     };
     const struct ph_hub_setup setup = {
         .name = "fake",
+        .traits = cluster->traits[index].weight ? &node->traits : NULL,
         .options = fake_options(options),
         .ports =
             {

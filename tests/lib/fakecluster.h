@@ -40,6 +40,7 @@ struct fc_node {
     struct fake_cluster *cluster;
     unsigned index;
     struct ph_directory *directory;
+    struct ph_traits traits;
     struct fc_post *posts, **posts_last; /* events that were posted in steps */
     const char *fails;                   /* id that cannot be started here; NULL: none … */
     bool fails_all;                      /* … but all */
@@ -84,16 +85,17 @@ struct fake_cluster {
     bool merges;                     /* children join states; else they refuse */
     struct fc_node *nodes[FC_NODES]; /* NULL: dead */
     struct fc_pipe pipes[FC_NODES][FC_NODES];
-    bool keeps;                      /* nodes that begin have a journal, … */
-    struct fakedisk disks[FC_NODES]; /* … there; they outlive the nodes */
-    unsigned stalled;                /* bit set of nodes: nothing is synced */
-    uint32_t protocols[FC_NODES];    /* the highest that each speaks, from its next session on */
-    uint64_t doubled;                /* starts of a child while another node had an instance */
-    unsigned drop[PH_FRAMES];        /* how many frames of a type are still to be lost, … */
-    struct ph_text lost;             /* … and the last one of them */
-    uint64_t sent[PH_FRAMES];        /* frames of each type, … */
-    uint64_t sent_bytes[PH_FRAMES];  /* … and their bytes */
-    size_t ballast;                  /* of each state: see ballast.h; 0: none */
+    bool keeps;                        /* nodes that begin have a journal, … */
+    struct fakedisk disks[FC_NODES];   /* … there; they outlive the nodes */
+    unsigned stalled;                  /* bit set of nodes: nothing is synced */
+    uint32_t protocols[FC_NODES];      /* the highest that each speaks, from its next session on */
+    struct ph_traits traits[FC_NODES]; /* of nodes that begin; weight 0: none */
+    uint64_t doubled;                  /* starts of a child while another node had an instance */
+    unsigned drop[PH_FRAMES];          /* how many frames of a type are still to be lost, … */
+    struct ph_text lost;               /* … and the last one of them */
+    uint64_t sent[PH_FRAMES];          /* frames of each type, … */
+    uint64_t sent_bytes[PH_FRAMES];    /* … and their bytes */
+    size_t ballast;                    /* of each state: see ballast.h; 0: none */
 };
 
 /* Nodes that are not linked yet. */

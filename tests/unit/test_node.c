@@ -133,7 +133,7 @@ static void errors_of_hub_options_name_the_key(void **state)
         {"restart.rate=-1", "restart.rate=-1: use a number", PH_EUSAGE},
         {"lock.timeot=5s", "unknown hub option 'lock.timeot': use lock.timeout", PH_EUSAGE},
         {"lock.timeout", "hub option 'lock.timeout': use KEY=VALUE", PH_EUSAGE},
-        {"distribution=guided", "distribution=guided: this build does not have", PH_EREFUSED},
+        {"distribution=balancer", "distribution=balancer: this build does not have", PH_EREFUSED},
         {"distribution=best", "distribution=best: use hash", PH_EUSAGE},
         {"distribution=", "distribution=: use hash", PH_EUSAGE},
         {"redundancy=replica", "redundancy=replica: this build does not have", PH_EREFUSED},

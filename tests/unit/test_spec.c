@@ -223,8 +223,6 @@ static void wrong_values_name_the_key_and_what_it_takes(void **state)
         {"tags", "a,",
          "tags=a,: use at most 32 words joined by commas, each at most 64 bytes "
          "without spaces"},
-        {"on", "n1,n 2", "on=n1,n 2: use node names joined by commas: on=n1,n2"},
-        {"on", "n1,", "on=n1,: use node names joined by commas: on=n1,n2"},
         {"env.1A", "x",
          "env.1A=x: use env.NAME with letters, digits and _, at most 64, no digit first"},
         {"env.", "x",
@@ -241,6 +239,26 @@ static void wrong_values_name_the_key_and_what_it_takes(void **state)
     assert_int_equal(ph_spec_set(spec, "cwd", NULL, NULL), PH_EUSAGE);
     assert_int_equal(ph_spec_add_arg(spec, NULL, NULL), PH_EUSAGE);
     assert_int_equal(ph_spec_add_arg(spec, "", NULL), PH_EUSAGE);
+    ph_spec_put(spec);
+}
+
+/* Rules of placement are lists of names and labels, which are checked item by item. */
+static void wrong_rules_show_a_right_one(void **state)
+{
+    (void)state;
+    static const char *const cases[][3] = {
+        {"on", "n1,n 2",
+         "on=n1,n 2: use node names or labels joined by commas: on=n1,n2 or on=label:ssd+zone=a"},
+        {"on", "n1,",
+         "on=n1,: use node names or labels joined by commas: on=n1,n2 or on=label:ssd+zone=a"},
+        {"not_on", "label:a+",
+         "not_on=label:a+: use node names or labels joined by commas: not_on=n1,label:spot"},
+        {"spread", "label:zone=a",
+         "spread=label:zone=a: use node, or the key of a label: spread=label:zone"},
+    };
+    struct ph_spec *spec = ph_spec_create();
+    for (size_t i = 0; i < PH_COUNT_OF(cases); i++)
+        assert_refused(spec, cases[i][0], cases[i][1], PH_EUSAGE, cases[i][2]);
     ph_spec_put(spec);
 }
 
@@ -544,6 +562,7 @@ int main(void)
         cmocka_unit_test(defaults_are_the_documented_ones),
         cmocka_unit_test(every_key_is_set_and_read),
         cmocka_unit_test(wrong_values_name_the_key_and_what_it_takes),
+        cmocka_unit_test(wrong_rules_show_a_right_one),
         cmocka_unit_test(unknown_keys_are_explained),
         cmocka_unit_test(contradictions_are_found),
         cmocka_unit_test(shared_spec_is_frozen),

@@ -51,6 +51,8 @@ static struct ph_spec *full_process(void)
         {"meta.owner", "a \"team\"\n"},
         {"meta.x.y-z", "\xc3\xa4"},
         {"on", "n1,n2"},
+        {"not_on", "label:spot"},
+        {"spread", "label:zone"},
         {"fdstore", "7"},
         {"listen", "tcp://127.0.0.1:*"},
         {"socket", "yes"},

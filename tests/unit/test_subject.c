@@ -305,7 +305,9 @@ static void plan_lists_those_whose_owner_changes(void **state)
     struct ph_plan plan;
     struct ph_error error = {0};
     uint64_t leaving = 0, joining = 0;
-    assert_int_equal(ph_plan_make(hub, PH_PLAN_LEAVE, "n2", &plan, &error), 0);
+    assert_int_equal(ph_plan_make(hub, (struct ph_plan_change){.kind = PH_PLAN_LEAVE, .node = "n2"},
+                                  &plan, &error),
+                     0);
     leaving = plan.moves;
     for (size_t i = 0; i < plan.count; i++) {
         assert_string_equal(plan.rows[i].from, "n2");
@@ -313,14 +315,19 @@ static void plan_lists_those_whose_owner_changes(void **state)
         assert_true(i == 0 || ph_natural_compare(plan.rows[i - 1].id, plan.rows[i].id) < 0);
     }
     ph_plan_fini(&plan);
-    assert_int_equal(ph_plan_make(hub, PH_PLAN_DRAIN, "n1", &plan, &error), 0);
+    assert_int_equal(ph_plan_make(hub, (struct ph_plan_change){.kind = PH_PLAN_DRAIN, .node = "n1"},
+                                  &plan, &error),
+                     0);
     assert_int_equal(plan.moves + leaving, 5);
     assert_int_equal(plan.unavailable, 0);
     ph_plan_fini(&plan);
     for (unsigned i = 4; i < 40; i++) {
         char name[8];
         snprintf(name, sizeof name, "n%u", i);
-        assert_int_equal(ph_plan_make(hub, PH_PLAN_JOIN, name, &plan, &error), 0);
+        assert_int_equal(ph_plan_make(hub,
+                                      (struct ph_plan_change){.kind = PH_PLAN_JOIN, .node = name},
+                                      &plan, &error),
+                         0);
         joining += plan.moves;
         for (size_t row = 0; row < plan.count; row++)
             assert_string_equal(plan.rows[row].to, name);
@@ -335,9 +342,13 @@ static void plan_for_the_wrong_node_is_refused(void **state)
     struct fixture *fixture = *state;
     struct ph_plan plan;
     struct ph_error error = {0};
-    assert_int_equal(ph_plan_make(&fixture->host.hub, PH_PLAN_LEAVE, "n9", &plan, &error),
+    assert_int_equal(ph_plan_make(&fixture->host.hub,
+                                  (struct ph_plan_change){.kind = PH_PLAN_LEAVE, .node = "n9"},
+                                  &plan, &error),
                      PH_ENOTFOUND);
-    assert_int_equal(ph_plan_make(&fixture->host.hub, PH_PLAN_JOIN, "n2", &plan, &error),
+    assert_int_equal(ph_plan_make(&fixture->host.hub,
+                                  (struct ph_plan_change){.kind = PH_PLAN_JOIN, .node = "n2"},
+                                  &plan, &error),
                      PH_EEXISTS);
 }
 
@@ -357,10 +368,16 @@ static void plan_knows_pins(void **state)
         };
         assert_true(ph_directory_want(directory, entry, &pinned, 1));
     }
-    assert_int_equal(ph_plan_make(&fixture->host.hub, PH_PLAN_JOIN, "n5", &plan, &error), 0);
+    assert_int_equal(ph_plan_make(&fixture->host.hub,
+                                  (struct ph_plan_change){.kind = PH_PLAN_JOIN, .node = "n5"},
+                                  &plan, &error),
+                     0);
     assert_int_equal(plan.moves, 0);
     ph_plan_fini(&plan);
-    assert_int_equal(ph_plan_make(&fixture->host.hub, PH_PLAN_DRAIN, "n2", &plan, &error), 0);
+    assert_int_equal(ph_plan_make(&fixture->host.hub,
+                                  (struct ph_plan_change){.kind = PH_PLAN_DRAIN, .node = "n2"},
+                                  &plan, &error),
+                     0);
     assert_int_equal(plan.moves, 5);
     ph_plan_fini(&plan);
 }

@@ -134,6 +134,9 @@ static const struct {
     {{"advertise", "ENDPOINT", "where others reach this node, if not where it listens", 0}, NULL},
     {{"beacon", "ADDR:PORT", "find nodes of the cluster by UDP datagrams to there", 0}, NULL},
     {{"cluster", "NAME", "nodes of another cluster are refused (default)", 0}, NULL},
+    {{"label", "KEY[=VALUE]", "what on=, not_on= and spread= of children ask for; repeatable", 0},
+     NULL},
+    {{"weight", "N", "this node's share of the children (1)", 0}, NULL},
     {{"heartbeat", "D", "nodes hear of each other at least every D (500ms)", 0}, NULL},
     {{"dead-after", "D", "silence after which a node is dead (3s)", 0}, NULL},
     {{"lease", "D", "without a quorum for that long a node stops its children (2.5s)", 0}, NULL},
@@ -179,9 +182,6 @@ static const struct {
 static int refuse_unknown(struct reader *reader, const char *name)
 {
     struct ph_nearest nearest = {0};
-    const char *refusal = ph_settings_refusal(name);
-    if (refusal)
-        return ph_error_set(reader->error, PH_EREFUSED, "--%s: %s", name, refusal);
     for (size_t i = 0; i < PH_COUNT_OF(table); i++)
         ph_nearest_offer(&nearest, name, table[i].usage.name);
     return ph_error_set(reader->error, PH_EUSAGE, "--%.60s: no such option%s%s%s; see --help", name,

@@ -205,6 +205,8 @@ static int create_node(struct ph_program *program, struct ph_error *error)
         .heartbeat_ms = ph_settings_ms(settings, PH_SETTING_HEARTBEAT),
         .dead_after_ms = ph_settings_ms(settings, PH_SETTING_DEAD_AFTER),
         .lease_ms = ph_settings_ms(settings, PH_SETTING_LEASE),
+        .labels = ph_settings_get(settings, PH_SETTING_LABEL),
+        .weight = ph_settings_ms(settings, PH_SETTING_WEIGHT),
         .trace = program->log ? ph_node_log_record : NULL,
         .trace_arg = program->log,
     };

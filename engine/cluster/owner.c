@@ -1,0 +1,185 @@
+/* Computes from a list of members which node owns a child. Any thread, in a read section. See
+ * members.h. */
+#include <limits.h>
+
+#include "engine/base/base.h"
+#include "engine/cluster/members.h"
+
+/* Relaxed: the pin is read on its own, so it needs no order with other fields. */
+static uint64_t pin_of(const struct ph_entry *entry)
+{
+    return entry ? ph_entry_pin(entry) : 0;
+}
+
+static bool has_said(const struct ph_entry *entry, uint64_t node)
+{
+    const struct ph_unfit *at = ph_entry_first_unfit_rcu(entry);
+    while (at && at->node != node)
+        at = ph_unfit_next_rcu(at);
+    return at != NULL;
+}
+
+/* The index of the node that has the child, if it may own children; else their count. */
+static uint32_t holder_of(const struct ph_owners *owners, const struct ph_members *members,
+                          const struct ph_entry *entry)
+{
+    enum ph_state state;
+    const struct ph_placement *at = ph_entry_shown_rcu(members, entry, &state);
+    uint32_t i = 0;
+    if (!at || at->member >= members->count)
+        return owners->count;
+    while (i < owners->count && owners->nodes[i] != members->list[at->member].name_hash)
+        i++;
+    return i;
+}
+
+/* The best node for a child that some nodes cannot run. Members with protocol 1 take no such
+ * child. */
+static uint32_t next_owner(const struct ph_owners *owners, const struct ph_members *members,
+                           uint64_t id_hash, const struct ph_entry *entry)
+{
+    uint64_t but[2 * PH_MEMBERS_MAX];
+    uint32_t count = 0;
+    for (const struct ph_unfit *at = ph_entry_first_unfit_rcu(entry); at && count < PH_MEMBERS_MAX;
+         at = ph_unfit_next_rcu(at))
+        but[count++] = at->node;
+    for (uint16_t slot = 0; slot < members->count; slot++)
+        if (members->list[slot].old)
+            but[count++] = members->list[slot].name_hash;
+    return ph_owner_but(owners, id_hash, but, count);
+}
+
+/* In this order: the pinned node or the first of the rendezvous order; the best one that can run
+ * the child; if none can, the node that has the child; else the first again. */
+static uint32_t owner_among(const struct ph_members *members, const struct ph_owners *owners,
+                            uint64_t id_hash, const struct ph_entry *entry)
+{
+    uint32_t first = ph_owner_pinned(owners, id_hash, pin_of(entry));
+    if (!entry || first >= owners->count || !has_said(entry, owners->nodes[first]))
+        return first;
+    uint32_t owner = ph_owner_of(owners, id_hash);
+    if (has_said(entry, owners->nodes[owner]))
+        owner = next_owner(owners, members, id_hash, entry);
+    if (owner >= owners->count)
+        owner = holder_of(owners, members, entry);
+    return owner < owners->count ? owner : first;
+}
+
+/* The drained node that has the child, if it must keep it because no other node can run it. */
+static uint16_t keeper_of(const struct ph_members *members, const struct ph_entry *entry)
+{
+    enum ph_state state;
+    const struct ph_placement *at = ph_entry_shown_rcu(members, entry, &state);
+    const struct ph_member_info *info =
+        at && at->member < members->count ? &members->list[at->member] : NULL;
+    bool keeps = info && info->in_view && info->draining && info->state != PH_MEMBER_LEAVING;
+    return keeps ? at->member : PH_NO_MEMBER;
+}
+
+/* The owner of a child that some node cannot run. */
+static __attribute__((noinline)) uint16_t fit_owner(const struct ph_members *members,
+                                                    uint64_t id_hash, const struct ph_entry *entry)
+{
+    const struct ph_owners *owners = &members->owners;
+    uint32_t owner = owner_among(members, owners, id_hash, entry);
+    uint16_t keeper = PH_NO_MEMBER;
+    if (owner >= owners->count)
+        return PH_NO_MEMBER;
+    if (has_said(entry, owners->nodes[owner]))
+        keeper = keeper_of(members, entry);
+    return keeper == PH_NO_MEMBER ? members->owner_slot[owner] : keeper;
+}
+
+static uint16_t plain_owner(const struct ph_members *members, uint64_t id_hash,
+                            const struct ph_entry *entry)
+{
+    if (entry && ph_entry_first_unfit_rcu(entry))
+        return fit_owner(members, id_hash, entry);
+    uint32_t owner = ph_owner_pinned(&members->owners, id_hash, pin_of(entry));
+    return owner < members->owners.count ? members->owner_slot[owner] : PH_NO_MEMBER;
+}
+
+/* ---- Children with rules --------------------------------------------------------------------- */
+
+bool ph_member_may_run(const struct ph_member_info *info, const struct ph_spec *spec,
+                       const struct ph_entry *entry)
+{
+    return ph_rules_allow(spec, info->name, &info->traits) &&
+           !(entry && has_said(entry, info->name_hash));
+}
+
+/* The node that has the child, if its rules allow that and the node stays. */
+static const struct ph_member_info *allowed_holder(const struct ph_members *members,
+                                                   const struct ph_entry *entry,
+                                                   const struct ph_spec *spec)
+{
+    enum ph_state state;
+    const struct ph_placement *at = entry ? ph_entry_shown_rcu(members, entry, &state) : NULL;
+    if (!at || state == PH_STATE_UNKNOWN)
+        return NULL;
+    const struct ph_member_info *info = &members->list[at->member];
+    bool stays = info->traits.weight && !info->leaving;
+    return stays && ph_member_may_run(info, spec, NULL) ? info : NULL;
+}
+
+/* Under distribution=guided `on=` is in the order of preference: keeps the nodes of its first
+ * selector that has any. */
+static void keep_preferred(const struct ph_members *members, const struct ph_spec *spec,
+                           bool *among)
+{
+    unsigned ranks[PH_OWNERS_MAX], best = UINT_MAX;
+    for (uint32_t i = 0; i < members->owners.count; i++) {
+        const struct ph_member_info *info = &members->list[members->owner_slot[i]];
+        ranks[i] = ph_rule_match(spec->on, info->name, &info->traits);
+        if (among[i] && ranks[i] < best)
+            best = ranks[i];
+    }
+    for (uint32_t i = 0; i < members->owners.count; i++)
+        among[i] &= ranks[i] == best;
+}
+
+/* In this order, among the nodes that may run the child: the pinned one, the one that it was spread
+ * to, the first of the rendezvous order. */
+static uint32_t choose(const struct ph_members *members, uint64_t id_hash,
+                       const struct ph_entry *entry, const struct ph_spec *spec, uint64_t spread_to)
+{
+    const struct ph_owners *owners = &members->owners;
+    const uint64_t wishes[] = {pin_of(entry), spread_to};
+    bool among[PH_OWNERS_MAX];
+    for (uint32_t i = 0; i < owners->count; i++)
+        among[i] = ph_member_may_run(&members->list[members->owner_slot[i]], spec, entry);
+    for (size_t i = 0; i < PH_COUNT_OF(wishes); i++) {
+        uint32_t wished = ph_owners_find_pin(owners, wishes[i]);
+        if (wished < owners->count && among[wished])
+            return wished;
+    }
+    if (members->distribution == PH_DISTRIBUTION_GUIDED)
+        keep_preferred(members, spec, among);
+    return ph_owner_among(owners, id_hash, among);
+}
+
+/* A member of an older version ignores rules. While there is one, a child stays on a node that they
+ * allow, and otherwise goes where that member expects it. */
+uint16_t ph_members_ruled_owner(const struct ph_members *members, uint64_t id_hash,
+                                const struct ph_entry *entry, const struct ph_spec *spec,
+                                uint64_t spread_to)
+{
+    uint32_t owner = members->has_traits ? choose(members, id_hash, entry, spec, spread_to)
+                                         : members->owners.count;
+    if (owner < members->owners.count)
+        return members->owner_slot[owner];
+    const struct ph_member_info *holder = allowed_holder(members, entry, spec);
+    if (!members->has_traits &&
+        (!holder || holder->draining || pin_of(entry) || ph_entry_first_unfit_rcu(entry)))
+        return plain_owner(members, id_hash, entry);
+    return holder ? (uint16_t)(holder - members->list) : PH_NO_MEMBER;
+}
+
+uint16_t ph_members_owner(const struct ph_members *members, uint64_t id_hash,
+                          const struct ph_entry *entry)
+{
+    const struct ph_spec *spec = entry ? ph_entry_spec_rcu(entry) : NULL;
+    if (spec && (ph_rules_exist(spec) || ph_entry_spread_to(entry)))
+        return ph_members_ruled_owner(members, id_hash, entry, spec, ph_entry_spread_to(entry));
+    return plain_owner(members, id_hash, entry);
+}

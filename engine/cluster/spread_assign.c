@@ -1,0 +1,230 @@
+/* Divides children among domains. Pure functions of the members and the entries; see spread.h. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "engine/base/prng.h"
+#include "engine/cluster/spread.h"
+
+struct domain {
+    uint64_t key;
+    uint32_t weight;      /* 0: no child of the group may run there */
+    uint32_t held, quota; /* children that run there now; that shall */
+    uint32_t load;        /* children that were assigned so far */
+};
+
+/* One group while it is divided. Nodes are counted as in `members->owners`. */
+struct division {
+    const struct ph_members *members;
+    struct ph_spread_child *children;
+    size_t count;
+    struct domain domains[PH_OWNERS_MAX];
+    uint32_t domain_count;
+    struct domain *domain_of[PH_MEMBERS_MAX]; /* by slot; NULL: it owns no children */
+};
+
+bool ph_spread_applies(const struct ph_members *members, const struct ph_spec *spec,
+                       uint64_t children)
+{
+    bool even = members->distribution == PH_DISTRIBUTION_EVEN && children <= PH_SPREAD_MAX;
+    return spec && members->has_traits && (even || spec->spread);
+}
+
+uint16_t ph_spread_holder(const struct ph_members *members, const struct ph_entry *entry)
+{
+    enum ph_state state;
+    const struct ph_placement *at = ph_entry_shown_rcu(members, entry, &state);
+    bool began = at && state != PH_STATE_UNKNOWN &&
+                 atomic_load_explicit(&at->instance, memory_order_relaxed) > 0;
+    return began ? at->member : PH_NO_MEMBER;
+}
+
+/* ---- Groups and domains ---------------------------------------------------------------------- */
+
+/* Children with one `spread=` whose ids differ only in a number at their end; or all without. */
+static uint64_t group_of(const struct ph_spread_child *child)
+{
+    const char *id = child->entry->id, *spread = child->spec->spread;
+    size_t length = child->entry->id_length;
+    if (!spread)
+        return 0;
+    while (length && id[length - 1] >= '0' && id[length - 1] <= '9')
+        length--;
+    return ph_mix(ph_name_hash(id, length), ph_name_hash(spread, strlen(spread)));
+}
+
+/* Children that are bound by a pin or a rule choose first, since they have fewer choices. */
+static int compare(const void *left, const void *right)
+{
+    const struct ph_spread_child *a = left, *b = right;
+    if (a->group != b->group)
+        return a->group < b->group ? -1 : 1;
+    if (a->bound != b->bound)
+        return a->bound ? -1 : 1;
+    return (a->hash > b->hash) - (a->hash < b->hash);
+}
+
+static struct domain *find_domain(struct division *division, uint64_t key)
+{
+    for (uint32_t i = 0; i < division->domain_count; i++)
+        if (division->domains[i].key == key)
+            return &division->domains[i];
+    division->domains[division->domain_count] = (struct domain){.key = key};
+    return &division->domains[division->domain_count++];
+}
+
+static bool may_have(const struct division *division, const struct ph_spread_child *child,
+                     uint16_t slot)
+{
+    return slot != PH_NO_MEMBER && division->domain_of[slot] &&
+           ph_member_may_run(&division->members->list[slot], child->spec, child->entry);
+}
+
+static bool is_of_use(const struct division *division, uint16_t slot)
+{
+    for (size_t i = 0; i < division->count; i++)
+        if (may_have(division, &division->children[i], slot))
+            return true;
+    return false;
+}
+
+/* Nodes without the label are one domain. Domains of a label have equal weights. */
+static void list_domains(struct division *division)
+{
+    const struct ph_members *members = division->members;
+    const char *label = ph_spread_label(division->children->spec->spread);
+    for (uint32_t i = 0; i < members->owners.count; i++) {
+        uint16_t slot = members->owner_slot[i];
+        const struct ph_member_info *info = &members->list[slot];
+        size_t length = 0;
+        const char *value = label ? ph_traits_find(&info->traits, label, &length) : NULL;
+        uint64_t key = label ? ph_name_hash(value ? value : "", length) : info->name_hash;
+        struct domain *domain = find_domain(division, ph_mix(key, division->children->group));
+        division->domain_of[slot] = domain;
+        if (is_of_use(division, slot))
+            domain->weight = label ? 1 : info->traits.weight;
+    }
+}
+
+/* ---- Quotas ---------------------------------------------------------------------------------- */
+
+/* Which of two domains gets a child that is left over? One that has it already, so that it stays.
+ */
+static bool is_before(const struct domain *a, const struct domain *b)
+{
+    bool a_has = a->held > a->quota, b_has = b->held > b->quota;
+    return a_has != b_has ? a_has : a->key > b->key;
+}
+
+/* Each domain gets its share, rounded down or up. */
+static void set_quotas(struct division *division)
+{
+    uint64_t weights = 0, left = division->count;
+    bool may_round[PH_OWNERS_MAX] = {false};
+    for (uint32_t i = 0; i < division->domain_count; i++)
+        weights += division->domains[i].weight;
+    for (uint32_t i = 0; weights && i < division->domain_count; i++) {
+        uint64_t share = division->count * division->domains[i].weight;
+        division->domains[i].quota = (uint32_t)(share / weights);
+        may_round[i] = share % weights != 0;
+        left -= share / weights;
+    }
+    for (; weights && left; left--) {
+        uint32_t best = 0;
+        for (uint32_t i = 1; i < division->domain_count; i++)
+            if (may_round[i] &&
+                (!may_round[best] || is_before(&division->domains[i], &division->domains[best])))
+                best = i;
+        division->domains[best].quota++;
+        may_round[best] = false;
+    }
+}
+
+/* ---- Assigning ------------------------------------------------------------------------------- */
+
+static bool has_room(const struct domain *domain)
+{
+    return domain->load < domain->quota;
+}
+
+static void assign(struct division *division, struct ph_spread_child *child, uint16_t slot)
+{
+    child->slot = slot;
+    if (slot != PH_NO_MEMBER)
+        division->domain_of[slot]->load++;
+}
+
+static uint16_t pinned_slot(const struct division *division, const struct ph_spread_child *child)
+{
+    const struct ph_members *members = division->members;
+    uint32_t at = ph_owners_find_pin(&members->owners, ph_entry_pin(child->entry));
+    uint16_t slot = at < members->owners.count ? members->owner_slot[at] : PH_NO_MEMBER;
+    return may_have(division, child, slot) ? slot : PH_NO_MEMBER;
+}
+
+static uint16_t first_choice(const struct division *division, const struct ph_spread_child *child,
+                             bool needs_room)
+{
+    const struct ph_members *members = division->members;
+    bool among[PH_OWNERS_MAX];
+    for (uint32_t i = 0; i < members->owners.count; i++) {
+        uint16_t slot = members->owner_slot[i];
+        among[i] =
+            (!needs_room || has_room(division->domain_of[slot])) && may_have(division, child, slot);
+    }
+    uint32_t at = ph_owner_among(&members->owners, child->hash, among);
+    return at < members->owners.count ? members->owner_slot[at] : PH_NO_MEMBER;
+}
+
+/* If its rules leave a child no domain with room, it stays, or takes any that they allow. */
+static void place(struct division *division, struct ph_spread_child *child)
+{
+    uint16_t slot = first_choice(division, child, true);
+    if (slot == PH_NO_MEMBER)
+        slot = child->holder;
+    assign(division, child, slot == PH_NO_MEMBER ? first_choice(division, child, false) : slot);
+}
+
+/* Bound children are placed before free ones stay, because only the free ones can make room. */
+static void keep_or_place(struct division *division, bool bound)
+{
+    struct ph_spread_child *children = division->children;
+    for (size_t i = 0; i < division->count; i++)
+        if (children[i].bound == bound && children[i].slot == PH_NO_MEMBER &&
+            children[i].holder != PH_NO_MEMBER && has_room(division->domain_of[children[i].holder]))
+            assign(division, &children[i], children[i].holder);
+    for (size_t i = 0; i < division->count; i++)
+        if (children[i].bound == bound && children[i].slot == PH_NO_MEMBER)
+            place(division, &children[i]);
+}
+
+static void divide(const struct ph_members *members, struct ph_spread_child *children, size_t count)
+{
+    struct division division = {.members = members, .children = children, .count = count};
+    list_domains(&division);
+    for (size_t i = 0; i < count; i++) {
+        uint16_t holder = ph_spread_holder(members, children[i].entry);
+        children[i].holder = may_have(&division, &children[i], holder) ? holder : PH_NO_MEMBER;
+        if (children[i].holder != PH_NO_MEMBER)
+            division.domain_of[holder]->held++;
+        assign(&division, &children[i], pinned_slot(&division, &children[i]));
+    }
+    set_quotas(&division);
+    keep_or_place(&division, true);
+    keep_or_place(&division, false);
+}
+
+void ph_spread_assign(const struct ph_members *members, struct ph_spread_child *children,
+                      size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        children[i].group = group_of(&children[i]);
+        children[i].hash = ph_entry_hash(children[i].entry);
+        children[i].bound = children[i].spec->on || children[i].spec->not_on;
+    }
+    qsort(children, count, sizeof *children, compare);
+    for (size_t first = 0, end = 0; first < count; first = end) {
+        while (end < count && children[end].group == children[first].group)
+            end++;
+        divide(members, children + first, end - first);
+    }
+}

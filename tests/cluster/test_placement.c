@@ -1,0 +1,423 @@
+/* Where children run: rules, labels, weights, and spreading. */
+#include "tests/lib/fakecluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "engine/base/extras.h"
+#include "engine/base/op.h"
+#include "engine/base/prng.h"
+#include "engine/cluster/spread.h"
+#include "ipc/command/plan.h"
+
+static const char *const labels[] = {"zone=a,ssd", "zone=a", "zone=b,ssd,gpu", "zone=c"};
+
+static void begin(struct fake_cluster *c, unsigned node)
+{
+    if (!c->traits[node].weight)
+        assert_int_equal(ph_traits_set(&c->traits[node], 1, labels[node % 4], NULL), 0);
+    fc_begin(c, node, c->options);
+    fc_link_all(c);
+}
+
+static struct fake_cluster *create(unsigned nodes, const char *options)
+{
+    struct fake_cluster *c = fc_create(0, options);
+    for (unsigned node = 0; node < nodes; node++)
+        begin(c, node);
+    fc_settle(c);
+    return c;
+}
+
+static void start(struct fake_cluster *c, const char *ids, const char *keys)
+{
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), ids, keys), 5000), 0);
+    fc_settle(c);
+}
+
+static void assert_fails(struct fake_cluster *c, struct ph_op *op, int code, const char *why)
+{
+    assert_int_equal(fc_wait(c, op, 5000), code);
+    const char *said = *fc_failure(op) ? fc_failure(op) : ph_op_result(op)->text;
+    if (!strstr(said, why))
+        fail_msg("'%s' lacks '%s'", said, why);
+}
+
+/* Expects how many of PREFIX1 to PREFIXcount run on each node: "2 0 2 2". */
+static void assert_loads(const struct fake_cluster *c, const char *prefix, unsigned count,
+                         const char *expected)
+{
+    unsigned loads[FC_NODES] = {0};
+    char id[32], text[64];
+    for (unsigned i = 1; i <= count; i++) {
+        snprintf(id, sizeof id, "%s%u", prefix, i);
+        int node = fc_where(c, id);
+        if (node < 0) {
+            fc_dump(c);
+            fail_msg("%s runs on no node, or on two", id);
+        }
+        loads[node]++;
+    }
+    snprintf(text, sizeof text, "%u %u %u %u", loads[0], loads[1], loads[2], loads[3]);
+    assert_string_equal(text, expected);
+}
+
+static const char *reason_of(struct fake_cluster *c, unsigned node, const char *id)
+{
+    const struct ph_hub *hub = &fc_hub(c, node)->hub;
+    enum ph_state state;
+    const struct ph_entry *entry = ph_directory_find_rcu(hub->directory, id, strlen(id));
+    const struct ph_placement *at = ph_entry_shown_rcu(ph_members_rcu(hub), entry, &state);
+    assert_int_equal(state, PH_STATE_BACKOFF);
+    return ph_placement_reason_rcu(at);
+}
+
+/* ---- Rules ----------------------------------------------------------------------------------- */
+
+/* Each child has one instance, on a node that it asks for: none begins elsewhere first. */
+static void children_start_only_where_their_rules_allow(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(4, "");
+    start(c, "a[1..20]", "on=n2");
+    assert_loads(c, "a", 20, "0 20 0 0");
+    start(c, "b[1..20]", "on=label:ssd+zone=b");
+    assert_loads(c, "b", 20, "0 0 20 0");
+    start(c, "c[1..20]", "not_on=label:ssd,n2");
+    assert_loads(c, "c", 20, "0 0 0 20");
+    start(c, "d[1..20]", "on=label:zone=a not_on=n2");
+    assert_loads(c, "d", 20, "20 0 0 0");
+    assert_int_equal(fc_starts(c), 80);
+    fc_assert_at_rest(c);
+    fc_destroy(c);
+}
+
+/* The answer comes when the child runs, whichever node is asked and whichever creates it. */
+static void start_is_answered_when_the_child_runs(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, "");
+    for (unsigned i = 0; i < 18; i++) {
+        char id[16];
+        snprintf(id, sizeof id, "a%u", i);
+        assert_int_equal(fc_wait(c, fake_start(fc_hub(c, i % 3), id, "on=n3"), 1000), 0);
+        assert_int_equal(fc_where(c, id), 2);
+    }
+    fc_destroy(c);
+}
+
+/* A typing error disturbs nothing, not even the child that it would replace. */
+static void start_without_a_matching_node_is_refused(void **state)
+{
+    (void)state;
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    struct fake_cluster *c = create(3, "");
+    start(c, "a", "on=n2");
+    assert_fails(c, fake_start_with(fc_hub(c, 0), "a", "on=label:sdd", replace), PH_EREFUSED,
+                 "no node matches on=label:sdd");
+    assert_fails(c, fc_pin(c, 0, "a", "n3"), PH_EREFUSED, "does not allow that node");
+    assert_int_equal(fc_where(c, "a"), 1);
+    assert_int_equal(fc_starts(c), 1);
+    fc_destroy(c);
+}
+
+/* No other node steps in. */
+static void start_fails_if_the_matching_node_cannot_run_it(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, "");
+    c->nodes[2]->fails_all = true;
+    for (unsigned i = 0; i < 9; i++) {
+        char id[16];
+        snprintf(id, sizeof id, "a%u", i);
+        assert_fails(c, fake_start(fc_hub(c, i % 3), id, "on=n3"), PH_EFAILED, "no such program");
+    }
+    assert_int_equal(c->nodes[0]->starts + c->nodes[1]->starts, 0);
+    fc_destroy(c);
+}
+
+/* It says why on every node, and starts when its node is back. */
+static void child_waits_while_its_node_is_dead(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, "");
+    start(c, "a[1..6]", "on=label:gpu");
+    fc_kill(c, 2, false);
+    fc_settle(c);
+    assert_int_equal(fc_starts(c), 0);
+    for (unsigned node = 0; node < 2; node++)
+        assert_non_null(strstr(reason_of(c, node, "a1"), "no node matches on=label:gpu"));
+    begin(c, 2);
+    fc_settle(c);
+    assert_loads(c, "a", 6, "0 0 6 0");
+    assert_int_equal(fc_starts(c), 6);
+    fc_destroy(c);
+}
+
+/* While its only node is away, another one keeps state and messages. */
+static void state_outlasts_the_leave_of_the_only_node(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, "");
+    start(c, "a[1..6]", "on=n3");
+    assert_int_equal(fc_wait(c, fc_leave(c, 2), 5000), 0);
+    fc_send(c, 0, "a1", "kept");
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n2", true), 5000), 0);
+    assert_int_equal(fc_wait(c, fc_join(c, 2), 5000), 0);
+    fc_run(c, 5000);
+    assert_loads(c, "a", 6, "0 0 6 0");
+    assert_string_equal(fc_state(c, "a1"), "born n3 n3");
+    assert_int_equal(fc_heard(c, "a1", "kept"), 1);
+    fc_destroy(c);
+}
+
+/* A drain stops no child for lack of another node. */
+static void drained_node_keeps_what_may_run_nowhere_else(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, "");
+    start(c, "a[1..6]", "on=n3");
+    start(c, "b[1..6]", "on=n3,n1");
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n3", true), 20000), PH_EFAILED);
+    assert_loads(c, "a", 6, "0 0 6 0");
+    assert_loads(c, "b", 6, "6 0 0 0");
+    fc_destroy(c);
+}
+
+/* Rules of a configuration change without a restart: the child moves with its state. */
+static void new_rule_of_a_configuration_moves_the_child(void **state)
+{
+    (void)state;
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    struct fake_cluster *c = create(3, "");
+    start(c, "a", "configured=yes on=n2");
+    struct ph_op *op = fake_start_with(fc_hub(c, 0), "a", "configured=yes on=n3", replace);
+    assert_int_equal(fc_wait(c, op, 5000), 0);
+    fc_run(c, 1000);
+    assert_string_equal(fc_state(c, "a"), "born n2 n3");
+    fc_destroy(c);
+}
+
+/* Test 3 of the reference's integration tests, and its mapping as an order of preference. */
+static void reference_3_guided(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, "distribution=guided");
+    assert_fails(c, fake_start(fc_hub(c, 0), "a", ""), PH_EREFUSED, "add on=NODE");
+    start(c, "a[1..9]", "on=n3,n1");
+    assert_loads(c, "a", 9, "0 0 9 0");
+    assert_int_equal(fc_starts(c), 9);
+    fc_kill(c, 2, false);
+    fc_settle(c);
+    assert_loads(c, "a", 9, "9 0 0 0");
+    fc_destroy(c);
+}
+
+/* A node with three times the weight has about three times the children. */
+static void weights_set_the_shares(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create(0, "");
+    assert_int_equal(ph_traits_set(&c->traits[1], 3, NULL, NULL), 0);
+    begin(c, 0);
+    begin(c, 1);
+    fc_settle(c);
+    start(c, "a[1..1000]", "");
+    assert_in_range(fc_local(c, 1), 700, 800);
+    assert_int_equal(fc_starts(c), 1000);
+    fc_destroy(c);
+}
+
+/* It knows no rules: new ones are refused, and children that follow theirs are not disturbed. */
+static void older_member_disturbs_no_child_with_rules(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "");
+    start(c, "a[1..12]", "on=label:ssd");
+    c->protocols[2] = PH_PROTOCOL_TRAITS - 1;
+    begin(c, 2);
+    fc_run(c, 10000);
+    assert_int_equal(fc_members(c, 0)->in_view, 3);
+    assert_loads(c, "a", 12, "12 0 0 0");
+    assert_int_equal(fc_starts(c), 12);
+    assert_fails(c, fake_start(fc_hub(c, 0), "b", "on=label:ssd"), PH_EREFUSED,
+                 "'n3' is of an older");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "b", "on=n2"), 5000), 0);
+    fc_destroy(c);
+}
+
+/* ---- Spreading ------------------------------------------------------------------------------- */
+
+static uint64_t planned_moves(struct fake_cluster *c, enum ph_plan_kind kind, const char *node)
+{
+    struct ph_plan plan;
+    struct ph_plan_change change = {.kind = kind, .node = node};
+    assert_int_equal(ph_plan_make(&fc_hub(c, 0)->hub, change, &plan, NULL), 0);
+    uint64_t moves = plan.moves;
+    ph_plan_fini(&plan);
+    return moves;
+}
+
+/* Each starts once, at its place. A join moves the new node's share, a death what ran there. */
+static void even_distribution_moves_the_least(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, "distribution=even");
+    start(c, "a[1..12]", "");
+    assert_loads(c, "a", 12, "4 4 4 0");
+    assert_int_equal(fc_starts(c), 12);
+    assert_int_equal(planned_moves(c, PH_PLAN_JOIN, "n4"), 3);
+    begin(c, 3);
+    fc_settle(c);
+    assert_loads(c, "a", 12, "3 3 3 3");
+    assert_int_equal(fc_starts(c), 15);
+    assert_int_equal(planned_moves(c, PH_PLAN_LEAVE, "n2"), 3);
+    uint64_t others = fc_starts(c) - c->nodes[1]->starts;
+    fc_kill(c, 1, false);
+    fc_settle(c);
+    assert_loads(c, "a", 12, "4 0 4 4");
+    assert_int_equal(fc_starts(c), others + 3);
+    fc_destroy(c);
+}
+
+/* Children that come one by one fill the gaps, and none of them moves another one. */
+static void single_starts_spread_evenly(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(4, "distribution=even");
+    for (unsigned i = 1; i <= 8; i++) {
+        char id[16];
+        snprintf(id, sizeof id, "a%u", i);
+        start(c, id, "");
+    }
+    assert_loads(c, "a", 8, "2 2 2 2");
+    assert_int_equal(fc_starts(c), 8);
+    fc_destroy(c);
+}
+
+/* Each group by itself, and a zone of two nodes counts once. */
+static void group_spreads_over_zones(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(4, "");
+    start(c, "web-[1..6]", "spread=label:zone not_on=n2");
+    start(c, "db-[1..3]", "spread=label:zone not_on=n1");
+    start(c, "agent-[1..4]", "spread=node");
+    assert_loads(c, "web-", 6, "2 0 2 2");
+    assert_loads(c, "db-", 3, "0 1 1 1");
+    assert_loads(c, "agent-", 4, "1 1 1 1");
+    assert_int_equal(fc_starts(c), 13);
+    fc_kill(c, 3, false);
+    fc_settle(c);
+    assert_loads(c, "web-", 6, "3 0 3 0");
+    begin(c, 3);
+    fc_settle(c);
+    assert_loads(c, "web-", 6, "2 0 2 2");
+    fc_destroy(c);
+}
+
+/* Pinned children count, and the others make room for them. */
+static void pins_count_in_an_even_hub(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(4, "distribution=even");
+    start(c, "a[1..8]", "");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "a[1..2]", "n4"), 5000), 0);
+    fc_settle(c);
+    assert_loads(c, "a", 2, "0 0 0 2");
+    assert_loads(c, "a", 8, "2 2 2 2");
+    fc_destroy(c);
+}
+
+/* Beyond the limit children are placed by their ids alone, and below it evenly again. */
+static void too_many_children_are_not_spread(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(4, "");
+    start(c, "a[1..1100]", "spread=node");
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "spread_off"), 1);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), "a[1001..1100]"), 5000), 0);
+    fc_settle(c);
+    assert_loads(c, "a", PH_SPREAD_MAX, "250 250 250 250");
+    fc_destroy(c);
+}
+
+/* ---- All together ---------------------------------------------------------------------------- */
+
+/* Node 0 stays, and one of the others is disturbed. */
+static void disturb(struct fake_cluster *c, struct ph_prng *prng)
+{
+    static const char *const rules[] = {"on=n2", "on=label:ssd", "not_on=n1", "spread=label:zone",
+                                        ""};
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    unsigned node = 1 + (unsigned)ph_prng_below(prng, 3);
+    char keys[64];
+    snprintf(keys, sizeof keys, "retry=1m %s", rules[ph_prng_below(prng, 5)]);
+    if (!c->nodes[node])
+        begin(c, node);
+    else if (ph_prng_below(prng, 3) == 0)
+        fc_kill(c, node, ph_prng_below(prng, 2));
+    else if (ph_prng_below(prng, 2))
+        (void)fake_start_with(fc_hub(c, node), "any[1..4]", keys, replace);
+    else
+        fc_break(c, 0, node);
+    fc_run(c, ph_prng_below(prng, 2) ? ph_prng_below(prng, 30) : ph_prng_below(prng, 5000));
+}
+
+#define MAJORITY "partition=majority majority.initial_size=4"
+
+/* Under a majority no child runs twice, also while its rules change. In the end all is in place. */
+static void random_faults_keep_the_rules(void **state)
+{
+    (void)state;
+    const char *seeds = getenv("SEEDS");
+    for (uint64_t seed = 1; seed <= (seeds ? strtoull(seeds, NULL, 10) : 20); seed++) {
+        struct ph_prng prng;
+        ph_prng_init(&prng, seed);
+        struct fake_cluster *c = create(4, seed % 2 ? MAJORITY : MAJORITY " distribution=even");
+        start(c, "web-[1..6]", "spread=label:zone not_on=n2");
+        start(c, "gpu-[1..3]", "on=label:gpu");
+        start(c, "any[1..4]", "");
+        for (unsigned i = 0; i < 30; i++)
+            disturb(c, &prng);
+        for (unsigned node = 1; node < 4; node++)
+            if (!c->nodes[node])
+                begin(c, node);
+        fc_run(c, 10000);
+        fc_settle(c);
+        assert_loads(c, "web-", 6, "2 0 2 2");
+        assert_loads(c, "gpu-", 3, "0 0 3 0");
+        assert_int_equal(fc_where(c, "any1"), fc_owner(c, 0, "any1"));
+        assert_int_equal(c->doubled, 0);
+        fc_destroy(c);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(children_start_only_where_their_rules_allow),
+        cmocka_unit_test(start_is_answered_when_the_child_runs),
+        cmocka_unit_test(start_without_a_matching_node_is_refused),
+        cmocka_unit_test(start_fails_if_the_matching_node_cannot_run_it),
+        cmocka_unit_test(child_waits_while_its_node_is_dead),
+        cmocka_unit_test(state_outlasts_the_leave_of_the_only_node),
+        cmocka_unit_test(drained_node_keeps_what_may_run_nowhere_else),
+        cmocka_unit_test(new_rule_of_a_configuration_moves_the_child),
+        cmocka_unit_test(reference_3_guided),
+        cmocka_unit_test(weights_set_the_shares),
+        cmocka_unit_test(older_member_disturbs_no_child_with_rules),
+        cmocka_unit_test(even_distribution_moves_the_least),
+        cmocka_unit_test(single_starts_spread_evenly),
+        cmocka_unit_test(group_spreads_over_zones),
+        cmocka_unit_test(pins_count_in_an_even_hub),
+        cmocka_unit_test(too_many_children_are_not_spread),
+        cmocka_unit_test(random_faults_keep_the_rules),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

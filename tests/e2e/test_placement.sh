@@ -1,0 +1,53 @@
+#!/usr/bin/env bash
+# Placement as a user meets it: labels and weights of nodes, rules of children, and their errors.
+. "${PH_SOURCE_DIR:?}/tests/lib/accept.sh"
+. "$PH_SOURCE_DIR/tests/lib/cluster.sh"
+
+# nodes_of TARGET: the node of each child, sorted.
+nodes_of()
+{
+    ask n1 "children $1" '" ".join(sorted(c["nodes"][0] for c in v))'
+}
+
+rule "a node without links follows rules, too, and says what is wrong with one"
+node alone --label ssd
+on alone 'start here module=echo on=label:ssd'
+exits_on 4 alone 'start there module=echo on=n7'
+grep -q 'no node matches on=n7' "$dir/out" "$dir/err" || fail "no reason"
+exits_on 2 alone 'start there module=echo spread=zone'
+on alone 'start later module=echo on=n7 retry=1m'
+same backoff "$(ask alone 'child later' 'v["state"]')"
+exits 2 "$prochub" --label 'a b' -e status
+
+rule "labels and weights are known on every node"
+printf 'node label=zone=b\nnode label=ssd weight=2\n' >"$dir/n2.conf"
+start_node n1 --label zone=a
+start_node n2 -c "$dir/n2.conf"
+start_node n3 --label zone=c --label spot
+settled n1 n2 n3
+same 'n1 1 zone=a; n2 2 zone=b ssd; n3 1 zone=c spot' "$(ask n3 nodes \
+    '"; ".join(sorted(" ".join([n["name"], str(n["weight"])] + n["labels"]) for n in v))')"
+
+rule "processes start where their rules say, and a group spreads over the zones"
+program service sleep
+on n1 "start db-[1..3] on=label:ssd -- $dir/bin/service 1000" \
+    "start web-[1..6] spread=label:zone -- $dir/bin/service 1000"
+same 'n2 n2 n2' "$(nodes_of 'db-*')"
+same 'n1 n1 n2 n2 n3 n3' "$(nodes_of 'web-*')"
+runs service 9 || fail "$(program_count service) processes of 9 children"
+
+rule "plan knows the rules"
+same 3 "$(ask n1 'plan leave n2' 'v["homeless"]')"
+same 0 "$(ask n1 'plan join n4 label=zone=a' 'v["moves"]')"
+same 1 "$(ask n1 'plan join n4 label=zone=d' 'v["moves"]')"
+
+rule "children wait for their node, say so, and return with it"
+node_leave n2
+settled n1 n3
+same 'n1 n1 n1 n3 n3 n3' "$(nodes_of 'web-*')"
+same 'no node matches on=label:ssd' "$(ask n3 'child db-1' 'v["reason"]')"
+runs service 6 || fail "$(program_count service) processes of 6 children"
+start_node n2 -c "$dir/n2.conf"
+settled n1 n2 n3
+eventually "$patience" runs service 9
+same 'n2 n2 n2' "$(nodes_of 'db-*')"
