@@ -24,6 +24,7 @@
  *   meet.c                 a starting node waits until it has met the others
  *   quorum.c               the quorum size, and who votes
  *   quorum_record.c        what the journal keeps of that
+ *   quorum_rule.c          the nodes that count for quorum_static.c and quorum_dynamic.c
  *   outsiders.c            children that a side may run which has yet to join
  *   titles.c               which of several hubs of one name may start a child
  *   resign.c               a node that leaves gives up its vote

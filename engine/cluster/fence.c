@@ -1,7 +1,7 @@
 /*
  * Quorum, lease and fence: may this node run children at all?
  *
- * Under partition=majority only a side with a quorum runs children. A node that loses contact
+ * Except under partition=diverge only a side with a quorum runs children. A node that loses contact
  * cannot be told to stop, so it stops by itself, before the others take its children over. For that
  * it holds a *lease*, which each answered heartbeat renews:
  *
@@ -229,7 +229,8 @@ static const char *find_trouble(struct ph_hub *hub, uint64_t lease_ms, uint64_t 
     if (!ph_quorum_is_there(hub))
         return "no quorum";
     if (lease_ms <= hub->now_ms || (!hub->fenced && held_ms <= hub->now_ms))
-        return "the majority has not answered for too long";
+        return ph_rule_of(&hub->options) ? "the quorum has not answered for too long"
+                                         : "the majority has not answered for too long";
     if (left_out_ms && hub->now_ms >= excluded_ms)
         return "the other nodes go on without this one";
     if (name_is_taken(hub))
@@ -280,8 +281,9 @@ void ph_cluster_begin_step(struct ph_hub *hub)
 bool ph_cluster_may_be_leased_outside(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    uint64_t outside = cluster->quorum_max - cluster->in_view, over_ms = PH_NEVER;
-    if (!ph_cluster_needs_quorum(hub) || cluster->quorum_max <= cluster->in_view)
+    uint64_t nodes = ph_quorum_nodes_max(hub);
+    uint64_t outside = nodes - cluster->in_view, over_ms = PH_NEVER;
+    if (!ph_cluster_needs_quorum(hub) || nodes <= cluster->in_view)
         return false;
     for (uint16_t slot = 0; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];

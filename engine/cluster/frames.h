@@ -57,9 +57,10 @@ enum {
     PH_HEARTBEAT_KEEPS = 2048, /* it has a journal, and may return with its children */
     /* All nodes that it reaches outside of its view have been fenced for dead-after. */
     PH_HEARTBEAT_REST_FENCED = 4096,
-    PH_HEARTBEAT_LACKS = 8192,  /* it asks for titles: see titles.h */
-    PH_HEARTBEAT_SURE = 16384,  /* its size is settled and on its disk, and it knows no stranger */
-    PH_HEARTBEAT_SAVED = 32768, /* the same, whomever it knows */
+    PH_HEARTBEAT_LACKS = 8192,   /* it asks for titles: see titles.h */
+    PH_HEARTBEAT_SURE = 16384,   /* its size is settled and on its disk, and it knows no stranger */
+    PH_HEARTBEAT_SAVED = 32768,  /* the same, whomever it knows */
+    PH_HEARTBEAT_ABSENT = 65536, /* it names lost nodes that count: see quorum_rule.h */
     /* The flags that decide which children the sender may start. */
     PH_HEARTBEAT_MINE = PH_HEARTBEAT_IN_VIEW | PH_HEARTBEAT_KNOWS | PH_HEARTBEAT_OWNS,
 };

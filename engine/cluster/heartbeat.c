@@ -57,7 +57,8 @@ static void pack_own_row(const struct ph_hub *hub, struct ph_text *row)
 
 /* HEARTBEAT: own time; time of the newest heartbeat received, and its age; end of the own log;
  * number of `intents` frames received; hash of the intents; digest; view; flags; quorum size and
- * its clock; name hashes of the reachable nodes; titles, if the member lacks some. */
+ * its clock; name hashes of the reachable nodes; absent nodes that count; titles, if the member
+ * lacks some. */
 static void send_heartbeat(struct ph_hub *hub, struct ph_member *member, enum ph_link_class class,
                            const struct ph_text *row)
 {
@@ -73,10 +74,13 @@ static void send_heartbeat(struct ph_hub *hub, struct ph_member *member, enum ph
     ph_pack_uint(&frame, ph_directory_hash(cluster->directory));
     ph_pack_uint(&frame, cluster->told_digest);
     ph_pack_uint(&frame, cluster->view);
-    ph_pack_uint(&frame, heartbeat_flags(hub, member));
+    bool absent = ph_rule_tells_absent(hub, member);
+    ph_pack_uint(&frame, heartbeat_flags(hub, member) | (absent ? PH_HEARTBEAT_ABSENT : 0u));
     ph_pack_uint(&frame, quorum.size);
     ph_pack_uint(&frame, quorum.clock);
     ph_text_append(&frame, row->data, row->length);
+    if (absent)
+        ph_rule_pack_absent(hub, &frame);
     ph_titles_give(cluster, member, &frame);
     ph_member_send(hub, member, class, &frame);
 }
@@ -232,6 +236,7 @@ void ph_cluster_read_heartbeat(struct ph_hub *hub, struct ph_member *member,
         member->fenced_ms = hub->now_ms;
     bool asks = (flags & PH_HEARTBEAT_ASKS) || (flags & ~member->flags & PH_HEARTBEAT_LACKS);
     member->flags = flags;
+    ph_rule_read_absent(hub, member, frame);
     ph_titles_receive(hub, member, frame);
     member->intents_echoed = intents;
     compare_intents(hub, member, log_hi, wants);

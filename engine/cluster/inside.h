@@ -38,7 +38,7 @@ void ph_cluster_review_meeting(struct ph_hub *);
 
 static inline bool ph_cluster_needs_quorum(const struct ph_hub *hub)
 {
-    return hub->options.partition == PH_PARTITION_MAJORITY;
+    return hub->options.partition != PH_PARTITION_DIVERGE;
 }
 
 /* May anything run here? Fences the node, or ends the fence. Never waits for the gate. */

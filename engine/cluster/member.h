@@ -19,6 +19,7 @@
 #include "engine/cluster/origin.h"
 #include "engine/cluster/pace.h"
 #include "engine/cluster/quorum.h"
+#include "engine/cluster/quorum_rule.h"
 
 /* Records collected for one member. They are sent as one frame. */
 struct ph_batch {
@@ -101,6 +102,9 @@ struct ph_member {
     bool was_here;     /* such a generation was in the view */
     bool counted;      /* the settled size counts this node, in whatever generation */
     uint64_t resigned; /* clock of the size from which on it has no vote; 0: it has one */
+
+    /* By quorum_rule.c: */
+    struct ph_presence presence;
 
     /* By titles.c: */
     bool trustee;                /* in whatever generation, see titles.h */

@@ -8,6 +8,7 @@
 #include "engine/base/extras.h"
 #include "engine/base/prng.h"
 #include "engine/cluster/inside.h"
+#include "engine/cluster/quorum_inside.h"
 
 const char *ph_member_state_name(enum ph_member_state state)
 {
@@ -70,6 +71,21 @@ static void put_info(const struct ph_member *member, struct ph_member_info *info
     info->old = !info->self && member->protocol < PH_PROTOCOL_EXTRAS;
 }
 
+static void put_quorum(const struct ph_hub *hub, struct ph_members *list)
+{
+    const struct ph_quorum_rule *rule = ph_rule_of(&hub->options);
+    uint64_t size = rule ? ph_rule_nodes(hub->cluster) : hub->cluster->quorum_max;
+    list->quorum_max = (uint32_t)size;
+    if (rule) {
+        uint64_t left = size - (size > 1 && !rule->counts_ms(&hub->options, true));
+        list->quorum_needed = (uint32_t)rule->needed(&hub->options, size);
+        list->quorum_needed_left = (uint32_t)rule->needed(&hub->options, left);
+    } else if (by_majority(hub)) {
+        list->quorum_needed = (uint32_t)majority_of(size);
+        list->quorum_needed_left = (uint32_t)majority_of(ph_quorum_size_after_leave(hub));
+    }
+}
+
 void ph_cluster_publish(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -82,11 +98,7 @@ void ph_cluster_publish(struct ph_hub *hub)
     list->version = before ? before->version + 1 : 1;
     list->partitioned = hub->fenced;
     list->quorum_seen = cluster->in_view;
-    list->quorum_needed = hub->options.partition == PH_PARTITION_MAJORITY
-                              ? (uint32_t)(cluster->quorum_max / 2 + 1)
-                              : 0;
-    list->quorum_max = (uint32_t)cluster->quorum_max;
-    list->quorum_left = (uint32_t)ph_quorum_size_after_leave(hub);
+    put_quorum(hub, list);
     list->distribution = hub->options.distribution;
     bool may_own[PH_MEMBERS_MAX];
     for (uint16_t slot = 0; slot < cluster->count; slot++) {

@@ -75,7 +75,7 @@ struct ph_members {
     /* Nodes in the view; votes needed, 0: no quorum strategy. */
     uint32_t quorum_seen, quorum_needed;
     uint32_t quorum_max;                 /* current quorum size */
-    uint32_t quorum_left;                /* quorum size after one node leaves in an orderly way */
+    uint32_t quorum_needed_left;         /* votes needed after one node leaves in an orderly way */
     struct ph_owners owners;             /* nodes that may own children, for ph_owner_of */
     uint16_t owner_slot[PH_MEMBERS_MAX]; /* slot of owners.nodes[i] */
     struct ph_member_info list[];

@@ -19,6 +19,7 @@
 #include "engine/base/extras.h"
 #include "engine/base/rcu.h"
 #include "engine/cluster/inside.h"
+#include "engine/cluster/intents.h"
 
 /* Interval of checks while something is expected soon: answers of members, a write to the disk. */
 enum { LOOK_MS = 20 };
@@ -54,7 +55,8 @@ struct ph_shared_options {
     bool has[PH_MEMBERS_MAX]; /* members that are known to have this record */
     /* Session in which the refusal of a member was reported, so that it is reported once. */
     uint64_t refused[PH_MEMBERS_MAX];
-    uint64_t again_ms;                 /* next hello to refused members; 0: none was refused */
+    bool parts;        /* sessions with members that do not know these options are to be ended */
+    uint64_t again_ms; /* next hello to refused members; 0: none was refused */
     struct ph_op *waiting;             /* `hub set` requests that wait for members */
     struct ph_hub_timer timer;         /* for all that waits */
     _Atomic(struct shown *) published; /* release by the hub, acquire by readers */
@@ -76,6 +78,16 @@ static bool is_equal(const struct version *a, const struct version *b)
     return a->clock == b->clock && a->began == b->began && a->author == b->author;
 }
 
+/* The options of the rule; 0 under other strategies. */
+static uint64_t hash_rule(const struct ph_hub_options *options)
+{
+    if (options->partition == PH_PARTITION_STATIC)
+        return ph_mix(options->static_size, options->static_startup_confirm);
+    if (options->partition == PH_PARTITION_DYNAMIC)
+        return ph_mix(options->dynamic_percent, options->dynamic_window_ms);
+    return 0;
+}
+
 uint64_t ph_options_hash(const struct ph_hub_options *options)
 {
     const uint64_t what[] = {
@@ -83,7 +95,13 @@ uint64_t ph_options_hash(const struct ph_hub_options *options)
         options->majority_initial_size,
         options->majority_track_max,
     };
-    return XXH3_64bits(what, sizeof what);
+    return XXH3_64bits(what, sizeof what) ^ hash_rule(options) ^ options->distribution;
+}
+
+/* Have they a strategy that came with protocol 4? */
+static bool has_new_strategy(const struct ph_hub_options *options)
+{
+    return ph_rule_of(options) || options->distribution != PH_DISTRIBUTION_HASH;
 }
 
 /* ---- Taking effect --------------------------------------------------------------------------- */
@@ -109,6 +127,36 @@ static unsigned count_answering(const struct ph_cluster *cluster)
     return count;
 }
 
+/* Is the agreed strategy in effect, with the options of its rule? */
+static bool is_in_effect(const struct ph_hub *hub)
+{
+    const struct ph_hub_options *agreed = &hub->shared->agreed;
+    return hub->options.partition == agreed->partition &&
+           hash_rule(&hub->options) == hash_rule(agreed);
+}
+
+static void keep_strategy(struct ph_hub_options *options, const struct ph_hub_options *before)
+{
+    options->partition = before->partition;
+    options->static_size = before->static_size;
+    options->static_startup_confirm = before->static_startup_confirm;
+    options->dynamic_percent = before->dynamic_percent;
+    options->dynamic_window_ms = before->dynamic_window_ms;
+}
+
+/* Are answers of members missing that the agreed strategy needs for a lease? Under a rule nothing
+ * is waited for once all have answered, so that a side without a quorum stops. */
+static bool lacks_answers(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    const struct ph_hub_options *agreed = &hub->shared->agreed;
+    const struct ph_quorum_rule *rule = ph_rule_of(agreed);
+    unsigned answering = count_answering(cluster);
+    if (rule)
+        return answering < cluster->in_view && answering < rule->needed(agreed, answering);
+    return agreed->partition == PH_PARTITION_MAJORITY && answering <= cluster->quorum_max / 2;
+}
+
 /* A new partition strategy from nodes outside of the view must wait until this node has joined
  * them, or they are silent. Otherwise this side would stop all its children for lack of a quorum,
  * or run all of them without a fence. */
@@ -118,18 +166,17 @@ static bool partition_waits(const struct ph_hub *hub)
     const struct ph_member *from = cluster ? cluster->members[hub->shared->from] : NULL;
     if (!from || from->info.self || hub->now_ms >= from->heard_ms + cluster->lease_ms)
         return false;
-    return !from->info.in_view || (hub->shared->agreed.partition == PH_PARTITION_MAJORITY &&
-                                   count_answering(cluster) <= cluster->quorum_max / 2);
+    return !from->info.in_view || lacks_answers(hub);
 }
 
 /* Sets the timer while an option, a request or a refused member waits. */
 static void arm(struct ph_hub *hub)
 {
     struct ph_shared_options *shared = hub->shared;
-    bool waits = hub->options.partition != shared->agreed.partition;
-    if (!hub->cluster || hub->stopped || (!waits && !shared->waiting && !shared->again_ms))
+    bool waits = !is_in_effect(hub) || shared->waiting || shared->parts;
+    if (!hub->cluster || hub->stopped || (!waits && !shared->again_ms))
         return;
-    uint64_t pause_ms = waits || shared->waiting ? LOOK_MS : hub->cluster->heartbeat_ms;
+    uint64_t pause_ms = waits ? LOOK_MS : hub->cluster->heartbeat_ms;
     ph_wheel_add(&hub->wheel, &shared->timer.timer, hub->now_ms + pause_ms);
 }
 
@@ -141,11 +188,14 @@ static void take_effect(struct ph_hub *hub)
     const struct ph_hub_options before = hub->options;
     hub->options = shared->agreed;
     if (partition_waits(hub))
-        hub->options.partition = before.partition;
+        keep_strategy(&hub->options, &before);
+    shared->parts = cluster && has_new_strategy(&shared->agreed);
     publish(hub);
     arm(hub);
     if (!cluster)
         return;
+    if (hub->options.partition != before.partition)
+        ph_rule_forget_absent(cluster);
     cluster->options_hash = ph_options_hash(&shared->agreed);
     ph_quorum_take_first(cluster, before.majority_initial_size,
                          shared->agreed.majority_initial_size);
@@ -158,7 +208,7 @@ void ph_options_review(struct ph_hub *hub)
         return; /* the hub is being created */
     if (shared->version.clock == CLOCK_OF_ONE && hub->cluster->in_view > 1)
         shared->version.clock = CLOCK_OF_SEVERAL;
-    if (hub->options.partition == shared->agreed.partition || partition_waits(hub))
+    if (is_in_effect(hub) || partition_waits(hub))
         return;
     take_effect(hub);
     ph_cluster_publish(hub);
@@ -250,18 +300,6 @@ static void answer(struct ph_hub *hub)
     }
 }
 
-static void timer_fired(struct ph_hub *hub, struct ph_hub_timer *timer)
-{
-    struct ph_shared_options *shared = hub->shared;
-    (void)timer;
-    if (hub->options.partition != shared->agreed.partition)
-        review(hub);
-    answer(hub);
-    if (shared->again_ms && hub->now_ms >= shared->again_ms)
-        connect_again(hub);
-    arm(hub);
-}
-
 /* ---- Agreeing -------------------------------------------------------------------------------- */
 
 /* A member that cannot change its options, because it speaks protocol 1; NULL: there is none. */
@@ -298,12 +336,30 @@ void ph_options_refuse(struct ph_hub *hub, struct ph_member *member, bool asks)
         refuse(hub, member, "options, and does not take those of this one: see its events");
 }
 
+/* Ends the sessions with members that do not know the agreed strategy. */
+static void part_from_old(struct ph_hub *hub)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    hub->shared->parts = false;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        struct ph_member *member = cluster->members[slot];
+        if (!ph_member_is_linked(member) || member->protocol >= PH_PROTOCOL_STRATEGIES)
+            continue;
+        refuse(hub, member, "options, and does not know their strategy: upgrade it");
+        ph_member_disconnect(member);
+        ph_sync_end(member);
+        ph_due_at_end(cluster, PH_DUE_REVIEW);
+    }
+}
+
 static int read_options(const struct ph_hub *hub, const char *said, struct ph_hub_options *options,
                         struct ph_error *error)
 {
     int rc = ph_hub_options_parse(options, NULL, 0, error);
     if (rc == 0)
         rc = ph_hub_options_merge(options, said, error);
+    if (rc == 0)
+        rc = ph_hub_options_check(options, error);
     const struct ph_member *old = rc == 0 ? old_member(hub) : NULL;
     if (old && ph_options_hash(options) != hub->cluster->options_hash)
         return ph_error_set(error, PH_EREFUSED, "%s is of a version that cannot change them",
@@ -383,6 +439,21 @@ void ph_cluster_read_options(struct ph_hub *hub, struct ph_member *member, struc
 
 /* ---- `hub set` ------------------------------------------------------------------------------- */
 
+static int check_rule(const struct ph_hub *hub, const struct ph_hub_options *next,
+                      struct ph_error *error)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    bool same = next->partition == hub->options.partition;
+    uint64_t needed =
+        ph_rule_of(next)->needed(next, same ? ph_rule_nodes(cluster) : cluster->in_view);
+    if (hub->fenced || cluster->in_view >= needed)
+        return 0;
+    return ph_error_set(error, PH_EREFUSED,
+                        "%llu nodes would be needed, and %u are here: everything would stop; "
+                        "ask for fewer, or start the others first",
+                        (unsigned long long)needed, cluster->in_view);
+}
+
 /* Refuses a change that would leave this side without a quorum, since that would stop healthy
  * children. */
 static int check_quorum(const struct ph_hub *hub, const struct ph_hub_options *next,
@@ -420,7 +491,7 @@ static int check(const struct ph_hub *hub, const struct ph_hub_options *next,
                             old->info.name);
     if (!hub->cluster || ph_options_hash(next) == hub->cluster->options_hash)
         return 0;
-    return check_quorum(hub, next, error);
+    return ph_rule_of(next) ? check_rule(hub, next, error) : check_quorum(hub, next, error);
 }
 
 static void set(struct ph_hub *hub, const struct ph_hub_options *next, const char *changes)
@@ -470,38 +541,53 @@ static void wait_for_members(struct ph_hub *hub, struct ph_op *op)
     arm(hub);
 }
 
+/* Sets the lines, and completes the op when the members have them. */
+static void set_lines(struct ph_hub *hub, const char *lines, struct ph_op *op)
+{
+    struct ph_hub_options next = hub->shared->agreed;
+    struct ph_text changes = PH_TEXT_INIT;
+    struct ph_error error = {0};
+    unsigned count = 0;
+    int rc = ph_hub_options_merge(&next, lines, &error);
+    if (rc == 0)
+        rc = ph_hub_options_check(&next, &error);
+    if (rc == 0)
+        count = ph_hub_options_differ(&next, &hub->shared->agreed, &changes);
+    if (count)
+        rc = check(hub, &next, &error);
+    if (rc == 0 && count && has_new_strategy(&next) && !has_new_strategy(&hub->shared->agreed))
+        rc = ph_intents_check_protocol(hub, PH_PROTOCOL_STRATEGIES,
+                                       ph_rule_of(&next) ? "partition" : "distribution", &error);
+    if (rc) {
+        ph_hub_finish_op(hub, op, rc, error.text);
+    } else {
+        if (count)
+            set(hub, &next, ph_text_str(&changes));
+        for (unsigned i = 0; op && i < count; i++)
+            ph_op_changed(op, NULL);
+        wait_for_members(hub, op);
+    }
+    ph_text_fini(&changes);
+}
+
 /* For `hub set`, and for the options of this node's configuration (`configured`). Of a
  * configuration only lines that are new apply, so that it never overrides a later `hub set`. */
 void ph_options_on_set(struct ph_hub *hub, struct ph_event *event)
 {
-    struct ph_hub_options next = hub->shared->agreed;
-    struct ph_text news = PH_TEXT_INIT, changes = PH_TEXT_INIT;
+    struct ph_text news = PH_TEXT_INIT;
     struct ph_error error = {0};
-    unsigned count = 0;
     int rc = 0;
     if (event->options.configured)
         rc = read_line(hub, event->options.said, &news, &error);
     else
         ph_text_put(&news, event->options.said);
-    if (rc == 0)
-        rc = ph_hub_options_merge(&next, ph_text_str(&news), &error);
-    if (rc == 0)
-        count = ph_hub_options_differ(&next, &hub->shared->agreed, &changes);
-    if (count)
-        rc = check(hub, &next, &error);
-    if (rc == 0 && count)
-        set(hub, &next, ph_text_str(&changes));
-    else
-        publish(hub);
-    for (unsigned i = 0; rc == 0 && event->op && i < count; i++)
-        ph_op_changed(event->op, NULL);
+    publish(hub);
     if (rc)
         ph_hub_finish_op(hub, event->op, rc, error.text);
     else
-        wait_for_members(hub, event->op);
+        set_lines(hub, ph_text_str(&news), event->op);
     event->op = NULL;
     ph_text_fini(&news);
-    ph_text_fini(&changes);
 }
 
 /* ---- The journal ----------------------------------------------------------------------------- */
@@ -543,17 +629,17 @@ void ph_options_restore(struct ph_hub *hub, struct ph_unpack *record)
 
 /* Restores the options that the node had when it ended. Lines of its configuration that have
  * changed since are applied like a `hub set`. */
-void ph_options_restored(struct ph_hub *hub)
+static void take_stored(struct ph_hub *hub)
 {
     struct ph_shared_options *shared = hub->shared;
     struct ph_text news = PH_TEXT_INIT, changes = PH_TEXT_INIT;
     struct ph_hub_options next = shared->stored;
     struct ph_error error = {0};
-    if (!shared->was_stored)
-        return;
     shared->version.clock = shared->stored_clock;
     ph_hub_options_news(shared->wanted.said, shared->stored_wanted, &news);
     int rc = ph_hub_options_merge(&next, ph_text_str(&news), &error);
+    if (rc == 0 && ph_hub_options_check(&next, &error)) /* the new strategy needs older lines */
+        rc = ph_hub_options_merge(&next, shared->wanted.said, &error);
     ph_assert(rc == 0); /* its lines were parsed when the hub was created */
     if (ph_hub_options_differ(&next, &shared->stored, &changes)) {
         shared->agreed = shared->stored;
@@ -570,7 +656,29 @@ void ph_options_restored(struct ph_hub *hub)
     ph_text_fini(&changes);
 }
 
+void ph_options_restored(struct ph_hub *hub)
+{
+    if (hub->shared->was_stored)
+        take_stored(hub);
+    if (ph_rule_of(&hub->options))
+        ph_rule_guess_absent(hub);
+}
+
 /* ---- Creation and end ------------------------------------------------------------------------ */
+
+static void timer_fired(struct ph_hub *hub, struct ph_hub_timer *timer)
+{
+    struct ph_shared_options *shared = hub->shared;
+    (void)timer;
+    if (!is_in_effect(hub))
+        review(hub);
+    answer(hub);
+    if (shared->parts)
+        part_from_old(hub);
+    if (shared->again_ms && hub->now_ms >= shared->again_ms)
+        connect_again(hub);
+    arm(hub);
+}
 
 void ph_options_adopt(struct ph_hub *hub)
 {

@@ -13,6 +13,9 @@
  * So a new node adopts what it finds. Members with protocol 1 do not know this record: a node whose
  * options differ from those of such a member stays apart from it.
  *
+ * A member whose protocol lacks a strategy would stay in the view under its own. So `hub set` is
+ * refused beside it, and a node that adopts the strategy from elsewhere ends its session with it.
+ *
  * Only the hub's actor uses this; other threads call ph_hub_options_now (hub_options.h). A hub
  * without a cluster half has the record too, but no members to send it to.
  */

@@ -77,8 +77,7 @@ bool ph_quorum_is_outside(const struct ph_hub *hub, const struct ph_entry *entry
 {
     const struct ph_cluster *cluster = hub->cluster;
     bool outside = false, given = cluster->quorum_max <= hub->options.majority_initial_size;
-    if (!ph_cluster_needs_quorum(hub) || (given && cluster->quorum_max > 1) ||
-        is_inside(cluster, entry))
+    if (!by_majority(hub) || (given && cluster->quorum_max > 1) || is_inside(cluster, entry))
         return false;
     /* With a title it is known whether the child belongs to a node that has ended. */
     bool titled = cluster->titles.apply && ph_entry_title(entry);

@@ -88,6 +88,11 @@ static inline void ph_member_hello_later(struct ph_member *member) /* at the end
     member->hello_due = true;
 }
 
+static inline void ph_member_disconnect(struct ph_member *member) /* until the next hello */
+{
+    member->connected = false;
+}
+
 /* ---- Heartbeats ------------------------------------------------------------------------------ */
 
 /* A session with the member has begun. */

@@ -1,13 +1,18 @@
 /* The quorum size, and who votes. quorum.h explains the rules, and the states of a node. */
 #include "engine/cluster/quorum.h"
 
+#include <stdio.h>
+
 #include "engine/base/base.h"
 #include "engine/cluster/decide.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/quorum_inside.h"
 
+/* A new clock is how members learn of a `quorum reset`. */
 static void take(struct ph_cluster *cluster, struct ph_quorum_size size)
 {
+    if (size.clock != cluster->quorum_clock)
+        ph_rule_forget_absent(cluster);
     cluster->quorum_max = size.size < PH_MEMBERS_MAX ? size.size : PH_MEMBERS_MAX;
     cluster->quorum_clock = size.clock;
 }
@@ -37,8 +42,11 @@ void ph_quorum_take_first(struct ph_cluster *cluster, uint64_t before, uint64_t 
 uint64_t ph_quorum_needed(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
+    const struct ph_quorum_rule *rule = ph_rule_of(&hub->options);
+    if (rule)
+        return rule->needed(&hub->options, ph_rule_nodes(cluster));
     uint64_t needed = majority_of(cluster->quorum_max);
-    if (!ph_cluster_needs_quorum(hub))
+    if (!by_majority(hub))
         return 1;
     return needed > cluster->quorum.apart ? needed : cluster->quorum.apart;
 }
@@ -56,7 +64,7 @@ bool ph_quorum_had_vote(const struct ph_cluster *cluster, const struct ph_member
 uint64_t ph_quorum_needed_before(const struct ph_hub *hub)
 {
     const struct ph_quorum_change *change = &hub->cluster->quorum;
-    bool counts = ph_cluster_needs_quorum(hub) && !change->guest_ms && change->settled;
+    bool counts = by_majority(hub) && !change->guest_ms && change->settled;
     return counts ? majority_of(change->settled) : 0;
 }
 
@@ -126,7 +134,7 @@ bool ph_quorum_is_there(const struct ph_hub *hub)
         before += ph_quorum_had_vote(cluster, cluster->members[slot]);
     if (ph_quorum_voters(cluster) < ph_quorum_needed(hub) || before < ph_quorum_needed_before(hub))
         return false;
-    return !ph_cluster_needs_quorum(hub) || !cluster->quorum.guest_ms || others_run(hub) ||
+    return !by_majority(hub) || !cluster->quorum.guest_ms || others_run(hub) ||
            before >= majority_of(cluster->quorum.settled) || are_all_guests(cluster);
 }
 
@@ -136,6 +144,23 @@ uint64_t ph_quorum_voters(const struct ph_cluster *cluster)
     for (uint16_t slot = 0; slot < cluster->count; slot++)
         voters += ph_quorum_has_vote(cluster, cluster->members[slot]);
     return voters;
+}
+
+bool ph_quorum_is_exclusive(const struct ph_hub *hub)
+{
+    const struct ph_quorum_rule *rule = ph_rule_of(&hub->options);
+    return rule ? rule->needed(&hub->options, 1) > 1 : by_majority(hub);
+}
+
+/* Nodes that have restarted may not know all others. The votes that they need even then keep sides
+ * apart up to the number of nodes of which they are a majority, so that many are assumed. */
+uint64_t ph_quorum_nodes_max(const struct ph_hub *hub)
+{
+    const struct ph_quorum_rule *rule = ph_rule_of(&hub->options);
+    if (!rule)
+        return hub->cluster->quorum_max;
+    uint64_t known = ph_rule_nodes(hub->cluster), promised = 2 * rule->needed(&hub->options, 1) - 1;
+    return known > promised ? known : promised;
 }
 
 /* ---- Sizes of other nodes ------------------------------------------------------------------- */
@@ -361,14 +386,14 @@ static void learn_from(struct ph_hub *hub, const struct ph_member *member, bool 
     }
 }
 
-/* The view has changed. The size grows to the number of nodes in it, and under a quorum strategy
+/* The view has changed. The size grows to the number of nodes in it, and under a majority
  * also counts those that are absent. */
 static void grow(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     struct ph_quorum_change *change = &cluster->quorum;
     uint64_t voters = ph_quorum_voters(cluster), size = voters;
-    for (uint16_t slot = 1; slot < cluster->count && ph_cluster_needs_quorum(hub); slot++)
+    for (uint16_t slot = 1; slot < cluster->count && by_majority(hub); slot++)
         size += is_absent(cluster, cluster->members[slot]);
     if (change->left.clock && voters - 1 > change->left.size)
         change->left.size = voters - 1;
@@ -515,7 +540,7 @@ static void remember_lost(struct ph_cluster *cluster)
 static void learn_sizes(struct ph_hub *hub, bool anew)
 {
     struct ph_cluster *cluster = hub->cluster;
-    bool joins = ph_cluster_needs_quorum(hub) && hub->options.majority_track_max;
+    bool joins = by_majority(hub) && hub->options.majority_track_max;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];
         member->counted &= !is_left_out(cluster, member);
@@ -540,10 +565,12 @@ void ph_quorum_learn(struct ph_hub *hub, bool anew)
     note_taken_in(cluster);
     if (!cluster->quorum.left.clock)
         learn_sizes(hub, anew);
-    if (ph_cluster_needs_quorum(hub))
+    if (by_majority(hub))
         remember_lost(cluster);
     if (anew)
         grow(hub);
+    if (ph_rule_of(&hub->options))
+        ph_rule_review(hub);
     if (anew && cluster->quorum.guest_ms > hub->now_ms)
         cluster->quorum.seated = ph_quorum_voters(cluster) >= cluster->quorum_max;
     if (!is_newer(own_size(cluster), before))
@@ -582,7 +609,7 @@ bool ph_quorum_is_taken_in(struct ph_hub *hub, const bool *keep)
         yet |= !in && (above || (ours && !waits_itself(member)));
     }
     lost &= !is_everyone(cluster, keep);
-    cluster->quorum.waits = grows && (yet || lost) && !taken_in && ph_cluster_needs_quorum(hub);
+    cluster->quorum.waits = grows && (yet || lost) && !taken_in && by_majority(hub);
     return !cluster->quorum.waits;
 }
 
@@ -658,6 +685,7 @@ void ph_quorum_stand_alone(struct ph_cluster *cluster)
 {
     cluster->quorum = (struct ph_quorum_change){0};
     cluster->quorum_max = 1;
+    ph_rule_forget_absent(cluster);
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         cluster->members[slot]->quorum = (struct ph_quorum_size){0};
         cluster->members[slot]->lost_hub = (struct ph_quorum_size){0};
@@ -683,9 +711,34 @@ static void forget_absent(struct ph_hub *hub)
     ph_cluster_scan(hub);
 }
 
+/* A rule has no size to set, and a reset that cannot end the fence would only forget nodes. */
+static bool refuse_reset(struct ph_hub *hub, struct ph_event *event)
+{
+    const struct ph_quorum_rule *rule = ph_rule_of(&hub->options);
+    if (!rule)
+        return false;
+    unsigned here = hub->cluster->in_view;
+    uint64_t needed = rule->needed(&hub->options, here);
+    char text[160];
+    if (needed > here)
+        snprintf(text, sizeof text,
+                 "%u nodes are here, and %llu stay needed: `hub set static.size=%u` lets them run",
+                 here, (unsigned long long)needed, here);
+    else if (event->place.size)
+        snprintf(text, sizeof text,
+                 "partition=%s has no size to reset: leave out the number, or use `hub set`",
+                 ph_partition_name(hub->options.partition));
+    else
+        return false;
+    ph_hub_answer(hub, event, PH_EREFUSED, text);
+    return true;
+}
+
 void ph_cluster_on_quorum(struct ph_hub *hub, struct ph_event *event)
 {
     struct ph_cluster *cluster = hub->cluster;
+    if (cluster && refuse_reset(hub, event))
+        return;
     if (cluster) {
         uint64_t size = event->place.size ? event->place.size : cluster->in_view;
         take(cluster, (struct ph_quorum_size){size, ph_hub_clock(hub)});

@@ -36,6 +36,9 @@
  * it returns, or for `quorum reset`. These rules let hubs unite; titles.h keeps their children
  * apart if they do not.
  *
+ * All this is partition=majority. Under static and dynamic the votes needed come from a rule
+ * (quorum_rule.h).
+ *
  * A node with a journal keeps the size, the voters and each hub that it was joining over its
  * restarts.
  *
@@ -73,7 +76,8 @@ struct ph_quorum_change {
     uint64_t parts_ms;
     /* The size that it leaves to the others; clock 0: not written yet. */
     struct ph_quorum_size left;
-    bool parted; /* the others have adopted it, or will not: this node may end */
+    bool parted;     /* the others have adopted it, or will not: this node may end */
+    uint64_t others; /* other nodes that count under a rule */
 };
 
 /* Votes needed for a quorum, including that of this node; 1 without a quorum strategy. */
@@ -87,6 +91,11 @@ uint64_t ph_quorum_needed_before(const struct ph_hub *);
 bool ph_quorum_had_vote(const struct ph_cluster *, const struct ph_member *);
 /* Does the view have a majority of both sizes? */
 bool ph_quorum_is_there(const struct ph_hub *);
+/* Is the strategy meant to let only one side run, however long a partition lasts and whatever
+ * restarts? Under the others two instances of a child are to be expected. */
+bool ph_quorum_is_exclusive(const struct ph_hub *);
+/* How many nodes the hub may have, in the view and outside of it. */
+uint64_t ph_quorum_nodes_max(const struct ph_hub *);
 
 /* Notes the size and flags of a member's heartbeat. */
 void ph_quorum_note_heartbeat(struct ph_member *, struct ph_quorum_size, unsigned flags);

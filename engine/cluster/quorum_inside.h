@@ -4,6 +4,12 @@
 
 #include "engine/cluster/state.h"
 
+/* Under other strategies the size is only followed, for a later change to this one. */
+static inline bool by_majority(const struct ph_hub *hub)
+{
+    return hub->options.partition == PH_PARTITION_MAJORITY;
+}
+
 static inline struct ph_quorum_size own_size(const struct ph_cluster *cluster)
 {
     return (struct ph_quorum_size){cluster->quorum_max, cluster->quorum_clock};

@@ -19,7 +19,7 @@ uint64_t ph_quorum_size_after_leave(const struct ph_hub *hub)
     uint64_t size = cluster->quorum_max;
     /* `quorum reset` may have set a size below the number of voters. Then it is not lowered
      * further. */
-    bool lowered = ph_cluster_needs_quorum(hub) && hub->options.majority_track_max && size > 1 &&
+    bool lowered = by_majority(hub) && hub->options.majority_track_max && size > 1 &&
                    size > hub->options.majority_initial_size && size >= ph_quorum_voters(cluster);
     lowered &= ph_quorum_voters(cluster) > majority_of(size - 1);
     for (uint16_t slot = 1; slot < cluster->count; slot++)

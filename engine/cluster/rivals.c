@@ -20,7 +20,7 @@ static bool is_rival(const struct ph_cluster *cluster, const struct ph_placement
 static bool claims_count(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    if (hub->options.partition != PH_PARTITION_DIVERGE)
+    if (ph_quorum_is_exclusive(hub))
         return false;
     for (struct ph_placement *at = ph_entry_first_rcu(entry); at; at = ph_placement_next_rcu(at))
         if (at->member && is_rival(cluster, at) &&

@@ -11,7 +11,7 @@
  *   4. the one that began first, because it has done most work
  *
  * Rules 2 to 4 need the claims of both instances (struct ph_claim). Without them the higher epoch
- * wins: under `partition=majority`, if a member with an instance speaks protocol 1, and between
+ * wins: if ph_quorum_is_exclusive, if a member with an instance speaks protocol 1, and between
  * copies of one move, whose claims are equal. So it does if all have failed for good.
  *
  * Placements can be outdated. If the comparison alone ended instances, two nodes with different

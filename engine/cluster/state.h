@@ -91,7 +91,7 @@ struct ph_cluster {
     uint64_t taken_ms;
     uint64_t fence_token, fences; /* lock of the fence at the gate; number of fences so far */
 
-    /* By quorum.c, quorum_record.c: */
+    /* By quorum.c, quorum_record.c, quorum_rule.c: */
     uint64_t quorum_max, quorum_clock;
     struct ph_quorum_change quorum;
 

@@ -112,7 +112,7 @@ static bool do_apply(const struct ph_hub *hub)
     const struct ph_cluster *cluster = hub->cluster;
     uint64_t first = hub->options.majority_initial_size;
     bool given = cluster->quorum_max > 1 && cluster->quorum_max <= first;
-    if (!ph_cluster_needs_quorum(hub) || !hub->options.majority_track_max)
+    if (!by_majority(hub) || !hub->options.majority_track_max)
         return false;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];

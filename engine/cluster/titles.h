@@ -1,8 +1,8 @@
 /*
  * Titles: which hub may start a child, of hubs with one name that were founded separately.
  *
- * Such hubs have separate quorums, and exchange intents before they unite. So under a quorum
- * strategy each intent names a *title*, a number of the hub that first wanted the child. Intents
+ * Such hubs have separate quorums, and exchange intents before they unite. So under a
+ * majority each intent names a *title*, a number of the hub that first wanted the child. Intents
  * spread freely, but only a node that *holds* the title starts the child. All holders of a title
  * count by one line of quorums, so only one side of them runs:
  *

@@ -450,6 +450,8 @@ int ph_hub_create(struct ph_node *node, const char *name, const char *const *tex
         return ph_error_set(error, PH_EUSAGE,
                             "hub name '%s': use 1 to 64 characters of A-Z a-z 0-9 . _ -", name);
     int rc = ph_hub_options_parse(&options, texts, count, error);
+    if (rc == 0)
+        rc = ph_hub_options_check(&options, error);
     if (rc)
         return rc;
     pthread_mutex_lock(&node->creating);

@@ -79,11 +79,15 @@ static const struct option options[] = {
     NUMBER("move.in_flight", "16384", "children", 1, PH_CHILDREN_MAX, move_in_flight),
     STRATEGY("sync", "pubsub", "gossip"),
     DURATION("sync.interval", "15s", sync_interval_ms),
-    {.key = {KEY("partition", CHOICE, partition), .choices = {"diverge", "majority"}},
-     .initial = "diverge",
-     .later = {"static", "dynamic"}},
+    {.key = {KEY("partition", CHOICE, partition),
+             .choices = {"diverge", "majority", "static", "dynamic"}},
+     .initial = "diverge"},
     NUMBER("majority.initial_size", "1", "nodes", 1, PH_MEMBERS_MAX, majority_initial_size),
     SWITCH("majority.track_max", "true", majority_track_max),
+    NUMBER("static.size", "0", "nodes, 0: not set", 0, PH_MEMBERS_MAX, static_size),
+    SWITCH("static.startup_confirm", "false", static_startup_confirm),
+    NUMBER("dynamic.percent", "0", "percent, 0: not set", 0, 100, dynamic_percent),
+    DURATION("dynamic.window", "30s", dynamic_window_ms),
     DURATION("discover.interval", "10s", discover_interval_ms),
 };
 
@@ -146,11 +150,9 @@ static const struct option *find(const char *text, size_t length)
 static bool is_of_later_strategy(const char *text, size_t length)
 {
     static const char *const keys[] = {
-        "balancer.history",       "balancer.decay",    "balancer.push_interval",
-        "replica.factor",         "replica.model",     "replica.signal",
-        "replica.stream",         "gossip.recipients", "static.size",
-        "gossip.restricted_init", "dynamic.percent",   "dynamic.window",
-        "static.startup_confirm",
+        "balancer.history", "balancer.decay",    "balancer.push_interval",
+        "replica.factor",   "replica.model",     "replica.signal",
+        "replica.stream",   "gossip.recipients", "gossip.restricted_init",
     };
     for (size_t i = 0; i < PH_COUNT_OF(keys); i++)
         if (strlen(keys[i]) == length && memcmp(keys[i], text, length) == 0)
@@ -279,6 +281,24 @@ int ph_hub_options_parse(struct ph_hub_options *target, const char *const *texts
         if (set(target, &options[i], options[i].initial, NULL))
             return ph_error_set(error, PH_EFAILED, "bad default of %s", options[i].key.name);
     return ph_hub_options_change(target, texts, count, error);
+}
+
+int ph_hub_options_check(const struct ph_hub_options *source, struct ph_error *error)
+{
+    if (source->partition == PH_PARTITION_STATIC && !source->static_size)
+        return ph_error_set(error, PH_EUSAGE,
+                            "partition=static: add static.size=N, the nodes that a side needs; "
+                            "with more than half of all nodes only one side has them");
+    if (source->partition == PH_PARTITION_DYNAMIC && !source->dynamic_percent)
+        return ph_error_set(error, PH_EUSAGE,
+                            "partition=dynamic: add dynamic.percent=P, the share of the nodes that "
+                            "a side needs, from 1 to 100");
+    return 0;
+}
+
+const char *ph_partition_name(enum ph_partition partition)
+{
+    return find("partition", strlen("partition"))->key.choices[partition];
 }
 
 int ph_hub_options_merge(struct ph_hub_options *target, const char *said, struct ph_error *error)

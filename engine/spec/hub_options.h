@@ -13,8 +13,13 @@
 #include "engine/prochub.h"
 
 /* What the nodes of a hub do when the network between them is interrupted: each part runs all
- * children, or only a part with a majority of the nodes runs any. */
-enum ph_partition { PH_PARTITION_DIVERGE, PH_PARTITION_MAJORITY };
+ * children, or only a part with a majority, a given number or a given share of the nodes. */
+enum ph_partition {
+    PH_PARTITION_DIVERGE,
+    PH_PARTITION_MAJORITY,
+    PH_PARTITION_STATIC,
+    PH_PARTITION_DYNAMIC,
+};
 
 /* How children move between nodes. */
 enum ph_distribution { PH_DISTRIBUTION_HASH, PH_DISTRIBUTION_GUIDED, PH_DISTRIBUTION_EVEN };
@@ -31,6 +36,10 @@ struct ph_hub_options {
     enum ph_partition partition;
     uint64_t majority_initial_size; /* quorum size at the start */
     uint64_t majority_track_max;    /* 1: the quorum size grows with the hub */
+    /* Nodes that a side needs, 0: not set; 1: also before the hub has had so many. */
+    uint64_t static_size, static_startup_confirm;
+    /* Share of the nodes that a side needs, 0: not set; how long a lost node is one of them. */
+    uint64_t dynamic_percent, dynamic_window_ms;
     enum ph_migration migration;
     uint64_t hot_handover; /* 1: a moved child keeps its state; 0: it starts empty */
     uint64_t hot_confirm;  /* 1: the source keeps the state until the target confirms */
@@ -53,6 +62,9 @@ struct ph_hub_options {
  * valid values, PH_EREFUSED a strategy that this build does not have. */
 PH_MUST_CHECK int ph_hub_options_parse(struct ph_hub_options *, const char *const *texts,
                                        size_t count, struct ph_error *error);
+/* Are these the complete options of a hub? PH_EUSAGE names the one that a strategy lacks. */
+PH_MUST_CHECK int ph_hub_options_check(const struct ph_hub_options *, struct ph_error *error);
+const char *ph_partition_name(enum ph_partition);
 
 /* ---- Options of a running hub; any thread ---------------------------------------------------- */
 

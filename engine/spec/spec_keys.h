@@ -34,7 +34,7 @@ struct ph_spec_key {
     size_t offset, size;    /* field in the struct; size 0: no field */
     uint64_t min, max;      /* range of numbers */
     uint64_t fallback;      /* default of numbers and choices */
-    const char *choices[4]; /* valid words of PH_KEY_CHOICE, then NULL */
+    const char *choices[5]; /* valid words of PH_KEY_CHOICE, then NULL */
     /* What to use instead of a wrong value, for messages; NULL: made from the type. */
     const char *use;
     bool (*valid)(const char *text); /* checks a text, the name of a pair, or each tag */

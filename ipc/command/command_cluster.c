@@ -216,13 +216,13 @@ static int read_traits(const struct ph_args *args, struct ph_plan_change *change
                        struct ph_traits *traits, struct ph_error *error)
 {
     uint64_t weight = 0;
-    const struct ph_word *labels = ph_args_value(args, "label");
+    const char *labels = ph_args_text(args, "label");
     if (!ph_args_number(args, "weight", &weight) && !labels)
         return 0;
     if (change->kind != PH_PLAN_JOIN)
         return ph_error_set(error, PH_EUSAGE, "label= and weight= are for `plan join`");
     change->traits = traits;
-    return ph_traits_set(traits, weight, labels ? labels->text : NULL, error);
+    return ph_traits_set(traits, weight, labels, error);
 }
 
 int ph_command_plan(struct ph_session *session, const struct ph_args *args)
@@ -287,7 +287,7 @@ static int say_quorum(struct ph_session *session, struct ph_hub *hub)
         PH_NUMBER("seen", UINT, quorum.seen),
         PH_NUMBER("needed", NULLABLE, quorum.needed ? quorum.needed : UINT64_MAX),
         PH_NUMBER("size", UINT, quorum.size),
-        PH_STR("strategy", options.partition == PH_PARTITION_MAJORITY ? "majority" : "diverge"),
+        PH_STR("strategy", ph_partition_name(options.partition)),
         {.text = NULL},
     };
     return ph_session_object(session, "quorum", values);

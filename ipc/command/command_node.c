@@ -403,7 +403,7 @@ static void put_bounds(const struct ph_node *node, struct ph_rows *rows)
     put_bound(rows, "failover", node->dead_after_ms + node->heartbeat_ms,
               "at worst, from a node's end to the start of its children elsewhere");
     put_bound(rows, "fencing", node->lease_ms,
-              "without a quorum (partition=majority) a node stops its children after that");
+              "without a quorum (any partition but diverge) a node stops its children after that");
     put_bound(rows, "fencing_margin", node->dead_after_ms - node->lease_ms,
               "between their end here and their start elsewhere");
 }

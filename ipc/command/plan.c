@@ -94,7 +94,7 @@ static void count_quorum(struct ph_hub *hub, struct ph_plan *plan)
     const struct ph_members *members = ph_hub_directory(hub) ? ph_members_rcu(hub) : NULL;
     if (members && members->quorum_needed && !members->partitioned && members->in_view > 1) {
         plan->left = members->in_view - 1u;
-        plan->needed = members->quorum_left / 2 + 1;
+        plan->needed = members->quorum_needed_left;
         plan->ends_quorum = plan->left < plan->needed;
     }
     ph_rcu_exit();

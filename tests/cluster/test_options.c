@@ -328,10 +328,10 @@ static void unknown_keys_are_passed_on(void **state)
 static void unknown_values_are_refused_by_name(void **state)
 {
     struct fake_cluster *c = *state;
-    inject(c, 0, 1, "partition=static\n");
+    inject(c, 0, 1, "partition=later\n");
     fc_run(c, 100);
     assert_int_equal(options(c, 1)->partition, PH_PARTITION_DIVERGE);
-    assert_said(c, 1, "member_refused", "n1 has the hub with other options: partition=static");
+    assert_said(c, 1, "member_refused", "n1 has the hub with other options: partition=later");
     fc_settle(c);
 }
 

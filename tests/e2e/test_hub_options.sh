@@ -61,7 +61,8 @@ exits_on 2 n1 'hub set lock.timeout=soon'
 exits_on 2 n1 'hub set lock.timeot=5s'
 exits_on 2 n1 'hub set'
 exits_on 3 n1 'hub set shop lock.timeout=6s'
-exits_on 4 n1 'hub set lock.timeout=6s partition=static'
+exits_on 2 n1 'hub set lock.timeout=6s partition=static'
+exits_on 4 n1 'hub set lock.timeout=6s partition=static static.size=4 static.startup_confirm=true'
 everywhere lock.timeout 5000 n1 n2 n3
 
 rule "who comes later has them, too"

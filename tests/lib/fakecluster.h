@@ -22,7 +22,7 @@
 #include "tests/lib/fakedisk.h"
 #include "tests/lib/fakehub.h"
 
-enum { FC_NODES = 5, FC_MS = 1000000 /* when the time begins */ };
+enum { FC_NODES = FC_NODES_MAX /* set by the build */, FC_MS = 1000000 /* when the time begins */ };
 
 struct fc_post {
     struct fc_post *next;

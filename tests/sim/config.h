@@ -11,17 +11,19 @@ struct sim;
 
 /* What is special about a world. So many thousandths of the seeds have it; --world LIST adds
  * some. */
-#define SIM_WORLD_MAP(X)                                                                        \
-    X(SIM_QUIET, "quiet", 200)       /* nodes end and come back, and nothing else goes wrong */ \
-    X(SIM_LINES, "lines", 150)       /* at its birth each node asks for the same children */    \
-    X(SIM_JOBS, "jobs", 150)         /* some children end well as soon as they run */           \
-    X(SIM_DISCARDS, "discards", 150) /* some locks discard what they do not let through */      \
-    X(SIM_OLD, "old", 50)            /* some nodes speak the first protocol alone */            \
-    X(SIM_OPTIONS, "options", 100)   /* some nodes come with other options of the hub */        \
-    X(SIM_UNABLE, "unable", 150)     /* some nodes cannot run some children */                  \
-    X(SIM_SHRINKS, "shrinks", 150)   /* at last all but two nodes leave, one after the other */ \
-    X(SIM_SECOND, "second", 150)     /* some nodes speak no protocol above the second */        \
-    X(SIM_GROWS, "grows", 0)         /* always a majority whose size begins at 1, so with titles */
+#define SIM_WORLD_MAP(X)                                                                          \
+    X(SIM_QUIET, "quiet", 200)       /* nodes end and come back, and nothing else goes wrong */   \
+    X(SIM_LINES, "lines", 150)       /* at its birth each node asks for the same children */      \
+    X(SIM_JOBS, "jobs", 150)         /* some children end well as soon as they run */             \
+    X(SIM_DISCARDS, "discards", 150) /* some locks discard what they do not let through */        \
+    X(SIM_OLD, "old", 50)            /* some nodes speak the first protocol alone */              \
+    X(SIM_OPTIONS, "options", 100)   /* some nodes come with other options of the hub */          \
+    X(SIM_UNABLE, "unable", 150)     /* some nodes cannot run some children */                    \
+    X(SIM_SHRINKS, "shrinks", 150)   /* at last all but two nodes leave, one after the other */   \
+    X(SIM_SECOND, "second", 150)     /* some nodes speak no protocol above the second */          \
+    X(SIM_GROWS, "grows", 0)   /* always a majority whose size begins at 1, so with titles */     \
+    X(SIM_STATIC, "static", 0) /* partition=static with more than half, confirmed at the start */ \
+    X(SIM_DYNAMIC, "dynamic", 0) /* partition=dynamic */
 
 enum { SIM_LIST_TEXT = 100 }; /* bytes of all their names */
 
@@ -38,6 +40,7 @@ struct sim_config {
     unsigned worlds;       /* a bit for each enum sim_world */
     unsigned rules;        /* … and for each enum sim_rule */
     bool majority, strict; /* strict: a quorum counts from all nodes, so no two sides have one */
+    uint64_t percent, window_ms; /* of the world `dynamic` */
     uint64_t heartbeat_ms, dead_after_ms, lease_ms, migrate_timeout_ms, move_rate, in_flight;
     uint64_t hot_child_ms, hot_state_ms, hot_retention_ms;
     uint64_t hot_precopy, ballast; /* ballast: bytes of each state, see tests/lib/ballast.h */

@@ -117,6 +117,7 @@ void sim_check_groups(struct sim *sim)
     const struct sim_config *config = &sim->config;
     bool fair = sim->healing ||
                 (config->loss <= LOSS_MAX && config->corrupt <= LOSS_MAX && config->late == 0);
+    sim_check_bounds(sim);
     if (sim->now_us < oracle->sides_us)
         return;
     oracle->sides_us = sim->now_us + LOOK_US;

@@ -227,7 +227,10 @@ void sim_check_fence(const struct sim_hub *hub, const char *why)
     if (sim->shrinks && !begins && !lonely && !hub->ending)
         BROKEN(sim, SIM_QUORUM, "%s is fenced (%s), and others have only left", hub->node->name,
                why);
-    if (!sim_is_quiet(sim) || hub->ending || begins || lonely || 2 * count_steady(sim) <= most)
+    bool enough = sim_has(config, SIM_DYNAMIC)
+                      ? 100 * (uint64_t)count_steady(sim) >= config->percent * most
+                      : 2 * count_steady(sim) > most;
+    if (!sim_is_quiet(sim) || hub->ending || begins || lonely || !enough)
         return;
     BROKEN(sim, SIM_QUORUM, "%s is fenced (%s), and %u of %u nodes are there", hub->node->name, why,
            count_steady(sim), most);

@@ -54,6 +54,9 @@ struct sim_seen {
     bool unfit[SIM_IDS_MAX]; /* it has said that it cannot run it */
     unsigned steps;
     struct sim_log *log;
+    /* For bounds.c, by node, on the hub's clock: when a heartbeat could last get there; when it was
+     * last a member. 0: never. */
+    uint64_t reached_ms[SIM_NODES_MAX], member_ms[SIM_NODES_MAX];
 };
 
 /* What the last instance of an id left for the next one. What is lost with a node, falls to others
@@ -124,6 +127,9 @@ void *sim_grow(void *array, size_t count, size_t *capacity, size_t bytes);
 void sim_logs_note(struct sim_hub *);
 void sim_logs_check(struct sim_hub *);
 void sim_logs_destroy(struct sim_oracle *);
+
+/* bounds.c: a node without a static or dynamic quorum runs nothing. */
+void sim_check_bounds(struct sim *);
 
 /* recount.c: looks at everything that this hub keeps. */
 void sim_recount(struct sim_hub *);

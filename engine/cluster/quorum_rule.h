@@ -1,0 +1,75 @@
+/*
+ * Quorum rules: the partition strategies whose votes follow from the number of nodes that *count*.
+ *
+ * A node counts from the time at which it and this one have each other in their views. After it is
+ * lost it counts for as long as the rule says. Heartbeats name the absent nodes that count, so that
+ * a node that joins needs as many votes as the others. A node that returns from its journal guesses
+ * that it has just lost all members named there, until it shares a view with one that runs.
+ *
+ * Lease and fence (fence.c) are those of a majority. Its sizes, guests and titles (quorum.h) have
+ * no effect under a rule. Under other strategies nothing here is kept or sent.
+ *
+ * Part of a hub's cluster half (cluster.h): only for the hub's actor.
+ */
+#ifndef PH_ENGINE_CLUSTER_QUORUM_RULE_H
+#define PH_ENGINE_CLUSTER_QUORUM_RULE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "engine/spec/hub_options.h"
+
+struct ph_unpack;
+struct ph_hub;
+struct ph_cluster;
+struct ph_member;
+
+/* One strategy. Both functions depend on their arguments alone. */
+struct ph_quorum_rule {
+    /* Votes that a side needs while so many nodes count; at least 1. */
+    uint64_t (*needed)(const struct ph_hub_options *, uint64_t nodes);
+    /* How long a lost node counts, after which the quorum is looked at again; PH_NEVER: until
+     * `quorum reset`. `left`: it said goodbye. */
+    uint64_t (*counts_ms)(const struct ph_hub_options *, bool left);
+};
+
+extern const struct ph_quorum_rule ph_quorum_static, ph_quorum_dynamic;
+
+/* NULL: the strategy is diverge or majority. */
+static inline const struct ph_quorum_rule *ph_rule_of(const struct ph_hub_options *options)
+{
+    if (options->partition == PH_PARTITION_STATIC)
+        return &ph_quorum_static;
+    return options->partition == PH_PARTITION_DYNAMIC ? &ph_quorum_dynamic : NULL;
+}
+
+enum ph_presence_state {
+    PH_PRESENCE_UNKNOWN, /* does not count, unless a member says so */
+    PH_PRESENCE_HERE,
+    PH_PRESENCE_LOST,
+    PH_PRESENCE_GUESSED, /* lost by the journal alone, so heartbeats do not name it */
+    PH_PRESENCE_OVER,    /* has counted long enough, whatever members say who lost it later */
+};
+
+/* Whether a member counts. */
+struct ph_presence {
+    enum ph_presence_state state;
+    uint32_t unknown; /* absent nodes that it counts, and this node has never heard of */
+    uint64_t lost_ms;
+};
+
+/* The nodes that count, this one included. */
+uint64_t ph_rule_nodes(const struct ph_cluster *);
+/* Counts them again, and plans the next review. */
+void ph_rule_review(struct ph_hub *);
+/* The journal has been read. */
+void ph_rule_guess_absent(struct ph_hub *);
+/* Nodes outside of the view count no longer. */
+void ph_rule_forget_absent(struct ph_cluster *);
+
+/* The absent nodes in a heartbeat, which has them if its flags say so. */
+bool ph_rule_tells_absent(const struct ph_hub *, const struct ph_member *);
+void ph_rule_pack_absent(const struct ph_hub *, struct ph_text *frame);
+void ph_rule_read_absent(struct ph_hub *, struct ph_member *, struct ph_unpack *frame);
+
+#endif

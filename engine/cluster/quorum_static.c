@@ -1,0 +1,19 @@
+/* partition=static: a side needs static.size nodes, however the others were lost. */
+#include "engine/cluster/quorum_rule.h"
+#include "engine/hub/hub.h"
+
+/* Without static.startup_confirm a hub runs while it forms, but needs all nodes that it has had. */
+static uint64_t needed(const struct ph_hub_options *options, uint64_t nodes)
+{
+    bool forms = !options->static_startup_confirm && nodes < options->static_size;
+    return forms ? nodes : options->static_size;
+}
+
+static uint64_t counts_ms(const struct ph_hub_options *options, bool left)
+{
+    (void)options;
+    (void)left;
+    return PH_NEVER;
+}
+
+const struct ph_quorum_rule ph_quorum_static = {.needed = needed, .counts_ms = counts_ms};

@@ -1,0 +1,44 @@
+#!/usr/bin/env bash
+# partition=static and partition=dynamic with the real program: what stops, and what commands say.
+. "${PH_SOURCE_DIR:?}/tests/lib/accept.sh"
+. "$PH_SOURCE_DIR/tests/lib/cluster.sh"
+
+# says TEXT: the last command has printed it.
+says()
+{
+    grep -qF -- "$1" "$dir/out" "$dir/err" || fail "nothing says '$1'"
+}
+
+program service sleep
+start_nodes n1 n2 n3
+on n1 "start s-[1..6] -- $dir/bin/service 1000"
+settled n1 n2 n3
+
+rule "a strategy without its number names the cure"
+exits_on 2 n1 'hub set partition=static'
+says 'add static.size=N'
+exits_on 2 n1 'hub create shop partition=dynamic'
+says 'add dynamic.percent=P'
+
+rule "a static quorum stops everything below its size, until that is lowered"
+on n1 'hub set partition=static static.size=3 static.startup_confirm=true'
+on n2 quorum
+json 'v[0]["strategy"] == "static" and v[0]["needed"] == 3 and not v[0]["partitioned"]'
+on n1 'plan leave n3'
+json 'v[0]["ends_quorum"]'
+node_kill n3
+eventually 10 runs service 0
+exits_on 4 n1 'quorum reset'
+says 'hub set static.size=2'
+on n1 'hub set static.size=2'
+settled n1 n2
+eventually 10 runs service 6
+
+rule "a dynamic quorum returns when the lost nodes are older than the window"
+on n1 'hub set partition=dynamic dynamic.percent=60 dynamic.window=1h'
+node_kill n2
+eventually 10 runs service 0
+on n1 status
+json 'v[0]["partitioned"] and v[0]["quorum_seen"] == 1 and v[0]["quorum_needed"] == 2'
+on n1 'hub set dynamic.window=1s'
+eventually 10 runs service 6
