@@ -241,7 +241,7 @@ PH_MUST_CHECK int ph_op_wait(struct ph_op *, uint64_t timeout_ms, struct ph_wait
 bool ph_op_is_done(const struct ph_op *);
 
 /* The result, valid until the op is put. Before it is done: code PH_ETIMEOUT and the counts so
- * far. */
+ * far, for one thread at a time. */
 const struct ph_op_result *ph_op_result(struct ph_op *);
 void ph_op_put(struct ph_op *); /* NULL is fine; a request goes on without its op */
 
@@ -250,11 +250,21 @@ struct ph_op_outcome {
     int code;         /* 0, or why this child failed */
     const char *text; /* for people; "" when code is 0 */
     bool changed;
+    const char *node; /* where it runs, has failed or was stopped, as of its result; "": nowhere */
+    uint64_t pid;     /* of its OS process at that time; 0: none */
 };
 
 /* Of an op that is done: calls `fn` for each child of the request until it returns false. */
 void ph_op_each(const struct ph_op *, bool (*fn)(void *arg, const struct ph_op_outcome *),
                 void *arg);
+
+/* Keeps a request for children under a name ([A-Za-z0-9._-]{1,64}), in place of an earlier one. A
+ * hub keeps the latest 1,000, and 64 MiB of them, in the memory of this node. */
+PH_MUST_CHECK int ph_op_keep(struct ph_hub *, struct ph_op *, const char *name,
+                             struct ph_error *error);
+/* The op of that name, done or not, referenced. PH_EGONE: it has expired. Else PH_ENOTFOUND. */
+PH_MUST_CHECK int ph_op_find(struct ph_hub *, const char *name, struct ph_op **op,
+                             struct ph_error *error);
 
 /* Where a thread waits for several things at once and can be called off. */
 struct ph_waiter *ph_waiter_create(void);
@@ -412,7 +422,7 @@ struct ph_hook_call {
 typedef int (*ph_hook_fn)(void *arg, const struct ph_hook_call *);
 
 struct ph_hook_options {
-    const char *hook;    /* a hook of docs/commands.md or a custom event's name */
+    const char *hook;    /* a hook of docs/events.md or a custom event's name */
     const char *id;      /* the handler's name, unique in the hub; NULL: made by the hub */
     int priority;        /* higher first; equal ones in the order of their registration */
     uint64_t timeout_ms; /* 0: 5,000; an executable that runs longer is killed with its tree */

@@ -43,6 +43,7 @@ add_library(ph_ipc STATIC
   command/command_recall.c
   command/command_remote.c
   command/command_report.c
+  command/command_result.c
   command/command_rewind.c
   command/command_say.c
   command/command_tail.c

@@ -36,6 +36,10 @@ enum {
 
     PH_CONFLICTS_MAX = 1000, /* states that one hub's conflict store keeps */
 
+    /* Requests that one hub keeps under a name, and their results together. */
+    PH_RESULTS_MAX = 1000,
+    PH_RESULT_BYTES_MAX = 64 * 1024 * 1024,
+
     /* What a hub keeps for those who watch it. */
     PH_ACTIVITY_PERIODS = 3600, /* seconds with events, and as many minutes */
     PH_LEFT_LOGS = 256,         /* logs of OS processes that have moved away */

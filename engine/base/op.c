@@ -2,12 +2,23 @@
  * once. op.h describes who holds references. */
 #include "engine/base/op.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "engine/base/alloc.h"
-#include "engine/base/limits.h"
 
 enum { OUTCOME_SAME, OUTCOME_CHANGED }; /* or the negative code of a failure */
+enum { NONE = UINT16_MAX, REASON_MAX = 1024 };
+
+/* The outcome of one child, in front of its id. */
+struct __attribute__((packed)) head {
+    int16_t outcome;
+    uint16_t slot;    /* in `nodes`, or NONE */
+    uint16_t failure; /* the listed one that has its text, or NONE */
+    uint32_t pid;
+};
+
+_Static_assert((int)PH_FAILURES_MAX < NONE && (int)PH_MEMBERS_MAX < NONE, "both fit a head");
 
 struct ph_op *ph_op_create(void)
 {
@@ -36,6 +47,7 @@ static void destroy(struct ph_op *op)
         ph_free((char *)(uintptr_t)op->failures[i].text);
     }
     ph_free(op->failures);
+    ph_free(op->nodes);
     ph_text_fini(&op->text);
     ph_text_fini(&op->reply);
     ph_text_fini(&op->outcomes);
@@ -50,28 +62,72 @@ void ph_op_put(struct ph_op *op)
         destroy(op);
 }
 
+/* An id has a byte of length in `ids`, and a head in its place here. */
+static size_t outcome_bytes(const struct ph_ids *ids)
+{
+    return ids->length + ids->count * (sizeof(struct head) - 1);
+}
+
+/* False if the slot has another name: its member has made room for a new one meanwhile. */
+static bool name_slot(struct ph_op *op, uint16_t slot, const char *node)
+{
+    if (slot >= op->node_count)
+        op->nodes = ph_realloc(op->nodes, (slot + 1u) * sizeof *op->nodes);
+    while (slot >= op->node_count)
+        op->nodes[op->node_count++][0] = '\0';
+    if (!op->nodes[slot][0])
+        snprintf(op->nodes[slot], sizeof *op->nodes, "%s", node);
+    return strcmp(op->nodes[slot], node) == 0;
+}
+
+void ph_op_describe(struct ph_op *op, const char *verb, const struct ph_ids *ids, const char *node)
+{
+    op->verb = verb;
+    op->children = ids->count;
+    op->outcome_bytes = outcome_bytes(ids);
+    (void)name_slot(op, 0, node);
+}
+
+size_t ph_op_bytes(const struct ph_op *op)
+{
+    size_t listed = op->children < PH_FAILURES_MAX ? op->children : PH_FAILURES_MAX;
+    size_t nodes = PH_MEMBERS_MAX, failure_bytes = listed * (PH_ID_MAX + REASON_MAX + 2);
+    if (ph_op_is_done(op)) {
+        listed = op->failure_count;
+        nodes = op->node_count;
+        failure_bytes = op->failure_bytes;
+    }
+    return sizeof *op + op->outcome_bytes + nodes * sizeof *op->nodes +
+           listed * sizeof *op->failures + failure_bytes;
+}
+
 void ph_op_expect(struct ph_op *op, const struct ph_ids *ids)
 {
     if (op && !op->outcomes.data)
-        ph_text_reserve(&op->outcomes, ids->length + ids->count);
+        ph_text_reserve(&op->outcomes, outcome_bytes(ids));
+}
+
+static struct head *last_head(struct ph_op *op)
+{
+    return (struct head *)(op->outcomes.data + op->last_outcome);
 }
 
 static void count_outcome(struct ph_op *op, _Atomic uint64_t *counter, const char *id, int outcome)
 {
-    int16_t stored = (int16_t)(outcome < INT16_MIN ? PH_EFAILED : outcome);
     /* Only the completer writes. */
     atomic_store_explicit(counter, atomic_load_explicit(counter, memory_order_relaxed) + 1,
                           memory_order_relaxed);
     if (!id)
         return;
     size_t length = strlen(id) + 1;
-    struct ph_text *outcomes = &op->outcomes;
-    ph_text_reserve(outcomes, sizeof stored + length);
-    char *at = outcomes->data + outcomes->length;
-    outcomes->length += sizeof stored + length;
-    at[sizeof stored + length] = '\0';
-    memcpy(at, &stored, sizeof stored);
-    memcpy(at + sizeof stored, id, length);
+    op->last_outcome = op->outcomes.length;
+    char *at = ph_text_extend(&op->outcomes, sizeof(struct head) + length);
+    memcpy(at + sizeof(struct head), id, length);
+    *last_head(op) = (struct head){
+        .outcome = (int16_t)(outcome < INT16_MIN ? PH_EFAILED : outcome),
+        .slot = NONE,
+        .failure = NONE,
+    };
 }
 
 void ph_op_changed(struct ph_op *op, const char *id)
@@ -91,17 +147,32 @@ void ph_op_fail(struct ph_op *op, const char *id, int code, const char *text)
     if (!op)
         return;
     count_outcome(op, &op->failed, id, code < 0 ? code : PH_EFAILED);
-    if (op->failure_count == PH_FAILURES_MAX)
+    if (op->failure_count == PH_FAILURES_MAX) {
+        /* So many failures mostly have one reason. */
+        if (strncmp(op->failures[PH_FAILURES_MAX - 1].text, text, REASON_MAX) == 0)
+            last_head(op)->failure = PH_FAILURES_MAX - 1;
         return;
+    }
+    size_t id_length = strlen(id), text_length = strnlen(text, REASON_MAX);
+    op->failure_bytes += id_length + text_length + 2;
+    last_head(op)->failure = (uint16_t)op->failure_count;
     if (op->failure_count == op->failure_capacity) {
         op->failure_capacity = op->failure_capacity ? op->failure_capacity * 2 : 4;
         op->failures = ph_realloc(op->failures, op->failure_capacity * sizeof *op->failures);
     }
     op->failures[op->failure_count++] = (struct ph_op_failure){
-        .id = ph_copy_text(id, strlen(id)),
+        .id = ph_copy_text(id, id_length),
         .code = code,
-        .text = ph_copy_text(text, strlen(text)),
+        .text = ph_copy_text(text, text_length),
     };
+}
+
+void ph_op_place(struct ph_op *op, const struct ph_op_place *place)
+{
+    if (!op || !place->node || (place->slot && !name_slot(op, place->slot, place->node)))
+        return;
+    last_head(op)->slot = place->slot;
+    last_head(op)->pid = (uint32_t)place->pid;
 }
 
 void ph_op_set_reply(struct ph_op *op, const void *data, size_t length)
@@ -167,23 +238,24 @@ const struct ph_op_result *ph_op_result(struct ph_op *op)
 void ph_op_each(const struct ph_op *op, bool (*fn)(void *arg, const struct ph_op_outcome *),
                 void *arg)
 {
-    size_t length = ph_op_is_done(op) ? op->outcomes.length : 0, listed = 0;
+    size_t length = ph_op_is_done(op) ? op->outcomes.length : 0;
     for (size_t at = 0; at < length;) {
-        int16_t stored;
-        memcpy(&stored, op->outcomes.data + at, sizeof stored);
+        const struct head *head = (const struct head *)(op->outcomes.data + at);
         struct ph_op_outcome outcome = {
-            .id = op->outcomes.data + at + sizeof stored,
+            .id = op->outcomes.data + at + sizeof *head,
             .text = "",
-            .changed = stored == OUTCOME_CHANGED,
+            .changed = head->outcome == OUTCOME_CHANGED,
+            .node = head->slot < op->node_count ? op->nodes[head->slot] : "",
+            .pid = head->pid,
         };
-        if (stored < 0) {
-            outcome.code = stored;
-            outcome.text =
-                listed < op->failure_count ? op->failures[listed++].text : ph_error_text(stored);
+        if (head->outcome < 0) {
+            outcome.code = head->outcome;
+            outcome.text = head->failure == NONE ? ph_error_text(outcome.code)
+                                                 : op->failures[head->failure].text;
         }
         if (!fn(arg, &outcome))
             return;
-        at += sizeof stored + strlen(outcome.id) + 1;
+        at += sizeof *head + strlen(outcome.id) + 1;
     }
 }
 

@@ -12,9 +12,17 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 
+#include "engine/base/limits.h"
 #include "engine/base/text.h"
 #include "engine/base/waiter.h"
 #include "engine/prochub.h"
+
+/* Where a child is at the time of its outcome. */
+struct ph_op_place {
+    const char *node; /* NULL: nowhere. Borrowed; not read if `slot` is 0 */
+    uint16_t slot;    /* of that node among the members; 0: this node */
+    uint64_t pid;
+};
 
 struct ph_op {
     atomic_uint refs;
@@ -24,9 +32,16 @@ struct ph_op {
     struct ph_op_result result;             /* valid as soon as `done` is set */
     struct ph_op_result unfinished;         /* what ph_op_result returns until then */
     struct ph_text text, reply;
-    struct ph_text outcomes; /* for each child an int16_t, then its id with the NUL */
+    struct ph_text outcomes;        /* for each child a head (op.c), then its id with the NUL */
+    char (*nodes)[PH_NAME_MAX + 1]; /* names of the slots that outcomes refer to */
+    size_t node_count;
+    /* Of a request for children, constant once it is posted: its verb (else NULL), their number,
+     * and the size of their outcomes. */
+    const char *verb;
+    size_t children, outcome_bytes;
     struct ph_op_failure *failures;
-    size_t failure_count, failure_capacity;
+    size_t failure_count, failure_capacity, failure_bytes;
+    size_t last_outcome; /* position of the newest one in `outcomes` */
     /* Called once, when the op is done; NULL: no callback. */
     void (*done_fn)(void *arg, struct ph_op *);
     void *done_arg;
@@ -41,6 +56,12 @@ struct ph_op {
 struct ph_op *ph_op_create(void);
 struct ph_op *ph_op_get(struct ph_op *);
 
+/* Before a request for children is posted: says what it is, and the name of this node. `verb` is
+ * static. */
+void ph_op_describe(struct ph_op *, const char *verb, const struct ph_ids *, const char *node);
+/* Any thread: the memory of such an op. Until it is done, the most that it can come to. */
+size_t ph_op_bytes(const struct ph_op *);
+
 /* Makes room for the outcomes of these children, so that no step of a hub has to copy them. */
 void ph_op_expect(struct ph_op *, const struct ph_ids *);
 /* Count an outcome. `id` is NULL if the request is not about children. */
@@ -48,6 +69,8 @@ void ph_op_changed(struct ph_op *, const char *id);
 void ph_op_same(struct ph_op *, const char *id);
 /* Counts a failure, and lists the first PH_FAILURES_MAX. The texts are copied. */
 void ph_op_fail(struct ph_op *, const char *id, int code, const char *text);
+/* Adds the place to the outcome that was counted last. */
+void ph_op_place(struct ph_op *, const struct ph_op_place *);
 /* Sets the reply, which is copied. */
 void ph_op_set_reply(struct ph_op *, const void *data, size_t length);
 

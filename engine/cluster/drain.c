@@ -29,6 +29,11 @@ static int check_drain(struct ph_hub *hub, const struct ph_event *event, struct 
 
 static void end_drain(struct ph_hub *hub, struct ph_member *member, int code, const char *why)
 {
+    if (member->drain)
+        ph_hooks_tell(hub, PH_HOOK_DRAIN_COMPLETED, PH_HOOK_TEXT("member", member->info.name),
+                      PH_HOOK_NUMBER("moved", atomic_load_explicit(&member->drain->changed,
+                                                                   memory_order_relaxed)),
+                      PH_HOOK_NUMBER("left", member->undrained), PH_HOOK_TEXT("reason", why));
     ph_hub_finish_op(hub, member->drain, code, why);
     member->drain = NULL;
 }

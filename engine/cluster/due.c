@@ -25,6 +25,9 @@ static bool is_mixed(const struct ph_cluster *cluster)
 
 void ph_cluster_scan(struct ph_hub *hub)
 {
+    if (!hub->cluster->scanning && !hub->cluster->forgetting)
+        ph_hooks_tell(hub, PH_HOOK_PRE_NODES_REDISTRIBUTION,
+                      PH_HOOK_NUMBER("nodes", hub->cluster->in_view));
     hub->cluster->mixed = is_mixed(hub->cluster);
     hub->cluster->scanning = true;
     hub->cluster->scan = (struct ph_cursor){0};

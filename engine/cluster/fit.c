@@ -272,6 +272,10 @@ static bool wait_for_next(struct ph_hub *hub, struct ph_child *child, const char
     if (fit->waits)
         ph_hub_record(hub, "child_handed_on", entry->id, child->cause, "%s is to run it: %s",
                       hub->cluster->members[next]->info.name, why);
+    if (fit->waits)
+        ph_hooks_tell(hub, PH_HOOK_FORWARDED_MIGRATION, PH_HOOK_TEXT("id", child->id),
+                      PH_HOOK_TEXT("to", hub->cluster->members[next]->info.name),
+                      PH_HOOK_TEXT("reason", why));
     return fit->waits;
 }
 

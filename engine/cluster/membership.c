@@ -195,13 +195,17 @@ static void tell_change(struct ph_hub *hub, const struct ph_member *member, bool
                           : ": silent for too long";
     ph_hub_record(hub, how, "", 0, "%s%s", member->info.name, why);
     enum ph_hook hook = joined ? PH_HOOK_POST_CLUSTER_JOIN : PH_HOOK_POST_CLUSTER_LEAVE;
-    if (!ph_hooks_wanted(hub, hook))
-        return;
-    struct ph_text fields = PH_TEXT_INIT;
-    ph_text_put(&fields, "\"node\":");
-    ph_text_json(&fields, member->info.name, strlen(member->info.name));
-    ph_hooks_fire(hub, hook, ph_text_str(&fields));
-    ph_text_fini(&fields);
+    ph_hooks_tell(hub, hook, PH_HOOK_TEXT("node", member->info.name),
+                  PH_HOOK_TEXT("member", member->info.name));
+}
+
+static void announce_change(struct ph_hub *hub, const struct ph_member *member, bool leaves,
+                            bool joins)
+{
+    if (leaves)
+        ph_hooks_tell(hub, PH_HOOK_PRE_CLUSTER_LEAVE, PH_HOOK_TEXT("member", member->info.name));
+    if (joins)
+        ph_hooks_tell(hub, PH_HOOK_PRE_CLUSTER_JOIN, PH_HOOK_TEXT("member", member->info.name));
 }
 
 /* If the member was removed for silence, it may not know that and still run its children. Under a
@@ -243,6 +247,8 @@ static void apply(struct ph_hub *hub, const bool *keep)
         struct ph_member *member = cluster->members[slot];
         was[slot] = member->info.in_view;
         fresh[slot] = keep[slot] && member->view_generation != member->info.generation;
+        if (slot)
+            announce_change(hub, member, was[slot] && (!keep[slot] || fresh[slot]), fresh[slot]);
         member->info.in_view = keep[slot];
         member->view_generation = 0;
         if (keep[slot])

@@ -285,6 +285,10 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
         return; /* it would refuse; the row that takes its report back causes the next look */
     if (!ph_move_may_begin(hub, entry, cluster->members[target]))
         return;
+    ph_hooks_tell(hub, PH_HOOK_PRE_CHILDREN_REDISTRIBUTION, PH_HOOK_TEXT("id", entry->id),
+                  PH_HOOK_TEXT("from", cluster->members[0]->info.name),
+                  PH_HOOK_TEXT("to", cluster->members[target]->info.name),
+                  PH_HOOK_TEXT("how", "move"));
     struct ph_transfer *move = ph_move_add(hub, entry, target, false, PH_MOVE_PREPARING);
     move->number = ph_cluster_number(cluster);
     move->epoch = epoch_of(ph_entry_child(entry));
@@ -390,6 +394,8 @@ void ph_move_look(struct ph_hub *hub, struct ph_entry *entry)
     else /* a lost session brings no replies to calls */
         ph_mail_lose_unread(hub, &move->unread);
     record_departure(hub, entry, member);
+    ph_hooks_tell(hub, PH_HOOK_CHILDREN_MIGRATED, PH_HOOK_TEXT("id", entry->id),
+                  PH_HOOK_TEXT("to", member->info.name));
     ph_move_finish(hub, move, PH_MOVE_DONE, "");
     ph_super_handle(hub, ph_entry_child(entry), &call);
 }

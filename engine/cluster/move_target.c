@@ -492,6 +492,10 @@ void ph_move_arrived(struct ph_hub *hub, struct ph_entry *entry, int code, const
     ph_mail_put_unread(hub, ph_entry_child(entry), &move->unread);
     hub->cluster->moved_in++;
     record_arrival(hub, member, move);
+    if (move->bytes)
+        ph_hooks_tell(hub, PH_HOOK_HANDOVER_DELIVERED, PH_HOOK_TEXT("id", entry->id),
+                      PH_HOOK_TEXT("from", member->info.name),
+                      PH_HOOK_NUMBER("bytes", move->bytes));
     ph_move_finish(hub, move, PH_MOVE_DONE, why);
     ph_mail_look(hub, entry);
 }

@@ -33,6 +33,10 @@ void ph_origin_record(struct ph_hub *hub, const struct ph_entry *entry)
         return;
     ph_placement_read_rcu(at, &placed);
     struct ph_member *member = hub->cluster->members[at->member];
+    ph_hooks_tell(hub, PH_HOOK_PRE_CHILDREN_REDISTRIBUTION, PH_HOOK_TEXT("id", entry->id),
+                  PH_HOOK_TEXT("from", member->info.name),
+                  PH_HOOK_TEXT("to", hub->cluster->members[0]->info.name),
+                  PH_HOOK_TEXT("how", "takeover"));
     struct ph_origin *last = &member->origin;
     uint64_t for_ms = hub->now_ms > placed.since_ms ? hub->now_ms - placed.since_ms : 0;
     if (!last->time_at || last->instance != placed.instance || last->state != placed.state) {

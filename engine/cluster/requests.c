@@ -23,6 +23,7 @@
 #include "engine/base/base.h"
 #include "engine/base/pool.h"
 #include "engine/cluster/implied.h"
+#include "engine/cluster/job_place.h"
 #include "engine/cluster/wire_numbers.h"
 #include "engine/spec/spec.h"
 
@@ -83,6 +84,7 @@ static void settle(struct ph_hub *hub, struct ph_pending *pending, enum ph_outco
 {
     struct ph_entry *entry = pending->entry;
     struct ph_job *job = pending->job;
+    ph_job_place_entry(hub, job, entry, pending->member);
     drop(pending);
     ph_directory_trim(hub->directory, entry);
     ph_job_settle(hub, job, entry->id, outcome, code, text);
@@ -764,7 +766,6 @@ static bool goes_on_elsewhere(struct ph_pending *pending, enum ph_outcome outcom
 void ph_cluster_read_outcomes(struct ph_hub *hub, struct ph_member *member, struct ph_unpack *frame)
 {
     uint32_t count = ph_unpack_array(frame, RECORDS_MAX);
-    (void)member;
     for (uint32_t i = 0; i < count; i++) {
         size_t length, text_length;
         char text[TEXT_MAX + 1];
@@ -788,7 +789,9 @@ void ph_cluster_read_outcomes(struct ph_hub *hub, struct ph_member *member, stru
             ph_cluster_touch(hub, pending->entry);
         else if (code == 0 && is_overtaken(pending))
             ph_cluster_settle(hub, pending->entry);
-        else
+        else {
+            pending->member = member->slot; /* for the result: it has failed or ended there */
             settle(hub, pending, outcome, code, text);
+        }
     }
 }

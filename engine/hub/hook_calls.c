@@ -250,17 +250,41 @@ void ph_hooks_fire(struct ph_hub *hub, enum ph_hook hook, const char *fields)
         fire(hub, (int)hook, "", fields);
 }
 
+void ph_hooks_fire_members(struct ph_hub *hub, enum ph_hook hook,
+                           const struct ph_hook_member *members)
+{
+    struct ph_text fields = PH_TEXT_INIT;
+    for (const struct ph_hook_member *at = members; at->key; at++) {
+        ph_text_printf(&fields, "%s\"%s\":", at == members ? "" : ",", at->key);
+        if (at->is_number)
+            ph_text_printf(&fields, "%llu", (unsigned long long)at->number);
+        else if (at->text)
+            ph_text_json(&fields, at->text, strlen(at->text));
+        else
+            ph_text_put(&fields, "null");
+    }
+    ph_hooks_fire(hub, hook, ph_text_str(&fields));
+    ph_text_fini(&fields);
+}
+
+static bool listens_to(const struct ph_hook_handler *handler, const char *name)
+{
+    return ph_hook_hears_custom(handler) && !handler->removing && strcmp(handler->name, name) == 0;
+}
+
 void ph_hooks_fire_custom(struct ph_hub *hub, const struct ph_record *record)
 {
-    const struct ph_hook_news now = {.before = hub->hooks.next_number};
-    if (!find(hub->hooks.handlers, -1, record->type, &now))
+    const struct ph_hook_handler *first = hub->hooks.handlers;
+    while (first && !listens_to(first, record->type))
+        first = first->next;
+    if (!first)
         return; /* nobody listens to this name, so its fields are not needed */
     struct ph_text fields = PH_TEXT_INIT;
     ph_text_printf(&fields,
                    "\"seq\":%llu,\"priority\":%u,\"payload\":", (unsigned long long)record->seq,
                    record->priority);
     ph_text_json(&fields, record->text, strlen(record->text));
-    fire(hub, -1, record->type, ph_text_str(&fields));
+    fire(hub, first->hook, record->type, ph_text_str(&fields));
     ph_text_fini(&fields);
 }
 

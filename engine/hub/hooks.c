@@ -74,9 +74,14 @@ static int hook_by_name(const char *name)
     return -1;
 }
 
-static uint32_t *interest(struct ph_hooks *hooks, const struct ph_hook_handler *handler)
+/* `change` is 1 for a new handler, -1 for one that is removed. */
+static void count_interest(struct ph_hooks *hooks, const struct ph_hook_handler *handler,
+                           int change)
 {
-    return handler->hook < 0 ? &hooks->custom : &hooks->interested[handler->hook];
+    if (handler->hook >= 0)
+        hooks->interested[handler->hook] += (uint32_t)change;
+    if (ph_hook_hears_custom(handler))
+        hooks->custom += (uint32_t)change;
 }
 
 /* Inserts a handler behind those with the same or a higher priority. */
@@ -88,7 +93,7 @@ static void insert(struct ph_hooks *hooks, struct ph_hook_handler *handler)
     handler->next = *link;
     *link = handler;
     hooks->count++;
-    (*interest(hooks, handler))++;
+    count_interest(hooks, handler, 1);
 }
 
 static void take_out(struct ph_hooks *hooks, struct ph_hook_handler *handler)
@@ -229,7 +234,7 @@ void ph_hooks_on_remove(struct ph_hub *hub, struct ph_event *event)
         return;
     }
     handler->removing = true;
-    (*interest(&hub->hooks, handler))--;
+    count_interest(&hub->hooks, handler, -1);
     handler->removal = event->op;
     event->op = NULL;
     if (!handler->running)

@@ -40,24 +40,32 @@ struct ph_record;
 struct ph_spec;
 
 /* The hooks (docs/events.md). */
-#define PH_HOOK_MAP(X)                                                \
-    X(PH_HOOK_PRE_CHILDREN_START, "pre_children_start")               \
-    X(PH_HOOK_CHILD_DATA_ALTER, "child_data_alter")                   \
-    X(PH_HOOK_POST_CHILDREN_START, "post_children_start")             \
-    X(PH_HOOK_PROCESS_STARTUPS, "process_startups")                   \
-    X(PH_HOOK_REGISTRY_PID_INSERT, "registry_pid_insert")             \
-    X(PH_HOOK_REGISTRY_PID_REMOVE, "registry_pid_remove")             \
-    X(PH_HOOK_PID_UPDATE, "child_process_pid_update")                 \
-    X(PH_HOOK_CHILD_FAILED, "child_failed")                           \
-    X(PH_HOOK_CHILD_CONFLICT, "child_conflict")                       \
-    X(PH_HOOK_PRIORITY_STATE, "priority_state_updated")               \
-    X(PH_HOOK_GATE_EXPIRED, "gate_expired")                           \
-    X(PH_HOOK_POST_CLUSTER_JOIN, "post_cluster_join")                 \
-    X(PH_HOOK_POST_CLUSTER_LEAVE, "post_cluster_leave")               \
-    X(PH_HOOK_POST_NODES_REDISTRIBUTION, "post_nodes_redistribution") \
-    X(PH_HOOK_PARTITIONED, "partitioned")                             \
-    X(PH_HOOK_QUORUM_REGAINED, "quorum_regained")                     \
-    X(PH_HOOK_COORDINATOR_SHUTDOWN, "coordinator_shutdown")
+#define PH_HOOK_MAP(X)                                                    \
+    X(PH_HOOK_PRE_CHILDREN_START, "pre_children_start")                   \
+    X(PH_HOOK_CHILD_DATA_ALTER, "child_data_alter")                       \
+    X(PH_HOOK_POST_CHILDREN_START, "post_children_start")                 \
+    X(PH_HOOK_PROCESS_STARTUPS, "process_startups")                       \
+    X(PH_HOOK_REGISTRY_PID_INSERT, "registry_pid_insert")                 \
+    X(PH_HOOK_REGISTRY_PID_REMOVE, "registry_pid_remove")                 \
+    X(PH_HOOK_PID_UPDATE, "child_process_pid_update")                     \
+    X(PH_HOOK_CHILD_FAILED, "child_failed")                               \
+    X(PH_HOOK_CHILD_CONFLICT, "child_conflict")                           \
+    X(PH_HOOK_PRIORITY_STATE, "priority_state_updated")                   \
+    X(PH_HOOK_GATE_EXPIRED, "gate_expired")                               \
+    X(PH_HOOK_POST_CLUSTER_JOIN, "post_cluster_join")                     \
+    X(PH_HOOK_POST_CLUSTER_LEAVE, "post_cluster_leave")                   \
+    X(PH_HOOK_POST_NODES_REDISTRIBUTION, "post_nodes_redistribution")     \
+    X(PH_HOOK_PARTITIONED, "partitioned")                                 \
+    X(PH_HOOK_QUORUM_REGAINED, "quorum_regained")                         \
+    X(PH_HOOK_COORDINATOR_SHUTDOWN, "coordinator_shutdown")               \
+    X(PH_HOOK_PRE_CLUSTER_JOIN, "pre_cluster_join")                       \
+    X(PH_HOOK_PRE_CLUSTER_LEAVE, "pre_cluster_leave")                     \
+    X(PH_HOOK_PRE_NODES_REDISTRIBUTION, "pre_nodes_redistribution")       \
+    X(PH_HOOK_PRE_CHILDREN_REDISTRIBUTION, "pre_children_redistribution") \
+    X(PH_HOOK_CHILDREN_MIGRATED, "children_migrated")                     \
+    X(PH_HOOK_FORWARDED_MIGRATION, "forwarded_migration")                 \
+    X(PH_HOOK_HANDOVER_DELIVERED, "handover_delivered")                   \
+    X(PH_HOOK_DRAIN_COMPLETED, "drain_completed")
 
 enum ph_hook {
 #define PH_HOOK_ENUM(name, text) name,
@@ -65,6 +73,9 @@ enum ph_hook {
 #undef PH_HOOK_ENUM
         PH_HOOKS
 };
+
+/* The names from this one on were free for custom events in 0.1, whose listeners still get them. */
+enum { PH_HOOK_FIRST_SHARED = PH_HOOK_PRE_CLUSTER_JOIN };
 
 const char *ph_hook_name(enum ph_hook);
 
@@ -112,6 +123,11 @@ struct ph_hook_handler {
     const char *why_dropped;        /* … and the reason */
 };
 
+static inline bool ph_hook_hears_custom(const struct ph_hook_handler *handler)
+{
+    return handler->hook < 0 || handler->hook >= PH_HOOK_FIRST_SHARED;
+}
+
 struct ph_hooks {
     struct ph_hook_handler *handlers;
     uint32_t count;
@@ -140,6 +156,29 @@ bool ph_hooks_wanted(const struct ph_hub *, enum ph_hook);
 
 /* Calls the handlers of a hook. `fields` are JSON members without braces, and are copied. */
 void ph_hooks_fire(struct ph_hub *, enum ph_hook, const char *fields);
+
+/* The same with members such as PH_HOOK_TEXT("id", id), which are evaluated only if the hook has
+ * handlers. A text that is NULL becomes null. */
+#define ph_hooks_tell(hub, hook, ...)                                                          \
+    (ph_hooks_wanted(hub, hook)                                                                \
+         ? ph_hooks_fire_members(hub, hook, (const struct ph_hook_member[]){__VA_ARGS__, {0}}) \
+         : (void)0)
+#define PH_HOOK_TEXT(name, value)      \
+    {                                  \
+        .key = (name), .text = (value) \
+    }
+#define PH_HOOK_NUMBER(name, value)                         \
+    {                                                       \
+        .key = (name), .is_number = true, .number = (value) \
+    }
+
+struct ph_hook_member {
+    const char *key, *text;
+    bool is_number;
+    uint64_t number;
+};
+
+void ph_hooks_fire_members(struct ph_hub *, enum ph_hook, const struct ph_hook_member *);
 
 /* Calls the listeners of a custom event, which is in the history already. */
 void ph_hooks_fire_custom(struct ph_hub *, const struct ph_record *);

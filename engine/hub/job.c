@@ -6,6 +6,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/child/child.h"
 #include "engine/hub/hub.h"
 #include "engine/spec/spec.h"
 
@@ -127,6 +128,7 @@ static void count_outcome(struct ph_job *job, const char *id, enum ph_outcome ou
         job->failed = true;
         break;
     }
+    ph_op_place(job->op, &job->place);
 }
 
 /* The rest of the children is left alone. Their number goes to `why`. */
@@ -154,13 +156,26 @@ void ph_job_settle(struct ph_hub *hub, struct ph_job *job, const char *id, enum 
         leave_rest(job, text, &why);
         text = ph_text_str(&why);
     }
+    if (job->op && !job->place.node && job->locate)
+        job->locate(hub, job, id);
     count_outcome(job, id, outcome, code, text);
+    job->place.node = NULL;
     ph_text_fini(&why);
     job->under_way--;
     if (job->walked && job->under_way == 0)
         ph_job_end(hub, job);
     else if (job->parked != job->walked) /* otherwise one outcome changes nothing */
         ph_job_relink(hub, job);
+}
+
+void ph_job_place_here(struct ph_job *job, const struct ph_child *child)
+{
+    job->place = (struct ph_op_place){.node = ""};
+    if (!job->op || ph_child_spec_rcu(child)->module)
+        return;
+    struct ph_child_info info;
+    ph_child_figures_rcu(child, &info);
+    job->place.pid = info.pid;
 }
 
 bool ph_job_note_begun(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)

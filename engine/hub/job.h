@@ -20,8 +20,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "engine/base/op.h"
 #include "engine/hub/event.h"
 
+struct ph_child;
 struct ph_hub;
 
 /* Counts this node's intents, and the changes for its journal. A request is answered when
@@ -61,6 +63,9 @@ struct ph_job {
     char node[PH_NAME_MAX + 1];          /* pin: the node; "": unpin */
     enum ph_move_mode mode;              /* pin: how to move the child */
     struct ph_commit_point commit_point; /* what must be durable before the answer */
+    /* Where the child is that reports next, if its reporter knows. Otherwise `locate` finds out. */
+    struct ph_op_place place;
+    void (*locate)(struct ph_hub *, struct ph_job *, const char *id);
 };
 
 enum { PH_JOB_IDS_LISTED = 100 }; /* the most ids that a hook gets */
@@ -83,6 +88,8 @@ void ph_jobs_init(struct ph_jobs *);
 enum ph_outcome { PH_OUTCOME_CHANGED, PH_OUTCOME_SAME, PH_OUTCOME_FAILED };
 void ph_job_settle(struct ph_hub *, struct ph_job *, const char *id, enum ph_outcome, int code,
                    const char *text);
+/* Right before that: the outcome is of this child, on this node. */
+void ph_job_place_here(struct ph_job *, const struct ph_child *);
 /* Records a child that a rollback has to stop, also if its start fails now, because it would be
  * started again. Returns false if there is no memory for it: the child has then failed. */
 bool ph_job_note_begun(struct ph_hub *, struct ph_job *, const char *id, size_t length);

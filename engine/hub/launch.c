@@ -128,6 +128,13 @@ void ph_super_await(struct ph_child *child, const struct ph_super_call *call)
         ph_super_await_remote(child, call->member, call->token);
 }
 
+static void settle_job(struct ph_hub *hub, struct ph_job *job, const struct ph_child *child,
+                       enum ph_outcome outcome, int code, const char *text)
+{
+    ph_job_place_here(job, child);
+    ph_job_settle(hub, job, child->id, outcome, code, text);
+}
+
 void ph_super_settle(struct ph_hub *hub, struct ph_child *child, enum ph_outcome outcome, int code,
                      const char *text)
 {
@@ -141,7 +148,7 @@ void ph_super_settle(struct ph_hub *hub, struct ph_child *child, enum ph_outcome
     while (waiting) {
         struct ph_super_waiting *next = waiting->next;
         if (waiting->job)
-            ph_job_settle(hub, waiting->job, child->id, outcome, code, text);
+            settle_job(hub, waiting->job, child, outcome, code, text);
         else
             hub->watch->outcome(hub, (struct ph_asker){waiting->member, waiting->token}, child,
                                 outcome, code, text);
@@ -149,7 +156,7 @@ void ph_super_settle(struct ph_hub *hub, struct ph_child *child, enum ph_outcome
         waiting = next;
     }
     if (job)
-        ph_job_settle(hub, job, child->id, outcome, code, text);
+        settle_job(hub, job, child, outcome, code, text);
 }
 
 /* ---- State and records --------------------------------------------------------------------- */

@@ -24,19 +24,27 @@ const char *ph_state_name(enum ph_state state)
     return names[state];
 }
 
-/* Posts an event, with an op if the caller wants one. */
-static int post(struct ph_hub *hub, struct ph_event *event, struct ph_op **op)
+/* Posts an event, with an op if the caller wants one. `ids`: the children that it is for. */
+static int post_for(struct ph_hub *hub, struct ph_event *event, const char *verb,
+                    const struct ph_ids *ids, struct ph_op **op)
 {
     if (op) {
         event->op = ph_op_create();
         *op = event->op;
     }
+    if (op && ids)
+        ph_op_describe(*op, verb, ids, ph_host_of(hub)->node->name);
     int rc = ph_host_post(ph_host_of(hub), event);
     if (rc && op) {
         ph_op_put(*op);
         *op = NULL;
     }
     return rc;
+}
+
+static int post(struct ph_hub *hub, struct ph_event *event, struct ph_op **op)
+{
+    return post_for(hub, event, NULL, NULL, op);
 }
 
 static const struct ph_kind *kind_of(const struct ph_spec *spec)
@@ -77,7 +85,7 @@ static struct ph_event *start_event(struct ph_ids *ids, struct ph_spec *spec,
 static int post_start(struct ph_hub *hub, struct ph_event *event, struct ph_op **op,
                       struct ph_error *error)
 {
-    int rc = post(hub, event, op);
+    int rc = post_for(hub, event, "start", &event->start.ids, op);
     return rc ? ph_error_set(error, rc, "too many requests wait in the hub's queue") : 0;
 }
 
@@ -114,7 +122,7 @@ static int target(struct ph_hub *hub, enum ph_event_type type, struct ph_ids *id
     event->target.ids = *ids;
     *ids = (struct ph_ids){0};
     event->target.signal = number;
-    return post(hub, event, op);
+    return post_for(hub, event, ph_event_name(type), &event->target.ids, op);
 }
 
 int ph_stop(struct ph_hub *hub, struct ph_ids *ids, struct ph_op **op)
@@ -132,7 +140,7 @@ int ph_start_again(struct ph_hub *hub, struct ph_ids *ids, struct ph_op **op)
     struct ph_event *event = ph_event_create(PH_EVENT_START);
     event->start.ids = *ids;
     *ids = (struct ph_ids){0};
-    return post(hub, event, op);
+    return post_for(hub, event, "start", &event->start.ids, op);
 }
 
 int ph_forget(struct ph_hub *hub, struct ph_ids *ids, struct ph_op **op)
@@ -147,7 +155,7 @@ int ph_restart_in_turn(struct ph_hub *hub, struct ph_ids *ids, uint32_t at_a_tim
     event->target.ids = *ids;
     *ids = (struct ph_ids){0};
     event->target.at_a_time = (int)(at_a_time < PH_JOB_WINDOW ? at_a_time : PH_JOB_WINDOW);
-    return post(hub, event, op);
+    return post_for(hub, event, "restart", &event->target.ids, op);
 }
 
 int ph_signal(struct ph_hub *hub, struct ph_ids *ids, int signal_number, struct ph_op **op)
@@ -327,7 +335,7 @@ static int pin(struct ph_hub *hub, struct ph_ids *ids, const char *node, enum ph
     *ids = (struct ph_ids){0};
     copy_name(event->place.node, node);
     event->place.mode = mode;
-    return post(hub, event, op);
+    return post_for(hub, event, node ? "migrate" : "unpin", &event->place.ids, op);
 }
 
 int ph_migrate(struct ph_hub *hub, struct ph_ids *ids, const char *node, enum ph_move_mode mode,
@@ -352,7 +360,9 @@ int ph_drain(struct ph_hub *hub, const char *node, bool on, struct ph_op **op,
     struct ph_event *event = ph_event_create(PH_EVENT_DRAIN);
     copy_name(event->place.node, node);
     event->place.on = on;
-    int rc = post(hub, event, op);
+    struct ph_op *own = NULL; /* only a drain with an op is followed to its end, and its hook */
+    int rc = post(hub, event, op ? op : &own);
+    ph_op_put(own);
     return rc ? ph_error_set(error, rc, "too many requests wait in the hub's queue") : 0;
 }
 

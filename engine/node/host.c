@@ -443,6 +443,7 @@ static void destroy(struct ph_actor *actor)
     ph_stats_destroy(host->stats);
     ph_activity_destroy(host->activity);
     ph_usage_destroy(host->usage);
+    ph_results_destroy(host->results);
     ph_left_logs_fini(&host->left_logs);
     ph_waitlist_fini(&host->changes);
     ph_host_lease(host, UINT64_MAX); /* another hub will get the lease's number */
@@ -521,6 +522,7 @@ void ph_host_create(struct ph_node *node, const char *name, const struct ph_hub_
     struct ph_host *host = ph_alloc_lines(sizeof *host);
     host->activity = ph_activity_create();
     host->usage = ph_usage_create();
+    host->results = ph_results_create();
     struct ph_prng prng;
     ph_prng_init(&prng, seed);
     bool spans = node->links.port || node->state;

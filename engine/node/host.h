@@ -28,6 +28,7 @@
 #include "engine/node/activity.h"
 #include "engine/node/host_link.h"
 #include "engine/node/left_logs.h"
+#include "engine/node/results.h"
 #include "engine/node/stats.h"
 #include "engine/node/usage.h"
 
@@ -59,6 +60,7 @@ struct ph_host {
     struct ph_activity *activity;
     struct ph_usage *usage;
     struct ph_left_logs left_logs;
+    struct ph_results *results;
     uint64_t generation, began_ms; /* of the hub */
     /* That of the hub. Without links and journal it has none, until the node links it. */
     struct ph_directory *directory;

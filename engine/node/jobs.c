@@ -11,6 +11,7 @@
 #include "engine/cluster/cluster.h"
 #include "engine/cluster/guide.h"
 #include "engine/cluster/intents.h"
+#include "engine/cluster/job_place.h"
 #include "engine/hub/hub.h"
 #include "engine/hub/job.h"
 #include "engine/hub/supervisor.h"
@@ -455,9 +456,23 @@ void ph_hub_jobs_run(struct ph_hub *hub)
 
 /* ---- Requests ------------------------------------------------------------------------------ */
 
+/* For outcomes that are known at once, such as that the child exists already. */
+static void locate(struct ph_hub *hub, struct ph_job *job, const char *id)
+{
+    size_t length = strlen(id);
+    const struct ph_child *child = ph_registry_find_rcu(hub->registry, id, length);
+    const struct ph_entry *entry =
+        hub->cluster ? ph_directory_find_rcu(hub->directory, id, length) : NULL;
+    if (child && !ph_cluster_child_is_standby(child))
+        ph_job_place_here(job, child);
+    else if (entry)
+        ph_job_place_entry(hub, job, entry, PH_NO_MEMBER);
+}
+
 /* Starts a new job. One without ids has already ended. */
 static void begin_job(struct ph_hub *hub, struct ph_job *job)
 {
+    job->locate = locate;
     if (job->verb == PH_EVENT_STOP || job->verb == PH_EVENT_SHUTDOWN)
         ph_after_sort(hub, job);
     if (job->verb == PH_EVENT_SHUTDOWN) {

@@ -4,6 +4,7 @@
 #include <limits.h>
 
 #include "engine/base/base.h"
+#include "ipc/command/command_result.h"
 #include "ipc/command/command_watch.h"
 #include "ipc/command/condition.h"
 #include "ipc/command/top_fields.h"
@@ -21,6 +22,7 @@
     {                                                                 \
         .name = "n", .type = PH_OPTION_UINT, .max = PH_WATCH_ROWS_MAX \
     }
+#define REQUEST OPTION(NAME, "request")
 #define SCOPE CHOICE("scope", "local|global")
 #define TIMEOUT OPTION(DURATION, "timeout")
 #define WAIT CHOICE("wait", "yes|no")
@@ -30,35 +32,55 @@ const struct ph_command ph_commands[] = {
         .name = "start",
         .usage = "start ID… [KEY=VALUE…] [-- PROGRAM ARG…]",
         .summary = "start children, an id or a range each: w-[1..1000]; without a program or "
-                   "module as they were. each=yes: %i is the number in the id, %n the id",
+                   "module as they were. each=yes: %i is the number in the id, %n the id, "
+                   "%{a,b} a value for each",
         .group = "Children",
         .flags = PH_COMMAND_HUB | PH_COMMAND_SPEC,
         .min = 1,
         .max = UINT_MAX,
         .options = {CHOICE("if_exists", "same|fail|replace"),
                     CHOICE("on_failure", "continue|rollback"), CHOICE("each", "yes|no"),
-                    CHOICE("wait", "yes|no|exit"), TIMEOUT},
+                    CHOICE("wait", "yes|no|exit"), TIMEOUT, REQUEST},
         .run = ph_command_start,
     },
     {
         .name = "stop",
-        .usage = "stop TARGET [wait=yes|no] [timeout=D]",
+        .usage = "stop TARGET [wait=yes|no] [timeout=D] [request=NAME]",
         .summary = "stop children; `start ID` brings them back as they were",
         .flags = PH_COMMAND_TARGET | PH_COMMAND_ACTS,
         .min = 1,
         .max = UINT_MAX,
-        .options = {WAIT, TIMEOUT},
+        .options = {WAIT, TIMEOUT, REQUEST},
         .run = ph_command_stop,
     },
     {
         .name = "restart",
-        .usage = "restart TARGET [at_a_time=N] [wait=yes|no] [timeout=D]",
+        .usage = "restart TARGET [at_a_time=N] [wait=yes|no] [timeout=D] [request=NAME]",
         .summary = "stop children and start them again",
         .flags = PH_COMMAND_TARGET | PH_COMMAND_ACTS,
         .min = 1,
         .max = UINT_MAX,
-        .options = {OPTION(UINT, "at_a_time"), WAIT, TIMEOUT},
+        .options = {OPTION(UINT, "at_a_time"), WAIT, TIMEOUT, REQUEST},
         .run = ph_command_restart,
+    },
+    {
+        .name = "result",
+        .usage = "result NAME [timeout=30s] [node=NODE]",
+        .summary =
+            "wait for the request with request=NAME: outcome, node, pid and reason of each child",
+        .flags = PH_COMMAND_HUB | PH_COMMAND_READS,
+        .min = 1,
+        .max = 1,
+        .options = {TIMEOUT, OPTION(TEXT, "node")},
+        .run = ph_command_result,
+    },
+    {
+        .name = "requests",
+        .usage = "requests [node=NODE]",
+        .summary = "the requests whose results this node keeps, and how far they are",
+        .flags = PH_COMMAND_HUB | PH_COMMAND_READS,
+        .options = {OPTION(TEXT, "node")},
+        .run = ph_command_requests,
     },
     {
         .name = "reload",
@@ -334,13 +356,13 @@ const struct ph_command ph_commands[] = {
     },
     {
         .name = "migrate",
-        .usage = "migrate TARGET to NODE [mode=hot|cold] [wait=yes|no] [timeout=D]",
+        .usage = "migrate TARGET to NODE [mode=hot|cold] [wait=yes|no] [timeout=D] [request=NAME]",
         .summary = "move children to a node and pin them there",
         .group = "Nodes",
         .flags = PH_COMMAND_TARGET | PH_COMMAND_ACTS,
         .min = 3,
         .max = UINT_MAX,
-        .options = {CHOICE("mode", "hot|cold"), WAIT, TIMEOUT},
+        .options = {CHOICE("mode", "hot|cold"), WAIT, TIMEOUT, REQUEST},
         .run = ph_command_migrate,
     },
     {

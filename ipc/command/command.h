@@ -31,6 +31,7 @@ enum ph_option_type {
     PH_OPTION_DURATION,
     PH_OPTION_SIZE,
     PH_OPTION_WORD, /* one of the words in `choices`, which '|' separates */
+    PH_OPTION_NAME, /* as ph_name_is_valid */
     PH_OPTION_FLAG, /* a word without a value: `follow`, `discard` */
 };
 

@@ -7,6 +7,7 @@
 #include "engine/base/op.h"
 #include "engine/spec/spec.h"
 #include "engine/spec/spec_keys.h"
+#include "ipc/command/command_result.h"
 #include "ipc/command/configuration.h"
 #include "ipc/command/starting.h"
 
@@ -29,8 +30,11 @@ static int request(struct ph_session *session, const struct ph_args *args, enum 
     int rc = ph_session_past_targets(session, args, past, &hub, &ids);
     if (rc < 0)
         return rc;
-    rc = fn(hub, &ids, ph_args_waits(args) ? &op : NULL);
+    rc = fn(hub, &ids, ph_args_op(args, &op));
     ph_ids_fini(&ids);
+    int unkept = ph_session_keep(session, args, &op);
+    if (unkept)
+        return unkept;
     return ph_session_outcome(session, NULL, rc, op, type, ph_args_timeout(args, UINT64_MAX));
 }
 
@@ -159,6 +163,9 @@ static int report_start(struct ph_session *session, const struct ph_args *args,
 {
     uint64_t timeout_ms =
         ph_args_timeout(args, waits_for_end(args) ? UINT64_MAX : PH_START_TIMEOUT_MS);
+    int unkept = ph_session_keep(session, args, &op);
+    if (unkept)
+        return unkept;
     if (!op)
         return ph_session_under_way(session, "started", true);
     if (waits_for_quorum(session, session->hub, op, timeout_ms)) {
@@ -175,7 +182,7 @@ static int report_start(struct ph_session *session, const struct ph_args *args,
 static int start_new(struct ph_session *session, const struct ph_args *args, struct ph_ids *ids)
 {
     struct ph_start_options options = start_options(session, args);
-    struct ph_op *op = NULL, **result = ph_args_waits(args) ? &op : NULL;
+    struct ph_op *op = NULL, **result = ph_args_op(args, &op);
     struct ph_error error = {0};
     struct ph_ids asked = {0};
     int rc = result && ids->count <= EXPLAINED_MAX ? copy_ids(ids, &asked) : 0;
@@ -188,20 +195,29 @@ static int start_new(struct ph_session *session, const struct ph_args *args, str
     return rc;
 }
 
+static int report_up(struct ph_session *session, const struct ph_args *args, struct ph_op *op,
+                     const struct ph_ids *asked, const char *type)
+{
+    int unkept = ph_session_keep(session, args, &op);
+    if (unkept)
+        return unkept;
+    return op ? ph_session_await_up(session, op, asked, type, ph_args_timeout(args, UINT64_MAX))
+              : ph_session_outcome(session, NULL, 0, op, type, 0);
+}
+
 /* Sends a request for children that are to run then. Moves `ids`. */
 static int request_up(struct ph_session *session, const struct ph_args *args, struct ph_ids *ids,
                       const char *type, uint32_t at_a_time)
 {
     bool starts = strcmp(type, "started") == 0;
-    struct ph_op *op = NULL, **result = ph_args_waits(args) ? &op : NULL;
+    struct ph_op *op = NULL, **result = ph_args_op(args, &op);
     struct ph_ids asked = {0};
     int rc = result ? copy_ids(ids, &asked) : 0;
     if (rc == 0)
         rc = starts ? ph_start_again(session->hub, ids, result)
                     : ph_restart_in_turn(session->hub, ids, at_a_time, result);
-    rc = rc < 0 || !op
-             ? ph_session_outcome(session, NULL, rc, op, type, 0)
-             : ph_session_await_up(session, op, &asked, type, ph_args_timeout(args, UINT64_MAX));
+    rc = rc < 0 ? ph_session_refuse(session, NULL, rc, NULL)
+                : report_up(session, args, op, &asked, type);
     ph_ids_fini(&asked);
     return rc;
 }
@@ -219,14 +235,13 @@ static int start_recalled(struct ph_session *session, const struct ph_args *args
     if (rc == 0)
         rc = copy_ids(&ids, &asked);
     if (rc == 0)
-        rc = ph_start(session->hub, &ids, spec, &options, ph_args_waits(args) ? &op : NULL, &error);
+        rc = ph_start(session->hub, &ids, spec, &options, ph_args_op(args, &op), &error);
     ph_ids_fini(&ids);
     ph_spec_put(spec);
     if (rc < 0)
         rc = ph_session_refuse(session, NULL, rc, &error);
     else
-        rc = op ? ph_session_await_up(session, op, &asked, type, ph_args_timeout(args, UINT64_MAX))
-                : ph_session_outcome(session, NULL, 0, op, type, 0);
+        rc = report_up(session, args, op, &asked, type);
     ph_ids_fini(&asked);
     return rc;
 }
@@ -269,6 +284,9 @@ int ph_command_start(struct ph_session *session, const struct ph_args *args)
                         : ph_session_past_targets(session, args, PH_PAST_STOPPED, &hub, &ids);
     bool by_difference = args->spec && session->place.configuration &&
                          start_options(session, args).if_exists == PH_IF_EXISTS_KEEP;
+    if (rc == 0 && by_difference && ph_args_value(args, "request"))
+        rc = ph_session_error(session, ph_args_value(args, "request"), PH_EUSAGE,
+                              "a line of a configuration is no request: leave out request=");
     if (rc == 0)
         rc = by_difference || looks ? configure(session, args, &ids, by_difference)
                                     : start(session, args, &ids);

@@ -117,6 +117,7 @@ static void describe_option(const struct ph_option *option, struct ph_text *out)
     static const char *const values[] = {
         [PH_OPTION_TEXT] = "=TEXT", [PH_OPTION_UINT] = "=N", [PH_OPTION_DURATION] = "=D",
         [PH_OPTION_SIZE] = "=SIZE", [PH_OPTION_WORD] = "=",  [PH_OPTION_FLAG] = "",
+        [PH_OPTION_NAME] = "=NAME",
     };
     static const char *const notes[] = {
         [PH_OPTION_TEXT] = "a text",
@@ -124,6 +125,7 @@ static void describe_option(const struct ph_option *option, struct ph_text *out)
         [PH_OPTION_DURATION] = "a duration like 250ms, 5s, 2m, 1h",
         [PH_OPTION_SIZE] = "a size like 512, 64k, 10M",
         [PH_OPTION_WORD] = "one of these words",
+        [PH_OPTION_NAME] = "a name of your choice",
         [PH_OPTION_FLAG] = "the word alone",
     };
     struct ph_text left = PH_TEXT_INIT;

@@ -10,6 +10,7 @@
 #include "engine/base/op.h"
 #include "engine/cluster/cluster.h"
 #include "engine/node/host.h"
+#include "ipc/command/command_result.h"
 #include "ipc/command/subject.h"
 
 enum { PROGRESS_MS = 1000 };
@@ -22,16 +23,19 @@ static int no_node(struct ph_session *session, const struct ph_word *node)
 }
 
 /* The result of a request that has nothing to change, for a node without links. */
-static struct ph_op *unchanged(struct ph_hub *hub, struct ph_ids *ids)
+static struct ph_op *unchanged(struct ph_hub *hub, const char *verb, struct ph_ids *ids)
 {
     struct ph_op *op = ph_op_create();
     struct ph_child_info info;
     size_t cursor = 0;
+    ph_op_describe(op, verb, ids, ph_host_of(hub)->node->name);
     for (const char *id; (id = ph_ids_next(ids, &cursor, NULL));) {
-        if (ph_lookup(hub, id, &info) == PH_ENOTFOUND)
+        if (ph_lookup(hub, id, &info) == PH_ENOTFOUND) {
             ph_op_fail(op, id, PH_ENOTFOUND, "there is no such child");
-        else
-            ph_op_same(op, id);
+            continue;
+        }
+        ph_op_same(op, id);
+        ph_op_place(op, &(struct ph_op_place){.node = "", .pid = info.pid});
     }
     ph_op_complete(op, 0, NULL);
     return op;
@@ -68,15 +72,17 @@ int ph_command_migrate(struct ph_session *session, const struct ph_args *args)
     if (rc < 0)
         return rc;
     if (ph_hub_directory(hub))
-        rc = ph_migrate(hub, &ids, node->text, mode_of(args), ph_args_waits(args) ? &op : NULL,
-                        &error);
+        rc = ph_migrate(hub, &ids, node->text, mode_of(args), ph_args_op(args, &op), &error);
     else if (strcmp(node->text, session->node->name) == 0)
-        op = unchanged(hub, &ids);
+        op = unchanged(hub, "migrate", &ids);
     else
         rc = no_node(session, node);
     ph_ids_fini(&ids);
     if (rc < 0)
         return ph_hub_directory(hub) ? ph_session_refuse(session, node, rc, &error) : rc;
+    rc = ph_session_keep(session, args, &op);
+    if (rc < 0)
+        return rc;
     return ph_session_outcome(session, node, 0, op, "migrated", ph_args_timeout(args, UINT64_MAX));
 }
 
@@ -91,7 +97,7 @@ int ph_command_unpin(struct ph_session *session, const struct ph_args *args)
     if (ph_hub_directory(hub))
         rc = ph_unpin(hub, &ids, ph_args_waits(args) ? &op : NULL);
     else
-        op = unchanged(hub, &ids);
+        op = unchanged(hub, "unpin", &ids);
     ph_ids_fini(&ids);
     return ph_session_outcome(session, NULL, rc, op, "unpinned", ph_args_timeout(args, UINT64_MAX));
 }

@@ -149,6 +149,12 @@ static int read_value(const struct ph_option *option, const struct ph_word *word
     switch (option->type) {
     case PH_OPTION_TEXT:
         return 0;
+    case PH_OPTION_NAME:
+        if (ph_name_is_valid(text))
+            return 0;
+        return ph_word_refuse(word, error, PH_EUSAGE,
+                              "%s: use 1 to 64 characters of A-Z a-z 0-9 . _ -",
+                              ph_word_shown(word).text);
     case PH_OPTION_FLAG:
         *number = 1;
         return 0;
@@ -436,6 +442,8 @@ static int read_own_spec(const struct reader *before, const struct ph_each *each
     int rc = 0;
     reader.args = &own;
     reader.each = *each;
+    reader.each.index = before->args->spec_count - 1;
+    reader.each.count = before->each.count;
     for (size_t i = name_words(reader.row); i < statement->argv && rc == 0; i++) {
         size_t key = ph_word_key(&statement->words[i]);
         if (key && option_of(reader.row, &statement->words[i]) == PH_OPTIONS_MAX)
@@ -496,7 +504,8 @@ static void find_each(struct reader *reader)
 {
     const struct ph_statement *statement = reader->statement;
     const struct ph_word *first = NULL;
-    bool yes = false;
+    bool yes = false, countable = true;
+    uint64_t count = 0;
     if (find_option(reader->row, "each", 4) == PH_OPTIONS_MAX)
         return;
     for (size_t i = name_words(reader->row); i < statement->argv; i++) {
@@ -504,6 +513,8 @@ static void find_each(struct reader *reader)
         size_t key = ph_word_key(word);
         if (!key && !first)
             first = word;
+        countable &= key || !(word->variable && reader->check);
+        count += key ? 0 : ph_each_count(word);
         if (key != 4 || strncmp(word->text, "each", 4) != 0)
             continue;
         reader->veiled = reader->check && word->variable;
@@ -511,6 +522,7 @@ static void find_each(struct reader *reader)
     }
     if (reader->fills && first)
         ph_each_begin(&reader->each, first);
+    reader->each.count = countable ? count : 0;
     reader->veiled |= reader->fills && first && first->variable && reader->check;
 }
 

@@ -48,6 +48,13 @@ void ph_each_begin(struct ph_each *each, const struct ph_word *word)
     }
 }
 
+uint64_t ph_each_count(const struct ph_word *word)
+{
+    struct ph_each each;
+    ph_each_begin(&each, word);
+    return each.word.form == PH_TARGET_RANGE ? each.word.last - each.word.first + 1 : 1;
+}
+
 bool ph_each_next(struct ph_each *each)
 {
     if (each->word.form != PH_TARGET_RANGE || each->at == each->word.last)
@@ -57,23 +64,63 @@ bool ph_each_next(struct ph_each *each)
     return true;
 }
 
+/* Appends what a percent sign and the `letter` behind it stand for. */
+static int put_sign(const struct ph_each *each, char letter, struct ph_text *out,
+                    struct ph_error *error)
+{
+    if (letter == 'i' && each->number_length)
+        ph_text_append(out, each->id + each->number, each->number_length);
+    else if (letter == 'i')
+        return ph_error_set(error, PH_EUSAGE, "%.80s has no number for %%i", each->id);
+    else if (letter == 'n')
+        ph_text_put(out, each->id);
+    else if (letter == '%')
+        ph_text_put(out, "%");
+    else
+        return ph_error_set(error, PH_EUSAGE,
+                            "with each=yes write %%i for the number in the id, %%n for the id, "
+                            "and %%%% for a percent sign; %%{a,b} has a value for each id");
+    return 0;
+}
+
+/* Appends the id's value of the list at `*text`, which goes behind the closing brace. */
+static int put_listed(const struct ph_each *each, const char **text, struct ph_text *out,
+                      struct ph_error *error)
+{
+    const char *at = *text;
+    uint64_t index = 0;
+    int rc = 0;
+    for (; *at != '}' && rc == 0; at++) {
+        bool sign = *at == '%';
+        at += sign;
+        if (!*at)
+            return ph_error_set(error, PH_EUSAGE, "%%{ lacks its }; quote a list with blanks");
+        if (!sign && *at == ',')
+            index++;
+        else if (index == each->index && sign && *at != ',' && *at != '}')
+            rc = put_sign(each, *at, out, error);
+        else if (index == each->index)
+            ph_text_append(out, at, 1);
+    }
+    *text = at + 1;
+    if (rc || !each->count || index + 1 == each->count)
+        return rc;
+    return ph_error_set(error, PH_EUSAGE,
+                        "the list has %llu values for %llu ids: give one for each id, and write "
+                        "%%, for a comma in a value",
+                        (unsigned long long)index + 1, (unsigned long long)each->count);
+}
+
 int ph_each_fill(const struct ph_each *each, const char *text, struct ph_text *out,
                  struct ph_error *error)
 {
-    for (const char *sign; (sign = strchr(text, '%')); text = sign + 2) {
+    for (const char *sign; (sign = strchr(text, '%'));) {
         ph_text_append(out, text, (size_t)(sign - text));
-        if (sign[1] == 'i' && each->number_length)
-            ph_text_append(out, each->id + each->number, each->number_length);
-        else if (sign[1] == 'i')
-            return ph_error_set(error, PH_EUSAGE, "%.80s has no number for %%i", each->id);
-        else if (sign[1] == 'n')
-            ph_text_put(out, each->id);
-        else if (sign[1] == '%')
-            ph_text_put(out, "%");
-        else
-            return ph_error_set(error, PH_EUSAGE,
-                                "with each=yes write %%i for the number in the id, %%n for the id, "
-                                "and %%%% for a percent sign");
+        text = sign + (sign[1] ? 2 : 1);
+        int rc = sign[1] == '{' ? put_listed(each, &text, out, error)
+                                : put_sign(each, sign[1], out, error);
+        if (rc)
+            return rc;
     }
     ph_text_put(out, text);
     return 0;

@@ -2,8 +2,9 @@
  * `start … each=yes`: the values and the program of the line differ from child to child.
  *
  * In them %i is the number in the id, %n the id and %% a percent sign. The number is the one that a
- * range counts, with its leading zeros; in a single id it is the last one. No state; for any
- * thread.
+ * range counts, with its leading zeros; in a single id it is the last one. %{a,b,c} is a list
+ * with a value for each id of the line, in which %, and %} stand for these two signs. No state; for
+ * any thread.
  */
 #ifndef PH_IPC_COMMAND_EACH_H
 #define PH_IPC_COMMAND_EACH_H
@@ -19,15 +20,18 @@ struct ph_each {
     size_t number, number_length; /* position of the number in the id; length 0: it has none */
     struct ph_target_word word;
     uint64_t at;
+    uint64_t index, count; /* for lists: its place among the ids of the line; 0: unknown yet */
 };
 
 /* The first id of the word. Any word that is no range is an id. */
 void ph_each_begin(struct ph_each *, const struct ph_word *);
+/* How many ids the word stands for. */
+uint64_t ph_each_count(const struct ph_word *);
 /* The next one. False: there is none. */
 bool ph_each_next(struct ph_each *);
 
-/* Appends the text with its %i, %n and %% replaced. PH_EUSAGE for any other percent sign, and for
- * the number of an id without one. */
+/* Appends the text with its %i, %n, %% and lists replaced. PH_EUSAGE for any other percent sign,
+ * for the number of an id without one, and for a list of another length than the ids. */
 PH_MUST_CHECK int ph_each_fill(const struct ph_each *, const char *text, struct ph_text *out,
                                struct ph_error *);
 

@@ -94,7 +94,8 @@ static bool is_served(const struct ph_statement *statement)
 {
     static const char *const served[] = {"logs",       "history", "child",    "events", "conflicts",
                                          "configured", "ended",   "recall",   "top",    "tail",
-                                         "timeline",   "causes",  "activity", "moves",  "flow"};
+                                         "timeline",   "causes",  "activity", "moves",  "flow",
+                                         "result",     "requests"};
     for (size_t i = 0; i < PH_COUNT_OF(served); i++)
         if (strcmp(statement->words[0].text, served[i]) == 0)
             return true;

@@ -1,0 +1,20 @@
+#include "engine/cluster/job_place.h"
+
+#include "engine/cluster/inside.h"
+
+void ph_job_place_entry(struct ph_hub *hub, struct ph_job *job, const struct ph_entry *entry,
+                        uint16_t member)
+{
+    if (!job->op)
+        return;
+    const struct ph_placement *live = ph_cluster_live_placement(hub->cluster, entry, PH_NO_MEMBER);
+    uint16_t slot = live ? live->member : member;
+    if (slot == PH_NO_MEMBER)
+        return;
+    const struct ph_placement_detail *detail = live ? ph_ref_load_rare(&live->detail) : NULL;
+    job->place = (struct ph_op_place){
+        .node = hub->cluster->members[slot]->info.name,
+        .slot = slot,
+        .pid = detail ? detail->pid : 0,
+    };
+}
