@@ -589,6 +589,8 @@ PH_MUST_CHECK int ph_cast(struct ph_context *, const char *id, const void *data,
 PH_MUST_CHECK int ph_timer(struct ph_context *, int number, uint64_t delay_ms);
 /* In `save`: appends to the saved state; copied. Beyond 256 MiB the save fails. */
 void ph_save(struct ph_context *, const void *data, size_t length);
+/* In `save`: puts the move off, and `save` may return at once. False: it is forced, so save. */
+PH_MUST_CHECK bool ph_defer(struct ph_context *, const char *why);
 
 #ifdef __cplusplus
 }

@@ -35,6 +35,7 @@ struct ph_op {
     struct ph_text outcomes;        /* for each child a head (op.c), then its id with the NUL */
     char (*nodes)[PH_NAME_MAX + 1]; /* names of the slots that outcomes refer to */
     size_t node_count;
+    _Atomic uint64_t forced; /* of a drain: children that were left at its deadline */
     /* Of a request for children, constant once it is posted: its verb (else NULL), their number,
      * and the size of their outcomes. */
     const char *verb;

@@ -103,6 +103,11 @@ void ph_kind_not_saved(struct ph_child *child, uint32_t instance, const char *wh
     report_reason(child, PH_REPORT_SAVE_FAILED, instance, 0, why);
 }
 
+void ph_kind_deferred(struct ph_child *child, uint32_t instance, const char *why)
+{
+    report_reason(child, PH_REPORT_SAVE_FAILED, instance, PH_SAVE_DEFERRED, why);
+}
+
 void ph_kind_merged(struct ph_child *child, uint32_t instance, int code, const char *why)
 {
     report_reason(child, PH_REPORT_MERGED, instance, code, why);

@@ -70,10 +70,9 @@ enum ph_order_type {
     /* The same, but as a standby instance: it exists, but handles neither messages nor timers.
      * Answered by ph_kind_prepared or `down`. ACTIVATE, STOP or KILL follows. */
     PH_ORDER_PREPARE,
-    /* Before START: the next instance loads the state in `text`, which another one has saved. If it
-     * cannot load the state, its start fails. If it could not begin at all, the state comes back
-     * with its `down`. A kind without states drops it. A module without `load` only accepts an
-     * empty one. */
+    /* Before START: the next instance loads the state in `text`, or its start fails. If it could
+     * not begin at all, the state comes back with its `down`. A kind without states drops it, and a
+     * module without `load` only accepts an empty one. */
     PH_ORDER_LOAD,
     /* Activates a standby instance, which first loads the state in `text` (empty: none). Answered
      * by ph_kind_up, or by `down` if it cannot load the state. */
@@ -88,7 +87,7 @@ enum ph_order_type {
     /* Save the state, then stop. The state comes with the `down`; a module without `save` has an
      * empty one. The `down` has no state if the kind has none, or if the instance ended or was
      * stopped before it could save. If saving fails the instance continues, and ph_kind_not_saved
-     * reports it. */
+     * reports it. Unless the order is `forced`, it may also refuse: ph_kind_deferred. */
     PH_ORDER_SAVE,
     /* As SAVE if the state has less than `copy_from` bytes. Otherwise the instance continues, and
      * ph_kind_copied reports a copy of its state, taken between two messages. `text` may contain
@@ -110,6 +109,7 @@ struct ph_order {
     enum ph_order_type type;
     uint32_t instance;
     int signal_number;
+    bool forced;
     uint64_t copy_from;
     struct ph_text text;                /* moved; what the kind does not take is freed */
     struct ph_saved_state *saved_state; /* for MERGE; the kind takes its own reference */
@@ -190,6 +190,7 @@ void ph_kind_asks_time(struct ph_child *, uint32_t instance, uint32_t more_ms);
 void ph_kind_copied(struct ph_child *, uint32_t instance, struct ph_text *state);
 /* The instance could not be saved, and continues. */
 void ph_kind_not_saved(struct ph_child *, uint32_t instance, const char *why);
+void ph_kind_deferred(struct ph_child *, uint32_t instance, const char *why);
 /* The result of a MERGE. With a `code` other than 0 the instance's state has not changed. */
 void ph_kind_merged(struct ph_child *, uint32_t instance, int code, const char *why);
 /* Any thread, in a read section: something for the history, such as "handler_slow" or

@@ -68,7 +68,8 @@ static void demand_with(struct ph_module_child *self, uint8_t what, struct ph_or
     struct ph_module_demand *added = ph_pool_take(sizeof *added);
     *added = (struct ph_module_demand){
         .saved_state = order->saved_state ? ph_saved_state_get(order->saved_state) : NULL,
-        .copy_from = order->copy_from,
+        .copy_from = order->type == PH_ORDER_SAVE ? UINT64_MAX : order->copy_from,
+        .forced = order->forced,
         .room = ph_text_take(&order->text),
     };
     /* Release: pairs with take_demands. */
@@ -101,7 +102,10 @@ static int kind_order(struct ph_child *child, struct ph_order *order)
         demand(self, PH_MODULE_STOP);
         break;
     case PH_ORDER_SAVE:
-        demand(self, PH_MODULE_SAVE);
+        if (order->forced)
+            demand_with(self, PH_MODULE_COPY, order);
+        else
+            demand(self, PH_MODULE_SAVE);
         break;
     case PH_ORDER_COPY:
         demand_with(self, PH_MODULE_COPY, order);

@@ -63,11 +63,13 @@ struct ph_module_child {
     struct ph_module_extras *extras;
 };
 
-/* The parameters of a PH_ORDER_MERGE or a PH_ORDER_COPY, which few children have at a time. */
+/* The parameters of a PH_ORDER_MERGE, a PH_ORDER_COPY or a forced save, which few children have at
+ * a time. */
 struct ph_module_demand {
     struct ph_module_demand *next;
     struct ph_saved_state *saved_state; /* to merge, referenced; NULL: it is a copy */
     uint64_t copy_from;
+    bool forced;
     struct ph_text room;
 };
 
@@ -78,6 +80,7 @@ struct ph_context {
     bool replied;
     char why[200];
     struct ph_text *saved; /* in `save`: the state that it writes */
+    bool forced, deferred; /* in `save`: it may not put the move off; it has */
     bool overflow;         /* the state is too large */
 };
 

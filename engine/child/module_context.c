@@ -131,6 +131,15 @@ void ph_save(struct ph_context *context, const void *data, size_t length)
         ph_text_append(context->saved, data, length);
 }
 
+bool ph_defer(struct ph_context *context, const char *why)
+{
+    if (!context->saved || context->forced)
+        return false;
+    context->deferred = true;
+    snprintf(context->why, sizeof context->why, "%s", why && *why ? why : "it gave no reason");
+    return true;
+}
+
 static void fire(struct ph_timers_alarm *alarm)
 {
     struct ph_module_timer *slot = ph_container_of(alarm, struct ph_module_timer, alarm);

@@ -227,14 +227,21 @@ static void begin(struct ph_module_child *self, struct ph_module_turn *turn, boo
 /* Saves the instance's state and ends it. If saving fails, or if the state has `copy_from` bytes or
  * more, the instance continues. `state` may contain memory for the result. */
 static void save(struct ph_module_child *self, struct ph_module_turn *turn, uint64_t copy_from,
-                 struct ph_text state)
+                 struct ph_text state, bool forced)
 {
     struct ph_block_hashes hashes = {0};
     bool sum = state.data;
     struct ph_context context;
     init_context(&context, self, NULL);
     context.saved = &state;
+    context.forced = forced;
+    context.deferred = false;
     int rc = module_of(self)->save ? module_of(self)->save(&context, self->state) : 0;
+    if (context.deferred) {
+        ph_text_fini(&state);
+        ph_kind_deferred(ph_module_child_of(self), instance_of(self), context.why);
+        return;
+    }
     if (context.overflow) {
         ph_fail(&context, "the state is larger than %d bytes", PH_STATE_BYTES_MAX);
         rc = PH_ELIMIT;
@@ -437,10 +444,10 @@ bool ph_module_obey(struct ph_module_child *self, struct ph_module_turn *turn)
         if (demand->saved_state)
             merge(self, demand->saved_state);
     if (control & PH_MODULE_SAVE && self->life)
-        save(self, turn, UINT64_MAX, PH_TEXT_INIT);
+        save(self, turn, UINT64_MAX, PH_TEXT_INIT, false);
     for (struct ph_module_demand *demand = demands; demand && self->life; demand = demand->next)
         if (!demand->saved_state)
-            save(self, turn, demand->copy_from, ph_text_take(&demand->room));
+            save(self, turn, demand->copy_from, ph_text_take(&demand->room), demand->forced);
     free_demands(demands);
     return self->life == PH_LIFE_ACTIVE && (!ph_queue_is_empty(&self->mail) || due_timers(self));
 }

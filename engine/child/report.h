@@ -16,6 +16,8 @@ enum ph_report_type {
     PH_REPORT_NOTE,        /* something for the history: `note` and `text` */
 };
 
+enum { PH_SAVE_DEFERRED = 1 }; /* `exit->value` of a SAVE_FAILED: the instance puts it off */
+
 struct ph_child_report {
     enum ph_report_type type;
     uint32_t instance;

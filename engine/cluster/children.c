@@ -159,6 +159,7 @@ const struct ph_child_watch ph_cluster_watch = {
     .saved = ph_move_saved,
     .copied = ph_move_copied,
     .not_saved = ph_move_not_saved,
+    .deferred = ph_move_deferred,
     .arrives = ph_cluster_child_arrives,
     .stays = ph_move_stays,
     .never_ran = ph_fit_never_ran,

@@ -45,6 +45,7 @@
  *   launch.c, fit.c        starting a child here, and whether this node can run it
  *   children.c             reactions to events of local children
  *   moves.c, move*.c       moves of children between nodes
+ *   consent.c              a child puts its move off
  *   rivals.c, claim.c      two instances of one child meet: which one wins
  *   merge.c, conflict*.c   the state of the loser: joined with that of the winner, or stored
  *   messages.c, message_order.c, flush.c   messages to children on other nodes

@@ -33,6 +33,8 @@ static void end_drain(struct ph_hub *hub, struct ph_member *member, int code, co
         ph_hooks_tell(hub, PH_HOOK_DRAIN_COMPLETED, PH_HOOK_TEXT("member", member->info.name),
                       PH_HOOK_NUMBER("moved", atomic_load_explicit(&member->drain->changed,
                                                                    memory_order_relaxed)),
+                      PH_HOOK_NUMBER("forced", atomic_load_explicit(&member->drain->forced,
+                                                                    memory_order_relaxed)),
                       PH_HOOK_NUMBER("left", member->undrained), PH_HOOK_TEXT("reason", why));
     ph_hub_finish_op(hub, member->drain, code, why);
     member->drain = NULL;
@@ -97,6 +99,19 @@ void ph_cluster_check_drains(struct ph_hub *hub)
     }
 }
 
+/* The request that waits goes on, and counts what is left as forced. */
+static void force(struct ph_hub *hub, struct ph_member *member, struct ph_entry *entry)
+{
+    uint64_t left = ph_directory_placed(hub->directory, member->slot);
+    if (!member->drain || ph_entry_setting(entry) != PH_DRAIN_ON)
+        return;
+    atomic_store_explicit(&member->drain->forced, left, memory_order_relaxed);
+    ph_cluster_want(hub, entry, NULL, PH_DRAIN_OVERDUE);
+    ph_hub_record(hub, "drain_forced", "", 0, "%s: %llu children", member->info.name,
+                  (unsigned long long)left);
+    ph_due_at_end(hub->cluster, PH_DUE_OWNERS);
+}
+
 /* The event is for both commands: `drain` (place.on) and `undrain`. A new request replaces one that
  * waits. */
 void ph_cluster_on_drain(struct ph_hub *hub, struct ph_event *event)
@@ -113,7 +128,11 @@ void ph_cluster_on_drain(struct ph_hub *hub, struct ph_event *event)
         ph_hub_finish_op(hub, op, rc ? rc : PH_ELIMIT, rc ? why : "the directory is full");
         return;
     }
-    ph_cluster_want(hub, entry, NULL, event->place.on);
+    if (event->place.overdue) {
+        force(hub, member, entry);
+        return;
+    }
+    ph_cluster_want(hub, entry, NULL, event->place.on ? PH_DRAIN_ON : PH_DRAIN_OFF);
     ph_hub_record(hub, event->place.on ? "drain" : "undrain", "", 0, "%s", member->info.name);
     ph_due_at_end(hub->cluster, PH_DUE_OWNERS);
     end_drain(hub, member, PH_ESUPERSEDED, "another request took its place");

@@ -38,6 +38,9 @@ enum ph_member_state {
         PH_MEMBER_STATES
 };
 
+/* The values of the setting `drain NODE`; fixed. */
+enum { PH_DRAIN_OFF, PH_DRAIN_ON, PH_DRAIN_OVERDUE };
+
 const char *ph_member_state_name(enum ph_member_state);
 
 /* One member, as readers see it. */
@@ -52,8 +55,8 @@ struct ph_member_info {
     bool self;
 
     /* By membership.c: */
-    bool in_view; /* its placements count, and children may be placed there */
-    bool draining;
+    bool in_view;           /* its placements count, and children may be placed there */
+    bool draining, overdue; /* the deadline of that drain has passed */
     enum ph_member_state state;
     uint64_t since_ms;       /* begin of its state */
     struct ph_traits traits; /* of its generation in the view */

@@ -355,6 +355,7 @@ static void note_drains(struct ph_cluster *cluster)
         struct ph_entry *entry = ph_directory_find_rcu(cluster->directory, setting, (size_t)length);
         bool was = member->info.draining;
         member->info.draining = entry && ph_entry_setting(entry);
+        member->info.overdue = entry && ph_entry_setting(entry) == PH_DRAIN_OVERDUE;
         for (uint16_t to = 1; slot == 0 && entry && to < cluster->count; to++)
             /* The nodes that take its children must know the reason. */
             if (member->info.draining != was)

@@ -22,7 +22,7 @@ static bool has_slot(struct ph_hub *hub, const struct ph_child *child)
     if (cluster->moves_out >= hub->options.move_in_flight ||
         (ph_move_may_be_large(child) && !ph_moves_may_save(hub)))
         return false;
-    if (!rate)
+    if (!rate || cluster->members[0]->info.overdue)
         return true;
     uint64_t now_us = hub->now_ms * 1000;
     if (cluster->move_slot_us > now_us) {
@@ -43,15 +43,15 @@ static bool has_room(struct ph_hub *hub, const struct ph_member *target)
 }
 
 /* Urgent moves are not delayed by a pause of all moves, by locks or by joining nodes: this node
- * leaves, an operator has pinned the child to the target, or this node cannot or may not start the
- * child. */
+ * leaves or its drain is overdue, an operator has pinned the child to the target, or this node
+ * cannot or may not start the child. */
 static bool is_urgent(const struct ph_hub *hub, const struct ph_entry *entry,
                       const struct ph_member *target)
 {
     const struct ph_member *self = hub->cluster->members[0];
     uint64_t pin = ph_entry_pin(entry);
-    return self->leaving || ph_pin_is_to(pin, target->info.name_hash) || ph_fit_refusal(entry) ||
-           ph_super_is_barred(ph_entry_child(entry));
+    return self->leaving || self->info.overdue || ph_pin_is_to(pin, target->info.name_hash) ||
+           ph_fit_refusal(entry) || ph_super_is_barred(ph_entry_child(entry));
 }
 
 /* Do the target and this node have the same view? If not, the target would refuse the child. Under

@@ -17,6 +17,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/extras.h"
+#include "engine/cluster/consent.h"
 #include "engine/cluster/fit.h"
 #include "engine/cluster/guide.h"
 #include "engine/cluster/move_batch.h"
@@ -237,6 +238,7 @@ static void hold_still(struct ph_hub *hub, struct ph_transfer *move)
     struct ph_text room = PH_TEXT_INIT;
     struct ph_super_call call = {.event = PH_SUPER_MOVE, .hot = move->hot, .room = &room};
     call.copy_from = copies_from(hub, move, &room);
+    call.forced = ph_consent_forces(hub, entry);
     ph_move_disarm(hub, move);
     move->phase = PH_MOVE_SAVING;
     move->counted = !move->reserved && ph_move_may_be_large(ph_entry_child(entry));
@@ -545,6 +547,14 @@ void ph_move_not_saved(struct ph_hub *hub, struct ph_child *child, const char *w
 {
     if (!ph_merge_not_saved(hub, child, why))
         ph_move_cancel(hub, ph_entry_move(ph_child_entry(child)), why);
+}
+
+void ph_move_deferred(struct ph_hub *hub, struct ph_child *child, const char *why)
+{
+    struct ph_entry *entry = ph_child_entry(child);
+    retry_later(hub, entry, ph_consent_defer(hub, entry, why));
+    ph_move_withdraw(hub, ph_entry_move(entry), why);
+    ph_mail_look(hub, entry);
 }
 
 void ph_move_cancel(struct ph_hub *hub, struct ph_transfer *move, const char *why)

@@ -47,6 +47,9 @@ struct ph_rare {
     struct ph_transfer *retained; /* finished move whose state is kept for a while, or NULL */
     uint64_t retry_ms; /* earliest time of the next move; PH_NEVER: a user stopped its moves */
 
+    /* By consent.c: */
+    uint64_t deferred_ms; /* when the child first put its move off; 0: it has not */
+
     /* By messages.c: */
     struct ph_mail *mail; /* what messages to the child need on this node, or NULL */
 };

@@ -20,6 +20,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/extras.h"
+#include "engine/cluster/consent.h"
 #include "engine/cluster/fit.h"
 #include "engine/cluster/guide.h"
 #include "engine/cluster/journal.h"
@@ -280,6 +281,8 @@ static void correct(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_cluster *cluster = hub->cluster;
     ph_merge_check(hub, entry);
+    if (!entry->misplaced)
+        ph_consent_forget(entry);
     const struct ph_placement *other = ph_cluster_live_placement(cluster, entry, 0);
     if (other) {
         note_others(entry, other);

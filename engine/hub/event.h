@@ -150,7 +150,7 @@ struct ph_event {
             struct ph_ids ids;          /* pin */
             char node[PH_NAME_MAX + 1]; /* "": unpin */
             enum ph_move_mode mode;     /* pin */
-            bool on;                    /* drain; leave: join again */
+            bool on, overdue;           /* drain, and its deadline has passed; leave: join again */
             uint64_t size;              /* quorum */
             enum ph_moves_order order;  /* moves */
         } place;

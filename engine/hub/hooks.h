@@ -65,7 +65,8 @@ struct ph_spec;
     X(PH_HOOK_CHILDREN_MIGRATED, "children_migrated")                     \
     X(PH_HOOK_FORWARDED_MIGRATION, "forwarded_migration")                 \
     X(PH_HOOK_HANDOVER_DELIVERED, "handover_delivered")                   \
-    X(PH_HOOK_DRAIN_COMPLETED, "drain_completed")
+    X(PH_HOOK_DRAIN_COMPLETED, "drain_completed")                         \
+    X(PH_HOOK_MIGRATION_DEFERRED, "migration_deferred")
 
 enum ph_hook {
 #define PH_HOOK_ENUM(name, text) name,

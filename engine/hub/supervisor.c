@@ -37,10 +37,11 @@ static void running_move(struct ph_hub *hub, struct ph_child *child, struct ph_s
     ph_super_set_state(hub, child, PH_STATE_MOVING);
     if (call->copy_from)
         ph_child_order(child, (struct ph_order){.type = PH_ORDER_COPY,
+                                                .forced = call->forced,
                                                 .copy_from = call->copy_from,
                                                 .text = ph_text_take(call->room)});
     else
-        ph_child_order(child, (struct ph_order){.type = PH_ORDER_SAVE});
+        ph_child_order(child, (struct ph_order){.type = PH_ORDER_SAVE, .forced = call->forced});
     if (!call->hot)
         ph_super_give_grace(hub, child);
 }
@@ -121,7 +122,10 @@ static void go_on(struct ph_hub *hub, struct ph_child *child)
 static void moving_not_saved(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     go_on(hub, child);
-    hub->watch->not_saved(hub, child, call->exit ? call->exit->text : "");
+    if (call->exit && call->exit->value == PH_SAVE_DEFERRED)
+        hub->watch->deferred(hub, child, call->exit->text);
+    else
+        hub->watch->not_saved(hub, child, call->exit ? call->exit->text : "");
 }
 
 static void moving_copied(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)

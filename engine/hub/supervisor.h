@@ -96,6 +96,7 @@ struct ph_child_watch {
                   struct ph_block_hashes *);
     void (*copied)(struct ph_hub *, struct ph_child *, struct ph_text *state);
     void (*not_saved)(struct ph_hub *, struct ph_child *, const char *why);
+    void (*deferred)(struct ph_hub *, struct ph_child *, const char *why); /* it puts it off */
 
     /* Is it being moved to this node, while the other node still has its state? */
     bool (*arrives)(const struct ph_child *);
@@ -117,6 +118,7 @@ struct ph_child_watch {
 struct ph_super_call {
     enum ph_super_event event;
     bool hot;             /* MOVE: do not kill the child if it is slow to save its state */
+    bool forced;          /* PH_SUPER_MOVE: the child may not put it off */
     uint16_t member;      /* another member that waits for the outcome (0: none), with … */
     uint64_t token;       /* … its number for the request */
     struct ph_job *job;   /* or a job that waits for it; NULL: none */

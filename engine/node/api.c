@@ -366,6 +366,14 @@ int ph_drain(struct ph_hub *hub, const char *node, bool on, struct ph_op **op,
     return rc ? ph_error_set(error, rc, "too many requests wait in the hub's queue") : 0;
 }
 
+int ph_drain_force(struct ph_hub *hub, const char *node)
+{
+    struct ph_event *event = ph_event_create(PH_EVENT_DRAIN);
+    copy_name(event->place.node, node);
+    event->place.on = event->place.overdue = true;
+    return post(hub, event, NULL);
+}
+
 int ph_leave(struct ph_hub *hub, struct ph_op **op)
 {
     return post(hub, ph_event_create(PH_EVENT_LEAVE), op);

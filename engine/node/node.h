@@ -73,4 +73,8 @@ PH_MUST_CHECK int ph_node_await_journals(struct ph_node *, struct ph_waiter *);
 PH_MUST_CHECK int ph_node_check_times(uint64_t heartbeat_ms, uint64_t dead_after_ms,
                                       uint64_t lease_ms, struct ph_error *);
 
+/* The deadline of the drain that this hub was asked for has passed: what is left on that node moves
+ * without consent, pause or rate. */
+PH_MUST_CHECK int ph_drain_force(struct ph_hub *, const char *node);
+
 #endif

@@ -77,6 +77,8 @@ static const struct option options[] = {
     DURATION("migrate.timeout", "15s", migrate_timeout_ms),
     NUMBER("move.rate", "0", "children per second, 0: no limit", 0, 10000000, move_rate),
     NUMBER("move.in_flight", "16384", "children", 1, PH_CHILDREN_MAX, move_in_flight),
+    DURATION("consent.limit", "60s", consent_limit_ms),
+    DURATION("consent.interval", "1s", consent_interval_ms),
     STRATEGY("sync", "pubsub", "gossip"),
     DURATION("sync.interval", "15s", sync_interval_ms),
     {.key = {KEY("partition", CHOICE, partition),

@@ -51,6 +51,7 @@ struct ph_hub_options {
     uint64_t migrate_timeout_ms;   /* time limit for the target's answers */
     uint64_t move_rate;            /* moved children per second; 0: no limit */
     uint64_t move_in_flight;       /* moves in progress at a time */
+    uint64_t consent_limit_ms, consent_interval_ms; /* see cluster/consent.h */
     uint64_t sync_interval_ms;     /* how long nodes may differ before that is resolved */
     uint64_t discover_interval_ms; /* interval of the search for nodes without a link */
     /* The options that were set explicitly, as lines KEY=VALUE, sorted by key. These lines are what

@@ -10,6 +10,7 @@
 #include "engine/base/op.h"
 #include "engine/cluster/cluster.h"
 #include "engine/node/host.h"
+#include "engine/node/node.h"
 #include "ipc/command/command_result.h"
 #include "ipc/command/subject.h"
 
@@ -120,6 +121,14 @@ static uint64_t show_progress(struct ph_session *session, const char *node, stru
     return waited_ms;
 }
 
+/* Returns how long the forced moves may take. */
+static uint64_t force_drain(struct ph_hub *hub, const char *node)
+{
+    struct ph_hub_options options;
+    ph_hub_options_now(hub, &options, NULL);
+    return ph_drain_force(hub, node) ? 0 : options.consent_interval_ms + options.migrate_timeout_ms;
+}
+
 int ph_command_drain(struct ph_session *session, const struct ph_args *args)
 {
     const struct ph_word *node = args->words[0];
@@ -138,6 +147,10 @@ int ph_command_drain(struct ph_session *session, const struct ph_args *args)
     ph_args_number(args, "deadline", &deadline_ms);
     uint64_t waited_ms = show_progress(session, node->text, op, deadline_ms);
     uint64_t left_ms = deadline_ms == UINT64_MAX ? UINT64_MAX : deadline_ms - waited_ms;
+    if (left_ms != UINT64_MAX && ph_op_wait(op, left_ms, &session->waiter) == PH_ETIMEOUT) {
+        waited_ms = deadline_ms;
+        left_ms = force_drain(hub, node->text);
+    }
     return ph_session_report_rest(session, op, "drained", false, waited_ms, left_ms);
 }
 

@@ -115,26 +115,25 @@ static void say_failures(struct ph_session *session, const struct failures *fail
 }
 
 static void say_result(struct ph_session *session, const char *type, bool same,
-                       const struct ph_op_result *result, const struct failures *failures)
+                       const struct ph_op_result *result, const struct failures *failures,
+                       uint64_t forced)
 {
-    static const struct ph_column with_same[] = {
-        {.key = "changed", .type = PH_COLUMN_UINT},
-        {.key = "same", .type = PH_COLUMN_UINT},
-        {.key = "failed", .type = PH_COLUMN_JSON},
-    };
-    static const struct ph_column without_same[] = {
-        {.key = "changed", .type = PH_COLUMN_UINT},
-        {.key = "failed", .type = PH_COLUMN_JSON},
-    };
+    struct ph_column columns[4] = {{.key = "changed", .type = PH_COLUMN_UINT}};
+    size_t count = 1;
+    if (same)
+        columns[count++] = (struct ph_column){.key = "same", .type = PH_COLUMN_UINT};
+    columns[count++] = (struct ph_column){.key = "failed", .type = PH_COLUMN_JSON};
+    if (forced)
+        columns[count++] = (struct ph_column){.key = "forced", .type = PH_COLUMN_UINT};
     struct ph_text failed = PH_TEXT_INIT;
     put_failures(failures, &failed);
-    struct ph_rows *rows =
-        ph_session_rows(session, type, same ? with_same : without_same,
-                        same ? PH_COUNT_OF(with_same) : PH_COUNT_OF(without_same), true);
+    struct ph_rows *rows = ph_session_rows(session, type, columns, count, true);
     ph_rows_uint(rows, result->changed);
     if (same)
         ph_rows_uint(rows, result->same);
     ph_rows_str(rows, failed.data);
+    if (forced)
+        ph_rows_uint(rows, forced);
     ph_rows_end_row(rows);
     int rc = ph_rows_finish(rows);
     (void)rc; /* if the sink has failed, the next command that prints notices it */
@@ -170,7 +169,8 @@ int ph_session_report_rest(struct ph_session *session, struct ph_op *op, const c
             memcpy(failures.list, result->failures, failures.count * sizeof *failures.list);
         qsort(failures.list, failures.count, sizeof *failures.list, compare_failures);
     }
-    say_result(session, type, same, result, &failures);
+    say_result(session, type, same, result, &failures,
+               atomic_load_explicit(&op->forced, memory_order_relaxed));
     if (rc == PH_ETIMEOUT)
         ph_session_error(session, NULL, rc,
                          "not done after %llu ms: %llu changed so far, the rest goes on%s",
@@ -195,7 +195,7 @@ int ph_session_under_way(struct ph_session *session, const char *type, bool same
     static const struct ph_op_result nothing = {.text = ""};
     struct failures none = {0};
     if (ph_session_is_json(session))
-        say_result(session, type, same, &nothing, &none);
+        say_result(session, type, same, &nothing, &none, 0);
     return 0;
 }
 

@@ -90,6 +90,7 @@ static const struct ph_child_protocol_calls calls = {
     .next = next,
     .saved = told_saved,
     .not_saved = told_not_saved,
+    .deferred = told_not_saved,
     .merged = told_merged,
     .failed = told_failed,
     .refused = told_refused,
@@ -243,7 +244,7 @@ static void save_comes_before_unread_mail(void **state)
     send_message(stage, PH_MESSAGE_CAST, "one");
     send_message(stage, PH_MESSAGE_CAST, "two");
     assert_asked(stage, "cast one\n");
-    assert_true(ph_child_protocol_save(&stage->protocol));
+    assert_true(ph_child_protocol_save(&stage->protocol, false));
     assert_asked(stage, "");
     say_text(stage, "ok\n");
     assert_asked(stage, "save\n");
@@ -251,13 +252,13 @@ static void save_comes_before_unread_mail(void **state)
     assert_string_equal(stage->heard, "kept:busy");
     assert_asked(stage, "cast two\n");
     say_text(stage, "ok\n");
-    assert_true(ph_child_protocol_save(&stage->protocol));
+    assert_true(ph_child_protocol_save(&stage->protocol, false));
     assert_asked(stage, "save\n");
     say_text(stage, "state a\\0000\nstate\nstate b\nok\n");
     assert_string_equal(stage->heard, "kept:busy saved");
     assert_int_equal(stage->protocol.saved.length, 3);
     assert_memory_equal(stage->protocol.saved.data, "a\0b", 3);
-    assert_false(ph_child_protocol_save(&stage->protocol));
+    assert_false(ph_child_protocol_save(&stage->protocol, false));
     assert_int_equal(read(stage->program, (char[1]){0}, 1), 0); /* nothing more will come */
 }
 
@@ -270,7 +271,7 @@ static void merge_comes_between_messages(void **state)
     send_message(stage, PH_MESSAGE_CAST, "two");
     assert_asked(stage, "cast one\n");
     ph_child_protocol_merge(&stage->protocol, "4\n2", 3);
-    assert_true(ph_child_protocol_save(&stage->protocol));
+    assert_true(ph_child_protocol_save(&stage->protocol, false));
     assert_asked(stage, "");
     say_text(stage, "ok\n");
     assert_asked(stage, "state 4\\00122\nmerge\n");
@@ -366,7 +367,7 @@ static void large_states_are_cut(void **state)
     say_text(stage, "ok\n");
     assert_asked(stage, "role active 1\n");
     say_text(stage, "ok\n");
-    assert_true(ph_child_protocol_save(&stage->protocol));
+    assert_true(ph_child_protocol_save(&stage->protocol, false));
     assert_asked(stage, "save\n");
     say(stage, lines.data, lines.length);
     say_text(stage, "ok\n");
@@ -403,7 +404,7 @@ static void ask(struct stage *stage, enum asked asked)
         if (asked == ASKED_CAST)
             send_message(stage, PH_MESSAGE_CAST, "text");
         if (asked == ASKED_SAVE)
-            assert_true(ph_child_protocol_save(&stage->protocol));
+            assert_true(ph_child_protocol_save(&stage->protocol, false));
     }
     turn(stage);
 }
@@ -424,7 +425,8 @@ static void nonsense_fails_the_program(void **state)
         {ASKED_CAST, "state x\n", unasked, PH_EXIT_FAILED},
         {ASKED_CAST, "ok\nok\n", unasked, PH_EXIT_FAILED},
         {ASKED_CAST, "hello\n",
-         "failed:PROCHUB_SOCKET: a line begins with none of ok, error, state", PH_EXIT_FAILED},
+         "failed:PROCHUB_SOCKET: a line begins with none of ok, error, later, state",
+         PH_EXIT_FAILED},
         {ASKED_CAST, "ok \\q\n",
          "failed:PROCHUB_SOCKET: a backslash is not followed by \\, n, t, r or 0 and three octal "
          "digits",
@@ -461,7 +463,7 @@ static void floods_are_bounded(void **state)
     set_up(state);
     stage = *state;
     work(stage);
-    assert_true(ph_child_protocol_save(&stage->protocol));
+    assert_true(ph_child_protocol_save(&stage->protocol, false));
     memcpy(flood, "state ", 6);
     flood[PH_MESSAGE_BYTES_MAX + 6] = '\n';
     for (int i = 0; i < 260; i++)

@@ -196,6 +196,14 @@ static void copy(struct fc_node *node, struct ph_child *child, uint64_t from)
     *kid->state = '\0';
 }
 
+static void defer(struct fc_node *node, struct ph_child *child)
+{
+    struct ph_exit *exit = ph_alloc(sizeof *exit);
+    *exit = (struct ph_exit){.value = PH_SAVE_DEFERRED, .text = "in a transaction"};
+    report(child, PH_EVENT_CHILD_NOT_SAVED)->child.exit = exit;
+    node->asked++;
+}
+
 /* The other state goes behind its own: "born n1 + born n3". */
 static void merge(struct fc_node *node, struct ph_child *child,
                   const struct ph_saved_state *saved_state)
@@ -240,10 +248,11 @@ static int kid_order(struct ph_child *child, struct ph_order *order)
         stop(node, child);
         break;
     case PH_ORDER_SAVE:
-        copy(node, child, UINT64_MAX);
-        break;
     case PH_ORDER_COPY:
-        copy(node, child, order->copy_from);
+        if (node->defers && !order->forced)
+            defer(node, child);
+        else
+            copy(node, child, order->type == PH_ORDER_SAVE ? UINT64_MAX : order->copy_from);
         break;
     case PH_ORDER_MERGE:
         merge(node, child, order->saved_state);
@@ -586,7 +595,6 @@ void fc_begin(struct fake_cluster *cluster, unsigned index, const char *options)
     char name[8], endpoint[24];
     node->cluster = cluster;
     node->index = index;
-    node->traits = cluster->traits[index];
     node->posts_last = &node->posts;
     struct ph_registry *registry = ph_registry_create(200 + index);
     node->directory = ph_directory_create(registry);
@@ -605,7 +613,7 @@ void fc_begin(struct fake_cluster *cluster, unsigned index, const char *options)
     };
     const struct ph_hub_setup setup = {
         .name = "fake",
-        .traits = cluster->traits[index].weight ? &node->traits : NULL,
+        .traits = cluster->traits[index].weight ? &cluster->traits[index] : NULL,
         .options = fake_options(options),
         .ports =
             {

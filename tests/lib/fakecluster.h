@@ -40,7 +40,6 @@ struct fc_node {
     struct fake_cluster *cluster;
     unsigned index;
     struct ph_directory *directory;
-    struct ph_traits traits;
     struct fc_post *posts, **posts_last; /* events that were posted in steps */
     const char *fails;                   /* id that cannot be started here; NULL: none … */
     bool fails_all;                      /* … but all */
@@ -52,10 +51,10 @@ struct fc_node {
     bool lingers;                        /* children that are to stop or be killed do not end */
     bool busy;                           /* children are not saved, … */
     const char *lazy;                    /* … or the one of that id; NULL: none */
-    bool deaf;                           /* merges are not answered */
-    size_t joins;                        /* merges that were asked for */
-    size_t starts, prepares;             /* of instances, ever; how many of them stood by first */
-    size_t copies;                       /* that went ahead of a state */
+    bool deaf, defers;       /* merges are not answered; moves are put off, unless forced */
+    size_t joins, asked;     /* merges that were asked for; moves that were put off */
+    size_t starts, prepares; /* of instances, ever; how many of them stood by first */
+    size_t copies;           /* that went ahead of a state */
     struct fc_message *heard;
     size_t heard_count;
 };

@@ -203,12 +203,14 @@ void ph_child_protocol_merge(struct ph_child_protocol *protocol, const void *sta
     ph_child_protocol_pump(protocol);
 }
 
-bool ph_child_protocol_save(struct ph_child_protocol *protocol)
+bool ph_child_protocol_save(struct ph_child_protocol *protocol, bool forced)
 {
     if (protocol->state < PH_CHILD_PROTOCOL_WORKS ||
         protocol->state > PH_CHILD_PROTOCOL_MERGE_ASKED)
         return false;
     protocol->wants_save = true;
+    protocol->forced = forced;
+    protocol->insists = false;
     ph_child_protocol_pump(protocol);
     return true;
 }
@@ -310,6 +312,23 @@ static void not_saved(struct ph_child_protocol *protocol, const struct ph_line *
     ph_child_protocol_pump(protocol);
 }
 
+/* Only a program that has answered `later` knows `save now`. */
+static void puts_off(struct ph_child_protocol *protocol, const struct ph_line *line)
+{
+    static const char now[] = "now";
+    ph_text_fini(&protocol->saved);
+    if (protocol->insists) {
+        fail_invalid(protocol, "it answers `save now` with `later`");
+    } else if (protocol->forced) {
+        protocol->insists = true;
+        ask(protocol, PH_CHILD_PROTOCOL_SAVE_ASKED, "save", now, sizeof now - 1);
+    } else {
+        protocol->state = PH_CHILD_PROTOCOL_WORKS;
+        protocol->calls->deferred(protocol, line->length ? line->text : "it gave no reason");
+        ph_child_protocol_pump(protocol);
+    }
+}
+
 static void end_merge(struct ph_child_protocol *protocol, int code, const char *why)
 {
     protocol->state = PH_CHILD_PROTOCOL_WORKS;
@@ -338,8 +357,10 @@ static const answer table[PH_CHILD_PROTOCOL_STATES][PH_LINE_VERBS] = {
     [PH_CHILD_PROTOCOL_MESSAGE_ASKED] = {[PH_LINE_OK] = handled, [PH_LINE_ERROR] = refused},
     [PH_CHILD_PROTOCOL_EPOCH_ASKED] = {[PH_LINE_OK] = goes_on, [PH_LINE_ERROR] = goes_on},
     [PH_CHILD_PROTOCOL_MERGE_ASKED] = {[PH_LINE_OK] = merged, [PH_LINE_ERROR] = not_merged},
-    [PH_CHILD_PROTOCOL_SAVE_ASKED] =
-        {[PH_LINE_OK] = saved, [PH_LINE_ERROR] = not_saved, [PH_LINE_STATE] = take_state},
+    [PH_CHILD_PROTOCOL_SAVE_ASKED] = {[PH_LINE_OK] = saved,
+                                      [PH_LINE_ERROR] = not_saved,
+                                      [PH_LINE_LATER] = puts_off,
+                                      [PH_LINE_STATE] = take_state},
 };
 
 static void take_line(struct ph_child_protocol *protocol, char *bytes, size_t length)

@@ -44,6 +44,7 @@ struct ph_child_protocol_calls {
     /* The program has saved its state: take it out of ph_child_protocol.saved. */
     void (*saved)(struct ph_child_protocol *);
     void (*not_saved)(struct ph_child_protocol *, const char *why);
+    void (*deferred)(struct ph_child_protocol *, const char *why);
     /* The program has merged the state (code 0), or continues unchanged. */
     void (*merged)(struct ph_child_protocol *, int code, const char *why);
     /* The program must be killed. `how`: PH_EXIT_EXEC if it cannot load its state, otherwise
@@ -60,6 +61,7 @@ struct ph_child_protocol {
     enum ph_child_protocol_state state;
     uint64_t epoch, told; /* epoch of the active role: the present one, and the last one sent */
     bool wants_save;      /* "save" is to be sent when no request is open */
+    bool forced, insists; /* that save may not be put off; the program was told so */
     bool ending;          /* no more requests are sent */
     struct ph_alarm hung; /* timeout for the exit of a program that has closed its end */
 
@@ -95,7 +97,7 @@ void ph_child_protocol_renew(struct ph_child_protocol *, uint64_t epoch);
 /* Sends the next request, if there is one and none is open. */
 void ph_child_protocol_pump(struct ph_child_protocol *);
 /* Requests the state, when no other request is open. Returns false if the program is not active. */
-PH_MUST_CHECK bool ph_child_protocol_save(struct ph_child_protocol *);
+PH_MUST_CHECK bool ph_child_protocol_save(struct ph_child_protocol *, bool forced);
 /* Requests a merge with that state, when no other request is open. The state is borrowed until
  * `merged` or ph_child_protocol_close. Only one at a time. */
 void ph_child_protocol_merge(struct ph_child_protocol *, const void *state, size_t length);

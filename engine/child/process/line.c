@@ -77,6 +77,7 @@ const char *ph_line_parse(char *bytes, size_t length, struct ph_line *line)
     static const char *const verbs[PH_LINE_VERBS] = {
         [PH_LINE_OK] = "ok",
         [PH_LINE_ERROR] = "error",
+        [PH_LINE_LATER] = "later",
         [PH_LINE_STATE] = "state",
     };
     if (memchr(bytes, '\0', length))
@@ -92,5 +93,5 @@ const char *ph_line_parse(char *bytes, size_t length, struct ph_line *line)
         line->length = length - (size_t)(text - bytes);
         return unescape(text, &line->length);
     }
-    return "a line begins with none of ok, error, state";
+    return "a line begins with none of ok, error, later, state";
 }

@@ -24,6 +24,7 @@ enum {
 enum ph_line_verb {
     PH_LINE_OK,    /* the request has succeeded; the text is the reply */
     PH_LINE_ERROR, /* the request has failed; the text is the reason */
+    PH_LINE_LATER, /* the program puts its move off; the text is the reason */
     PH_LINE_STATE, /* a piece of the program's state; OK or ERROR follows */
     PH_LINE_VERBS,
 };

@@ -413,11 +413,11 @@ static void kill_all(struct ph_process *process)
         ph_spawn_kill(&process->monitor->keeper, &process->spawn);
 }
 
-static void save(struct ph_process *process)
+static void save(struct ph_process *process, bool forced)
 {
     char why[200];
     bool runs = process->stage == PH_PROCESS_RUNS;
-    if (runs && process->spec->socket && ph_child_protocol_save(&process->protocol)) {
+    if (runs && process->spec->socket && ph_child_protocol_save(&process->protocol, forced)) {
         process->saving = true;
         ph_process_watchdog_ease(process, PH_PROCESS_WINDS_UP);
         return;
@@ -512,7 +512,7 @@ void ph_process_obey(struct ph_process *process, struct ph_order *order, struct 
         break;
     case PH_ORDER_SAVE:
     case PH_ORDER_COPY: /* processes cannot copy a state while they run */
-        save(process);
+        save(process, order->forced);
         break;
     case PH_ORDER_UNLOAD:
         unload(process);

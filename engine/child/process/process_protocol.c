@@ -48,14 +48,28 @@ static void protocol_saved(struct ph_child_protocol *protocol)
     ph_kind_ending(process->child, process->instance);
 }
 
+/* The program continues. False: it was told to stop in the meantime. */
+static bool end_saving(struct ph_process *process)
+{
+    if (!process->saving)
+        return false;
+    process->saving = false;
+    ph_process_watchdog_ease(process, PH_PROCESS_STAYS);
+    return true;
+}
+
 static void protocol_not_saved(struct ph_child_protocol *protocol, const char *why)
 {
     struct ph_process *process = of_protocol(protocol);
-    if (!process->saving)
-        return; /* it was told to stop in the meantime */
-    process->saving = false;
-    ph_process_watchdog_ease(process, PH_PROCESS_STAYS);
-    ph_kind_not_saved(process->child, process->instance, why);
+    if (end_saving(process))
+        ph_kind_not_saved(process->child, process->instance, why);
+}
+
+static void protocol_deferred(struct ph_child_protocol *protocol, const char *why)
+{
+    struct ph_process *process = of_protocol(protocol);
+    if (end_saving(process))
+        ph_kind_deferred(process->child, process->instance, why);
 }
 
 static void protocol_merged(struct ph_child_protocol *protocol, int code, const char *why)
@@ -85,6 +99,7 @@ const struct ph_child_protocol_calls ph_process_protocol_calls = {
     .next = protocol_next,
     .saved = protocol_saved,
     .not_saved = protocol_not_saved,
+    .deferred = protocol_deferred,
     .merged = protocol_merged,
     .failed = protocol_failed,
     .refused = protocol_refused,

@@ -1,0 +1,37 @@
+/* See consent.h. */
+#include "engine/cluster/consent.h"
+
+/* The time from which the move is forced. The child has put it off. */
+static uint64_t end_of_patience(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    uint64_t limit_ms = hub->options.consent_limit_ms;
+    if (hub->cluster->leaving && hub->options.shutdown_timeout_ms / 2 < limit_ms)
+        limit_ms = hub->options.shutdown_timeout_ms / 2;
+    return ph_entry_rare(entry)->deferred_ms + limit_ms;
+}
+
+bool ph_consent_forces(struct ph_hub *hub, struct ph_entry *entry)
+{
+    bool overdue = hub->cluster->members[0]->info.overdue;
+    if (!ph_entry_rare(entry)->deferred_ms)
+        return overdue;
+    if (!overdue && hub->now_ms < end_of_patience(hub, entry))
+        return false;
+    ph_hub_record(hub, "move_forced", entry->id, 0, "it was put off for %llu ms",
+                  (unsigned long long)(hub->now_ms - ph_entry_rare(entry)->deferred_ms));
+    return true;
+}
+
+/* Only the first refusal is told, since a child may repeat it for minutes. */
+uint64_t ph_consent_defer(struct ph_hub *hub, struct ph_entry *entry, const char *why)
+{
+    if (!ph_entry_rare(entry)->deferred_ms) {
+        ph_entry_edit(entry)->deferred_ms = hub->now_ms;
+        ph_hub_record_text(hub, "move_deferred", entry->id, 0, why);
+        ph_hooks_tell(hub, PH_HOOK_MIGRATION_DEFERRED, PH_HOOK_TEXT("id", entry->id),
+                      PH_HOOK_TEXT("reason", why));
+    }
+    uint64_t end_ms = end_of_patience(hub, entry), interval_ms = hub->options.consent_interval_ms;
+    uint64_t left_ms = end_ms > hub->now_ms ? end_ms - hub->now_ms : 0;
+    return left_ms < interval_ms ? left_ms : interval_ms;
+}

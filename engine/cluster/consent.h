@@ -1,0 +1,24 @@
+/*
+ * Consent: a child that is asked for its state may put its move off. It goes on where it is, and is
+ * asked again each consent.interval. After consent.limit the move is *forced*: the child is told
+ * that it cannot refuse. So it is when the deadline of its node's drain has passed, and after half
+ * of shutdown.timeout on a node that leaves. The hub's actor only.
+ */
+#ifndef PH_ENGINE_CLUSTER_CONSENT_H
+#define PH_ENGINE_CLUSTER_CONSENT_H
+
+#include "engine/cluster/inside.h"
+
+/* The child is about to be asked. Is the move forced? */
+bool ph_consent_forces(struct ph_hub *, struct ph_entry *);
+/* The child has put its move off. Returns the time until it is asked again. */
+uint64_t ph_consent_defer(struct ph_hub *, struct ph_entry *, const char *why);
+
+/* The child is where it belongs: its next move has the whole limit again. */
+static inline void ph_consent_forget(struct ph_entry *entry)
+{
+    if (ph_entry_rare(entry)->deferred_ms)
+        ph_entry_edit(entry)->deferred_ms = 0;
+}
+
+#endif

@@ -1,0 +1,108 @@
+/* A child puts its move off: it is asked again, and forced in the end. */
+#include "tests/lib/fakecluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+struct scene {
+    struct fake_cluster *c;
+    char id[16]; /* of a child on n1, which refuses to move */
+};
+
+static void begin(struct scene *scene, const char *options)
+{
+    scene->c = fc_create_settled(3, options);
+    fc_start_one(scene->c, scene->id);
+    scene->c->nodes[0]->defers = true;
+}
+
+static size_t records(const struct scene *scene, const char *type)
+{
+    return fake_count_records(fc_hub(scene->c, 0), type);
+}
+
+/* Cold or hot: it works meanwhile, and moves with its state when it agrees. */
+static void child_moves_when_it_agrees(void **state)
+{
+    (void)state;
+    static const char *const modes[] = {"migration=cold", "migration=hot"};
+    for (unsigned i = 0; i < 2; i++) {
+        struct scene s;
+        begin(&s, modes[i]);
+        struct ph_op *move = fc_pin(s.c, 1, s.id, "n2");
+        fc_run(s.c, 4500);
+        fc_send(s.c, 2, s.id, "meanwhile");
+        fc_run(s.c, 100);
+        assert_int_equal(fc_heard(s.c, s.id, "meanwhile"), 1);
+        assert_string_equal(fc_state(s.c, s.id), "born n1");
+        assert_int_equal(s.c->nodes[0]->asked, 5);
+        s.c->nodes[0]->defers = false;
+        assert_int_equal(fc_wait(s.c, move, 1000), 0);
+        assert_string_equal(fc_state(s.c, s.id), "born n1 n2");
+        assert_int_equal(records(&s, "move_deferred"), 1);
+        assert_int_equal(records(&s, "move_forced") + records(&s, "move_aborted"), 0);
+        fc_destroy(s.c);
+    }
+}
+
+/* The limit counts from the first refusal of this move, not of one that was called off. */
+static void move_is_forced_after_the_limit(void **state)
+{
+    (void)state;
+    struct scene s;
+    begin(&s, "consent.limit=10s consent.interval=3s");
+    (void)fc_pin(s.c, 0, s.id, "n2");
+    fc_run(s.c, 7000);
+    assert_int_equal(fc_wait(s.c, fc_pin(s.c, 0, s.id, "n1"), 1000), 0);
+    fc_run(s.c, 5000);
+    struct ph_op *move = fc_pin(s.c, 0, s.id, "n2");
+    fc_run(s.c, 9900);
+    assert_int_equal(fc_where(s.c, s.id), 0);
+    assert_int_equal(fc_wait(s.c, move, 300), 0);
+    assert_string_equal(fc_state(s.c, s.id), "born n1 n2");
+    assert_int_equal(records(&s, "move_forced"), 1);
+    fc_destroy(s.c);
+}
+
+/* The rest of shutdown.timeout is for the move itself. */
+static void leaving_node_forces_in_time(void **state)
+{
+    (void)state;
+    struct scene s;
+    begin(&s, "shutdown.timeout=8s");
+    struct ph_op *leave = fc_leave(s.c, 0);
+    fc_run(s.c, 3900);
+    assert_int_equal(fc_where(s.c, s.id), 0);
+    assert_int_equal(fc_wait(s.c, leave, 2000), 0);
+    assert_int_not_equal(fc_where(s.c, s.id), 0);
+    fc_destroy(s.c);
+}
+
+/* Two instances do not go on side by side because one of them is busy. */
+static void loser_of_two_instances_is_not_asked(void **state)
+{
+    (void)state;
+    struct scene s;
+    begin(&s, "");
+    fc_split(s.c, 1);
+    fc_run(s.c, 10000);
+    s.c->nodes[1]->defers = s.c->nodes[2]->defers = true;
+    fc_heal(s.c);
+    fc_settle(s.c);
+    assert_int_equal(fc_where(s.c, s.id), 0);
+    assert_int_equal(s.c->nodes[1]->asked + s.c->nodes[2]->asked, 0);
+    fc_destroy(s.c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(child_moves_when_it_agrees),
+        cmocka_unit_test(move_is_forced_after_the_limit),
+        cmocka_unit_test(leaving_node_forces_in_time),
+        cmocka_unit_test(loser_of_two_instances_is_not_asked),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

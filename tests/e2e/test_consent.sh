@@ -1,0 +1,39 @@
+#!/usr/bin/env bash
+# A module and a process put their moves off, until the deadline of a drain forces them.
+. "${PH_SOURCE_DIR:?}/tests/lib/accept.sh"
+. "$PH_SOURCE_DIR/tests/lib/cluster.sh"
+
+cat >"$dir/stubborn.sh" <<'END'
+saves=0
+while read -r verb text <&3; do
+    case "$verb $text" in
+    'save ') echo 'later in a transaction' ;;
+    'save now') printf 'state %s\nok\n' $((saves + 1)) ;;
+    state*) saves=$text ;;
+    *) echo "ok $saves" ;;
+    esac >&3
+done
+END
+
+have_refused()
+{
+    [ "$(ask n1 'events where type = move_deferred' 'len(v)')" = 2 ]
+}
+
+start_nodes n1 -- --modules "$PH_BUILD_DIR/tests/modules" --hub default:consent.interval=100ms
+on n1 'start m module=stubborn' "start p socket=yes -- sh $dir/stubborn.sh"
+on n1 'migrate all to n1'
+start_nodes n2 -- --modules "$PH_BUILD_DIR/tests/modules"
+settled n1 n2
+
+rule "both refuse, say why, and go on where they are"
+on n2 'migrate all to n2 wait=no'
+eventually "$patience" have_refused
+same 'in a transaction' "$(ask n1 'events where type = move_deferred' '"".join({e["text"] for e in v})')"
+same '0 0' "$(at n2 -e 'call m x' -e 'call p x' | xargs)"
+
+rule "the deadline of a drain forces them, with their states, and counts them"
+on n2 'drain n1 deadline=200ms'
+json 'v[0] == {"t": "drained", "changed": 2, "failed": [], "forced": 2}'
+same 'n2 n2' "$(ask n2 children '" ".join(c["nodes"][0] for c in v)')"
+same '1 1' "$(at n2 -e 'call m x' -e 'call p x' | xargs)"
