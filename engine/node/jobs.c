@@ -484,15 +484,21 @@ static void begin_job(struct ph_hub *hub, struct ph_job *job)
         ph_job_end(hub, job);
 }
 
+/* Of a request with a spec for each id all rules are checked, since they may differ. */
+static int check_specs(struct ph_hub *hub, const struct ph_event *event, struct ph_error *error)
+{
+    const struct ph_specs *each = event->start.specs;
+    int rc = ph_intents_check(hub, event->start.spec, error);
+    for (size_t i = 0; rc == 0 && i < (each ? each->count : 1); i++)
+        rc = ph_guide_check(hub, each ? each->list[i] : event->start.spec, error);
+    return rc || each ? rc : ph_after_check(hub, &event->start.ids, event->start.spec, error);
+}
+
 void ph_hub_on_start(struct ph_hub *hub, struct ph_event *event)
 {
     size_t count = event->start.ids.count;
     struct ph_error refusal;
-    if (event->start.spec &&
-        (ph_intents_check(hub, event->start.spec, &refusal) ||
-         ph_guide_check(hub, event->start.spec, &refusal) ||
-         (!event->start.specs &&
-          ph_after_check(hub, &event->start.ids, event->start.spec, &refusal)))) {
+    if (event->start.spec && check_specs(hub, event, &refusal)) {
         ph_hub_answer(hub, event, PH_EREFUSED, refusal.text);
         return;
     }

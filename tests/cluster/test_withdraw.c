@@ -6,6 +6,8 @@
 
 #include <cmocka.h>
 
+#include "engine/cluster/inside.h"
+
 enum { APART_MS = 10000 };
 
 static int set_up(void **state)
@@ -175,6 +177,15 @@ static void failed_start_undoes_no_stop_of_a_third_side(void **state)
     }
 }
 
+/* Before its restart a node may have used the clock after an intent's for another intent. */
+static void end_of_a_child_has_a_clock_of_this_generation(void **state)
+{
+    struct fake_cluster *c = *state;
+    uint64_t generation = fc_hub(c, 0)->hub.cluster->generation;
+    assert_int_equal(ph_cluster_end_clock(FC_MS - 500, generation), FC_MS + 1);
+    assert_int_equal(ph_cluster_end_clock(FC_MS + 500, generation), FC_MS + 501);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -183,6 +194,7 @@ int main(void)
         TEST(failed_start_stops_no_child_of_the_other_side),
         TEST(failed_starts_before_and_after_stop_no_child),
         TEST(failed_start_of_a_stopped_child_stops_no_newer_one),
+        TEST(end_of_a_child_has_a_clock_of_this_generation),
         TEST(failed_takeover_stops_no_child),
         TEST(newcomer_that_cannot_start_a_child_keeps_it_wanted),
         TEST(failed_start_undoes_no_stop_of_its_side),

@@ -14,6 +14,7 @@ node alone --label ssd
 on alone 'start here module=echo on=label:ssd'
 exits_on 4 alone 'start there module=echo on=n7'
 grep -q 'no node matches on=n7' "$dir/out" "$dir/err" || fail "no reason"
+exits_on 4 alone 'start pair-[1..2] each=yes module=echo on=%{alone,n7}'
 exits_on 2 alone 'start there module=echo spread=zone'
 on alone 'start later module=echo on=n7 retry=1m'
 same backoff "$(ask alone 'child later' 'v["state"]')"

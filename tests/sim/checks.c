@@ -452,6 +452,13 @@ static bool was_stopped_later(const struct sim *sim, unsigned id)
     return false;
 }
 
+/* The tombstone of a failed start has no author, and is written all the same. */
+static bool has_withdrawn(const struct ph_entry *entry, struct ph_version before)
+{
+    return entry->written && entry->clock != before.clock && !ph_entry_spec_rcu(entry) &&
+           ph_version_is_lifted(ph_entry_version(entry));
+}
+
 static void check_intents(struct sim_hub *hub)
 {
     struct sim *sim = hub->node->sim;
@@ -472,7 +479,8 @@ static void check_intents(struct sim_hub *hub)
             check_forgotten(hub, id);
         else if (forgotten && was_stopped_later(sim, id)) /* which was commit_point to nobody */
             oracle->commit_point[id] = (struct ph_version){0};
-        if (order > 0 && now.author == hub->node->name_hash)
+        if (order > 0 &&
+            (now.author == hub->node->name_hash || has_withdrawn(entry, seen->version[id])))
             note_written(hub, entry, id);
         if (order > 0 && entry && ph_entry_child(entry) && ph_entry_spec_rcu(entry) &&
             ph_cluster_has_other_spec(entry))
