@@ -65,7 +65,7 @@ static size_t find_option(const struct ph_command *row, const char *key, size_t 
 {
     for (size_t i = 0; i < option_count(row); i++) {
         const char *name = row->options[i].name;
-        if (strlen(name) == length && memcmp(name, key, length) == 0)
+        if (name[0] == key[0] && strlen(name) == length && memcmp(name, key, length) == 0)
             return i;
     }
     return PH_OPTIONS_MAX;
@@ -498,14 +498,29 @@ static int finish_spec(struct reader *reader)
     return reader->fills && !reader->check ? read_own_specs(reader) : 0;
 }
 
+/* How many ids the statement names. 0 if a variable hides some. */
+static uint64_t count_ids(const struct reader *reader)
+{
+    const struct ph_statement *statement = reader->statement;
+    uint64_t count = 0;
+    for (size_t i = name_words(reader->row); i < statement->argv; i++) {
+        const struct ph_word *word = &statement->words[i];
+        if (ph_word_key(word))
+            continue;
+        if (word->variable && reader->check)
+            return 0;
+        count += ph_each_count(word);
+    }
+    return count;
+}
+
 /* Looks for each=yes before the words are read, because it may be the last one. The spec is then
  * that of the first id. */
 static void find_each(struct reader *reader)
 {
     const struct ph_statement *statement = reader->statement;
     const struct ph_word *first = NULL;
-    bool yes = false, countable = true;
-    uint64_t count = 0;
+    bool yes = false;
     if (find_option(reader->row, "each", 4) == PH_OPTIONS_MAX)
         return;
     for (size_t i = name_words(reader->row); i < statement->argv; i++) {
@@ -513,8 +528,6 @@ static void find_each(struct reader *reader)
         size_t key = ph_word_key(word);
         if (!key && !first)
             first = word;
-        countable &= key || !(word->variable && reader->check);
-        count += key ? 0 : ph_each_count(word);
         if (key != 4 || strncmp(word->text, "each", 4) != 0)
             continue;
         reader->veiled = reader->check && word->variable;
@@ -522,7 +535,7 @@ static void find_each(struct reader *reader)
     }
     if (reader->fills && first)
         ph_each_begin(&reader->each, first);
-    reader->each.count = countable ? count : 0;
+    reader->each.count = reader->fills ? count_ids(reader) : 0;
     reader->veiled |= reader->fills && first && first->variable && reader->check;
 }
 
