@@ -36,8 +36,8 @@ int ph_guide_check(const struct ph_hub *hub, const struct ph_spec *spec, struct 
         (hub->cluster && !hub->cluster->met) || has_match(hub, spec, &why))
         return 0;
     int rc = ph_error_set(error, PH_EREFUSED,
-                          "%.150s: `nodes -o wide` lists names and labels; with retry=1m the child "
-                          "waits for one",
+                          "%.150s: `prochub -o wide nodes` lists names and labels; with retry=1m "
+                          "the child waits for one",
                           why.data);
     ph_text_fini(&why);
     return rc;
