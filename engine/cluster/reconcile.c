@@ -5,6 +5,7 @@
  *
  * `reconcile` first brings the entry's data up to date, and then takes the first case that applies:
  *
+ *   it runs where and as it should   nothing
  *   this node is fenced              end the child: nothing may run here
  *   the child is a loser             continue its merge, which keeps the state safe
  *   all nodes of the hub end         stop the child

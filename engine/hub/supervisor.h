@@ -84,8 +84,7 @@ struct ph_child_watch {
     void (*failed_start)(struct ph_hub *, struct ph_child *, int code, const char *why);
     /* It has ended by itself, is not restarted, and is about to be removed. */
     void (*ended)(struct ph_hub *, struct ph_child *, const char *why);
-    /* It is being removed, and nobody finds it any more. Returns true if the cluster half releases
-     * it later. */
+    /* It is being removed. Returns true if the cluster half releases it later. */
     bool (*gone)(struct ph_hub *, struct ph_child *);
 
     /* For a child that is being moved: it was saved and ends within that time; it has ended, with

@@ -153,12 +153,14 @@ static void end_of_a_drain_is_told_where_it_was_asked(void **state)
     fc_drain(c, 1, "n1", true);
     fc_run(c, 10);
     assert_int_equal(fc_wait(c, fc_drain(c, 1, "n1", false), 5000), 0);
-    expect(1, "drain_completed \"member\":\"n1\",\"moved\":0,\"left\":1,"
+    expect(1, "drain_completed \"member\":\"n1\",\"moved\":0,\"forced\":0,\"left\":1,"
               "\"reason\":\"another request took its place\"\n");
     c->nodes[0]->busy = false;
     assert_int_equal(fc_wait(c, fc_drain(c, 1, "n1", true), 60000), 0);
     fc_settle(c);
-    expect(1, "drain_completed \"member\":\"n1\",\"moved\":1,\"left\":0,\"reason\":null\n");
+    expect(
+        1,
+        "drain_completed \"member\":\"n1\",\"moved\":1,\"forced\":0,\"left\":0,\"reason\":null\n");
     expect(0, "%s", "");
 }
 
