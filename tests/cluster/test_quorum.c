@@ -225,6 +225,30 @@ static void newcomer_that_restarts_remembers_the_hub(void **state)
     }
 }
 
+/* All nodes of a fenced hub restart in turn without their state, so that each is a guest of the
+ * others. Three of the four are a majority again. */
+static void majority_of_guests_ends_the_fence(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(4, MAJORITY);
+    fc_split(c, 1 << 0 | 1 << 1);
+    fc_run(c, 5000);
+    for (unsigned node = 0; node < 4; node++) {
+        fc_kill(c, node, false);
+        fc_begin(c, node, MAJORITY);
+        fc_link(c, node, node ^ 1);
+        fc_run(c, 2000);
+        assert_true(fc_is_fenced(c, node));
+    }
+    fc_heal(c);
+    fc_split(c, 1 << 3);
+    fc_link_all(c);
+    fc_run(c, 15000);
+    for (unsigned node = 0; node < 4; node++)
+        assert_int_equal(fc_is_fenced(c, node), node == 3);
+    fc_destroy(c);
+}
+
 /* A hub of one node ends while a new node waits to join it: with a journal it may return. */
 static void hub_that_may_return_is_not_taken_over(void **state)
 {
@@ -695,6 +719,7 @@ int main(void)
         cmocka_unit_test(newcomer_remembers_the_hub_of_who_began_anew),
         cmocka_unit_test(newcomer_remembers_the_hub_of_who_left),
         cmocka_unit_test(newcomer_that_restarts_remembers_the_hub),
+        cmocka_unit_test(majority_of_guests_ends_the_fence),
         cmocka_unit_test(hub_that_may_return_is_not_taken_over),
         cmocka_unit_test(hub_that_is_given_up_is_taken_over),
         cmocka_unit_test(new_nodes_replace_nobody_after_a_restart),
