@@ -290,7 +290,7 @@ static const char help[] =
     "  --steps M      end the faults after that many steps\n"
     "  --nodes K      that many nodes; else drawn from the seed\n"
     "  --world LIST   worlds of that kind, beside what the seed draws: quiet, lines, jobs,\n"
-    "                 discards, old, options, unable, shrinks, second, grows\n"
+    "                 discards, old, options, unable, shrinks, second, grows, static, dynamic\n"
     "  --seeds N      so many seeds in turn\n"
     "  --minutes N    seeds in turn for so long\n"
     "  --narrative    print every event\n"
