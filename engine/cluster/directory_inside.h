@@ -15,6 +15,7 @@ struct ph_departure {
     struct ph_departure *next, *before;  /* list of the removed ones, oldest first */
     uint64_t epoch;                      /* epoch of its last instance here */
     uint64_t moved_to, moved_generation; /* node that it moved to; 0: none */
+    uint64_t moved_epoch;                /* the instance there has a higher epoch than this */
 };
 
 /* All entries, in slots without gaps. Chunks avoid copying a large array when it grows. */

@@ -102,11 +102,13 @@ void ph_directory_log_change(struct ph_directory *directory, struct ph_entry *en
     }
 }
 
-void ph_directory_log_moved(struct ph_entry *entry, uint64_t to, uint64_t generation)
+void ph_directory_log_moved(struct ph_entry *entry, uint64_t epoch, uint64_t to,
+                            uint64_t generation)
 {
     if (!entry->own.number)
         return;
     struct ph_departure *departure = depart(entry, ph_entry_placement(entry, 0));
+    departure->moved_epoch = epoch;
     departure->moved_to = to;
     departure->moved_generation = generation;
 }
@@ -221,7 +223,7 @@ bool ph_directory_log_next(struct ph_directory *directory, uint16_t member,
     };
     const struct ph_departure *departure = departure_of(own);
     if (departure) {
-        next->epoch = departure->epoch;
+        next->epoch = departure->moved_to ? departure->moved_epoch : departure->epoch;
         next->moved_to = departure->moved_to;
         next->moved_generation = departure->moved_generation;
     }

@@ -13,8 +13,8 @@
 #include "engine/cluster/directory.h"
 
 /* The instance here moves to that node (name hash, generation). The entry about its removal will
- * say so. */
-void ph_directory_log_moved(struct ph_entry *, uint64_t to, uint64_t generation);
+ * say so, and name `epoch`, which is below that of the instance there. */
+void ph_directory_log_moved(struct ph_entry *, uint64_t epoch, uint64_t to, uint64_t generation);
 
 uint64_t ph_directory_log_hi(const struct ph_directory *);
 uint64_t ph_directory_log_floor(const struct ph_directory *); /* highest forgotten removal */

@@ -294,6 +294,7 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
     struct ph_transfer *move = ph_move_add(hub, entry, target, false, PH_MOVE_PREPARING);
     move->number = ph_cluster_number(cluster);
     move->epoch = epoch_of(ph_entry_child(entry));
+    move->seen_epoch = entry->seen_epoch > move->epoch ? entry->seen_epoch : move->epoch;
     enum ph_state state = ph_child_state(ph_entry_child(entry));
     move->idle = state == PH_STATE_BACKOFF || state == PH_STATE_FAILED;
     move->left = last;
@@ -341,7 +342,7 @@ static bool is_seen(const struct ph_hub *hub, const struct ph_transfer *move)
     const struct ph_member *member = cluster->members[move->member];
     bool came_and_went = hub->now_ms >= move->confirmed_ms + cluster->dead_after_ms &&
                          ph_member_has_log_until(member, move->confirmed_ms);
-    return came_and_went || move->entry->seen_epoch > move->epoch ||
+    return came_and_went || move->entry->seen_epoch > move->seen_epoch ||
            ph_cluster_live_placement(cluster, move->entry, 0);
 }
 
@@ -361,12 +362,19 @@ static bool is_seen_unconfirmed(const struct ph_hub *hub, const struct ph_transf
 }
 
 /* Tells the other nodes where the child went, with the end of its placement here. They wait for
- * that of the target then, before one of them starts the child. */
+ * that of the target then, before one of them starts the child. The epoch named is the last one
+ * before the target's: a node may have seen a younger rival that has ended, and would take the
+ * epoch of the instance here for old news. */
 static void log_target(struct ph_hub *hub, const struct ph_transfer *move)
 {
     const struct ph_member *target = hub->cluster->members[move->member];
-    if (!ph_move_is_lost(hub, move))
-        ph_directory_log_moved(move->entry, target->info.name_hash, target->info.generation);
+    if (ph_move_is_lost(hub, move))
+        return;
+    const struct ph_placement *there =
+        ph_directory_placement(hub->directory, move->entry, move->member);
+    uint64_t epoch = there ? ph_placement_epoch(there) : 0;
+    ph_directory_log_moved(move->entry, epoch > move->seen_epoch ? epoch - 1 : move->seen_epoch,
+                           target->info.name_hash, target->info.generation);
 }
 
 /* This does without printf, which would cost a noticeable part of each move. */

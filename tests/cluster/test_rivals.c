@@ -224,6 +224,33 @@ static void moved_child_gets_no_rival(void **state)
     assert_string_equal(fc_state(c, id), "born n1 n2 n3");
 }
 
+/* The same after a cut, in which n1 saw a younger instance that has died with n3 since. */
+static void moved_elder_gets_no_rival(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    fc_start_one(c, id);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n2"), 5000), 0);
+    fc_split(c, 1 << 1);
+    fc_run(c, 10000);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n1", true), 5000), 0);
+    fc_run(c, 100);
+    fc_kill(c, 2, true);
+    fc_heal(c);
+    fc_run(c, 10000);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n1", false), 5000), 0);
+    fc_begin(c, 2, "");
+    fc_link_all(c);
+    fc_settle(c);
+    assert_string_equal(fc_state(c, id), "born n1 n2");
+    uint64_t starts = fc_starts(c);
+    c->pipes[2][0].stream_ms = 400;
+    assert_int_equal(fc_wait(c, fc_pin(c, 2, id, "n3"), 5000), 0);
+    fc_run(c, 1000);
+    assert_int_equal(fc_starts(c), starts + 1);
+    assert_string_equal(fc_state(c, id), "born n1 n2 n3");
+}
+
 /* The same, but all that n1 still hears of the target was sent before the move. */
 static void old_heartbeat_makes_no_rival(void **state)
 {
@@ -371,6 +398,7 @@ int main(void)
         RIVALS_TEST(later_start_wins),
         RIVALS_TEST(instance_of_a_newcomer_follows_earlier_starts),
         RIVALS_TEST(moved_child_gets_no_rival),
+        RIVALS_TEST(moved_elder_gets_no_rival),
         cmocka_unit_test(old_heartbeat_makes_no_rival),
         RIVALS_TEST(stop_ends_both),
         RIVALS_TEST(one_that_crashed_is_young_again),

@@ -348,10 +348,10 @@ static void removal_tells_of_the_last_instance(void **state)
     struct ph_log_entry row;
     ph_directory_log_seek(directory, 1, 0);
     change(directory, 0, 5);
-    ph_directory_log_moved(entry_of(directory, 0), 77, 3);
+    ph_directory_log_moved(entry_of(directory, 0), 7, 77, 3);
     change(directory, 0, 0);
     assert_true(ph_directory_log_next(directory, 1, &row));
-    assert_true(row.epoch == 5 && row.moved_to == 77 && row.moved_generation == 3);
+    assert_true(row.epoch == 7 && row.moved_to == 77 && row.moved_generation == 3);
     change(directory, 0, 9);
     change(directory, 0, 0);
     assert_true(ph_directory_log_next(directory, 1, &row));
