@@ -82,7 +82,7 @@ cmp "$DIR/before" "$DIR/after" >&2 || fail "a reader has changed something"
 
 # Their console shows the children.
 cat >"$DIR/console.py" <<'END'
-import os, pty, select, sys, time
+import contextlib, os, pty, select, signal, sys, time
 pid, terminal = pty.fork()
 if pid == 0:
     os.environ["TERM"] = "xterm"
@@ -94,13 +94,20 @@ while b"w-5" not in seen and time.monotonic() < end:
     if b"w-5" not in seen and b"children" in seen.lower():
         os.write(terminal, b"2")
 os.write(terminal, b"Q")
-sys.exit(0 if b"w-5" in seen else 1)
+# The terminal stays until the console has ended: a hang-up can wedge the leak check at its exit.
+signal.signal(signal.SIGALRM, lambda *_: os.kill(pid, signal.SIGKILL))
+signal.alarm(20)
+with contextlib.suppress(OSError):
+    while os.read(terminal, 65536):
+        pass
+status = os.waitpid(pid, 0)[1]
+sys.exit(0 if b"w-5" in seen and status == 0 else 1)
 END
 chmod 644 "$DIR/console.py"
 python=/usr/bin/python3 # which others can run, too
 [ -x "$python" ] || python=$(python3 -c 'import sys; print(sys.executable)')
 as nogroup "$python" "$DIR/console.py" "$PROCHUB" attach "ipc://$DIR/run/n1.read.sock" ||
-    fail "a reader's console shows no children"
+    fail "a reader's console shows no children, or does not end"
 
 # At the default places everybody finds the socket that is for him.
 mkdir -m 711 "$DIR/session"
