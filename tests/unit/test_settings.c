@@ -145,6 +145,26 @@ static void differences_are_those_of_meaning(void **state)
     ph_settings_fini(&settings);
 }
 
+/* Each line of a configuration names some of the labels that the node has. */
+static void labels_add_up_and_none_is_empty(void **state)
+{
+    (void)state;
+    struct ph_settings settings = {0};
+    struct ph_error error = {0};
+    const char *have = NULL;
+    bool differ = true;
+    assert_int_equal(ph_settings_set(&settings, "label", "ssd", "config", &error), 0);
+    assert_int_equal(ph_settings_set(&settings, "label", "zone=a", "config", &error), 0);
+    assert_int_equal(ph_settings_differ(&settings, "label", "zone=a", &differ, &have, &error), 0);
+    assert_false(differ);
+    assert_string_equal(have, "ssd,zone=a");
+    assert_int_equal(ph_settings_differ(&settings, "label", "zone", &differ, &have, &error), 0);
+    assert_true(differ);
+    assert_int_equal(ph_settings_differ(&settings, "label", "", &differ, &have, &error), PH_EUSAGE);
+    assert_int_equal(ph_settings_set(&settings, "label", "", "config", &error), PH_EUSAGE);
+    ph_settings_fini(&settings);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -153,6 +173,7 @@ int main(void)
         cmocka_unit_test(settings_that_do_not_fit_each_other_are_refused),
         cmocka_unit_test(address_for_all_needs_one_for_others),
         cmocka_unit_test(differences_are_those_of_meaning),
+        cmocka_unit_test(labels_add_up_and_none_is_empty),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
