@@ -21,6 +21,8 @@
 
 enum { MODULES_MAX = 256, HEADERS_MAX = 128 };
 
+_Static_assert(MODULES_MAX - 1 <= UINT8_MAX, "a child keeps the number of its module in a byte");
+
 struct entry {
     const struct ph_module *module;
     char *path;

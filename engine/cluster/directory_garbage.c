@@ -12,8 +12,8 @@ enum { GARBAGE_ITEMS = 60 };
 struct garbage {
     struct rcu_head rcu;
     struct garbage *next;
-    struct ph_directory
-        *directory; /* in the first of a chain, as is the number of its grace period */
+    /* The first of a chain has the directory, and the number of its grace period. */
+    struct ph_directory *directory;
     uint32_t grace;
     unsigned count;
     struct {

@@ -83,6 +83,12 @@ struct ph_merge_window {
 
 static void fire(struct ph_hub *hub, struct ph_hub_timer *timer);
 
+static struct ph_merge *merge_of(const struct ph_child *child)
+{
+    const struct ph_entry *entry = ph_child_entry(child);
+    return entry ? ph_entry_rare(entry)->merge : NULL;
+}
+
 static struct ph_merge_list *list_of(struct ph_hub *hub, const struct ph_merge *merge)
 {
     struct ph_merges *merges = &hub->cluster->merges;
@@ -316,8 +322,7 @@ static void end_join(struct ph_hub *hub, struct ph_merge *merge, enum outcome ou
 
 void ph_cluster_child_merged(struct ph_hub *hub, struct ph_child *child, int code, const char *why)
 {
-    struct ph_merge *merge =
-        ph_child_entry(child) ? ph_entry_rare(ph_child_entry(child))->merge : NULL;
+    struct ph_merge *merge = merge_of(child);
     if (!merge || merge->phase != JOINING)
         return;
     const struct ph_saved_state *saved_state = merge->saved_state;
@@ -429,8 +434,7 @@ static void take_state(struct ph_hub *hub, struct ph_merge *merge, struct ph_tex
 
 bool ph_merge_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *state)
 {
-    struct ph_merge *merge =
-        ph_child_entry(child) ? ph_entry_rare(ph_child_entry(child))->merge : NULL;
+    struct ph_merge *merge = merge_of(child);
     bool ours = merge && merge->phase == SAVING;
     if (ours)
         take_state(hub, merge, state);
@@ -441,8 +445,7 @@ bool ph_merge_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *
 
 bool ph_merge_not_saved(struct ph_hub *hub, struct ph_child *child, const char *why)
 {
-    struct ph_merge *merge =
-        ph_child_entry(child) ? ph_entry_rare(ph_child_entry(child))->merge : NULL;
+    struct ph_merge *merge = merge_of(child);
     struct ph_super_call call = {.event = PH_SUPER_STOP};
     if (!merge || merge->phase != SAVING)
         return false;

@@ -529,8 +529,8 @@ void ph_mail_fetch_last(struct ph_hub *hub)
         ph_routed_messages_init(&unread);
         take_unread(child, &unread);
         ph_registry_release(hub->registry, child);
-        ph_entry_edit_more(entry)
-            ->parting--; /* entries with ended instances are not purged before this */
+        /* An entry with ended instances is not purged before this. */
+        ph_entry_edit_more(entry)->parting--;
         if (unread.first)
             put_first(mail_of(hub, entry), &unread);
         if (ph_entry_spec_rcu(entry))

@@ -491,8 +491,8 @@ void ph_move_copied(struct ph_hub *hub, struct ph_child *child, struct ph_text *
         ph_move_cancel(hub, move, "the node is gone");
     else {
         begin_copy(hub, move, state);
-        ph_mail_look(hub,
-                     ph_child_entry(child)); /* the child runs again and handles what has waited */
+        /* The child runs again and handles what has waited. */
+        ph_mail_look(hub, ph_child_entry(child));
     }
 }
 

@@ -14,7 +14,6 @@
  * A start and a stop survive the loss of a node or session, because the intent does.
  */
 #include "engine/cluster/requests.h"
-#include "engine/cluster/intents.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -23,6 +22,7 @@
 #include "engine/base/base.h"
 #include "engine/base/pool.h"
 #include "engine/cluster/implied.h"
+#include "engine/cluster/intents.h"
 #include "engine/cluster/job_place.h"
 #include "engine/cluster/wire_numbers.h"
 #include "engine/spec/spec.h"

@@ -129,8 +129,8 @@ void ph_rivals_outlive(struct ph_hub *hub, struct ph_entry *entry)
     if (!winner || winner->member ||
         highest < atomic_load_explicit(&child->epoch, memory_order_relaxed))
         return;
-    if (ph_entry_move(
-            entry)) /* a move may take long, and the other instance waits for the higher epoch */
+    /* A move may take long, and the other instance waits for the higher epoch. */
+    if (ph_entry_move(entry))
         ph_move_cancel(hub, ph_entry_move(entry), "it runs elsewhere, too, and stays here");
     atomic_store_explicit(&child->epoch, ph_hub_clock(hub), memory_order_relaxed);
     ph_child_order(child, (struct ph_order){.type = PH_ORDER_RENEW});

@@ -58,9 +58,9 @@ struct ph_hub {
     struct ph_child_host child_host; /* workers, timers etc. for the children */
     struct ph_hub_options options;   /* only for the hub's actor; others call ph_hub_options_now */
     /* The options as other threads see them (cluster/options.h). */
+    struct ph_shared_options *shared;
     const char *node_name; /* borrowed, as are the node's traits */
     const struct ph_traits *traits;
-    struct ph_shared_options *shared;
     struct ph_ports ports;
     struct ph_prng prng;
     struct ph_registry *registry;

@@ -21,8 +21,10 @@ enum ph_partition {
     PH_PARTITION_DYNAMIC,
 };
 
-/* How children move between nodes. */
+/* How children are divided among the nodes. */
 enum ph_distribution { PH_DISTRIBUTION_HASH, PH_DISTRIBUTION_GUIDED, PH_DISTRIBUTION_EVEN };
+
+/* How children move between nodes. */
 enum ph_migration { PH_MIGRATION_COLD, PH_MIGRATION_HOT };
 
 enum { PH_OPTIONS_SAID_MAX = 2048 };
