@@ -102,6 +102,13 @@ static void check_suite(const char *suite, unsigned rows_wanted)
     check_rows((const char *const[]){"--children", "20", NULL}, suite, rows_wanted);
 }
 
+/* Resident memory also shrinks, whenever the allocator returns pages. Only many children are sure
+ * to outweigh that. */
+static void check_suite_with_memory(const char *suite, unsigned rows_wanted)
+{
+    check_rows((const char *const[]){"--children", "50000", NULL}, suite, rows_wanted);
+}
+
 #ifdef PH_BENCH_LINK
 /* Every figure of the suite link is a row with its ceiling. */
 static void link_prints_its_figures(void **state)
@@ -124,7 +131,7 @@ static void links_are_measured_with_and_without_keys(void **state)
 static void start_prints_its_figures(void **state)
 {
     (void)state;
-    check_suite("start", 3);
+    check_suite_with_memory("start", 3);
 }
 
 /* Every figure of the suite registry is a row with its ceiling. */
@@ -167,7 +174,7 @@ static void spawn_prints_its_figures(void **state)
 static void memory_prints_its_figures(void **state)
 {
     (void)state;
-    check_suite("memory", 2);
+    check_suite_with_memory("memory", 2);
 }
 
 /* Every figure of the suite migrate is a row with its ceiling. */
