@@ -116,6 +116,12 @@ static bool a_has_newer_b(void *arg)
     return peer_of(wish->a, wish->b) > wish->value;
 }
 
+static bool a_has_left_session(void *arg)
+{
+    const struct wish *wish = arg;
+    return peer_of(wish->a, wish->b) != wish->value;
+}
+
 static bool a_lost_b(void *arg)
 {
     const struct wish *wish = arg;
@@ -305,6 +311,7 @@ static void reset_session_comes_back_as_a_new_peer(void **state)
     inbox.ops->deafen(inbox.net, 1, true);
     send_stream(0, 1, 99, 100);
     inbox.ops->reset(inbox.net, 0, here);
+    await(a_has_left_session, (struct wish){.a = 0, .b = 1, .value = here}); /* a reset is queued */
     inbox.ops->deafen(inbox.net, 1, false);
     await(a_has_newer_b, (struct wish){.a = 0, .b = 1, .value = here});
     await(a_has_newer_b, (struct wish){.a = 1, .b = 0, .value = there});
