@@ -560,6 +560,36 @@ bool ph_node_stop(struct ph_node *node)
     return wait_released(node, deadline_ms);
 }
 
+/* An actor that never returns. All hubs share its worker, so none of them runs after it. */
+struct halt {
+    struct ph_actor actor;
+    struct ph_node *node;
+    struct ph_op *begun;
+};
+
+static bool run_halt(struct ph_actor *actor)
+{
+    ph_op_complete(ph_container_of(actor, struct halt, actor)->begun, 0, NULL);
+    for (;;)
+        pause();
+    return false;
+}
+
+/* Threads in handlers still use the node, so it is not freed. But the caller frees the arguments of
+ * its trace and hooks next: the hubs, which call these, are halted first. */
+static void abandon(struct ph_node *node)
+{
+    static const struct ph_actor_class halt_class = {.lane = PH_LANE_SYSTEM, .run = run_halt};
+    struct halt *halt = ph_alloc(sizeof *halt);
+    halt->node = node; /* a leak checker finds the node by it */
+    halt->begun = ph_op_create();
+    ph_actor_init(&halt->actor, &halt_class);
+    ph_sched_wake(node->sched, &halt->actor);
+    ph_assert(ph_op_wait(halt->begun, UINT64_MAX, NULL) == 0);
+    ph_op_put(halt->begun);
+    ph_monitor_stop(node->monitor);
+}
+
 void ph_node_destroy(struct ph_node *node)
 {
     if (!node)
@@ -567,5 +597,5 @@ void ph_node_destroy(struct ph_node *node)
     if (ph_node_stop(node))
         destroy_parts(node);
     else
-        ph_monitor_destroy(node->monitor); /* threads in handlers still use the rest */
+        abandon(node);
 }

@@ -77,4 +77,5 @@ kill -TERM "$init"
 expect_code 0 wait $outer
 
 SOON=60 eventually is_gone $two
+expect_code 0 wait $two
 eventually is_gone "$stubborn"

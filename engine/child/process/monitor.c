@@ -281,12 +281,17 @@ err_free:
     return ph_error_set(error, rc, "cannot start the monitor of OS processes: %s", strerror(-rc));
 }
 
+void ph_monitor_stop(struct ph_monitor *monitor)
+{
+    post(monitor, new_command(do_quit, NULL));
+    pthread_join(monitor->thread, NULL);
+}
+
 void ph_monitor_destroy(struct ph_monitor *monitor)
 {
     if (!monitor)
         return;
-    post(monitor, new_command(do_quit, NULL));
-    pthread_join(monitor->thread, NULL);
+    ph_monitor_stop(monitor);
     ph_environ_fini(&monitor->environ);
     ph_free(monitor->buffer);
     close_loop(monitor);

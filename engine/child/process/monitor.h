@@ -41,6 +41,8 @@ PH_MUST_CHECK int ph_monitor_create(const char *keeper_path, bool sole_parent, s
                                     struct ph_error *);
 /* Kills the remaining processes, ends the keeper and joins the thread. */
 void ph_monitor_destroy(struct ph_monitor *);
+/* In place of that, if other threads may still post to it: the same, but nothing is freed. */
+void ph_monitor_stop(struct ph_monitor *);
 
 /* Creates the record of a child. Its instances run under the lease of the child's host (0: none).
  * Their events are reported by ph_kind_up and its siblings, on the monitor's thread. */
