@@ -41,6 +41,7 @@ struct ph_module_extras {
     struct ph_module_timers *timers;
     struct ph_child *receiver; /* of the last message, or NULL; valid only as long as … */
     uint64_t retired;          /* … the host has this count */
+    struct ph_message_box *handed; /* comes before the mailbox and all orders; or NULL */
 };
 
 enum ph_module_life { PH_LIFE_NONE, PH_LIFE_STANDBY, PH_LIFE_ACTIVE };
@@ -103,11 +104,22 @@ static inline struct ph_child *ph_module_child_of(const struct ph_module_child *
  * if an active instance has messages or timers to handle. */
 bool ph_module_obey(struct ph_module_child *, struct ph_module_turn *);
 
+/* Any thread: as `deliver` of the kind. An idle child that sends messages itself is handed the box
+ * past its mailbox, which spares four of ten atomic operations in a conversation. */
+PH_MUST_CHECK int ph_module_hand(struct ph_module_child *, struct ph_message_box *);
+
 /* The present owner of the extras: makes them if there are none; frees `load`. */
 struct ph_module_extras *ph_module_extras_of(struct ph_module_child *);
 void ph_module_drop_load(struct ph_module_child *);
 /* Frees the demands that an instance did not get to. */
 void ph_module_drop_demands(struct ph_module_child *);
+
+/* Most hubs have no lease. Relaxed: only this value matters. */
+static inline bool ph_module_is_leased(const struct ph_module_child *self)
+{
+    return atomic_load_explicit(&ph_module_child_of(self)->host->lease_until_ms,
+                                memory_order_relaxed) != UINT64_MAX;
+}
 
 /* Any thread: has the child's actor run soon. */
 static inline void ph_module_wake(struct ph_module_child *self)

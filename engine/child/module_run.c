@@ -456,6 +456,11 @@ static bool run(struct ph_actor *actor)
 {
     struct ph_module_child *self = ph_container_of(actor, struct ph_module_child, actor);
     struct ph_queue_node *node;
+    if (self->life == PH_LIFE_ACTIVE && self->extras && self->extras->handed) {
+        struct ph_message_box *box = self->extras->handed;
+        self->extras->handed = NULL;
+        (void)handle(self, box);
+    }
     /* Relaxed: the hub wakes the actor after each order. */
     if (atomic_load_explicit(&self->control, memory_order_relaxed) & ~PH_MODULE_LIVE) {
         struct ph_module_turn turn = {0};
@@ -464,10 +469,8 @@ static bool run(struct ph_actor *actor)
     }
     if (self->life != PH_LIFE_ACTIVE)
         return false; /* unread messages wait for the next instance or its activation */
-    /* Most hubs have no lease, and then no clock is read. A first lease is respected from the next
-     * batch on. */
-    bool leased = atomic_load_explicit(&ph_module_child_of(self)->host->lease_until_ms,
-                                       memory_order_relaxed) != UINT64_MAX;
+    /* Without a lease no clock is read. A first lease is respected from the next batch on. */
+    bool leased = ph_module_is_leased(self);
     if (!handle_timers(self, leased))
         return false;
     for (unsigned i = 0; i < PH_ACTOR_BATCH; i++) {
