@@ -103,7 +103,8 @@ struct ph_node_config {
     void *trace_arg;
     const char *labels; /* KEY or KEY=VALUE, joined by commas, for `on=` of children; NULL: none */
     uint64_t weight;    /* its share of the children, up to 1,000; 0: 1 */
-    uint64_t reserved[6];
+    const struct ph_strategies *strategies; /* copied; NULL: the built-in ones */
+    uint64_t reserved[5];
 };
 
 /* One event of a hub. `type` is a name of docs/events.md or a custom event's name. */

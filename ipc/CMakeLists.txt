@@ -57,6 +57,7 @@ add_library(ph_ipc STATIC
   command/each.c
   command/gather.c
   command/include.c
+  command/instance_list.c
   command/key_list.c
   command/log_colours.c
   command/log_feeds.c
@@ -126,15 +127,19 @@ set_target_properties(libprochub PROPERTIES
   OUTPUT_NAME prochub EXPORT_NAME prochub VERSION ${PROJECT_VERSION} SOVERSION 0
   LINK_DEPENDS ${exports} LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
-# Users get one header. Here each half stands in the layer that implements it.
-set(halves ${PROJECT_SOURCE_DIR}/engine/prochub.h ${PROJECT_SOURCE_DIR}/ipc/prochub.h)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${halves})
+# Users get one header. Here each part stands in the layer that implements it.
+set(parts engine/prochub.h engine/strategies.h ipc/prochub.h)
+list(TRANSFORM parts PREPEND ${PROJECT_SOURCE_DIR}/)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${parts})
+file(READ ${PROJECT_SOURCE_DIR}/engine/strategies.h strategies)
+string(REGEX MATCH "/[*] ---- Strategies.*};" strategies "${strategies}")
 file(READ ${PROJECT_SOURCE_DIR}/engine/prochub.h first)
 file(READ ${PROJECT_SOURCE_DIR}/ipc/prochub.h second)
 string(FIND "${first}" "#ifdef __cplusplus" first_end REVERSE)
 string(FIND "${second}" "/* ---- " second_begin)
 string(SUBSTRING "${first}" 0 ${first_end} first)
 string(SUBSTRING "${second}" ${second_begin} -1 second)
-file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/include/prochub.h CONTENT "@first@@second@" @ONLY)
+file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/include/prochub.h
+  CONTENT "@first@@strategies@\n\n@second@" @ONLY)
 target_include_directories(libprochub INTERFACE
   $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include> $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)

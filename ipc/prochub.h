@@ -93,6 +93,17 @@ PH_MUST_CHECK int ph_children(struct ph_hub *, const char *query,
                               bool (*fn)(void *arg, const struct ph_child_item *), void *arg,
                               struct ph_error *error);
 
+struct ph_instance_item {
+    const char *node;
+    enum ph_state state;
+    bool active, replica;          /* a replica gets no messages, and has no epoch */
+    uint64_t epoch, pid, instance; /* as in ph_child_info */
+};
+
+/* The instances of a child on all nodes, its replicas last. */
+void ph_instances(struct ph_hub *, const char *id,
+                  bool (*fn)(void *arg, const struct ph_instance_item *), void *arg);
+
 struct ph_log_item {
     const char *id;
     uint64_t seq;     /* counts the lines of the child on its node */
@@ -118,6 +129,8 @@ struct ph_node_item {
     bool self, in_view, draining;
     uint32_t weight;    /* 0: unknown */
     const char *labels; /* joined by commas */
+    double load;        /* 0 to 1 under distribution=balancer, else -1 */
+    bool leader;        /* of the balancer */
 };
 
 /* The members of the hub, this node first. */

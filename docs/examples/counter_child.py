@@ -51,7 +51,7 @@ class Child:
         if verb == "role":
             words = text.decode().split()
             self.role(words[0] == "active", int(words[1]) if len(words) > 1 else 0)
-        elif verb == "save":
+        elif verb in ("save", "copy"):
             saved = self.save()
             pieces = [saved[at : at + 32768] for at in range(0, len(saved), 32768)]
             return b"".join(b"state " + escape(piece) + b"\n" for piece in pieces) + b"ok\n"

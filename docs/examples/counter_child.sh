@@ -21,7 +21,7 @@ while read -r verb text; do
         esac
         state=
         ;;
-    "save "*)
+    "save "* | "copy "*)
         echo "state $count"
         ;;
     "call get") answer="ok $count" ;;

@@ -111,7 +111,7 @@ static inline int prochub_do(const struct prochub_child *child, void *self, cons
         return child->cast ? child->cast(self, text, length, out) : prochub_cannot(out);
     if (!strcmp(verb, "call"))
         return child->call ? child->call(self, text, length, out) : prochub_cannot(out);
-    if (!strcmp(verb, "save"))
+    if (!strcmp(verb, "save") || !strcmp(verb, "copy"))
         return child->save ? child->save(self, out) : prochub_cannot(out);
     if (!strcmp(verb, "role")) {
         int active = !strncmp(text, "active", 6);
@@ -129,7 +129,7 @@ static inline int prochub_do(const struct prochub_child *child, void *self, cons
 
 static inline void prochub_answer(FILE *to, const char *verb, int failed, struct prochub_out *out)
 {
-    int saved = !failed && !strcmp(verb, "save");
+    int saved = !failed && (!strcmp(verb, "save") || !strcmp(verb, "copy"));
     if (saved)
         prochub_write_state(to, out);
     int text = failed || !strcmp(verb, "call");

@@ -64,6 +64,9 @@ struct ph_child_host {
  * (engine/hub/past.h). */
 enum ph_child_past { PH_CHILD_STOPPED = PH_STATES, PH_CHILD_DONE };
 
+/* All but the first are replicas: see engine/hub/role.h. */
+enum ph_role { PH_ROLE_PRIMARY, PH_ROLE_ACTIVE, PH_ROLE_PASSIVE };
+
 /* What a lookup reads comes last, next to the id and the kind's part. */
 struct ph_child {
     /* 1. Only for the hub's actor. */
@@ -84,11 +87,12 @@ struct ph_child {
     _Atomic uint32_t restarts;
     _Atomic uint32_t instance; /* number of starts */
 
-    /* 3. Constant, except for two bytes that would take a word each in their groups. */
+    /* 3. Constant, except for three bytes that would take a word each in their groups. */
     struct ph_child_host *host;
     uint8_t kind_number;   /* in the host's `kinds` */
     uint8_t tail_words;    /* place of the kind's part, from the start of the child */
     _Atomic uint8_t state; /* as group 2: enum ph_state, or ph_child_past */
+    _Atomic uint8_t role;  /* as group 2: enum ph_role */
     bool announced;        /* as group 1: the child ran at least once, and hooks know of it */
     bool is_entry;         /* false; see struct ph_entry_end in engine/hub/registry.h */
     uint8_t id_length;
@@ -156,6 +160,22 @@ void ph_child_figures_rcu(const struct ph_child *, struct ph_child_info *);
 static inline enum ph_state ph_child_state(const struct ph_child *child)
 {
     return (enum ph_state)atomic_load_explicit(&child->state, memory_order_relaxed);
+}
+
+/* Acquire and release: a sender that finds a promoted replica also finds its route. */
+static inline enum ph_role ph_child_role(const struct ph_child *child)
+{
+    return (enum ph_role)atomic_load_explicit(&child->role, memory_order_acquire);
+}
+
+static inline void ph_child_set_role(struct ph_child *child, enum ph_role role)
+{
+    atomic_store_explicit(&child->role, (uint8_t)role, memory_order_release);
+}
+
+static inline bool ph_child_is_replica(const struct ph_child *child)
+{
+    return ph_child_role(child) != PH_ROLE_PRIMARY;
 }
 
 static inline bool ph_child_is_past(const struct ph_child *child)

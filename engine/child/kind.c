@@ -136,6 +136,17 @@ void ph_kind_copied(struct ph_child *child, uint32_t instance, struct ph_text *s
     report_state(child, &copied, state);
 }
 
+void ph_kind_snapshot(struct ph_child *child, uint32_t instance, struct ph_text *state)
+{
+    struct ph_child_report snapshot = {.type = PH_REPORT_SNAPSHOT, .instance = instance};
+    report_state(child, &snapshot, state);
+}
+
+void ph_kind_no_snapshot(struct ph_child *child, uint32_t instance, const char *why)
+{
+    report_reason(child, PH_REPORT_SNAPSHOT, instance, 0, why);
+}
+
 bool ph_exit_is_normal(const struct ph_exit *exit, const struct ph_spec *spec)
 {
     bool by_signal = exit && exit->how == PH_EXIT_SIGNAL;

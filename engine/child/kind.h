@@ -2,7 +2,7 @@
  * A kind of child (module or process): how an instance of it is started, stopped and spoken to.
  *
  * The hub decides (supervisor.c), and the kind carries out its orders. A kind never changes the
- * state of the hub, but reports by the functions ph_kind_* at the end of this file, which make
+ * state of the hub, but reports by the functions ph_kind_* of report.h, which make
  * events for the hub. The life of an instance:
  *
  *   order START    ─▶  ph_kind_up        the instance runs
@@ -10,9 +10,9 @@
  *   any time       ─▶  ph_kind_down      it has ended, or could not begin
  *
  * The hub orders START or PREPARE only if no instance exists. Each is followed by exactly one
- * `down`, with at most one `up` before it. Nothing is reported about an instance after its `down`.
- * STOP and KILL may come at any time, and the `down` answers them. If the instance ends at the same
- * time, they have no effect.
+ * `down`, with at most one `up` before it, and one for each ACTIVATE. Nothing is reported about an
+ * instance after its `down`. STOP and KILL may come at any time, and the `down` answers them. If
+ * the instance ends at the same time, they have no effect.
  */
 #ifndef PH_ENGINE_CHILD_KIND_H
 #define PH_ENGINE_CHILD_KIND_H
@@ -68,14 +68,16 @@ void ph_message_box_destroy(struct ph_message_box *, int code, const char *text)
 enum ph_order_type {
     PH_ORDER_START, /* start instance number `instance` */
     /* The same, but as a standby instance: it exists, but handles neither messages nor timers.
-     * Answered by ph_kind_prepared or `down`. ACTIVATE, STOP or KILL follows. */
+     * A process without socket=yes is only told so. Answered by ph_kind_prepared or `down`.
+     * ACTIVATE, STOP or KILL follows. */
     PH_ORDER_PREPARE,
     /* Before START: the next instance loads the state in `text`, or its start fails. If it could
      * not begin at all, the state comes back with its `down`. A kind without states drops it, and a
      * module without `load` only accepts an empty one. */
     PH_ORDER_LOAD,
     /* Activates a standby instance, which first loads the state in `text` (empty: none). Answered
-     * by ph_kind_up, or by `down` if it cannot load the state. */
+     * by ph_kind_up, or by `down` if it cannot load the state. Without a state the instance may
+     * be active already. */
     PH_ORDER_ACTIVATE,
     PH_ORDER_RENEW, /* the running instance has a higher epoch from now on */
     /* The child has a new spec, which differs only in keys on which an instance does not depend
@@ -103,6 +105,9 @@ enum ph_order_type {
      * merged. Never two at a time. */
     PH_ORDER_MERGE,
     PH_ORDER_SIGNAL, /* send a signal; PH_EUNSUPPORTED: the kind has no signals */
+    /* Save the state between two messages, and continue. Answered by ph_kind_snapshot, or by the
+     * `down`. Only where `can_prepare`. */
+    PH_ORDER_SNAPSHOT,
 };
 
 struct ph_order {
@@ -153,6 +158,8 @@ struct ph_kind {
     void (*resume)(struct ph_child *);
     /* Any thread, in a read section: takes the message on success only. */
     int (*deliver)(struct ph_child *, struct ph_message_box *);
+    /* The same, for a message from another child. NULL: `deliver`. */
+    int (*hand)(struct ph_child *, struct ph_message_box *);
     /* Any thread, in a read section: fills in pid, queue and handled. */
     void (*inspect)(const struct ph_child *, struct ph_child_info *);
 };
@@ -169,32 +176,5 @@ bool ph_exit_is_normal(const struct ph_exit *, const struct ph_spec *);
 /* Appends why a child has failed or waits: the same, and the number of restarts if the hub gave
  * up. */
 void ph_exit_reason(const struct ph_exit *, bool gave_up, struct ph_text *out);
-
-/* Any thread: the instance runs and is ready. */
-void ph_kind_up(struct ph_child *, uint32_t instance);
-/* It is a standby instance. */
-void ph_kind_prepared(struct ph_child *, uint32_t instance);
-/* The instance has ended. `exit` is copied. `unused` is the state that it could not load, if it
- * could not begin at all (moved); otherwise it has no data. */
-void ph_kind_down(struct ph_child *, uint32_t instance, const struct ph_exit *,
-                  struct ph_text *unused);
-/* The instance has ended after a SAVE. The state and its hashes, if there are any, are moved. An
- * empty state also has data in the report, to distinguish it from none. */
-void ph_kind_down_saved(struct ph_child *, uint32_t instance, struct ph_text *state,
-                        struct ph_block_hashes *);
-/* The state is saved, and the instance was told to end. ph_kind_down_saved follows. */
-void ph_kind_ending(struct ph_child *, uint32_t instance);
-/* The instance was told to end, and asks for that much time from now on. */
-void ph_kind_asks_time(struct ph_child *, uint32_t instance, uint32_t more_ms);
-/* The instance continues after a COPY. `state`, which is moved, is its state at that time. */
-void ph_kind_copied(struct ph_child *, uint32_t instance, struct ph_text *state);
-/* The instance could not be saved, and continues. */
-void ph_kind_not_saved(struct ph_child *, uint32_t instance, const char *why);
-void ph_kind_deferred(struct ph_child *, uint32_t instance, const char *why);
-/* The result of a MERGE. With a `code` other than 0 the instance's state has not changed. */
-void ph_kind_merged(struct ph_child *, uint32_t instance, int code, const char *why);
-/* Any thread, in a read section: something for the history, such as "handler_slow" or
- * "watchdog_late". */
-void ph_kind_note(struct ph_child *, const char *type, const char *text);
 
 #endif

@@ -70,6 +70,7 @@ static void demand_with(struct ph_module_child *self, uint8_t what, struct ph_or
         .saved_state = order->saved_state ? ph_saved_state_get(order->saved_state) : NULL,
         .copy_from = order->type == PH_ORDER_SAVE ? UINT64_MAX : order->copy_from,
         .forced = order->forced,
+        .snapshot = order->type == PH_ORDER_SNAPSHOT,
         .room = ph_text_take(&order->text),
     };
     /* Release: pairs with take_demands. */
@@ -108,6 +109,7 @@ static int kind_order(struct ph_child *child, struct ph_order *order)
             demand(self, PH_MODULE_SAVE);
         break;
     case PH_ORDER_COPY:
+    case PH_ORDER_SNAPSHOT:
         demand_with(self, PH_MODULE_COPY, order);
         break;
     case PH_ORDER_MERGE:
@@ -174,9 +176,11 @@ static bool awaits_message(const struct ph_module_child *self)
            !ph_module_is_leased(self);
 }
 
-int ph_module_hand(struct ph_module_child *self, struct ph_message_box *box)
+/* An idle child that sends messages itself gets the box past its mailbox, which spares four of ten
+ * atomic operations in a conversation. */
+static int kind_hand(struct ph_child *child, struct ph_message_box *box)
 {
-    struct ph_child *child = ph_module_child_of(self);
+    struct ph_module_child *self = ph_child_tail(child);
     if (atomic_load_explicit(&self->queued, memory_order_relaxed) ||
         !ph_sched_claim(child->host->sched, &self->actor))
         return kind_deliver(child, box);
@@ -210,5 +214,6 @@ const struct ph_kind ph_kind_module = {
     .forward = kind_forward,
     .resume = kind_resume,
     .deliver = kind_deliver,
+    .hand = kind_hand,
     .inspect = kind_inspect,
 };

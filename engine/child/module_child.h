@@ -39,8 +39,8 @@ struct ph_module_extras {
     struct ph_text load; /* state that the next instance loads, if `loads` */
     bool loads;
     struct ph_module_timers *timers;
-    struct ph_child *receiver; /* of the last message, or NULL; valid only as long as … */
-    uint64_t retired;          /* … the host has this count */
+    struct ph_child *receiver;     /* of the last message, or NULL; valid only as long as … */
+    uint64_t retired;              /* … the host has this count */
     struct ph_message_box *handed; /* comes before the mailbox and all orders; or NULL */
 };
 
@@ -64,13 +64,13 @@ struct ph_module_child {
     struct ph_module_extras *extras;
 };
 
-/* The parameters of a PH_ORDER_MERGE, a PH_ORDER_COPY or a forced save, which few children have at
- * a time. */
+/* The parameters of a PH_ORDER_MERGE, COPY or SNAPSHOT, or of a forced save, which few children
+ * have at a time. */
 struct ph_module_demand {
     struct ph_module_demand *next;
     struct ph_saved_state *saved_state; /* to merge, referenced; NULL: it is a copy */
     uint64_t copy_from;
-    bool forced;
+    bool forced, snapshot;
     struct ph_text room;
 };
 
@@ -103,10 +103,6 @@ static inline struct ph_child *ph_module_child_of(const struct ph_module_child *
 /* Whoever runs or has claimed the actor: carries out the orders since the last call. Returns true
  * if an active instance has messages or timers to handle. */
 bool ph_module_obey(struct ph_module_child *, struct ph_module_turn *);
-
-/* Any thread: as `deliver` of the kind. An idle child that sends messages itself is handed the box
- * past its mailbox, which spares four of ten atomic operations in a conversation. */
-PH_MUST_CHECK int ph_module_hand(struct ph_module_child *, struct ph_message_box *);
 
 /* The present owner of the extras: makes them if there are none; frees `load`. */
 struct ph_module_extras *ph_module_extras_of(struct ph_module_child *);

@@ -104,8 +104,7 @@ static int deliver_rcu(struct ph_child *receiver, const void *data, size_t lengt
     const struct ph_kind *kind = ph_child_kind(receiver);
     if (!box)
         return -ENOMEM;
-    int rc = kind == &ph_kind_module ? ph_module_hand(ph_child_tail(receiver), box)
-                                     : kind->deliver(receiver, box);
+    int rc = (kind->hand ? kind->hand : kind->deliver)(receiver, box);
     if (rc)
         ph_message_box_destroy(box, 0, NULL);
     return rc;

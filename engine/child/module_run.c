@@ -224,6 +224,34 @@ static void begin(struct ph_module_child *self, struct ph_module_turn *turn, boo
         ph_kind_prepared(ph_module_child_of(self), instance_of(self));
 }
 
+/* Has the module write `context->saved`. Returns 0, or a code with the reason in `exit`. */
+static int write_state(struct ph_context *context, struct ph_exit *exit)
+{
+    const struct ph_module *module = module_of(context->self);
+    context->deferred = false;
+    int rc = module->save ? module->save(context, context->self->state) : 0;
+    if (context->overflow && !context->deferred) {
+        ph_fail(context, "the state is larger than %d bytes", PH_STATE_BYTES_MAX);
+        rc = PH_ELIMIT;
+    }
+    return rc ? explain(exit, context, module, "save", rc) : 0;
+}
+
+static void snapshot(struct ph_module_child *self)
+{
+    struct ph_text state = PH_TEXT_INIT;
+    struct ph_context context;
+    struct ph_exit exit;
+    init_context(&context, self, NULL);
+    context.saved = &state;
+    context.forced = true;
+    if (write_state(&context, &exit))
+        ph_kind_no_snapshot(ph_module_child_of(self), instance_of(self), exit.text);
+    else
+        ph_kind_snapshot(ph_module_child_of(self), instance_of(self), &state);
+    ph_text_fini(&state);
+}
+
 /* Saves the instance's state and ends it. If saving fails, or if the state has `copy_from` bytes or
  * more, the instance continues. `state` may contain memory for the result. */
 static void save(struct ph_module_child *self, struct ph_module_turn *turn, uint64_t copy_from,
@@ -232,25 +260,16 @@ static void save(struct ph_module_child *self, struct ph_module_turn *turn, uint
     struct ph_block_hashes hashes = {0};
     bool sum = state.data;
     struct ph_context context;
+    struct ph_exit exit;
     init_context(&context, self, NULL);
     context.saved = &state;
     context.forced = forced;
-    context.deferred = false;
-    int rc = module_of(self)->save ? module_of(self)->save(&context, self->state) : 0;
-    if (context.deferred) {
+    if (write_state(&context, &exit) || context.deferred) {
         ph_text_fini(&state);
-        ph_kind_deferred(ph_module_child_of(self), instance_of(self), context.why);
-        return;
-    }
-    if (context.overflow) {
-        ph_fail(&context, "the state is larger than %d bytes", PH_STATE_BYTES_MAX);
-        rc = PH_ELIMIT;
-    }
-    if (rc) {
-        struct ph_exit exit;
-        explain(&exit, &context, module_of(self), "save", rc);
-        ph_text_fini(&state);
-        ph_kind_not_saved(ph_module_child_of(self), instance_of(self), exit.text);
+        if (context.deferred)
+            ph_kind_deferred(ph_module_child_of(self), instance_of(self), context.why);
+        else
+            ph_kind_not_saved(ph_module_child_of(self), instance_of(self), exit.text);
         return;
     }
     if (state.length >= copy_from) {
@@ -351,7 +370,8 @@ static void count_handled(struct ph_module_child *self)
                           memory_order_relaxed);
 }
 
-static bool handle(struct ph_module_child *self, struct ph_message_box *box)
+static inline __attribute__((always_inline)) bool handle(struct ph_module_child *self,
+                                                         struct ph_message_box *box)
 {
     struct ph_context context;
     init_context(&context, self, box->op ? box : NULL);
@@ -443,10 +463,12 @@ bool ph_module_obey(struct ph_module_child *self, struct ph_module_turn *turn)
     for (struct ph_module_demand *demand = demands; demand && self->life; demand = demand->next)
         if (demand->saved_state)
             merge(self, demand->saved_state);
+        else if (demand->snapshot)
+            snapshot(self);
     if (control & PH_MODULE_SAVE && self->life)
         save(self, turn, UINT64_MAX, PH_TEXT_INIT, false);
     for (struct ph_module_demand *demand = demands; demand && self->life; demand = demand->next)
-        if (!demand->saved_state)
+        if (!demand->saved_state && !demand->snapshot)
             save(self, turn, demand->copy_from, ph_text_take(&demand->room), demand->forced);
     free_demands(demands);
     return self->life == PH_LIFE_ACTIVE && (!ph_queue_is_empty(&self->mail) || due_timers(self));

@@ -13,7 +13,8 @@ enum ph_report_type {
     PH_REPORT_COPIED,      /* the instance continues; `state` is a copy of its state */
     PH_REPORT_SAVE_FAILED, /* the instance continues; `exit->text` says why it was not saved */
     PH_REPORT_MERGED,      /* result of a merge: `exit->value`, and `exit->text` for a failure */
-    PH_REPORT_NOTE,        /* something for the history: `note` and `text` */
+    PH_REPORT_SNAPSHOT, /* the instance continues; it has `state`, or `exit->text` says why not */
+    PH_REPORT_NOTE,     /* something for the history: `note` and `text` */
 };
 
 enum { PH_SAVE_DEFERRED = 1 }; /* `exit->value` of a SAVE_FAILED: the instance puts it off */
@@ -44,5 +45,35 @@ struct ph_plain_reports {
 };
 
 void ph_plain_reports_fini(struct ph_plain_reports *);
+
+/* Any thread: the instance runs and is ready. */
+void ph_kind_up(struct ph_child *, uint32_t instance);
+/* It is a standby instance. */
+void ph_kind_prepared(struct ph_child *, uint32_t instance);
+/* The instance has ended. `exit` is copied. `unused` is the state that it could not load, if it
+ * could not begin at all (moved); otherwise it has no data. */
+void ph_kind_down(struct ph_child *, uint32_t instance, const struct ph_exit *,
+                  struct ph_text *unused);
+/* The instance has ended after a SAVE. The state and its hashes, if there are any, are moved. An
+ * empty state also has data in the report, to distinguish it from none. */
+void ph_kind_down_saved(struct ph_child *, uint32_t instance, struct ph_text *state,
+                        struct ph_block_hashes *);
+/* The state is saved, and the instance was told to end. ph_kind_down_saved follows. */
+void ph_kind_ending(struct ph_child *, uint32_t instance);
+/* The instance was told to end, and asks for that much time from now on. */
+void ph_kind_asks_time(struct ph_child *, uint32_t instance, uint32_t more_ms);
+/* The instance continues after a COPY. `state`, which is moved, is its state at that time. */
+void ph_kind_copied(struct ph_child *, uint32_t instance, struct ph_text *state);
+/* The answer to a SNAPSHOT: the state, which is moved, or why there is none. */
+void ph_kind_snapshot(struct ph_child *, uint32_t instance, struct ph_text *state);
+void ph_kind_no_snapshot(struct ph_child *, uint32_t instance, const char *why);
+/* The instance could not be saved, and continues. */
+void ph_kind_not_saved(struct ph_child *, uint32_t instance, const char *why);
+void ph_kind_deferred(struct ph_child *, uint32_t instance, const char *why);
+/* The result of a MERGE. With a `code` other than 0 the instance's state has not changed. */
+void ph_kind_merged(struct ph_child *, uint32_t instance, int code, const char *why);
+/* Any thread, in a read section: something for the history, such as "handler_slow" or
+ * "watchdog_late". */
+void ph_kind_note(struct ph_child *, const char *type, const char *text);
 
 #endif

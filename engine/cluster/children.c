@@ -8,6 +8,7 @@
 #include "engine/cluster/journal.h"
 #include "engine/cluster/merge.h"
 #include "engine/cluster/move.h"
+#include "engine/cluster/replicas.h"
 #include "engine/cluster/requests.h"
 #include "engine/cluster/rivals.h"
 
@@ -25,6 +26,8 @@ static void child_changed(struct ph_hub *hub, struct ph_child *child)
 {
     struct ph_entry *entry = ph_child_entry(child);
     enum ph_state state = ph_child_state(child);
+    if (!entry)
+        ph_replicas_child_changed(hub, child, false);
     if (!entry || (entry->launching && state == PH_STATE_STARTING))
         return;
     review_start(hub, entry);
@@ -125,8 +128,10 @@ static void child_ended(struct ph_hub *hub, struct ph_child *child, const char *
 static bool child_gone(struct ph_hub *hub, struct ph_child *child)
 {
     struct ph_entry *entry = ph_child_entry(child);
-    if (!entry)
+    if (!entry) {
+        ph_replicas_child_changed(hub, child, true);
         return false;
+    }
     ph_move_child_gone(hub, entry);
     ph_merge_child_gone(hub, entry);
     bool kept = ph_mail_child_gone(hub, entry, child);
@@ -153,6 +158,7 @@ const struct ph_child_watch ph_cluster_watch = {
     .wanted = wanted,
     .orders = orders,
     .failed_start = child_failed_start,
+    .crashed = ph_stream_restore,
     .ended = child_ended,
     .gone = child_gone,
     .ending = ph_move_ending,

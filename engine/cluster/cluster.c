@@ -8,7 +8,9 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
+#include "engine/cluster/balancer.h"
 #include "engine/cluster/decide.h"
+#include "engine/cluster/gossip.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/intents.h"
 #include "engine/cluster/options.h"
@@ -77,6 +79,8 @@ void ph_cluster_destroy(struct ph_hub *hub)
     ph_moves_fini(hub);
     ph_merges_fini(hub);
     ph_spread_fini(hub);
+    ph_balancer_fini(hub);
+    ph_gossip_fini(cluster);
     ph_mail_fini(hub);
     for (uint16_t slot = 0; slot < cluster->count; slot++) {
         ph_hub_finish_op(hub, cluster->members[slot]->drain, PH_ESTOPPING, "the hub is ending");

@@ -35,13 +35,17 @@
  *   withdraw.c             keeps intents that a failed start would replace
  *   labels.c               tags and metadata that alter hooks have changed
  *   sync.c                 intents and placements: sent, acknowledged, repaired
+ *   gossip.c               placements that other members pass on
  *   journal*.c, salvage.c  what the hub reads again after a restart of its node
  *   requests.c, drain.c    start, stop, restart, signal, pin and drain, on any node
+ *   outcomes.c             requests of other nodes, and the answers to them
  *   leave.c                a node hands its children over and leaves
  *   reconcile.c            compares intents with what runs, and acts on each difference
  *   placement.c            where a child is, and where it belongs (rendezvous.c)
  *   owner.c, guide.c       the owner of a child, and how one with placement rules gets there
  *   spread*.c              children that are spread evenly
+ *   balancer.c             children go where the load is low
+ *   replica*.c             further instances of a child, one of which follows it
  *   launch.c, fit.c        starting a child here, and whether this node can run it
  *   children.c             reactions to events of local children
  *   moves.c, move*.c       moves of children between nodes
@@ -170,7 +174,8 @@ const char *ph_cluster_not_durable(const struct ph_hub *, struct ph_commit_point
 /* The functions by which the supervisor reports events of local children. */
 extern const struct ph_child_watch ph_cluster_watch;
 
-/* Is the instance here only a standby for a hot move, while the child runs elsewhere? */
+/* Is the instance here only a replica, or a standby for a hot move, while the child runs elsewhere?
+ */
 bool ph_cluster_child_is_standby(const struct ph_child *);
 /* The standby instance here is ready. */
 void ph_cluster_child_prepared(struct ph_hub *, struct ph_child *);

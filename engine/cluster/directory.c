@@ -10,6 +10,7 @@
 #include "engine/base/slab.h"
 #include "engine/base/tsan.h"
 #include "engine/cluster/directory_inside.h"
+#include "engine/cluster/stream.h"
 #include "engine/hub/registry.h"
 #include "engine/spec/spec.h"
 #include "engine/spec/spec_pack.h"
@@ -69,6 +70,8 @@ static void free_entry(struct ph_directory *directory, struct ph_entry *entry)
         ph_directory_discard(directory, unfit, ph_free);
         unfit = next;
     }
+    ph_directory_forget_replicas(directory, entry);
+    ph_stream_free(ph_entry_rare(entry)->stream);
     ph_free(ph_entry_rare(entry)->fit);
     ph_directory_leave_terms(directory, ph_rcu_load(&entry->terms));
     ph_directory_label(directory, entry, NULL);
@@ -453,6 +456,7 @@ void ph_directory_forget(struct ph_directory *directory, struct ph_entry *entry)
     entry->clock = 0;
     set_pin(entry, (struct ph_version){0}, 0);
     entry->ran = false;
+    ph_directory_forget_replicas(directory, entry);
     if (ph_entry_rare(entry)->anew)
         ph_entry_edit(entry)->anew = 0;
     while (ph_entry_first_rcu(entry))
@@ -467,8 +471,9 @@ static bool is_needed(const struct ph_entry *entry)
     return !is_tombstone(entry) || ph_entry_first_rcu(entry) || ph_entry_first_unfit_rcu(entry) ||
            entry->has_child || ph_entry_more(entry)->pending || ph_entry_move(entry) ||
            rare->merge || rare->retained || ph_entry_more(entry)->parting || rare->mail ||
-           rare->fit || rare->seat || entry->own.number || entry->queued || entry->pushing ||
-           entry->noted || entry->waiting;
+           rare->fit || rare->seat || rare->replica || rare->stream ||
+           ph_entry_first_replica_rcu(entry) || entry->own.number || entry->queued ||
+           entry->pushing || entry->noted || entry->waiting;
 }
 
 bool ph_directory_purge(struct ph_directory *directory, uint64_t before_ms, unsigned limit)

@@ -30,6 +30,7 @@
 #include "engine/base/table.h"
 #include "engine/cluster/entry.h"
 #include "engine/cluster/rendezvous.h"
+#include "engine/cluster/replica_list.h"
 #include "engine/prochub.h"
 
 struct ph_directory;

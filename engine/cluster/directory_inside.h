@@ -35,6 +35,7 @@ struct ph_directory {
     size_t all_count;
     _Atomic uint64_t wanted, entries;
     _Atomic uint64_t placed[PH_MEMBERS_MAX];
+    uint64_t replicas[PH_MEMBERS_MAX];
     uint64_t hash, bucket[PH_BUCKETS];
     bool has_order;   /* see ph_directory_has_order */
     uint64_t touched; /* entries looked at so far */

@@ -95,7 +95,7 @@ void ph_directory_log_change(struct ph_directory *directory, struct ph_entry *en
     log_append(directory, own);
     if (!placement || !ph_placement_is_listed(placement)) {
         depart(entry, placement);
-        if (!ph_entry_unfit_rcu(entry, 0))
+        if (!ph_entry_unfit_rcu(entry, 0) && !ph_entry_replica_rcu(entry, 0))
             gone_append(directory, own);
     } else if (departure && departure->epoch != epoch_of(placement)) {
         drop_departure(entry); /* it was of an earlier instance */

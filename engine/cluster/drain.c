@@ -89,7 +89,7 @@ void ph_cluster_check_drains(struct ph_hub *hub)
             continue;
         }
         count_drained(member, placed);
-        if (placed == 0 && !cluster->scanning)
+        if (placed == 0 && !ph_directory_replicas(cluster->directory, slot) && !cluster->scanning)
             end_drain(hub, member, 0, NULL);
         else if (!member->info.draining)
             end_drain(hub, member, PH_ESUPERSEDED, "taken back by another request");

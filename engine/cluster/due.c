@@ -101,7 +101,7 @@ void ph_due_arm(struct ph_hub *hub)
     if (cluster->waiting.count && cluster->moves_hold_ms > hub->now_ms &&
         cluster->moves_hold_ms < deadline)
         deadline = cluster->moves_hold_ms;
-    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+    for (uint16_t slot = !cluster->gossip; slot < cluster->count; slot++) {
         uint64_t resume_ms = ph_sync_resume_ms(cluster->members[slot]);
         if (resume_ms <= hub->now_ms)
             resume_ms = ph_pace_ripe_ms(hub, cluster->members[slot]);

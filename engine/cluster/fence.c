@@ -23,6 +23,7 @@
 #include "engine/base/base.h"
 #include "engine/cluster/decide.h"
 #include "engine/cluster/inside.h"
+#include "engine/hub/locks.h"
 
 enum {
     /* A node left out by reachable nodes for this long stops its children. */
@@ -229,8 +230,8 @@ static const char *find_trouble(struct ph_hub *hub, uint64_t lease_ms, uint64_t 
     if (!ph_quorum_is_there(hub))
         return "no quorum";
     if (lease_ms <= hub->now_ms || (!hub->fenced && held_ms <= hub->now_ms))
-        return ph_rule_of(&hub->options) ? "the quorum has not answered for too long"
-                                         : "the majority has not answered for too long";
+        return ph_rule_applies(&hub->options) ? "the quorum has not answered for too long"
+                                              : "the majority has not answered for too long";
     if (left_out_ms && hub->now_ms >= excluded_ms)
         return "the other nodes go on without this one";
     if (name_is_taken(hub))

@@ -24,7 +24,10 @@
     X(PH_FRAME_DISPATCH, dispatch)             \
     X(PH_FRAME_MERGE_REQUESTS, merge_requests) \
     X(PH_FRAME_MERGE_REPLIES, merge_replies)   \
-    X(PH_FRAME_OPTIONS, options)
+    X(PH_FRAME_OPTIONS, options)               \
+    X(PH_FRAME_STATE, state)                   \
+    X(PH_FRAME_LOADS, loads)                   \
+    X(PH_FRAME_GOSSIP, gossip)
 
 enum ph_hub_frame {
 #define PH_FRAME_ENUM(name, function) name,
@@ -61,6 +64,7 @@ enum {
     PH_HEARTBEAT_SURE = 16384,   /* its size is settled and on its disk, and it knows no stranger */
     PH_HEARTBEAT_SAVED = 32768,  /* the same, whomever it knows */
     PH_HEARTBEAT_ABSENT = 65536, /* it names lost nodes that count: see quorum_rule.h */
+    PH_HEARTBEAT_HAS_LOG = 131072, /* it says how much of the receiver's log it has: see gossip.h */
     /* The flags that decide which children the sender may start. */
     PH_HEARTBEAT_MINE = PH_HEARTBEAT_IN_VIEW | PH_HEARTBEAT_KNOWS | PH_HEARTBEAT_OWNS,
 };

@@ -11,6 +11,7 @@
 #include "engine/base/base.h"
 #include "engine/base/prng.h"
 #include "engine/cluster/decide.h"
+#include "engine/cluster/gossip.h"
 #include "engine/cluster/inside.h"
 
 enum {
@@ -57,8 +58,8 @@ static void pack_own_row(const struct ph_hub *hub, struct ph_text *row)
 
 /* HEARTBEAT: own time; time of the newest heartbeat received, and its age; end of the own log;
  * number of `intents` frames received; hash of the intents; digest; view; flags; quorum size and
- * its clock; name hashes of the reachable nodes; absent nodes that count; titles, if the member
- * lacks some. */
+ * its clock; name hashes of the reachable nodes; absent nodes that count; how much of its log is
+ * here; titles, if the member lacks some. */
 static void send_heartbeat(struct ph_hub *hub, struct ph_member *member, enum ph_link_class class,
                            const struct ph_text *row)
 {
@@ -75,12 +76,16 @@ static void send_heartbeat(struct ph_hub *hub, struct ph_member *member, enum ph
     ph_pack_uint(&frame, cluster->told_digest);
     ph_pack_uint(&frame, cluster->view);
     bool absent = ph_rule_tells_absent(hub, member);
-    ph_pack_uint(&frame, heartbeat_flags(hub, member) | (absent ? PH_HEARTBEAT_ABSENT : 0u));
+    bool has_log = cluster->gossip && ph_sync_follows(member);
+    ph_pack_uint(&frame, heartbeat_flags(hub, member) | (absent ? PH_HEARTBEAT_ABSENT : 0u) |
+                             (has_log ? PH_HEARTBEAT_HAS_LOG : 0u));
     ph_pack_uint(&frame, quorum.size);
     ph_pack_uint(&frame, quorum.clock);
     ph_text_append(&frame, row->data, row->length);
     if (absent)
         ph_rule_pack_absent(hub, &frame);
+    if (has_log)
+        ph_pack_uint(&frame, member->log_hi);
     ph_titles_give(cluster, member, &frame);
     ph_member_send(hub, member, class, &frame);
 }
@@ -237,6 +242,8 @@ void ph_cluster_read_heartbeat(struct ph_hub *hub, struct ph_member *member,
     bool asks = (flags & PH_HEARTBEAT_ASKS) || (flags & ~member->flags & PH_HEARTBEAT_LACKS);
     member->flags = flags;
     ph_rule_read_absent(hub, member, frame);
+    if (flags & PH_HEARTBEAT_HAS_LOG)
+        ph_gossip_note_has(hub, member, ph_unpack_uint(frame, UINT64_MAX));
     ph_titles_receive(hub, member, frame);
     member->intents_echoed = intents;
     compare_intents(hub, member, log_hi, wants);

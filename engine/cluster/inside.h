@@ -5,6 +5,7 @@
 #ifndef PH_ENGINE_CLUSTER_INSIDE_H
 #define PH_ENGINE_CLUSTER_INSIDE_H
 
+#include "engine/base/extras.h"
 #include "engine/cluster/cluster.h"
 #include "engine/cluster/directory_log.h"
 #include "engine/cluster/messages.h"
@@ -122,6 +123,14 @@ void ph_cluster_push_again(struct ph_hub *, struct ph_entry *);
 void ph_cluster_pushed_again(struct ph_hub *); /* after all entries were checked */
 /* Removes tombstones that all members which may still want the child have confirmed. */
 void ph_cluster_purge(struct ph_hub *);
+/* A hello was sent to the member, or has come from it. */
+void ph_sync_greeted(struct ph_member *, bool sent, bool asks);
+/* Is what this node has of the member's log complete up to `log_hi`, so that rows can follow? */
+static inline bool ph_sync_follows(const struct ph_member *member)
+{
+    return ph_member_is_linked(member) && member->caught_up && !member->log_round &&
+           member->rows_came && !member->hellos_open && member->protocol >= PH_PROTOCOL_STRATEGIES;
+}
 bool ph_cluster_sync_has_work(const struct ph_hub *);
 void ph_cluster_push_work(struct ph_hub *); /* a frame of the intents that wait */
 void ph_cluster_sync_work(struct ph_hub *); /* repairs and placements */
@@ -153,8 +162,6 @@ struct ph_child *ph_cluster_launch(struct ph_hub *, struct ph_entry *, const str
 /* The child runs nowhere, as far as is known here. Is it too early to start it, because another
  * node may run or start it? Then it is checked again soon. */
 bool ph_cluster_is_too_early(struct ph_hub *, const struct ph_entry *);
-/* Does the child run here with another spec than the wanted one? */
-bool ph_cluster_has_other_spec(const struct ph_entry *);
 
 /* ---- reconcile.c ----------------------------------------------------------------------------- */
 

@@ -5,7 +5,9 @@
 #include "engine/base/base.h"
 #include "engine/cluster/labels.h"
 #include "engine/cluster/quorum.h"
+#include "engine/cluster/replicas.h"
 #include "engine/cluster/rivals.h"
+#include "engine/hub/role.h"
 #include "engine/spec/spec.h"
 
 /* Most looks at an entry find its placement up to date. This tells so quickly for a module child
@@ -67,42 +69,82 @@ void ph_cluster_enter(struct ph_entry *entry, struct ph_child *child)
     entry->has_child = true;
 }
 
-/* Creates the child with a closed route: messages go through the hub until ph_mail_child_here has
- * put them in order. */
-static struct ph_child *create_child(struct ph_hub *hub, struct ph_entry *entry)
+/* Messages go through the hub until ph_mail_child_here has put them in order. */
+static void close_route(struct ph_hub *hub, struct ph_child *child)
+{
+    uint64_t key = ph_mail_next_route_key(hub->cluster);
+    atomic_store_explicit(&child->route, key << 32 | PH_ROUTE_CLOSED, memory_order_relaxed);
+}
+
+/* The node that asked for the start is told when the child is up, or has failed. Not for a move: if
+ * that fails the child continues elsewhere, and the start is not over. 0: none is told. */
+static uint16_t asker_of(struct ph_hub *hub, const struct ph_entry *entry,
+                         const struct ph_launch *launch)
+{
+    if (launch->job || launch->moved || launch->standby || entry->ran)
+        return 0;
+    const struct ph_member *author =
+        ph_member_by_hash(hub->cluster, ph_entry_version(entry).author);
+    return author ? author->slot : 0;
+}
+
+static struct ph_child *begin_new(struct ph_hub *hub, struct ph_entry *entry,
+                                  const struct ph_launch *launch)
 {
     struct ph_spec *spec = ph_labels_shown_rcu(entry);
     struct ph_child *child =
         ph_child_create(&hub->child_host, hub->kind_of(spec), entry->id, entry->id_length, spec);
-    uint32_t key = ph_mail_next_route_key(hub->cluster);
-    atomic_init(&child->route, (uint64_t)key << 32 | PH_ROUTE_CLOSED);
+    close_route(hub, child);
     if (ph_ref_load(&entry->published))
         (void)ph_past_forget(hub, entry->id, entry->id_length);
     ph_cluster_enter(entry, child);
     int rc = ph_registry_publish(hub->registry, child);
     ph_assert(rc == 0); /* the entry would have this child already */
-    return child;
-}
-
-struct ph_child *ph_cluster_launch(struct ph_hub *hub, struct ph_entry *entry,
-                                   const struct ph_launch *launch)
-{
-    struct ph_child *child = create_child(hub, entry);
-    const struct ph_member *author =
-        ph_member_by_hash(hub->cluster, ph_entry_version(entry).author);
-    /* The node that asked for the start is told when the child is up, or has failed. Not for a
-     * move: if that fails the child continues elsewhere, and the start is not over. */
-    bool comes = launch->moved || launch->standby;
-    if (!launch->job && !comes && !entry->ran && author && !author->info.self)
-        ph_super_await_remote(child, author->slot, entry->clock);
+    uint16_t asker = asker_of(hub, entry, launch);
+    if (asker)
+        ph_super_await_remote(child, asker, entry->clock);
     if (launch->standby)
         ph_super_stand_by(child);
     else
         ph_mail_child_here(hub, entry, launch->moved);
     if (launch->state && launch->state->length)
         ph_rivals_load(hub, entry, launch->state);
-    entry->launching = true;
     ph_super_begin(hub, child, launch->job, 0);
+    return child;
+}
+
+/* The streamed state counts unless an instance that ran has brought its own. Messages come last,
+ * since the replica may not have been in a state to take them. */
+static void promote(struct ph_hub *hub, struct ph_entry *entry, struct ph_child *child,
+                    const struct ph_launch *launch)
+{
+    struct ph_super_call start = {
+        .event = PH_SUPER_START,
+        .spec = ph_spec_get(ph_entry_spec_rcu(entry)),
+        .job = launch->job,
+        .member = asker_of(hub, entry, launch),
+        .token = entry->clock,
+    };
+    close_route(hub, child);
+    ph_cluster_enter(entry, child);
+    if (launch->state && launch->state->length)
+        ph_super_keep_state(child, launch->state);
+    else if (!launch->standby && !launch->claim.born)
+        ph_stream_restore(hub, child);
+    ph_super_promote(hub, child, launch->standby, &start);
+    if (!launch->standby)
+        ph_mail_child_here(hub, entry, launch->moved);
+}
+
+struct ph_child *ph_cluster_launch(struct ph_hub *hub, struct ph_entry *entry,
+                                   const struct ph_launch *launch)
+{
+    struct ph_child *child = ph_entry_has_rare(entry) ? ph_replicas_take(hub, entry) : NULL;
+    entry->launching = true;
+    if (child)
+        promote(hub, entry, child, launch);
+    else
+        child = begin_new(hub, entry, launch);
     entry->launching = false;
     if (launch->moved || launch->claim.born)
         ph_rivals_inherit(entry, launch->claim);
@@ -192,11 +234,4 @@ bool ph_cluster_is_too_early(struct ph_hub *hub, const struct ph_entry *entry)
     if (cluster->retry_ms == PH_NEVER)
         ph_due_scan_at(cluster, hub->now_ms + cluster->heartbeat_ms / 2);
     return true;
-}
-
-bool ph_cluster_has_other_spec(const struct ph_entry *entry)
-{
-    struct ph_spec *wanted = ph_entry_spec_rcu(entry);
-    struct ph_spec *asked = ph_spec_asked(ph_child_spec_rcu(ph_entry_child(entry)));
-    return asked != wanted && !ph_spec_equal(asked, wanted);
 }

@@ -110,9 +110,12 @@ struct ph_member {
     bool trustee;                /* in whatever generation, see titles.h */
     uint64_t trusted_generation; /* last generation that was in a view with a settled size */
 
-    /* By sync.c, intents.c: exchange of intents and placements. */
-    bool repaired;          /* it has sent all intents that were missing here, in this session */
-    bool caught_up;         /* all placements that it had when it said hello have arrived */
+    /* By sync.c, intents.c, gossip.c: exchange of intents and placements. */
+    bool repaired;  /* it has sent all intents that were missing here, in this session */
+    bool caught_up; /* all placements that it had when it said hello have arrived */
+    /* A hello may be answered by a snapshot, which gossip must not overtake. */
+    uint32_t hellos_open;   /* that were sent to it, and are not answered yet */
+    bool rows_came;         /* directly, since the last hello in either direction */
     bool was_old;           /* its intents were sent in the form for protocol 1 */
     uint64_t log_hi;        /* last number of its log that has arrived */
     uint64_t log_announced; /* end of its log when it said hello */
@@ -138,7 +141,7 @@ struct ph_member {
     struct ph_batch requests, move_requests, move_replies, mail, answers, merge_requests,
         merge_replies;
 
-    /* By requests.c: */
+    /* By outcomes.c: */
     struct ph_outcomes *outcomes_first, *outcomes_last; /* results for it, see requests.h */
 
     /* By merge.c: */

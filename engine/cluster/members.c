@@ -7,6 +7,8 @@
 #include "engine/base/base.h"
 #include "engine/base/extras.h"
 #include "engine/base/prng.h"
+#include "engine/cluster/balancer.h"
+#include "engine/cluster/gossip.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/quorum_inside.h"
 
@@ -73,17 +75,37 @@ static void put_info(const struct ph_member *member, struct ph_member_info *info
 
 static void put_quorum(const struct ph_hub *hub, struct ph_members *list)
 {
-    const struct ph_quorum_rule *rule = ph_rule_of(&hub->options);
+    bool rule = ph_rule_applies(&hub->options);
     uint64_t size = rule ? ph_rule_nodes(hub->cluster) : hub->cluster->quorum_max;
     list->quorum_max = (uint32_t)size;
     if (rule) {
-        uint64_t left = size - (size > 1 && !rule->counts_ms(&hub->options, true));
-        list->quorum_needed = (uint32_t)rule->needed(&hub->options, size);
-        list->quorum_needed_left = (uint32_t)rule->needed(&hub->options, left);
+        uint64_t left = size - (size > 1 && !ph_rule_counts_ms(hub, true));
+        list->quorum_needed = (uint32_t)ph_rule_needed(hub, &hub->options, size);
+        list->quorum_needed_left = (uint32_t)ph_rule_needed(hub, &hub->options, left);
     } else if (by_majority(hub)) {
         list->quorum_needed = (uint32_t)majority_of(size);
         list->quorum_needed_left = (uint32_t)majority_of(ph_quorum_size_after_leave(hub));
     }
+}
+
+static void put_strategies(struct ph_hub *hub, struct ph_members *list)
+{
+    const struct ph_hub_options *options = &hub->options;
+    list->distribution = options->distribution;
+    list->leader = ph_balancer_review(hub);
+    list->replica_factor = options->redundancy ? options->replica_factor : 0;
+    list->replica_model = options->replica_model;
+    list->streams = options->replica_stream_ms != 0;
+    list->steered = list->leader != PH_NO_MEMBER || list->replica_factor;
+    list->balancer = hub->strategies.balancer;
+    list->redundancy = hub->strategies.redundancy;
+    ph_gossip_review(hub);
+}
+
+static bool have_same_strategies(const struct ph_members *a, const struct ph_members *b)
+{
+    return a->distribution == b->distribution && a->replica_factor == b->replica_factor &&
+           a->replica_model == b->replica_model && a->streams == b->streams;
 }
 
 void ph_cluster_publish(struct ph_hub *hub)
@@ -99,14 +121,14 @@ void ph_cluster_publish(struct ph_hub *hub)
     list->partitioned = hub->fenced;
     list->quorum_seen = cluster->in_view;
     put_quorum(hub, list);
-    list->distribution = hub->options.distribution;
+    put_strategies(hub, list);
     bool may_own[PH_MEMBERS_MAX];
     for (uint16_t slot = 0; slot < cluster->count; slot++) {
         put_info(cluster->members[slot], &list->list[slot]);
         may_own[slot] = ph_member_may_own(cluster->members[slot]);
     }
     ph_members_list_owners(list, may_own);
-    if (before && before->distribution != list->distribution)
+    if (before && !have_same_strategies(before, list))
         ph_cluster_scan(hub);
     note_basis(hub, &list->owners);
     ph_rcu_free(atomic_exchange_explicit(&cluster->published, list, memory_order_acq_rel));
@@ -153,4 +175,19 @@ const struct ph_placement *ph_entry_shown_rcu(const struct ph_members *members,
     ph_placement_read_rcu(best, &placed);
     *state = rank(members, best) == 0 ? PH_STATE_UNKNOWN : placed.state;
     return best;
+}
+
+bool ph_entry_is_unfit_on(const struct ph_entry *entry, uint64_t node)
+{
+    const struct ph_unfit *at = ph_entry_first_unfit_rcu(entry);
+    while (at && at->node != node)
+        at = ph_unfit_next_rcu(at);
+    return at != NULL;
+}
+
+bool ph_member_may_run(const struct ph_member_info *info, const struct ph_spec *spec,
+                       const struct ph_entry *entry)
+{
+    return ph_rules_allow(spec, info->name, &info->traits) &&
+           !(entry && ph_entry_is_unfit_on(entry, info->name_hash));
 }

@@ -21,6 +21,7 @@
 #include "engine/prochub.h"
 #include "engine/spec/hub_options.h"
 #include "engine/spec/rules.h"
+#include "engine/strategies.h"
 
 /* name, text shown to users */
 #define PH_MEMBER_STATE_MAP(X)                                                          \
@@ -40,6 +41,8 @@ enum ph_member_state {
 
 /* The values of the setting `drain NODE`; fixed. */
 enum { PH_DRAIN_OFF, PH_DRAIN_ON, PH_DRAIN_OVERDUE };
+
+enum { PH_LOAD_FULL = 1000 };
 
 const char *ph_member_state_name(enum ph_member_state);
 
@@ -61,6 +64,9 @@ struct ph_member_info {
     uint64_t since_ms;       /* begin of its state */
     struct ph_traits traits; /* of its generation in the view */
 
+    /* By balancer.c: */
+    uint16_t load; /* its last score, up to PH_LOAD_FULL */
+
     /* By members.c: */
     bool leaving; /* it hands its children over; `state` may not say so yet */
     bool old;     /* it speaks protocol 1, and takes no children of other nodes */
@@ -75,6 +81,14 @@ struct ph_members {
     bool partitioned;
     bool has_traits; /* all in the view have them, so weights and rules apply */
     enum ph_distribution distribution;
+    /* Owners depend on where a child and its replicas are: a balancer or replicas are in use. */
+    bool steered;
+    uint16_t leader;         /* slot of the balancer's leader, or PH_NO_MEMBER */
+    uint32_t replica_factor; /* 0: children have no replicas */
+    enum ph_replica_model replica_model;
+    bool streams; /* replica.stream is set */
+    const struct ph_balancer *balancer;
+    const struct ph_redundancy *redundancy;
     /* Nodes in the view; votes needed, 0: no quorum strategy. */
     uint32_t quorum_seen, quorum_needed;
     uint32_t quorum_max;                 /* current quorum size */
@@ -91,6 +105,8 @@ const struct ph_members *ph_members_rcu(const struct ph_hub *);
 /* In a read section: the slot of the node with that name, or PH_NO_MEMBER. */
 uint16_t ph_members_find(const struct ph_members *, const char *name, size_t length);
 
+/* In a read section: has the node with that name hash announced that it cannot run the child? */
+bool ph_entry_is_unfit_on(const struct ph_entry *, uint64_t node);
 /* In a read section: may that member run the child by the rules of its spec, and by what it has
  * announced (fit.h)? `entry` may be NULL. */
 bool ph_member_may_run(const struct ph_member_info *, const struct ph_spec *,
@@ -104,8 +120,8 @@ static inline uint64_t ph_entry_spread_to(const struct ph_entry *entry)
 /* In a read section: the slot of the node that owns a child, which need not exist yet. It is the
  * pinned node if that one may own children, else the first node of the rendezvous order that has
  * not announced that it cannot run the child (fit.h). Rules of its spec and spread.h narrow the
- * choice. PH_NO_MEMBER: there is no owner, because all nodes drain or none may run the child.
- * `entry` may be NULL. */
+ * choice, balancer.h and replicas.h change it. PH_NO_MEMBER: there is no owner, because all nodes
+ * drain or none may run the child. `entry` may be NULL. */
 uint16_t ph_members_owner(const struct ph_members *, uint64_t id_hash, const struct ph_entry *);
 /* The same for a child with rules, and the node that it was spread to (0: none). */
 uint16_t ph_members_ruled_owner(const struct ph_members *, uint64_t id_hash,

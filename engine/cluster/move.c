@@ -236,7 +236,8 @@ bool ph_cluster_child_arrives(const struct ph_child *child)
 
 bool ph_cluster_child_is_standby(const struct ph_child *child)
 {
-    return ph_child_entry(child) && ph_move_is_standby(ph_child_entry(child));
+    return ph_child_is_replica(child) ||
+           (ph_child_entry(child) && ph_move_is_standby(ph_child_entry(child)));
 }
 
 bool ph_move_takes_mail(const struct ph_entry *entry)

@@ -57,9 +57,10 @@ static bool begins_anew(const struct ph_transfer *move)
 }
 
 /* The target may not know yet that it is the owner, and takes the child all the same. */
-static bool is_chosen_here(const struct ph_entry *entry)
+static bool is_chosen_here(const struct ph_hub *hub, const struct ph_entry *entry)
 {
-    return ph_entry_first_unfit_rcu(entry) || ph_entry_spread_to(entry);
+    return ph_members_rcu(hub)->steered || ph_entry_first_unfit_rcu(entry) ||
+           ph_entry_spread_to(entry);
 }
 
 /* Fields of each record: verb, number, id, version, epoch, and PH_MOVE_EXTRAS numbers. */
@@ -83,7 +84,7 @@ struct ph_text *ph_move_put(struct ph_hub *hub, struct ph_transfer *move, enum p
         const uint64_t extras[PH_MOVE_EXTRAS] = {
             [PH_MOVE_OBEYS] = ph_rivals_claim(entry).obeys,
             [PH_MOVE_BORN] = begins_anew(move) ? 0 : ph_rivals_claim(entry).born,
-            [PH_MOVE_HANDED_ON] = move->left || is_chosen_here(entry),
+            [PH_MOVE_HANDED_ON] = move->left || is_chosen_here(hub, entry),
             [PH_MOVE_LEFT] = move->left,
         };
         ph_pack_extras(records, extras, PH_MOVE_EXTRAS);
@@ -122,7 +123,7 @@ static bool fits_batch(const struct ph_hub *hub, const struct ph_transfer *move,
 {
     const struct ph_entry *entry = move->entry;
     if (hub->cluster->members[move->member]->protocol < PH_PROTOCOL_BATCHES || move->left ||
-        is_chosen_here(entry))
+        is_chosen_here(hub, entry))
         return false;
     const struct ph_mail *mail = ph_entry_rare(entry)->mail;
     bool has_mail = move->unread.first || (mail && mail->sequences);
@@ -630,7 +631,7 @@ void ph_move_abandon(struct ph_hub *hub, struct ph_transfer *move)
 void ph_move_discard(struct ph_hub *hub, struct ph_transfer *move, const char *why)
 {
     struct ph_entry *entry = move->entry;
-    struct ph_super_call call = {.event = PH_SUPER_MOVED};
+    struct ph_super_call call = {.event = PH_SUPER_MOVED, .unwanted = !ph_entry_spec_rcu(entry)};
     ph_mail_give_back(hub, entry, NULL, &move->unread);
     ph_move_finish(hub, move, PH_MOVE_FAILED, why);
     ph_super_handle(hub, ph_entry_child(entry), &call);

@@ -21,6 +21,7 @@
 #include "engine/cluster/move_batch.h"
 #include "engine/cluster/move_copy.h"
 #include "engine/cluster/rivals.h"
+#include "engine/hub/role.h"
 
 struct offer {
     struct ph_move_subject about;
@@ -106,11 +107,16 @@ static bool is_awaited(const struct ph_entry *entry, const struct ph_member *mem
                atomic_load_explicit(&ph_entry_child(entry)->instance, memory_order_relaxed);
 }
 
+/* The source may have chosen this node by rules that were replaced since. */
 static bool belongs_here(const struct ph_cluster *cluster, const struct ph_entry *entry,
                          const struct offer *offer)
 {
-    return ph_cluster_owner(cluster, entry) == 0 ||
-           (offer->handed_on && ph_member_may_own(cluster->members[0]));
+    const struct ph_member *self = cluster->members[0];
+    if (ph_cluster_owner(cluster, entry) == 0)
+        return true;
+    bool barred = ph_rcu_load(&cluster->published)->has_traits &&
+                  !ph_member_may_run(&self->info, ph_entry_spec_rcu(entry), NULL);
+    return offer->handed_on && ph_member_may_own(self) && (offer->left || !barred);
 }
 
 /* The reason to refuse the offer, or 0. The order matters where several apply: the source merges
@@ -220,7 +226,9 @@ static void prepare(struct ph_hub *hub, struct ph_member *member, struct offer *
     move->hot = true;
     move->place = offer->place;
     arm_standby(hub, move);
-    ph_cluster_launch(hub, entry, &(struct ph_launch){.standby = true});
+    struct ph_child *child = ph_cluster_launch(hub, entry, &(struct ph_launch){.standby = true});
+    if (ph_super_is_promoted(child)) /* it stands by already */
+        ph_cluster_child_prepared(hub, child);
 }
 
 void ph_cluster_child_prepared(struct ph_hub *hub, struct ph_child *child)

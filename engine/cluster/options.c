@@ -95,13 +95,20 @@ uint64_t ph_options_hash(const struct ph_hub_options *options)
         options->majority_initial_size,
         options->majority_track_max,
     };
-    return XXH3_64bits(what, sizeof what) ^ hash_rule(options) ^ options->distribution;
+    return XXH3_64bits(what, sizeof what) ^ hash_rule(options) ^ options->distribution ^
+           options->redundancy << 4 ^ options->sync << 8;
 }
 
-/* Have they a strategy that came with protocol 4? */
-static bool has_new_strategy(const struct ph_hub_options *options)
+/* The key of a strategy that came with protocol 4, if they have one; else NULL. */
+static const char *new_strategy(const struct ph_hub_options *options)
 {
-    return ph_rule_of(options) || options->distribution != PH_DISTRIBUTION_HASH;
+    if (ph_rule_applies(options))
+        return "partition";
+    if (options->distribution != PH_DISTRIBUTION_HASH)
+        return "distribution";
+    if (options->redundancy != PH_REDUNDANCY_SINGLE)
+        return "redundancy";
+    return options->sync != PH_SYNC_PUBSUB ? "sync" : NULL;
 }
 
 /* ---- Taking effect --------------------------------------------------------------------------- */
@@ -150,10 +157,10 @@ static bool lacks_answers(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
     const struct ph_hub_options *agreed = &hub->shared->agreed;
-    const struct ph_quorum_rule *rule = ph_rule_of(agreed);
+    bool rule = ph_rule_applies(agreed);
     unsigned answering = count_answering(cluster);
     if (rule)
-        return answering < cluster->in_view && answering < rule->needed(agreed, answering);
+        return answering < cluster->in_view && answering < ph_rule_needed(hub, agreed, answering);
     return agreed->partition == PH_PARTITION_MAJORITY && answering <= cluster->quorum_max / 2;
 }
 
@@ -189,7 +196,7 @@ static void take_effect(struct ph_hub *hub)
     hub->options = shared->agreed;
     if (partition_waits(hub))
         keep_strategy(&hub->options, &before);
-    shared->parts = cluster && has_new_strategy(&shared->agreed);
+    shared->parts = cluster && new_strategy(&shared->agreed);
     publish(hub);
     arm(hub);
     if (!cluster)
@@ -444,8 +451,7 @@ static int check_rule(const struct ph_hub *hub, const struct ph_hub_options *nex
 {
     const struct ph_cluster *cluster = hub->cluster;
     bool same = next->partition == hub->options.partition;
-    uint64_t needed =
-        ph_rule_of(next)->needed(next, same ? ph_rule_nodes(cluster) : cluster->in_view);
+    uint64_t needed = ph_rule_needed(hub, next, same ? ph_rule_nodes(cluster) : cluster->in_view);
     if (hub->fenced || cluster->in_view >= needed)
         return 0;
     return ph_error_set(error, PH_EREFUSED,
@@ -491,7 +497,7 @@ static int check(const struct ph_hub *hub, const struct ph_hub_options *next,
                             old->info.name);
     if (!hub->cluster || ph_options_hash(next) == hub->cluster->options_hash)
         return 0;
-    return ph_rule_of(next) ? check_rule(hub, next, error) : check_quorum(hub, next, error);
+    return ph_rule_applies(next) ? check_rule(hub, next, error) : check_quorum(hub, next, error);
 }
 
 static void set(struct ph_hub *hub, const struct ph_hub_options *next, const char *changes)
@@ -555,9 +561,8 @@ static void set_lines(struct ph_hub *hub, const char *lines, struct ph_op *op)
         count = ph_hub_options_differ(&next, &hub->shared->agreed, &changes);
     if (count)
         rc = check(hub, &next, &error);
-    if (rc == 0 && count && has_new_strategy(&next) && !has_new_strategy(&hub->shared->agreed))
-        rc = ph_intents_check_protocol(hub, PH_PROTOCOL_STRATEGIES,
-                                       ph_rule_of(&next) ? "partition" : "distribution", &error);
+    if (rc == 0 && count && new_strategy(&next) && !new_strategy(&hub->shared->agreed))
+        rc = ph_intents_check_protocol(hub, PH_PROTOCOL_STRATEGIES, new_strategy(&next), &error);
     if (rc) {
         ph_hub_finish_op(hub, op, rc, error.text);
     } else {
@@ -660,7 +665,7 @@ void ph_options_restored(struct ph_hub *hub)
 {
     if (hub->shared->was_stored)
         take_stored(hub);
-    if (ph_rule_of(&hub->options))
+    if (ph_rule_applies(&hub->options))
         ph_rule_guess_absent(hub);
 }
 

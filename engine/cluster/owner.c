@@ -4,19 +4,12 @@
 
 #include "engine/base/base.h"
 #include "engine/cluster/members.h"
+#include "engine/cluster/replicas.h"
 
 /* Relaxed: the pin is read on its own, so it needs no order with other fields. */
 static uint64_t pin_of(const struct ph_entry *entry)
 {
     return entry ? ph_entry_pin(entry) : 0;
-}
-
-static bool has_said(const struct ph_entry *entry, uint64_t node)
-{
-    const struct ph_unfit *at = ph_entry_first_unfit_rcu(entry);
-    while (at && at->node != node)
-        at = ph_unfit_next_rcu(at);
-    return at != NULL;
 }
 
 /* The index of the node that has the child, if it may own children; else their count. */
@@ -55,10 +48,10 @@ static uint32_t owner_among(const struct ph_members *members, const struct ph_ow
                             uint64_t id_hash, const struct ph_entry *entry)
 {
     uint32_t first = ph_owner_pinned(owners, id_hash, pin_of(entry));
-    if (!entry || first >= owners->count || !has_said(entry, owners->nodes[first]))
+    if (!entry || first >= owners->count || !ph_entry_is_unfit_on(entry, owners->nodes[first]))
         return first;
     uint32_t owner = ph_owner_of(owners, id_hash);
-    if (has_said(entry, owners->nodes[owner]))
+    if (ph_entry_is_unfit_on(entry, owners->nodes[owner]))
         owner = next_owner(owners, members, id_hash, entry);
     if (owner >= owners->count)
         owner = holder_of(owners, members, entry);
@@ -85,7 +78,7 @@ static __attribute__((noinline)) uint16_t fit_owner(const struct ph_members *mem
     uint16_t keeper = PH_NO_MEMBER;
     if (owner >= owners->count)
         return PH_NO_MEMBER;
-    if (has_said(entry, owners->nodes[owner]))
+    if (ph_entry_is_unfit_on(entry, owners->nodes[owner]))
         keeper = keeper_of(members, entry);
     return keeper == PH_NO_MEMBER ? members->owner_slot[owner] : keeper;
 }
@@ -100,13 +93,6 @@ static uint16_t plain_owner(const struct ph_members *members, uint64_t id_hash,
 }
 
 /* ---- Children with rules --------------------------------------------------------------------- */
-
-bool ph_member_may_run(const struct ph_member_info *info, const struct ph_spec *spec,
-                       const struct ph_entry *entry)
-{
-    return ph_rules_allow(spec, info->name, &info->traits) &&
-           !(entry && has_said(entry, info->name_hash));
-}
 
 /* The node that has the child, if its rules allow that and the node stays. */
 static const struct ph_member_info *allowed_holder(const struct ph_members *members,
@@ -175,11 +161,87 @@ uint16_t ph_members_ruled_owner(const struct ph_members *members, uint64_t id_ha
     return holder ? (uint16_t)(holder - members->list) : PH_NO_MEMBER;
 }
 
+/* ---- The balancer and replicas --------------------------------------------------------------- */
+
+/* The node on which an instance has begun, if the child may stay there. */
+static uint16_t staying_holder(const struct ph_members *members, const struct ph_entry *entry,
+                               const struct ph_spec *spec)
+{
+    enum ph_state state;
+    const struct ph_placement *at = ph_entry_shown_rcu(members, entry, &state);
+    bool began = at && state != PH_STATE_UNKNOWN &&
+                 atomic_load_explicit(&at->instance, memory_order_relaxed) > 0;
+    for (uint32_t i = 0; began && i < members->owners.count; i++)
+        if (members->owner_slot[i] == at->member &&
+            ph_member_may_run(&members->list[at->member], spec, entry))
+            return at->member;
+    return PH_NO_MEMBER;
+}
+
+static uint16_t balanced_owner(const struct ph_members *members, const struct ph_entry *entry,
+                               const struct ph_spec *spec)
+{
+    struct ph_candidate nodes[PH_OWNERS_MAX];
+    uint16_t slots[PH_OWNERS_MAX];
+    size_t count = 0;
+    for (uint32_t i = 0; i < members->owners.count; i++) {
+        const struct ph_member_info *info = &members->list[members->owner_slot[i]];
+        if (!ph_member_may_run(info, spec, entry))
+            continue;
+        slots[count] = members->owner_slot[i];
+        nodes[count++] = (struct ph_candidate){info->name, info->traits.labels, info->traits.weight,
+                                               (double)info->load / PH_LOAD_FULL};
+    }
+    return count ? slots[members->balancer->choose(entry->id, nodes, count) % count] : PH_NO_MEMBER;
+}
+
+/* Between two active instances a move would only restart one of them. */
+static bool is_one_of_equals(const struct ph_members *members, const struct ph_entry *entry,
+                             uint16_t first, uint16_t holder)
+{
+    struct ph_replica_set set;
+    if (members->replica_model != PH_REPLICA_ACTIVE_ACTIVE || first == holder)
+        return false;
+    ph_replica_set_rcu(members, entry, first, &set);
+    return set.has[holder];
+}
+
+/* `first` is the owner without these strategies. A pin comes before both, and `spread=` before the
+ * balancer. */
+static uint16_t steered_owner(const struct ph_members *members, const struct ph_entry *entry,
+                              const struct ph_spec *spec, uint16_t first)
+{
+    bool balances = members->leader != PH_NO_MEMBER && !spec->spread;
+    if (first == PH_NO_MEMBER || !members->has_traits ||
+        ph_pin_is_to(pin_of(entry), members->list[first].name_hash))
+        return first;
+    uint16_t owner = staying_holder(members, entry, spec);
+    if (owner != PH_NO_MEMBER)
+        return balances || is_one_of_equals(members, entry, first, owner) ? owner : first;
+    owner = ph_replica_heir_rcu(members, entry);
+    if (owner == PH_NO_MEMBER && balances)
+        owner = balanced_owner(members, entry, spec);
+    return owner == PH_NO_MEMBER ? first : owner;
+}
+
+/* Not inlined, so that other children do not pay for its registers. */
+static __attribute__((noinline)) uint16_t guided_owner(const struct ph_members *members,
+                                                       uint64_t id_hash,
+                                                       const struct ph_entry *entry,
+                                                       const struct ph_spec *spec)
+{
+    uint64_t spread_to = ph_entry_spread_to(entry);
+    uint16_t first = ph_rules_exist(spec) || spread_to
+                         ? ph_members_ruled_owner(members, id_hash, entry, spec, spread_to)
+                         : plain_owner(members, id_hash, entry);
+    return members->steered ? steered_owner(members, entry, spec, first) : first;
+}
+
 uint16_t ph_members_owner(const struct ph_members *members, uint64_t id_hash,
                           const struct ph_entry *entry)
 {
     const struct ph_spec *spec = entry ? ph_entry_spec_rcu(entry) : NULL;
-    if (spec && (ph_rules_exist(spec) || ph_entry_spread_to(entry)))
-        return ph_members_ruled_owner(members, id_hash, entry, spec, ph_entry_spread_to(entry));
+    if (spec && (members->steered || ph_rules_exist(spec) || ph_entry_spread_to(entry)))
+        return guided_owner(members, id_hash, entry, spec);
     return plain_owner(members, id_hash, entry);
 }

@@ -1,7 +1,8 @@
 /*
- * What the nodes of a hub report of one child: where it is, and which nodes cannot run it.
+ * What the nodes of a hub report of one child: where it is, its replicas, and which nodes cannot
+ * run it.
  *
- * Both are lists of an entry (entry.h). The hub's actor writes them; any thread reads them inside a
+ * All are lists of an entry (entry.h). The hub's actor writes them; any thread reads them inside a
  * read section.
  */
 #ifndef PH_ENGINE_CLUSTER_PLACED_H
@@ -73,6 +74,29 @@ struct ph_unfit {
     uint64_t wanted; /* clock of the intent that the report is about, see ph_entry_wanted */
     char why[];
 };
+
+/* A replica as its node reports it: see replicas.h. */
+struct ph_replica_report {
+    enum ph_state state;
+    bool passive;
+    bool cold; /* it waits for the state of the primary */
+    uint32_t pid, instance, restarts;
+    uint64_t since_ms;
+};
+
+/* Constant, except for the first two fields, which are as those of struct ph_unfit. */
+struct ph_replica {
+    _Atomic(struct ph_replica *) next;
+    uint32_t round;
+    uint16_t member;
+    struct ph_replica_report report;
+};
+
+static inline struct ph_replica *ph_replica_next_rcu(const struct ph_replica *replica)
+{
+    return atomic_load_explicit(&((struct ph_replica *)(uintptr_t)replica)->next,
+                                memory_order_acquire);
+}
 
 static inline struct ph_placement *ph_placement_next_rcu(const struct ph_placement *placement)
 {

@@ -6,6 +6,8 @@
 #include "engine/base/extras.h"
 #include "engine/base/prng.h"
 #include "engine/cluster/inside.h"
+#include "engine/cluster/replicas.h"
+#include "engine/spec/spec.h"
 
 uint16_t ph_cluster_owner(const struct ph_cluster *cluster, const struct ph_entry *entry)
 {
@@ -93,7 +95,9 @@ void ph_cluster_recount(struct ph_hub *hub, struct ph_entry *entry)
     bool wanted = ph_entry_spec_rcu(entry) != NULL;
     struct survey found = survey(cluster, entry, PH_NO_MEMBER);
     uint8_t shown = wanted ? (uint8_t)shown_state(entry, found.live) : PH_STATES;
-    bool misplaced = wanted && !hub->fenced && is_misplaced(cluster, entry, found);
+    bool misplaced = wanted && !hub->fenced &&
+                     (is_misplaced(cluster, entry, found) ||
+                      (ph_replicas_matter(hub, entry) && ph_replicas_change(hub, entry)));
     if (entry->misplaced != misplaced) {
         cluster->misplaced += misplaced ? 1 : -(uint64_t)1;
         entry->misplaced = misplaced;
@@ -120,4 +124,11 @@ uint64_t ph_cluster_digest(const struct ph_cluster *cluster)
             digest ^= ph_mix(ph_mix(member->info.name_hash, member->info.generation), hi);
     }
     return cluster->mail.early ? ~digest : digest;
+}
+
+bool ph_cluster_has_other_spec(const struct ph_entry *entry)
+{
+    struct ph_spec *wanted = ph_entry_spec_rcu(entry);
+    struct ph_spec *asked = ph_spec_asked(ph_child_spec_rcu(ph_entry_child(entry)));
+    return asked != wanted && !ph_spec_equal(asked, wanted);
 }

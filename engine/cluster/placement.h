@@ -37,5 +37,7 @@ static inline bool ph_cluster_in_view(const struct ph_cluster *cluster, uint16_t
  * none. */
 struct ph_placement *ph_cluster_live_placement(const struct ph_cluster *, const struct ph_entry *,
                                                uint16_t but);
+/* Does the child run here with another spec than the wanted one? */
+bool ph_cluster_has_other_spec(const struct ph_entry *);
 
 #endif

@@ -42,9 +42,9 @@ void ph_quorum_take_first(struct ph_cluster *cluster, uint64_t before, uint64_t 
 uint64_t ph_quorum_needed(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    const struct ph_quorum_rule *rule = ph_rule_of(&hub->options);
+    bool rule = ph_rule_applies(&hub->options);
     if (rule)
-        return rule->needed(&hub->options, ph_rule_nodes(cluster));
+        return ph_rule_needed(hub, &hub->options, ph_rule_nodes(cluster));
     uint64_t needed = majority_of(cluster->quorum_max);
     if (!by_majority(hub))
         return 1;
@@ -148,18 +148,19 @@ uint64_t ph_quorum_voters(const struct ph_cluster *cluster)
 
 bool ph_quorum_is_exclusive(const struct ph_hub *hub)
 {
-    const struct ph_quorum_rule *rule = ph_rule_of(&hub->options);
-    return rule ? rule->needed(&hub->options, 1) > 1 : by_majority(hub);
+    bool rule = ph_rule_applies(&hub->options);
+    return rule ? ph_rule_needed(hub, &hub->options, 1) > 1 : by_majority(hub);
 }
 
 /* Nodes that have restarted may not know all others. The votes that they need even then keep sides
  * apart up to the number of nodes of which they are a majority, so that many are assumed. */
 uint64_t ph_quorum_nodes_max(const struct ph_hub *hub)
 {
-    const struct ph_quorum_rule *rule = ph_rule_of(&hub->options);
+    bool rule = ph_rule_applies(&hub->options);
     if (!rule)
         return hub->cluster->quorum_max;
-    uint64_t known = ph_rule_nodes(hub->cluster), promised = 2 * rule->needed(&hub->options, 1) - 1;
+    uint64_t known = ph_rule_nodes(hub->cluster),
+             promised = 2 * ph_rule_needed(hub, &hub->options, 1) - 1;
     return known > promised ? known : promised;
 }
 
@@ -569,7 +570,7 @@ void ph_quorum_learn(struct ph_hub *hub, bool anew)
         remember_lost(cluster);
     if (anew)
         grow(hub);
-    if (ph_rule_of(&hub->options))
+    if (ph_rule_applies(&hub->options))
         ph_rule_review(hub);
     if (anew && cluster->quorum.guest_ms > hub->now_ms)
         cluster->quorum.seated = ph_quorum_voters(cluster) >= cluster->quorum_max;
@@ -714,11 +715,11 @@ static void forget_absent(struct ph_hub *hub)
 /* A rule has no size to set, and a reset that cannot end the fence would only forget nodes. */
 static bool refuse_reset(struct ph_hub *hub, struct ph_event *event)
 {
-    const struct ph_quorum_rule *rule = ph_rule_of(&hub->options);
+    bool rule = ph_rule_applies(&hub->options);
     if (!rule)
         return false;
     unsigned here = hub->cluster->in_view;
-    uint64_t needed = rule->needed(&hub->options, here);
+    uint64_t needed = ph_rule_needed(hub, &hub->options, here);
     char text[160];
     if (needed > here)
         snprintf(text, sizeof text,

@@ -5,6 +5,36 @@
 
 /* ---- Counting -------------------------------------------------------------------------------- */
 
+static struct ph_quorum_options numbers_of(const struct ph_hub_options *options)
+{
+    return (struct ph_quorum_options){
+        .size = options->static_size,
+        .startup_confirm = options->static_startup_confirm,
+        .percent = options->dynamic_percent,
+        .window_ms = options->dynamic_window_ms,
+    };
+}
+
+static const struct ph_quorum_rule *rule_of(const struct ph_hub *hub,
+                                            const struct ph_hub_options *options)
+{
+    return options->partition == PH_PARTITION_STATIC ? &ph_quorum_static : hub->strategies.quorum;
+}
+
+uint64_t ph_rule_needed(const struct ph_hub *hub, const struct ph_hub_options *options,
+                        uint64_t nodes)
+{
+    const struct ph_quorum_options numbers = numbers_of(options);
+    uint64_t needed = rule_of(hub, options)->needed(&numbers, nodes);
+    return needed ? needed : 1;
+}
+
+uint64_t ph_rule_counts_ms(const struct ph_hub *hub, bool left)
+{
+    const struct ph_quorum_options numbers = numbers_of(&hub->options);
+    return rule_of(hub, &hub->options)->counts_ms(&numbers, left);
+}
+
 static bool is_absent(const struct ph_presence *presence)
 {
     return presence->state == PH_PRESENCE_LOST || presence->state == PH_PRESENCE_GUESSED;
@@ -44,7 +74,7 @@ static void review_member(struct ph_hub *hub, struct ph_member *member, bool gue
         presence->state = PH_PRESENCE_UNKNOWN;
     if (!is_absent(presence))
         return;
-    uint64_t counts_ms = ph_rule_of(&hub->options)->counts_ms(&hub->options, member->left);
+    uint64_t counts_ms = ph_rule_counts_ms(hub, member->left);
     if (counts_ms == PH_NEVER)
         return;
     if (hub->now_ms >= presence->lost_ms + counts_ms)
@@ -108,7 +138,7 @@ static uint32_t count_lost(const struct ph_cluster *cluster)
 bool ph_rule_tells_absent(const struct ph_hub *hub, const struct ph_member *member)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    return ph_rule_of(&hub->options) && member->info.in_view &&
+    return ph_rule_applies(&hub->options) && member->info.in_view &&
            member->protocol >= PH_PROTOCOL_STRATEGIES && count_lost(cluster);
 }
 
@@ -134,7 +164,7 @@ void ph_rule_read_absent(struct ph_hub *hub, struct ph_member *member, struct ph
     member->presence.unknown = 0;
     if (!(member->flags & PH_HEARTBEAT_ABSENT))
         return;
-    bool agrees = ph_rule_of(&hub->options) && member->info.in_view &&
+    bool agrees = ph_rule_applies(&hub->options) && member->info.in_view &&
                   member->view == cluster->view && member->quorum.clock == cluster->quorum_clock;
     for (uint32_t left = ph_unpack_array(frame, PH_MEMBERS_MAX); left; left--) {
         struct ph_member *lost = ph_member_by_hash(cluster, ph_unpack_uint(frame, UINT64_MAX));

@@ -18,30 +18,23 @@
 #include <stdint.h>
 
 #include "engine/spec/hub_options.h"
+#include "engine/strategies.h"
 
 struct ph_unpack;
 struct ph_hub;
 struct ph_cluster;
 struct ph_member;
 
-/* One strategy. Both functions depend on their arguments alone. */
-struct ph_quorum_rule {
-    /* Votes that a side needs while so many nodes count; at least 1. */
-    uint64_t (*needed)(const struct ph_hub_options *, uint64_t nodes);
-    /* How long a lost node counts, after which the quorum is looked at again; PH_NEVER: until
-     * `quorum reset`. `left`: it said goodbye. */
-    uint64_t (*counts_ms)(const struct ph_hub_options *, bool left);
-};
-
 extern const struct ph_quorum_rule ph_quorum_static, ph_quorum_dynamic;
 
-/* NULL: the strategy is diverge or majority. */
-static inline const struct ph_quorum_rule *ph_rule_of(const struct ph_hub_options *options)
+static inline bool ph_rule_applies(const struct ph_hub_options *options)
 {
-    if (options->partition == PH_PARTITION_STATIC)
-        return &ph_quorum_static;
-    return options->partition == PH_PARTITION_DYNAMIC ? &ph_quorum_dynamic : NULL;
+    return options->partition == PH_PARTITION_STATIC || options->partition == PH_PARTITION_DYNAMIC;
 }
+
+/* The functions of the rule that these options select. */
+uint64_t ph_rule_needed(const struct ph_hub *, const struct ph_hub_options *, uint64_t nodes);
+uint64_t ph_rule_counts_ms(const struct ph_hub *, bool left);
 
 enum ph_presence_state {
     PH_PRESENCE_UNKNOWN, /* does not count, unless a member says so */

@@ -3,13 +3,13 @@
 #include "engine/hub/hub.h"
 
 /* Without static.startup_confirm a hub runs while it forms, but needs all nodes that it has had. */
-static uint64_t needed(const struct ph_hub_options *options, uint64_t nodes)
+static uint64_t needed(const struct ph_quorum_options *options, uint64_t nodes)
 {
-    bool forms = !options->static_startup_confirm && nodes < options->static_size;
-    return forms ? nodes : options->static_size;
+    bool forms = !options->startup_confirm && nodes < options->size;
+    return forms ? nodes : options->size;
 }
 
-static uint64_t counts_ms(const struct ph_hub_options *options, bool left)
+static uint64_t counts_ms(const struct ph_quorum_options *options, bool left)
 {
     (void)options;
     (void)left;

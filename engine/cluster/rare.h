@@ -17,6 +17,9 @@ struct ph_rare {
     /* Value of a hub-wide setting such as a drain, which is an entry without a child. */
     _Atomic uint64_t setting;
 
+    /* By directory_replicas.c. Written by the hub's actor, read by any thread. */
+    _Atomic(struct ph_replica *) replicas;
+
     /* By spread.c. */
     _Atomic uint64_t spread_to;  /* hash of the name of the child's node, for any thread; 0: none */
     struct ph_spread_seat *seat; /* for the hub's actor; NULL: the child is not spread */
@@ -46,6 +49,10 @@ struct ph_rare {
     /* By move.c, move_budget.c, move_source.c: */
     struct ph_transfer *retained; /* finished move whose state is kept for a while, or NULL */
     uint64_t retry_ms; /* earliest time of the next move; PH_NEVER: a user stopped its moves */
+
+    /* By replicas.c, replica_stream.c: */
+    struct ph_child *replica; /* on this node, or NULL */
+    struct ph_stream *stream; /* or NULL */
 
     /* By consent.c: */
     uint64_t deferred_ms; /* when the child first put its move off; 0: it has not */

@@ -27,6 +27,7 @@
 #include "engine/cluster/journal.h"
 #include "engine/cluster/labels.h"
 #include "engine/cluster/move.h"
+#include "engine/cluster/replicas.h"
 #include "engine/cluster/requests.h"
 #include "engine/cluster/rivals.h"
 #include "engine/cluster/spread.h"
@@ -67,7 +68,7 @@ static void take_over(struct ph_hub *hub, struct ph_entry *entry)
     struct ph_text state = PH_TEXT_INIT;
     struct ph_launch launch = {.state = &state};
     ph_origin_record(hub, entry);
-    if (ph_move_take_retained(hub, entry, &state, &launch.claim))
+    if (!ph_stream_is_warm(entry) && ph_move_take_retained(hub, entry, &state, &launch.claim))
         ph_hub_record(hub, "child_restored", entry->id, 0,
                       "with what it had when it left this node, %zu bytes", state.length);
     ph_cluster_launch(hub, entry, &launch);
@@ -120,6 +121,17 @@ static bool may_be_outdated(struct ph_hub *hub, const struct ph_placement *winne
     return true;
 }
 
+/* A child that may not start here waits to see whether the winner runs. Its row may be that of a
+ * start which has just failed, and has sent the child back. */
+static bool may_have_sent_it_back(const struct ph_entry *entry, const struct ph_placement *winner)
+{
+    const struct ph_child *child = ph_entry_child(entry);
+    enum ph_state state = ph_placement_state(winner);
+    return ph_child_state(child) == PH_STATE_BACKOFF &&
+           (ph_super_is_barred(child) || ph_fit_refusal(entry)) &&
+           (state == PH_STATE_STARTING || state == PH_STATE_STOPPING);
+}
+
 /* Ends the child here, which is a loser. */
 static void begin_merge(struct ph_hub *hub, struct ph_entry *entry,
                         const struct ph_placement *other)
@@ -127,8 +139,9 @@ static void begin_merge(struct ph_hub *hub, struct ph_entry *entry,
     struct ph_child *child = ph_entry_child(entry);
     struct ph_super_call call = {.event = PH_SUPER_STOP};
     bool merges = has_state(child);
-    if (ph_super_ends(child) || may_come_up(hub, child) || ph_merge_is_winner(entry) ||
-        may_be_outdated(hub, other) || (merges && !ph_merge_has_room(hub, entry)))
+    if (ph_super_ends(child) || may_come_up(hub, child) || may_have_sent_it_back(entry, other) ||
+        ph_merge_is_winner(entry) || may_be_outdated(hub, other) ||
+        (merges && !ph_merge_has_room(hub, entry)))
         return;
     hub->cluster->duplicates++;
     ph_hub_record(hub, "child_duplicate", entry->id, 0, "it runs on %s, too, and stays there",
@@ -246,7 +259,8 @@ static void reconcile_local(struct ph_hub *hub, struct ph_entry *entry, uint16_t
     else if (!elsewhere && (barred ? ph_guide_has_news(hub, entry) : stranded))
         try_here(hub, entry);
     else if (elsewhere && (!other || stranded) && /* two instances: one ends first */
-             !leaves_nothing(hub, entry, owner) && may_move(entry))
+             !leaves_nothing(hub, entry, owner) && may_move(entry) &&
+             !(ph_replicas_matter(hub, entry) && ph_replicas_await(hub, entry, owner)))
         ph_move_begin(hub, entry, owner);
 }
 
@@ -348,6 +362,8 @@ static void reconcile(struct ph_hub *hub, struct ph_entry *entry)
     ph_cluster_note_own(hub, entry);
     if (ph_spread_is_used(hub, ph_entry_spec_rcu(entry)))
         ph_spread_review(hub, entry);
+    if (hub->options.redundancy || ph_entry_has_rare(entry))
+        ph_replicas_review(hub, entry);
     ph_cluster_recount(hub, entry);
     if (ph_entry_more(entry)->pending)
         ph_cluster_settle(hub, entry);

@@ -15,6 +15,9 @@
 
 #include "engine/cluster/inside.h"
 
+/* Bytes of the text of an outcome; requests or outcomes in one frame. */
+enum { PH_OUTCOME_TEXT_MAX = 300, PH_REQUESTS_MAX = 4 * PH_JOB_WINDOW };
+
 /* A request for one child whose result has yet to show in the placements, or to be told. */
 struct ph_pending {
     struct ph_pending *next;          /* next request for the same entry */

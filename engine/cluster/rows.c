@@ -62,6 +62,7 @@ static void unpack_in_full(uint32_t protocol, struct ph_unpack *in, struct ph_pl
     numbers[PH_ROW_LINE] = numbers[PH_ROW_EPOCH] - extras[EXTRA_BORN];
     numbers[PH_ROW_LABELED] = extras[EXTRA_LABELED];
     numbers[PH_ROW_UNFIT] = extras[EXTRA_UNFIT];
+    numbers[PH_ROW_REPLICA] = 0;
 }
 
 static void unpack_changes(uint64_t *before, struct ph_unpack *in, struct ph_placement_row *row)
@@ -84,6 +85,7 @@ void ph_row_unpack(struct ph_row_codec *codec, struct ph_unpack *in, struct ph_p
         unpack_changes(codec->before, in, row);
     if (numbers[PH_ROW_STATE] > PH_STATE_NUMBER_MAX || numbers[PH_ROW_EPOCH] > UINT64_MAX / 2 ||
         (numbers[PH_ROW_PID] | numbers[PH_ROW_INSTANCE] | numbers[PH_ROW_RESTARTS]) > UINT32_MAX ||
+        numbers[PH_ROW_REPLICA] >> PH_ROW_REPLICA_BITS >= PH_STATE_NUMBER_GONE ||
         !ph_id_is_valid(row->id, row->id_length))
         ph_unpack_fail(in);
 }

@@ -25,8 +25,13 @@ enum {
     PH_ROW_LABELED, /* clock of the intent that its labels belong to; 0: no labels follow */
     PH_ROW_UNFIT,   /* clock of the intent that the node cannot run, for the reason given */
     PH_ROW_REASON,  /* length of the reason */
+    /* Not 0: the node has a replica, which the age, pid, instance and restarts are of. */
+    PH_ROW_REPLICA,
     PH_ROW_NUMBERS,
 };
+
+/* The bits of PH_ROW_REPLICA. Those above them have the number of its state. */
+enum { PH_ROW_IS_REPLICA = 1, PH_ROW_PASSIVE = 2, PH_ROW_COLD = 4, PH_ROW_REPLICA_BITS = 3 };
 
 /* The texts are borrowed, and not terminated. */
 struct ph_placement_row {

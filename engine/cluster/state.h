@@ -15,6 +15,7 @@
 #include "engine/cluster/directory.h"
 #include "engine/cluster/frames.h"
 #include "engine/cluster/journal.h"
+#include "engine/cluster/known_spec.h"
 #include "engine/cluster/member.h"
 #include "engine/cluster/members.h"
 #include "engine/cluster/merge.h"
@@ -27,14 +28,7 @@
 
 struct ph_pending;
 struct ph_transfer;
-enum { PH_SPECS_KNOWN = 32, PH_MOVE_BATCH_BUCKETS = 256 };
-
-/* A spec that was read lately: thousands of children may have the same one, and then share it. */
-struct ph_known_spec {
-    uint64_t hash;
-    struct ph_text bytes;
-    struct ph_spec *spec;
-};
+enum { PH_MOVE_BATCH_BUCKETS = 256 };
 
 /* The cluster half of one hub. Each group of fields names the files that write it (parts.h). */
 struct ph_cluster {
@@ -147,6 +141,10 @@ struct ph_cluster {
 
     /* By spread.c: */
     struct ph_spread *spread; /* NULL: no child is spread */
+
+    /* By balancer.c, gossip.c: NULL while the strategy is not used. */
+    struct ph_scoreboard *scoreboard;
+    struct ph_gossip *gossip;
 
     /* By requests.c: */
     struct ph_pending *pendings;

@@ -16,6 +16,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/extras.h"
+#include "engine/cluster/gossip.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/intents.h"
 #include "engine/cluster/journal.h"
@@ -309,6 +310,25 @@ void ph_sync_begin(struct ph_hub *hub, struct ph_member *member, uint64_t log_hi
     ph_cluster_scan(hub);
 }
 
+void ph_sync_greeted(struct ph_member *member, bool sent, bool asks)
+{
+    member->hellos_open += sent && asks;
+    member->hellos_open -= !sent && !asks && member->hellos_open;
+    member->rows_came = false;
+}
+
+static void put_replica(const struct ph_hub *hub, const struct ph_replica_report *replica,
+                        uint64_t *numbers)
+{
+    numbers[PH_ROW_REPLICA] = ph_state_number(replica->state) << PH_ROW_REPLICA_BITS |
+                              PH_ROW_IS_REPLICA | (replica->passive ? PH_ROW_PASSIVE : 0u) |
+                              (replica->cold ? PH_ROW_COLD : 0u);
+    numbers[PH_ROW_AGE_MS] = hub->now_ms - replica->since_ms;
+    numbers[PH_ROW_PID] = replica->pid;
+    numbers[PH_ROW_INSTANCE] = replica->instance;
+    numbers[PH_ROW_RESTARTS] = replica->restarts;
+}
+
 /* Returns whether labels follow the row. */
 static bool pack_row(const struct ph_hub *hub, struct ph_row_codec *codec,
                      const struct ph_log_entry *logged, struct ph_text *out)
@@ -326,7 +346,7 @@ static bool pack_row(const struct ph_hub *hub, struct ph_row_codec *codec,
         claim = ph_placement_claim(placement);
         labeled = codec->protocol >= PH_PROTOCOL_EXTRAS ? ph_labels_of(entry, placed.epoch) : 0;
     }
-    const struct ph_placement_row row = {
+    struct ph_placement_row row = {
         .id = entry->id,
         .id_length = entry->id_length,
         .reason = reason ? reason : "",
@@ -344,6 +364,8 @@ static bool pack_row(const struct ph_hub *hub, struct ph_row_codec *codec,
         .numbers[PH_ROW_UNFIT] = unfit ? unfit->wanted : 0,
         .numbers[PH_ROW_REASON] = reason ? strnlen(reason, PH_ROW_REASON_MAX) : 0,
     };
+    if (!placement && ph_entry_replica_rcu(entry, 0))
+        put_replica(hub, &ph_entry_replica_rcu(entry, 0)->report, row.numbers);
     ph_row_pack(codec, &row, out);
     if (labeled)
         ph_labels_pack(entry, out);
@@ -360,6 +382,12 @@ struct packed_rows {
     uint32_t total; /* records that were packed for all members */
 };
 
+/* The cursor of this node itself is that of its gossip. */
+static uint32_t protocol_of(const struct ph_member *member)
+{
+    return member->slot ? member->protocol : PH_PROTOCOL_STRATEGIES;
+}
+
 /* Takes the member's next rows from the log. False: there is none. */
 static bool pack_rows(const struct ph_hub *hub, const struct ph_member *member,
                       struct packed_rows *rows)
@@ -367,12 +395,13 @@ static bool pack_rows(const struct ph_hub *hub, const struct ph_member *member,
     struct ph_log_entry row;
     if (!ph_directory_log_next(hub->directory, member->slot, &row))
         return false;
-    if (rows->member && rows->first == row.number && rows->member->protocol == member->protocol) {
+    if (rows->member && rows->first == row.number &&
+        protocol_of(rows->member) == protocol_of(member)) {
         ph_directory_log_follow(hub->directory, member->slot, rows->member->slot);
         return true;
     }
-    struct ph_row_codec codec = {.protocol = member->protocol};
-    bool many = member->protocol >= PH_PROTOCOL_BATCHES && rows->total < ROWS_PER_STEP;
+    struct ph_row_codec codec = {.protocol = protocol_of(member)};
+    bool many = codec.protocol >= PH_PROTOCOL_BATCHES && rows->total < ROWS_PER_STEP;
     uint32_t work = 0, most = many ? PH_SERIES_SENT : BATCH;
     ph_text_clear(&rows->bytes);
     rows->member = member;
@@ -402,7 +431,8 @@ static void send_rows(struct ph_hub *hub, struct ph_member *member, struct packe
     bool ends = ph_directory_log_at_end(cluster->directory, member->slot);
     if (ends)
         member->sent_hi = ph_directory_log_hi(cluster->directory);
-    ph_frame_start(hub, &frame, PH_FRAME_PLACEMENTS, member->info.generation);
+    if (member->slot)
+        ph_frame_start(hub, &frame, PH_FRAME_PLACEMENTS, member->info.generation);
     ph_pack_uint(&frame, member->snapshot ? ROWS_SNAPSHOT : ROWS_DELTA);
     ph_pack_bool(&frame, begins);
     ph_pack_bool(&frame, ends);
@@ -413,6 +443,8 @@ static void send_rows(struct ph_hub *hub, struct ph_member *member, struct packe
     member->snapshot_begun = member->snapshot && !ends;
     if (ends)
         member->snapshot = false;
+    if (!member->slot)
+        ph_gossip_send(hub, &frame);
     ph_member_send(hub, member, PH_LINK_STREAM, &frame);
 }
 
@@ -429,6 +461,21 @@ static struct ph_placed placed_of(const uint64_t *numbers)
         .claim.obeys = numbers[PH_ROW_OBEYS],
         .claim.born = numbers[PH_ROW_EPOCH] - numbers[PH_ROW_LINE],
     };
+}
+
+static bool take_replica(struct ph_hub *hub, const struct ph_member *member, struct ph_entry *entry,
+                         uint64_t bits, const struct ph_placed *placed)
+{
+    const struct ph_replica_report report = {
+        .state = ph_state_of_number(bits >> PH_ROW_REPLICA_BITS),
+        .passive = bits & PH_ROW_PASSIVE,
+        .cold = bits & PH_ROW_COLD,
+        .pid = (uint32_t)placed->pid,
+        .instance = placed->instance,
+        .restarts = placed->restarts,
+        .since_ms = placed->since_ms,
+    };
+    return ph_directory_note_replica(hub->directory, entry, member->slot, bits ? &report : NULL);
 }
 
 /* If the row has labels, they are next in the frame. */
@@ -466,6 +513,8 @@ static void take_row(struct ph_hub *hub, struct ph_member *member, struct ph_ent
     bool changed = ph_directory_note_unfit(cluster->directory, entry, &unfit);
     if (changed)
         ph_move_try_now(entry);
+    if (row->numbers[PH_ROW_REPLICA] || ph_entry_first_replica_rcu(entry))
+        changed |= take_replica(hub, member, entry, row->numbers[PH_ROW_REPLICA], &placed);
     changed |= ph_directory_place(cluster->directory, entry, member->slot, gone ? NULL : &placed,
                                   reason_length ? reason : NULL);
     if (changed)
@@ -527,6 +576,7 @@ void ph_cluster_read_placements(struct ph_hub *hub, struct ph_member *member,
         ph_unpack_array(frame, codec.protocol >= PH_PROTOCOL_BATCHES ? PH_SERIES_MAX : BATCH);
     if (frame->broken || after < before)
         return;
+    member->rows_came = true;
     if ((kind == ROWS_DELTA && after <= member->log_hi && !member->log_round) ||
         !fits(hub, member, kind, begins, before)) {
         frame->at = frame->end; /* nothing new: skip it */
@@ -550,17 +600,41 @@ void ph_cluster_read_placements(struct ph_hub *hub, struct ph_member *member,
         ph_due_at_end(hub->cluster, PH_DUE_REVIEW); /* do not wait for its next heartbeat */
 }
 
+/* A gap is no reason for a hello here: the origin sends what is missing. */
+void ph_cluster_read_gossip(struct ph_hub *hub, struct ph_member *from, struct ph_unpack *gossip)
+{
+    struct ph_unpack frame;
+    struct ph_member *origin = ph_gossip_relay(hub, from, gossip, &frame);
+    if (!origin)
+        return;
+    struct ph_unpack head = frame;
+    uint64_t kind = ph_unpack_uint(&head, ROWS_KINDS - 1);
+    (void)ph_unpack_bool(&head);
+    (void)ph_unpack_bool(&head);
+    if (kind != ROWS_DELTA || ph_unpack_uint(&head, UINT64_MAX) > origin->log_hi ||
+        !ph_sync_follows(origin))
+        return;
+    ph_cluster_read_placements(hub, origin, &frame);
+    if (ph_unpack_end(&frame) < 0)
+        ph_cluster_count_refused(hub->cluster);
+}
+
 /* ---- Work ---------------------------------------------------------------------------------- */
 
 static bool has_room(const struct ph_hub *hub, const struct ph_member *member)
 {
-    return hub->ports.link->room(hub->ports.context, member->info.peer) >= ROOM_WANTED;
+    return !member->slot ||
+           hub->ports.link->room(hub->ports.context, member->info.peer) >= ROOM_WANTED;
 }
 
 static bool member_has_work(const struct ph_hub *hub, const struct ph_member *member)
 {
     bool rows = !ph_directory_log_at_end(hub->directory, member->slot) &&
                 ph_pace_ripe_ms(hub, member) <= hub->now_ms;
+    if (!member->slot)
+        return rows;
+    if (rows && hub->cluster->gossip)
+        rows = !ph_gossip_serves(hub, member);
     return ph_member_is_linked(member) && (member->repairing || member->snapshot || rows);
 }
 
@@ -579,7 +653,7 @@ bool ph_cluster_sync_has_work(const struct ph_hub *hub)
     const struct ph_cluster *cluster = hub->cluster;
     if (cluster->push.count)
         return true;
-    for (uint16_t slot = 1; slot < cluster->count; slot++)
+    for (uint16_t slot = !cluster->gossip; slot < cluster->count; slot++)
         if (member_has_work(hub, cluster->members[slot]) &&
             ph_sync_resume_ms(cluster->members[slot]) <= hub->now_ms)
             return true;
@@ -607,7 +681,7 @@ void ph_cluster_sync_work(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     struct packed_rows rows = {.count = 0};
-    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+    for (uint16_t slot = !cluster->gossip; slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];
         if (!member_has_work(hub, member) || ph_sync_resume_ms(member) > hub->now_ms)
             continue;

@@ -35,6 +35,9 @@ SAME(PH_FRAME_ANSWER, 12);
 SAME(PH_FRAME_DISPATCH, 13);
 SAME(PH_FRAME_MERGE_REQUESTS, 14);
 SAME(PH_FRAME_MERGE_REPLIES, 15);
+SAME(PH_FRAME_STATE, 17);
+SAME(PH_FRAME_LOADS, 18);
+SAME(PH_FRAME_GOSSIP, 19);
 
 /* States of placements in PLACEMENTS, see ph_state_number. Members with protocol 1 accept no later
  * ones: a new state has to be sent to them as one of these. */

@@ -81,7 +81,9 @@ bool ph_after_holds(struct ph_hub *hub, const struct ph_spec *spec, struct ph_te
 {
     const char *rest = spec->after, *name;
     size_t length;
-    bool holds = false;
+    bool holds = hub->after.recovery.holds;
+    if (holds)
+        ph_text_put(why, "waits for the hook pre_recovery");
     while ((name = ph_after_next(&rest, &length))) {
         const char *remark = obstacle(hub, name, length);
         if (!remark)

@@ -18,6 +18,7 @@
 
 #include "engine/base/text.h"
 #include "engine/hub/hooks.h"
+#include "engine/hub/recovery.h"
 #include "engine/prochub.h"
 
 struct ph_hub;
@@ -35,6 +36,7 @@ struct ph_after {
     bool used;                    /* a request had a spec with `after=` */
     char *failed[PH_FAILED_JOBS]; /* ids of failed jobs, a ring */
     uint32_t next_failed;
+    struct ph_recovery recovery; /* while it holds, every child waits */
 };
 
 /* ---- Waiting (after.c) ----------------------------------------------------------------------- */

@@ -139,20 +139,21 @@ static void release_options(struct ph_event *event)
 
 /* NULL: events of that type own nothing */
 static void (*const releases[PH_EVENT_TYPES])(struct ph_event *) = {
-    [PH_EVENT_START] = release_start,        [PH_EVENT_STOP] = release_target,
-    [PH_EVENT_RESTART] = release_target,     [PH_EVENT_SIGNAL] = release_target,
-    [PH_EVENT_RETRY_MOVE] = release_target,  [PH_EVENT_FORGET] = release_target,
-    [PH_EVENT_DISPATCH] = release_dispatch,  [PH_EVENT_HOOK_ADD] = release_hook,
-    [PH_EVENT_HOOK_REMOVE] = release_hook,   [PH_EVENT_HOOK_DONE] = release_hook_done,
-    [PH_EVENT_CHILD_DOWN] = release_child,   [PH_EVENT_CHILD_NOT_SAVED] = release_child,
-    [PH_EVENT_CHILD_COPIED] = release_child, [PH_EVENT_CHILD_MERGED] = release_child,
-    [PH_EVENT_CHILD_NOTE] = release_note,    [PH_EVENT_LOOKED] = release_note,
-    [PH_EVENT_FRAME] = release_frame,        [PH_EVENT_PIN] = release_place,
-    [PH_EVENT_DRAIN] = release_place,        [PH_EVENT_QUORUM] = release_place,
-    [PH_EVENT_MOVES] = release_place,        [PH_EVENT_SEND] = release_send,
-    [PH_EVENT_ANSWER] = release_answer,      [PH_EVENT_JOURNAL] = release_journal,
-    [PH_EVENT_OPTIONS] = release_options,    [PH_EVENT_JUDGE] = release_start,
-    [PH_EVENT_LINKED] = release_linked,      [PH_EVENT_REPORTS] = release_reports,
+    [PH_EVENT_START] = release_start,          [PH_EVENT_STOP] = release_target,
+    [PH_EVENT_RESTART] = release_target,       [PH_EVENT_SIGNAL] = release_target,
+    [PH_EVENT_RETRY_MOVE] = release_target,    [PH_EVENT_FORGET] = release_target,
+    [PH_EVENT_DISPATCH] = release_dispatch,    [PH_EVENT_HOOK_ADD] = release_hook,
+    [PH_EVENT_HOOK_REMOVE] = release_hook,     [PH_EVENT_HOOK_DONE] = release_hook_done,
+    [PH_EVENT_CHILD_DOWN] = release_child,     [PH_EVENT_CHILD_NOT_SAVED] = release_child,
+    [PH_EVENT_CHILD_COPIED] = release_child,   [PH_EVENT_CHILD_MERGED] = release_child,
+    [PH_EVENT_CHILD_NOTE] = release_note,      [PH_EVENT_LOOKED] = release_note,
+    [PH_EVENT_FRAME] = release_frame,          [PH_EVENT_PIN] = release_place,
+    [PH_EVENT_DRAIN] = release_place,          [PH_EVENT_QUORUM] = release_place,
+    [PH_EVENT_MOVES] = release_place,          [PH_EVENT_SEND] = release_send,
+    [PH_EVENT_ANSWER] = release_answer,        [PH_EVENT_JOURNAL] = release_journal,
+    [PH_EVENT_OPTIONS] = release_options,      [PH_EVENT_JUDGE] = release_start,
+    [PH_EVENT_LINKED] = release_linked,        [PH_EVENT_REPORTS] = release_reports,
+    [PH_EVENT_CHILD_SNAPSHOT] = release_child,
 };
 
 static __attribute__((noinline)) void destroy_any(struct ph_event *event)

@@ -66,7 +66,10 @@ struct ph_spec;
     X(PH_HOOK_FORWARDED_MIGRATION, "forwarded_migration")                 \
     X(PH_HOOK_HANDOVER_DELIVERED, "handover_delivered")                   \
     X(PH_HOOK_DRAIN_COMPLETED, "drain_completed")                         \
-    X(PH_HOOK_MIGRATION_DEFERRED, "migration_deferred")
+    X(PH_HOOK_MIGRATION_DEFERRED, "migration_deferred")                   \
+    X(PH_HOOK_SCOREBOARD_UPDATED, "scoreboard_updated")                   \
+    X(PH_HOOK_PRE_RECOVERY, "pre_recovery")                               \
+    X(PH_HOOK_POST_RECOVERY, "post_recovery")
 
 enum ph_hook {
 #define PH_HOOK_ENUM(name, text) name,

@@ -17,6 +17,8 @@
  *   gate.c, locks.c       the gate and its locks
  *   job.c                 jobs: how far they are, and their results
  *   supervisor.c          the life of one child
+ *   role.c                replicas, and how one becomes the primary
+ *   recovery.c            a hook holds the first starts back
  *   after.c               the order among children (`after=`)
  *   repeat.c              jobs that run again and again (`every=`)
  *   hooks.c               handlers and their calls
@@ -47,6 +49,7 @@
 #include "engine/spec/hub_options.h"
 #include "engine/spec/rules.h"
 #include "engine/spec/schedule.h"
+#include "engine/strategies.h"
 
 struct ph_cluster;
 struct ph_cluster_setup;
@@ -61,6 +64,7 @@ struct ph_hub {
     struct ph_shared_options *shared;
     const char *node_name; /* borrowed, as are the node's traits */
     const struct ph_traits *traits;
+    struct ph_strategies strategies; /* constant; none is NULL */
     struct ph_ports ports;
     struct ph_prng prng;
     struct ph_registry *registry;
@@ -106,7 +110,8 @@ struct ph_hub {
 /* The parameters of a new hub. `name` and `cluster` are copied, other pointers borrowed. */
 struct ph_hub_setup {
     const char *name, *node_name;
-    const struct ph_traits *traits; /* NULL: weight 1, no labels */
+    const struct ph_traits *traits;  /* NULL: weight 1, no labels */
+    struct ph_strategies strategies; /* NULL: the built-in one */
     struct ph_hub_options options;
     struct ph_ports ports;
     struct ph_registry *registry;
@@ -185,16 +190,5 @@ void ph_hub_append(struct ph_hub *, struct ph_record *);
 void ph_hub_finish_op(struct ph_hub *, struct ph_op *, int code, const char *text);
 /* The same for the op of an event, if it has one. */
 void ph_hub_answer(struct ph_hub *, struct ph_event *, int code, const char *text);
-
-/* locks.c */
-/* Takes the lock that an event describes. `*taken` is borrowed until the gate changes. */
-PH_MUST_CHECK int ph_hub_take_lock(struct ph_hub *, const struct ph_event *,
-                                   const struct ph_lock **taken, struct ph_error *error);
-void ph_hub_on_lock(struct ph_hub *, struct ph_event *);
-void ph_hub_on_unlock(struct ph_hub *, struct ph_event *);
-void ph_hub_expire_locks(struct ph_hub *);
-/* Records the change of the gate's level since `before`, and calls the hook for it. Does nothing if
- * the level is the same. */
-void ph_hub_report_level(struct ph_hub *, uint8_t before, uint64_t cause);
 
 #endif

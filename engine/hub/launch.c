@@ -291,7 +291,10 @@ void ph_super_start_instance(struct ph_hub *hub, struct ph_child *child)
         ph_child_order(child, (struct ph_order){.type = PH_ORDER_LOAD,
                                                 .text = ph_text_take(&child->supervision->unused)});
     }
-    bool standby = child->supervision && child->supervision->standby;
+    if (child->supervision)
+        child->supervision->promoted = false;
+    bool standby = (child->supervision && child->supervision->standby) ||
+                   ph_child_role(child) == PH_ROLE_PASSIVE;
     ph_child_order(child, (struct ph_order){.type = standby ? PH_ORDER_PREPARE : PH_ORDER_START,
                                             .instance = instance});
     if (ph_super_is_tried(child))
@@ -361,7 +364,8 @@ static bool has_to_wait(struct ph_hub *hub, struct ph_child *child)
     const struct ph_supervision *supervision = child->supervision;
     const struct ph_spec *spec = ph_child_spec_rcu(child);
     struct ph_text why = PH_TEXT_INIT;
-    if (!spec->after || (supervision && supervision->standby) || hub->watch->arrives(child))
+    if (!(spec->after || hub->after.recovery.holds) || (supervision && supervision->standby) ||
+        hub->watch->arrives(child))
         return false;
     bool waits = ph_after_holds(hub, spec, &why);
     if (waits)

@@ -1,9 +1,10 @@
 /* The requests `lock` and `unlock`, and the expiry of locks: they change the gate, and tell
  * operators and hooks what has changed. */
+#include "engine/hub/locks.h"
+
 #include <string.h>
 
 #include "engine/base/error.h"
-#include "engine/hub/hub.h"
 
 void ph_hub_report_level(struct ph_hub *hub, uint8_t before, uint64_t cause)
 {

@@ -44,9 +44,18 @@ struct ph_exec_port {
                    struct ph_hook_task *); /* the hub does not need the answer any more */
 };
 
-/* Long work for a worker of the user lane. The answer is one WORK_DONE. */
+/* What the kernel says of the machine. 0: not known. */
+struct ph_machine_load {
+    uint64_t busy_ticks, all_ticks; /* of all processors, since the boot */
+    uint64_t runnable, processors;  /* threads that run or wait for a processor */
+    uint64_t available_kib, memory_kib;
+};
+
+/* Long work for a worker of the user lane. */
 struct ph_work_port {
-    void (*await_grace)(void *context); /* until no thread reads objects that were removed before */
+    /* Until no thread reads objects that were removed before. The answer is one WORK_DONE. */
+    void (*await_grace)(void *context);
+    void (*measure)(void *context); /* the answer is one LOAD */
 };
 
 /* Other nodes of this hub: as struct ph_links_port, which gets the hub's name, too. Not used if the

@@ -7,13 +7,15 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
+#include "engine/hub/role.h"
 #include "engine/hub/supervisor_inside.h"
 #include "engine/spec/spec.h"
 
 enum {
     SECOND_US = 1000000,
-    RETRY_MAX_MS = 600000, /* limit for doubled delays; a longer `retry=` is used as it is */
-    HAND_ON_MS = 15000,    /* time for another node to take over a child that cannot run here */
+    RETRY_MAX_MS = 600000,    /* limit for doubled delays; a longer `retry=` is used as it is */
+    REPLICA_RETRY_MS = 60000, /* no request reaches a replica, so it is always tried again */
+    HAND_ON_MS = 15000,       /* time for another node to take over a child that cannot run here */
 };
 
 static bool wants_restart(const struct ph_spec *spec, const struct ph_exit *exit)
@@ -69,9 +71,9 @@ static uint64_t backoff_delay(struct ph_hub *hub, const struct ph_spec *spec, ui
     return delay < spec->backoff_max_ms ? delay : spec->backoff_max_ms;
 }
 
-static uint64_t retry_delay(const struct ph_spec *spec, uint32_t retries)
+static uint64_t retry_delay(uint64_t first, uint32_t retries)
 {
-    uint64_t first = ph_spec_retry_ms(spec), delay = first;
+    uint64_t delay = first;
     while (retries-- && delay < RETRY_MAX_MS)
         delay *= 2;
     if (delay <= RETRY_MAX_MS)
@@ -125,11 +127,11 @@ static void refuse_calls(struct ph_child *child)
 /* One that is to be tried again keeps its state until it runs. */
 static void retry_later(struct ph_hub *hub, struct ph_child *child)
 {
-    const struct ph_spec *spec = ph_child_spec_rcu(child);
-    struct ph_supervision *supervision = ph_super_record_of(child);
-    if (!ph_spec_retry_ms(spec))
+    uint64_t first = ph_spec_retry_ms(ph_child_spec_rcu(child));
+    if (!first && !ph_child_is_replica(child))
         return;
-    uint64_t delay = retry_delay(spec, supervision->retries++);
+    uint64_t delay =
+        retry_delay(first ? first : REPLICA_RETRY_MS, ph_super_record_of(child)->retries++);
     struct ph_text when = PH_TEXT_INIT;
     ph_text_duration(&when, delay);
     child->cause = ph_hub_record(hub, "child_retry", child->id, child->cause,
@@ -150,7 +152,8 @@ static void give_up(struct ph_hub *hub, struct ph_child *child, const struct ph_
 {
     struct ph_text why = PH_TEXT_INIT;
     ph_exit_reason(exit, true, &why);
-    if (ph_spec_retry_ms(ph_child_spec_rcu(child)) &&
+    const struct ph_spec *spec = ph_child_spec_rcu(child);
+    if ((ph_spec_retry_ms(spec) || ph_hub_replicates(hub, spec)) &&
         hub->watch->gives_up(hub, child, ph_text_str(&why))) {
         ph_text_fini(&why);
         wait_to_be_moved(hub, child);

@@ -2,12 +2,14 @@
  * states. launch.c has the actions that these functions consist of. */
 #include "engine/hub/supervisor.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
+#include "engine/hub/role.h"
 #include "engine/hub/supervisor_inside.h"
 #include "engine/spec/spec.h"
 
@@ -142,9 +144,21 @@ static void moving_deadline(struct ph_hub *hub, struct ph_child *child, struct p
     ph_super_kill_late(hub, child);
 }
 
+/* Fails the starts that came along with a child that has no instance yet. Only once, since later
+ * it is stops that wait. */
+static void fail_starts(struct ph_hub *hub, struct ph_child *child)
+{
+    struct ph_supervision *supervision = ph_super_record_of(child);
+    if (!supervision->stop_waits)
+        ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_ESUPERSEDED,
+                        "stopped by another request");
+    supervision->stop_waits = true;
+}
+
 static void moving_moved(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
-    (void)call;
+    if (call->unwanted)
+        fail_starts(hub, child);
     ph_super_settle(hub, child, PH_OUTCOME_CHANGED, 0, NULL);
     ph_super_retire(hub, child);
 }
@@ -153,10 +167,12 @@ static void moving_moved(struct ph_hub *hub, struct ph_child *child, struct ph_s
  * also gets the stop. */
 static void moving_stop(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
-    if (child->supervision && child->supervision->saving)
+    if (child->supervision && child->supervision->saving) {
         ph_super_begin_stop(hub, child, call, false);
-    else
+    } else {
+        fail_starts(hub, child);
         ph_super_await(child, call);
+    }
     if (ph_child_state(child) == PH_STATE_MOVING && hub->stopping && hub->fenced)
         moving_moved(hub, child, call); /* the other node will not answer any more */
 }
@@ -169,6 +185,7 @@ static void moving_refuse(struct ph_hub *hub, struct ph_child *child, struct ph_
 static void moving_return(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     (void)call;
+    ph_super_record_of(child)->stop_waits = false;
     ph_super_relaunch(hub, child);
 }
 
@@ -229,12 +246,37 @@ static void ignore(struct ph_hub *hub, struct ph_child *child, struct ph_super_c
     (void)call;
 }
 
+static void record_start(struct ph_hub *hub, struct ph_child *child, bool promoted)
+{
+    uint32_t instance = atomic_load_explicit(&child->instance, memory_order_relaxed);
+    const char *type = instance > 1 ? "child_restarted" : "child_started";
+    char which[32] = "";
+    if (instance > 1)
+        snprintf(which, sizeof which, "instance %u", instance);
+    if (promoted || ph_child_is_replica(child))
+        type = promoted ? "replica_promoted" : "replica_started";
+    child->cause = ph_hub_record_text(hub, type, child->id, child->cause, which);
+}
+
+/* For replica.signal. A program that has just been executed may not catch the signal yet, and would
+ * die of it. So at its start only one that says when it is ready gets one. */
+static void signal_role(struct ph_hub *hub, struct ph_child *child, bool promoted)
+{
+    const struct ph_spec *spec = ph_child_spec_rcu(child);
+    bool passive = ph_child_role(child) == PH_ROLE_PASSIVE;
+    if (!ph_hub_replicates(hub, spec) || ph_child_takes_calls(child) ||
+        !(promoted || spec->ready_notify) ||
+        !(hub->options.replica_signal & (passive ? PH_SIGNAL_PASSIVE : PH_SIGNAL_ACTIVE)))
+        return;
+    ph_child_order(child, (struct ph_order){.type = PH_ORDER_SIGNAL,
+                                            .signal_number = passive ? SIGUSR2 : SIGUSR1});
+}
+
 static void starting_up(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     (void)call;
     struct ph_supervision *supervision = child->supervision;
-    uint32_t instance = atomic_load_explicit(&child->instance, memory_order_relaxed);
-    bool again = instance > 1;
+    bool promoted = supervision && supervision->promoted;
     ph_super_set_state(hub, child, PH_STATE_RUNNING);
     if (supervision && supervision->restarting) {
         atomic_fetch_add_explicit(&child->restarts, 1, memory_order_relaxed);
@@ -242,17 +284,15 @@ static void starting_up(struct ph_hub *hub, struct ph_child *child, struct ph_su
         supervision->restarting = false;
     }
     if (supervision)
-        supervision->accepted = false;
+        supervision->accepted = supervision->promoted = false;
     if (supervision && supervision->retrying) { /* it has all its restarts again */
         supervision->retrying = false;
         supervision->restart_count = 0;
     }
     hub->snapshot.starts++;
-    char which[32] = "";
-    if (again)
-        snprintf(which, sizeof which, "instance %u", instance);
-    child->cause = ph_hub_record_text(hub, again ? "child_restarted" : "child_started", child->id,
-                                      child->cause, which);
+    record_start(hub, child, promoted);
+    if (hub->options.replica_signal)
+        signal_role(hub, child, promoted);
     ph_super_fire_hook(hub, PH_HOOK_PROCESS_STARTUPS, child, NULL);
     ph_super_fire_hook(hub, child->announced ? PH_HOOK_PID_UPDATE : PH_HOOK_REGISTRY_PID_INSERT,
                        child, NULL);
@@ -285,8 +325,9 @@ static void starting_down(struct ph_hub *hub, struct ph_child *child, struct ph_
     bool left = hub->watch->stays(hub, child);
     const struct ph_spec *spec = ph_child_spec_rcu(child);
     bool accepted = child->supervision && child->supervision->accepted;
+    /* Otherwise it stays wanted. */
     bool asked =
-        !spec->configured && !ph_spec_retry_ms(spec) && !accepted; /* else it stays wanted */
+        !spec->configured && !ph_spec_retry_ms(spec) && !accepted && !ph_child_is_replica(child);
     bool never_ran =
         asked && !left && exit->how == PH_EXIT_EXEC && hub->watch->never_ran(hub, child);
     if (!never_ran && !hub->watch->arrives(child)) {
@@ -328,6 +369,7 @@ static void starting_altered(struct ph_hub *hub, struct ph_child *child, struct 
 static void running_down(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     uint64_t since = atomic_load_explicit(&child->since_ms, memory_order_relaxed);
+    hub->watch->crashed(hub, child);
     ph_restart_recover(hub, child, exit_of(call), hub->now_ms - since);
 }
 
@@ -354,6 +396,11 @@ static void active_start(struct ph_hub *hub, struct ph_child *child, struct ph_s
 
 static void removed(struct ph_hub *hub, struct ph_child *child, const char *how)
 {
+    if (ph_child_is_replica(child)) {
+        ph_hub_record_text(hub, "replica_stopped", child->id, child->cause, how);
+        ph_super_retire(hub, child);
+        return;
+    }
     /* Not for a standby instance, of which operators do not know. */
     if (!child->supervision || !child->supervision->standby)
         ph_hub_record_text(hub, "child_stopped", child->id, child->cause, how);

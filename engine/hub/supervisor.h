@@ -82,6 +82,8 @@ struct ph_child_watch {
     bool (*orders)(const struct ph_hub *);
     /* Its first instance never ran, and it is about to be retired. */
     void (*failed_start)(struct ph_hub *, struct ph_child *, int code, const char *why);
+    /* An instance that ran has ended by itself. Its successor may be given a state. */
+    void (*crashed)(struct ph_hub *, struct ph_child *);
     /* It has ended by itself, is not restarted, and is about to be removed. */
     void (*ended)(struct ph_hub *, struct ph_child *, const char *why);
     /* It is being removed. Returns true if the cluster half releases it later. */
@@ -131,6 +133,7 @@ struct ph_super_call {
     union {
         uint64_t more_ms;   /* ASKS_TIME: from now on */
         uint64_t copy_from; /* MOVE: copy a state of this size or more while it runs; 0: never */
+        bool unwanted;      /* PH_SUPER_MOVED: it was stopped on its way */
     };
     struct ph_text *room; /* MOVE: memory of an earlier copy; moved */
 };
@@ -153,7 +156,8 @@ void ph_super_update(struct ph_hub *, struct ph_child *, struct ph_spec *);
 /* Is the child's node chosen by more than its id? */
 static inline bool ph_hub_guides(const struct ph_hub *hub, const struct ph_spec *spec)
 {
-    return ph_rules_exist(spec) || hub->options.distribution == PH_DISTRIBUTION_EVEN;
+    return ph_rules_exist(spec) || hub->options.distribution >= PH_DISTRIBUTION_EVEN ||
+           hub->options.redundancy != PH_REDUNDANCY_SINGLE;
 }
 
 /* Does the child wait, without an instance, for a node that its rules allow? */

@@ -202,6 +202,8 @@ static int deliver(struct ph_hub *hub, const char *id, struct ph_message_box *bo
     int rc = PH_ENOTFOUND;
     ph_rcu_enter();
     struct ph_child *child = ph_registry_find_rcu(hub->registry, id, strlen(id));
+    if (child && ph_child_is_replica(child))
+        child = NULL;
     if (child)
         rc = refusal(child);
     if (child && rc == 0 && (*route = ph_route_enter(&child->route)))

@@ -11,6 +11,7 @@
 #include "engine/cluster/directory.h"
 #include "engine/node/host_exec.h"
 #include "engine/node/jobs.h"
+#include "engine/node/load.h"
 #include "engine/node/machine.h"
 #include "engine/node/node.h"
 
@@ -147,12 +148,16 @@ int ph_wait_change(struct ph_hub *hub, uint64_t version, uint64_t timeout_ms,
 struct bulk {
     struct ph_actor actor;
     struct ph_host *host;
+    struct ph_event *answer;
 };
 
 static bool run_bulk(struct ph_actor *actor)
 {
     struct bulk *bulk = ph_container_of(actor, struct bulk, actor);
-    ph_rcu_synchronize();
+    if (bulk->answer->type == PH_EVENT_LOAD)
+        ph_load_measure("/proc", &bulk->answer->load);
+    else
+        ph_rcu_synchronize();
     ph_sched_kill(bulk->host->node->sched, actor);
     return false;
 }
@@ -160,8 +165,7 @@ static bool run_bulk(struct ph_actor *actor)
 static void finish_bulk(struct ph_actor *actor)
 {
     struct bulk *bulk = ph_container_of(actor, struct bulk, actor);
-    struct ph_event *event = ph_event_create(PH_EVENT_WORK_DONE);
-    ph_host_post_system(bulk->host, event);
+    ph_host_post_system(bulk->host, bulk->answer);
     ph_host_put(bulk->host);
     ph_free(bulk);
 }
@@ -172,18 +176,29 @@ static const struct ph_actor_class bulk_class = {
     .dead = finish_bulk,
 };
 
-static void await_grace(void *context)
+static void begin_bulk(struct ph_host *host, enum ph_event_type answer)
 {
-    struct ph_host *host = context;
     struct bulk *bulk = ph_alloc(sizeof *bulk);
     ph_actor_init(&bulk->actor, &bulk_class);
     bulk->host = host;
+    bulk->answer = ph_event_create(answer);
     ph_host_get(host);
     ph_sched_wake(host->node->sched, &bulk->actor);
 }
 
+static void await_grace(void *context)
+{
+    begin_bulk(context, PH_EVENT_WORK_DONE);
+}
+
+static void measure(void *context)
+{
+    begin_bulk(context, PH_EVENT_LOAD);
+}
+
 static const struct ph_work_port work_port = {
     .await_grace = await_grace,
+    .measure = measure,
 };
 
 static void journal_call(void *context, enum ph_journal_verb verb, struct ph_journal_mark mark,
@@ -547,6 +562,7 @@ void ph_host_create(struct ph_node *node, const char *name, const struct ph_hub_
             },
         .node_name = node->name,
         .traits = &node->traits,
+        .strategies = node->strategies,
         .registry = registry,
         .directory = host->directory,
         .cluster = spans ? &cluster : NULL,

@@ -10,11 +10,16 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/cluster/adopt.h"
+#include "engine/cluster/balancer.h"
 #include "engine/cluster/cluster.h"
 #include "engine/cluster/directory.h"
 #include "engine/cluster/fit.h"
+#include "engine/cluster/gossip.h"
 #include "engine/cluster/options.h"
+#include "engine/cluster/replicas.h"
 #include "engine/hub/job.h"
+#include "engine/hub/locks.h"
+#include "engine/hub/role.h"
 #include "engine/hub/supervisor.h"
 #include "engine/node/configured.h"
 #include "engine/node/jobs.h"
@@ -22,12 +27,23 @@
 
 enum { DEADLINES_PER_STEP = 128, RELEASES_PER_WORK = 128 };
 
+static struct ph_strategies complete(const struct ph_strategies *own)
+{
+    return (struct ph_strategies){
+        .balancer = own->balancer ? own->balancer : &ph_balancer_by_load,
+        .redundancy = own->redundancy ? own->redundancy : &ph_redundancy_by_factor,
+        .quorum = own->quorum ? own->quorum : &ph_quorum_dynamic,
+        .relay = own->relay ? own->relay : &ph_relay_tree,
+    };
+}
+
 void ph_hub_init(struct ph_hub *hub, const struct ph_hub_setup *setup)
 {
     static const struct ph_traits plain = {.weight = 1};
     *hub = (struct ph_hub){
         .node_name = setup->node_name ? setup->node_name : "",
         .traits = setup->traits ? setup->traits : &plain,
+        .strategies = complete(&setup->strategies),
         .child_host.slabs = ph_registry_slabs(setup->registry),
         .child_host.lease_until_ms = UINT64_MAX,
         .options = setup->options,
@@ -56,6 +72,7 @@ void ph_hub_init(struct ph_hub *hub, const struct ph_hub_setup *setup)
     if (setup->cluster)
         ph_cluster_create(hub, setup->cluster);
     ph_options_begin(hub);
+    ph_recovery_begin(hub);
     ph_hub_show_directory(hub);
 }
 
@@ -179,11 +196,20 @@ static void on_child(struct ph_hub *hub, struct ph_event *event)
     ph_super_handle(hub, child, &call);
 }
 
+/* For a passive replica that is all of its start. */
+static void stands_by(struct ph_hub *hub, struct ph_child *child)
+{
+    if (ph_child_is_replica(child))
+        ph_super_handle(hub, child, &(struct ph_super_call){.event = PH_SUPER_UP});
+    else
+        ph_cluster_child_prepared(hub, child);
+}
+
 static void on_prepared(struct ph_hub *hub, struct ph_event *event)
 {
     struct ph_child *child = event->child.child;
     if (atomic_load_explicit(&child->instance, memory_order_relaxed) == event->child.instance)
-        ph_cluster_child_prepared(hub, child);
+        stands_by(hub, child);
 }
 
 static void on_reports(struct ph_hub *hub, struct ph_event *event)
@@ -199,7 +225,7 @@ static void on_reports(struct ph_hub *hub, struct ph_event *event)
         if (atomic_load_explicit(&child->instance, memory_order_relaxed) != report->instance)
             continue;
         if (report->type == PH_REPORT_STANDBY)
-            ph_cluster_child_prepared(hub, child);
+            stands_by(hub, child);
         else
             ph_super_handle(hub, child, &call);
     }
@@ -335,6 +361,8 @@ static void (*const handlers[PH_EVENT_TYPES])(struct ph_hub *, struct ph_event *
     [PH_EVENT_JOURNAL] = ph_cluster_on_journal,
     [PH_EVENT_OPTIONS] = ph_options_on_set,
     [PH_EVENT_LOOKED] = ph_fit_looked,
+    [PH_EVENT_CHILD_SNAPSHOT] = ph_stream_on_snapshot,
+    [PH_EVENT_LOAD] = ph_balancer_on_load,
 };
 
 /* ---- Gate and steps -------------------------------------------------------------------------- */

@@ -64,6 +64,20 @@ int ph_node_check_times(uint64_t heartbeat_ms, uint64_t dead_after_ms, uint64_t 
     return 0;
 }
 
+static int set_strategies(struct ph_node *node, const struct ph_strategies *own,
+                          struct ph_error *error)
+{
+    if (!own)
+        return 0;
+    if ((own->balancer && !(own->balancer->score && own->balancer->choose)) ||
+        (own->redundancy && !own->redundancy->copies) ||
+        (own->quorum && !(own->quorum->needed && own->quorum->counts_ms)) ||
+        (own->relay && !own->relay->parent))
+        return ph_error_set(error, PH_EUSAGE, "strategies: fill all functions of a table");
+    node->strategies = *own;
+    return 0;
+}
+
 static void set_times(struct ph_node *node, const struct ph_node_config *config)
 {
     node->heartbeat_ms = or_default(config->heartbeat_ms, PH_HEARTBEAT_MS);
@@ -129,6 +143,8 @@ int ph_node_create(const struct ph_node_config *config, struct ph_node **result,
     int rc = choose_name(config->name, node->name, error);
     if (rc == 0)
         rc = ph_traits_set(&node->traits, config->weight, config->labels, error);
+    if (rc == 0)
+        rc = set_strategies(node, config->strategies, error);
     if (rc == 0)
         rc = ph_node_check_times(config->heartbeat_ms, config->dead_after_ms, config->lease_ms,
                                  error);

@@ -40,9 +40,10 @@ struct ph_node {
     struct ph_links_port_binding links; /* set before the first hub is created; no port: no links */
     /* Endpoint at which others reach the node; "": it has no links. */
     char listen[PH_ENDPOINT_MAX + 1];
-    uint64_t incarnation;         /* rises with each start of the node */
-    _Atomic uint32_t generations; /* number of hubs created so far, for their generations */
-    struct ph_traits traits;      /* constant */
+    uint64_t incarnation;            /* rises with each start of the node */
+    _Atomic uint32_t generations;    /* number of hubs created so far, for their generations */
+    struct ph_traits traits;         /* constant */
+    struct ph_strategies strategies; /* constant */
     uint64_t heartbeat_ms, dead_after_ms, lease_ms; /* constant, never 0 */
     struct ph_node_peer *peers; /* present peers, for hubs that are created later; under `lock` */
     void (*trace)(void *arg, const struct ph_hub *, const struct ph_record *);

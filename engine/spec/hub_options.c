@@ -21,8 +21,9 @@
 struct option {
     struct ph_spec_key key; /* key and field in struct ph_hub_options */
     const char *initial;
-    const char *unit;     /* unit of a number, for operators */
-    const char *later[3]; /* valid words of the language that this build does not implement */
+    const char *unit; /* unit of a number, for operators */
+    bool fraction;    /* a number from 0 to 1, kept in thousandths */
+    bool or_all;      /* the word `all` is UINT32_MAX */
 };
 
 #define YEAR_MS (UINT64_C(365) * 24 * 3600 * 1000)
@@ -43,13 +44,14 @@ struct option {
         .key = {KEY(text, NUMBER, member), .min = (least), .max = (most)}, .initial = (value), \
         .unit = (what)                                                                         \
     }
-/* A strategy with one choice only. It needs no field. */
-#define STRATEGY(text, value, ...)                                                              \
+/* The first word is the default. */
+#define CHOICE(text, member, value, ...)                                                        \
     {                                                                                           \
-        .key = {.name = (text), .type = PH_KEY_CHOICE, .choices = {value}}, .initial = (value), \
-        .later = {                                                                              \
-            __VA_ARGS__                                                                         \
-        }                                                                                       \
+        .key = {KEY(text, CHOICE, member), .choices = {value, __VA_ARGS__}}, .initial = (value) \
+    }
+#define DURATION_OR_0(name, member)                                                                \
+    {                                                                                              \
+        .key = {KEY(name, DURATION, member), .max = YEAR_MS}, .initial = "0", .unit = "ms, 0: off" \
     }
 
 _Static_assert(PH_MIGRATION_COLD == 0 && PH_MIGRATION_HOT == 1,
@@ -61,11 +63,21 @@ static const struct option options[] = {
     DURATION("shutdown.timeout", "60s", shutdown_timeout_ms),
     NUMBER("restart.rate", "1000", "per second", 0, 1000000, restart_rate),
     NUMBER("remember", "1000", "children", 0, 100000, remember),
-    {.key = {KEY("distribution", CHOICE, distribution), .choices = {"hash", "guided", "even"}},
-     .initial = "hash",
-     .later = {"balancer"}},
-    STRATEGY("redundancy", "single", "replica"),
-    {.key = {KEY("migration", CHOICE, migration), .choices = {"cold", "hot"}}, .initial = "cold"},
+    CHOICE("distribution", distribution, "hash", "guided", "even", "balancer"),
+    NUMBER("balancer.history", "30", "samples", 1, 1000, balancer_history),
+    {.key = {KEY("balancer.decay", NUMBER, balancer_decay), .max = 1000},
+     .initial = "0.9",
+     .fraction = true},
+    DURATION("balancer.push_interval", "10s", balancer_push_interval_ms),
+    CHOICE("redundancy", redundancy, "single", "replica"),
+    {.key = {KEY("replica.factor", NUMBER, replica_factor), .min = 1, .max = PH_MEMBERS_MAX},
+     .initial = "2",
+     .unit = "instances",
+     .or_all = true},
+    CHOICE("replica.model", replica_model, "active_active", "active_passive"),
+    CHOICE("replica.signal", replica_signal, "none", "active", "passive", "all"),
+    DURATION_OR_0("replica.stream", replica_stream_ms),
+    CHOICE("migration", migration, "cold", "hot"),
     SWITCH("hot.handover", "true", hot_handover),
     SWITCH("hot.confirm", "true", hot_confirm),
     {.key = {KEY("hot.precopy", SIZE, hot_precopy), .max = PH_STATE_BYTES_MAX},
@@ -79,11 +91,11 @@ static const struct option options[] = {
     NUMBER("move.in_flight", "16384", "children", 1, PH_CHILDREN_MAX, move_in_flight),
     DURATION("consent.limit", "60s", consent_limit_ms),
     DURATION("consent.interval", "1s", consent_interval_ms),
-    STRATEGY("sync", "pubsub", "gossip"),
+    CHOICE("sync", sync, "pubsub", "gossip"),
+    NUMBER("gossip.recipients", "3", "nodes", 1, PH_MEMBERS_MAX, gossip_recipients),
+    SWITCH("gossip.restricted_init", "true", gossip_restricted_init),
     DURATION("sync.interval", "15s", sync_interval_ms),
-    {.key = {KEY("partition", CHOICE, partition),
-             .choices = {"diverge", "majority", "static", "dynamic"}},
-     .initial = "diverge"},
+    CHOICE("partition", partition, "diverge", "majority", "static", "dynamic"),
     NUMBER("majority.initial_size", "1", "nodes", 1, PH_MEMBERS_MAX, majority_initial_size),
     SWITCH("majority.track_max", "true", majority_track_max),
     NUMBER("static.size", "0", "nodes, 0: not set", 0, PH_MEMBERS_MAX, static_size),
@@ -91,6 +103,7 @@ static const struct option options[] = {
     NUMBER("dynamic.percent", "0", "percent, 0: not set", 0, 100, dynamic_percent),
     DURATION("dynamic.window", "30s", dynamic_window_ms),
     DURATION("discover.interval", "10s", discover_interval_ms),
+    DURATION_OR_0("recovery.wait", recovery_wait_ms),
 };
 
 static bool is_switch(const struct option *option)
@@ -101,14 +114,9 @@ static bool is_switch(const struct option *option)
 static int refuse_choice(const struct option *option, const char *value, struct ph_error *error)
 {
     struct ph_text use = PH_TEXT_INIT;
-    bool later = false;
     for (size_t i = 0; option->key.choices[i]; i++)
         ph_text_printf(&use, " %s", option->key.choices[i]);
-    for (size_t i = 0; i < PH_COUNT_OF(option->later) && option->later[i]; i++)
-        later |= strcmp(value, option->later[i]) == 0;
-    int rc =
-        ph_error_set(error, later ? PH_EREFUSED : PH_EUSAGE, "%s=%s: %suse%s ", option->key.name,
-                     value, later ? "this build does not have it yet; " : "", ph_text_str(&use));
+    int rc = ph_error_set(error, PH_EUSAGE, "%s=%s: use%s ", option->key.name, value, use.data);
     ph_text_fini(&use);
     return rc;
 }
@@ -126,15 +134,42 @@ static int refuse(const struct option *option, const char *value, struct ph_erro
     if (key->type == PH_KEY_SIZE)
         return ph_error_set(error, PH_EUSAGE, "%s=%s: use a size up to %lluM, like 64k or 4M",
                             key->name, value, (unsigned long long)key->max >> 20);
-    return ph_error_set(error, PH_EUSAGE, "%s=%s: use a number from %llu to %llu", key->name, value,
-                        (unsigned long long)key->min, (unsigned long long)key->max);
+    if (option->fraction)
+        return ph_error_set(error, PH_EUSAGE, "%s=%s: use a number from 0 to 1, like 0.9",
+                            key->name, value);
+    return ph_error_set(error, PH_EUSAGE, "%s=%s: use a number from %llu to %llu%s", key->name,
+                        value, (unsigned long long)key->min, (unsigned long long)key->max,
+                        option->or_all ? ", or all" : "");
+}
+
+/* Not by strtod, which depends on the locale. Digits behind the third one are dropped. */
+static bool read_fraction(const char *at, uint64_t *thousandths)
+{
+    bool any = *at == '0' || *at == '1';
+    *thousandths = any ? 1000 * (uint64_t)(*at++ - '0') : 0;
+    if (*at == '.')
+        at++;
+    else if (*at)
+        return false;
+    for (uint64_t unit = 100; *at >= '0' && *at <= '9'; unit /= 10, any = true)
+        *thousandths += unit * (uint64_t)(*at++ - '0');
+    return any && !*at && *thousandths <= 1000;
+}
+
+static bool read_value(const struct option *option, const char *value, uint64_t *number)
+{
+    *number = UINT32_MAX;
+    if (option->or_all && strcmp(value, "all") == 0)
+        return true;
+    return option->fraction ? read_fraction(value, number)
+                            : ph_spec_key_read(&option->key, value, number);
 }
 
 static int set(struct ph_hub_options *target, const struct option *option, const char *value,
                struct ph_error *error)
 {
     uint64_t number;
-    if (!ph_spec_key_read(&option->key, value, &number))
+    if (!read_value(option, value, &number))
         return refuse(option, value, error);
     ph_spec_store_number(target, &option->key, number);
     return 0;
@@ -148,27 +183,8 @@ static const struct option *find(const char *text, size_t length)
     return NULL;
 }
 
-/* Is it an option of a strategy that this build does not have? */
-static bool is_of_later_strategy(const char *text, size_t length)
-{
-    static const char *const keys[] = {
-        "balancer.history", "balancer.decay",    "balancer.push_interval",
-        "replica.factor",   "replica.model",     "replica.signal",
-        "replica.stream",   "gossip.recipients", "gossip.restricted_init",
-    };
-    for (size_t i = 0; i < PH_COUNT_OF(keys); i++)
-        if (strlen(keys[i]) == length && memcmp(keys[i], text, length) == 0)
-            return true;
-    return false;
-}
-
 static int unknown_key(const char *text, size_t length, struct ph_error *error)
 {
-    if (is_of_later_strategy(text, length))
-        return ph_error_set(
-            error, PH_EREFUSED,
-            "%.*s belongs to a strategy that this build does not have yet: leave it out",
-            (int)length, text);
     struct ph_text known = PH_TEXT_INIT;
     for (size_t i = 0; i < PH_COUNT_OF(options); i++)
         ph_text_printf(&known, "%s%s", i ? ", " : "", options[i].key.name);
@@ -185,6 +201,10 @@ static void print_value(const struct ph_hub_options *source, const struct option
     uint64_t value = ph_spec_load_number(source, &option->key);
     if (option->key.type == PH_KEY_CHOICE)
         ph_text_put(out, option->key.choices[value]);
+    else if (option->fraction)
+        ph_text_printf(out, "%u.%03u", (unsigned)value / 1000, (unsigned)value % 1000);
+    else if (option->or_all && value == UINT32_MAX)
+        ph_text_put(out, "all");
     else
         ph_text_printf(out, "%llu", (unsigned long long)value);
 }

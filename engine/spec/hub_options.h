@@ -22,7 +22,21 @@ enum ph_partition {
 };
 
 /* How children are divided among the nodes. */
-enum ph_distribution { PH_DISTRIBUTION_HASH, PH_DISTRIBUTION_GUIDED, PH_DISTRIBUTION_EVEN };
+enum ph_distribution {
+    PH_DISTRIBUTION_HASH,
+    PH_DISTRIBUTION_GUIDED,
+    PH_DISTRIBUTION_EVEN,
+    PH_DISTRIBUTION_BALANCER,
+};
+
+/* Whether a child runs once or on several nodes, whether all of those instances work, and which of
+ * them get a signal for their role (a set of bits). */
+enum ph_redundancy_kind { PH_REDUNDANCY_SINGLE, PH_REDUNDANCY_REPLICA };
+enum ph_replica_model { PH_REPLICA_ACTIVE_ACTIVE, PH_REPLICA_ACTIVE_PASSIVE };
+enum ph_replica_signal { PH_SIGNAL_NONE, PH_SIGNAL_ACTIVE, PH_SIGNAL_PASSIVE, PH_SIGNAL_ALL };
+
+/* How changed placements reach the members. */
+enum ph_sync_kind { PH_SYNC_PUBSUB, PH_SYNC_GOSSIP };
 
 /* How children move between nodes. */
 enum ph_migration { PH_MIGRATION_COLD, PH_MIGRATION_HOT };
@@ -35,6 +49,17 @@ struct ph_hub_options {
     uint64_t restart_rate; /* restarts per second on this node; 0: no limit */
     uint64_t remember;     /* children that were stopped or have ended, and are remembered */
     enum ph_distribution distribution;
+    uint64_t balancer_history, balancer_decay; /* samples; thousandths */
+    uint64_t balancer_push_interval_ms;
+    enum ph_redundancy_kind redundancy;
+    uint32_t replica_factor; /* UINT32_MAX: all nodes */
+    enum ph_replica_model replica_model;
+    enum ph_replica_signal replica_signal;
+    uint64_t replica_stream_ms; /* 0: passive replicas get no state */
+    enum ph_sync_kind sync;
+    uint64_t gossip_recipients;
+    uint64_t gossip_restricted_init; /* only accepted: gossip has no rounds that a node begins */
+    uint64_t recovery_wait_ms;       /* see hub/recovery.h; 0: nothing is held back */
     enum ph_partition partition;
     uint64_t majority_initial_size; /* quorum size at the start */
     uint64_t majority_track_max;    /* 1: the quorum size grows with the hub */
@@ -62,7 +87,7 @@ struct ph_hub_options {
 };
 
 /* Sets all options: the defaults, then the given KEY=VALUE texts. PH_EUSAGE names the key and its
- * valid values, PH_EREFUSED a strategy that this build does not have. */
+ * valid values. */
 PH_MUST_CHECK int ph_hub_options_parse(struct ph_hub_options *, const char *const *texts,
                                        size_t count, struct ph_error *error);
 /* Are these the complete options of a hub? PH_EUSAGE names the one that a strategy lacks. */

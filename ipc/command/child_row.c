@@ -88,17 +88,9 @@ static void read_reason_rcu(struct ph_child_row *row, const struct ph_placement 
         ph_text_put(&row->reason, reason);
 }
 
-static void put_nodes_rcu(struct ph_child_row *row, struct ph_subject *subject)
+static void put_node(void *nodes, const struct ph_instance_item *instance)
 {
-    if (!subject->entry) {
-        ph_text_put(&row->nodes, row->node);
-        return;
-    }
-    for (bool more = ph_subject_first_rcu(subject); more; more = ph_subject_next_rcu(subject)) {
-        const char *node = ph_subject_node_rcu(subject);
-        if (node)
-            ph_text_printf(&row->nodes, "%s%s", row->nodes.length ? "\x1f" : "", node);
-    }
+    ph_text_printf(nodes, "%s%s", ((struct ph_text *)nodes)->length ? "\x1f" : "", instance->node);
 }
 
 static void read_spec_rcu(struct ph_child_row *row, const struct ph_spec *spec)
@@ -126,6 +118,7 @@ void ph_child_row_read_rcu(struct ph_child_row *row, struct ph_subject *subject)
     const struct ph_child *child = ph_subject_local_rcu(subject);
     ph_subject_info_rcu(subject, &row->info);
     row->kind = ph_subject_kind(subject);
+    row->mode = ph_subject_mode(subject);
     row->here = child != NULL;
     snprintf(row->node, sizeof row->node, "%s", node ? node : "");
     ph_subject_put_epoch(subject, row->info.epoch, &row->epoch);
@@ -136,7 +129,7 @@ void ph_child_row_read_rcu(struct ph_child_row *row, struct ph_subject *subject)
         read_exit_rcu(row, child);
     else
         read_reason_rcu(row, subject->placement);
-    put_nodes_rcu(row, subject);
+    ph_subject_instances_rcu(subject, put_node, &row->nodes);
 }
 
 bool ph_child_row_find(struct ph_child_row *row, struct ph_hub *hub, const char *id, size_t length)
@@ -146,6 +139,10 @@ bool ph_child_row_find(struct ph_child_row *row, struct ph_hub *hub, const char 
     ph_subject_open_rcu(&subject, hub);
     bool found =
         ph_subject_find_rcu(&subject, id, length) || ph_subject_find_past_rcu(&subject, id, length);
+    const struct ph_child *here =
+        row->local ? ph_registry_find_rcu(hub->registry, id, length) : NULL;
+    if (here && ph_child_is_replica(here))
+        ph_subject_set_child_rcu(&subject, here);
     if (found)
         ph_child_row_read_rcu(row, &subject);
     ph_rcu_exit();
@@ -164,7 +161,7 @@ void ph_child_row_put(struct ph_rows *rows, const struct ph_child_row *row)
     ph_rows_str(rows, row->kind);
     ph_rows_text(rows, ph_text_str(&row->nodes), row->nodes.length);
     ph_rows_str(rows, ph_state_name(row->info.state));
-    ph_rows_str(rows, "active");
+    ph_rows_str(rows, row->mode);
     ph_rows_uint(rows, row->info.pid ? row->info.pid : UINT64_MAX);
     ph_rows_uint(rows, row->info.restarts);
     put_or_null(rows, &row->epoch);

@@ -15,12 +15,13 @@
 /* All values of a row. Lists and maps have the form of PH_COLUMN_LIST and PH_COLUMN_MAP. */
 struct ph_child_row {
     struct ph_child_info info;
-    const char *kind;
+    const char *kind, *mode;
     char node[65];        /* node of the current placement (subject.h); "": none */
     bool here;            /* the child is on this node, so all its values are known */
     struct ph_text nodes; /* nodes of all placements */
     struct ph_text epoch, module, program, tags, meta;
     struct ph_text spec; /* only if wants_spec is set */
+    bool local;          /* a replica on this node is shown instead of its primary */
     bool wants_spec, hides_secrets;
     struct ph_text reason;    /* why the child failed or waits, else "" */
     struct ph_text last_exit; /* how the last instance ended; "": none has ended */

@@ -31,38 +31,29 @@ static const struct ph_column detail_columns[] = {
     {.key = "next_run", .type = PH_COLUMN_TEXT},
 };
 
-static void put_placement_rcu(struct ph_text *out, struct ph_subject *subject)
+/* A node's name needs no escapes. */
+static bool put_instance(void *arg, const struct ph_instance_item *instance)
 {
-    struct ph_child_info info;
-    struct ph_text epoch = PH_TEXT_INIT;
-    const char *node = ph_subject_node_rcu(subject);
-    ph_subject_info_rcu(subject, &info);
-    ph_subject_put_epoch(subject, info.epoch, &epoch);
-    ph_text_put(out, out->length > 1 ? ",{\"node\":" : "{\"node\":");
-    ph_text_json(out, node ? node : "", node ? strlen(node) : 0);
-    ph_text_printf(out,
-                   ",\"state\":\"%s\",\"mode\":\"active\",\"pid\":", ph_state_name(info.state));
-    if (info.pid)
-        ph_text_printf(out, "%llu", (unsigned long long)info.pid);
+    struct ph_text *out = arg;
+    ph_text_printf(out, "%s{\"node\":\"%s\",\"state\":\"%s\",\"mode\":\"%s\",\"pid\":",
+                   out->length > 1 ? "," : "", instance->node, ph_state_name(instance->state),
+                   instance->active ? "active" : "passive");
+    if (instance->pid)
+        ph_text_printf(out, "%llu", (unsigned long long)instance->pid);
     else
         ph_text_put(out, "null");
-    ph_text_printf(out, ",\"instance\":%llu,\"epoch\":", (unsigned long long)info.instance);
-    ph_text_json(out, ph_text_str(&epoch), epoch.length);
-    ph_text_put(out, "}");
-    ph_text_fini(&epoch);
+    ph_text_printf(out, ",\"instance\":%llu,\"epoch\":", (unsigned long long)instance->instance);
+    if (instance->replica)
+        ph_text_put(out, "null}");
+    else
+        ph_text_printf(out, "\"%llu.%s\"}", (unsigned long long)instance->epoch, instance->node);
+    return true;
 }
 
 static void put_placements(struct ph_text *out, struct ph_hub *hub, const char *id)
 {
-    struct ph_subject subject = {0};
     ph_text_put(out, "[");
-    ph_rcu_enter();
-    ph_subject_open_rcu(&subject, hub);
-    bool more = ph_subject_find_rcu(&subject, id, strlen(id));
-    for (more = more && ph_subject_first_rcu(&subject); more; more = ph_subject_next_rcu(&subject))
-        put_placement_rcu(out, &subject);
-    ph_rcu_exit();
-    ph_subject_fini(&subject);
+    ph_instances(hub, id, put_instance, out);
     ph_text_put(out, "]");
 }
 

@@ -31,6 +31,8 @@ static const struct ph_column node_columns[] = {
     {.key = "since", .type = PH_COLUMN_TIME, .wide = true},
     {.key = "weight", .type = PH_COLUMN_NULLABLE, .wide = true},
     {.key = "labels", .type = PH_COLUMN_LIST, .wide = true},
+    {.key = "load_percent", .type = PH_COLUMN_NULLABLE, .wide = true},
+    {.key = "leader", .type = PH_COLUMN_BOOL, .wide = true},
 };
 
 /* The words of a list have blanks between them. */
@@ -57,6 +59,8 @@ static bool put_member(void *rows, const struct ph_node_item *member)
     ph_rows_time(rows, ph_wall_of(member->since_ms));
     ph_rows_uint(rows, member->weight ? member->weight : UINT64_MAX);
     put_labels(rows, member->labels);
+    ph_rows_uint(rows, member->load < 0 ? UINT64_MAX : (uint64_t)(100 * member->load + 0.5));
+    ph_rows_bool(rows, member->leader);
     return ph_rows_end_row(rows) == 0;
 }
 

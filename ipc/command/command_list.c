@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/node/host.h"
@@ -50,9 +49,10 @@ struct listing {
 };
 
 static int write_picked(struct ph_session *session, const struct ph_pick *pick, size_t offset,
-                        struct ph_rows *rows, const struct listing *listing)
+                        struct ph_rows *rows, const struct listing *listing, bool local)
 {
     struct ph_child_row row = {
+        .local = local,
         .wants_spec = listing->wants_spec,
         .hides_secrets = session->place.reads,
     };
@@ -105,7 +105,7 @@ static int list(struct ph_session *session, const struct ph_args *args,
         ph_pick_run(&pick, &target, field, descending, offset, limit);
     struct ph_rows *rows =
         ph_session_rows(session, listing->type, listing->columns, listing->count, false);
-    rc = write_picked(session, &pick, (size_t)offset, rows, listing);
+    rc = write_picked(session, &pick, (size_t)offset, rows, listing, target.local);
     int finished = ph_rows_finish(rows);
     ph_pick_fini(&pick);
     ph_target_fini(&target);
@@ -194,50 +194,25 @@ int ph_session_child(struct ph_session *session, const struct ph_word *word,
     return ph_session_error(session, word, PH_ENOTFOUND, "there is no child %s", word->text);
 }
 
-/* Copies of one child's placements, because output must not be written inside a read section. */
-struct placements {
-    struct placement {
-        struct ph_child_info info;
-        char node[PH_NAME_MAX + 1];
-        struct ph_text epoch;
-    } list[PH_MEMBERS_MAX];
-    size_t count;
+struct pids {
+    struct ph_rows *rows;
+    const char *id;
 };
 
-static void copy_placement_rcu(struct placement *copy, struct ph_subject *subject)
+static bool put_instance(void *arg, const struct ph_instance_item *instance)
 {
-    const char *node = ph_subject_node_rcu(subject);
-    ph_subject_info_rcu(subject, &copy->info);
-    snprintf(copy->node, sizeof copy->node, "%s", node ? node : "");
-    ph_subject_put_epoch(subject, copy->info.epoch, &copy->epoch);
-}
-
-static void find_placements(struct placements *found, struct ph_hub *hub,
-                            const struct ph_word *word)
-{
-    struct ph_subject subject = {0};
-    ph_rcu_enter();
-    ph_subject_open_rcu(&subject, hub);
-    bool more = ph_subject_find_rcu(&subject, word->text, word->length);
-    for (more = more && ph_subject_first_rcu(&subject); more && found->count < PH_MEMBERS_MAX;
-         more = ph_subject_next_rcu(&subject))
-        copy_placement_rcu(&found->list[found->count++], &subject);
-    ph_rcu_exit();
-    ph_subject_fini(&subject);
-}
-
-static void put_placement(struct ph_rows *rows, struct placement *placement)
-{
-    const struct ph_child_info *info = &placement->info;
-    ph_rows_str(rows, info->id);
-    ph_rows_str(rows, placement->node);
-    ph_rows_uint(rows, info->pid ? info->pid : UINT64_MAX);
-    ph_rows_str(rows, "active");
-    ph_rows_str(rows, ph_state_name(info->state));
-    ph_rows_str(rows, ph_text_str(&placement->epoch));
-    ph_rows_uint(rows, info->instance);
-    ph_rows_end_row(rows);
-    ph_text_fini(&placement->epoch);
+    const struct pids *pids = arg;
+    struct ph_rows *rows = pids->rows;
+    char epoch[PH_NAME_MAX + 24];
+    snprintf(epoch, sizeof epoch, "%llu.%s", (unsigned long long)instance->epoch, instance->node);
+    ph_rows_str(rows, pids->id);
+    ph_rows_str(rows, instance->node);
+    ph_rows_uint(rows, instance->pid ? instance->pid : UINT64_MAX);
+    ph_rows_str(rows, instance->active ? "active" : "passive");
+    ph_rows_str(rows, ph_state_name(instance->state));
+    ph_rows_str(rows, instance->replica ? NULL : epoch);
+    ph_rows_uint(rows, instance->instance);
+    return ph_rows_end_row(rows) == 0;
 }
 
 int ph_command_pids(struct ph_session *session, const struct ph_args *args)
@@ -253,11 +228,8 @@ int ph_command_pids(struct ph_session *session, const struct ph_args *args)
     ph_child_row_fini(&row);
     if (rc < 0)
         return rc;
-    struct placements *found = ph_alloc(sizeof *found);
-    find_placements(found, session->hub, args->words[0]);
     struct ph_rows *rows = ph_session_rows(session, "pid", columns, PH_COUNT_OF(columns), false);
-    for (size_t i = 0; i < found->count; i++)
-        put_placement(rows, &found->list[i]);
-    ph_free(found);
+    ph_instances(session->hub, args->words[0]->text, put_instance,
+                 &(struct pids){rows, args->words[0]->text});
     return ph_rows_finish(rows);
 }

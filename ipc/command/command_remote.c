@@ -82,7 +82,9 @@ static int explain(struct ph_session *session, const struct ph_word *word, const
 static int answer_served(struct ph_session *session, const struct ph_word *word)
 {
     ph_rcu_enter();
-    bool found = ph_registry_find_rcu(session->hub->registry, word->text, word->length) != NULL;
+    const struct ph_child *child =
+        ph_registry_find_rcu(session->hub->registry, word->text, word->length);
+    bool found = child && !ph_child_is_replica(child);
     ph_rcu_exit();
     return found ? 0 : PH_EGONE;
 }

@@ -11,9 +11,11 @@
  * has no links. */
 struct members {
     size_t count;
+    bool balances;
     struct member {
         struct ph_member_info info;
         uint64_t children;
+        bool leader;
     } list[];
 };
 
@@ -24,10 +26,12 @@ static struct members *copy_members(struct ph_hub *hub)
     const struct ph_members *members = ph_hub_directory(hub) ? ph_members_rcu(hub) : NULL;
     if (members) {
         copy = ph_alloc(sizeof *copy + members->count * sizeof *copy->list);
+        copy->balances = members->leader != PH_NO_MEMBER;
         for (uint16_t slot = 0; slot < members->count; slot++) {
             if (members->list[slot].state == PH_MEMBER_LEFT)
                 continue;
             copy->list[copy->count].info = members->list[slot];
+            copy->list[copy->count].leader = slot == members->leader;
             copy->list[copy->count++].children = ph_directory_placed(ph_hub_directory(hub), slot);
         }
     }
@@ -100,6 +104,8 @@ void ph_node_list(struct ph_hub *hub, struct ph_links *links,
             .draining = info->draining,
             .weight = info->traits.weight,
             .labels = info->traits.labels,
+            .load = members->balances && info->in_view ? (double)info->load / PH_LOAD_FULL : -1,
+            .leader = members->list[i].leader,
         };
         if (!fn(arg, &item))
             break;

@@ -259,6 +259,33 @@ void ph_subject_info_rcu(struct ph_subject *subject, struct ph_child_info *info)
         info->state = subject->state;
 }
 
+const char *ph_subject_mode(const struct ph_subject *subject)
+{
+    bool passive = !subject->entry && ph_child_role(subject->child) == PH_ROLE_PASSIVE;
+    return passive ? "passive" : "active";
+}
+
+void ph_subject_instances_rcu(struct ph_subject *subject,
+                              void (*fn)(void *arg, const struct ph_instance_item *), void *arg)
+{
+    struct ph_child_info info;
+    for (bool more = ph_subject_first_rcu(subject); more; more = ph_subject_next_rcu(subject)) {
+        const char *node = ph_subject_node_rcu(subject);
+        ph_subject_info_rcu(subject, &info);
+        if (node)
+            fn(arg, &(struct ph_instance_item){node, info.state, true, false, info.epoch, info.pid,
+                                               info.instance});
+    }
+    const struct ph_replica *at =
+        subject->entry ? ph_entry_first_replica_rcu(subject->entry) : NULL;
+    for (; at; at = ph_replica_next_rcu(at)) {
+        const struct ph_member_info *member = &subject->members->list[at->member];
+        if (at->member < subject->members->count && member->in_view)
+            fn(arg, &(struct ph_instance_item){member->name, at->report.state, !at->report.passive,
+                                               true, 0, at->report.pid, at->report.instance});
+    }
+}
+
 void ph_subject_put_epoch(const struct ph_subject *subject, uint64_t epoch, struct ph_text *out)
 {
     const char *node = ph_subject_node_rcu(subject);

@@ -22,6 +22,7 @@
 #include "engine/cluster/members.h"
 #include "engine/hub/registry.h"
 #include "ipc/language/expr.h"
+#include "ipc/prochub.h"
 
 struct ph_subject {
     const struct ph_hub *hub;
@@ -86,6 +87,13 @@ bool ph_subject_next_rcu(struct ph_subject *);
 /* The state of the current placement. `pid` and `since_ms` are 0 if they are not known on this
  * node. */
 void ph_subject_info_rcu(struct ph_subject *, struct ph_child_info *info);
+
+/* "active", or "passive" for such a replica on this node. */
+const char *ph_subject_mode(const struct ph_subject *);
+
+/* Calls `fn` for each placement, and then for each replica in the view. */
+void ph_subject_instances_rcu(struct ph_subject *,
+                              void (*fn)(void *arg, const struct ph_instance_item *), void *arg);
 
 /* Prints an epoch as operators see it: "17.n1". */
 void ph_subject_put_epoch(const struct ph_subject *, uint64_t epoch, struct ph_text *out);

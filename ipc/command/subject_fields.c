@@ -61,9 +61,8 @@ static void field_kind(struct ph_subject *subject, const struct ph_child_info *i
 static void field_mode(struct ph_subject *subject, const struct ph_child_info *info,
                        struct ph_value *value)
 {
-    (void)subject;
     (void)info;
-    set_text(value, "active");
+    set_text(value, ph_subject_mode(subject));
 }
 
 static void field_tag(struct ph_subject *subject, const struct ph_child_info *info,

@@ -398,6 +398,46 @@ static void random_faults_keep_the_rules(void **state)
     }
 }
 
+/* n1 begins the child without an instance, and hands it to n2, which the rules ask for. */
+static struct ph_op *start_by_way_of_n1(struct fake_cluster *c, char id[16], const char *keys)
+{
+    fc_start_one(c, id);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), id), 1000), 0);
+    fc_settle(c);
+    return fake_start(fc_hub(c, 0), id, keys);
+}
+
+/* The target has the new rules before the source's offer, which an older intent had allowed. */
+static void move_under_way_obeys_new_rules(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, "migration=hot distribution=even");
+    start(c, "a", "on=n1,n2");
+    unsigned source = (unsigned)fc_where(c, "a"), target = !source;
+    c->pipes[2][source].late_ms = c->pipes[target][source].late_ms = 200;
+    c->pipes[source][target].late_ms = 50;
+    (void)fc_drain(c, source, source ? "n2" : "n1", true);
+    struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    assert_int_equal(fc_wait(c, fake_start_with(fc_hub(c, 2), "a", "on=n3", replace), 10000), 0);
+    assert_int_equal(fc_where(c, "a"), 2);
+    assert_int_equal(c->nodes[target]->starts, 0);
+    fc_destroy(c);
+}
+
+/* It has never run, so its start is no success. */
+static void start_of_a_child_that_is_stopped_on_its_way_fails(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, "");
+    char id[16];
+    c->nodes[1]->slow = true;
+    struct ph_op *op = start_by_way_of_n1(c, id, "on=n2");
+    assert_int_equal(fc_wait(c, op, 100), 1);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 2), id), 20000), 0);
+    assert_fails(c, op, PH_ESUPERSEDED, "stopped by another request");
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -418,6 +458,8 @@ int main(void)
         cmocka_unit_test(pins_count_in_an_even_hub),
         cmocka_unit_test(too_many_children_are_not_spread),
         cmocka_unit_test(random_faults_keep_the_rules),
+        cmocka_unit_test(move_under_way_obeys_new_rules),
+        cmocka_unit_test(start_of_a_child_that_is_stopped_on_its_way_fails),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

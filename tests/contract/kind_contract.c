@@ -53,6 +53,7 @@ static void take_note(struct contract_stage *stage, struct ph_child_report *repo
         keep_state(stage, report);
         break;
     case PH_REPORT_COPIED:
+    case PH_REPORT_SNAPSHOT:
         reports->copies++;
         keep_state(stage, report);
         break;

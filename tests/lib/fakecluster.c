@@ -10,16 +10,8 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/extras.h"
-#include "engine/base/op.h"
-#include "engine/child/saved_state.h"
-#include "tests/lib/ballast.h"
 
 enum { LATENCY_MS = 1, HEARTBEAT_MS = 500, DEAD_AFTER_MS = 3000, LEASE_MS = 2500 };
-
-static struct fc_node *node_of(const struct ph_child *child)
-{
-    return ph_container_of(child->host, struct fc_node, fake.hub.child_host);
-}
 
 /* ---- Events that steps post ---------------------------------------------------------------- */
 
@@ -45,337 +37,6 @@ static struct ph_event *take_post(struct fc_node *node)
     return event;
 }
 
-static struct ph_event *report(struct ph_child *child, enum ph_event_type type)
-{
-    struct ph_event *event = ph_event_create(type);
-    event->child.child = child;
-    event->child.instance = atomic_load_explicit(&child->instance, memory_order_relaxed);
-    fc_post_event(&node_of(child)->fake.hub, event);
-    return event;
-}
-
-/* ---- Children ------------------------------------------------------------------------------ */
-
-static void kid_init(struct ph_child *child)
-{
-    ph_queue_init(&((struct fc_kid *)ph_child_tail(child))->unread);
-}
-
-static struct ph_message_box *next_unread(struct ph_queue *queue)
-{
-    struct ph_queue_node *node;
-    if (ph_queue_pop(queue, &node) != PH_QUEUE_OK)
-        return NULL;
-    return ph_container_of(node, struct ph_message_box, link);
-}
-
-static void kid_fini(struct ph_child *child)
-{
-    struct ph_message_box *box;
-    while ((box = next_unread(&((struct fc_kid *)ph_child_tail(child))->unread)))
-        ph_message_box_destroy(box, PH_EGONE, "the child is gone");
-    ph_child_free(child);
-}
-
-/* Has another node an instance of that child? */
-static bool is_elsewhere(const struct fc_node *node, const struct ph_child *child)
-{
-    int where = fc_where(node->cluster, child->id);
-    return where == FC_DOUBLED || (where >= 0 && where != (int)node->index);
-}
-
-static struct ph_text state_of(const struct fc_node *node, const struct fc_kid *kid)
-{
-    struct ph_text state = PH_TEXT_INIT;
-    ph_text_put(&state, kid->state);
-    if (node->cluster->ballast)
-        ballast_put(&state, kid->heard, node->cluster->ballast);
-    return state;
-}
-
-static const char no_program[] = "no such program";
-
-static bool lacks(const struct fc_node *node, const char *id)
-{
-    return node->fails_all || (node->fails && strcmp(node->fails, id) == 0);
-}
-
-/* What it was to begin with goes back. */
-static bool fails(const struct fc_node *node, struct ph_child *child)
-{
-    struct fc_kid *kid = ph_child_tail(child);
-    if (!lacks(node, child->id))
-        return false;
-    struct ph_exit *exit = ph_alloc(sizeof *exit);
-    exit->how = PH_EXIT_EXEC;
-    snprintf(exit->text, sizeof exit->text, "%s", no_program);
-    struct ph_event *event = report(child, PH_EVENT_CHILD_DOWN);
-    event->child.exit = exit;
-    if (*kid->state)
-        event->child.saved = state_of(node, kid);
-    *kid->state = '\0';
-    return true;
-}
-
-static void run(struct fc_node *node, struct ph_child *child)
-{
-    struct fc_kid *kid = ph_child_tail(child);
-    node->cluster->doubled += is_elsewhere(node, child);
-    kid->runs = true;
-    if (!*kid->state)
-        snprintf(kid->state, sizeof kid->state, "born");
-    size_t length = strlen(kid->state);
-    snprintf(kid->state + length, sizeof kid->state - length, " n%u", node->index + 1);
-    if (!node->slow)
-        report(child, PH_EVENT_CHILD_UP);
-}
-
-static void start(struct fc_node *node, struct ph_child *child)
-{
-    assert_false(((struct fc_kid *)ph_child_tail(child))->runs);
-    node->starts++;
-    if (!fails(node, child))
-        run(node, child);
-}
-
-static void prepare(struct fc_node *node, struct ph_child *child)
-{
-    node->starts++;
-    node->prepares++;
-    if (fails(node, child))
-        return;
-    ((struct fc_kid *)ph_child_tail(child))->standby = true;
-    if (!node->slow)
-        report(child, PH_EVENT_CHILD_PREPARED);
-}
-
-static void load(const struct fc_node *node, struct ph_child *child, const struct ph_text *state)
-{
-    struct fc_kid *kid = ph_child_tail(child);
-    size_t ballast = node->cluster->ballast;
-    snprintf(kid->state, sizeof kid->state, "%.*s", (int)state->length, ph_text_str(state));
-    if (ballast)
-        assert_true(ballast_get(ph_text_str(state), state->length, ballast, &kid->heard));
-}
-
-static void activate(struct fc_node *node, struct ph_child *child, const struct ph_text *state)
-{
-    struct fc_kid *kid = ph_child_tail(child);
-    kid->standby = false;
-    if (fails(node, child))
-        return;
-    if (state->length)
-        load(node, child, state);
-    run(node, child);
-}
-
-static void stop(const struct fc_node *node, struct ph_child *child)
-{
-    struct fc_kid *kid = ph_child_tail(child);
-    if (node->lingers || (!kid->runs && !kid->standby))
-        return;
-    kid->runs = kid->standby = false;
-    kid->heard = 0;
-    *kid->state = '\0';
-    report(child, PH_EVENT_CHILD_DOWN);
-}
-
-static void copy(struct fc_node *node, struct ph_child *child, uint64_t from)
-{
-    struct fc_kid *kid = ph_child_tail(child);
-    if (!kid->runs || node->busy || (node->lazy && strcmp(node->lazy, child->id) == 0))
-        return;
-    struct ph_text state = state_of(node, kid);
-    bool goes_on = state.length >= from;
-    report(child, goes_on ? PH_EVENT_CHILD_COPIED : PH_EVENT_CHILD_DOWN)->child.saved = state;
-    node->copies += goes_on;
-    if (goes_on)
-        return;
-    kid->runs = false;
-    kid->heard = 0;
-    *kid->state = '\0';
-}
-
-static void defer(struct fc_node *node, struct ph_child *child)
-{
-    struct ph_exit *exit = ph_alloc(sizeof *exit);
-    *exit = (struct ph_exit){.value = PH_SAVE_DEFERRED, .text = "in a transaction"};
-    report(child, PH_EVENT_CHILD_NOT_SAVED)->child.exit = exit;
-    node->asked++;
-}
-
-/* The other state goes behind its own: "born n1 + born n3". */
-static void merge(struct fc_node *node, struct ph_child *child,
-                  const struct ph_saved_state *saved_state)
-{
-    struct fc_kid *kid = ph_child_tail(child);
-    assert_true(kid->runs);
-    node->joins++;
-    if (node->deaf)
-        return;
-    struct ph_event *event = report(child, PH_EVENT_CHILD_MERGED);
-    event->child.exit = ph_alloc(sizeof *event->child.exit);
-    size_t length = strlen(kid->state);
-    if (node->cluster->merges) {
-        snprintf(kid->state + length, sizeof kid->state - length, " + %s", saved_state->state);
-    } else {
-        event->child.exit->value = PH_EUNSUPPORTED;
-        snprintf(event->child.exit->text, sizeof event->child.exit->text, "it does not merge");
-    }
-}
-
-static int kid_order(struct ph_child *child, struct ph_order *order)
-{
-    struct fc_node *node = node_of(child);
-    switch (order->type) {
-    case PH_ORDER_START:
-        start(node, child);
-        break;
-    case PH_ORDER_PREPARE:
-        prepare(node, child);
-        break;
-    case PH_ORDER_LOAD:
-        load(node, child, &order->text);
-        break;
-    case PH_ORDER_ACTIVATE:
-        activate(node, child, &order->text);
-        break;
-    case PH_ORDER_RENEW:
-        ((struct fc_kid *)ph_child_tail(child))->renewals++;
-        break;
-    case PH_ORDER_STOP:
-    case PH_ORDER_KILL:
-        stop(node, child);
-        break;
-    case PH_ORDER_SAVE:
-    case PH_ORDER_COPY:
-        if (node->defers && !order->forced)
-            defer(node, child);
-        else
-            copy(node, child, order->type == PH_ORDER_SAVE ? UINT64_MAX : order->copy_from);
-        break;
-    case PH_ORDER_MERGE:
-        merge(node, child, order->saved_state);
-        break;
-    case PH_ORDER_UNLOAD:
-    case PH_ORDER_UPDATE:
-    case PH_ORDER_SIGNAL:
-        break;
-    }
-    return 0;
-}
-
-static void kid_forward(struct ph_child *child, struct ph_queue *into)
-{
-    struct ph_message_box *box;
-    while ((box = next_unread(&((struct fc_kid *)ph_child_tail(child))->unread)))
-        ph_queue_push(into, &box->link);
-}
-
-static void port_look(void *context, struct ph_spec *spec, const char *id, uint64_t number)
-{
-    struct fc_node *node = context;
-    (void)spec;
-    node->looks++;
-    if (node->hangs)
-        return;
-    struct ph_event *event = ph_event_create(PH_EVENT_LOOKED);
-    event->note.id = ph_copy_text(id, strlen(id));
-    event->note.number = number;
-    if (lacks(node, id))
-        event->note.text = ph_copy_text(no_program, strlen(no_program));
-    fc_post_event(&node->fake.hub, event);
-}
-
-static void port_lease(void *context, uint64_t until_ms)
-{
-    ((struct fc_node *)context)->fake.lease_until_ms = until_ms;
-}
-
-static void port_hook(void *context, const struct ph_hook_request *request)
-{
-    const struct ph_hook_call call = {
-        .hook = request->hook, .json = request->fields, .alter = request->alter};
-    struct ph_event *event = ph_event_create(PH_EVENT_HOOK_DONE);
-    event->hook_done.handler = request->handler;
-    event->hook_done.code = request->function(request->arg, &call);
-    event->hook_done.spec = request->alter;
-    fc_post_event(&((struct fc_node *)context)->fake.hub, event);
-}
-
-static const struct ph_exec_port exec_port = {
-    .look = port_look,
-    .lease = port_lease,
-    .hook = port_hook,
-};
-
-static int kid_deliver(struct ph_child *child, struct ph_message_box *box)
-{
-    struct fc_node *node = node_of(child);
-    struct fc_kid *kid = ph_child_tail(child);
-    char reply[96];
-    if (node->mute) {
-        ph_queue_push(&kid->unread, &box->link);
-        return 0;
-    }
-    kid->heard++;
-    node->heard = ph_realloc(node->heard, (node->heard_count + 1) * sizeof *node->heard);
-    struct fc_message *message = &node->heard[node->heard_count++];
-    message->order = ++node->cluster->hearings;
-    snprintf(message->id, sizeof message->id, "%s", child->id);
-    snprintf(message->text, sizeof message->text, "%s", box->data);
-    if (box->op) {
-        int length = snprintf(reply, sizeof reply, "%s of n%u", box->data, node->index + 1);
-        ph_op_set_reply(box->op, reply, (size_t)length);
-        ph_op_complete(box->op, 0, NULL);
-        box->op = NULL;
-    }
-    ph_message_box_destroy(box, 0, NULL);
-    return 0;
-}
-
-static void kid_nothing(struct ph_child *child)
-{
-    (void)child;
-}
-
-static void kid_inspect(const struct ph_child *child, struct ph_child_info *info)
-{
-    (void)child;
-    (void)info;
-}
-
-static bool kid_can_prepare(const struct ph_spec *spec)
-{
-    (void)spec;
-    return true;
-}
-
-static bool kid_may_lack(const struct ph_spec *spec)
-{
-    return spec->args && strcmp(spec->args, "program") == 0;
-}
-
-static const struct ph_kind kid_kind = {
-    .name = "kid",
-    .may_lack = kid_may_lack,
-    .child_bytes = sizeof(struct fc_kid),
-    .init = kid_init,
-    .fini = kid_fini,
-    .order = kid_order,
-    .can_prepare = kid_can_prepare,
-    .forward = kid_forward,
-    .resume = kid_nothing,
-    .deliver = kid_deliver,
-    .inspect = kid_inspect,
-};
-
-static const struct ph_kind *kind_of(const struct ph_spec *spec)
-{
-    (void)spec;
-    return &kid_kind;
-}
-
 /* ---- Bulk work ----------------------------------------------------------------------------- */
 
 static void await_grace(void *context)
@@ -384,7 +45,22 @@ static void await_grace(void *context)
     fc_post_event(&node->fake.hub, ph_event_create(PH_EVENT_WORK_DONE));
 }
 
-static const struct ph_work_port work_port = {.await_grace = await_grace};
+/* A machine with one processor, all of whose figures are the node's `load`. */
+static void measure(void *context)
+{
+    struct fc_node *node = context;
+    struct ph_event *event = ph_event_create(PH_EVENT_LOAD);
+    node->machine.all_ticks += 100;
+    node->machine.busy_ticks += node->load;
+    node->machine.processors = 1;
+    node->machine.runnable = node->load / 25;
+    node->machine.memory_kib = 100;
+    node->machine.available_kib = 100 - node->load;
+    event->load = node->machine;
+    fc_post_event(&node->fake.hub, event);
+}
+
+static const struct ph_work_port work_port = {.await_grace = await_grace, .measure = measure};
 
 /* ---- The journal --------------------------------------------------------------------------- */
 
@@ -614,10 +290,11 @@ void fc_begin(struct fake_cluster *cluster, unsigned index, const char *options)
     const struct ph_hub_setup setup = {
         .name = "fake",
         .traits = cluster->traits[index].weight ? &cluster->traits[index] : NULL,
+        .strategies = cluster->strategies,
         .options = fake_options(options),
         .ports =
             {
-                .exec = &exec_port,
+                .exec = &fc_exec_port,
                 .work = &work_port,
                 .link = &link_port,
                 .journal = &journal_port,
@@ -628,7 +305,7 @@ void fc_begin(struct fake_cluster *cluster, unsigned index, const char *options)
         .history = ph_history_create(),
         .directory = node->directory,
         .cluster = &half,
-        .kind_of = kind_of,
+        .kind_of = fc_kind_of,
         .post = fc_post_event,
         .seed = 300 + index,
         .now_ms = cluster->now_ms,

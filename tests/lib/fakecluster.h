@@ -19,6 +19,7 @@
 #include <stdint.h>
 
 #include "engine/cluster/inside.h"
+#include "tests/lib/fakecluster_children.h"
 #include "tests/lib/fakedisk.h"
 #include "tests/lib/fakehub.h"
 
@@ -55,6 +56,9 @@ struct fc_node {
     size_t joins, asked;     /* merges that were asked for; moves that were put off */
     size_t starts, prepares; /* of instances, ever; how many of them stood by first */
     size_t copies;           /* that went ahead of a state */
+    size_t snapshots;        /* for replicas */
+    unsigned load;           /* of its machine, in percent */
+    struct ph_machine_load machine;
     struct fc_message *heard;
     size_t heard_count;
 };
@@ -89,6 +93,7 @@ struct fake_cluster {
     unsigned stalled;                  /* bit set of nodes: nothing is synced */
     uint32_t protocols[FC_NODES];      /* the highest that each speaks, from its next session on */
     struct ph_traits traits[FC_NODES]; /* of nodes that begin; weight 0: none */
+    struct ph_strategies strategies;   /* of nodes that begin */
     uint64_t doubled;                  /* starts of a child while another node had an instance */
     unsigned drop[PH_FRAMES];          /* how many frames of a type are still to be lost, … */
     struct ph_text lost;               /* … and the last one of them */
@@ -162,12 +167,14 @@ const char *fc_failure(struct ph_op *);
 
 enum { FC_NOWHERE = -1, FC_DOUBLED = -2 };
 
-/* The node where an instance of the child is, whatever the hubs say. */
+/* The node where an instance of the child is, whatever the hubs say. Replicas do not count. */
 int fc_where(const struct fake_cluster *, const char *id);
 /* Runs until it is there; fails the test when that takes longer than a move. */
 void fc_run_until_at(struct fake_cluster *, const char *id, int node);
 /* The same as that node's hub says, and in which state it says it is. */
 int fc_listed(const struct fake_cluster *, unsigned node, const char *id, enum ph_state *);
+/* The nodes with a replica that works, or else stands by, as a bit set. */
+unsigned fc_replicas(const struct fake_cluster *, const char *id, bool works);
 /* Where it belongs by the members that node knows. */
 int fc_owner(const struct fake_cluster *, unsigned node, const char *id);
 /* The state text of the instance: "born n1", after moves "born n1 n3". */
@@ -182,16 +189,6 @@ void fc_assert_listed_everywhere(const struct fake_cluster *, const char *ids);
 void fc_assert_at_rest(struct fake_cluster *);
 
 /* ---- Shared by the files -------------------------------------------------------------------- */
-
-/* The tail of a child. */
-struct fc_kid {
-    bool runs; /* an instance is there, up or not */
-    bool standby;
-    unsigned renewals; /* how often it was told a higher epoch */
-    char state[128];
-    uint64_t heard; /* messages, over all its instances: the number of its ballast */
-    struct ph_queue unread;
-};
 
 /* Queues an event for a hub. */
 void fc_post_event(struct ph_hub *, struct ph_event *);

@@ -2,6 +2,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -106,7 +107,7 @@ void fc_exit(struct fake_cluster *cluster, unsigned node, const char *id, int co
     struct ph_child *child = fake_child(fc_hub(cluster, node), id);
     struct ph_event *event = ph_event_create(PH_EVENT_CHILD_DOWN);
     struct fc_kid *kid = ph_child_tail(child);
-    kid->runs = false;
+    kid->runs = kid->standby = false;
     *kid->state = '\0';
     event->child.child = child;
     event->child.instance = atomic_load_explicit(&child->instance, memory_order_relaxed);
@@ -177,10 +178,22 @@ int fc_where(const struct fake_cluster *cluster, const char *id)
     int where = FC_NOWHERE;
     for (unsigned node = 0; node < FC_NODES; node++) {
         const struct fc_kid *kid = kid_of(cluster, node, id);
-        if (kid && kid->runs)
+        if (kid && kid->runs && !ph_child_is_replica(fake_child(&cluster->nodes[node]->fake, id)))
             where = where == FC_NOWHERE ? (int)node : FC_DOUBLED;
     }
     return where;
+}
+
+unsigned fc_replicas(const struct fake_cluster *cluster, const char *id, bool works)
+{
+    unsigned nodes = 0;
+    for (unsigned node = 0; node < FC_NODES; node++) {
+        const struct fc_kid *kid = kid_of(cluster, node, id);
+        if (kid && (works ? kid->runs : kid->standby) &&
+            ph_child_is_replica(fake_child(&cluster->nodes[node]->fake, id)))
+            nodes |= 1u << node;
+    }
+    return nodes;
 }
 
 void fc_run_until_at(struct fake_cluster *cluster, const char *id, int node)
@@ -203,7 +216,8 @@ const struct ph_members *fc_members(const struct fake_cluster *cluster, unsigned
 
 static int index_of(const struct ph_members *members, uint16_t slot)
 {
-    return slot == PH_NO_MEMBER ? FC_NOWHERE : members->list[slot].name[1] - '1';
+    return slot == PH_NO_MEMBER ? FC_NOWHERE
+                                : (int)strtol(members->list[slot].name + 1, NULL, 10) - 1;
 }
 
 int fc_listed(const struct fake_cluster *cluster, unsigned node, const char *id,

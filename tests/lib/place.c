@@ -53,6 +53,7 @@ static void told(struct ph_child *child, struct ph_child_report *report)
         break;
     case PH_REPORT_ENDING:
     case PH_REPORT_COPIED:
+    case PH_REPORT_SNAPSHOT:
     case PH_REPORT_MERGED:
         break;
     }

@@ -20,7 +20,9 @@ add_executable(prochub-sim
   recount.c
   report.c
   settle.c
+  strategies.c
   strike.c
+  unable.c
   workload.c
   world.c
 )

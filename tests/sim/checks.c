@@ -13,6 +13,7 @@
 #include "tests/sim/disks.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/report.h"
+#include "tests/sim/strategies.h"
 #include "tests/sim/workload.h"
 
 enum { RECOUNT_STEPS = 41 };
@@ -152,7 +153,7 @@ void sim_check_loaded(const struct sim_hub *hub, unsigned id, const struct ph_te
     uint64_t number = counter;
     if (!from)
         sim_fail(sim, "c%u is to begin on %s with what nobody has saved", id, hub->node->name);
-    else if (from->counter != counter)
+    else if (sim_is_streamed(text) ? from->counter < counter : from->counter != counter)
         sim_fail(sim, "c%u is to begin on %s with %llu, and ended on %s with %llu", id,
                  hub->node->name, counter, from->node->name, (unsigned long long)from->counter);
     else if (sim->config.ballast &&
@@ -163,6 +164,8 @@ void sim_check_loaded(const struct sim_hub *hub, unsigned id, const struct ph_te
 void sim_check_unsaved(const struct sim_instance *instance)
 {
     uint64_t *unsaved = &instance->node->sim->oracle->unsaved[instance->id];
+    if (instance->replica)
+        return;
     sim_mail_lost_of(instance->node->sim, instance->id);
     *unsaved = instance->epoch > *unsaved ? instance->epoch : *unsaved;
 }
@@ -284,6 +287,7 @@ void sim_check_start(struct sim_instance *instance)
         sim_fail(sim, "%s starts c%u %llu ms after its lease", instance->node->name, instance->id,
                  (unsigned long long)(hub->now_ms - lease_ms));
     sim->oracle->acting[instance->id][instance->node->index] = instance;
+    sim_check_allowed(instance);
     check_single(sim, instance);
     check_epoch(instance);
     check_state(instance);

@@ -23,13 +23,14 @@ struct tail {
     bool loaded, busy;                  /* busy: it handles a message */
     struct ph_text state;               /* what its next instance begins with */
     uint64_t copy_from;                 /* SAVES: from how many bytes on it goes on */
+    bool forced;                        /* … and whether it may not put that off */
     struct ph_saved_state *saved_state; /* that its instance is to join */
 };
 
 /* Instances that are like modules carry out orders at multiples of this time, and so together. */
 enum { BATCH_US = 2000 };
 
-enum what { COMES_UP, STANDS_BY, FAILS, CRASHES, FINISHES, ENDS, SAVES, MERGES, HANDLES };
+enum what { COMES_UP, STANDS_BY, FAILS, CRASHES, FINISHES, ENDS, SAVES, MERGES, HANDLES, STREAMS };
 
 /* Something that an instance does later. */
 struct deed {
@@ -48,22 +49,6 @@ void sim_id_name(unsigned id, char name[16])
 unsigned sim_id_of(const char *id)
 {
     return id[0] == 'c' ? (unsigned)strtoul(id + 1, NULL, 10) : SIM_IDS_MAX;
-}
-
-/* Of each third child, at least one node can run it. */
-void sim_draw_unable(struct sim *sim)
-{
-    uint64_t all = sim->config.nodes < 32 ? (UINT64_C(1) << sim->config.nodes) - 1 : UINT32_MAX;
-    for (unsigned id = 0; id < sim->config.ids; id++) {
-        bool special = sim_chance(&sim->lines, 330);
-        uint64_t able = UINT64_C(1) << ph_prng_below(&sim->lines, sim->config.nodes) % 32;
-        sim->unable[id] = special ? (uint32_t)(ph_prng_next(&sim->lines) & all & ~able) : 0;
-    }
-}
-
-bool sim_is_able(const struct sim_node *node, unsigned id)
-{
-    return !(node->sim->unable[id] >> node->index % 32 & 1);
 }
 
 bool sim_acts(const struct sim_instance *instance)
@@ -118,7 +103,8 @@ static void gather(struct sim_instance *instance, enum ph_event_type type, struc
 static void tell(struct sim_instance *instance, enum ph_event_type type, struct ph_exit *exit,
                  struct ph_text *saved)
 {
-    if (!instance->like_process && !exit && type != PH_EVENT_CHILD_COPIED) {
+    if (!instance->like_process && !exit && type != PH_EVENT_CHILD_COPIED &&
+        type != PH_EVENT_CHILD_SNAPSHOT) {
         gather(instance, type, saved);
         return;
     }
@@ -200,6 +186,21 @@ static void plant_twin(const struct sim_instance *instance)
     }
 }
 
+static void crash_later(struct sim_instance *instance)
+{
+    struct sim *sim = instance->node->sim;
+    if (!sim->healing && sim_chance(&sim->children, sim->config.crashes))
+        later(instance, CRASHES, sim_exponential(&sim->children, 5000000));
+}
+
+static void stand_by(struct sim_instance *instance)
+{
+    bool works = instance->replica && instance->works;
+    tell(instance, works ? PH_EVENT_CHILD_UP : PH_EVENT_CHILD_PREPARED, NULL, NULL);
+    if (instance->replica)
+        crash_later(instance);
+}
+
 static void come_up(struct sim_instance *instance)
 {
     struct sim *sim = instance->node->sim;
@@ -209,8 +210,7 @@ static void come_up(struct sim_instance *instance)
     if (sim->canary)
         plant_twin(instance);
     tell(instance, PH_EVENT_CHILD_UP, NULL, NULL);
-    if (!sim->healing && sim_chance(&sim->children, sim->config.crashes))
-        later(instance, CRASHES, sim_exponential(&sim->children, 5000000));
+    crash_later(instance);
     if (!sim->healing && sim_has(&sim->config, SIM_JOBS) &&
         instance->spec->restart != PH_RESTART_PERMANENT)
         later(instance, FINISHES, sim_exponential(&sim->children, 500));
@@ -255,11 +255,46 @@ static bool goes_wrong(struct sim *sim, unsigned thousandths, uint64_t *count, b
     return wrong;
 }
 
+static struct ph_text state_of(const struct sim_instance *instance, const char *remark)
+{
+    uint64_t ballast = instance->node->sim->config.ballast;
+    struct ph_text state = PH_TEXT_INIT;
+    ph_text_printf(&state, "%llu %llu %u%s", (unsigned long long)instance->counter,
+                   (unsigned long long)instance->epoch, instance->node->index, remark);
+    if (ballast)
+        ballast_put(&state, instance->counter, ballast);
+    return state;
+}
+
+static void stream(struct sim_instance *instance)
+{
+    struct ph_text state = state_of(instance, " streamed");
+    tell(instance, PH_EVENT_CHILD_SNAPSHOT, NULL, &state);
+}
+
+bool sim_is_streamed(const char *state)
+{
+    return strstr(state, " streamed") != NULL;
+}
+
+static bool puts_off(const struct sim_instance *instance)
+{
+    struct sim *sim = instance->node->sim;
+    const struct tail *tail = ph_child_tail(instance->child);
+    return sim_has(&sim->config, SIM_CONSENT) && !tail->forced && !sim->healing &&
+           sim_chance(&sim->children, 700);
+}
+
 static void save(struct sim_instance *instance)
 {
     struct sim *sim = instance->node->sim;
     const struct tail *tail = ph_child_tail(instance->child);
-    struct ph_text saved = PH_TEXT_INIT;
+    if (puts_off(instance)) {
+        instance->saving = false;
+        tell(instance, PH_EVENT_CHILD_NOT_SAVED, make_exit(PH_EXIT_CODE, PH_SAVE_DEFERRED, "busy"),
+             NULL);
+        return;
+    }
     if (goes_wrong(sim, sim->config.save_fails, &sim->planted.saves, &sim->planted.next_save)) {
         instance->saving = false;
         tell(instance, PH_EVENT_CHILD_NOT_SAVED, make_exit(PH_EXIT_FAILED, -EIO, "cannot save"),
@@ -267,10 +302,7 @@ static void save(struct sim_instance *instance)
         sim->fault_count++;
         return;
     }
-    ph_text_printf(&saved, "%llu %llu %u", (unsigned long long)instance->counter,
-                   (unsigned long long)instance->epoch, instance->node->index);
-    if (sim->config.ballast)
-        ballast_put(&saved, instance->counter, sim->config.ballast);
+    struct ph_text saved = state_of(instance, "");
     if (saved.length < tail->copy_from) {
         end(instance, NULL, &saved);
         return;
@@ -320,7 +352,10 @@ static void do_deed(struct sim_instance *instance, enum what what)
         come_up(instance);
         break;
     case STANDS_BY:
-        tell(instance, PH_EVENT_CHILD_PREPARED, NULL, NULL);
+        stand_by(instance);
+        break;
+    case STREAMS:
+        stream(instance);
         break;
     case FAILS:
         sim->fault_count++;
@@ -394,6 +429,8 @@ static struct sim_instance *make_instance(struct sim_hub *hub, struct ph_child *
     instance->node = hub->node;
     instance->life = hub->node->lives;
     instance->child = child;
+    instance->replica = ph_child_is_replica(child);
+    instance->works = ph_child_role(child) == PH_ROLE_ACTIVE;
     instance->instance = number;
     instance->id = sim_id_of(child->id);
     instance->epoch = atomic_load_explicit(&child->epoch, memory_order_relaxed);
@@ -405,8 +442,8 @@ static struct sim_instance *make_instance(struct sim_hub *hub, struct ph_child *
     sim->instances = instance;
     sim_hash(sim, child->id, child->id_length);
     sim_hash(sim, &instance->epoch, sizeof instance->epoch);
-    sim_note(sim, hub->node, "start", "%s instance %u epoch %llu", child->id, number,
-             (unsigned long long)instance->epoch);
+    sim_note(sim, hub->node, "start", "%s instance %u epoch %llu%s", child->id, number,
+             (unsigned long long)instance->epoch, instance->replica ? ", a replica" : "");
     return instance;
 }
 
@@ -423,13 +460,13 @@ static void begin_later(struct sim_instance *instance, enum what what)
 static void begin(struct sim_instance *instance)
 {
     struct tail *tail = ph_child_tail(instance->child);
-    instance->standby = false;
+    instance->standby = instance->replica = false;
     instance->epoch = atomic_load_explicit(&instance->child->epoch, memory_order_relaxed);
     instance->counter = tail->loaded ? strtoull(ph_text_str(&tail->state), NULL, 10) : 0;
-    instance->loaded = tail->loaded;
-    instance->from =
-        tail->loaded ? sim_saver_of(instance->node->sim, instance->id, ph_text_str(&tail->state))
-                     : NULL;
+    instance->loaded = tail->loaded && !sim_is_streamed(ph_text_str(&tail->state));
+    instance->from = instance->loaded ? sim_saver_of(instance->node->sim, instance->id,
+                                                     ph_text_str(&tail->state))
+                                      : NULL;
     tail->loaded = false;
     sim_check_start(instance);
     begin_later(instance, COMES_UP);
@@ -495,15 +532,23 @@ static void kill_child(struct ph_child *child)
     end_later(tail->now, true);
 }
 
-static void copy_child(struct ph_child *child, uint64_t from)
+static void copy_child(struct ph_child *child, const struct ph_order *order)
 {
     struct tail *tail = ph_child_tail(child);
-    tail->copy_from = from;
+    tail->copy_from = order->type == PH_ORDER_SAVE ? UINT64_MAX : order->copy_from;
+    tail->forced = order->forced;
     if (!tail->now)
         return; /* it has just ended by itself */
     sim_check_held(tail->now);
     tail->now->saving = true;
     later(tail->now, SAVES, work_us(tail->now->node->sim));
+}
+
+static void stream_child(struct ph_child *child)
+{
+    const struct tail *tail = ph_child_tail(child);
+    if (tail->now)
+        later(tail->now, STREAMS, work_us(tail->now->node->sim));
 }
 
 static void merge_child(struct ph_child *child, struct ph_saved_state *saved_state)
@@ -520,7 +565,7 @@ static int kind_order(struct ph_child *child, struct ph_order *order)
     struct sim_hub *hub = ph_container_of(child->host, struct sim_hub, hub.child_host);
     switch (order->type) {
     case PH_ORDER_START:
-        begin(make_instance(hub, child, order->instance));
+        (ph_child_is_replica(child) ? prepare : begin)(make_instance(hub, child, order->instance));
         break;
     case PH_ORDER_PREPARE:
         prepare(make_instance(hub, child, order->instance));
@@ -538,10 +583,11 @@ static int kind_order(struct ph_child *child, struct ph_order *order)
         kill_child(child);
         break;
     case PH_ORDER_SAVE:
-        copy_child(child, UINT64_MAX);
-        break;
     case PH_ORDER_COPY:
-        copy_child(child, order->copy_from);
+        copy_child(child, order);
+        break;
+    case PH_ORDER_SNAPSHOT:
+        stream_child(child);
         break;
     case PH_ORDER_MERGE:
         merge_child(child, order->saved_state);
@@ -561,51 +607,6 @@ static void kind_forward(struct ph_child *child, struct ph_queue *into)
 }
 
 /* ---- The exec port -------------------------------------------------------------------------- */
-
-/* A look that finds its answer: about a hub that may have ended meanwhile. */
-struct look {
-    struct sim_item item; /* first */
-    struct sim_node *node;
-    uint64_t generation, number;
-    unsigned id;
-};
-
-static void end_look(struct sim *sim, struct sim_item *item)
-{
-    struct look *look = ph_container_of(item, struct look, item);
-    struct sim_hub *hub = look->node->hub;
-    if (look->node->paused_until_us > sim->now_us) {
-        sim_at(sim, look->node->paused_until_us, item);
-        return;
-    }
-    if (hub && hub->generation == look->generation) {
-        struct ph_event *event = ph_event_create(PH_EVENT_LOOKED);
-        char name[16];
-        sim_id_name(look->id, name);
-        event->note.id = ph_copy_text(name, strlen(name));
-        event->note.number = look->number;
-        if (!sim_is_able(look->node, look->id))
-            event->note.text = ph_copy_text("no module", strlen("no module"));
-        sim_post(hub, event);
-    }
-    ph_free(look);
-}
-
-/* Some hang for longer than anybody waits. */
-static void exec_look(void *context, struct ph_spec *spec, const char *id, uint64_t number)
-{
-    const struct sim_hub *hub = context;
-    struct sim *sim = hub->node->sim;
-    struct look *look = ph_alloc(sizeof *look);
-    bool hangs = !sim->healing && sim_chance(&sim->lines, 50);
-    (void)spec;
-    look->item.act = end_look;
-    look->node = hub->node;
-    look->generation = hub->generation;
-    look->number = number;
-    look->id = sim_id_of(id);
-    sim_at(sim, sim->now_us + sim_exponential(&sim->lines, hangs ? 20000000 : 2000), &look->item);
-}
 
 static void exec_hook(void *context, const struct ph_hook_request *request)
 {
@@ -659,7 +660,7 @@ static void exec_lease(void *context, uint64_t until_ms)
 }
 
 const struct ph_exec_port sim_exec_port = {
-    .look = exec_look,
+    .look = sim_look,
     .lease = exec_lease,
     .hook = exec_hook,
 };

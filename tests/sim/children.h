@@ -25,7 +25,9 @@ struct sim_instance {
     uint64_t counter;
     bool up, stopping, saving, killed, ended, like_process;
     bool standby;
-    bool loaded;                            /* it began with what another one had saved, … */
+    bool replica; /* until it is promoted; for the checks it stands by, also if it is active */
+    bool works;   /* it began as an active replica */
+    bool loaded;  /* it began with what another one had saved, … */
     const struct sim_instance *from;        /* … which is that one */
     bool asked;                             /* operators have just asked for it */
     bool stored;                            /* what it saved is, or was, in a conflict store */
@@ -41,12 +43,15 @@ extern const struct ph_exec_port sim_exec_port; /* its context is the hub */
 const struct ph_kind *sim_kind_of(const struct ph_spec *);
 /* The instance that has saved that state, which says so. */
 struct sim_instance *sim_saver_of(struct sim *, unsigned id, const char *state);
+/* Was that state streamed to replicas, while its instance went on? */
+bool sim_is_streamed(const char *state);
 /* The number of an id, or SIM_IDS_MAX. */
 unsigned sim_id_of(const char *id);
 void sim_id_name(unsigned id, char name[16]);
 /* Which nodes lack what which children need. */
 void sim_draw_unable(struct sim *);
 bool sim_is_able(const struct sim_node *, unsigned id);
+void sim_look(void *hub, struct ph_spec *, const char *id, uint64_t number); /* of the exec port */
 /* Does it act, under its node's lease? */
 bool sim_acts(const struct sim_instance *);
 /* It must not have ended. */

@@ -23,9 +23,15 @@ struct sim;
     X(SIM_SECOND, "second", 150)     /* some nodes speak no protocol above the second */          \
     X(SIM_GROWS, "grows", 0)   /* always a majority whose size begins at 1, so with titles */     \
     X(SIM_STATIC, "static", 0) /* partition=static with more than half, confirmed at the start */ \
-    X(SIM_DYNAMIC, "dynamic", 0) /* partition=dynamic */
+    X(SIM_DYNAMIC, "dynamic", 0)   /* partition=dynamic */                                        \
+    X(SIM_REPLICAS, "replicas", 0) /* redundancy=replica */                                       \
+    X(SIM_BALANCER, "balancer", 0) /* distribution=balancer */                                    \
+    X(SIM_GOSSIP, "gossip", 0)     /* sync=gossip */                                              \
+    X(SIM_PLACED, "placed", 0)     /* nodes have labels and weights, and children have rules */   \
+    X(SIM_CONSENT, "consent", 0)   /* children put their moves off */                             \
+    X(SIM_STRATEGIES, "strategies", 0) /* any combination of those from `static` on */
 
-enum { SIM_LIST_TEXT = 100 }; /* bytes of all their names */
+enum { SIM_LIST_TEXT = 200 }; /* bytes of all their names */
 
 enum sim_world {
 #define SIM_WORLD_ENUM(name, text, chance) name,
@@ -41,6 +47,9 @@ struct sim_config {
     unsigned rules;        /* … and for each enum sim_rule */
     bool majority, strict; /* strict: a quorum counts from all nodes, so no two sides have one */
     uint64_t percent, window_ms; /* of the world `dynamic` */
+    unsigned factor, recipients; /* of `replicas` and `gossip`; factor 0: all */
+    bool passive, even;          /* of `replicas` and `placed` */
+    uint64_t stream_ms;
     uint64_t heartbeat_ms, dead_after_ms, lease_ms, migrate_timeout_ms, move_rate, in_flight;
     uint64_t hot_child_ms, hot_state_ms, hot_retention_ms;
     uint64_t hot_precopy, ballast; /* ballast: bytes of each state, see tests/lib/ballast.h */

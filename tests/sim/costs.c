@@ -5,6 +5,8 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/cluster/directory.h"
+#include "tests/sim/children.h"
 #include "tests/sim/handover.h"
 #include "tests/sim/report.h"
 #include "tests/sim/workload.h"
@@ -13,6 +15,7 @@ enum { SECOND_US = 1000000, LOOK_US = 10000, PATIENCE_S = 60, CHILDREN = 16, RES
 
 struct traffic {
     uint64_t frames, bytes;
+    uint64_t of_node[SIM_NODES_MAX]; /* bytes */
 };
 
 /* The last node dies, and its counters with it, so it is left out. */
@@ -23,6 +26,7 @@ static struct traffic sent_so_far(const struct sim *sim)
         struct ph_mesh_stats stats;
         ph_mesh_stats(sim->nodes[i].mesh, 0, &stats);
         sent.frames += stats.frames_out;
+        sent.of_node[i] = stats.bytes_out;
         sent.bytes += stats.bytes_out;
     }
     return sent;
@@ -70,6 +74,26 @@ static void idle(struct sim *sim)
     run_for(sim, SECOND_US);
 }
 
+static bool knows_epoch(const struct sim_hub *hub, uint64_t least)
+{
+    const struct ph_entry *entry = ph_directory_find_rcu(hub->hub.directory, "c0", 2);
+    struct ph_placed placed;
+    ph_placement_read_rcu(ph_entry_first_rcu(entry), &placed);
+    return placed.epoch >= least && placed.state == PH_STATE_RUNNING;
+}
+
+/* One child crashes, until all nodes know that it runs again. */
+static void change(struct sim *sim)
+{
+    struct sim_instance *instance = sim->instances;
+    while (instance->id != 0 || instance->ended)
+        instance = instance->next;
+    sim_child_crash(instance);
+    for (unsigned i = 0; i < sim->config.nodes; i++)
+        while (!knows_epoch(sim->nodes[i].hub, instance->epoch + 1) && sim_step(sim))
+            continue;
+}
+
 /* One child changes a hundred times in a second. */
 static void churn(struct sim *sim)
 {
@@ -101,7 +125,7 @@ static const struct phase {
     const char *name;
     void (*run)(struct sim *);
 } phases[] = {
-    {"form", settle}, {"start", start_children}, {"idle", idle},
+    {"form", settle}, {"start", start_children}, {"idle", idle},        {"change", change},
     {"churn", churn}, {"death", lose_node},      {"join", regain_node},
 };
 
@@ -112,17 +136,24 @@ static void measure(struct sim *sim, const struct phase *phase)
     double nodes = sim->config.nodes - 1;
     phase->run(sim);
     struct traffic after = sent_so_far(sim);
-    printf("%-6s %8.2f %8.0f %8.1f\n", phase->name, (double)(sim->now_us - began_us) / SECOND_US,
+    uint64_t most = 0;
+    for (unsigned i = 0; i < sim->config.nodes; i++)
+        if (after.of_node[i] - before.of_node[i] > most)
+            most = after.of_node[i] - before.of_node[i];
+    printf("%-6s %8.3f %8.0f %8.1f %8.1f\n", phase->name,
+           (double)(sim->now_us - began_us) / SECOND_US,
            (double)(after.frames - before.frames) / nodes,
-           (double)(after.bytes - before.bytes) / 1024 / nodes);
+           (double)(after.bytes - before.bytes) / 1024 / nodes, (double)most / 1024);
     fflush(stdout);
 }
 
 /* The default times and sizes of a node, on a local network. */
-static struct sim_config config_of(unsigned nodes)
+static struct sim_config config_of(const struct sim_choice *choice)
 {
     return (struct sim_config){
-        .nodes = nodes,
+        .nodes = choice->nodes,
+        .worlds = choice->worlds & 1u << SIM_GOSSIP,
+        .recipients = 3,
         .ids = CHILDREN,
         .heartbeat_ms = 500,
         .dead_after_ms = 3000,
@@ -141,14 +172,14 @@ static struct sim_config config_of(unsigned nodes)
     };
 }
 
-bool sim_costs_run(uint64_t seed, unsigned nodes, bool narrates)
+bool sim_costs_run(uint64_t seed, const struct sim_choice *choice, bool narrates)
 {
-    const struct sim_config config = config_of(nodes);
+    const struct sim_config config = config_of(choice);
     struct sim_report *report = sim_report_create(narrates, false);
     struct sim *sim = ph_alloc(sizeof *sim);
     sim->report = report;
     sim_create(sim, seed, &config);
-    printf("%-6s %8s %8s %8s\n", "PHASE", "SECONDS", "FRAMES", "KIB");
+    printf("%-6s %8s %8s %8s %8s\n", "PHASE", "SECONDS", "FRAMES", "KIB", "MOST");
     for (size_t i = 0; i < PH_COUNT_OF(phases) && !sim->failed; i++) {
         measure(sim, &phases[i]);
         sim_settle(sim); /* checks the promises, and lets the last answers pass */
@@ -156,7 +187,8 @@ bool sim_costs_run(uint64_t seed, unsigned nodes, bool narrates)
     bool ok = !sim->failed;
     if (!ok)
         printf("FAIL: %s\n", report->reason);
-    printf("seed=%llu nodes=%u result=%s\n", (unsigned long long)seed, nodes, ok ? "ok" : "FAIL");
+    printf("seed=%llu nodes=%u result=%s\n", (unsigned long long)seed, config.nodes,
+           ok ? "ok" : "FAIL");
     sim_destroy(sim);
     ph_free(sim);
     sim_report_destroy(report);

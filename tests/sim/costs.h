@@ -8,7 +8,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "tests/sim/config.h"
+
 /* Prints a row for each phase, and the result. Returns false if a check has failed. */
-bool sim_costs_run(uint64_t seed, unsigned nodes, bool narrates);
+bool sim_costs_run(uint64_t seed, const struct sim_choice *, bool narrates);
 
 #endif

@@ -270,7 +270,8 @@ void sim_check_moved(const struct sim_instance *instance, const struct sim_insta
     uint64_t reason_us = asked->pinned_us > asked->fit_us ? asked->pinned_us : asked->fit_us;
     reason_us = (reason_us > oracle->owners_us ? reason_us : oracle->owners_us) + SETTLES_US;
     bool moved = from && from->node != instance->node && instance->instance == 1;
-    if (moved && sim_is_quiet(sim) && *came_us > reason_us)
+    bool spread = sim_has(&sim->config, SIM_PLACED); /* others of its group are a reason, too */
+    if (moved && !spread && sim_is_quiet(sim) && *came_us > reason_us)
         BROKEN(sim, SIM_STAYS,
                "c%u moves from %s to %s, and nothing has changed since it moved there",
                instance->id, from->node->name, instance->node->name);

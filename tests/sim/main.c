@@ -282,7 +282,7 @@ static const char help[] =
     "                   [--world LIST] [--narrative] [--quiet] [--stop] [--canary]\n"
     "       prochub-sim --handovers [--seed N] [--seeds N] [--share N] [--fault NAME]\n"
     "                   [--case NAME] [--narrative] [--quiet] [--stop] [--canary]\n"
-    "       prochub-sim --costs --nodes K [--seed N] [--narrative]\n"
+    "       prochub-sim --costs --nodes K [--world gossip] [--seed N] [--narrative]\n"
     "\n"
     "Runs hubs of several nodes on virtual time, with faults drawn from the seed, and checks "
     "them.\n"
@@ -290,7 +290,8 @@ static const char help[] =
     "  --steps M      end the faults after that many steps\n"
     "  --nodes K      that many nodes; else drawn from the seed\n"
     "  --world LIST   worlds of that kind, beside what the seed draws: quiet, lines, jobs,\n"
-    "                 discards, old, options, unable, shrinks, second, grows, static, dynamic\n"
+    "                 discards, old, options, unable, shrinks, second, grows, static, dynamic,\n"
+    "                 replicas, balancer, gossip, placed, consent, strategies\n"
     "  --seeds N      so many seeds in turn\n"
     "  --minutes N    seeds in turn for so long\n"
     "  --narrative    print every event\n"
@@ -395,7 +396,7 @@ int main(int argc, char **argv)
     if (wrong)
         return usage(wrong);
     if (options.costs)
-        return sim_costs_run(options.seed, options.choice.nodes, options.narrates) ? 0 : 1;
+        return sim_costs_run(options.seed, &options.choice, options.narrates) ? 0 : 1;
     signal(SIGABRT, tell_seed);
     signal(SIGSEGV, tell_seed);
     return options.handovers ? run_handovers(&options) : run_all(options);

@@ -40,7 +40,7 @@ static bool is_in_hash(const struct ph_entry *entry)
 struct hashes {
     uint64_t entries, wanted, misplaced, moves, children, pendings;
     uint64_t queued, pushing, waiting, tombstones;
-    uint64_t placed[PH_MEMBERS_MAX], by_state[PH_STATES];
+    uint64_t placed[PH_MEMBERS_MAX], replicas[PH_MEMBERS_MAX], by_state[PH_STATES];
 };
 
 static void add_placements(const struct sim_hub *hub, const struct ph_entry *entry,
@@ -66,6 +66,10 @@ static void add_entry(const struct sim_hub *hub, const struct ph_entry *entry,
     hashes->misplaced += entry->misplaced;
     hashes->moves += ph_entry_move(entry) != NULL;
     hashes->children += ph_entry_child(entry) != NULL;
+    hashes->children += ph_entry_rare(entry)->replica != NULL;
+    for (const struct ph_replica *at = ph_entry_first_replica_rcu(entry); at;
+         at = ph_replica_next_rcu(at))
+        hashes->replicas[at->member]++;
     hashes->queued += entry->queued;
     hashes->pushing += entry->pushing;
     hashes->waiting += entry->waiting;
@@ -166,9 +170,12 @@ static void check_sums(const struct sim_hub *hub, const struct hashes *hashes)
     compare(hub, "wanted children", ph_directory_wanted_count(directory), hashes->wanted);
     compare(hub, "children that are misplaced", cluster->misplaced, hashes->misplaced);
     compare(hub, "moves", cluster->moves_in + cluster->moves_out, hashes->moves);
-    for (uint16_t slot = 0; slot < cluster->count; slot++)
+    for (uint16_t slot = 0; slot < cluster->count; slot++) {
         compare(hub, "placements of a member", ph_directory_placed(directory, slot),
                 hashes->placed[slot]);
+        compare(hub, "replicas of a member", ph_directory_replicas(directory, slot),
+                hashes->replicas[slot]);
+    }
     for (unsigned state = 0; state < PH_STATES; state++)
         compare(hub, "children in a state", cluster->by_state[state], hashes->by_state[state]);
 }
@@ -216,7 +223,7 @@ static void check_log(const struct sim_hub *hub)
                hub->node->name, entry->id);
         last = own->number;
         placed += placement != NULL;
-        gone += !placement && !ph_entry_unfit_rcu(entry, 0);
+        gone += !placement && !ph_entry_unfit_rcu(entry, 0) && !ph_entry_replica_rcu(entry, 0);
     }
     for (const struct ph_departure *at = directory->gone_first; at; at = at->next)
         in_gone++;
@@ -267,7 +274,11 @@ static bool check_child(void *arg, struct ph_child *child)
     enum ph_state state = ph_child_state(child);
     local->children++;
     local->by_state[state]++;
-    EXPECT(hub, ph_child_entry(child) && ph_entry_child(ph_child_entry(child)) == child,
+    const struct ph_entry *entry =
+        ph_directory_find_rcu(hub->hub.directory, child->id, child->id_length);
+    EXPECT(hub,
+           entry && child == (ph_child_is_replica(child) ? ph_entry_rare(entry)->replica
+                                                         : ph_entry_child(entry)),
            "%s has %s in its registry, and the directory has another one", hub->node->name,
            child->id);
     if (!ph_queue_is_empty((struct ph_queue *)(uintptr_t)&hub->inbox) || hub->batch)
@@ -275,7 +286,7 @@ static bool check_child(void *arg, struct ph_child *child)
     const struct sim_instance *instance = instance_of(hub, child);
     EXPECT(hub, instance || (state != PH_STATE_STARTING && state != PH_STATE_RUNNING),
            "%s has %s as %s, and nothing runs", hub->node->name, child->id, ph_state_name(state));
-    EXPECT(hub, !instance || state != PH_STATE_RUNNING || instance->up,
+    EXPECT(hub, !instance || state != PH_STATE_RUNNING || instance->up || instance->replica,
            "%s has %s as running, and it has not come up", hub->node->name, child->id);
     return true;
 }
@@ -306,7 +317,8 @@ static void check_instances(const struct sim_hub *hub)
         enum ph_state state = ph_child_state(child);
         EXPECT(hub,
                atomic_load_explicit(&child->instance, memory_order_relaxed) == at->instance &&
-                   state != PH_STATE_BACKOFF && state != PH_STATE_FAILED,
+                   state != PH_STATE_BACKOFF &&
+                   (state != PH_STATE_FAILED || ph_super_is_tried(child)),
                "%s runs instance %u of %s, and has it as %s", hub->node->name, at->instance, name,
                ph_state_name(state));
     }

@@ -12,6 +12,7 @@
 #include "tests/sim/disks.h"
 #include "tests/sim/report.h"
 #include "tests/sim/sim.h"
+#include "tests/sim/strategies.h"
 #include "tests/sim/workload.h"
 
 enum { SETTLE_S = 240 }; /* virtual seconds from the healing until all must be settled */
@@ -122,7 +123,7 @@ static const char *check_id(struct sim *sim, const struct sim_node *node, unsign
     const struct ph_placement *only = counting(hub, entry ? ph_entry_first_rcu(entry) : NULL);
     unsigned running = 0, where = SIM_NODES_MAX;
     for (const struct sim_instance *at = sim->instances; at; at = at->next) {
-        if (at->id != id || at->ended || !sim->core[at->node->index])
+        if (at->id != id || at->ended || at->replica || !sim->core[at->node->index])
             continue;
         running++;
         where = at->node->index;
@@ -223,6 +224,8 @@ const char *sim_unsettled(struct sim *sim)
             why = check_disk(node);
         for (unsigned id = 0; !why && id < sim->config.ids; id++)
             why = check_id(sim, node, id);
+        if (!why)
+            why = sim_strategies_unsettled(node);
     }
     return why;
 }
@@ -330,6 +333,11 @@ static void describe_id(const struct sim_hub *hub, unsigned id)
         sim_note(hub->node->sim, hub->node, "entry", "%s is unfit on %s, for version %llu", name,
                  hub->hub.cluster->members[unfit->member]->info.name,
                  (unsigned long long)unfit->wanted);
+    for (const struct ph_replica *at = ph_entry_first_replica_rcu(entry); at;
+         at = ph_replica_next_rcu(at))
+        sim_note(hub->node->sim, hub->node, "replica", "%s on %s: %s%s", name,
+                 hub->hub.cluster->members[at->member]->info.name, ph_state_name(at->report.state),
+                 at->report.cold ? ", cold" : "");
     sim_note(hub->node->sim, hub->node, "entry", "%s starts on %u, belongs to %u", name,
              ph_cluster_starter(hub->hub.cluster, entry),
              ph_cluster_owner(hub->hub.cluster, entry));

@@ -17,7 +17,7 @@
  *   children.c  children that do as they are told  workload.c requests from all nodes
  *   faults.c    crashes, pauses, cuts, returns     checks.c   what must hold after every step
  *   settle.c    what must hold in the end          report.c   hash, narrative, failure
- *   disks.c     what nodes keep, and lose
+ *   disks.c     what nodes keep, and lose          strategies.c worlds with other strategies
  *   logs.c, groups.c, mail.c, recount.c, healthy.c parts of the checks, see checks.h
  *   handover.c, strike.c                           instead of drawn faults, see handover.h
  */
@@ -64,6 +64,7 @@ struct sim_hub {
     struct ph_event *newest; /* the last event in the inbox, or NULL */
     unsigned batch;          /* events that are taken before deadlines are looked at again */
     _Atomic uint64_t restart_slot_us;
+    struct ph_traits traits;
     bool handles_exit; /* the present step is about the end of an instance */
 };
 
@@ -94,7 +95,6 @@ struct sim_node {
 
 struct sim_oracle;
 struct sim_request;
-struct sim_instance;
 struct sim_report;
 
 struct sim {

@@ -76,9 +76,9 @@ static void unknown_values_change_nothing(void **state)
     (void)state;
     struct ph_hub_options options = parse(NULL, 0);
     struct ph_error error = {0};
-    assert_int_equal(ph_hub_options_merge(&options, "move.rate=7\nsync=gossip\n", &error),
-                     PH_EREFUSED);
-    assert_non_null(strstr(error.text, "sync=gossip"));
+    assert_int_equal(ph_hub_options_merge(&options, "move.rate=7\nsync=rumour\n", &error),
+                     PH_EUSAGE);
+    assert_non_null(strstr(error.text, "sync=rumour"));
     assert_int_equal(options.move_rate, 0);
     assert_int_equal(ph_hub_options_merge(&options, "migration=x\n", &error), PH_EUSAGE);
     assert_string_equal(error.text, "migration=x: use cold hot ");

@@ -133,11 +133,10 @@ static void errors_of_hub_options_name_the_key(void **state)
         {"restart.rate=-1", "restart.rate=-1: use a number", PH_EUSAGE},
         {"lock.timeot=5s", "unknown hub option 'lock.timeot': use lock.timeout", PH_EUSAGE},
         {"lock.timeout", "hub option 'lock.timeout': use KEY=VALUE", PH_EUSAGE},
-        {"distribution=balancer", "distribution=balancer: this build does not have", PH_EREFUSED},
         {"distribution=best", "distribution=best: use hash", PH_EUSAGE},
         {"distribution=", "distribution=: use hash", PH_EUSAGE},
-        {"redundancy=replica", "redundancy=replica: this build does not have", PH_EREFUSED},
-        {"sync=gossip", "sync=gossip: this build does not have", PH_EREFUSED},
+        {"replica.factor=0", "replica.factor=0: use a number from 1 to 256, or all", PH_EUSAGE},
+        {"sync=rumour", "sync=rumour: use pubsub gossip", PH_EUSAGE},
         {"partition=static", "partition=static: add static.size=N", PH_EUSAGE},
         {"partition=dynamic", "partition=dynamic: add dynamic.percent=P", PH_EUSAGE},
         {"dynamic.percent=101", "dynamic.percent=101: use a number from 0 to 100", PH_EUSAGE},
@@ -146,7 +145,8 @@ static void errors_of_hub_options_name_the_key(void **state)
         {"majority.track_max=maybe", "majority.track_max=maybe: use true or false", PH_EUSAGE},
         {"move.in_flight=0", "move.in_flight=0: use a number from 1", PH_EUSAGE},
         {"sync.interval=0", "sync.interval=0: use a duration", PH_EUSAGE},
-        {"balancer.decay=0.5", "balancer.decay belongs to a strategy that this build", PH_EREFUSED},
+        {"balancer.decay=1.1", "balancer.decay=1.1: use a number from 0 to 1", PH_EUSAGE},
+        {"balancer.decay=.", "balancer.decay=.: use a number from 0 to 1", PH_EUSAGE},
         {"=5", "unknown hub option ''", PH_EUSAGE},
     };
     struct ph_node *node = real_node(1);

@@ -312,6 +312,7 @@ static void put_ours(struct ph_packet *packet, const struct ph_program *program,
     if (program->id) {
         put_pair(packet, "PROCHUB_ID", program->id);
         put_number(packet, "PROCHUB_EPOCH", program->epoch);
+        put_pair(packet, "PROCHUB_ROLE", program->passive ? "passive" : "active");
     }
     if (program->notify_address)
         put_pair(packet, "NOTIFY_SOCKET", program->notify_address);

@@ -31,6 +31,7 @@ struct ph_program {
     const struct ph_environ *base;
     const char *id; /* NULL: a hook's executable, which gets no PROCHUB_ID and PROCHUB_EPOCH */
     uint64_t epoch;
+    bool passive;               /* its role at the start */
     const char *notify_address; /* NULL: none */
     uint64_t watchdog_ms;       /* 0: none */
     uint32_t listen_fds;        /* number of extra descriptors for LISTEN_FDS … */

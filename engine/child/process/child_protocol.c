@@ -182,6 +182,9 @@ void ph_child_protocol_pump(struct ph_child_protocol *protocol)
         ask_with_state(protocol, PH_CHILD_PROTOCOL_MERGE_ASKED, "merge", protocol->merge,
                        protocol->merge_length);
         protocol->merge = NULL;
+    } else if (protocol->wants_copy) {
+        protocol->wants_copy = false;
+        ask(protocol, PH_CHILD_PROTOCOL_COPY_ASKED, "copy", "", 0);
     } else if (protocol->wants_save) {
         protocol->wants_save = false;
         ask(protocol, PH_CHILD_PROTOCOL_SAVE_ASKED, "save", "", 0);
@@ -193,6 +196,12 @@ void ph_child_protocol_pump(struct ph_child_protocol *protocol)
 void ph_child_protocol_renew(struct ph_child_protocol *protocol, uint64_t epoch)
 {
     protocol->epoch = epoch;
+    ph_child_protocol_pump(protocol);
+}
+
+void ph_child_protocol_copy(struct ph_child_protocol *protocol)
+{
+    protocol->wants_copy = true;
     ph_child_protocol_pump(protocol);
 }
 
@@ -329,6 +338,15 @@ static void puts_off(struct ph_child_protocol *protocol, const struct ph_line *l
     }
 }
 
+static void copied(struct ph_child_protocol *protocol, const struct ph_line *line)
+{
+    const char *why = line->length ? line->text : "it gave no reason";
+    protocol->state = PH_CHILD_PROTOCOL_WORKS;
+    protocol->calls->copied(protocol, line->verb == PH_LINE_OK ? NULL : why);
+    ph_text_fini(&protocol->saved);
+    ph_child_protocol_pump(protocol);
+}
+
 static void end_merge(struct ph_child_protocol *protocol, int code, const char *why)
 {
     protocol->state = PH_CHILD_PROTOCOL_WORKS;
@@ -357,6 +375,10 @@ static const answer table[PH_CHILD_PROTOCOL_STATES][PH_LINE_VERBS] = {
     [PH_CHILD_PROTOCOL_MESSAGE_ASKED] = {[PH_LINE_OK] = handled, [PH_LINE_ERROR] = refused},
     [PH_CHILD_PROTOCOL_EPOCH_ASKED] = {[PH_LINE_OK] = goes_on, [PH_LINE_ERROR] = goes_on},
     [PH_CHILD_PROTOCOL_MERGE_ASKED] = {[PH_LINE_OK] = merged, [PH_LINE_ERROR] = not_merged},
+    [PH_CHILD_PROTOCOL_COPY_ASKED] = {[PH_LINE_OK] = copied,
+                                      [PH_LINE_ERROR] = copied,
+                                      [PH_LINE_LATER] = copied,
+                                      [PH_LINE_STATE] = take_state},
     [PH_CHILD_PROTOCOL_SAVE_ASKED] = {[PH_LINE_OK] = saved,
                                       [PH_LINE_ERROR] = not_saved,
                                       [PH_LINE_LATER] = puts_off,
@@ -438,7 +460,7 @@ void ph_child_protocol_init(struct ph_child_protocol *protocol, struct ph_loop *
 int ph_child_protocol_open(struct ph_child_protocol *protocol, int fd)
 {
     ph_assert(protocol->state == PH_CHILD_PROTOCOL_CLOSED);
-    protocol->wants_save = protocol->ending = protocol->blocked = false;
+    protocol->wants_save = protocol->wants_copy = protocol->ending = protocol->blocked = false;
     ph_text_fini(&protocol->saved);
     return ph_loop_add(protocol->loop, &protocol->source, fd, EPOLLIN);
 }

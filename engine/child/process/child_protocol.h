@@ -26,7 +26,8 @@ enum ph_child_protocol_state {
     PH_CHILD_PROTOCOL_WORKS,
     PH_CHILD_PROTOCOL_MESSAGE_ASKED, /* `box` was sent */
     PH_CHILD_PROTOCOL_EPOCH_ASKED,   /* "role active" was sent again, with a higher epoch */
-    PH_CHILD_PROTOCOL_MERGE_ASKED,   /* a state to merge is being sent, followed by "merge" */
+    PH_CHILD_PROTOCOL_COPY_ASKED,
+    PH_CHILD_PROTOCOL_MERGE_ASKED, /* a state to merge is being sent, followed by "merge" */
     PH_CHILD_PROTOCOL_SAVE_ASKED,
     PH_CHILD_PROTOCOL_SAVED, /* its state was received, and the socket closed */
     PH_CHILD_PROTOCOL_FAILED,
@@ -45,6 +46,8 @@ struct ph_child_protocol_calls {
     void (*saved)(struct ph_child_protocol *);
     void (*not_saved)(struct ph_child_protocol *, const char *why);
     void (*deferred)(struct ph_child_protocol *, const char *why);
+    /* The program continues. Its state is in ph_child_protocol.saved, unless `why` is set. */
+    void (*copied)(struct ph_child_protocol *, const char *why);
     /* The program has merged the state (code 0), or continues unchanged. */
     void (*merged)(struct ph_child_protocol *, int code, const char *why);
     /* The program must be killed. `how`: PH_EXIT_EXEC if it cannot load its state, otherwise
@@ -61,6 +64,7 @@ struct ph_child_protocol {
     enum ph_child_protocol_state state;
     uint64_t epoch, told; /* epoch of the active role: the present one, and the last one sent */
     bool wants_save;      /* "save" is to be sent when no request is open */
+    bool wants_copy;      /* the same for "copy" */
     bool forced, insists; /* that save may not be put off; the program was told so */
     bool ending;          /* no more requests are sent */
     struct ph_alarm hung; /* timeout for the exit of a program that has closed its end */
@@ -98,6 +102,8 @@ void ph_child_protocol_renew(struct ph_child_protocol *, uint64_t epoch);
 void ph_child_protocol_pump(struct ph_child_protocol *);
 /* Requests the state, when no other request is open. Returns false if the program is not active. */
 PH_MUST_CHECK bool ph_child_protocol_save(struct ph_child_protocol *, bool forced);
+/* Requests a copy of the state, when no other request is open. */
+void ph_child_protocol_copy(struct ph_child_protocol *);
 /* Requests a merge with that state, when no other request is open. The state is borrowed until
  * `merged` or ph_child_protocol_close. Only one at a time. */
 void ph_child_protocol_merge(struct ph_child_protocol *, const void *state, size_t length);

@@ -39,6 +39,7 @@ static struct ph_program program_of(const struct ph_process *process)
         .base = &process->monitor->environ,
         .id = process->child->id,
         .epoch = process->epoch,
+        .passive = process->passive,
         .notify_address = process->notify.fd >= 0 ? process->notify_address : NULL,
         .watchdog_ms = spec->watchdog_ms,
         .lease = process->child->host->lease_number,
@@ -455,8 +456,10 @@ static void activate(struct ph_process *process, struct ph_text *state, uint64_t
     struct ph_exit failure;
     if (state->length)
         load(process, state);
-    if (process->protocol.state != PH_CHILD_PROTOCOL_STANDBY) { /* it is active already, or ends */
+    if (process->protocol.state != PH_CHILD_PROTOCOL_STANDBY) { /* it works already, or ends */
         ph_child_protocol_renew(&process->protocol, epoch);
+        if (process->stage == PH_PROCESS_RUNS && process->up)
+            ph_kind_up(process->child, process->instance);
         return;
     }
     process->passive = false;
@@ -498,8 +501,13 @@ void ph_process_obey(struct ph_process *process, struct ph_order *order, struct 
         load(process, &order->text);
         break;
     case PH_ORDER_ACTIVATE:
-    case PH_ORDER_RENEW:
         activate(process, &order->text, epoch);
+        break;
+    case PH_ORDER_RENEW:
+        ph_child_protocol_renew(&process->protocol, epoch);
+        break;
+    case PH_ORDER_SNAPSHOT:
+        ph_child_protocol_copy(&process->protocol);
         break;
     case PH_ORDER_UPDATE:
         update(process, spec);

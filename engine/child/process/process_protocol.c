@@ -72,6 +72,15 @@ static void protocol_deferred(struct ph_child_protocol *protocol, const char *wh
         ph_kind_deferred(process->child, process->instance, why);
 }
 
+static void protocol_copied(struct ph_child_protocol *protocol, const char *why)
+{
+    struct ph_process *process = of_protocol(protocol);
+    if (why)
+        ph_kind_no_snapshot(process->child, process->instance, why);
+    else
+        ph_kind_snapshot(process->child, process->instance, &protocol->saved);
+}
+
 static void protocol_merged(struct ph_child_protocol *protocol, int code, const char *why)
 {
     struct ph_process *process = of_protocol(protocol);
@@ -100,6 +109,7 @@ const struct ph_child_protocol_calls ph_process_protocol_calls = {
     .saved = protocol_saved,
     .not_saved = protocol_not_saved,
     .deferred = protocol_deferred,
+    .copied = protocol_copied,
     .merged = protocol_merged,
     .failed = protocol_failed,
     .refused = protocol_refused,

@@ -98,7 +98,10 @@ static void tell_up(struct ph_process *process)
     /* Relaxed: only shown to operators. */
     atomic_store_explicit(&process->ready, true, memory_order_relaxed);
     ph_process_watchdog_arm(process);
-    ph_kind_up(process->child, process->instance);
+    if (process->passive) /* it has no socket to be asked by */
+        ph_kind_prepared(process->child, process->instance);
+    else
+        ph_kind_up(process->child, process->instance);
     ph_child_protocol_pump(&process->protocol);
 }
 

@@ -1,0 +1,167 @@
+/* Computes which nodes should have a replica of a child, and compares that with their reports. See
+ * replicas.h. */
+#include <string.h>
+
+#include "engine/cluster/replicas.h"
+
+static uint32_t copies(const char *id, uint32_t factor)
+{
+    (void)id;
+    return factor;
+}
+
+const struct ph_redundancy ph_redundancy_by_factor = {.copies = copies};
+
+/* ---- The order ------------------------------------------------------------------------------- */
+
+static const struct ph_member_info *owner_at(const struct ph_members *members, uint32_t index)
+{
+    return &members->list[members->owner_slot[index]];
+}
+
+static bool is_ready(const struct ph_replica *replica)
+{
+    return replica && replica->report.state == PH_STATE_RUNNING && !replica->report.cold;
+}
+
+static bool may_have(const struct ph_members *members, const struct ph_entry *entry,
+                     const struct ph_spec *spec, uint16_t slot)
+{
+    const struct ph_replica *replica = ph_entry_replica_rcu(entry, slot);
+    return ph_member_may_run(&members->list[slot], spec, entry) &&
+           !(replica && ph_replica_pauses(replica->report.state));
+}
+
+static bool have_same_value(const struct ph_member_info *a, const struct ph_member_info *b,
+                            const char *label)
+{
+    size_t a_length = 0, b_length = 0;
+    const char *a_value = ph_traits_find(&a->traits, label, &a_length);
+    const char *b_value = ph_traits_find(&b->traits, label, &b_length);
+    if (!a_value || !b_value)
+        return a_value == b_value;
+    return a_length == b_length && memcmp(a_value, b_value, a_length) == 0;
+}
+
+/* The nodes that are left to choose from, by their index among the owners. */
+struct choice {
+    bool free[PH_OWNERS_MAX];
+    bool apart[PH_OWNERS_MAX]; /* no instance has its value of the label */
+    const char *label;         /* of spread=label:KEY, or NULL */
+};
+
+static void occupy(const struct ph_members *members, struct choice *choice, uint16_t slot)
+{
+    for (uint32_t i = 0; i < members->owners.count; i++) {
+        choice->free[i] &= members->owner_slot[i] != slot;
+        choice->apart[i] =
+            choice->apart[i] && choice->free[i] &&
+            !have_same_value(owner_at(members, i), &members->list[slot], choice->label);
+    }
+}
+
+static void choose(const struct ph_members *members, const struct ph_entry *entry,
+                   const struct ph_spec *spec, uint16_t primary, bool *has)
+{
+    const struct ph_owners *owners = &members->owners;
+    uint32_t wanted = members->redundancy->copies(entry->id, members->replica_factor);
+    struct choice choice = {.label = spec->spread ? ph_spread_label(spec->spread) : NULL};
+    for (uint32_t i = 0; i < owners->count; i++) {
+        uint16_t slot = members->owner_slot[i];
+        choice.free[i] = slot != primary && may_have(members, entry, spec, slot);
+        choice.apart[i] = choice.label != NULL;
+        has[slot] = choice.free[i] && wanted > owners->count;
+    }
+    uint64_t hash = ph_entry_hash(entry);
+    for (uint16_t last = primary; wanted > 1 && wanted <= owners->count; wanted--) {
+        occupy(members, &choice, last);
+        uint32_t best = choice.label ? ph_owner_among(owners, hash, choice.apart) : owners->count;
+        if (best == owners->count)
+            best = ph_owner_among(owners, hash, choice.free);
+        if (best == owners->count)
+            return;
+        last = members->owner_slot[best];
+        has[last] = true;
+    }
+}
+
+void ph_replica_set_rcu(const struct ph_members *members, const struct ph_entry *entry,
+                        uint16_t primary, struct ph_replica_set *set)
+{
+    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
+    *set = (struct ph_replica_set){.ready = true};
+    if (members->replica_factor && spec && !ph_spec_is_job(spec))
+        choose(members, entry, spec, primary, set->has);
+    for (uint16_t slot = 0; slot < members->count; slot++) {
+        if (!members->list[slot].in_view)
+            continue;
+        const struct ph_replica *replica = ph_entry_replica_rcu(entry, slot);
+        set->ready &= !set->has[slot] || is_ready(replica);
+        set->surplus |= !set->has[slot] && replica && !ph_replica_pauses(replica->report.state);
+    }
+}
+
+/* One that has the state of the primary comes before one that has not. */
+uint16_t ph_replica_heir_rcu(const struct ph_members *members, const struct ph_entry *entry)
+{
+    const struct ph_owners *owners = &members->owners;
+    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
+    bool runs[PH_OWNERS_MAX], ready[PH_OWNERS_MAX];
+    if (!spec || !ph_entry_first_replica_rcu(entry))
+        return PH_NO_MEMBER;
+    for (uint32_t i = 0; i < owners->count; i++) {
+        const struct ph_replica *replica = ph_entry_replica_rcu(entry, members->owner_slot[i]);
+        runs[i] = replica && replica->report.state == PH_STATE_RUNNING &&
+                  ph_member_may_run(owner_at(members, i), spec, entry);
+        ready[i] = runs[i] && is_ready(replica);
+    }
+    uint32_t best = ph_owner_among(owners, ph_entry_hash(entry), ready);
+    if (best == owners->count)
+        best = ph_owner_among(owners, ph_entry_hash(entry), runs);
+    return best < owners->count ? members->owner_slot[best] : PH_NO_MEMBER;
+}
+
+/* ---- For the hub's actor --------------------------------------------------------------------- */
+
+/* False: the primary does not run, and replicas stay as they are. */
+static bool look(const struct ph_hub *hub, const struct ph_entry *entry, struct ph_replica_set *set)
+{
+    if (!ph_replicas_matter(hub, entry) || hub->fenced)
+        return false;
+    enum ph_state state;
+    const struct ph_placement *primary = ph_entry_shown_rcu(ph_members_rcu(hub), entry, &state);
+    if (state != PH_STATE_RUNNING)
+        return false;
+    ph_replica_set_rcu(ph_members_rcu(hub), entry, primary->member, set);
+    return true;
+}
+
+bool ph_replicas_are_missing(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    struct ph_replica_set set;
+    return look(hub, entry, &set) && !set.ready;
+}
+
+bool ph_replicas_change(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    struct ph_replica_set set;
+    return look(hub, entry, &set) && (!set.ready || set.surplus);
+}
+
+bool ph_replicas_remain(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const struct ph_replica *at = ph_entry_first_replica_rcu(entry);
+    while (at && !ph_cluster_in_view(hub->cluster, at->member))
+        at = ph_replica_next_rcu(at);
+    return at != NULL;
+}
+
+bool ph_replicas_await(const struct ph_hub *hub, const struct ph_entry *entry, uint16_t target)
+{
+    const struct ph_member *self = hub->cluster->members[0];
+    const struct ph_replica *replica = ph_entry_replica_rcu(entry, target);
+    struct ph_replica_set set;
+    return !self->leaving && !self->info.overdue &&
+           (!replica || replica->report.state == PH_STATE_STARTING) && look(hub, entry, &set) &&
+           set.has[target];
+}

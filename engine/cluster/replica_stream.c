@@ -1,0 +1,246 @@
+/*
+ * Warm passive replicas. Each `replica.stream` the primary saves its state and goes on, unless
+ * nothing has changed. Its node keeps that state, and sends it to the nodes with a passive replica.
+ * They only keep it, too: it is loaded once, by the promotion. A new replica gets it at once.
+ *
+ * A state that is lost with a session is sent again the next time. One that finds no room in a link
+ * tries again after a random pause, so that the same children do not always come too late.
+ */
+#include "engine/cluster/replicas.h"
+
+#include <string.h>
+
+#include "engine/base/alloc.h"
+#include "engine/base/base.h"
+#include "engine/base/extras.h"
+#include "engine/base/prng.h"
+#include "engine/cluster/stream.h"
+#include "engine/hub/role.h"
+
+enum { RESEND_MS = 100 };
+
+bool ph_stream_applies(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
+    return hub->options.replica_stream_ms && ph_hub_replicates(hub, spec) &&
+           hub->options.replica_model == PH_REPLICA_ACTIVE_PASSIVE &&
+           hub->kind_of(spec)->can_prepare(spec);
+}
+
+bool ph_stream_is_warm(const struct ph_entry *entry)
+{
+    const struct ph_stream *stream = ph_entry_rare(entry)->stream;
+    return stream && stream->clock == entry->clock;
+}
+
+void ph_stream_restore(struct ph_hub *hub, struct ph_child *child)
+{
+    struct ph_entry *entry = ph_child_entry(child);
+    struct ph_text copy = PH_TEXT_INIT;
+    if (!entry || !ph_stream_is_warm(entry) || ph_super_keeps_state(child))
+        return;
+    const struct ph_stream *stream = ph_entry_rare(entry)->stream;
+    if (!stream->state.length)
+        return;
+    ph_text_append(&copy, stream->state.data, stream->state.length);
+    ph_super_keep_state(child, &copy);
+    ph_hub_record(hub, "child_restored", entry->id, 0, "with its last streamed state, %zu bytes",
+                  stream->state.length);
+}
+
+/* ---- The primary ----------------------------------------------------------------------------- */
+
+static bool receives(const struct ph_hub *hub, const struct ph_replica *replica)
+{
+    return replica->member && replica->report.passive &&
+           ph_cluster_in_view(hub->cluster, replica->member);
+}
+
+/* A hash of the primary's instance, and of the sessions with the replicas that receive its state,
+ * or only with those that lack one. */
+static uint64_t audience_of(const struct ph_hub *hub, const struct ph_entry *entry, bool cold)
+{
+    uint64_t epoch = atomic_load_explicit(&ph_entry_child(entry)->epoch, memory_order_relaxed);
+    uint64_t hash = ph_mix(entry->clock, epoch);
+    for (const struct ph_replica *at = ph_entry_first_replica_rcu(entry); at;
+         at = ph_replica_next_rcu(at))
+        if (receives(hub, at) && (!cold || at->report.cold))
+            hash += ph_mix(at->member, hub->cluster->members[at->member]->sessions);
+    return hash;
+}
+
+static bool has_cold(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const struct ph_replica *at = ph_entry_first_replica_rcu(entry);
+    while (at && !(receives(hub, at) && at->report.cold))
+        at = ph_replica_next_rcu(at);
+    return at != NULL;
+}
+
+static bool runs_here(const struct ph_entry *entry)
+{
+    return entry->has_child && ph_child_state(ph_entry_child(entry)) == PH_STATE_RUNNING &&
+           !ph_cluster_has_other_spec(entry);
+}
+
+static void ask(struct ph_hub *hub, struct ph_stream *stream)
+{
+    struct ph_child *child = ph_entry_child(stream->entry);
+    struct ph_child_info info;
+    ph_child_figures_rcu(child, &info);
+    if (stream->asked == info.instance && stream->asked_epoch == info.epoch)
+        return;
+    stream->asked = info.instance;
+    stream->asked_epoch = info.epoch;
+    stream->handled = info.handled;
+    stream->cold = audience_of(hub, stream->entry, true);
+    ph_child_order(child, (struct ph_order){.type = PH_ORDER_SNAPSHOT});
+}
+
+static bool has_news(const struct ph_hub *hub, const struct ph_stream *stream)
+{
+    const struct ph_child *child = ph_entry_child(stream->entry);
+    struct ph_child_info info;
+    ph_child_figures_rcu(child, &info);
+    return !ph_child_kind(child)->counts_work || info.handled != stream->handled ||
+           stream->served != audience_of(hub, stream->entry, false) || has_cold(hub, stream->entry);
+}
+
+/* STATE: id, clock of the intent, epoch of the primary, state. False: the link is full. */
+static bool send_state(struct ph_hub *hub, struct ph_member *to, const struct ph_stream *stream)
+{
+    struct ph_text frame = PH_TEXT_INIT;
+    if (!ph_member_is_linked(to) || to->protocol < PH_PROTOCOL_STRATEGIES)
+        return true;
+    if (hub->ports.link->room(hub->ports.context, to->info.peer) < 2 * PH_STREAM_BYTES_MAX)
+        return false;
+    ph_frame_start(hub, &frame, PH_FRAME_STATE, to->info.generation);
+    ph_pack_str(&frame, stream->entry->id, stream->entry->id_length);
+    ph_pack_uint(&frame, stream->clock);
+    ph_pack_uint(&frame, stream->epoch);
+    ph_pack_bin(&frame, ph_text_str(&stream->state), stream->state.length);
+    ph_member_send(hub, to, PH_LINK_STREAM, &frame);
+    return true;
+}
+
+static void send_owed(struct ph_hub *hub, struct ph_stream *stream)
+{
+    struct ph_view_set full = {{0}};
+    uint64_t next_ms = stream->due_ms, soon_ms = hub->now_ms + 1;
+    for (const struct ph_replica *at = ph_entry_first_replica_rcu(stream->entry); at;
+         at = ph_replica_next_rcu(at)) {
+        if (!receives(hub, at) || !ph_view_has(&stream->owed, at->member) ||
+            send_state(hub, hub->cluster->members[at->member], stream))
+            continue;
+        ph_view_add(&full, at->member);
+        next_ms = soon_ms + ph_prng_below(&hub->prng, RESEND_MS);
+    }
+    stream->owed = full;
+    ph_wheel_add(&hub->wheel, &stream->timer.timer,
+                 next_ms < stream->due_ms ? next_ms : stream->due_ms);
+}
+
+static void tick(struct ph_hub *hub, struct ph_hub_timer *timer)
+{
+    struct ph_stream *stream = ph_container_of(timer, struct ph_stream, timer);
+    if (!ph_stream_applies(hub, stream->entry) || !runs_here(stream->entry))
+        return; /* the next look at the entry sets the timer again */
+    if (stream->due_ms <= hub->now_ms) {
+        stream->due_ms = hub->now_ms + hub->options.replica_stream_ms;
+        if (has_news(hub, stream))
+            ask(hub, stream);
+    }
+    send_owed(hub, stream);
+}
+
+static struct ph_stream *stream_of(struct ph_entry *entry)
+{
+    struct ph_stream *stream = ph_entry_rare(entry)->stream;
+    if (!stream) {
+        stream = ph_entry_edit(entry)->stream = ph_alloc(sizeof *stream);
+        stream->timer.fire = tick;
+        stream->entry = entry;
+    }
+    return stream;
+}
+
+void ph_stream_review(struct ph_hub *hub, struct ph_entry *entry)
+{
+    struct ph_stream *stream = ph_entry_rare(entry)->stream;
+    if (!ph_stream_applies(hub, entry) || !(entry->has_child || ph_entry_rare(entry)->replica)) {
+        if (!stream)
+            return;
+        ph_wheel_cancel(&hub->wheel, &stream->timer.timer);
+        ph_stream_free(stream);
+        ph_entry_edit(entry)->stream = NULL;
+    } else if (runs_here(entry)) {
+        stream = stream_of(entry);
+        uint64_t due_ms = hub->now_ms + hub->options.replica_stream_ms;
+        if (!ph_wheel_is_armed(&stream->timer.timer) || due_ms < stream->due_ms) {
+            stream->due_ms = due_ms;
+            send_owed(hub, stream);
+        }
+        if (stream->cold != audience_of(hub, entry, true) &&
+            (has_cold(hub, entry) || stream->served != audience_of(hub, entry, false)))
+            ask(hub, stream);
+    }
+}
+
+/* Without a new state the last one stays, if it is of this intent. It is told once. */
+static void keep(struct ph_hub *hub, struct ph_stream *stream, struct ph_event *event)
+{
+    const char *why = event->child.exit ? event->child.exit->text : NULL;
+    if (event->child.saved.length > PH_STREAM_BYTES_MAX)
+        why = "its state is larger than 4 MiB";
+    if (why && !stream->failing)
+        ph_hub_record_text(hub, "stream_failed", stream->entry->id, 0, why);
+    stream->failing = why != NULL;
+    if (!why || stream->clock != stream->entry->clock)
+        ph_text_fini(&stream->state);
+    if (!why)
+        stream->state = ph_text_take(&event->child.saved);
+    stream->clock = stream->entry->clock;
+    stream->epoch = atomic_load_explicit(&event->child.child->epoch, memory_order_relaxed);
+}
+
+void ph_stream_on_snapshot(struct ph_hub *hub, struct ph_event *event)
+{
+    struct ph_entry *entry = ph_child_entry(event->child.child);
+    struct ph_stream *stream = entry ? ph_entry_rare(entry)->stream : NULL;
+    if (!stream || stream->asked != event->child.instance)
+        return;
+    stream->asked = 0;
+    if (!ph_stream_applies(hub, entry) || !runs_here(entry)) {
+        stream->cold = stream->served = 0;
+        return;
+    }
+    keep(hub, stream, event);
+    stream->served = audience_of(hub, entry, false);
+    memset(&stream->owed, 0xff, sizeof stream->owed);
+    send_owed(hub, stream);
+}
+
+/* ---- A passive replica ----------------------------------------------------------------------- */
+
+void ph_cluster_read_state(struct ph_hub *hub, struct ph_member *from, struct ph_unpack *frame)
+{
+    size_t id_length, length;
+    const char *id = ph_unpack_str(frame, PH_ID_MAX, &id_length);
+    uint64_t clock = ph_unpack_uint(frame, UINT64_MAX), epoch = ph_unpack_uint(frame, UINT64_MAX);
+    const void *state = ph_unpack_bin(frame, PH_STREAM_BYTES_MAX, &length);
+    if (ph_unpack_end(frame) < 0 || !from->info.in_view)
+        return;
+    struct ph_entry *entry = ph_directory_find_rcu(hub->directory, id, id_length);
+    if (!entry || !ph_entry_rare(entry)->replica || !ph_stream_applies(hub, entry))
+        return;
+    struct ph_stream *stream = stream_of(entry);
+    const struct ph_placement *primary = ph_cluster_live_placement(hub->cluster, entry, 0);
+    if (epoch < stream->epoch && !(primary && primary->member == from->slot))
+        return; /* late, from a primary that has been followed by another one */
+    if (stream->clock != clock)
+        ph_cluster_touch(hub, entry);
+    stream->clock = clock;
+    stream->epoch = epoch;
+    ph_text_fini(&stream->state);
+    ph_text_append(&stream->state, state, length);
+}

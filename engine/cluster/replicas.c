@@ -1,0 +1,129 @@
+/* The replica of a child on this node: when it begins and ends, and what the members are told of
+ * it. See replicas.h. */
+#include "engine/cluster/replicas.h"
+
+#include "engine/base/base.h"
+#include "engine/hub/role.h"
+#include "engine/spec/spec.h"
+
+static enum ph_role wanted_role(const struct ph_hub *hub)
+{
+    return hub->options.replica_model == PH_REPLICA_ACTIVE_PASSIVE ? PH_ROLE_PASSIVE
+                                                                   : PH_ROLE_ACTIVE;
+}
+
+static void report(struct ph_hub *hub, struct ph_entry *entry)
+{
+    const struct ph_child *child = ph_entry_rare(entry)->replica;
+    struct ph_child_info info;
+    if (!child) {
+        ph_directory_note_replica(hub->directory, entry, 0, NULL);
+        return;
+    }
+    bool passive = ph_child_role(child) == PH_ROLE_PASSIVE;
+    ph_child_figures_rcu(child, &info);
+    const struct ph_replica_report now = {
+        .state = info.state,
+        .passive = passive,
+        .cold = passive && ph_stream_applies(hub, entry) && !ph_stream_is_warm(entry),
+        .pid = (uint32_t)info.pid,
+        .instance = (uint32_t)info.instance,
+        .restarts = info.restarts,
+        .since_ms = info.since_ms,
+    };
+    ph_directory_note_replica(hub->directory, entry, 0, &now);
+}
+
+static void begin(struct ph_hub *hub, struct ph_entry *entry)
+{
+    struct ph_spec *spec = ph_entry_spec_rcu(entry);
+    if (hub->snapshot.children >= PH_CHILDREN_MAX)
+        return;
+    struct ph_child *child =
+        ph_child_create(&hub->child_host, hub->kind_of(spec), entry->id, entry->id_length, spec);
+    atomic_init(&child->route, PH_ROUTE_CLOSED);
+    ph_child_set_role(child, wanted_role(hub));
+    (void)ph_past_forget(hub, entry->id, entry->id_length);
+    ph_entry_edit(entry)->replica = child;
+    int rc = ph_registry_publish(hub->registry, child);
+    ph_assert(rc == 0); /* the entry would have a child or a replica already */
+    ph_super_begin(hub, child, NULL, 0);
+}
+
+static void end(struct ph_hub *hub, struct ph_child *child)
+{
+    struct ph_super_call call = {.event = hub->fenced ? PH_SUPER_FENCE : PH_SUPER_STOP};
+    if (hub->fenced || !ph_super_ends(child))
+        ph_super_handle(hub, child, &call);
+}
+
+/* May this node have a replica at all? */
+static bool is_allowed(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const struct ph_member *self = hub->cluster->members[0];
+    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
+    return ph_hub_replicates(hub, spec) && !hub->fenced && !hub->stopping && !self->leaving &&
+           !self->info.overdue && ph_member_may_run(&self->info, spec, NULL);
+}
+
+/* Applies a spec that differs only in how the child is kept. False: it needs another replica. */
+static bool follows_spec(struct ph_hub *hub, const struct ph_entry *entry, struct ph_child *child)
+{
+    struct ph_spec *wanted = ph_entry_spec_rcu(entry);
+    const struct ph_spec *has = ph_spec_asked(ph_child_spec_rcu(child));
+    if (has == wanted || ph_spec_equal(has, wanted))
+        return true;
+    if (!wanted->configured || !ph_spec_runs_same(has, wanted))
+        return false;
+    ph_super_update(hub, child, ph_spec_get(wanted));
+    return true;
+}
+
+/* Only while the primary runs elsewhere. Otherwise the replica here may be needed next. */
+static void follow_primary(struct ph_hub *hub, struct ph_entry *entry, struct ph_child *child)
+{
+    const struct ph_placement *primary = ph_cluster_live_placement(hub->cluster, entry, 0);
+    struct ph_replica_set set;
+    if (!primary || ph_placement_state(primary) != PH_STATE_RUNNING)
+        return;
+    ph_replica_set_rcu(ph_members_rcu(hub), entry, primary->member, &set);
+    if (!child && set.has[0])
+        begin(hub, entry);
+    else if (child && !set.has[0] && set.ready && !ph_replica_pauses(ph_child_state(child)) &&
+             ph_cluster_owner(hub->cluster, entry) == primary->member)
+        end(hub, child);
+}
+
+void ph_replicas_review(struct ph_hub *hub, struct ph_entry *entry)
+{
+    struct ph_child *child = ph_entry_rare(entry)->replica;
+    bool allowed = !entry->has_child && is_allowed(hub, entry);
+    ph_directory_drop_replicas(hub->directory, entry);
+    ph_stream_review(hub, entry);
+    report(hub, entry);
+    if (child &&
+        !(allowed && ph_child_role(child) == wanted_role(hub) && follows_spec(hub, entry, child)))
+        end(hub, child);
+    else if (allowed)
+        follow_primary(hub, entry, child);
+}
+
+void ph_replicas_child_changed(struct ph_hub *hub, struct ph_child *child, bool gone)
+{
+    if (!ph_child_is_replica(child))
+        return;
+    struct ph_entry *entry = ph_directory_find_rcu(hub->directory, child->id, child->id_length);
+    if (gone)
+        ph_entry_edit(entry)->replica = NULL;
+    ph_cluster_touch(hub, entry);
+}
+
+struct ph_child *ph_replicas_take(struct ph_hub *hub, struct ph_entry *entry)
+{
+    struct ph_child *child = ph_entry_rare(entry)->replica;
+    if (!child)
+        return NULL;
+    ph_entry_edit(entry)->replica = NULL;
+    report(hub, entry);
+    return child;
+}

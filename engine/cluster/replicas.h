@@ -1,0 +1,83 @@
+/*
+ * redundancy=replica: a child runs on further nodes, of which one takes its place at once. Part of
+ * a hub's cluster half (cluster.h); the hub's actor only, except for functions that end in _rcu.
+ *
+ * The *primary* is the child as it is without replicas: it has the placement and the epoch, gets
+ * the messages, moves, and is started only where no other one can run. So it is as unique as any
+ * child. A *replica* is a further instance, active or passive by `replica.model`. Its node reports
+ * it in its log (struct ph_replica), where it counts as no placement.
+ *
+ * Replicas follow the primary: they run on the best other nodes of the child's order. When the
+ * primary is to begin on a node that has one, after a loss or by a move, that replica is *promoted*
+ * (hub/role.h). No primary ever becomes a replica: it ends, and its node may start one. A replica
+ * that is not needed any more stays until all that replace it are ready.
+ *
+ *   replica_set.c         which nodes should have a replica, and whether they do
+ *   replicas.c            the replica on this node
+ *   replica_stream.c      `replica.stream`: the primary's state goes to the passive replicas
+ *   directory_replicas.c  what the nodes report
+ */
+#ifndef PH_ENGINE_CLUSTER_REPLICAS_H
+#define PH_ENGINE_CLUSTER_REPLICAS_H
+
+#include "engine/cluster/inside.h"
+
+/* ---- replica_set.c --------------------------------------------------------------------------- */
+
+extern const struct ph_redundancy ph_redundancy_by_factor;
+
+/* The replicas of a child, as they should be and are. */
+struct ph_replica_set {
+    bool has[PH_MEMBERS_MAX]; /* by slot: it should have a replica */
+    bool ready;               /* all of them have one that is ready */
+    bool surplus;             /* another member has one, which does not pause */
+};
+
+/* A node whose replica waits for its next try is passed over, until one succeeds. */
+static inline bool ph_replica_pauses(enum ph_state state)
+{
+    return state == PH_STATE_BACKOFF || state == PH_STATE_FAILED;
+}
+
+/* For a primary on the member with that slot. */
+void ph_replica_set_rcu(const struct ph_members *, const struct ph_entry *, uint16_t primary,
+                        struct ph_replica_set *);
+/* The best member with a running replica that may become the primary, or PH_NO_MEMBER. */
+uint16_t ph_replica_heir_rcu(const struct ph_members *, const struct ph_entry *);
+
+static inline bool ph_replicas_matter(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    return hub->options.redundancy != PH_REDUNDANCY_SINGLE || ph_entry_first_replica_rcu(entry);
+}
+
+/* The primary runs: are replicas about to begin; or to begin or end? */
+bool ph_replicas_are_missing(const struct ph_hub *, const struct ph_entry *);
+bool ph_replicas_change(const struct ph_hub *, const struct ph_entry *);
+/* Does a member of the view have one? */
+bool ph_replicas_remain(const struct ph_hub *, const struct ph_entry *);
+/* Should the move to that member wait, since its replica is about to be ready for it? */
+bool ph_replicas_await(const struct ph_hub *, const struct ph_entry *, uint16_t target);
+
+/* ---- replicas.c ------------------------------------------------------------------------------ */
+
+/* Starts or stops the replica here, and reports it. */
+void ph_replicas_review(struct ph_hub *, struct ph_entry *);
+/* A child without an entry has changed its state, or is being removed. */
+void ph_replicas_child_changed(struct ph_hub *, struct ph_child *, bool gone);
+/* The replica here is no replica any more. Returns it, or NULL. */
+struct ph_child *ph_replicas_take(struct ph_hub *, struct ph_entry *);
+
+/* ---- replica_stream.c ------------------------------------------------------------------------ */
+
+enum { PH_STREAM_BYTES_MAX = 4 * 1024 * 1024 };
+
+/* Does a passive replica of this child need a state to be ready? */
+bool ph_stream_applies(const struct ph_hub *, const struct ph_entry *);
+void ph_stream_review(struct ph_hub *, struct ph_entry *);
+/* Has this node been told the state of the present intent, or that there is none? */
+bool ph_stream_is_warm(const struct ph_entry *);
+/* If this node has such a state, the next instance of the child here begins with it. */
+void ph_stream_restore(struct ph_hub *, struct ph_child *);
+void ph_stream_on_snapshot(struct ph_hub *, struct ph_event *);
+
+#endif

@@ -1,0 +1,35 @@
+/* What a node keeps of a child's streamed state (replica_stream.c). Only for the hub's actor. */
+#ifndef PH_ENGINE_CLUSTER_STREAM_H
+#define PH_ENGINE_CLUSTER_STREAM_H
+
+#include "engine/base/alloc.h"
+#include "engine/base/text.h"
+#include "engine/cluster/view.h"
+#include "engine/hub/hooks.h"
+
+struct ph_stream {
+    struct ph_entry *entry;
+    struct ph_text state;
+    uint64_t clock; /* of the intent that the state is of; 0: none was told yet */
+    uint64_t epoch; /* of the primary that saved it */
+
+    /* On the primary's node. */
+    struct ph_hub_timer timer;
+    uint64_t asked;          /* number of the instance that is saving; 0: none */
+    uint64_t asked_epoch;    /* tells it from one of an earlier child here */
+    uint64_t handled;        /* its messages when it was last asked */
+    uint64_t cold;           /* hash of those that lacked a state then */
+    uint64_t served;         /* hash of those that the last one is for */
+    struct ph_view_set owed; /* slots of those that it was not sent to yet */
+    uint64_t due_ms;         /* of the next save */
+    bool failing;
+};
+
+static inline void ph_stream_free(struct ph_stream *stream)
+{
+    if (stream)
+        ph_text_fini(&stream->state);
+    ph_free(stream);
+}
+
+#endif

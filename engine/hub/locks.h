@@ -1,0 +1,17 @@
+/* The locks of a hub's gate, as requests take and release them. Only for the hub's actor. */
+#ifndef PH_ENGINE_HUB_LOCKS_H
+#define PH_ENGINE_HUB_LOCKS_H
+
+#include "engine/hub/hub.h"
+
+/* Takes the lock that an event describes. `*taken` is borrowed until the gate changes. */
+PH_MUST_CHECK int ph_hub_take_lock(struct ph_hub *, const struct ph_event *,
+                                   const struct ph_lock **taken, struct ph_error *error);
+void ph_hub_on_lock(struct ph_hub *, struct ph_event *);
+void ph_hub_on_unlock(struct ph_hub *, struct ph_event *);
+void ph_hub_expire_locks(struct ph_hub *);
+/* Records the change of the gate's level since `before`, and calls the hook for it. Does nothing if
+ * the level is the same. */
+void ph_hub_report_level(struct ph_hub *, uint8_t before, uint64_t cause);
+
+#endif

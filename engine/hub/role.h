@@ -1,0 +1,34 @@
+/*
+ * Replicas as the supervisor sees them. Part of the hub: only for its actor.
+ *
+ * A replica is a child like any other, with its own restarts, but it has no entry: no message or
+ * request reaches it. The instances of a passive one are standby instances. cluster/replicas.h says
+ * where replicas run, and when one is promoted to be the primary.
+ */
+#ifndef PH_ENGINE_HUB_ROLE_H
+#define PH_ENGINE_HUB_ROLE_H
+
+#include "engine/hub/supervisor.h"
+
+/* Does the child have replicas? A job has none, since each of them would run it. */
+static inline bool ph_hub_replicates(const struct ph_hub *hub, const struct ph_spec *spec)
+{
+    return hub->options.redundancy == PH_REDUNDANCY_REPLICA && spec && !ph_spec_is_job(spec);
+}
+
+/* Modules and processes with socket=yes learn their role by a call, and can load a state then. */
+static inline bool ph_child_takes_calls(const struct ph_child *child)
+{
+    return ph_child_kind(child)->can_prepare(ph_child_spec_rcu(child));
+}
+
+/* Makes a replica the primary, in place of ph_super_begin. `start` is a PH_SUPER_START with the
+ * wanted spec. A state to load (ph_super_keep_state) and ph_super_stand_by come before. The
+ * instance goes on if it can take its role and the state, and is restarted otherwise. */
+void ph_super_promote(struct ph_hub *, struct ph_child *, bool standby,
+                      struct ph_super_call *start);
+
+/* Does the instance go on from a replica, and is not up as the primary yet? */
+bool ph_super_is_promoted(const struct ph_child *);
+
+#endif

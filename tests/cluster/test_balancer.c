@@ -1,0 +1,223 @@
+/* distribution=balancer: the leader, the scores, and where new children go. */
+#include "tests/lib/fakecluster_many.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "engine/cluster/balancer.h"
+
+#define OPTIONS "distribution=balancer balancer.push_interval=1s balancer.history=3 "
+
+/* n1 begins first, and each further node two seconds later. */
+static struct fake_cluster *create(unsigned nodes, const char *options)
+{
+    struct fake_cluster *c = fc_create(0, options);
+    for (unsigned node = 0; node < nodes; node++) {
+        fc_add(c, node);
+        fc_run(c, 2000);
+    }
+    return c;
+}
+
+static void assert_leader(const struct fake_cluster *c, const char *name)
+{
+    for (unsigned node = 0; node < FC_NODES; node++)
+        if (c->nodes[node])
+            assert_string_equal(fc_members(c, node)->list[fc_members(c, node)->leader].name, name);
+}
+
+static unsigned load_of(const struct fake_cluster *c, unsigned node, const char *name)
+{
+    const struct ph_members *members = fc_members(c, node);
+    return members->list[ph_members_find(members, name, strlen(name))].load;
+}
+
+/* A former leader that is back is the youngest. */
+static void eldest_node_leads(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, OPTIONS);
+    assert_leader(c, "n1");
+    fc_kill(c, 0, true);
+    fc_settle(c);
+    assert_leader(c, "n2");
+    assert_string_equal(fake_last(fc_hub(c, 2), "leader_elected", NULL)->text, "n2");
+    fc_add(c, 0);
+    assert_leader(c, "n2");
+    fc_destroy(c);
+}
+
+/* A node with a score of 0.8 gets about a fifth of what an idle one gets. */
+static void busy_node_gets_fewer_children(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, OPTIONS);
+    c->nodes[1]->load = 100;
+    fc_run(c, 5000);
+    fc_start_many(c, 1100, "");
+    assert_in_range(fc_count_on(c, 1100, 1), 70, 130);
+    assert_in_range(fc_count_on(c, 1100, 0), 440, 560);
+    fc_assert_copies(c, 1100, 1, false);
+    fc_destroy(c);
+}
+
+/* Not all to the one node that is the least loaded in this interval. */
+static void single_starts_go_to_all_nodes(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, OPTIONS);
+    for (unsigned i = 1; i <= 30; i++)
+        fc_start(c, i % 3, fc_id(i));
+    for (int node = 0; node < 3; node++)
+        assert_in_range(fc_count_on(c, 30, node), 4, 16);
+    fc_destroy(c);
+}
+
+/* The leader's load is in no other score, and a new leader begins with all histories. */
+static void each_score_has_its_own_history(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, OPTIONS "balancer.decay=0.5");
+    c->nodes[0]->load = c->nodes[2]->load = 100;
+    fc_run(c, 5000);
+    assert_int_equal(load_of(c, 1, "n2"), 0);
+    assert_int_equal(load_of(c, 1, "n3"), 800);
+    c->nodes[2]->load = 0;
+    fc_kill(c, 0, false);
+    unsigned seen = 0;
+    for (unsigned i = 0; i < 500; i++) {
+        fc_run(c, 10);
+        unsigned load = load_of(c, 1, "n3");
+        seen |= load == 343 ? 1u : load == 114 ? 2u : load == 0 ? 4u : load == 800 ? 0 : 8u;
+    }
+    assert_int_equal(seen, 7); /* 3/7 and 1/7 of 800, then none of it */
+    fc_destroy(c);
+}
+
+/* Processor, run queue, children and memory count by 4, 3, 2 and 1 tenths. */
+static void score_weighs_all_four_figures(void **state)
+{
+    (void)state;
+    static const struct ph_load loads[] = {
+        {.processor = 1}, {.run_queue = 9}, {.children = 10000}, {.memory = 1}};
+    for (unsigned i = 0; i < 4; i++)
+        assert_int_equal((int)(ph_balancer_by_load.score(&loads[i], 1, 0.9) * 10 + 0.5), 4 - i);
+}
+
+/* Not for a load that changes, and not for a node that joins. */
+static void running_children_stay(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, OPTIONS);
+    fc_start_many(c, 100, "");
+    c->nodes[0]->load = 100;
+    fc_add(c, 2);
+    fc_run(c, 10000);
+    assert_int_equal(fc_starts(c), 100);
+    assert_int_equal(fc_local(c, 2), 0);
+    fc_destroy(c);
+}
+
+/* Also if the lost node was the leader, and the scores change meanwhile. */
+static void survivors_start_each_child_once(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(4, OPTIONS);
+    fc_start_many(c, 400, "");
+    c->nodes[1]->load = 90;
+    c->pipes[0][2].stream_ms = 900;
+    fc_run(c, 1200);
+    fc_kill(c, 0, true);
+    fc_settle(c);
+    fc_assert_copies(c, 400, 1, false);
+    assert_int_equal(c->doubled, 0);
+    assert_int_equal(fc_starts(c), 400);
+    fc_destroy(c);
+}
+
+/* The moves of a drain keep to move.rate. */
+static void moves_keep_to_the_budget(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, OPTIONS "move.rate=10");
+    fc_start_many(c, 300, "");
+    uint64_t before = fc_local(c, 2);
+    struct ph_op *drain = fc_drain(c, 0, "n3", true);
+    fc_run(c, 3000);
+    assert_in_range(before - fc_local(c, 2), 20, 42);
+    assert_int_equal(fc_wait(c, drain, 20000), 0);
+    fc_destroy(c);
+}
+
+static int keep_fields(void *text, const struct ph_hook_call *call)
+{
+    snprintf(text, 200, "%s", call->json);
+    return 0;
+}
+
+/* On every member, with the leader and all loads. */
+static void scoreboard_is_told_to_hooks(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, OPTIONS);
+    char told[200] = "";
+    fc_listen(c, 1, "scoreboard_updated", keep_fields, told);
+    c->nodes[0]->load = 50;
+    fc_run(c, 5000);
+    assert_string_equal(told, "\"leader\":\"n1\",\"loads\":{\"n2\":0.000,\"n1\":0.400}");
+    fc_destroy(c);
+}
+
+static double memory_alone(const struct ph_load *history, size_t count, double decay)
+{
+    (void)count;
+    (void)decay;
+    return history->memory;
+}
+
+static size_t fullest(const char *id, const struct ph_candidate *nodes, size_t count)
+{
+    size_t best = 0;
+    (void)id;
+    for (size_t i = 1; i < count; i++)
+        best = nodes[i].load > nodes[best].load ? i : best;
+    return best;
+}
+
+/* An embedder's table scores and chooses. */
+static void own_balancer_packs_a_node(void **state)
+{
+    (void)state;
+    static const struct ph_balancer own = {.score = memory_alone, .choose = fullest};
+    struct fake_cluster *c = fc_create(0, OPTIONS);
+    c->strategies.balancer = &own;
+    for (unsigned node = 0; node < 3; node++)
+        fc_add(c, node);
+    c->nodes[2]->load = 30;
+    fc_run(c, 3000);
+    fc_start_many(c, 50, "");
+    assert_int_equal(load_of(c, 0, "n3"), 300);
+    assert_int_equal(fc_local(c, 2), 50);
+    fc_destroy(c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(eldest_node_leads),
+        cmocka_unit_test(busy_node_gets_fewer_children),
+        cmocka_unit_test(single_starts_go_to_all_nodes),
+        cmocka_unit_test(each_score_has_its_own_history),
+        cmocka_unit_test(score_weighs_all_four_figures),
+        cmocka_unit_test(running_children_stay),
+        cmocka_unit_test(survivors_start_each_child_once),
+        cmocka_unit_test(moves_keep_to_the_budget),
+        cmocka_unit_test(scoreboard_is_told_to_hooks),
+        cmocka_unit_test(own_balancer_packs_a_node),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,109 @@
+/* recovery.wait: the hook pre_recovery holds the first starts of a node back. */
+#include "tests/lib/fakecluster_many.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+struct service {
+    bool up;
+    unsigned asked, released;
+};
+
+static int probe(void *arg, const struct ph_hook_call *call)
+{
+    struct service *service = arg;
+    (void)call;
+    service->asked++;
+    return service->up ? 0 : PH_EFAILED;
+}
+
+/* A node that comes back from its journal, with a handler that asks the service. */
+static struct fake_cluster *come_back(struct service *service)
+{
+    struct fake_cluster *c = fc_create(0, "");
+    c->keeps = true;
+    fc_add(c, 0);
+    fc_start_many(c, 3, "");
+    fc_kill(c, 0, false);
+    fc_begin(c, 0, "recovery.wait=30s");
+    fc_listen(c, 0, "pre_recovery", probe, service);
+    fc_listen(c, 0, "post_recovery", fc_count_call, &service->released);
+    return c;
+}
+
+/* The handler is asked once a second, and the children say what they wait for. */
+static void children_wait_until_the_hook_succeeds(void **state)
+{
+    (void)state;
+    struct service service = {0};
+    struct fake_cluster *c = come_back(&service);
+    fc_run(c, 10000);
+    assert_int_equal(fc_starts(c), 0);
+    assert_int_equal(service.asked, 10);
+    assert_string_equal(fake_last(fc_hub(c, 0), "child_waits", "c-1")->text,
+                        "waits for the hook pre_recovery");
+    service.up = true;
+    fc_run(c, 1200);
+    assert_int_equal(fc_count_on(c, 3, 0), 3);
+    fc_run(c, 40000);
+    assert_int_equal(service.asked, 11);
+    assert_int_equal(service.released, 1);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "recovery_released"), 1);
+    fc_destroy(c);
+}
+
+/* A service that never comes keeps nothing down for ever. */
+static void wait_ends_at_its_limit(void **state)
+{
+    (void)state;
+    struct service service = {0};
+    struct fake_cluster *c = come_back(&service);
+    fc_run(c, 29900);
+    assert_int_equal(fc_starts(c), 0);
+    fc_run(c, 1200);
+    assert_int_equal(fc_count_on(c, 3, 0), 3);
+    assert_int_equal(service.released, 1);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "recovery_forced"), 1);
+    fc_destroy(c);
+}
+
+/* One handler that fails holds the children back, whatever the others say. */
+static void all_handlers_have_to_succeed(void **state)
+{
+    (void)state;
+    struct service first = {.up = true}, second = {0};
+    struct fake_cluster *c = come_back(&first);
+    fc_listen(c, 0, "pre_recovery", probe, &second);
+    fc_run(c, 10000);
+    assert_int_equal(fc_starts(c), 0);
+    fc_destroy(c);
+}
+
+/* A healthy child is not stopped in order to wait on the node that has come. */
+static void moved_children_do_not_wait(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(1, "recovery.wait=30s");
+    fc_run(c, 31000);
+    fc_start_many(c, 20, "");
+    fc_add(c, 1);
+    assert_int_equal(fake_count_records(fc_hub(c, 1), "recovery_forced"), 0);
+    assert_true(fc_local(c, 1) > 0);
+    fc_assert_copies(c, 20, 1, false);
+    fc_destroy(c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(children_wait_until_the_hook_succeeds),
+        cmocka_unit_test(wait_ends_at_its_limit),
+        cmocka_unit_test(all_handlers_have_to_succeed),
+        cmocka_unit_test(moved_children_do_not_wait),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

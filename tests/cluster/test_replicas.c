@@ -1,0 +1,399 @@
+/* redundancy=replica: where replicas run, and how one becomes the primary. */
+#include "tests/lib/fakecluster_many.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "engine/base/prng.h"
+#include "tests/lib/fakecluster_quorum.h"
+
+#define PASSIVE "redundancy=replica replica.model=active_passive "
+#define WARM PASSIVE "replica.stream=1s "
+
+static struct fake_cluster *create(unsigned nodes, const char *options, unsigned children)
+{
+    struct fake_cluster *c = fc_create_settled(nodes, options);
+    fc_start_many(c, children, "");
+    return c;
+}
+
+static unsigned primary_of(const struct fake_cluster *c)
+{
+    assert_true(fc_where(c, "c-1") >= 0);
+    return (unsigned)fc_where(c, "c-1");
+}
+
+/* The first one. */
+static unsigned replica_of(const struct fake_cluster *c)
+{
+    assert_int_not_equal(fc_replicas(c, "c-1", false), 0);
+    return (unsigned)__builtin_ctz(fc_replicas(c, "c-1", false));
+}
+
+static struct fc_kid *kid_on(struct fake_cluster *c, unsigned node)
+{
+    return ph_child_tail(fake_child(fc_hub(c, node), "c-1"));
+}
+
+static void set_state(struct fake_cluster *c, const char *text)
+{
+    struct fc_kid *kid = kid_on(c, primary_of(c));
+    snprintf(kid->state, sizeof kid->state, "%s", text);
+}
+
+static void assert_state_begins(const struct fake_cluster *c, const char *text)
+{
+    assert_memory_equal(fc_state(c, "c-1"), text, strlen(text));
+}
+
+/* Whoever is told that it has started or stopped can rely on all its instances. */
+static void start_and_stop_wait_for_the_replicas(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, PASSIVE "replica.factor=3");
+    unsigned slow = (unsigned)(fc_owner(c, 0, "c-1") + 1) % 3;
+    c->nodes[slow]->slow = true;
+    struct ph_op *start = fake_start(fc_hub(c, 0), "c-1", "");
+    assert_int_equal(fc_wait(c, start, 1000), 1);
+    c->nodes[slow]->slow = false;
+    fc_crash(c, slow, "c-1");
+    assert_int_equal(fc_wait(c, start, 5000), 0);
+    fc_settle(c);
+    fc_assert_copies(c, 1, 3, false);
+    fc_stop_many(c, 1);
+    fc_destroy(c);
+}
+
+/* The instance that stood by goes on: none is started for it but the next replica. */
+static void passive_replica_is_promoted_in_place(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, PASSIVE, 1);
+    unsigned heir = replica_of(c);
+    size_t starts = c->nodes[heir]->starts;
+    fc_kill(c, primary_of(c), false);
+    fc_settle(c);
+    assert_int_equal(primary_of(c), heir);
+    assert_int_equal(c->nodes[heir]->starts, starts);
+    assert_int_equal(fake_count_records(fc_hub(c, heir), "replica_promoted"), 1);
+    fc_assert_copies(c, 1, 2, false);
+    fc_destroy(c);
+}
+
+/* Also from the node of an active replica. */
+static void messages_reach_only_the_primary(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, "redundancy=replica replica.factor=all", 1);
+    for (unsigned node = 0; node < 3; node++)
+        fc_send(c, node, "c-1", "hello");
+    fc_run(c, 100);
+    assert_int_equal(fc_heard(c, "c-1", "hello"), 3);
+    assert_int_equal(c->nodes[primary_of(c)]->heard_count, 3);
+    fc_destroy(c);
+}
+
+/* Under active_active a loss, and the return of that node, restart no instance of the others. */
+static void active_replicas_are_never_disturbed(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, "redundancy=replica replica.factor=all", 30);
+    fc_kill(c, 2, false);
+    fc_settle(c);
+    fc_assert_copies(c, 30, 2, true);
+    fc_add(c, 2);
+    fc_assert_copies(c, 30, 3, true);
+    assert_int_equal(fc_starts(c), 90);
+    fc_destroy(c);
+}
+
+/* Joins, leaves, crashes and cuts at random; no child ever has two active instances. */
+static void one_instance_is_active_after_every_change(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(5, WARM "partition=majority majority.initial_size=5", 12);
+    struct ph_prng prng;
+    ph_prng_init(&prng, 20);
+    for (unsigned round = 0, away = 0; round < 1000; round++) {
+        unsigned node = (unsigned)ph_prng_below(&prng, 5), how = (unsigned)ph_prng_below(&prng, 4);
+        if (c->nodes[node] && away == 2)
+            for (node = 0; c->nodes[node]; node++)
+                continue;
+        if (!c->nodes[node]) {
+            fc_add(c, node);
+            away--;
+        } else if (how == 0) {
+            fc_split(c, 1u << node);
+            fc_run(c, 5000);
+            assert_int_equal(fc_local(c, node), 0);
+            fc_heal(c);
+        } else {
+            if (how == 1)
+                fc_end(c, node);
+            else
+                fc_kill(c, node, how == 2);
+            away++;
+        }
+        fc_settle(c);
+        fc_assert_copies(c, 12, 2, false);
+    }
+    assert_int_equal(c->doubled, 0);
+    fc_destroy(c);
+}
+
+/* Without a quorum strategy each side has its own, and one is left after the heal. */
+static void each_side_of_a_split_has_one_active(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(4, PASSIVE, 20);
+    fc_split(c, 3);
+    assert_true(fc_settle_some(c, ~0u, 2, 20000));
+    for (unsigned node = 0; node < 4; node++)
+        assert_int_equal(fc_local(c, node), 20);
+    assert_int_equal(fc_count_on(c, 20, FC_DOUBLED), 20);
+    fc_heal(c);
+    fc_settle(c);
+    fc_assert_copies(c, 20, 2, false);
+    fc_destroy(c);
+}
+
+/* A state that is one interval old is with the replica; one of just now is not. */
+static void crash_loses_at_most_one_interval(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, WARM, 1);
+    set_state(c, "old");
+    fc_run(c, 1010);
+    set_state(c, "new");
+    fc_kill(c, primary_of(c), true);
+    fc_settle(c);
+    assert_state_begins(c, "old n");
+    fc_kill(c, primary_of(c), true);
+    fc_settle(c);
+    assert_state_begins(c, "old n");
+    fc_destroy(c);
+}
+
+/* A crash of the child alone costs no more than one of its node. */
+static void restarted_primary_has_the_streamed_state(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, WARM, 1);
+    set_state(c, "old");
+    fc_run(c, 1010);
+    fc_crash(c, primary_of(c), "c-1");
+    fc_settle(c);
+    assert_state_begins(c, "old n");
+    fc_destroy(c);
+}
+
+/* It does not wait for the next interval. */
+static void new_replica_gets_the_state_at_once(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, PASSIVE "replica.stream=60s", 1);
+    unsigned primary = primary_of(c);
+    set_state(c, "work");
+    fc_kill(c, replica_of(c), false);
+    fc_settle(c);
+    fc_kill(c, primary, false);
+    fc_settle(c);
+    assert_state_begins(c, "work n");
+    fc_destroy(c);
+}
+
+/* What a child with another spec has saved is not for its successor. */
+static void replaced_child_gets_no_streamed_state(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, WARM, 1);
+    set_state(c, "work");
+    fc_run(c, 1010);
+    struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    assert_int_equal(fc_wait(c, fake_start_with(fc_hub(c, 0), "c-1", "args=2", replace), 5000), 0);
+    fc_kill(c, primary_of(c), false);
+    fc_settle(c);
+    assert_state_begins(c, "born");
+    fc_destroy(c);
+}
+
+/* Cold or hot, with the whole state; the source then has the replica. */
+static void move_promotes_the_replica_of_the_target(void **state)
+{
+    (void)state;
+    for (enum ph_move_mode mode = PH_MOVE_HOT; mode <= PH_MOVE_COLD; mode++) {
+        struct fake_cluster *c = create(2, WARM, 1);
+        unsigned target = replica_of(c);
+        set_state(c, "new");
+        assert_int_equal(fc_wait(c, fc_pin_mode(c, 0, "c-1", target ? "n2" : "n1", mode), 500), 0);
+        fc_settle(c);
+        assert_state_begins(c, "new n");
+        assert_int_equal(c->nodes[target]->starts, 1);
+        fc_assert_copies(c, 1, 2, false);
+        fc_destroy(c);
+    }
+}
+
+/* The loss of a zone leaves an instance of each child. */
+static void replicas_stand_on_different_labels(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create(0, PASSIVE);
+    for (unsigned node = 0; node < 4; node++) {
+        assert_int_equal(ph_traits_set(&c->traits[node], 1, node < 2 ? "zone=a" : "zone=b", NULL),
+                         0);
+        fc_add(c, node);
+    }
+    fc_start_many(c, 40, "spread=label:zone");
+    fc_assert_copies(c, 40, 2, false);
+    for (unsigned i = 1; i <= 40; i++)
+        assert_true(fc_replicas(c, fc_id(i), false) & (fc_where(c, fc_id(i)) < 2 ? 12u : 3u));
+    fc_destroy(c);
+}
+
+/* A drain is done when they are gone, too. */
+static void drained_node_has_no_replicas(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, PASSIVE, 30);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n3", true), 10000), 0);
+    assert_int_equal(fc_local(c, 2), 0);
+    fc_settle(c);
+    fc_assert_copies(c, 30, 2, false);
+    fc_destroy(c);
+}
+
+/* The next node gets one instead, and the first one has it again when it can. */
+static void replica_that_fails_is_replaced(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, PASSIVE, 1);
+    unsigned first = replica_of(c);
+    c->nodes[first]->fails_all = true;
+    fc_crash(c, first, "c-1");
+    fc_run(c, 30000);
+    assert_int_not_equal(replica_of(c), first);
+    c->nodes[first]->fails_all = false;
+    fc_run(c, 60000);
+    assert_int_equal(fc_replicas(c, "c-1", false), 1u << first);
+    fc_destroy(c);
+}
+
+/* The primaries go on through all of it. */
+static void replicas_follow_hub_set(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, "", 20);
+    static const struct {
+        const char *lines;
+        unsigned copies;
+        bool work;
+    } steps[] = {
+        {"redundancy=replica\n", 2, true},
+        {"replica.factor=all\nreplica.model=active_passive\n", 3, false},
+        {"replica.factor=2\n", 2, false},
+        {"redundancy=single\n", 1, false},
+    };
+    for (unsigned i = 0; i < 4; i++) {
+        assert_int_equal(fc_set(c, i % 3, steps[i].lines), 0);
+        fc_run(c, 1000);
+        fc_settle(c);
+        fc_assert_copies(c, 20, steps[i].copies, steps[i].work);
+    }
+    for (unsigned i = 1; i <= 20; i++)
+        assert_int_equal(fake_child(fc_hub(c, (unsigned)fc_where(c, fc_id(i))), fc_id(i))->instance,
+                         1);
+    fc_destroy(c);
+}
+
+/* Each of them would run it. */
+static void job_has_no_replicas(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "redundancy=replica");
+    fc_start_many(c, 1, "restart=temporary");
+    assert_int_equal(fc_starts(c), 1);
+    fc_destroy(c);
+}
+
+/* It could not read what the others would send. */
+static void strategies_are_refused_beside_an_older_member(void **state)
+{
+    (void)state;
+    static const char *const lines[] = {"redundancy=replica\n", "sync=gossip\n",
+                                        "distribution=balancer\n"};
+    struct fake_cluster *c = fc_create(2, "");
+    c->protocols[1] = PH_PROTOCOL_STRATEGIES - 1;
+    fc_link_all(c);
+    fc_settle(c);
+    for (unsigned i = 0; i < 3; i++)
+        assert_int_equal(fc_set(c, 0, lines[i]), PH_EREFUSED);
+    fc_destroy(c);
+}
+
+static uint32_t three_of_the_first(const char *id, uint32_t factor)
+{
+    return strcmp(id, "c-1") == 0 ? 3 : factor;
+}
+
+/* An embedder's table decides for each child. */
+static void own_redundancy_sets_the_copies(void **state)
+{
+    (void)state;
+    static const struct ph_redundancy own = {.copies = three_of_the_first};
+    struct fake_cluster *c = fc_create(0, PASSIVE "replica.factor=1");
+    c->strategies.redundancy = &own;
+    for (unsigned node = 0; node < 4; node++)
+        fc_add(c, node);
+    fc_start_many(c, 2, "");
+    fc_assert_copies(c, 1, 3, false);
+    assert_int_equal(fc_replicas(c, "c-2", false), 0);
+    fc_destroy(c);
+}
+
+/* It goes as soon as the link has room, not with the next interval. */
+static void state_waits_for_a_full_link(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, PASSIVE "replica.stream=10s", 1);
+    struct fc_pipe *pipe = &c->pipes[primary_of(c)][replica_of(c)];
+    set_state(c, "work");
+    pipe->full = true;
+    fc_run(c, 11000);
+    pipe->full = false;
+    fc_run(c, 200);
+    fc_kill(c, primary_of(c), false);
+    fc_settle(c);
+    assert_state_begins(c, "work n");
+    fc_destroy(c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(start_and_stop_wait_for_the_replicas),
+        cmocka_unit_test(passive_replica_is_promoted_in_place),
+        cmocka_unit_test(messages_reach_only_the_primary),
+        cmocka_unit_test(active_replicas_are_never_disturbed),
+        cmocka_unit_test(one_instance_is_active_after_every_change),
+        cmocka_unit_test(each_side_of_a_split_has_one_active),
+        cmocka_unit_test(crash_loses_at_most_one_interval),
+        cmocka_unit_test(restarted_primary_has_the_streamed_state),
+        cmocka_unit_test(new_replica_gets_the_state_at_once),
+        cmocka_unit_test(replaced_child_gets_no_streamed_state),
+        cmocka_unit_test(move_promotes_the_replica_of_the_target),
+        cmocka_unit_test(replicas_stand_on_different_labels),
+        cmocka_unit_test(drained_node_has_no_replicas),
+        cmocka_unit_test(replica_that_fails_is_replaced),
+        cmocka_unit_test(replicas_follow_hub_set),
+        cmocka_unit_test(job_has_no_replicas),
+        cmocka_unit_test(strategies_are_refused_beside_an_older_member),
+        cmocka_unit_test(own_redundancy_sets_the_copies),
+        cmocka_unit_test(state_waits_for_a_full_link),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,64 @@
+#!/usr/bin/env bash
+# Replicas of a module, of a process with a socket and of a plain process, on three real nodes with
+# the balancer and gossip.
+. "${PH_SOURCE_DIR:?}/tests/lib/accept.sh"
+. "$PH_SOURCE_DIR/tests/lib/cluster.sh"
+
+cat >"$dir/plain.sh" <<END
+trap 'echo promoted >>$dir/roles' USR1
+trap 'kill \$!; exit' TERM
+echo "\$PROCHUB_ROLE" >>$dir/roles
+tail -f /dev/null &
+while wait; [ \$? -gt 128 ]; do :; done
+END
+
+# instances NODE ID: "NODE:MODE" of each, the primary first.
+instances()
+{
+    ask "$1" "pids $2" '" ".join(i["node"] + ":" + i["mode"] for i in v)'
+}
+
+pid_on()
+{
+    ask n3 "pids $2" "[i['pid'] for i in v if i['node'] == '$1'][0]"
+}
+
+has_roles()
+{
+    [ "$(sort "$dir/roles" | xargs)" = "$1" ]
+}
+
+options=redundancy=replica,replica.model=active_passive,replica.signal=active,replica.stream=50ms
+start_nodes n1 n2 n3 -- --hub "default:$options,distribution=balancer,sync=gossip,gossip.recipients=1"
+settled n1 n2 n3
+
+rule "one node leads the balancer, and each has a load"
+same '1 3' "$(ask n3 nodes 'f"""{sum(n["leader"] for n in v)} {sum(0 <= n["load_percent"] <= 100 for n in v)}"""')"
+
+rule "any node lists the active instance and the passive one"
+on n3 'drain n2' 'drain n3' 'start m module=counter' "start p -- sh $dir/plain.sh" \
+    "start s socket=yes -- sh $PH_SOURCE_DIR/docs/examples/counter_child.sh" \
+    'call m inc 7' 'call s inc 5'
+on n3 'undrain n2'
+settled n1 n2 n3
+for id in m p s; do
+    same 'n1:active n2:passive' "$(instances n3 "$id")"
+done
+same "['n1', 'n2']" "$(ask n2 'child m' 'v["nodes"]')"
+same passive "$(ask n2 'children m scope=local' 'v[0]["mode"]')"
+same '7 5' "$(at n2 -e 'call m get' -e 'call s get' | xargs)"
+eventually "$patience" has_roles 'active passive'
+
+rule "after a crash of the node the passive instances go on, with the streamed state"
+before="$(pid_on n2 p) $(pid_on n2 s)"
+node_kill n1
+on n3 'undrain n3'
+settled n2 n3
+same 'n2:active n3:passive' "$(instances n3 s)"
+same "$before" "$(pid_on n2 p) $(pid_on n2 s)"
+same '7 5' "$(at n3 -e 'call m get' -e 'call s get' | xargs)"
+eventually "$patience" has_roles 'active passive passive promoted'
+
+rule "stop ends all instances"
+on n3 'stop all'
+same 0 "$(local_sum n2 n3)"

@@ -1,0 +1,20 @@
+/* The children of a fake cluster (fakecluster.h), which do as their node's switches say. */
+#ifndef PH_TESTS_LIB_FAKECLUSTER_CHILDREN_H
+#define PH_TESTS_LIB_FAKECLUSTER_CHILDREN_H
+
+#include "engine/hub/hub.h"
+
+/* The tail of a child. */
+struct fc_kid {
+    bool runs; /* an instance is there, up or not */
+    bool standby;
+    unsigned renewals; /* how often it was told a higher epoch */
+    char state[128];
+    uint64_t heard; /* messages, over all its instances: the number of its ballast */
+    struct ph_queue unread;
+};
+
+extern const struct ph_exec_port fc_exec_port; /* its context is the node */
+const struct ph_kind *fc_kind_of(const struct ph_spec *);
+
+#endif
