@@ -460,6 +460,36 @@ static void member_without_the_rule_is_left_out(void **state)
     fc_destroy(c);
 }
 
+static uint64_t all_of_them(const struct ph_quorum_options *options, uint64_t nodes)
+{
+    (void)options;
+    return nodes;
+}
+
+static uint64_t ten_seconds(const struct ph_quorum_options *options, bool left)
+{
+    (void)options;
+    (void)left;
+    return 10000;
+}
+
+/* An embedder's table takes the place of the share and its window. */
+static void own_rule_needs_all_nodes(void **state)
+{
+    (void)state;
+    static const struct ph_quorum_rule own = {.needed = all_of_them, .counts_ms = ten_seconds};
+    struct fake_cluster *c = fc_create(0, DYNAMIC(10));
+    c->strategies.quorum = &own;
+    add_nodes(c, 0, 3, DYNAMIC(10));
+    assert_side(c, ALL, false, 3);
+    fc_kill(c, 2, false);
+    fc_run(c, 5000);
+    assert_side(c, ALL, true, 3);
+    fc_run(c, 15000);
+    assert_side(c, ALL, false, 2);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -481,6 +511,7 @@ int main(void)
         cmocka_unit_test(newcomer_takes_the_rule_when_it_has_joined),
         cmocka_unit_test(rule_is_refused_beside_a_member_without_it),
         cmocka_unit_test(member_without_the_rule_is_left_out),
+        cmocka_unit_test(own_rule_needs_all_nodes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,5 @@
-/* ProcessHub's integration tests, by their numbers in docs/from-processhub.md. */
+/* ProcessHub's integration tests, by their numbers in docs/from-processhub.md, and those of its
+ * faults that no other test covers. */
 #include "tests/lib/fakecluster_many.h"
 
 #include <setjmp.h>
@@ -236,6 +237,79 @@ static void reference_17_replication_active_passive(void **state)
                      false);
 }
 
+/* Whatever its priority: the hub's own work is no handler. */
+static void shutdown_handler_does_not_disturb_the_handover(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "migration=hot");
+    unsigned calls = 0;
+    fc_listen(c, 1, "coordinator_shutdown", fc_count_call, &calls);
+    fc_start_many(c, 30, "");
+    unsigned left = fc_count_on(c, 30, 1);
+    fc_end(c, 1);
+    fc_settle(c);
+    for (unsigned i = 1; i <= 30; i++)
+        left -= strcmp(fc_state(c, fc_id(i)), "born n2 n1") == 0;
+    assert_int_equal(left, 0);
+    assert_int_equal(calls, 1);
+    fc_destroy(c);
+}
+
+/* n3 hears where the child runs, and of its restart, before it hears that it is wanted. */
+static void row_of_an_unknown_child_does_no_harm(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "");
+    enum ph_state listed;
+    unsigned i = 1;
+    while (fc_owner(c, 0, fc_id(i)) != 1)
+        i++;
+    c->pipes[0][2].stream_ms = 300;
+    fc_start(c, 0, fc_id(i));
+    fc_crash(c, 1, fc_id(i));
+    fc_run(c, 10);
+    assert_int_equal(fc_listed(c, 2, fc_id(i), &listed), FC_NOWHERE);
+    fc_settle(c);
+    fc_assert_listed_everywhere(c, fc_id(i));
+    assert_int_equal(fc_starts(c), 2);
+    fc_destroy(c);
+}
+
+/* One child never saves. The others have moved long before the node gives up on it. */
+static void slow_child_costs_no_other_its_state_at_the_end(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(1, "migration=hot");
+    fc_start_many(c, 16, "");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "c-[1..16]", "n1"), 1000), 0);
+    fc_add(c, 1);
+    c->nodes[0]->lazy = "c-1";
+    (void)fc_begin_end(c, 0);
+    fc_run(c, 1000);
+    for (unsigned i = 2; i <= 16; i++)
+        assert_string_equal(fc_state(c, fc_id(i)), "born n1 n2");
+    fc_destroy(c);
+}
+
+/* Its first restart fails. */
+static void restart_that_succeeds_late_is_told(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(1, "");
+    unsigned updates = 0;
+    fc_listen(c, 0, "child_process_pid_update", fc_count_call, &updates);
+    fc_start_many(c, 1, "");
+    c->nodes[0]->fails_all = true;
+    fc_crash(c, 0, "c-1");
+    fc_run(c, 1);
+    c->nodes[0]->fails_all = false;
+    assert_int_equal(updates, 0);
+    fc_run(c, 5000);
+    assert_int_equal(fc_where(c, "c-1"), 0);
+    assert_int_equal(updates, 1);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -253,6 +327,10 @@ int main(void)
         cmocka_unit_test(reference_15_hot_swap_with_handover),
         cmocka_unit_test(reference_16_hot_swap_at_shutdown),
         cmocka_unit_test(reference_17_replication_active_passive),
+        cmocka_unit_test(shutdown_handler_does_not_disturb_the_handover),
+        cmocka_unit_test(row_of_an_unknown_child_does_no_harm),
+        cmocka_unit_test(slow_child_costs_no_other_its_state_at_the_end),
+        cmocka_unit_test(restart_that_succeeds_late_is_told),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

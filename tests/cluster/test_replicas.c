@@ -372,6 +372,19 @@ static void state_waits_for_a_full_link(void **state)
     fc_destroy(c);
 }
 
+/* Some children lose both instances. */
+static void two_losses_at_once_leave_enough_replicas(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(5, PASSIVE, 200);
+    fc_kill(c, 1, true);
+    fc_kill(c, 3, false);
+    fc_settle(c);
+    fc_assert_copies(c, 200, 2, false);
+    assert_int_equal(c->doubled, 0);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -394,6 +407,7 @@ int main(void)
         cmocka_unit_test(strategies_are_refused_beside_an_older_member),
         cmocka_unit_test(own_redundancy_sets_the_copies),
         cmocka_unit_test(state_waits_for_a_full_link),
+        cmocka_unit_test(two_losses_at_once_leave_enough_replicas),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

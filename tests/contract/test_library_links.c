@@ -57,8 +57,38 @@ static void node_listens_after_a_refusal(void **state)
     assert_int_equal(ph_node_join(one.node, ph_node_endpoint(two.node, PH_PORT_LINKS), NULL), 0);
     run(two.shell, "wait nodes = 2 ; wait count = 1 ; wait settled = true", NULL);
     run(two.shell, "call c get", "7\n");
+    run(one.shell, "start later-[1..20] module=counter", NULL);
     end(&one);
     end(&two);
+}
+
+static bool see_instance(void *seen, const struct ph_instance_item *instance)
+{
+    SEE(seen, "%s %s%s%s;", instance->node, ph_state_name(instance->state),
+        instance->active ? " active" : "", instance->replica ? " replica" : "");
+    return true;
+}
+
+/* Also from the node of the replica, whose messages go to the primary. */
+static void instances_list_the_primary_first(void **state)
+{
+    (void)state;
+    struct embedded one = embed("n1", &(struct ph_listen_options){0});
+    const char *endpoint = ph_node_endpoint(one.node, PH_PORT_LINKS);
+    struct embedded two = embed("n2", &(struct ph_listen_options){.join = endpoint});
+    char seen[SEEN_BYTES] = "";
+    run(one.shell,
+        "wait nodes = 2 ; wait settled = true\n"
+        "hub set redundancy=replica replica.model=active_passive\n"
+        "start c module=counter ; migrate c to n1",
+        NULL);
+    run(two.shell, "wait child c node = n1 ; wait settled = true ; call c inc 3", NULL);
+    ph_instances(two.hub, "c", see_instance, seen);
+    ph_instances(two.hub, "nobody", see_instance, seen);
+    assert_string_equal(seen, "n1 running active;n2 running replica;");
+    run(one.shell, "call c get", "3\n");
+    end(&two);
+    end(&one);
 }
 
 int main(void)
@@ -66,6 +96,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(lists_cover_the_whole_hub),
         cmocka_unit_test(node_listens_after_a_refusal),
+        cmocka_unit_test(instances_list_the_primary_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,6 +12,17 @@ tail -f /dev/null &
 while wait; [ \$? -gt 128 ]; do :; done
 END
 
+cat >"$dir/ready.py" <<'END'
+import os, signal, socket, sys
+roles = {signal.SIGUSR1, signal.SIGUSR2}
+signal.pthread_sigmask(signal.SIG_BLOCK, roles)
+address = os.environ["NOTIFY_SOCKET"].replace("@", "\0", 1)
+socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM).sendto(b"READY=1", address)
+while got := signal.sigwait(roles):
+    with open(sys.argv[1], "a") as file:
+        file.write(os.environ["PROCHUB_ROLE"] + ":" + got.name + "\n")
+END
+
 # instances NODE ID: "NODE:MODE" of each, the primary first.
 instances()
 {
@@ -25,7 +36,7 @@ pid_on()
 
 has_roles()
 {
-    [ "$(sort "$dir/roles" | xargs)" = "$1" ]
+    [ -e "$dir/roles" ] && [ "$(sort "$dir/roles" | xargs)" = "$1" ]
 }
 
 options=redundancy=replica,replica.model=active_passive,replica.signal=active,replica.stream=50ms
@@ -58,6 +69,17 @@ same 'n2:active n3:passive' "$(instances n3 s)"
 same "$before" "$(pid_on n2 p) $(pid_on n2 s)"
 same '7 5' "$(at n3 -e 'call m get' -e 'call s get' | xargs)"
 eventually "$patience" has_roles 'active passive passive promoted'
+
+rule "a plain process that gets no signal is restarted to be promoted"
+on n3 'hub set replica.signal=none' 'migrate p to n3'
+eventually "$patience" has_roles 'active active passive passive passive promoted'
+
+rule "a process that says when it is ready gets the signal of its role"
+rm "$dir/roles"
+on n3 'hub set replica.signal=all'
+settled n2 n3
+on n3 "start r ready=notify -- python3 $dir/ready.py $dir/roles"
+eventually "$patience" has_roles 'active:SIGUSR1 passive:SIGUSR2'
 
 rule "stop ends all instances"
 on n3 'stop all'

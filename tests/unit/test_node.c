@@ -482,6 +482,25 @@ static void a_backlog_of_events_keeps_its_order(void **state)
     real_end(hub, node);
 }
 
+static size_t first_node(const char *id, const struct ph_candidate *nodes, size_t count)
+{
+    (void)id, (void)nodes, (void)count;
+    return 0;
+}
+
+/* It would crash the hub that selects it. */
+static void strategy_without_all_functions_is_refused(void **state)
+{
+    (void)state;
+    static const struct ph_balancer half = {.choose = first_node};
+    const struct ph_node_config config = {.name = "n1",
+                                          .strategies = &(struct ph_strategies){.balancer = &half}};
+    struct ph_error error = {0};
+    struct ph_node *node = NULL;
+    assert_int_equal(ph_node_create(&config, &node, &error), PH_EUSAGE);
+    assert_string_equal(error.text, "strategies: fill all functions of a table");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -500,6 +519,7 @@ int main(void)
         cmocka_unit_test(hubs_end_while_their_children_report),
         cmocka_unit_test(a_backlog_of_events_keeps_its_order),
         cmocka_unit_test(listener_hears_events_until_it_is_removed),
+        cmocka_unit_test(strategy_without_all_functions_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
