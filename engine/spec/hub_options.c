@@ -194,6 +194,14 @@ static int unknown_key(const char *text, size_t length, struct ph_error *error)
     return rc;
 }
 
+/* Without zeros at its end. */
+static void print_fraction(unsigned thousandths, struct ph_text *out)
+{
+    int digits = thousandths % 10 ? 3 : thousandths % 100 ? 2 : 1;
+    unsigned unit = digits == 3 ? 1 : digits == 2 ? 10 : 100;
+    ph_text_printf(out, "%u.%0*u", thousandths / 1000, digits, thousandths % 1000 / unit);
+}
+
 /* Prints an option as a number, or as the word of a choice. */
 static void print_value(const struct ph_hub_options *source, const struct option *option,
                         struct ph_text *out)
@@ -202,7 +210,7 @@ static void print_value(const struct ph_hub_options *source, const struct option
     if (option->key.type == PH_KEY_CHOICE)
         ph_text_put(out, option->key.choices[value]);
     else if (option->fraction)
-        ph_text_printf(out, "%u.%03u", (unsigned)value / 1000, (unsigned)value % 1000);
+        print_fraction((unsigned)value, out);
     else if (option->or_all && value == UINT32_MAX)
         ph_text_put(out, "all");
     else

@@ -127,6 +127,20 @@ static void differences_are_said_with_both_values(void **state)
     ph_text_fini(&text);
 }
 
+/* With or without the leading zero, and to a thousandth. */
+static void fraction_has_the_usual_spellings(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text;
+        unsigned thousandths;
+    } cases[] = {{"balancer.decay=.5", 500},   {"balancer.decay=1", 1000},
+                 {"balancer.decay=1.0", 1000}, {"balancer.decay=0.05", 50},
+                 {"balancer.decay=0", 0},      {"balancer.decay=0.12345", 123}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        assert_int_equal(parse(&cases[i].text, 1).balancer_decay, cases[i].thousandths);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -138,6 +152,7 @@ int main(void)
         cmocka_unit_test(record_is_bounded),
         cmocka_unit_test(news_are_lines_that_were_not_there),
         cmocka_unit_test(differences_are_said_with_both_values),
+        cmocka_unit_test(fraction_has_the_usual_spellings),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
