@@ -103,12 +103,14 @@ static int add_all(struct cds_lfht *table, const struct ph_ids *ids, struct reco
 
 static void free_batch(struct rcu_head *head)
 {
+    ph_rcu_callback_begin();
     struct record *record = ph_container_of(head, struct record, rcu);
     while (record) {
         struct record *next = record->next;
         ph_free(record);
         record = next;
     }
+    ph_rcu_callback_end();
 }
 
 static void remove_all(struct cds_lfht *table, struct record **records, size_t count)

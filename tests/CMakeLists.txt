@@ -21,7 +21,8 @@ set(PH_ONE_THREAD
   unit/gate unit/grid unit/hub_options unit/ids unit/json unit/keys unit/line unit/log_lines
   unit/logring unit/mesh unit/mesh_hostile unit/pack unit/paste unit/prng unit/rendezvous unit/row
   unit/script unit/settings unit/spec unit/spec_pack unit/text unit/view unit/views unit/wheel
-  cluster/handover cluster/leaving cluster/quorum cluster/titles)
+  cluster/handover cluster/leaving cluster/quorum cluster/reference cluster/replicas
+  cluster/titles)
 
 # ph_test_command(KIND NAME COMMAND...): the test KIND/NAME, run in a fresh directory of its own with
 # PH_BUILD_DIR (the programs) and PH_SOURCE_DIR (the tree) in its environment.
@@ -230,9 +231,11 @@ target_link_libraries(ph_fakecluster_large PUBLIC ph_fakehub ph_fakedisk)
 ph_test(cluster quorum_rules ph_ipc ph_fakecluster_large)
 ph_test(cluster gossip ph_fakecluster_large)
 ph_test(cluster reference ph_fakecluster_large)
+target_sources(test_cluster_reference PRIVATE sim/rcu.c)
 ph_test(cluster balancer ph_fakecluster)
 ph_test(cluster recovery ph_fakecluster)
 ph_test(cluster replicas ph_fakecluster)
+target_sources(test_cluster_replicas PRIVATE sim/rcu.c)
 ph_test(cluster titles ph_fakecluster)
 target_sources(test_cluster_titles PRIVATE sim/rcu.c)
 ph_test(cluster voters ph_fakecluster)
