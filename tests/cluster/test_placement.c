@@ -398,15 +398,6 @@ static void random_faults_keep_the_rules(void **state)
     }
 }
 
-/* n1 begins the child without an instance, and hands it to n2, which the rules ask for. */
-static struct ph_op *start_by_way_of_n1(struct fake_cluster *c, char id[16], const char *keys)
-{
-    fc_start_one(c, id);
-    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), id), 1000), 0);
-    fc_settle(c);
-    return fake_start(fc_hub(c, 0), id, keys);
-}
-
 /* The target has the new rules before the source's offer, which an older intent had allowed. */
 static void move_under_way_obeys_new_rules(void **state)
 {
@@ -424,14 +415,16 @@ static void move_under_way_obeys_new_rules(void **state)
     fc_destroy(c);
 }
 
-/* It has never run, so its start is no success. */
+/* The new spec sends it to n2, where it never runs. */
 static void start_of_a_child_that_is_stopped_on_its_way_fails(void **state)
 {
     (void)state;
     struct fake_cluster *c = create(3, "");
     char id[16];
+    fc_start_one(c, id);
     c->nodes[1]->slow = true;
-    struct ph_op *op = start_by_way_of_n1(c, id, "on=n2");
+    struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    struct ph_op *op = fake_start_with(fc_hub(c, 0), id, "on=n2", replace);
     assert_int_equal(fc_wait(c, op, 100), 1);
     assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 2), id), 20000), 0);
     assert_fails(c, op, PH_ESUPERSEDED, "stopped by another request");
