@@ -158,8 +158,6 @@ struct ph_kind {
     void (*resume)(struct ph_child *);
     /* Any thread, in a read section: takes the message on success only. */
     int (*deliver)(struct ph_child *, struct ph_message_box *);
-    /* The same, for a message from another child. NULL: `deliver`. */
-    int (*hand)(struct ph_child *, struct ph_message_box *);
     /* Any thread, in a read section: fills in pid, queue and handled. */
     void (*inspect)(const struct ph_child *, struct ph_child_info *);
 };

@@ -149,48 +149,16 @@ static void kind_resume(struct ph_child *child)
     ph_module_wake(ph_child_tail(child));
 }
 
-static int post(struct ph_module_child *self, struct ph_message_box *box)
+static int kind_deliver(struct ph_child *child, struct ph_message_box *box)
 {
+    struct ph_module_child *self = ph_child_tail(child);
     if (atomic_fetch_add_explicit(&self->queued, 1, memory_order_relaxed) >= PH_MAILBOX_MAX) {
         atomic_fetch_sub_explicit(&self->queued, 1, memory_order_relaxed);
         return PH_ELIMIT;
     }
     ph_queue_push(&self->mail, &box->link);
+    ph_module_wake(self);
     return 0;
-}
-
-static int kind_deliver(struct ph_child *child, struct ph_message_box *box)
-{
-    int rc = post(ph_child_tail(child), box);
-    if (rc == 0)
-        ph_module_wake(ph_child_tail(child));
-    return rc;
-}
-
-/* For the owner of the actor: would its run handle a message at once, and before any other? */
-static bool awaits_message(const struct ph_module_child *self)
-{
-    /* Relaxed: an order or a lease that comes meanwhile counts as after the message. */
-    return self->life == PH_LIFE_ACTIVE && self->extras && ph_queue_is_empty(&self->mail) &&
-           atomic_load_explicit(&self->control, memory_order_relaxed) == PH_MODULE_LIVE &&
-           !ph_module_is_leased(self);
-}
-
-/* An idle child that sends messages itself gets the box past its mailbox, which spares four of ten
- * atomic operations in a conversation. */
-static int kind_hand(struct ph_child *child, struct ph_message_box *box)
-{
-    struct ph_module_child *self = ph_child_tail(child);
-    if (atomic_load_explicit(&self->queued, memory_order_relaxed) ||
-        !ph_sched_claim(child->host->sched, &self->actor))
-        return kind_deliver(child, box);
-    int rc = 0;
-    if (awaits_message(self))
-        self->extras->handed = box;
-    else
-        rc = post(self, box);
-    ph_sched_release(child->host->sched, &self->actor, true);
-    return rc;
 }
 
 static void kind_inspect(const struct ph_child *child, struct ph_child_info *info)
@@ -214,6 +182,5 @@ const struct ph_kind ph_kind_module = {
     .forward = kind_forward,
     .resume = kind_resume,
     .deliver = kind_deliver,
-    .hand = kind_hand,
     .inspect = kind_inspect,
 };

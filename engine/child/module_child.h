@@ -39,9 +39,8 @@ struct ph_module_extras {
     struct ph_text load; /* state that the next instance loads, if `loads` */
     bool loads;
     struct ph_module_timers *timers;
-    struct ph_child *receiver;     /* of the last message, or NULL; valid only as long as … */
-    uint64_t retired;              /* … the host has this count */
-    struct ph_message_box *handed; /* comes before the mailbox and all orders; or NULL */
+    struct ph_child *receiver; /* of the last message, or NULL; valid only as long as … */
+    uint64_t retired;          /* … the host has this count */
 };
 
 enum ph_module_life { PH_LIFE_NONE, PH_LIFE_STANDBY, PH_LIFE_ACTIVE };
@@ -109,13 +108,6 @@ struct ph_module_extras *ph_module_extras_of(struct ph_module_child *);
 void ph_module_drop_load(struct ph_module_child *);
 /* Frees the demands that an instance did not get to. */
 void ph_module_drop_demands(struct ph_module_child *);
-
-/* Most hubs have no lease. Relaxed: only this value matters. */
-static inline bool ph_module_is_leased(const struct ph_module_child *self)
-{
-    return atomic_load_explicit(&ph_module_child_of(self)->host->lease_until_ms,
-                                memory_order_relaxed) != UINT64_MAX;
-}
 
 /* Any thread: has the child's actor run soon. */
 static inline void ph_module_wake(struct ph_module_child *self)

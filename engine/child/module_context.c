@@ -101,11 +101,8 @@ static struct ph_child *receiver_rcu(struct ph_child_host *host, struct ph_modul
 static int deliver_rcu(struct ph_child *receiver, const void *data, size_t length)
 {
     struct ph_message_box *box = ph_message_box_create(PH_MESSAGE_CAST, data, length);
-    const struct ph_kind *kind = ph_child_kind(receiver);
-    if (!box)
-        return -ENOMEM;
-    int rc = (kind->hand ? kind->hand : kind->deliver)(receiver, box);
-    if (rc)
+    int rc = box ? ph_child_kind(receiver)->deliver(receiver, box) : -ENOMEM;
+    if (rc && box)
         ph_message_box_destroy(box, 0, NULL);
     return rc;
 }

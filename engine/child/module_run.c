@@ -370,8 +370,7 @@ static void count_handled(struct ph_module_child *self)
                           memory_order_relaxed);
 }
 
-static inline __attribute__((always_inline)) bool handle(struct ph_module_child *self,
-                                                         struct ph_message_box *box)
+static bool handle(struct ph_module_child *self, struct ph_message_box *box)
 {
     struct ph_context context;
     init_context(&context, self, box->op ? box : NULL);
@@ -478,11 +477,6 @@ static bool run(struct ph_actor *actor)
 {
     struct ph_module_child *self = ph_container_of(actor, struct ph_module_child, actor);
     struct ph_queue_node *node;
-    if (self->life == PH_LIFE_ACTIVE && self->extras && self->extras->handed) {
-        struct ph_message_box *box = self->extras->handed;
-        self->extras->handed = NULL;
-        (void)handle(self, box);
-    }
     /* Relaxed: the hub wakes the actor after each order. */
     if (atomic_load_explicit(&self->control, memory_order_relaxed) & ~PH_MODULE_LIVE) {
         struct ph_module_turn turn = {0};
@@ -491,8 +485,10 @@ static bool run(struct ph_actor *actor)
     }
     if (self->life != PH_LIFE_ACTIVE)
         return false; /* unread messages wait for the next instance or its activation */
-    /* Without a lease no clock is read. A first lease is respected from the next batch on. */
-    bool leased = ph_module_is_leased(self);
+    /* Most hubs have no lease, and then no clock is read. A first lease is respected from the next
+     * batch on. */
+    bool leased = atomic_load_explicit(&ph_module_child_of(self)->host->lease_until_ms,
+                                       memory_order_relaxed) != UINT64_MAX;
     if (!handle_timers(self, leased))
         return false;
     for (unsigned i = 0; i < PH_ACTOR_BATCH; i++) {

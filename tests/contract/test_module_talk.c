@@ -1,4 +1,4 @@
-/* Messages between module children that answer each other, which may pass the mailbox. */
+/* Messages between module children that answer each other. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>

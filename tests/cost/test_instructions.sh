@@ -25,5 +25,5 @@ hold start 13899 "$hub" fixed_work start 2000
 hold move 28812 "$hub" fixed_work move 2000
 hold hot 32403 "$hub" fixed_work hot 2000
 hold dispatch 2332 "$hub" fixed_work dispatch 2000
-hold message 443 run fixed_messages 50000
+hold message 402 run fixed_messages 50000
 exit $failed
