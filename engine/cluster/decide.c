@@ -13,6 +13,8 @@
  *      broken link may be a dead node whose last frame did not reach all others.
  *   4. It has changed within the last 4 intervals: decide, but prefer the members of the present
  *      view, because some nodes may not have noticed yet who is silent, or back.
+ *      A node that would leave itself out waits, unless a member has left it out already: only the
+ *      others can see whether the node that it has lost falls silent for them, too.
  *   5. It has been stable for longer: decide by the matrix alone.
  */
 #include "engine/cluster/decide.h"
@@ -244,18 +246,35 @@ static uint64_t settled_at_ms(const struct ph_cluster *cluster, uint64_t now_ms)
     return cluster->matrix_since_ms + (late ? NOTICED_HEARTBEATS : 1) * cluster->heartbeat_ms;
 }
 
-/* Step 4 above. A node that is alone has no members to prefer. */
-static void prefer_present(struct ph_hub *hub, const struct nodes *nodes,
+/* Step 4 above. Returns false if it does not apply: a node that is alone has no members to
+ * prefer. */
+static bool prefer_present(struct ph_hub *hub, const struct nodes *nodes,
                            struct ph_view_matrix *matrix)
 {
     struct ph_cluster *cluster = hub->cluster;
     uint64_t until_ms = cluster->matrix_since_ms + NOTICED_HEARTBEATS * cluster->heartbeat_ms;
     if (hub->now_ms >= until_ms || cluster->in_view < 2)
-        return;
+        return false;
     ph_view_decide_at(cluster, until_ms);
     for (uint32_t i = 0; i < nodes->count; i++)
         if (nodes->members[i] && nodes->members[i]->info.in_view)
             ph_view_add(&matrix->preferred, i);
+    return true;
+}
+
+/* Do all members that this node reaches still have it in their view? */
+static bool is_kept_by_all(const struct ph_cluster *cluster, uint64_t now_ms)
+{
+    bool any = false;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        if (!member->info.in_view || !ph_member_is_heard(cluster, member, now_ms))
+            continue;
+        if (!(member->flags & PH_HEARTBEAT_IN_VIEW))
+            return false;
+        any = true;
+    }
+    return any;
 }
 
 /* The steps are listed at the head of this file. */
@@ -278,9 +297,11 @@ bool ph_cluster_decide(struct ph_hub *hub, bool *keep)
         ph_view_decide_at(cluster, settled_ms);
         return false;
     }
-    if (!complete)
-        prefer_present(hub, &nodes, &matrix);
+    bool recent = !complete && prefer_present(hub, &nodes, &matrix);
     bool excluded = ph_view_compute(&matrix, nodes.self, &view);
+    cluster->undecided = excluded && recent && is_kept_by_all(cluster, hub->now_ms);
+    if (cluster->undecided)
+        return false;
     if (excluded && !cluster->excluded)
         cluster->excluded_ms = hub->now_ms;
     cluster->excluded = excluded;

@@ -232,7 +232,7 @@ void ph_cluster_read_heartbeat(struct ph_hub *hub, struct ph_member *member,
         member->basis_hi = log_hi;
     if (view != member->view) {
         ph_moves_hold_no_longer(cluster); /* moves wait until both nodes have the same view */
-        if (cluster->view_wanted)
+        if (cluster->view_wanted || cluster->undecided)
             ph_view_decide_at(cluster, hub->now_ms);
     }
     member->view = view;

@@ -577,6 +577,28 @@ static void node_that_fades_takes_no_other_with_it(void **state)
     }
 }
 
+/* Only the others can see that the node is silent for them, too. The member that has lost it first
+ * leaves the decision to them, or it would be alone for a moment and start their children. */
+static void first_to_lose_a_fading_node_stays(void **state)
+{
+    (void)state;
+    for (unsigned pair = 0; pair < 12; pair++) {
+        for (uint64_t apart_ms = 900; apart_ms <= 1400; apart_ms += 100) {
+            unsigned fading = pair / 3, first = (fading + 1 + pair % 3) % 4;
+            struct fake_cluster *c = fc_create_settled(4, "partition=diverge");
+            fc_start(c, first, "a-[1..20]");
+            fc_cut(c, fading, first);
+            fc_run(c, apart_ms);
+            fc_kill(c, fading, true);
+            fc_run(c, 8000);
+            fc_settle(c);
+            assert_int_equal(fake_count_records(fc_hub(c, first), "node_down"), 1);
+            assert_int_equal(c->doubled, 0);
+            fc_destroy(c);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -603,6 +625,7 @@ int main(void)
         MEMBERSHIP_TEST(node_that_is_often_paused_decides),
         MEMBERSHIP_TEST(rows_on_their_way_are_not_asked_for_again),
         cmocka_unit_test(node_that_fades_takes_no_other_with_it),
+        cmocka_unit_test(first_to_lose_a_fading_node_stays),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
