@@ -306,10 +306,14 @@ static bool is_absent(const struct ph_cluster *cluster, const struct ph_member *
            (runs || returns);
 }
 
-/* A node that has ended, or that only others have reported. The settled size may count it. */
-static bool is_reported(const struct ph_member *member)
+/* A node that has ended, or that only others have reported. The settled size may count it, also if
+ * it has left this very size as it was, for lack of a quorum. */
+static bool is_reported(const struct ph_cluster *cluster, const struct ph_member *member)
 {
-    return member->info.generation && (!member->connected_ms || member->gone) && !member->left;
+    bool kept_seat = !member->resigned && member->quorum.size == cluster->quorum_max &&
+                     member->quorum.clock == cluster->quorum_clock;
+    return member->info.generation && (!member->connected_ms || member->gone) &&
+           (!member->left || kept_seat);
 }
 
 /* Corrects which nodes the settled size counts, until their number fits: this node, unless it is a
@@ -326,7 +330,7 @@ static void fill_settled(struct ph_cluster *cluster)
         if (counted > size && ended) {
             member->counted = false;
             counted--;
-        } else if (counted < size && !member->counted && is_reported(member)) {
+        } else if (counted < size && !member->counted && is_reported(cluster, member)) {
             member->counted = true;
             counted++;
         }
