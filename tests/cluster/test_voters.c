@@ -172,6 +172,22 @@ static void hub_with_journals_outlasts_its_restarts(void **state)
     fc_destroy(c);
 }
 
+/* A node that remembers a larger size is taken in by its hub, which has shrunk meanwhile. */
+static void hub_that_has_shrunk_takes_its_node_in(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_hub(5, true);
+    lock_first(c, 4);
+    restart_with(c, 4, ~0u);
+    fc_run_as_one(c, 1000);
+    restart_with(c, 4, 0);
+    fc_run_as_one(c, LONG_MS);
+    fc_end(c, 3);
+    assert_int_equal(fc_size(c, 0), 4);
+    expect_one_hub_after_a_heal(c);
+    fc_destroy(c);
+}
+
 /* ---- Voters ---------------------------------------------------------------------------------- */
 
 /* When a node leaves, the seat that goes is its own, not that of a node that has crashed. */
@@ -408,6 +424,7 @@ int main(void)
         cmocka_unit_test(member_known_by_its_hello_fences_nobody),
         cmocka_unit_test(each_lost_hub_is_remembered),
         cmocka_unit_test(hub_with_journals_outlasts_its_restarts),
+        cmocka_unit_test(hub_that_has_shrunk_takes_its_node_in),
         cmocka_unit_test(crashed_voter_keeps_its_seat_when_another_leaves),
         cmocka_unit_test(leave_that_ends_the_quorum_makes_no_guests),
         cmocka_unit_test(new_node_takes_no_seat_of_a_voter_with_a_journal),
