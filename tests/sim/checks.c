@@ -272,7 +272,8 @@ static void note_born(struct sim_instance *instance)
     const struct sim_instance *from = instance->from;
     instance->born = from ? from->born : instance->epoch;
     instance->born_us = from ? from->born_us : instance->node->sim->now_us;
-    instance->asked = sim_was_asked(instance->node->sim, instance->id);
+    instance->asked = sim_was_asked(instance->node->sim, instance->id) ||
+                      sim_workload_is_open(instance->node->sim, PH_EVENT_START, instance->id);
     sim_check_moved(instance, from);
 }
 

@@ -15,6 +15,7 @@
 #include "tests/sim/checks.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/report.h"
+#include "tests/sim/workload.h"
 
 /* What every simulated child carries. */
 struct tail {
@@ -516,6 +517,9 @@ static void stop_child(const struct sim_hub *hub, struct ph_child *child)
     if (!tail->now || tail->now->stopping)
         return;
     sim_check_ended(tail->now);
+    if (tail->now->loaded && !tail->now->up &&
+        sim_workload_is_open(hub->node->sim, PH_EVENT_RESTART, tail->now->id))
+        sim_check_spent(tail->now); /* `restart` drops what it was loading */
     tail->now->stopping = true;
     sim_check_unsaved(tail->now);
     end_later(tail->now, false);

@@ -6,6 +6,7 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/cluster/directory_inside.h"
+#include "engine/cluster/fit.h"
 #include "engine/cluster/requests.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/children.h"
@@ -15,7 +16,10 @@
 #include "tests/sim/strategies.h"
 #include "tests/sim/workload.h"
 
-enum { SETTLE_S = 240 }; /* virtual seconds from the healing until all must be settled */
+enum {
+    SETTLE_S = 240,         /* virtual seconds from the healing until all must be settled, … */
+    PAUSE_MAX_MS = 2048000, /* … beside the pause after up to six failed starts in a row */
+};
 
 /* The reason, kept until the next call. */
 static const char *because(const char *format, ...)
@@ -230,10 +234,36 @@ const char *sim_unsettled(struct sim *sim)
     return why;
 }
 
+/* A link that was late before the healing stays blocked until its last packet has arrived. */
+static uint64_t links_free_us(const struct sim *sim)
+{
+    uint64_t free_us = sim->now_us;
+    for (unsigned from = 0; from < sim->node_count; from++)
+        for (unsigned to = 0; to < sim->node_count; to++)
+            free_us = sim->last_us[from][to] > free_us ? sim->last_us[from][to] : free_us;
+    return free_us;
+}
+
+/* How long a node still pauses after failed starts, before it tries a child again. */
+static uint64_t longest_pause_us(const struct sim *sim)
+{
+    uint64_t longest_ms = 0;
+    for (unsigned i = 0; i < sim->config.nodes; i++) {
+        const struct ph_hub *hub = sim->nodes[i].hub ? &sim->nodes[i].hub->hub : NULL;
+        for (size_t at = 0; hub && at < hub->directory->all_count; at++) {
+            const struct ph_fit *fit =
+                ph_entry_rare(ph_deref(*ph_directory_slot(hub->directory, at)))->fit;
+            if (fit && fit->until_ms > hub->now_ms + longest_ms)
+                longest_ms = fit->until_ms - hub->now_ms;
+        }
+    }
+    return 1000 * (longest_ms < PAUSE_MAX_MS ? longest_ms : PAUSE_MAX_MS);
+}
+
 bool sim_settle(struct sim *sim)
 {
-    uint64_t until_us = sim->now_us + (uint64_t)SETTLE_S * 1000000;
-    uint64_t look_us = sim->now_us + 2000000;
+    uint64_t until_us = sim->now_us + (uint64_t)SETTLE_S * 1000000 + longest_pause_us(sim);
+    uint64_t look_us = links_free_us(sim) + 2000000;
     const char *why = "it has not begun";
     while (sim->now_us < until_us) {
         if (!sim_step(sim))

@@ -40,6 +40,9 @@ void sim_workload_end(struct sim *);
 /* All is healed: only moves and messages. */
 void sim_workload_calm(struct sim *);
 
+/* Is such a request for the child still unanswered? */
+bool sim_workload_is_open(const struct sim *, enum ph_event_type verb, unsigned id);
+
 /* Locks the hub's gate for all that can be held. */
 void sim_workload_lock(struct sim_hub *, uint64_t for_ms);
 
