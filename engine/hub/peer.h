@@ -41,6 +41,15 @@ static inline uint64_t ph_incarnation(uint64_t wall_ms, uint64_t random)
 {
     return wall_ms / 1000 << 32 | wall_ms % 1000 << 22 | random >> 42;
 }
+
+/* The same, but above `last` whatever the clock says. The random bits are new in any case: hubs
+ * add their own count to the seconds, and must not get the generation of an earlier one. */
+static inline uint64_t ph_incarnation_after(uint64_t last, uint64_t fresh)
+{
+    uint64_t next = last + (UINT64_C(1) << 32), random = (UINT64_C(1) << 22) - 1;
+    return fresh > next ? fresh : (next & ~random) | (fresh & random);
+}
+
 static inline uint64_t ph_incarnation_ms(uint64_t incarnation)
 {
     return (incarnation >> 32) * 1000 + (incarnation >> 22 & 1023);

@@ -23,6 +23,7 @@
 #include "engine/base/limits.h"
 #include "engine/base/thread.h"
 #include "engine/child/keeper/holder.h"
+#include "engine/hub/peer.h"
 #include "engine/node/journal_file.h"
 
 enum { NODE_FILE_MAX = 256, PROGRAM_MAX = 32 };
@@ -340,8 +341,7 @@ static int identify(struct ph_state_dir *dir, const char *node, uint64_t incarna
                             "state directory %s is that of node %s: use --name %s, or another "
                             "directory",
                             dir->path, identity->name, identity->name);
-    uint64_t next = identity->incarnation + (UINT64_C(1) << 32);
-    identity->incarnation = incarnation > next ? incarnation : next;
+    identity->incarnation = ph_incarnation_after(identity->incarnation, incarnation);
     snprintf(identity->name, sizeof identity->name, "%s", node);
     if (strverscmp(identity->program, PH_VERSION) < 0)
         snprintf(identity->program, sizeof identity->program, "%s", PH_VERSION);

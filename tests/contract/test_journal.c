@@ -582,9 +582,9 @@ static void directory_is_one_nodes(void **state)
     ph_state_dir_close(dir);
     assert_null(open_dir(f, "n2", UINT64_C(6) << 32));
     assert_non_null(strstr(f->error.text, "that of node n1"));
-    dir = open_dir(f, "n1", UINT64_C(3) << 32); /* the clock was set back */
+    dir = open_dir(f, "n1", UINT64_C(3) << 32 | 42); /* the clock was set back */
     assert_non_null(dir);
-    assert_true(ph_state_dir_incarnation(dir) > first);
+    assert_int_equal(ph_state_dir_incarnation(dir), UINT64_C(6) << 32 | 42); /* new random bits */
     ph_state_dir_close(dir);
 }
 
@@ -636,7 +636,7 @@ static void flipped_bit_changes_no_identity(void **state)
         dir = open_dir(f, "n1", 7);
         if (!dir)
             fail_msg("bit %zu: %s", bit, f->error.text);
-        assert_int_equal(ph_state_dir_incarnation(dir), UINT64_C(6) << 32);
+        assert_int_equal(ph_state_dir_incarnation(dir), UINT64_C(6) << 32 | 7);
         ph_state_dir_close(dir);
     }
 }
@@ -672,12 +672,12 @@ static void node_file_names_the_latest_version(void **state)
     assert_non_null(dir);
     ph_state_dir_close(dir);
     assert_node_file(f,
-                     "prochub node 1\nname n1\nincarnation 8589934592\nprogram " PH_VERSION "\n");
+                     "prochub node 1\nname n1\nincarnation 8589934599\nprogram " PH_VERSION "\n");
     put_node_file(f, "prochub node 1\nname n1\nincarnation 4294967296\nprogram 12.4.0\n");
     dir = open_dir(f, "n1", 7);
     assert_non_null(dir);
     ph_state_dir_close(dir);
-    assert_node_file(f, "prochub node 1\nname n1\nincarnation 8589934592\nprogram 12.4.0\n");
+    assert_node_file(f, "prochub node 1\nname n1\nincarnation 8589934599\nprogram 12.4.0\n");
 }
 
 /* A disk that is full keeps no node from its directory; its file is written when there is room. */
@@ -697,7 +697,7 @@ static void full_disk_keeps_nobody_out(void **state)
     int fault = writer ? ph_journal_fault(writer, &why) : 0;
     assert_int_equal(setrlimit(RLIMIT_FSIZE, &before), 0);
     assert_non_null(writer);
-    assert_int_equal(ph_state_dir_incarnation(dir), UINT64_C(2) << 32);
+    assert_int_equal(ph_state_dir_incarnation(dir), UINT64_C(2) << 32 | 7);
     assert_int_equal(fault, -EFBIG);
     assert_non_null(strstr(ph_text_str(&why), "hub-a.journal"));
     ph_text_fini(&why);
@@ -707,7 +707,7 @@ static void full_disk_keeps_nobody_out(void **state)
     ph_state_dir_close(dir);
     assert_int_equal(last_answer(&a).code, 0);
     assert_node_file(f,
-                     "prochub node 1\nname n1\nincarnation 8589934592\nprogram " PH_VERSION "\n");
+                     "prochub node 1\nname n1\nincarnation 8589934599\nprogram " PH_VERSION "\n");
 }
 
 int main(void)
