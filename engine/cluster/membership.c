@@ -64,17 +64,19 @@ static uint64_t hash_view(const struct ph_cluster *cluster, const bool *keep)
     return hash;
 }
 
-/* Does another member already have this view, so that no lock may delay it? The same holds while
- * this node has not met the others, because it does nothing before. */
+/* Does another member already have this view? */
 static bool is_shared(const struct ph_cluster *cluster, const bool *keep)
 {
     uint64_t view = hash_view(cluster, keep);
-    if (!cluster->met)
-        return true;
     for (uint16_t slot = 1; slot < cluster->count; slot++)
         if (cluster->members[slot]->info.in_view && cluster->members[slot]->view == view)
             return true;
     return false;
+}
+
+static bool may_have(struct ph_hub *hub, const bool *keep)
+{
+    return ph_quorum_is_taken_in(hub, keep, is_shared(hub->cluster, keep));
 }
 
 /* ---- States -------------------------------------------------------------------------------- */
@@ -172,8 +174,10 @@ void ph_cluster_review(struct ph_hub *hub)
     if (due) {
         cluster->decide_ms = PH_NEVER;
         if (ph_cluster_decide(hub, keep)) {
-            cluster->view_wanted = !is_current(cluster, keep) && ph_quorum_is_taken_in(hub, keep);
-            cluster->view_shared = cluster->view_wanted && is_shared(cluster, keep);
+            cluster->view_wanted = !is_current(cluster, keep) && may_have(hub, keep);
+            /* No lock delays a node that has not met the others, since it does nothing before. */
+            cluster->view_shared =
+                cluster->view_wanted && (!cluster->met || is_shared(cluster, keep));
             cluster->loss_wanted = has_losses(cluster, keep);
         }
     }
@@ -336,7 +340,7 @@ void ph_cluster_on_view(struct ph_hub *hub, struct ph_event *event)
     if (!event->view.losses)
         cluster->view_wanted = false;
     if (ph_cluster_decide(hub, keep)) {
-        if ((event->view.losses && can_others_wait(hub, keep)) || !ph_quorum_is_taken_in(hub, keep))
+        if ((event->view.losses && can_others_wait(hub, keep)) || !may_have(hub, keep))
             keep_only_known(cluster, keep);
         if (!is_current(cluster, keep))
             apply(hub, keep);

@@ -597,10 +597,10 @@ static bool is_everyone(const struct ph_cluster *cluster, const bool *keep)
 /* This node waits if one of the nodes that join belongs to a larger hub and has not accepted it
  * yet, or if a node of that hub is missing. It waits no longer once any node of the hub has
  * accepted it. */
-bool ph_quorum_is_taken_in(struct ph_hub *hub, const bool *keep)
+bool ph_quorum_is_taken_in(struct ph_hub *hub, const bool *keep, bool shared)
 {
     struct ph_cluster *cluster = hub->cluster;
-    bool grows = false, lost = false, taken_in = false, yet = false;
+    bool grows = false, lost = false, taken_in = shared, yet = false;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
         bool joins = keep[slot] && !member->info.in_view;

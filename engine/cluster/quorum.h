@@ -107,8 +107,9 @@ void ph_quorum_learn(struct ph_hub *, bool anew);
 
 /* May the nodes of `keep` become the view? A node that joins a larger hub waits until a node of
  * that hub has accepted it. Otherwise it would be alone in a view of all of them, without a quorum,
- * and a lock at the gate may delay the others for long. */
-bool ph_quorum_is_taken_in(struct ph_hub *, const bool *keep);
+ * and a lock at the gate may delay the others for long. `shared`: a member has that view already.
+ * That ends the wait, too, or two nodes that join at once could wait for each other. */
+bool ph_quorum_is_taken_in(struct ph_hub *, const bool *keep, bool shared);
 /* No node outside of the view has a lease: if all members know the size, it is settled, and true
  * is returned. */
 bool ph_quorum_settle(struct ph_hub *);
