@@ -509,10 +509,12 @@ static void stopping_stop(struct ph_hub *hub, struct ph_child *child, struct ph_
 
 static void stopping_restart(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
-    if (child->supervision->again)
-        await_end(hub, child, call);
-    else
+    if (!child->supervision->again)
         ph_super_refuse(hub, child, call, "is being stopped");
+    else if (hub->watch->arrives(child)) /* its move may yet be called off */
+        moving_refuse(hub, child, call);
+    else
+        await_end(hub, child, call);
 }
 
 /* The child will start again anyway, so it starts with this spec. */

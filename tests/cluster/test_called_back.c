@@ -191,6 +191,30 @@ static void fenced_source_that_ends_sends_nothing_again(void **state)
     fc_destroy(c);
 }
 
+/* The child gets a new spec while it arrives. That start outlives the move, and a restart is not
+ * told that another request has stopped the child. */
+static void requests_at_the_target_outlive_a_move_that_is_off(void **state)
+{
+    (void)state;
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    char id[16];
+    struct fake_cluster *c = create("migrate.timeout=2s", id);
+    hand_over(c, id);
+    c->nodes[TARGET]->slow = true;
+    fc_run(c, 100);
+    c->nodes[TARGET]->lingers = true;
+    struct ph_op *start = fake_start_with(fc_hub(c, TARGET), id, "args=new", replace);
+    fc_run(c, 100);
+    struct ph_op *restart = fake_restart(fc_hub(c, TARGET), id);
+    assert_true(fc_wait(c, restart, 3000) < 0);
+    assert_string_equal(fc_failure(restart), "is being moved: try again");
+    fc_run(c, 2000);
+    c->nodes[TARGET]->slow = c->nodes[TARGET]->lingers = false;
+    fc_crash(c, TARGET, id);
+    assert_int_equal(fc_wait(c, start, 20000), 0);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -200,6 +224,7 @@ int main(void)
         cmocka_unit_test(what_was_handled_at_the_target_is_not_handled_again),
         cmocka_unit_test(late_message_keeps_its_place),
         cmocka_unit_test(fenced_source_that_ends_sends_nothing_again),
+        cmocka_unit_test(requests_at_the_target_outlive_a_move_that_is_off),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
