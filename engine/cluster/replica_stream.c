@@ -17,7 +17,7 @@
 #include "engine/cluster/stream.h"
 #include "engine/hub/role.h"
 
-enum { RESEND_MS = 100 };
+enum { RESEND_MS = 100, REPEAT_INTERVALS_MAX = 32 };
 
 bool ph_stream_applies(const struct ph_hub *hub, const struct ph_entry *entry)
 {
@@ -97,13 +97,21 @@ static void ask(struct ph_hub *hub, struct ph_stream *stream)
     ph_child_order(child, (struct ph_order){.type = PH_ORDER_SNAPSHOT});
 }
 
+/* A replica that still lacks the state is sent it after 1, 2, 4 … intervals. In a busy hub its
+ * report is only late, and states for all such replicas would make it later. */
+static bool is_time_to_repeat(const struct ph_hub *hub, struct ph_stream *stream)
+{
+    uint32_t waited = stream->cold_for = has_cold(hub, stream->entry) ? stream->cold_for + 1 : 0;
+    return waited && ((waited & (waited - 1)) == 0 || waited % REPEAT_INTERVALS_MAX == 0);
+}
+
 static bool has_news(const struct ph_hub *hub, const struct ph_stream *stream)
 {
     const struct ph_child *child = ph_entry_child(stream->entry);
     struct ph_child_info info;
     ph_child_figures_rcu(child, &info);
     return !ph_child_kind(child)->counts_work || info.handled != stream->handled ||
-           stream->served != audience_of(hub, stream->entry, false) || has_cold(hub, stream->entry);
+           stream->served != audience_of(hub, stream->entry, false);
 }
 
 /* STATE: id, clock of the intent, epoch of the primary, state. False: the link is full. */
@@ -147,7 +155,7 @@ static void tick(struct ph_hub *hub, struct ph_hub_timer *timer)
         return; /* the next look at the entry sets the timer again */
     if (stream->due_ms <= hub->now_ms) {
         stream->due_ms = hub->now_ms + hub->options.replica_stream_ms;
-        if (has_news(hub, stream))
+        if (is_time_to_repeat(hub, stream) || has_news(hub, stream))
             ask(hub, stream);
     }
     send_owed(hub, stream);

@@ -22,6 +22,7 @@ struct ph_stream {
     uint64_t served;         /* hash of those that the last one is for */
     struct ph_view_set owed; /* slots of those that it was not sent to yet */
     uint64_t due_ms;         /* of the next save */
+    uint32_t cold_for;       /* intervals for which a replica has lacked it */
     bool failing;
 };
 

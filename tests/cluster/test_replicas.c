@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "engine/base/prng.h"
+#include "engine/cluster/replicas.h"
 #include "tests/lib/fakecluster_quorum.h"
 
 #define PASSIVE "redundancy=replica replica.model=active_passive "
@@ -385,6 +386,49 @@ static void two_losses_at_once_leave_enough_replicas(void **state)
     fc_destroy(c);
 }
 
+/* A save that fails, or is too large, is told once, and the replica keeps the last good state. */
+static void failed_stream_leaves_the_last_good_state(void **state)
+{
+    static const char *const reasons[] = {"out of paper", "its state is larger than 4 MiB"};
+    (void)state;
+    for (unsigned large = 0; large < 2; large++) {
+        struct fake_cluster *c = create(2, WARM, 1);
+        unsigned primary = primary_of(c);
+        set_state(c, "old");
+        fc_run(c, 1010);
+        set_state(c, "new");
+        c->nodes[primary]->save_fails = large ? NULL : reasons[0];
+        c->ballast = large ? PH_STREAM_BYTES_MAX : 0;
+        fc_run(c, 3010);
+        assert_int_equal(fake_count_records(fc_hub(c, primary), "stream_failed"), 1);
+        assert_string_equal(fake_last(fc_hub(c, primary), "stream_failed", "c-1")->text,
+                            reasons[large]);
+        c->ballast = 0;
+        fc_kill(c, primary, false);
+        fc_settle(c);
+        assert_state_begins(c, "old n");
+        fc_destroy(c);
+    }
+}
+
+/* The next save that succeeds reaches the replica, and the failure after it is told again. */
+static void stream_goes_on_after_a_failure(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, WARM, 1);
+    unsigned primary = primary_of(c);
+    set_state(c, "new");
+    for (unsigned round = 0; round < 3; round++) {
+        c->nodes[primary]->save_fails = round == 1 ? NULL : "out of paper";
+        fc_run(c, 1010);
+    }
+    assert_int_equal(fake_count_records(fc_hub(c, primary), "stream_failed"), 2);
+    fc_kill(c, primary, false);
+    fc_settle(c);
+    assert_state_begins(c, "new n");
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -408,6 +452,8 @@ int main(void)
         cmocka_unit_test(own_redundancy_sets_the_copies),
         cmocka_unit_test(state_waits_for_a_full_link),
         cmocka_unit_test(two_losses_at_once_leave_enough_replicas),
+        cmocka_unit_test(failed_stream_leaves_the_last_good_state),
+        cmocka_unit_test(stream_goes_on_after_a_failure),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

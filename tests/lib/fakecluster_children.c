@@ -177,8 +177,15 @@ static void snapshot(struct fc_node *node, struct ph_child *child)
 {
     const struct fc_kid *kid = ph_child_tail(child);
     node->snapshots++;
-    if (kid->runs)
-        report(child, PH_EVENT_CHILD_SNAPSHOT)->child.saved = state_of(node, kid);
+    if (!kid->runs)
+        return;
+    struct ph_event *event = report(child, PH_EVENT_CHILD_SNAPSHOT);
+    if (node->save_fails) {
+        event->child.exit = ph_alloc(sizeof *event->child.exit);
+        snprintf(event->child.exit->text, sizeof event->child.exit->text, "%s", node->save_fails);
+    } else {
+        event->child.saved = state_of(node, kid);
+    }
 }
 
 static void defer(struct fc_node *node, struct ph_child *child)
