@@ -21,9 +21,11 @@ struct embedded {
 /* Callbacks describe what they get in a text of SEEN_BYTES. */
 #define SEE(seen, ...) snprintf(strchr(seen, 0), SEEN_BYTES - strlen(seen), __VA_ARGS__)
 
-static inline struct embedded embed(const char *name, const struct ph_listen_options *links)
+static inline struct embedded embed_with(const char *name, const struct ph_listen_options *links,
+                                         const struct ph_strategies *strategies)
 {
-    const struct ph_node_config config = {.name = name, .keeper_path = PH_KEEPER_PATH};
+    const struct ph_node_config config = {
+        .name = name, .keeper_path = PH_KEEPER_PATH, .strategies = strategies};
     struct embedded made;
     assert_int_equal(ph_node_create(&config, &made.node, NULL), 0);
     if (links)
@@ -31,6 +33,11 @@ static inline struct embedded embed(const char *name, const struct ph_listen_opt
     assert_int_equal(ph_hub_create(made.node, "default", NULL, 0, &made.hub, NULL), 0);
     assert_int_equal(ph_shell_open(made.hub, &made.shell), 0);
     return made;
+}
+
+static inline struct embedded embed(const char *name, const struct ph_listen_options *links)
+{
+    return embed_with(name, links, NULL);
 }
 
 static inline void end(struct embedded *embedded)

@@ -1,6 +1,8 @@
 /* The shared library with linked nodes. */
 #include "tests/contract/library.h"
 
+#include <stdatomic.h>
+
 static bool see_node(void *seen, const struct ph_node_item *node)
 {
     SEE(seen, "%s %s %d;", node->name, node->state, (int)node->children);
@@ -91,12 +93,87 @@ static void instances_list_the_primary_first(void **state)
     end(&one);
 }
 
+static double no_load(const struct ph_load *history, size_t count, double decay)
+{
+    (void)history, (void)count, (void)decay;
+    return 0;
+}
+
+static size_t choose_n3(const char *id, const struct ph_candidate *nodes, size_t count)
+{
+    (void)id;
+    while (--count && strcmp(nodes[count].name, "n3") != 0)
+        continue;
+    return count;
+}
+
+static uint32_t three_of_r(const char *id, uint32_t factor)
+{
+    return strcmp(id, "r") == 0 ? 3 : factor;
+}
+
+static uint64_t all_nodes(const struct ph_quorum_options *options, uint64_t nodes)
+{
+    (void)options;
+    return nodes;
+}
+
+static uint64_t never_counts(const struct ph_quorum_options *options, bool left)
+{
+    (void)options, (void)left;
+    return 0;
+}
+
+static atomic_bool relayed;
+
+static uint32_t in_a_chain(uint32_t place, uint32_t recipients)
+{
+    (void)recipients;
+    atomic_store(&relayed, true);
+    return place - 1;
+}
+
+/* Each table of ph_node_config takes the place of the built-in one. */
+static void own_strategies_decide(void **state)
+{
+    (void)state;
+    const struct ph_strategies own = {
+        .balancer = &(struct ph_balancer){.score = no_load, .choose = choose_n3},
+        .redundancy = &(struct ph_redundancy){.copies = three_of_r},
+        .quorum = &(struct ph_quorum_rule){.needed = all_nodes, .counts_ms = never_counts},
+        .relay = &(struct ph_relay){.parent = in_a_chain},
+    };
+    struct embedded one = embed_with("n1", &(struct ph_listen_options){0}, &own);
+    const struct ph_listen_options joins = {.join = ph_node_endpoint(one.node, PH_PORT_LINKS)};
+    struct embedded two = embed_with("n2", &joins, &own), three = embed_with("n3", &joins, &own);
+    char seen[SEEN_BYTES] = "";
+    run(one.shell,
+        "wait nodes = 3 ; wait settled = true\n"
+        "hub set distribution=balancer redundancy=replica replica.model=active_passive"
+        " replica.factor=1 sync=gossip gossip.recipients=1 partition=dynamic"
+        " dynamic.percent=10\n"
+        "wait settled = true ; start r c-[1..20] module=counter ; wait settled = true\n"
+        "wait count(where node = n3) = 21",
+        NULL);
+    run(one.shell, "quorum", "false\t3\t3\t3\tdynamic\n");
+    ph_instances(one.hub, "c-1", see_instance, seen);
+    assert_string_equal(seen, "n3 running active;");
+    ph_instances(one.hub, "r", see_instance, seen);
+    assert_non_null(strstr(seen, "n1 running replica;"));
+    assert_non_null(strstr(seen, "n2 running replica;"));
+    assert_true(atomic_load(&relayed));
+    end(&three);
+    end(&two);
+    end(&one);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(lists_cover_the_whole_hub),
         cmocka_unit_test(node_listens_after_a_refusal),
         cmocka_unit_test(instances_list_the_primary_first),
+        cmocka_unit_test(own_strategies_decide),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
