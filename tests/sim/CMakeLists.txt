@@ -18,6 +18,7 @@ add_executable(prochub-sim
   network.c
   rcu.c
   recount.c
+  relay.c
   report.c
   settle.c
   strategies.c

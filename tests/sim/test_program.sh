@@ -24,12 +24,17 @@ other=$("$sim" --seed 8 --steps 4000)
 # Several seeds end with a sum.
 "$sim" --seed 1 --seeds 3 --steps 500 | tail -n 1 | grep -q '^3 seeds, 0 failed' || fail "a sum"
 
+# 1 + 3 + … + 243 nodes are five hops from the origin at most, the others six.
+"$sim" --relay --nodes 1000 >relay
+grep -Eq '^pubsub +999 +999 +1 ' relay && grep -Eq '^gossip +999 +3 +6 ' relay || fail "$(cat relay)"
+
 # Seeds beyond the fixed range that reach rare cases.
 for seed in 3103710 "720282 --nodes 9" 8002010 9002035 9002137 9004672 9100766 9201648 \
     77002338 77003099 78106764 78203819 78210737 78304856 79106073 93002058 93107471 98004021 99005709 \
-    93003058 93005372 93006317 93102662 93103508 95007478 95102080 99103728 102102788 109001966 \
+    93003058 93005372 93006317 93102662 93103508 95007478 95102080 99103728 102102788 109001966 112007474 \
     96000287 96004354 96011080 96014297 97004522 98006869 98008959 104000326 105002846 106001138 106002629 \
-    "81 --world balancer" "2189 --world strategies" "6303 --world strategies"; do
+    "81 --world balancer" "2189 --world strategies" "5837 --world strategies" \
+    "6303 --world strategies"; do
     read -ra words <<<"--seed $seed --quiet"
     "$sim" "${words[@]}" || fail "seed $seed"
 done
