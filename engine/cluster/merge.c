@@ -573,15 +573,22 @@ static void leave_doubted(struct ph_hub *hub, struct ph_merge *merge)
     store_as_conflict(hub, merge, why);
 }
 
-/* The winner's node cannot run the child and is waiting to move it here, which the loser would
- * block. */
-static bool comes_here(const struct ph_cluster *cluster, const struct ph_entry *entry,
-                       const struct ph_placement *other)
+/* The winner cannot begin on its node, and waits for a move that the loser would block. One that
+ * its node cannot run is moved to a third node all the same; one that waits for its place is
+ * not. */
+static bool has_to_move(const struct ph_hub *hub, const struct ph_entry *entry,
+                        const struct ph_placement *other)
 {
+    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
+    const struct ph_member *holder = hub->cluster->members[other->member];
+    uint16_t owner = ph_cluster_owner(hub->cluster, entry);
     struct ph_placed placed;
     ph_placement_read_rcu(other, &placed);
-    return placed.state == PH_STATE_BACKOFF && ph_entry_unfit_rcu(entry, other->member) &&
-           ph_cluster_owner(cluster, entry) == 0;
+    if (placed.state != PH_STATE_BACKOFF || owner == other->member || owner == PH_NO_MEMBER)
+        return false;
+    return (owner == 0 && ph_entry_unfit_rcu(entry, other->member)) ||
+           (ph_hub_guides(hub, spec) &&
+            (!placed.instance || !ph_member_may_run(&holder->info, spec, NULL)));
 }
 
 /*
@@ -590,7 +597,7 @@ static bool comes_here(const struct ph_cluster *cluster, const struct ph_entry *
  *   the child is not wanted any more     dropped
  *   the winner has failed for good       the loser resumes; conflict here if it had failed, too
  *   the last receiver is in doubt        conflict here, see leave_doubted
- *   the winner has to move to this node  conflict here, see comes_here
+ *   the winner has to move first         conflict here, see has_to_move
  *   a winner runs                        sent there
  *   no instance is left                  one of the losers resumes
  *   otherwise                            look again later
@@ -612,8 +619,8 @@ static void look_saved(struct ph_hub *hub, struct ph_merge *merge)
     else if (other && placed.state != PH_STATE_MOVING && merge->doubted &&
              other->member != merge->member)
         leave_doubted(hub, merge);
-    else if (other && comes_here(cluster, entry, other))
-        store_as_conflict(hub, merge, "the one that stays has yet to come here");
+    else if (other && has_to_move(hub, entry, other))
+        store_as_conflict(hub, merge, "the one that stays has yet to reach its node");
     else if (other && placed.state != PH_STATE_MOVING)
         send_to(hub, merge, cluster->members[other->member]);
     else if (goes_on_first(cluster, entry) && !ph_cluster_is_too_early(hub, entry))
