@@ -275,7 +275,7 @@ void sim_check_moved(const struct sim_instance *instance, const struct sim_insta
         BROKEN(sim, SIM_STAYS,
                "c%u moves from %s to %s, and nothing has changed since it moved there",
                instance->id, from->node->name, instance->node->name);
-    *came_us = moved ? sim->now_us : 0;
+    *came_us = moved ? instance->started_us : 0; /* a hot move was decided by then */
 }
 
 /* ---- Children that nobody runs --------------------------------------------------------------- */
