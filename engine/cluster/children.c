@@ -59,11 +59,14 @@ static void child_up(struct ph_hub *hub, struct ph_child *child)
 
 static void child_waits(struct ph_hub *hub, struct ph_child *child)
 {
-    if (!ph_child_entry(child))
+    struct ph_entry *entry = ph_child_entry(child);
+    if (!entry)
         return;
-    if (ph_entry_move(ph_child_entry(child)))
-        ph_move_arrived(hub, ph_child_entry(child), 0, "");
-    ph_cluster_end_waiting(hub, ph_child_entry(child), PH_EVENT_START, 0, NULL);
+    if (ph_entry_move(entry))
+        ph_move_arrived(hub, entry, 0, "");
+    /* A start goes on with a child that only waits for its move. */
+    if (!ph_super_is_barred(child) || ph_cluster_owner(hub->cluster, entry) == PH_NO_MEMBER)
+        ph_cluster_end_waiting(hub, entry, PH_EVENT_START, 0, NULL);
 }
 
 static void child_homeless(struct ph_hub *hub, struct ph_child *child, const char *why)

@@ -356,6 +356,20 @@ void ph_fit_ask(struct ph_hub *hub, struct ph_member *member, struct ph_entry *e
     begin_look(hub, fit);
 }
 
+/* In a new session the target's answer may be lost, and only a CANCEL brings it again. */
+bool ph_fit_lets_start(const struct ph_hub *hub, const struct ph_transfer *move)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    const struct ph_spec *spec = ph_entry_spec_rcu(move->entry);
+    const struct ph_placement *there = ph_cluster_live_placement(cluster, move->entry, 0);
+    if (!spec || cluster->leaving || !there || there->member != move->member ||
+        ph_placement_state(there) != PH_STATE_STARTING ||
+        move->sent_session != ph_member_session(cluster->members[move->member]))
+        return false;
+    return own_word(move->entry) || (ph_members_rcu(hub)->has_traits &&
+                                     !ph_member_may_run(&cluster->members[0]->info, spec, NULL));
+}
+
 uint64_t ph_fit_sent_back(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_fit *fit = fit_of(hub, entry);

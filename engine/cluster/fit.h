@@ -76,5 +76,8 @@ void ph_fit_ask(struct ph_hub *, struct ph_member *, struct ph_entry *, uint64_t
  * cannot run it, and after it refused the child that was paused for it. */
 uint64_t ph_fit_told(struct ph_hub *, struct ph_entry *, const struct ph_member *);
 uint64_t ph_fit_sent_back(struct ph_hub *, struct ph_entry *);
+/* The target is still starting the child after migrate.timeout. May it go on, since this node could
+ * not run the child anyway? */
+bool ph_fit_lets_start(const struct ph_hub *, const struct ph_transfer *);
 
 #endif

@@ -32,8 +32,8 @@ int ph_guide_check(const struct ph_hub *hub, const struct ph_spec *spec, struct 
     if (hub->options.distribution == PH_DISTRIBUTION_GUIDED && !spec->on)
         return ph_error_set(error, PH_EREFUSED,
                             "distribution=guided: each child needs its nodes: add on=NODE");
-    if (!ph_rules_exist(spec) || spec->configured || ph_spec_retry_ms(spec) ||
-        (hub->cluster && !hub->cluster->met) || has_match(hub, spec, &why))
+    if (!ph_rules_exist(spec) || ph_spec_is_patient(spec) || (hub->cluster && !hub->cluster->met) ||
+        has_match(hub, spec, &why))
         return 0;
     int rc = ph_error_set(error, PH_EREFUSED,
                           "%.150s: `prochub -o wide nodes` lists names and labels; with retry=1m "

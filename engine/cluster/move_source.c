@@ -164,7 +164,8 @@ static void cancel_standby(struct ph_hub *hub, struct ph_transfer *move)
 static void cancel_late(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
     struct ph_transfer *move = ph_container_of(timer, struct ph_transfer, deadline);
-    (void)ph_move_put(hub, move, PH_MOVE_CANCEL);
+    if (!ph_fit_lets_start(hub, move))
+        (void)ph_move_put(hub, move, PH_MOVE_CANCEL);
     ph_wheel_add(&hub->wheel, &move->deadline.timer, hub->now_ms + hub->options.migrate_timeout_ms);
 }
 
@@ -394,7 +395,7 @@ void ph_move_look(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_cluster *cluster = hub->cluster;
     struct ph_transfer *move = ph_entry_move(entry);
-    struct ph_super_call call = {.event = PH_SUPER_MOVED};
+    struct ph_super_call call = {.event = PH_SUPER_MOVED, .kept = move->left};
     const struct ph_member *member = cluster->members[move->member];
     if (!move->arrived || !(move->confirmed ? is_seen(hub, move) : is_seen_unconfirmed(hub, move)))
         return;

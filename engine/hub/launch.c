@@ -417,8 +417,7 @@ void ph_super_keep_state(struct ph_child *child, struct ph_text *state)
  * who wait for its start are told of a failure, unless its spec says to try again. */
 static void fits_nowhere(struct ph_hub *hub, struct ph_child *child, const struct ph_text *why)
 {
-    const struct ph_spec *spec = ph_child_spec_rcu(child);
-    if (!spec->configured && !ph_spec_retry_ms(spec) && !hub->watch->arrives(child)) {
+    if (!ph_spec_is_patient(ph_child_spec_rcu(child))) {
         ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_EFAILED, why->data);
         hub->watch->homeless(hub, child, why->data);
     }

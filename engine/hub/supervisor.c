@@ -159,6 +159,10 @@ static void moving_moved(struct ph_hub *hub, struct ph_child *child, struct ph_s
 {
     if (call->unwanted)
         fail_starts(hub, child);
+    else if (call->kept && !ph_super_record_of(child)->stop_waits &&
+             !ph_spec_is_patient(ph_child_spec_rcu(child)))
+        ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_ESTOPPING,
+                        "its node is being emptied, and no other one can run it");
     ph_super_settle(hub, child, PH_OUTCOME_CHANGED, 0, NULL);
     ph_super_retire(hub, child);
 }
@@ -326,8 +330,7 @@ static void starting_down(struct ph_hub *hub, struct ph_child *child, struct ph_
     const struct ph_spec *spec = ph_child_spec_rcu(child);
     bool accepted = child->supervision && child->supervision->accepted;
     /* Otherwise it stays wanted. */
-    bool asked =
-        !spec->configured && !ph_spec_retry_ms(spec) && !accepted && !ph_child_is_replica(child);
+    bool asked = !ph_spec_is_patient(spec) && !accepted && !ph_child_is_replica(child);
     bool never_ran =
         asked && !left && exit->how == PH_EXIT_EXEC && hub->watch->never_ran(hub, child);
     if (!never_ran && !hub->watch->arrives(child)) {

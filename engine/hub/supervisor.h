@@ -120,6 +120,7 @@ struct ph_super_call {
     enum ph_super_event event;
     bool hot;             /* MOVE: do not kill the child if it is slow to save its state */
     bool forced;          /* PH_SUPER_MOVE: the child may not put it off */
+    bool kept;            /* PH_SUPER_MOVED: to a node that may only keep it */
     uint16_t member;      /* another member that waits for the outcome (0: none), with … */
     uint64_t token;       /* … its number for the request */
     struct ph_job *job;   /* or a job that waits for it; NULL: none */

@@ -110,6 +110,12 @@ static inline uint64_t ph_spec_retry_ms(const struct ph_spec *spec)
     return spec->retry_ms != PH_SPEC_AUTO ? spec->retry_ms : spec->configured ? 60000 : 0;
 }
 
+/* Is a start of it a success also while it cannot run? */
+static inline bool ph_spec_is_patient(const struct ph_spec *spec)
+{
+    return spec->configured || ph_spec_retry_ms(spec);
+}
+
 /* Does the program start with SIGPIPE ignored? */
 static inline bool ph_spec_ignores_pipe(const struct ph_spec *spec)
 {

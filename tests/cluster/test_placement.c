@@ -431,6 +431,44 @@ static void start_of_a_child_that_is_stopped_on_its_way_fails(void **state)
     fc_destroy(c);
 }
 
+/* Calling it back would be for nothing: its start takes longer than migrate.timeout every time. */
+static void slow_start_is_not_called_back_to_a_node_that_may_not_run_it(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, "migrate.timeout=2s");
+    char id[16];
+    fc_start_one(c, id);
+    c->nodes[1]->slow = true;
+    struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    struct ph_op *op = fake_start_with(fc_hub(c, 0), id, "on=n2", replace);
+    assert_int_equal(fc_wait(c, op, 9000), 1);
+    fake_up(fc_hub(c, 1), id);
+    assert_int_equal(fc_wait(c, op, 100), 0);
+    assert_int_equal(c->nodes[1]->starts, 1);
+    fc_settle(c);
+    fc_destroy(c);
+}
+
+/* Two sides meet, and the instance that stays gets a rule that sends it to the other one's node. */
+static void loser_makes_room_for_a_winner_with_a_new_rule(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "");
+    struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    start(c, "w", "on=n1,n2");
+    unsigned winner = (unsigned)fc_where(c, "w"), loser = !winner;
+    fc_split(c, 1 << 0);
+    fc_run(c, 10000);
+    c->nodes[winner]->deaf = true;
+    fc_heal(c);
+    fc_run(c, 5000);
+    struct ph_op *op = fake_start_with(fc_hub(c, winner), "w", loser ? "on=n2" : "on=n1", replace);
+    assert_int_equal(fc_wait(c, op, 20000), 0);
+    assert_int_equal(fc_where(c, "w"), loser);
+    assert_int_equal(fc_hub(c, loser)->hub.cluster->merges.conflicts.count, 1);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -453,6 +491,8 @@ int main(void)
         cmocka_unit_test(random_faults_keep_the_rules),
         cmocka_unit_test(move_under_way_obeys_new_rules),
         cmocka_unit_test(start_of_a_child_that_is_stopped_on_its_way_fails),
+        cmocka_unit_test(slow_start_is_not_called_back_to_a_node_that_may_not_run_it),
+        cmocka_unit_test(loser_makes_room_for_a_winner_with_a_new_rule),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -34,7 +34,9 @@ for seed in 3103710 "720282 --nodes 9" 8002010 9002035 9002137 9004672 9100766 9
     93003058 93005372 93006317 93102662 93103508 95007478 95102080 99103728 102102788 109001966 112007474 \
     96000287 96004354 96011080 96014297 97004522 98006869 98008959 104000326 105002846 106001138 106002629 \
     "81 --world balancer" "2189 --world strategies" "5837 --world strategies" \
-    "6303 --world strategies"; do
+    "6303 --world strategies" "113001597 --world strategies" "113002038 --world strategies" \
+    "113002619 --world strategies" "113003412 --world strategies" "113005463 --world strategies" \
+    "113005483 --world strategies"; do
     read -ra words <<<"--seed $seed --quiet"
     "$sim" "${words[@]}" || fail "seed $seed"
 done
