@@ -72,6 +72,14 @@ static void check_single(struct sim *sim, const struct sim_instance *instance)
     }
 }
 
+static bool knows_epoch(const struct ph_entry *entry, uint64_t epoch)
+{
+    const struct ph_placement *at = ph_entry_first_rcu(entry);
+    while (at && ph_placement_epoch(at) != epoch)
+        at = ph_placement_next_rcu(at);
+    return at != NULL;
+}
+
 /* Of two that know each other only one gives way. */
 void sim_check_duplicate(struct sim_hub *hub, const char *id, const char *text)
 {
@@ -87,6 +95,8 @@ void sim_check_duplicate(struct sim_hub *hub, const char *id, const char *text)
     if (!loser || !other)
         return;
     sim_check_elder(loser, other);
+    if (other->ended && !knows_epoch(entry_of(hub, number), other->epoch))
+        return; /* the winner is a later child, which has had no instance */
     oracle->gave_way[number][here] = loser->epoch;
     if (oracle->gave_way[number][winner] == other->epoch && other->epoch != loser->epoch &&
         oracle->gave_way_to[number][winner] == loser->epoch)

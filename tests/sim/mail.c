@@ -95,10 +95,9 @@ static bool all_at_one(const struct sim *sim, unsigned id)
         const struct ph_entry *entry = hub ? entry_of(hub, id) : NULL;
         if (hub && (hub->ending || !is_up_to_date(hub, id, sim->oracle->newest[id])))
             return false;
-        const struct ph_child *child = entry ? ph_entry_child(entry) : NULL;
-        enum ph_state state = child ? ph_child_state(child) : PH_STATES;
-        if (state == PH_STATE_FAILED || (state == PH_STATE_STOPPING && !ph_entry_move(entry)))
-            return false; /* that takes no messages, also if its instance was a replica */
+        if (entry && ph_entry_child(entry) &&
+            ph_child_state(ph_entry_child(entry)) == PH_STATE_FAILED)
+            return false; /* that takes no messages */
     }
     return only ? instances == 1 && !only->stopping : sim->oracle->saved[id].waits;
 }
