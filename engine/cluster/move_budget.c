@@ -64,13 +64,16 @@ static bool is_view_known(const struct ph_hub *hub, const struct ph_member *targ
            (!ph_cluster_needs_quorum(hub) || cluster->same_view_ms);
 }
 
-/* The target refuses a child that does not belong there by its own data, so the pin has to arrive
- * first. One that a third node has written is passed on. False: it cannot be sent in this step. */
-static bool tell_pin(struct ph_hub *hub, const struct ph_entry *entry, struct ph_member *target)
+/* The target refuses a child that does not belong there by its own data, so the reason for the move
+ * has to arrive first: the pin, or the intent of a child that was only created here. What a third
+ * node has written is passed on. False: it cannot be sent in this step. */
+static bool tell_reason(struct ph_hub *hub, const struct ph_entry *entry, struct ph_member *target)
 {
-    uint64_t author = ph_entry_more(entry)->pinned.author;
-    bool sent = author == hub->cluster->members[0]->info.name_hash && !entry->pushing;
-    return !ph_entry_more(entry)->pinned.clock || sent || author == target->info.name_hash ||
+    struct ph_version reason = ph_entry_more(entry)->pinned;
+    if (ph_super_is_barred(ph_entry_child(entry)) && entry->clock > reason.clock)
+        reason = ph_entry_version(entry);
+    bool sent = reason.author == hub->cluster->members[0]->info.name_hash && !entry->pushing;
+    return !reason.clock || sent || reason.author == target->info.name_hash ||
            ph_intents_tell(target, entry);
 }
 
@@ -92,7 +95,7 @@ bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, struct ph_mem
     else if (!is_view_known(hub, target))
         cluster->moves_hold_ms = hub->now_ms + cluster->heartbeat_ms;
     else if (has_room(hub, target) && has_slot(hub, ph_entry_child(entry)) &&
-             tell_pin(hub, entry, target))
+             tell_reason(hub, entry, target))
         return true;
     ph_move_wait_for_budget(cluster, entry);
     return false;

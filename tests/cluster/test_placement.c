@@ -469,6 +469,18 @@ static void loser_makes_room_for_a_winner_with_a_new_rule(void **state)
     fc_destroy(c);
 }
 
+/* The node that creates a child hands it on before its owner has heard of the request. */
+static void slow_link_to_the_owner_aborts_no_move(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, "");
+    c->pipes[0][2].stream_ms = 200;
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "a[1..20]", "on=n3"), 1000), 0);
+    assert_int_equal(fake_count_records(fc_hub(c, 1), "move_aborted"), 0);
+    assert_true(fake_count_records(fc_hub(c, 1), "child_left") > 0);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -493,6 +505,7 @@ int main(void)
         cmocka_unit_test(start_of_a_child_that_is_stopped_on_its_way_fails),
         cmocka_unit_test(slow_start_is_not_called_back_to_a_node_that_may_not_run_it),
         cmocka_unit_test(loser_makes_room_for_a_winner_with_a_new_rule),
+        cmocka_unit_test(slow_link_to_the_owner_aborts_no_move),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
