@@ -10,6 +10,7 @@
 #include "engine/base/error.h"
 #include "engine/base/op.h"
 #include "engine/cluster/inside.h"
+#include "engine/hub/role.h"
 
 enum {
     HOPS_MAX = 64,       /* then the nodes disagree on where the child is, and the message waits */
@@ -207,13 +208,13 @@ static struct ph_member *route_of(struct ph_hub *hub, const struct ph_entry *ent
 }
 
 /* Messages wait (WAY_NONE) while the last messages of an ended instance are being collected, since
- * those come first, and while a child is paused for a move. */
+ * those come first, while a child is paused for a move, and while a promotion restarts it. */
 static enum way way_of(struct ph_hub *hub, const struct ph_entry *entry, struct ph_member **to)
 {
     if (ph_entry_more(entry)->parting)
         return WAY_NONE;
     if (entry->has_child && ph_move_takes_mail(entry))
-        return WAY_HERE;
+        return ph_super_ends_replica(ph_entry_child(entry)) ? WAY_NONE : WAY_HERE;
     if (entry->has_child && !ph_move_is_standby(entry))
         return WAY_NONE;
     *to = route_of(hub, entry);

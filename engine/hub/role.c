@@ -30,6 +30,7 @@ void ph_super_promote(struct ph_hub *hub, struct ph_child *child, bool standby,
     if (!goes_on) {
         supervision->again |= ph_child_state(child) == PH_STATE_STOPPING;
         ph_super_handle(hub, child, start);
+        supervision->promoted = ph_child_state(child) == PH_STATE_STOPPING;
         return;
     }
     ph_spec_put(start->spec);
@@ -43,5 +44,12 @@ void ph_super_promote(struct ph_hub *hub, struct ph_child *child, bool standby,
 
 bool ph_super_is_promoted(const struct ph_child *child)
 {
-    return child->supervision && child->supervision->promoted;
+    return ph_child_state(child) == PH_STATE_STARTING && child->supervision &&
+           child->supervision->promoted;
+}
+
+bool ph_super_ends_replica(const struct ph_child *child)
+{
+    return ph_child_state(child) == PH_STATE_STOPPING && child->supervision->promoted &&
+           child->supervision->again;
 }

@@ -47,7 +47,7 @@ struct ph_supervision {
     bool hot;          /* moving: it is a hot move */
     bool stop_waits;   /* moving: what waits for it now wants its end */
     bool standby;      /* starting: as a standby instance */
-    bool promoted;     /* starting: the instance has run as a replica */
+    bool promoted;     /* starting, stopping: the instance has run as a replica */
     bool unloading;    /* moving: PH_ORDER_UNLOAD was given */
     uint64_t grace_ms; /* time that the end may take, with all that the child has asked for */
 };

@@ -429,6 +429,27 @@ static void stream_goes_on_after_a_failure(void **state)
     fc_destroy(c);
 }
 
+/* The replica is still starting, so it cannot go on as the primary. */
+static void messages_wait_for_a_promotion_that_restarts(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, PASSIVE, 1);
+    unsigned primary = primary_of(c), heir = replica_of(c);
+    c->nodes[heir]->slow = true;
+    fc_crash(c, heir, "c-1");
+    fc_run(c, 1000);
+    c->nodes[heir]->slow = false;
+    c->nodes[heir]->lingers = true;
+    fc_kill(c, primary, false);
+    fc_run(c, 100);
+    fc_send(c, heir, "c-1", "hello");
+    fc_run(c, 100);
+    c->nodes[heir]->lingers = false;
+    fc_run(c, 6000); /* it is killed */
+    assert_int_equal(fc_heard(c, "c-1", "hello"), 1);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -454,6 +475,7 @@ int main(void)
         cmocka_unit_test(two_losses_at_once_leave_enough_replicas),
         cmocka_unit_test(failed_stream_leaves_the_last_good_state),
         cmocka_unit_test(stream_goes_on_after_a_failure),
+        cmocka_unit_test(messages_wait_for_a_promotion_that_restarts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
