@@ -20,9 +20,7 @@ set(PH_ONE_THREAD
   unit/block_hashes unit/command_read unit/conflicts unit/each unit/error unit/expr unit/frame
   unit/gate unit/grid unit/hub_options unit/ids unit/json unit/keys unit/line unit/log_lines
   unit/logring unit/mesh unit/mesh_hostile unit/pack unit/paste unit/prng unit/rendezvous unit/row
-  unit/script unit/settings unit/spec unit/spec_pack unit/text unit/view unit/views unit/wheel
-  cluster/handover cluster/leaving cluster/quorum cluster/reference cluster/replicas
-  cluster/titles)
+  unit/script unit/settings unit/spec unit/spec_pack unit/text unit/view unit/views unit/wheel)
 
 # ph_test_command(KIND NAME COMMAND...): the test KIND/NAME, run in a fresh directory of its own with
 # PH_BUILD_DIR (the programs) and PH_SOURCE_DIR (the tree) in its environment.
@@ -39,7 +37,10 @@ function(ph_test kind name)
   target_link_libraries(test_${kind}_${name} PRIVATE ${ARGN} PkgConfig::CMOCKA)
   set_target_properties(test_${kind}_${name} PROPERTIES
     RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
-  if(${kind}/${name} IN_LIST PH_ONE_THREAD)
+  if(kind STREQUAL "cluster") # fake clusters have one thread, which needs no grace periods
+    target_sources(test_${kind}_${name} PRIVATE sim/rcu.c)
+  endif()
+  if(kind STREQUAL "cluster" OR ${kind}/${name} IN_LIST PH_ONE_THREAD)
     target_sources(test_${kind}_${name} PRIVATE lib/one_thread.c)
     if(PH_SANITIZE STREQUAL "thread")
       set_target_properties(test_${kind}_${name} PROPERTIES EXCLUDE_FROM_ALL TRUE)
@@ -223,7 +224,6 @@ ph_test(cluster moves ph_fakecluster)
 ph_test(cluster partitions ph_fakecluster)
 ph_test(cluster precopy ph_fakecluster)
 ph_test(cluster quorum ph_ipc ph_fakecluster)
-target_sources(test_cluster_quorum PRIVATE sim/rcu.c)
 get_target_property(PH_FAKECLUSTER_SOURCES ph_fakecluster SOURCES)
 add_library(ph_fakecluster_large STATIC ${PH_FAKECLUSTER_SOURCES})
 target_compile_definitions(ph_fakecluster_large PUBLIC FC_NODES_MAX=12)
@@ -231,16 +231,11 @@ target_link_libraries(ph_fakecluster_large PUBLIC ph_fakehub ph_fakedisk)
 ph_test(cluster quorum_rules ph_ipc ph_fakecluster_large)
 ph_test(cluster gossip ph_fakecluster_large)
 ph_test(cluster reference ph_fakecluster_large)
-target_sources(test_cluster_reference PRIVATE sim/rcu.c)
 ph_test(cluster balancer ph_fakecluster)
 ph_test(cluster recovery ph_fakecluster)
 ph_test(cluster replicas ph_fakecluster)
-target_sources(test_cluster_replicas PRIVATE sim/rcu.c)
 ph_test(cluster titles ph_fakecluster)
-target_sources(test_cluster_titles PRIVATE sim/rcu.c)
 ph_test(cluster voters ph_fakecluster)
-target_sources(test_cluster_voters PRIVATE sim/rcu.c)
-target_sources(test_cluster_leaving PRIVATE sim/rcu.c)
 ph_test(cluster series ph_fakecluster)
 ph_test(cluster sessions ph_fakecluster)
 ph_test(cluster takeover ph_fakecluster)
@@ -254,8 +249,6 @@ ph_test(cluster rivals ph_fakecluster)
 ph_test(cluster locks ph_fakecluster)
 ph_test(cluster meeting ph_fakecluster)
 ph_test(cluster handover ph_fakecluster)
-# Thousands of clusters end, each after some grace periods: one thread needs none.
-target_sources(test_cluster_handover PRIVATE sim/rcu.c)
 ph_test(cluster journals ph_fakecluster)
 ph_test(cluster called_back ph_fakecluster)
 ph_test(cluster batches ph_fakecluster)

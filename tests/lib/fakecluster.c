@@ -469,6 +469,7 @@ void fc_run(struct fake_cluster *cluster, uint64_t ms)
         if (next > cluster->now_ms)
             cluster->now_ms = next;
         pump(cluster);
+        ph_rcu_barrier(); /* frees at once (sim/rcu.c), so that AddressSanitizer sees a later use */
     }
     cluster->now_ms = end_ms;
     for (unsigned index = 0; index < FC_NODES; index++)
