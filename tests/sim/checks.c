@@ -72,12 +72,13 @@ static void check_single(struct sim *sim, const struct sim_instance *instance)
     }
 }
 
-static bool knows_epoch(const struct ph_entry *entry, uint64_t epoch)
+/* Was it followed on its node by another child of that id, which has had no instance? */
+static bool is_of_earlier_child(const struct sim_hub *hub, const struct sim_instance *instance)
 {
-    const struct ph_placement *at = ph_entry_first_rcu(entry);
-    while (at && ph_placement_epoch(at) != epoch)
+    const struct ph_placement *at = ph_entry_first_rcu(entry_of(hub, instance->id));
+    while (at && ph_placement_epoch(at) != instance->epoch)
         at = ph_placement_next_rcu(at);
-    return at != NULL;
+    return instance->ended && !at;
 }
 
 /* Of two that know each other only one gives way. */
@@ -92,14 +93,12 @@ void sim_check_duplicate(struct sim_hub *hub, const char *id, const char *text)
     unsigned winner = node_of(sim, name);
     const struct sim_instance *loser = oracle->acting[number][here];
     const struct sim_instance *other = oracle->acting[number][winner];
-    if (!loser || !other)
+    if (!loser || !other || is_of_earlier_child(hub, loser))
         return;
     sim_check_elder(loser, other);
-    if (other->ended && !knows_epoch(entry_of(hub, number), other->epoch))
-        return; /* the winner is a later child, which has had no instance */
     oracle->gave_way[number][here] = loser->epoch;
     if (oracle->gave_way[number][winner] == other->epoch && other->epoch != loser->epoch &&
-        oracle->gave_way_to[number][winner] == loser->epoch)
+        !is_of_earlier_child(hub, other) && oracle->gave_way_to[number][winner] == loser->epoch)
         sim_fail(sim, "c%u gives way on %s to the one on %s, and that one to this one", number,
                  hub->node->name, name);
     oracle->gave_way_to[number][here] = other->epoch;
