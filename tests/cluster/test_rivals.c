@@ -385,6 +385,26 @@ static void child_handed_on_is_as_old_as_its_start(void **state)
     fc_destroy(c);
 }
 
+/* The elder gets a higher epoch than a start that has not reached it, but has the old spec. */
+static void renewed_epoch_answers_no_start(void **state)
+{
+    struct fake_cluster *c = *state;
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    char id[16];
+    double_one(c, id);
+    unsigned rival = other_node(c, id), asker = 3 - rival;
+    for (unsigned node = 0; node < 3; node++)
+        fake_lock(fc_hub(c, node), "people", 10, 3000);
+    fc_heal(c);
+    fc_run(c, 2500);
+    c->pipes[asker][0].stream_ms = c->pipes[asker][rival].stream_ms = 2000;
+    struct ph_op *start = fake_start_with(fc_hub(c, asker), id, "args=new", replace);
+    c->nodes[0]->slow = true;
+    assert_int_equal(fc_wait(c, start, 8000), 1);
+    fake_up(fc_hub(c, 0), id);
+    assert_int_equal(fc_wait(c, start, 8000), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -406,6 +426,7 @@ int main(void)
         RIVALS_TEST(one_of_two_that_gave_up_stays),
         RIVALS_TEST(higher_epoch_decides_with_protocol_1),
         cmocka_unit_test(child_handed_on_is_as_old_as_its_start),
+        RIVALS_TEST(renewed_epoch_answers_no_start),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
