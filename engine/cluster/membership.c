@@ -74,6 +74,7 @@ static bool is_shared(const struct ph_cluster *cluster, const bool *keep)
     return false;
 }
 
+/* May `keep` become the view now? */
 static bool may_have(struct ph_hub *hub, const bool *keep)
 {
     return ph_quorum_is_taken_in(hub, keep, is_shared(hub->cluster, keep));

@@ -1,6 +1,7 @@
 /* redundancy=replica: where replicas run, and how one becomes the primary. */
 #include "tests/lib/fakecluster_many.h"
 
+#include <limits.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -450,6 +451,20 @@ static void messages_wait_for_a_promotion_that_restarts(void **state)
     fc_destroy(c);
 }
 
+/* An idle primary repeats its state after 1, 2, 4, 8 and 16 intervals, not after each. */
+static void state_for_a_cold_replica_is_repeated_ever_more_seldom(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, WARM);
+    c->drop[PH_FRAME_STATE] = UINT_MAX;
+    struct ph_op *start = fake_start(fc_hub(c, 0), "c-1", "args=module");
+    assert_int_equal(fc_wait(c, start, 20000), 1);
+    assert_in_range(c->nodes[primary_of(c)]->snapshots, 5, 8);
+    c->drop[PH_FRAME_STATE] = 0;
+    assert_int_equal(fc_wait(c, start, 20000), 0);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -476,6 +491,7 @@ int main(void)
         cmocka_unit_test(failed_stream_leaves_the_last_good_state),
         cmocka_unit_test(stream_goes_on_after_a_failure),
         cmocka_unit_test(messages_wait_for_a_promotion_that_restarts),
+        cmocka_unit_test(state_for_a_cold_replica_is_repeated_ever_more_seldom),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -367,6 +367,10 @@ static const struct ph_kind kid_kind = {
 
 const struct ph_kind *fc_kind_of(const struct ph_spec *spec)
 {
-    (void)spec;
-    return &kid_kind;
+    static struct ph_kind counting;
+    if (!spec->args || strcmp(spec->args, "module") != 0)
+        return &kid_kind;
+    counting = kid_kind;
+    counting.counts_work = true;
+    return &counting;
 }
