@@ -351,26 +351,14 @@ static bool kid_may_lack(const struct ph_spec *spec)
     return spec->args && strcmp(spec->args, "program") == 0;
 }
 
-static const struct ph_kind kid_kind = {
-    .name = "kid",
-    .may_lack = kid_may_lack,
-    .child_bytes = sizeof(struct fc_kid),
-    .init = kid_init,
-    .fini = kid_fini,
-    .order = kid_order,
-    .can_prepare = kid_can_prepare,
-    .forward = kid_forward,
-    .resume = kid_nothing,
-    .deliver = kid_deliver,
-    .inspect = kid_inspect,
-};
+#define KID_KIND                                                                            \
+    .name = "kid", .may_lack = kid_may_lack, .child_bytes = sizeof(struct fc_kid),          \
+    .init = kid_init, .fini = kid_fini, .order = kid_order, .can_prepare = kid_can_prepare, \
+    .forward = kid_forward, .resume = kid_nothing, .deliver = kid_deliver, .inspect = kid_inspect
+
+static const struct ph_kind kid_kind = {KID_KIND}, module_kind = {KID_KIND, .counts_work = true};
 
 const struct ph_kind *fc_kind_of(const struct ph_spec *spec)
 {
-    static struct ph_kind counting;
-    if (!spec->args || strcmp(spec->args, "module") != 0)
-        return &kid_kind;
-    counting = kid_kind;
-    counting.counts_work = true;
-    return &counting;
+    return spec->args && strcmp(spec->args, "module") == 0 ? &module_kind : &kid_kind;
 }
