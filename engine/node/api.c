@@ -428,9 +428,6 @@ int ph_lookup(const struct ph_hub *hub, const char *id, struct ph_child_info *in
     ph_rcu_enter();
     const struct ph_child *child = ph_registry_find_rcu(hub->registry, id, length);
     if (child) {
-        /* Only the child says where its kind's part lies. That would be a second wait for memory.
-         */
-        ph_prefetch_bytes(child, 3 * PH_CACHE_LINE);
         /* The caller's id is in the cache, unlike the child's. It may be the one in `info`. */
         memmove(info->id, id, length + 1);
         ph_child_figures_rcu(child, info);
