@@ -472,6 +472,22 @@ static void stop_forgets_who_could_not_run_it(void **state)
 
 #define FIT_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* Its node leaves, and the one that gets the child can only keep it. */
+static void restart_of_a_child_that_is_only_kept_fails(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    start_well(c, 0, id_of(c, 0, 1, id));
+    fc_settle(c);
+    for (unsigned node = 0; node < 3; node++)
+        c->nodes[node]->fails = id;
+    struct ph_op *restart = fake_restart(fc_hub(c, 0), id);
+    fc_leave(c, 0);
+    assert_true(fc_wait(c, restart, 20000) < 0);
+    assert_string_equal(fc_failure(restart),
+                        "its node is being emptied, and no other one can run it");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -495,6 +511,7 @@ int main(void)
         cmocka_unit_test(winner_comes_to_the_node_of_the_loser),
         FIT_TEST(newcomer_is_told),
         FIT_TEST(stop_forgets_who_could_not_run_it),
+        FIT_TEST(restart_of_a_child_that_is_only_kept_fails),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

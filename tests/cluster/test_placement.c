@@ -481,6 +481,29 @@ static void slow_link_to_the_owner_aborts_no_move(void **state)
     fc_destroy(c);
 }
 
+/* A leaving node hands the child to a keeper, whose new rule sends it further. */
+static void start_goes_on_with_a_child_that_passes_its_node(void **state)
+{
+    (void)state;
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    for (unsigned asker = 1; asker < 3; asker++) {
+        struct fake_cluster *c = create(3, "");
+        unsigned owner = 3 - asker;
+        start(c, "w", "on=n1");
+        c->pipes[0][1].stream_ms = c->pipes[0][2].stream_ms = 300;
+        fc_leave(c, 0);
+        while (fc_where(c, "w") == 0)
+            fc_run(c, 1);
+        c->nodes[owner]->slow = true;
+        struct ph_op *op =
+            fake_start_with(fc_hub(c, asker), "w", owner == 1 ? "on=n2" : "on=n3", replace);
+        assert_int_equal(fc_wait(c, op, 5000), 1);
+        fake_up(fc_hub(c, owner), "w");
+        assert_int_equal(fc_wait(c, op, 1000), 0);
+        fc_destroy(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -506,6 +529,7 @@ int main(void)
         cmocka_unit_test(slow_start_is_not_called_back_to_a_node_that_may_not_run_it),
         cmocka_unit_test(loser_makes_room_for_a_winner_with_a_new_rule),
         cmocka_unit_test(slow_link_to_the_owner_aborts_no_move),
+        cmocka_unit_test(start_goes_on_with_a_child_that_passes_its_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
