@@ -535,25 +535,6 @@ static bool has_room(const struct ph_directory *directory, const struct ph_entry
     return !ph_placement_is_listed(&entry->room) && (int32_t)(over - entry->room.grace) >= 0;
 }
 
-static struct ph_placement *put_in(struct ph_directory *directory, struct ph_entry *entry,
-                                   uint16_t member)
-{
-    struct ph_placement *placement = &entry->room;
-    if (!has_room(directory, entry)) {
-        placement = ph_slab_alloc(directory->slabs, sizeof *placement);
-        atomic_init(&placement->next, ph_ref_of(ph_placement_next_rcu(&entry->room)));
-    }
-    placement->member = member;
-    atomic_init(&placement->detail, 0);
-    atomic_init(&placement->state, PH_STATES);
-    /* Release: a reader that finds it sees its member. */
-    atomic_store_explicit(&placement->listed, true, memory_order_release);
-    if (placement != &entry->room)
-        ph_ref_publish(&entry->room.next, placement);
-    add(&directory->placed[member], 1);
-    return placement;
-}
-
 static bool same_text(const char *a, const char *b)
 {
     return a == b || (a && b && strcmp(a, b) == 0);
@@ -605,6 +586,28 @@ static void fill(struct ph_directory *directory, struct ph_placement *placement,
     atomic_store_explicit(&placement->state, (uint8_t)placed->state, memory_order_relaxed);
 }
 
+/* A placement is filled before it is listed: the room still has the figures of the last one. */
+static struct ph_placement *put_in(struct ph_directory *directory, struct ph_entry *entry,
+                                   uint16_t member, const struct ph_placed *placed,
+                                   const char *reason)
+{
+    struct ph_placement *placement = &entry->room;
+    if (!has_room(directory, entry)) {
+        placement = ph_slab_alloc(directory->slabs, sizeof *placement);
+        atomic_init(&placement->next, ph_ref_of(ph_placement_next_rcu(&entry->room)));
+    }
+    placement->member = member;
+    placement->round = directory->round[member];
+    atomic_init(&placement->detail, 0);
+    fill(directory, placement, placed, reason);
+    /* Release: a reader that finds it sees all of it. */
+    atomic_store_explicit(&placement->listed, true, memory_order_release);
+    if (placement != &entry->room)
+        ph_ref_publish(&entry->room.next, placement);
+    add(&directory->placed[member], 1);
+    return placement;
+}
+
 bool ph_directory_place(struct ph_directory *directory, struct ph_entry *entry, uint16_t member,
                         const struct ph_placed *placed, const char *reason)
 {
@@ -619,9 +622,9 @@ bool ph_directory_place(struct ph_directory *directory, struct ph_entry *entry, 
         return false;
     if (!placed) {
         take_out(directory, entry, placement);
+    } else if (!placement) {
+        placement = put_in(directory, entry, member, placed, reason);
     } else {
-        if (!placement)
-            placement = put_in(directory, entry, member);
         uint32_t round = directory->round[member];
         bool same = placement->round == round && is_same(placement, placed, reason);
         placement->round = round;

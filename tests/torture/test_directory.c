@@ -67,8 +67,8 @@ static void inspect_rcu(struct arena *arena, const struct ph_entry *entry)
     for (struct ph_placement *at = ph_entry_first_rcu(entry); at; at = ph_placement_next_rcu(at)) {
         struct ph_placed placed;
         ph_placement_read_rcu(at, &placed);
-        if ((placed.instance && placed.instance != mark_of(entry, at->member)) ||
-            at->member >= MEMBERS || placed.state > PH_STATES)
+        if (placed.instance != mark_of(entry, at->member) || at->member >= MEMBERS ||
+            placed.state >= PH_STATES)
             count(&arena->wrong_placement);
         inspect_reason_rcu(arena, entry, at);
         placements++;
