@@ -66,10 +66,9 @@ finish()
     wait
     [ ! -e "$DIR/failed" ] || status=1
     # A sanitizer's report of a program in the background fails the test, whatever the program did.
-    if grep -qsE "ThreadSanitizer:|AddressSanitizer:|LeakSanitizer:|runtime error:" "$DIR"/*.log; then
-        cat "$DIR"/*.log >&2
-        status=1
-    fi
+    # The report comes first and alone, since long outputs are cut.
+    local report='ThreadSanitizer:|AddressSanitizer:|LeakSanitizer:|runtime error:'
+    ! grep -sHE -m 1 -A 80 "$report" "$DIR"/*.log >&2 || status=1
     rm -rf "$DIR"
     exit $status
 }
