@@ -105,6 +105,7 @@ add_library(ph_ipc STATIC
   link/link_curve.c
   link/link_guard.c
   link/link_listen.c
+  link/link_socket.c
   link/link_zmq.c
   link/links.c
   link/lookups.c

@@ -22,6 +22,7 @@
 #include "ipc/link/link_curve.h"
 #include "ipc/link/link_guard.h"
 #include "ipc/link/link_listen.h"
+#include "ipc/link/link_socket.h"
 #include "ipc/link/lookups.h"
 
 enum {
@@ -102,24 +103,18 @@ struct carrier {
 
 /* ---- Sockets -------------------------------------------------------------------------------- */
 
-static void set_int(void *socket, int option, int value)
-{
-    /* Cannot fail: the library knows all options, and the values are in range. */
-    ph_assert(zmq_setsockopt(socket, option, &value, sizeof value) == 0);
-}
-
 static void set_common(void *socket, const struct ph_endpoint *address)
 {
     int64_t bytes_max = FRAME_BYTES_MAX;
     ph_assert(zmq_setsockopt(socket, ZMQ_MAXMSGSIZE, &bytes_max, sizeof bytes_max) == 0);
-    set_int(socket, ZMQ_LINGER, 0);
-    set_int(socket, ZMQ_IPV6, address->address.ss_family == AF_INET6);
-    set_int(socket, ZMQ_RCVHWM, RECEIVE_HWM);
-    set_int(socket, ZMQ_SNDHWM, SEND_HWM);
-    set_int(socket, ZMQ_HANDSHAKE_IVL, 3000);
-    set_int(socket, ZMQ_HEARTBEAT_IVL, PING_MS);
-    set_int(socket, ZMQ_HEARTBEAT_TIMEOUT, PONG_MS);
-    set_int(socket, ZMQ_HEARTBEAT_TTL, PING_MS + PONG_MS);
+    ph_socket_set(socket, ZMQ_LINGER, 0);
+    ph_socket_set(socket, ZMQ_IPV6, address->address.ss_family == AF_INET6);
+    ph_socket_set(socket, ZMQ_RCVHWM, RECEIVE_HWM);
+    ph_socket_set(socket, ZMQ_SNDHWM, SEND_HWM);
+    ph_socket_set(socket, ZMQ_HANDSHAKE_IVL, 3000);
+    ph_socket_set(socket, ZMQ_HEARTBEAT_IVL, PING_MS);
+    ph_socket_set(socket, ZMQ_HEARTBEAT_TIMEOUT, PONG_MS);
+    ph_socket_set(socket, ZMQ_HEARTBEAT_TTL, PING_MS + PONG_MS);
 }
 
 static int watch(struct carrier *carrier, int fd, uint64_t about)
@@ -128,23 +123,6 @@ static int watch(struct carrier *carrier, int fd, uint64_t about)
     uint32_t events = about == ABOUT_WAKE ? EPOLLIN | EPOLLET : EPOLLIN;
     struct epoll_event event = {.events = events, .data.u64 = about};
     return epoll_ctl(carrier->epoll_fd, EPOLL_CTL_ADD, fd, &event) < 0 ? -errno : 0;
-}
-
-/* The descriptor that signals changes of a socket; -1: none. */
-static int socket_fd(void *socket)
-{
-    int fd = -1;
-    size_t size = sizeof fd;
-    return zmq_getsockopt(socket, ZMQ_FD, &fd, &size) == 0 ? fd : -1;
-}
-
-/* Makes the socket process the commands of its I/O thread. */
-static void refresh(void *socket)
-{
-    int events = 0;
-    size_t size = sizeof events;
-    int rc = zmq_getsockopt(socket, ZMQ_EVENTS, &events, &size);
-    (void)rc; /* only the side effect of the call is needed */
 }
 
 /* Creates the monitor of a socket; NULL: there are no sockets left. A monitor has to be read once
@@ -157,10 +135,11 @@ static void *monitor_of(struct carrier *carrier, void *socket, const char *name,
     void *monitor = zmq_socket(carrier->context, ZMQ_PAIR);
     if (!monitor)
         return NULL;
-    set_int(monitor, ZMQ_LINGER, 0);
-    set_int(monitor, ZMQ_RCVHWM, 0); /* no limit: a lost event would leave a connection unguarded */
+    ph_socket_set(monitor, ZMQ_LINGER, 0);
+    ph_socket_set(monitor, ZMQ_RCVHWM,
+                  0); /* no limit: a lost event would leave a connection unguarded */
     if (zmq_connect(monitor, name) == 0)
-        watch(carrier, socket_fd(monitor), about);
+        ph_socket_watch(carrier->epoll_fd, monitor, about);
     return monitor;
 }
 
@@ -192,7 +171,7 @@ static int bind_router(struct carrier *carrier, const struct ph_endpoint *addres
         return fd;
     carrier->listener = fcntl(fd, F_DUPFD_CLOEXEC, 0);
     ph_endpoint_format(address, endpoint);
-    set_int(carrier->router, ZMQ_USE_FD, fd); /* the router closes `fd` */
+    ph_socket_set(carrier->router, ZMQ_USE_FD, fd); /* the router closes `fd` */
     if (carrier->listener < 0 || zmq_bind(carrier->router, endpoint) != 0)
         return ph_error_set(error, -errno, "cannot listen at '%s': %s", endpoint,
                             zmq_strerror(errno));
@@ -200,18 +179,18 @@ static int bind_router(struct carrier *carrier, const struct ph_endpoint *addres
     ph_assert(zmq_getsockopt(carrier->router, ZMQ_LAST_ENDPOINT, endpoint, &size) == 0);
     ph_link_guard_init(&carrier->guard, port_of(endpoint));
     carrier->more = true; /* it signals nothing before it was read once */
-    return watch(carrier, socket_fd(carrier->router), ABOUT_ROUTER);
+    return ph_socket_watch(carrier->epoll_fd, carrier->router, ABOUT_ROUTER);
 }
 
 static void hang_up(struct carrier *carrier, struct channel *channel, int linger_ms)
 {
     if (channel->monitor) {
-        epoll_ctl(carrier->epoll_fd, EPOLL_CTL_DEL, socket_fd(channel->monitor), NULL);
+        ph_socket_unwatch(carrier->epoll_fd, channel->monitor);
         zmq_socket_monitor(channel->dealer, NULL, 0);
         zmq_close(channel->monitor);
     }
     if (channel->dealer) {
-        set_int(channel->dealer, ZMQ_LINGER, linger_ms);
+        ph_socket_set(channel->dealer, ZMQ_LINGER, linger_ms);
         zmq_close(channel->dealer);
     }
 }
@@ -280,7 +259,7 @@ static int zmq_transport_start(const struct ph_transport_setup *setup, void **tr
     if (rc == 0)
         rc = ph_curve_start(&carrier->curve, carrier->context, setup->keys, error);
     if (rc == 0 && carrier->curve.gate)
-        rc = watch(carrier, socket_fd(carrier->curve.gate), ABOUT_GATE);
+        rc = ph_socket_watch(carrier->epoll_fd, carrier->curve.gate, ABOUT_GATE);
     if (rc == 0)
         rc = bind_router(carrier, &address, endpoint, error);
     if (rc != 0) {
@@ -369,11 +348,11 @@ static void connect_channel(struct carrier *carrier, struct channel *channel)
     if (!channel->dealer)
         return;
     set_common(channel->dealer, &channel->address);
-    set_int(channel->dealer, ZMQ_IMMEDIATE, 1);
-    set_int(channel->dealer, ZMQ_RECONNECT_IVL, 100);
-    set_int(channel->dealer, ZMQ_RECONNECT_IVL_MAX, 2000);
-    set_int(channel->dealer, ZMQ_CONNECT_TIMEOUT, 3000);
-    set_int(channel->dealer, ZMQ_TCP_MAXRT, UNACKNOWLEDGED_MS);
+    ph_socket_set(channel->dealer, ZMQ_IMMEDIATE, 1);
+    ph_socket_set(channel->dealer, ZMQ_RECONNECT_IVL, 100);
+    ph_socket_set(channel->dealer, ZMQ_RECONNECT_IVL_MAX, 2000);
+    ph_socket_set(channel->dealer, ZMQ_CONNECT_TIMEOUT, 3000);
+    ph_socket_set(channel->dealer, ZMQ_TCP_MAXRT, UNACKNOWLEDGED_MS);
     int events = ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_DISCONNECTED |
                  ZMQ_EVENT_CONNECT_RETRIED | ZMQ_EVENT_CLOSED | HANDSHAKE_FAILURES;
     channel->monitor =
@@ -436,7 +415,7 @@ static void zmq_transport_transmit(void *transport, uint32_t number, const void 
     if (zmq_send(channel->dealer, bytes, length, ZMQ_DONTWAIT) >= 0)
         return;
     /* The socket may not have noticed yet that it is connected. */
-    refresh(channel->dealer);
+    ph_socket_refresh(channel->dealer);
     int rc = zmq_send(channel->dealer, bytes, length, ZMQ_DONTWAIT);
     (void)rc; /* the frame is lost; the mesh sends it again */
 }
@@ -470,25 +449,6 @@ static bool is_refused(const struct ph_endpoint *address)
     return error == ECONNREFUSED;
 }
 
-/* Reads the next event of a monitor and its value; 0: there is none. */
-static unsigned next_event(void *monitor, int *value)
-{
-    uint16_t event = 0;
-    uint32_t number = 0;
-    zmq_msg_t part;
-    zmq_msg_init(&part);
-    int more = zmq_msg_recv(&part, monitor, ZMQ_DONTWAIT) >= 0;
-    if (more && zmq_msg_size(&part) >= sizeof event + sizeof number) {
-        memcpy(&event, zmq_msg_data(&part), sizeof event);
-        memcpy(&number, (char *)zmq_msg_data(&part) + sizeof event, sizeof number);
-    }
-    while (more && zmq_msg_more(&part))
-        more = zmq_msg_recv(&part, monitor, ZMQ_DONTWAIT) >= 0;
-    zmq_msg_close(&part);
-    *value = (int)number;
-    return event;
-}
-
 /* Accepts and closes one waiting connection for which there is no descriptor. Otherwise libzmq
  * would try to accept it again and again without a pause. The spare descriptor makes room for
  * that. */
@@ -512,7 +472,8 @@ static void shed_one(struct carrier *carrier)
 static void take_accepts(struct carrier *carrier, struct ph_mesh *mesh)
 {
     int fd;
-    for (unsigned event; carrier->accepts && (event = next_event(carrier->accepts, &fd));) {
+    for (unsigned event;
+         carrier->accepts && (event = ph_socket_next_event(carrier->accepts, &fd));) {
         if (event == ZMQ_EVENT_ACCEPTED)
             ph_link_guard_accepted(&carrier->guard, fd);
         else if (event == ZMQ_EVENT_ACCEPT_FAILED && (fd == EMFILE || fd == ENFILE))
@@ -661,7 +622,7 @@ static void take_events(struct carrier *carrier, struct ph_mesh *mesh, uint32_t 
         return;
     unsigned last = 0, failure = 0;
     int value;
-    for (unsigned event; (event = next_event(channel->monitor, &value)); last = event) {
+    for (unsigned event; (event = ph_socket_next_event(channel->monitor, &value)); last = event) {
         if (event == ZMQ_EVENT_DISCONNECTED)
             channel->pause_ms = PROBE_AGAIN_MS;
         if (event & HANDSHAKE_FAILURES)
@@ -675,7 +636,7 @@ static void take_events(struct carrier *carrier, struct ph_mesh *mesh, uint32_t 
     }
     if (failure && failure != ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL)
         explain_refusal(mesh, channel, failure);
-    refresh(channel->dealer);
+    ph_socket_refresh(channel->dealer);
     if (last != ZMQ_EVENT_HANDSHAKE_SUCCEEDED) {
         if (!try_next_address(carrier, mesh, channel))
             probe(carrier, mesh, channel);
