@@ -89,7 +89,8 @@ static void put_outcome(struct ph_batch *batch, const char *id, size_t length,
 void ph_cluster_tell_ended(struct ph_hub *hub, struct ph_entry *entry, int code, const char *why)
 {
     struct ph_member *author = ph_member_by_hash(hub->cluster, ph_entry_version(entry).author);
-    bool ran = ph_child_state(ph_entry_child(entry)) == PH_STATE_RUNNING;
+    const struct ph_child *child = ph_entry_child(entry);
+    bool ran = child && ph_child_state(child) == PH_STATE_RUNNING;
     struct ph_batch batch = {.count = 0};
     if (!author) /* the intent has no author any more: see ph_cluster_disown */
         author = ph_member_by_hash(hub->cluster, ph_entry_version(entry).author - 1);
