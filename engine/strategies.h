@@ -46,7 +46,7 @@ struct ph_quorum_options {
     bool startup_confirm;
 };
 
-/* partition=dynamic */
+/* partition=dynamic and partition=static */
 struct ph_quorum_rule {
     /* The votes that a side needs while so many nodes count; at least 1. */
     uint64_t (*needed)(const struct ph_quorum_options *, uint64_t nodes);
@@ -65,9 +65,10 @@ struct ph_relay {
 struct ph_strategies {
     const struct ph_balancer *balancer;
     const struct ph_redundancy *redundancy;
-    const struct ph_quorum_rule *quorum;
+    const struct ph_quorum_rule *quorum; /* partition=dynamic */
     const struct ph_relay *relay;
-    uint64_t reserved[4];
+    const struct ph_quorum_rule *static_quorum;
+    uint64_t reserved[3];
 };
 
 #endif

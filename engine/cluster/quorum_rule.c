@@ -18,7 +18,8 @@ static struct ph_quorum_options numbers_of(const struct ph_hub_options *options)
 static const struct ph_quorum_rule *rule_of(const struct ph_hub *hub,
                                             const struct ph_hub_options *options)
 {
-    return options->partition == PH_PARTITION_STATIC ? &ph_quorum_static : hub->strategies.quorum;
+    return options->partition == PH_PARTITION_STATIC ? hub->strategies.static_quorum
+                                                     : hub->strategies.quorum;
 }
 
 uint64_t ph_rule_needed(const struct ph_hub *hub, const struct ph_hub_options *options,

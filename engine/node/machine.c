@@ -34,6 +34,7 @@ static struct ph_strategies complete(const struct ph_strategies *own)
         .redundancy = own->redundancy ? own->redundancy : &ph_redundancy_by_factor,
         .quorum = own->quorum ? own->quorum : &ph_quorum_dynamic,
         .relay = own->relay ? own->relay : &ph_relay_tree,
+        .static_quorum = own->static_quorum ? own->static_quorum : &ph_quorum_static,
     };
 }
 

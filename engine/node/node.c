@@ -64,15 +64,19 @@ int ph_node_check_times(uint64_t heartbeat_ms, uint64_t dead_after_ms, uint64_t 
     return 0;
 }
 
+static bool lacks_function(const struct ph_quorum_rule *rule)
+{
+    return rule && !(rule->needed && rule->counts_ms);
+}
+
 static int set_strategies(struct ph_node *node, const struct ph_strategies *own,
                           struct ph_error *error)
 {
     if (!own)
         return 0;
     if ((own->balancer && !(own->balancer->score && own->balancer->choose)) ||
-        (own->redundancy && !own->redundancy->copies) ||
-        (own->quorum && !(own->quorum->needed && own->quorum->counts_ms)) ||
-        (own->relay && !own->relay->parent))
+        (own->redundancy && !own->redundancy->copies) || lacks_function(own->quorum) ||
+        lacks_function(own->static_quorum) || (own->relay && !own->relay->parent))
         return ph_error_set(error, PH_EUSAGE, "strategies: fill all functions of a table");
     node->strategies = *own;
     return 0;

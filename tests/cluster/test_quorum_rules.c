@@ -490,6 +490,22 @@ static void own_rule_needs_all_nodes(void **state)
     fc_destroy(c);
 }
 
+/* The same for the fixed size. The table for `dynamic` has no say here. */
+static void own_static_rule_needs_all_nodes(void **state)
+{
+    (void)state;
+    static const struct ph_quorum_rule own = {.needed = all_of_them, .counts_ms = ten_seconds};
+    for (unsigned is_static = 0; is_static < 2; is_static++) {
+        struct fake_cluster *c = fc_create(0, STATIC(2));
+        *(is_static ? &c->strategies.static_quorum : &c->strategies.quorum) = &own;
+        add_nodes(c, 0, 3, STATIC(2));
+        fc_kill(c, 2, false);
+        fc_run(c, 5000);
+        assert_side(c, ALL, is_static, is_static ? 3 : 2);
+        fc_destroy(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -512,6 +528,7 @@ int main(void)
         cmocka_unit_test(rule_is_refused_beside_a_member_without_it),
         cmocka_unit_test(member_without_the_rule_is_left_out),
         cmocka_unit_test(own_rule_needs_all_nodes),
+        cmocka_unit_test(own_static_rule_needs_all_nodes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -499,6 +499,10 @@ static void strategy_without_all_functions_is_refused(void **state)
     struct ph_node *node = NULL;
     assert_int_equal(ph_node_create(&config, &node, &error), PH_EUSAGE);
     assert_string_equal(error.text, "strategies: fill all functions of a table");
+    const struct ph_node_config empty = {
+        .name = "n1",
+        .strategies = &(struct ph_strategies){.static_quorum = &(struct ph_quorum_rule){0}}};
+    assert_int_equal(ph_node_create(&empty, &node, NULL), PH_EUSAGE);
 }
 
 int main(void)
