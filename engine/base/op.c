@@ -281,6 +281,5 @@ int ph_op_wait(struct ph_op *op, uint64_t timeout_ms, struct ph_waiter *waiter)
     struct ph_waiter own;
     ph_waiter_init(&own);
     int rc = wait_with(op, deadline, &own);
-    ph_waiter_fini(&own);
     return rc;
 }

@@ -22,16 +22,15 @@
 
 #include <errno.h>
 #include <limits.h>
-#include <linux/futex.h>
 #include <pthread.h>
 #include <sched.h>
 #include <stdlib.h>
-#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/base/futex.h"
 #include "engine/base/limits.h"
 #include "engine/base/rcu.h"
 #include "engine/base/thread.h"
@@ -103,16 +102,6 @@ struct ph_sched {
 };
 
 static _Thread_local struct worker *current_worker;
-
-static void futex_wait(atomic_uint *word, unsigned value)
-{
-    syscall(SYS_futex, word, FUTEX_WAIT_PRIVATE, value, NULL, NULL, 0);
-}
-
-static void futex_wake(atomic_uint *word)
-{
-    syscall(SYS_futex, word, FUTEX_WAKE_PRIVATE, 1, NULL, NULL, 0);
-}
 
 int ph_sched_worker(void)
 {
@@ -193,7 +182,7 @@ static bool unpark_worker(struct worker *worker)
     if (atomic_load_explicit(&worker->parked, memory_order_relaxed) == 0 ||
         atomic_exchange_explicit(&worker->parked, 0, memory_order_acq_rel) == 0)
         return false;
-    futex_wake(&worker->parked);
+    ph_futex_wake(&worker->parked);
     return true;
 }
 
@@ -355,7 +344,7 @@ static void start_watchdog(struct ph_sched *sched)
      * this thread sees that the watchdog sleeps. */
     if (atomic_load_explicit(&sched->watching, memory_order_seq_cst) == 0 &&
         atomic_exchange_explicit(&sched->watching, 1, memory_order_acq_rel) == 0)
-        futex_wake(&sched->watching);
+        ph_futex_wake(&sched->watching);
 }
 
 static void park(struct worker *worker, struct slot *slot)
@@ -370,7 +359,7 @@ static void park(struct worker *worker, struct slot *slot)
     }
     atomic_fetch_add_explicit(&worker->parks, 1, memory_order_relaxed);
     while (atomic_load_explicit(&worker->parked, memory_order_acquire) == 1)
-        futex_wait(&worker->parked, 1);
+        ph_futex_wait(&worker->parked, 1);
     if (slot->lane == PH_LANE_USER)
         start_watchdog(sched);
 }
@@ -421,7 +410,7 @@ static bool await_slot(struct worker *worker)
     struct ph_sched *sched = worker->sched;
     while (atomic_load_explicit(&worker->hired, memory_order_acquire) == 0 &&
            !atomic_load_explicit(&sched->stopping, memory_order_acquire))
-        futex_wait(&worker->hired, 0);
+        ph_futex_wait(&worker->hired, 0);
     /* A thread that has a slot serves it even if the scheduler stops, so that queued actors still
      * run. Acquire: pairs with hire. */
     return atomic_exchange_explicit(&worker->hired, 0, memory_order_acquire) && worker->slot;
@@ -480,7 +469,7 @@ static void hire(struct slot *slot, struct worker *worker)
     worker->slot = slot;
     atomic_store_explicit(&slot->owner, worker, memory_order_release);
     atomic_store_explicit(&worker->hired, 1, memory_order_release);
-    futex_wake(&worker->hired);
+    ph_futex_wake(&worker->hired);
 }
 
 static struct worker *take_spare(struct ph_sched *sched)
@@ -583,7 +572,7 @@ static void *watchdog_main(void *arg)
     const struct timespec tick = {.tv_nsec = WATCH_TICK_MS * 1000000};
     while (!atomic_load_explicit(&sched->stopping, memory_order_acquire)) {
         if (atomic_load_explicit(&sched->watching, memory_order_acquire) == 0) {
-            futex_wait(&sched->watching, 0);
+            ph_futex_wait(&sched->watching, 0);
             continue;
         }
         if (!sample_all(sched)) {
@@ -617,7 +606,7 @@ static void wake_all(struct ph_sched *sched)
     struct worker *spare;
     while ((spare = take_spare(sched))) {
         atomic_store_explicit(&spare->hired, 1, memory_order_release);
-        futex_wake(&spare->hired);
+        ph_futex_wake(&spare->hired);
     }
 }
 
@@ -682,7 +671,7 @@ void ph_sched_destroy(struct ph_sched *sched)
         return;
     atomic_store_explicit(&sched->stopping, true, memory_order_release);
     atomic_store_explicit(&sched->watching, 1, memory_order_release);
-    futex_wake(&sched->watching);
+    ph_futex_wake(&sched->watching);
     pthread_join(sched->watchdog, NULL);
     end_workers(sched);
 }

@@ -111,9 +111,10 @@ void ph_timers_set(struct ph_timers *timers, struct ph_timers_alarm *alarm, uint
 {
     pthread_mutex_lock(&timers->lock);
     ph_wheel_add(&timers->wheel, &alarm->timer, deadline_ms);
-    if (deadline_ms < timers->sleeps_until_ms)
-        pthread_cond_signal(&timers->wake);
+    bool sooner = deadline_ms < timers->sleeps_until_ms;
     pthread_mutex_unlock(&timers->lock);
+    if (sooner) /* after the unlock, or the thread would wake only to wait for it */
+        pthread_cond_signal(&timers->wake);
 }
 
 void ph_timers_cancel(struct ph_timers *timers, struct ph_timers_alarm *alarm)

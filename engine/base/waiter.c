@@ -1,12 +1,16 @@
-/* Waiters, wait lists and the clocks. A waiter is a condition variable with two flags: woken and
- * cancelled. */
+/* Waiters, wait lists and the clocks. A waiter is a futex word with two flags.
+ *
+ * A thread that is woken often takes the processor of the one that wakes it. So no lock is held at
+ * that moment: the woken thread would stop at it, and two more switches would follow. */
 #include "engine/base/waiter.h"
 
-#include <errno.h>
 #include <time.h>
 
 #include "engine/base/alloc.h"
-#include "engine/base/thread.h"
+#include "engine/base/futex.h"
+
+enum { WOKEN = 1, CANCELED = 2 };
+enum { WAKES_AFTER_UNLOCK = 16 }; /* further waiters of a list are woken under its lock */
 
 uint64_t ph_now_ns(void)
 {
@@ -55,17 +59,8 @@ int64_t ph_utc_offset(int64_t utc_s)
 
 void ph_waiter_init(struct ph_waiter *waiter)
 {
-    ph_cond_init(&waiter->cond);
-    pthread_mutex_init(&waiter->lock, NULL);
-    waiter->woken = false;
-    waiter->canceled = false;
+    atomic_init(&waiter->flags, 0);
     waiter->roused = NULL;
-}
-
-void ph_waiter_fini(struct ph_waiter *waiter)
-{
-    pthread_cond_destroy(&waiter->cond);
-    pthread_mutex_destroy(&waiter->lock);
 }
 
 struct ph_waiter *ph_waiter_create(void)
@@ -77,53 +72,48 @@ struct ph_waiter *ph_waiter_create(void)
 
 void ph_waiter_destroy(struct ph_waiter *waiter)
 {
-    if (!waiter)
-        return;
-    ph_waiter_fini(waiter);
     ph_free(waiter);
 }
 
-static void rouse(struct ph_waiter *waiter, bool *flag)
+/* Returns true if a thread may sleep on the word. That thread may free the waiter from now on. */
+static bool raise_flag(struct ph_waiter *waiter, unsigned flag)
 {
-    pthread_mutex_lock(&waiter->lock);
-    if (!*flag && waiter->roused)
-        waiter->roused(waiter);
-    *flag = true;
-    pthread_cond_signal(&waiter->cond);
-    pthread_mutex_unlock(&waiter->lock);
+    void (*roused)(struct ph_waiter *) = waiter->roused;
+    /* acq_rel: whoever takes the flag sees what this thread did before. */
+    if (atomic_fetch_or_explicit(&waiter->flags, flag, memory_order_acq_rel) & flag)
+        return false;
+    if (roused)
+        roused(waiter);
+    return !roused;
 }
 
 void ph_waiter_wake(struct ph_waiter *waiter)
 {
-    rouse(waiter, &waiter->woken);
+    if (raise_flag(waiter, WOKEN))
+        ph_futex_wake(&waiter->flags);
 }
 
 void ph_waiter_cancel(struct ph_waiter *waiter)
 {
-    rouse(waiter, &waiter->canceled);
+    if (raise_flag(waiter, CANCELED))
+        ph_futex_wake(&waiter->flags);
 }
 
 void ph_waiter_reset(struct ph_waiter *waiter)
 {
-    pthread_mutex_lock(&waiter->lock);
-    waiter->canceled = false;
-    waiter->woken = false;
-    pthread_mutex_unlock(&waiter->lock);
+    atomic_exchange_explicit(&waiter->flags, 0, memory_order_acq_rel); /* pairs with raise_flag */
 }
 
 int ph_waiter_sleep(struct ph_waiter *waiter, uint64_t deadline_ms)
 {
-    int rc = 0;
-    pthread_mutex_lock(&waiter->lock);
-    while (!waiter->woken && !waiter->canceled && rc != ETIMEDOUT)
-        rc = ph_cond_wait_until(&waiter->cond, &waiter->lock, deadline_ms);
-    bool canceled = waiter->canceled;
-    bool woken = waiter->woken;
-    waiter->woken = false;
-    pthread_mutex_unlock(&waiter->lock);
-    if (canceled)
-        return PH_ECANCELED;
-    return woken ? 0 : PH_ETIMEOUT;
+    for (bool in_time = true;; in_time = ph_futex_wait_until(&waiter->flags, 0, deadline_ms)) {
+        /* acq_rel: pairs with raise_flag. */
+        unsigned flags = atomic_fetch_and_explicit(&waiter->flags, CANCELED, memory_order_acq_rel);
+        if (flags)
+            return flags & CANCELED ? PH_ECANCELED : 0;
+        if (!in_time)
+            return PH_ETIMEOUT;
+    }
 }
 
 void ph_waitlist_init(struct ph_waitlist *list)
@@ -170,8 +160,15 @@ void ph_waitlist_wake(struct ph_waitlist *list)
     atomic_thread_fence(memory_order_seq_cst); /* pairs with ph_waitlist_join */
     if (atomic_load_explicit(&list->count, memory_order_relaxed) == 0)
         return;
+    atomic_uint *words[WAKES_AFTER_UNLOCK];
+    unsigned count = 0;
     pthread_mutex_lock(&list->lock);
     for (struct ph_wait_entry *entry = list->first; entry; entry = entry->next)
-        ph_waiter_wake(entry->waiter);
+        if (count == WAKES_AFTER_UNLOCK)
+            ph_waiter_wake(entry->waiter);
+        else if (raise_flag(entry->waiter, WOKEN))
+            words[count++] = &entry->waiter->flags;
     pthread_mutex_unlock(&list->lock);
+    while (count)
+        ph_futex_wake(words[--count]);
 }

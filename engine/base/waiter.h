@@ -22,11 +22,9 @@
 #include "engine/prochub.h"
 
 struct ph_waiter {
-    pthread_mutex_t lock;
-    pthread_cond_t cond; /* on CLOCK_MONOTONIC */
-    bool woken;
-    bool canceled;
-    void (*roused)(struct ph_waiter *); /* called under the lock when a flag is raised; or NULL */
+    atomic_uint flags;
+    /* Called when a flag is raised, for a waiter that no thread sleeps on; or NULL. */
+    void (*roused)(struct ph_waiter *);
 };
 
 struct ph_wait_entry {
@@ -41,7 +39,6 @@ struct ph_waitlist {
 };
 
 void ph_waiter_init(struct ph_waiter *);
-void ph_waiter_fini(struct ph_waiter *);
 void ph_waiter_wake(struct ph_waiter *); /* any thread */
 
 /* Sleeps until another thread wakes this waiter (0), until `deadline_ms` of ph_now_ms() has passed

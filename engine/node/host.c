@@ -138,7 +138,6 @@ int ph_wait_change(struct ph_hub *hub, uint64_t version, uint64_t timeout_ms,
     while (version_of(host) <= version && rc == 0)
         rc = ph_waiter_sleep(waiter, deadline);
     ph_waitlist_leave(&host->changes, &entry);
-    ph_waiter_fini(&own);
     return version_of(host) > version ? 0 : rc;
 }
 

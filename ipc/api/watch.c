@@ -95,7 +95,6 @@ void ph_watch_destroy(struct ph_watch *watch)
         drop_op(&watch->ops);
     ph_waitlist_leave(&watch->host->changes, &watch->entry);
     ph_host_put(watch->host);
-    ph_waiter_fini(&watch->waiter);
     close(watch->fd);
     ph_free(watch);
 }

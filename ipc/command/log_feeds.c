@@ -235,7 +235,6 @@ void ph_log_feeds_destroy(struct ph_log_feeds *feeds)
         struct feed *feed = feeds->first;
         feeds->first = feed->next;
         join(feed);
-        ph_waiter_fini(&feed->waiter);
         pthread_mutex_destroy(&feed->lock);
         ph_text_fini(&feed->lines);
         ph_text_fini(&feed->notes);

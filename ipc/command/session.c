@@ -35,7 +35,6 @@ void ph_session_fini(struct ph_session *session)
     if (session->hub)
         ph_hub_put(session->hub);
     ph_free(session->locks);
-    ph_waiter_fini(&session->waiter);
 }
 
 struct ph_links *ph_session_links(const struct ph_session *session)

@@ -298,7 +298,6 @@ static void log_readers_are_woken(void **state)
     assert_int_equal(ph_waiter_sleep(&waiter, ph_now_ms() + SOON_MS), 0);
     place_await_down(&place);
     ph_waitlist_leave(ph_process_log_waiters(place.process), &entry);
-    ph_waiter_fini(&waiter);
     ph_process_destroy_any(place.process);
 }
 

@@ -58,7 +58,6 @@ static void node_is_born_without_a_quorum(void **state)
     for (ph_status(hub, &status); !status.partitioned; ph_status(hub, &status))
         assert_int_equal(ph_wait_change(hub, status.version, 60000, &waiter), 0);
     assert_true(told);
-    ph_waiter_fini(&waiter);
     ph_hub_put(hub);
     ph_node_destroy(node);
 }

@@ -20,7 +20,6 @@ static void earlier_wake_counts(void **state)
     ph_waiter_wake(&waiter);
     assert_int_equal(ph_waiter_sleep(&waiter, UINT64_MAX), 0);
     assert_int_equal(ph_waiter_sleep(&waiter, ph_now_ms()), PH_ETIMEOUT);
-    ph_waiter_fini(&waiter);
 }
 
 /* A sleep ends at its deadline and not before. */
@@ -33,7 +32,6 @@ static void sleep_ends_at_its_deadline(void **state)
     assert_int_equal(ph_waiter_sleep(&waiter, deadline_ms), PH_ETIMEOUT);
     assert_true(ph_now_ms() >= deadline_ms);
     assert_int_equal(ph_waiter_sleep(&waiter, 0), PH_ETIMEOUT);
-    ph_waiter_fini(&waiter);
 }
 
 /* A cancellation stays until it is taken back, and wins over a wake. */
@@ -88,20 +86,21 @@ static void cancel_ends_a_sleep_of_another_thread(void **state)
     assert_int_equal(pthread_create(&thread, NULL, cancel_it, &waiter), 0);
     assert_int_equal(ph_waiter_sleep(&waiter, ph_now_ms() + 10000), PH_ECANCELED);
     pthread_join(thread, NULL);
-    ph_waiter_fini(&waiter);
 }
 
-static bool four_are_waiting(void *arg)
+enum { SLEEPERS = 20 }; /* more than a list wakes after its unlock */
+
+static bool all_are_waiting(void *arg)
 {
     struct ph_waitlist *list = arg;
-    return atomic_load(&list->count) == 4;
+    return atomic_load(&list->count) == SLEEPERS;
 }
 
 /* Everybody who waits hears of every change; nobody is lost between test and sleep. */
 static void wake_reaches_everybody(void **state)
 {
     (void)state;
-    enum { SLEEPERS = 4, ROUNDS = 300 };
+    enum { ROUNDS = 300 };
     struct ph_waitlist list;
     atomic_int number = 0;
     struct sleeper sleepers[SLEEPERS];
@@ -116,7 +115,7 @@ static void wake_reaches_everybody(void **state)
         ph_waiter_init(&sleepers[i].waiter);
         assert_int_equal(pthread_create(&threads[i], NULL, wait_for_number, &sleepers[i]), 0);
     }
-    assert_true(eventually(four_are_waiting, &list, 5000));
+    assert_true(eventually(all_are_waiting, &list, 5000));
     for (int i = 0; i < ROUNDS; i++) {
         atomic_fetch_add_explicit(&number, 1, memory_order_release);
         ph_waitlist_wake(&list);
@@ -124,7 +123,6 @@ static void wake_reaches_everybody(void **state)
     for (int i = 0; i < SLEEPERS; i++) {
         pthread_join(threads[i], NULL);
         assert_int_equal(sleepers[i].rc, 0);
-        ph_waiter_fini(&sleepers[i].waiter);
     }
     assert_int_equal(atomic_load(&list.count), 0);
     ph_waitlist_fini(&list);
@@ -147,7 +145,6 @@ static void racing_join_is_not_lost(void **state)
         ph_waitlist_wake(&list);
         pthread_join(thread, NULL);
         assert_int_equal(sleeper.rc, 0);
-        ph_waiter_fini(&sleeper.waiter);
     }
     ph_waitlist_fini(&list);
 }
@@ -172,8 +169,6 @@ static void entries_leave_in_any_order(void **state)
     ph_waitlist_leave(&list, &entries[2]);
     ph_waitlist_leave(&list, &entries[0]);
     assert_null(list.first);
-    for (int i = 0; i < 3; i++)
-        ph_waiter_fini(&waiters[i]);
     ph_waitlist_fini(&list);
 }
 

@@ -199,7 +199,6 @@ void ph_service_stop(struct ph_service *service)
     say(service, "STOPPING=1");
     say(service, "STATUS=hands its children over, or stops them\nEXTEND_TIMEOUT_USEC=%llu",
         (unsigned long long)(ph_node_stop_ms(service->node) + AFTER_HUBS_MS) * 1000);
-    ph_waiter_fini(&service->waiter);
     close(service->fd);
     ph_free(service);
 }
