@@ -134,7 +134,7 @@ void *ph_pool_take_elsewhere(size_t bytes, bool may_fail)
     return list->blocks[BUNDLE - 1];
 }
 
-void ph_pool_give_elsewhere(void *block, size_t bytes)
+__attribute__((noinline)) void ph_pool_give_elsewhere(void *block, size_t bytes)
 {
     struct ph_pool_list *list = open_list(size_index(bytes));
     if (!list) {

@@ -142,7 +142,7 @@ static bool is_for_us(const struct ph_hub *hub, const struct ph_event *event)
 }
 
 /* Takes the lock that comes with a dispatch, and answers. */
-static __attribute__((noinline)) void answer_with_lock(struct ph_hub *hub, struct ph_event *event)
+static void answer_with_lock(struct ph_hub *hub, struct ph_event *event)
 {
     const struct ph_lock *lock;
     struct ph_error error = {0};
@@ -150,8 +150,28 @@ static __attribute__((noinline)) void answer_with_lock(struct ph_hub *hub, struc
     ph_hub_answer(hub, event, rc, rc ? error.text : NULL);
 }
 
-static inline __attribute__((always_inline)) void on_dispatch(struct ph_hub *hub,
-                                                              struct ph_event *event)
+static bool goes_to_others(const struct ph_hub *hub, const struct ph_event *event)
+{
+    return event->dispatch.members != PH_MEMBERS_LOCAL && hub->cluster;
+}
+
+/* Tells hooks, other nodes and the caller of a dispatch. */
+static __attribute__((noinline)) void announce(struct ph_hub *hub, struct ph_event *event,
+                                               const struct ph_record *record)
+{
+    if (hub->hooks.custom && is_for_us(hub, event))
+        ph_hooks_fire_custom(hub, record);
+    if (goes_to_others(hub, event))
+        ph_cluster_dispatch(hub, event);
+    if (event->op)
+        ph_op_set_reply(event->op, "passed", 6);
+    if (event->dispatch.lock)
+        answer_with_lock(hub, event);
+    else if (event->op)
+        ph_hub_answer(hub, event, 0, NULL);
+}
+
+static void on_dispatch(struct ph_hub *hub, struct ph_event *event)
 {
     struct ph_record record = {
         .now_ms = hub->now_ms,
@@ -161,16 +181,8 @@ static inline __attribute__((always_inline)) void on_dispatch(struct ph_hub *hub
         .text = event->dispatch.payload ? event->dispatch.payload : "",
     };
     ph_hub_append(hub, &record);
-    if (hub->hooks.custom && is_for_us(hub, event))
-        ph_hooks_fire_custom(hub, &record);
-    if (event->dispatch.members != PH_MEMBERS_LOCAL && hub->cluster)
-        ph_cluster_dispatch(hub, event);
-    if (event->op)
-        ph_op_set_reply(event->op, "passed", 6);
-    if (event->dispatch.lock)
-        answer_with_lock(hub, event);
-    else if (event->op)
-        ph_hub_answer(hub, event, 0, NULL);
+    if (hub->hooks.custom || goes_to_others(hub, event) || event->op || event->dispatch.lock)
+        announce(hub, event, &record);
 }
 
 static void on_child(struct ph_hub *hub, struct ph_event *event)
@@ -404,7 +416,8 @@ static __attribute__((noinline)) void handle_and_review(struct ph_hub *hub, stru
     ph_registry_close(hub->registry);
 }
 
-void ph_hub_step(struct ph_hub *hub, struct ph_event *event)
+/* Flattened for light events, whose calls would cost as much as their work. */
+__attribute__((flatten)) void ph_hub_step(struct ph_hub *hub, struct ph_event *event)
 {
     ph_assert(!hub->stepping);
     hub->stepping = true;
