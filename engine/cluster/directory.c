@@ -229,6 +229,11 @@ void ph_directory_prefetch(const struct ph_directory *directory, struct ph_ahead
         ph_prefetch_bytes(ph_placement_next_rcu(&entry->room), sizeof entry->room);
         ph_prefetch_bytes(ph_entry_more(entry), sizeof(struct ph_more));
     }
+    for (size_t i = 0; i < ahead->count; i++) {
+        const struct ph_entry *entry = entry_of(ahead->likely[i]);
+        if (entry)
+            ph_prefetch_bytes(ph_entry_more(entry)->pending, 2 * PH_CACHE_LINE);
+    }
 }
 
 unsigned ph_directory_walk(struct ph_directory *directory, struct ph_cursor *cursor,

@@ -30,6 +30,7 @@ enum {
      * need no longer pause than necessary. The work for one piece stays below a millisecond. */
     PIECE_FIRST = 4 * PH_BLOCK_BYTES,
     PIECES_UNDER_WAY = 4,
+    ANSWERS_AHEAD = 4, /* a move of a batch is fetched so many answers before its own */
 };
 
 /* Delays the next attempt to move this child. A scan of all entries at that time finds it, and
@@ -754,6 +755,8 @@ static void read_range(struct ph_hub *hub, const struct ph_member *member, struc
         if (!batch || end > batch->count)
             return;
         answer.about = batch->verb;
+        if (place + ANSWERS_AHEAD < end)
+            ph_prefetch_bytes(batch->moves[place + ANSWERS_AHEAD], sizeof **batch->moves);
         if (batch->moves[place])
             handle_answer(hub, batch->moves[place], &answer);
     }

@@ -410,6 +410,8 @@ static void prefetch_after(struct ph_entry **entries, unsigned at, unsigned coun
     entry = entries[at + AHEAD / 2];
     ph_prefetch_bytes(ph_entry_more(entry)->pending, sizeof(struct ph_pending));
     ph_prefetch_bytes(ph_entry_move(entry), sizeof(struct ph_transfer));
+    if (entry->has_child)
+        ph_prefetch_bytes(ph_entry_child(entry)->supervision, 3 * PH_CACHE_LINE);
 }
 
 static void work_scan(struct ph_hub *hub)
