@@ -5,6 +5,9 @@
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -55,6 +58,7 @@ struct sleeper {
     atomic_int *number; /* the condition: it has reached `wanted` */
     int wanted, rc;
     uint64_t deadline_ms;
+    _Atomic pid_t thread; /* 0: it has not joined the list yet */
 };
 
 static void *wait_for_number(void *arg)
@@ -63,20 +67,35 @@ static void *wait_for_number(void *arg)
     struct ph_wait_entry entry;
     int rc = 0;
     ph_waitlist_join(sleeper->list, &entry, &sleeper->waiter);
+    sleeper->thread = gettid();
     while (atomic_load_explicit(sleeper->number, memory_order_acquire) < sleeper->wanted && rc == 0)
         rc = ph_waiter_sleep(&sleeper->waiter, sleeper->deadline_ms);
     ph_waitlist_leave(sleeper->list, &entry);
-    sleeper->rc = rc;
+    /* A sleep that the kernel was not told to end finds its flag at the deadline. */
+    sleeper->rc = ph_now_ms() < sleeper->deadline_ms ? rc : PH_ETIMEOUT;
     return NULL;
+}
+
+static bool is_asleep(void *thread)
+{
+    char path[64], line[256];
+    snprintf(path, sizeof path, "/proc/self/task/%d/stat", (int)*(_Atomic pid_t *)thread);
+    FILE *file = fopen(path, "re");
+    bool asleep = file && fgets(line, sizeof line, file) && strstr(line, ") S ");
+    if (file)
+        fclose(file);
+    return asleep;
 }
 
 static void *cancel_it(void *arg)
 {
+    _Atomic pid_t main_thread = getpid();
+    eventually(is_asleep, &main_thread, 5000);
     ph_waiter_cancel(arg);
     return NULL;
 }
 
-/* A cancellation from another thread ends a sleep without a deadline. */
+/* A cancellation from another thread ends a sleep before its deadline. */
 static void cancel_ends_a_sleep_of_another_thread(void **state)
 {
     (void)state;
@@ -84,23 +103,17 @@ static void cancel_ends_a_sleep_of_another_thread(void **state)
     pthread_t thread;
     ph_waiter_init(&waiter);
     assert_int_equal(pthread_create(&thread, NULL, cancel_it, &waiter), 0);
-    assert_int_equal(ph_waiter_sleep(&waiter, ph_now_ms() + 10000), PH_ECANCELED);
+    uint64_t deadline_ms = ph_now_ms() + 20000;
+    assert_int_equal(ph_waiter_sleep(&waiter, deadline_ms), PH_ECANCELED);
+    assert_true(ph_now_ms() < deadline_ms);
     pthread_join(thread, NULL);
-}
-
-enum { SLEEPERS = 20 }; /* more than a list wakes after its unlock */
-
-static bool all_are_waiting(void *arg)
-{
-    struct ph_waitlist *list = arg;
-    return atomic_load(&list->count) == SLEEPERS;
 }
 
 /* Everybody who waits hears of every change; nobody is lost between test and sleep. */
 static void wake_reaches_everybody(void **state)
 {
     (void)state;
-    enum { ROUNDS = 300 };
+    enum { SLEEPERS = 20, ROUNDS = 300 }; /* more sleepers than a list wakes after its unlock */
     struct ph_waitlist list;
     atomic_int number = 0;
     struct sleeper sleepers[SLEEPERS];
@@ -115,7 +128,8 @@ static void wake_reaches_everybody(void **state)
         ph_waiter_init(&sleepers[i].waiter);
         assert_int_equal(pthread_create(&threads[i], NULL, wait_for_number, &sleepers[i]), 0);
     }
-    assert_true(eventually(all_are_waiting, &list, 5000));
+    for (int i = 0; i < SLEEPERS; i++)
+        assert_true(eventually(is_asleep, &sleepers[i].thread, 5000));
     for (int i = 0; i < ROUNDS; i++) {
         atomic_fetch_add_explicit(&number, 1, memory_order_release);
         ph_waitlist_wake(&list);
