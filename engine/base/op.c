@@ -280,6 +280,5 @@ int ph_op_wait(struct ph_op *op, uint64_t timeout_ms, struct ph_waiter *waiter)
         return wait_with(op, deadline, waiter);
     struct ph_waiter own;
     ph_waiter_init(&own);
-    int rc = wait_with(op, deadline, &own);
-    return rc;
+    return wait_with(op, deadline, &own);
 }

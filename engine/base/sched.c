@@ -21,7 +21,6 @@
 #include "engine/base/sched.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <pthread.h>
 #include <sched.h>
 #include <stdlib.h>
