@@ -68,7 +68,10 @@ finish()
     # A sanitizer's report of a program in the background fails the test, whatever the program did.
     # The report comes first and alone, since long outputs are cut.
     local report='ThreadSanitizer:|AddressSanitizer:|LeakSanitizer:|runtime error:'
-    ! grep -sHE -m 1 -A 80 "$report" "$DIR"/*.log >&2 || status=1
+    if grep -qsE "$report" "$DIR"/*.log; then
+        grep -asHE -m 1 -A 80 "$report" "$DIR"/*.log >&2
+        status=1
+    fi
     rm -rf "$DIR"
     exit $status
 }
