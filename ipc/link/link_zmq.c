@@ -136,8 +136,8 @@ static void *monitor_of(struct carrier *carrier, void *socket, const char *name,
     if (!monitor)
         return NULL;
     ph_socket_set(monitor, ZMQ_LINGER, 0);
-    ph_socket_set(monitor, ZMQ_RCVHWM,
-                  0); /* no limit: a lost event would leave a connection unguarded */
+    /* No limit: a lost event would leave a connection unguarded. */
+    ph_socket_set(monitor, ZMQ_RCVHWM, 0);
     if (zmq_connect(monitor, name) == 0)
         ph_socket_watch(carrier->epoll_fd, monitor, about);
     return monitor;
