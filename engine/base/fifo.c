@@ -2,23 +2,15 @@
 
 #include "engine/base/alloc.h"
 
-enum { ITEMS = 255 };
+enum { ITEMS = PH_FIFO_PAGE_ITEMS };
 
-struct ph_fifo_page {
-    struct ph_fifo_page *next;
-    void *items[ITEMS];
-};
-
-void ph_fifo_put(struct ph_fifo *fifo, void *item)
+void ph_fifo_add_page(struct ph_fifo *fifo)
 {
-    if (!fifo->last || fifo->put == ITEMS) {
-        struct ph_fifo_page *page = ph_alloc(sizeof *page);
-        *(fifo->last ? &fifo->last->next : &fifo->first) = page;
-        fifo->last = page;
-        fifo->put = 0;
-    }
-    fifo->last->items[fifo->put++] = item;
-    fifo->count++;
+    struct ph_fifo_page *page = ph_alloc_raw(sizeof *page);
+    page->next = NULL;
+    *(fifo->last ? &fifo->last->next : &fifo->first) = page;
+    fifo->last = page;
+    fifo->put = 0;
 }
 
 void *ph_fifo_take(struct ph_fifo *fifo)

@@ -10,13 +10,29 @@
 
 #include <stddef.h>
 
+enum { PH_FIFO_PAGE_ITEMS = 255 };
+
+struct ph_fifo_page {
+    struct ph_fifo_page *next;
+    void *items[PH_FIFO_PAGE_ITEMS];
+};
+
 struct ph_fifo {
     size_t count;
     struct ph_fifo_page *first, *last;
     unsigned taken, put; /* places used up in the first page, and in the last one */
 };
 
-void ph_fifo_put(struct ph_fifo *, void *item);
+void ph_fifo_add_page(struct ph_fifo *);
+
+static inline void ph_fifo_put(struct ph_fifo *fifo, void *item)
+{
+    if (!fifo->last || fifo->put == PH_FIFO_PAGE_ITEMS)
+        ph_fifo_add_page(fifo);
+    fifo->last->items[fifo->put++] = item;
+    fifo->count++;
+}
+
 /* Removes the oldest item. NULL: there is none. */
 void *ph_fifo_take(struct ph_fifo *);
 /* The item that has so many before it, or NULL. For the first few hundred. */

@@ -60,18 +60,27 @@ void ph_pack_bool(struct ph_text *out, bool value)
     put(out, value ? TRUE : FALSE, 0, 0);
 }
 
+char *ph_put_any_uint(char *at, uint64_t value)
+{
+    unsigned form = value > UINT32_MAX ? 3 : value > UINT16_MAX ? 2 : value > UINT8_MAX;
+    uint64_t big = htobe64(value << (64 - (8U << form)));
+    at[0] = (char)(UINT_8 + form);
+    memcpy(at + 1, &big, sizeof big);
+    return at + 1 + (1U << form);
+}
+
+char *ph_widen_uint(char *first, const char *end, uint64_t value)
+{
+    char number[PH_PACK_UINT_MAX];
+    size_t bytes = (size_t)(ph_put_uint(number, value) - number), rest = (size_t)(end - first) - 1;
+    memmove(first + bytes, first + 1, rest);
+    memcpy(first, number, bytes);
+    return first + bytes + rest;
+}
+
 void ph_pack_any_uint(struct ph_text *out, uint64_t value)
 {
-    if (value < FIX_MAP)
-        put(out, (unsigned)value, 0, 0);
-    else if (value <= UINT8_MAX)
-        put(out, UINT_8, value, 1);
-    else if (value <= UINT16_MAX)
-        put(out, UINT_16, value, 2);
-    else if (value <= UINT32_MAX)
-        put(out, UINT_32, value, 4);
-    else
-        put(out, UINT_64, value, 8);
+    ph_text_end_at(out, ph_put_uint(ph_text_room(out, PH_PACK_UINT_MAX), value));
 }
 
 void ph_pack_any_str(struct ph_text *out, const char *text, size_t length)
@@ -156,7 +165,7 @@ static inline uint64_t take_number(struct ph_unpack *in, unsigned width)
     return value;
 }
 
-uint64_t ph_unpack_any_uint(struct ph_unpack *in, uint64_t max)
+static __attribute__((noinline)) uint64_t take_uint(struct ph_unpack *in, uint64_t max)
 {
     unsigned first = take_first(in);
     uint64_t value = 0;
@@ -177,6 +186,21 @@ uint64_t ph_unpack_any_uint(struct ph_unpack *in, uint64_t max)
     if (value > max)
         ph_unpack_fail(in);
     return in->broken ? 0 : value;
+}
+
+/* Most are unsigned, and not at the very end of the input. */
+uint64_t ph_unpack_any_uint(struct ph_unpack *in, uint64_t max)
+{
+    unsigned form = left(in) >= PH_PACK_UINT_MAX ? *in->at - (unsigned)UINT_8 : UINT_8;
+    if (form > UINT_64 - UINT_8)
+        return take_uint(in, max);
+    uint64_t value;
+    memcpy(&value, in->at + 1, sizeof value);
+    value = be64toh(value) >> (64 - (8U << form));
+    if (value > max)
+        return take_uint(in, max);
+    in->at += 1 + (1U << form);
+    return value;
 }
 
 bool ph_unpack_bool(struct ph_unpack *in)

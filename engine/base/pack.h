@@ -60,6 +60,20 @@ PH_MUST_CHECK int ph_unpack_end(const struct ph_unpack *);
 /* ---- Inline: small numbers and short texts, which are most of a frame ------------------------ */
 
 enum { PH_PACK_SMALL_MAX = 0x7f, PH_PACK_SHORT_STR = 0xa0, PH_PACK_SHORT_MAX = 31 };
+enum { PH_PACK_UINT_MAX = 9 }; /* bytes of the longest number */
+
+/* These write into room for PH_PACK_UINT_MAX bytes (ph_text_room), and return the new end. */
+char *ph_put_any_uint(char *at, uint64_t value);
+/* Puts the number in place of the one byte at `first`, and moves what follows up to `end`. */
+char *ph_widen_uint(char *first, const char *end, uint64_t value);
+
+static inline char *ph_put_uint(char *at, uint64_t value)
+{
+    if (value > PH_PACK_SMALL_MAX)
+        return ph_put_any_uint(at, value);
+    *at = (char)value;
+    return at + 1;
+}
 
 void ph_pack_any_uint(struct ph_text *, uint64_t value);
 void ph_pack_any_str(struct ph_text *, const char *text, size_t length);

@@ -11,21 +11,24 @@
 
 #include "engine/base/pack.h"
 
-/* Writes `count` numbers, and keeps them in `before` for the next record. */
-static inline void ph_pack_changes(struct ph_text *out, uint64_t *before, const uint64_t *numbers,
-                                   unsigned count)
+/* Writes `count` numbers, and keeps them in `before` for the next record. The mask mostly has one
+ * byte, so the differences are written behind one, in a single pass. */
+static inline __attribute__((always_inline)) void
+ph_pack_changes(struct ph_text *out, uint64_t *before, const uint64_t *numbers, unsigned count)
 {
+    char *first = ph_text_room(out, (size_t)(count + 1) * PH_PACK_UINT_MAX), *at = first + 1;
     uint64_t mask = 0;
 #pragma GCC unroll 16
-    for (unsigned place = count; place > 0; place--)
-        mask = 2 * mask + (numbers[place - 1] != before[place - 1]);
-    ph_pack_uint(out, mask);
-    for (; mask; mask &= mask - 1) {
-        int place = __builtin_ctzll(mask);
+    for (unsigned place = 0; place < count; place++) {
         uint64_t difference = numbers[place] - before[place];
-        ph_pack_uint(out, (difference << 1) ^ -(difference >> 63));
+        if (!difference)
+            continue;
+        mask |= UINT64_C(1) << place;
         before[place] = numbers[place];
+        at = ph_put_uint(at, (difference << 1) ^ -(difference >> 63));
     }
+    *first = (char)mask;
+    ph_text_end_at(out, mask <= PH_PACK_SMALL_MAX ? at : ph_widen_uint(first, at, mask));
 }
 
 /* Turns the numbers of the record before into those of the next. The caller checks their ranges. */

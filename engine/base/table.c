@@ -79,17 +79,17 @@ char *ph_table_find_rcu(const struct ph_table *table, const char *id, size_t len
 }
 
 __attribute__((flatten)) void ph_table_prefetch_rcu(const struct ph_table *table,
-                                                    struct ph_ahead *ahead)
+                                                    struct ph_ahead *ahead, size_t first)
 {
     const struct ph_table_index *index = ph_rcu_load(&table->index);
     const struct ph_bucket *homes[PH_AHEAD_MAX];
     uint32_t *hashes = ahead->hashes;
-    for (size_t i = 0; i < ahead->count; i++) {
+    for (size_t i = first; i < ahead->count; i++) {
         hashes[i] = ph_table_hash(table, ahead->ids[i], ahead->lengths[i]);
         homes[i] = ph_table_bucket(index, hashes[i], 0);
         __builtin_prefetch(homes[i]);
     }
-    for (size_t i = 0; i < ahead->count; i++)
+    for (size_t i = first; i < ahead->count; i++)
         ahead->likely[i] = ph_bucket_likely(homes[i], hashes[i]);
 }
 
@@ -243,17 +243,15 @@ static void shrink(struct ph_table *table, struct ph_table_index *old, uint32_t 
     ph_rcu_free(old);
 }
 
-struct ph_table_place ph_table_seek(const struct ph_table *table, const char *id, size_t length)
+struct ph_table_place ph_table_seek_hashed(const struct ph_table *table, uint32_t hash,
+                                           const char *id, size_t length)
 {
-    uint32_t hash = ph_table_hash(table, id, length);
     return (struct ph_table_place){.key = find(table, hash, id, length), .hash = hash};
 }
 
-struct ph_table_place ph_table_seek_ahead(const struct ph_table *table,
-                                          const struct ph_ahead *ahead, size_t at)
+struct ph_table_place ph_table_seek(const struct ph_table *table, const char *id, size_t length)
 {
-    char *key = find(table, ahead->hashes[at], ahead->ids[at], ahead->lengths[at]);
-    return (struct ph_table_place){.key = key, .hash = ahead->hashes[at]};
+    return ph_table_seek_hashed(table, ph_table_hash(table, id, length), id, length);
 }
 
 void ph_table_put(struct ph_table *table, struct ph_table_place place, char *key)

@@ -46,9 +46,9 @@ struct ph_ahead {
     const char *likely[PH_AHEAD_MAX];
 };
 
-/* The same threads: has the memory load their buckets, all at the same time. One lookup after the
- * other would wait for each. The caller loads the likely records. */
-void ph_table_prefetch_rcu(const struct ph_table *, struct ph_ahead *);
+/* The same threads: has the memory load the buckets of the ids from `first` on, all at the same
+ * time. One lookup after the other would wait for each. The caller loads the likely records. */
+void ph_table_prefetch_rcu(const struct ph_table *, struct ph_ahead *, size_t first);
 
 /* In one read section: walks the records, from a zeroed cursor until NULL. Each one that stays is
  * seen once; those that are added or removed meanwhile may be seen or not. */
@@ -69,8 +69,13 @@ struct ph_table_place {
 };
 struct ph_table_place ph_table_seek(const struct ph_table *, const char *id, size_t length);
 /* The same for an id that was fetched ahead, with the hash that it got then. */
-struct ph_table_place ph_table_seek_ahead(const struct ph_table *, const struct ph_ahead *,
-                                          size_t at);
+struct ph_table_place ph_table_seek_hashed(const struct ph_table *, uint32_t hash, const char *id,
+                                           size_t length);
+static inline struct ph_table_place ph_table_seek_ahead(const struct ph_table *table,
+                                                        const struct ph_ahead *ahead, size_t at)
+{
+    return ph_table_seek_hashed(table, ahead->hashes[at], ahead->ids[at], ahead->lengths[at]);
+}
 
 /* The writer: puts a complete record with that id at the place, or with NULL removes the one that
  * is there. Readers find the old record or the new one, and may have the old one until a grace

@@ -40,6 +40,11 @@ static inline void ph_text_fini(struct ph_text *text)
 void ph_text_clear(struct ph_text *);            /* keeps the memory */
 const char *ph_text_str(const struct ph_text *); /* never NULL */
 
+/* For small texts that one thread makes and another one frees, which malloc is slow at: the same as
+ * ph_text_append and ph_text_fini, with memory of pool.h. Either may be mixed with the others. */
+void ph_text_append_pooled(struct ph_text *, const void *bytes, size_t length);
+void ph_text_fini_pooled(struct ph_text *);
+
 /* Moves the text out and leaves an empty one. */
 static inline struct ph_text ph_text_take(struct ph_text *text)
 {
@@ -57,13 +62,27 @@ void ph_text_printf(struct ph_text *, const char *format, ...)
 /* Makes the text `more` bytes longer, and returns them for the caller to fill. */
 static inline char *ph_text_extend(struct ph_text *text, size_t more)
 {
-    if (__builtin_expect(text->capacity <= text->length || text->capacity - text->length <= more,
-                         0))
+    if (__builtin_expect(text->capacity - text->length <= more, 0))
         ph_text_reserve(text, more);
     char *at = text->data + text->length;
     text->length += more;
     at[more] = '\0';
     return at;
+}
+
+/* For a writer that knows only how much it needs at most: returns room for that behind the text.
+ * ph_text_end_at then says how far it was filled. */
+static inline char *ph_text_room(struct ph_text *text, size_t most)
+{
+    if (__builtin_expect(text->capacity - text->length <= most, 0))
+        ph_text_reserve(text, most);
+    return text->data + text->length;
+}
+
+static inline void ph_text_end_at(struct ph_text *text, char *end)
+{
+    text->length = (size_t)(end - text->data);
+    *end = '\0';
 }
 
 static inline void ph_text_append(struct ph_text *text, const void *bytes, size_t length)

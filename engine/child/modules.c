@@ -318,7 +318,7 @@ static int try_object(const char *path, const char *name, struct ph_error *error
 bool ph_module_may_lack(const struct ph_spec *spec)
 {
     for (size_t i = 0; i < PH_COUNT_OF(built_in); i++)
-        if (strcmp(built_in[i]->name, spec->module) == 0)
+        if (*built_in[i]->name == *spec->module && strcmp(built_in[i]->name, spec->module) == 0)
             return false;
     return true;
 }

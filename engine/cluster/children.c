@@ -11,6 +11,7 @@
 #include "engine/cluster/replicas.h"
 #include "engine/cluster/requests.h"
 #include "engine/cluster/rivals.h"
+#include "engine/cluster/routine.h"
 
 static void review_start(struct ph_hub *hub, struct ph_entry *entry)
 {
@@ -21,14 +22,15 @@ static void review_start(struct ph_hub *hub, struct ph_entry *entry)
 
 /* While an instance starts for the first time, or is saved for a move, the reconciler could only
  * wait for its report. So the entry is not queued: ph_cluster_launch publishes the first state, and
- * the second one is published here. */
+ * the second one is published here. When the first instance runs, child_up follows. */
 static void child_changed(struct ph_hub *hub, struct ph_child *child)
 {
     struct ph_entry *entry = ph_child_entry(child);
     enum ph_state state = ph_child_state(child);
     if (!entry)
         ph_replicas_child_changed(hub, child, false);
-    if (!entry || (entry->launching && state == PH_STATE_STARTING))
+    if (!entry || (entry->launching && state == PH_STATE_STARTING) ||
+        (!child->announced && state == PH_STATE_RUNNING))
         return;
     review_start(hub, entry);
     if (ph_entry_move(entry) && state == PH_STATE_MOVING) {
@@ -54,7 +56,7 @@ static void child_up(struct ph_hub *hub, struct ph_child *child)
     ph_fit_runs(hub, entry);
     if (ph_entry_move(entry))
         ph_move_arrived(hub, entry, 0, "");
-    ph_cluster_touch(hub, entry);
+    ph_routine_touch(hub, entry);
 }
 
 static void child_waits(struct ph_hub *hub, struct ph_child *child)

@@ -129,7 +129,7 @@ static void prefetch_ids(const struct ph_hub *hub, uint64_t type, struct ph_unpa
     while (ahead.count < PH_AHEAD_MAX &&
            (ahead.ids[ahead.count] = ph_unpack_next_str(&frame, &ahead.lengths[ahead.count])))
         ahead.count++;
-    ph_directory_prefetch(hub->directory, &ahead);
+    ph_registry_prefetch(hub->registry, &ahead);
 }
 
 void ph_cluster_on_frame(struct ph_hub *hub, struct ph_event *event)
@@ -215,7 +215,6 @@ void ph_cluster_read_dispatch(struct ph_hub *hub, struct ph_member *member, stru
         return;
     char *copy = ph_copy_text(payload, length);
     struct ph_record record = {
-        .now_ms = hub->now_ms,
         .priority = priority,
         .type = name,
         .id = "",

@@ -31,16 +31,17 @@
  *   fence.c                quorum, lease and fence: may anything run here?
  *   options.c              the options that all members share
  *   directory*.c           intents and placements of all children, and a log of placements
- *   want.c, intents.c      intents: written here, packed and read
+ *   want.c, intents*.c     intents: written here, packed and read
  *   withdraw.c             keeps intents that a failed start would replace
  *   labels.c               tags and metadata that alter hooks have changed
- *   sync.c                 intents and placements: sent, acknowledged, repaired
+ *   sync*.c                intents and placements: sent, acknowledged, repaired
  *   gossip.c               placements that other members pass on
  *   journal*.c, salvage.c  what the hub reads again after a restart of its node
  *   requests.c, drain.c    start, stop, restart, signal, pin and drain, on any node
  *   outcomes.c             requests of other nodes, and the answers to them
  *   leave.c                a node hands its children over and leaves
  *   reconcile.c            compares intents with what runs, and acts on each difference
+ *   routine.c              the same, quickly, for children without troubles
  *   placement.c            where a child is, and where it belongs (rendezvous.c)
  *   owner.c, guide.c       the owner of a child, and how one with placement rules gets there
  *   spread*.c              children that are spread evenly
@@ -147,13 +148,13 @@ bool ph_cluster_was_stopped(const struct ph_hub *, const char *id, size_t length
 void ph_cluster_update_spec(struct ph_hub *, const char *id, size_t length, struct ph_spec *);
 
 /* Handle one child of a request (jobs.c). The result is reported to the job now or later. */
-void ph_cluster_start_one(struct ph_hub *, struct ph_job *, const struct ph_start_options *,
-                          struct ph_spec *, const char *id, size_t length);
+void ph_cluster_start_one(struct ph_hub *, struct ph_job *, struct ph_table_place, const char *id,
+                          size_t length);
 void ph_cluster_stop_one(struct ph_hub *, struct ph_job *, const char *id, size_t length);
 void ph_cluster_forward_one(struct ph_hub *, struct ph_job *, enum ph_event_type verb, int signal,
                             const char *id, size_t length);
-void ph_cluster_pin_one(struct ph_hub *, struct ph_job *, const char *node, enum ph_move_mode,
-                        const char *id, size_t length);
+void ph_cluster_pin_one(struct ph_hub *, struct ph_job *, const struct ph_member *,
+                        struct ph_entry *, const char *id);
 /* The child here is about to be restarted by a request. When two instances meet, the one that
  * follows the latest restart wins. */
 void ph_cluster_note_restart(struct ph_hub *, struct ph_child *);

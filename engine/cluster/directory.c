@@ -101,18 +101,10 @@ void ph_directory_destroy(struct ph_directory *directory)
 
 /* ---- Reading ------------------------------------------------------------------------------- */
 
-/* The table also has children without an entry: remembered ones, and those not adopted yet. */
-static struct ph_entry *entry_of(const char *key)
-{
-    if (!key || !ph_key_is_entry(key))
-        return NULL;
-    return (struct ph_entry *)((uintptr_t)key - offsetof(struct ph_entry, id));
-}
-
 struct ph_entry *ph_directory_find_rcu(const struct ph_directory *directory, const char *id,
                                        size_t length)
 {
-    return entry_of(ph_table_find_rcu(directory->table, id, length));
+    return ph_entry_of_key(ph_table_find_rcu(directory->table, id, length));
 }
 
 void ph_directory_each_rcu(const struct ph_directory *directory,
@@ -120,7 +112,7 @@ void ph_directory_each_rcu(const struct ph_directory *directory,
 {
     struct ph_table_cursor cursor = {0};
     for (const char *key; (key = ph_table_next_rcu(directory->table, &cursor));) {
-        struct ph_entry *entry = entry_of(key);
+        struct ph_entry *entry = ph_entry_of_key(key);
         if (entry && ph_entry_spec_rcu(entry) && !fn(arg, entry))
             return;
     }
@@ -178,10 +170,10 @@ static void add(_Atomic uint64_t *count, int64_t difference)
     atomic_store_explicit(count, before + (uint64_t)difference, memory_order_relaxed);
 }
 
-static struct ph_entry *make(struct ph_directory *directory, struct ph_table_place place,
-                             const char *id, size_t length)
+struct ph_entry *ph_directory_make_at(struct ph_directory *directory, struct ph_table_place place,
+                                      const char *id, size_t length)
 {
-    struct ph_entry *entry = entry_of(place.key);
+    struct ph_entry *entry = ph_entry_of_key(place.key);
     if (entry)
         return entry;
     /* room for as many tombstones as children */
@@ -203,37 +195,7 @@ static struct ph_entry *make(struct ph_directory *directory, struct ph_table_pla
 
 struct ph_entry *ph_directory_make(struct ph_directory *directory, const char *id, size_t length)
 {
-    return make(directory, ph_table_seek(directory->table, id, length), id, length);
-}
-
-struct ph_entry *ph_directory_find_ahead(const struct ph_directory *directory,
-                                         const struct ph_ahead *ahead, size_t at)
-{
-    return entry_of(ph_table_seek_ahead(directory->table, ahead, at).key);
-}
-
-struct ph_entry *ph_directory_make_ahead(struct ph_directory *directory,
-                                         const struct ph_ahead *ahead, size_t at)
-{
-    struct ph_table_place place = ph_table_seek_ahead(directory->table, ahead, at);
-    return make(directory, place, ahead->ids[at], ahead->lengths[at]);
-}
-
-void ph_directory_prefetch(const struct ph_directory *directory, struct ph_ahead *ahead)
-{
-    ph_registry_prefetch(directory->registry, ahead);
-    for (size_t i = 0; i < ahead->count; i++) {
-        const struct ph_entry *entry = entry_of(ahead->likely[i]);
-        if (!entry)
-            continue;
-        ph_prefetch_bytes(ph_placement_next_rcu(&entry->room), sizeof entry->room);
-        ph_prefetch_bytes(ph_entry_more(entry), sizeof(struct ph_more));
-    }
-    for (size_t i = 0; i < ahead->count; i++) {
-        const struct ph_entry *entry = entry_of(ahead->likely[i]);
-        if (entry)
-            ph_prefetch_bytes(ph_entry_more(entry)->pending, 2 * PH_CACHE_LINE);
-    }
+    return ph_directory_make_at(directory, ph_table_seek(directory->table, id, length), id, length);
 }
 
 unsigned ph_directory_walk(struct ph_directory *directory, struct ph_cursor *cursor,
@@ -475,8 +437,8 @@ static bool is_needed(const struct ph_entry *entry)
     const struct ph_rare *rare = ph_entry_rare(entry);
     return !is_tombstone(entry) || ph_entry_first_rcu(entry) || ph_entry_first_unfit_rcu(entry) ||
            entry->has_child || ph_entry_more(entry)->pending || ph_entry_move(entry) ||
-           rare->merge || rare->retained || ph_entry_more(entry)->parting || rare->mail ||
-           rare->fit || rare->seat || rare->replica || rare->stream ||
+           rare->merge || ph_entry_more(entry)->retained || ph_entry_more(entry)->parting ||
+           rare->mail || rare->fit || rare->seat || rare->replica || rare->stream ||
            ph_entry_first_replica_rcu(entry) || entry->own.number || entry->queued ||
            entry->pushing || entry->noted || entry->waiting;
 }
@@ -640,6 +602,19 @@ bool ph_directory_place(struct ph_directory *directory, struct ph_entry *entry, 
     if (member == 0)
         ph_directory_log_change(directory, entry, placement);
     return true;
+}
+
+void ph_directory_restate(struct ph_directory *directory, struct ph_entry *entry,
+                          const struct ph_placement *placement, const struct ph_child *child)
+{
+    struct ph_placement *own = (struct ph_placement *)(uintptr_t)placement;
+    uint64_t since_ms = atomic_load_explicit(&child->since_ms, memory_order_relaxed);
+    uint32_t restarts = atomic_load_explicit(&child->restarts, memory_order_relaxed);
+    directory->touched++;
+    atomic_store_explicit(&own->since_ms, since_ms, memory_order_relaxed);
+    atomic_store_explicit(&own->restarts, restarts, memory_order_relaxed);
+    atomic_store_explicit(&own->state, (uint8_t)ph_child_state(child), memory_order_relaxed);
+    ph_directory_log_change(directory, entry, own);
 }
 
 /* ---- Counts and hashes ----------------------------------------------------------------------- */

@@ -59,6 +59,8 @@ void ph_directory_each_rcu(const struct ph_directory *, bool (*fn)(void *arg, st
 /* Returns the entry of that id, and creates it if there is none, with version 0. NULL: the
  * directory is full. */
 struct ph_entry *ph_directory_make(struct ph_directory *, const char *id, size_t length);
+struct ph_entry *ph_directory_make_at(struct ph_directory *, struct ph_table_place, const char *id,
+                                      size_t length); /* if its place in the table is known */
 
 /* An intent, written here or received. */
 struct ph_intent {
@@ -87,6 +89,10 @@ void ph_directory_forget(struct ph_directory *, struct ph_entry *);
  * this node's own placement (slot 0) goes into its log. Returns whether anything has changed. */
 bool ph_directory_place(struct ph_directory *, struct ph_entry *, uint16_t member,
                         const struct ph_placed *placed, const char *reason);
+
+/* The same for this node's placement, if the instance of that child has only changed its state. */
+void ph_directory_restate(struct ph_directory *, struct ph_entry *, const struct ph_placement *,
+                          const struct ph_child *);
 
 /* Placements carry the number of the *round* in which they were received. A new generation of the
  * member, or a complete snapshot of its log, makes older rounds void. Void placements are not
@@ -152,13 +158,6 @@ static inline void ph_directory_trim(struct ph_directory *directory, struct ph_e
         (ph_entry_more(entry) != &ph_nothing_more && ph_more_is_empty(ph_entry_more(entry))))
         ph_directory_trim_more(directory, entry);
 }
-
-/* These ids will be looked up soon. Fetches their entries, children and newest placements. */
-void ph_directory_prefetch(const struct ph_directory *, struct ph_ahead *);
-/* After that: finds or makes the entry of one of them, without hashing the id again. */
-struct ph_entry *ph_directory_find_ahead(const struct ph_directory *, const struct ph_ahead *,
-                                         size_t at);
-struct ph_entry *ph_directory_make_ahead(struct ph_directory *, const struct ph_ahead *, size_t at);
 
 /* Walks all entries in slices: returns up to `limit` of them, in no order; fewer mean that the walk
  * is over. Entries that exist during the whole walk are seen at least once; others may be missed.

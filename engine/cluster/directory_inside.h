@@ -6,6 +6,7 @@
 #include "engine/base/limits.h"
 #include "engine/base/table.h"
 #include "engine/cluster/directory.h"
+#include "engine/hub/registry.h"
 
 struct garbage;
 
@@ -58,6 +59,14 @@ struct ph_directory {
 static inline ph_ref *ph_directory_slot(const struct ph_directory *directory, size_t index)
 {
     return &directory->chunks[index / PH_DIRECTORY_CHUNK][index % PH_DIRECTORY_CHUNK];
+}
+
+/* The table also has children without an entry: remembered ones, and those not adopted yet. */
+static inline struct ph_entry *ph_entry_of_key(const char *key)
+{
+    if (!key || !ph_key_is_entry(key))
+        return NULL;
+    return (struct ph_entry *)((uintptr_t)key - offsetof(struct ph_entry, id));
 }
 
 static inline struct ph_entry *ph_own_entry(struct ph_own *own)

@@ -144,6 +144,8 @@ bool ph_cluster_child_arrives(const struct ph_child *);
 
 /* Writes the current state of the local child into this node's log of placements. */
 void ph_cluster_note_own(struct ph_hub *, struct ph_entry *);
+/* The same, quickly, for a child that has that placement. False: more than its state may differ. */
+bool ph_cluster_restate_own(struct ph_hub *, struct ph_entry *, const struct ph_placement *own);
 
 /* That child on this node is the one of the entry. */
 void ph_cluster_enter(struct ph_entry *, struct ph_child *);

@@ -10,21 +10,21 @@
 #include "engine/hub/role.h"
 #include "engine/spec/spec.h"
 
-/* Most looks at an entry find its placement up to date. This tells so quickly for a module child
- * without labels or a reason; false may also mean that it is not known. */
-static bool is_noted(const struct ph_hub *hub, const struct ph_entry *entry,
-                     const struct ph_child *child)
+/* Only the state can have changed for a module child without labels or a reason. Each instance has
+ * a new epoch. */
+bool ph_cluster_restate_own(struct ph_hub *hub, struct ph_entry *entry,
+                            const struct ph_placement *own)
 {
-    const struct ph_placement *own = ph_directory_placement(hub->directory, entry, 0);
+    const struct ph_child *child = ph_entry_child(entry);
     const struct ph_spec *spec = ph_child_spec_rcu(child);
-    enum ph_state state = ph_child_state(child);
-    if (!own || ph_placement_state(own) != state || state == PH_STATE_BACKOFF ||
-        state == PH_STATE_FAILED || !spec->module || spec != ph_entry_spec_rcu(entry) ||
-        ph_entry_has_rare(entry))
+    enum ph_state state = ph_child_state(child), placed = ph_placement_state(own);
+    if (!ph_state_is_sound(state) || !ph_state_is_sound(placed) || !entry->claim_placed ||
+        ph_placement_epoch(own) != atomic_load_explicit(&child->epoch, memory_order_relaxed) ||
+        spec != ph_entry_spec_rcu(entry) || !spec->module || ph_entry_has_rare(entry))
         return false;
-    /* Each instance has a new epoch. */
-    uint64_t epoch = atomic_load_explicit(&child->epoch, memory_order_relaxed);
-    return ph_placement_epoch(own) == epoch && entry->claim_placed;
+    if (state != placed)
+        ph_directory_restate(hub->directory, entry, own, child);
+    return true;
 }
 
 static __attribute__((noinline)) void place_own(struct ph_hub *hub, struct ph_entry *entry)
@@ -55,10 +55,11 @@ static __attribute__((noinline)) void place_own(struct ph_hub *hub, struct ph_en
  * because the child still runs on its source. */
 void ph_cluster_note_own(struct ph_hub *hub, struct ph_entry *entry)
 {
+    const struct ph_placement *own = ph_directory_placement(hub->directory, entry, 0);
     if (entry->has_child && !ph_move_is_standby(entry)) {
-        if (!is_noted(hub, entry, ph_entry_child(entry)))
+        if (!own || !ph_cluster_restate_own(hub, entry, own))
             place_own(hub, entry);
-    } else if (!ph_entry_spec_rcu(entry) || ph_directory_placement(hub->directory, entry, 0)) {
+    } else if (own || !ph_entry_spec_rcu(entry)) {
         ph_directory_place(hub->directory, entry, 0, NULL, NULL);
     }
 }

@@ -110,7 +110,7 @@ struct ph_member {
     bool trustee;                /* in whatever generation, see titles.h */
     uint64_t trusted_generation; /* last generation that was in a view with a settled size */
 
-    /* By sync.c, intents.c, gossip.c: exchange of intents and placements. */
+    /* By sync.c, sync_read.c, intents.c, gossip.c: exchange of intents and placements. */
     bool repaired;  /* it has sent all intents that were missing here, in this session */
     bool caught_up; /* all placements that it had when it said hello have arrived */
     /* A hello may be answered by a snapshot, which gossip must not overtake. */
@@ -153,6 +153,9 @@ struct ph_member {
 
     /* By move.c: */
     struct ph_flow sent, received;
+
+    /* By move_budget.c: */
+    uint64_t roomy_until; /* before that step of the hub its link has room for moves */
 
     /* By move_batch.c: */
     struct ph_move_batch *open_batches; /* for it, not sent yet */

@@ -24,8 +24,9 @@ struct ph_more {
     struct ph_pending *pending; /* requests of this node that wait for this child */
 
     /* By move.c, moves.c, move_source.c, move_target.c: */
-    struct ph_transfer *move; /* current move from or to this node, or NULL */
-    uint64_t came_epoch;      /* epoch of the source's instance, while its placement is known */
+    struct ph_transfer *move;     /* current move from or to this node, or NULL */
+    struct ph_transfer *retained; /* finished move whose state is kept for a while, or NULL */
+    uint64_t came_epoch;          /* epoch of the source's instance, while its placement is known */
 
     /* By directory_log.c: */
     struct ph_departure *departure; /* of a child that leaves or has left, else NULL */
@@ -43,7 +44,7 @@ extern const struct ph_more ph_nothing_more;
 static inline bool ph_more_is_empty(const struct ph_more *more)
 {
     return !more->pinned.clock && !more->move && !more->pending && !more->departure &&
-           !more->came_epoch && !more->claim.born && !more->parting &&
+           !more->retained && !more->came_epoch && !more->claim.born && !more->parting &&
            atomic_load_explicit(&more->rare, memory_order_relaxed) == &ph_nothing_rare;
 }
 

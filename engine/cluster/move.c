@@ -104,12 +104,12 @@ void ph_move_reserve(struct ph_hub *hub, struct ph_transfer *move, uint64_t byte
 
 static void drop_retained(struct ph_hub *hub, struct ph_transfer *move)
 {
-    ph_entry_edit(move->entry)->retained = NULL;
+    ph_entry_edit_more(move->entry)->retained = NULL;
     ph_directory_trim(hub->directory, move->entry);
     move->entry = NULL;
     hub->cluster->retained_bytes -= move->state.length;
     ph_wheel_cancel(&hub->wheel, &move->deadline.timer);
-    ph_text_fini(&move->state);
+    ph_text_fini_pooled(&move->state);
 }
 
 static void retention_over(struct ph_hub *hub, struct ph_hub_timer *timer)
@@ -126,12 +126,12 @@ static bool keep_state(struct ph_hub *hub, struct ph_transfer *move, struct ph_e
         !hub->options.hot_retention_ms ||
         cluster->retained_bytes + move->state.length > RETAINED_BYTES_MAX)
         return false;
-    if (ph_entry_rare(entry)->retained)
-        drop_retained(hub, ph_entry_rare(entry)->retained);
-    ph_entry_edit(entry)->retained = move;
+    if (ph_entry_more(entry)->retained)
+        drop_retained(hub, ph_entry_more(entry)->retained);
+    ph_entry_edit_more(entry)->retained = move;
     /* The target may only be cut off. Its instance is further on, so it has to stay the elder. */
-    move->claim = (struct ph_claim){.obeys = ph_rivals_claim(entry).obeys,
-                                    .born = ph_rivals_claim(entry).born + 1};
+    move->claim = ph_rivals_claim(entry);
+    move->claim.born++;
     cluster->retained_bytes += move->state.length;
     move->deadline.fire = retention_over;
     ph_wheel_add(&hub->wheel, &move->deadline.timer, hub->now_ms + hub->options.hot_retention_ms);
@@ -141,7 +141,7 @@ static bool keep_state(struct ph_hub *hub, struct ph_transfer *move, struct ph_e
 bool ph_move_take_retained(struct ph_hub *hub, struct ph_entry *entry, struct ph_text *state,
                            struct ph_claim *claim)
 {
-    struct ph_transfer *move = ph_entry_rare(entry)->retained;
+    struct ph_transfer *move = ph_entry_more(entry)->retained;
     bool same = move &&
                 ph_version_origin(move->version) == ph_version_origin(ph_entry_version(entry)) &&
                 (move->version.author == ph_entry_version(entry).author ||
@@ -198,10 +198,11 @@ void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_p
     if (ph_entry_move(entry) == move)
         ph_entry_edit_more(entry)->move = NULL;
     if (!keep_state(hub, move, entry)) {
-        ph_text_fini(&move->state);
+        ph_text_fini_pooled(&move->state);
         move->entry = NULL;
     }
-    ph_cluster_touch(hub, entry);
+    if (phase != PH_MOVE_DONE) /* otherwise the child comes up or goes, which causes a look */
+        ph_cluster_touch(hub, entry);
     move->next = NULL;
     *cluster->done_last = move;
     cluster->done_last = &move->next;

@@ -153,6 +153,15 @@ struct ph_move_batch *ph_move_batch_find(const struct ph_cluster *cluster, uint1
     return batch && batch->member == member && !batch->open ? batch : NULL;
 }
 
+void ph_move_batch_prefetch(const struct ph_move_batch *batch, uint64_t place)
+{
+    enum { FAR = 8, NEAR = 4 };
+    if (place + FAR < batch->count)
+        ph_prefetch_bytes(batch->moves[place + FAR], sizeof **batch->moves);
+    if (place + NEAR < batch->count && batch->moves[place + NEAR])
+        ph_prefetch_bytes(batch->moves[place + NEAR]->entry, sizeof(struct ph_entry));
+}
+
 void ph_move_batches_fini(struct ph_cluster *cluster)
 {
     for (unsigned i = 0; i < PH_MOVE_BATCH_BUCKETS; i++) {

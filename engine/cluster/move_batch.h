@@ -65,6 +65,8 @@ void ph_move_batches_close(struct ph_hub *, struct ph_member *);
 /* NULL: none was sent to that member, or all moves have left it. */
 struct ph_move_batch *ph_move_batch_find(const struct ph_cluster *, uint16_t member,
                                          uint64_t number);
+/* Before the answer for that place is handled: has the memory load what later ones need. */
+void ph_move_batch_prefetch(const struct ph_move_batch *, uint64_t place);
 void ph_move_batches_fini(struct ph_cluster *);
 
 /* ---- The target ------------------------------------------------------------------------------ */

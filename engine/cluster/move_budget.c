@@ -34,10 +34,14 @@ static bool has_slot(struct ph_hub *hub, const struct ph_child *child)
     return true;
 }
 
-static bool has_room(struct ph_hub *hub, const struct ph_member *target)
+/* The link is asked once in a step, since no state is sent before a later one. */
+static bool has_room(struct ph_hub *hub, struct ph_member *target)
 {
-    if (hub->ports.link->room(hub->ports.context, target->info.peer) >= ROOM_WANTED)
+    if (target->roomy_until > hub->snapshot.steps ||
+        hub->ports.link->room(hub->ports.context, target->info.peer) >= ROOM_WANTED) {
+        target->roomy_until = hub->snapshot.steps + 1;
         return true;
+    }
     hub->cluster->moves_hold_ms = hub->now_ms + HOLD_MS;
     return false;
 }

@@ -30,7 +30,6 @@ enum {
      * need no longer pause than necessary. The work for one piece stays below a millisecond. */
     PIECE_FIRST = 4 * PH_BLOCK_BYTES,
     PIECES_UNDER_WAY = 4,
-    ANSWERS_AHEAD = 4, /* a move of a batch is fetched so many answers before its own */
 };
 
 /* Delays the next attempt to move this child. A scan of all entries at that time finds it, and
@@ -136,13 +135,14 @@ static void put_in_batch(struct ph_hub *hub, struct ph_transfer *move, enum ph_m
                          uint64_t after_ms)
 {
     const struct ph_entry *entry = move->entry;
+    struct ph_claim claim = ph_rivals_claim(entry);
     const struct ph_batched child = {
         .numbers[PH_BATCHED_NUMBER] = move->number,
         .numbers[PH_BATCHED_CLOCK] = entry->clock,
         .numbers[PH_BATCHED_AUTHOR] = ph_entry_version(entry).author,
         .numbers[PH_BATCHED_EPOCH] = move->epoch,
-        .numbers[PH_BATCHED_OBEYS] = ph_rivals_claim(entry).obeys,
-        .numbers[PH_BATCHED_BORN] = begins_anew(move) ? 0 : ph_rivals_claim(entry).born,
+        .numbers[PH_BATCHED_OBEYS] = claim.obeys,
+        .numbers[PH_BATCHED_BORN] = begins_anew(move) ? 0 : claim.born,
         .numbers[PH_BATCHED_SOLE] = entry->sole,
         .id = entry->id,
         .id_length = entry->id_length,
@@ -386,7 +386,7 @@ static void record_departure(struct ph_hub *hub, const struct ph_entry *entry,
 {
     char to[sizeof "to " + PH_NAME_MAX] = "to ";
     memcpy(to + strlen("to "), member->info.name, PH_NAME_MAX);
-    ph_hub_record_text(hub, "child_left", entry->id, 0, to);
+    ph_hub_record_key(hub, "child_left", entry->id, 0, to);
 }
 
 /* Ends a successful move, but only when the child's new placement is known here. Between the
@@ -755,8 +755,7 @@ static void read_range(struct ph_hub *hub, const struct ph_member *member, struc
         if (!batch || end > batch->count)
             return;
         answer.about = batch->verb;
-        if (place + ANSWERS_AHEAD < end)
-            ph_prefetch_bytes(batch->moves[place + ANSWERS_AHEAD], sizeof **batch->moves);
+        ph_move_batch_prefetch(batch, place);
         if (batch->moves[place])
             handle_answer(hub, batch->moves[place], &answer);
     }

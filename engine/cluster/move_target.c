@@ -17,6 +17,7 @@
 
 #include "engine/base/base.h"
 #include "engine/base/extras.h"
+#include "engine/cluster/directory_ahead.h"
 #include "engine/cluster/fit.h"
 #include "engine/cluster/move_batch.h"
 #include "engine/cluster/move_copy.h"
@@ -290,7 +291,7 @@ static int take_state(struct ph_transfer *move, const struct offer *offer, struc
                       const char **why)
 {
     if (offer->about.verb == PH_MOVE_TAKE)
-        ph_text_append(state, offer->state, offer->state_length);
+        ph_text_append_pooled(state, offer->state, offer->state_length);
     *why = "nothing stands by for it there";
     if (offer->about.verb == PH_MOVE_PATCH &&
         (!move || !ph_move_take_patch(move, &offer->patch, state, why)))
@@ -408,19 +409,19 @@ static void handle_some(struct ph_hub *hub, struct ph_member *member,
                         struct ph_move_batch_reader *batch, struct offer *offer)
 {
     struct ph_batched children[PH_AHEAD_MAX];
-    struct ph_ahead ahead;
+    struct ph_entries_ahead ahead;
+    struct ph_ahead *ids = &ahead.ids;
     uint32_t left = batch->count - offer->place.index;
-    ahead.count = left < PH_AHEAD_MAX ? left : PH_AHEAD_MAX;
-    for (unsigned i = 0; i < ahead.count; i++) {
+    ids->count = left < PH_AHEAD_MAX ? left : PH_AHEAD_MAX;
+    for (unsigned i = 0; i < ids->count; i++) {
         ph_move_batch_next(batch, &children[i]);
-        ahead.ids[i] = children[i].id;
-        ahead.lengths[i] = children[i].id_length;
+        ids->ids[i] = children[i].id;
+        ids->lengths[i] = children[i].id_length;
     }
-    ph_directory_prefetch(hub->directory, &ahead);
-    for (unsigned i = 0; i < ahead.count && !batch->body.broken; i++, offer->place.index++) {
+    ph_directory_find_many(hub->directory, &ahead);
+    for (unsigned i = 0; i < ids->count && !batch->body.broken; i++, offer->place.index++) {
         fill_offer(offer, &children[i]);
-        handlers[offer->about.verb](hub, member, offer,
-                                    ph_directory_find_ahead(hub->directory, &ahead, i));
+        handlers[offer->about.verb](hub, member, offer, ph_entries_next(&ahead, i));
     }
 }
 
@@ -473,7 +474,7 @@ static void record_arrival(struct ph_hub *hub, struct ph_member *source,
                  (unsigned long long)move->bytes);
     source->arrival_bytes = move->bytes;
     if (move->last_bytes == move->bytes)
-        ph_hub_record_text(hub, "child_moved", move->id, 0, source->arrival);
+        ph_hub_record_key(hub, "child_moved", move->entry->id, 0, source->arrival);
     else
         ph_hub_record(hub, "child_moved", move->id, 0, "%s, %llu of them after its copy",
                       source->arrival, (unsigned long long)move->last_bytes);

@@ -37,18 +37,12 @@ static bool counts(const struct ph_cluster *cluster, const struct ph_placement *
            !ph_directory_is_void(cluster->directory, placement);
 }
 
-/* The placements of a child in the view. */
-struct survey {
-    struct ph_placement *live;
-    unsigned count;
-};
-
 /* Prefers an instance that is not being moved, then the highest epoch: a node that moves the child
  * away is about to lose it. */
-static inline struct survey survey(const struct ph_cluster *cluster, const struct ph_entry *entry,
-                                   uint16_t but)
+static inline struct ph_survey survey(const struct ph_cluster *cluster,
+                                      const struct ph_entry *entry, uint16_t but)
 {
-    struct ph_placement *best = NULL;
+    const struct ph_placement *best = NULL;
     unsigned count = 0;
     for (struct ph_placement *at = ph_entry_first_rcu(entry); at; at = ph_placement_next_rcu(at)) {
         if (at->member == but || !counts(cluster, at))
@@ -59,18 +53,23 @@ static inline struct survey survey(const struct ph_cluster *cluster, const struc
                        ph_placement_epoch(at) > ph_placement_epoch(best))))
             best = at;
     }
-    return (struct survey){best, count};
+    return (struct ph_survey){best, count};
 }
 
-struct ph_placement *ph_cluster_live_placement(const struct ph_cluster *cluster,
-                                               const struct ph_entry *entry, uint16_t but)
+struct ph_survey ph_cluster_survey(const struct ph_cluster *cluster, const struct ph_entry *entry)
+{
+    return survey(cluster, entry, PH_NO_MEMBER);
+}
+
+const struct ph_placement *ph_cluster_live_placement(const struct ph_cluster *cluster,
+                                                     const struct ph_entry *entry, uint16_t but)
 {
     return survey(cluster, entry, but).live;
 }
 
 /* Is the child in transit, duplicated, missing, or on another node than its owner? */
 static bool is_misplaced(const struct ph_cluster *cluster, const struct ph_entry *entry,
-                         struct survey found)
+                         struct ph_survey found)
 {
     const struct ph_placement *live = found.live;
     if (found.count != 1 || ph_placement_state(live) == PH_STATE_MOVING)
@@ -89,15 +88,10 @@ static enum ph_state shown_state(const struct ph_entry *entry, const struct ph_p
     return ph_entry_first_rcu(entry) ? PH_STATE_UNKNOWN : PH_STATE_STARTING;
 }
 
-void ph_cluster_recount(struct ph_hub *hub, struct ph_entry *entry)
+void ph_cluster_count(struct ph_hub *hub, struct ph_entry *entry, enum ph_state shown,
+                      bool misplaced)
 {
     struct ph_cluster *cluster = hub->cluster;
-    bool wanted = ph_entry_spec_rcu(entry) != NULL;
-    struct survey found = survey(cluster, entry, PH_NO_MEMBER);
-    uint8_t shown = wanted ? (uint8_t)shown_state(entry, found.live) : PH_STATES;
-    bool misplaced = wanted && !hub->fenced &&
-                     (is_misplaced(cluster, entry, found) ||
-                      (ph_replicas_matter(hub, entry) && ph_replicas_change(hub, entry)));
     if (entry->misplaced != misplaced) {
         cluster->misplaced += misplaced ? 1 : -(uint64_t)1;
         entry->misplaced = misplaced;
@@ -110,6 +104,17 @@ void ph_cluster_recount(struct ph_hub *hub, struct ph_entry *entry)
         cluster->by_state[shown]++;
     ph_after_changed(hub);
     entry->shown = shown & 15u;
+}
+
+void ph_cluster_recount(struct ph_hub *hub, struct ph_entry *entry)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    bool wanted = ph_entry_spec_rcu(entry) != NULL;
+    struct ph_survey found = survey(cluster, entry, PH_NO_MEMBER);
+    bool misplaced = wanted && !hub->fenced &&
+                     (is_misplaced(cluster, entry, found) ||
+                      (ph_replicas_matter(hub, entry) && ph_replicas_change(hub, entry)));
+    ph_cluster_count(hub, entry, wanted ? shown_state(entry, found.live) : PH_STATES, misplaced);
 }
 
 /* See placement.h. While messages wait for an earlier one, the digest is inverted: no other member

@@ -8,8 +8,18 @@
 #include "engine/cluster/cluster.h"
 #include "engine/cluster/due.h"
 
+/* The placements of a child in the view. */
+struct ph_survey {
+    const struct ph_placement *live; /* see ph_cluster_live_placement */
+    unsigned count;
+};
+
+struct ph_survey ph_cluster_survey(const struct ph_cluster *, const struct ph_entry *);
+
 /* Updates the counts by state and of misplaced children. */
 void ph_cluster_recount(struct ph_hub *, struct ph_entry *);
+/* The same for a caller that knows the result. PH_STATES: the child is not wanted. */
+void ph_cluster_count(struct ph_hub *, struct ph_entry *, enum ph_state shown, bool misplaced);
 /* A digest of the data that all members of the view should agree on. */
 uint64_t ph_cluster_digest(const struct ph_cluster *);
 
@@ -17,6 +27,12 @@ static inline enum ph_state ph_placement_state(const struct ph_placement *placem
 {
     return (enum ph_state)atomic_load_explicit(
         &((struct ph_placement *)(uintptr_t)placement)->state, memory_order_relaxed);
+}
+
+/* Is it a state of a child that neither has trouble nor ends? */
+static inline bool ph_state_is_sound(enum ph_state state)
+{
+    return state == PH_STATE_STARTING || state == PH_STATE_RUNNING || state == PH_STATE_MOVING;
 }
 
 static inline uint64_t ph_placement_epoch(const struct ph_placement *placement)
@@ -35,8 +51,8 @@ static inline bool ph_cluster_in_view(const struct ph_cluster *cluster, uint16_t
 }
 /* The placement in the view with the present or future instance, without that of `but`. NULL:
  * none. */
-struct ph_placement *ph_cluster_live_placement(const struct ph_cluster *, const struct ph_entry *,
-                                               uint16_t but);
+const struct ph_placement *ph_cluster_live_placement(const struct ph_cluster *,
+                                                     const struct ph_entry *, uint16_t but);
 /* Does the child run here with another spec than the wanted one? */
 bool ph_cluster_has_other_spec(const struct ph_entry *);
 

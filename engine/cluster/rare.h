@@ -46,8 +46,7 @@ struct ph_rare {
     /* By merge.c: */
     struct ph_merge *merge; /* merge of its state with that of another instance; or NULL */
 
-    /* By move.c, move_budget.c, move_source.c: */
-    struct ph_transfer *retained; /* finished move whose state is kept for a while, or NULL */
+    /* By move_budget.c, move_source.c: */
     uint64_t retry_ms; /* earliest time of the next move; PH_NEVER: a user stopped its moves */
 
     /* By replicas.c, replica_stream.c: */

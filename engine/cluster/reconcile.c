@@ -22,6 +22,7 @@
 #include "engine/base/base.h"
 #include "engine/base/extras.h"
 #include "engine/cluster/consent.h"
+#include "engine/cluster/directory_ahead.h"
 #include "engine/cluster/fit.h"
 #include "engine/cluster/guide.h"
 #include "engine/cluster/journal.h"
@@ -30,10 +31,11 @@
 #include "engine/cluster/replicas.h"
 #include "engine/cluster/requests.h"
 #include "engine/cluster/rivals.h"
+#include "engine/cluster/routine.h"
 #include "engine/cluster/spread.h"
 #include "engine/spec/spec.h"
 
-enum { SLICE = PH_RECONCILE_SLICE, AHEAD = 2 };
+enum { SLICE = PH_RECONCILE_SLICE };
 
 /* ---- Entries to look at ---------------------------------------------------------------------- */
 
@@ -274,16 +276,6 @@ static void call_off_early(struct ph_hub *hub, struct ph_entry *entry)
         ph_move_cancel(hub, ph_entry_move(entry), "it runs elsewhere, too, and stays there");
 }
 
-/* Notes whether another instance of the child was seen, which may have handled messages. The
- * placement that the child was moved from may still be known, and does not count. */
-static void note_others(struct ph_entry *entry, const struct ph_placement *other)
-{
-    bool runs = entry->has_child && !ph_move_is_standby(entry);
-    if (runs && ph_placement_state(other) != PH_STATE_MOVING &&
-        ph_placement_epoch(other) != ph_entry_more(entry)->came_epoch)
-        ph_mail_has_rival(entry);
-}
-
 static void stop_fenced(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_super_call call = {.event = PH_SUPER_FENCE};
@@ -300,7 +292,7 @@ static void correct(struct ph_hub *hub, struct ph_entry *entry)
         ph_consent_forget(entry);
     const struct ph_placement *other = ph_cluster_live_placement(cluster, entry, 0);
     if (other) {
-        note_others(entry, other);
+        ph_rivals_note(entry, other);
         ph_rivals_outlive(hub, entry);
     }
     if (ph_entry_move(entry) && ph_move_is_early(ph_entry_move(entry)))
@@ -346,6 +338,8 @@ static bool is_at_rest(const struct ph_hub *hub, const struct ph_entry *entry)
 static void reconcile(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_cluster *cluster = hub->cluster;
+    if (ph_routine_reconcile(hub, entry))
+        return;
     if (cluster->forgetting) {
         ph_rivals_unplace(entry);
         ph_directory_forget(hub->directory, entry);
@@ -396,31 +390,13 @@ static void finish_scan(struct ph_hub *hub)
     ph_text_fini(&fields);
 }
 
-/* While one entry is reconciled, the memory loads a later one, and what a nearer one points to. */
-static void prefetch_after(struct ph_entry **entries, unsigned at, unsigned count)
-{
-    if (at + 2 * AHEAD < count)
-        ph_prefetch_bytes(entries[at + 2 * AHEAD], sizeof **entries + PH_CACHE_LINE);
-    if (at + AHEAD >= count)
-        return;
-    const struct ph_entry *entry = entries[at + AHEAD];
-    ph_prefetch_bytes(ph_placement_next_rcu(&entry->room), sizeof(struct ph_placement));
-    ph_prefetch_bytes(ph_entry_child(entry), sizeof *ph_entry_child(entry) + PH_CACHE_LINE);
-    ph_prefetch_bytes(ph_entry_more(entry), sizeof(struct ph_more));
-    entry = entries[at + AHEAD / 2];
-    ph_prefetch_bytes(ph_entry_more(entry)->pending, sizeof(struct ph_pending));
-    ph_prefetch_bytes(ph_entry_move(entry), sizeof(struct ph_transfer));
-    if (entry->has_child)
-        ph_prefetch_bytes(ph_entry_child(entry)->supervision, 3 * PH_CACHE_LINE);
-}
-
 static void work_scan(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     struct ph_entry *entries[SLICE];
     unsigned count = ph_directory_walk(cluster->directory, &cluster->scan, entries, SLICE);
     for (unsigned i = 0; i < count; i++) {
-        prefetch_after(entries, i, count);
+        ph_entries_prefetch(entries, i, count);
         reconcile(hub, entries[i]);
     }
     if (count < SLICE && cluster->scanning)
@@ -436,7 +412,7 @@ static void work_dirty(struct ph_hub *hub)
             entries[count++] = ph_fifo_take(&hub->cluster->dirty);
         if (i == count)
             return;
-        prefetch_after(entries, i, count);
+        ph_entries_prefetch(entries, i, count);
         entries[i]->queued = false;
         reconcile(hub, entries[i]);
     }

@@ -124,12 +124,11 @@ static bool has_started(const struct ph_cluster *cluster, const struct ph_pendin
     return !claim.born || claim.born > pending->token || claim.obeys >= pending->token;
 }
 
-/* Is the child, with that live placement, on the target of the pin and nowhere else? */
-static bool has_arrived(const struct ph_cluster *cluster, const struct ph_pending *pending,
-                        const struct ph_placement *placement)
+/* Is the child on the target of the pin and nowhere else? */
+static bool has_arrived(const struct ph_pending *pending, struct ph_survey found)
 {
-    if (!placement || placement->member != pending->member ||
-        ph_cluster_live_placement(cluster, pending->entry, pending->member))
+    const struct ph_placement *placement = found.live;
+    if (found.count != 1 || placement->member != pending->member)
         return false;
     enum ph_state state = ph_placement_state(placement);
     return state == PH_STATE_RUNNING || state == PH_STATE_FAILED ||
@@ -205,18 +204,16 @@ static int pin_refusal(const struct ph_cluster *cluster, const struct ph_pending
     return 0;
 }
 
-static void try_settle_pin(struct ph_hub *hub, struct ph_pending *pending)
+static void try_settle_pin(struct ph_hub *hub, struct ph_pending *pending, struct ph_survey found)
 {
-    const struct ph_placement *placement =
-        ph_cluster_live_placement(hub->cluster, pending->entry, PH_NO_MEMBER);
-    const char *why;
-    int refusal = pin_refusal(hub->cluster, pending, placement, &why);
-    if (!ph_entry_spec_rcu(pending->entry))
-        settle(hub, pending, PH_OUTCOME_FAILED, PH_EGONE,
-               "it has ended, or was stopped, meanwhile");
-    else if (has_arrived(hub->cluster, pending, placement))
+    const char *why = "it has ended, or was stopped, meanwhile";
+    bool wanted = ph_entry_spec_rcu(pending->entry) != NULL;
+    if (wanted && has_arrived(pending, found)) {
         settle(hub, pending, PH_OUTCOME_CHANGED, 0, NULL);
-    else if (refusal)
+        return;
+    }
+    int refusal = wanted ? pin_refusal(hub->cluster, pending, found.live, &why) : PH_EGONE;
+    if (refusal)
         settle(hub, pending, PH_OUTCOME_FAILED, refusal, why);
 }
 
@@ -254,7 +251,7 @@ static void ask_whether_up(struct ph_hub *hub, struct ph_pending *pending)
 }
 
 /* Completes the request if the entry shows its outcome. See the head of this file. */
-static bool try_settle(struct ph_hub *hub, struct ph_pending *pending)
+static __attribute__((noinline)) bool try_settle(struct ph_hub *hub, struct ph_pending *pending)
 {
     const struct ph_cluster *cluster = hub->cluster;
     struct ph_entry *entry = pending->entry;
@@ -284,16 +281,21 @@ static bool try_settle(struct ph_hub *hub, struct ph_pending *pending)
     return true;
 }
 
-void ph_cluster_settle(struct ph_hub *hub, struct ph_entry *entry)
+void ph_cluster_settle_by(struct ph_hub *hub, struct ph_entry *entry, struct ph_survey found)
 {
     struct ph_pending *next;
     for (struct ph_pending *pending = ph_entry_more(entry)->pending; pending; pending = next) {
         next = pending->next;
         if (pending->verb == PH_EVENT_PIN)
-            try_settle_pin(hub, pending);
+            try_settle_pin(hub, pending, found);
         else if (!try_settle(hub, pending))
             ask_whether_up(hub, pending);
     }
+}
+
+void ph_cluster_settle(struct ph_hub *hub, struct ph_entry *entry)
+{
+    ph_cluster_settle_by(hub, entry, ph_cluster_survey(hub->cluster, entry));
 }
 
 void ph_cluster_end_waiting(struct ph_hub *hub, struct ph_entry *entry, enum ph_event_type verb,
@@ -451,26 +453,23 @@ static void start_existing(struct ph_hub *hub, struct ph_job *job,
         replace(hub, job, entry, spec);
 }
 
-void ph_cluster_start_one(struct ph_hub *hub, struct ph_job *job,
-                          const struct ph_start_options *options, struct ph_spec *spec,
+void ph_cluster_start_one(struct ph_hub *hub, struct ph_job *job, struct ph_table_place place,
                           const char *id, size_t length)
 {
-    struct ph_cluster *cluster = hub->cluster;
-    struct ph_entry *entry = NULL;
     if (hub->fenced) {
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_EREFUSED,
                       "this node is partitioned (`status` says why): start it on another one");
         return;
     }
-    entry = ph_directory_make(cluster->directory, id, length);
+    struct ph_entry *entry = ph_directory_make_at(hub->directory, place, id, length);
     if (!entry)
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ELIMIT, "the directory is full");
     else if (ph_entry_spec_rcu(entry))
-        start_existing(hub, job, options, spec, entry);
+        start_existing(hub, job, &job->options, job->spec, entry);
     else if (entry->has_child && !ph_super_ends(ph_entry_child(entry)))
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ESTOPPING, "is being stopped");
     else
-        start_new(hub, job, entry, spec);
+        start_new(hub, job, entry, job->spec);
 }
 
 static void stop_wanting(struct ph_hub *hub, struct ph_entry *entry)
@@ -484,7 +483,7 @@ void ph_cluster_stop_one(struct ph_hub *hub, struct ph_job *job, const char *id,
     struct ph_cluster *cluster = hub->cluster;
     struct ph_entry *entry = ph_directory_find_rcu(cluster->directory, id, length);
     bool wanted = entry && ph_entry_spec_rcu(entry);
-    struct ph_placement *placement =
+    const struct ph_placement *placement =
         entry ? ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER) : NULL;
     if (!entry || (!wanted && !entry->has_child && !placement)) {
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ENOTFOUND, "no such child");
@@ -510,7 +509,7 @@ void ph_cluster_forward_one(struct ph_hub *hub, struct ph_job *job, enum ph_even
 {
     struct ph_cluster *cluster = hub->cluster;
     struct ph_entry *entry = ph_directory_find_rcu(cluster->directory, id, length);
-    struct ph_placement *placement =
+    const struct ph_placement *placement =
         entry ? ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER) : NULL;
     if (!entry || !ph_entry_spec_rcu(entry))
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ENOTFOUND, "no such child");
@@ -523,16 +522,14 @@ void ph_cluster_forward_one(struct ph_hub *hub, struct ph_job *job, enum ph_even
             wait_for(hub, entry, job, verb, placement->member));
 }
 
-void ph_cluster_pin_one(struct ph_hub *hub, struct ph_job *job, const char *node,
-                        enum ph_move_mode mode, const char *id, size_t length)
+void ph_cluster_pin_one(struct ph_hub *hub, struct ph_job *job, const struct ph_member *member,
+                        struct ph_entry *entry, const char *id)
 {
     struct ph_cluster *cluster = hub->cluster;
-    struct ph_entry *entry = ph_directory_find_rcu(cluster->directory, id, length);
     struct ph_spec *spec = entry ? ph_entry_spec_rcu(entry) : NULL;
-    struct ph_member *member = *node ? ph_member_by_name(cluster, node) : NULL;
-    uint64_t pin = member ? ph_pin(member->info.name_hash, mode) : 0;
+    uint64_t pin = member ? ph_pin(member->info.name_hash, job->mode) : 0;
     const char *why = member ? why_no_target(member) : NULL;
-    if (!why && member && spec && ph_members_rcu(hub)->has_traits &&
+    if (!why && member && ph_rules_exist(spec) && ph_members_rcu(hub)->has_traits &&
         !ph_member_may_run(&member->info, spec, NULL))
         why = "its on= or not_on= does not allow that node: change them first";
     if (!spec || why) {
@@ -543,7 +540,7 @@ void ph_cluster_pin_one(struct ph_hub *hub, struct ph_job *job, const char *node
     bool same = ph_entry_pin(entry) == pin;
     if (!same)
         ph_cluster_pin(hub, entry, pin);
-    struct ph_placement *placement = ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER);
+    const struct ph_placement *placement = ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER);
     if (!member || (placement && placement->member == member->slot))
         ph_job_settle(hub, job, id, same ? PH_OUTCOME_SAME : PH_OUTCOME_CHANGED, 0, NULL);
     else

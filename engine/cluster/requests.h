@@ -33,6 +33,8 @@ struct ph_pending {
 
 /* The entry's intent or placements have changed: completes the requests that waited for that. */
 void ph_cluster_settle(struct ph_hub *, struct ph_entry *);
+void ph_cluster_settle_by(struct ph_hub *, struct ph_entry *,
+                          struct ph_survey);                     /* if that is known */
 void ph_cluster_requests_lost(struct ph_hub *, uint16_t member); /* the member has left the view */
 /* The session has ended: requests to that member, and their answers, may be lost. */
 void ph_cluster_session_lost(struct ph_hub *, uint16_t member);

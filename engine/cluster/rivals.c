@@ -113,6 +113,15 @@ const struct ph_placement *ph_rivals_yields_to(const struct ph_hub *hub,
     return !claims || ph_placement_epoch(winner) > epoch ? winner : NULL;
 }
 
+/* The placement that the child was moved from may still be known, and does not count. */
+void ph_rivals_note(struct ph_entry *entry, const struct ph_placement *other)
+{
+    bool runs = entry->has_child && !ph_move_is_standby(entry);
+    if (runs && ph_placement_state(other) != PH_STATE_MOVING &&
+        ph_placement_epoch(other) != ph_entry_more(entry)->came_epoch)
+        ph_mail_has_rival(entry);
+}
+
 void ph_rivals_outlive(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_child *child = ph_entry_child(entry);

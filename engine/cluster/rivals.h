@@ -45,5 +45,7 @@ const struct ph_placement *ph_rivals_yields_to(const struct ph_hub *, const stru
 /* If the instance here wins and another one has an epoch at least as high, gives it a higher
  * epoch. */
 void ph_rivals_outlive(struct ph_hub *, struct ph_entry *);
+/* Another node has the child, too. Notes whether that instance may have handled messages. */
+void ph_rivals_note(struct ph_entry *, const struct ph_placement *other);
 
 #endif

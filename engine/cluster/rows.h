@@ -9,6 +9,8 @@
 
 enum { PH_ROW_REASON_MAX = 300 };
 
+enum { PH_ROWS_DELTA = 0, PH_ROWS_SNAPSHOT = 1, PH_ROWS_KINDS }; /* the kinds of frames; fixed */
+
 /* The places of the numbers in a series; fixed. Those that change often come first, so that the
  * mask has one byte. */
 enum {

@@ -126,7 +126,7 @@ struct ph_cluster {
     bool repushing;
     uint64_t purge_ms; /* next removal of tombstones; PH_NEVER: none is planned */
 
-    /* By intents.c: specs received recently, so that equal ones are shared. */
+    /* By intents_read.c: specs received recently, so that equal ones are shared. */
     struct ph_known_spec specs[PH_SPECS_KNOWN];
     unsigned specs_next;
 

@@ -275,9 +275,7 @@ void ph_cluster_read_acked(struct ph_hub *hub, struct ph_member *member, struct 
     ph_sync_count_acked(hub);
 }
 
-/* ---- Placements: sending ------------------------------------------------------------------- */
-
-enum { ROWS_DELTA = 0, ROWS_SNAPSHOT = 1, ROWS_KINDS }; /* fixed: on the wire */
+/* ---- Placements ---------------------------------------------------------------------------- */
 
 /* A member has said up to which number it has this node's log. If that is a number of this
  * generation which the log still covers, it is sent what follows; otherwise a snapshot. */
@@ -433,7 +431,7 @@ static void send_rows(struct ph_hub *hub, struct ph_member *member, struct packe
         member->sent_hi = ph_directory_log_hi(cluster->directory);
     if (member->slot)
         ph_frame_start(hub, &frame, PH_FRAME_PLACEMENTS, member->info.generation);
-    ph_pack_uint(&frame, member->snapshot ? ROWS_SNAPSHOT : ROWS_DELTA);
+    ph_pack_uint(&frame, member->snapshot ? PH_ROWS_SNAPSHOT : PH_ROWS_DELTA);
     ph_pack_bool(&frame, begins);
     ph_pack_bool(&frame, ends);
     ph_pack_uint(&frame, before);
@@ -446,177 +444,6 @@ static void send_rows(struct ph_hub *hub, struct ph_member *member, struct packe
     if (!member->slot)
         ph_gossip_send(hub, &frame);
     ph_member_send(hub, member, PH_LINK_STREAM, &frame);
-}
-
-/* ---- Placements: reading ------------------------------------------------------------------- */
-
-static struct ph_placed placed_of(const uint64_t *numbers)
-{
-    return (struct ph_placed){
-        .state = ph_state_of_number(numbers[PH_ROW_STATE]),
-        .epoch = numbers[PH_ROW_EPOCH],
-        .pid = numbers[PH_ROW_PID],
-        .instance = (uint32_t)numbers[PH_ROW_INSTANCE],
-        .restarts = (uint32_t)numbers[PH_ROW_RESTARTS],
-        .claim.obeys = numbers[PH_ROW_OBEYS],
-        .claim.born = numbers[PH_ROW_EPOCH] - numbers[PH_ROW_LINE],
-    };
-}
-
-static bool take_replica(struct ph_hub *hub, const struct ph_member *member, struct ph_entry *entry,
-                         uint64_t bits, const struct ph_placed *placed)
-{
-    const struct ph_replica_report report = {
-        .state = ph_state_of_number(bits >> PH_ROW_REPLICA_BITS),
-        .passive = bits & PH_ROW_PASSIVE,
-        .cold = bits & PH_ROW_COLD,
-        .pid = (uint32_t)placed->pid,
-        .instance = placed->instance,
-        .restarts = placed->restarts,
-        .since_ms = placed->since_ms,
-    };
-    return ph_directory_note_replica(hub->directory, entry, member->slot, bits ? &report : NULL);
-}
-
-/* If the row has labels, they are next in the frame. */
-static void take_row(struct ph_hub *hub, struct ph_member *member, struct ph_entry *entry,
-                     const struct ph_placement_row *row, struct ph_unpack *frame)
-{
-    struct ph_cluster *cluster = hub->cluster;
-    size_t reason_length = row->numbers[PH_ROW_REASON];
-    uint64_t age_ms = row->numbers[PH_ROW_AGE_MS], moved_to = row->numbers[PH_ROW_MOVED_TO];
-    uint64_t moved_generation = row->numbers[PH_ROW_MOVED_GENERATION];
-    struct ph_placed placed = placed_of(row->numbers);
-    char reason[PH_ROW_REASON_MAX + 1];
-    if (reason_length)
-        memcpy(reason, row->reason, reason_length);
-    reason[reason_length] = '\0';
-    placed.since_ms = hub->now_ms > age_ms ? hub->now_ms - age_ms : 0;
-    if (placed.epoch > hub->last_epoch)
-        hub->last_epoch = placed.epoch;
-    bool gone = placed.state == PH_STATES;
-    if (member->protocol >= PH_PROTOCOL_EXTRAS)
-        ph_labels_read(hub, entry, gone ? 0 : placed.epoch, row->numbers[PH_ROW_LABELED], frame);
-    if (!entry || frame->broken)
-        return;
-    ph_entry_saw(entry, placed.epoch);
-    if (gone && moved_to && moved_to != cluster->members[0]->info.name_hash)
-        ph_entry_moved(entry, placed.epoch, moved_to, moved_generation, hub->now_ms);
-    if (!gone && placed.state == PH_STATE_RUNNING)
-        ph_entry_ran(entry);
-    const struct ph_unfit_note unfit = {
-        .member = member->slot,
-        .node = member->info.name_hash,
-        .wanted = row->numbers[PH_ROW_UNFIT],
-        .why = reason,
-    };
-    bool changed = ph_directory_note_unfit(cluster->directory, entry, &unfit);
-    if (changed)
-        ph_move_try_now(entry);
-    if (row->numbers[PH_ROW_REPLICA] || ph_entry_first_replica_rcu(entry))
-        changed |= take_replica(hub, member, entry, row->numbers[PH_ROW_REPLICA], &placed);
-    changed |= ph_directory_place(cluster->directory, entry, member->slot, gone ? NULL : &placed,
-                                  reason_length ? reason : NULL);
-    if (changed)
-        ph_cluster_touch(hub, entry);
-    /* The row may stand for an outcome (implied.h), and the next frame may replace it. */
-    if (placed.state == PH_STATE_RUNNING && ph_entry_more(entry)->pending &&
-        (ph_entry_more(entry)->pending->verb == PH_EVENT_START ||
-         ph_entry_more(entry)->pending->next))
-        ph_cluster_settle(hub, entry);
-}
-
-/* Reads some of the `left` rows before it applies them, so that their entries are fetched from
- * memory together. One with labels is the last of them. Returns how many. */
-static size_t take_rows(struct ph_hub *hub, struct ph_member *member, struct ph_row_codec *codec,
-                        struct ph_unpack *frame, size_t left)
-{
-    struct ph_placement_row rows[PH_AHEAD_MAX];
-    struct ph_ahead ahead;
-    size_t count = 0;
-    for (bool labeled = false; !labeled && count < left && count < PH_AHEAD_MAX; count++) {
-        ph_row_unpack(codec, frame, &rows[count]);
-        ahead.ids[count] = rows[count].id;
-        ahead.lengths[count] = rows[count].id_length;
-        labeled = rows[count].numbers[PH_ROW_LABELED] != 0;
-    }
-    ahead.count = count;
-    ph_directory_prefetch(hub->directory, &ahead);
-    for (size_t i = 0; i < count && !frame->broken; i++)
-        take_row(hub, member, ph_directory_make_ahead(hub->directory, &ahead, i), &rows[i], frame);
-    return count;
-}
-
-/* Do the updates continue what is known of the member's log? Otherwise some are missing, and the
- * hello that follows says from which number on. */
-static bool fits(struct ph_hub *hub, struct ph_member *member, unsigned kind, bool begins,
-                 uint64_t before)
-{
-    if (kind == ROWS_SNAPSHOT && begins) {
-        member->log_round = ph_directory_next_round(hub->directory, member->slot);
-        return true;
-    }
-    if ((kind == ROWS_SNAPSHOT) == (member->log_round != 0) && before == member->log_hi)
-        return true;
-    if (kind == ROWS_DELTA && before < member->log_hi)
-        return true; /* sent twice: as new as the known updates, or newer */
-    ph_cluster_count_resync(hub->cluster);
-    ph_member_hello_later(member);
-    return false;
-}
-
-void ph_cluster_read_placements(struct ph_hub *hub, struct ph_member *member,
-                                struct ph_unpack *frame)
-{
-    unsigned kind = (unsigned)ph_unpack_uint(frame, ROWS_KINDS - 1);
-    bool begins = ph_unpack_bool(frame), ends = ph_unpack_bool(frame);
-    uint64_t before = ph_unpack_uint(frame, UINT64_MAX), after = ph_unpack_uint(frame, UINT64_MAX);
-    struct ph_row_codec codec = {.protocol = member->protocol};
-    size_t left =
-        ph_unpack_array(frame, codec.protocol >= PH_PROTOCOL_BATCHES ? PH_SERIES_MAX : BATCH);
-    if (frame->broken || after < before)
-        return;
-    member->rows_came = true;
-    if ((kind == ROWS_DELTA && after <= member->log_hi && !member->log_round) ||
-        !fits(hub, member, kind, begins, before)) {
-        frame->at = frame->end; /* nothing new: skip it */
-        return;
-    }
-    bool had_caught_up = member->caught_up, had_basis = ph_member_has_basis(member);
-    while (left && !frame->broken)
-        left -= take_rows(hub, member, &codec, frame, left);
-    if (frame->broken)
-        return;
-    member->log_hi = after;
-    if (member->repaired && member->wants_hash == ph_directory_hash(hub->directory))
-        ph_heartbeat_differs_not(member); /* only placements are late, and they are arriving */
-    if (kind == ROWS_SNAPSHOT && ends) {
-        ph_directory_void_before(hub->directory, member->slot, member->log_round);
-        member->log_round = 0;
-        ph_cluster_scan(hub);
-    }
-    member->caught_up |= !member->log_round && member->log_hi >= member->log_announced;
-    if (member->caught_up != had_caught_up || ph_member_has_basis(member) != had_basis)
-        ph_due_at_end(hub->cluster, PH_DUE_REVIEW); /* do not wait for its next heartbeat */
-}
-
-/* A gap is no reason for a hello here: the origin sends what is missing. */
-void ph_cluster_read_gossip(struct ph_hub *hub, struct ph_member *from, struct ph_unpack *gossip)
-{
-    struct ph_unpack frame;
-    struct ph_member *origin = ph_gossip_relay(hub, from, gossip, &frame);
-    if (!origin)
-        return;
-    struct ph_unpack head = frame;
-    uint64_t kind = ph_unpack_uint(&head, ROWS_KINDS - 1);
-    (void)ph_unpack_bool(&head);
-    (void)ph_unpack_bool(&head);
-    if (kind != ROWS_DELTA || ph_unpack_uint(&head, UINT64_MAX) > origin->log_hi ||
-        !ph_sync_follows(origin))
-        return;
-    ph_cluster_read_placements(hub, origin, &frame);
-    if (ph_unpack_end(&frame) < 0)
-        ph_cluster_count_refused(hub->cluster);
 }
 
 /* ---- Work ---------------------------------------------------------------------------------- */

@@ -132,7 +132,7 @@ void ph_cluster_disown(struct ph_hub *hub, struct ph_entry *entry)
      * under them. One that no other member holds keeps its author, too, or it would not be pushed
      * again. */
     bool waits = ph_entry_more(entry)->pending || ph_entry_move(entry) ||
-                 ph_entry_rare(entry)->retained ||
+                 ph_entry_more(entry)->retained ||
                  ph_cluster_is_unheld(cluster, ph_entry_version(entry)) ||
                  (ph_entry_child(entry) && ph_cluster_owner(cluster, entry) != 0);
     if (nobodys.spec && cluster->agreed && !waits &&

@@ -124,11 +124,20 @@ static size_t entry_bytes(size_t lengths)
     return (bytes + 3) / 4 * 4;
 }
 
-uint64_t ph_history_append(struct ph_history *history, const struct ph_record *record)
+struct ph_record_sizes ph_record_measure(const struct ph_record *record)
 {
-    size_t type_length = kept_length(record->type, NAME_MAX_BYTES);
-    size_t id_length = kept_length(record->id, NAME_MAX_BYTES);
-    size_t text_length = kept_length(record->text, TEXT_MAX);
+    return (struct ph_record_sizes){
+        .type = (uint8_t)kept_length(record->type, NAME_MAX_BYTES),
+        .id = (uint8_t)kept_length(record->id, NAME_MAX_BYTES),
+        .text = (uint32_t)kept_length(record->text, TEXT_MAX),
+    };
+}
+
+uint64_t ph_history_append_sized(struct ph_history *history, const struct ph_record *record,
+                                 struct ph_record_sizes sizes)
+{
+    size_t type_length = sizes.type, id_length = sizes.id;
+    size_t text_length = sizes.text <= TEXT_MAX ? sizes.text : cut_length(record->text, TEXT_MAX);
     size_t bytes = entry_bytes(type_length + id_length + text_length);
     size_t used = atomic_load_explicit(&history->newest->committed, memory_order_relaxed);
     /* A time before that of the chunk wraps around, so it does not fit 32 bits either. */
@@ -157,6 +166,11 @@ uint64_t ph_history_append(struct ph_history *history, const struct ph_record *r
     return seq;
 }
 
+uint64_t ph_history_append(struct ph_history *history, const struct ph_record *record)
+{
+    return ph_history_append_sized(history, record, ph_record_measure(record));
+}
+
 uint64_t ph_history_last(const struct ph_history *history)
 {
     return atomic_load_explicit(&history->last, memory_order_acquire); /* pairs with append */
@@ -171,7 +185,7 @@ struct visit {
 /* Calls the reader's function for the records of one chunk. Returns false if it wants no more. */
 static bool each_of(const struct chunk *chunk, const struct visit *visit)
 {
-    /* acquire: pairs with the release in ph_history_append. */
+    /* acquire: pairs with the release in ph_history_append_sized. */
     size_t end = atomic_load_explicit(&chunk->committed, memory_order_acquire);
     uint64_t seq = chunk->first_seq;
     for (size_t at = 0; at < end; seq++) {

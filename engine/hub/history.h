@@ -25,6 +25,15 @@ void ph_history_destroy(struct ph_history *); /* nobody may use it any more */
  * types and ids of more than 255, are cut. A cause that is not an earlier record is ignored. */
 uint64_t ph_history_append(struct ph_history *, const struct ph_record *record);
 
+/* The same for a caller that knows the lengths of the texts. Any that is too long is cut. */
+struct ph_record_sizes {
+    uint8_t type, id;
+    uint32_t text;
+};
+struct ph_record_sizes ph_record_measure(const struct ph_record *);
+uint64_t ph_history_append_sized(struct ph_history *, const struct ph_record *,
+                                 struct ph_record_sizes);
+
 /* Any thread: the newest sequence number; 0: no record. */
 uint64_t ph_history_last(const struct ph_history *);
 

@@ -8,11 +8,17 @@
 
 #include "engine/base/alloc.h"
 
-void ph_hub_append(struct ph_hub *hub, struct ph_record *record)
+void ph_hub_append_sized(struct ph_hub *hub, struct ph_record *record, struct ph_record_sizes sizes)
 {
-    record->seq = ph_history_append(hub->history, record);
+    record->now_ms = hub->now_ms;
+    record->seq = ph_history_append_sized(hub->history, record, sizes);
     hub->snapshot.events = record->seq;
     hub->ports.trace->record(hub->ports.context, record);
+}
+
+void ph_hub_append(struct ph_hub *hub, struct ph_record *record)
+{
+    ph_hub_append_sized(hub, record, ph_record_measure(record));
 }
 
 uint64_t ph_hub_record_text(struct ph_hub *hub, const char *type, const char *id, uint64_t cause,
@@ -20,7 +26,6 @@ uint64_t ph_hub_record_text(struct ph_hub *hub, const char *type, const char *id
 {
     struct ph_record record = {
         .cause = cause,
-        .now_ms = hub->now_ms,
         .type = type,
         .id = id,
         .text = text,

@@ -44,6 +44,7 @@
 #include "engine/hub/job.h"
 #include "engine/hub/past.h"
 #include "engine/hub/ports.h"
+#include "engine/hub/record.h"
 #include "engine/hub/registry.h"
 #include "engine/prochub.h"
 #include "engine/spec/hub_options.h"
@@ -168,23 +169,10 @@ void ph_hub_end_batch(struct ph_hub *);
 
 /* ---- Shared by the files of the hub -------------------------------------------------------- */
 
-/* Adds a record to the history and the trace port, and returns its sequence number. `cause`: the
- * number of an earlier record, or 0. */
-uint64_t ph_hub_record(struct ph_hub *, const char *type, const char *id, uint64_t cause,
-                       const char *format, ...) __attribute__((format(printf, 5, 6)));
-
-/* The same with a finished text. Formatting takes longer than the record itself, so the children of
- * a batch share one text. */
-uint64_t ph_hub_record_text(struct ph_hub *, const char *type, const char *id, uint64_t cause,
-                            const char *text);
-
 /* The next value of the hub's clock (Lamport 1978), which numbers activations and intents. It never
  * lags behind the time, so that of two changes on both sides of a partition the later one has the
  * higher number. */
 uint64_t ph_hub_clock(struct ph_hub *);
-
-/* Adds a complete record, and sets its sequence number. */
-void ph_hub_append(struct ph_hub *, struct ph_record *);
 
 /* Completes an op as soon as the next status snapshot is published. NULL is allowed. */
 void ph_hub_finish_op(struct ph_hub *, struct ph_op *, int code, const char *text);

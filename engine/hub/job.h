@@ -39,7 +39,8 @@ struct ph_job {
     struct ph_op *op;
     struct ph_ids ids;
     size_t cursor;
-    bool walked; /* every id has been looked at */
+    uint32_t hash; /* of the present id in the table */
+    bool walked;   /* every id has been looked at */
     /* Positions in `ids` at which the job waits until all before have reported: see
      * ph_after_sort. */
     size_t *pauses;

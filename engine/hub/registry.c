@@ -79,7 +79,7 @@ void ph_registry_prefetch(const struct ph_registry *registry, struct ph_ahead *a
 {
     const char **keys = ahead->likely;
     const size_t child_id_at = offsetof(struct ph_child, id);
-    ph_table_prefetch_rcu(&registry->table, ahead);
+    ph_table_prefetch_rcu(&registry->table, ahead, 0);
     for (size_t i = 0; i < ahead->count; i++)
         if (keys[i])
             prefetch_record(keys[i], registry->entry_id_at ? registry->entry_id_at : child_id_at);
@@ -156,14 +156,18 @@ static void note_write(struct ph_registry *registry)
         atomic_fetch_add_explicit(&registry->stray_writes, 1, memory_order_relaxed);
 }
 
-/* Publishes `next` under the id of that child, if `old` is published there. One of them is NULL. */
-static bool exchange(struct ph_registry *registry, const struct ph_child *child,
+static struct ph_table_place place_of(const struct ph_registry *registry,
+                                      const struct ph_child *child)
+{
+    if (!child->entry)
+        return ph_table_seek(&registry->table, child->id, child->id_length);
+    return (struct ph_table_place){.key = (char *)ph_child_entry(child) + registry->entry_id_at};
+}
+
+/* Publishes `next` at that place, if `old` is published there. One of them is NULL. */
+static bool exchange(struct ph_registry *registry, struct ph_table_place place,
                      const struct ph_child *old, struct ph_child *next)
 {
-    struct ph_table_place place =
-        child->entry
-            ? (struct ph_table_place){.key = (char *)ph_child_entry(child) + registry->entry_id_at}
-            : ph_table_seek(&registry->table, child->id, child->id_length);
     note_write(registry);
     if (child_of(place.key) != old)
         return false;
@@ -174,14 +178,25 @@ static bool exchange(struct ph_registry *registry, const struct ph_child *child,
     return true;
 }
 
+struct ph_child *ph_registry_find_at(struct ph_table_place place)
+{
+    return unless_past(child_of(place.key));
+}
+
+int ph_registry_publish_at(struct ph_registry *registry, struct ph_table_place place,
+                           struct ph_child *child)
+{
+    return exchange(registry, place, NULL, child) ? 0 : PH_EEXISTS;
+}
+
 int ph_registry_publish(struct ph_registry *registry, struct ph_child *child)
 {
-    return exchange(registry, child, NULL, child) ? 0 : PH_EEXISTS;
+    return ph_registry_publish_at(registry, place_of(registry, child), child);
 }
 
 void ph_registry_remove(struct ph_registry *registry, struct ph_child *child)
 {
-    bool was_published = exchange(registry, child, child, NULL);
+    bool was_published = exchange(registry, place_of(registry, child), child, NULL);
     ph_assert(was_published);
 }
 

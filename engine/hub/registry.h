@@ -49,6 +49,11 @@ void ph_registry_each_rcu(const struct ph_registry *, bool (*fn)(void *arg, stru
  * child. */
 PH_MUST_CHECK int ph_registry_publish(struct ph_registry *, struct ph_child *);
 
+/* The same two for the hub's actor, with the place of the id in the table. */
+struct ph_child *ph_registry_find_at(struct ph_table_place);
+PH_MUST_CHECK int ph_registry_publish_at(struct ph_registry *, struct ph_table_place,
+                                         struct ph_child *);
+
 /* Hub's actor, in a step: removes a child. Other threads may still read it until the grace period
  * that ph_registry_reclaim starts has ended. Then the `fini` of its kind is called. */
 void ph_registry_retract(struct ph_registry *, struct ph_child *);

@@ -84,6 +84,8 @@ static void moving_down(struct ph_hub *hub, struct ph_child *child, struct ph_su
         return;
     }
     supervision->saving = supervision->unloading = false;
+    if (ph_super_is_blank(supervision)) /* the next child gets it while it is in the cache */
+        ph_super_maybe_forget(child);
     hub->watch->saved(hub, child, call->saved ? call->saved : &nothing,
                       call->hashes ? call->hashes : &none);
     ph_block_hashes_fini(&none); /* a patch makes the hashes that the report lacks */
@@ -253,7 +255,11 @@ static void ignore(struct ph_hub *hub, struct ph_child *child, struct ph_super_c
 static void record_start(struct ph_hub *hub, struct ph_child *child, bool promoted)
 {
     uint32_t instance = atomic_load_explicit(&child->instance, memory_order_relaxed);
-    const char *type = instance > 1 ? "child_restarted" : "child_started";
+    if (instance <= 1 && !promoted && !ph_child_is_replica(child)) {
+        child->cause = ph_hub_record_key(hub, "child_started", child->id, child->cause, "");
+        return;
+    }
+    const char *type = "child_restarted";
     char which[32] = "";
     if (instance > 1)
         snprintf(which, sizeof which, "instance %u", instance);
@@ -406,7 +412,7 @@ static void removed(struct ph_hub *hub, struct ph_child *child, const char *how)
     }
     /* Not for a standby instance, of which operators do not know. */
     if (!child->supervision || !child->supervision->standby)
-        ph_hub_record_text(hub, "child_stopped", child->id, child->cause, how);
+        ph_hub_record_key(hub, "child_stopped", child->id, child->cause, how);
     ph_super_settle(hub, child, PH_OUTCOME_CHANGED, 0, NULL);
     ph_super_retire_as(hub, child, PH_CHILD_STOPPED);
 }

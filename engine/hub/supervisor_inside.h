@@ -59,6 +59,13 @@ typedef void (*ph_super_transition)(struct ph_hub *, struct ph_child *, struct p
 struct ph_supervision *ph_super_record_of(struct ph_child *); /* creates one if needed */
 /* Frees the record of a child that runs and has had no trouble lately. */
 void ph_super_maybe_forget(struct ph_child *);
+/* Does the record of a child that has no instance hold nothing for the next one? */
+static inline bool ph_super_is_blank(const struct ph_supervision *supervision)
+{
+    return !supervision->next_spec && !supervision->unused.data && !supervision->restarting &&
+           !supervision->accepted && !supervision->stop_waits && !supervision->next_ms &&
+           !supervision->runs_now;
+}
 /* Stores how the last instance ended, for other threads to read; moved. */
 void ph_super_publish_exit(struct ph_hub *, struct ph_child *, struct ph_exit *);
 void ph_super_fire_hook(struct ph_hub *, enum ph_hook, const struct ph_child *, const char *reason);

@@ -9,6 +9,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/cluster/cluster.h"
+#include "engine/cluster/directory_ahead.h"
 #include "engine/cluster/guide.h"
 #include "engine/cluster/intents.h"
 #include "engine/cluster/job_place.h"
@@ -154,7 +155,8 @@ void ph_hub_jobs_fini(struct ph_hub *hub)
 
 /* ---- One child ----------------------------------------------------------------------------- */
 
-static void start_new(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
+static void start_new(struct ph_hub *hub, struct ph_job *job, struct ph_table_place place,
+                      const char *id, size_t length)
 {
     if (hub->snapshot.children >= PH_CHILDREN_MAX) {
         char full[64];
@@ -165,7 +167,7 @@ static void start_new(struct ph_hub *hub, struct ph_job *job, const char *id, si
     if (!ph_job_note_begun(hub, job, id, length))
         return;
     struct ph_child *child = ph_child_create(&hub->child_host, job->kind, id, length, job->spec);
-    int rc = ph_registry_publish(hub->registry, child);
+    int rc = ph_registry_publish_at(hub->registry, place, child);
     if (rc && ph_past_forget(hub, id, length))
         rc = ph_registry_publish(hub->registry, child);
     ph_assert(rc == 0); /* the id was looked up in this step, and nobody else writes */
@@ -201,15 +203,17 @@ static void start_existing(struct ph_hub *hub, struct ph_job *job, struct ph_chi
 
 static void start_plain(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
-    struct ph_child *child = hub->cluster ? NULL : ph_registry_find_rcu(hub->registry, id, length);
+    struct ph_table_place place =
+        ph_table_seek_hashed(ph_registry_table(hub->registry), job->hash, id, length);
+    struct ph_child *child = hub->cluster ? NULL : ph_registry_find_at(place);
     if (hub->stopping)
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ESTOPPING, "the hub is stopping");
     else if (hub->cluster)
-        ph_cluster_start_one(hub, job, &job->options, job->spec, id, length);
+        ph_cluster_start_one(hub, job, place, id, length);
     else if (child)
         start_existing(hub, job, child);
     else
-        start_new(hub, job, id, length);
+        start_new(hub, job, place, id, length);
 }
 
 /* Replaces the spec of a child that continues to run, or that is remembered. */
@@ -406,35 +410,57 @@ bool ph_hub_jobs_active(const struct ph_hub *hub)
     return hub->jobs.runnable || hub->jobs.parked;
 }
 
-static void prefetch_slice(struct ph_hub *hub, const struct ph_job *job)
+static void list_slice(const struct ph_job *job, struct ph_ahead *ahead)
 {
     _Static_assert((int)PH_JOB_STEP <= (int)PH_AHEAD_MAX, "a slice is fetched at once");
-    struct ph_ahead ahead;
-    size_t cursor = job->cursor;
-    for (ahead.count = 0; ahead.count < PH_JOB_STEP && cursor < job->ids.length; ahead.count++)
-        ahead.ids[ahead.count] = ph_ids_next(&job->ids, &cursor, &ahead.lengths[ahead.count]);
-    ph_registry_prefetch(hub->registry, &ahead);
+    size_t cursor = job->cursor, count = 0;
+    for (; count < PH_JOB_STEP && cursor < job->ids.length; count++)
+        ahead->ids[count] = ph_ids_next(&job->ids, &cursor, &ahead->lengths[count]);
+    ahead->count = count;
+}
+
+/* Returns the next id, which is under way from now on. NULL: the job has none, or has to wait. */
+static const char *begin_next(struct ph_hub *hub, struct ph_job *job, size_t *length)
+{
+    if (job->parked)
+        return NULL;
+    ph_job_pass_pauses(job);
+    const char *id = ph_ids_next(&job->ids, &job->cursor, length);
+    job->walked = job->cursor >= job->ids.length;
+    if (!id)
+        return NULL;
+    job->under_way++;
+    if (job->walked || job->at_a_time || job->pause_count || job->under_way >= PH_JOB_WINDOW)
+        ph_job_relink(hub, job); /* nothing else can make it wait */
+    return id;
+}
+
+static void pin_slice(struct ph_hub *hub, struct ph_job *job)
+{
+    struct ph_member *target = *job->node ? ph_member_by_name(hub->cluster, job->node) : NULL;
+    struct ph_entries_ahead ahead;
+    const char *id;
+    list_slice(job, &ahead.ids);
+    ph_directory_find_many(hub->directory, &ahead);
+    for (size_t i = 0; i < PH_JOB_STEP && (id = begin_next(hub, job, NULL)); i++)
+        ph_cluster_pin_one(hub, job, target, ph_entries_next(&ahead, i), id);
 }
 
 static void run_slice(struct ph_hub *hub, struct ph_job *job)
 {
-    for (unsigned i = 0; i < PH_JOB_STEP && !job->parked; i++) {
-        size_t length;
-        ph_job_pass_pauses(job);
-        const char *id = ph_ids_next(&job->ids, &job->cursor, &length);
-        job->walked = job->cursor >= job->ids.length;
-        if (!id)
-            break;
-        job->under_way++;
-        ph_job_relink(hub, job);
+    struct ph_ahead ahead;
+    const char *id;
+    size_t length;
+    list_slice(job, &ahead);
+    ph_registry_prefetch(hub->registry, &ahead);
+    for (unsigned i = 0; i < PH_JOB_STEP && (id = begin_next(hub, job, &length)); i++) {
+        job->hash = ahead.hashes[i];
         if (job->verb == PH_EVENT_START && job->known)
             start_known(hub, job, id, length);
         else if (job->verb == PH_EVENT_START && job->specs)
             start_own(hub, job, id, length);
         else if (job->verb == PH_EVENT_START)
             start_one(hub, job, id, length);
-        else if (job->verb == PH_EVENT_PIN && hub->cluster)
-            ph_cluster_pin_one(hub, job, job->node, job->mode, id, length);
         else if (job->verb == PH_EVENT_STOP && hub->cluster)
             ph_cluster_stop_one(hub, job, id, length);
         else
@@ -450,8 +476,10 @@ void ph_hub_jobs_run(struct ph_hub *hub)
     /* The job goes to the end of the list, so that jobs take turns. */
     ph_job_unlink(hub, job);
     ph_job_link(hub, job);
-    prefetch_slice(hub, job);
-    run_slice(hub, job);
+    if (job->verb == PH_EVENT_PIN && hub->cluster)
+        pin_slice(hub, job);
+    else
+        run_slice(hub, job);
 }
 
 /* ---- Requests ------------------------------------------------------------------------------ */

@@ -174,7 +174,6 @@ static __attribute__((noinline)) void announce(struct ph_hub *hub, struct ph_eve
 static void on_dispatch(struct ph_hub *hub, struct ph_event *event)
 {
     struct ph_record record = {
-        .now_ms = hub->now_ms,
         .priority = event->gated.priority,
         .type = event->dispatch.name,
         .id = "",

@@ -12,6 +12,7 @@
 #include "engine/base/base.h"
 #include "engine/base/prng.h"
 #include "engine/base/slab.h"
+#include "engine/cluster/directory_ahead.h"
 #include "engine/cluster/directory_inside.h"
 #include "engine/cluster/directory_log.h"
 #include "engine/spec/spec.h"
@@ -143,21 +144,78 @@ static void ids_of_every_length_are_found(void **state)
     struct ph_registry *registry = f->directory->registry;
     char id[PH_ID_MAX + 1] = "";
     for (size_t length = 1; length <= PH_ID_MAX; length++) {
-        struct ph_ahead ahead = {.count = 1, .ids = {id}, .lengths = {length}};
+        struct ph_entries_ahead ahead = {.ids = {.count = 1, .ids = {id}, .lengths = {length}}};
         id[length - 1] = 'a';
         assert_null(ph_registry_find_rcu(registry, id, length));
         struct ph_child *child = create_child(f, id);
         assert_int_equal(ph_registry_publish(registry, child), 0);
         assert_ptr_equal(ph_registry_find_rcu(registry, id, length), child);
-        ph_directory_prefetch(f->directory, &ahead);
-        struct ph_entry *entry = ph_directory_make_ahead(f->directory, &ahead, 0);
+        ph_directory_find_many(f->directory, &ahead);
+        struct ph_entry *entry = ph_entries_make_next(f->directory, &ahead, 0);
         assert_ptr_equal(find(f->directory, id), entry);
-        assert_ptr_equal(ph_directory_find_ahead(f->directory, &ahead, 0), entry);
+        ph_directory_find_many(f->directory, &ahead);
+        assert_ptr_equal(ph_entries_next(&ahead, 0), entry);
         assert_ptr_equal(ph_registry_find_rcu(registry, id, length), child);
         atomic_store(&child->state, PH_CHILD_STOPPED);
         assert_null(ph_registry_find_rcu(registry, id, length));
         assert_ptr_equal(ph_registry_find_past_rcu(registry, id, length), child);
     }
+}
+
+enum { NEIGHBOURS = 200, NEIGHBOUR_BYTES = 40 };
+
+/* Ids of each range of lengths, which differ from their neighbours only in the middle. */
+static size_t name_neighbour(char *id, unsigned number, unsigned pad)
+{
+    return (size_t)snprintf(id, NEIGHBOUR_BYTES, "%.*s%03u%.*s", (int)pad, "aaaaaaaaaaaa", number,
+                            (int)pad, "zzzzzzzzzzzz");
+}
+
+/* The ids mostly follow each other, in either direction and beyond both ends. */
+static void list_neighbours(struct ph_prng *prng, unsigned pad, char (*names)[NEIGHBOUR_BYTES],
+                            struct ph_ahead *ids)
+{
+    unsigned number = 0, step = 0, jumps = 2 + (unsigned)ph_prng_below(prng, 60);
+    ids->count = ph_prng_below(prng, PH_AHEAD_MAX + 1);
+    for (size_t i = 0; i < ids->count; i++, number += step) {
+        if (!i || !ph_prng_below(prng, jumps)) {
+            number = (unsigned)ph_prng_below(prng, NEIGHBOURS + 20);
+            step = 999 + (unsigned)ph_prng_below(prng, 4);
+        }
+        ids->ids[i] = names[i];
+        ids->lengths[i] = name_neighbour(names[i], number % 1000, pad);
+    }
+}
+
+/* Entries are sought beside each other before the table is asked, which must not show. */
+static void many_are_found_as_one_by_one(void **state)
+{
+    struct fixture *f = *state;
+    char names[PH_AHEAD_MAX][NEIGHBOUR_BYTES];
+    struct ph_entries_ahead ahead;
+    struct ph_prng prng;
+    ph_prng_init(&prng, 1);
+    for (unsigned pad = 0; pad <= 12; pad += 2) {
+        for (unsigned number = 0; number < NEIGHBOURS; number++)
+            ph_directory_make(f->directory, names[0], name_neighbour(names[0], number, pad));
+        for (unsigned round = 0; round < 300; round++) {
+            list_neighbours(&prng, pad, names, &ahead.ids);
+            ph_directory_find_many(f->directory, &ahead);
+            for (size_t i = 0; i < ahead.ids.count; i++)
+                assert_ptr_equal(ph_entries_next(&ahead, i), find(f->directory, names[i]));
+        }
+    }
+}
+
+/* A new id that is listed twice gets one entry. */
+static void repeated_id_is_made_once(void **state)
+{
+    struct fixture *f = *state;
+    struct ph_entries_ahead ahead = {.ids = {.count = 2, .ids = {"a", "a"}, .lengths = {1, 1}}};
+    ph_directory_find_many(f->directory, &ahead);
+    const struct ph_entry *first = ph_entries_make_next(f->directory, &ahead, 0);
+    assert_ptr_equal(ph_entries_make_next(f->directory, &ahead, 1), first);
+    assert_int_equal(ph_directory_entries(f->directory), 1);
 }
 
 /* A reader keeps its placement, and the room of the entry is used again when the reader has left.
@@ -259,6 +317,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         DIRECTORY_TEST(child_and_entry_share_an_id),
         DIRECTORY_TEST(ids_of_every_length_are_found),
+        DIRECTORY_TEST(many_are_found_as_one_by_one),
+        DIRECTORY_TEST(repeated_id_is_made_once),
         DIRECTORY_TEST(room_is_used_again_after_its_readers),
         DIRECTORY_TEST(rare_record_goes_when_the_move_is_over),
         DIRECTORY_TEST(entries_of_one_request_share_their_terms),
