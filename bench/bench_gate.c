@@ -71,8 +71,7 @@ static struct ph_hub *create_hub(const struct ph_bench_setup *bench)
 
 static struct ph_event *create_dispatch(void)
 {
-    struct ph_event *event = ph_event_create(PH_EVENT_DISPATCH);
-    memcpy(event->dispatch.name, "tick", 5);
+    struct ph_event *event = ph_event_create_dispatch("tick");
     event->dispatch.members = PH_MEMBERS_LOCAL;
     return event;
 }

@@ -52,7 +52,7 @@ enum {
     PH_RECONCILE_SLICE = 128, /* entries that the cluster half acts on in one step */
     PH_JOB_STEP = 64,         /* children that one step of a job handles */
     PH_JOB_WINDOW = 4096,     /* children of one job that are in progress at a time */
-    PH_JOB_MOVES = 8192,      /* the same for a job that moves them, which takes round trips */
+    PH_JOB_MOVES = 16384,     /* the same for a job that moves them, which takes round trips */
     PH_ACTOR_BATCH = 64,      /* messages of one run of a child's actor */
 
     /* A batch of orders to module children, and of their reports. */

@@ -12,6 +12,7 @@
 #include "engine/base/asan.h"
 #include "engine/base/base.h"
 #include "engine/base/ref.h"
+#include "engine/base/supply.h"
 
 enum { STEP = PH_REF_WORD, SIZES = PH_SLAB_RECORD_MAX / STEP + 1 };
 
@@ -90,11 +91,13 @@ size_t ph_slabs_count(struct ph_slabs *slabs)
 
 /* ---- Allocating ------------------------------------------------------------------------------ */
 
-/* It is not cleared, so a hub with few children touches only its first page. */
+/* The first one of a size is not mapped ahead, so a hub with few children touches only one page. */
 static struct slab *create_slab(struct ph_slabs *slabs, struct stock *stock, size_t stride)
 {
     size_t room = stock ? PH_SLAB_BYTES - sizeof(struct slab) : stride;
-    struct slab *slab = ph_alloc_aligned(PH_SLAB_ALIGNMENT, sizeof *slab + room);
+    struct slab *slab = stock && stock->fresh
+                            ? ph_supply_take(PH_SLAB_ALIGNMENT, PH_SLAB_BYTES)
+                            : ph_alloc_aligned(PH_SLAB_ALIGNMENT, sizeof *slab + room);
     *slab = (struct slab){
         .ref_offset = ph_ref_add_slab(slab),
         .slabs = slabs,
@@ -124,8 +127,6 @@ static __attribute__((noinline)) void refill(struct ph_slabs *slabs, struct stoc
     if (stock->used)
         return;
     struct slab *slab = create_slab(slabs, stock, stride);
-    if (stock->fresh) /* it is not the first one */
-        ph_prefault(slab, PH_SLAB_BYTES);
     stock->fresh = slab->records;
     stock->fresh_count = slab->capacity;
 }

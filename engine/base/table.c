@@ -5,6 +5,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/rcu.h"
+#include "engine/base/supply.h"
 #include "engine/base/table_find.h"
 
 enum {
@@ -67,7 +68,10 @@ static __attribute__((noinline)) char *search(const struct ph_table *table, uint
 /* Most ids are short, and the first candidate of their bucket. */
 static inline char *find(const struct ph_table *table, uint32_t hash, const char *id, size_t length)
 {
-    char *key = ph_bucket_likely(ph_table_bucket(ph_rcu_load(&table->index), hash, 0), hash);
+    const struct ph_bucket *home = ph_table_bucket(ph_rcu_load(&table->index), hash, 0);
+    if (!ph_bucket_match(home, hash) && ph_bucket_tags(home) >> PASSED_AT == 0)
+        return NULL;
+    char *key = ph_bucket_likely(home, hash);
     bool found = length > 8 ? length <= 16 && ph_key_has_words(key, id, length, 8)
                             : length >= 4 && ph_key_has_words(key, id, length, 4);
     return found ? key : search(table, hash, id, length);
@@ -160,7 +164,10 @@ static inline void exchange(const struct ph_table_index *index, uint32_t hash, c
 
 static struct ph_segment *create_segment(uint32_t buckets, unsigned depth)
 {
-    struct ph_segment *segment = ph_alloc_lines(segment_bytes(buckets));
+    size_t bytes = segment_bytes(buckets);
+    struct ph_segment *segment = buckets < BUCKETS_MAX
+                                     ? ph_alloc_lines(bytes)
+                                     : memset(ph_supply_take(PH_CACHE_LINE, bytes), 0, bytes);
     segment->depth = depth;
     return segment;
 }

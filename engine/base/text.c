@@ -7,7 +7,6 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
-#include "engine/base/pool.h"
 
 void ph_text_reserve(struct ph_text *text, size_t more)
 {
@@ -20,24 +19,6 @@ void ph_text_reserve(struct ph_text *text, size_t more)
         capacity = capacity > SIZE_MAX / 2 ? wanted : capacity * 2;
     text->data = ph_realloc(text->data, capacity);
     text->capacity = capacity;
-}
-
-void ph_text_append_pooled(struct ph_text *text, const void *bytes, size_t length)
-{
-    if (!text->data && length < PH_POOL_BYTES_MAX) {
-        text->capacity = (length / PH_CACHE_LINE + 1) * PH_CACHE_LINE;
-        text->data = ph_pool_take(text->capacity);
-    }
-    ph_text_append(text, bytes, length);
-}
-
-void ph_text_fini_pooled(struct ph_text *text)
-{
-    if (!text->data || text->capacity % PH_CACHE_LINE)
-        ph_free(text->data);
-    else
-        ph_pool_give(text->data, text->capacity);
-    *text = PH_TEXT_INIT;
 }
 
 void ph_text_clear(struct ph_text *text)

@@ -40,11 +40,6 @@ static inline void ph_text_fini(struct ph_text *text)
 void ph_text_clear(struct ph_text *);            /* keeps the memory */
 const char *ph_text_str(const struct ph_text *); /* never NULL */
 
-/* For small texts that one thread makes and another one frees, which malloc is slow at: the same as
- * ph_text_append and ph_text_fini, with memory of pool.h. Either may be mixed with the others. */
-void ph_text_append_pooled(struct ph_text *, const void *bytes, size_t length);
-void ph_text_fini_pooled(struct ph_text *);
-
 /* Moves the text out and leaves an empty one. */
 static inline struct ph_text ph_text_take(struct ph_text *text)
 {

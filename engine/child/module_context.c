@@ -128,7 +128,7 @@ void ph_save(struct ph_context *context, const void *data, size_t length)
         return;
     context->overflow = length > PH_STATE_BYTES_MAX - context->saved->length;
     if (!context->overflow)
-        ph_text_append_pooled(context->saved, data, length);
+        ph_text_append(context->saved, data, length);
 }
 
 bool ph_defer(struct ph_context *context, const char *why)
@@ -199,7 +199,7 @@ void ph_module_drop_load(struct ph_module_child *self)
 {
     if (!self->extras)
         return;
-    ph_text_fini_pooled(&self->extras->load);
+    ph_text_fini(&self->extras->load);
     self->extras->loads = false;
     free_if_unused(self);
 }

@@ -195,7 +195,7 @@ void ph_cluster_dispatch(struct ph_hub *hub, const struct ph_event *event)
             continue;
         struct ph_text frame = PH_TEXT_INIT;
         ph_frame_start(hub, &frame, PH_FRAME_DISPATCH, member->info.generation);
-        ph_pack_str(&frame, event->dispatch.name, strlen(event->dispatch.name));
+        ph_pack_str(&frame, event->dispatch.name, event->dispatch.name_length);
         ph_pack_uint(&frame, event->gated.priority);
         ph_pack_str(&frame, payload, strlen(payload));
         ph_member_send(hub, member, PH_LINK_STREAM, &frame);

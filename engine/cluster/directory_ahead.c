@@ -15,7 +15,49 @@ enum {
     FAR = 6,     /* distances at which an entry, its records and their records are loaded */
     NEAR = 4,
     NEXT = 2,
+    NEIGHBOUR_BYTES = 2048, /* the same for entries that lie side by side */
 };
+
+/* ---- Loading ahead --------------------------------------------------------------------------- */
+
+static void prefetch_records(const struct ph_entry *entry)
+{
+    ph_prefetch_bytes(ph_placement_next_rcu(&entry->room), sizeof entry->room);
+    ph_prefetch_bytes(ph_entry_more(entry), sizeof(struct ph_more) + PH_CACHE_LINE / 2);
+    if (entry->has_child)
+        ph_prefetch_bytes(ph_entry_child(entry), 3 * PH_CACHE_LINE);
+}
+
+static void prefetch_changes(const struct ph_entry *entry)
+{
+    ph_prefetch_bytes(ph_entry_more(entry)->pending, sizeof(struct ph_pending));
+    ph_prefetch_bytes(ph_entry_move(entry), sizeof(struct ph_transfer));
+}
+
+void ph_entries_prefetch(struct ph_entry *const *entries, size_t at, size_t count)
+{
+    if (at + FAR < count)
+        ph_prefetch_bytes(entries[at + FAR], sizeof **entries);
+    if (at + NEAR < count && entries[at + NEAR])
+        prefetch_records(entries[at + NEAR]);
+    if (at + NEXT < count && entries[at + NEXT])
+        prefetch_changes(entries[at + NEXT]);
+}
+
+/* The first entries have none before them that would load them. */
+static void prefetch_first(struct ph_entry *const *entries, size_t count)
+{
+    for (size_t at = 0; at < FAR && at < count; at++)
+        ph_prefetch_bytes(entries[at], sizeof **entries);
+    for (size_t at = 0; at < NEAR && at < count; at++)
+        if (entries[at])
+            prefetch_records(entries[at]);
+    for (size_t at = 0; at < NEXT && at < count; at++)
+        if (entries[at])
+            prefetch_changes(entries[at]);
+}
+
+/* ---- Finding --------------------------------------------------------------------------------- */
 
 static bool has_id(const struct ph_entry *entry, const struct ph_ahead *ids, size_t at)
 {
@@ -43,7 +85,7 @@ static size_t follow(const struct ph_directory *directory, struct ph_entries_ahe
         struct ph_entry *entry = entry_at(directory, index);
         if (!entry || !has_id(entry, &ahead->ids, at))
             break;
-        __builtin_prefetch((const char *)entry + (ptrdiff_t)step * 16 * PH_CACHE_LINE);
+        __builtin_prefetch((const char *)entry + (ptrdiff_t)step * NEIGHBOUR_BYTES);
         ahead->entries[at] = entry;
     }
     return at;
@@ -70,7 +112,9 @@ static void find_by_hash(const struct ph_directory *directory, struct ph_entries
     for (size_t at = first; at < ids->count; at++)
         __builtin_prefetch(ids->likely[at]);
     for (size_t at = first; at < ids->count; at++)
-        ahead->entries[at] = ph_entry_of_key(ph_table_seek_ahead(directory->table, ids, at).key);
+        ahead->entries[at] =
+            ids->likely[at] ? ph_entry_of_key(ph_table_seek_ahead(directory->table, ids, at).key)
+                            : NULL;
 }
 
 void ph_directory_find_many(const struct ph_directory *directory, struct ph_entries_ahead *ahead)
@@ -82,47 +126,24 @@ void ph_directory_find_many(const struct ph_directory *directory, struct ph_entr
         found = end;
     }
     find_by_hash(directory, ahead, found);
-    for (size_t at = 0; at < FAR && at < ahead->ids.count; at++)
-        ph_prefetch_bytes(ahead->entries[at], sizeof **ahead->entries);
+    prefetch_first(ahead->entries, ahead->ids.count);
 }
 
-static void prefetch_records(const struct ph_entry *entry)
-{
-    ph_prefetch_bytes(ph_placement_next_rcu(&entry->room), sizeof entry->room);
-    ph_prefetch_bytes(ph_entry_more(entry), sizeof(struct ph_more) + PH_CACHE_LINE / 2);
-    if (entry->has_child)
-        ph_prefetch_bytes(ph_entry_child(entry), 3 * PH_CACHE_LINE);
-}
-
-static void prefetch_changes(const struct ph_entry *entry)
-{
-    ph_prefetch_bytes(ph_entry_more(entry)->pending, sizeof(struct ph_pending));
-    ph_prefetch_bytes(ph_entry_move(entry), sizeof(struct ph_transfer));
-}
-
-void ph_entries_prefetch(struct ph_entry *const *entries, size_t at, size_t count)
-{
-    if (at + FAR < count)
-        ph_prefetch_bytes(entries[at + FAR], sizeof **entries);
-    if (at + NEAR < count && entries[at + NEAR])
-        prefetch_records(entries[at + NEAR]);
-    if (at + NEXT < count && entries[at + NEXT])
-        prefetch_changes(entries[at + NEXT]);
-}
-
-struct ph_entry *ph_entries_next(const struct ph_entries_ahead *ahead, size_t at)
+struct ph_entry *ph_entries_next(const struct ph_directory *directory,
+                                 const struct ph_entries_ahead *ahead, size_t at)
 {
     ph_entries_prefetch(ahead->entries, at, ahead->ids.count);
-    return ahead->entries[at];
+    if (ahead->entries[at])
+        return ahead->entries[at];
+    return ph_entry_of_key(ph_table_seek_ahead(directory->table, &ahead->ids, at).key);
 }
 
 struct ph_entry *ph_entries_make_next(struct ph_directory *directory,
                                       const struct ph_entries_ahead *ahead, size_t at)
 {
-    struct ph_entry *entry = ph_entries_next(ahead, at);
-    if (entry)
-        return entry;
-    /* An earlier id of these may have been the same. */
+    ph_entries_prefetch(ahead->entries, at, ahead->ids.count);
+    if (ahead->entries[at])
+        return ahead->entries[at];
     struct ph_table_place place = ph_table_seek_ahead(directory->table, &ahead->ids, at);
     return ph_directory_make_at(directory, place, ahead->ids.ids[at], ahead->ids.lengths[at]);
 }

@@ -10,13 +10,14 @@
 /* The caller fills in the ids. Valid until the end of the step. */
 struct ph_entries_ahead {
     struct ph_ahead ids;
-    struct ph_entry *entries[PH_AHEAD_MAX]; /* NULL: there was none */
+    struct ph_entry *entries[PH_AHEAD_MAX]; /* NULL: not found yet */
 };
 
 void ph_directory_find_many(const struct ph_directory *, struct ph_entries_ahead *);
 
 /* The entry of one of these ids, or NULL. To be asked in their order. */
-struct ph_entry *ph_entries_next(const struct ph_entries_ahead *, size_t at);
+struct ph_entry *ph_entries_next(const struct ph_directory *, const struct ph_entries_ahead *,
+                                 size_t at);
 /* The same, but an entry is made if there is none. NULL: the directory is full. */
 struct ph_entry *ph_entries_make_next(struct ph_directory *, const struct ph_entries_ahead *,
                                       size_t at);

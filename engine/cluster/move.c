@@ -109,7 +109,7 @@ static void drop_retained(struct ph_hub *hub, struct ph_transfer *move)
     move->entry = NULL;
     hub->cluster->retained_bytes -= move->state.length;
     ph_wheel_cancel(&hub->wheel, &move->deadline.timer);
-    ph_text_fini_pooled(&move->state);
+    ph_text_fini(&move->state);
 }
 
 static void retention_over(struct ph_hub *hub, struct ph_hub_timer *timer)
@@ -198,7 +198,7 @@ void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_p
     if (ph_entry_move(entry) == move)
         ph_entry_edit_more(entry)->move = NULL;
     if (!keep_state(hub, move, entry)) {
-        ph_text_fini_pooled(&move->state);
+        ph_text_fini(&move->state);
         move->entry = NULL;
     }
     if (phase != PH_MOVE_DONE) /* otherwise the child comes up or goes, which causes a look */

@@ -34,7 +34,7 @@ static bool has_slot(struct ph_hub *hub, const struct ph_child *child)
     return true;
 }
 
-/* The link is asked once in a step, since no state is sent before a later one. */
+/* The link is asked once in a step, since frames leave only at its end. */
 static bool has_room(struct ph_hub *hub, struct ph_member *target)
 {
     if (target->roomy_until > hub->snapshot.steps ||

@@ -291,7 +291,7 @@ static int take_state(struct ph_transfer *move, const struct offer *offer, struc
                       const char **why)
 {
     if (offer->about.verb == PH_MOVE_TAKE)
-        ph_text_append_pooled(state, offer->state, offer->state_length);
+        ph_text_append(state, offer->state, offer->state_length);
     *why = "nothing stands by for it there";
     if (offer->about.verb == PH_MOVE_PATCH &&
         (!move || !ph_move_take_patch(move, &offer->patch, state, why)))
@@ -421,7 +421,7 @@ static void handle_some(struct ph_hub *hub, struct ph_member *member,
     ph_directory_find_many(hub->directory, &ahead);
     for (unsigned i = 0; i < ids->count && !batch->body.broken; i++, offer->place.index++) {
         fill_offer(offer, &children[i]);
-        handlers[offer->about.verb](hub, member, offer, ph_entries_next(&ahead, i));
+        handlers[offer->about.verb](hub, member, offer, ph_entries_next(hub->directory, &ahead, i));
     }
 }
 

@@ -8,6 +8,7 @@ enum {
     SMALL_HUB = 10,  /* nodes */
     PER_NODE_MS = 8, /* the period has at least this much for each further node */
     MASS = 32,       /* children that are starting or moving here at the same time */
+    PER_MS = 256,    /* so many of them take about a millisecond on a slow machine */
     UNRIPE_MS = 25,
 };
 
@@ -58,11 +59,14 @@ static bool may_hold_moving(const struct ph_hub *hub, const struct ph_member *me
 uint64_t ph_pace_ripe_ms(const struct ph_hub *hub, const struct ph_member *member)
 {
     const uint64_t *counts = hub->snapshot.by_state;
-    if (member->snapshot || counts[PH_STATE_STARTING] + counts[PH_STATE_MOVING] < MASS)
+    uint64_t changing = counts[PH_STATE_STARTING] + counts[PH_STATE_MOVING];
+    if (member->snapshot || changing < MASS)
         return 0;
     const struct ph_placement *next = ph_directory_log_peek(hub->directory, member->slot);
     enum ph_state state = next ? ph_placement_state(next) : PH_STATES;
     if (state != PH_STATE_STARTING && (state != PH_STATE_MOVING || !may_hold_moving(hub, member)))
         return 0;
-    return atomic_load_explicit(&next->since_ms, memory_order_relaxed) + UNRIPE_MS;
+    changing = changing < PH_JOB_MOVES ? changing : PH_JOB_MOVES;
+    return atomic_load_explicit(&next->since_ms, memory_order_relaxed) + UNRIPE_MS +
+           changing / PER_MS;
 }

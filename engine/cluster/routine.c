@@ -21,18 +21,22 @@ static bool is_usual(const struct ph_hub *hub, const struct ph_entry *entry)
            !cluster->spread;
 }
 
-/* False: there is a placement on a third node, or one that does not count. */
+/* False: there are more nodes, or a void placement. That of a lost node is left for its return, and
+ * means nothing to a child that is only here. */
 static bool find(const struct ph_hub *hub, const struct ph_entry *entry, struct whereabouts *found)
 {
     *found = (struct whereabouts){NULL, NULL};
     for (struct ph_placement *at = ph_entry_first_rcu(entry); at; at = ph_placement_next_rcu(at)) {
         if (!at->member)
             found->own = at;
-        else if (!found->other && ph_cluster_in_view(hub->cluster, at->member) &&
-                 !ph_directory_is_void(hub->directory, at))
+        else if (!found->other && !ph_directory_is_void(hub->directory, at))
             found->other = at;
         else
             return false;
+    }
+    if (found->other && !ph_cluster_in_view(hub->cluster, found->other->member)) {
+        found->other = NULL;
+        return found->own && entry->has_child && !ph_entry_move(entry);
     }
     return !found->other || ph_state_is_sound(ph_placement_state(found->other));
 }
@@ -72,13 +76,24 @@ static void end_move(struct ph_hub *hub, struct ph_entry *entry)
     entry->queued = false;
 }
 
+/* A child that runs nowhere. True: another node starts it, and nothing here waits for that. */
+static bool awaits_starter(struct ph_hub *hub, struct ph_entry *entry)
+{
+    if (ph_entry_more(entry) != &ph_nothing_more || ph_cluster_starter(hub->cluster, entry) == 0)
+        return false;
+    ph_cluster_count(hub, entry, PH_STATE_STARTING, true);
+    return true;
+}
+
 /* Returns the node to which the child has to move now, 0 if nothing is left to do, or PH_NO_MEMBER
  * if it is not usual. */
 static __attribute__((flatten)) uint16_t look(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct whereabouts found;
-    if (!find(hub, entry, &found) || !note_own(hub, entry, &found) || !(found.own || found.other))
+    if (!find(hub, entry, &found) || !note_own(hub, entry, &found))
         return PH_NO_MEMBER;
+    if (!found.own && !found.other)
+        return awaits_starter(hub, entry) ? 0 : PH_NO_MEMBER;
     struct ph_survey survey = survey_of(found);
     enum ph_state state = ph_placement_state(survey.live);
     bool in_transit = survey.count > 1 || state == PH_STATE_MOVING;

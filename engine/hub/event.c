@@ -48,6 +48,20 @@ struct ph_event *ph_event_create(enum ph_event_type type)
     return event;
 }
 
+struct ph_event *ph_event_create_dispatch(const char *name)
+{
+    size_t length = strlen(name);
+    struct ph_event *event = ph_pool_take(PH_EVENT_SIZE(dispatch));
+    memset(event, 0, offsetof(struct ph_event, dispatch.name));
+    event->type = PH_EVENT_DISPATCH;
+    event->gated.priority = types[PH_EVENT_DISPATCH].priority;
+    length = length < PH_NAME_MAX ? length : PH_NAME_MAX;
+    event->dispatch.name_length = (uint8_t)length;
+    ph_copy_short(event->dispatch.name, name, length);
+    event->dispatch.name[length] = '\0';
+    return event;
+}
+
 static void release_dispatch(struct ph_event *event)
 {
     ph_free(event->dispatch.payload);

@@ -52,10 +52,11 @@ struct ph_event {
             uint64_t for_ms; /* 0: the hub's lock.timeout */
         } lock;              /* and unlock */
         struct {
-            char name[PH_NAME_MAX + 1];
             char *payload, *nodes;
-            enum ph_audience members;
             struct ph_event *lock; /* lock to take in the same step, or NULL */
+            enum ph_audience members;
+            uint8_t name_length;
+            char name[PH_NAME_MAX + 1];
         } dispatch;
         struct {
             char hook[PH_NAME_MAX + 1], id[PH_NAME_MAX + 1];
@@ -137,6 +138,8 @@ struct ph_event {
 
 /* Creates a zeroed event with the priority of its type. */
 struct ph_event *ph_event_create(enum ph_event_type type);
+/* The same for a custom event. A name that is too long is cut. */
+struct ph_event *ph_event_create_dispatch(const char *name);
 
 /* Frees an event and what it owns. An op that is still in it fails with PH_ESTOPPING. */
 void ph_event_destroy(struct ph_event *);

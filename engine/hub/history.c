@@ -9,6 +9,7 @@
 #include "engine/base/base.h"
 #include "engine/base/limits.h"
 #include "engine/base/rcu.h"
+#include "engine/base/supply.h"
 #include "engine/base/text.h"
 
 enum { TEXT_MAX = 4000, NAME_MAX_BYTES = 255 };
@@ -45,9 +46,11 @@ struct ph_history {
     _Atomic uint64_t last;
 };
 
-static struct chunk *create_chunk(uint64_t first_seq, uint64_t first_ms)
+/* `fresh`: the history grows. Later chunks use the memory of earlier ones. */
+static struct chunk *create_chunk(uint64_t first_seq, uint64_t first_ms, bool fresh)
 {
-    struct chunk *chunk = ph_alloc_raw(PH_HISTORY_CHUNK_BYTES);
+    struct chunk *chunk = fresh ? ph_supply_take(PH_CACHE_LINE, PH_HISTORY_CHUNK_BYTES)
+                                : ph_alloc_raw(PH_HISTORY_CHUNK_BYTES);
     atomic_init(&chunk->next, NULL);
     atomic_init(&chunk->committed, 0);
     chunk->first_seq = first_seq;
@@ -58,7 +61,7 @@ static struct chunk *create_chunk(uint64_t first_seq, uint64_t first_ms)
 struct ph_history *ph_history_create(void)
 {
     struct ph_history *history = ph_alloc(sizeof *history);
-    history->newest = create_chunk(1, 0);
+    history->newest = create_chunk(1, 0, false);
     history->chunk_count = 1;
     atomic_init(&history->last, 0);
     atomic_init(&history->oldest, history->newest);
@@ -81,12 +84,12 @@ void ph_history_destroy(struct ph_history *history)
 /* Starts a new chunk, and removes the oldest one if there are enough. */
 static __attribute__((noinline)) void turn_over(struct ph_history *history, uint64_t now_ms)
 {
-    struct chunk *chunk = create_chunk(ph_history_last(history) + 1, now_ms);
+    bool grows = history->chunk_count < PH_HISTORY_CHUNKS;
+    struct chunk *chunk = create_chunk(ph_history_last(history) + 1, now_ms, grows);
     ph_rcu_publish(&history->newest->next, chunk); /* pairs with the load in ph_history_each_rcu */
     history->newest = chunk;
-    if (history->chunk_count < PH_HISTORY_CHUNKS) {
+    if (grows) {
         history->chunk_count++;
-        ph_prefault(chunk, PH_HISTORY_CHUNK_BYTES); /* later ones reuse memory */
         return;
     }
     struct chunk *oldest = ph_rcu_load(&history->oldest);

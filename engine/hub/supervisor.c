@@ -48,6 +48,12 @@ static void running_move(struct ph_hub *hub, struct ph_child *child, struct ph_s
         ph_super_give_grace(hub, child);
 }
 
+/* Has the instance of a child that is being moved not ended yet? */
+static bool is_saving(const struct ph_child *child)
+{
+    return child->supervision && child->supervision->saving;
+}
+
 static void unload(struct ph_child *child)
 {
     child->supervision->saving = child->supervision->unloading = true;
@@ -96,7 +102,7 @@ static void moving_down(struct ph_hub *hub, struct ph_child *child, struct ph_su
 static void moving_ending(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     (void)call;
-    if (!child->supervision->saving || !child->supervision->hot)
+    if (!is_saving(child) || !child->supervision->hot)
         return;
     ph_super_give_grace(hub, child);
     hub->watch->ending(hub, child, child->supervision->grace_ms + PH_KILL_WAIT_MS);
@@ -141,7 +147,7 @@ static void moving_copied(struct ph_hub *hub, struct ph_child *child, struct ph_
 static void moving_deadline(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     (void)call;
-    if (!child->supervision->saving || child->supervision->killed)
+    if (!is_saving(child) || child->supervision->killed)
         return;
     ph_super_kill_late(hub, child);
 }
@@ -173,7 +179,7 @@ static void moving_moved(struct ph_hub *hub, struct ph_child *child, struct ph_s
  * also gets the stop. */
 static void moving_stop(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
-    if (child->supervision && child->supervision->saving) {
+    if (is_saving(child)) {
         ph_super_begin_stop(hub, child, call, false);
     } else {
         fail_starts(hub, child);
@@ -217,7 +223,7 @@ static void idle_fence(struct ph_hub *hub, struct ph_child *child, struct ph_sup
  * node, and nothing of it runs here. So it remains until that node answers or has left the view. */
 static void moving_fence(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
-    if (child->supervision && child->supervision->saving)
+    if (is_saving(child))
         active_fence(hub, child, call);
     else if (hub->stopping)
         idle_fence(hub, child, call);
@@ -637,24 +643,19 @@ void ph_super_handle(struct ph_hub *hub, struct ph_child *child, struct ph_super
         ph_spec_put(call->spec);
 }
 
-static void prefetch_lines(const void *object, size_t lines)
-{
-    for (size_t line = 0; object && line < lines; line++)
-        __builtin_prefetch((const char *)object + line * PH_CACHE_LINE, 1);
-}
-
 /* First the child, then what it points to. */
 void ph_super_prefetch(const struct ph_plain_reports *reports, unsigned at)
 {
-    enum { FAR = 6, NEAR = 2 };
-    if (at + FAR < reports->count)
-        prefetch_lines(reports->list[at + FAR].child, 3);
+    enum { FAR = 6, NEAR = 3 };
+    if (at + FAR < reports->count) {
+        ph_prefetch_bytes(reports->list[at + FAR].state.data, PH_CACHE_LINE);
+        ph_prefetch_bytes(reports->list[at + FAR].child, 3 * PH_CACHE_LINE);
+    }
     if (at + NEAR >= reports->count)
         return;
-    const struct ph_plain_report *report = &reports->list[at + NEAR];
-    prefetch_lines(report->child->supervision, 3);
-    prefetch_lines(ph_child_entry(report->child), 2);
-    prefetch_lines(report->state.data, 1);
+    const struct ph_child *child = reports->list[at + NEAR].child;
+    ph_prefetch_bytes(child->supervision, 3 * PH_CACHE_LINE);
+    ph_prefetch_bytes(ph_child_entry(child), 2 * PH_CACHE_LINE);
 }
 
 void ph_super_deadline(struct ph_hub *hub, struct ph_hub_timer *timer)

@@ -508,8 +508,7 @@ int ph_dispatch(struct ph_hub *hub, const char *name, const char *payload,
         return ph_error_set(error, rc, "bad lock of a dispatch");
     if (rc)
         return rc;
-    struct ph_event *event = ph_event_create(PH_EVENT_DISPATCH);
-    copy_name(event->dispatch.name, name);
+    struct ph_event *event = ph_event_create_dispatch(name);
     event->dispatch.payload = payload ? ph_copy_text(payload, strlen(payload)) : NULL;
     event->dispatch.members = options->members;
     event->dispatch.nodes =

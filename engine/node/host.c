@@ -7,6 +7,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/rcu.h"
+#include "engine/base/supply.h"
 #include "engine/cluster/cluster.h"
 #include "engine/cluster/directory.h"
 #include "engine/node/host_exec.h"
@@ -147,13 +148,15 @@ int ph_wait_change(struct ph_hub *hub, uint64_t version, uint64_t timeout_ms,
 struct bulk {
     struct ph_actor actor;
     struct ph_host *host;
-    struct ph_event *answer;
+    struct ph_event *answer; /* NULL: it refills the supply of memory */
 };
 
 static bool run_bulk(struct ph_actor *actor)
 {
     struct bulk *bulk = ph_container_of(actor, struct bulk, actor);
-    if (bulk->answer->type == PH_EVENT_LOAD)
+    if (!bulk->answer)
+        ph_supply_refill();
+    else if (bulk->answer->type == PH_EVENT_LOAD)
         ph_load_measure("/proc", &bulk->answer->load);
     else
         ph_rcu_synchronize();
@@ -164,7 +167,8 @@ static bool run_bulk(struct ph_actor *actor)
 static void finish_bulk(struct ph_actor *actor)
 {
     struct bulk *bulk = ph_container_of(actor, struct bulk, actor);
-    ph_host_post_system(bulk->host, bulk->answer);
+    if (bulk->answer)
+        ph_host_post_system(bulk->host, bulk->answer);
     ph_host_put(bulk->host);
     ph_free(bulk);
 }
@@ -175,24 +179,24 @@ static const struct ph_actor_class bulk_class = {
     .dead = finish_bulk,
 };
 
-static void begin_bulk(struct ph_host *host, enum ph_event_type answer)
+static void begin_bulk(struct ph_host *host, struct ph_event *answer)
 {
     struct bulk *bulk = ph_alloc(sizeof *bulk);
     ph_actor_init(&bulk->actor, &bulk_class);
     bulk->host = host;
-    bulk->answer = ph_event_create(answer);
+    bulk->answer = answer;
     ph_host_get(host);
     ph_sched_wake(host->node->sched, &bulk->actor);
 }
 
 static void await_grace(void *context)
 {
-    begin_bulk(context, PH_EVENT_WORK_DONE);
+    begin_bulk(context, ph_event_create(PH_EVENT_WORK_DONE));
 }
 
 static void measure(void *context)
 {
-    begin_bulk(context, PH_EVENT_LOAD);
+    begin_bulk(context, ph_event_create(PH_EVENT_LOAD));
 }
 
 static const struct ph_work_port work_port = {
@@ -428,6 +432,8 @@ static bool run_host(struct ph_actor *actor)
     if (done || host->held.count)
         end_batch(host, changed, host->hub.snapshot.by_state[PH_STATE_STARTING] > starting);
     ph_module_batch_flush(&host->hub.child_host);
+    if (!host->gone && ph_supply_claim_refill())
+        begin_bulk(host, NULL);
     /* An alarm that has fired is not set any more, so the same deadline must be set again. */
     if (host->alarm_ms <= clock.now_ns / 1000000)
         host->alarm_ms = PH_NEVER;

@@ -155,6 +155,13 @@ void ph_hub_jobs_fini(struct ph_hub *hub)
 
 /* ---- One child ----------------------------------------------------------------------------- */
 
+/* For the present id of the job, which was hashed with its slice. */
+static struct ph_table_place place_of(const struct ph_hub *hub, const struct ph_job *job,
+                                      const char *id, size_t length)
+{
+    return ph_table_seek_hashed(ph_registry_table(hub->registry), job->hash, id, length);
+}
+
 static void start_new(struct ph_hub *hub, struct ph_job *job, struct ph_table_place place,
                       const char *id, size_t length)
 {
@@ -203,8 +210,7 @@ static void start_existing(struct ph_hub *hub, struct ph_job *job, struct ph_chi
 
 static void start_plain(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
-    struct ph_table_place place =
-        ph_table_seek_hashed(ph_registry_table(hub->registry), job->hash, id, length);
+    struct ph_table_place place = place_of(hub, job, id, length);
     struct ph_child *child = hub->cluster ? NULL : ph_registry_find_at(place);
     if (hub->stopping)
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ESTOPPING, "the hub is stopping");
@@ -355,7 +361,7 @@ static void retry_or_abort_one(struct ph_hub *hub, struct ph_job *job, struct ph
 
 static void target_one(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
-    struct ph_child *child = ph_registry_find_rcu(hub->registry, id, length);
+    struct ph_child *child = ph_registry_find_at(place_of(hub, job, id, length));
     if (child && ph_cluster_child_is_standby(child))
         child = NULL;
     bool past = !child && !ph_cluster_wanted_spec(hub, id, length) && ph_past_find(hub, id, length);
@@ -443,7 +449,7 @@ static void pin_slice(struct ph_hub *hub, struct ph_job *job)
     list_slice(job, &ahead.ids);
     ph_directory_find_many(hub->directory, &ahead);
     for (size_t i = 0; i < PH_JOB_STEP && (id = begin_next(hub, job, NULL)); i++)
-        ph_cluster_pin_one(hub, job, target, ph_entries_next(&ahead, i), id);
+        ph_cluster_pin_one(hub, job, target, ph_entries_next(hub->directory, &ahead, i), id);
 }
 
 static void run_slice(struct ph_hub *hub, struct ph_job *job)

@@ -179,7 +179,11 @@ static void on_dispatch(struct ph_hub *hub, struct ph_event *event)
         .id = "",
         .text = event->dispatch.payload ? event->dispatch.payload : "",
     };
-    ph_hub_append(hub, &record);
+    const struct ph_record_sizes sizes = {
+        .type = event->dispatch.name_length,
+        .text = event->dispatch.payload ? (uint32_t)strlen(record.text) : 0,
+    };
+    ph_hub_append_sized(hub, &record, sizes);
     if (hub->hooks.custom || goes_to_others(hub, event) || event->op || event->dispatch.lock)
         announce(hub, event, &record);
 }

@@ -372,8 +372,7 @@ static void stop_is_remembered_for_those_that_others_know(void **state)
 static void dispatch(struct fake_cluster *c, unsigned node, const char *name, enum ph_audience to,
                      const char *nodes)
 {
-    struct ph_event *event = fake_event(fc_hub(c, node), PH_EVENT_DISPATCH, NULL);
-    snprintf(event->dispatch.name, sizeof event->dispatch.name, "%s", name);
+    struct ph_event *event = fake_custom(fc_hub(c, node), name, NULL);
     event->dispatch.payload = ph_copy_text("hello", 5);
     event->dispatch.members = to;
     event->dispatch.nodes = nodes ? ph_copy_text(nodes, strlen(nodes)) : NULL;

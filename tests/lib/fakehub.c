@@ -273,9 +273,8 @@ struct ph_ids fake_ids(const char *words)
     return ids;
 }
 
-struct ph_event *fake_event(struct fake_hub *fake, enum ph_event_type type, struct ph_op **op)
+static struct ph_event *with_op(struct fake_hub *fake, struct ph_event *event, struct ph_op **op)
 {
-    struct ph_event *event = ph_event_create(type);
     if (!op)
         return event;
     event->op = ph_op_create();
@@ -283,6 +282,16 @@ struct ph_event *fake_event(struct fake_hub *fake, enum ph_event_type type, stru
     fake->ops = grow(fake->ops, fake->op_count, &fake->op_capacity, sizeof *fake->ops);
     fake->ops[fake->op_count++] = event->op;
     return event;
+}
+
+struct ph_event *fake_event(struct fake_hub *fake, enum ph_event_type type, struct ph_op **op)
+{
+    return with_op(fake, ph_event_create(type), op);
+}
+
+struct ph_event *fake_custom(struct fake_hub *fake, const char *name, struct ph_op **op)
+{
+    return with_op(fake, ph_event_create_dispatch(name), op);
 }
 
 void fake_submit(struct fake_hub *fake, struct ph_event *event)
@@ -365,8 +374,7 @@ struct ph_op *fake_unlock(struct fake_hub *fake, const char *name)
 struct ph_op *fake_dispatch(struct fake_hub *fake, const char *name, uint8_t priority)
 {
     struct ph_op *op;
-    struct ph_event *event = fake_event(fake, PH_EVENT_DISPATCH, &op);
-    snprintf(event->dispatch.name, sizeof event->dispatch.name, "%s", name);
+    struct ph_event *event = fake_custom(fake, name, &op);
     event->gated.priority = priority;
     submit_and_work(fake, event);
     return op;

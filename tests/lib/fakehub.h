@@ -86,6 +86,7 @@ struct ph_spec *fake_spec(const char *words);
 struct ph_ids fake_ids(const char *words);
 
 struct ph_event *fake_event(struct fake_hub *, enum ph_event_type, struct ph_op **op);
+struct ph_event *fake_custom(struct fake_hub *, const char *name, struct ph_op **op);
 /* Passes an event to the hub, completes ops; runs no job and no deadline. Takes the event. */
 void fake_submit(struct fake_hub *, struct ph_event *);
 

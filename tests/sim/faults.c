@@ -424,18 +424,22 @@ bool sim_holds(const struct sim_hub *hub, uint32_t title)
     return false;
 }
 
-/* Would the holder keep its titles without this node? It needs a majority of its trustees. */
+/* Would the holder keep its titles without this node? It needs a majority of its trustees in its
+ * first quorum, which a node that is no trustee may complete before they come. */
 static bool keeps_titles(const struct sim *sim, const struct sim_hub *holder, unsigned node)
 {
     struct ph_cluster *cluster = holder->hub.cluster;
-    uint64_t votes = 1;
+    uint64_t votes = 1, others = 0, needed = ph_titles_needed(cluster);
     for (unsigned i = 0; i < sim->config.nodes; i++) {
         const struct ph_member *member = ph_member_by_name(cluster, sim->nodes[i].name);
-        bool resigns = sim->nodes[i].hub && sim->nodes[i].hub->ending;
-        if (i != node && sim->core[i] && !resigns)
-            votes += member && !member->info.self && member->trustee;
+        if (i == node || !sim->core[i] || sim->nodes[i].hub == holder)
+            continue;
+        if (!member || !member->trustee)
+            others++;
+        else if (!sim->nodes[i].hub || !sim->nodes[i].hub->ending)
+            votes++;
     }
-    return votes >= ph_titles_needed(cluster);
+    return votes >= needed && (!others || needed <= 1);
 }
 
 /* Does the hub know a title of which no holder would be left without this node? Its children would

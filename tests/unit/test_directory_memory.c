@@ -154,7 +154,7 @@ static void ids_of_every_length_are_found(void **state)
         struct ph_entry *entry = ph_entries_make_next(f->directory, &ahead, 0);
         assert_ptr_equal(find(f->directory, id), entry);
         ph_directory_find_many(f->directory, &ahead);
-        assert_ptr_equal(ph_entries_next(&ahead, 0), entry);
+        assert_ptr_equal(ph_entries_next(f->directory, &ahead, 0), entry);
         assert_ptr_equal(ph_registry_find_rcu(registry, id, length), child);
         atomic_store(&child->state, PH_CHILD_STOPPED);
         assert_null(ph_registry_find_rcu(registry, id, length));
@@ -202,7 +202,8 @@ static void many_are_found_as_one_by_one(void **state)
             list_neighbours(&prng, pad, names, &ahead.ids);
             ph_directory_find_many(f->directory, &ahead);
             for (size_t i = 0; i < ahead.ids.count; i++)
-                assert_ptr_equal(ph_entries_next(&ahead, i), find(f->directory, names[i]));
+                assert_ptr_equal(ph_entries_next(f->directory, &ahead, i),
+                                 find(f->directory, names[i]));
         }
     }
 }

@@ -498,8 +498,7 @@ static void custom_events_reach_their_listeners(void **state)
     struct fake_hub *fake = *state;
     fake_hook_add(fake, "deploy", "d", 0, 0);
     fake_hook_add(fake, "other", "o", 0, 0);
-    struct ph_event *event = fake_event(fake, PH_EVENT_DISPATCH, NULL);
-    snprintf(event->dispatch.name, sizeof event->dispatch.name, "deploy");
+    struct ph_event *event = fake_custom(fake, "deploy", NULL);
     event->dispatch.payload = ph_copy_text("v1 \"quoted\"", 11);
     event->gated.priority = 3;
     fake_submit(fake, event);
@@ -519,8 +518,7 @@ static void members_choose_who_hears_a_custom_event(void **state)
     for (size_t i = 0; i < PH_COUNT_OF(cases); i++) {
         struct fake_hub *fake = fake_create("", 7);
         fake_hook_add(fake, "note", "h", 0, 0);
-        struct ph_event *event = fake_event(fake, PH_EVENT_DISPATCH, NULL);
-        snprintf(event->dispatch.name, sizeof event->dispatch.name, "note");
+        struct ph_event *event = fake_custom(fake, "note", NULL);
         event->dispatch.members = cases[i].members;
         fake_submit(fake, event);
         assert_int_equal(fake_count_calls(fake, FAKE_HOOK, NULL), cases[i].here);

@@ -57,8 +57,7 @@ static void held_events_are_not_overtaken(void **state)
     fake_lock(fake, "l", 10, 0);
     fake_dispatch(fake, "held", 0);
     fake_submit(fake, fake_event(fake, PH_EVENT_UNLOCK, NULL));
-    struct ph_event *event = fake_event(fake, PH_EVENT_DISPATCH, NULL);
-    snprintf(event->dispatch.name, sizeof event->dispatch.name, "next");
+    struct ph_event *event = fake_custom(fake, "next", NULL);
     fake_submit(fake, event);
     assert_true(fake_last(fake, "held", NULL)->seq < fake_last(fake, "next", NULL)->seq);
 }
@@ -131,8 +130,7 @@ static void discarded_events_are_answered(void **state)
     struct fake_hub *fake = *state;
     struct ph_op *op;
     fake_lock(fake, "l", 10, 0);
-    struct ph_event *event = fake_event(fake, PH_EVENT_DISPATCH, &op);
-    snprintf(event->dispatch.name, sizeof event->dispatch.name, "note");
+    struct ph_event *event = fake_custom(fake, "note", &op);
     event->gated.discard = true;
     fake_submit(fake, event);
     assert_reply(op, "discarded");
@@ -150,8 +148,7 @@ static void discarded_events_are_answered(void **state)
 static struct ph_op *dispatch_with_lock(struct fake_hub *fake, const char *name)
 {
     struct ph_op *op;
-    struct ph_event *event = fake_event(fake, PH_EVENT_DISPATCH, &op);
-    snprintf(event->dispatch.name, sizeof event->dispatch.name, "%s", name);
+    struct ph_event *event = fake_custom(fake, name, &op);
     event->dispatch.lock = ph_event_create(PH_EVENT_LOCK);
     snprintf(event->dispatch.lock->lock.name, sizeof event->dispatch.lock->lock.name, "with-it");
     event->dispatch.lock->lock.level = 10;
@@ -177,9 +174,8 @@ static void refused_lock_of_a_dispatch_is_told(void **state)
     struct fake_hub *fake = *state;
     fake_lock(fake, "with-it", 5, 0);
     struct ph_op *op;
-    struct ph_event *event = fake_event(fake, PH_EVENT_DISPATCH, &op);
+    struct ph_event *event = fake_custom(fake, "go", &op);
     event->gated.priority = 5;
-    snprintf(event->dispatch.name, sizeof event->dispatch.name, "go");
     event->dispatch.lock = ph_event_create(PH_EVENT_LOCK);
     snprintf(event->dispatch.lock->lock.name, sizeof event->dispatch.lock->lock.name, "with-it");
     fake_submit(fake, event);
@@ -235,8 +231,7 @@ static void full_gate_refuses(void **state)
     struct fake_hub *fake = *state;
     fake_lock(fake, "l", 10, 0);
     for (int i = 0; i < PH_GATE_HELD_MAX; i++) {
-        struct ph_event *event = ph_event_create(PH_EVENT_DISPATCH);
-        snprintf(event->dispatch.name, sizeof event->dispatch.name, "e");
+        struct ph_event *event = ph_event_create_dispatch("e");
         fake_submit(fake, event);
     }
     assert_int_equal(fake_code(fake_dispatch(fake, "e", 0)), PH_ELIMIT);
