@@ -486,6 +486,8 @@ static void check_intents(struct sim_hub *hub)
             sim_fail(sim, "%s goes back from version %llu of c%u to %llu", hub->node->name,
                      (unsigned long long)seen->version[id].clock, id,
                      (unsigned long long)now.clock);
+        if (order < 0)
+            seen->purged[id] = seen->version[id];
         bool forgotten = order < 0 && !holder_of(sim, id, oracle->commit_point[id], NULL, false);
         /* One that never had the latest stop forgets an earlier one. */
         bool latest = ph_version_compare(seen->version[id], oracle->commit_point[id]) >= 0;
@@ -511,6 +513,25 @@ uint64_t sim_oracle_mark(const struct sim *sim)
     return sim->oracle->written_count;
 }
 
+/* A stop may wait so long for a move in doubt that another node, which had its tombstone, purges
+ * it. That loses nothing if no node and no disk wants the child. */
+static bool is_purged(const struct sim_hub *hub, unsigned id, struct ph_version version)
+{
+    const struct sim *sim = hub->node->sim;
+    bool had = false;
+    for (unsigned i = 0; i < sim->config.nodes; i++) {
+        const struct sim_node *node = &sim->nodes[i];
+        const struct ph_entry *entry = node->hub ? entry_of(node->hub, id) : NULL;
+        bool on_disk = false;
+        if (sim_keeps(node))
+            (void)sim_disk_version(node, id, &on_disk);
+        if (on_disk || (entry && ph_entry_spec_rcu(entry)))
+            return false;
+        had |= node != hub->node && !ph_version_compare(sim->oracle->seen[i].purged[id], version);
+    }
+    return had;
+}
+
 void sim_check_acknowledged(const struct sim_request *request)
 {
     struct sim_hub *hub = request->hub;
@@ -534,7 +555,8 @@ void sim_check_acknowledged(const struct sim_request *request)
                  hub->node->name, stop ? "stop" : "start", id,
                  (unsigned long long)written->version.clock);
     if (!alone && oracle->crashed_us < request->began_us &&
-        !holder_of(sim, id, written->version, hub, false))
+        !holder_of(sim, id, written->version, hub, false) &&
+        !(stop && is_purged(hub, id, written->version)))
         sim_fail(sim, "%s has acknowledged the %s of c%u (version %llu), and nobody else has it",
                  hub->node->name, stop ? "stop" : "start", id,
                  (unsigned long long)written->version.clock);

@@ -43,6 +43,7 @@ struct sim_written {
 /* What a hub had at the end of its last step. */
 struct sim_seen {
     struct ph_version version[SIM_IDS_MAX];
+    struct ph_version purged[SIM_IDS_MAX]; /* of the last tombstone that it has forgotten */
     struct ph_version pinned[SIM_IDS_MAX];
     struct {
         uint64_t generation, hi;
