@@ -14,7 +14,7 @@ enum { COUNT = 30, LONG_MS = 15000 /* all leases and waits are over by then */ }
 /* Begins the node, and links it to the nodes of a bit set. */
 static void begin_with(struct fake_cluster *c, unsigned node, unsigned others)
 {
-    fc_begin(c, node, MAJORITY);
+    fc_begin(c, node, c->options);
     for (unsigned other = 0; other < FC_NODES; other++)
         if (other != node && c->nodes[other] && (others >> other & 1))
             fc_link(c, node, other);
@@ -26,9 +26,9 @@ static void restart_with(struct fake_cluster *c, unsigned node, unsigned others)
     begin_with(c, node, others);
 }
 
-static struct fake_cluster *create_hub(unsigned nodes, bool journals)
+static struct fake_cluster *create_hub_with(const char *options, unsigned nodes, bool journals)
 {
-    struct fake_cluster *c = fc_create(0, MAJORITY);
+    struct fake_cluster *c = fc_create(0, options);
     c->keeps = journals;
     for (unsigned node = 0; node < nodes; node++)
         begin_with(c, node, ~0u);
@@ -36,6 +36,11 @@ static struct fake_cluster *create_hub(unsigned nodes, bool journals)
     fc_start(c, 0, CHILDREN);
     fc_run_as_one(c, LONG_MS);
     return c;
+}
+
+static struct fake_cluster *create_hub(unsigned nodes, bool journals)
+{
+    return create_hub_with(MAJORITY, nodes, journals);
 }
 
 static void lock_first(struct fake_cluster *c, unsigned nodes)
@@ -416,6 +421,74 @@ static void nodes_that_end_unheard_keep_their_journals(void **state)
     fc_destroy(c);
 }
 
+/* ---- Waits that have to end ------------------------------------------------------------------ */
+
+/* All but one node are guests after restarts in turn. That one has no quorum alone. */
+static void guests_go_on_beside_one_outsider(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_hub(2, false);
+    begin_with(c, 2, ~0u);
+    fc_split(c, 1 << 1);
+    begin_with(c, 4, ~0u);
+    fc_run_as_one(c, 1000);
+    restart_with(c, 1, ~0u);
+    restart_with(c, 0, ~0u);
+    fc_run_as_one(c, 600);
+    fc_heal(c);
+    fc_end(c, 4);
+    expect_all_running(c);
+    fc_destroy(c);
+}
+
+/* Two nodes return on both sides of a cut. Each takes the other one for a node of the larger hub.
+ */
+static void nodes_that_join_at_once_do_not_wait_for_each_other(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_hub(5, true);
+    restart_with(c, 2, 1 << 1 | 1 << 3);
+    fc_split(c, 1 << 1 | 1 << 2);
+    restart_with(c, 4, ~0u);
+    fc_run_as_one(c, 4000);
+    fc_heal(c);
+    fc_run_as_one(c, 1000);
+    fc_end(c, 4);
+    fc_end(c, 1);
+    expect_all_running(c);
+    fc_destroy(c);
+}
+
+/* A node leaves while another one restarts, so the size stays. Its seat is still its own. */
+static void node_that_left_without_a_quorum_keeps_its_seat(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_hub_with(MAJORITY " majority.initial_size=2", 3, false);
+    restart_with(c, 0, ~0u);
+    fc_end(c, 1);
+    fc_run_as_one(c, 4000);
+    begin_with(c, 1, ~0u);
+    fc_kill(c, 2, true);
+    expect_all_running(c);
+    fc_destroy(c);
+}
+
+/* A node returns during a cut. A member that falls silent afterwards is of its own hub. */
+static void silent_member_is_no_other_hub(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_hub(5, true);
+    fc_split(c, 1 << 1 | 1 << 2);
+    restart_with(c, 4, ~0u);
+    fc_run_as_one(c, 600);
+    fc_heal(c);
+    fc_kill(c, 0, true);
+    begin_with(c, 0, ~0u);
+    fc_split(c, 1 << 0);
+    expect_all_running(c);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -437,6 +510,10 @@ int main(void)
         cmocka_unit_test(regained_node_waits_for_all_members),
         cmocka_unit_test(restarted_node_outwaits_the_leases_it_gave),
         cmocka_unit_test(nodes_that_end_unheard_keep_their_journals),
+        cmocka_unit_test(guests_go_on_beside_one_outsider),
+        cmocka_unit_test(nodes_that_join_at_once_do_not_wait_for_each_other),
+        cmocka_unit_test(node_that_left_without_a_quorum_keeps_its_seat),
+        cmocka_unit_test(silent_member_is_no_other_hub),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
