@@ -108,13 +108,14 @@ static const frame_reader readers[PH_FRAMES] = {
 
 /* A hello, and the options before it, may come from a generation that is not known yet. All other
  * frames need a session, and must be for this generation and from that of the session: a restarted
- * hub must not act on frames for the one before. */
+ * hub must not act on frames for the one before. A goodbye may be for any generation. */
 static bool is_for_us(const struct ph_hub *hub, const struct ph_member *member, uint64_t type,
                       uint64_t from, uint64_t to)
 {
     if (type == PH_FRAME_HELLO || type == PH_FRAME_OPTIONS)
         return to == 0 || to == hub->cluster->generation;
-    return member->connected && from == member->info.generation && to == hub->cluster->generation;
+    return member->connected && from == member->info.generation &&
+           (to == hub->cluster->generation || (to == 0 && type == PH_FRAME_BYE));
 }
 
 /* Nearly all texts of these frames are ids that their reader will look up. Another text does no

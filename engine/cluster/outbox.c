@@ -71,9 +71,10 @@ void ph_cluster_goodbye(struct ph_hub *hub)
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];
         struct ph_text frame = PH_TEXT_INIT;
-        if (!ph_member_is_linked(member))
+        if (!member->info.peer)
             continue;
-        ph_frame_start(hub, &frame, PH_FRAME_BYE, member->info.generation);
+        /* One whose hello is still on its way has that of this node, and would wait for it. */
+        ph_frame_start(hub, &frame, PH_FRAME_BYE, member->connected ? member->info.generation : 0);
         ph_pack_bool(&frame, ph_journal_stays(hub));
         ph_member_send(hub, member, PH_LINK_STREAM, &frame);
     }

@@ -489,6 +489,23 @@ static void silent_member_is_no_other_hub(void **state)
     fc_destroy(c);
 }
 
+/* A new node has only the hello of a member that leaves, which has not heard of it yet. Without a
+ * goodbye it would wait for the hub of that member, in whose view it is. */
+static void leaver_says_goodbye_to_a_node_it_has_only_greeted(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_hub(4, true);
+    begin_with(c, 4, 1 << 3);
+    c->pipes[4][3].late_ms = LONG_MS;
+    fc_run(c, 600);
+    fc_end(c, 3);
+    assert_int_equal(fc_size(c, 0), 3);
+    fc_link_all(c);
+    expect_all_running(c);
+    assert_false(fc_is_fenced(c, 4));
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -514,6 +531,7 @@ int main(void)
         cmocka_unit_test(nodes_that_join_at_once_do_not_wait_for_each_other),
         cmocka_unit_test(node_that_left_without_a_quorum_keeps_its_seat),
         cmocka_unit_test(silent_member_is_no_other_hub),
+        cmocka_unit_test(leaver_says_goodbye_to_a_node_it_has_only_greeted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
