@@ -452,6 +452,25 @@ static void frame_of_an_old_generation_is_refused(void **state)
     }
 }
 
+/* A hub began anew, and its hello was refused for options that it has given up since. Only its
+ * heartbeats tell of it, so they are answered by a hello. Late ones of an earlier life are not. */
+static void heartbeat_of_a_new_generation_is_greeted(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_text frame = PH_TEXT_INIT;
+    uint64_t of_n1 = fc_hub(c, 0)->hub.cluster->generation;
+    uint64_t of_n2 = fc_hub(c, 1)->hub.cluster->generation;
+    uint64_t hellos = c->sent[PH_FRAME_HELLO];
+    frame_head(&frame, PH_FRAME_HEARTBEAT, of_n2 - 1, of_n1);
+    fc_inject(c, 1, 0, &frame);
+    fc_run(c, 10);
+    assert_int_equal(c->sent[PH_FRAME_HELLO], hellos);
+    frame_head(&frame, PH_FRAME_HEARTBEAT, of_n2 + 1, of_n1);
+    fc_inject(c, 1, 0, &frame);
+    fc_run(c, 10);
+    assert_int_equal(c->sent[PH_FRAME_HELLO], hellos + 2); /* and its answer */
+}
+
 /* Bytes that make no sense are refused and counted, whatever their type; nothing else happens. */
 static void senseless_frames_are_refused(void **state)
 {
@@ -618,6 +637,7 @@ int main(void)
         MEMBERSHIP_TEST(custom_event_goes_to_whom_it_is_for),
         MEMBERSHIP_TEST(gate_of_the_sender_decides),
         MEMBERSHIP_TEST(frame_of_an_old_generation_is_refused),
+        MEMBERSHIP_TEST(heartbeat_of_a_new_generation_is_greeted),
         MEMBERSHIP_TEST(senseless_frames_are_refused),
         MEMBERSHIP_TEST(lost_frame_heals_by_itself),
         MEMBERSHIP_TEST(paused_node_takes_nobody_for_dead),
