@@ -238,6 +238,16 @@ void sim_check_conflict(struct sim_hub *hub, const char *id, const char *text)
              id);
 }
 
+/* A child that arrives and cannot start has the state of its source, not that of the last instance
+ * here. */
+void sim_check_came(struct sim_hub *hub, const char *id)
+{
+    struct sim_instance **last = &hub->node->sim->oracle->acting[sim_id_of(id)][hub->node->index];
+    const struct ph_child *child = ph_registry_find_rcu(hub->hub.registry, id, strlen(id));
+    if (*last && (*last)->ended && child && (*last)->epoch < child->epoch)
+        *last = NULL;
+}
+
 /* Has it given way without an instance, while it is wanted? Its next one would have begun with what
  * the last one could not load. */
 static bool gave_way_idle(const struct sim_instance *from, const char *text)

@@ -36,6 +36,8 @@ void sim_check_spent(const struct sim_instance *);
 void sim_check_joined(const struct sim_instance *, const char *state);
 /* The hub has put a state into its conflict store; `text` begins with its number. */
 void sim_check_conflict(struct sim_hub *, const char *id, const char *text);
+/* A child has arrived by a move. */
+void sim_check_came(struct sim_hub *, const char *id);
 /* An instance is gone that gave way to another one; `text` says what became of its state. */
 void sim_check_gave_way(struct sim_hub *, const char *id, const char *text);
 /* A session between two nodes is over, in the eyes of one of them, or a hub is asked to end: that

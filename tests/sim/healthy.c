@@ -81,14 +81,16 @@ void sim_check_unfit(struct sim_hub *hub, unsigned id, const struct ph_entry *en
     *seen = unfit;
 }
 
-/* Lately, or by a node that was away since, and has just brought the request back. */
+/* Lately, or by a hub that was away since, and has just brought the request back. */
 bool sim_was_asked(const struct sim *sim, unsigned id)
 {
     const struct sim_asked *asked = &sim->oracle->asked[id];
     bool lately = sim->now_us - asked->last_us < ASKED_US;
-    for (unsigned i = 0; i < sim->config.nodes; i++)
-        lately |= sim->nodes[i].alive && sim->nodes[i].base_us > asked->last_us &&
-                  sim->now_us - sim->nodes[i].base_us < SETTLES_US;
+    for (unsigned i = 0; i < sim->config.nodes; i++) {
+        uint64_t began_us = sim->oracle->seen[i].began_us;
+        lately |=
+            sim->nodes[i].alive && began_us > asked->last_us && sim->now_us - began_us < SETTLES_US;
+    }
     return asked->last_us && lately;
 }
 
