@@ -169,6 +169,7 @@ bool ph_cluster_is_too_early(struct ph_hub *, const struct ph_entry *);
 
 bool ph_cluster_reconcile_has_work(const struct ph_hub *);
 void ph_cluster_reconcile_work(struct ph_hub *);
+void ph_cluster_reconcile_fully(struct ph_hub *, struct ph_entry *); /* without routine.h */
 
 /* ---- requests.c ------------------------------------------------------------------------------ */
 

@@ -335,11 +335,9 @@ static bool is_at_rest(const struct ph_hub *hub, const struct ph_entry *entry)
 /* See the head of this file. The order of the first calls matters: void placements are dropped
  * before anything reads the others, and this node's own placement is updated before it is counted
  * and before waiting requests are settled by it. */
-static void reconcile(struct ph_hub *hub, struct ph_entry *entry)
+void ph_cluster_reconcile_fully(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_cluster *cluster = hub->cluster;
-    if (ph_routine_reconcile(hub, entry))
-        return;
     if (cluster->forgetting) {
         ph_rivals_unplace(entry);
         ph_directory_forget(hub->directory, entry);
@@ -366,6 +364,12 @@ static void reconcile(struct ph_hub *hub, struct ph_entry *entry)
     if (!is_at_rest(hub, entry))
         correct(hub, entry);
     ph_directory_trim(hub->directory, entry);
+}
+
+static void reconcile(struct ph_hub *hub, struct ph_entry *entry)
+{
+    if (!ph_routine_reconcile(hub, entry))
+        ph_cluster_reconcile_fully(hub, entry);
 }
 
 /* ---- Work in slices -------------------------------------------------------------------------- */

@@ -3,7 +3,8 @@
  * troubles, in a hub that is not fenced. When very many children start or move, nearly all are.
  *
  * It reads the placements once, and then does what reconcile.c would do. Whatever else it finds, it
- * leaves to reconcile.c, which may always look again. The hub's actor only.
+ * leaves to reconcile.c, which may always look again: the simulator has it do so each time, and
+ * demands that nothing changes. The hub's actor only.
  */
 #ifndef PH_ENGINE_CLUSTER_ROUTINE_H
 #define PH_ENGINE_CLUSTER_ROUTINE_H

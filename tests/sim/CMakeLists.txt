@@ -20,6 +20,7 @@ add_executable(prochub-sim
   recount.c
   relay.c
   report.c
+  second_look.c
   settle.c
   strategies.c
   strike.c
@@ -27,6 +28,11 @@ add_executable(prochub-sim
   workload.c
   world.c
 )
+# second_look.c stands between the engine and its routine.c.
+set(routine ${PROJECT_SOURCE_DIR}/engine/cluster/routine.c)
+target_sources(prochub-sim PRIVATE ${routine})
+set_source_files_properties(${routine} PROPERTIES COMPILE_DEFINITIONS
+  "ph_routine_touch=sim_real_touch;ph_routine_reconcile=sim_real_reconcile")
 target_link_libraries(prochub-sim PRIVATE ph_mesh ph_engine m)
 if(PH_SANITIZE STREQUAL "thread") # it has one thread, and no test there runs it
   set_target_properties(prochub-sim PROPERTIES EXCLUDE_FROM_ALL TRUE)

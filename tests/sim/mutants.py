@@ -136,9 +136,12 @@ class Build:
         """Builds the mutant's program in `scratch`, and returns its path."""
         copies = mutant.apply(scratch, 0)
         compiles, link = self.commands[mutant.program]
+        own = {command[-1] for command in compiles if output_of(command) in link}
         objects = {}
         for command in compiles:
-            if self.inputs[output_of(command)].isdisjoint(copies):
+            # A file that the program compiles for itself hides the one in a library.
+            hidden = command[-1] in own and output_of(command) not in link
+            if hidden or self.inputs[output_of(command)].isdisjoint(copies):
                 continue
             source = self.resolve(command[-1])
             made = objects[output_of(command)] = scratch / f"{len(objects)}.o"
