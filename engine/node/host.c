@@ -148,18 +148,14 @@ int ph_wait_change(struct ph_hub *hub, uint64_t version, uint64_t timeout_ms,
 struct bulk {
     struct ph_actor actor;
     struct ph_host *host;
-    struct ph_event *answer; /* NULL: it refills the supply of memory */
+    void (*work)(struct ph_event *answer);
+    struct ph_event *answer; /* for the hub, afterwards; may be NULL */
 };
 
 static bool run_bulk(struct ph_actor *actor)
 {
     struct bulk *bulk = ph_container_of(actor, struct bulk, actor);
-    if (!bulk->answer)
-        ph_supply_refill();
-    else if (bulk->answer->type == PH_EVENT_LOAD)
-        ph_load_measure("/proc", &bulk->answer->load);
-    else
-        ph_rcu_synchronize();
+    bulk->work(bulk->answer);
     ph_sched_kill(bulk->host->node->sched, actor);
     return false;
 }
@@ -179,24 +175,43 @@ static const struct ph_actor_class bulk_class = {
     .dead = finish_bulk,
 };
 
-static void begin_bulk(struct ph_host *host, struct ph_event *answer)
+static void begin_bulk(struct ph_host *host, void (*work)(struct ph_event *),
+                       struct ph_event *answer)
 {
     struct bulk *bulk = ph_alloc(sizeof *bulk);
     ph_actor_init(&bulk->actor, &bulk_class);
     bulk->host = host;
+    bulk->work = work;
     bulk->answer = answer;
     ph_host_get(host);
     ph_sched_wake(host->node->sched, &bulk->actor);
 }
 
+static void refill_supply(struct ph_event *answer)
+{
+    (void)answer;
+    ph_supply_refill();
+}
+
+static void synchronize(struct ph_event *answer)
+{
+    (void)answer;
+    ph_rcu_synchronize();
+}
+
+static void read_load(struct ph_event *answer)
+{
+    ph_load_measure("/proc", &answer->load);
+}
+
 static void await_grace(void *context)
 {
-    begin_bulk(context, ph_event_create(PH_EVENT_WORK_DONE));
+    begin_bulk(context, synchronize, ph_event_create(PH_EVENT_WORK_DONE));
 }
 
 static void measure(void *context)
 {
-    begin_bulk(context, ph_event_create(PH_EVENT_LOAD));
+    begin_bulk(context, read_load, ph_event_create(PH_EVENT_LOAD));
 }
 
 static const struct ph_work_port work_port = {
@@ -433,7 +448,7 @@ static bool run_host(struct ph_actor *actor)
         end_batch(host, changed, host->hub.snapshot.by_state[PH_STATE_STARTING] > starting);
     ph_module_batch_flush(&host->hub.child_host);
     if (!host->gone && ph_supply_claim_refill())
-        begin_bulk(host, NULL);
+        begin_bulk(host, refill_supply, NULL);
     /* An alarm that has fired is not set any more, so the same deadline must be set again. */
     if (host->alarm_ms <= clock.now_ns / 1000000)
         host->alarm_ms = PH_NEVER;
