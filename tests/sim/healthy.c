@@ -190,7 +190,9 @@ void sim_check_elder(const struct sim_instance *loser, const struct sim_instance
                     !winner->ended && !winner->stopping;
     bool by_itself = winner->instance == 1 && !winner->from && !winner->asked;
     bool old = sim_has_old(&sim->config); /* such nodes know epochs alone */
-    if (sim->config.majority || old || !both_run || !by_itself || loser->born >= winner->born ||
+    /* A clock that went back gives a young instance a low epoch. */
+    bool elder = loser->born < winner->born && loser->born_us <= winner->born_us;
+    if (sim->config.majority || old || !both_run || !by_itself || !elder ||
         asked->last_us >= loser->born_us)
         return;
     BROKEN(sim, SIM_ELDER,
