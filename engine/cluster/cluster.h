@@ -125,9 +125,10 @@ bool ph_cluster_is_named(const struct ph_hub *, const char *nodes);
 /* The hub ends, or leaves: starts to hand all children over. Returns false if no node can take
  * them. */
 bool ph_cluster_hand_over(struct ph_hub *);
-/* Do all nodes of the hub end, so that no other one takes the children of this one? */
+/* Does this node end without handing its children over, since all nodes end or its time is up? */
 bool ph_cluster_is_abandoned(const struct ph_hub *);
-/* The hub ends, and its children had their time to stop in order: stops what is left. */
+/* The hub ends, and its children had their time to stop in order: stops what is left, and what
+ * comes back from a move later. */
 void ph_cluster_stop_rest(struct ph_hub *);
 /* The last local child has gone. May the hub end now? It waits until it has given up its vote, has
  * received all messages that were in transit to it, and its journal is complete. Each call

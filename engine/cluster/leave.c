@@ -89,8 +89,10 @@ bool ph_cluster_is_abandoned(const struct ph_hub *hub)
 void ph_cluster_stop_rest(struct ph_hub *hub)
 {
     hub->jobs.in_order = false;
-    if (hub->cluster)
-        ph_cluster_scan(hub);
+    if (!hub->cluster)
+        return;
+    hub->cluster->abandoned = true;
+    ph_cluster_scan(hub);
 }
 
 bool ph_cluster_is_quiet(struct ph_hub *hub)

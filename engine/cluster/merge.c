@@ -531,7 +531,8 @@ static void abandon(struct ph_hub *hub, struct ph_merge *merge)
     struct ph_child *child = ph_entry_child(merge->entry);
     struct ph_super_call call = {.event = PH_SUPER_STOP};
     if (merge->phase != SAVING)
-        complete(hub, merge, "it gave way, and its state is lost: all nodes end");
+        complete(hub, merge,
+                 "it gave way, and its state is lost: no node took it before this one ended");
     else if (!ph_super_ends(child))
         ph_super_handle(hub, child, &call);
 }

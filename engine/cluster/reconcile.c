@@ -8,7 +8,7 @@
  *   it runs where and as it should   nothing
  *   this node is fenced              end the child: nothing may run here
  *   the child is a loser             continue its merge, which keeps the state safe
- *   all nodes of the hub end         stop the child
+ *   this node ends without handover  stop the child
  *   the child is not wanted          end its move, or stop it
  *   wanted, a move is in progress    check whether the move is complete
  *   wanted, the child is here        reconcile_local: merge, replace, or move it
@@ -189,8 +189,8 @@ static void replace_spec(struct ph_hub *hub, struct ph_entry *entry)
         ph_spec_put(call.spec);
 }
 
-/* All nodes of the hub end. A child that comes back from a move is stopped, too, since its target
- * ends as well. Where the order matters, a job stops the others first. */
+/* This node ends, and hands nothing over any more. A child that comes back from a move is stopped,
+ * too. Where the order matters, a job stops the others first. */
 static void stop_abandoned(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_super_call call = {.event = PH_SUPER_STOP};

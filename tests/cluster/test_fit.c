@@ -416,6 +416,23 @@ static void leaving_node_waits_for_the_backoff_of_its_target(void **state)
     fc_destroy(c);
 }
 
+/* The move is under way when the time is up, and fails afterwards. */
+static void child_that_comes_back_late_ends_with_its_node(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "shutdown.timeout=1s migrate.timeout=3s");
+    fc_start(c, 0, "c");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "c", "n1"), 5000), 0);
+    fc_settle(c);
+    c->nodes[1]->slow = true;
+    assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, 0)), 2000), PH_ETIMEOUT);
+    assert_int_equal(fc_local(c, 0), 1);
+    fc_run(c, 5000);
+    assert_int_equal(fc_local(c, 0), 0);
+    assert_true(fc_hub(c, 0)->hub.stopped);
+    fc_destroy(c);
+}
+
 /* Two sides meet, and the instance that stays has been restarted where it cannot begin: the other
  * one makes room for it, and leaves its state to operators. */
 static void winner_comes_to_the_node_of_the_loser(void **state)
@@ -508,6 +525,7 @@ int main(void)
         FIT_TEST(crashing_child_is_tried_on_each_node),
         cmocka_unit_test(state_waits_where_its_node_left_it),
         cmocka_unit_test(leaving_node_waits_for_the_backoff_of_its_target),
+        cmocka_unit_test(child_that_comes_back_late_ends_with_its_node),
         cmocka_unit_test(winner_comes_to_the_node_of_the_loser),
         FIT_TEST(newcomer_is_told),
         FIT_TEST(stop_forgets_who_could_not_run_it),
