@@ -59,7 +59,6 @@ void ph_member_send_hello(struct ph_hub *hub, struct ph_member *member, bool ask
     struct ph_text frame = PH_TEXT_INIT;
     /* First, so that the member can adopt them before it compares the hash. */
     ph_options_tell(hub, member, false);
-    ph_sync_greeted(member, true, ask);
     ph_frame_start(hub, &frame, PH_FRAME_HELLO, 0);
     ph_pack_bool(&frame, ask);
     ph_pack_uint(&frame, cluster->options_hash);
@@ -118,7 +117,7 @@ void ph_cluster_read_hello(struct ph_hub *hub, struct ph_member *member, struct 
     ph_unpack_uint(frame, UINT64_MAX);
     if (frame->broken)
         return;
-    ph_sync_greeted(member, false, ask);
+    ph_sync_greeted(member, hi);
     /* With other options there is no session until the nodes agree (options.c). The rest is
      * skipped. */
     if (options != cluster->options_hash) {

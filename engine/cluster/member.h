@@ -111,14 +111,13 @@ struct ph_member {
     uint64_t trusted_generation; /* last generation that was in a view with a settled size */
 
     /* By sync.c, sync_read.c, intents.c, gossip.c: exchange of intents and placements. */
-    bool repaired;  /* it has sent all intents that were missing here, in this session */
-    bool caught_up; /* all placements that it had when it said hello have arrived */
-    /* A hello may be answered by a snapshot, which gossip must not overtake. */
-    uint32_t hellos_open;   /* that were sent to it, and are not answered yet */
-    bool rows_came;         /* directly, since the last hello in either direction */
+    bool repaired;          /* it has sent all intents that were missing here, in this session */
+    bool caught_up;         /* all placements that it had when it said hello have arrived */
+    bool rows_came;         /* directly, since its last hello, which a snapshot may follow */
     bool was_old;           /* its intents were sent in the form for protocol 1 */
     uint64_t log_hi;        /* last number of its log that has arrived */
-    uint64_t log_announced; /* end of its log when it said hello */
+    uint64_t log_greeted;   /* end of its log at its last hello */
+    uint64_t log_announced; /* end of its log at its first hello of the session */
     uint32_t log_round; /* round of the incoming snapshot, see ph_directory_next_round; 0: none */
     uint64_t congested_ms; /* nothing more is queued for it until then, because its link is full */
     struct ph_pace pace;   /* limits frames of placements that are not full */

@@ -143,7 +143,7 @@ static inline void ph_sync_hurry(struct ph_member *member)
 static inline void ph_sync_end(struct ph_member *member)
 {
     member->repaired = member->caught_up = member->repairing = false;
-    member->ack_owed = member->hellos_open = 0;
+    member->ack_owed = 0;
 }
 
 /* The received part of the member's log is no longer valid. */

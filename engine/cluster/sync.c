@@ -308,10 +308,9 @@ void ph_sync_begin(struct ph_hub *hub, struct ph_member *member, uint64_t log_hi
     ph_cluster_scan(hub);
 }
 
-void ph_sync_greeted(struct ph_member *member, bool sent, bool asks)
+void ph_sync_greeted(struct ph_member *member, uint64_t log_hi)
 {
-    member->hellos_open += sent && asks;
-    member->hellos_open -= !sent && !asks && member->hellos_open;
+    member->log_greeted = log_hi;
     member->rows_came = false;
 }
 

@@ -130,12 +130,18 @@ static size_t take_rows(struct ph_hub *hub, struct ph_member *member, struct ph_
     return count;
 }
 
+/* A snapshot follows a hello. Has gossip brought later rows than that hello knew of? */
+static bool is_overtaken(const struct ph_member *member)
+{
+    return !member->log_round && member->log_hi > member->log_greeted;
+}
+
 /* Do the updates continue what is known of the member's log? Otherwise some are missing, and the
  * hello that follows says from which number on. */
 static bool fits(struct ph_hub *hub, struct ph_member *member, unsigned kind, bool begins,
                  uint64_t before)
 {
-    if (kind == PH_ROWS_SNAPSHOT && begins) {
+    if (kind == PH_ROWS_SNAPSHOT && begins && !is_overtaken(member)) {
         member->log_round = ph_directory_next_round(hub->directory, member->slot);
         return true;
     }

@@ -8,6 +8,8 @@
 
 #include <cmocka.h>
 
+#include "engine/cluster/rows.h"
+
 enum { NODES = 8 };
 
 static struct fake_cluster *create(const struct ph_relay *relay, char id[16])
@@ -88,6 +90,33 @@ static void dead_relay_hides_nothing(void **state)
     }
 }
 
+/* The answer to a hello can be a snapshot, and be slower than gossip. This one is from before the
+ * child began. */
+static void late_snapshot_takes_nothing_back(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = create(NULL, id);
+    for (unsigned node = 1; node < NODES; node++) {
+        struct ph_text frame = PH_TEXT_INIT;
+        ph_frame_start(&fc_hub(c, 0)->hub, &frame, PH_FRAME_PLACEMENTS,
+                       fc_hub(c, node)->hub.cluster->generation);
+        ph_pack_uint(&frame, PH_ROWS_SNAPSHOT);
+        ph_pack_bool(&frame, true); /* it begins */
+        ph_pack_bool(&frame, true); /* and ends */
+        ph_pack_uint(&frame, 0);
+        ph_pack_uint(&frame, 0);
+        ph_pack_array(&frame, 0);
+        fc_inject(c, 0, node, &frame);
+    }
+    uint64_t starts = fc_starts(c);
+    fc_run(c, 1);
+    fc_assert_listed_everywhere(c, id);
+    fc_settle(c);
+    assert_int_equal(fc_starts(c), starts);
+    fc_destroy(c);
+}
+
 /* On and off at run time; a hub in which all would be recipients sends directly. */
 static void gossip_follows_the_options(void **state)
 {
@@ -135,6 +164,7 @@ int main(void)
         cmocka_unit_test(change_travels_along_the_tree),
         cmocka_unit_test(lost_gossip_is_made_up_for),
         cmocka_unit_test(dead_relay_hides_nothing),
+        cmocka_unit_test(late_snapshot_takes_nothing_back),
         cmocka_unit_test(gossip_follows_the_options),
         cmocka_unit_test(own_relay_makes_a_chain),
     };
