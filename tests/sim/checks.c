@@ -203,7 +203,8 @@ static void check_state(const struct sim_instance *instance)
 
 /* ---- State of instances that give way -------------------------------------------------------- */
 
-/* Once, unless the node that has joined it before is dead. */
+/* Once, unless the node that has joined it before is dead, or its reply has not come and the loser
+ * went on. */
 void sim_check_joined(const struct sim_instance *instance, const char *state)
 {
     struct sim *sim = instance->node->sim;
@@ -211,12 +212,14 @@ void sim_check_joined(const struct sim_instance *instance, const char *state)
     if (!from)
         sim_fail(sim, "c%u joins '%s' on %s, which nobody has saved", instance->id, state,
                  instance->node->name);
-    else if (from->joined_into && from->joined_into->hub)
+    else if (from->joined_into && from->joined_into->hub && !from->resumed)
         sim_fail(sim, "c%u joins the state of epoch %llu on %s, and it was joined on %s",
                  instance->id, (unsigned long long)from->epoch, instance->node->name,
                  from->joined_into->node->name);
     else
         from->joined_into = instance;
+    if (from)
+        from->resumed = false;
     sim_check_spent(instance);
 }
 

@@ -465,9 +465,12 @@ static void begin(struct sim_instance *instance)
     instance->epoch = atomic_load_explicit(&instance->child->epoch, memory_order_relaxed);
     instance->counter = tail->loaded ? strtoull(ph_text_str(&tail->state), NULL, 10) : 0;
     instance->loaded = tail->loaded && !sim_is_streamed(ph_text_str(&tail->state));
-    instance->from = instance->loaded ? sim_saver_of(instance->node->sim, instance->id,
-                                                     ph_text_str(&tail->state))
-                                      : NULL;
+    struct sim_instance *from = instance->loaded ? sim_saver_of(instance->node->sim, instance->id,
+                                                                ph_text_str(&tail->state))
+                                                 : NULL;
+    instance->from = from;
+    if (from && from->node == instance->node)
+        from->resumed = true;
     tail->loaded = false;
     sim_check_start(instance);
     begin_later(instance, COMES_UP);
