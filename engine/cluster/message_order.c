@@ -205,14 +205,20 @@ static void renew_sequence(struct ph_hub *hub, struct ph_sequence *sequence, uin
     sequence->begun_ms = hub->now_ms;
 }
 
+/* Has all arrived that was sent before the sequence of that message began? */
+static bool is_complete_for(const struct ph_sequence *sequence,
+                            const struct ph_routed_message *message)
+{
+    return message->after == sequence->stream && message->after_sent < sequence->expected;
+}
+
 /* Is it the next message? The first one of a new sequence follows when the previous sequence is
  * complete. */
 static bool is_next(const struct ph_sequence *sequence, const struct ph_routed_message *message)
 {
     if (message->stream == sequence->stream)
         return message->number == sequence->expected;
-    return message->number == 1 && message->after == sequence->stream &&
-           message->after_sent < sequence->expected;
+    return message->number == 1 && is_complete_for(sequence, message);
 }
 
 static void count(struct ph_hub *hub, struct ph_sequence *sequence,
@@ -347,9 +353,11 @@ void ph_order_receive(struct ph_hub *hub, struct ph_mail *mail,
         ph_routed_messages_add(due, message);
         advance(hub, mail, sequence, due);
     } else {
-        /* The loss that made the sender begin a new sequence may concern messages that are missing
-         * here. */
-        if (message->stream != sequence->stream)
+        /* The loss that made the sender begin a new sequence concerns only what is missing of
+         * earlier ones. */
+        if (is_complete_for(sequence, message) && !sequence->early)
+            renew_sequence(hub, sequence, message->stream);
+        else if (message->stream != sequence->stream)
             sequence->begun_ms = 0;
         keep_early(hub, mail, sequence, message);
         while (mail->early > PH_MAILBOX_MAX && sequence->early)

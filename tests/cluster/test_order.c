@@ -351,6 +351,24 @@ static void second_message_of_the_next_stream_waits_as_well(void **state)
     assert_in_order(c, 7, 3);
 }
 
+/* The loss that made the sender begin a new stream has cost nothing, since the one before is
+ * complete. So it is no reason to give up a late message of the new one. */
+static void earlier_loss_does_not_shorten_the_wait(void **state)
+{
+    static const struct stream before = {.origin = 77, .number = 1},
+                               now = {.origin = 77, .number = 2, .after = 1, .sent = 1};
+    struct fake_cluster *c = *state;
+    char id[16];
+    fc_start_one(c, id);
+    inject_message(c, id, before, 1);
+    fc_break(c, 0, 2);
+    fc_run(c, 1000);
+    inject_message(c, id, now, 2);
+    fc_run(c, 10000);
+    inject_message(c, id, now, 1);
+    assert_in_order(c, 7, 3);
+}
+
 /* Another instance of it may have handled messages: it was stopped, and started again. */
 static void start_again(struct fake_cluster *c, char id[16])
 {
@@ -773,6 +791,7 @@ int main(void)
         ORDER_TEST(own_messages_that_are_late_are_not_overtaken),
         cmocka_unit_test(own_messages_of_the_stream_before_are_not_overtaken),
         ORDER_TEST(second_message_of_the_next_stream_waits_as_well),
+        ORDER_TEST(earlier_loss_does_not_shorten_the_wait),
         ORDER_TEST(flush_is_answered_at_once),
         ORDER_TEST(first_message_is_waited_for_where_no_other_instance_was),
         ORDER_TEST(doubled_messages_are_dropped),
