@@ -88,7 +88,7 @@ struct ph_transfer {
     struct ph_move_place place;  /* its place there, or in the batch that the target got */
     uint64_t number;             /* number that the source gave to the move */
     uint64_t epoch;              /* epoch of the source's instance */
-    uint64_t seen_epoch;         /* source: highest epoch of any instance when the move began */
+    uint64_t began_clock;        /* source: at least the epoch of any instance before the move */
     struct ph_version version;   /* version of the intent when the child was saved */
     struct ph_claim claim;       /* of an instance that begins with the retained state */
     uint64_t began_ms, ended_ms, bytes;

@@ -297,7 +297,7 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
     struct ph_transfer *move = ph_move_add(hub, entry, target, false, PH_MOVE_PREPARING);
     move->number = ph_cluster_number(cluster);
     move->epoch = epoch_of(ph_entry_child(entry));
-    move->seen_epoch = entry->seen_epoch > move->epoch ? entry->seen_epoch : move->epoch;
+    move->began_clock = hub->last_epoch;
     enum ph_state state = ph_child_state(ph_entry_child(entry));
     move->idle = state == PH_STATE_BACKOFF || state == PH_STATE_FAILED;
     move->left = last;
@@ -336,17 +336,18 @@ void ph_moves_work_ready(struct ph_hub *hub)
     }
 }
 
-/* After a confirmation: has the directory caught up with the move? It has when any newer instance
- * or live placement is known. A child that arrived and ended at once may show neither: after
- * `dead-after` and the target's complete log that is assumed. */
+/* After a confirmation: has the directory caught up with the move? It has when an instance is
+ * known that began after the move. Any other row may be a late one of a node that failed to start
+ * the child, and counts only when none will come from the target. A child that arrived and ended at
+ * once may show nothing: after `dead-after` and the target's complete log that is assumed. */
 static bool is_seen(const struct ph_hub *hub, const struct ph_transfer *move)
 {
     const struct ph_cluster *cluster = hub->cluster;
     const struct ph_member *member = cluster->members[move->member];
     bool came_and_went = hub->now_ms >= move->confirmed_ms + cluster->dead_after_ms &&
                          ph_member_has_log_until(member, move->confirmed_ms);
-    return came_and_went || move->entry->seen_epoch > move->seen_epoch ||
-           ph_cluster_live_placement(cluster, move->entry, 0);
+    return came_and_went || move->entry->seen_epoch > move->began_clock ||
+           (ph_move_is_lost(hub, move) && ph_cluster_live_placement(cluster, move->entry, 0));
 }
 
 /* Without a confirmation (hot.confirm=false) only a running instance on the target proves the move,
@@ -361,7 +362,7 @@ static bool is_seen_unconfirmed(const struct ph_hub *hub, const struct ph_transf
         move->sent_session != ph_member_session(cluster->members[move->member]))
         return false;
     ph_placement_read_rcu(at, &placed);
-    return placed.epoch > move->epoch;
+    return placed.epoch > move->began_clock;
 }
 
 /* Tells the other nodes where the child went, with the end of its placement here. They wait for
@@ -376,7 +377,7 @@ static void log_target(struct ph_hub *hub, const struct ph_transfer *move)
     const struct ph_placement *there =
         ph_directory_placement(hub->directory, move->entry, move->member);
     uint64_t epoch = there ? ph_placement_epoch(there) : 0;
-    ph_directory_log_moved(move->entry, epoch > move->seen_epoch ? epoch - 1 : move->seen_epoch,
+    ph_directory_log_moved(move->entry, epoch > move->began_clock ? epoch - 1 : move->began_clock,
                            target->info.name_hash, target->info.generation);
 }
 

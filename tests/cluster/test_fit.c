@@ -416,6 +416,32 @@ static void leaving_node_waits_for_the_backoff_of_its_target(void **state)
     fc_destroy(c);
 }
 
+/* A child that may not run on its first node is handed on twice, and rows are slower than answers.
+ * Those of the node where it failed say nothing about the next one: if the source let go for them,
+ * it would start the child again. */
+static void row_of_an_earlier_target_ends_no_move(void **state)
+{
+    struct fake_cluster *c = *state;
+    const struct ph_cluster *source = fc_hub(c, 0)->hub.cluster;
+    char id[16];
+    c->nodes[1]->fails = id_of(c, 0, 1, id);
+    c->pipes[1][0].full = c->pipes[2][0].full = true;
+    fake_start(fc_hub(c, 0), id, "not_on=n1");
+    fc_run(c, 500);
+    assert_int_equal(c->nodes[1]->starts, 1);
+    fc_pin(c, 0, id, "n3");
+    while (fc_where(c, id) != 2 && c->now_ms < FC_MS + 30000)
+        fc_run(c, 10);
+    c->pipes[1][0].full = false;
+    fc_run(c, 600);
+    fc_drain(c, 0, "n2", true); /* so that all children are looked at */
+    fc_run(c, 100);
+    assert_int_equal(source->moved_out, 0);
+    c->pipes[2][0].full = false;
+    fc_run(c, 600);
+    assert_int_equal(source->moved_out, 1);
+}
+
 /* The move is under way when the time is up, and fails afterwards. */
 static void child_that_comes_back_late_ends_with_its_node(void **state)
 {
@@ -525,6 +551,7 @@ int main(void)
         FIT_TEST(crashing_child_is_tried_on_each_node),
         cmocka_unit_test(state_waits_where_its_node_left_it),
         cmocka_unit_test(leaving_node_waits_for_the_backoff_of_its_target),
+        FIT_TEST(row_of_an_earlier_target_ends_no_move),
         cmocka_unit_test(child_that_comes_back_late_ends_with_its_node),
         cmocka_unit_test(winner_comes_to_the_node_of_the_loser),
         FIT_TEST(newcomer_is_told),
