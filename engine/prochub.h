@@ -284,7 +284,8 @@ enum ph_if_exists {
 
 struct ph_start_options {
     enum ph_if_exists if_exists;
-    bool rollback; /* when one fails, stop what this request started */
+    bool
+        rollback; /* when one fails, stop what this request started, and restore what it replaced */
     /* With PH_IF_EXISTS_KEEP: ph_spec_hash of the line that this configuration had for the ids
      * when it was applied last. 0: it had none. */
     uint64_t applied;

@@ -253,6 +253,7 @@ ph_test(cluster handover ph_fakecluster)
 ph_test(cluster journals ph_fakecluster)
 ph_test(cluster called_back ph_fakecluster)
 ph_test(cluster batches ph_fakecluster)
+ph_test(cluster overtaking ph_fakecluster)
 ph_test(cluster redistribution ph_ipc ph_fakecluster)
 ph_test(cluster random ph_fakecluster)
 

@@ -370,7 +370,7 @@ static void start_new(struct ph_hub *hub, struct ph_job *job, struct ph_entry *e
         ph_job_settle(hub, job, entry->id, PH_OUTCOME_FAILED, PH_ELIMIT, full);
         return;
     }
-    if (!ph_job_note_begun(hub, job, entry->id, entry->id_length))
+    if (!ph_job_note_begun(hub, job, entry->id, entry->id_length, NULL))
         return;
     ph_entry_never_ran(entry);
     ph_cluster_want(hub, entry, spec, 0);
@@ -392,7 +392,7 @@ static void start_failed(struct ph_hub *hub, struct ph_job *job, struct ph_entry
                          const struct ph_placement *placement)
 {
     struct ph_super_call call = {.event = PH_SUPER_START, .job = job};
-    if (!ph_job_note_begun(hub, job, entry->id, entry->id_length))
+    if (!ph_job_note_begun(hub, job, entry->id, entry->id_length, NULL))
         return;
     if (entry->has_child)
         ph_super_handle(hub, ph_entry_child(entry), &call);
@@ -407,7 +407,7 @@ static void start_failed(struct ph_hub *hub, struct ph_job *job, struct ph_entry
 static void replace(struct ph_hub *hub, struct ph_job *job, struct ph_entry *entry,
                     struct ph_spec *spec)
 {
-    if (!ph_job_note_begun(hub, job, entry->id, entry->id_length))
+    if (!ph_job_note_begun(hub, job, entry->id, entry->id_length, ph_entry_spec_rcu(entry)))
         return;
     if (!spec->every)
         ph_marks_forget(hub, entry, ph_entry_spec_rcu(entry));

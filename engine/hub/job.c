@@ -1,19 +1,20 @@
 /* The lists of jobs, and the count of their outcomes. See job.h for the states of a job. */
 #include "engine/hub/job.h"
 
-#include <errno.h>
 #include <string.h>
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/child/child.h"
 #include "engine/hub/hub.h"
+#include "engine/hub/job_order.h"
 #include "engine/spec/spec.h"
 
 void ph_jobs_init(struct ph_jobs *jobs)
 {
     jobs->runnable_last = &jobs->runnable;
     jobs->settled_last = &jobs->settled;
+    CDS_INIT_LIST_HEAD(&jobs->walking);
 }
 
 /* ---- Lists --------------------------------------------------------------------------------- */
@@ -72,15 +73,19 @@ struct ph_job *ph_job_create(struct ph_hub *hub, enum ph_event_type verb, struct
     job->verb = verb;
     job->ids = *ids;
     *ids = (struct ph_ids){0};
+    ph_job_order_enter(&hub->jobs, job);
     ph_job_link(hub, job);
     return job;
 }
 
-void ph_job_destroy(struct ph_job *job)
+void ph_job_destroy(struct ph_hub *hub, struct ph_job *job)
 {
+    ph_job_order_leave(&hub->jobs, job);
     ph_ids_fini(&job->ids);
     ph_ids_fini(&job->changed_ids);
     ph_ids_fini(&job->begun_ids);
+    ph_ids_fini(&job->replaced_ids);
+    ph_specs_destroy(job->replaced_specs);
     ph_spec_put(job->spec);
     ph_specs_destroy(job->specs);
     ph_spec_put(job->replaced);
@@ -105,7 +110,7 @@ static void note_changed(struct ph_job *job, const char *id)
 {
     job->changed_count++;
     if (job->changed_ids.count < PH_JOB_IDS_LISTED && ph_ids_add(&job->changed_ids, id, strlen(id)))
-        job->failed = true;
+        job->failed++;
 }
 
 static void count_outcome(struct ph_job *job, const char *id, enum ph_outcome outcome, int code,
@@ -125,7 +130,7 @@ static void count_outcome(struct ph_job *job, const char *id, enum ph_outcome ou
         break;
     case PH_OUTCOME_FAILED:
         ph_op_fail(job->op, id, code, text);
-        job->failed = true;
+        job->failed++;
         break;
     }
     ph_op_place(job->op, &job->place);
@@ -176,12 +181,4 @@ void ph_job_place_here(struct ph_job *job, const struct ph_child *child)
     struct ph_child_info info;
     ph_child_figures_rcu(child, &info);
     job->place.pid = info.pid;
-}
-
-bool ph_job_note_begun(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
-{
-    if (!job->options.rollback || ph_ids_add(&job->begun_ids, id, length) == 0)
-        return true;
-    ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, -ENOMEM, "no memory to note it for a roll-back");
-    return false;
 }

@@ -10,8 +10,8 @@
  *   settled    all children have reported: the job ends with the present step
  *   undurable  it has ended, but is answered only when its changes are durable
  *
- * A start with `rollback` that fails for one child becomes runnable again, as a stop of all that it
- * has started.
+ * A start with `rollback` that fails for one child becomes runnable again, to take back what it has
+ * done (job_rollback.c). job_order.h says what holds if two jobs name the same child.
  */
 #ifndef PH_ENGINE_HUB_JOB_H
 #define PH_ENGINE_HUB_JOB_H
@@ -19,6 +19,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <urcu/list.h>
 
 #include "engine/base/op.h"
 #include "engine/hub/event.h"
@@ -35,6 +36,8 @@ struct ph_commit_point {
 struct ph_job {
     struct ph_job *next, **link; /* in one of the lists above */
     bool parked;
+    uint64_t number;              /* rises with each job */
+    struct cds_list_head walking; /* in the list of that name, or in none */
     enum ph_event_type verb;
     struct ph_op *op;
     struct ph_ids ids;
@@ -55,10 +58,13 @@ struct ph_job {
     struct ph_spec *replaced, *successor;
     const struct ph_kind *kind;
     struct ph_start_options options;
-    struct ph_ids changed_ids; /* start: the first PH_JOB_IDS_LISTED children that run now … */
-    size_t changed_count;      /* … and the number of all */
-    struct ph_ids begun_ids;   /* what to stop if the start is rolled back */
-    bool failed, rolling_back;
+    struct ph_ids changed_ids;  /* start: the first PH_JOB_IDS_LISTED children that run now … */
+    size_t changed_count;       /* … and the number of all */
+    struct ph_ids begun_ids;    /* what to stop if the start is rolled back, … */
+    struct ph_ids replaced_ids; /* … and what to start again … */
+    struct ph_specs *replaced_specs; /* … with these; NULL: none */
+    uint64_t failed;                 /* children so far */
+    bool rolling_back;
     uint32_t at_a_time; /* of a restart: so many are under way, and a failure is the end; 0: no */
     int signal;
     char node[PH_NAME_MAX + 1];          /* pin: the node; "": unpin */
@@ -76,10 +82,13 @@ struct ph_jobs {
     struct ph_job *parked;                    /* jobs that wait for outcomes or a quorum */
     struct ph_job *settled, **settled_last;   /* jobs that have ended in this step */
     struct ph_job *undurable;                 /* jobs that have ended, but are not durable yet */
-    bool durability_changed;                  /* more has become durable in this step */
-    bool quorum_came;                         /* the first quorum was reached in this step */
-    bool stops_all; /* the hub ends, and a job was created that stops all children */
-    bool in_order;  /* that job stops them in the order of their dependencies, and goes on */
+    struct cds_list_head walking;             /* jobs that have ids left, the oldest first */
+    struct ph_job_notes *notes;               /* for those, see job_order.h; NULL: none */
+    uint64_t created;
+    bool durability_changed; /* more has become durable in this step */
+    bool quorum_came;        /* the first quorum was reached in this step */
+    bool stops_all;          /* the hub ends, and a job was created that stops all children */
+    bool in_order; /* that job stops them in the order of their dependencies, and goes on */
 };
 
 void ph_jobs_init(struct ph_jobs *);
@@ -92,12 +101,16 @@ void ph_job_settle(struct ph_hub *, struct ph_job *, const char *id, enum ph_out
 /* Right before that: the outcome is of this child, on this node. */
 void ph_job_place_here(struct ph_job *, const struct ph_child *);
 /* Records a child that a rollback has to stop, also if its start fails now, because it would be
- * started again. Returns false if there is no memory for it: the child has then failed. */
-bool ph_job_note_begun(struct ph_hub *, struct ph_job *, const char *id, size_t length);
+ * started again; or to start with the spec that is `replaced`, unless that is NULL. Returns false
+ * if there is no memory for it: the child has then failed. */
+bool ph_job_note_begun(struct ph_hub *, struct ph_job *, const char *id, size_t length,
+                       struct ph_spec *replaced);
+/* For a settled job. True: it has something to take back, and is runnable again. */
+bool ph_job_roll_back(struct ph_hub *, struct ph_job *);
 
 /* Creates a job in its list. The ids are moved. */
 struct ph_job *ph_job_create(struct ph_hub *, enum ph_event_type verb, struct ph_ids *ids);
-void ph_job_destroy(struct ph_job *); /* of a job that is in no list */
+void ph_job_destroy(struct ph_hub *, struct ph_job *); /* of a job that is in no list */
 
 /* Adds a job to the list where it belongs, removes it, or moves it after a change. Thousands of
  * jobs may be parked, and none of them costs time until its turn. */

@@ -14,7 +14,7 @@
 #include "engine/cluster/intents.h"
 #include "engine/cluster/job_place.h"
 #include "engine/hub/hub.h"
-#include "engine/hub/job.h"
+#include "engine/hub/job_order.h"
 #include "engine/hub/supervisor.h"
 #include "engine/node/configured.h"
 #include "engine/spec/spec.h"
@@ -44,25 +44,11 @@ static void fire_with_ids(struct ph_hub *hub, enum ph_hook hook, size_t count,
 
 /* ---- The end of a job ---------------------------------------------------------------------- */
 
-/* Turns a failed start, whose caller wants all children or none, into a stop of those that it has
- * started. */
-static void roll_back(struct ph_hub *hub, struct ph_job *job)
-{
-    ph_ids_fini(&job->ids);
-    job->ids = job->begun_ids;
-    job->begun_ids = (struct ph_ids){0};
-    job->verb = PH_EVENT_STOP;
-    job->cursor = 0;
-    job->walked = job->ids.count == 0;
-    job->rolling_back = true;
-    ph_after_sort(hub, job);
-}
-
 static void end_job(struct ph_hub *hub, struct ph_job *job)
 {
     const char *unkept = ph_cluster_not_durable(hub, job->commit_point);
     ph_hub_finish_op(hub, job->op, unkept ? PH_EFAILED : 0, unkept);
-    ph_job_destroy(job);
+    ph_job_destroy(hub, job);
 }
 
 /* All children have reported: answers the request, unless its changes are not durable yet. */
@@ -70,17 +56,12 @@ static void finish_job(struct ph_hub *hub, struct ph_job *job)
 {
     if (job->verb == PH_EVENT_SHUTDOWN && hub->jobs.in_order)
         ph_cluster_stop_rest(hub); /* what has come back from a move meanwhile */
-    if (job->verb == PH_EVENT_START)
+    if (job->verb == PH_EVENT_START && !job->rolling_back)
         fire_with_ids(hub, PH_HOOK_POST_CHILDREN_START, job->changed_count, &job->changed_ids);
-    if (job->verb == PH_EVENT_START && job->failed && job->options.rollback) {
-        roll_back(hub, job);
-        if (!job->walked) {
-            ph_job_link(hub, job);
-            return;
-        }
-    }
+    if (ph_job_roll_back(hub, job))
+        return;
     if (job->op)
-        job->op->result.rolled_back = job->rolling_back && job->ids.count;
+        job->op->result.rolled_back = job->rolling_back;
     bool promises = job->verb != PH_EVENT_RESTART && job->verb != PH_EVENT_SIGNAL;
     job->commit_point = promises ? ph_cluster_commit_point(hub) : (struct ph_commit_point){0};
     if (ph_cluster_is_durable(hub, job->commit_point)) {
@@ -149,11 +130,36 @@ void ph_hub_jobs_fini(struct ph_hub *hub)
     while ((job = jobs->undurable)) {
         jobs->undurable = job->next;
         ph_hub_finish_op(hub, job->op, PH_ESTOPPING, "the hub is ending");
-        ph_job_destroy(job);
+        ph_job_destroy(hub, job);
     }
 }
 
 /* ---- One child ----------------------------------------------------------------------------- */
+
+/* Why the job has to leave the child alone for a later one, or NULL. See job_order.h. */
+static const char *later_word(struct ph_hub *hub, const struct ph_job *job, const char *id)
+{
+    struct ph_later later = ph_job_find_later(&hub->jobs, job, id);
+    if (job->verb == PH_EVENT_STOP)
+        return later.started ? "started again by another request" : NULL;
+    if (job->verb != PH_EVENT_START && job->verb != PH_EVENT_RESTART)
+        return NULL;
+    if (later.stopped)
+        return "stopped by another request";
+    const struct ph_spec *holds = later.started ? ph_known_spec(hub, id, strlen(id)) : NULL;
+    bool replaces = job->verb == PH_EVENT_START && job->options.if_exists == PH_IF_EXISTS_REPLACE;
+    return replaces && holds && !ph_spec_equal(holds, job->spec)
+               ? "another request changed its spec"
+               : NULL;
+}
+
+static bool gives_way(struct ph_hub *hub, struct ph_job *job, const char *id)
+{
+    const char *why = hub->jobs.notes ? later_word(hub, job, id) : NULL;
+    if (why)
+        ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ESUPERSEDED, why);
+    return why;
+}
 
 /* For the present id of the job, which was hashed with its slice. */
 static struct ph_table_place place_of(const struct ph_hub *hub, const struct ph_job *job,
@@ -171,7 +177,7 @@ static void start_new(struct ph_hub *hub, struct ph_job *job, struct ph_table_pl
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ELIMIT, full);
         return;
     }
-    if (!ph_job_note_begun(hub, job, id, length))
+    if (!ph_job_note_begun(hub, job, id, length, NULL))
         return;
     struct ph_child *child = ph_child_create(&hub->child_host, job->kind, id, length, job->spec);
     int rc = ph_registry_publish_at(hub->registry, place, child);
@@ -183,7 +189,8 @@ static void start_new(struct ph_hub *hub, struct ph_job *job, struct ph_table_pl
 
 static void start_existing(struct ph_hub *hub, struct ph_job *job, struct ph_child *child)
 {
-    bool equal = ph_spec_equal(ph_spec_asked(ph_child_spec_rcu(child)), job->spec);
+    struct ph_spec *asked = ph_spec_asked(ph_child_spec_rcu(child));
+    bool equal = ph_spec_equal(asked, job->spec);
     enum ph_state state = ph_child_state(child);
     if (job->options.if_exists == PH_IF_EXISTS_FAIL) {
         ph_job_settle(hub, job, child->id, PH_OUTCOME_FAILED, PH_EEXISTS, "already exists");
@@ -197,7 +204,7 @@ static void start_existing(struct ph_hub *hub, struct ph_job *job, struct ph_chi
     } else if (ph_child_kind(child) != job->kind) {
         ph_job_settle(hub, job, child->id, PH_OUTCOME_FAILED, PH_EREFUSED,
                       "exists as another kind of child: stop it first");
-    } else if (ph_job_note_begun(hub, job, child->id, child->id_length)) {
+    } else if (ph_job_note_begun(hub, job, child->id, child->id_length, equal ? NULL : asked)) {
         struct ph_super_call call = {
             .event = PH_SUPER_START,
             .job = job,
@@ -296,6 +303,8 @@ static void apply_line(struct ph_hub *hub, struct ph_job *job, const char *id, s
 
 static void start_one(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
+    if (gives_way(hub, job, id))
+        return;
     if (job->options.if_exists == PH_IF_EXISTS_KEEP && !hub->stopping)
         apply_line(hub, job, id, length);
     else if (job->options.if_exists == PH_IF_EXISTS_REPLACE)
@@ -441,18 +450,58 @@ static const char *begin_next(struct ph_hub *hub, struct ph_job *job, size_t *le
     return id;
 }
 
-static void pin_slice(struct ph_hub *hub, struct ph_job *job)
+/* Has a later job pinned the child to another node than `target`, which may be NULL? */
+static bool is_pinned_since(struct ph_hub *hub, const struct ph_job *job,
+                            const struct ph_member *target, const struct ph_entry *entry)
+{
+    if (!hub->jobs.notes || !entry || !ph_job_find_later(&hub->jobs, job, entry->id).pinned)
+        return false;
+    uint64_t pin = ph_entry_pin(entry);
+    return target ? !ph_pin_is_to(pin, target->info.name_hash) : pin != 0;
+}
+
+static void pin_one(struct ph_hub *hub, struct ph_job *job, const struct ph_member *target,
+                    struct ph_entry *entry, const char *id)
+{
+    if (is_pinned_since(hub, job, target, entry))
+        ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ESUPERSEDED,
+                      "another request moved it, or called it off");
+    else
+        ph_cluster_pin_one(hub, job, target, entry, id);
+}
+
+static void pin_slice(struct ph_hub *hub, struct ph_job *job, bool overtakes)
 {
     struct ph_member *target = *job->node ? ph_member_by_name(hub->cluster, job->node) : NULL;
     struct ph_entries_ahead ahead;
     const char *id;
     list_slice(job, &ahead.ids);
     ph_directory_find_many(hub->directory, &ahead);
-    for (size_t i = 0; i < PH_JOB_STEP && (id = begin_next(hub, job, NULL)); i++)
-        ph_cluster_pin_one(hub, job, target, ph_entries_next(hub->directory, &ahead, i), id);
+    for (size_t i = 0; i < PH_JOB_STEP && (id = begin_next(hub, job, NULL)); i++) {
+        uint64_t failed = job->failed;
+        pin_one(hub, job, target, ph_entries_next(hub->directory, &ahead, i), id);
+        if (overtakes && job->failed == failed)
+            ph_job_note_overtaking(hub, job, id);
+    }
 }
 
-static void run_slice(struct ph_hub *hub, struct ph_job *job)
+static void run_one(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
+{
+    if (job->verb == PH_EVENT_START && job->known)
+        start_known(hub, job, id, length);
+    else if (job->verb == PH_EVENT_START && job->specs)
+        start_own(hub, job, id, length);
+    else if (job->verb == PH_EVENT_START)
+        start_one(hub, job, id, length);
+    else if (gives_way(hub, job, id))
+        return;
+    else if (job->verb == PH_EVENT_STOP && hub->cluster)
+        ph_cluster_stop_one(hub, job, id, length);
+    else
+        target_one(hub, job, id, length);
+}
+
+static void run_slice(struct ph_hub *hub, struct ph_job *job, bool overtakes)
 {
     struct ph_ahead ahead;
     const char *id;
@@ -460,17 +509,11 @@ static void run_slice(struct ph_hub *hub, struct ph_job *job)
     list_slice(job, &ahead);
     ph_registry_prefetch(hub->registry, &ahead);
     for (unsigned i = 0; i < PH_JOB_STEP && (id = begin_next(hub, job, &length)); i++) {
+        uint64_t failed = job->failed;
         job->hash = ahead.hashes[i];
-        if (job->verb == PH_EVENT_START && job->known)
-            start_known(hub, job, id, length);
-        else if (job->verb == PH_EVENT_START && job->specs)
-            start_own(hub, job, id, length);
-        else if (job->verb == PH_EVENT_START)
-            start_one(hub, job, id, length);
-        else if (job->verb == PH_EVENT_STOP && hub->cluster)
-            ph_cluster_stop_one(hub, job, id, length);
-        else
-            target_one(hub, job, id, length);
+        run_one(hub, job, id, length);
+        if (overtakes && job->failed == failed)
+            ph_job_note_overtaking(hub, job, id);
     }
 }
 
@@ -482,10 +525,13 @@ void ph_hub_jobs_run(struct ph_hub *hub)
     /* The job goes to the end of the list, so that jobs take turns. */
     ph_job_unlink(hub, job);
     ph_job_link(hub, job);
+    bool overtakes = ph_job_overtakes(&hub->jobs, job);
     if (job->verb == PH_EVENT_PIN && hub->cluster)
-        pin_slice(hub, job);
+        pin_slice(hub, job, overtakes);
     else
-        run_slice(hub, job);
+        run_slice(hub, job, overtakes);
+    if (job->walked)
+        ph_job_order_leave(&hub->jobs, job);
 }
 
 /* ---- Requests ------------------------------------------------------------------------------ */

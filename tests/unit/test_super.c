@@ -641,6 +641,23 @@ static void rollback_stops_a_failed_child_that_would_start_again(void **state)
     assert_int_equal(fake->hub.snapshot.children, 0);
 }
 
+static void rollback_gives_a_replaced_child_its_spec_again(void **state)
+{
+    struct fake_hub *fake = *state;
+    const struct ph_start_options options = {.if_exists = PH_IF_EXISTS_REPLACE, .rollback = true};
+    run_child(fake, "old", "args=1");
+    struct ph_op *op = fake_start_with(fake, "old", "args=2", options);
+    fake_down(fake, "old", PH_EXIT_CODE, 0);
+    fake_down(fake, "old", PH_EXIT_EXEC, 2);
+    assert_state(fake, "old", PH_STATE_STOPPING);
+    fake_down(fake, "old", PH_EXIT_CODE, 0);
+    assert_int_equal(fake_code(op), 1);
+    fake_up(fake, "old");
+    assert_true(fake_code(op) < 0 && ph_op_result(op)->rolled_back);
+    assert_state(fake, "old", PH_STATE_RUNNING);
+    assert_string_equal(ph_child_spec_rcu(fake_child(fake, "old"))->args, "1");
+}
+
 /* A child that the call was refused for is none of its business. */
 static void rollback_leaves_refused_children_alone(void **state)
 {
@@ -774,6 +791,7 @@ int main(void)
         NARRATIVE(replaced_spec_goes_through_the_alter_hooks),
         NARRATIVE(rollback_stops_exactly_what_the_call_started),
         NARRATIVE(rollback_stops_a_failed_child_that_would_start_again),
+        NARRATIVE(rollback_gives_a_replaced_child_its_spec_again),
         NARRATIVE(rollback_leaves_refused_children_alone),
         NARRATIVE(results_name_the_children_that_failed),
         NARRATIVE(failure_of_one_child_touches_no_other),

@@ -1,0 +1,131 @@
+/* The list of jobs that have ids left, and the notes for them. See job_order.h. */
+#include "engine/hub/job_order.h"
+
+#include <string.h>
+
+#include "engine/base/alloc.h"
+#include "engine/base/base.h"
+#include "engine/base/limits.h"
+#include "engine/base/table.h"
+#include "engine/hub/hub.h"
+
+enum { CHUNK_WORDS = 4096 };
+
+struct note {
+    uint64_t started_or_stopped_by, pinned_by; /* numbers of jobs; 0: none */
+    bool stopped;
+    uint8_t id_length; /* right before the id, as a table wants it */
+    char id[];
+};
+
+/* Notes lie side by side, so that a million of them are freed in one short step. */
+struct chunk {
+    struct chunk *before;
+    size_t used;
+    uint64_t words[CHUNK_WORDS];
+};
+
+struct ph_job_notes {
+    struct ph_table table;
+    struct chunk *last;
+    size_t count;
+};
+
+/* ---- Notes ----------------------------------------------------------------------------------- */
+
+static struct note *note_of(char *key)
+{
+    return key ? (struct note *)(void *)(key - offsetof(struct note, id)) : NULL;
+}
+
+static struct note *add_note(struct ph_job_notes *notes, const char *id, size_t length)
+{
+    size_t words = (offsetof(struct note, id) + length) / sizeof(uint64_t) + 1;
+    if (!notes->last || notes->last->used + words > CHUNK_WORDS) {
+        struct chunk *chunk = ph_alloc(sizeof *chunk);
+        chunk->before = notes->last;
+        notes->last = chunk;
+    }
+    struct note *note = (struct note *)(void *)&notes->last->words[notes->last->used];
+    notes->last->used += words;
+    notes->count++;
+    note->id_length = (uint8_t)length;
+    memcpy(note->id, id, length);
+    return note;
+}
+
+/* NULL: there are too many. */
+static struct note *make_note(struct ph_hub *hub, const char *id)
+{
+    size_t length = strlen(id);
+    if (!hub->jobs.notes) {
+        hub->jobs.notes = ph_alloc(sizeof *hub->jobs.notes);
+        ph_table_init(&hub->jobs.notes->table, ph_registry_table(hub->registry)->secret);
+    }
+    struct ph_job_notes *notes = hub->jobs.notes;
+    struct ph_table_place place = ph_table_seek(&notes->table, id, length);
+    if (place.key || notes->count >= PH_CHILDREN_MAX)
+        return note_of(place.key);
+    struct note *note = add_note(notes, id, length);
+    ph_table_put(&notes->table, place, note->id);
+    return note;
+}
+
+static void drop_notes(struct ph_jobs *jobs)
+{
+    for (struct chunk *chunk = jobs->notes->last, *before; chunk; chunk = before) {
+        before = chunk->before;
+        ph_free(chunk);
+    }
+    ph_table_fini(&jobs->notes->table);
+    ph_free(jobs->notes);
+    jobs->notes = NULL;
+}
+
+void ph_job_note_overtaking(struct ph_hub *hub, const struct ph_job *job, const char *id)
+{
+    bool pins = job->verb == PH_EVENT_PIN, stops = job->verb == PH_EVENT_STOP;
+    bool starts = job->verb == PH_EVENT_START || job->verb == PH_EVENT_RESTART;
+    struct note *note = pins || stops || starts ? make_note(hub, id) : NULL;
+    if (note && pins && job->number > note->pinned_by) {
+        note->pinned_by = job->number;
+    } else if (note && !pins && job->number > note->started_or_stopped_by) {
+        note->started_or_stopped_by = job->number;
+        note->stopped = stops;
+    }
+}
+
+struct ph_later ph_job_find_later(const struct ph_jobs *jobs, const struct ph_job *job,
+                                  const char *id)
+{
+    const struct note *note = note_of(ph_table_find_rcu(&jobs->notes->table, id, strlen(id)));
+    if (!note)
+        return (struct ph_later){0};
+    bool later = note->started_or_stopped_by > job->number;
+    return (struct ph_later){
+        .stopped = later && note->stopped,
+        .started = later && !note->stopped,
+        .pinned = note->pinned_by > job->number,
+    };
+}
+
+/* ---- The order ------------------------------------------------------------------------------- */
+
+void ph_job_order_enter(struct ph_jobs *jobs, struct ph_job *job)
+{
+    job->number = ++jobs->created;
+    cds_list_add_tail(&job->walking, &jobs->walking);
+}
+
+void ph_job_order_leave(struct ph_jobs *jobs, struct ph_job *job)
+{
+    cds_list_del_init(&job->walking);
+    if (jobs->notes && cds_list_empty(&jobs->walking))
+        drop_notes(jobs);
+}
+
+bool ph_job_overtakes(struct ph_jobs *jobs, const struct ph_job *job)
+{
+    return !cds_list_empty(&jobs->walking) &&
+           cds_list_first_entry(&jobs->walking, struct ph_job, walking)->number < job->number;
+}

@@ -1,0 +1,184 @@
+/* A small request is done before an earlier, large one has come to the same child. */
+#include "tests/lib/fakecluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+#include "engine/base/op.h"
+#include "engine/spec/spec.h"
+
+static const char all[] = "c-[1..500]", last[] = "c-500";
+
+static int set_up(void **state)
+{
+    struct fake_cluster *c = *state = fc_create_settled(3, "");
+    fc_start(c, 0, all);
+    fc_settle(c);
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    assert_null(fc_hub(*state, 0)->hub.jobs.notes);
+    fc_destroy(*state);
+    return 0;
+}
+
+/* These three ask for all children, and run no slice yet. */
+static struct ph_op *submit(struct fake_cluster *c, enum ph_event_type verb, int at_a_time)
+{
+    struct ph_op *op;
+    struct ph_event *event = fake_event(fc_hub(c, 0), verb, &op);
+    event->target.ids = fake_ids(all);
+    event->target.at_a_time = at_a_time;
+    fake_submit(fc_hub(c, 0), event);
+    return op;
+}
+
+static struct ph_op *submit_pin(struct fake_cluster *c, const char *to)
+{
+    struct ph_op *op;
+    struct ph_event *event = fake_event(fc_hub(c, 0), PH_EVENT_PIN, &op);
+    event->place.ids = fake_ids(all);
+    snprintf(event->place.node, sizeof event->place.node, "%s", to);
+    fake_submit(fc_hub(c, 0), event);
+    return op;
+}
+
+static struct ph_op *submit_replace(struct fake_cluster *c, const char *spec)
+{
+    struct ph_op *op;
+    struct ph_event *event = fake_event(fc_hub(c, 0), PH_EVENT_START, &op);
+    event->start.ids = fake_ids(all);
+    event->start.spec = fake_spec(spec);
+    event->start.kind = fc_hub(c, 0)->hub.kind_of(event->start.spec);
+    event->start.options.if_exists = PH_IF_EXISTS_REPLACE;
+    fake_submit(fc_hub(c, 0), event);
+    return op;
+}
+
+static struct ph_op *replace(struct fake_cluster *c, const char *ids, const char *spec,
+                             bool rollback)
+{
+    return fake_start_with(
+        fc_hub(c, 0), ids, spec,
+        (struct ph_start_options){.if_exists = PH_IF_EXISTS_REPLACE, .rollback = rollback});
+}
+
+static const char *args_of(struct fake_cluster *c, const char *id)
+{
+    int node = fc_where(c, id);
+    assert_in_range(node, 0, 2);
+    const char *args = ph_child_spec_rcu(fake_child(fc_hub(c, (unsigned)node), id))->args;
+    return args ? args : "";
+}
+
+static void assert_gave_way(struct fake_cluster *c, struct ph_op *earlier, struct ph_op *later,
+                            const char *why)
+{
+    assert_int_equal(fc_wait(c, later, 5000), 0);
+    assert_int_equal(fc_wait(c, earlier, 20000), PH_EPARTIAL);
+    assert_int_equal(ph_op_result(earlier)->failed, 1);
+    assert_string_equal(fc_failure(earlier), why);
+    fc_settle(c);
+}
+
+static void start_outlasts_an_earlier_stop(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_op *stop = submit(c, PH_EVENT_STOP, 0);
+    assert_gave_way(c, stop, replace(c, last, "args=2", false), "started again by another request");
+    assert_string_equal(args_of(c, last), "2");
+    assert_int_equal(fc_local(c, 0) + fc_local(c, 1) + fc_local(c, 2), 1);
+}
+
+static void refused_start_holds_no_stop_back(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_op *stop = submit(c, PH_EVENT_STOP, 0);
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), last, "args=2"), 5000), PH_EEXISTS);
+    assert_int_equal(fc_wait(c, stop, 5000), 0);
+    assert_int_equal(fc_where(c, last), FC_NOWHERE);
+}
+
+static void stop_outlasts_a_rolling_restart(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_op *restart = submit(c, PH_EVENT_RESTART, 1);
+    assert_gave_way(c, restart, fake_stop(fc_hub(c, 0), last), "stopped by another request");
+    assert_int_equal(fc_where(c, last), FC_NOWHERE);
+}
+
+static void stop_outlasts_an_earlier_start(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_op *start = submit_replace(c, "args=1");
+    assert_gave_way(c, start, fake_stop(fc_hub(c, 0), last), "stopped by another request");
+    assert_int_equal(fc_where(c, last), FC_NOWHERE);
+}
+
+static void later_spec_stays(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_op *start = submit_replace(c, "args=1");
+    assert_gave_way(c, start, replace(c, last, "args=2", false),
+                    "another request changed its spec");
+    assert_string_equal(args_of(c, last), "2");
+    assert_string_equal(args_of(c, "c-499"), "1");
+}
+
+static void later_pin_stays(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_op *move = submit_pin(c, "n2");
+    assert_gave_way(c, move, fc_pin(c, 0, last, "n3"),
+                    "another request moved it, or called it off");
+    assert_int_equal(fc_where(c, last), 2);
+    move = submit_pin(c, "n1");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, last, "n1"), 5000), 0);
+    assert_int_equal(fc_wait(c, move, 5000), 0);
+}
+
+static void start_after_a_stop_lets_the_restart_go_on(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_op *restart = submit(c, PH_EVENT_RESTART, 1);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), last), 5000), 0);
+    fc_start(c, 0, last);
+    assert_int_equal(fc_wait(c, restart, 20000), 0);
+}
+
+static void rollback_restores_replaced_children(void **state)
+{
+    struct fake_cluster *c = *state;
+    for (unsigned node = 0; node < 3; node++)
+        c->nodes[node]->fails = "bad";
+    struct ph_op *start = replace(c, "c-[1..20] new bad", "args=2", true);
+    assert_int_equal(fc_wait(c, start, 20000), PH_EPARTIAL);
+    assert_true(ph_op_result(start)->rolled_back);
+    fc_settle(c);
+    assert_int_equal(fc_where(c, "new"), FC_NOWHERE);
+    assert_string_equal(args_of(c, "c-1"), "");
+    assert_string_equal(args_of(c, "c-20"), "");
+    fc_assert_listed_everywhere(c, all);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(start_outlasts_an_earlier_stop),
+        TEST(refused_start_holds_no_stop_back),
+        TEST(stop_outlasts_a_rolling_restart),
+        TEST(stop_outlasts_an_earlier_start),
+        TEST(later_spec_stays),
+        TEST(later_pin_stays),
+        TEST(start_after_a_stop_lets_the_restart_go_on),
+        TEST(rollback_restores_replaced_children),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
