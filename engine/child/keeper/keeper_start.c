@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "engine/base/base.h"
 #include "engine/child/keeper/keeper_client.h"
 
 enum { LAST_WAIT_MS = 5000 };
@@ -84,11 +85,10 @@ static void path_beside_us(char *path, size_t size)
         *path = '\0';
 }
 
-/* The path of the prochub-keeper that was installed with libprochub. False: this code is not in a
- * shared library. */
-static bool path_by_library(char *path, size_t size)
+/* A path from the directory of libprochub; `relative` is a constant of this file. False: this code
+ * is not in a shared library. */
+static bool path_by_library(char *path, size_t size, const char *relative)
 {
-    static const char relative[] = PH_LIBDIR_TO_BINDIR "/prochub-keeper";
     Dl_info object;
     const char *name = dladdr(relative, &object) ? strrchr(object.dli_fname, '/') : NULL;
     return name && strncmp(name, "/libprochub.so", strlen("/libprochub.so")) == 0 &&
@@ -104,8 +104,12 @@ static int spawn_any(struct ph_keeper_client *client, int fd, pid_t *pid)
     }
     path_beside_us(client->started, sizeof client->started);
     int error = *client->started ? spawn_keeper(posix_spawn, client->started, fd, pid) : ENOENT;
-    if (error == ENOENT && path_by_library(client->started, sizeof client->started))
-        error = spawn_keeper(posix_spawn, client->started, fd, pid);
+    static const char *const relatives[] = {"prochub-keeper",
+                                            PH_LIBDIR_TO_BINDIR "/prochub-keeper"};
+    for (size_t i = 0; i < PH_COUNT_OF(relatives); i++)
+        if (error == ENOENT &&
+            path_by_library(client->started, sizeof client->started, relatives[i]))
+            error = spawn_keeper(posix_spawn, client->started, fd, pid);
     if (error != ENOENT)
         return error;
     return spawn_keeper(posix_spawnp, "prochub-keeper", fd, pid);
