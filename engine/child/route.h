@@ -27,6 +27,11 @@ static inline bool ph_route_is_open(_Atomic uint64_t *route)
     return !(uint32_t)atomic_load_explicit(route, memory_order_acquire);
 }
 
+static inline bool ph_route_is_closed(_Atomic uint64_t *route)
+{
+    return atomic_load_explicit(route, memory_order_relaxed) & PH_ROUTE_CLOSED;
+}
+
 /* Any thread: returns 0 if a message may go straight into the mailbox. Otherwise the message is
  * counted, and its event must contain the key that is returned. */
 static inline uint32_t ph_route_enter(_Atomic uint64_t *route)

@@ -90,6 +90,11 @@ static const struct ph_spec *wanted(struct ph_hub *hub, const char *id, size_t l
     return spec;
 }
 
+static bool child_is_placed(const struct ph_child *child)
+{
+    return ph_cluster_child_arrives(child) && ph_entry_move(ph_child_entry(child))->places;
+}
+
 static bool orders(const struct ph_hub *hub)
 {
     return hub->directory && ph_directory_has_order(hub->directory);
@@ -172,6 +177,7 @@ const struct ph_child_watch ph_cluster_watch = {
     .not_saved = ph_move_not_saved,
     .deferred = ph_move_deferred,
     .arrives = ph_cluster_child_arrives,
+    .is_placed = child_is_placed,
     .stays = ph_move_stays,
     .never_ran = ph_fit_never_ran,
     .hands_on = ph_fit_hands_on,

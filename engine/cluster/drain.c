@@ -3,6 +3,7 @@
  * requests.h. */
 #include <stdio.h>
 
+#include "engine/base/base.h"
 #include "engine/base/op.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/requests.h"
@@ -38,6 +39,7 @@ static void end_drain(struct ph_hub *hub, struct ph_member *member, int code, co
                       PH_HOOK_NUMBER("left", member->undrained), PH_HOOK_TEXT("reason", why));
     ph_hub_finish_op(hub, member->drain, code, why);
     member->drain = NULL;
+    ph_wheel_cancel(&hub->wheel, &member->drain_deadline.timer);
 }
 
 /* Adds the children that have left since the last check to the result of the request. */
@@ -99,11 +101,21 @@ void ph_cluster_check_drains(struct ph_hub *hub)
     }
 }
 
-/* The request that waits goes on, and counts what is left as forced. */
-static void force(struct ph_hub *hub, struct ph_member *member, struct ph_entry *entry)
+/* NULL: the directory is full. */
+static struct ph_entry *setting_of(struct ph_hub *hub, const struct ph_member *member)
 {
+    char id[PH_NAME_MAX + 8];
+    int length = snprintf(id, sizeof id, "drain %s", member->info.name);
+    return ph_directory_make(hub->directory, id, (size_t)length);
+}
+
+/* The request that waits goes on, and counts what is left as forced. */
+static void force(struct ph_hub *hub, struct ph_hub_timer *deadline)
+{
+    struct ph_member *member = ph_container_of(deadline, struct ph_member, drain_deadline);
+    struct ph_entry *entry = setting_of(hub, member);
     uint64_t left = ph_directory_placed(hub->directory, member->slot);
-    if (!member->drain || ph_entry_setting(entry) != PH_DRAIN_ON)
+    if (!entry || ph_entry_setting(entry) != PH_DRAIN_ON)
         return;
     atomic_store_explicit(&member->drain->forced, left, memory_order_relaxed);
     ph_cluster_want(hub, entry, NULL, PH_DRAIN_OVERDUE);
@@ -118,18 +130,12 @@ void ph_cluster_on_drain(struct ph_hub *hub, struct ph_event *event)
 {
     struct ph_member *member;
     const char *why;
-    char setting[PH_NAME_MAX + 8];
     int rc = check_drain(hub, event, &member, &why);
     struct ph_op *op = event->op;
     event->op = NULL;
-    int length = snprintf(setting, sizeof setting, "drain %s", event->place.node);
-    struct ph_entry *entry = rc ? NULL : ph_directory_make(hub->directory, setting, (size_t)length);
+    struct ph_entry *entry = rc ? NULL : setting_of(hub, member);
     if (!entry) {
         ph_hub_finish_op(hub, op, rc ? rc : PH_ELIMIT, rc ? why : "the directory is full");
-        return;
-    }
-    if (event->place.overdue) {
-        force(hub, member, entry);
         return;
     }
     ph_cluster_want(hub, entry, NULL, event->place.on ? PH_DRAIN_ON : PH_DRAIN_OFF);
@@ -140,6 +146,10 @@ void ph_cluster_on_drain(struct ph_hub *hub, struct ph_event *event)
         member->drain = op;
         member->undrained = ph_directory_placed(hub->directory, member->slot);
         member->undrained_ms = 0;
+        member->drain_deadline.fire = force;
+        if (event->place.deadline_ms)
+            ph_wheel_add(&hub->wheel, &member->drain_deadline.timer,
+                         hub->now_ms + event->place.deadline_ms);
     } else if (op) {
         atomic_fetch_add_explicit(&op->changed, 1, memory_order_relaxed);
         ph_hub_finish_op(hub, op, 0, NULL);

@@ -20,6 +20,7 @@
 #include "engine/cluster/pace.h"
 #include "engine/cluster/quorum.h"
 #include "engine/cluster/quorum_rule.h"
+#include "engine/hub/hooks.h"
 
 /* Records collected for one member. They are sent as one frame. */
 struct ph_batch {
@@ -172,8 +173,9 @@ struct ph_member {
     struct ph_origin origin;
 
     /* By drain.c: */
-    struct ph_op *drain;   /* request that drains it, or NULL */
-    uint64_t undrained;    /* number of children left there at the last check */
+    struct ph_op *drain;                /* request that drains it, or NULL */
+    struct ph_hub_timer drain_deadline; /* of that request, if it has one */
+    uint64_t undrained;                 /* number of children left there at the last check */
     uint64_t undrained_ms; /* since when no other node can run them; 0: another one may */
 };
 

@@ -127,6 +127,9 @@ uint16_t ph_members_owner(const struct ph_members *, uint64_t id_hash, const str
 uint16_t ph_members_ruled_owner(const struct ph_members *, uint64_t id_hash,
                                 const struct ph_entry *, const struct ph_spec *,
                                 uint64_t spread_to);
+/* What the balancer and replicas make of `first`, the owner without them. Only if `steered`. */
+uint16_t ph_members_steered_owner(const struct ph_members *, const struct ph_entry *,
+                                  const struct ph_spec *, uint16_t first);
 /* Fills `owners`, `owner_slot` and `has_traits` from the list. `may_own` is by slot. */
 void ph_members_list_owners(struct ph_members *, const bool *may_own);
 

@@ -190,9 +190,10 @@ void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_p
     ph_move_disarm(hub, move);
     move->phase = phase;
     move->ended_ms = hub->now_ms;
-    if (phase == PH_MOVE_DONE && !move->incoming)
+    bool counts = phase == PH_MOVE_DONE && !move->places;
+    if (counts && !move->incoming)
         ph_histogram_add(&cluster->move_times, move->ended_ms - move->began_ms);
-    if (phase == PH_MOVE_DONE)
+    if (counts)
         count_flow(cluster->members[move->member], move);
     ph_move_set_error(move, error);
     if (ph_entry_move(entry) == move)

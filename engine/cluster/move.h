@@ -58,8 +58,16 @@ enum ph_move_verb {
 
 /* Extra numbers of a record. OBEYS and BORN: the claim of the instance (rivals.h). HANDED_ON: a
  * node cannot run the child, which the target may not know yet. LEFT: the source leaves and no node
- * can run the child, so the target keeps it and its state for a later start. */
-enum { PH_MOVE_OBEYS, PH_MOVE_BORN, PH_MOVE_HANDED_ON, PH_MOVE_LEFT, PH_MOVE_EXTRAS };
+ * can run the child, so the target keeps it and its state for a later start. PLACES: see `places`
+ * below. */
+enum {
+    PH_MOVE_OBEYS,
+    PH_MOVE_BORN,
+    PH_MOVE_HANDED_ON,
+    PH_MOVE_LEFT,
+    PH_MOVE_PLACES,
+    PH_MOVE_EXTRAS
+};
 
 #define PH_MOVE_PHASE_MAP(X)                                           \
     X(PH_MOVE_PREPARING, "preparing") /* target starts an instance */  \
@@ -103,10 +111,13 @@ struct ph_transfer {
     uint64_t sent_generation; /* target's generation at that time */
     uint64_t fences;          /* this node's fence count when the move began */
     bool incoming, hot;
-    bool idle;           /* no instance ran when the move began */
-    bool refused;        /* the target has refused the state */
-    bool unfit;          /* the target cannot run the child */
-    bool left;           /* the source leaves, no node can run it: the target keeps it */
+    bool idle;    /* no instance ran when the move began */
+    bool refused; /* the target has refused the state */
+    bool unfit;   /* the target cannot run the child */
+    bool left;    /* the source leaves, no node can run it: the target keeps it */
+    /* The source has only created the child, which its rules send to the target. To people that is
+     * a start, so no event, hook or count tells of a move. */
+    bool places;
     bool late;           /* canceled during the save: resumed once it is saved */
     bool ready;          /* prepared, waits in cluster->ready */
     bool counted;        /* counted in moves_saving */

@@ -13,6 +13,12 @@ bool ph_move_may_be_large(const struct ph_child *child)
     return ph_child_kind(child)->can_prepare(ph_child_spec_rcu(child));
 }
 
+/* It cannot or may not start on this node, so its move is a start or a takeover. */
+static bool is_down_here(const struct ph_child *child)
+{
+    return ph_super_is_barred(child) || ph_fit_is_stranded(ph_child_entry(child));
+}
+
 /* The rate limit is a virtual clock (GCRA): each move occupies 1/rate seconds of it. An idle source
  * may catch up on 10 ms at most, so that it never starts a burst. */
 static bool has_slot(struct ph_hub *hub, const struct ph_child *child)
@@ -22,7 +28,7 @@ static bool has_slot(struct ph_hub *hub, const struct ph_child *child)
     if (cluster->moves_out >= hub->options.move_in_flight ||
         (ph_move_may_be_large(child) && !ph_moves_may_save(hub)))
         return false;
-    if (!rate || cluster->members[0]->info.overdue)
+    if (!rate || cluster->members[0]->info.overdue || is_down_here(child))
         return true;
     uint64_t now_us = hub->now_ms * 1000;
     if (cluster->move_slot_us > now_us) {
@@ -84,6 +90,10 @@ static bool tell_reason(struct ph_hub *hub, const struct ph_entry *entry, struct
 bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, struct ph_member *target)
 {
     struct ph_cluster *cluster = hub->cluster;
+    const struct ph_member *self = cluster->members[0];
+    if (ph_entry_rare(entry)->retry_ms == PH_NEVER && (self->leaving || self->info.overdue))
+        ph_entry_edit(entry)->retry_ms =
+            0; /* after `migrations abort` it would end with the node */
     if (!ph_member_is_linked(target) && ph_entry_rare(entry)->retry_ms <= hub->now_ms)
         ph_entry_edit(entry)->retry_ms = hub->now_ms + PH_MOVE_RETRY_MS;
     if (hub->now_ms < ph_entry_rare(entry)->retry_ms) {

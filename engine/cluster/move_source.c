@@ -86,6 +86,7 @@ struct ph_text *ph_move_put(struct ph_hub *hub, struct ph_transfer *move, enum p
             [PH_MOVE_BORN] = begins_anew(move) ? 0 : ph_rivals_claim(entry).born,
             [PH_MOVE_HANDED_ON] = move->left || is_chosen_here(hub, entry),
             [PH_MOVE_LEFT] = move->left,
+            [PH_MOVE_PLACES] = move->places,
         };
         ph_pack_extras(records, extras, PH_MOVE_EXTRAS);
     }
@@ -123,7 +124,7 @@ static bool fits_batch(const struct ph_hub *hub, const struct ph_transfer *move,
 {
     const struct ph_entry *entry = move->entry;
     if (hub->cluster->members[move->member]->protocol < PH_PROTOCOL_BATCHES || move->left ||
-        is_chosen_here(hub, entry))
+        move->places || is_chosen_here(hub, entry))
         return false;
     const struct ph_mail *mail = ph_entry_rare(entry)->mail;
     bool has_mail = move->unread.first || (mail && mail->sequences);
@@ -280,6 +281,12 @@ bool ph_move_is_last(const struct ph_hub *hub, const struct ph_entry *entry, uin
            ph_fit_needs_look(hub, entry);
 }
 
+static bool is_only_created(const struct ph_child *child)
+{
+    return ph_super_is_barred(child) && !ph_super_keeps_state(child) &&
+           atomic_load_explicit(&child->instance, memory_order_relaxed) == 0;
+}
+
 void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -290,10 +297,12 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
         return; /* it would refuse; the row that takes its report back causes the next look */
     if (!ph_move_may_begin(hub, entry, cluster->members[target]))
         return;
-    ph_hooks_tell(hub, PH_HOOK_PRE_CHILDREN_REDISTRIBUTION, PH_HOOK_TEXT("id", entry->id),
-                  PH_HOOK_TEXT("from", cluster->members[0]->info.name),
-                  PH_HOOK_TEXT("to", cluster->members[target]->info.name),
-                  PH_HOOK_TEXT("how", "move"));
+    bool places = !last && is_only_created(ph_entry_child(entry));
+    if (!places)
+        ph_hooks_tell(hub, PH_HOOK_PRE_CHILDREN_REDISTRIBUTION, PH_HOOK_TEXT("id", entry->id),
+                      PH_HOOK_TEXT("from", cluster->members[0]->info.name),
+                      PH_HOOK_TEXT("to", cluster->members[target]->info.name),
+                      PH_HOOK_TEXT("how", "move"));
     struct ph_transfer *move = ph_move_add(hub, entry, target, false, PH_MOVE_PREPARING);
     move->number = ph_cluster_number(cluster);
     move->epoch = epoch_of(ph_entry_child(entry));
@@ -301,6 +310,7 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
     enum ph_state state = ph_child_state(ph_entry_child(entry));
     move->idle = state == PH_STATE_BACKOFF || state == PH_STATE_FAILED;
     move->left = last;
+    move->places = places;
     move->hot = !last && is_hot(hub, entry);
     if (last || (!move->hot && !has_to_ask(hub, entry, cluster->members[target]))) {
         hold_still(hub, move);
@@ -387,7 +397,10 @@ static void record_departure(struct ph_hub *hub, const struct ph_entry *entry,
 {
     char to[sizeof "to " + PH_NAME_MAX] = "to ";
     memcpy(to + strlen("to "), member->info.name, PH_NAME_MAX);
+    hub->cluster->moved_out++;
     ph_hub_record_key(hub, "child_left", entry->id, 0, to);
+    ph_hooks_tell(hub, PH_HOOK_CHILDREN_MIGRATED, PH_HOOK_TEXT("id", entry->id),
+                  PH_HOOK_TEXT("to", member->info.name));
 }
 
 /* Ends a successful move, but only when the child's new placement is known here. Between the
@@ -401,15 +414,13 @@ void ph_move_look(struct ph_hub *hub, struct ph_entry *entry)
     const struct ph_member *member = cluster->members[move->member];
     if (!move->arrived || !(move->confirmed ? is_seen(hub, move) : is_seen_unconfirmed(hub, move)))
         return;
-    cluster->moved_out++;
     log_target(hub, move);
     if (move->sent_session == ph_member_session(member))
         ph_mail_forget_unread(hub, &move->unread);
     else /* a lost session brings no replies to calls */
         ph_mail_lose_unread(hub, &move->unread);
-    record_departure(hub, entry, member);
-    ph_hooks_tell(hub, PH_HOOK_CHILDREN_MIGRATED, PH_HOOK_TEXT("id", entry->id),
-                  PH_HOOK_TEXT("to", member->info.name));
+    if (!move->places)
+        record_departure(hub, entry, member);
     ph_move_finish(hub, move, PH_MOVE_DONE, "");
     ph_super_handle(hub, ph_entry_child(entry), &call);
 }

@@ -29,7 +29,7 @@ struct offer {
     struct ph_move_place place;
     uint64_t epoch;
     struct ph_claim claim;
-    bool handed_on, left, sole;
+    bool handed_on, left, places, sole;
     struct ph_version version;
     const void *state; /* state of a TAKE */
     size_t state_length;
@@ -78,6 +78,7 @@ static bool read_offer(struct ph_hub *hub, struct ph_member *member, struct ph_u
     offer->claim = (struct ph_claim){.obeys = extras[PH_MOVE_OBEYS], .born = extras[PH_MOVE_BORN]};
     offer->handed_on = extras[PH_MOVE_HANDED_ON];
     offer->left = extras[PH_MOVE_LEFT];
+    offer->places = extras[PH_MOVE_PLACES];
     bool load = offer->about.verb == PH_MOVE_TAKE || offer->about.verb == PH_MOVE_PATCH;
     if (load && !frame->broken)
         read_load(hub, member, frame, offer);
@@ -332,6 +333,7 @@ static void take(struct ph_hub *hub, struct ph_member *member, struct offer *off
     move->place = offer->place;
     move->taken_ms = hub->now_ms;
     move->left = offer->left;
+    move->places = offer->places;
     move->bytes = state.length;
     move->last_bytes = offer->about.verb == PH_MOVE_PATCH ? offer->patch.changed : move->bytes;
     ph_mail_move_unread(&move->unread, &offer->unread); /* delivered later, see ph_move_arrived */
@@ -469,6 +471,7 @@ static bool source_may_not_wait(const struct ph_hub *hub, const struct ph_transf
 static void record_arrival(struct ph_hub *hub, struct ph_member *source,
                            const struct ph_transfer *move)
 {
+    hub->cluster->moved_in++;
     if (!*source->arrival || source->arrival_bytes != move->bytes)
         snprintf(source->arrival, sizeof source->arrival, "from %s, %llu bytes", source->info.name,
                  (unsigned long long)move->bytes);
@@ -499,8 +502,8 @@ void ph_move_arrived(struct ph_hub *hub, struct ph_entry *entry, int code, const
         return;
     }
     ph_mail_put_unread(hub, ph_entry_child(entry), &move->unread);
-    hub->cluster->moved_in++;
-    record_arrival(hub, member, move);
+    if (!move->places)
+        record_arrival(hub, member, move);
     if (move->bytes)
         ph_hooks_tell(hub, PH_HOOK_HANDOVER_DELIVERED, PH_HOOK_TEXT("id", entry->id),
                       PH_HOOK_TEXT("from", member->info.name),

@@ -201,6 +201,8 @@ static void take_effect(struct ph_hub *hub)
     arm(hub);
     if (!cluster)
         return;
+    if (!cluster->met) /* they are those of the hub that this node joins */
+        ph_recovery_begin(hub);
     if (hub->options.partition != before.partition)
         ph_rule_forget_absent(cluster);
     cluster->options_hash = ph_options_hash(&shared->agreed);
@@ -665,6 +667,7 @@ void ph_options_restored(struct ph_hub *hub)
 {
     if (hub->shared->was_stored)
         take_stored(hub);
+    ph_recovery_begin(hub);
     if (ph_rule_applies(&hub->options))
         ph_rule_guess_absent(hub);
 }

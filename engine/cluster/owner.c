@@ -5,6 +5,7 @@
 #include "engine/base/base.h"
 #include "engine/cluster/members.h"
 #include "engine/cluster/replicas.h"
+#include "engine/cluster/spread.h"
 
 /* Relaxed: the pin is read on its own, so it needs no order with other fields. */
 static uint64_t pin_of(const struct ph_entry *entry)
@@ -206,10 +207,10 @@ static bool is_one_of_equals(const struct ph_members *members, const struct ph_e
     return set.has[holder];
 }
 
-/* `first` is the owner without these strategies. A pin comes before both, and `spread=` before the
- * balancer. */
-static uint16_t steered_owner(const struct ph_members *members, const struct ph_entry *entry,
-                              const struct ph_spec *spec, uint16_t first)
+/* A pin comes before both strategies, and `spread=` before the balancer. A child that is spread and
+ * still runs goes straight to its node, not by way of a replica. */
+uint16_t ph_members_steered_owner(const struct ph_members *members, const struct ph_entry *entry,
+                                  const struct ph_spec *spec, uint16_t first)
 {
     bool balances = members->leader != PH_NO_MEMBER && !spec->spread;
     if (first == PH_NO_MEMBER || !members->has_traits ||
@@ -218,6 +219,8 @@ static uint16_t steered_owner(const struct ph_members *members, const struct ph_
     uint16_t owner = staying_holder(members, entry, spec);
     if (owner != PH_NO_MEMBER)
         return balances || is_one_of_equals(members, entry, first, owner) ? owner : first;
+    if (ph_entry_spread_to(entry) && ph_spread_holder(members, entry) != PH_NO_MEMBER)
+        return first;
     owner = ph_replica_heir_rcu(members, entry);
     if (owner == PH_NO_MEMBER && balances)
         owner = balanced_owner(members, entry, spec);
@@ -234,7 +237,7 @@ static __attribute__((noinline)) uint16_t guided_owner(const struct ph_members *
     uint16_t first = ph_rules_exist(spec) || spread_to
                          ? ph_members_ruled_owner(members, id_hash, entry, spec, spread_to)
                          : plain_owner(members, id_hash, entry);
-    return members->steered ? steered_owner(members, entry, spec, first) : first;
+    return members->steered ? ph_members_steered_owner(members, entry, spec, first) : first;
 }
 
 uint16_t ph_members_owner(const struct ph_members *members, uint64_t id_hash,

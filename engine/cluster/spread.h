@@ -28,7 +28,7 @@ struct ph_spread_child {
     /* For ph_spread_assign itself. */
     uint16_t holder;
     bool bound;
-    uint64_t group, hash;
+    uint64_t group, seniority, hash;
 };
 
 /* spread_assign.c. Any thread, in a read section: is the child spread in a hub of these members,

@@ -52,7 +52,18 @@ static uint64_t group_of(const struct ph_spread_child *child)
     return ph_mix(ph_name_hash(id, length), ph_name_hash(spread, strlen(spread)));
 }
 
-/* Children that are bound by a pin or a rule choose first, since they have fewer choices. */
+/* The epoch of the instance that has begun; without one the highest. */
+static uint64_t seniority_of(const struct ph_members *members, const struct ph_entry *entry)
+{
+    enum ph_state state;
+    if (ph_spread_holder(members, entry) == PH_NO_MEMBER)
+        return UINT64_MAX;
+    const struct ph_placement *at = ph_entry_shown_rcu(members, entry, &state);
+    return at ? ph_placement_epoch(at) : UINT64_MAX;
+}
+
+/* Children that are bound by a pin or a rule choose first, since they have fewer choices. Then the
+ * old ones do, so that a replica which is promoted on a full node drives no other child away. */
 static int compare(const void *left, const void *right)
 {
     const struct ph_spread_child *a = left, *b = right;
@@ -60,6 +71,8 @@ static int compare(const void *left, const void *right)
         return a->group < b->group ? -1 : 1;
     if (a->bound != b->bound)
         return a->bound ? -1 : 1;
+    if (a->seniority != b->seniority)
+        return a->seniority < b->seniority ? -1 : 1;
     return (a->hash > b->hash) - (a->hash < b->hash);
 }
 
@@ -219,6 +232,7 @@ void ph_spread_assign(const struct ph_members *members, struct ph_spread_child *
     for (size_t i = 0; i < count; i++) {
         children[i].group = group_of(&children[i]);
         children[i].hash = ph_entry_hash(children[i].entry);
+        children[i].seniority = seniority_of(members, children[i].entry);
         children[i].bound = children[i].spec->on || children[i].spec->not_on;
     }
     qsort(children, count, sizeof *children, compare);

@@ -77,11 +77,13 @@ static const char *obstacle(struct ph_hub *hub, const char *id, size_t length)
     return find_failed(&hub->after, id, length) ? remarks[PH_STATE_FAILED] : NULL;
 }
 
-bool ph_after_holds(struct ph_hub *hub, const struct ph_spec *spec, struct ph_text *why)
+/* A child that was moved here has waited for its dependencies on its source. */
+bool ph_after_holds(struct ph_hub *hub, const struct ph_child *child, const struct ph_spec *spec,
+                    struct ph_text *why)
 {
-    const char *rest = spec->after, *name;
+    const char *rest = hub->watch->arrives(child) ? NULL : spec->after, *name;
     size_t length;
-    bool holds = hub->after.recovery.holds;
+    bool holds = ph_recovery_holds(hub, child);
     if (holds)
         ph_text_put(why, "waits for the hook pre_recovery");
     while ((name = ph_after_next(&rest, &length))) {
@@ -155,7 +157,7 @@ static void look_at(struct ph_hub *hub, struct ph_supervision *supervision)
     const struct ph_spec *spec =
         supervision->next_spec ? supervision->next_spec : ph_child_spec_rcu(child);
     ph_after_leave(hub, supervision);
-    if (ph_after_holds(hub, spec, &why) && is_told(child, &why))
+    if (ph_after_holds(hub, child, spec, &why) && is_told(child, &why))
         ph_after_join(hub, supervision);
     else
         hub->child_deadline(hub, &supervision->deadline);

@@ -41,8 +41,10 @@ struct ph_after {
 
 /* ---- Waiting (after.c) ----------------------------------------------------------------------- */
 
-/* Must a child with that spec wait? Then `why` is a text such as "waits for db, cache (failed)". */
-bool ph_after_holds(struct ph_hub *, const struct ph_spec *, struct ph_text *why);
+/* Must the child wait, with that spec? Then `why` is a text such as "waits for db, cache (failed)".
+ */
+bool ph_after_holds(struct ph_hub *, const struct ph_child *, const struct ph_spec *,
+                    struct ph_text *why);
 /* Adds a child that must wait to the list, or removes it. A change of its state also removes it. */
 void ph_after_join(struct ph_hub *, struct ph_supervision *);
 void ph_after_leave(struct ph_hub *, struct ph_supervision *);

@@ -94,7 +94,8 @@ struct ph_event {
             struct ph_ids ids;          /* pin */
             char node[PH_NAME_MAX + 1]; /* "": unpin */
             enum ph_move_mode mode;     /* pin */
-            bool on, overdue;           /* drain, and its deadline has passed; leave: join again */
+            bool on;                    /* drain; leave: join again */
+            uint64_t deadline_ms;       /* drain: from now; 0: none */
             uint64_t size;              /* quorum */
             enum ph_moves_order order;  /* moves */
         } place;

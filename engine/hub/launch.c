@@ -358,16 +358,15 @@ static void wait_for_others(struct ph_hub *hub, struct ph_child *child, const st
     accept_waiting(hub, child, why);
 }
 
-/* Must the child wait for its dependencies? A child that was moved here has started before. */
+/* Must the child wait for its dependencies, or for the recovery of this node? */
 static bool has_to_wait(struct ph_hub *hub, struct ph_child *child)
 {
     const struct ph_supervision *supervision = child->supervision;
     const struct ph_spec *spec = ph_child_spec_rcu(child);
     struct ph_text why = PH_TEXT_INIT;
-    if (!(spec->after || hub->after.recovery.holds) || (supervision && supervision->standby) ||
-        hub->watch->arrives(child))
+    if (!(spec->after || hub->after.recovery.holds) || (supervision && supervision->standby))
         return false;
-    bool waits = ph_after_holds(hub, spec, &why);
+    bool waits = ph_after_holds(hub, child, spec, &why);
     if (waits)
         wait_for_others(hub, child, &why);
     ph_text_fini(&why);

@@ -1,7 +1,8 @@
 /*
  * Recovery that waits for other services. A hub that begins with `recovery.wait` starts no child on
  * this node until all handlers of the hook pre_recovery have succeeded in one round, or that time
- * is up. Its children wait as they do for `after=` (after.h). Those that are moved here do not.
+ * is up. Its children wait as they do for `after=` (after.h). Those that have run on another node
+ * and are moved here do not.
  *
  * Part of the hub: only for its actor.
  */
@@ -13,6 +14,8 @@
 
 #include "engine/hub/hooks.h"
 
+struct ph_child;
+
 struct ph_recovery {
     bool holds;
     bool asking; /* a round of calls has begun */
@@ -21,6 +24,8 @@ struct ph_recovery {
     uint64_t calls, failures; /* of the handlers, when the round began */
 };
 
+/* When the hub begins, and when it learns of the option before it has started anything. */
 void ph_recovery_begin(struct ph_hub *);
+bool ph_recovery_holds(struct ph_hub *, const struct ph_child *);
 
 #endif

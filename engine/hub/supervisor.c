@@ -36,6 +36,7 @@ static void running_move(struct ph_hub *hub, struct ph_child *child, struct ph_s
     supervision->saving = true;
     supervision->killed = supervision->unloading = false;
     supervision->hot = call->hot;
+    supervision->running_since_ms = atomic_load_explicit(&child->since_ms, memory_order_relaxed);
     ph_super_set_state(hub, child, PH_STATE_MOVING);
     if (call->copy_from)
         ph_child_order(child, (struct ph_order){.type = PH_ORDER_COPY,
@@ -126,7 +127,9 @@ static void go_on(struct ph_hub *hub, struct ph_child *child)
 {
     ph_super_clear_deadline(hub, child);
     ph_super_record_of(child)->saving = false;
+    uint64_t since_ms = child->supervision->running_since_ms;
     ph_super_set_state(hub, child, PH_STATE_RUNNING);
+    atomic_store_explicit(&child->since_ms, since_ms, memory_order_relaxed); /* its uptime */
 }
 
 static void moving_not_saved(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
@@ -393,10 +396,23 @@ static void active_stop(struct ph_hub *hub, struct ph_child *child, struct ph_su
     ph_super_begin_stop(hub, child, call, false);
 }
 
+/* Its rules were changed while it ran, and allow no node. */
+static bool is_homeless(struct ph_hub *hub, const struct ph_child *child)
+{
+    struct ph_text why = PH_TEXT_INIT;
+    bool homeless = ph_hub_guides(hub, ph_child_spec_rcu(child)) &&
+                    hub->watch->fitting(hub, child, &why) == PH_FITS_NOWHERE;
+    ph_text_fini(&why);
+    return homeless;
+}
+
 static void active_restart(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     if (hub->watch->arrives(child)) /* the other node still has the state */
         moving_refuse(hub, child, call);
+    else if (is_homeless(hub, child))
+        ph_super_refuse(hub, child, call,
+                        "no node could start it again: change its on= or not_on=");
     else
         ph_super_begin_stop(hub, child, call, true);
 }

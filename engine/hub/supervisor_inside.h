@@ -50,6 +50,7 @@ struct ph_supervision {
     bool promoted;     /* starting, stopping: the instance has run as a replica */
     bool unloading;    /* moving: PH_ORDER_UNLOAD was given */
     uint64_t grace_ms; /* time that the end may take, with all that the child has asked for */
+    uint64_t running_since_ms; /* moving: for an instance that goes on */
 };
 
 typedef void (*ph_super_transition)(struct ph_hub *, struct ph_child *, struct ph_super_call *);

@@ -176,13 +176,13 @@ int ph_moves_abort(struct ph_hub *hub, struct ph_ids *ids, struct ph_op **op)
 /* ---- Messages ------------------------------------------------------------------------------ */
 
 /* The reason why a child in this state takes no messages, or 0. */
-static int refusal(const struct ph_child *child)
+static int refusal(struct ph_child *child)
 {
     switch (ph_child_state(child)) {
     case PH_STATE_FAILED:
         return PH_EGAVEUP;
-    case PH_STATE_STOPPING:
-        return PH_ESTOPPING;
+    case PH_STATE_STOPPING: /* behind a closed route the hub decides: a promotion may restart it */
+        return ph_route_is_closed(&child->route) ? 0 : PH_ESTOPPING;
     case PH_STATE_STARTING:
     case PH_STATE_RUNNING:
     case PH_STATE_BACKOFF:
@@ -354,26 +354,31 @@ int ph_unpin(struct ph_hub *hub, struct ph_ids *ids, struct ph_op **op)
     return pin(hub, ids, NULL, PH_MOVE_ANY, op);
 }
 
-int ph_drain(struct ph_hub *hub, const char *node, bool on, struct ph_op **op,
-             struct ph_error *error)
+static int drain(struct ph_hub *hub, const char *node, bool on, uint64_t deadline_ms,
+                 struct ph_op **op, struct ph_error *error)
 {
     if (!ph_name_is_valid(node) || !is_member(hub, node))
         return refuse_node(node, error);
     struct ph_event *event = ph_event_create(PH_EVENT_DRAIN);
     copy_name(event->place.node, node);
     event->place.on = on;
+    event->place.deadline_ms = deadline_ms;
     struct ph_op *own = NULL; /* only a drain with an op is followed to its end, and its hook */
     int rc = post(hub, event, op ? op : &own);
     ph_op_put(own);
     return rc ? ph_error_set(error, rc, "too many requests wait in the hub's queue") : 0;
 }
 
-int ph_drain_force(struct ph_hub *hub, const char *node)
+int ph_drain(struct ph_hub *hub, const char *node, bool on, struct ph_op **op,
+             struct ph_error *error)
 {
-    struct ph_event *event = ph_event_create(PH_EVENT_DRAIN);
-    copy_name(event->place.node, node);
-    event->place.on = event->place.overdue = true;
-    return post(hub, event, NULL);
+    return drain(hub, node, on, 0, op, error);
+}
+
+int ph_drain_within(struct ph_hub *hub, const char *node, uint64_t deadline_ms, struct ph_op **op,
+                    struct ph_error *error)
+{
+    return drain(hub, node, true, deadline_ms ? deadline_ms : 1, op, error);
 }
 
 int ph_leave(struct ph_hub *hub, struct ph_op **op)

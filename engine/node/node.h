@@ -74,8 +74,9 @@ PH_MUST_CHECK int ph_node_await_journals(struct ph_node *, struct ph_waiter *);
 PH_MUST_CHECK int ph_node_check_times(uint64_t heartbeat_ms, uint64_t dead_after_ms,
                                       uint64_t lease_ms, struct ph_error *);
 
-/* The deadline of the drain that this hub was asked for has passed: what is left on that node moves
- * without consent, pause or rate. */
-PH_MUST_CHECK int ph_drain_force(struct ph_hub *, const char *node);
+/* As ph_drain. What is left on that node after `deadline_ms` moves without consent, pause or rate,
+ * if this hub still runs then. */
+PH_MUST_CHECK int ph_drain_within(struct ph_hub *, const char *node, uint64_t deadline_ms,
+                                  struct ph_op **op, struct ph_error *);
 
 #endif

@@ -121,12 +121,12 @@ static uint64_t show_progress(struct ph_session *session, const char *node, stru
     return waited_ms;
 }
 
-/* Returns how long the forced moves may take. */
-static uint64_t force_drain(struct ph_hub *hub, const char *node)
+/* How long the moves may take that are forced at the deadline. */
+static uint64_t forced_ms(struct ph_hub *hub)
 {
     struct ph_hub_options options;
     ph_hub_options_now(hub, &options, NULL);
-    return ph_drain_force(hub, node) ? 0 : options.consent_interval_ms + options.migrate_timeout_ms;
+    return options.consent_interval_ms + options.migrate_timeout_ms;
 }
 
 int ph_command_drain(struct ph_session *session, const struct ph_args *args)
@@ -141,15 +141,16 @@ int ph_command_drain(struct ph_session *session, const struct ph_args *args)
     if (!ph_hub_directory(hub))
         return ph_session_error(session, node, PH_EREFUSED,
                                 "nowhere to go: this node has no links to others");
-    int rc = ph_drain(hub, node->text, true, &op, &error);
+    ph_args_number(args, "deadline", &deadline_ms);
+    int rc = deadline_ms == UINT64_MAX ? ph_drain(hub, node->text, true, &op, &error)
+                                       : ph_drain_within(hub, node->text, deadline_ms, &op, &error);
     if (rc < 0)
         return ph_session_refuse(session, node, rc, &error);
-    ph_args_number(args, "deadline", &deadline_ms);
     uint64_t waited_ms = show_progress(session, node->text, op, deadline_ms);
     uint64_t left_ms = deadline_ms == UINT64_MAX ? UINT64_MAX : deadline_ms - waited_ms;
     if (left_ms != UINT64_MAX && ph_op_wait(op, left_ms, &session->waiter) == PH_ETIMEOUT) {
         waited_ms = deadline_ms;
-        left_ms = force_drain(hub, node->text);
+        left_ms = forced_ms(hub);
     }
     return ph_session_report_rest(session, op, "drained", false, waited_ms, left_ms);
 }

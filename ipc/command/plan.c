@@ -45,7 +45,6 @@ static void set_owner(struct ph_members *members, uint16_t slot, bool owns)
     for (uint32_t i = 0; i < members->owners.count; i++)
         may_own[members->owner_slot[i]] = true;
     may_own[slot] = owns;
-    members->list[slot].in_view = owns;
     ph_members_list_owners(members, may_own);
 }
 
@@ -57,12 +56,23 @@ static struct ph_members *read_members_rcu(struct ph_hub *hub)
     const struct ph_node *node = ph_host_of(hub)->node;
     struct ph_members *members = ph_alloc(sizeof *members + sizeof *members->list);
     add_member(members, node->name, &node->traits);
+    members->list[0].in_view = true;
     set_owner(members, 0, true);
     return members;
 }
 
+/* A drain outlasts the end of its node. */
+static bool is_drained_rcu(struct ph_hub *hub, const char *node)
+{
+    char id[PH_NAME_MAX + 8];
+    snprintf(id, sizeof id, "drain %s", node);
+    const struct ph_entry *entry =
+        ph_hub_directory(hub) ? ph_directory_find_rcu(ph_hub_directory(hub), id, strlen(id)) : NULL;
+    return entry && ph_entry_setting(entry);
+}
+
 static int change_members(struct ph_members *members, const struct ph_plan_change *change,
-                          struct ph_error *error)
+                          bool drained, struct ph_error *error)
 {
     static const struct ph_traits plain = {.weight = 1};
     uint16_t slot = ph_members_find(members, change->node, strlen(change->node));
@@ -83,7 +93,11 @@ static int change_members(struct ph_members *members, const struct ph_plan_chang
         members->list[slot].traits = *change->traits;
     else if (joins && !members->list[slot].traits.weight)
         members->list[slot].traits = plain;
-    set_owner(members, slot, joins);
+    set_owner(members, slot, joins && !drained);
+    /* What runs there is handed over, and is not lost. */
+    members->list[slot].in_view = true;
+    members->list[slot].leaving = !joins;
+    members->list[slot].draining = false;
     return 0;
 }
 
@@ -157,8 +171,11 @@ static void look_at_all_rcu(struct planner *planner, struct ph_hub *hub)
     ph_spread_assign(planner->after, planner->spread, planner->spread_count);
     for (size_t i = 0; i < planner->spread_count; i++) {
         const struct ph_spread_child *child = &planner->spread[i];
+        uint16_t to = child->slot;
+        if (planner->after->steered)
+            to = ph_members_steered_owner(planner->after, child->entry, child->spec, to);
         note_move(planner, child->entry->id,
-                  ph_members_owner(planner->before, child->hash, child->entry), child->slot);
+                  ph_members_owner(planner->before, child->hash, child->entry), to);
     }
 }
 
@@ -186,7 +203,7 @@ int ph_plan_make(struct ph_hub *hub, struct ph_plan_change change, struct ph_pla
     ph_rcu_enter();
     planner->before = read_members_rcu(hub);
     planner->after = copy_members(planner->before);
-    int rc = change_members(planner->after, &change, error);
+    int rc = change_members(planner->after, &change, is_drained_rcu(hub, change.node), error);
     if (rc == 0) {
         *plan = (struct ph_plan){.rows = ph_alloc(PH_PLAN_ROWS_MAX * sizeof *plan->rows)};
         planner->plan = plan;

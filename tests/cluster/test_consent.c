@@ -31,8 +31,10 @@ static void child_moves_when_it_agrees(void **state)
     for (unsigned i = 0; i < 2; i++) {
         struct scene s;
         begin(&s, modes[i]);
+        uint64_t since_ms = fake_child(fc_hub(s.c, 0), s.id)->since_ms;
         struct ph_op *move = fc_pin(s.c, 1, s.id, "n2");
         fc_run(s.c, 4500);
+        assert_int_equal(fake_child(fc_hub(s.c, 0), s.id)->since_ms, since_ms); /* its uptime */
         fc_send(s.c, 2, s.id, "meanwhile");
         fc_run(s.c, 100);
         assert_int_equal(fc_heard(s.c, s.id, "meanwhile"), 1);

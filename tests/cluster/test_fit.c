@@ -422,7 +422,6 @@ static void leaving_node_waits_for_the_backoff_of_its_target(void **state)
 static void row_of_an_earlier_target_ends_no_move(void **state)
 {
     struct fake_cluster *c = *state;
-    const struct ph_cluster *source = fc_hub(c, 0)->hub.cluster;
     char id[16];
     c->nodes[1]->fails = id_of(c, 0, 1, id);
     c->pipes[1][0].full = c->pipes[2][0].full = true;
@@ -436,10 +435,11 @@ static void row_of_an_earlier_target_ends_no_move(void **state)
     fc_run(c, 600);
     fc_drain(c, 0, "n2", true); /* so that all children are looked at */
     fc_run(c, 100);
-    assert_int_equal(source->moved_out, 0);
+    assert_int_equal(fc_local(c, 0), 1);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "child_taken_over"), 0);
     c->pipes[2][0].full = false;
     fc_run(c, 600);
-    assert_int_equal(source->moved_out, 1);
+    assert_int_equal(fc_local(c, 0), 0);
 }
 
 /* The move is under way when the time is up, and fails afterwards. */

@@ -1,5 +1,5 @@
 /* Where children run: rules, labels, weights, and spreading. */
-#include "tests/lib/fakecluster.h"
+#include "tests/lib/fakecluster_many.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -285,6 +285,61 @@ static void even_distribution_moves_the_least(void **state)
     fc_destroy(c);
 }
 
+/* A promoted replica may be on a full node: it moves on, and no other child does. */
+static void promotion_drives_no_other_child_away(void **state)
+{
+    (void)state;
+    for (unsigned lost = 1; lost < 4; lost++) {
+        struct fake_cluster *c = create(4, "redundancy=replica replica.model=active_passive");
+        char ids[24][16], states[24][32];
+        int nodes[24];
+        start(c, "a[1..24]", "spread=node");
+        for (unsigned i = 0; i < 24; i++) {
+            snprintf(ids[i], sizeof ids[i], "a%u", i + 1);
+            snprintf(states[i], sizeof states[i], "%s", fc_state(c, ids[i]));
+            nodes[i] = fc_where(c, ids[i]);
+        }
+        fc_kill(c, lost, false);
+        fc_settle(c);
+        for (unsigned i = 0; i < 24; i++)
+            if (nodes[i] != (int)lost)
+                assert_string_equal(fc_state(c, ids[i]), states[i]);
+        fc_destroy(c);
+    }
+}
+
+static void plan_knows_what_stays(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(1, "redundancy=replica");
+    start(c, "a[1..6]", "spread=node");
+    assert_int_equal(planned_moves(c, PH_PLAN_JOIN, "n2"), 0); /* it would get the replicas */
+    fc_destroy(c);
+    c = create(2, "");
+    start(c, "a[1..20]", "");
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n2", true), 5000), 0);
+    fc_kill(c, 1, false);
+    fc_settle(c);
+    assert_int_equal(planned_moves(c, PH_PLAN_JOIN, "n2"), 0);
+    assert_true(planned_moves(c, PH_PLAN_JOIN, "n3") > 0);
+    fc_destroy(c);
+}
+
+static void restart_ends_no_child_that_fits_nowhere(void **state)
+{
+    (void)state;
+    const struct ph_start_options reload = {.if_exists = PH_IF_EXISTS_KEEP, .force = true};
+    struct fake_cluster *c = create(2, "");
+    start(c, "a", "configured=yes on=n2");
+    struct ph_op *op = fake_start_with(fc_hub(c, 0), "a", "configured=yes on=label:sdd", reload);
+    assert_int_equal(fc_wait(c, op, 5000), 0);
+    fc_run(c, 1000);
+    assert_fails(c, fake_restart(fc_hub(c, 0), "a"), PH_ESTOPPING, "no node could start it again");
+    assert_int_equal(fc_where(c, "a"), 1);
+    assert_int_equal(fc_starts(c), 1);
+    fc_destroy(c);
+}
+
 /* Children that come one by one fill the gaps, and none of them moves another one. */
 static void single_starts_spread_evenly(void **state)
 {
@@ -477,7 +532,7 @@ static void slow_link_to_the_owner_aborts_no_move(void **state)
     c->pipes[0][2].stream_ms = 200;
     assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "a[1..20]", "on=n3"), 1000), 0);
     assert_int_equal(fake_count_records(fc_hub(c, 1), "move_aborted"), 0);
-    assert_true(fake_count_records(fc_hub(c, 1), "child_left") > 0);
+    assert_true(fc_hub(c, 1)->hub.cluster->done_count > 0);
     fc_destroy(c);
 }
 
@@ -502,6 +557,36 @@ static void start_goes_on_with_a_child_that_passes_its_node(void **state)
         assert_int_equal(fc_wait(c, op, 1000), 0);
         fc_destroy(c);
     }
+}
+
+/* Most of these children are created by one node and run by another one. */
+static void start_by_rules_is_no_move(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "move.rate=1");
+    unsigned calls = 0;
+    for (unsigned node = 0; node < 3; node++) {
+        fc_listen(c, node, "pre_children_redistribution", fc_count_call, &calls);
+        fc_listen(c, node, "children_migrated", fc_count_call, &calls);
+    }
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "c-[1..30]", "on=n1"), 500), 0);
+    assert_int_equal(calls, 0);
+    for (unsigned node = 0; node < 3; node++) {
+        assert_int_equal(fake_count_records(fc_hub(c, node), "child_left"), 0);
+        assert_int_equal(fake_count_records(fc_hub(c, node), "child_moved"), 0);
+    }
+    fc_destroy(c);
+}
+
+static void takeover_by_rules_ignores_the_rate_of_moves(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "move.rate=1");
+    fc_start_many(c, 30, "not_on=n2");
+    fc_kill(c, 0, false);
+    fc_run(c, 500);
+    assert_int_equal(fc_count_on(c, 30, 2), 30);
+    fc_destroy(c);
 }
 
 int main(void)
@@ -530,6 +615,11 @@ int main(void)
         cmocka_unit_test(loser_makes_room_for_a_winner_with_a_new_rule),
         cmocka_unit_test(slow_link_to_the_owner_aborts_no_move),
         cmocka_unit_test(start_goes_on_with_a_child_that_passes_its_node),
+        cmocka_unit_test(promotion_drives_no_other_child_away),
+        cmocka_unit_test(plan_knows_what_stays),
+        cmocka_unit_test(restart_ends_no_child_that_fits_nowhere),
+        cmocka_unit_test(start_by_rules_is_no_move),
+        cmocka_unit_test(takeover_by_rules_ignores_the_rate_of_moves),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

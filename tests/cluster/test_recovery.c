@@ -97,6 +97,61 @@ static void moved_children_do_not_wait(void **state)
     fc_destroy(c);
 }
 
+/* Half of these children are created by the other node, and sent to n1. */
+static void node_of_the_child_decides(void **state)
+{
+    (void)state;
+    for (unsigned ready = 0; ready < 2; ready++) {
+        struct service services[2] = {{.up = ready == 0}, {.up = ready == 1}};
+        struct fake_cluster *c = fc_create_settled(2, "recovery.wait=30s");
+        for (unsigned node = 0; node < 2; node++)
+            fc_listen(c, node, "pre_recovery", probe, &services[node]);
+        fc_run(c, 1000);
+        fake_start(fc_hub(c, 0), "c-[1..12]", "on=n1");
+        fc_run(c, 3000);
+        assert_int_equal(fc_starts(c), ready == 0 ? 12 : 0);
+        services[0].up = true;
+        fc_run(c, 3000);
+        assert_int_equal(fc_count_on(c, 12, 0), 12);
+        fc_destroy(c);
+    }
+}
+
+static void option_of_the_journal_holds_too(void **state)
+{
+    (void)state;
+    struct service service = {0};
+    struct fake_cluster *c = fc_create(0, "");
+    c->keeps = true;
+    fc_add(c, 0);
+    assert_int_equal(fc_set(c, 0, "recovery.wait=30s\n"), 0);
+    fc_start_many(c, 3, "");
+    fc_kill(c, 0, false);
+    fc_begin(c, 0, "");
+    fc_listen(c, 0, "pre_recovery", probe, &service);
+    fc_run(c, 10000);
+    assert_int_equal(fc_starts(c), 0);
+    service.up = true;
+    fc_run(c, 1200);
+    assert_int_equal(fc_count_on(c, 3, 0), 3);
+    fc_destroy(c);
+}
+
+static void option_of_the_joined_hub_holds_too(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    assert_int_equal(fc_set(c, 0, "recovery.wait=30s\n"), 0);
+    c->expects = true;
+    fc_add(c, 2);
+    fake_start(fc_hub(c, 0), "c", "on=n3");
+    fc_run(c, 10000);
+    assert_int_equal(fc_starts(c), 0);
+    fc_run(c, 25000);
+    assert_int_equal(fc_where(c, "c"), 2);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -104,6 +159,9 @@ int main(void)
         cmocka_unit_test(wait_ends_at_its_limit),
         cmocka_unit_test(all_handlers_have_to_succeed),
         cmocka_unit_test(moved_children_do_not_wait),
+        cmocka_unit_test(node_of_the_child_decides),
+        cmocka_unit_test(option_of_the_journal_holds_too),
+        cmocka_unit_test(option_of_the_joined_hub_holds_too),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -145,6 +145,38 @@ static void aborted_move_stays_until_it_is_retried(void **state)
     fc_destroy(c);
 }
 
+static struct ph_op *drain_within(struct fake_cluster *c, const char *node, uint64_t deadline_ms)
+{
+    struct ph_op *op;
+    struct ph_event *event = fake_event(fc_hub(c, 0), PH_EVENT_DRAIN, &op);
+    snprintf(event->place.node, sizeof event->place.node, "%s", node);
+    event->place.on = true;
+    event->place.deadline_ms = deadline_ms;
+    fc_post_event(&c->nodes[0]->fake.hub, event);
+    return op;
+}
+
+/* Neither at the end of its node, where it would lose its state, nor at the deadline of a drain. */
+static void aborted_move_keeps_no_child_on_a_node_that_must_be_empty(void **state)
+{
+    (void)state;
+    for (unsigned ends = 0; ends < 2; ends++) {
+        struct fake_cluster *c = fc_create_settled(2, "migration=hot");
+        char id[16];
+        fc_start_one(c, id);
+        c->nodes[1]->slow = true;
+        fc_pin(c, 0, id, "n2");
+        fc_run(c, 100);
+        assert_int_equal(fc_wait(c, retry_or_abort(c, 0, id, true), 1000), 0);
+        c->nodes[1]->slow = false;
+        struct ph_op *op = ends ? fake_shutdown(fc_hub(c, 0)) : drain_within(c, "n1", 3000);
+        assert_int_equal(fc_wait(c, op, 2900), ends ? 0 : 1);
+        assert_int_equal(fc_wait(c, op, 500), 0);
+        assert_string_equal(fc_state(c, id), "born n1 n2");
+        fc_destroy(c);
+    }
+}
+
 /* A node that ends hands its children over all the same. */
 static void paused_moves_do_not_keep_a_node_from_leaving(void **state)
 {
@@ -254,6 +286,7 @@ int main(void)
         cmocka_unit_test(paused_moves_wait_and_go_on),
         cmocka_unit_test(canceled_moves_leave_everything_where_it_is),
         cmocka_unit_test(aborted_move_stays_until_it_is_retried),
+        cmocka_unit_test(aborted_move_keeps_no_child_on_a_node_that_must_be_empty),
         cmocka_unit_test(paused_moves_do_not_keep_a_node_from_leaving),
         cmocka_unit_test(joins_in_a_row_move_each_child_once),
         cmocka_unit_test(what_happens_is_what_was_planned),

@@ -39,6 +39,11 @@ has_roles()
     [ -e "$dir/roles" ] && [ "$(sort "$dir/roles" | xargs)" = "$1" ]
 }
 
+replica_ends()
+{
+    [ "$(ask n3 'children e scope=local' 'v[0]["state"]')" = stopping ]
+}
+
 options=redundancy=replica,replica.model=active_passive,replica.signal=active,replica.stream=50ms
 start_nodes n1 n2 n3 -- --hub "default:$options,distribution=balancer,sync=gossip,gossip.recipients=1"
 settled n1 n2 n3
@@ -80,6 +85,24 @@ on n3 'hub set replica.signal=all'
 settled n2 n3
 on n3 "start r ready=notify -- python3 $dir/ready.py $dir/roles"
 eventually "$patience" has_roles 'active:SIGUSR1 passive:SIGUSR2'
+
+rule "messages wait while a promotion restarts an active replica"
+cat >"$dir/slow_end.sh" <<END
+trap : TERM
+mkdir $dir/first 2>/dev/null && exec sh $PH_SOURCE_DIR/docs/examples/counter_child.sh
+sh $PH_SOURCE_DIR/docs/examples/counter_child.sh
+read -r _ <$dir/may_end
+END
+mkfifo "$dir/may_end"
+exec 9<>"$dir/may_end"
+on n3 'stop all' 'hub set replica.model=active_active' 'drain n3' \
+    "start e socket=yes shutdown=1m -- sh $dir/slow_end.sh" 'call e inc 5' 'undrain n3'
+settled n2 n3
+on n3 'migrate e to n3 wait=no'
+eventually "$patience" replica_ends
+on n3 'send e inc 1'
+seq 9 >&9 # for this instance, and for those after it
+same 6 "$(at n3 -e 'call e get' | xargs)"
 
 rule "stop ends all instances"
 on n3 'stop all'
