@@ -16,6 +16,8 @@
  *   hub.c                 history, clock and results of requests
  *   gate.c, locks.c       the gate and its locks
  *   job.c                 jobs: how far they are, and their results
+ *   job_order.c           the later of two jobs for a child holds
+ *   job_rollback.c        a failed start takes back what it has done
  *   supervisor.c          the life of one child
  *   role.c                replicas, and how one becomes the primary
  *   recovery.c            a hook holds the first starts back
