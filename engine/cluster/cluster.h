@@ -127,9 +127,10 @@ bool ph_cluster_is_named(const struct ph_hub *, const char *nodes);
 bool ph_cluster_hand_over(struct ph_hub *);
 /* Does this node end without handing its children over, since all nodes end or its time is up? */
 bool ph_cluster_is_abandoned(const struct ph_hub *);
-/* The hub ends, and its children had their time to stop in order: stops what is left, and what
- * comes back from a move later. */
+/* The hub ends, and its children have stopped in order: stops what is left. */
 void ph_cluster_stop_rest(struct ph_hub *);
+/* Its time is up: nothing is handed over any more, and what comes back from a move is stopped. */
+void ph_cluster_end_handover(struct ph_hub *);
 /* The last local child has gone. May the hub end now? It waits until it has given up its vote, has
  * received all messages that were in transit to it, and its journal is complete. Each call
  * continues this work. */

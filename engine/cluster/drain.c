@@ -28,7 +28,7 @@ static int check_drain(struct ph_hub *hub, const struct ph_event *event, struct 
     return event->place.on && last ? PH_EREFUSED : 0;
 }
 
-static void end_drain(struct ph_hub *hub, struct ph_member *member, int code, const char *why)
+static void answer(struct ph_hub *hub, struct ph_member *member, int code, const char *why)
 {
     if (member->drain)
         ph_hooks_tell(hub, PH_HOOK_DRAIN_COMPLETED, PH_HOOK_TEXT("member", member->info.name),
@@ -39,6 +39,11 @@ static void end_drain(struct ph_hub *hub, struct ph_member *member, int code, co
                       PH_HOOK_NUMBER("left", member->undrained), PH_HOOK_TEXT("reason", why));
     ph_hub_finish_op(hub, member->drain, code, why);
     member->drain = NULL;
+}
+
+static void end_drain(struct ph_hub *hub, struct ph_member *member, int code, const char *why)
+{
+    answer(hub, member, code, why);
     ph_wheel_cancel(&hub->wheel, &member->drain_deadline.timer);
 }
 
@@ -125,7 +130,7 @@ static void force(struct ph_hub *hub, struct ph_hub_timer *deadline)
 }
 
 /* The event is for both commands: `drain` (place.on) and `undrain`. A new request replaces one that
- * waits. */
+ * waits, and keeps its deadline unless it has one itself. */
 void ph_cluster_on_drain(struct ph_hub *hub, struct ph_event *event)
 {
     struct ph_member *member;
@@ -141,7 +146,9 @@ void ph_cluster_on_drain(struct ph_hub *hub, struct ph_event *event)
     ph_cluster_want(hub, entry, NULL, event->place.on ? PH_DRAIN_ON : PH_DRAIN_OFF);
     ph_hub_record(hub, event->place.on ? "drain" : "undrain", "", 0, "%s", member->info.name);
     ph_due_at_end(hub->cluster, PH_DUE_OWNERS);
-    end_drain(hub, member, PH_ESUPERSEDED, "another request took its place");
+    answer(hub, member, PH_ESUPERSEDED, "another request took its place");
+    if (!op || !event->place.on || event->place.deadline_ms)
+        ph_wheel_cancel(&hub->wheel, &member->drain_deadline.timer);
     if (op && event->place.on) {
         member->drain = op;
         member->undrained = ph_directory_placed(hub->directory, member->slot);

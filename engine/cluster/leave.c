@@ -89,8 +89,14 @@ bool ph_cluster_is_abandoned(const struct ph_hub *hub)
 void ph_cluster_stop_rest(struct ph_hub *hub)
 {
     hub->jobs.in_order = false;
-    if (!hub->cluster)
-        return;
+    if (hub->cluster)
+        ph_cluster_scan(hub);
+}
+
+void ph_cluster_end_handover(struct ph_hub *hub)
+{
+    if (hub->cluster->abandoned)
+        hub->jobs.in_order = false; /* they had their time for that */
     hub->cluster->abandoned = true;
     ph_cluster_scan(hub);
 }

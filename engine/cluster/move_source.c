@@ -22,6 +22,7 @@
 #include "engine/cluster/guide.h"
 #include "engine/cluster/move_batch.h"
 #include "engine/cluster/move_copy.h"
+#include "engine/cluster/requests.h"
 #include "engine/cluster/rivals.h"
 #include "engine/spec/spec.h"
 
@@ -403,6 +404,15 @@ static void record_departure(struct ph_hub *hub, const struct ph_entry *entry,
                   PH_HOOK_TEXT("to", member->info.name));
 }
 
+/* The target holds the child back for its recovery. A start is answered then, as it is there. */
+static void answer_waiting_start(struct ph_hub *hub, const struct ph_transfer *move)
+{
+    const struct ph_placement *there =
+        ph_directory_placement(hub->directory, move->entry, move->member);
+    if (there && ph_placement_state(there) == PH_STATE_BACKOFF)
+        ph_cluster_end_waiting(hub, move->entry, PH_EVENT_START, 0, NULL);
+}
+
 /* Ends a successful move, but only when the child's new placement is known here. Between the
  * target's answer and that update no node would seem to have the child, and it would be started
  * again. */
@@ -419,7 +429,9 @@ void ph_move_look(struct ph_hub *hub, struct ph_entry *entry)
         ph_mail_forget_unread(hub, &move->unread);
     else /* a lost session brings no replies to calls */
         ph_mail_lose_unread(hub, &move->unread);
-    if (!move->places)
+    if (move->places)
+        answer_waiting_start(hub, move);
+    else
         record_departure(hub, entry, member);
     ph_move_finish(hub, move, PH_MOVE_DONE, "");
     ph_super_handle(hub, ph_entry_child(entry), &call);

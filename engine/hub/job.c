@@ -148,10 +148,29 @@ static void leave_rest(struct ph_job *job, const char *text, struct ph_text *why
         ph_text_printf(why, "; not restarted after that: %zu", rest);
 }
 
-void ph_job_settle(struct ph_hub *hub, struct ph_job *job, const char *id, enum ph_outcome outcome,
+static void settle(struct ph_hub *hub, struct ph_job *job, const char *id, enum ph_outcome outcome,
                    int code, const char *text)
 {
     ph_assert(job->under_way > 0);
+    if (job->op && !job->place.node && job->locate)
+        job->locate(hub, job, id);
+    count_outcome(job, id, outcome, code, text);
+    job->place.node = NULL;
+    job->under_way--;
+    if (job->walked && job->under_way == 0)
+        ph_job_end(hub, job);
+    else if (job->parked != job->walked) /* otherwise one outcome changes nothing */
+        ph_job_relink(hub, job);
+}
+
+void ph_job_pass_over(struct ph_hub *hub, struct ph_job *job, const char *id, const char *why)
+{
+    settle(hub, job, id, PH_OUTCOME_FAILED, PH_ESUPERSEDED, why);
+}
+
+void ph_job_settle(struct ph_hub *hub, struct ph_job *job, const char *id, enum ph_outcome outcome,
+                   int code, const char *text)
+{
     struct ph_text why = PH_TEXT_INIT;
     if (job->at_a_time && outcome == PH_OUTCOME_CHANGED && text && *text) {
         outcome = PH_OUTCOME_FAILED;
@@ -161,16 +180,8 @@ void ph_job_settle(struct ph_hub *hub, struct ph_job *job, const char *id, enum 
         leave_rest(job, text, &why);
         text = ph_text_str(&why);
     }
-    if (job->op && !job->place.node && job->locate)
-        job->locate(hub, job, id);
-    count_outcome(job, id, outcome, code, text);
-    job->place.node = NULL;
+    settle(hub, job, id, outcome, code, text);
     ph_text_fini(&why);
-    job->under_way--;
-    if (job->walked && job->under_way == 0)
-        ph_job_end(hub, job);
-    else if (job->parked != job->walked) /* otherwise one outcome changes nothing */
-        ph_job_relink(hub, job);
 }
 
 void ph_job_place_here(struct ph_job *job, const struct ph_child *child)

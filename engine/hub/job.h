@@ -98,7 +98,9 @@ void ph_jobs_init(struct ph_jobs *);
 enum ph_outcome { PH_OUTCOME_CHANGED, PH_OUTCOME_SAME, PH_OUTCOME_FAILED };
 void ph_job_settle(struct ph_hub *, struct ph_job *, const char *id, enum ph_outcome, int code,
                    const char *text);
-/* Right before that: the outcome is of this child, on this node. */
+/* The child fails because a later job has the word. A rolling restart goes on with the next one. */
+void ph_job_pass_over(struct ph_hub *, struct ph_job *, const char *id, const char *why);
+/* Right before these: the outcome is of this child, on this node. */
 void ph_job_place_here(struct ph_job *, const struct ph_child *);
 /* Records a child that a rollback has to stop, also if its start fails now, because it would be
  * started again; or to start with the spec that is `replaced`, unless that is NULL. Returns false

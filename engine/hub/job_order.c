@@ -12,7 +12,7 @@
 enum { CHUNK_WORDS = 4096 };
 
 struct note {
-    uint64_t started_or_stopped_by, pinned_by; /* numbers of jobs; 0: none */
+    uint64_t started_or_stopped_by, specified_by, pinned_by; /* numbers of jobs; 0: none */
     bool stopped;
     uint8_t id_length; /* right before the id, as a table wants it */
     char id[];
@@ -87,9 +87,13 @@ void ph_job_note_overtaking(struct ph_hub *hub, const struct ph_job *job, const 
     bool pins = job->verb == PH_EVENT_PIN, stops = job->verb == PH_EVENT_STOP;
     bool starts = job->verb == PH_EVENT_START || job->verb == PH_EVENT_RESTART;
     struct note *note = pins || stops || starts ? make_note(hub, id) : NULL;
-    if (note && pins && job->number > note->pinned_by) {
+    if (!note)
+        return;
+    if (pins && job->number > note->pinned_by)
         note->pinned_by = job->number;
-    } else if (note && !pins && job->number > note->started_or_stopped_by) {
+    if (job->verb == PH_EVENT_START && !job->known && job->number > note->specified_by)
+        note->specified_by = job->number;
+    if (!pins && job->number > note->started_or_stopped_by) {
         note->started_or_stopped_by = job->number;
         note->stopped = stops;
     }
@@ -105,6 +109,7 @@ struct ph_later ph_job_find_later(const struct ph_jobs *jobs, const struct ph_jo
     return (struct ph_later){
         .stopped = later && note->stopped,
         .started = later && !note->stopped,
+        .specified = note->specified_by > job->number,
         .pinned = note->pinned_by > job->number,
     };
 }

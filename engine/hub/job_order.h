@@ -25,6 +25,7 @@ void ph_job_note_overtaking(struct ph_hub *, const struct ph_job *, const char *
 /* What jobs after this one have done to the child. Only if there are `notes`. */
 struct ph_later {
     bool stopped, started; /* by the last one that did either; a restart counts as a start */
+    bool specified;        /* started with a spec that the request names */
     bool pinned;           /* or unpinned */
 };
 struct ph_later ph_job_find_later(const struct ph_jobs *, const struct ph_job *, const char *id);

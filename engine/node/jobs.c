@@ -146,7 +146,7 @@ static const char *later_word(struct ph_hub *hub, const struct ph_job *job, cons
         return NULL;
     if (later.stopped)
         return "stopped by another request";
-    const struct ph_spec *holds = later.started ? ph_known_spec(hub, id, strlen(id)) : NULL;
+    const struct ph_spec *holds = later.specified ? ph_known_spec(hub, id, strlen(id)) : NULL;
     bool replaces = job->verb == PH_EVENT_START && job->options.if_exists == PH_IF_EXISTS_REPLACE;
     return replaces && holds && !ph_spec_equal(holds, job->spec)
                ? "another request changed its spec"
@@ -157,7 +157,7 @@ static bool gives_way(struct ph_hub *hub, struct ph_job *job, const char *id)
 {
     const char *why = hub->jobs.notes ? later_word(hub, job, id) : NULL;
     if (why)
-        ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ESUPERSEDED, why);
+        ph_job_pass_over(hub, job, id, why);
     return why;
 }
 
@@ -322,7 +322,8 @@ static void start_own(struct ph_hub *hub, struct ph_job *job, const char *id, si
     job->kind = hub->kind_of(job->spec);
     ph_spec_put(job->replaced); /* its successor has the spec of the child before */
     job->replaced = NULL;
-    if (!makes_circle(hub, job, id, length))
+    /* A rollback may pass through a circle on its way to the specs that had none. */
+    if (job->rolling_back || !makes_circle(hub, job, id, length))
         start_one(hub, job, id, length);
 }
 
@@ -464,8 +465,7 @@ static void pin_one(struct ph_hub *hub, struct ph_job *job, const struct ph_memb
                     struct ph_entry *entry, const char *id)
 {
     if (is_pinned_since(hub, job, target, entry))
-        ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ESUPERSEDED,
-                      "another request moved it, or called it off");
+        ph_job_pass_over(hub, job, id, "another request moved it, or called it off");
     else
         ph_cluster_pin_one(hub, job, target, entry, id);
 }
@@ -530,7 +530,7 @@ void ph_hub_jobs_run(struct ph_hub *hub)
         pin_slice(hub, job, overtakes);
     else
         run_slice(hub, job, overtakes);
-    if (job->walked)
+    if (job->walked && !job->options.rollback && !job->rolling_back) /* those come to ids again */
         ph_job_order_leave(&hub->jobs, job);
 }
 

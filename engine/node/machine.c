@@ -303,7 +303,7 @@ static void shutdown_late(struct ph_hub *hub, struct ph_hub_timer *timer)
     ph_hub_record(hub, "shutdown_late", "", 0, "%s", text);
     if (hub->cluster) {
         ph_hub_stop_all(hub); /* no other node has taken the children over */
-        ph_cluster_stop_rest(hub);
+        ph_cluster_end_handover(hub);
         ph_cluster_requests_end(hub);
     }
     ph_hub_finish_op(hub, hub->shutdown, PH_ETIMEOUT, text);

@@ -169,6 +169,23 @@ static void who_needs_is_stopped_first_on_any_node(void **state)
     assert_int_equal(fc_where(c, db), FC_NOWHERE);
 }
 
+/* No move begins, since the link has no room. */
+static void order_holds_when_the_handover_is_given_up(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "shutdown.timeout=1s");
+    char db[16], app[16], after[32];
+    fc_start(c, 0, id_at(c, 0, "db", db));
+    snprintf(after, sizeof after, "after=%s", db);
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), id_at(c, 0, "app", app), after), 1000), 0);
+    c->pipes[0][1].full = c->nodes[0]->lingers = true;
+    assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, 0)), 2000), PH_ETIMEOUT);
+    fc_run(c, 100);
+    assert_int_equal(fake_state(fc_hub(c, 0), app), PH_STATE_STOPPING);
+    assert_int_equal(fake_state(fc_hub(c, 0), db), PH_STATE_RUNNING);
+    fc_destroy(c);
+}
+
 #define NEEDS_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -176,6 +193,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(needed_child_may_run_on_another_node),
         cmocka_unit_test(start_during_a_change_is_answered),
+        cmocka_unit_test(order_holds_when_the_handover_is_given_up),
         NEEDS_TEST(replaced_child_may_have_to_wait),
         NEEDS_TEST(waiting_child_waits_at_its_owner),
         NEEDS_TEST(pinned_child_waits_where_it_is),

@@ -108,8 +108,9 @@ static void stop_outlasts_a_rolling_restart(void **state)
 {
     struct fake_cluster *c = *state;
     struct ph_op *restart = submit(c, PH_EVENT_RESTART, 1);
-    assert_gave_way(c, restart, fake_stop(fc_hub(c, 0), last), "stopped by another request");
-    assert_int_equal(fc_where(c, last), FC_NOWHERE);
+    assert_gave_way(c, restart, fake_stop(fc_hub(c, 0), "c-400"), "stopped by another request");
+    assert_int_equal(fc_where(c, "c-400"), FC_NOWHERE);
+    assert_int_equal(ph_op_result(restart)->changed, 499);
 }
 
 static void stop_outlasts_an_earlier_start(void **state)
@@ -128,6 +129,16 @@ static void later_spec_stays(void **state)
                     "another request changed its spec");
     assert_string_equal(args_of(c, last), "2");
     assert_string_equal(args_of(c, "c-499"), "1");
+}
+
+static void restart_names_no_spec(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_op *start = submit_replace(c, "args=1");
+    fake_restart(fc_hub(c, 0), last);
+    assert_int_equal(fc_wait(c, start, 20000), 0);
+    fc_settle(c);
+    assert_string_equal(args_of(c, last), "1");
 }
 
 static void later_pin_stays(void **state)
@@ -166,6 +177,24 @@ static void rollback_restores_replaced_children(void **state)
     fc_assert_listed_everywhere(c, all);
 }
 
+/* The start that fails takes its time, since the link to its node is slow. */
+static void rollback_leaves_later_requests_alone(void **state)
+{
+    struct fake_cluster *c = *state;
+    for (unsigned node = 0; node < 3; node++)
+        c->nodes[node]->fails = "bad";
+    c->pipes[0][1].stream_ms = c->pipes[0][2].stream_ms = 200;
+    struct ph_op *start = replace(c, "c-[1..20] bad", "args=2", true);
+    fc_run(c, 10);
+    fake_stop(fc_hub(c, 0), "c-1");
+    replace(c, "c-2", "args=3", false);
+    assert_true(fc_wait(c, start, 20000) < 0 && ph_op_result(start)->rolled_back);
+    fc_settle(c);
+    assert_int_equal(fc_where(c, "c-1"), FC_NOWHERE);
+    assert_string_equal(args_of(c, "c-2"), "3");
+    assert_string_equal(args_of(c, "c-3"), "");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -176,9 +205,11 @@ int main(void)
         TEST(stop_outlasts_a_rolling_restart),
         TEST(stop_outlasts_an_earlier_start),
         TEST(later_spec_stays),
+        TEST(restart_names_no_spec),
         TEST(later_pin_stays),
         TEST(start_after_a_stop_lets_the_restart_go_on),
         TEST(rollback_restores_replaced_children),
+        TEST(rollback_leaves_later_requests_alone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

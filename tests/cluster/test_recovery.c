@@ -107,7 +107,7 @@ static void node_of_the_child_decides(void **state)
         for (unsigned node = 0; node < 2; node++)
             fc_listen(c, node, "pre_recovery", probe, &services[node]);
         fc_run(c, 1000);
-        fake_start(fc_hub(c, 0), "c-[1..12]", "on=n1");
+        assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 1), "c-[1..12]", "on=n1"), 500), 0);
         fc_run(c, 3000);
         assert_int_equal(fc_starts(c), ready == 0 ? 12 : 0);
         services[0].up = true;

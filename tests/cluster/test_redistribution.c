@@ -171,6 +171,8 @@ static void aborted_move_keeps_no_child_on_a_node_that_must_be_empty(void **stat
         c->nodes[1]->slow = false;
         struct ph_op *op = ends ? fake_shutdown(fc_hub(c, 0)) : drain_within(c, "n1", 3000);
         assert_int_equal(fc_wait(c, op, 2900), ends ? 0 : 1);
+        if (!ends)
+            op = fc_drain(c, 0, "n1", true); /* it keeps the deadline */
         assert_int_equal(fc_wait(c, op, 500), 0);
         assert_string_equal(fc_state(c, id), "born n1 n2");
         fc_destroy(c);
