@@ -239,6 +239,25 @@ void ph_wheel_cancel(struct ph_wheel *wheel, struct ph_wheel_timer *timer)
     wheel->armed--;
 }
 
+static void disarm_all(const struct ph_wheel_list *list)
+{
+    for (struct ph_wheel_timer *timer = list->first, *next; timer; timer = next) {
+        next = timer->next;
+        timer->next = NULL;
+        timer->link = NULL;
+    }
+}
+
+void ph_wheel_clear(struct ph_wheel *wheel)
+{
+    for (unsigned level = 0; level < PH_WHEEL_LEVELS; level++)
+        for (unsigned index = 0; index < PH_WHEEL_SLOTS; index++)
+            disarm_all(&wheel->slot[level][index]);
+    disarm_all(&wheel->due);
+    disarm_all(&wheel->far);
+    ph_wheel_init(wheel, wheel->now_ms);
+}
+
 bool ph_wheel_is_armed(const struct ph_wheel_timer *timer)
 {
     return timer->link != NULL;

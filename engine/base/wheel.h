@@ -48,6 +48,9 @@ void ph_wheel_add(struct ph_wheel *, struct ph_wheel_timer *timer, uint64_t dead
 /* Disarms a timer. Does nothing if it is not armed, like a zeroed one. */
 void ph_wheel_cancel(struct ph_wheel *, struct ph_wheel_timer *timer);
 
+/* Disarms all timers. Afterwards their records may be freed in any order. */
+void ph_wheel_clear(struct ph_wheel *);
+
 bool ph_wheel_is_armed(const struct ph_wheel_timer *timer);
 
 /* Moves the time on to `now_ms`, and removes and returns one timer that is due: the one with the

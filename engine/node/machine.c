@@ -101,6 +101,8 @@ static void complete_ops(struct ph_hub *hub)
 void ph_hub_fini(struct ph_hub *hub)
 {
     struct ph_gated *gated;
+    /* Timers are linked to each other, so cancelling one would write to a record that is freed. */
+    ph_wheel_clear(&hub->wheel);
     while ((gated = ph_gate_take_all(&hub->gate)))
         ph_event_destroy(ph_container_of(gated, struct ph_event, gated));
     ph_gate_fini(&hub->gate);

@@ -34,6 +34,7 @@ struct options {
 static struct {
     uint64_t seed, steps;
     char handover[SIM_CASE_MAX]; /* "": no such case */
+    char worlds[SIM_LIST_TEXT];
 } running;
 
 struct outcome {
@@ -142,6 +143,7 @@ static void run_seed(const struct options *options, struct sim_report *report,
         sim_make_canary(&config);
     running.seed = options->seed;
     running.steps = config.steps;
+    sim_print_worlds(options->choice.worlds, running.worlds);
     sim->report = report;
     sim->canary = options->canary;
     sim_create(sim, options->seed, &config);
@@ -250,7 +252,7 @@ static int run_all(struct options options)
 /* An assertion failed. Only what may be called in a handler. */
 static void tell_seed(int number)
 {
-    char text[400];
+    char text[400 + SIM_LIST_TEXT];
     int length = snprintf(text, sizeof text,
                           "replay: prochub-sim --handovers --seed %llu --case %s --narrative\n"
                           "case=%s seed=%llu trace=0 result=FAIL\n",
@@ -258,9 +260,10 @@ static void tell_seed(int number)
                           (unsigned long long)running.seed);
     if (!running.handover[0])
         length = snprintf(text, sizeof text,
-                          "replay: prochub-sim --seed %llu --steps %llu --narrative\n"
+                          "replay: prochub-sim --seed %llu --steps %llu%s%s --narrative\n"
                           "seed=%llu steps=%llu faults=0 trace=0 result=FAIL\n",
                           (unsigned long long)running.seed, (unsigned long long)running.steps,
+                          running.worlds[0] ? " --world " : "", running.worlds,
                           (unsigned long long)running.seed, (unsigned long long)running.steps);
     ssize_t written = write(STDOUT_FILENO, text, (size_t)length);
     (void)written;

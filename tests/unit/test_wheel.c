@@ -229,6 +229,21 @@ static void wheel_agrees_with_a_searched_list(void **state)
     free(model);
 }
 
+static void cleared_wheel_knows_no_timer(void **state)
+{
+    (void)state;
+    static const uint64_t deadlines[] = {0, 5, 5, 70000, UINT64_C(1) << 40};
+    struct ph_wheel_timer timers[5] = {0};
+    struct ph_wheel *wheel = new_wheel(1);
+    for (unsigned i = 0; i < 5; i++)
+        ph_wheel_add(wheel, &timers[i], deadlines[i]);
+    ph_wheel_clear(wheel);
+    for (unsigned i = 0; i < 5; i++)
+        assert_false(ph_wheel_is_armed(&timers[i]));
+    assert_int_equal(ph_wheel_next(wheel), PH_NEVER);
+    free(wheel);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -236,6 +251,7 @@ int main(void)
         cmocka_unit_test(past_deadline_fires_at_the_next_advance),
         cmocka_unit_test(equal_deadlines_keep_the_order_of_arming),
         cmocka_unit_test(timers_are_cancelled_and_moved),
+        cmocka_unit_test(cleared_wheel_knows_no_timer),
         cmocka_unit_test(far_jumps_are_cheap),
         cmocka_unit_test(wheel_agrees_with_a_searched_list),
     };
