@@ -37,6 +37,8 @@ bool ph_spread_applies(const struct ph_members *, const struct ph_spec *, uint64
 void ph_spread_assign(const struct ph_members *, struct ph_spread_child *, size_t count);
 /* The member on which an instance of the child has begun; PH_NO_MEMBER: none. */
 uint16_t ph_spread_holder(const struct ph_members *, const struct ph_entry *);
+/* The epoch of that instance; without one the highest number. */
+uint64_t ph_spread_seniority(const struct ph_members *, const struct ph_entry *);
 
 /* Does the hub, or this child, need ph_spread_review? */
 static inline bool ph_spread_is_used(const struct ph_hub *hub, const struct ph_spec *spec)

@@ -52,8 +52,7 @@ static uint64_t group_of(const struct ph_spread_child *child)
     return ph_mix(ph_name_hash(id, length), ph_name_hash(spread, strlen(spread)));
 }
 
-/* The epoch of the instance that has begun; without one the highest. */
-static uint64_t seniority_of(const struct ph_members *members, const struct ph_entry *entry)
+uint64_t ph_spread_seniority(const struct ph_members *members, const struct ph_entry *entry)
 {
     enum ph_state state;
     if (ph_spread_holder(members, entry) == PH_NO_MEMBER)
@@ -232,7 +231,7 @@ void ph_spread_assign(const struct ph_members *members, struct ph_spread_child *
     for (size_t i = 0; i < count; i++) {
         children[i].group = group_of(&children[i]);
         children[i].hash = ph_entry_hash(children[i].entry);
-        children[i].seniority = seniority_of(members, children[i].entry);
+        children[i].seniority = ph_spread_seniority(members, children[i].entry);
         children[i].bound = children[i].spec->on || children[i].spec->not_on;
     }
     qsort(children, count, sizeof *children, compare);
