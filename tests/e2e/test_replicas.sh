@@ -86,6 +86,12 @@ settled n2 n3
 on n3 "start r ready=notify -- python3 $dir/ready.py $dir/roles"
 eventually "$patience" has_roles 'active:SIGUSR1 passive:SIGUSR2'
 
+rule "the check of an instance knows its role"
+on n3 'stop all' 'hub set replica.signal=none'
+echo "touch $dir/checked.\$PROCHUB_ROLE" >"$dir/check.sh"
+on n3 "start c check='exec:sh $dir/check.sh' -- tail -f /dev/null"
+eventually "$patience" test -e "$dir/checked.active" -a -e "$dir/checked.passive"
+
 rule "messages wait while a promotion restarts an active replica"
 cat >"$dir/slow_end.sh" <<END
 trap : TERM

@@ -130,6 +130,7 @@ static void run_command(struct ph_check *check, const char *text)
         .child = check->child,
         .spec = check->spec,
         .environ = check->environ,
+        .passive = *check->passive,
         .input = "",
         .timeout_ms = check->spec->check_timeout_ms,
         .done = command_done,
@@ -164,11 +165,13 @@ static void ask(struct ph_alarm *alarm)
 }
 
 void ph_check_init(struct ph_check *check, struct ph_monitor *monitor, const struct ph_child *child,
-                   const struct ph_environ *variables, const struct ph_check_calls *calls)
+                   const struct ph_environ *variables, const bool *passive,
+                   const struct ph_check_calls *calls)
 {
     *check = (struct ph_check){.monitor = monitor,
                                .child = child,
                                .environ = variables,
+                               .passive = passive,
                                .calls = calls,
                                .next = {.ring = ask}};
     ph_probe_init(&check->probe, &monitor->loop, probed);

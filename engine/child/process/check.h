@@ -34,6 +34,7 @@ struct ph_check {
     struct ph_monitor *monitor;
     const struct ph_child *child;
     const struct ph_environ *environ;
+    const bool *passive;
     const struct ph_check_calls *calls;
     struct ph_spec *spec; /* borrowed until ph_check_end; NULL: no checks */
     struct ph_probe probe;
@@ -44,9 +45,10 @@ struct ph_check {
     bool well;         /* a check has succeeded */
 };
 
-/* Commands get these `variables`, which may change between two instances. */
+/* Commands get these `variables`, which may change between two instances, and the present role. */
 void ph_check_init(struct ph_check *, struct ph_monitor *, const struct ph_child *,
-                   const struct ph_environ *variables, const struct ph_check_calls *);
+                   const struct ph_environ *variables, const bool *passive,
+                   const struct ph_check_calls *);
 /* Begins the checks of an instance, unless its spec has no check or they have begun. */
 void ph_check_begin(struct ph_check *, struct ph_spec *);
 /* Ends the checks and cancels a running one. May also be called when none has begun. */

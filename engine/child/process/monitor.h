@@ -130,6 +130,7 @@ struct ph_run_request {
     const struct ph_child *child;
     struct ph_spec *spec;
     const struct ph_environ *environ; /* with `child`: its variables */
+    bool passive;                     /* with `child`: its role */
     const char *input;                /* `length` bytes on its standard input */
     size_t length;
     uint64_t timeout_ms;

@@ -553,7 +553,7 @@ struct ph_process *ph_process_create(struct ph_child *child)
     process->watchdog.ring = ph_process_watchdog_ring;
     process->kill.ring = ph_process_kill_ring;
     ph_check_init(&process->check, process->monitor, child, &process->prepared.environ,
-                  &ph_process_check_calls);
+                  &process->passive, &ph_process_check_calls);
     ph_child_protocol_init(&process->protocol, &process->monitor->loop, &ph_process_protocol_calls);
     ph_mailbox_init(&process->mail);
     pthread_mutex_init(&process->lock, NULL);

@@ -127,6 +127,7 @@ static struct ph_program program_of(struct ph_run *run)
     program.bounds = ph_bounds_of(spec, run->monitor->own_nofile);
     program.id = run->id;
     program.epoch = run->epoch;
+    program.passive = run->request.passive;
     return program;
 }
 
