@@ -77,23 +77,29 @@ static const char *obstacle(struct ph_hub *hub, const char *id, size_t length)
     return find_failed(&hub->after, id, length) ? remarks[PH_STATE_FAILED] : NULL;
 }
 
+bool ph_after_lacks(struct ph_hub *hub, const struct ph_spec *spec, struct ph_text *why)
+{
+    const char *rest = spec->after, *name;
+    size_t length;
+    bool lacks = false;
+    while ((name = ph_after_next(&rest, &length))) {
+        const char *remark = obstacle(hub, name, length);
+        if (remark)
+            ph_text_printf(why, "%s%.*s%s", why->length ? ", " : "waits for ", (int)length, name,
+                           remark);
+        lacks |= remark != NULL;
+    }
+    return lacks;
+}
+
 /* A child that was moved here has waited for its dependencies on its source. */
 bool ph_after_holds(struct ph_hub *hub, const struct ph_child *child, const struct ph_spec *spec,
                     struct ph_text *why)
 {
-    const char *rest = hub->watch->arrives(child) ? NULL : spec->after, *name;
-    size_t length;
-    bool holds = ph_recovery_holds(hub, child);
-    if (holds)
+    bool recovers = ph_recovery_holds(hub, child);
+    if (recovers)
         ph_text_put(why, "waits for the hook pre_recovery");
-    while ((name = ph_after_next(&rest, &length))) {
-        const char *remark = obstacle(hub, name, length);
-        if (!remark)
-            continue;
-        ph_text_printf(why, "%s%.*s%s", holds ? ", " : "waits for ", (int)length, name, remark);
-        holds = true;
-    }
-    return holds;
+    return (!hub->watch->arrives(child) && ph_after_lacks(hub, spec, why)) || recovers;
 }
 
 /* ---- Waiting children ------------------------------------------------------------------------ */

@@ -41,8 +41,10 @@ struct ph_after {
 
 /* ---- Waiting (after.c) ----------------------------------------------------------------------- */
 
-/* Must the child wait, with that spec? Then `why` is a text such as "waits for db, cache (failed)".
- */
+/* Is a dependency of that spec not ready? Then `why` gets a text such as "waits for db, cache
+ * (failed)". */
+bool ph_after_lacks(struct ph_hub *, const struct ph_spec *, struct ph_text *why);
+/* The same for a child of this node, which may also have to wait for its recovery. */
 bool ph_after_holds(struct ph_hub *, const struct ph_child *, const struct ph_spec *,
                     struct ph_text *why);
 /* Adds a child that must wait to the list, or removes it. A change of its state also removes it. */

@@ -369,6 +369,18 @@ static void retry_or_abort_one(struct ph_hub *hub, struct ph_job *job, struct ph
     ph_job_settle(hub, job, child->id, rc ? PH_OUTCOME_FAILED : PH_OUTCOME_CHANGED, rc, why);
 }
 
+/* A rolling restart ends no child that could not start again now. */
+static bool could_not_return(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
+{
+    const struct ph_spec *spec = job->at_a_time ? ph_known_spec(hub, id, length) : NULL;
+    struct ph_text why = PH_TEXT_INIT;
+    bool lacks = spec && ph_after_lacks(hub, spec, &why);
+    if (lacks)
+        ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_EREFUSED, why.data);
+    ph_text_fini(&why);
+    return lacks;
+}
+
 static void target_one(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
     struct ph_child *child = ph_registry_find_at(place_of(hub, job, id, length));
@@ -493,7 +505,7 @@ static void run_one(struct ph_hub *hub, struct ph_job *job, const char *id, size
         start_own(hub, job, id, length);
     else if (job->verb == PH_EVENT_START)
         start_one(hub, job, id, length);
-    else if (gives_way(hub, job, id))
+    else if (gives_way(hub, job, id) || could_not_return(hub, job, id, length))
         return;
     else if (job->verb == PH_EVENT_STOP && hub->cluster)
         ph_cluster_stop_one(hub, job, id, length);

@@ -169,6 +169,24 @@ static void who_needs_is_stopped_first_on_any_node(void **state)
     assert_int_equal(fc_where(c, db), FC_NOWHERE);
 }
 
+static void rolling_restart_ends_no_child_that_would_have_to_wait(void **state)
+{
+    struct fake_cluster *c = *state;
+    char db[16], app[16];
+    begin_both(c, 0, db, app);
+    fake_up(fc_hub(c, 0), db);
+    fc_run(c, 1000);
+    fake_restart(fc_hub(c, 0), db); /* n1 is slow, so it stays `starting` */
+    fc_run(c, 100);
+    struct ph_op *op;
+    struct ph_event *event = fake_event(fc_hub(c, 2), PH_EVENT_RESTART, &op);
+    event->target.ids = fake_ids(app);
+    event->target.at_a_time = 1;
+    fake_submit(fc_hub(c, 2), event);
+    assert_int_equal(fc_wait(c, op, 1000), PH_EREFUSED);
+    assert_int_equal(fake_state(fc_hub(c, 1), app), PH_STATE_RUNNING);
+}
+
 /* No move begins, since the link has no room. */
 static void order_holds_when_the_handover_is_given_up(void **state)
 {
@@ -194,6 +212,7 @@ int main(void)
         cmocka_unit_test(needed_child_may_run_on_another_node),
         cmocka_unit_test(start_during_a_change_is_answered),
         cmocka_unit_test(order_holds_when_the_handover_is_given_up),
+        NEEDS_TEST(rolling_restart_ends_no_child_that_would_have_to_wait),
         NEEDS_TEST(replaced_child_may_have_to_wait),
         NEEDS_TEST(waiting_child_waits_at_its_owner),
         NEEDS_TEST(pinned_child_waits_where_it_is),
