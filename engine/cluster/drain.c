@@ -50,9 +50,11 @@ static void end_drain(struct ph_hub *hub, struct ph_member *member, int code, co
 /* Adds the children that have left since the last check to the result of the request. */
 static void count_drained(struct ph_member *member, uint64_t placed)
 {
-    if (placed < member->undrained)
+    if (placed < member->undrained) {
         atomic_fetch_add_explicit(&member->drain->changed, member->undrained - placed,
                                   memory_order_relaxed);
+        member->undrained_ms = 0;
+    }
     member->undrained = placed;
 }
 
@@ -70,15 +72,15 @@ static bool all_stay(const struct ph_hub *hub)
     return placed == ph_directory_wanted_count(cluster->directory);
 }
 
-/* Has this lasted long enough that it is not just a single failed start on another node? */
+/* Is it so again, long enough after it first was that it is not just a single failed start on
+ * another node? In between other children may restart. */
 static bool is_stuck(const struct ph_hub *hub, struct ph_member *member)
 {
     if (!all_stay(hub))
-        member->undrained_ms = 0;
-    else if (!member->undrained_ms)
+        return false;
+    if (!member->undrained_ms)
         member->undrained_ms = hub->now_ms;
-    return member->undrained_ms &&
-           hub->now_ms >= member->undrained_ms + 2 * hub->cluster->dead_after_ms;
+    return hub->now_ms >= member->undrained_ms + 2 * hub->cluster->dead_after_ms;
 }
 
 /* Completes the request when the node has no children left, or only those that must stay. */

@@ -155,6 +155,7 @@ struct ph_launch {
     struct ph_job *job;    /* job that waits for it, or NULL */
     struct ph_text *state; /* state to start with, or NULL; moved */
     bool moved;            /* it comes from another node; else it is started anew */
+    bool placed;           /* with `moved`: that node has only created it */
     bool standby;          /* only a standby instance, which is not announced to other nodes */
     struct ph_claim claim; /* of a child that was moved, or begins with a retained state */
 };

@@ -82,7 +82,7 @@ static void close_route(struct ph_hub *hub, struct ph_child *child)
 static uint16_t asker_of(struct ph_hub *hub, const struct ph_entry *entry,
                          const struct ph_launch *launch)
 {
-    if (launch->job || launch->moved || launch->standby || entry->ran)
+    if (launch->job || (launch->moved && !launch->placed) || launch->standby || entry->ran)
         return 0;
     const struct ph_member *author =
         ph_member_by_hash(hub->cluster, ph_entry_version(entry).author);

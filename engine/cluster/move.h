@@ -116,7 +116,8 @@ struct ph_transfer {
     bool unfit;   /* the target cannot run the child */
     bool left;    /* the source leaves, no node can run it: the target keeps it */
     /* The source has only created the child, which its rules send to the target. To people that is
-     * a start, so no event, hook or count tells of a move. */
+     * a start, so no event, hook or count tells of a move. It ends as soon as the target has the
+     * child. */
     bool places;
     bool late;           /* canceled during the save: resumed once it is saved */
     bool ready;          /* prepared, waits in cluster->ready */

@@ -22,7 +22,6 @@
 #include "engine/cluster/guide.h"
 #include "engine/cluster/move_batch.h"
 #include "engine/cluster/move_copy.h"
-#include "engine/cluster/requests.h"
 #include "engine/cluster/rivals.h"
 #include "engine/spec/spec.h"
 
@@ -282,9 +281,10 @@ bool ph_move_is_last(const struct ph_hub *hub, const struct ph_entry *entry, uin
            ph_fit_needs_look(hub, entry);
 }
 
+/* A job that waits for the child itself could not be answered by the target. */
 static bool is_only_created(const struct ph_child *child)
 {
-    return ph_super_is_barred(child) && !ph_super_keeps_state(child) &&
+    return ph_super_is_barred(child) && !ph_super_keeps_state(child) && !ph_super_has_job(child) &&
            atomic_load_explicit(&child->instance, memory_order_relaxed) == 0;
 }
 
@@ -404,15 +404,6 @@ static void record_departure(struct ph_hub *hub, const struct ph_entry *entry,
                   PH_HOOK_TEXT("to", member->info.name));
 }
 
-/* The target holds the child back for its recovery. A start is answered then, as it is there. */
-static void answer_waiting_start(struct ph_hub *hub, const struct ph_transfer *move)
-{
-    const struct ph_placement *there =
-        ph_directory_placement(hub->directory, move->entry, move->member);
-    if (there && ph_placement_state(there) == PH_STATE_BACKOFF)
-        ph_cluster_end_waiting(hub, move->entry, PH_EVENT_START, 0, NULL);
-}
-
 /* Ends a successful move, but only when the child's new placement is known here. Between the
  * target's answer and that update no node would seem to have the child, and it would be started
  * again. */
@@ -420,7 +411,8 @@ void ph_move_look(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_cluster *cluster = hub->cluster;
     struct ph_transfer *move = ph_entry_move(entry);
-    struct ph_super_call call = {.event = PH_SUPER_MOVED, .kept = move->left};
+    struct ph_super_call call = {
+        .event = PH_SUPER_MOVED, .kept = move->left, .placed = move->places};
     const struct ph_member *member = cluster->members[move->member];
     if (!move->arrived || !(move->confirmed ? is_seen(hub, move) : is_seen_unconfirmed(hub, move)))
         return;
@@ -429,9 +421,7 @@ void ph_move_look(struct ph_hub *hub, struct ph_entry *entry)
         ph_mail_forget_unread(hub, &move->unread);
     else /* a lost session brings no replies to calls */
         ph_mail_lose_unread(hub, &move->unread);
-    if (move->places)
-        answer_waiting_start(hub, move);
-    else
+    if (!move->places)
         record_departure(hub, entry, member);
     ph_move_finish(hub, move, PH_MOVE_DONE, "");
     ph_super_handle(hub, ph_entry_child(entry), &call);

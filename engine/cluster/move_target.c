@@ -345,8 +345,12 @@ static void take(struct ph_hub *hub, struct ph_member *member, struct offer *off
         ph_cluster_note_own(hub, entry);
         ph_cluster_recount(hub, entry);
     } else {
-        const struct ph_launch launch = {.moved = true, .state = &state, .claim = offer->claim};
+        const struct ph_launch launch = {
+            .moved = true, .placed = offer->places, .state = &state, .claim = offer->claim};
         ph_cluster_launch(hub, entry, &launch);
+        /* There is nothing to take back if the start fails, so the rules of the child decide. */
+        if (offer->places && is_ours(entry, member, offer))
+            ph_move_arrived(hub, entry, 0, "");
     }
     ph_text_fini(&state);
 }

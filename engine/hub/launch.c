@@ -128,6 +128,14 @@ void ph_super_await(struct ph_child *child, const struct ph_super_call *call)
         ph_super_await_remote(child, call->member, call->token);
 }
 
+bool ph_super_has_job(const struct ph_child *child)
+{
+    const struct ph_super_waiting *at = child->supervision ? child->supervision->waiting : NULL;
+    while (at && !at->job)
+        at = at->next;
+    return at || (child->supervision && child->supervision->job);
+}
+
 static void settle_job(struct ph_hub *hub, struct ph_job *job, const struct ph_child *child,
                        enum ph_outcome outcome, int code, const char *text)
 {

@@ -170,6 +170,8 @@ static void moving_moved(struct ph_hub *hub, struct ph_child *child, struct ph_s
 {
     if (call->unwanted)
         fail_starts(hub, child);
+    else if (call->placed && !ph_super_record_of(child)->stop_waits) /* the asker waits on */
+        ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_ESTOPPING, "it begins on another node");
     else if (call->kept && !ph_super_record_of(child)->stop_waits &&
              !ph_spec_is_patient(ph_child_spec_rcu(child)))
         ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_ESTOPPING,

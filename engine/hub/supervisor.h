@@ -123,6 +123,7 @@ struct ph_super_call {
     bool hot;             /* MOVE: do not kill the child if it is slow to save its state */
     bool forced;          /* PH_SUPER_MOVE: the child may not put it off */
     bool kept;            /* PH_SUPER_MOVED: to a node that may only keep it */
+    bool placed;          /* PH_SUPER_MOVED: to the node that starts it, and says how that ends */
     uint16_t member;      /* another member that waits for the outcome (0: none), with … */
     uint64_t token;       /* … its number for the request */
     struct ph_job *job;   /* or a job that waits for it; NULL: none */
@@ -165,6 +166,8 @@ static inline bool ph_hub_guides(const struct ph_hub *hub, const struct ph_spec 
 
 /* Does the child wait, without an instance, for a node that its rules allow? */
 bool ph_super_is_barred(const struct ph_child *);
+/* Does a job of this node wait for the child? */
+bool ph_super_has_job(const struct ph_child *);
 /* Sets the state for its next instance, which a move takes along if none begins here. Moved. */
 void ph_super_keep_state(struct ph_child *, struct ph_text *state);
 

@@ -416,16 +416,18 @@ static void leaving_node_waits_for_the_backoff_of_its_target(void **state)
     fc_destroy(c);
 }
 
-/* A child that may not run on its first node is handed on twice, and rows are slower than answers.
- * Those of the node where it failed say nothing about the next one: if the source let go for them,
- * it would start the child again. */
+/* A child that may not run on its node any more is handed on twice, and rows are slower than
+ * answers. Those of the node where it failed say nothing about the next one: if the source let go
+ * for them, it would start the child again. */
 static void row_of_an_earlier_target_ends_no_move(void **state)
 {
     struct fake_cluster *c = *state;
     char id[16];
-    c->nodes[1]->fails = id_of(c, 0, 1, id);
+    const struct ph_start_options reload = {.if_exists = PH_IF_EXISTS_KEEP, .force = true};
+    start_with(c, 0, id_of(c, 0, 1, id), "configured=yes");
+    c->nodes[1]->fails = id;
     c->pipes[1][0].full = c->pipes[2][0].full = true;
-    fake_start(fc_hub(c, 0), id, "not_on=n1");
+    fake_start_with(fc_hub(c, 0), id, "configured=yes not_on=n1", reload);
     fc_run(c, 500);
     assert_int_equal(c->nodes[1]->starts, 1);
     fc_pin(c, 0, id, "n3");

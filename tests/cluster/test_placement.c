@@ -578,6 +578,42 @@ static void start_by_rules_is_no_move(void **state)
     fc_destroy(c);
 }
 
+/* Its failure is for its own rules to judge, and sends it back to no node. Whoever has asked hears
+ * of it. */
+static void start_by_rules_belongs_to_its_node_at_once(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 18; i++) {
+        struct fake_cluster *c = create(3, "");
+        char id[16];
+        snprintf(id, sizeof id, "job-%u", i / 3);
+        c->nodes[0]->slow = true;
+        struct ph_op *op = fake_start(fc_hub(c, i % 3), id, "on=n1 restart=temporary");
+        assert_int_equal(fc_wait(c, op, 1000), 1);
+        assert_int_equal(fc_local(c, 1) + fc_local(c, 2), 0);
+        fc_crash(c, 0, id);
+        assert_true(fc_wait(c, op, 1000) < 0);
+        fc_run(c, 15000);
+        assert_int_equal(fc_starts(c), 1);
+        fc_destroy(c);
+    }
+}
+
+static void drain_fails_although_other_children_restart(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "");
+    start(c, "only", "on=n2");
+    start(c, "shaky", "on=n1 max_restarts=1000");
+    struct ph_op *drain = fc_drain(c, 0, "n2", true);
+    for (unsigned i = 0; i < 10; i++) {
+        fake_restart(fc_hub(c, 0), "shaky");
+        fc_run(c, 1000);
+    }
+    assert_int_equal(fake_code(drain), PH_EFAILED);
+    fc_destroy(c);
+}
+
 static void takeover_by_rules_ignores_the_rate_of_moves(void **state)
 {
     (void)state;
@@ -619,6 +655,8 @@ int main(void)
         cmocka_unit_test(plan_knows_what_stays),
         cmocka_unit_test(restart_ends_no_child_that_fits_nowhere),
         cmocka_unit_test(start_by_rules_is_no_move),
+        cmocka_unit_test(start_by_rules_belongs_to_its_node_at_once),
+        cmocka_unit_test(drain_fails_although_other_children_restart),
         cmocka_unit_test(takeover_by_rules_ignores_the_rate_of_moves),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
