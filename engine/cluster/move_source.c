@@ -705,7 +705,7 @@ static bool is_of_another_generation(const struct ph_hub *hub, const struct ph_t
 static void handle_refusal(struct ph_hub *hub, struct ph_transfer *move,
                            const struct answer *answer)
 {
-    move->entry->left_not |= move->left;
+    move->entry->left_not |= move->left && answer->code != PH_ECANCELED; /* that was only late */
     if (answer->code == PH_EGONE ||
         is_of_another_generation(hub, move)) /* the target may have handled them */
         ph_mail_lose_unread(hub, &move->unread);

@@ -395,6 +395,33 @@ static void state_waits_where_its_node_left_it(void **state)
     }
 }
 
+/* The state is so late that the move is cancelled just after it has arrived. */
+static void state_is_left_at_the_second_attempt(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "migrate.timeout=1s");
+    start_well(c, 0, "p-1");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "p-1", "n1"), 5000), 0);
+    c->nodes[1]->fails = "p-1";
+    fc_pin(c, 0, "p-1", "n2");
+    fc_run(c, 5000);
+    c->nodes[1]->hangs = c->nodes[1]->slow = true;
+    c->nodes[1]->fails = NULL;
+    c->pipes[0][1].stream_ms = 900;
+    struct ph_op *end = fake_shutdown(fc_hub(c, 0));
+    for (unsigned ms = 0; ms < 5000 && fc_where(c, "p-1") == 0; ms++)
+        fc_run(c, 1);
+    fc_run(c, 5);
+    c->pipes[0][1].stream_ms = 0;
+    fc_run(c, 990);
+    c->nodes[1]->slow = false;
+    assert_int_equal(fc_wait(c, end, 5000), 0);
+    assert_true(fake_count_records(fc_hub(c, 0), "move_aborted") > 1);
+    fc_run(c, 5000);
+    assert_non_null(strstr(fc_state(c, "p-1"), "n1"));
+    fc_destroy(c);
+}
+
 /* The only other node has failed to start the child, and would refuse it for some time. The child
  * is stopped for a move only when that node tries again. */
 static void leaving_node_waits_for_the_backoff_of_its_target(void **state)
@@ -552,6 +579,7 @@ int main(void)
         FIT_TEST(node_leaves_although_nobody_can_run_its_children),
         FIT_TEST(crashing_child_is_tried_on_each_node),
         cmocka_unit_test(state_waits_where_its_node_left_it),
+        cmocka_unit_test(state_is_left_at_the_second_attempt),
         cmocka_unit_test(leaving_node_waits_for_the_backoff_of_its_target),
         FIT_TEST(row_of_an_earlier_target_ends_no_move),
         cmocka_unit_test(child_that_comes_back_late_ends_with_its_node),
