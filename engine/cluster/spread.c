@@ -29,6 +29,7 @@ struct ph_spread {
 static uint64_t basis_of(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     uint64_t basis = ph_mix(ph_entry_wanted(entry), ph_spread_holder(ph_members_rcu(hub), entry));
+    basis = ph_mix(basis, ph_entry_pin(entry)); /* it may be older than the intent, and change */
     basis = ph_mix(basis, ph_spread_seniority(ph_members_rcu(hub), entry));
     for (const struct ph_unfit *at = ph_entry_first_unfit_rcu(entry); at;
          at = ph_unfit_next_rcu(at))
