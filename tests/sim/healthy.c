@@ -103,26 +103,34 @@ static bool any_ends(const struct sim *sim)
     return sim->oracle->crashed_us && sim->now_us - sim->oracle->crashed_us < SETTLES_US;
 }
 
-/* "Another request has changed it" is said only when there was one. */
-void sim_check_refused(const struct sim_request *request, int code, const char *why)
-{
-    struct sim *sim = request->sim;
-    const struct sim_asked *asked = &sim->oracle->asked[request->id];
-    if (!sim_is_quiet(sim) || code != PH_ESUPERSEDED || asked->count != request->asked ||
-        request->contested || any_ends(sim))
-        return;
-    BROKEN(sim, SIM_ANSWERS, "%s refuses to %s c%u ('%s'), and there was no other request",
-           request->hub->node->name, ph_event_name(request->verb), request->id, why);
-}
-
-/* ---- Ends ------------------------------------------------------------------------------------ */
-
 static const struct ph_entry *entry_of(const struct sim_hub *hub, unsigned id)
 {
     char name[16];
     sim_id_name(id, name);
     return ph_directory_find_rcu(hub->hub.directory, name, strlen(name));
 }
+
+/* A node that returns may bring an earlier pin, whose clock was ahead. */
+static bool is_pinned_by_another(const struct sim_request *request)
+{
+    const struct ph_entry *entry = entry_of(request->hub, request->id);
+    return request->verb == PH_EVENT_PIN && entry && ph_entry_more(entry)->pinned.clock &&
+           ph_entry_more(entry)->pinned.author != request->hub->node->name_hash;
+}
+
+/* "Another request has changed it" is said only when there was one. */
+void sim_check_refused(const struct sim_request *request, int code, const char *why)
+{
+    struct sim *sim = request->sim;
+    const struct sim_asked *asked = &sim->oracle->asked[request->id];
+    if (!sim_is_quiet(sim) || code != PH_ESUPERSEDED || asked->count != request->asked ||
+        request->contested || any_ends(sim) || is_pinned_by_another(request))
+        return;
+    BROKEN(sim, SIM_ANSWERS, "%s refuses to %s c%u ('%s'), and there was no other request",
+           request->hub->node->name, ph_event_name(request->verb), request->id, why);
+}
+
+/* ---- Ends ------------------------------------------------------------------------------------ */
 
 /* Its hub ends it, and not for a move. */
 void sim_check_ended(const struct sim_instance *instance)
