@@ -51,13 +51,16 @@ void ph_member_begin_generation(struct ph_hub *hub, struct ph_member *member, ui
     ph_cluster_scan(hub);
 }
 
-/* Members that are connected, in the view, or known in a later generation are left as they are. */
+/* Members that are connected, in the view, or known in a later generation are left as they are. So
+ * is one whose lease may still last: after its clock went back, a higher generation that others
+ * remember is an earlier one. */
 void ph_member_restore(struct ph_hub *hub, const char *name, const char *endpoint,
                        uint64_t generation)
 {
     struct ph_cluster *cluster = hub->cluster;
     struct ph_member *member = ph_member_by_name(cluster, name);
-    if (member ? member->connected || member->info.in_view || member->info.generation >= generation
+    if (member ? member->connected || member->info.in_view || member->dropped ||
+                     member->info.generation >= generation
                : cluster->count == PH_MEMBERS_MAX)
         return;
     if (!member)

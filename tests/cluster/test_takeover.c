@@ -54,11 +54,36 @@ static void children_of_a_silent_node_begin_when_it_is_dead(void **state)
                     DEAD_AFTER_MS + AT_ONCE_MS);
 }
 
+/* n1 is removed because it does not hear the others, so it may hold a lease for a while. A node
+ * that joins may remember a higher generation of it, from before its clock went back. */
+static void rumour_of_a_restart_ends_no_wait_for_a_lease(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "partition=majority");
+    char id[16];
+    fc_start_one(c, id);
+    uint64_t higher = fc_hub(c, 0)->hub.cluster->generation + 1;
+    fc_cut(c, 1, 0);
+    fc_cut(c, 2, 0);
+    for (unsigned ms = 0; fc_members(c, 1)->in_view + fc_members(c, 2)->in_view > 4; ms++) {
+        assert_true(ms < 20000);
+        fc_run(c, 1);
+    }
+    for (unsigned node = 1; node < 3; node++)
+        ph_member_restore(&fc_hub(c, node)->hub, "n1", "", higher);
+    fc_run(c, DEAD_AFTER_MS - HEARTBEAT_MS);
+    assert_int_equal(fc_local(c, 1) + fc_local(c, 2), 0);
+    fc_run(c, 2 * HEARTBEAT_MS + AT_ONCE_MS);
+    assert_int_equal(fc_local(c, 1) + fc_local(c, 2), 1);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(children_of_a_node_that_is_gone_begin_at_once),
         cmocka_unit_test(children_of_a_silent_node_begin_when_it_is_dead),
+        cmocka_unit_test(rumour_of_a_restart_ends_no_wait_for_a_lease),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
