@@ -284,8 +284,7 @@ enum ph_if_exists {
 
 struct ph_start_options {
     enum ph_if_exists if_exists;
-    bool
-        rollback; /* when one fails, stop what this request started, and restore what it replaced */
+    bool rollback; /* when one fails, stop the new children and restore the replaced ones */
     /* With PH_IF_EXISTS_KEEP: ph_spec_hash of the line that this configuration had for the ids
      * when it was applied last. 0: it had none. */
     uint64_t applied;

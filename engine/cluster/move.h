@@ -36,38 +36,9 @@
 #ifndef PH_ENGINE_CLUSTER_MOVE_H
 #define PH_ENGINE_CLUSTER_MOVE_H
 
-#include "engine/cluster/inside.h"
+#include "engine/cluster/move_record.h"
 
-enum {
-    PH_MOVE_TEXT_MAX = 200,
-    PH_MOVE_RECORDS_MAX = 65536,
-    PH_MOVE_RETRY_MS = 2000, /* pause after a failed move */
-};
-
-/* What the source asks for. The target's answer repeats it. */
-enum ph_move_verb {
-    PH_MOVE_PREPARE,
-    PH_MOVE_TAKE,
-    PH_MOVE_CANCEL,
-    PH_MOVE_COPY,  /* a piece of the state, while the child runs */
-    PH_MOVE_PATCH, /* as TAKE, for a state that the target has a copy of */
-    PH_MOVE_ASK,   /* can the target run the child? Needs PH_PROTOCOL_EXTRAS */
-    PH_MOVE_BATCH, /* many requests, or answers, in one record: see move_batch.h */
-    PH_MOVE_VERBS
-};
-
-/* Extra numbers of a record. OBEYS and BORN: the claim of the instance (rivals.h). HANDED_ON: a
- * node cannot run the child, which the target may not know yet. LEFT: the source leaves and no node
- * can run the child, so the target keeps it and its state for a later start. PLACES: see `places`
- * below. */
-enum {
-    PH_MOVE_OBEYS,
-    PH_MOVE_BORN,
-    PH_MOVE_HANDED_ON,
-    PH_MOVE_LEFT,
-    PH_MOVE_PLACES,
-    PH_MOVE_EXTRAS
-};
+enum { PH_MOVE_RETRY_MS = 2000 }; /* pause after a failed move */
 
 #define PH_MOVE_PHASE_MAP(X)                                           \
     X(PH_MOVE_PREPARING, "preparing") /* target starts an instance */  \
@@ -192,17 +163,6 @@ bool ph_move_is_last(const struct ph_hub *, const struct ph_entry *, uint16_t ta
 /* Stops a standby instance: the source is lost, or has canceled. */
 void ph_move_stand_down(struct ph_hub *, struct ph_transfer *);
 
-/* What an answer refers to. */
-struct ph_move_subject {
-    enum ph_move_verb verb;
-    uint64_t number;
-    const char *id;
-    size_t length;
-};
-
-struct ph_move_subject ph_move_about(const struct ph_entry *, enum ph_move_verb, uint64_t number);
-/* Answers a request: code 0, or an error and the reason. */
-void ph_move_answer(struct ph_member *, struct ph_move_subject, int code, const char *why);
 void ph_move_free(struct ph_transfer *);
 /* Queues the entry until the budget (`move.in_flight`, `move.rate`, bytes) allows its move. */
 void ph_move_wait_for_budget(struct ph_cluster *, struct ph_entry *);

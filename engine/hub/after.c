@@ -92,11 +92,25 @@ bool ph_after_lacks(struct ph_hub *hub, const struct ph_spec *spec, struct ph_te
     return lacks;
 }
 
+/* The node on which the child will run decides, not the one that creates it. */
+static bool recovery_holds(struct ph_hub *hub, const struct ph_child *child)
+{
+    if (!hub->after.recovery.holds)
+        return false;
+    if (hub->watch->arrives(child))
+        return hub->watch->is_placed(child);
+    struct ph_text why = PH_TEXT_INIT;
+    bool goes = ph_hub_guides(hub, ph_child_spec_rcu(child)) &&
+                hub->watch->fitting(hub, child, &why) == PH_FITS_ELSEWHERE;
+    ph_text_fini(&why);
+    return !goes;
+}
+
 /* A child that was moved here has waited for its dependencies on its source. */
 bool ph_after_holds(struct ph_hub *hub, const struct ph_child *child, const struct ph_spec *spec,
                     struct ph_text *why)
 {
-    bool recovers = ph_recovery_holds(hub, child);
+    bool recovers = recovery_holds(hub, child);
     if (recovers)
         ph_text_put(why, "waits for the hook pre_recovery");
     return (!hub->watch->arrives(child) && ph_after_lacks(hub, spec, why)) || recovers;

@@ -3,7 +3,6 @@
 #include "engine/hub/recovery.h"
 
 #include "engine/hub/hub.h"
-#include "engine/hub/supervisor.h"
 
 enum { LOOK_MS = 20, PAUSE_MS = 1000 /* after a round that has failed */ };
 
@@ -79,18 +78,4 @@ void ph_recovery_begin(struct ph_hub *hub)
     recovery->began_ms = hub->now_ms;
     recovery->timer.fire = look;
     ph_wheel_add(&hub->wheel, &recovery->timer.timer, hub->now_ms + LOOK_MS);
-}
-
-/* The node on which the child will run decides, not the one that creates it. */
-bool ph_recovery_holds(struct ph_hub *hub, const struct ph_child *child)
-{
-    if (!hub->after.recovery.holds)
-        return false;
-    if (hub->watch->arrives(child))
-        return hub->watch->is_placed(child);
-    struct ph_text why = PH_TEXT_INIT;
-    bool goes = ph_hub_guides(hub, ph_child_spec_rcu(child)) &&
-                hub->watch->fitting(hub, child, &why) == PH_FITS_ELSEWHERE;
-    ph_text_fini(&why);
-    return !goes;
 }

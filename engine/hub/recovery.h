@@ -14,8 +14,6 @@
 
 #include "engine/hub/hooks.h"
 
-struct ph_child;
-
 struct ph_recovery {
     bool holds;
     bool asking; /* a round of calls has begun */
@@ -26,6 +24,5 @@ struct ph_recovery {
 
 /* When the hub begins, and when it learns of the option before it has started anything. */
 void ph_recovery_begin(struct ph_hub *);
-bool ph_recovery_holds(struct ph_hub *, const struct ph_child *);
 
 #endif

@@ -510,6 +510,27 @@ static void unconfirmed_move_waits_for_the_target_to_begin(void **state)
 
 #define HOT_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* Unread calls go with the child and are answered there; those of a move that fails are handled
+ * where it stays, once. */
+static void unread_calls_are_answered_once(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "migration=hot");
+    char id[16];
+    fc_start_one(c, id);
+    c->nodes[0]->mute = true;
+    struct ph_op *call = fc_call(c, 1, id, "a");
+    struct ph_op *own = fc_call(c, 0, id, "b");
+    fc_run(c, 10);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n3"), 5000), 0);
+    assert_int_equal(fc_wait(c, call, 100), 0);
+    assert_int_equal(fc_wait(c, own, 100), 0);
+    assert_string_equal(ph_op_result(call)->reply, "a of n3");
+    assert_int_equal(fc_heard(c, id, "a") + fc_heard(c, id, "b"), 2);
+    fc_assert_at_rest(c);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -533,6 +554,7 @@ int main(void)
         cmocka_unit_test(kept_state_ends_with_a_stop),
         cmocka_unit_test(stop_ends_what_is_being_saved),
         cmocka_unit_test(saved_child_that_does_not_end_is_killed),
+        cmocka_unit_test(unread_calls_are_answered_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

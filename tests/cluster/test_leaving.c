@@ -273,6 +273,18 @@ static void end_of_all_lowers_nothing(void **state)
     fc_destroy(c);
 }
 
+/* A node that leaves asks the others for their last messages, and is through when they have
+ * answered: at once where there are none. */
+static void flush_is_answered_at_once(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "");
+    assert_int_equal(fc_wait(c, fc_leave(c, 2), 100), 0);
+    for (unsigned node = 0; node < 2; node++)
+        assert_int_equal(fc_hub(c, node)->hub.cluster->refused_frames, 0);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -288,6 +300,7 @@ int main(void)
         cmocka_unit_test(leave_beside_an_old_member_lowers_nothing),
         cmocka_unit_test(leaves_stop_at_the_initial_size),
         cmocka_unit_test(end_of_all_lowers_nothing),
+        cmocka_unit_test(flush_is_answered_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

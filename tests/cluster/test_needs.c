@@ -169,6 +169,7 @@ static void who_needs_is_stopped_first_on_any_node(void **state)
     assert_int_equal(fc_where(c, db), FC_NOWHERE);
 }
 
+/* The node that is asked looks at the dependencies first, wherever the child runs. */
 static void rolling_restart_ends_no_child_that_would_have_to_wait(void **state)
 {
     struct fake_cluster *c = *state;

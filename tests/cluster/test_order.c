@@ -481,25 +481,6 @@ static void return_of_a_node_keeps_the_order(void **state)
     fc_destroy(c);
 }
 
-/* Unread calls go with the child and are answered there; those of a move that fails are handled
- * where it stays, once. */
-static void unread_calls_are_answered_once(void **state)
-{
-    struct fake_cluster *c = *state;
-    char id[16];
-    fc_start_one(c, id);
-    c->nodes[0]->mute = true;
-    struct ph_op *call = fc_call(c, 1, id, "a");
-    struct ph_op *own = fc_call(c, 0, id, "b");
-    fc_run(c, 10);
-    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n3"), 5000), 0);
-    assert_int_equal(fc_wait(c, call, 100), 0);
-    assert_int_equal(fc_wait(c, own, 100), 0);
-    assert_string_equal(ph_op_result(call)->reply, "a of n3");
-    assert_int_equal(fc_heard(c, id, "a") + fc_heard(c, id, "b"), 2);
-    fc_assert_at_rest(c);
-}
-
 /* ---- Streams that begin anew ----------------------------------------------------------------- */
 
 /* All streams begin anew, because another node has died: n2's second message takes a fast way to
@@ -765,15 +746,6 @@ static void unread_messages_of_a_target_that_begins_anew_are_not_read_again(void
     fc_assert_at_rest(c);
     fc_destroy(c);
 }
-/* A node that leaves asks the others for their last messages, and is through when they have
- * answered: at once where there are none. */
-static void flush_is_answered_at_once(void **state)
-{
-    struct fake_cluster *c = *state;
-    assert_int_equal(fc_wait(c, fc_leave(c, 2), 100), 0);
-    for (unsigned node = 0; node < 2; node++)
-        assert_int_equal(fc_hub(c, node)->hub.cluster->refused_frames, 0);
-}
 
 #define ORDER_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
@@ -792,14 +764,12 @@ int main(void)
         cmocka_unit_test(own_messages_of_the_stream_before_are_not_overtaken),
         ORDER_TEST(second_message_of_the_next_stream_waits_as_well),
         ORDER_TEST(earlier_loss_does_not_shorten_the_wait),
-        ORDER_TEST(flush_is_answered_at_once),
         ORDER_TEST(first_message_is_waited_for_where_no_other_instance_was),
         ORDER_TEST(doubled_messages_are_dropped),
         ORDER_TEST(straggler_is_handled_where_its_child_began_anew),
         ORDER_TEST(straggler_is_handled_where_its_child_moved_to),
         ORDER_TEST(failed_move_keeps_the_order_after_a_fresh_start),
         cmocka_unit_test(return_of_a_node_keeps_the_order),
-        ORDER_TEST(unread_calls_are_answered_once),
         cmocka_unit_test(late_message_is_not_overtaken_by_the_next_stream),
         cmocka_unit_test(next_stream_follows_at_once_what_a_sequence_speaks_of),
         cmocka_unit_test(next_stream_waits_not_long_for_what_may_be_lost),

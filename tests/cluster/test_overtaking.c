@@ -86,6 +86,7 @@ static void assert_gave_way(struct fake_cluster *c, struct ph_op *earlier, struc
     fc_settle(c);
 }
 
+/* A start that was answered holds. */
 static void start_outlasts_an_earlier_stop(void **state)
 {
     struct fake_cluster *c = *state;
@@ -95,6 +96,7 @@ static void start_outlasts_an_earlier_stop(void **state)
     assert_int_equal(fc_local(c, 0) + fc_local(c, 1) + fc_local(c, 2), 1);
 }
 
+/* A request that fails at once has no word. */
 static void refused_start_holds_no_stop_back(void **state)
 {
     struct fake_cluster *c = *state;
@@ -104,6 +106,7 @@ static void refused_start_holds_no_stop_back(void **state)
     assert_int_equal(fc_where(c, last), FC_NOWHERE);
 }
 
+/* The restart does not bring the child back, and goes on with the others. */
 static void stop_outlasts_a_rolling_restart(void **state)
 {
     struct fake_cluster *c = *state;
@@ -113,6 +116,7 @@ static void stop_outlasts_a_rolling_restart(void **state)
     assert_int_equal(ph_op_result(restart)->changed, 499);
 }
 
+/* A stop that was answered holds. */
 static void stop_outlasts_an_earlier_start(void **state)
 {
     struct fake_cluster *c = *state;
@@ -121,6 +125,7 @@ static void stop_outlasts_an_earlier_start(void **state)
     assert_int_equal(fc_where(c, last), FC_NOWHERE);
 }
 
+/* Of two replacements the later one holds. */
 static void later_spec_stays(void **state)
 {
     struct fake_cluster *c = *state;
@@ -131,6 +136,7 @@ static void later_spec_stays(void **state)
     assert_string_equal(args_of(c, "c-499"), "1");
 }
 
+/* So it keeps no earlier replacement away. */
 static void restart_names_no_spec(void **state)
 {
     struct fake_cluster *c = *state;
@@ -141,6 +147,7 @@ static void restart_names_no_spec(void **state)
     assert_string_equal(args_of(c, last), "1");
 }
 
+/* Of two moves the later one holds. If both name the same node, both succeed. */
 static void later_pin_stays(void **state)
 {
     struct fake_cluster *c = *state;
@@ -153,6 +160,7 @@ static void later_pin_stays(void **state)
     assert_int_equal(fc_wait(c, move, 5000), 0);
 }
 
+/* Only the last of several later requests counts. */
 static void start_after_a_stop_lets_the_restart_go_on(void **state)
 {
     struct fake_cluster *c = *state;
@@ -162,6 +170,7 @@ static void start_after_a_stop_lets_the_restart_go_on(void **state)
     assert_int_equal(fc_wait(c, restart, 20000), 0);
 }
 
+/* New children are stopped, and the others run as before, on whatever node. */
 static void rollback_restores_replaced_children(void **state)
 {
     struct fake_cluster *c = *state;

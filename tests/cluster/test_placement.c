@@ -308,6 +308,7 @@ static void promotion_drives_no_other_child_away(void **state)
     }
 }
 
+/* A join takes no primary from among its equals, and a drained name gets nothing. */
 static void plan_knows_what_stays(void **state)
 {
     (void)state;
@@ -325,6 +326,7 @@ static void plan_knows_what_stays(void **state)
     fc_destroy(c);
 }
 
+/* A mistyped rule in a configuration costs no running child. */
 static void restart_ends_no_child_that_fits_nowhere(void **state)
 {
     (void)state;
@@ -599,6 +601,7 @@ static void start_by_rules_belongs_to_its_node_at_once(void **state)
     }
 }
 
+/* The hub need not be at rest for a drain to find that a child cannot leave. */
 static void drain_fails_although_other_children_restart(void **state)
 {
     (void)state;
@@ -614,6 +617,7 @@ static void drain_fails_although_other_children_restart(void **state)
     fc_destroy(c);
 }
 
+/* move.rate spares healthy children, and keeps none down. */
 static void takeover_by_rules_ignores_the_rate_of_moves(void **state)
 {
     (void)state;

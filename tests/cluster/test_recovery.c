@@ -117,6 +117,7 @@ static void node_of_the_child_decides(void **state)
     }
 }
 
+/* What `hub set` has stored counts at the next start of the node. */
 static void option_of_the_journal_holds_too(void **state)
 {
     (void)state;
@@ -137,6 +138,7 @@ static void option_of_the_journal_holds_too(void **state)
     fc_destroy(c);
 }
 
+/* A new node needs no option of its own. */
 static void option_of_the_joined_hub_holds_too(void **state)
 {
     (void)state;

@@ -229,6 +229,7 @@ static void wheel_agrees_with_a_searched_list(void **state)
     free(model);
 }
 
+/* Whether it was due, near or far. */
 static void cleared_wheel_knows_no_timer(void **state)
 {
     (void)state;
