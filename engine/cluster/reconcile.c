@@ -276,6 +276,17 @@ static void call_off_early(struct ph_hub *hub, struct ph_entry *entry)
         ph_move_cancel(hub, ph_entry_move(entry), "it runs elsewhere, too, and stays there");
 }
 
+/* The source of a child that is still starting here has taken this node for lost, and resumed the
+ * child with the same state. It will not cancel the move any more. */
+static bool has_resumed(const struct ph_entry *entry, const struct ph_placement *other)
+{
+    const struct ph_transfer *move = ph_entry_move(entry);
+    return move && move->incoming && move->phase == PH_MOVE_STARTING &&
+           other->member == move->member && ph_placement_state(other) == PH_STATE_RUNNING &&
+           ph_placement_epoch(other) > move->epoch && other->born &&
+           other->born == ph_rivals_claim(entry).born;
+}
+
 static void stop_fenced(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_super_call call = {.event = PH_SUPER_FENCE};
@@ -295,6 +306,8 @@ static void correct(struct ph_hub *hub, struct ph_entry *entry)
         ph_rivals_note(entry, other);
         ph_rivals_outlive(hub, entry);
     }
+    if (other && has_resumed(entry, other))
+        ph_move_stand_down(hub, ph_entry_move(entry));
     if (ph_entry_move(entry) && ph_move_is_early(ph_entry_move(entry)))
         call_off_early(hub, entry);
     if (hub->fenced) {
