@@ -582,6 +582,8 @@ bool ph_directory_place(struct ph_directory *directory, struct ph_entry *entry, 
     directory->touched++;
     if (placed)
         ph_entry_saw(entry, placed->epoch);
+    if (placed && placed->state == PH_STATE_RUNNING)
+        ph_entry_arrived(entry, placed->epoch);
     ph_directory_trim(directory, entry);
     if (!placed && is_tombstone(entry) && !entry->in_tombstones)
         put_tombstone(directory, entry); /* even if nothing else is known */

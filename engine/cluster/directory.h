@@ -116,27 +116,19 @@ bool ph_directory_note_unfit(struct ph_directory *, struct ph_entry *,
 /* Removes such notes if their round is void. */
 void ph_directory_drop_unfits(struct ph_directory *, struct ph_entry *);
 
-/* An instance of that epoch was seen. If it is newer than the last one that moved, that move is
- * over. */
+/* An instance of that epoch was seen. */
 static inline void ph_entry_saw(struct ph_entry *entry, uint64_t epoch)
 {
     if (epoch > entry->seen_epoch)
         entry->seen_epoch = epoch;
-    if (ph_entry_rare(entry)->moved_to && epoch > ph_entry_rare(entry)->moved_epoch)
-        ph_entry_edit(entry)->moved_to = 0;
 }
 
-/* The instance of that epoch has moved to the node with that name hash and generation. */
-static inline void ph_entry_moved(struct ph_entry *entry, uint64_t epoch, uint64_t to,
-                                  uint64_t generation, uint64_t now_ms)
+/* An instance of that epoch runs, or is on the target of the last move. If it is newer than the one
+ * that moved, that move is over. */
+static inline void ph_entry_arrived(struct ph_entry *entry, uint64_t epoch)
 {
-    if (epoch < entry->seen_epoch)
-        return;
-    struct ph_rare *rare = ph_entry_edit(entry);
-    rare->moved_epoch = epoch;
-    rare->moved_to = to;
-    rare->moved_generation = generation;
-    rare->moved_ms = now_ms;
+    if (ph_entry_rare(entry)->moved_to && epoch > ph_entry_rare(entry)->moved_epoch)
+        ph_entry_edit(entry)->moved_to = 0;
 }
 
 /* The placement of a member, or NULL if it has none or a void one. */

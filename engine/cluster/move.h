@@ -95,6 +95,7 @@ struct ph_transfer {
     bool counted;        /* counted in moves_saving */
     bool confirmed;      /* the target has confirmed that the child ran there */
     bool arrived;        /* the target has the child; its placement is still to come */
+    bool seen;           /* source: the target has sent a row that is newer than the move */
     bool whole, patched; /* send the whole state, no copy; a PATCH was sent */
     uint32_t prepared;   /* number of the standby instance; 0: none yet */
     uint64_t confirmed_ms;

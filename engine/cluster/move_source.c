@@ -347,18 +347,20 @@ void ph_moves_work_ready(struct ph_hub *hub)
     }
 }
 
-/* After a confirmation: has the directory caught up with the move? It has when an instance is
- * known that began after the move. Any other row may be a late one of a node that failed to start
- * the child, and counts only when none will come from the target. A child that arrived and ended at
- * once may show nothing: after `dead-after` and the target's complete log that is assumed. */
+/* After a confirmation: has the directory caught up with the move? It has with a row of the target
+ * that is newer than the move. Any other row may be that of a start which has failed, and counts
+ * only when none will come from the target. A child that arrived and ended at once may show
+ * nothing: after `dead-after` and the target's complete log that is assumed. */
 static bool is_seen(const struct ph_hub *hub, const struct ph_transfer *move)
 {
     const struct ph_cluster *cluster = hub->cluster;
     const struct ph_member *member = cluster->members[move->member];
     bool came_and_went = hub->now_ms >= move->confirmed_ms + cluster->dead_after_ms &&
                          ph_member_has_log_until(member, move->confirmed_ms);
-    return came_and_went || move->entry->seen_epoch > move->began_clock ||
-           (ph_move_is_lost(hub, move) && ph_cluster_live_placement(cluster, move->entry, 0));
+    bool elsewhere =
+        ph_move_is_lost(hub, move) && (move->entry->seen_epoch > move->began_clock ||
+                                       ph_cluster_live_placement(cluster, move->entry, 0));
+    return came_and_went || move->seen || elsewhere;
 }
 
 /* Without a confirmation (hot.confirm=false) only a running instance on the target proves the move,

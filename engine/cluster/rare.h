@@ -24,8 +24,8 @@ struct ph_rare {
     _Atomic uint64_t spread_to;  /* hash of the name of the child's node, for any thread; 0: none */
     struct ph_spread_seat *seat; /* for the hub's actor; NULL: the child is not spread */
 
-    /* By directory.c: a move whose target has not reported the child yet. Only for the hub's actor,
-     * as are all fields below. */
+    /* By sync_read.c, directory.c: a move whose target has not reported the child yet. Only for the
+     * hub's actor, as are all fields below. */
     uint64_t moved_to, moved_generation; /* hash of the target's name; 0: no move is known */
     uint64_t moved_epoch;                /* epoch of the instance that moved */
     uint64_t moved_ms;                   /* when this node learned of it */

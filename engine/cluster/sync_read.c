@@ -7,6 +7,7 @@
 #include "engine/cluster/gossip.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/labels.h"
+#include "engine/cluster/move.h"
 #include "engine/cluster/requests.h"
 #include "engine/cluster/routine.h"
 #include "engine/cluster/rows.h"
@@ -66,15 +67,55 @@ static bool place_with_details(struct ph_hub *hub, struct ph_member *member, str
            changed;
 }
 
+/* A row of the target shows that a move is over. One of a third node may not: the child may have
+ * gone on to it, failed to start, and gone back. */
+static void note_arrival(const struct ph_member *member, struct ph_entry *entry, uint64_t epoch)
+{
+    struct ph_transfer *move = ph_entry_move(entry);
+    if (move && move->member == member->slot && epoch > move->began_clock)
+        move->seen = true;
+    if (ph_entry_rare(entry)->moved_to == member->info.name_hash)
+        ph_entry_arrived(entry, epoch);
+}
+
+/* Is it known what has become of the instance of that epoch, which moved to the node with that
+ * hash? */
+static bool is_old_news(const struct ph_hub *hub, const struct ph_entry *entry, uint64_t epoch,
+                        uint64_t to)
+{
+    if (entry->seen_epoch <= epoch)
+        return false;
+    for (const struct ph_placement *at = ph_entry_first_rcu(entry); at;
+         at = ph_placement_next_rcu(at))
+        if (ph_placement_epoch(at) > epoch &&
+            (ph_placement_state(at) == PH_STATE_RUNNING ||
+             hub->cluster->members[at->member]->info.name_hash == to))
+            return true;
+    const struct ph_rare *rare = ph_entry_rare(entry);
+    return !ph_entry_spec_rcu(entry) || (rare->moved_to && rare->moved_epoch > epoch);
+}
+
+static void note_departure(struct ph_hub *hub, struct ph_entry *entry, const uint64_t *numbers)
+{
+    uint64_t epoch = numbers[PH_ROW_EPOCH], to = numbers[PH_ROW_MOVED_TO];
+    if (to == hub->cluster->members[0]->info.name_hash || is_old_news(hub, entry, epoch, to))
+        return;
+    struct ph_rare *rare = ph_entry_edit(entry);
+    rare->moved_epoch = epoch;
+    rare->moved_to = to;
+    rare->moved_generation = numbers[PH_ROW_MOVED_GENERATION];
+    rare->moved_ms = hub->now_ms;
+}
+
 /* What a row says about the instances of the child, also if it has gone. */
-static void note_instance(struct ph_hub *hub, struct ph_entry *entry, const uint64_t *numbers,
+static void note_instance(struct ph_hub *hub, const struct ph_member *member,
+                          struct ph_entry *entry, const uint64_t *numbers,
                           const struct ph_placed *placed)
 {
-    uint64_t moved_to = placed->state == PH_STATES ? numbers[PH_ROW_MOVED_TO] : 0;
     ph_entry_saw(entry, placed->epoch);
-    if (moved_to && moved_to != hub->cluster->members[0]->info.name_hash)
-        ph_entry_moved(entry, placed->epoch, moved_to, numbers[PH_ROW_MOVED_GENERATION],
-                       hub->now_ms);
+    note_arrival(member, entry, placed->epoch);
+    if (placed->state == PH_STATES && numbers[PH_ROW_MOVED_TO])
+        note_departure(hub, entry, numbers);
     if (placed->state == PH_STATE_RUNNING)
         ph_entry_ran(entry);
 }
@@ -97,7 +138,7 @@ static void take_row(struct ph_hub *hub, struct ph_member *member, struct ph_ent
         ph_labels_read(hub, entry, gone ? 0 : placed.epoch, numbers[PH_ROW_LABELED], frame);
     if (!entry || frame->broken)
         return;
-    note_instance(hub, entry, numbers, &placed);
+    note_instance(hub, member, entry, numbers, &placed);
     if (detailed
             ? place_with_details(hub, member, entry, row, &placed)
             : ph_directory_place(hub->directory, entry, member->slot, gone ? NULL : &placed, NULL))

@@ -471,6 +471,41 @@ static void row_of_an_earlier_target_ends_no_move(void **state)
     assert_int_equal(fc_local(c, 0), 0);
 }
 
+/* The target hands the child on, and gets it back. The rows of that third node end no move either.
+ */
+static void row_of_a_later_target_ends_no_move(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    c->nodes[1]->fails = c->nodes[2]->fails = id_of(c, 0, 1, id);
+    c->pipes[1][0].full = true;
+    fake_start(fc_hub(c, 0), id, "not_on=n1 retry=1m");
+    fc_run(c, 500);
+    assert_int_equal(c->nodes[2]->starts, 1);
+    assert_int_equal(fake_state(fc_hub(c, 0), id), PH_STATE_MOVING);
+    assert_int_equal(fc_hub(c, 0)->hub.cluster->done_count, 0);
+}
+
+/* The source has taken the paused target for lost, and resumed the child. Nobody cancels the move
+ * any more, and its instance may never come up. */
+static void target_gives_up_a_child_that_its_source_has_resumed(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    char id[16];
+    fc_start_one(c, id);
+    c->nodes[1]->slow = true;
+    fc_pin(c, 0, id, "n2");
+    fc_run(c, 100);
+    c->nodes[1]->paused_ms = c->now_ms + 5000;
+    fc_run(c, 8000);
+    assert_int_equal(fake_count_records(fc_hub(c, 1), "child_stopped"), 1);
+    c->nodes[1]->slow = false;
+    fc_run(c, 30000);
+    assert_non_null(strstr(fc_state(c, id), "born n1"));
+    fc_destroy(c);
+}
+
 /* The move is under way when the time is up, and fails afterwards. */
 static void child_that_comes_back_late_ends_with_its_node(void **state)
 {
@@ -582,6 +617,8 @@ int main(void)
         cmocka_unit_test(state_is_left_at_the_second_attempt),
         cmocka_unit_test(leaving_node_waits_for_the_backoff_of_its_target),
         FIT_TEST(row_of_an_earlier_target_ends_no_move),
+        FIT_TEST(row_of_a_later_target_ends_no_move),
+        cmocka_unit_test(target_gives_up_a_child_that_its_source_has_resumed),
         cmocka_unit_test(child_that_comes_back_late_ends_with_its_node),
         cmocka_unit_test(winner_comes_to_the_node_of_the_loser),
         FIT_TEST(newcomer_is_told),

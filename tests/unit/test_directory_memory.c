@@ -245,7 +245,8 @@ static void rare_record_goes_when_the_move_is_over(void **state)
     struct ph_entry *entry = make(f->directory, "a");
     want(f->directory, "a", 1, 1, f->spec);
     assert_ptr_equal(ph_entry_rare(entry), &ph_nothing_rare);
-    ph_entry_moved(entry, 4, 77, 1, 0);
+    ph_entry_edit(entry)->moved_to = 77;
+    ph_entry_edit(entry)->moved_epoch = 4;
     take_away(f->directory, "a", 1);
     assert_int_equal(ph_entry_rare(entry)->moved_to, 77);
     place(f->directory, "a", 2, PH_STATE_RUNNING, NULL);
