@@ -117,7 +117,7 @@ void ph_cluster_read_hello(struct ph_hub *hub, struct ph_member *member, struct 
     ph_unpack_uint(frame, UINT64_MAX);
     if (frame->broken)
         return;
-    ph_sync_greeted(member, hi);
+    member->log_greeted = hi;
     /* With other options there is no session until the nodes agree (options.c). The rest is
      * skipped. */
     if (options != cluster->options_hash) {

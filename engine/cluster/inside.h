@@ -123,13 +123,11 @@ void ph_cluster_push_again(struct ph_hub *, struct ph_entry *);
 void ph_cluster_pushed_again(struct ph_hub *); /* after all entries were checked */
 /* Removes tombstones that all members which may still want the child have confirmed. */
 void ph_cluster_purge(struct ph_hub *);
-/* A hello has come from the member, with the end of its log. */
-void ph_sync_greeted(struct ph_member *, uint64_t log_hi);
 /* Is what this node has of the member's log complete up to `log_hi`, so that rows can follow? */
 static inline bool ph_sync_follows(const struct ph_member *member)
 {
     return ph_member_is_linked(member) && member->caught_up && !member->log_round &&
-           member->rows_came && member->protocol >= PH_PROTOCOL_STRATEGIES;
+           member->protocol >= PH_PROTOCOL_STRATEGIES;
 }
 bool ph_cluster_sync_has_work(const struct ph_hub *);
 void ph_cluster_push_work(struct ph_hub *); /* a frame of the intents that wait */

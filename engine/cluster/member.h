@@ -111,10 +111,9 @@ struct ph_member {
     bool trustee;                /* in whatever generation, see titles.h */
     uint64_t trusted_generation; /* last generation that was in a view with a settled size */
 
-    /* By sync.c, sync_read.c, intents.c, gossip.c: exchange of intents and placements. */
+    /* By sync.c, sync_read.c, intents.c, gossip.c, hello.c: exchange of intents and placements. */
     bool repaired;          /* it has sent all intents that were missing here, in this session */
     bool caught_up;         /* all placements that it had when it said hello have arrived */
-    bool rows_came;         /* directly, since its last hello, which a snapshot may follow */
     bool was_old;           /* its intents were sent in the form for protocol 1 */
     uint64_t log_hi;        /* last number of its log that has arrived */
     uint64_t log_greeted;   /* end of its log at its last hello */

@@ -308,12 +308,6 @@ void ph_sync_begin(struct ph_hub *hub, struct ph_member *member, uint64_t log_hi
     ph_cluster_scan(hub);
 }
 
-void ph_sync_greeted(struct ph_member *member, uint64_t log_hi)
-{
-    member->log_greeted = log_hi;
-    member->rows_came = false;
-}
-
 static void put_replica(const struct ph_hub *hub, const struct ph_replica_report *replica,
                         uint64_t *numbers)
 {

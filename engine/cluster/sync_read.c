@@ -206,7 +206,6 @@ void ph_cluster_read_placements(struct ph_hub *hub, struct ph_member *member,
                                                                                : PH_JOB_SLICE);
     if (frame->broken || after < before)
         return;
-    member->rows_came = true;
     if ((kind == PH_ROWS_DELTA && after <= member->log_hi && !member->log_round) ||
         !fits(hub, member, kind, begins, before)) {
         frame->at = frame->end; /* nothing new: skip it */

@@ -506,6 +506,21 @@ static void target_gives_up_a_child_that_its_source_has_resumed(void **state)
     fc_destroy(c);
 }
 
+/* Its only node dies before it gets there, and the node that has created it leaves. */
+static void start_fails_if_its_child_only_went_to_a_keeper(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    c->pipes[0][1].full = true;
+    struct ph_op *start = fake_start(fc_hub(c, 2), id_of(c, 0, 2, id), "on=n2");
+    fc_run(c, 100);
+    fc_leave(c, 0);
+    fc_run(c, 100);
+    fc_kill(c, 1, false);
+    assert_int_equal(fc_wait(c, start, 5000), PH_EFAILED);
+    assert_int_equal(fc_local(c, 2), 1);
+}
+
 /* The move is under way when the time is up, and fails afterwards. */
 static void child_that_comes_back_late_ends_with_its_node(void **state)
 {
@@ -619,6 +634,7 @@ int main(void)
         FIT_TEST(row_of_an_earlier_target_ends_no_move),
         FIT_TEST(row_of_a_later_target_ends_no_move),
         cmocka_unit_test(target_gives_up_a_child_that_its_source_has_resumed),
+        FIT_TEST(start_fails_if_its_child_only_went_to_a_keeper),
         cmocka_unit_test(child_that_comes_back_late_ends_with_its_node),
         cmocka_unit_test(winner_comes_to_the_node_of_the_loser),
         FIT_TEST(newcomer_is_told),
