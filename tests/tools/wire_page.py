@@ -71,7 +71,7 @@ LISTS = {
     "| flag | of `heartbeat` |": enumeration(FRAMES, "PH_HEARTBEAT_LEAVING", "PH_HEARTBEAT_"),
     "| code | name |": fixed("PH_E"),
     "| verb of `request` |": requests(),
-    "| verb of `move_requests`, `move_replies` |": enumeration("engine/cluster/move.h", "ph_move_verb",
+    "| verb of `move_requests`, `move_replies` |": enumeration("engine/cluster/move_record.h", "ph_move_verb",
                                                   "PH_MOVE_"),
     "| state of a placement |": states(),
     "| outcome of a request |": fixed("PH_OUTCOME_"),
