@@ -72,8 +72,8 @@ static bool all_stay(const struct ph_hub *hub)
     return placed == ph_directory_wanted_count(cluster->directory);
 }
 
-/* Is it so again, long enough after it first was that it is not just a single failed start on
- * another node? In between other children may restart. */
+/* All children stay where they are, now and once 2 x dead-after ago. A single failed start on
+ * another node does not last so long. Restarts of other children in between do not count. */
 static bool is_stuck(const struct ph_hub *hub, struct ph_member *member)
 {
     if (!all_stay(hub))

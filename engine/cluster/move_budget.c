@@ -91,9 +91,9 @@ bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, struct ph_mem
 {
     struct ph_cluster *cluster = hub->cluster;
     const struct ph_member *self = cluster->members[0];
+    /* `migrations abort` keeps no child on a node that has to be empty. */
     if (ph_entry_rare(entry)->retry_ms == PH_NEVER && (self->leaving || self->info.overdue))
-        ph_entry_edit(entry)->retry_ms =
-            0; /* after `migrations abort` it would end with the node */
+        ph_entry_edit(entry)->retry_ms = 0;
     if (!ph_member_is_linked(target) && ph_entry_rare(entry)->retry_ms <= hub->now_ms)
         ph_entry_edit(entry)->retry_ms = hub->now_ms + PH_MOVE_RETRY_MS;
     if (hub->now_ms < ph_entry_rare(entry)->retry_ms) {

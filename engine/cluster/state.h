@@ -94,7 +94,7 @@ struct ph_cluster {
 
     /* By leave.c: */
     bool leaving;
-    bool abandoned; /* the hub ends and no node can take its children, so they are stopped */
+    bool abandoned; /* the hub ends without a handover, or its time is up: children stop */
     struct ph_op *leave_op;
     bool leave_asked; /* by the command `leave`, not by the end of the hub */
     bool away;        /* this node has left the hub, and sends no hello until it joins again */

@@ -18,7 +18,7 @@ struct note {
     char id[];
 };
 
-/* Notes lie side by side, so that a million of them are freed in one short step. */
+/* Notes lie side by side, so that they are freed by the thousand. */
 struct chunk {
     struct chunk *before;
     size_t used;

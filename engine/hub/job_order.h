@@ -5,8 +5,8 @@
  * child. It does not wait for that, since a rolling restart may take hours. Instead it leaves a
  * note, and the earlier job leaves the child alone.
  *
- * There is one note for each such id, PH_CHILDREN_MAX at most. They are dropped when no job has ids
- * left.
+ * There is one note for each such id. Beyond PH_CHILDREN_MAX none is made, and the earlier job has
+ * its way. All are dropped when no job has ids left, or may still roll back.
  */
 #ifndef PH_ENGINE_HUB_JOB_ORDER_H
 #define PH_ENGINE_HUB_JOB_ORDER_H
