@@ -154,16 +154,21 @@ static bool is_overtaken(const struct ph_pending *pending)
            !ph_spec_equal(wanted, pending->spec);
 }
 
-/* Has the child ended by itself on a node that is lost? Its tombstone came by way of others then,
- * without the outcome of the start. */
+/* Has the child ended by itself on a node that was lost? Its tombstone came by way of others then,
+ * or from the node's journal, without the outcome of the start. */
 static bool has_ended_unheard(struct ph_cluster *cluster, const struct ph_pending *pending)
 {
     struct ph_version version = ph_entry_version(pending->entry);
     const struct ph_member *author = ph_member_by_hash(cluster, version.author);
     if (ph_version_is_lifted(version))
         return version.clock == pending->token + 1;
-    return author && !author->info.self && !ph_member_is_linked(author) &&
-           version.clock == ph_cluster_end_clock(pending->token, author->info.generation);
+    if (!author || author->info.self)
+        return false;
+    uint64_t generation = author->info.generation;
+    bool returned =
+        version.clock == pending->token + 1 && version.clock <= ph_incarnation_ms(generation);
+    return returned || (!ph_member_is_linked(author) &&
+                        version.clock == ph_cluster_end_clock(pending->token, generation));
 }
 
 /* The reason why no child can move to that node now, or NULL. */

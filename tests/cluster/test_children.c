@@ -413,6 +413,31 @@ static void lost_outcome_of_a_job_blames_no_request(void **state)
     assert_non_null(strstr(fc_failure(op), "its node was lost before it said how"));
 }
 
+/* The same, but the node is back before it is missed, with the tombstone in its journal. */
+static void outcome_that_a_restart_lost_blames_no_request(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create(0, "");
+    c->keeps = true;
+    fc_begin(c, 0, "");
+    fc_begin(c, 1, "");
+    fc_link_all(c);
+    fc_settle(c);
+    unsigned owner = (unsigned)fc_owner(c, 0, "job"), asker = 1 - owner;
+    fc_cut(c, owner, asker);
+    struct ph_op *op = fake_start(fc_hub(c, asker), "job", "restart=temporary");
+    fc_run_until_at(c, "job", (int)owner);
+    fc_exit(c, owner, "job", 0);
+    fc_run(c, 50);
+    fc_kill(c, owner, true);
+    fc_begin(c, owner, "");
+    fc_heal(c);
+    fc_link_all(c);
+    assert_int_equal(fc_wait(c, op, 10000), PH_ECONNECTION);
+    assert_non_null(strstr(fc_failure(op), "its node was lost before it said how"));
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -435,6 +460,7 @@ int main(void)
         cmocka_unit_test(job_that_ends_while_it_is_replaced_runs_the_new_spec),
         cmocka_unit_test(end_of_a_job_undoes_no_start_on_its_way),
         CHILDREN_TEST(lost_outcome_of_a_job_blames_no_request),
+        cmocka_unit_test(outcome_that_a_restart_lost_blames_no_request),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
