@@ -13,6 +13,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/cluster/inside.h"
+#include "engine/cluster/move.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/report.h"
 
@@ -137,20 +138,35 @@ static bool seen_given_way(const struct sim *sim, unsigned id)
     return false;
 }
 
-/* Does a second child of that id wait for its next start, after a partition? It collects messages
- * as a second instance does, and their order is not promised when the two meet. */
+/* Does the hub have a child of that id which waits for its start, beside one that runs on `other`?
+ * One that is on its way to its first start counts only while the two nodes are apart. */
+static bool waits_beside(const struct sim_hub *hub, unsigned id, const struct sim_node *other)
+{
+    const struct ph_entry *entry = hub ? entry_of(hub, id) : NULL;
+    if (!entry || !ph_entry_child(entry))
+        return false;
+    const struct ph_transfer *move = ph_entry_move(entry);
+    if (!move)
+        return ph_child_state(ph_entry_child(entry)) == PH_STATE_BACKOFF;
+    const struct ph_member *member = ph_member_by_hash(hub->hub.cluster, other->name_hash);
+    return move->places && !move->incoming && !(member && ph_member_is_linked(member));
+}
+
+/* Does a second child of that id wait for its start, after a partition? It collects messages as a
+ * second instance does, and their order is not promised when the two meet. */
 static bool has_idle_rival(const struct sim *sim, unsigned id)
 {
-    bool runs = false, idle = false;
     for (unsigned i = 0; i < sim->config.nodes; i++) {
         const struct sim_hub *hub = sim->nodes[i].hub;
         const struct ph_entry *entry = hub ? entry_of(hub, id) : NULL;
-        if (!entry || !ph_entry_child(entry) || ph_entry_move(entry))
+        if (!entry || !ph_entry_child(entry) || ph_entry_move(entry) ||
+            ph_child_state(ph_entry_child(entry)) != PH_STATE_RUNNING)
             continue;
-        runs |= ph_child_state(ph_entry_child(entry)) == PH_STATE_RUNNING;
-        idle |= ph_child_state(ph_entry_child(entry)) == PH_STATE_BACKOFF;
+        for (unsigned other = 0; other < sim->config.nodes; other++)
+            if (waits_beside(sim->nodes[other].hub, id, &sim->nodes[i]))
+                return true;
     }
-    return runs && idle;
+    return false;
 }
 
 struct sim_message *sim_message_of(struct sim_oracle *oracle, uint64_t number)
