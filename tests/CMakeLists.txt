@@ -29,6 +29,11 @@ function(ph_test_command kind name)
     COMMAND ${PH_TEST_TOOLS}/in_dir.sh ${PROJECT_BINARY_DIR}/tests/run/${kind}-${name} ${ARGN})
   set_tests_properties(${kind}/${name} PROPERTIES
     LABELS ${kind} TIMEOUT 600 ENVIRONMENT "${PH_TEST_ENVIRONMENT}")
+  # These kinds only compute, while most others wait for real time. One at a time from the start,
+  # they use the processor that the others leave, and never crowd them out.
+  if(kind MATCHES "^(cluster|cost|sim|tidy)$")
+    set_tests_properties(${kind}/${name} PROPERTIES RESOURCE_LOCK computing COST 50)
+  endif()
 endfunction()
 
 # ph_test(KIND NAME [LIBRARIES...]): tests/KIND/test_NAME.c becomes the test KIND/NAME.
