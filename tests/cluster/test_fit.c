@@ -486,6 +486,74 @@ static void row_of_a_later_target_ends_no_move(void **state)
     assert_int_equal(fc_hub(c, 0)->hub.cluster->done_count, 0);
 }
 
+/* A new rule for a child of a configuration, and time to follow it. */
+static void send_to(struct fake_cluster *c, const char *id, const char *node)
+{
+    const struct ph_start_options reload = {.if_exists = PH_IF_EXISTS_KEEP, .force = true};
+    char spec[48];
+    snprintf(spec, sizeof spec, "configured=yes on=%s", node);
+    fake_start_with(fc_hub(c, 0), id, spec, reload);
+    fc_run(c, 200);
+}
+
+/* Four nodes and a child on n2, which n1 starts again if it is missing. */
+static struct fake_cluster *create_with_bystander(char id[16])
+{
+    struct fake_cluster *c = fc_create_settled(4, "");
+    start_with(c, 0, id_of(c, 0, 1, id), "configured=yes on=n2");
+    fc_run(c, 3000); /* moves are held for a while after a join */
+    return c;
+}
+
+/* The child moves from n2 to n3, and fails to start on n4. n1 has no row of n3. That of n4 is newer
+ * than the move, but does not end it, whether it comes before that of n2 or after it: n1 would see
+ * the child nowhere, and start it again. */
+static void row_of_a_third_node_ends_no_move_for_a_bystander(void **state)
+{
+    (void)state;
+    for (unsigned late = 1; late <= 3; late += 2) {
+        char id[16];
+        struct fake_cluster *c = create_with_bystander(id);
+        c->nodes[3]->fails = id;
+        c->pipes[2][0].full = c->pipes[late][0].full = true;
+        send_to(c, id, "n3");
+        send_to(c, id, "n4");
+        assert_int_equal(c->nodes[3]->starts, 1);
+        assert_int_equal(fc_local(c, 2), 1);
+        size_t taken = fake_count_records(fc_hub(c, 0), "child_taken_over");
+        c->pipes[late][0].full = false;
+        fc_run(c, 600);
+        assert_int_equal(fake_count_records(fc_hub(c, 0), "child_taken_over"), taken);
+        assert_int_equal(fc_local(c, 0), 0);
+        c->pipes[2][0].full = false;
+        send_to(c, id, "n3");
+        fc_settle(c);
+        assert_int_equal(fc_where(c, id), 2);
+        assert_memory_equal(fc_state(c, id), "born n2 n3", 10);
+        fc_destroy(c);
+    }
+}
+
+/* The child has moved from n2 by n3 to n4, and n1 hears of the first move last. That one is over,
+ * so n1 does not wait for n3 when n4 dies. */
+static void late_row_of_a_finished_move_delays_no_takeover(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = create_with_bystander(id);
+    c->pipes[1][0].full = true;
+    send_to(c, id, "n3");
+    send_to(c, id, "n4");
+    assert_int_equal(fc_where(c, id), 3);
+    c->pipes[1][0].full = false;
+    fc_run(c, 600);
+    fc_kill(c, 3, false);
+    send_to(c, id, "n1");
+    fc_run(c, 300);
+    assert_int_equal(fc_where(c, id), 0);
+    fc_destroy(c);
+}
+
 /* The source has taken the paused target for lost, and resumed the child. Nobody cancels the move
  * any more, and its instance may never come up. */
 static void target_gives_up_a_child_that_its_source_has_resumed(void **state)
@@ -633,6 +701,8 @@ int main(void)
         cmocka_unit_test(leaving_node_waits_for_the_backoff_of_its_target),
         FIT_TEST(row_of_an_earlier_target_ends_no_move),
         FIT_TEST(row_of_a_later_target_ends_no_move),
+        cmocka_unit_test(row_of_a_third_node_ends_no_move_for_a_bystander),
+        cmocka_unit_test(late_row_of_a_finished_move_delays_no_takeover),
         cmocka_unit_test(target_gives_up_a_child_that_its_source_has_resumed),
         FIT_TEST(start_fails_if_its_child_only_went_to_a_keeper),
         cmocka_unit_test(child_that_comes_back_late_ends_with_its_node),
