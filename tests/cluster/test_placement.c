@@ -391,6 +391,61 @@ static void pins_count_in_an_even_hub(void **state)
     fc_destroy(c);
 }
 
+static void assert_assigned(const struct fake_cluster *c, const char *id, int owner)
+{
+    for (unsigned node = 0; node < FC_NODES; node++)
+        if (c->nodes[node])
+            assert_int_equal(fc_owner(c, node, id), owner);
+}
+
+/* The youngest child of a full node has to go. A restart makes another one the youngest, although
+ * no child changes its node or its intent. */
+static void restart_in_place_spreads_anew(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(1, "");
+    start(c, "a1", "spread=node");
+    start(c, "a2", "spread=node");
+    c->nodes[0]->busy = true;
+    begin(c, 1);
+    fc_run(c, 2000);
+    assert_assigned(c, "a1", 0);
+    assert_assigned(c, "a2", 1);
+    fc_crash(c, 0, "a1");
+    fc_run(c, 500);
+    assert_loads(c, "a", 2, "2 0 0 0");
+    assert_assigned(c, "a1", 1);
+    assert_assigned(c, "a2", 0);
+    fc_destroy(c);
+}
+
+/* Two children are pinned to n1, which writes a newer intent while the removal of a pin is on its
+ * way there. That frees the child, although it is not the latest change. */
+static void pin_older_than_the_intent_spreads_anew(void **state)
+{
+    (void)state;
+    const struct ph_start_options reload = {.if_exists = PH_IF_EXISTS_KEEP, .force = true};
+    struct fake_cluster *c = create(2, "");
+    start(c, "a[1..2]", "configured=yes spread=node");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "a[1..2]", "n1"), 5000), 0);
+    fc_settle(c);
+    assert_loads(c, "a", 2, "2 0 0 0");
+    const struct ph_entry *entry = ph_directory_find_rcu(c->nodes[0]->directory, "a2", 2);
+    c->pipes[1][0].stream_ms = 300;
+    fc_pin(c, 1, "a2", "");
+    fc_run(c, 50);
+    fake_start_with(fc_hub(c, 0), "a2", "configured=yes spread=node max_restarts=7", reload);
+    fc_run(c, 100);
+    uint64_t wanted = ph_entry_wanted(entry);
+    assert_int_not_equal(ph_entry_pin(entry), 0);
+    fc_run(c, 3000);
+    assert_int_equal(ph_entry_pin(entry), 0);
+    assert_int_equal(ph_entry_wanted(entry), wanted);
+    assert_assigned(c, "a2", 1);
+    assert_loads(c, "a", 2, "1 1 0 0");
+    fc_destroy(c);
+}
+
 /* Beyond the limit children are placed by their ids alone, and below it evenly again. */
 static void too_many_children_are_not_spread(void **state)
 {
@@ -647,6 +702,8 @@ int main(void)
         cmocka_unit_test(single_starts_spread_evenly),
         cmocka_unit_test(group_spreads_over_zones),
         cmocka_unit_test(pins_count_in_an_even_hub),
+        cmocka_unit_test(restart_in_place_spreads_anew),
+        cmocka_unit_test(pin_older_than_the_intent_spreads_anew),
         cmocka_unit_test(too_many_children_are_not_spread),
         cmocka_unit_test(random_faults_keep_the_rules),
         cmocka_unit_test(move_under_way_obeys_new_rules),
