@@ -464,6 +464,23 @@ static void requests_that_wait_at_the_end_are_failed(void **state)
     }
 }
 
+/* Timers are linked to each other, so none may stay armed while records are freed: cancelling its
+ * neighbour would write to it. These stand for the timers of records that go without a cancel. */
+static void no_timer_stays_armed_at_the_end(void **state)
+{
+    (void)state;
+    static const uint64_t delays_ms[] = {0, 100, 100, 60000, UINT64_C(1) << 33};
+    struct ph_hub_timer timers[PH_COUNT_OF(delays_ms)] = {0};
+    struct fake_hub *fake = fake_create("", 7);
+    for (size_t i = 0; i < PH_COUNT_OF(timers); i++) {
+        ph_wheel_add(&fake->hub.wheel, &timers[i].timer, fake->now_ms + delays_ms[i]);
+        assert_true(ph_wheel_is_armed(&timers[i].timer));
+    }
+    fake_destroy(fake);
+    for (size_t i = 0; i < PH_COUNT_OF(timers); i++)
+        assert_false(ph_wheel_is_armed(&timers[i].timer));
+}
+
 #define NARRATIVE(name) cmocka_unit_test_setup_teardown(name, fake_set_up, fake_tear_down)
 
 int main(void)
@@ -493,6 +510,7 @@ int main(void)
         NARRATIVE(shutdown_ends_children_in_every_state),
         NARRATIVE(late_shutdown_tells_what_is_left),
         NARRATIVE(requests_that_wait_at_the_end_are_failed),
+        cmocka_unit_test(no_timer_stays_armed_at_the_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
