@@ -258,6 +258,33 @@ static void process_stays_the_embedders(void **state)
     end(&one);
 }
 
+static int hide_path(void **state)
+{
+    const char *path = getenv("PATH");
+    *state = path ? strdup(path) : NULL;
+    return setenv("PATH", "/no/such/directory", 1);
+}
+
+static int restore_path(void **state)
+{
+    int rc = *state ? setenv("PATH", *state, 1) : unsetenv("PATH");
+    free(*state);
+    return rc;
+}
+
+/* In a build tree prochub-keeper is beside the library, and neither beside this program nor where
+ * an installation has it. PATH is hidden, so that an installed one cannot step in. */
+static void keeper_is_found_beside_the_library(void **state)
+{
+    (void)state;
+    struct embedded one = {0};
+    assert_int_equal(ph_node_create(NULL, &one.node, NULL), 0);
+    assert_int_equal(ph_hub_create(one.node, "h", NULL, 0, &one.hub, NULL), 0);
+    assert_int_equal(ph_shell_open(one.hub, &one.shell), 0);
+    run(one.shell, "start p stdin=open -- /bin/cat ; assert child p state = running", NULL);
+    end(&one);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -268,6 +295,8 @@ int main(void)
         cmocka_unit_test(watch_wakes_a_poll_loop),
         cmocka_unit_test(slow_reader_learns_what_it_missed),
         cmocka_unit_test(shell_runs_script_after_script),
+        cmocka_unit_test_setup_teardown(keeper_is_found_beside_the_library, hide_path,
+                                        restore_path),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
