@@ -456,6 +456,14 @@ void fake_up_all(struct fake_hub *fake)
     }
 }
 
+void fake_run_child(struct fake_hub *fake, const char *id, const char *spec)
+{
+    struct ph_op *op = fake_start(fake, id, spec);
+    fake_up(fake, id);
+    assert_int_equal(fake_code(op), 0);
+    fake_assert_state(fake, id, PH_STATE_RUNNING);
+}
+
 void fake_down_of(struct fake_hub *fake, const char *id, uint32_t instance, enum ph_exit_how how,
                   int value)
 {
@@ -527,6 +535,16 @@ int fake_state(struct fake_hub *fake, const char *id)
 {
     const struct ph_child *child = fake_child(fake, id);
     return child ? (int)ph_child_state(child) : -1;
+}
+
+void fake_assert_state(struct fake_hub *fake, const char *id, enum ph_state state)
+{
+    assert_int_equal(fake_state(fake, id), (int)state);
+}
+
+void fake_assert_gone(struct fake_hub *fake, const char *id)
+{
+    assert_int_equal(fake_state(fake, id), -1);
 }
 
 const struct fake_call *fake_take(struct fake_hub *fake)

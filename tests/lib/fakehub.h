@@ -112,6 +112,8 @@ int fake_code(struct ph_op *);
 void fake_up(struct fake_hub *, const char *id);
 /* All instances that were started since the last call and are still starting. */
 void fake_up_all(struct fake_hub *);
+/* Starts a child and reports it up; fails the test unless it runs then. */
+void fake_run_child(struct fake_hub *, const char *id, const char *spec);
 void fake_down(struct fake_hub *, const char *id, enum ph_exit_how, int value);
 /* The same, posted for an instance that may be an old one. */
 void fake_down_of(struct fake_hub *, const char *id, uint32_t instance, enum ph_exit_how,
@@ -132,6 +134,9 @@ uint64_t fake_advance_next(struct fake_hub *);
 
 struct ph_child *fake_child(struct fake_hub *, const char *id); /* NULL: there is none */
 int fake_state(struct fake_hub *, const char *id);              /* enum ph_state, -1: no child */
+/* They fail the test unless the child is in that state, or there is none. */
+void fake_assert_state(struct fake_hub *, const char *id, enum ph_state);
+void fake_assert_gone(struct fake_hub *, const char *id);
 /* The oldest call that was not taken yet; NULL when there is none. */
 const struct fake_call *fake_take(struct fake_hub *);
 /* The same, but the next one of that verb; others are skipped. */

@@ -6,44 +6,25 @@
 
 #include <cmocka.h>
 
-/* A child that runs. */
-static void run_child(struct fake_hub *fake, const char *id, const char *spec)
-{
-    struct ph_op *op = fake_start(fake, id, spec);
-    fake_up(fake, id);
-    assert_int_equal(fake_code(op), 0);
-    assert_int_equal(fake_state(fake, id), PH_STATE_RUNNING);
-}
-
-static void assert_state(struct fake_hub *fake, const char *id, enum ph_state state)
-{
-    assert_int_equal(fake_state(fake, id), (int)state);
-}
-
-static void assert_gone(struct fake_hub *fake, const char *id)
-{
-    assert_int_equal(fake_state(fake, id), -1);
-}
-
 /* A roll-back stops what this call started, and nothing else. */
 static void rollback_stops_exactly_what_the_call_started(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "old", "");
+    fake_run_child(fake, "old", "");
     struct ph_op *op =
         fake_start_with(fake, "old a b bad", "", (struct ph_start_options){.rollback = true});
     fake_up(fake, "a");
     fake_down(fake, "bad", PH_EXIT_EXEC, 2);
     assert_int_equal(fake_code(op), 1);
     fake_up(fake, "b");
-    assert_state(fake, "a", PH_STATE_STOPPING);
-    assert_state(fake, "b", PH_STATE_STOPPING);
+    fake_assert_state(fake, "a", PH_STATE_STOPPING);
+    fake_assert_state(fake, "b", PH_STATE_STOPPING);
     fake_down(fake, "a", PH_EXIT_CODE, 0);
     assert_int_equal(fake_code(op), 1);
     fake_down(fake, "b", PH_EXIT_CODE, 0);
     assert_int_equal(fake_code(op), PH_EPARTIAL);
     assert_true(ph_op_result(op)->rolled_back);
-    assert_state(fake, "old", PH_STATE_RUNNING);
+    fake_assert_state(fake, "old", PH_STATE_RUNNING);
     assert_int_equal(fake->hub.snapshot.children, 1);
 }
 
@@ -57,7 +38,7 @@ static void rollback_stops_a_failed_child_that_would_start_again(void **state)
     fake_up(fake, "a");
     fake_down(fake, "bad", PH_EXIT_CODE, 1);
     fake_down(fake, "a", PH_EXIT_CODE, 0);
-    assert_state(fake, "bad", PH_STATE_STOPPING);
+    fake_assert_state(fake, "bad", PH_STATE_STOPPING);
     fake_down(fake, "bad", PH_EXIT_CODE, 0);
     assert_int_equal(fake_code(op), PH_EPARTIAL);
     assert_int_equal(fake->hub.snapshot.children, 0);
@@ -68,16 +49,16 @@ static void rollback_gives_a_replaced_child_its_spec_again(void **state)
 {
     struct fake_hub *fake = *state;
     const struct ph_start_options options = {.if_exists = PH_IF_EXISTS_REPLACE, .rollback = true};
-    run_child(fake, "old", "args=1");
+    fake_run_child(fake, "old", "args=1");
     struct ph_op *op = fake_start_with(fake, "old", "args=2", options);
     fake_down(fake, "old", PH_EXIT_CODE, 0);
     fake_down(fake, "old", PH_EXIT_EXEC, 2);
-    assert_state(fake, "old", PH_STATE_STOPPING);
+    fake_assert_state(fake, "old", PH_STATE_STOPPING);
     fake_down(fake, "old", PH_EXIT_CODE, 0);
     assert_int_equal(fake_code(op), 1);
     fake_up(fake, "old");
     assert_true(fake_code(op) < 0 && ph_op_result(op)->rolled_back);
-    assert_state(fake, "old", PH_STATE_RUNNING);
+    fake_assert_state(fake, "old", PH_STATE_RUNNING);
     assert_string_equal(ph_child_spec_rcu(fake_child(fake, "old"))->args, "1");
 }
 
@@ -85,14 +66,14 @@ static void rollback_gives_a_replaced_child_its_spec_again(void **state)
 static void rollback_leaves_refused_children_alone(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "other", "args=1");
+    fake_run_child(fake, "other", "args=1");
     struct ph_op *op =
         fake_start_with(fake, "a other", "args=2", (struct ph_start_options){.rollback = true});
     fake_up(fake, "a");
     fake_down(fake, "a", PH_EXIT_CODE, 0);
     assert_int_equal(fake_code(op), PH_EPARTIAL);
-    assert_state(fake, "other", PH_STATE_RUNNING);
-    assert_gone(fake, "a");
+    fake_assert_state(fake, "other", PH_STATE_RUNNING);
+    fake_assert_gone(fake, "a");
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fake_set_up, fake_tear_down)

@@ -12,25 +12,6 @@
 
 enum { SIGKILL_NUMBER = 9, KILL_WAIT_MS = 5000 };
 
-/* A child that runs. */
-static void run_child(struct fake_hub *fake, const char *id, const char *spec)
-{
-    struct ph_op *op = fake_start(fake, id, spec);
-    fake_up(fake, id);
-    assert_int_equal(fake_code(op), 0);
-    assert_int_equal(fake_state(fake, id), PH_STATE_RUNNING);
-}
-
-static void assert_state(struct fake_hub *fake, const char *id, enum ph_state state)
-{
-    assert_int_equal(fake_state(fake, id), (int)state);
-}
-
-static void assert_gone(struct fake_hub *fake, const char *id)
-{
-    assert_int_equal(fake_state(fake, id), -1);
-}
-
 static uint64_t starts_of(struct fake_hub *fake, const char *id)
 {
     return fake_count_calls(fake, FAKE_START, id);
@@ -56,12 +37,12 @@ static void permanent_child_starts_again_after_any_end(void **state)
                 {PH_EXIT_SIGNAL, SIGKILL_NUMBER},
                 {PH_EXIT_FAILED, -5},
                 {PH_EXIT_EXEC, 2}};
-    run_child(fake, "p", "backoff=0");
+    fake_run_child(fake, "p", "backoff=0");
     for (size_t i = 0; i < PH_COUNT_OF(ends); i++) {
         fake_down(fake, "p", ends[i].how, ends[i].value);
-        assert_state(fake, "p", PH_STATE_STARTING);
+        fake_assert_state(fake, "p", PH_STATE_STARTING);
         fake_up(fake, "p");
-        assert_state(fake, "p", PH_STATE_RUNNING);
+        fake_assert_state(fake, "p", PH_STATE_RUNNING);
         assert_int_equal(restarts_of(fake, "p"), i + 1);
     }
 }
@@ -70,7 +51,7 @@ static void permanent_child_starts_again_after_any_end(void **state)
 static void transient_child_starts_again_unless_it_ended_well(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "t", "restart=transient backoff=0");
+    fake_run_child(fake, "t", "restart=transient backoff=0");
     fake_down(fake, "t", PH_EXIT_CODE, 1);
     fake_up(fake, "t");
     fake_down(fake, "t", PH_EXIT_SIGNAL, SIGKILL_NUMBER);
@@ -79,19 +60,19 @@ static void transient_child_starts_again_unless_it_ended_well(void **state)
     fake_up(fake, "t");
     assert_int_equal(restarts_of(fake, "t"), 3);
     fake_down(fake, "t", PH_EXIT_CODE, 0);
-    assert_gone(fake, "t");
+    fake_assert_gone(fake, "t");
 }
 
 /* A temporary child never starts again. */
 static void temporary_child_is_removed_after_any_end(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "a", "restart=temporary");
-    run_child(fake, "b", "restart=temporary");
+    fake_run_child(fake, "a", "restart=temporary");
+    fake_run_child(fake, "b", "restart=temporary");
     fake_down(fake, "a", PH_EXIT_SIGNAL, SIGKILL_NUMBER);
     fake_down(fake, "b", PH_EXIT_CODE, 0);
-    assert_gone(fake, "a");
-    assert_gone(fake, "b");
+    fake_assert_gone(fake, "a");
+    fake_assert_gone(fake, "b");
     assert_int_equal(starts_of(fake, NULL), 2);
 }
 
@@ -100,17 +81,17 @@ static void temporary_child_is_removed_after_any_end(void **state)
 static void delays_double_within_bounds_and_never_decrease(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "c", "backoff=100 backoff_max=3s max_restarts=20 max_seconds=1h");
+    fake_run_child(fake, "c", "backoff=100 backoff_max=3s max_restarts=20 max_seconds=1h");
     fake_down(fake, "c", PH_EXIT_CODE, 1);
-    assert_state(fake, "c", PH_STATE_STARTING);
+    fake_assert_state(fake, "c", PH_STATE_STARTING);
     fake_up(fake, "c");
     uint64_t before_ms = 0;
     for (unsigned i = 0; i < 12; i++) {
         uint64_t plain_ms = 100u << i < 3000 ? 100u << i : 3000;
         fake_down(fake, "c", PH_EXIT_CODE, 1);
-        assert_state(fake, "c", PH_STATE_BACKOFF);
+        fake_assert_state(fake, "c", PH_STATE_BACKOFF);
         uint64_t delay_ms = fake_advance_next(fake);
-        assert_state(fake, "c", PH_STATE_STARTING);
+        fake_assert_state(fake, "c", PH_STATE_STARTING);
         assert_in_range(delay_ms, plain_ms, plain_ms + plain_ms / 2);
         assert_true(delay_ms <= 3000 && delay_ms >= before_ms);
         before_ms = delay_ms;
@@ -122,7 +103,7 @@ static void delays_double_within_bounds_and_never_decrease(void **state)
 static void long_life_makes_the_next_restart_immediate(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "c", "backoff=100 max_seconds=60s");
+    fake_run_child(fake, "c", "backoff=100 max_seconds=60s");
     for (int i = 0; i < 3; i++) {
         fake_down(fake, "c", PH_EXIT_CODE, 1);
         if (fake_state(fake, "c") == PH_STATE_BACKOFF)
@@ -131,12 +112,12 @@ static void long_life_makes_the_next_restart_immediate(void **state)
     }
     fake_advance(fake, 59999);
     fake_down(fake, "c", PH_EXIT_CODE, 1);
-    assert_state(fake, "c", PH_STATE_BACKOFF);
+    fake_assert_state(fake, "c", PH_STATE_BACKOFF);
     fake_advance_next(fake);
     fake_up(fake, "c");
     fake_advance(fake, 60000);
     fake_down(fake, "c", PH_EXIT_CODE, 1);
-    assert_state(fake, "c", PH_STATE_STARTING);
+    fake_assert_state(fake, "c", PH_STATE_STARTING);
 }
 
 /* Two children that fell together do not rise together. */
@@ -147,11 +128,11 @@ static void jitter_spreads_children_that_fell_together(void **state)
     uint64_t first_ms = 0;
     for (int i = 0; i < 8; i++) {
         char id[8] = {'j', (char)('0' + i)};
-        run_child(fake, id, "backoff=1s");
+        fake_run_child(fake, id, "backoff=1s");
         fake_down(fake, id, PH_EXIT_CODE, 1);
         fake_up(fake, id);
         fake_down(fake, id, PH_EXIT_CODE, 1);
-        assert_state(fake, id, PH_STATE_BACKOFF);
+        fake_assert_state(fake, id, PH_STATE_BACKOFF);
         uint64_t delay_ms = fake_advance_next(fake);
         differ = differ || (i && delay_ms != first_ms);
         first_ms = i ? first_ms : delay_ms;
@@ -177,15 +158,15 @@ static void crash_times(struct fake_hub *fake, const char *id, unsigned times)
 static void child_gives_up_with_a_reason(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "c", "backoff=0 max_restarts=3 max_seconds=30s");
+    fake_run_child(fake, "c", "backoff=0 max_restarts=3 max_seconds=30s");
     crash_times(fake, "c", 3);
     fake_down(fake, "c", PH_EXIT_CODE, 3);
-    assert_state(fake, "c", PH_STATE_FAILED);
+    fake_assert_state(fake, "c", PH_STATE_FAILED);
     assert_string_equal(fake_last(fake, "child_failed", "c")->text,
                         "gave up after 3 restarts in 30 s: exited with code 3");
     assert_int_equal(fake->hub.snapshot.gave_up, 1);
     fake_advance(fake, 3600000);
-    assert_state(fake, "c", PH_STATE_FAILED);
+    fake_assert_state(fake, "c", PH_STATE_FAILED);
 }
 
 /* A window that is no whole number of seconds is told in milliseconds, not as
@@ -193,7 +174,7 @@ static void child_gives_up_with_a_reason(void **state)
 static void reason_tells_a_short_window_exactly(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "c", "backoff=0 max_restarts=1 max_seconds=500");
+    fake_run_child(fake, "c", "backoff=0 max_restarts=1 max_seconds=500");
     crash_times(fake, "c", 1);
     fake_down(fake, "c", PH_EXIT_CODE, 3);
     assert_string_equal(fake_last(fake, "child_failed", "c")->text,
@@ -205,15 +186,15 @@ static void reason_tells_a_short_window_exactly(void **state)
 static void old_restarts_leave_the_window(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "c", "backoff=0 max_restarts=2 max_seconds=10s");
+    fake_run_child(fake, "c", "backoff=0 max_restarts=2 max_seconds=10s");
     for (int i = 0; i < 20; i++) {
         crash_times(fake, "c", 1);
         fake_advance(fake, 5000);
     }
-    assert_state(fake, "c", PH_STATE_RUNNING);
+    fake_assert_state(fake, "c", PH_STATE_RUNNING);
     crash_times(fake, "c", 1);
     fake_down(fake, "c", PH_EXIT_CODE, 3);
-    assert_state(fake, "c", PH_STATE_FAILED);
+    fake_assert_state(fake, "c", PH_STATE_FAILED);
 }
 
 /* A start of a child that gave up is a clean slate: no delay, the whole budget
@@ -221,29 +202,29 @@ static void old_restarts_leave_the_window(void **state)
 static void start_of_a_failed_child_begins_anew(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "c", "backoff=100 max_restarts=1");
+    fake_run_child(fake, "c", "backoff=100 max_restarts=1");
     crash_times(fake, "c", 1);
     fake_down(fake, "c", PH_EXIT_CODE, 3);
-    assert_state(fake, "c", PH_STATE_FAILED);
+    fake_assert_state(fake, "c", PH_STATE_FAILED);
     struct ph_op *op = fake_start(fake, "c", "backoff=100 max_restarts=1");
     assert_int_equal(fake_code(op), 1);
     fake_up(fake, "c");
     assert_int_equal(fake_code(op), 0);
     fake_down(fake, "c", PH_EXIT_CODE, 3);
-    assert_state(fake, "c", PH_STATE_STARTING);
+    fake_assert_state(fake, "c", PH_STATE_STARTING);
 }
 
 /* A restart of a child that gave up starts it, too. */
 static void restart_of_a_failed_child_starts_it(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "c", "max_restarts=0");
+    fake_run_child(fake, "c", "max_restarts=0");
     fake_down(fake, "c", PH_EXIT_CODE, 3);
-    assert_state(fake, "c", PH_STATE_FAILED);
+    fake_assert_state(fake, "c", PH_STATE_FAILED);
     struct ph_op *op = fake_restart(fake, "c");
     fake_up(fake, "c");
     assert_int_equal(fake_code(op), 0);
-    assert_state(fake, "c", PH_STATE_RUNNING);
+    fake_assert_state(fake, "c", PH_STATE_RUNNING);
 }
 
 /* A child that gave up is removed by a stop without asking anything of its
@@ -251,10 +232,10 @@ static void restart_of_a_failed_child_starts_it(void **state)
 static void stop_of_a_failed_child_removes_it(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "c", "max_restarts=0");
+    fake_run_child(fake, "c", "max_restarts=0");
     fake_down(fake, "c", PH_EXIT_CODE, 3);
     assert_int_equal(fake_code(fake_stop(fake, "c")), 0);
-    assert_gone(fake, "c");
+    fake_assert_gone(fake, "c");
     assert_int_equal(fake_count_calls(fake, FAKE_STOP, "c"), 0);
 }
 
@@ -265,14 +246,14 @@ static void stop_of_a_failed_child_removes_it(void **state)
 static void stop_waits_for_the_end_of_the_instance(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "c", "");
+    fake_run_child(fake, "c", "");
     struct ph_op *op = fake_stop(fake, "c");
-    assert_state(fake, "c", PH_STATE_STOPPING);
+    fake_assert_state(fake, "c", PH_STATE_STOPPING);
     assert_int_equal(fake_count_calls(fake, FAKE_STOP, "c"), 1);
     assert_int_equal(fake_code(op), 1);
     fake_down(fake, "c", PH_EXIT_SIGNAL, 15);
     assert_int_equal(fake_code(op), 0);
-    assert_gone(fake, "c");
+    fake_assert_gone(fake, "c");
     assert_int_equal(ph_hub_next_deadline(&fake->hub), PH_NEVER);
 }
 
@@ -280,7 +261,7 @@ static void stop_waits_for_the_end_of_the_instance(void **state)
 static void stop_kills_at_the_deadline(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "c", "shutdown=2s");
+    fake_run_child(fake, "c", "shutdown=2s");
     struct ph_op *op = fake_stop(fake, "c");
     fake_advance(fake, 1999);
     assert_int_equal(fake_count_calls(fake, FAKE_KILL, "c"), 0);
@@ -289,7 +270,7 @@ static void stop_kills_at_the_deadline(void **state)
     assert_string_equal(fake_last(fake, "child_killed", "c")->text, "did not end within 2000 ms");
     fake_down(fake, "c", PH_EXIT_SIGNAL, SIGKILL_NUMBER);
     assert_int_equal(fake_code(op), 0);
-    assert_gone(fake, "c");
+    fake_assert_gone(fake, "c");
 }
 
 /* When even the kill does not help, whoever waits is told; the child goes when
@@ -297,13 +278,13 @@ static void stop_kills_at_the_deadline(void **state)
 static void stop_that_even_a_kill_does_not_end_is_told(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "c", "shutdown=1s");
+    fake_run_child(fake, "c", "shutdown=1s");
     struct ph_op *op = fake_stop(fake, "c");
     fake_advance(fake, 1000 + KILL_WAIT_MS);
     assert_int_equal(fake_code(op), PH_ETIMEOUT);
-    assert_state(fake, "c", PH_STATE_STOPPING);
+    fake_assert_state(fake, "c", PH_STATE_STOPPING);
     fake_down(fake, "c", PH_EXIT_CODE, 0);
-    assert_gone(fake, "c");
+    fake_assert_gone(fake, "c");
 }
 
 /* The same holds for a stop that comes after that: it asks again and is told
@@ -311,7 +292,7 @@ static void stop_that_even_a_kill_does_not_end_is_told(void **state)
 static void second_stop_of_a_stuck_child_is_told_too(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "c", "shutdown=1s");
+    fake_run_child(fake, "c", "shutdown=1s");
     fake_stop(fake, "c");
     fake_advance(fake, 1000 + KILL_WAIT_MS);
     struct ph_op *op = fake_stop(fake, "c");
@@ -324,7 +305,7 @@ static void second_stop_of_a_stuck_child_is_told_too(void **state)
 static void all_stops_of_one_child_are_answered(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "c", "");
+    fake_run_child(fake, "c", "");
     struct ph_op *first = fake_stop(fake, "c");
     struct ph_op *second = fake_stop(fake, "c");
     assert_int_equal(fake_count_calls(fake, FAKE_STOP, "c"), 1);
@@ -342,10 +323,10 @@ static void stop_during_the_start_cancels_it(void **state)
     struct ph_op *stop = fake_stop(fake, "c");
     assert_int_equal(fake_code(start), PH_ESUPERSEDED);
     fake_up(fake, "c");
-    assert_state(fake, "c", PH_STATE_STOPPING);
+    fake_assert_state(fake, "c", PH_STATE_STOPPING);
     fake_down(fake, "c", PH_EXIT_CODE, 0);
     assert_int_equal(fake_code(stop), 0);
-    assert_gone(fake, "c");
+    fake_assert_gone(fake, "c");
 }
 
 /* A child that waits for its restart is stopped at once: there is no instance.
@@ -353,13 +334,13 @@ static void stop_during_the_start_cancels_it(void **state)
 static void stop_during_the_backoff_is_immediate(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "c", "backoff=10s");
+    fake_run_child(fake, "c", "backoff=10s");
     fake_down(fake, "c", PH_EXIT_CODE, 1);
     fake_up(fake, "c");
     fake_down(fake, "c", PH_EXIT_CODE, 1);
-    assert_state(fake, "c", PH_STATE_BACKOFF);
+    fake_assert_state(fake, "c", PH_STATE_BACKOFF);
     assert_int_equal(fake_code(fake_stop(fake, "c")), 0);
-    assert_gone(fake, "c");
+    fake_assert_gone(fake, "c");
     fake_advance(fake, 60000);
     assert_int_equal(starts_of(fake, "c"), 2);
 }
@@ -372,10 +353,10 @@ static void stop_during_the_alter_hook_starts_nothing(void **state)
     fake_start(fake, "c", "");
     uint64_t handler = fake_take_verb(fake, FAKE_HOOK)->number;
     struct ph_op *stop = fake_stop(fake, "c");
-    assert_state(fake, "c", PH_STATE_STOPPING);
+    fake_assert_state(fake, "c", PH_STATE_STOPPING);
     fake_hook_done(fake, handler, 0, NULL);
     assert_int_equal(fake_code(stop), 0);
-    assert_gone(fake, "c");
+    fake_assert_gone(fake, "c");
     assert_int_equal(starts_of(fake, "c"), 0);
 }
 
@@ -387,11 +368,11 @@ static void stop_during_the_alter_hook_starts_nothing(void **state)
 static void restart_makes_a_new_instance(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "c", "restart=temporary");
+    fake_run_child(fake, "c", "restart=temporary");
     struct ph_op *op = fake_restart(fake, "c");
-    assert_state(fake, "c", PH_STATE_STOPPING);
+    fake_assert_state(fake, "c", PH_STATE_STOPPING);
     fake_down(fake, "c", PH_EXIT_CODE, 0);
-    assert_state(fake, "c", PH_STATE_STARTING);
+    fake_assert_state(fake, "c", PH_STATE_STARTING);
     assert_int_equal(fake_code(op), 1);
     fake_up(fake, "c");
     assert_int_equal(fake_code(op), 0);
@@ -403,24 +384,24 @@ static void restart_makes_a_new_instance(void **state)
 static void restart_of_a_stopping_child_is_refused(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "c", "");
+    fake_run_child(fake, "c", "");
     fake_stop(fake, "c");
     assert_int_equal(fake_code(fake_restart(fake, "c")), PH_ESTOPPING);
     fake_down(fake, "c", PH_EXIT_CODE, 0);
-    assert_gone(fake, "c");
+    fake_assert_gone(fake, "c");
 }
 
 /* A stop overtakes a restart that is under way. */
 static void stop_during_a_restart_wins(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "c", "");
+    fake_run_child(fake, "c", "");
     struct ph_op *restart = fake_restart(fake, "c");
     struct ph_op *stop = fake_stop(fake, "c");
     assert_int_equal(fake_code(restart), PH_ESUPERSEDED);
     fake_down(fake, "c", PH_EXIT_CODE, 0);
     assert_int_equal(fake_code(stop), 0);
-    assert_gone(fake, "c");
+    fake_assert_gone(fake, "c");
 }
 
 /* A restart of a child in its back-off begins at once, with the whole budget.
@@ -428,12 +409,12 @@ static void stop_during_a_restart_wins(void **state)
 static void restart_during_the_backoff_is_immediate(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "c", "backoff=10s");
+    fake_run_child(fake, "c", "backoff=10s");
     fake_down(fake, "c", PH_EXIT_CODE, 1);
     fake_up(fake, "c");
     fake_down(fake, "c", PH_EXIT_CODE, 1);
     struct ph_op *op = fake_restart(fake, "c");
-    assert_state(fake, "c", PH_STATE_STARTING);
+    fake_assert_state(fake, "c", PH_STATE_STARTING);
     fake_up(fake, "c");
     assert_int_equal(fake_code(op), 0);
     assert_int_equal(restarts_of(fake, "c"), 1);
@@ -452,7 +433,7 @@ static void exec_failure_at_the_first_start_leaves_nothing(void **state)
     fake_down(fake, "c", PH_EXIT_EXEC, 2);
     assert_int_equal(fake_code(op), PH_EFAILED);
     assert_string_equal(ph_op_result(op)->failures[0].text, "/no/such/program: no such file");
-    assert_gone(fake, "c");
+    fake_assert_gone(fake, "c");
     assert_int_equal(fake_count_records(fake, "start_failed"), 1);
     assert_int_equal(fake->hub.snapshot.children, 0);
 }
@@ -462,12 +443,12 @@ static void exec_failure_at_the_first_start_leaves_nothing(void **state)
 static void exec_failure_at_a_restart_counts_as_a_failure(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "c", "backoff=0 max_restarts=2");
+    fake_run_child(fake, "c", "backoff=0 max_restarts=2");
     fake_down(fake, "c", PH_EXIT_CODE, 1);
     fake_down(fake, "c", PH_EXIT_EXEC, 2);
-    assert_state(fake, "c", PH_STATE_STARTING);
+    fake_assert_state(fake, "c", PH_STATE_STARTING);
     fake_down(fake, "c", PH_EXIT_EXEC, 2);
-    assert_state(fake, "c", PH_STATE_FAILED);
+    fake_assert_state(fake, "c", PH_STATE_FAILED);
 }
 
 /* A first instance that ran but was never ready fails the start and is
@@ -479,7 +460,7 @@ static void child_that_dies_before_it_is_ready_fails_the_start(void **state)
     fake_down(fake, "c", PH_EXIT_CODE, 4);
     assert_int_equal(fake_code(op), PH_EFAILED);
     assert_string_equal(ph_op_result(op)->text, "exited with code 4");
-    assert_state(fake, "c", PH_STATE_STARTING);
+    fake_assert_state(fake, "c", PH_STATE_STARTING);
     assert_int_equal(starts_of(fake, "c"), 2);
 }
 
@@ -518,16 +499,16 @@ static void restart_rate_of_one_means_one_a_second(void **state)
 {
     (void)state;
     struct fake_hub *fake = fake_create("restart.rate=1", 7);
-    run_child(fake, "a", "backoff=0");
-    run_child(fake, "b", "backoff=0");
+    fake_run_child(fake, "a", "backoff=0");
+    fake_run_child(fake, "b", "backoff=0");
     fake_down(fake, "a", PH_EXIT_CODE, 1);
     fake_down(fake, "b", PH_EXIT_CODE, 1);
-    assert_state(fake, "a", PH_STATE_STARTING);
-    assert_state(fake, "b", PH_STATE_BACKOFF);
+    fake_assert_state(fake, "a", PH_STATE_STARTING);
+    fake_assert_state(fake, "b", PH_STATE_BACKOFF);
     fake_advance(fake, 998);
-    assert_state(fake, "b", PH_STATE_BACKOFF);
+    fake_assert_state(fake, "b", PH_STATE_BACKOFF);
     fake_advance(fake, 3);
-    assert_state(fake, "b", PH_STATE_STARTING);
+    fake_assert_state(fake, "b", PH_STATE_STARTING);
     fake_destroy(fake);
 }
 
@@ -536,11 +517,11 @@ static void restart_rate_counts_all_hubs(void **state)
 {
     struct fake_hub *one = *state, *two = fake_create("restart.rate=1", 7);
     two->hub.restart_slot_us = one->hub.restart_slot_us;
-    run_child(one, "a", "backoff=0");
-    run_child(two, "b", "backoff=0");
+    fake_run_child(one, "a", "backoff=0");
+    fake_run_child(two, "b", "backoff=0");
     fake_down(one, "a", PH_EXIT_CODE, 1);
     fake_down(two, "b", PH_EXIT_CODE, 1);
-    assert_state(two, "b", PH_STATE_BACKOFF);
+    fake_assert_state(two, "b", PH_STATE_BACKOFF);
     fake_destroy(two);
 }
 
@@ -552,12 +533,12 @@ static void restart_rate_counts_all_hubs(void **state)
 static void if_exists_same_compares_specs(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "c", "args=1");
+    fake_run_child(fake, "c", "args=1");
     struct ph_op *equal = fake_start(fake, "c", "args=1");
     assert_int_equal(fake_code(equal), 0);
     assert_int_equal(ph_op_result(equal)->same, 1);
     assert_int_equal(fake_code(fake_start(fake, "c", "args=2")), PH_EEXISTS);
-    assert_state(fake, "c", PH_STATE_RUNNING);
+    fake_assert_state(fake, "c", PH_STATE_RUNNING);
     assert_int_equal(starts_of(fake, "c"), 1);
 }
 
@@ -566,9 +547,9 @@ static void if_exists_fail_refuses(void **state)
 {
     struct fake_hub *fake = *state;
     const struct ph_start_options options = {.if_exists = PH_IF_EXISTS_FAIL};
-    run_child(fake, "c", "");
+    fake_run_child(fake, "c", "");
     assert_int_equal(fake_code(fake_start_with(fake, "c", "", options)), PH_EEXISTS);
-    assert_state(fake, "c", PH_STATE_RUNNING);
+    fake_assert_state(fake, "c", PH_STATE_RUNNING);
 }
 
 /* if_exists=replace restarts with the new spec, and the caller waits for the
@@ -577,9 +558,9 @@ static void if_exists_replace_restarts_with_the_new_spec(void **state)
 {
     struct fake_hub *fake = *state;
     const struct ph_start_options options = {.if_exists = PH_IF_EXISTS_REPLACE};
-    run_child(fake, "c", "args=1");
+    fake_run_child(fake, "c", "args=1");
     struct ph_op *op = fake_start_with(fake, "c", "args=2", options);
-    assert_state(fake, "c", PH_STATE_STOPPING);
+    fake_assert_state(fake, "c", PH_STATE_STOPPING);
     fake_down(fake, "c", PH_EXIT_CODE, 0);
     assert_string_equal(ph_child_spec_rcu(fake_child(fake, "c"))->args, "2");
     fake_up(fake, "c");
@@ -591,7 +572,7 @@ static void replaced_spec_goes_through_the_alter_hooks(void **state)
 {
     struct fake_hub *fake = *state;
     const struct ph_start_options options = {.if_exists = PH_IF_EXISTS_REPLACE};
-    run_child(fake, "c", "args=old");
+    fake_run_child(fake, "c", "args=old");
     fake_hook_add(fake, "child_data_alter", "a", 0, 0);
     fake_start_with(fake, "c", "args=new", options);
     fake_down(fake, "c", PH_EXIT_CODE, 0);
@@ -631,9 +612,9 @@ static void failure_of_one_child_touches_no_other(void **state)
     fake_up_all(fake);
     size_t calls = fake->call_count;
     fake_down(fake, "b", PH_EXIT_SIGNAL, SIGKILL_NUMBER);
-    assert_state(fake, "b", PH_STATE_FAILED);
-    assert_state(fake, "a", PH_STATE_RUNNING);
-    assert_state(fake, "c", PH_STATE_RUNNING);
+    fake_assert_state(fake, "b", PH_STATE_FAILED);
+    fake_assert_state(fake, "a", PH_STATE_RUNNING);
+    fake_assert_state(fake, "c", PH_STATE_RUNNING);
     assert_int_equal(fake->call_count, calls);
 }
 
@@ -661,18 +642,18 @@ static void duplicate_ids_are_one_child(void **state)
 static void news_of_an_old_instance_change_nothing(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "c", "backoff=0");
+    fake_run_child(fake, "c", "backoff=0");
     fake_down(fake, "c", PH_EXIT_CODE, 1);
     fake_up(fake, "c");
     fake_down_of(fake, "c", 1, PH_EXIT_CODE, 1);
-    assert_state(fake, "c", PH_STATE_RUNNING);
+    fake_assert_state(fake, "c", PH_STATE_RUNNING);
 }
 
 /* A signal goes to what runs; elsewhere it is refused, by id. */
 static void signal_reaches_running_children_only(void **state)
 {
     struct fake_hub *fake = *state;
-    run_child(fake, "c", "max_restarts=0");
+    fake_run_child(fake, "c", "max_restarts=0");
     assert_int_equal(fake_code(fake_signal(fake, "c", 10)), 0);
     assert_int_equal(fake_take_verb(fake, FAKE_SIGNAL)->number, 10);
     fake->signal_answer = PH_EUNSUPPORTED;
