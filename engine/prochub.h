@@ -585,13 +585,13 @@ void ph_reply_error(struct ph_context *, const char *format, ...)
 void ph_fail(struct ph_context *, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Sends to another child of the same hub. */
 PH_MUST_CHECK int ph_cast(struct ph_context *, const char *id, const void *data, size_t length);
-/* (Re)arms timer `number` (0..15) to fire once after `delay_ms`; UINT64_MAX disarms it. A timer
- * dies with its instance. */
+/* (Re)arms the instance's timer `number` (0..15) for one shot; UINT64_MAX disarms it. */
 PH_MUST_CHECK int ph_timer(struct ph_context *, int number, uint64_t delay_ms);
 /* In `save`: appends to the saved state; copied. Beyond 256 MiB the save fails. */
 void ph_save(struct ph_context *, const void *data, size_t length);
 /* In `save`: puts the move off, and `save` may return at once. False: it is forced, so save. */
 PH_MUST_CHECK bool ph_defer(struct ph_context *, const char *why);
+void ph_consent(struct ph_context *); /* later: it is ready for the move that it has put off */
 
 #ifdef __cplusplus
 }

@@ -108,6 +108,11 @@ void ph_kind_deferred(struct ph_child *child, uint32_t instance, const char *why
     report_reason(child, PH_REPORT_SAVE_FAILED, instance, PH_SAVE_DEFERRED, why);
 }
 
+void ph_kind_consents(struct ph_child *child, uint32_t instance)
+{
+    report_bare(child, PH_REPORT_CONSENTS, instance);
+}
+
 void ph_kind_merged(struct ph_child *child, uint32_t instance, int code, const char *why)
 {
     report_reason(child, PH_REPORT_MERGED, instance, code, why);

@@ -33,11 +33,13 @@ struct ph_module_timers {
     atomic_uint fired; /* a bit for each timer that is due */
 };
 
-/* What only those instances have that set a timer, send a message or load a state. It belongs to
- * the hub's actor while there is no instance or a standby one, and otherwise to the actor's run. */
+/* What only those instances have that set a timer, send a message, load a state or put a move off.
+ * It belongs to the hub's actor while there is no instance or a standby one, and otherwise to the
+ * actor's run. */
 struct ph_module_extras {
     struct ph_text load; /* state that the next instance loads, if `loads` */
     bool loads;
+    bool defers; /* it has put a move off, and not consented since */
     struct ph_module_timers *timers;
     struct ph_child *receiver; /* of the last message, or NULL; valid only as long as … */
     uint64_t retired;          /* … the host has this count */

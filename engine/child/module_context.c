@@ -140,6 +140,17 @@ bool ph_defer(struct ph_context *context, const char *why)
     return true;
 }
 
+void ph_consent(struct ph_context *context)
+{
+    struct ph_module_extras *extras = context->self->extras;
+    struct ph_child *child = ph_module_child_of(context->self);
+    if (!extras || !extras->defers)
+        return;
+    extras->defers = false;
+    /* Relaxed: the number does not change while the instance exists. */
+    ph_kind_consents(child, atomic_load_explicit(&child->instance, memory_order_relaxed));
+}
+
 static void fire(struct ph_timers_alarm *alarm)
 {
     struct ph_module_timer *slot = ph_container_of(alarm, struct ph_module_timer, alarm);
@@ -189,7 +200,8 @@ struct ph_module_extras *ph_module_extras_of(struct ph_module_child *self)
 
 static void free_if_unused(struct ph_module_child *self)
 {
-    if (self->extras->loads || self->extras->timers || self->extras->receiver)
+    if (self->extras->loads || self->extras->timers || self->extras->receiver ||
+        self->extras->defers)
         return;
     ph_pool_give(self->extras, sizeof *self->extras);
     self->extras = NULL;
@@ -214,5 +226,6 @@ void ph_module_drop_extras(struct ph_module_child *self)
     ph_free(timers);
     self->extras->timers = NULL;
     self->extras->receiver = NULL;
+    self->extras->defers = false;
     free_if_unused(self);
 }

@@ -266,10 +266,12 @@ static void save(struct ph_module_child *self, struct ph_module_turn *turn, uint
     context.forced = forced;
     if (write_state(&context, &exit) || context.deferred) {
         ph_text_fini(&state);
-        if (context.deferred)
+        if (context.deferred) {
+            ph_module_extras_of(self)->defers = true;
             ph_kind_deferred(ph_module_child_of(self), instance_of(self), context.why);
-        else
+        } else {
             ph_kind_not_saved(ph_module_child_of(self), instance_of(self), exit.text);
+        }
         return;
     }
     if (state.length >= copy_from) {

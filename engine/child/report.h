@@ -12,6 +12,7 @@ enum ph_report_type {
     PH_REPORT_DOWN,        /* the instance has ended; nothing more is reported about it */
     PH_REPORT_COPIED,      /* the instance continues; `state` is a copy of its state */
     PH_REPORT_SAVE_FAILED, /* the instance continues; `exit->text` says why it was not saved */
+    PH_REPORT_CONSENTS,    /* the instance has put a move off, and may be asked again now */
     PH_REPORT_MERGED,      /* result of a merge: `exit->value`, and `exit->text` for a failure */
     PH_REPORT_SNAPSHOT, /* the instance continues; it has `state`, or `exit->text` says why not */
     PH_REPORT_NOTE,     /* something for the history: `note` and `text` */
@@ -70,6 +71,8 @@ void ph_kind_no_snapshot(struct ph_child *, uint32_t instance, const char *why);
 /* The instance could not be saved, and continues. */
 void ph_kind_not_saved(struct ph_child *, uint32_t instance, const char *why);
 void ph_kind_deferred(struct ph_child *, uint32_t instance, const char *why);
+/* The instance is ready for the move that it has put off. At most once for each refusal. */
+void ph_kind_consents(struct ph_child *, uint32_t instance);
 /* The result of a MERGE. With a `code` other than 0 the instance's state has not changed. */
 void ph_kind_merged(struct ph_child *, uint32_t instance, int code, const char *why);
 /* Any thread, in a read section: something for the history, such as "handler_slow" or

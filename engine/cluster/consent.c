@@ -27,11 +27,28 @@ uint64_t ph_consent_defer(struct ph_hub *hub, struct ph_entry *entry, const char
 {
     if (!ph_entry_rare(entry)->deferred_ms) {
         ph_entry_edit(entry)->deferred_ms = hub->now_ms;
+        ph_entry_edit(entry)->consented = false;
         ph_hub_record_text(hub, "move_deferred", entry->id, 0, why);
         ph_hooks_tell(hub, PH_HOOK_MIGRATION_DEFERRED, PH_HOOK_TEXT("id", entry->id),
                       PH_HOOK_TEXT("reason", why));
     }
     uint64_t end_ms = end_of_patience(hub, entry), interval_ms = hub->options.consent_interval_ms;
     uint64_t left_ms = end_ms > hub->now_ms ? end_ms - hub->now_ms : 0;
-    return left_ms < interval_ms ? left_ms : interval_ms;
+    uint64_t pause_ms = left_ms < interval_ms ? left_ms : interval_ms;
+    struct ph_rare *rare = ph_entry_edit(entry);
+    rare->asks_ms = rare->consented ? 0 : hub->now_ms + pause_ms;
+    rare->consented = false;
+    return pause_ms;
+}
+
+/* The pause after a failed move, and that of `migrations abort`, are not the child's to end. */
+void ph_consent_on_given(struct ph_hub *hub, struct ph_event *event)
+{
+    struct ph_entry *entry = ph_child_entry(event->child.child);
+    const struct ph_rare *rare = entry ? ph_entry_rare(entry) : &ph_nothing_rare;
+    if (!rare->deferred_ms || rare->asks_ms <= hub->now_ms || rare->retry_ms != rare->asks_ms)
+        return;
+    ph_entry_edit(entry)->retry_ms = 0;
+    ph_entry_edit(entry)->consented = true;
+    ph_cluster_touch(hub, entry);
 }

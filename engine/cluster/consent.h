@@ -1,8 +1,8 @@
 /*
  * Consent: a child that is asked for its state may put its move off. It goes on where it is, and is
- * asked again each consent.interval. After consent.limit the move is *forced*: the child is told
- * that it cannot refuse. So it is when the deadline of its node's drain has passed, and after half
- * of shutdown.timeout on a node that leaves. The hub's actor only.
+ * asked again each consent.interval, or when it says that it is ready. After consent.limit the move
+ * is *forced*: the child is told that it cannot refuse. So it is when the deadline of its node's
+ * drain has passed, and after half of shutdown.timeout on a node that leaves. The hub's actor only.
  */
 #ifndef PH_ENGINE_CLUSTER_CONSENT_H
 #define PH_ENGINE_CLUSTER_CONSENT_H
@@ -13,6 +13,9 @@
 bool ph_consent_forces(struct ph_hub *, struct ph_entry *);
 /* The child has put its move off. Returns the time until it is asked again. */
 uint64_t ph_consent_defer(struct ph_hub *, struct ph_entry *, const char *why);
+/* The child is ready, and is asked at once. If it refuses then, it waits the whole interval, so
+ * that it cannot keep two nodes busy. */
+void ph_consent_on_given(struct ph_hub *, struct ph_event *);
 
 /* The child is where it belongs: its next move has the whole limit again. */
 static inline void ph_consent_forget(struct ph_entry *entry)

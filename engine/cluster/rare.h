@@ -25,7 +25,7 @@ struct ph_rare {
     struct ph_spread_seat *seat; /* for the hub's actor; NULL: the child is not spread */
 
     /* By sync_read.c, directory.c: a move whose target has not reported the child yet. Only for the
-     * hub's actor, as are all fields below. */
+     * hub's actor, as are all fields below that are not atomic. */
     uint64_t moved_to, moved_generation; /* hash of the target's name; 0: no move is known */
     uint64_t moved_epoch;                /* epoch of the instance that moved */
     uint64_t moved_ms;                   /* when this node learned of it */
@@ -47,14 +47,18 @@ struct ph_rare {
     struct ph_merge *merge; /* merge of its state with that of another instance; or NULL */
 
     /* By move_budget.c, move_source.c: */
-    uint64_t retry_ms; /* earliest time of the next move; PH_NEVER: a user stopped its moves */
+    _Atomic uint64_t
+        retry_ms; /* earliest time of the next move; PH_NEVER: a user stopped its moves */
 
     /* By replicas.c, replica_stream.c: */
     struct ph_child *replica; /* on this node, or NULL */
     struct ph_stream *stream; /* or NULL */
 
     /* By consent.c: */
-    uint64_t deferred_ms; /* when the child first put its move off; 0: it has not */
+    _Atomic uint64_t
+        deferred_ms;  /* for any thread: when it first put its move off; 0: it has not */
+    uint64_t asks_ms; /* with `deferred_ms`: the retry_ms that its consent may cut short, or 0 */
+    bool consented;   /* with `deferred_ms`: it was asked last because of its consent */
 
     /* By messages.c: */
     struct ph_mail *mail; /* what messages to the child need on this node, or NULL */

@@ -35,6 +35,7 @@ static struct ph_event *child_event(struct ph_child *child, const struct ph_chil
         [PH_REPORT_DOWN] = PH_EVENT_CHILD_DOWN,
         [PH_REPORT_COPIED] = PH_EVENT_CHILD_COPIED,
         [PH_REPORT_SAVE_FAILED] = PH_EVENT_CHILD_NOT_SAVED,
+        [PH_REPORT_CONSENTS] = PH_EVENT_CHILD_CONSENTS,
         [PH_REPORT_MERGED] = PH_EVENT_CHILD_MERGED,
         [PH_REPORT_SNAPSHOT] = PH_EVENT_CHILD_SNAPSHOT,
     };

@@ -12,6 +12,7 @@
 #include "engine/cluster/adopt.h"
 #include "engine/cluster/balancer.h"
 #include "engine/cluster/cluster.h"
+#include "engine/cluster/consent.h"
 #include "engine/cluster/directory.h"
 #include "engine/cluster/fit.h"
 #include "engine/cluster/gossip.h"
@@ -381,6 +382,7 @@ static void (*const handlers[PH_EVENT_TYPES])(struct ph_hub *, struct ph_event *
     [PH_EVENT_LOOKED] = ph_fit_looked,
     [PH_EVENT_CHILD_SNAPSHOT] = ph_stream_on_snapshot,
     [PH_EVENT_LOAD] = ph_balancer_on_load,
+    [PH_EVENT_CHILD_CONSENTS] = ph_consent_on_given,
 };
 
 /* ---- Gate and steps -------------------------------------------------------------------------- */

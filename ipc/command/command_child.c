@@ -68,6 +68,16 @@ static void put_rules(const struct ph_members *members, const struct ph_spec *sp
     }
 }
 
+/* Only the child's own node knows what holds it there. */
+static void put_delay(const struct ph_rare *rare, struct ph_text *out)
+{
+    ph_text_put(out, ", where it is not yet");
+    if (rare->retry_ms == PH_NEVER)
+        ph_text_put(out, ": its move was aborted, and waits for `migrations retry`");
+    else if (rare->deferred_ms)
+        ph_text_put(out, ": it puts its move off");
+}
+
 /* Why it is where it is. */
 static void put_why(struct ph_hub *hub, const struct ph_child_row *row, struct ph_text *out)
 {
@@ -94,7 +104,7 @@ static void put_why(struct ph_hub *hub, const struct ph_child_row *row, struct p
     else
         ph_text_printf(out, "the distribution gives it to %s", owner->name);
     if (owner && strcmp(owner->name, row->node) != 0)
-        ph_text_put(out, ", where it is not yet");
+        put_delay(ph_entry_rare(entry), out);
     else if (owner && pin && !ph_pin_is_to(pin, owner->name_hash) &&
              !ph_entry_first_unfit_rcu(entry))
         ph_text_put(out, ", for the node that it is pinned to may have none");

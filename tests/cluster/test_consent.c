@@ -49,6 +49,61 @@ static void child_moves_when_it_agrees(void **state)
     }
 }
 
+static void consent(const struct scene *scene)
+{
+    struct ph_event *event = ph_event_create(PH_EVENT_CHILD_CONSENTS);
+    event->child.child = fake_child(fc_hub(scene->c, 0), scene->id);
+    fc_post_event(&fc_hub(scene->c, 0)->hub, event);
+    fc_run(scene->c, 20);
+}
+
+/* It does not wait for the end of consent.interval. */
+static void child_that_consents_is_asked_at_once(void **state)
+{
+    (void)state;
+    struct scene s;
+    begin(&s, "consent.interval=30s");
+    struct ph_op *move = fc_pin(s.c, 1, s.id, "n2");
+    fc_run(s.c, 1000);
+    s.c->nodes[0]->defers = false;
+    consent(&s);
+    assert_int_equal(fc_wait(s.c, move, 100), 0);
+    assert_string_equal(fc_state(s.c, s.id), "born n1 n2");
+    fc_destroy(s.c);
+}
+
+/* A child that answers each refusal of its own with consent is asked twice in an interval. */
+static void fickle_child_keeps_no_node_busy(void **state)
+{
+    (void)state;
+    struct scene s;
+    begin(&s, "consent.interval=10s migration=hot");
+    (void)fc_pin(s.c, 1, s.id, "n2");
+    for (unsigned i = 0; i < 750; i++)
+        consent(&s);
+    assert_int_equal(s.c->nodes[0]->asked, 4);
+    fc_destroy(s.c);
+}
+
+/* The administrator's word holds. */
+static void consent_does_not_undo_an_abort(void **state)
+{
+    (void)state;
+    struct scene s;
+    begin(&s, "consent.interval=30s");
+    (void)fc_drain(s.c, 0, "n1", true);
+    fc_run(s.c, 1000);
+    const char *why;
+    struct fake_hub *source = fc_hub(s.c, 0);
+    assert_int_equal(ph_cluster_retry_or_abort(&source->hub, fake_child(source, s.id), true, &why),
+                     0);
+    s.c->nodes[0]->defers = false;
+    consent(&s);
+    fc_run(s.c, 1000);
+    assert_int_equal(fc_where(s.c, s.id), 0);
+    fc_destroy(s.c);
+}
+
 /* The limit counts from the first refusal of this move, not of one that was called off. */
 static void move_is_forced_after_the_limit(void **state)
 {
@@ -102,6 +157,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(child_moves_when_it_agrees),
+        cmocka_unit_test(child_that_consents_is_asked_at_once),
+        cmocka_unit_test(fickle_child_keeps_no_node_busy),
+        cmocka_unit_test(consent_does_not_undo_an_abort),
         cmocka_unit_test(move_is_forced_after_the_limit),
         cmocka_unit_test(leaving_node_forces_in_time),
         cmocka_unit_test(loser_of_two_instances_is_not_asked),

@@ -64,6 +64,7 @@ static void take_note(struct contract_stage *stage, struct ph_child_report *repo
         reports->endings++;
         break;
     case PH_REPORT_ASKS_TIME: /* only processes do, and only on their notify sockets */
+    case PH_REPORT_CONSENTS:
         break;
     case PH_REPORT_SAVE_FAILED:
         reports->not_saved++;

@@ -60,6 +60,11 @@ static void told_not_saved(struct ph_child_protocol *protocol, const char *why)
     note(protocol, "kept", why);
 }
 
+static void told_consents(struct ph_child_protocol *protocol)
+{
+    note(protocol, "consents", NULL);
+}
+
 static void told_merged(struct ph_child_protocol *protocol, int code, const char *why)
 {
     note(protocol, code ? "not-merged" : "merged", code ? why : NULL);
@@ -91,6 +96,7 @@ static const struct ph_child_protocol_calls calls = {
     .saved = told_saved,
     .not_saved = told_not_saved,
     .deferred = told_not_saved,
+    .consents = told_consents,
     .merged = told_merged,
     .failed = told_failed,
     .refused = told_refused,
@@ -286,6 +292,22 @@ static void merge_comes_between_messages(void **state)
     assert_string_equal(stage->heard, "not-merged:never kept:later merged");
 }
 
+/* `consent` may cross a request, and counts once for each `later`. */
+static void consent_comes_unasked(void **state)
+{
+    struct stage *stage = *state;
+    work(stage);
+    say_text(stage, "consent\n");
+    assert_true(ph_child_protocol_save(&stage->protocol, false));
+    assert_asked(stage, "save\n");
+    say_text(stage, "later busy\n");
+    send_message(stage, PH_MESSAGE_CAST, "one");
+    say_text(stage, "consent\nconsent\n");
+    assert_asked(stage, "cast one\n");
+    say_text(stage, "ok\n");
+    assert_string_equal(stage->heard, "kept:busy consents");
+}
+
 /* One that works hears of a higher epoch when the message in hand is answered, before the others.
  * Whatever it answers, it goes on. */
 static void higher_epoch_disturbs_nothing(void **state)
@@ -425,7 +447,7 @@ static void nonsense_fails_the_program(void **state)
         {ASKED_CAST, "state x\n", unasked, PH_EXIT_FAILED},
         {ASKED_CAST, "ok\nok\n", unasked, PH_EXIT_FAILED},
         {ASKED_CAST, "hello\n",
-         "failed:PROCHUB_SOCKET: a line begins with none of ok, error, later, state",
+         "failed:PROCHUB_SOCKET: a line begins with none of ok, error, later, state, consent",
          PH_EXIT_FAILED},
         {ASKED_CAST, "ok \\q\n",
          "failed:PROCHUB_SOCKET: a backslash is not followed by \\, n, t, r or 0 and three octal "
@@ -496,6 +518,7 @@ int main(void)
         PROTOCOL(state_comes_before_work),
         PROTOCOL(save_comes_before_unread_mail),
         PROTOCOL(merge_comes_between_messages),
+        PROTOCOL(consent_comes_unasked),
         PROTOCOL(higher_epoch_disturbs_nothing),
         PROTOCOL(only_unwritten_messages_are_given_back),
         PROTOCOL(last_words_count),

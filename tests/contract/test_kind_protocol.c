@@ -530,8 +530,9 @@ static void nonsense_is_an_end_with_its_reason(void **state)
     struct contract_reports reports = contract_reports(stage);
     assert_int_equal(reports.ups, 0);
     assert_int_equal(reports.exit.how, PH_EXIT_FAILED);
-    assert_string_equal(reports.exit.text,
-                        "PROCHUB_SOCKET: a line begins with none of ok, error, later, state");
+    assert_string_equal(
+        reports.exit.text,
+        "PROCHUB_SOCKET: a line begins with none of ok, error, later, state, consent");
     assert_int_equal(reports.notes, 1);
     contract_free_child(stage);
 }

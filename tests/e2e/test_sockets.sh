@@ -42,7 +42,7 @@ expect_code 0 on n1 'stop plain'
 # Nonsense is a failure with its reason, and concerns nobody else.
 expect_code 0 on n1 "start good socket=yes -- sh $EXAMPLES/counter_child.sh"
 expect_code 1 on n1 'start bad socket=yes max_restarts=0 -- /bin/sh -c "echo hello >&3; exec sleep 1000"'
-has 'PROCHUB_SOCKET: a line begins with none of ok, error, later, state' "$DIR/err"
+has 'PROCHUB_SOCKET: a line begins with none of ok, error, later, state, consent' "$DIR/err"
 on n1 'history bad' >"$DIR/history"
 has 'socket_failed' "$DIR/history"
 expect 0 on n1 'call good get'

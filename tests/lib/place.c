@@ -52,6 +52,7 @@ static void told(struct ph_child *child, struct ph_child_report *report)
         place->more_ms = report->more_ms;
         break;
     case PH_REPORT_ENDING:
+    case PH_REPORT_CONSENTS:
     case PH_REPORT_COPIED:
     case PH_REPORT_SNAPSHOT:
     case PH_REPORT_MERGED:

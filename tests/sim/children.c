@@ -30,8 +30,21 @@ struct tail {
 
 /* Instances that are like modules carry out orders at multiples of this time, and so together. */
 enum { BATCH_US = 2000 };
+enum { CONSENTS_WITHIN_US = 1500 * 1000 }; /* so some come after the next question */
 
-enum what { COMES_UP, STANDS_BY, FAILS, CRASHES, FINISHES, ENDS, SAVES, MERGES, HANDLES, STREAMS };
+enum what {
+    COMES_UP,
+    STANDS_BY,
+    FAILS,
+    CRASHES,
+    FINISHES,
+    ENDS,
+    SAVES,
+    MERGES,
+    HANDLES,
+    STREAMS,
+    CONSENTS
+};
 
 /* Something that an instance does later. */
 struct deed {
@@ -105,7 +118,7 @@ static void tell(struct sim_instance *instance, enum ph_event_type type, struct 
                  struct ph_text *saved)
 {
     if (!instance->like_process && !exit && type != PH_EVENT_CHILD_COPIED &&
-        type != PH_EVENT_CHILD_SNAPSHOT) {
+        type != PH_EVENT_CHILD_SNAPSHOT && type != PH_EVENT_CHILD_CONSENTS) {
         gather(instance, type, saved);
         return;
     }
@@ -294,6 +307,8 @@ static void save(struct sim_instance *instance)
         instance->saving = false;
         tell(instance, PH_EVENT_CHILD_NOT_SAVED, make_exit(PH_EXIT_CODE, PH_SAVE_DEFERRED, "busy"),
              NULL);
+        if (instance->id % 2)
+            later(instance, CONSENTS, ph_mix(sim->now_us, instance->id) % CONSENTS_WITHIN_US);
         return;
     }
     if (goes_wrong(sim, sim->config.save_fails, &sim->planted.saves, &sim->planted.next_save)) {
@@ -357,6 +372,9 @@ static void do_deed(struct sim_instance *instance, enum what what)
         break;
     case STREAMS:
         stream(instance);
+        break;
+    case CONSENTS:
+        tell(instance, PH_EVENT_CHILD_CONSENTS, NULL, NULL);
         break;
     case FAILS:
         sim->fault_count++;

@@ -333,6 +333,7 @@ static void puts_off(struct ph_child_protocol *protocol, const struct ph_line *l
         ask(protocol, PH_CHILD_PROTOCOL_SAVE_ASKED, "save", now, sizeof now - 1);
     } else {
         protocol->state = PH_CHILD_PROTOCOL_WORKS;
+        protocol->defers = true;
         protocol->calls->deferred(protocol, line->length ? line->text : "it gave no reason");
         ph_child_protocol_pump(protocol);
     }
@@ -385,12 +386,22 @@ static const answer table[PH_CHILD_PROTOCOL_STATES][PH_LINE_VERBS] = {
                                       [PH_LINE_STATE] = take_state},
 };
 
+/* The line may cross any request, so it changes no state. */
+static void consents(struct ph_child_protocol *protocol)
+{
+    if (protocol->defers)
+        protocol->calls->consents(protocol);
+    protocol->defers = false;
+}
+
 static void take_line(struct ph_child_protocol *protocol, char *bytes, size_t length)
 {
     struct ph_line line;
     const char *why = ph_line_parse(bytes, length, &line);
     answer act = why ? NULL : table[protocol->state][line.verb];
-    if (act && !has_more(protocol)) /* an answer must follow the whole request */
+    if (!why && line.verb == PH_LINE_CONSENT)
+        consents(protocol);
+    else if (act && !has_more(protocol)) /* an answer must follow the whole request */
         act(protocol, &line);
     else
         fail_invalid(protocol, why ? why : "it answers what it was not asked");
@@ -460,7 +471,8 @@ void ph_child_protocol_init(struct ph_child_protocol *protocol, struct ph_loop *
 int ph_child_protocol_open(struct ph_child_protocol *protocol, int fd)
 {
     ph_assert(protocol->state == PH_CHILD_PROTOCOL_CLOSED);
-    protocol->wants_save = protocol->wants_copy = protocol->ending = protocol->blocked = false;
+    protocol->wants_save = protocol->wants_copy = protocol->defers = false;
+    protocol->ending = protocol->blocked = false;
     ph_text_fini(&protocol->saved);
     return ph_loop_add(protocol->loop, &protocol->source, fd, EPOLLIN);
 }

@@ -1,6 +1,6 @@
 /*
  * The protocol on the socket of a program that takes messages (PROCHUB_SOCKET, docs/processes.md):
- * the node sends a request and the program answers, one at a time.
+ * the node sends a request and the program answers, one at a time. Only `consent` comes unasked.
  *
  * A table [STATE][ANSWER] of functions. A program that sends an invalid line, or an answer without
  * a request, is killed. The next message is taken from the owner only after the last one was
@@ -46,6 +46,7 @@ struct ph_child_protocol_calls {
     void (*saved)(struct ph_child_protocol *);
     void (*not_saved)(struct ph_child_protocol *, const char *why);
     void (*deferred)(struct ph_child_protocol *, const char *why);
+    void (*consents)(struct ph_child_protocol *); /* at most once for each `deferred` */
     /* The program continues. Its state is in ph_child_protocol.saved, unless `why` is set. */
     void (*copied)(struct ph_child_protocol *, const char *why);
     /* The program has merged the state (code 0), or continues unchanged. */
@@ -66,6 +67,7 @@ struct ph_child_protocol {
     bool wants_save;      /* "save" is to be sent when no request is open */
     bool wants_copy;      /* the same for "copy" */
     bool forced, insists; /* that save may not be put off; the program was told so */
+    bool defers;          /* it has put a save off, and not consented since */
     bool ending;          /* no more requests are sent */
     struct ph_alarm hung; /* timeout for the exit of a program that has closed its end */
 

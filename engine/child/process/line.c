@@ -75,10 +75,8 @@ static const char *unescape(char *text, size_t *length)
 const char *ph_line_parse(char *bytes, size_t length, struct ph_line *line)
 {
     static const char *const verbs[PH_LINE_VERBS] = {
-        [PH_LINE_OK] = "ok",
-        [PH_LINE_ERROR] = "error",
-        [PH_LINE_LATER] = "later",
-        [PH_LINE_STATE] = "state",
+        [PH_LINE_OK] = "ok",       [PH_LINE_ERROR] = "error",     [PH_LINE_LATER] = "later",
+        [PH_LINE_STATE] = "state", [PH_LINE_CONSENT] = "consent",
     };
     if (memchr(bytes, '\0', length))
         return "a line holds a NUL";
@@ -93,5 +91,5 @@ const char *ph_line_parse(char *bytes, size_t length, struct ph_line *line)
         line->length = length - (size_t)(text - bytes);
         return unescape(text, &line->length);
     }
-    return "a line begins with none of ok, error, later, state";
+    return "a line begins with none of ok, error, later, state, consent";
 }

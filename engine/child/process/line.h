@@ -22,10 +22,11 @@ enum {
 
 /* The verbs that a program may send. */
 enum ph_line_verb {
-    PH_LINE_OK,    /* the request has succeeded; the text is the reply */
-    PH_LINE_ERROR, /* the request has failed; the text is the reason */
-    PH_LINE_LATER, /* the program puts its move off; the text is the reason */
-    PH_LINE_STATE, /* a piece of the program's state; OK or ERROR follows */
+    PH_LINE_OK,      /* the request has succeeded; the text is the reply */
+    PH_LINE_ERROR,   /* the request has failed; the text is the reason */
+    PH_LINE_LATER,   /* the program puts its move off; the text is the reason */
+    PH_LINE_STATE,   /* a piece of the program's state; OK or ERROR follows */
+    PH_LINE_CONSENT, /* no answer: the program is ready for the move that it has put off */
     PH_LINE_VERBS,
 };
 

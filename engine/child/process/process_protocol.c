@@ -72,6 +72,12 @@ static void protocol_deferred(struct ph_child_protocol *protocol, const char *wh
         ph_kind_deferred(process->child, process->instance, why);
 }
 
+static void protocol_consents(struct ph_child_protocol *protocol)
+{
+    struct ph_process *process = of_protocol(protocol);
+    ph_kind_consents(process->child, process->instance);
+}
+
 static void protocol_copied(struct ph_child_protocol *protocol, const char *why)
 {
     struct ph_process *process = of_protocol(protocol);
@@ -109,6 +115,7 @@ const struct ph_child_protocol_calls ph_process_protocol_calls = {
     .saved = protocol_saved,
     .not_saved = protocol_not_saved,
     .deferred = protocol_deferred,
+    .consents = protocol_consents,
     .copied = protocol_copied,
     .merged = protocol_merged,
     .failed = protocol_failed,
