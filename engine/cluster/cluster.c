@@ -47,6 +47,7 @@ void ph_cluster_create(struct ph_hub *hub, const struct ph_cluster_setup *setup)
     cluster->done_last = &cluster->done_first;
     CDS_INIT_LIST_HEAD(&cluster->ready);
     CDS_INIT_LIST_HEAD(&cluster->refused);
+    ph_retention_init(&cluster->retention);
     ph_conflicts_init(&cluster->merges.conflicts);
     cluster->timer.fire = timer_fired;
     struct ph_member *self = ph_member_add(cluster, setup->node, setup->endpoint);

@@ -51,6 +51,7 @@
  *   children.c             reactions to events of local children
  *   moves.c, move*.c       moves of children between nodes
  *   consent.c              a child puts its move off
+ *   retention.c            states that are kept after a hot move
  *   rivals.c, claim.c      two instances of one child meet: which one wins
  *   merge.c, conflict*.c   the state of the loser: joined with that of the winner, or stored
  *   messages.c, message_order.c, flush.c   messages to children on other nodes

@@ -25,7 +25,7 @@ struct ph_more {
 
     /* By move.c, moves.c, move_source.c, move_target.c: */
     struct ph_transfer *move;     /* current move from or to this node, or NULL */
-    struct ph_transfer *retained; /* finished move whose state is kept for a while, or NULL */
+    struct ph_retained *retained; /* by retention.c: the state that it left with, or NULL */
     uint64_t came_epoch;          /* epoch of the source's instance, while its placement is known */
 
     /* By directory_log.c: */

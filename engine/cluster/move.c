@@ -7,15 +7,15 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/pool.h"
+#include "engine/base/prng.h"
 #include "engine/cluster/move_batch.h"
 #include "engine/cluster/move_copy.h"
-#include "engine/cluster/rivals.h"
 
 enum {
     DONE_MAX = 1000,
+    ARRIVALS_MAX = 1024,
     SAVES_FIRST = 64,             /* concurrent saves, until typical state sizes are known */
     BYTES_MAX = 64 * 1024 * 1024, /* limit for states copied, or sent and unanswered */
-    RETAINED_BYTES_MAX = 64 * 1024 * 1024, /* limit for states that are kept after their move */
 };
 
 static void unlink_move(struct ph_cluster *cluster, struct ph_transfer *move)
@@ -102,59 +102,6 @@ void ph_move_reserve(struct ph_hub *hub, struct ph_transfer *move, uint64_t byte
     move->reserved = bytes;
 }
 
-static void drop_retained(struct ph_hub *hub, struct ph_transfer *move)
-{
-    ph_entry_edit_more(move->entry)->retained = NULL;
-    ph_directory_trim(hub->directory, move->entry);
-    move->entry = NULL;
-    hub->cluster->retained_bytes -= move->state.length;
-    ph_wheel_cancel(&hub->wheel, &move->deadline.timer);
-    ph_text_fini(&move->state);
-}
-
-static void retention_over(struct ph_hub *hub, struct ph_hub_timer *timer)
-{
-    drop_retained(hub, ph_container_of(timer, struct ph_transfer, deadline));
-}
-
-/* Keeps the state of a completed hot move for `hot.retention`, because the target may die before
- * anybody else has that state: then the child restarts here with it. */
-static bool keep_state(struct ph_hub *hub, struct ph_transfer *move, struct ph_entry *entry)
-{
-    struct ph_cluster *cluster = hub->cluster;
-    if (!move->hot || move->incoming || move->phase != PH_MOVE_DONE || !move->state.length ||
-        !hub->options.hot_retention_ms ||
-        cluster->retained_bytes + move->state.length > RETAINED_BYTES_MAX)
-        return false;
-    if (ph_entry_more(entry)->retained)
-        drop_retained(hub, ph_entry_more(entry)->retained);
-    ph_entry_edit_more(entry)->retained = move;
-    /* The target may only be cut off. Its instance is further on, so it has to stay the elder. */
-    move->claim = ph_rivals_claim(entry);
-    move->claim.born++;
-    cluster->retained_bytes += move->state.length;
-    move->deadline.fire = retention_over;
-    ph_wheel_add(&hub->wheel, &move->deadline.timer, hub->now_ms + hub->options.hot_retention_ms);
-    return true;
-}
-
-bool ph_move_take_retained(struct ph_hub *hub, struct ph_entry *entry, struct ph_text *state,
-                           struct ph_claim *claim)
-{
-    struct ph_transfer *move = ph_entry_more(entry)->retained;
-    bool same = move &&
-                ph_version_origin(move->version) == ph_version_origin(ph_entry_version(entry)) &&
-                (move->version.author == ph_entry_version(entry).author ||
-                 ph_version_is_lifted(ph_entry_version(entry)));
-    if (same) {
-        ph_text_append(state, move->state.data, move->state.length);
-        *claim = move->claim;
-    }
-    if (move)
-        drop_retained(hub, move);
-    return same; /* otherwise a newer intent stopped or replaced the child, and the state is void */
-}
-
 static void evict_oldest(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -162,8 +109,6 @@ static void evict_oldest(struct ph_hub *hub)
     cluster->done_first = oldest->next;
     cluster->done_count--;
     ph_prefetch_bytes(oldest->next, sizeof *oldest + PH_CACHE_LINE);
-    if (oldest->state.length)
-        drop_retained(hub, oldest);
     ph_move_free(oldest);
 }
 
@@ -173,6 +118,19 @@ static void count_flow(struct ph_member *member, const struct ph_transfer *move)
     flow->moves++;
     flow->last_ms = move->ended_ms;
     flow->bytes += move->bytes;
+}
+
+static uint64_t arrival_of(uint16_t member, uint64_t number, uint64_t epoch)
+{
+    return ph_mix(ph_mix(member, number), epoch);
+}
+
+static void note_arrival(struct ph_cluster *cluster, const struct ph_transfer *move)
+{
+    if (!cluster->arrivals)
+        cluster->arrivals = ph_alloc(ARRIVALS_MAX * sizeof *cluster->arrivals);
+    cluster->arrivals[cluster->arrival_count++ % ARRIVALS_MAX] =
+        arrival_of(move->member, move->number, move->epoch);
 }
 
 void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_phase phase,
@@ -198,10 +156,12 @@ void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_p
     ph_move_set_error(move, error);
     if (ph_entry_move(entry) == move)
         ph_entry_edit_more(entry)->move = NULL;
-    if (!keep_state(hub, move, entry)) {
-        ph_text_fini(&move->state);
-        move->entry = NULL;
-    }
+    if (phase == PH_MOVE_DONE && move->incoming)
+        note_arrival(cluster, move);
+    else if (phase == PH_MOVE_DONE && move->hot)
+        ph_retention_keep(hub, entry, move->version, &move->state);
+    ph_text_fini(&move->state);
+    move->entry = NULL;
     if (phase != PH_MOVE_DONE) /* otherwise the child comes up or goes, which causes a look */
         ph_cluster_touch(hub, entry);
     move->next = NULL;
@@ -211,17 +171,19 @@ void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_p
         evict_oldest(hub);
 }
 
-/* A record drops out after DONE_MAX moves. Then a child that arrived by some move may be the one,
- * and the answer has to be yes: a source that is told "never" would run the child a second time. */
+/* An arrival is forgotten after ARRIVALS_MAX more. Then a child that arrived by some move may be
+ * the one, and the answer has to be yes: a source that is told "never" would run the child a second
+ * time. */
 bool ph_move_has_come(const struct ph_hub *hub, const struct ph_entry *entry, uint16_t member,
                       uint64_t number, uint64_t epoch)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    for (const struct ph_transfer *move = cluster->done_first; move; move = move->next)
-        if (move->incoming && move->phase == PH_MOVE_DONE && move->number == number &&
-            move->epoch == epoch && move->member == member)
-            return true;
-    return cluster->done_count == DONE_MAX && entry && entry->has_child && entry->moved_here;
+    uint64_t sought = arrival_of(member, number, epoch);
+    bool found =
+        cluster->arrival_count > ARRIVALS_MAX && entry && entry->has_child && entry->moved_here;
+    for (size_t i = 0; !found && i < ARRIVALS_MAX && i < cluster->arrival_count; i++)
+        found = cluster->arrivals[i] == sought;
+    return found;
 }
 
 bool ph_move_is_sent(const struct ph_entry *entry)

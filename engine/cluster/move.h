@@ -26,7 +26,7 @@
  * uses the result.
  *
  *   moves.c        moves in doubt, queue for the budget, the command `migrations`
- *   move.c         list of moves, retained states, records of answers
+ *   move.c         list of moves, records of answers
  *   move_budget.c  when a move may begin
  *   move_batch.c   one request for many children, both sides
  *   move_source.c  the source
@@ -62,14 +62,13 @@ struct ph_transfer {
     struct ph_hub_timer deadline; /* deadline of the current phase */
     struct ph_transfer *next, *before;
     struct cds_list_head queued; /* in cluster->ready or cluster->refused */
-    struct ph_entry *entry;      /* NULL: the move has ended, and no state is retained */
+    struct ph_entry *entry;      /* NULL: the move has ended */
     struct ph_move_batch *batch; /* source: the batch that has its last request, or NULL */
     struct ph_move_place place;  /* its place there, or in the batch that the target got */
     uint64_t number;             /* number that the source gave to the move */
     uint64_t epoch;              /* epoch of the source's instance */
     uint64_t began_clock;        /* source: at least the epoch of any instance before the move */
     struct ph_version version;   /* version of the intent when the child was saved */
-    struct ph_claim claim;       /* of an instance that begins with the retained state */
     uint64_t began_ms, ended_ms, bytes;
     uint64_t taken_ms;        /* target: time when the state arrived */
     uint64_t last_bytes;      /* target: bytes sent during the pause */
@@ -101,7 +100,7 @@ struct ph_transfer {
     uint64_t confirmed_ms;
     uint64_t refused_clock; /* target's hub clock when it refused */
     enum ph_move_phase phase;
-    struct ph_text state;             /* kept until the answer, then for `hot.retention` */
+    struct ph_text state;             /* kept until the answer; see also retention.h */
     struct ph_routed_messages unread; /* kept until the answer */
     char *error;                      /* NULL: none */
     char id[];
@@ -116,8 +115,8 @@ void ph_move_finish(struct ph_hub *, struct ph_transfer *, enum ph_move_phase, c
 void ph_move_set_error(struct ph_transfer *, const char *error);
 /* The move waits for nothing any more: it has no deadline, and leaves its batch. */
 void ph_move_disarm(struct ph_hub *, struct ph_transfer *);
-/* Has the child arrived here by that move? Exact for the last 1000 moves. For older ones the answer
- * is whether the present child arrived by any move. `entry` may be NULL. */
+/* Has the child arrived here by that move? Exact for the last 1024 arrivals. For older ones the
+ * answer is whether the present child arrived by any move. `entry` may be NULL. */
 bool ph_move_has_come(const struct ph_hub *, const struct ph_entry *, uint16_t member,
                       uint64_t number, uint64_t epoch);
 /* The other side has left the view since the move began, or has refused the state. */
@@ -133,6 +132,9 @@ void ph_move_reserve(struct ph_hub *, struct ph_transfer *, uint64_t bytes);
 /* May the move begin now? Otherwise arranges for another look: at retry_ms, when the budget allows
  * it, or when the pause or lock ends. */
 bool ph_move_may_begin(struct ph_hub *, struct ph_entry *, struct ph_member *target);
+/* Is it one that no pause of all moves, lock or joining node delays? */
+bool ph_move_is_urgent(const struct ph_hub *, const struct ph_entry *,
+                       const struct ph_member *target);
 bool ph_move_may_be_large(const struct ph_child *); /* does its state count against the budget? */
 
 /* ---- move_source.c ---------------------------------------------------------------------- */

@@ -52,11 +52,10 @@ static bool has_room(struct ph_hub *hub, struct ph_member *target)
     return false;
 }
 
-/* Urgent moves are not delayed by a pause of all moves, by locks or by joining nodes: this node
- * leaves or its drain is overdue, an operator has pinned the child to the target, or this node
- * cannot or may not start the child. */
-static bool is_urgent(const struct ph_hub *hub, const struct ph_entry *entry,
-                      const struct ph_member *target)
+/* This node leaves or its drain is overdue, an operator has pinned the child to the target, or this
+ * node cannot or may not start the child. */
+bool ph_move_is_urgent(const struct ph_hub *hub, const struct ph_entry *entry,
+                       const struct ph_member *target)
 {
     const struct ph_member *self = hub->cluster->members[0];
     uint64_t pin = ph_entry_pin(entry);
@@ -100,7 +99,7 @@ bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, struct ph_mem
         ph_due_scan_at(cluster, ph_entry_rare(entry)->retry_ms);
         return false;
     }
-    bool urgent = is_urgent(hub, entry, target);
+    bool urgent = ph_move_is_urgent(hub, entry, target);
     bool locked = hub->gate.level > 0 && !cluster->members[0]->info.draining;
     if ((cluster->moves_order != PH_MOVES_RESUME || locked) && !urgent)
         return false; /* the end of the pause or lock causes a scan of all entries */

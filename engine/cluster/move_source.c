@@ -162,13 +162,15 @@ static void cancel_standby(struct ph_hub *hub, struct ph_transfer *move)
 }
 
 /* The answer to the state is late. The target is asked to cancel, and its reply to that says how
- * the move ended. The request is repeated until a reply comes or the target is lost. */
+ * the move ended. The request is repeated until a reply comes or the target is lost, but not more
+ * often than heartbeats: thousands of them would keep a busy target from answering. */
 static void cancel_late(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
     struct ph_transfer *move = ph_container_of(timer, struct ph_transfer, deadline);
     if (!ph_fit_lets_start(hub, move))
         (void)ph_move_put(hub, move, PH_MOVE_CANCEL);
-    ph_wheel_add(&hub->wheel, &move->deadline.timer, hub->now_ms + hub->options.migrate_timeout_ms);
+    uint64_t pause_ms = hub->options.migrate_timeout_ms, least_ms = hub->cluster->heartbeat_ms;
+    ph_move_arm(hub, move, pause_ms > least_ms ? pause_ms : least_ms, cancel_late);
 }
 
 static void prepare_late(struct ph_hub *hub, struct ph_hub_timer *timer)
@@ -590,30 +592,6 @@ void ph_move_cancel(struct ph_hub *hub, struct ph_transfer *move, const char *wh
     failed(hub, move, why);
     ph_move_withdraw(hub, move, why);
     ph_mail_look(hub, entry);
-}
-
-/* Serves `migrations retry` and `migrations abort` for a child on this node. After an abort the
- * child stays until it is retried. */
-int ph_cluster_retry_or_abort(struct ph_hub *hub, struct ph_child *child, bool abort,
-                              const char **why)
-{
-    struct ph_entry *entry = ph_child_entry(child);
-    struct ph_transfer *move = ph_entry_move(entry);
-    bool saving = move && move->phase == PH_MOVE_SAVING;
-    *why = saving ? "it is being saved: it cannot be called back before it was"
-                  : "its state is on its way: it cannot be called back";
-    if (abort && move && !ph_move_is_early(move))
-        return PH_EREFUSED;
-    *why = "it does not move, and is where it belongs";
-    if (!move && !entry->misplaced)
-        return PH_EREFUSED;
-    if (abort && move)
-        ph_move_cancel(hub, move, "called off by a request");
-    if (abort && ph_entry_pin(entry))
-        ph_cluster_pin(hub, entry, 0);
-    ph_entry_edit(entry)->retry_ms = abort ? PH_NEVER : 0;
-    ph_cluster_touch(hub, entry);
-    return 0;
 }
 
 void ph_move_withdraw(struct ph_hub *hub, struct ph_transfer *move, const char *why)

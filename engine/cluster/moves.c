@@ -61,7 +61,7 @@ bool ph_moves_waiting(const struct ph_hub *hub)
            may_begin_waiting(hub);
 }
 
-/* ---- `migrations pause`, `resume` and `cancel` ----------------------------------------------- */
+/* ---- `migrations pause`, `resume`, `cancel`, `retry` and `abort` ----------------------------- */
 
 void ph_cluster_on_moves(struct ph_hub *hub, struct ph_event *event)
 {
@@ -99,6 +99,31 @@ void ph_moves_note_order(struct ph_hub *hub)
         ph_moves_review(hub);
     ph_hub_record(hub, names[order], "", 0, "%u moves under way",
                   (unsigned)(cluster->moves_out + cluster->moves_in));
+}
+
+/* Serves `migrations retry` and `migrations abort` for a child on this node. After an abort the
+ * child stays until it is retried. */
+int ph_cluster_retry_or_abort(struct ph_hub *hub, struct ph_child *child, bool abort,
+                              const char **why)
+{
+    struct ph_entry *entry = ph_child_entry(child);
+    struct ph_transfer *move = ph_entry_move(entry);
+    bool saving = move && move->phase == PH_MOVE_SAVING;
+    *why = saving ? "it is being saved: it cannot be called back before it was"
+                  : "its state is on its way: it cannot be called back";
+    if (abort && move && !ph_move_is_early(move))
+        return PH_EREFUSED;
+    *why = "it does not move, and is where it belongs";
+    bool held = ph_entry_rare(entry)->retry_ms == PH_NEVER;
+    if (!move && !entry->misplaced && (abort || !held))
+        return PH_EREFUSED;
+    if (abort && move)
+        ph_move_cancel(hub, move, "called off by a request");
+    if (abort && ph_entry_pin(entry))
+        ph_cluster_pin(hub, entry, 0);
+    ph_entry_edit(entry)->retry_ms = abort ? PH_NEVER : 0;
+    ph_cluster_touch(hub, entry);
+    return 0;
 }
 
 /* A join moves many children. Each source waits one heartbeat after the latest join, so that nodes
@@ -214,7 +239,8 @@ static bool review(struct ph_hub *hub, struct ph_transfer *move)
     if (lost && may_settle(hub))
         return settle_lost(hub, move);
     hub->cluster->review_lost |= lost;
-    bool canceled = hub->cluster->moves_cancel && ph_move_is_early(move);
+    bool canceled = hub->cluster->moves_cancel && ph_move_is_early(move) &&
+                    !ph_move_is_urgent(hub, move->entry, hub->cluster->members[move->member]);
     if (canceled)
         ph_move_cancel(hub, move, "the redistribution was canceled");
     else
@@ -356,6 +382,8 @@ void ph_moves_fini(struct ph_hub *hub)
     struct ph_cluster *cluster = hub->cluster;
     /* The deadlines stay in the wheel, which is freed together with them. */
     ph_move_batches_fini(cluster);
+    ph_retention_fini(&cluster->retention);
+    ph_free(cluster->arrivals);
     while (cluster->moves_first) {
         struct ph_transfer *move = cluster->moves_first;
         cluster->moves_first = move->next;

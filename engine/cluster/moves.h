@@ -9,7 +9,6 @@
 #include <stdint.h>
 
 struct ph_child;
-struct ph_claim;
 struct ph_cluster;
 struct ph_entry;
 struct ph_hub;
@@ -41,10 +40,6 @@ void ph_moves_work_review(struct ph_hub *);
 void ph_moves_work_ready(struct ph_hub *);
 void ph_moves_work_waiting(struct ph_hub *);
 void ph_moves_fini(struct ph_hub *);
-/* Appends the state that a recent move took away from here, for a child that restarts here, and
- * gives its claim. False: there is none. */
-bool ph_move_take_retained(struct ph_hub *, struct ph_entry *, struct ph_text *state,
-                           struct ph_claim *);
 /* No other node reports the child any more. */
 void ph_move_source_is_gone(struct ph_entry *);
 /* The child of an incoming move runs (code 0), or could not start. */

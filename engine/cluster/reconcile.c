@@ -70,7 +70,7 @@ static void take_over(struct ph_hub *hub, struct ph_entry *entry)
     struct ph_text state = PH_TEXT_INIT;
     struct ph_launch launch = {.state = &state};
     ph_origin_record(hub, entry);
-    if (!ph_stream_is_warm(entry) && ph_move_take_retained(hub, entry, &state, &launch.claim))
+    if (!ph_stream_is_warm(entry) && ph_retention_take(hub, entry, &state, &launch.claim))
         ph_hub_record(hub, "child_restored", entry->id, 0,
                       "with what it had when it left this node, %zu bytes", state.length);
     ph_cluster_launch(hub, entry, &launch);

@@ -21,6 +21,7 @@
 #include "engine/cluster/merge.h"
 #include "engine/cluster/messages.h"
 #include "engine/cluster/quorum.h"
+#include "engine/cluster/retention.h"
 #include "engine/cluster/titles.h"
 #include "engine/cluster/view.h"
 #include "engine/hub/hub.h"
@@ -161,8 +162,9 @@ struct ph_cluster {
     uint64_t copies_bytes; /* bytes of copies received before their children */
     /* Number of states saved so far; expected size of the next one. */
     uint64_t moves_saved, state_bytes;
-    /* Bytes of states kept after their moves; number of finished moves in the list. */
-    uint64_t retained_bytes, done_count;
+    uint64_t done_count;               /* finished moves in the list */
+    uint64_t *arrivals, arrival_count; /* a ring of hashes of the last moves to this node */
+    struct ph_retention retention;
     struct cds_list_head ready; /* moves whose target is prepared, waiting for their turn */
     /* Moves that the target has refused: the child resumes here or moves on. */
     struct cds_list_head refused;
@@ -174,7 +176,7 @@ struct ph_cluster {
     /* When the first of several nodes joined; until then moves wait for more of them. */
     uint64_t first_join_ms, join_hold_ms;
     enum ph_moves_order moves_order;
-    bool moves_cancel; /* the review cancels all moves whose state has not been sent */
+    bool moves_cancel; /* the review cancels moves that are early and not urgent */
     /* Entries that wait until another move may start. */
     struct ph_fifo waiting;
     uint64_t moved_out, moved_in, move_aborts, refused_epoch; /* counters for `stats` */

@@ -70,6 +70,21 @@ static void child_that_is_called_back_has_read_nothing(void **state)
     }
 }
 
+/* A target that is too slow for a short migrate.timeout is not flooded with questions on top. */
+static void late_answer_is_asked_for_once_a_heartbeat(void **state)
+{
+    char id[16];
+    (void)state;
+    struct fake_cluster *c = create("migrate.timeout=5ms", id);
+    c->nodes[TARGET]->slow = c->nodes[TARGET]->lingers = true;
+    hand_over(c, id);
+    uint64_t before = c->sent[PH_FRAME_MOVE_REQUESTS];
+    fc_run(c, 2 * fc_hub(c, SOURCE)->hub.cluster->heartbeat_ms);
+    assert_int_equal(move_of(c, id)->phase, PH_MOVE_SENT);
+    assert_in_range(c->sent[PH_FRAME_MOVE_REQUESTS] - before, 2, 3);
+    fc_destroy(c);
+}
+
 /* The session breaks with the target's answers, to the move and to the call that went with it. */
 static void call_that_went_with_its_child_ends_when_the_answer_is_lost(void **state)
 {
@@ -237,6 +252,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(child_that_is_called_back_has_read_nothing),
+        cmocka_unit_test(late_answer_is_asked_for_once_a_heartbeat),
         cmocka_unit_test(call_that_went_with_its_child_ends_when_the_answer_is_lost),
         cmocka_unit_test(state_is_merged_with_an_instance_that_was_started_anew),
         cmocka_unit_test(what_was_handled_at_the_target_is_not_handled_again),

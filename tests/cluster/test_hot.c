@@ -315,7 +315,30 @@ static void state_is_kept_for_hot_retention(void **state)
         fc_kill(c, 1, false);
         fc_settle(c);
         assert_string_equal(fc_state(c, id), late ? "born n1" : "born n1 n1");
-        assert_int_equal(fc_hub(c, 0)->hub.cluster->retained_bytes, 0);
+        assert_int_equal(fc_hub(c, 0)->hub.cluster->retention.bytes, 0);
+        fc_destroy(c);
+    }
+}
+
+/* Also those whose moves `migrations` does not list any more. */
+static void states_of_a_mass_move_are_all_kept(void **state)
+{
+    (void)state;
+    for (unsigned late = 0; late < 2; late++) {
+        struct fake_cluster *c = fc_create_settled(2, "migration=hot hot.retention=4s");
+        char id[16];
+        assert_int_equal(fc_wait(c, fc_drain(c, 0, "n2", true), 1000), 0);
+        fc_start(c, 0, "w-[1..2500]");
+        assert_int_equal(fc_wait(c, fc_pin(c, 0, "w-[1..2500]", "n1"), 1000), 0);
+        assert_int_equal(fc_wait(c, fc_drain(c, 0, "n2", false), 1000), 0);
+        assert_int_equal(fc_wait(c, fc_pin(c, 0, "w-[1..2500]", "n2"), 1000), 0);
+        fc_run(c, late ? 4100 : 100);
+        fc_kill(c, 1, false);
+        fc_settle(c);
+        for (unsigned i = 1; i <= 2500; i++) {
+            snprintf(id, sizeof id, "w-%u", i);
+            assert_string_equal(fc_state(c, id), late ? "born n1" : "born n1 n1");
+        }
         fc_destroy(c);
     }
 }
@@ -546,6 +569,7 @@ int main(void)
         HOT_TEST(restart_calls_the_move_off),
         HOT_TEST(standby_of_a_dead_source_does_not_run_beside_the_takeover),
         cmocka_unit_test(state_is_kept_for_hot_retention),
+        cmocka_unit_test(states_of_a_mass_move_are_all_kept),
         cmocka_unit_test(confirmation_is_what_the_source_waits_for),
         HOT_TEST(replaced_standby_takes_no_state),
         cmocka_unit_test(unconfirmed_move_waits_for_the_target_to_begin),

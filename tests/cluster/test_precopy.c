@@ -67,14 +67,19 @@ static bool is_shown(struct fake_cluster *c, unsigned node, const char *id, cons
     return shown;
 }
 
+static void await_copy(struct fake_cluster *c)
+{
+    for (unsigned ms = 0; ms < 200 && half(c, 2)->copies_bytes == 0; ms++)
+        fc_run(c, 1);
+    assert_true(half(c, 2)->copies_bytes >= BALLAST);
+}
+
 /* A move to n3 whose copy is under way, on a slow line. */
 static struct ph_op *begin_copying(struct fake_cluster *c, const char *id)
 {
     c->pipes[0][2].late_ms = 20;
     struct ph_op *move = fc_pin(c, 1, id, "n3");
-    for (unsigned ms = 0; ms < 200 && half(c, 2)->copies_bytes == 0; ms++)
-        fc_run(c, 1);
-    assert_true(half(c, 2)->copies_bytes >= BALLAST);
+    await_copy(c);
     return move;
 }
 
@@ -178,18 +183,23 @@ static void copy_of_an_instance_before_is_not_used(void **state)
     end(c, id, 2, 2);
 }
 
-/* A move that operators call off while the copy is under way: nothing has happened. */
+/* A move that operators call off while the copy is under way: nothing has happened. `migrations
+ * cancel` spares the moves of `migrate`, so there a drain causes it. */
 static void move_can_be_called_off_while_it_copies(void **state)
 {
     (void)state;
     for (unsigned all = 0; all < 2; all++) {
         char id[16];
         struct fake_cluster *c = begin("migration=hot hot.precopy=64k", id);
-        begin_copying(c, id);
         if (all) {
+            c->pipes[0][2].late_ms = 20;
+            assert_int_equal(fc_wait(c, fc_drain(c, 1, "n2", true), 1000), 0);
+            fc_drain(c, 1, "n1", true);
+            await_copy(c);
             fc_moves(c, 1, PH_MOVES_CANCEL);
         } else {
             struct ph_op *op;
+            begin_copying(c, id);
             struct ph_event *event = fake_event(fc_hub(c, 0), PH_EVENT_RETRY_MOVE, &op);
             event->target.ids = fake_ids(id);
             event->target.signal = 1;
@@ -200,6 +210,7 @@ static void move_can_be_called_off_while_it_copies(void **state)
         assert_int_equal(fc_where(c, id), 0);
         assert_int_equal(half(c, 0)->moves_bytes + half(c, 2)->copies_bytes, 0);
         assert_null(kid_at(c, 2, id));
+        assert_int_equal(fc_wait(c, fc_drain(c, 1, "n1", false), 1000), 0);
         assert_int_equal(fc_wait(c, fc_moves(c, 1, PH_MOVES_RESUME), 1000), 0);
         assert_int_equal(fc_wait(c, fc_pin(c, 1, id, "n1"), 5000), 0);
         assert_string_equal(fc_state(c, id), "born n1");

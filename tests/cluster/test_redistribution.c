@@ -133,7 +133,7 @@ static void aborted_move_stays_until_it_is_retried(void **state)
     fc_run(c, 10000);
     assert_int_equal(fc_where(c, "c-1"), there);
     assert_int_equal(fc_owner(c, 0, "c-1"), there);
-    assert_int_equal(fc_wait(c, retry_or_abort(c, 0, "c-1", false), 1000), PH_EREFUSED);
+    assert_int_equal(fc_wait(c, retry_or_abort(c, 0, "c-3", false), 1000), PH_EREFUSED);
     assert_int_equal(fc_wait(c, fc_pin(c, 0, "c-2", to), 5000), 0);
     assert_int_equal(fc_wait(c, retry_or_abort(c, 0, "c-9999", true), 1000), PH_ENOTFOUND);
     fc_pin(c, 0, "c-1", to); /* asked for once more, it waits for the retry */
@@ -142,6 +142,42 @@ static void aborted_move_stays_until_it_is_retried(void **state)
     assert_int_equal(fc_wait(c, retry_or_abort(c, (unsigned)other, "c-1", false), 1000), 0);
     fc_settle(c);
     assert_int_equal(fc_where(c, "c-1"), other);
+    fc_destroy(c);
+}
+
+/* The abort has removed the pin, so the child is where it belongs. It may move again all the same.
+ */
+static void retry_frees_an_aborted_child_at_rest(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "migration=hot");
+    char id[16];
+    fc_start_one(c, id);
+    c->nodes[1]->slow = true;
+    fc_pin(c, 0, id, "n2");
+    fc_run(c, 100);
+    assert_int_equal(fc_wait(c, retry_or_abort(c, 0, id, true), 1000), 0);
+    c->nodes[1]->slow = false;
+    fc_settle(c);
+    assert_int_equal(fc_wait(c, retry_or_abort(c, 0, id, false), 1000), 0);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n2"), 1000), 0);
+    fc_destroy(c);
+}
+
+/* `migrations cancel` is for the redistribution. */
+static void cancel_spares_a_move_that_was_asked_for(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "migration=hot");
+    char id[16];
+    fc_start_one(c, id);
+    c->nodes[1]->slow = true;
+    fc_pin(c, 0, id, "n2");
+    fc_run(c, 100);
+    assert_int_equal(fc_wait(c, fc_moves(c, 0, PH_MOVES_CANCEL), 1000), 0);
+    fc_run(c, 100);
+    assert_int_equal(fc_hub(c, 0)->hub.cluster->moves_out, 1);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "move_aborted"), 0);
     fc_destroy(c);
 }
 
@@ -288,6 +324,8 @@ int main(void)
         cmocka_unit_test(paused_moves_wait_and_go_on),
         cmocka_unit_test(canceled_moves_leave_everything_where_it_is),
         cmocka_unit_test(aborted_move_stays_until_it_is_retried),
+        cmocka_unit_test(retry_frees_an_aborted_child_at_rest),
+        cmocka_unit_test(cancel_spares_a_move_that_was_asked_for),
         cmocka_unit_test(aborted_move_keeps_no_child_on_a_node_that_must_be_empty),
         cmocka_unit_test(paused_moves_do_not_keep_a_node_from_leaving),
         cmocka_unit_test(joins_in_a_row_move_each_child_once),

@@ -1,0 +1,42 @@
+/*
+ * The source of a hot move keeps the child's state for `hot.retention`, because the target may die
+ * before anybody else has that state. The child then starts here again with it. Part of a hub's
+ * cluster half (cluster.h); the hub's actor only.
+ *
+ * Limit: PH_RETAINED_BYTES_MAX in all. A state that does not fit any more is not kept.
+ */
+#ifndef PH_ENGINE_CLUSTER_RETENTION_H
+#define PH_ENGINE_CLUSTER_RETENTION_H
+
+#include <urcu/list.h>
+
+#include "engine/cluster/intent_version.h"
+#include "engine/hub/hub.h"
+
+struct ph_claim;
+struct ph_entry;
+
+enum {
+    PH_RETAINED_BYTES_MAX = 64 * 1024 * 1024,
+    PH_RETAINED_OVERHEAD = 256, /* what the records of one state count on top of its bytes */
+};
+
+struct ph_retention {
+    struct cds_list_head states; /* the oldest first */
+    uint64_t bytes;
+    struct ph_hub_timer timer; /* for the oldest one */
+};
+
+void ph_retention_init(struct ph_retention *);
+void ph_retention_fini(struct ph_retention *);
+
+/* The child has left with that state, which it saved under that version of its intent. Takes the
+ * state over if it is kept. */
+void ph_retention_keep(struct ph_hub *, struct ph_entry *, struct ph_version,
+                       struct ph_text *state);
+/* For a child that starts here again: moves its state out, and gives its claim. False: there is
+ * none. */
+bool ph_retention_take(struct ph_hub *, struct ph_entry *, struct ph_text *state,
+                       struct ph_claim *);
+
+#endif
