@@ -467,6 +467,7 @@ ph_test(contract link_sim ph_test_links)
 ph_test(contract link_loop ph_test_links)
 if(NOT PH_SANITIZE STREQUAL "thread")
   ph_test(contract link_zmq ph_test_links)
+  target_link_options(test_contract_link_zmq PRIVATE -Wl,--wrap=zmq_setsockopt)
   ph_test(torture hostile_links ph_ipc PkgConfig::ZMQ)
 endif()
 

@@ -35,6 +35,7 @@ enum {
     PROBE_MS = 3,            /* longest wait for the result of a probe */
     PROBE_AGAIN_MS = 2,      /* first pause between two probes; it doubles */
     PROBE_AGAIN_MAX_MS = 64, /* last pause; later the retries of libzmq tell */
+    RECONNECT_MS = 100,      /* first pause of libzmq between two attempts; it doubles */
     KEYS_AGAIN_MS = 1000,    /* pause after all keys were tried in vain */
     LOOKUP_AGAIN_MS = 1000,  /* shortest time between two lookups of a host */
     STOP_LINGER_MS = 200,
@@ -78,6 +79,7 @@ struct channel {
     void *dealer, *monitor;
     bool fresh;                  /* its monitor was not read yet, and signals nothing before that */
     uint64_t probe_ms, pause_ms; /* probe_ms: time of the next probe; 0: none */
+    uint64_t retry_ms;           /* when libzmq tries to connect again; 0: it does not pause */
     char name[PH_NAME_MAX + 1];  /* of the node that is probably there; "": unknown */
     unsigned keys_tried;         /* that did not fit */
     /* None of that version of the list did: earliest time of the next attempt with it. */
@@ -193,6 +195,8 @@ static void hang_up(struct carrier *carrier, struct channel *channel, int linger
         ph_socket_set(channel->dealer, ZMQ_LINGER, linger_ms);
         zmq_close(channel->dealer);
     }
+    channel->dealer = channel->monitor = NULL;
+    channel->retry_ms = 0;
 }
 
 static void zmq_transport_stop(void *transport)
@@ -349,7 +353,7 @@ static void connect_channel(struct carrier *carrier, struct channel *channel)
         return;
     set_common(channel->dealer, &channel->address);
     ph_socket_set(channel->dealer, ZMQ_IMMEDIATE, 1);
-    ph_socket_set(channel->dealer, ZMQ_RECONNECT_IVL, 100);
+    ph_socket_set(channel->dealer, ZMQ_RECONNECT_IVL, RECONNECT_MS);
     ph_socket_set(channel->dealer, ZMQ_RECONNECT_IVL_MAX, 2000);
     ph_socket_set(channel->dealer, ZMQ_CONNECT_TIMEOUT, 3000);
     ph_socket_set(channel->dealer, ZMQ_TCP_MAXRT, UNACKNOWLEDGED_MS);
@@ -360,7 +364,6 @@ static void connect_channel(struct carrier *carrier, struct channel *channel)
     if (!ph_curve_connect(&carrier->curve, channel->dealer, channel->name, key_turn(channel)) ||
         !channel->monitor || zmq_connect(channel->dealer, endpoint) != 0) {
         hang_up(carrier, channel, 0);
-        channel->dealer = channel->monitor = NULL;
         return;
     }
     channel->fresh = carrier->fresh = true;
@@ -403,11 +406,22 @@ static void zmq_transport_close(void *transport, uint32_t number)
     carrier->count--;
 }
 
+/* A frame may answer a node that has just returned, and has reached all others already. If this one
+ * answered seconds later, they would drop one of the two from their view. So the socket is replaced
+ * by one that connects at once. The first pauses of that one are too short to be ended. */
+static void end_long_pause(struct carrier *carrier, struct channel *channel)
+{
+    if (channel->retry_ms && channel->retry_ms > ph_now_ms() + 2 * RECONNECT_MS)
+        hang_up(carrier, channel, 0);
+}
+
 static void zmq_transport_transmit(void *transport, uint32_t number, const void *bytes,
                                    size_t length)
 {
     struct carrier *carrier = transport;
     struct channel *channel = find_channel(carrier, number);
+    if (channel)
+        end_long_pause(carrier, channel);
     if (channel && !channel->dealer)
         connect_channel(carrier, channel);
     if (!channel || !channel->dealer)
@@ -544,7 +558,6 @@ static void try_next_key(struct carrier *carrier, struct ph_mesh *mesh, struct c
 {
     struct ph_key next;
     hang_up(carrier, channel, 0);
-    channel->dealer = channel->monitor = NULL;
     channel->keys_tried++;
     if (!ph_keys_candidate(carrier->curve.keys, channel->name, key_turn(channel), &next)) {
         channel->keys_tried = 0;
@@ -571,7 +584,6 @@ static bool try_next_address(struct carrier *carrier, struct ph_mesh *mesh, stru
         return false;
     }
     hang_up(carrier, channel, 0);
-    channel->dealer = channel->monitor = NULL;
     take_address(channel);
     if (!channel->address.length)
         ph_mesh_explain(mesh, channel->number, "no address of that host answers");
@@ -627,6 +639,7 @@ static void take_events(struct carrier *carrier, struct ph_mesh *mesh, uint32_t 
             channel->pause_ms = PROBE_AGAIN_MS;
         if (event & HANDSHAKE_FAILURES)
             failure = event;
+        channel->retry_ms = event == ZMQ_EVENT_CONNECT_RETRIED ? ph_now_ms() + (unsigned)value : 0;
     }
     if (!last)
         return;

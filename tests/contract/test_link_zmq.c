@@ -6,12 +6,14 @@
 #include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include <zmq.h>
 
 #include <cmocka.h>
 
@@ -293,6 +295,58 @@ static void a_peer_is_called_when_there_are_descriptors_again(void **state)
     end_starter(&starter);
 }
 
+/* While this is set, libzmq pauses for an hour between two attempts to connect. */
+static atomic_bool long_pauses;
+
+int real_setsockopt(void *, int, const void *, size_t) __asm__("__real_zmq_setsockopt");
+int wrap_setsockopt(void *, int, const void *, size_t) __asm__("__wrap_zmq_setsockopt");
+
+int wrap_setsockopt(void *socket, int option, const void *value, size_t size)
+{
+    static const int hour_ms = 3600 * 1000;
+    bool pause = option == ZMQ_RECONNECT_IVL || option == ZMQ_RECONNECT_IVL_MAX;
+    return real_setsockopt(socket, option, pause && long_pauses ? &hour_ms : value, size);
+}
+
+static bool note_error(void *found, const char *endpoint, const char *text)
+{
+    (void)endpoint, (void)text;
+    *(bool *)found = true;
+    return false;
+}
+
+static bool has_error(void *arg)
+{
+    const struct starter *starter = arg;
+    bool found = false;
+    ph_links_each_error(starter->links, note_error, &found);
+    return found;
+}
+
+/* It was called in vain while it was away. Its own call is answered without the rest of the pause.
+ */
+static void a_node_that_returns_is_answered_at_once(void **state)
+{
+    struct starter starter, other;
+    (void)state;
+    create_node(&starter, "n1");
+    create_node(&other, "n2");
+    start_links(&starter);
+    start_links(&other);
+    snprintf(other.listen, sizeof other.listen, "%s", ph_links_endpoint(other.links));
+    ph_links_stop(other.links);
+    long_pauses = true;
+    assert_int_equal(ph_links_join(starter.links, other.listen, NULL), 0);
+    assert_true(eventually(has_error, &starter, 20000));
+    long_pauses = false;
+    start_links(&other);
+    assert_int_equal(other.rc, 0);
+    assert_int_equal(ph_links_join(other.links, ph_links_endpoint(starter.links), NULL), 0);
+    assert_true(eventually(knows_other, &starter, 20000));
+    end_starter(&other);
+    end_starter(&starter);
+}
+
 int main(void)
 {
     static const struct link_net ops = {
@@ -313,6 +367,7 @@ int main(void)
         cmocka_unit_test(the_port_of_a_live_node_is_refused_at_once),
         cmocka_unit_test(callers_without_a_descriptor_are_turned_away),
         cmocka_unit_test(a_peer_is_called_when_there_are_descriptors_again),
+        cmocka_unit_test(a_node_that_returns_is_answered_at_once),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return link_contract_run(&ops) + failed;
