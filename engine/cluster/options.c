@@ -52,7 +52,7 @@ struct ph_shared_options {
     bool was_stored, unsaved;
     uint64_t saved_call; /* number of the journal write with the last record */
     uint16_t from; /* member that the agreed options came from; its `partition` may have to wait */
-    bool has[PH_MEMBERS_MAX]; /* members that are known to have this record */
+    bool has[PH_MEMBERS_MAX]; /* members that are known to have these options */
     /* Session in which the refusal of a member was reported, so that it is reported once. */
     uint64_t refused[PH_MEMBERS_MAX];
     bool parts;        /* sessions with members that do not know these options are to be ended */
@@ -277,14 +277,27 @@ static void spread(struct ph_hub *hub, const struct ph_member *from)
     }
 }
 
+static bool may_lack(const struct ph_hub *hub, uint16_t slot)
+{
+    const struct ph_member *member = hub->cluster->members[slot];
+    return member->info.in_view && !hub->shared->has[slot] &&
+           member->protocol >= PH_PROTOCOL_EXTRAS;
+}
+
 static bool everybody_has(const struct ph_hub *hub)
 {
-    const struct ph_cluster *cluster = hub->cluster;
-    for (uint16_t slot = 1; cluster && slot < cluster->count; slot++)
-        if (cluster->members[slot]->info.in_view && !hub->shared->has[slot] &&
-            cluster->members[slot]->protocol >= PH_PROTOCOL_EXTRAS)
+    for (uint16_t slot = 1; hub->cluster && slot < hub->cluster->count; slot++)
+        if (may_lack(hub, slot))
             return false;
     return true;
+}
+
+/* A member that has taken the options from a third one has not told this one. */
+static void ask_who_may_lack(struct ph_hub *hub)
+{
+    for (uint16_t slot = 1; hub->cluster && slot < hub->cluster->count; slot++)
+        if (may_lack(hub, slot) && hub->cluster->members[slot]->info.peer)
+            ph_options_tell(hub, hub->cluster->members[slot], true);
 }
 
 /* Is the record on the disk? Also true without a journal, or if the disk fails, so that nobody
@@ -437,10 +450,11 @@ void ph_cluster_read_options(struct ph_hub *hub, struct ph_member *member, struc
     if (ph_unpack_end(frame) < 0)
         return;
     bool taken = is_later(&theirs, &shared->version) && take(hub, member, &theirs, said);
-    shared->has[member->slot] = is_equal(&theirs, &shared->version);
+    bool same = strcmp(said, shared->agreed.said) == 0;
+    shared->has[member->slot] = same || is_equal(&theirs, &shared->version);
     /* A version rises without a frame when a second node joins. A member that was sent the lower
      * one has kept its own options, and learns of the higher one now. */
-    bool behind = is_later(&shared->version, &theirs) && strcmp(said, shared->agreed.said) != 0;
+    bool behind = is_later(&shared->version, &theirs) && !same;
     if (asks || taken || behind)
         ph_options_tell(hub, member, false);
     answer(hub);
@@ -570,6 +584,8 @@ static void set_lines(struct ph_hub *hub, const char *lines, struct ph_op *op)
     } else {
         if (count)
             set(hub, &next, ph_text_str(&changes));
+        else
+            ask_who_may_lack(hub);
         for (unsigned i = 0; op && i < count; i++)
             ph_op_changed(op, NULL);
         wait_for_members(hub, op);

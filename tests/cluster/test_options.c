@@ -194,6 +194,25 @@ static void set_of_what_is_so_already_changes_nothing(void **state)
     assert_int_equal(fake_count_records(fc_hub(c, 0), "options_set"), 0);
 }
 
+/* Such is each reload of a configuration. It ends on any node, in whichever order they have met. */
+static void set_of_what_is_so_already_ends_everywhere(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 20; seed++) {
+        struct fake_cluster *c = fc_create(4, "move.rate=7");
+        struct ph_prng prng;
+        ph_prng_init(&prng, seed);
+        for (unsigned from = 0; from < 4; from++)
+            for (unsigned to = 0; to < 4; to++)
+                c->pipes[from][to].late_ms = ph_prng_below(&prng, 20);
+        fc_link_all(c);
+        fc_settle(c);
+        for (unsigned node = 0; node < 4; node++)
+            assert_int_equal(set(c, node, "move.rate=7\n"), 0);
+        fc_destroy(c);
+    }
+}
+
 /* A quorum counts from the same step on. */
 static void fence_follows_the_partition_strategy(void **state)
 {
@@ -488,6 +507,7 @@ int main(void)
         OPTIONS_TEST(newcomer_takes_the_hubs_options),
         OPTIONS_TEST(newcomer_with_a_slow_clock_changes_nothing),
         OPTIONS_TEST(newcomer_agrees_with_one_node_after_the_other),
+        cmocka_unit_test(set_of_what_is_so_already_ends_everywhere),
         cmocka_unit_test(hubs_agree_that_grow_while_they_meet),
         cmocka_unit_test(newcomer_learns_that_a_quorum_is_needed),
         OPTIONS_TEST(set_reaches_all_and_those_that_come_later),
