@@ -196,7 +196,8 @@ static void look_at_hub(struct ph_session *session, const char *name)
     snprintf(session->coming, sizeof session->coming, "%s", session->hub ? "" : name);
 }
 
-/* A configuration that is only looked at: notes what its `hub create` changes. */
+/* A configuration that is only looked at: notes what its `hub create` changes. Only new lines do;
+ * an option that the file does not name any more keeps its value. */
 static void see_hub(struct ph_session *session, const struct ph_args *args, const char *name)
 {
     struct ph_hub *hub = ph_hub_get(session->node, name);
@@ -206,7 +207,12 @@ static void see_hub(struct ph_session *session, const struct ph_args *args, cons
         ph_configuration_see_command(session->place.lines, session);
     else if (ph_hub_options_parse(&asked, args->keys, args->key_count, NULL) == 0) {
         ph_hub_options_now(hub, &now, &wanted);
-        ph_configuration_see_options(session->place.lines, name, &asked, &wanted);
+        struct ph_hub_options next = now;
+        struct ph_text news = PH_TEXT_INIT;
+        ph_hub_options_news(asked.said, wanted.said, &news);
+        if (ph_hub_options_merge(&next, ph_text_str(&news), NULL) == 0)
+            ph_configuration_see_options(session->place.lines, name, &next, &now);
+        ph_text_fini(&news);
     }
     ph_hub_put(hub);
 }

@@ -81,6 +81,9 @@ lock=$'runs\tlock name=edit for=1s \'reason=a b\'\t'
 expect "$options$lock" changes n4 diff
 expect "$options$lock" changes n4 reload
 expect "$lock" changes n4 diff
+# An option that is not named any more keeps its value, so that is no change.
+echo 'hub create default' >four
+expect $'gone\tweb\t' changes n4 diff
 kill "$LAST"
 eventually is_gone "$LAST"
 
