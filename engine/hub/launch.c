@@ -197,6 +197,8 @@ void ph_super_fire_hook(struct ph_hub *hub, enum ph_hook hook, const struct ph_c
         ph_text_printf(&fields, "%llu", (unsigned long long)info.pid);
     else
         ph_text_put(&fields, "null");
+    if (ph_child_is_replica(child))
+        ph_text_put(&fields, ",\"replica\":true");
     if (reason) {
         ph_text_put(&fields, ",\"reason\":");
         ph_text_json(&fields, reason, strlen(reason));

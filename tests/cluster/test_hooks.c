@@ -175,6 +175,23 @@ static void custom_event_with_the_name_of_a_later_hook_is_heard(void **state)
     assert_non_null(strstr(ph_text_str(&told[0]), "drain_completed \"seq\":"));
 }
 
+/* Whoever publishes pids must not take a standby for the service. */
+static void hooks_of_a_replica_say_so(void **state)
+{
+    (void)state;
+    struct fake_cluster *c =
+        fc_create_settled(2, "redundancy=replica replica.model=active_passive");
+    char id[16];
+    listen(c, 1, "registry_pid_insert child_process_pid_update");
+    fc_start_one(c, id);
+    expect(1, "registry_pid_insert \"id\":\"%s\",\"instance\":1,\"pid\":null,\"replica\":true\n",
+           id);
+    fc_kill(c, 0, false);
+    fc_settle(c);
+    expect(1, "child_process_pid_update \"id\":\"%s\",\"instance\":1,\"pid\":null\n", id);
+    fc_destroy(c);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -183,6 +200,7 @@ int main(void)
         TEST(leave_and_join_are_told_before_and_after),
         TEST(redistribution_has_a_begin_for_each_end),
         TEST(move_and_takeover_are_told),
+        TEST(hooks_of_a_replica_say_so),
         TEST(failed_move_delivers_nothing),
         TEST(start_that_is_handed_on_is_told),
         TEST(end_of_a_drain_is_told_where_it_was_asked),
