@@ -161,7 +161,13 @@ bool ph_replicas_await(const struct ph_hub *hub, const struct ph_entry *entry, u
     const struct ph_member *self = hub->cluster->members[0];
     const struct ph_replica *replica = ph_entry_replica_rcu(entry, target);
     struct ph_replica_set set;
-    return !self->leaving && !self->info.overdue &&
-           (!replica || replica->report.state == PH_STATE_STARTING) && look(hub, entry, &set) &&
-           set.has[target];
+    if (self->leaving || self->info.overdue || !look(hub, entry, &set) || !set.has[target])
+        return false;
+    if (!replica)
+        return true;
+    uint64_t until_ms = replica->report.since_ms + hub->options.migrate_timeout_ms;
+    bool waits = replica->report.state == PH_STATE_STARTING && hub->now_ms < until_ms;
+    if (waits)
+        ph_due_scan_at(hub->cluster, until_ms);
+    return waits;
 }

@@ -257,6 +257,23 @@ static void replicas_stand_on_different_labels(void **state)
     fc_destroy(c);
 }
 
+/* The check of a program may succeed only once it is active. */
+static void move_waits_for_a_starting_replica_only_so_long(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, PASSIVE "migrate.timeout=5s");
+    unsigned other = (unsigned)!fc_owner(c, 0, "c-1");
+    c->nodes[other]->slow = true;
+    fake_start(fc_hub(c, 0), "c-1", "");
+    fc_run(c, 100);
+    c->nodes[other]->slow = false;
+    struct ph_op *move = fc_pin(c, 0, "c-1", other ? "n2" : "n1");
+    assert_int_equal(fc_wait(c, move, 4500), 1);
+    assert_int_equal(fc_wait(c, move, 1000), 0);
+    assert_int_equal(primary_of(c), other);
+    fc_destroy(c);
+}
+
 /* A drain is done when they are gone, too. */
 static void drained_node_has_no_replicas(void **state)
 {
@@ -480,6 +497,7 @@ int main(void)
         cmocka_unit_test(replaced_child_gets_no_streamed_state),
         cmocka_unit_test(move_promotes_the_replica_of_the_target),
         cmocka_unit_test(replicas_stand_on_different_labels),
+        cmocka_unit_test(move_waits_for_a_starting_replica_only_so_long),
         cmocka_unit_test(drained_node_has_no_replicas),
         cmocka_unit_test(replica_that_fails_is_replaced),
         cmocka_unit_test(replicas_follow_hub_set),
