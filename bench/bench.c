@@ -228,12 +228,29 @@ static bool has_modes(const struct ph_bench_suite *suite)
 static bool is_chosen(const struct options *options, const struct ph_bench_suite *suite,
                       const struct ph_bench_case *which)
 {
-    if ((options->children && which->repeated) ||
-        (shapes_moves(options) && !which->move.state_bytes))
+    if (shapes_moves(options) && !which->move.state_bytes)
         return false;
     if (!which->mode || (!options->mode && suite->all_modes))
         return true;
     return strcmp(which->mode, options->mode ? options->mode : "cold") == 0;
+}
+
+/* Options replace what cases differ in, so that several may come to the same measurement. */
+static bool is_repeated(const struct options *options, const struct ph_bench_suite *suite,
+                        const struct ph_bench_case *which)
+{
+    struct ph_text name = PH_TEXT_INIT, other = PH_TEXT_INIT;
+    struct ph_bench_setup setup = setup_of(options, which, false);
+    bool same = false;
+    name_case(&which->figures[0], &setup, &name);
+    for (const struct ph_bench_case *at = suite->cases; at < which && !same; at++) {
+        setup = setup_of(options, at, false);
+        name_case(&at->figures[0], &setup, &other);
+        same = is_chosen(options, suite, at) && strcmp(name.data, other.data) == 0;
+    }
+    ph_text_fini(&other);
+    ph_text_fini(&name);
+    return same;
 }
 
 static int run_suite(const struct options *options, const struct ph_bench_suite *suite,
@@ -243,7 +260,7 @@ static int run_suite(const struct options *options, const struct ph_bench_suite 
     int first = 0;
     for (size_t i = 0; i < suite->case_count; i++) {
         const struct ph_bench_case *which = &suite->cases[i];
-        if (!is_chosen(options, suite, which))
+        if (!is_chosen(options, suite, which) || is_repeated(options, suite, which))
             continue;
         int rc = 0;
         if (strcmp(keys, "yes") != 0)

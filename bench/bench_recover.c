@@ -63,8 +63,7 @@ static const struct ph_bench_case cases[] = {
     {.figures = RECOVER_FIGURES,
      .ours = measure_ours,
      .ceiling = measure_ceiling,
-     .children = 100000,
-     .repeated = true},
+     .children = 100000},
 };
 
 const struct ph_bench_suite ph_bench_recover = {

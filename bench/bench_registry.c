@@ -182,19 +182,18 @@ static void measure_ceiling(const struct ph_bench_setup *setup, double *values)
     values[FINDS] = read_all(setup, pass_table, &table, shuffled);
 }
 
-#define READERS(text, count, number, again)                                        \
-    {                                                                              \
-        .figures = {[LOOKUPS] = {.name = "ph_lookup, " text, .unit = "lookups/s"}, \
-                    [FINDS] = {.name = "find, " text, .unit = "lookups/s"}},       \
-        .ours = measure_ours, .ceiling = measure_ceiling, .threads = (count),      \
-        .children = (number), .repeated = (again)                                  \
+#define READERS(text, count, number)                                                               \
+    {                                                                                              \
+        .figures = {[LOOKUPS] = {.name = "ph_lookup, " text, .unit = "lookups/s"},                 \
+                    [FINDS] = {.name = "find, " text, .unit = "lookups/s"}},                       \
+        .ours = measure_ours, .ceiling = measure_ceiling, .threads = (count), .children = (number) \
     }
 
 static const struct ph_bench_case cases[] = {
-    READERS("1 thread", 1, 1000000, false),
-    READERS("2 threads", 2, 1000000, false),
-    READERS("1 thread", 1, 1000, true),
-    READERS("2 threads", 2, 1000, true),
+    READERS("1 thread", 1, 1000000),
+    READERS("2 threads", 2, 1000000),
+    READERS("1 thread", 1, 1000),
+    READERS("2 threads", 2, 1000),
 };
 
 const struct ph_bench_suite ph_bench_registry = {

@@ -168,8 +168,7 @@ static const struct ph_bench_case cases[] = {
     {.figures = START_FIGURES,
      .ours = measure_ours,
      .ceiling = measure_ceiling,
-     .children = 1000000,
-     .repeated = true},
+     .children = 1000000},
 };
 
 static const struct ph_bench_case linked_cases[] = {

@@ -58,7 +58,6 @@ struct ph_bench_case {
     uint64_t children; /* at the end of the figures' names; 0: no matter */
     bool fixed;        /* --children does not change it */
     bool at_most;      /* --children only lowers it, since each one takes long */
-    bool repeated;     /* the case before with more children: --children leaves it out */
     unsigned threads;
     const char *mode;          /* measured for this --mode only; NULL: for each */
     struct ph_bench_move move; /* described behind the figure's name; options may change it */

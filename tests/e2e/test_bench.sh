@@ -39,3 +39,8 @@ python3 -c '
 import xml.etree.ElementTree as tree
 words = list(tree.parse("out").getroot().itertext())
 assert "<a>&}" in words and "alone" not in words' || fail "the picture is wrong"
+
+# Cases that options make equal are measured once.
+curve_cases() { "$PROCHUB" bench curve --rounds 1 --mode cold --children 4 "$@" -o tsv | wc -l; }
+expect 7 curve_cases
+expect 1 curve_cases --state 1k --nodes 3 --load

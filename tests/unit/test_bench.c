@@ -155,6 +155,13 @@ static void messages_prints_its_figures(void **state)
     check_suite("messages", 5);
 }
 
+/* With one pair, two cases of the suite messages are the same, and it is measured once. */
+static void equal_cases_are_measured_once(void **state)
+{
+    (void)state;
+    check_rows((const char *const[]){"--children", "1", NULL}, "messages", 4);
+}
+
 /* Every figure of the suite owners is a row with its ceiling. */
 static void owners_prints_its_figures(void **state)
 {
@@ -293,6 +300,7 @@ int main(void)
         cmocka_unit_test(registry_prints_its_figures),
         cmocka_unit_test(gate_prints_its_figures),
         cmocka_unit_test(messages_prints_its_figures),
+        cmocka_unit_test(equal_cases_are_measured_once),
         cmocka_unit_test(owners_prints_its_figures),
         cmocka_unit_test(spawn_prints_its_figures),
 #ifndef PH_TSAN
