@@ -44,3 +44,8 @@ assert "<a>&}" in words and "alone" not in words' || fail "the picture is wrong"
 curve_cases() { "$PROCHUB" bench curve --rounds 1 --mode cold --children 4 "$@" -o tsv | wc -l; }
 expect 7 curve_cases
 expect 1 curve_cases --state 1k --nodes 3 --load
+
+# A case that a file has several times is paired in order.
+{ row a ms 100; row a ms 200; row a ms 300; } >old.json
+{ row a ms 100; row a ms 200; } >new.json
+expect 'a 1 overlap a 1 overlap a gone' changes

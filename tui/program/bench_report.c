@@ -98,13 +98,22 @@ static int read_saved(const char *path, struct saved *saved, struct ph_error *er
 
 /* ---- Comparing ------------------------------------------------------------------------------ */
 
-static const struct ph_saved_figure *find_same(const struct saved *saved,
-                                               const struct ph_saved_figure *figure)
+static bool is_same(const struct ph_saved_figure *a, const struct ph_saved_figure *b)
 {
-    for (const struct ph_saved_figure *at = saved->figures; at < saved->figures + saved->count;
-         at++)
-        if (strcmp(at->suite, figure->suite) == 0 && strcmp(at->name, figure->name) == 0)
-            return at;
+    return strcmp(a->suite, b->suite) == 0 && strcmp(a->name, b->name) == 0;
+}
+
+/* A file of several runs has a case several times: the n-th of them goes with the n-th. */
+static const struct ph_saved_figure *find_same(const struct saved *among, const struct saved *own,
+                                               size_t index)
+{
+    const struct ph_saved_figure *figure = &own->figures[index];
+    size_t earlier = 0;
+    for (size_t i = 0; i < index; i++)
+        earlier += is_same(&own->figures[i], figure);
+    for (size_t i = 0; i < among->count; i++)
+        if (is_same(&among->figures[i], figure) && earlier-- == 0)
+            return &among->figures[i];
     return NULL;
 }
 
@@ -160,9 +169,9 @@ static int compare(const struct saved *old, const struct saved *fresh, enum ph_f
     struct ph_rows *rows =
         ph_rows_begin(sink, form, "bench_change", columns, PH_COUNT_OF(columns), false);
     for (size_t i = 0; i < fresh->count; i++)
-        put_change(rows, find_same(old, &fresh->figures[i]), &fresh->figures[i]);
+        put_change(rows, find_same(old, fresh, i), &fresh->figures[i]);
     for (size_t i = 0; i < old->count; i++)
-        if (!find_same(fresh, &old->figures[i]))
+        if (!find_same(fresh, old, i))
             put_change(rows, &old->figures[i], NULL);
     if (strcmp(old->figures->machine, fresh->figures->machine) != 0)
         fputs("prochub bench: the files do not name the same machine: go by ratio_gain\n", stderr);
