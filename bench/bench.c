@@ -200,6 +200,7 @@ static int run_case(const struct options *options, const struct ph_bench_suite *
     struct ph_error error = {0};
     struct ph_text name = PH_TEXT_INIT;
     name_case(&which->figures[0], &setup, &name);
+    setup.files = keys || suite->files;
     setup.progress = note_progress;
     setup.progress_arg = &(struct progress){options, suite->name, ph_text_str(&name)};
     int rc = ph_bench_measure(which, &setup, options->rounds, results, &error);

@@ -214,4 +214,5 @@ const struct ph_bench_suite ph_bench_console = {
     .cases = cases,
     .case_count = PH_COUNT_OF(cases),
     .apart = true,
+    .files = true,
 };

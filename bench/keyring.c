@@ -1,7 +1,6 @@
 #include "bench/keyring.h"
 
 #include <errno.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +9,7 @@
 #include "engine/base/error.h"
 #include "ipc/link/keys.h"
 
-enum { PATH_BYTES = 160, DESCRIPTORS = 8 };
+enum { PATH_BYTES = 160 };
 
 static struct ph_keys *open_keys(const struct ph_keyring *ring, const struct ph_bench_setup *setup,
                                  const char *name)
@@ -45,7 +44,7 @@ void ph_keyring_make(struct ph_keyring *ring, const struct ph_bench_setup *setup
     ph_assert(count <= PH_KEYRING_NODES_MAX);
     if (!setup->keys)
         return;
-    snprintf(ring->directory, sizeof ring->directory, "/tmp/prochub-bench.XXXXXX");
+    snprintf(ring->directory, sizeof ring->directory, "%s/keys.XXXXXX", setup->directory);
     if (!mkdtemp(ring->directory))
         ph_bench_fail(setup, -errno, "no directory for keys: %s", strerror(errno));
     for (size_t i = 0; i < count; i++)
@@ -67,16 +66,8 @@ struct ph_keys *ph_keyring_open(const struct ph_keyring *ring, const struct ph_b
     return ring->directory[0] ? open_keys(ring, setup, name) : NULL;
 }
 
-static int remove_one(const char *path, const struct stat *status, int type, struct FTW *place)
-{
-    (void)status;
-    (void)type;
-    (void)place;
-    return remove(path);
-}
-
 void ph_keyring_remove(const struct ph_keyring *ring)
 {
     if (ring->directory[0])
-        nftw(ring->directory, remove_one, DESCRIPTORS, FTW_DEPTH | FTW_PHYS);
+        ph_scratch_remove(ring->directory);
 }

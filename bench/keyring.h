@@ -10,6 +10,7 @@
 
 #include <stddef.h>
 
+#include "bench/scratch.h"
 #include "bench/suite.h"
 
 struct ph_keys;
@@ -17,7 +18,7 @@ struct ph_keys;
 enum { PH_KEYRING_NODES_MAX = 8 };
 
 struct ph_keyring {
-    char directory[48]; /* "": the measurement is one without keys */
+    char directory[PH_SCRATCH_PATH_BYTES + 16]; /* "": the measurement is one without keys */
 };
 
 /* Makes keys for nodes of those names, if the measurement is one with keys. */

@@ -1,6 +1,7 @@
 #include "bench/measure.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -10,6 +11,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "bench/scratch.h"
+#include "engine/base/base.h"
 #include "engine/base/error.h"
 
 /* What a measuring process sends back; smaller than PIPE_BUF, so one write. */
@@ -60,21 +63,36 @@ void ph_bench_check(const struct ph_bench_setup *setup, int rc, const struct ph_
         ph_bench_fail(setup, rc, "%s", error && error->text[0] ? error->text : ph_error_text(rc));
 }
 
-static _Noreturn void measure_and_exit(ph_bench_fn fn, const struct ph_bench_setup *setup, int fd)
+static _Noreturn void measure_and_exit(ph_bench_fn fn, const struct ph_bench_setup *setup,
+                                       const struct ph_scratch *scratch, int fd)
 {
     struct ph_bench_setup here = *setup;
     struct answer answer = {0};
     here.answer_fd = fd;
+    here.directory = scratch->path;
     prctl(PR_SET_PDEATHSIG, SIGKILL);
+    ph_scratch_release(scratch);
     fn(&here, answer.values);
     answer_and_exit(&here, &answer);
 }
 
-static void read_answer(int fd, pid_t pid, struct answer *answer)
+/* Waits until `fd` can be read. False: a signal has come, and the measuring process is killed. */
+static bool await_answer(int fd, int signal_fd, pid_t pid)
+{
+    struct pollfd fds[] = {{.fd = fd, .events = POLLIN}, {.fd = signal_fd, .events = POLLIN}};
+    while (poll(fds, PH_COUNT_OF(fds), -1) < 0 && errno == EINTR) {
+    }
+    if (fds[1].revents)
+        kill(pid, SIGKILL);
+    return !fds[1].revents;
+}
+
+static void read_answer(int fd, int signal_fd, pid_t pid, struct answer *answer)
 {
     size_t length = 0;
     ssize_t got;
-    while ((got = read(fd, (char *)answer + length, sizeof *answer - length)) != 0) {
+    while (await_answer(fd, signal_fd, pid) &&
+           (got = read(fd, (char *)answer + length, sizeof *answer - length)) != 0) {
         if (got < 0 && errno == EINTR)
             continue;
         if (got < 0)
@@ -95,8 +113,8 @@ static void read_answer(int fd, pid_t pid, struct answer *answer)
                      WEXITSTATUS(status));
 }
 
-static int run_apart(ph_bench_fn fn, const struct ph_bench_setup *setup, double *values,
-                     struct ph_error *error)
+static int run_forked(ph_bench_fn fn, const struct ph_bench_setup *setup,
+                      const struct ph_scratch *scratch, double *values, struct ph_error *error)
 {
     int fds[2];
     struct answer answer = {0};
@@ -106,12 +124,12 @@ static int run_apart(ph_bench_fn fn, const struct ph_bench_setup *setup, double 
     pid_t pid = ph_bench_fork();
     if (pid == 0) {
         close(fds[0]);
-        measure_and_exit(fn, setup, fds[1]);
+        measure_and_exit(fn, setup, scratch, fds[1]);
     }
     int code = -errno;
     close(fds[1]);
     if (pid > 0)
-        read_answer(fds[0], pid, &answer);
+        read_answer(fds[0], scratch->signal_fd, pid, &answer);
     close(fds[0]);
     if (pid < 0)
         return ph_error_set(error, code, "cannot make a process: %s", ph_error_text(code));
@@ -119,6 +137,18 @@ static int run_apart(ph_bench_fn fn, const struct ph_bench_setup *setup, double 
     if (answer.code)
         *error = answer.error;
     return answer.code;
+}
+
+static int run_apart(ph_bench_fn fn, const struct ph_bench_setup *setup, double *values,
+                     struct ph_error *error)
+{
+    struct ph_scratch scratch = {.signal_fd = -1};
+    int rc = setup->files ? ph_scratch_init(&scratch, error) : 0;
+    if (rc)
+        return rc;
+    rc = run_forked(fn, setup, &scratch, values, error);
+    ph_scratch_fini(&scratch);
+    return rc;
 }
 
 static int compare(const void *left, const void *right)

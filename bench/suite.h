@@ -31,6 +31,8 @@ struct ph_bench_setup {
     const char *keeper_path; /* NULL: beside the program, else from PATH */
     const char *hub_option;  /* KEY=VALUE of the hub on all nodes, or NULL */
     bool keys;               /* the links have keys (keyring.h) */
+    bool files;              /* it needs a directory */
+    const char *directory;   /* of a measuring process with `files`: it is removed afterwards */
     int answer_fd;           /* of a measuring process: where its values or its failure go */
     struct ph_bench_move move;
     void (*progress)(void *arg, unsigned round); /* before each round, from 0; or NULL */
@@ -70,6 +72,7 @@ struct ph_bench_suite {
     bool all_modes; /* without --mode it runs both */
     bool apart;     /* it takes long, and `all` leaves it out */
     bool linked;    /* its nodes are linked, so it can be measured with keys */
+    bool files;     /* it needs a directory even without keys */
 };
 
 /* The least one first. */

@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "bench/scratch.h"
 #include "engine/base/text.h"
 #include "engine/base/waiter.h"
 #include "ipc/control/control.h"
@@ -73,15 +74,13 @@ void ph_viewer_open(struct ph_viewer *viewer, struct ph_stage *stage, bool conso
 {
     struct ph_text path = PH_TEXT_INIT;
     struct ph_error error = {0};
-    char endpoint[64];
-    *viewer = (struct ph_viewer){.setup = stage->setup, .directory = "/tmp/prochub-bench-XXXXXX"};
+    char endpoint[PH_SCRATCH_PATH_BYTES + 16];
+    *viewer = (struct ph_viewer){.setup = stage->setup};
     if (!console) {
         spawn(viewer, "/bin/cat", "-u", "-");
         return;
     }
-    if (!mkdtemp(viewer->directory))
-        ph_bench_fail(stage->setup, -errno, "%s: %s", viewer->directory, strerrordesc_np(errno));
-    snprintf(endpoint, sizeof endpoint, "ipc://%s/node", viewer->directory);
+    snprintf(endpoint, sizeof endpoint, "ipc://%s/node", stage->setup->directory);
     ph_bench_check(stage->setup,
                    ph_control_start(stage->node, endpoint, &(struct ph_control_access){0},
                                     &viewer->control, &error),
@@ -94,16 +93,11 @@ void ph_viewer_open(struct ph_viewer *viewer, struct ph_stage *stage, bool conso
 
 void ph_viewer_close(struct ph_viewer *viewer)
 {
-    char lock[64];
     kill(viewer->pid, SIGKILL);
     waitpid(viewer->pid, NULL, 0);
     close(viewer->fd);
-    if (!viewer->control)
-        return;
-    ph_control_stop(viewer->control);
-    snprintf(lock, sizeof lock, "%s/node.lock", viewer->directory);
-    unlink(lock);
-    rmdir(viewer->directory);
+    if (viewer->control)
+        ph_control_stop(viewer->control);
 }
 
 void ph_viewer_press(struct ph_viewer *viewer, const char *key, const char *text)

@@ -12,7 +12,6 @@
 struct ph_viewer {
     const struct ph_bench_setup *setup;
     struct ph_control *control; /* NULL: it is `cat` */
-    char directory[32];
     pid_t pid;
     int fd;
 };

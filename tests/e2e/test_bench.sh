@@ -49,3 +49,37 @@ expect 1 curve_cases --state 1k --nodes 3 --load
 { row a ms 100; row a ms 200; row a ms 300; } >old.json
 { row a ms 100; row a ms 200; } >new.json
 expect 'a 1 overlap a 1 overlap a gone' changes
+
+# Keys and sockets lie in TMPDIR, and are gone when a signal has ended the benchmark.
+mkdir tmp
+while read -r signal made words; do
+    background ended env --default-signal=INT TMPDIR="$DIR/tmp" "$PROCHUB" bench $words --seconds 60
+    eventually compgen -G "tmp/$made"
+    kill -"$signal" "$LAST"
+    eventually is_gone "$LAST"
+    expect_code $((128 + $(kill -l "$signal"))) wait "$LAST"
+    expect '' ls -A tmp
+done <<'END'
+INT prochub-bench.*/node console --children 20
+TERM prochub-bench.*/node console --children 20
+TERM prochub-bench.* link --keys yes
+END
+
+# A signal that is ignored disturbs no measurement.
+trap '' HUP
+background deaf env TMPDIR="$DIR/tmp" "$PROCHUB" bench link --quick --keys yes
+trap - HUP
+hang_up() { kill -HUP "$LAST"; is_gone "$LAST"; }
+eventually hang_up
+expect_code 0 wait "$LAST"
+expect '' ls -A tmp
+
+# TMPDIR may be too long for a socket. One that is missing is named, by those who need it.
+for length in 80 81 120; do
+    printf -v long '%s/%0*d' "$DIR" $((length - ${#DIR} - 1)) 0
+    mkdir "$long"
+    TMPDIR=$long expect_code 0 "$PROCHUB" bench console --quick --children 20 --seconds 0.001
+done
+TMPDIR=$DIR/none expect_code 1 "$PROCHUB" bench migrate --quick --children 2 --keys yes
+has "cannot make a directory in $DIR/none: " err
+TMPDIR=$DIR/none expect_code 0 "$PROCHUB" bench migrate --quick --children 2
