@@ -1,5 +1,6 @@
 #include "bench/bench.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -38,7 +39,7 @@ struct options {
     enum ph_form form;
     const char *keeper_path;
     struct ph_bench_move move; /* 0: as in the case */
-    bool quick;
+    bool quick, help;
 };
 
 /* ---- Output -------------------------------------------------------------------------------- */
@@ -46,9 +47,11 @@ struct options {
 static int write_data(struct ph_sink *sink, const char *bytes, size_t length)
 {
     (void)sink;
-    if (fwrite(bytes, 1, length, stdout) != length || fflush(stdout))
-        return PH_EFAILED;
-    return 0;
+    if (fwrite(bytes, 1, length, stdout) == length && fflush(stdout) == 0)
+        return 0;
+    if (errno != EPIPE)
+        fprintf(stderr, "prochub bench: cannot write standard output: %s\n", ph_error_text(-errno));
+    return PH_EFAILED;
 }
 
 static int write_note(struct ph_sink *sink, const char *bytes, size_t length)
@@ -372,6 +375,12 @@ static bool set_quick(struct options *options, const char *text)
     return options->quick = true;
 }
 
+static bool set_help(struct options *options, const char *text)
+{
+    (void)text;
+    return options->help = true;
+}
+
 static bool read_form(struct options *options, const char *text)
 {
     return ph_form_parse(text, &options->form);
@@ -384,7 +393,7 @@ static bool read_keeper(struct options *options, const char *text)
 }
 
 static const struct option {
-    const char *name;
+    const char *name, *letter; /* the short name may be NULL */
     bool (*read)(struct options *, const char *text);
     const char *use;
     bool flag; /* it takes no value */
@@ -400,15 +409,20 @@ static const struct option {
     {.name = "--keys",
      .read = read_keys,
      .use = "no|yes|both  links with keys; both: one case after the other (no)"},
-    {.name = "-o", .read = read_form, .use = "FORM  table, wide, json, jsonl or tsv"},
+    {.name = "--output",
+     .letter = "-o",
+     .read = read_form,
+     .use = "FORM  table, wide, json, jsonl or tsv"},
     {.name = "--keeper", .read = read_keeper, .use = "PATH  prochub-keeper, if it is elsewhere"},
+    {.name = "--help", .letter = "-h", .read = set_help, .use = " print the usage", .flag = true},
 };
 
 static const struct option *find_option(const char *name)
 {
-    for (size_t i = 0; i < PH_COUNT_OF(option_table); i++)
-        if (strcmp(option_table[i].name, name) == 0)
-            return &option_table[i];
+    for (const struct option *at = option_table; at < option_table + PH_COUNT_OF(option_table);
+         at++)
+        if (strcmp(at->name, name) == 0 || (at->letter && strcmp(at->letter, name) == 0))
+            return at;
     return NULL;
 }
 
@@ -425,15 +439,33 @@ static bool is_suite(const char *name)
     return strcmp(name, "all") == 0 || find_suite(name);
 }
 
+static int write_usage(int (*put)(struct ph_sink *, const char *, size_t), struct ph_sink *sink)
+{
+    struct ph_text text = PH_TEXT_INIT;
+    ph_text_put(&text, "usage: prochub bench [SUITE|all] [OPTIONS]\n");
+    for (const struct option *at = option_table; at < option_table + PH_COUNT_OF(option_table);
+         at++)
+        ph_text_printf(&text, "  %s%s%s %s\n", at->letter ? at->letter : "", at->letter ? ", " : "",
+                       at->name, at->use);
+    ph_text_put(&text, "   or: prochub bench compare OLD.json NEW.json [-o FORM]\n"
+                       "   or: prochub bench plot CURVE.json\n");
+    int rc = put(sink, text.data, text.length);
+    ph_text_fini(&text);
+    return rc;
+}
+
+/* `what` is the value of `option`, unless that is "". */
+static int refuse_value(const char *option, const char *what, const char *why)
+{
+    fprintf(stderr, "prochub bench: %s%s'%s': %s\n", option, *option ? " " : "",
+            ph_shown(what, strlen(what)).text, why);
+    write_usage(write_note, NULL);
+    return EXIT_USAGE;
+}
+
 static int refuse(const char *what, const char *why)
 {
-    fprintf(stderr, "prochub bench: '%s': %s\nusage: prochub bench [SUITE|all] [OPTIONS]\n",
-            ph_shown(what, strlen(what)).text, why);
-    for (size_t i = 0; i < PH_COUNT_OF(option_table); i++)
-        fprintf(stderr, "  %s %s\n", option_table[i].name, option_table[i].use);
-    fputs("   or: prochub bench compare OLD.json NEW.json\n   or: prochub bench plot CURVE.json\n",
-          stderr);
-    return EXIT_USAGE;
+    return refuse_value("", what, why);
 }
 
 static int read_arguments(struct options *options, int argc, char **argv)
@@ -451,9 +483,11 @@ static int read_arguments(struct options *options, int argc, char **argv)
             continue;
         }
         if (!option->flag && ++i == argc)
-            return refuse(option->name, "needs a value");
+            return refuse(argv[i - 1], "needs a value");
         if (!option->read(options, argv[i]))
-            return refuse(argv[i], option->use);
+            return refuse_value(argv[i - 1], argv[i], option->use);
+        if (options->help)
+            return 0;
     }
     const struct ph_bench_suite *suite = options->suite ? find_suite(options->suite) : NULL;
     if (options->mode && suite && !has_modes(suite))
@@ -465,12 +499,19 @@ static int read_arguments(struct options *options, int argc, char **argv)
     return 0;
 }
 
+int ph_bench_usage(struct ph_sink *sink)
+{
+    return write_usage(sink->data, sink);
+}
+
 int ph_bench_main(int argc, char **argv)
 {
     struct options options = {.seconds = 0.5, .form = PH_FORM_TABLE};
     int rc = read_arguments(&options, argc, argv);
     if (rc)
         return rc;
+    if (options.help)
+        return write_usage(write_data, NULL) ? EXIT_FAILED : 0;
     if (!options.rounds)
         options.rounds = options.quick ? 1 : ROUNDS;
     return options.suite ? run_suites(&options) : list_suites(&options);

@@ -8,6 +8,11 @@
 #ifndef PH_BENCH_BENCH_H
 #define PH_BENCH_BENCH_H
 
+struct ph_sink;
+
+/* Writes what --help prints. Returns the code of the sink. */
+int ph_bench_usage(struct ph_sink *);
+
 /* argv[0] is "bench", argv[1] the suite ("all", or none: lists them). Call it from a program that
  * has no threads yet. Returns the exit code: 0, 1 (a measurement failed), 2 (usage). */
 int ph_bench_main(int argc, char **argv);

@@ -83,3 +83,28 @@ done
 TMPDIR=$DIR/none expect_code 1 "$PROCHUB" bench migrate --quick --children 2 --keys yes
 has "cannot make a directory in $DIR/none: " err
 TMPDIR=$DIR/none expect_code 0 "$PROCHUB" bench migrate --quick --children 2
+
+# The usage is printed on request, and nothing else is done.
+for words in --help -h 'all --load -h' 'compare --help' 'plot -h'; do
+    expect_code 0 "$PROCHUB" bench $words
+    has '^  -o, --output FORM' out
+done
+
+# The form has two names and any place, and a wrong one is refused by the name of the option.
+for words in '--output json' 'compare -o json old.json new.json' 'compare old.json --output json new.json'; do
+    expect_code 0 "$PROCHUB" bench $words
+    has '^\[\{"t":"bench_' out
+done
+for words in '-o xml' -o; do
+    expect_code 2 "$PROCHUB" bench compare old.json new.json $words
+    has ': -o takes table' err
+done
+expect_code 2 "$PROCHUB" bench compare old.json new.json old.json
+
+# Why nothing can be written is said, once.
+into_full() { "$PROCHUB" bench "$@" >/dev/full; }
+for words in '' --help 'gate --rounds 1 --seconds 0.001 -o jsonl'; do
+    expect_code 1 into_full $words
+    mv err full.err
+    expect 1 grep -c 'cannot write standard output: No space' full.err
+done

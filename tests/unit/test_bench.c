@@ -263,14 +263,14 @@ static void wrong_arguments_are_refused(void **state)
         {.words = {"start", "gate"}, .said = "'gate': one suite at a time"},
         {.words = {"--round", "1"}, .said = "'--round': no such option"},
         {.words = {"start", "--rounds"}, .said = "'--rounds': needs a value"},
-        {.words = {"start", "--rounds", "0"}, .said = "'0': N  rounds"},
-        {.words = {"start", "--seconds", "-1"}, .said = "'-1': S  length"},
-        {.words = {"start", "--children", "9999999"}, .said = "'9999999': N  children"},
-        {.words = {"migrate", "--mode", "warm"}, .said = "'warm': cold|hot  how children"},
+        {.words = {"start", "--rounds", "0"}, .said = "--rounds '0': N  rounds"},
+        {.words = {"start", "--seconds", "-1"}, .said = "--seconds '-1': S  length"},
+        {.words = {"start", "--children", "9999999"}, .said = "--children '9999999': N  children"},
+        {.words = {"migrate", "--mode", "warm"}, .said = "--mode 'warm': cold|hot  how children"},
         {.words = {"start", "--keys", "both"}, .said = "'start': it has no links"},
-        {.words = {"migrate", "--keys", "some"}, .said = "'some': no|yes|both"},
+        {.words = {"migrate", "--keys", "some"}, .said = "--keys 'some': no|yes|both"},
         {.words = {"start", "--mode", "hot"}, .said = "'start': nothing of it has a --mode"},
-        {.words = {"start", "-o", "xml"}, .said = "'xml': FORM  table"},
+        {.words = {"start", "-o", "xml"}, .said = "-o 'xml': FORM  table"},
     };
     for (size_t i = 0; i < PH_COUNT_OF(wrong); i++) {
         assert_int_equal(run_bench(wrong[i].words), 2);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "bench/bench.h"
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "tui/program/bench_plot.h"
@@ -192,6 +193,48 @@ static int plot(const struct saved *saved, struct ph_sink *sink, struct ph_error
     return rc;
 }
 
+struct request {
+    bool compares, help;
+    enum ph_form form;
+    const char *paths[2];
+    size_t path_count;
+};
+
+static int read_request(struct request *request, int argc, char **argv, struct ph_error *error)
+{
+    for (int i = 1; i < argc; i++) {
+        const char *word = argv[i];
+        request->help = strcmp(word, "-h") == 0 || strcmp(word, "--help") == 0;
+        if (request->help)
+            return 0;
+        if (request->compares && (strcmp(word, "-o") == 0 || strcmp(word, "--output") == 0)) {
+            if (++i == argc || !ph_form_parse(argv[i], &request->form))
+                return ph_error_set(error, PH_EUSAGE, "%s takes table, wide, json, jsonl or tsv",
+                                    word);
+        } else if (request->path_count++ < PH_COUNT_OF(request->paths)) {
+            request->paths[request->path_count - 1] = word;
+        }
+    }
+    if (request->path_count == (request->compares ? 2 : 1))
+        return 0;
+    return ph_error_set(error, PH_EUSAGE, "prochub bench %s",
+                        request->compares ? "compare OLD.json NEW.json [-o FORM]"
+                                          : "plot CURVE.json");
+}
+
+static int report(const struct request *request, struct ph_sink *sink, struct ph_error *error)
+{
+    struct saved *saved = ph_alloc(2 * sizeof *saved);
+    int rc = 0;
+    for (size_t i = 0; i < request->path_count && rc == 0; i++)
+        rc = read_saved(request->paths[i], &saved[i], error);
+    if (rc == 0)
+        rc = request->compares ? compare(&saved[0], &saved[1], request->form, sink)
+                               : plot(saved, sink, error);
+    ph_free(saved);
+    return rc;
+}
+
 bool ph_bench_is_report(const char *verb)
 {
     return strcmp(verb, "compare") == 0 || strcmp(verb, "plot") == 0;
@@ -199,22 +242,11 @@ bool ph_bench_is_report(const char *verb)
 
 int ph_bench_report_main(int argc, char **argv, struct ph_error *error)
 {
-    bool compares = strcmp(argv[0], "compare") == 0;
-    enum ph_form form = PH_FORM_TABLE;
-    if (argc == 5 && strcmp(argv[3], "-o") == 0 && ph_form_parse(argv[4], &form))
-        argc = 3;
-    if (argc != 2 + compares)
-        return ph_error_set(error, PH_EUSAGE, "prochub bench %s",
-                            compares ? "compare OLD.json NEW.json [-o FORM]" : "plot CURVE.json");
+    struct request request = {.compares = strcmp(argv[0], "compare") == 0, .form = PH_FORM_TABLE};
     struct ph_output_sink output;
-    struct saved *saved = ph_alloc(2 * sizeof *saved);
-    int rc = 0;
     ph_output_init(&output);
-    for (int i = 1; i < argc && rc == 0; i++)
-        rc = read_saved(argv[i], &saved[i - 1], error);
+    int rc = read_request(&request, argc, argv, error);
     if (rc == 0)
-        rc = compares ? compare(&saved[0], &saved[1], form, &output.sink)
-                      : plot(saved, &output.sink, error);
-    ph_free(saved);
+        rc = request.help ? ph_bench_usage(&output.sink) : report(&request, &output.sink, error);
     return rc < 0 && !error->code ? ph_error_set(error, rc, "%s", ph_error_text(rc)) : rc;
 }
