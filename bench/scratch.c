@@ -10,6 +10,7 @@
 
 #include "engine/base/base.h"
 #include "engine/base/error.h"
+#include "engine/base/thread.h"
 
 enum { DESCRIPTORS = 8 };
 
@@ -19,11 +20,9 @@ static int hold_signals(sigset_t *before)
     static const int ending[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM};
     sigset_t held;
     sigemptyset(&held);
-    for (size_t i = 0; i < PH_COUNT_OF(ending); i++) {
-        struct sigaction action;
-        if (sigaction(ending[i], NULL, &action) == 0 && action.sa_handler != SIG_IGN)
+    for (size_t i = 0; i < PH_COUNT_OF(ending); i++)
+        if (!ph_signal_is_ignored(ending[i]))
             sigaddset(&held, ending[i]);
-    }
     int fd = signalfd(-1, &held, SFD_CLOEXEC);
     if (fd >= 0)
         pthread_sigmask(SIG_BLOCK, &held, before);
