@@ -1,6 +1,7 @@
 /* Publishes the member list for readers. owner.c computes from it which node owns a child. */
 #include "engine/cluster/members.h"
 
+#include <limits.h>
 #include <string.h>
 
 #include "engine/base/alloc.h"
@@ -73,6 +74,17 @@ static void put_info(const struct ph_member *member, struct ph_member_info *info
     info->old = !info->self && member->protocol < PH_PROTOCOL_EXTRAS;
 }
 
+/* All members have to choose the same nodes for the replicas of a child. */
+static bool ranks_replicas(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    bool ranks = hub->options.distribution == PH_DISTRIBUTION_GUIDED;
+    for (uint16_t slot = 1; ranks && slot < cluster->count; slot++)
+        ranks = !cluster->members[slot]->info.in_view ||
+                cluster->members[slot]->protocol >= PH_PROTOCOL_RANKED;
+    return ranks;
+}
+
 static void put_quorum(const struct ph_hub *hub, struct ph_members *list)
 {
     bool rule = ph_rule_applies(&hub->options);
@@ -95,6 +107,7 @@ static void put_strategies(struct ph_hub *hub, struct ph_members *list)
     list->leader = ph_balancer_review(hub);
     list->replica_factor = options->redundancy ? options->replica_factor : 0;
     list->replica_model = options->replica_model;
+    list->ranks_replicas = ranks_replicas(hub);
     list->streams = options->replica_stream_ms != 0;
     list->steered = list->leader != PH_NO_MEMBER || list->replica_factor;
     list->balancer = hub->strategies.balancer;
@@ -105,7 +118,8 @@ static void put_strategies(struct ph_hub *hub, struct ph_members *list)
 static bool have_same_strategies(const struct ph_members *a, const struct ph_members *b)
 {
     return a->distribution == b->distribution && a->replica_factor == b->replica_factor &&
-           a->replica_model == b->replica_model && a->streams == b->streams;
+           a->replica_model == b->replica_model && a->streams == b->streams &&
+           a->ranks_replicas == b->ranks_replicas;
 }
 
 void ph_cluster_publish(struct ph_hub *hub)
@@ -190,4 +204,18 @@ bool ph_member_may_run(const struct ph_member_info *info, const struct ph_spec *
 {
     return ph_rules_allow(spec, info->name, &info->traits) &&
            !(entry && ph_entry_is_unfit_on(entry, info->name_hash));
+}
+
+void ph_members_keep_preferred(const struct ph_members *members, const struct ph_spec *spec,
+                               bool *among)
+{
+    unsigned ranks[PH_OWNERS_MAX], best = UINT_MAX;
+    for (uint32_t i = 0; i < members->owners.count; i++) {
+        const struct ph_member_info *info = &members->list[members->owner_slot[i]];
+        ranks[i] = ph_rule_match(spec->on, info->name, &info->traits);
+        if (among[i] && ranks[i] < best)
+            best = ranks[i];
+    }
+    for (uint32_t i = 0; i < members->owners.count; i++)
+        among[i] &= ranks[i] == best;
 }

@@ -86,7 +86,8 @@ struct ph_members {
     uint16_t leader;         /* slot of the balancer's leader, or PH_NO_MEMBER */
     uint32_t replica_factor; /* 0: children have no replicas */
     enum ph_replica_model replica_model;
-    bool streams; /* replica.stream is set */
+    bool streams;        /* replica.stream is set */
+    bool ranks_replicas; /* they follow the preference of distribution=guided */
     const struct ph_balancer *balancer;
     const struct ph_redundancy *redundancy;
     /* Nodes in the view; votes needed, 0: no quorum strategy. */
@@ -111,6 +112,10 @@ bool ph_entry_is_unfit_on(const struct ph_entry *, uint64_t node);
  * announced (fit.h)? `entry` may be NULL. */
 bool ph_member_may_run(const struct ph_member_info *, const struct ph_spec *,
                        const struct ph_entry *);
+
+/* Under distribution=guided `on=` is in the order of preference. Of the owners in `among`, keeps
+ * those of its first selector that has any. */
+void ph_members_keep_preferred(const struct ph_members *, const struct ph_spec *, bool *among);
 
 static inline uint64_t ph_entry_spread_to(const struct ph_entry *entry)
 {

@@ -1,7 +1,5 @@
 /* Computes from a list of members which node owns a child. Any thread, in a read section. See
  * members.h. */
-#include <limits.h>
-
 #include "engine/base/base.h"
 #include "engine/cluster/members.h"
 #include "engine/cluster/replicas.h"
@@ -109,22 +107,6 @@ static const struct ph_member_info *allowed_holder(const struct ph_members *memb
     return stays && ph_member_may_run(info, spec, NULL) ? info : NULL;
 }
 
-/* Under distribution=guided `on=` is in the order of preference: keeps the nodes of its first
- * selector that has any. */
-static void keep_preferred(const struct ph_members *members, const struct ph_spec *spec,
-                           bool *among)
-{
-    unsigned ranks[PH_OWNERS_MAX], best = UINT_MAX;
-    for (uint32_t i = 0; i < members->owners.count; i++) {
-        const struct ph_member_info *info = &members->list[members->owner_slot[i]];
-        ranks[i] = ph_rule_match(spec->on, info->name, &info->traits);
-        if (among[i] && ranks[i] < best)
-            best = ranks[i];
-    }
-    for (uint32_t i = 0; i < members->owners.count; i++)
-        among[i] &= ranks[i] == best;
-}
-
 /* In this order, among the nodes that may run the child: the pinned one, the one that it was spread
  * to, the first of the rendezvous order. */
 static uint32_t choose(const struct ph_members *members, uint64_t id_hash,
@@ -141,7 +123,7 @@ static uint32_t choose(const struct ph_members *members, uint64_t id_hash,
             return wished;
     }
     if (members->distribution == PH_DISTRIBUTION_GUIDED)
-        keep_preferred(members, spec, among);
+        ph_members_keep_preferred(members, spec, among);
     return ph_owner_among(owners, id_hash, among);
 }
 

@@ -43,6 +43,18 @@ static bool have_same_value(const struct ph_member_info *a, const struct ph_memb
     return a_length == b_length && memcmp(a_value, b_value, a_length) == 0;
 }
 
+/* The first of the child's order among those owners; their count: there is none. */
+static uint32_t best_among(const struct ph_members *members, const struct ph_entry *entry,
+                           const struct ph_spec *spec, const bool *among)
+{
+    bool preferred[PH_OWNERS_MAX];
+    if (members->ranks_replicas) {
+        among = memcpy(preferred, among, members->owners.count * sizeof *among);
+        ph_members_keep_preferred(members, spec, preferred);
+    }
+    return ph_owner_among(&members->owners, ph_entry_hash(entry), among);
+}
+
 /* The nodes that are left to choose from, by their index among the owners. */
 struct choice {
     bool free[PH_OWNERS_MAX];
@@ -72,12 +84,12 @@ static void choose(const struct ph_members *members, const struct ph_entry *entr
         choice.apart[i] = choice.label != NULL;
         has[slot] = choice.free[i] && wanted > owners->count;
     }
-    uint64_t hash = ph_entry_hash(entry);
     for (uint16_t last = primary; wanted > 1 && wanted <= owners->count; wanted--) {
         occupy(members, &choice, last);
-        uint32_t best = choice.label ? ph_owner_among(owners, hash, choice.apart) : owners->count;
+        uint32_t best =
+            choice.label ? best_among(members, entry, spec, choice.apart) : owners->count;
         if (best == owners->count)
-            best = ph_owner_among(owners, hash, choice.free);
+            best = best_among(members, entry, spec, choice.free);
         if (best == owners->count)
             return;
         last = members->owner_slot[best];
@@ -115,9 +127,9 @@ uint16_t ph_replica_heir_rcu(const struct ph_members *members, const struct ph_e
                   ph_member_may_run(owner_at(members, i), spec, entry);
         ready[i] = runs[i] && is_ready(replica);
     }
-    uint32_t best = ph_owner_among(owners, ph_entry_hash(entry), ready);
+    uint32_t best = best_among(members, entry, spec, ready);
     if (best == owners->count)
-        best = ph_owner_among(owners, ph_entry_hash(entry), runs);
+        best = best_among(members, entry, spec, runs);
     return best < owners->count ? members->owner_slot[best] : PH_NO_MEMBER;
 }
 

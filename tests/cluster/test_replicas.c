@@ -257,6 +257,37 @@ static void replicas_stand_on_different_labels(void **state)
     fc_destroy(c);
 }
 
+static unsigned count_replicas_on(const struct fake_cluster *c, unsigned children, unsigned node)
+{
+    unsigned count = 0;
+    for (unsigned i = 1; i <= children; i++)
+        count += fc_replicas(c, fc_id(i), false) == 1u << node;
+    return count;
+}
+
+/* So the replica that is promoted is where the child belongs. An older member chooses by the hash,
+ * and all do that until it is upgraded. */
+static void replicas_follow_the_guided_preference(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create(3, PASSIVE "distribution=guided");
+    c->protocols[1] = PH_PROTOCOL_RANKED - 1;
+    fc_link_all(c);
+    fc_settle(c);
+    fc_start_many(c, 20, "on=n3,n1,n2");
+    fc_assert_copies(c, 20, 2, false);
+    assert_in_range(count_replicas_on(c, 20, 1), 1, 19);
+    fc_kill(c, 1, false);
+    c->protocols[1] = PH_PROTOCOL_RANKED;
+    fc_add(c, 1);
+    assert_int_equal(count_replicas_on(c, 20, 0), 20);
+    fc_kill(c, 2, false);
+    fc_settle(c);
+    assert_int_equal(fc_count_on(c, 20, 0), 20);
+    assert_int_equal(fc_hub(c, 0)->hub.cluster->moved_in, 0);
+    fc_destroy(c);
+}
+
 /* The check of a program may succeed only once it is active. */
 static void move_waits_for_a_starting_replica_only_so_long(void **state)
 {
@@ -498,6 +529,7 @@ int main(void)
         cmocka_unit_test(move_promotes_the_replica_of_the_target),
         cmocka_unit_test(replicas_stand_on_different_labels),
         cmocka_unit_test(move_waits_for_a_starting_replica_only_so_long),
+        cmocka_unit_test(replicas_follow_the_guided_preference),
         cmocka_unit_test(drained_node_has_no_replicas),
         cmocka_unit_test(replica_that_fails_is_replaced),
         cmocka_unit_test(replicas_follow_hub_set),
