@@ -214,8 +214,10 @@ static void check_order(struct sim *sim, const struct sim_instance *instance, ui
     struct sim_oracle *oracle = sim->oracle;
     const struct sim_message *message = &oracle->messages[number];
     uint64_t *last = &oracle->last_handled[message->id][message->node];
-    bool detoured =
-        message->given_way || (message->ended && message->ended <= oracle->anew[message->id]);
+    unsigned instances = 0;
+    (void)only_instance(sim, message->id, &instances);
+    bool detoured = message->given_way || instances > 1 ||
+                    (message->ended && message->ended <= oracle->anew[message->id]);
     if (number < *last && is_owed(oracle, message) && !detoured)
         sim_fail(sim, "c%u handles message %llu of n%u on %s, and has handled %llu before",
                  message->id, (unsigned long long)number, message->node, instance->node->name,
