@@ -15,7 +15,10 @@
  *      view, because some nodes may not have noticed yet who is silent, or back.
  *      A node that would leave itself out waits, unless a member has left it out already: only the
  *      others can see whether the node that it has lost falls silent for them, too.
- *   5. It has been stable for longer: decide by the matrix alone.
+ *   5. It has been stable for longer, and all members have the same view: go on preferring them, so
+ *      that a node which comes with a broken link drives no member out. That node prefers the
+ *      others, if all that it reaches have one view without it.
+ *   6. Otherwise decide by the matrix alone, which all nodes have in common.
  */
 #include "engine/cluster/decide.h"
 
@@ -246,20 +249,44 @@ static uint64_t settled_at_ms(const struct ph_cluster *cluster, uint64_t now_ms)
     return cluster->matrix_since_ms + (late ? NOTICED_HEARTBEATS : 1) * cluster->heartbeat_ms;
 }
 
-/* Step 4 above. Returns false if it does not apply: a node that is alone has no members to
- * prefer. */
-static bool prefer_present(struct ph_hub *hub, const struct nodes *nodes,
-                           struct ph_view_matrix *matrix)
+static bool is_view_common(const struct ph_cluster *cluster)
+{
+    for (uint16_t slot = 1; slot < cluster->count; slot++)
+        if (cluster->members[slot]->info.in_view && cluster->members[slot]->view != cluster->view)
+            return false;
+    return cluster->in_view > 1;
+}
+
+/* Do all nodes that this one reaches have one view, without it? */
+static bool is_outsider(const struct ph_cluster *cluster, uint64_t now_ms)
+{
+    const struct ph_member *first = NULL;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        if (!ph_member_is_heard(cluster, member, now_ms))
+            continue;
+        first = first ? first : member;
+        if ((member->flags & PH_HEARTBEAT_IN_VIEW) || member->view != first->view)
+            return false;
+    }
+    return first != NULL;
+}
+
+/* Steps 4 to 6 above. Returns whether step 4 applies: a node that is alone has no members to
+ * prefer. The views of others cause no decision, so it is repeated while links are missing. */
+static bool prefer(struct ph_hub *hub, const struct nodes *nodes, struct ph_view_matrix *matrix)
 {
     struct ph_cluster *cluster = hub->cluster;
-    uint64_t until_ms = cluster->matrix_since_ms + NOTICED_HEARTBEATS * cluster->heartbeat_ms;
-    if (hub->now_ms >= until_ms || cluster->in_view < 2)
-        return false;
-    ph_view_decide_at(cluster, until_ms);
+    uint64_t noticed_ms = NOTICED_HEARTBEATS * cluster->heartbeat_ms;
+    bool recent = hub->now_ms < cluster->matrix_since_ms + noticed_ms;
+    bool members = (recent && cluster->in_view > 1) || is_view_common(cluster);
+    bool others = !members && is_outsider(cluster, hub->now_ms);
+    ph_view_decide_at(cluster, (recent ? cluster->matrix_since_ms : hub->now_ms) + noticed_ms);
     for (uint32_t i = 0; i < nodes->count; i++)
-        if (nodes->members[i] && nodes->members[i]->info.in_view)
+        if (members ? nodes->members[i] && nodes->members[i]->info.in_view
+                    : others && i != nodes->self)
             ph_view_add(&matrix->preferred, i);
-    return true;
+    return recent && cluster->in_view > 1;
 }
 
 /* Do all members that this node reaches still have it in their view? */
@@ -297,7 +324,7 @@ bool ph_cluster_decide(struct ph_hub *hub, bool *keep)
         ph_view_decide_at(cluster, settled_ms);
         return false;
     }
-    bool recent = !complete && prefer_present(hub, &nodes, &matrix);
+    bool recent = !complete && prefer(hub, &nodes, &matrix);
     bool excluded = ph_view_compute(&matrix, nodes.self, &view);
     cluster->undecided = excluded && recent && is_kept_by_all(cluster, hub->now_ms);
     if (cluster->undecided)

@@ -372,6 +372,38 @@ static void join_over_uneven_links_moves_each_child_once(void **state)
     assert_int_equal(fc_starts(c), 60 + fc_local(c, 3));
 }
 
+static void join_without_a_link(const char *options, unsigned comer, unsigned unreached)
+{
+    struct fake_cluster *c = fc_create(4, options);
+    unsigned members = 0xfu & ~(1u << comer);
+    fc_kill(c, comer, false);
+    fc_link_all(c);
+    fc_settle(c);
+    fc_start(c, unreached, "a-[1..30]");
+    fc_begin(c, comer, options);
+    for (unsigned node = 0; node < 4; node++)
+        if (node != comer && node != unreached)
+            fc_link(c, node, comer);
+    fc_run(c, 30000);
+    assert_true(fc_settle_some(c, members, 3, 1000));
+    assert_int_equal(fc_hub(c, comer)->hub.cluster->in_view, 1);
+    assert_int_equal(fc_starts(c), 30);
+    fc_link(c, comer, unreached);
+    fc_settle(c);
+    assert_int_equal(fc_starts(c), 30 + fc_local(c, comer));
+    fc_destroy(c);
+}
+
+/* A firewall may keep a new node from one member. It waits, whatever the two are called. */
+static void node_with_a_broken_link_drives_no_member_out(void **state)
+{
+    (void)state;
+    for (unsigned comer = 0; comer < 4; comer++) {
+        join_without_a_link("", comer, (comer + 1) % 4);
+        join_without_a_link("partition=majority", comer, (comer + 3) % 4);
+    }
+}
+
 /* Who had sent a child away when its quorum ended, and is told after it that the state never came,
  * does not start it beside the one that the others have begun, however much older that seems. */
 static void lost_state_is_not_brought_back_beside_another(void **state)
@@ -476,6 +508,7 @@ int main(void)
         MAJORITY_TEST(partitions_lock_admits_members),
         MAJORITY_TEST(quorum_counts_from_the_largest_size),
         PARTITION_TEST(join_over_uneven_links_moves_each_child_once),
+        cmocka_unit_test(node_with_a_broken_link_drives_no_member_out),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
