@@ -591,7 +591,7 @@ PH_MUST_CHECK int ph_timer(struct ph_context *, int number, uint64_t delay_ms);
 void ph_save(struct ph_context *, const void *data, size_t length);
 /* In `save`: puts the move off, and `save` may return at once. False: it is forced, so save. */
 PH_MUST_CHECK bool ph_defer(struct ph_context *, const char *why);
-void ph_consent(struct ph_context *); /* later: it is ready for the move that it has put off */
+void ph_consent(struct ph_context *); /* in `handle`: it is ready for the move that it put off */
 
 #ifdef __cplusplus
 }

@@ -122,7 +122,7 @@ static void count_flow(struct ph_member *member, const struct ph_transfer *move)
 
 static uint64_t arrival_of(uint16_t member, uint64_t number, uint64_t epoch)
 {
-    return ph_mix(ph_mix(member, number), epoch);
+    return ph_mix(ph_mix(ph_mix(member, 0), number), epoch); /* two small numbers would collide */
 }
 
 static void note_arrival(struct ph_cluster *cluster, const struct ph_transfer *move)
@@ -131,6 +131,16 @@ static void note_arrival(struct ph_cluster *cluster, const struct ph_transfer *m
         cluster->arrivals = ph_alloc(ARRIVALS_MAX * sizeof *cluster->arrivals);
     cluster->arrivals[cluster->arrival_count++ % ARRIVALS_MAX] =
         arrival_of(move->member, move->number, move->epoch);
+}
+
+/* What each side may need after a complete move. */
+static void remember(struct ph_hub *hub, struct ph_transfer *move)
+{
+    ph_retention_drop(hub, move->entry);
+    if (move->incoming)
+        note_arrival(hub->cluster, move);
+    else if (move->hot)
+        ph_retention_keep(hub, move->entry, move->version, &move->state);
 }
 
 void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_phase phase,
@@ -156,10 +166,8 @@ void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_p
     ph_move_set_error(move, error);
     if (ph_entry_move(entry) == move)
         ph_entry_edit_more(entry)->move = NULL;
-    if (phase == PH_MOVE_DONE && move->incoming)
-        note_arrival(cluster, move);
-    else if (phase == PH_MOVE_DONE && move->hot)
-        ph_retention_keep(hub, entry, move->version, &move->state);
+    if (phase == PH_MOVE_DONE)
+        remember(hub, move);
     ph_text_fini(&move->state);
     move->entry = NULL;
     if (phase != PH_MOVE_DONE) /* otherwise the child comes up or goes, which causes a look */

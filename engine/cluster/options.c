@@ -44,6 +44,7 @@ struct shown {
 
 struct ph_shared_options {
     struct version version;
+    struct version changed;                  /* the one in which the values last changed here */
     struct ph_hub_options agreed;            /* the options that all members share */
     struct ph_hub_options wanted;            /* configuration of this node */
     struct ph_hub_options stored;            /* agreed options, as read from the journal */
@@ -400,6 +401,7 @@ static void adopt(struct ph_hub *hub, struct ph_member *member, const struct ver
     shared->agreed = *options;
     shared->from = member->slot;
     shared->unsaved = true;
+    shared->changed = shared->version;
     memset(shared->has, 0, sizeof shared->has);
     take_effect(hub);
     if (count)
@@ -451,7 +453,8 @@ void ph_cluster_read_options(struct ph_hub *hub, struct ph_member *member, struc
         return;
     bool taken = is_later(&theirs, &shared->version) && take(hub, member, &theirs, said);
     bool same = strcmp(said, shared->agreed.said) == 0;
-    shared->has[member->slot] = same || is_equal(&theirs, &shared->version);
+    shared->has[member->slot] =
+        (same && !is_later(&shared->changed, &theirs)) || is_equal(&theirs, &shared->version);
     /* A version rises without a frame when a second node joins. A member that was sent the lower
      * one has kept its own options, and learns of the higher one now. */
     bool behind = is_later(&shared->version, &theirs) && !same;
@@ -529,6 +532,7 @@ static void set(struct ph_hub *hub, const struct ph_hub_options *next, const cha
     shared->agreed = *next;
     shared->from = 0;
     shared->unsaved = true;
+    shared->changed = shared->version;
     memset(shared->has, 0, sizeof shared->has);
     take_effect(hub);
     ph_hub_record(hub, "options_set", "", 0, "%s", changes);

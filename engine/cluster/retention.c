@@ -42,8 +42,10 @@ static struct ph_text detach(struct ph_hub *hub, struct ph_entry *entry)
     return state;
 }
 
-static void drop(struct ph_hub *hub, struct ph_entry *entry)
+void ph_retention_drop(struct ph_hub *hub, struct ph_entry *entry)
 {
+    if (!ph_entry_more(entry)->retained)
+        return;
     struct ph_text state = detach(hub, entry);
     ph_text_fini(&state);
 }
@@ -58,7 +60,7 @@ static void expire(struct ph_hub *hub, struct ph_hub_timer *timer)
     struct ph_retention *retention = &hub->cluster->retention;
     struct ph_retained *next = oldest(retention);
     for (unsigned i = 0; i < DROPPED_AT_ONCE && next && end_of(hub, next) <= hub->now_ms; i++) {
-        drop(hub, next->entry);
+        ph_retention_drop(hub, next->entry);
         next = oldest(retention);
     }
     if (next)
@@ -70,8 +72,6 @@ void ph_retention_keep(struct ph_hub *hub, struct ph_entry *entry, struct ph_ver
                        struct ph_text *state)
 {
     struct ph_retention *retention = &hub->cluster->retention;
-    if (ph_entry_more(entry)->retained) /* it is outdated, also if this one is not kept */
-        drop(hub, entry);
     uint64_t bytes = retention->bytes + state->length + PH_RETAINED_OVERHEAD;
     if (!state->length || !hub->options.hot_retention_ms || bytes > PH_RETAINED_BYTES_MAX)
         return;
@@ -85,18 +85,20 @@ void ph_retention_keep(struct ph_hub *hub, struct ph_entry *entry, struct ph_ver
     };
     /* The target may only be cut off. Its instance is further on, so it has to stay the elder. */
     retained->claim.born++;
-    if (!oldest(retention))
-        ph_wheel_add(&hub->wheel, &retention->timer.timer, end_of(hub, retained));
+    struct ph_wheel_timer *timer = &retention->timer.timer;
+    if (!ph_wheel_is_armed(timer) || timer->deadline_ms > end_of(hub, retained))
+        ph_wheel_add(&hub->wheel, timer, end_of(hub, retained)); /* the option may have fallen */
     cds_list_add_tail(&retained->link, &retention->states);
     retention->bytes = bytes;
     ph_entry_edit_more(entry)->retained = retained;
 }
 
 /* A newer intent that stopped or replaced the child makes the state void. */
-static bool is_valid(const struct ph_retained *retained)
+static bool is_valid(const struct ph_hub *hub, const struct ph_retained *retained)
 {
     struct ph_version now = ph_entry_version(retained->entry);
-    return ph_version_origin(retained->version) == ph_version_origin(now) &&
+    return hub->now_ms < end_of(hub, retained) &&
+           ph_version_origin(retained->version) == ph_version_origin(now) &&
            (retained->version.author == now.author || ph_version_is_lifted(now));
 }
 
@@ -104,13 +106,12 @@ bool ph_retention_take(struct ph_hub *hub, struct ph_entry *entry, struct ph_tex
                        struct ph_claim *claim)
 {
     const struct ph_retained *retained = ph_entry_more(entry)->retained;
-    bool valid = retained && is_valid(retained);
+    bool valid = retained && is_valid(hub, retained);
     if (valid) {
         *claim = retained->claim;
         *state = detach(hub, entry);
-    } else if (retained) {
-        drop(hub, entry);
     }
+    ph_retention_drop(hub, entry);
     return valid;
 }
 

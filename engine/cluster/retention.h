@@ -30,8 +30,10 @@ struct ph_retention {
 void ph_retention_init(struct ph_retention *);
 void ph_retention_fini(struct ph_retention *);
 
-/* The child has left with that state, which it saved under that version of its intent. Takes the
- * state over if it is kept. */
+/* The child has moved again, so a state that is kept of it is outdated. */
+void ph_retention_drop(struct ph_hub *, struct ph_entry *);
+/* After that: it has left with that state, which it saved under that version of its intent. Takes
+ * the state over if it is kept. */
 void ph_retention_keep(struct ph_hub *, struct ph_entry *, struct ph_version,
                        struct ph_text *state);
 /* For a child that starts here again: moves its state out, and gives its claim. False: there is

@@ -1,4 +1,4 @@
-#include "tests/lib/fakecluster.h"
+#include "tests/lib/fakecluster_many.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -320,6 +320,29 @@ static void state_is_kept_for_hot_retention(void **state)
     }
 }
 
+/* A later move outdates the state, also a cold one, and so does a shorter hot.retention. */
+static void outdated_state_is_not_restored(void **state)
+{
+    (void)state;
+    for (unsigned cold = 0; cold < 2; cold++) {
+        struct fake_cluster *c = fc_create_settled(2, "migration=hot hot.retention=1h");
+        char id[16];
+        fc_start_one(c, id);
+        assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n2"), 1000), 0);
+        if (cold) {
+            assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n1"), 1000), 0);
+            assert_int_equal(fc_wait(c, fc_pin_mode(c, 0, id, "n2", PH_MOVE_COLD), 1000), 0);
+        } else {
+            assert_int_equal(fc_set(c, 0, "hot.retention=1s\n"), 0);
+        }
+        fc_run(c, 2000);
+        fc_kill(c, 1, false);
+        fc_settle(c);
+        assert_string_equal(fc_state(c, id), "born n1");
+        fc_destroy(c);
+    }
+}
+
 /* Also those whose moves `migrations` does not list any more. */
 static void states_of_a_mass_move_are_all_kept(void **state)
 {
@@ -569,6 +592,7 @@ int main(void)
         HOT_TEST(restart_calls_the_move_off),
         HOT_TEST(standby_of_a_dead_source_does_not_run_beside_the_takeover),
         cmocka_unit_test(state_is_kept_for_hot_retention),
+        cmocka_unit_test(outdated_state_is_not_restored),
         cmocka_unit_test(states_of_a_mass_move_are_all_kept),
         cmocka_unit_test(confirmation_is_what_the_source_waits_for),
         HOT_TEST(replaced_standby_takes_no_state),
