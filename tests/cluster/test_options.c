@@ -316,20 +316,36 @@ static void nothing_is_set_beside_an_old_version(void **state)
     fc_destroy(c);
 }
 
-/* What a later version would say. */
-static void inject(struct fake_cluster *c, unsigned from, unsigned to, const char *lines)
+/* Options as a later version would send them, with the clock of their `hub set`. */
+static void inject_at(struct fake_cluster *c, unsigned from, unsigned to, const char *lines,
+                      uint64_t clock, bool asks)
 {
     struct ph_text frame = PH_TEXT_INIT;
     const uint64_t later[] = {7, 8, 9};
-    struct ph_hub *hub = &fc_hub(c, from)->hub;
-    ph_frame_start(hub, &frame, PH_FRAME_OPTIONS, 0);
-    ph_pack_bool(&frame, true);
-    ph_pack_uint(&frame, hub->last_epoch + 100);
+    ph_frame_start(&fc_hub(c, from)->hub, &frame, PH_FRAME_OPTIONS, 0);
+    ph_pack_bool(&frame, asks);
+    ph_pack_uint(&frame, clock);
     ph_pack_uint(&frame, 0);
     ph_pack_uint(&frame, 1);
     ph_pack_str(&frame, lines, strlen(lines));
     ph_pack_extras(&frame, later, 3);
     fc_inject(c, from, to, &frame);
+}
+
+static void inject(struct fake_cluster *c, unsigned from, unsigned to, const char *lines)
+{
+    inject_at(c, from, to, lines, fc_hub(c, from)->hub.last_epoch + 100, true);
+}
+
+/* Their sender may have kept them because it was sent a version that has risen since. */
+static void losing_options_are_answered_unasked(void **state)
+{
+    struct fake_cluster *c = *state;
+    uint64_t sent = c->sent[PH_FRAME_OPTIONS];
+    inject_at(c, 0, 1, "move.rate=7\n", 0, false);
+    fc_run(c, 100);
+    assert_int_equal(c->sent[PH_FRAME_OPTIONS], sent + 1);
+    assert_int_equal(options(c, 1)->move_rate, 0);
 }
 
 /* Keys of a later version are kept and passed on, also when others are set here. */
@@ -508,6 +524,7 @@ int main(void)
         OPTIONS_TEST(newcomer_with_a_slow_clock_changes_nothing),
         OPTIONS_TEST(newcomer_agrees_with_one_node_after_the_other),
         cmocka_unit_test(set_of_what_is_so_already_ends_everywhere),
+        OPTIONS_TEST(losing_options_are_answered_unasked),
         cmocka_unit_test(hubs_agree_that_grow_while_they_meet),
         cmocka_unit_test(newcomer_learns_that_a_quorum_is_needed),
         OPTIONS_TEST(set_reaches_all_and_those_that_come_later),

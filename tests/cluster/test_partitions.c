@@ -168,6 +168,29 @@ static void node_that_reaches_one_of_a_side_is_left_out(void **state)
     }
 }
 
+/* A partition heals only towards one of three nodes. The other two may take that one for theirs,
+ * but it stays with its side, and they stop what they have. */
+static void two_nodes_that_reach_one_of_a_side_are_left_out(void **state)
+{
+    (void)state;
+    for (unsigned out = 0; out < 5; out++) {
+        struct fake_cluster *c = fc_create_settled(5, "");
+        unsigned pair[] = {out, (out + 1) % 5}, reached = (out + 2) % 5;
+        fc_start(c, 0, "a-[1..30]");
+        fc_split(c, 1u << pair[0] | 1u << pair[1]);
+        fc_run(c, 10000);
+        fc_heal(c);
+        for (unsigned i = 0; i < 4; i++) {
+            fc_cut(c, pair[i % 2], (reached + 1 + i / 2) % 5);
+            fc_cut(c, (reached + 1 + i / 2) % 5, pair[i % 2]);
+        }
+        fc_run(c, 30000);
+        assert_int_equal(fc_local(c, pair[0]) + fc_local(c, pair[1]), 0);
+        assert_once(c, "a", 30);
+        fc_destroy(c);
+    }
+}
+
 /* A link that works in one direction only is no link. */
 static void one_way_link_is_no_link(void **state)
 {
@@ -496,6 +519,7 @@ int main(void)
         PARTITION_TEST(intents_of_both_sides_are_merged),
         PARTITION_TEST(pair_that_is_cut_is_not_in_one_view),
         cmocka_unit_test(node_that_reaches_one_of_a_side_is_left_out),
+        cmocka_unit_test(two_nodes_that_reach_one_of_a_side_are_left_out),
         PARTITION_TEST(one_way_link_is_no_link),
         PARTITION_TEST(short_cut_changes_nothing),
         MAJORITY_TEST(minority_fences_before_the_others_take_over),
