@@ -54,9 +54,14 @@ static bool note_own(struct ph_hub *hub, struct ph_entry *entry, struct whereabo
     enum ph_state state = ph_child_state(child);
     if (!found->own || !ph_cluster_restate_own(hub, entry, found->own))
         return false;
+    const struct ph_transfer *move = ph_entry_move(entry);
     if (state == PH_STATE_MOVING)
-        return ph_entry_move(entry);
-    return !found->other || ph_placement_epoch(found->other) < ph_placement_epoch(found->own);
+        return move;
+    if (!found->other)
+        return true;
+    uint64_t epoch = ph_placement_epoch(found->other);
+    bool resumed = move && move->incoming && epoch > move->epoch; /* by its source */
+    return !resumed && epoch < ph_placement_epoch(found->own);
 }
 
 static struct ph_survey survey_of(struct whereabouts found)
