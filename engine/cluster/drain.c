@@ -111,9 +111,8 @@ void ph_cluster_check_drains(struct ph_hub *hub)
 /* NULL: the directory is full. */
 static struct ph_entry *setting_of(struct ph_hub *hub, const struct ph_member *member)
 {
-    char id[PH_NAME_MAX + 8];
-    int length = snprintf(id, sizeof id, "drain %s", member->info.name);
-    return ph_directory_make(hub->directory, id, (size_t)length);
+    char id[PH_DRAIN_ID_BYTES];
+    return ph_directory_make(hub->directory, id, ph_drain_id(id, member->info.name));
 }
 
 /* The request that waits goes on, and counts what is left as forced. */

@@ -2,6 +2,7 @@
 #include "engine/cluster/members.h"
 
 #include <limits.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "engine/base/alloc.h"
@@ -12,6 +13,11 @@
 #include "engine/cluster/gossip.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/quorum_inside.h"
+
+size_t ph_drain_id(char id[PH_DRAIN_ID_BYTES], const char *node)
+{
+    return (size_t)snprintf(id, PH_DRAIN_ID_BYTES, "drain %.*s", PH_NAME_MAX, node);
+}
 
 const char *ph_member_state_name(enum ph_member_state state)
 {

@@ -355,9 +355,9 @@ static void note_drains(struct ph_cluster *cluster)
 {
     for (uint16_t slot = 0; slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];
-        char setting[PH_NAME_MAX + 8];
-        int length = snprintf(setting, sizeof setting, "drain %s", member->info.name);
-        struct ph_entry *entry = ph_directory_find_rcu(cluster->directory, setting, (size_t)length);
+        char id[PH_DRAIN_ID_BYTES];
+        size_t length = ph_drain_id(id, member->info.name);
+        struct ph_entry *entry = ph_directory_find_rcu(cluster->directory, id, length);
         bool was = member->info.draining;
         member->info.draining = entry && ph_entry_setting(entry);
         member->info.overdue = entry && ph_entry_setting(entry) == PH_DRAIN_OVERDUE;

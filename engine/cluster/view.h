@@ -12,8 +12,8 @@
  *   4. If `self` was removed, its view is itself alone.
  *
  * This is greedy, since the largest such set (a maximum clique) is too expensive to find. It needs
- * no messages: nodes are ordered by a hash of their names, so nodes with the same matrix get the
- * same view. A node whose row is unknown has a row of zeros, hence no links.
+ * no messages: nodes are ordered by a hash of their names, so nodes with the same matrix and
+ * preferences get the same view. A node whose row is unknown has a row of zeros, hence no links.
  *
  * Pure function, for any thread. At most PH_VIEW_MAX nodes, O(nodes²).
  */

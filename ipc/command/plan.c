@@ -64,10 +64,10 @@ static struct ph_members *read_members_rcu(struct ph_hub *hub)
 /* A drain outlasts the end of its node. */
 static bool is_drained_rcu(struct ph_hub *hub, const char *node)
 {
-    char id[PH_NAME_MAX + 8];
-    snprintf(id, sizeof id, "drain %s", node);
+    char id[PH_DRAIN_ID_BYTES];
+    size_t length = ph_drain_id(id, node);
     const struct ph_entry *entry =
-        ph_hub_directory(hub) ? ph_directory_find_rcu(ph_hub_directory(hub), id, strlen(id)) : NULL;
+        ph_hub_directory(hub) ? ph_directory_find_rcu(ph_hub_directory(hub), id, length) : NULL;
     return entry && ph_entry_setting(entry);
 }
 
