@@ -24,9 +24,11 @@ struct ph_more {
     struct ph_pending *pending; /* requests of this node that wait for this child */
 
     /* By move.c, moves.c, move_source.c, move_target.c: */
-    struct ph_transfer *move;     /* current move from or to this node, or NULL */
-    struct ph_retained *retained; /* by retention.c: the state that it left with, or NULL */
-    uint64_t came_epoch;          /* epoch of the source's instance, while its placement is known */
+    struct ph_transfer *move; /* current move from or to this node, or NULL */
+    uint64_t came_epoch;      /* epoch of the source's instance, while its placement is known */
+
+    /* By retention.c: */
+    struct ph_retained *retained; /* the state that the child has left with, or NULL */
 
     /* By directory_log.c: */
     struct ph_departure *departure; /* of a child that leaves or has left, else NULL */
