@@ -63,7 +63,6 @@ if(PH_SANITIZE STREQUAL "")
   ph_test_command(tidy wire_page ${PH_TEST_TOOLS}/wire_page.py ${PROJECT_SOURCE_DIR})
   ph_test_command(tidy clang-tidy ${PH_TEST_TOOLS}/clang_tidy.sh ${PROJECT_BINARY_DIR})
   set_tests_properties(tidy/selftest PROPERTIES TIMEOUT 300) # a tree for each rule
-  set_tests_properties(tidy/clang-tidy PROPERTIES PROCESSORS 2 TIMEOUT 600)
 endif()
 
 # The console.
