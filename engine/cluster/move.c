@@ -122,7 +122,8 @@ static void count_flow(struct ph_member *member, const struct ph_transfer *move)
 
 static uint64_t arrival_of(uint16_t member, uint64_t number, uint64_t epoch)
 {
-    return ph_mix(ph_mix(ph_mix(member, 0), number), epoch); /* two small numbers would collide */
+    /* The slot is mixed by itself first, because pairs of small numbers often mix alike. */
+    return ph_mix(ph_mix(ph_mix(member, 0), number), epoch);
 }
 
 static void note_arrival(struct ph_cluster *cluster, const struct ph_transfer *move)

@@ -47,16 +47,14 @@ struct ph_rare {
     struct ph_merge *merge; /* merge of its state with that of another instance; or NULL */
 
     /* By move_budget.c, move_source.c: */
-    _Atomic uint64_t
-        retry_ms; /* earliest time of the next move; PH_NEVER: a user stopped its moves */
+    _Atomic uint64_t retry_ms; /* earliest time of the next move; PH_NEVER: a user aborted it */
 
     /* By replicas.c, replica_stream.c: */
     struct ph_child *replica; /* on this node, or NULL */
     struct ph_stream *stream; /* or NULL */
 
     /* By consent.c: */
-    _Atomic uint64_t
-        deferred_ms;  /* for any thread: when it first put its move off; 0: it has not */
+    _Atomic uint64_t deferred_ms; /* when it first put its move off; 0: it has not */
     uint64_t asks_ms; /* with `deferred_ms`: the retry_ms that its consent may cut short, or 0 */
     bool consented;   /* with `deferred_ms`: it was asked last because of its consent */
 

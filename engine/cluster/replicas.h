@@ -55,8 +55,8 @@ bool ph_replicas_are_missing(const struct ph_hub *, const struct ph_entry *);
 bool ph_replicas_change(const struct ph_hub *, const struct ph_entry *);
 /* Does a member of the view have one? */
 bool ph_replicas_remain(const struct ph_hub *, const struct ph_entry *);
-/* Should the move to that member wait, since its replica is about to be ready for it? Not
- * for one that has been starting for migrate.timeout; plans the look at that time. */
+/* Should the move to that member wait, since its replica is about to be ready for it? It waits
+ * for migrate.timeout at most, and the next look is planned for that time. */
 bool ph_replicas_await(const struct ph_hub *, const struct ph_entry *, uint16_t target);
 
 /* ---- replicas.c ------------------------------------------------------------------------------ */
