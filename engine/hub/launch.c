@@ -512,7 +512,7 @@ void ph_super_begin_stop(struct ph_hub *hub, struct ph_child *child, struct ph_s
         ph_super_count_anew(supervision);
     supervision->again = again;
     supervision->killed = false;
-    supervision->restarting = false;
+    supervision->restarting = supervision->resumes = false;
     if (supervision->altering)
         return; /* it has no instance yet: PH_SUPER_ALTERED ends it */
     ph_child_order(child, (struct ph_order){.type = PH_ORDER_STOP});

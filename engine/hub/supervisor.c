@@ -202,7 +202,9 @@ static void moving_refuse(struct ph_hub *hub, struct ph_child *child, struct ph_
 static void moving_return(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     (void)call;
-    ph_super_record_of(child)->stop_waits = false;
+    struct ph_supervision *supervision = ph_super_record_of(child);
+    supervision->stop_waits = false;
+    supervision->resumes = !supervision->restarting && !supervision->next_ms;
     ph_super_relaunch(hub, child);
 }
 
@@ -270,7 +272,8 @@ static void record_start(struct ph_hub *hub, struct ph_child *child, bool promot
         child->cause = ph_hub_record_key(hub, "child_started", child->id, child->cause, "");
         return;
     }
-    const char *type = "child_restarted";
+    bool resumes = child->supervision && child->supervision->resumes;
+    const char *type = resumes ? "child_resumed" : "child_restarted";
     char which[32] = "";
     if (instance > 1)
         snprintf(which, sizeof which, "instance %u", instance);
@@ -312,6 +315,8 @@ static void starting_up(struct ph_hub *hub, struct ph_child *child, struct ph_su
     }
     hub->snapshot.starts++;
     record_start(hub, child, promoted);
+    if (supervision)
+        supervision->resumes = false;
     if (hub->options.replica_signal)
         signal_role(hub, child, promoted);
     ph_super_fire_hook(hub, PH_HOOK_PROCESS_STARTUPS, child, NULL);
@@ -350,6 +355,8 @@ static void starting_down(struct ph_hub *hub, struct ph_child *child, struct ph_
     bool asked = !ph_spec_is_patient(spec) && !accepted && !ph_child_is_replica(child);
     bool never_ran =
         asked && !left && exit->how == PH_EXIT_EXEC && hub->watch->never_ran(hub, child);
+    if (child->supervision)
+        child->supervision->resumes = false;
     if (!never_ran && !hub->watch->arrives(child)) {
         keep_unused(child, call->saved);
         ph_restart_recover(hub, child, exit, 0);

@@ -22,6 +22,7 @@ static const struct meaning {
 } meanings[] = {
     {"child_started", "child", "", "running", ""},
     {"child_restarted", "child", "running", "running", "restarted: "},
+    {"child_resumed", "child", "running", "running", "resumed: "},
     {"replica_promoted", "child", NULL, "running", "promoted"},
     {"child_exited", "child", "running", "done", ""},
     {"child_backoff", "child", NULL, "backoff", ""},

@@ -271,6 +271,26 @@ static void refused_child_goes_on_at_the_source(void **state)
     assert_int_equal(figure(c, under_way), 0);
 }
 
+/* The instance that follows a refused move is no restart. That after a later crash is one. */
+static void refused_move_is_no_restart(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct fake_hub *source = fc_hub(c, 0);
+    char id[16];
+    fc_start(c, 0, child_of(c, 0, id));
+    fc_settle(c);
+    c->nodes[2]->fails = id;
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n3"), 1000), PH_EFAILED);
+    fc_run(c, 100);
+    assert_int_equal(source->hub.snapshot.restarts, 0);
+    assert_int_equal(fake_count_records(source, "child_restarted"), 0);
+    assert_string_equal(fake_last(source, "child_resumed", id)->text, "instance 2");
+    fc_crash(c, 0, id);
+    fc_run(c, 100);
+    assert_int_equal(source->hub.snapshot.restarts, 1);
+    assert_string_equal(fake_last(source, "child_restarted", id)->text, "instance 3");
+}
+
 /* A state that comes late, of an instance that others have come after, is refused by its epoch, and
  * counted. */
 static void late_state_of_an_old_epoch_is_refused(void **state)
@@ -642,6 +662,7 @@ int main(void)
         MOVES_TEST(target_is_told_by_the_source),
         MOVES_TEST(last_node_cannot_be_drained),
         MOVES_TEST(refused_child_goes_on_at_the_source),
+        MOVES_TEST(refused_move_is_no_restart),
         MOVES_TEST(instance_that_began_after_a_refusal_stays),
         MOVES_TEST(late_state_of_an_old_epoch_is_refused),
         MOVES_TEST(state_waits_for_the_next_instance),

@@ -48,6 +48,7 @@ static const struct row rows[] = {
      .said = ": children that came from other nodes: ",
      .sum = true},
     {.type = "child_restarted", .level = PH_LOG_NOTICE, .said = "was restarted: "},
+    {.type = "child_resumed", .level = PH_LOG_INFO, .said = "goes on here: "},
     {.type = "child_retry", .level = PH_LOG_INFO, .said = ""},
     {.type = "child_started", .level = PH_LOG_INFO, .said = "was started"},
     {.type = "child_stopped", .level = PH_LOG_INFO, .said = "was stopped: "},
