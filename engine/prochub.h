@@ -248,9 +248,9 @@ void ph_op_put(struct ph_op *); /* NULL is fine; a request goes on without its o
 
 struct ph_op_outcome {
     const char *id;
-    int code;         /* 0, or why this child failed */
-    const char *text; /* for people; "" when code is 0 */
-    bool changed;
+    int code;              /* 0, or why this child failed */
+    const char *text;      /* for people; "" when code is 0 */
+    bool changed, skipped; /* skipped: a rolling restart has ended before this child */
     const char *node; /* where it runs, has failed or was stopped, as of its result; "": nowhere */
     uint64_t pid;     /* of its OS process at that time; 0: none */
 };

@@ -7,7 +7,7 @@
 
 #include "engine/base/alloc.h"
 
-enum { OUTCOME_SAME, OUTCOME_CHANGED }; /* or the negative code of a failure */
+enum { OUTCOME_SAME, OUTCOME_CHANGED, OUTCOME_SKIPPED }; /* or the negative code of a failure */
 enum { NONE = UINT16_MAX, REASON_MAX = 1024 };
 
 /* The outcome of one child, in front of its id. */
@@ -112,13 +112,8 @@ static struct head *last_head(struct ph_op *op)
     return (struct head *)(op->outcomes.data + op->last_outcome);
 }
 
-static void count_outcome(struct ph_op *op, _Atomic uint64_t *counter, const char *id, int outcome)
+static inline void list_outcome(struct ph_op *op, const char *id, int outcome)
 {
-    /* Only the completer writes. */
-    atomic_store_explicit(counter, atomic_load_explicit(counter, memory_order_relaxed) + 1,
-                          memory_order_relaxed);
-    if (!id)
-        return;
     size_t length = strlen(id) + 1;
     op->last_outcome = op->outcomes.length;
     char *at = ph_text_extend(&op->outcomes, sizeof(struct head) + length);
@@ -128,6 +123,15 @@ static void count_outcome(struct ph_op *op, _Atomic uint64_t *counter, const cha
         .slot = NONE,
         .failure = NONE,
     };
+}
+
+static void count_outcome(struct ph_op *op, _Atomic uint64_t *counter, const char *id, int outcome)
+{
+    /* Only the completer writes. */
+    atomic_store_explicit(counter, atomic_load_explicit(counter, memory_order_relaxed) + 1,
+                          memory_order_relaxed);
+    if (id)
+        list_outcome(op, id, outcome);
 }
 
 void ph_op_changed(struct ph_op *op, const char *id)
@@ -140,6 +144,12 @@ void ph_op_same(struct ph_op *op, const char *id)
 {
     if (op)
         count_outcome(op, &op->same, id, OUTCOME_SAME);
+}
+
+void ph_op_skip(struct ph_op *op, const char *id)
+{
+    if (op)
+        list_outcome(op, id, OUTCOME_SKIPPED);
 }
 
 void ph_op_fail(struct ph_op *op, const char *id, int code, const char *text)
@@ -245,6 +255,7 @@ void ph_op_each(const struct ph_op *op, bool (*fn)(void *arg, const struct ph_op
             .id = op->outcomes.data + at + sizeof *head,
             .text = "",
             .changed = head->outcome == OUTCOME_CHANGED,
+            .skipped = head->outcome == OUTCOME_SKIPPED,
             .node = head->slot < op->node_count ? op->nodes[head->slot] : "",
             .pid = head->pid,
         };

@@ -68,6 +68,8 @@ void ph_op_expect(struct ph_op *, const struct ph_ids *);
 /* Count an outcome. `id` is NULL if the request is not about children. */
 void ph_op_changed(struct ph_op *, const char *id);
 void ph_op_same(struct ph_op *, const char *id);
+/* Lists a child that the request has left alone. It is in none of the counts. */
+void ph_op_skip(struct ph_op *, const char *id);
 /* Counts a failure, and lists the first PH_FAILURES_MAX. The texts are copied. */
 void ph_op_fail(struct ph_op *, const char *id, int code, const char *text);
 /* Adds the place to the outcome that was counted last. */

@@ -139,28 +139,46 @@ static void count_outcome(struct ph_job *job, const char *id, enum ph_outcome ou
 /* The rest of the children is left alone. Their number goes to `why`. */
 static void leave_rest(struct ph_job *job, const char *text, struct ph_text *why)
 {
-    size_t rest = 0;
-    while (ph_ids_next(&job->ids, &job->cursor, NULL))
+    size_t rest = 0, cursor = job->cursor;
+    while (ph_ids_next(&job->ids, &cursor, NULL))
         rest++;
-    job->walked = true;
+    job->aborted = true;
     ph_text_put(why, text ? text : "");
     if (rest)
         ph_text_printf(why, "; not restarted after that: %zu", rest);
 }
 
-static void settle(struct ph_hub *hub, struct ph_job *job, const char *id, enum ph_outcome outcome,
-                   int code, const char *text)
+static inline void find_place(struct ph_hub *hub, struct ph_job *job, const char *id)
 {
-    ph_assert(job->under_way > 0);
     if (job->op && !job->place.node && job->locate)
         job->locate(hub, job, id);
-    count_outcome(job, id, outcome, code, text);
+}
+
+static inline void end_child(struct ph_hub *hub, struct ph_job *job)
+{
+    ph_assert(job->under_way > 0);
     job->place.node = NULL;
     job->under_way--;
     if (job->walked && job->under_way == 0)
         ph_job_end(hub, job);
     else if (job->parked != job->walked) /* otherwise one outcome changes nothing */
         ph_job_relink(hub, job);
+}
+
+static void settle(struct ph_hub *hub, struct ph_job *job, const char *id, enum ph_outcome outcome,
+                   int code, const char *text)
+{
+    find_place(hub, job, id);
+    count_outcome(job, id, outcome, code, text);
+    end_child(hub, job);
+}
+
+void ph_job_skip(struct ph_hub *hub, struct ph_job *job, const char *id)
+{
+    find_place(hub, job, id);
+    ph_op_skip(job->op, id);
+    ph_op_place(job->op, &job->place);
+    end_child(hub, job);
 }
 
 void ph_job_pass_over(struct ph_hub *hub, struct ph_job *job, const char *id, const char *why)
@@ -176,7 +194,7 @@ void ph_job_settle(struct ph_hub *hub, struct ph_job *job, const char *id, enum 
         outcome = PH_OUTCOME_FAILED;
         code = PH_EREFUSED;
     }
-    if (job->at_a_time && outcome == PH_OUTCOME_FAILED && !job->walked) {
+    if (job->at_a_time && outcome == PH_OUTCOME_FAILED && !job->aborted) {
         leave_rest(job, text, &why);
         text = ph_text_str(&why);
     }

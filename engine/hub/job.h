@@ -65,6 +65,7 @@ struct ph_job {
     struct ph_specs *replaced_specs; /* … with these; NULL: none */
     uint64_t failed;                 /* children so far */
     bool rolling_back;
+    bool aborted;       /* a rolling restart has failed: the remaining ids are skipped */
     uint32_t at_a_time; /* of a restart: so many are under way, and a failure is the end; 0: no */
     int signal;
     char node[PH_NAME_MAX + 1];          /* pin: the node; "": unpin */
@@ -100,6 +101,8 @@ void ph_job_settle(struct ph_hub *, struct ph_job *, const char *id, enum ph_out
                    const char *text);
 /* The child fails because a later job has the word. A rolling restart goes on with the next one. */
 void ph_job_pass_over(struct ph_hub *, struct ph_job *, const char *id, const char *why);
+/* In place of an outcome, for the remaining children of an aborted job. */
+void ph_job_skip(struct ph_hub *, struct ph_job *, const char *id);
 /* Right before these: the outcome is of this child, on this node. */
 void ph_job_place_here(struct ph_job *, const struct ph_child *);
 /* Records a child that a rollback has to stop, also if its start fails now, because it would be

@@ -505,6 +505,8 @@ static void run_one(struct ph_hub *hub, struct ph_job *job, const char *id, size
         start_own(hub, job, id, length);
     else if (job->verb == PH_EVENT_START)
         start_one(hub, job, id, length);
+    else if (job->aborted)
+        ph_job_skip(hub, job, id);
     else if (gives_way(hub, job, id) || could_not_return(hub, job, id, length))
         return;
     else if (job->verb == PH_EVENT_STOP && hub->cluster)
@@ -524,7 +526,7 @@ static void run_slice(struct ph_hub *hub, struct ph_job *job, bool overtakes)
         uint64_t failed = job->failed;
         job->hash = ahead.hashes[i];
         run_one(hub, job, id, length);
-        if (overtakes && job->failed == failed)
+        if (overtakes && job->failed == failed && !job->aborted)
             ph_job_note_overtaking(hub, job, id);
     }
 }

@@ -53,7 +53,10 @@ static bool put_outcome(void *arg, const struct ph_op_outcome *outcome)
     const struct listing *listing = arg;
     struct ph_rows *rows = listing->rows;
     ph_rows_str(rows, outcome->id);
-    ph_rows_str(rows, outcome->code ? "failed" : outcome->changed ? listing->changed : "same");
+    ph_rows_str(rows, outcome->code      ? "failed"
+                      : outcome->changed ? listing->changed
+                      : outcome->skipped ? "skipped"
+                                         : "same");
     ph_rows_str(rows, *outcome->node ? outcome->node : NULL);
     ph_rows_uint(rows, outcome->pid ? outcome->pid : UINT64_MAX);
     ph_rows_str(rows, outcome->code ? ph_class_name(ph_error_class(outcome->code)) : NULL);

@@ -50,6 +50,7 @@ static void members_keep_their_place(void **state)
     assert_int_equal(offsetof(struct ph_record, text), 48);
     assert_int_equal(offsetof(struct ph_op_result, reply_length), 72);
     assert_int_equal(offsetof(struct ph_op_outcome, changed), 24);
+    assert_int_equal(offsetof(struct ph_op_outcome, skipped), 25);
     assert_int_equal(offsetof(struct ph_op_outcome, pid), 40);
     assert_int_equal(offsetof(struct ph_hook_call, alter), 16);
     assert_int_equal(offsetof(struct ph_message, length), 16);

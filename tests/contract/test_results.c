@@ -105,6 +105,24 @@ static void result_is_fetched_later(void **state)
            "d\trolled-back\tn1\t");
 }
 
+/* A rolling restart that ends early names the children that it has left alone. They have not
+ * failed. */
+static void aborted_rolling_restart_has_a_row_for_each_child(void **state)
+{
+    struct embedded *one = *state;
+    run(one->shell,
+        "start a c d module=echo ; start db module=crash max_restarts=0\n"
+        "start b module=echo after=db ; send db crash ; wait child db state = failed",
+        NULL);
+    refuse(one->shell, "restart a b c d at_a_time=1 request=r", PH_EPARTIAL, "after that: 2", NULL);
+    refuse(one->shell, "result r", PH_EPARTIAL, "1 of 4 failed",
+           "a\tchanged\tn1\t\t\t\n"
+           "b\tfailed\tn1\t\trefused\twaits for db (failed); not restarted after that: 2\n"
+           "c\tskipped\tn1\t\t\t\n"
+           "d\tskipped\tn1\t\t\t\n");
+    prints(one->shell, "tsv", "requests", "r\trestart\tfailed\t4\t1\t0\t1\t");
+}
+
 /* A bad name is found before the script runs. Only requests for children are kept. */
 static void bad_and_unknown_names_are_refused(void **state)
 {
@@ -192,6 +210,7 @@ int main(void)
         TEST(each_child_has_its_spec_node_and_pid),
         TEST(list_has_a_value_for_each_id),
         TEST(result_is_fetched_later),
+        TEST(aborted_rolling_restart_has_a_row_for_each_child),
         TEST(bad_and_unknown_names_are_refused),
         TEST(oldest_of_too_many_results_expires),
         TEST(results_are_bounded_in_bytes),
