@@ -55,6 +55,7 @@ void ph_cluster_on_leave(struct ph_hub *hub, struct ph_event *event)
         return;
     }
     cluster->leave_op = op;
+    cluster->leave_placed = ph_directory_placed(cluster->directory, 0);
     cluster->leave_asked = true;
 }
 
@@ -133,8 +134,20 @@ static void abandon(struct ph_hub *hub)
     ph_cluster_scan(hub);
 }
 
+/* Adds the children that have left since the last look to the result of the request. */
+static void count_left(struct ph_cluster *cluster)
+{
+    if (!cluster->leave_op)
+        return;
+    uint64_t placed = ph_directory_placed(cluster->directory, 0);
+    for (; cluster->leave_placed > placed; cluster->leave_placed--)
+        ph_op_changed(cluster->leave_op, NULL);
+    cluster->leave_placed = placed;
+}
+
 void ph_cluster_review_leave(struct ph_hub *hub)
 {
+    count_left(hub->cluster);
     finish_leave(hub);
     abandon(hub);
 }

@@ -285,6 +285,21 @@ static void flush_is_answered_at_once(void **state)
     fc_destroy(c);
 }
 
+/* The result of a leave counts the children that have left the node, as that of a drain does. */
+static void leave_counts_what_it_hands_over(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, MAJORITY);
+    fc_start(c, 0, "a-[1..30]");
+    fc_settle(c);
+    uint64_t local = fc_local(c, 2);
+    assert_in_range(local, 1, 29);
+    struct ph_op *leave = fc_leave(c, 2);
+    assert_int_equal(fc_wait(c, leave, 5000), 0);
+    assert_int_equal(ph_op_result(leave)->changed, local);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -301,6 +316,7 @@ int main(void)
         cmocka_unit_test(leaves_stop_at_the_initial_size),
         cmocka_unit_test(end_of_all_lowers_nothing),
         cmocka_unit_test(flush_is_answered_at_once),
+        cmocka_unit_test(leave_counts_what_it_hands_over),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
