@@ -80,10 +80,14 @@ static void read_exit_rcu(struct ph_child_row *row, const struct ph_child *child
         ph_exit_reason(exit, row->info.state == PH_STATE_FAILED, &row->reason);
 }
 
-/* The same for a child on another node, which reports only the reason. */
-static void read_reason_rcu(struct ph_child_row *row, const struct ph_placement *placement)
+/* The same for a child on another node, which reports only the reason, or on none. */
+static void read_reason_rcu(struct ph_child_row *row, const struct ph_subject *subject)
 {
-    const char *reason = placement ? ph_placement_reason_rcu(placement) : NULL;
+    const char *reason = NULL;
+    if (subject->placement)
+        reason = ph_placement_reason_rcu(subject->placement);
+    else if (subject->members && subject->members->partitioned)
+        reason = "this node is partitioned, and runs nothing: see `quorum`";
     if (reason)
         ph_text_put(&row->reason, reason);
 }
@@ -128,7 +132,7 @@ void ph_child_row_read_rcu(struct ph_child_row *row, struct ph_subject *subject)
     if (child)
         read_exit_rcu(row, child);
     else
-        read_reason_rcu(row, subject->placement);
+        read_reason_rcu(row, subject);
     ph_subject_instances_rcu(subject, put_node, &row->nodes);
 }
 

@@ -167,6 +167,26 @@ static void own_strategies_decide(void **state)
     end(&one);
 }
 
+/* A child that has lost its place with the node's quorum says why it does not start. */
+static void fenced_node_says_why_nothing_starts(void **state)
+{
+    (void)state;
+    struct embedded one = embed("n1", &(struct ph_listen_options){0});
+    const char *endpoint = ph_node_endpoint(one.node, PH_PORT_LINKS);
+    struct embedded two = embed("n2", &(struct ph_listen_options){.join = endpoint});
+    struct ph_child_item *child;
+    run(one.shell,
+        "wait nodes = 2 ; wait settled = true ; hub set partition=static static.size=2\n"
+        "start c module=echo ; migrate c to n1 ; wait settled = true",
+        NULL);
+    end(&two);
+    run(one.shell, "wait partitioned = true ; wait child c state = starting", NULL);
+    assert_int_equal(ph_find(one.hub, "c", &child), 0);
+    assert_string_equal(child->reason, "this node is partitioned, and runs nothing: see `quorum`");
+    ph_child_item_destroy(child);
+    end(&one);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -174,6 +194,7 @@ int main(void)
         cmocka_unit_test(node_listens_after_a_refusal),
         cmocka_unit_test(instances_list_the_primary_first),
         cmocka_unit_test(own_strategies_decide),
+        cmocka_unit_test(fenced_node_says_why_nothing_starts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
