@@ -53,6 +53,9 @@ struct ph_rare {
     struct ph_child *replica; /* on this node, or NULL */
     struct ph_stream *stream; /* or NULL */
 
+    /* By replica_set.c, replicas.c: */
+    uint64_t awaits_ms; /* when its move began to wait for the target's replica; 0: it has not */
+
     /* By consent.c: */
     _Atomic uint64_t deferred_ms; /* when it first put its move off; 0: it has not */
     uint64_t asks_ms; /* with `deferred_ms`: the retry_ms that its consent may cut short, or 0 */

@@ -168,17 +168,22 @@ bool ph_replicas_remain(const struct ph_hub *hub, const struct ph_entry *entry)
     return at != NULL;
 }
 
-bool ph_replicas_await(const struct ph_hub *hub, const struct ph_entry *entry, uint16_t target)
+bool ph_replicas_await(const struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
 {
     const struct ph_member *self = hub->cluster->members[0];
     const struct ph_replica *replica = ph_entry_replica_rcu(entry, target);
     struct ph_replica_set set;
     if (self->leaving || self->info.overdue || !look(hub, entry, &set) || !set.has[target])
         return false;
-    if (!replica)
-        return true;
-    uint64_t until_ms = replica->report.since_ms + hub->options.migrate_timeout_ms;
-    bool waits = replica->report.state == PH_STATE_STARTING && hub->now_ms < until_ms;
+    if (replica && replica->report.state != PH_STATE_STARTING)
+        return false;
+    if (!ph_entry_rare(entry)->awaits_ms)
+        ph_entry_edit(entry)->awaits_ms = hub->now_ms;
+    uint64_t since_ms = ph_entry_rare(entry)->awaits_ms;
+    if (replica && replica->report.since_ms < since_ms)
+        since_ms = replica->report.since_ms;
+    uint64_t until_ms = since_ms + hub->options.migrate_timeout_ms;
+    bool waits = hub->now_ms < until_ms;
     if (waits)
         ph_due_scan_at(hub->cluster, until_ms);
     return waits;

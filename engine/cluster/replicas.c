@@ -94,10 +94,19 @@ static void follow_primary(struct ph_hub *hub, struct ph_entry *entry, struct ph
         end(hub, child);
 }
 
+/* The child has moved, or need not any more: its next move has the whole time again. */
+static void end_wait(const struct ph_hub *hub, struct ph_entry *entry)
+{
+    if (ph_entry_rare(entry)->awaits_ms &&
+        (!entry->has_child || ph_cluster_owner(hub->cluster, entry) == 0))
+        ph_entry_edit(entry)->awaits_ms = 0;
+}
+
 void ph_replicas_review(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_child *child = ph_entry_rare(entry)->replica;
     bool allowed = !entry->has_child && is_allowed(hub, entry);
+    end_wait(hub, entry);
     ph_directory_drop_replicas(hub->directory, entry);
     ph_stream_review(hub, entry);
     report(hub, entry);

@@ -405,6 +405,30 @@ static void own_redundancy_sets_the_copies(void **state)
     fc_destroy(c);
 }
 
+/* Nor does a move wait for ever for a replica that never begins, here because the target has
+ * another table. Each move has the whole time. */
+static void move_waits_for_a_missing_replica_only_so_long(void **state)
+{
+    (void)state;
+    static const struct ph_redundancy own = {.copies = three_of_the_first};
+    struct fake_cluster *c = fc_create(0, PASSIVE "replica.factor=1 migrate.timeout=5s");
+    c->strategies.redundancy = &own;
+    fc_add(c, 0);
+    c->strategies.redundancy = NULL;
+    fc_add(c, 1);
+    fake_start(fc_hub(c, 0), "c-1", "");
+    fc_run(c, 100);
+    for (unsigned round = 0; round < 2; round++) {
+        assert_int_equal(fc_wait(c, fc_pin(c, 0, "c-1", "n1"), 1000), 0);
+        fc_run(c, 1000);
+        struct ph_op *move = fc_pin(c, 0, "c-1", "n2");
+        assert_int_equal(fc_wait(c, move, 4500), 1);
+        assert_int_equal(fc_wait(c, move, 1000), 0);
+        assert_int_equal(primary_of(c), 1);
+    }
+    fc_destroy(c);
+}
+
 /* It goes as soon as the link has room, not with the next interval. */
 static void state_waits_for_a_full_link(void **state)
 {
@@ -536,6 +560,7 @@ int main(void)
         cmocka_unit_test(job_has_no_replicas),
         cmocka_unit_test(strategies_are_refused_beside_an_older_member),
         cmocka_unit_test(own_redundancy_sets_the_copies),
+        cmocka_unit_test(move_waits_for_a_missing_replica_only_so_long),
         cmocka_unit_test(state_waits_for_a_full_link),
         cmocka_unit_test(two_losses_at_once_leave_enough_replicas),
         cmocka_unit_test(failed_stream_leaves_the_last_good_state),
