@@ -44,6 +44,7 @@ struct pending {
     struct ph_op *op;
     char *script;
     uint32_t line, column;
+    bool tolerated; /* by `try` */
 };
 
 struct ph_configuration {
@@ -359,6 +360,7 @@ static void expect(struct ph_configuration *configuration, const struct ph_sessi
     pending->script = ph_copy_text(session->script, strlen(session->script));
     pending->line = word->line;
     pending->column = word->column;
+    pending->tolerated = session->statement->tolerated;
     *configuration->last = pending;
     configuration->last = &pending->next;
 }
@@ -554,23 +556,38 @@ static void say_failures(struct ph_session *session, const struct pending *pendi
     }
 }
 
-/* Waits for the children to start, and prints failures. Requests that take longer continue, and
- * events report their result. */
-static void settle(struct ph_configuration *configuration, struct ph_session *session)
+/* Why the hub has not taken the line, or 0. It has taken one whose program cannot be started: that
+ * is tried again. */
+static int refusal_of(const struct ph_op_result *result)
 {
+    for (size_t i = 0; i < result->failure_count; i++)
+        if (ph_error_class(result->failures[i].code) == PH_CLASS_REFUSED)
+            return result->failures[i].code;
+    return result->failure_count ? 0 : result->code;
+}
+
+/* Waits for the children to start, prints failures, and returns the first refusal. Requests that
+ * take longer continue, and events report their result. */
+static int settle(struct ph_configuration *configuration, struct ph_session *session)
+{
+    int refusal = 0;
     uint64_t until_ms = ph_now_ms() + SETTLE_MS;
     while (configuration->pending) {
         struct pending *pending = configuration->pending;
         uint64_t now_ms = ph_now_ms();
         uint64_t left_ms = now_ms < until_ms ? until_ms - now_ms : 0;
         configuration->pending = pending->next;
-        if (ph_op_wait(pending->op, left_ms, &session->waiter) == 0)
+        if (ph_op_wait(pending->op, left_ms, &session->waiter) == 0) {
             say_failures(session, pending);
+            if (!refusal && !pending->tolerated)
+                refusal = refusal_of(ph_op_result(pending->op));
+        }
         ph_op_put(pending->op);
         ph_free(pending->script);
         ph_free(pending);
     }
     configuration->last = &configuration->pending;
+    return refusal;
 }
 
 struct stopped {
@@ -609,12 +626,12 @@ static void say_stopped(struct ph_configuration *configuration, struct ph_sessio
     ph_text_fini(&stopped.ids);
 }
 
-void ph_configuration_end(struct ph_configuration *configuration, struct ph_session *session)
+int ph_configuration_end(struct ph_configuration *configuration, struct ph_session *session)
 {
     /* Those of a hub that the file has created now: its journal starts them. */
     if (configuration->complete)
         (void)!stop_all_gone(configuration, session);
-    settle(configuration, session);
+    int refusal = settle(configuration, session);
     if (!session->place.again)
         say_stopped(configuration, session);
     int rc = configuration->path ? save(configuration) : 0;
@@ -623,4 +640,5 @@ void ph_configuration_end(struct ph_configuration *configuration, struct ph_sess
                         "%s cannot be written: %s; an edit of the configuration while "
                         "this node is down may not be noticed",
                         configuration->path, ph_error_text(rc));
+    return refusal;
 }

@@ -58,8 +58,9 @@ PH_MUST_CHECK int ph_configuration_stop_gone(struct ph_configuration *, struct p
 /* Second pass: handles a `start` statement with all its ids and their spec. Takes over `ids`. */
 PH_MUST_CHECK int ph_configuration_start(struct ph_configuration *, struct ph_session *,
                                          struct ph_ids *ids, struct ph_spec *);
-/* Ends the run: prints which children could not start so far, and saves the list. */
-void ph_configuration_end(struct ph_configuration *, struct ph_session *);
+/* Ends the run: prints which children could not start so far, and saves the list. Returns 0, or
+ * the error of the first line that a hub has refused. */
+PH_MUST_CHECK int ph_configuration_end(struct ph_configuration *, struct ph_session *);
 
 /* Does the configuration name that child of the hub? For any thread. */
 bool ph_configuration_names(struct ph_configuration *, const char *hub, const char *id);

@@ -63,8 +63,10 @@ static int pass(struct ph_configure *configure, const struct ph_script *script)
     configure->sink.quiet = false;
     if (configure->place.looks && code == 0)
         code = ph_run_exit_code(ph_client_stop_gone(client, configure->form, sink));
-    if (!configure->place.looks)
-        ph_client_end_configuration(client, configure->form, sink);
+    if (!configure->place.looks) {
+        int refusal = ph_client_end_configuration(client, configure->form, sink);
+        code = code ? code : ph_run_exit_code(refusal);
+    }
     end(configure, &run);
     client->close(client);
     return code;

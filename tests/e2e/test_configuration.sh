@@ -127,14 +127,21 @@ expect_code 1 attach reload
 has 'second: an earlier line' "$DIR/err"
 [ "$(pid_of second)" = "$second" ] || fail "a second line has restarted its child"
 
-# A circle is refused, and `reload` prints it.
+# A circle is refused: `reload` prints it, and fails.
 cat >"$conf" <<END
 start web after=second shutdown=9s log=$DIR/web.log check=exec:true -- sleep 2000
 start second after=web -- sh -c 'echo started >>$DIR/order; exec sleep 1000'
 END
-expect_code 0 attach reload
+expect_code 1 attach reload
+has 'not all of the configuration was applied' "$DIR/err"
 has 'conf:2:1: refused: .*a circle.*second -> web -> second' "$DIR/err"
 [ "$(pid_of second)" = "$second" ] || fail "a circle has touched second"
+
+# `try` tolerates that. A program that cannot be started is applied all the same, and tried again.
+sed -i 's/^start second/try &/' "$conf"
+echo 'start missing -- /nowhere/server' >>"$conf"
+expect_code 0 attach reload
+has 'conf:3:1: failed: missing: cannot execute' "$DIR/err"
 
 # A configuration that reloads itself ends all the same.
 echo 'reload' >>"$conf"
