@@ -26,6 +26,7 @@
 
 struct ph_child;
 struct ph_hub;
+struct ph_job_past;
 
 /* Counts this node's intents, and the changes for its journal. A request is answered when
  * everything up to its commit point is durable. */
@@ -63,6 +64,7 @@ struct ph_job {
     struct ph_ids begun_ids;    /* what to stop if the start is rolled back, … */
     struct ph_ids replaced_ids; /* … and what to start again … */
     struct ph_specs *replaced_specs; /* … with these; NULL: none */
+    struct ph_job_past *pasts;       /* … and what to remember as it was */
     uint64_t failed;                 /* children so far */
     bool rolling_back;
     bool aborted;       /* a rolling restart has failed: the remaining ids are skipped */
@@ -112,6 +114,7 @@ bool ph_job_note_begun(struct ph_hub *, struct ph_job *, const char *id, size_t 
                        struct ph_spec *replaced);
 /* For a settled job. True: it has something to take back, and is runnable again. */
 bool ph_job_roll_back(struct ph_hub *, struct ph_job *);
+void ph_job_drop_pasts(struct ph_job *);
 
 /* Creates a job in its list. The ids are moved. */
 struct ph_job *ph_job_create(struct ph_hub *, enum ph_event_type verb, struct ph_ids *ids);

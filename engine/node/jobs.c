@@ -48,6 +48,7 @@ static void end_job(struct ph_hub *hub, struct ph_job *job)
 {
     const char *unkept = ph_cluster_not_durable(hub, job->commit_point);
     ph_hub_finish_op(hub, job->op, unkept ? PH_EFAILED : 0, unkept);
+    ph_job_drop_pasts(job);
     ph_job_destroy(hub, job);
 }
 
@@ -130,6 +131,7 @@ void ph_hub_jobs_fini(struct ph_hub *hub)
     while ((job = jobs->undurable)) {
         jobs->undurable = job->next;
         ph_hub_finish_op(hub, job->op, PH_ESTOPPING, "the hub is ending");
+        ph_job_drop_pasts(job);
         ph_job_destroy(hub, job);
     }
 }

@@ -113,6 +113,20 @@ static void disk_keeps_no_more_than_the_node(void **state)
     assert_int_equal(fc_hub(c, 0)->hub.past.count, 50);
 }
 
+/* After a rollback the disk has the former spec of a stopped child again. */
+static void former_spec_outlives_a_rollback(void **state)
+{
+    struct fake_cluster *c = *state;
+    const struct ph_start_options options = {.rollback = true};
+    run_and_stop(c, "web", "args=1");
+    c->nodes[0]->fails = "bad";
+    struct ph_op *start = fake_start_with(fc_hub(c, 0), "web bad", "args=2", options);
+    assert_int_equal(fc_wait(c, start, 2000), PH_EPARTIAL);
+    begin_again(c);
+    request(c, PH_EVENT_START, "web");
+    assert_string_equal(ph_child_spec_rcu(fake_child(fc_hub(c, 0), "web"))->args, "1");
+}
+
 #define REMEMBERED_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -120,6 +134,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         REMEMBERED_TEST(node_that_died_knows_what_was_stopped),
         REMEMBERED_TEST(disk_keeps_no_more_than_the_node),
+        REMEMBERED_TEST(former_spec_outlives_a_rollback),
         cmocka_unit_test(node_that_remembers_nothing_answers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

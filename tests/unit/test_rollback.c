@@ -3,6 +3,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -76,6 +77,36 @@ static void rollback_leaves_refused_children_alone(void **state)
     fake_assert_gone(fake, "a");
 }
 
+static void assert_remembered(const struct ph_hub *hub, const char *id, enum ph_child_past past,
+                              const char *args)
+{
+    const struct ph_child *child = ph_past_find(hub, id, strlen(id));
+    assert_non_null(child);
+    assert_int_equal(ph_child_state(child), past);
+    assert_string_equal(ph_child_spec_rcu(child)->args, args);
+}
+
+/* Children that were stopped or had ended are remembered as before, also if their new instance
+ * never ran. */
+static void rollback_remembers_a_stopped_child_as_it_was(void **state)
+{
+    struct fake_hub *fake = *state;
+    fake_run_child(fake, "old", "args=1");
+    fake_stop(fake, "old");
+    fake_down(fake, "old", PH_EXIT_CODE, 0);
+    fake_run_child(fake, "job", "args=1 restart=temporary");
+    fake_down(fake, "job", PH_EXIT_CODE, 3);
+    struct ph_op *op =
+        fake_start_with(fake, "old job", "args=2", (struct ph_start_options){.rollback = true});
+    fake_up(fake, "old");
+    fake_down(fake, "job", PH_EXIT_EXEC, 2);
+    fake_down(fake, "old", PH_EXIT_CODE, 0);
+    assert_int_equal(fake_code(op), PH_EPARTIAL);
+    assert_remembered(&fake->hub, "old", PH_CHILD_STOPPED, "1");
+    assert_remembered(&fake->hub, "job", PH_CHILD_DONE, "1");
+    assert_int_equal(ph_child_exit_rcu(ph_past_find(&fake->hub, "job", 3))->value, 3);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fake_set_up, fake_tear_down)
 
 int main(void)
@@ -85,6 +116,7 @@ int main(void)
         TEST(rollback_stops_a_failed_child_that_would_start_again),
         TEST(rollback_gives_a_replaced_child_its_spec_again),
         TEST(rollback_leaves_refused_children_alone),
+        TEST(rollback_remembers_a_stopped_child_as_it_was),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
