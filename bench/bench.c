@@ -417,11 +417,14 @@ static const struct option {
     {.name = "--help", .letter = "-h", .read = set_help, .use = " print the usage", .flag = true},
 };
 
-static const struct option *find_option(const char *name)
+/* `word` is a name, or --NAME=VALUE. */
+static const struct option *find_option(const char *word)
 {
+    size_t length = strcspn(word, "=");
     for (const struct option *at = option_table; at < option_table + PH_COUNT_OF(option_table);
          at++)
-        if (strcmp(at->name, name) == 0 || (at->letter && strcmp(at->letter, name) == 0))
+        if ((strncmp(at->name, word, length) == 0 && !at->name[length]) ||
+            (at->letter && strcmp(at->letter, word) == 0))
             return at;
     return NULL;
 }
@@ -482,10 +485,14 @@ static int read_arguments(struct options *options, int argc, char **argv)
             options->suite = argv[i];
             continue;
         }
-        if (!option->flag && ++i == argc)
-            return refuse(argv[i - 1], "needs a value");
-        if (!option->read(options, argv[i]))
-            return refuse_value(argv[i - 1], argv[i], option->use);
+        const char *equals = strchr(argv[i], '='), *name = equals ? option->name : argv[i];
+        if (option->flag && equals)
+            return refuse(name, "takes no value");
+        if (!option->flag && !equals && ++i == argc)
+            return refuse(name, "needs a value");
+        const char *value = equals ? equals + 1 : argv[i];
+        if (!option->read(options, value))
+            return refuse_value(name, value, option->use);
         if (options->help)
             return 0;
     }

@@ -91,7 +91,8 @@ for words in --help -h 'all --load -h' 'compare --help' 'plot -h'; do
 done
 
 # The form has two names and any place, and a wrong one is refused by the name of the option.
-for words in '--output json' 'compare -o json old.json new.json' 'compare old.json --output json new.json'; do
+for words in '--output json' 'compare -o json old.json new.json' 'compare old.json --output json new.json' \
+    '--rounds=1 --output=json' 'compare old.json --output=json new.json'; do
     expect_code 0 "$PROCHUB" bench $words
     has '^\[\{"t":"bench_' out
 done

@@ -271,6 +271,10 @@ static void wrong_arguments_are_refused(void **state)
         {.words = {"migrate", "--keys", "some"}, .said = "--keys 'some': no|yes|both"},
         {.words = {"start", "--mode", "hot"}, .said = "'start': nothing of it has a --mode"},
         {.words = {"start", "-o", "xml"}, .said = "-o 'xml': FORM  table"},
+        {.words = {"start", "--rounds=0"}, .said = "--rounds '0': N  rounds"},
+        {.words = {"start", "--rounds=", "1"}, .said = "--rounds '': N  rounds"},
+        {.words = {"--round=1"}, .said = "'--round=1': no such option"},
+        {.words = {"--quick=no"}, .said = "'--quick': takes no value"},
     };
     for (size_t i = 0; i < PH_COUNT_OF(wrong); i++) {
         assert_int_equal(run_bench(wrong[i].words), 2);

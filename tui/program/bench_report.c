@@ -207,10 +207,13 @@ static int read_request(struct request *request, int argc, char **argv, struct p
         request->help = strcmp(word, "-h") == 0 || strcmp(word, "--help") == 0;
         if (request->help)
             return 0;
-        if (request->compares && (strcmp(word, "-o") == 0 || strcmp(word, "--output") == 0)) {
-            if (++i == argc || !ph_form_parse(argv[i], &request->form))
+        bool joined = strncmp(word, "--output=", strlen("--output=")) == 0;
+        if (request->compares &&
+            (joined || strcmp(word, "-o") == 0 || strcmp(word, "--output") == 0)) {
+            const char *form = joined ? strchr(word, '=') + 1 : ++i < argc ? argv[i] : "";
+            if (!ph_form_parse(form, &request->form))
                 return ph_error_set(error, PH_EUSAGE, "%s takes table, wide, json, jsonl or tsv",
-                                    word);
+                                    joined ? "--output" : word);
         } else if (request->path_count++ < PH_COUNT_OF(request->paths)) {
             request->paths[request->path_count - 1] = word;
         }
