@@ -515,6 +515,26 @@ static void configuration_that_is_read_again_sets_its_news(void **state)
     assert_int_equal(options(c, 2)->move_rate, 4);
 }
 
+/* A set that restores former values is not confirmed by a late answer to those. */
+static void old_answer_does_not_end_a_set(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    c->pipes[1][0].stream_ms = 200;
+    begin_set(c, 0, "move.rate=5\n", false);
+    fc_run(c, 50);
+    begin_set(c, 0, "move.rate=6\n", false);
+    fc_run(c, 50);
+    fc_cut(c, 0, 1);
+    struct ph_op *back = begin_set(c, 0, "move.rate=5\n", false);
+    assert_int_equal(fc_wait(c, back, 400), 1);
+    assert_int_equal(options(c, 1)->move_rate, 6);
+    fc_heal(c);
+    assert_int_equal(fc_wait(c, back, 1000), 0);
+    assert_int_equal(options(c, 1)->move_rate, 5);
+    fc_destroy(c);
+}
+
 #define OPTIONS_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -542,6 +562,7 @@ int main(void)
         cmocka_unit_test(configuration_is_remembered_over_a_graceful_end),
         cmocka_unit_test(set_outlives_all_nodes),
         OPTIONS_TEST(configuration_that_is_read_again_sets_its_news),
+        cmocka_unit_test(old_answer_does_not_end_a_set),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* The shared library with linked nodes. */
-#include "tests/contract/library.h"
+#include "tests/contract/results.h"
 
 #include <stdatomic.h>
 
@@ -187,6 +187,27 @@ static void fenced_node_says_why_nothing_starts(void **state)
     end(&one);
 }
 
+/* `child ID` says on each node that an aborted move holds the child, until the move is retried. */
+static void child_tells_of_its_aborted_move(void **state)
+{
+    (void)state;
+    struct embedded one = embed("n1", &(struct ph_listen_options){0});
+    run(one.shell, "start c-1 module=echo ; migrate c-1 to n1 ; migrations pause", NULL);
+    const char *endpoint = ph_node_endpoint(one.node, PH_PORT_LINKS);
+    struct embedded two = embed("n2", &(struct ph_listen_options){.join = endpoint});
+    run(one.shell, "wait nodes = 2 ; wait settled = true ; unpin c-1 ; wait migrating = 1", NULL);
+    prints(one.shell, "json", "child c-1", "gives it to n2, where it is not yet\"");
+    run(one.shell, "migrations abort c-1 ; migrations resume", NULL);
+    const char *held = "gives it to n2, where it is not yet: its move was aborted, and waits for "
+                       "`migrations retry`\"";
+    prints(one.shell, "json", "child c-1", held);
+    prints(two.shell, "json", "wait count(node:n1) = 1 ; child c-1", held);
+    run(one.shell, "migrations retry c-1 ; wait count(node:n2) = 1 ; wait settled = true", NULL);
+    prints(one.shell, "json", "child c-1", "\"why\":\"the distribution gives it to n2\"");
+    end(&two);
+    end(&one);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -195,6 +216,7 @@ int main(void)
         cmocka_unit_test(instances_list_the_primary_first),
         cmocka_unit_test(own_strategies_decide),
         cmocka_unit_test(fenced_node_says_why_nothing_starts),
+        cmocka_unit_test(child_tells_of_its_aborted_move),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
