@@ -308,6 +308,24 @@ static void consent_comes_unasked(void **state)
     assert_string_equal(stage->heard, "kept:busy consents");
 }
 
+/* A program that sends `consent` without end is read with pauses. Its answers still count. */
+static void flood_of_consent_is_read_slowly(void **state)
+{
+    struct stage *stage = *state;
+    work(stage);
+    for (int i = 0; i < 100; i++)
+        assert_int_equal(send(stage->program, "consent\n", 8, 0), 8);
+    uint64_t before_ms = ph_now_ms();
+    ph_loop_turn(&stage->loop, 0);
+    send_message(stage, PH_MESSAGE_CAST, "one");
+    assert_asked(stage, "cast one\n");
+    say_text(stage, "error no\n");
+    for (int i = 0; i < TURNS && !*stage->heard; i++)
+        ph_loop_turn(&stage->loop, 100);
+    assert_string_equal(stage->heard, "refused:no");
+    assert_true(ph_now_ms() >= before_ms + 20);
+}
+
 /* One that works hears of a higher epoch when the message in hand is answered, before the others.
  * Whatever it answers, it goes on. */
 static void higher_epoch_disturbs_nothing(void **state)
@@ -519,6 +537,7 @@ int main(void)
         PROTOCOL(save_comes_before_unread_mail),
         PROTOCOL(merge_comes_between_messages),
         PROTOCOL(consent_comes_unasked),
+        PROTOCOL(flood_of_consent_is_read_slowly),
         PROTOCOL(higher_epoch_disturbs_nothing),
         PROTOCOL(only_unwritten_messages_are_given_back),
         PROTOCOL(last_words_count),

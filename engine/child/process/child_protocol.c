@@ -19,7 +19,9 @@ enum {
     LAST_READS = 64,
     KEPT_BYTES = 64 * 1024, /* memory that an empty buffer may keep */
     WHY_BYTES = 200,
-    HUNG_MS = 1000, /* time for the exit after the socket was closed */
+    HUNG_MS = 1000,   /* time for the exit after the socket was closed */
+    UNASKED_MAX = 64, /* after so many `consent` lines in a row … */
+    PAUSE_MS = 20,    /* … the socket is not read for this time */
 };
 
 /* ---- Failures -------------------------------------------------------------------------------- */
@@ -101,6 +103,11 @@ static bool send_some(struct ph_child_protocol *protocol)
     return true;
 }
 
+static uint32_t events_of(const struct ph_child_protocol *protocol)
+{
+    return EPOLLIN | (protocol->blocked ? EPOLLOUT : 0u);
+}
+
 static void flush(struct ph_child_protocol *protocol)
 {
     if (protocol->source.fd < 0)
@@ -112,8 +119,8 @@ static void flush(struct ph_child_protocol *protocol)
     }
     if (protocol->blocked != has_more(protocol)) {
         protocol->blocked = !protocol->blocked;
-        ph_loop_modify(protocol->loop, &protocol->source,
-                       EPOLLIN | (protocol->blocked ? EPOLLOUT : 0u));
+        if (!protocol->pause.link)
+            ph_loop_modify(protocol->loop, &protocol->source, events_of(protocol));
     }
 }
 
@@ -399,7 +406,9 @@ static void take_line(struct ph_child_protocol *protocol, char *bytes, size_t le
     struct ph_line line;
     const char *why = ph_line_parse(bytes, length, &line);
     answer act = why ? NULL : table[protocol->state][line.verb];
-    if (!why && line.verb == PH_LINE_CONSENT)
+    bool unasked = !why && line.verb == PH_LINE_CONSENT;
+    protocol->unasked = unasked ? protocol->unasked + 1 : 0;
+    if (unasked)
         consents(protocol);
     else if (act && !has_more(protocol)) /* an answer must follow the whole request */
         act(protocol, &line);
@@ -446,6 +455,20 @@ static bool hear(struct ph_child_protocol *protocol)
     return false;
 }
 
+/* Requests limit all other lines. A program that floods `consent` waits at its full socket. */
+static void begin_pause(struct ph_child_protocol *protocol)
+{
+    protocol->unasked = 0;
+    ph_loop_pause(protocol->loop, &protocol->source);
+    ph_alarm_set(protocol->loop, &protocol->pause, ph_now_ms() + PAUSE_MS);
+}
+
+static void end_pause(struct ph_alarm *alarm)
+{
+    struct ph_child_protocol *protocol = ph_container_of(alarm, struct ph_child_protocol, pause);
+    ph_loop_resume(protocol->loop, &protocol->source, events_of(protocol));
+}
+
 static void source_ready(struct ph_source *source, uint32_t events)
 {
     struct ph_child_protocol *protocol = ph_container_of(source, struct ph_child_protocol, source);
@@ -453,6 +476,8 @@ static void source_ready(struct ph_source *source, uint32_t events)
         flush(protocol);
     if (events & ~(uint32_t)EPOLLOUT)
         hear(protocol);
+    if (protocol->unasked >= UNASKED_MAX)
+        begin_pause(protocol);
 }
 
 /* ---- Life ------------------------------------------------------------------------------------ */
@@ -465,6 +490,7 @@ void ph_child_protocol_init(struct ph_child_protocol *protocol, struct ph_loop *
         .loop = loop,
         .source = {.fd = -1, .ready = source_ready},
         .hung = {.ring = hung},
+        .pause = {.ring = end_pause},
     };
 }
 
@@ -473,6 +499,7 @@ int ph_child_protocol_open(struct ph_child_protocol *protocol, int fd)
     ph_assert(protocol->state == PH_CHILD_PROTOCOL_CLOSED);
     protocol->wants_save = protocol->wants_copy = protocol->defers = false;
     protocol->ending = protocol->blocked = false;
+    protocol->unasked = 0;
     ph_text_fini(&protocol->saved);
     return ph_loop_add(protocol->loop, &protocol->source, fd, EPOLLIN);
 }
@@ -490,6 +517,7 @@ struct ph_message_box *ph_child_protocol_close(struct ph_child_protocol *protoco
     struct ph_message_box *back = protocol->box;
     ph_loop_remove(protocol->loop, &protocol->source);
     ph_alarm_cancel(&protocol->hung);
+    ph_alarm_cancel(&protocol->pause);
     if (back && protocol->box_begun) {
         ph_message_box_destroy(back, PH_EFAILED, "the child ended before it answered");
         back = NULL;

@@ -5,7 +5,8 @@
  * A table [STATE][ANSWER] of functions. A program that sends an invalid line, or an answer without
  * a request, is killed. The next message is taken from the owner only after the last one was
  * answered, so messages that a program did not get stay in its mailbox. Limited are the length of a
- * line, the size of a saved state and the work in one turn of the loop. Monitor's thread only.
+ * line, the size of a saved state, the work in one turn of the loop, and the rate of `consent`
+ * lines. Monitor's thread only.
  */
 #ifndef PH_ENGINE_CHILD_PROCESS_CHILD_PROTOCOL_H
 #define PH_ENGINE_CHILD_PROCESS_CHILD_PROTOCOL_H
@@ -63,13 +64,15 @@ struct ph_child_protocol {
     struct ph_loop *loop;
     struct ph_source source;
     enum ph_child_protocol_state state;
-    uint64_t epoch, told; /* epoch of the active role: the present one, and the last one sent */
-    bool wants_save;      /* "save" is to be sent when no request is open */
-    bool wants_copy;      /* the same for "copy" */
-    bool forced, insists; /* that save may not be put off; the program was told so */
-    bool defers;          /* it has put a save off, and not consented since */
-    bool ending;          /* no more requests are sent */
-    struct ph_alarm hung; /* timeout for the exit of a program that has closed its end */
+    uint64_t epoch, told;  /* epoch of the active role: the present one, and the last one sent */
+    bool wants_save;       /* "save" is to be sent when no request is open */
+    bool wants_copy;       /* the same for "copy" */
+    bool forced, insists;  /* that save may not be put off; the program was told so */
+    bool defers;           /* it has put a save off, and not consented since */
+    bool ending;           /* no more requests are sent */
+    struct ph_alarm hung;  /* timeout for the exit of a program that has closed its end */
+    unsigned unasked;      /* `consent` lines since the last answer or pause */
+    struct ph_alarm pause; /* while it is set, the socket is not watched */
 
     struct ph_message_box *box; /* the message that was not answered yet */
     bool box_begun;             /* a part of it was sent */
