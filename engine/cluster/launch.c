@@ -206,6 +206,15 @@ static bool is_on_its_way(struct ph_hub *hub, const struct ph_entry *entry)
     return true;
 }
 
+/* A node that is left out resets its links, and until they are back it seems to be a side of its
+ * own. */
+static bool is_excluded(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    return cluster->excluded || (cluster->in_view == 1 && cluster->excluded_ms &&
+                                 hub->now_ms - cluster->excluded_ms < 2 * cluster->dead_after_ms);
+}
+
 /* Nobody is known to run the child, but is it too early to start it here? While two sides of a hub
  * join, the other side may run its children without this node knowing it. If the answer is yes,
  * another look is arranged. */
@@ -229,7 +238,7 @@ bool ph_cluster_is_too_early(struct ph_hub *hub, const struct ph_entry *entry)
     /* The child may start if nothing suggests another instance: this node is in the view, no node
      * outside has the child, and no such node can still report it, or the intent is of this
      * side. */
-    if (!cluster->excluded && !has && (!comes || is_ours(hub, entry)) &&
+    if (!is_excluded(hub) && !has && (!comes || is_ours(hub, entry)) &&
         !ph_quorum_is_outside(hub, entry))
         return false;
     if (cluster->retry_ms == PH_NEVER)

@@ -217,13 +217,13 @@ static void announce_change(struct ph_hub *hub, const struct ph_member *member, 
  * quorum strategy `dropped` delays their start here until its lease has expired (all_released). */
 static void lose_member(struct ph_hub *hub, struct ph_member *member)
 {
+    tell_change(hub, member, false); /* while it is still known whether the member is heard */
     if (!member->info.in_view && !member->gone) {
         member->dropped = ph_cluster_needs_quorum(hub);
         member->dropped_ms = hub->now_ms;
     }
     if (!member->left)
         ph_mail_begin_anew(hub->cluster);
-    tell_change(hub, member, false);
     ph_session_end(hub, member);
     ph_cluster_requests_lost(hub, member->slot);
     ph_moves_lost(hub, member->slot);

@@ -145,6 +145,28 @@ static void pair_that_is_cut_is_not_in_one_view(void **state)
     fc_assert_listed_everywhere(c, "a-[1..30]");
 }
 
+/* The node that is left out is no side: it starts none of the children that the others run. */
+static void broken_link_doubles_no_child_of_others(void **state)
+{
+    (void)state;
+    for (unsigned round = 0; round < 5; round++) {
+        struct fake_cluster *c = fc_create_settled(5, "");
+        unsigned a = round, b = (round + 1) % 5;
+        fc_start(c, 0, "a-[1..50]");
+        fc_settle(c);
+        uint64_t most = fc_local(c, a) > fc_local(c, b) ? fc_local(c, a) : fc_local(c, b);
+        fc_run(c, 20000 + 130 * round);
+        fc_cut(c, a, b);
+        fc_cut(c, b, a);
+        fc_run(c, 30000);
+        assert_once(c, "a", 50);
+        assert_in_range(fc_starts(c), 51, 50 + most);
+        assert_non_null(strstr(fake_last(fc_hub(c, (round + 2) % 5), "node_down", NULL)->text,
+                               "not all nodes"));
+        fc_destroy(c);
+    }
+}
+
 /* Who reaches one of the others only sees too little to tell that those are a side without it; it
  * stops what it has all the same, whichever node it is. */
 static void node_that_reaches_one_of_a_side_is_left_out(void **state)
@@ -532,6 +554,7 @@ int main(void)
         MAJORITY_TEST(partitions_lock_admits_members),
         MAJORITY_TEST(quorum_counts_from_the_largest_size),
         PARTITION_TEST(join_over_uneven_links_moves_each_child_once),
+        cmocka_unit_test(broken_link_doubles_no_child_of_others),
         cmocka_unit_test(node_with_a_broken_link_drives_no_member_out),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
