@@ -160,6 +160,8 @@ struct ph_launch {
 
 /* Starts the child here, in this step. */
 struct ph_child *ph_cluster_launch(struct ph_hub *, struct ph_entry *, const struct ph_launch *);
+/* The child here, a standby instance that was a passive replica, is that again. */
+void ph_cluster_demote(struct ph_hub *, struct ph_entry *);
 /* The child runs nowhere, as far as is known here. Is it too early to start it, because another
  * node may run or start it? Then it is checked again soon. */
 bool ph_cluster_is_too_early(struct ph_hub *, const struct ph_entry *);

@@ -137,6 +137,16 @@ static void promote(struct ph_hub *hub, struct ph_entry *entry, struct ph_child 
         ph_mail_child_here(hub, entry, launch->moved);
 }
 
+/* No message has reached a standby instance, so there is none to collect. */
+void ph_cluster_demote(struct ph_hub *hub, struct ph_entry *entry)
+{
+    struct ph_child *child = ph_entry_child(entry);
+    child->entry = 0;
+    entry->has_child = false;
+    ph_rivals_forget(entry);
+    ph_replicas_take_back(hub, entry, child);
+}
+
 struct ph_child *ph_cluster_launch(struct ph_hub *hub, struct ph_entry *entry,
                                    const struct ph_launch *launch)
 {

@@ -268,6 +268,15 @@ static bool is_hot(const struct ph_hub *hub, const struct ph_entry *entry)
                ->can_prepare(ph_child_spec_rcu(ph_entry_child(entry)));
 }
 
+/* A standby instance would replace the target's active replica, at each try of a move that the
+ * child puts off. */
+static bool would_disturb(const struct ph_entry *entry, uint16_t target)
+{
+    const struct ph_replica *replica = ph_entry_replica_rcu(entry, target);
+    return replica && !replica->report.passive &&
+           atomic_load_explicit(&ph_entry_rare(entry)->deferred_ms, memory_order_relaxed);
+}
+
 /* Without this check a child might be stopped for a target that cannot run it. */
 static bool has_to_ask(const struct ph_hub *hub, const struct ph_entry *entry,
                        const struct ph_member *target)
@@ -314,7 +323,7 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
     move->idle = state == PH_STATE_BACKOFF || state == PH_STATE_FAILED;
     move->left = last;
     move->places = places;
-    move->hot = !last && is_hot(hub, entry);
+    move->hot = !last && is_hot(hub, entry) && !would_disturb(entry, target);
     if (last || (!move->hot && !has_to_ask(hub, entry, cluster->members[target]))) {
         hold_still(hub, move);
         return;

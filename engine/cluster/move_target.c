@@ -248,10 +248,15 @@ void ph_cluster_child_prepared(struct ph_hub *hub, struct ph_child *child)
 
 void ph_move_stand_down(struct ph_hub *hub, struct ph_transfer *move)
 {
-    struct ph_child *child = ph_entry_child(move->entry);
+    struct ph_entry *entry = move->entry;
+    struct ph_child *child = ph_entry_child(entry);
     struct ph_super_call call = {.event = PH_SUPER_STOP};
-    if (child && !ph_super_ends(child))
+    if (child && ph_move_is_standby(entry) && ph_super_is_promoted(child)) {
+        ph_move_arrived(hub, entry, PH_ECANCELED, "stopped before it ran");
+        ph_cluster_demote(hub, entry);
+    } else if (child && !ph_super_ends(child)) {
         ph_super_handle(hub, child, &call);
+    }
 }
 
 /* A piece of a copy. Each one is answered, because the source limits the pieces in flight. */

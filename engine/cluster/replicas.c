@@ -136,3 +136,10 @@ struct ph_child *ph_replicas_take(struct ph_hub *hub, struct ph_entry *entry)
     report(hub, entry);
     return child;
 }
+
+void ph_replicas_take_back(struct ph_hub *hub, struct ph_entry *entry, struct ph_child *child)
+{
+    ph_entry_edit(entry)->replica = child;
+    ph_super_demote(hub, child);
+    report(hub, entry);
+}

@@ -67,6 +67,8 @@ void ph_replicas_review(struct ph_hub *, struct ph_entry *);
 void ph_replicas_child_changed(struct ph_hub *, struct ph_child *, bool gone);
 /* The replica here is no replica any more. Returns it, or NULL. */
 struct ph_child *ph_replicas_take(struct ph_hub *, struct ph_entry *);
+/* It has only stood by for a move, and is the replica again. */
+void ph_replicas_take_back(struct ph_hub *, struct ph_entry *, struct ph_child *);
 
 /* ---- replica_stream.c ------------------------------------------------------------------------ */
 

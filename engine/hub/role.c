@@ -42,6 +42,14 @@ void ph_super_promote(struct ph_hub *hub, struct ph_child *child, bool standby,
             &(struct ph_super_call){.event = PH_SUPER_ACTIVATE, .saved = &supervision->unused});
 }
 
+void ph_super_demote(struct ph_hub *hub, struct ph_child *child)
+{
+    child->supervision->standby = child->supervision->promoted = false;
+    ph_child_set_role(child, PH_ROLE_PASSIVE);
+    ph_super_set_state(hub, child, PH_STATE_RUNNING);
+    ph_super_maybe_forget(child);
+}
+
 bool ph_super_is_promoted(const struct ph_child *child)
 {
     return ph_child_state(child) == PH_STATE_STARTING && child->supervision &&

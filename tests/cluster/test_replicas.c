@@ -429,6 +429,52 @@ static void move_waits_for_a_missing_replica_only_so_long(void **state)
     fc_destroy(c);
 }
 
+/* Each try of a hot move makes the target's replica its standby instance. A passive one is a
+ * replica again afterwards. An active one has to be replaced for that, but only once. */
+static void move_that_is_put_off_spares_the_replica(void **state)
+{
+    (void)state;
+    static const char *const options[] = {WARM "migration=hot", "redundancy=replica migration=hot"};
+    for (unsigned active = 0; active < 2; active++) {
+        struct fake_cluster *c = create(2, options[active], 1);
+        unsigned source = primary_of(c), target = 1 - source;
+        uint64_t starts = c->nodes[target]->starts;
+        set_state(c, "work");
+        c->nodes[source]->defers = true;
+        struct ph_op *move = fc_pin(c, source, "c-1", target ? "n2" : "n1");
+        fc_run(c, 4500);
+        assert_int_equal(c->nodes[source]->asked, 5);
+        assert_int_equal(fc_replicas(c, "c-1", active), 1u << target);
+        assert_int_equal(c->nodes[target]->starts, starts + 2 * active);
+        c->nodes[source]->defers = false;
+        assert_int_equal(fc_wait(c, move, 1000), 0);
+        assert_int_equal(primary_of(c), target);
+        assert_state_begins(c, "work");
+        fc_destroy(c);
+    }
+}
+
+/* The replica stands by for a move when the primary's node dies. */
+static void replica_outlives_the_source_of_a_move(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, WARM "migration=hot", 1);
+    unsigned source = primary_of(c), target = replica_of(c);
+    set_state(c, "work");
+    fc_run(c, 2000);
+    uint64_t starts = c->nodes[target]->starts;
+    c->drop[PH_FRAME_MOVE_REPLIES] = 1;
+    (void)fc_pin(c, source, "c-1", target ? "n2" : "n1");
+    fc_run(c, 100);
+    assert_int_equal(c->drop[PH_FRAME_MOVE_REPLIES], 0);
+    fc_kill(c, source, true);
+    fc_run(c, 10000);
+    assert_int_equal(primary_of(c), target);
+    assert_state_begins(c, "work");
+    assert_int_equal(c->nodes[target]->starts, starts);
+    fc_destroy(c);
+}
+
 /* It goes as soon as the link has room, not with the next interval. */
 static void state_waits_for_a_full_link(void **state)
 {
@@ -560,6 +606,8 @@ int main(void)
         cmocka_unit_test(job_has_no_replicas),
         cmocka_unit_test(strategies_are_refused_beside_an_older_member),
         cmocka_unit_test(own_redundancy_sets_the_copies),
+        cmocka_unit_test(move_that_is_put_off_spares_the_replica),
+        cmocka_unit_test(replica_outlives_the_source_of_a_move),
         cmocka_unit_test(move_waits_for_a_missing_replica_only_so_long),
         cmocka_unit_test(state_waits_for_a_full_link),
         cmocka_unit_test(two_losses_at_once_leave_enough_replicas),
