@@ -15,6 +15,7 @@
 #include "engine/base/supply.h"
 
 enum { STEP = PH_REF_WORD, SIZES = PH_SLAB_RECORD_MAX / STEP + 1 };
+enum { FRESH_AHEAD = 512 }; /* bytes; the processor's own prefetch stops at the end of each page */
 
 /* What the owner has in stock counts as in use. */
 struct slab {
@@ -149,6 +150,8 @@ static void *take(struct ph_slabs *slabs, size_t stride)
     record = stock->fresh;
     stock->fresh += stride;
     stock->fresh_count--;
+    __builtin_prefetch(stock->fresh + FRESH_AHEAD, 1);
+    __builtin_prefetch(stock->fresh + FRESH_AHEAD + PH_CACHE_LINE, 1);
     return record;
 }
 

@@ -93,8 +93,13 @@ __attribute__((flatten)) void ph_table_prefetch_rcu(const struct ph_table *table
         homes[i] = ph_table_bucket(index, hashes[i], 0);
         __builtin_prefetch(homes[i]);
     }
-    for (size_t i = first; i < ahead->count; i++)
+    for (size_t i = first; i < ahead->count; i++) {
         ahead->likely[i] = ph_bucket_likely(homes[i], hashes[i]);
+        /* An id that is not found is mostly added next. Later loads would wait for that store. */
+        if (!ahead->likely[i])
+            __builtin_prefetch(
+                hashes_of(ph_table_segment(index, hashes[i]), buckets_of(index), homes[i]), 1);
+    }
 }
 
 static void advance(struct ph_table_cursor *cursor)
