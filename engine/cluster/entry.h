@@ -75,7 +75,7 @@ struct ph_entry {
     /* By journal.c, journal_note.c: */
     bool noted : 1; /* queued in the list of intents for the journal */
 
-    /* By reconcile.c, routine.c, due.c, placement.c, directory.c: */
+    /* By reconcile.c, routine.c, requests.c, due.c, placement.c, directory.c: */
     bool queued : 1;    /* queued for the reconciler */
     bool misplaced : 1; /* counted as misplaced: it is not where it belongs */
     unsigned shown : 4; /* state under which it is counted; PH_STATES: none */

@@ -379,9 +379,19 @@ void ph_cluster_reconcile_fully(struct ph_hub *hub, struct ph_entry *entry)
     ph_directory_trim(hub->directory, entry);
 }
 
+static void adopt_orphan(struct ph_hub *hub, struct ph_entry *entry)
+{
+    ph_cluster_count(hub, entry, PH_STATE_UNKNOWN, true);
+    if (ph_cluster_starter(hub->cluster, entry) == 0)
+        take_over(hub, entry);
+    ph_directory_trim(hub->directory, entry);
+}
+
 static void reconcile(struct ph_hub *hub, struct ph_entry *entry)
 {
-    if (!ph_routine_reconcile(hub, entry))
+    if (ph_routine_is_orphan(hub, entry))
+        adopt_orphan(hub, entry);
+    else if (!ph_routine_reconcile(hub, entry))
         ph_cluster_reconcile_fully(hub, entry);
 }
 

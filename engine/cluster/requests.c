@@ -377,8 +377,13 @@ static void start_new(struct ph_hub *hub, struct ph_job *job, struct ph_entry *e
     }
     if (!ph_job_note_begun(hub, job, entry->id, entry->id_length, NULL))
         return;
+    /* Nothing is known of most new ids, and then a child that begins here needs no look. */
+    bool blank = !entry->clock && !entry->queued && !ph_entry_first_rcu(entry) &&
+                 ph_entry_more(entry) == &ph_nothing_more;
     ph_entry_never_ran(entry);
+    entry->queued |= blank;
     ph_cluster_want(hub, entry, spec, 0);
+    entry->queued &= !blank;
     if (ph_entry_pin(entry))
         ph_cluster_pin(hub, entry, 0); /* the pin of an earlier child with that id */
     /* The child starts at once if it belongs here and cannot run elsewhere: no instance is known or
@@ -386,10 +391,12 @@ static void start_new(struct ph_hub *hub, struct ph_job *job, struct ph_entry *e
      * request waits for whoever starts it. */
     if (!entry->has_child && !hub->stopping && !ph_entry_rare(entry)->moved_to && cluster->agreed &&
         !hub->fenced && !ph_hub_guides(hub, spec) && ph_cluster_owner(cluster, entry) == 0 &&
-        !ph_cluster_live_placement(cluster, entry, 0))
+        !ph_cluster_live_placement(cluster, entry, 0)) {
         ph_cluster_launch(hub, entry, &(struct ph_launch){.job = job});
-    else
+    } else {
         wait_for(hub, entry, job, PH_EVENT_START, PH_NO_MEMBER)->spec = ph_spec_get(spec);
+        ph_cluster_touch(hub, entry);
+    }
 }
 
 /* Starts a child again that has failed for good. */

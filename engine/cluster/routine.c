@@ -130,6 +130,15 @@ void ph_routine_touch(struct ph_hub *hub, struct ph_entry *entry)
         ph_cluster_touch(hub, entry);
 }
 
+bool ph_routine_is_orphan(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const struct ph_placement *at = entry->has_child ? NULL : ph_entry_first_rcu(entry);
+    const struct ph_more *more = ph_entry_more(entry);
+    return at && !ph_cluster_in_view(hub->cluster, at->member) && !ph_placement_next_rcu(at) &&
+           !ph_directory_is_void(hub->directory, at) && !more->move && !more->pending &&
+           is_usual(hub, entry);
+}
+
 bool ph_routine_reconcile(struct ph_hub *hub, struct ph_entry *entry)
 {
     uint16_t target = end_move_and_look(hub, entry);

@@ -15,6 +15,9 @@
  * to count the child, to answer requests, or to end its move from here. */
 void ph_routine_touch(struct ph_hub *, struct ph_entry *);
 
+/* Is it a usual child whose only node was lost, and for which nothing here waits? */
+bool ph_routine_is_orphan(const struct ph_hub *, const struct ph_entry *);
+
 /* For an entry whose turn it is; may also begin its move. False: it is not usual. */
 bool ph_routine_reconcile(struct ph_hub *, struct ph_entry *);
 
