@@ -18,6 +18,12 @@ enum { PH_WHEEL_LEVELS = 4, PH_WHEEL_SLOTS = 256 };
 
 #define PH_NEVER UINT64_MAX
 
+/* The end of a span whose length a caller has chosen; PH_NEVER if that is beyond the clock. */
+static inline uint64_t ph_deadline(uint64_t from_ms, uint64_t length_ms)
+{
+    return length_ms > PH_NEVER - from_ms ? PH_NEVER : from_ms + length_ms;
+}
+
 struct ph_wheel_timer {
     struct ph_wheel_timer *next, **link; /* link is NULL while the timer is not armed */
     uint64_t deadline_ms;

@@ -185,7 +185,8 @@ int ph_timer(struct ph_context *context, int number, uint64_t delay_ms)
      * it. */
     atomic_fetch_and_explicit(&extras->timers->fired, ~(1u << number), memory_order_relaxed);
     if (delay_ms != UINT64_MAX)
-        ph_timers_set(ph_module_child_of(self)->host->timers, alarm, ph_now_ms() + delay_ms);
+        ph_timers_set(ph_module_child_of(self)->host->timers, alarm,
+                      ph_deadline(ph_now_ms(), delay_ms));
     return 0;
 }
 

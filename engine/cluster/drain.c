@@ -157,7 +157,7 @@ void ph_cluster_on_drain(struct ph_hub *hub, struct ph_event *event)
         member->drain_deadline.fire = force;
         if (event->place.deadline_ms)
             ph_wheel_add(&hub->wheel, &member->drain_deadline.timer,
-                         hub->now_ms + event->place.deadline_ms);
+                         ph_deadline(hub->now_ms, event->place.deadline_ms));
     } else if (op) {
         atomic_fetch_add_explicit(&op->changed, 1, memory_order_relaxed);
         ph_hub_finish_op(hub, op, 0, NULL);

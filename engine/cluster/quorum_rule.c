@@ -75,13 +75,11 @@ static void review_member(struct ph_hub *hub, struct ph_member *member, bool gue
         presence->state = PH_PRESENCE_UNKNOWN;
     if (!is_absent(presence))
         return;
-    uint64_t counts_ms = ph_rule_counts_ms(hub, member->left);
-    if (counts_ms == PH_NEVER)
-        return;
-    if (hub->now_ms >= presence->lost_ms + counts_ms)
+    uint64_t until_ms = ph_deadline(presence->lost_ms, ph_rule_counts_ms(hub, member->left));
+    if (hub->now_ms >= until_ms)
         presence->state = PH_PRESENCE_OVER;
     else
-        ph_cluster_look_again(hub->cluster, presence->lost_ms + counts_ms);
+        ph_cluster_look_again(hub->cluster, until_ms);
 }
 
 uint64_t ph_rule_nodes(const struct ph_cluster *cluster)

@@ -130,7 +130,8 @@ void ph_hook_run_first(struct ph_hub *hub, struct ph_hook_handler *handler)
     };
     handler->running = true;
     handler->calls++;
-    ph_wheel_add(&hub->wheel, &handler->deadline.timer, hub->now_ms + handler->timeout_ms);
+    ph_wheel_add(&hub->wheel, &handler->deadline.timer,
+                 ph_deadline(hub->now_ms, handler->timeout_ms));
     hub->ports.exec->hook(hub->ports.context, &request);
 }
 

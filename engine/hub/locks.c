@@ -32,7 +32,7 @@ int ph_hub_take_lock(struct ph_hub *hub, const struct ph_event *event, const str
         .level = level,
         .discard = event->lock.discard,
         .user = true,
-        .deadline_ms = length > PH_NEVER - hub->now_ms ? PH_NEVER : hub->now_ms + length,
+        .deadline_ms = ph_deadline(hub->now_ms, length),
     };
     int rc = ph_gate_lock(&hub->gate, &request, hub->now_ms, taken);
     if (rc == PH_EEXISTS)

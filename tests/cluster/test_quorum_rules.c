@@ -506,6 +506,27 @@ static void own_static_rule_needs_all_nodes(void **state)
     }
 }
 
+static uint64_t almost_for_ever(const struct ph_quorum_options *options, bool left)
+{
+    (void)options;
+    (void)left;
+    return UINT64_MAX - 1;
+}
+
+/* The end of that time does not wrap around into the past, which would switch the quorum off. */
+static void lost_node_counts_for_a_time_beyond_the_clock(void **state)
+{
+    (void)state;
+    static const struct ph_quorum_rule own = {.needed = all_of_them, .counts_ms = almost_for_ever};
+    struct fake_cluster *c = fc_create(0, DYNAMIC(10));
+    c->strategies.quorum = &own;
+    add_nodes(c, 0, 3, DYNAMIC(10));
+    fc_kill(c, 2, false);
+    fc_run(c, 20000);
+    assert_side(c, ALL, true, 3);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -529,6 +550,7 @@ int main(void)
         cmocka_unit_test(member_without_the_rule_is_left_out),
         cmocka_unit_test(own_rule_needs_all_nodes),
         cmocka_unit_test(own_static_rule_needs_all_nodes),
+        cmocka_unit_test(lost_node_counts_for_a_time_beyond_the_clock),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

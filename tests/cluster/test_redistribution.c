@@ -318,6 +318,22 @@ static void what_happens_is_what_was_planned(void **state)
     }
 }
 
+/* It does not wrap around into the past. */
+static void deadline_beyond_the_clock_forces_no_drain(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    char id[16];
+    fc_start_one(c, id);
+    c->nodes[0]->defers = true;
+    struct ph_op *op = drain_within(c, "n1", UINT64_MAX);
+    assert_int_equal(fc_wait(c, op, 3000), 1);
+    c->nodes[0]->defers = false;
+    assert_int_equal(fc_wait(c, op, 2000), 0);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "drain_forced"), 0);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -327,6 +343,7 @@ int main(void)
         cmocka_unit_test(retry_frees_an_aborted_child_at_rest),
         cmocka_unit_test(cancel_spares_a_move_that_was_asked_for),
         cmocka_unit_test(aborted_move_keeps_no_child_on_a_node_that_must_be_empty),
+        cmocka_unit_test(deadline_beyond_the_clock_forces_no_drain),
         cmocka_unit_test(paused_moves_do_not_keep_a_node_from_leaving),
         cmocka_unit_test(joins_in_a_row_move_each_child_once),
         cmocka_unit_test(what_happens_is_what_was_planned),

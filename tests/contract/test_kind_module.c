@@ -200,6 +200,22 @@ static void timer_out_of_range_is_refused(void **state)
     assert_int_equal(contract_reports(diary->stage).exit.value, -EDOM);
 }
 
+static int far_timer_init(struct probe *probe, struct ph_context *context)
+{
+    ((struct diary *)probe)->inits++;
+    return ph_timer(context, 0, UINT64_MAX - 1) || ph_timer(context, 1, 1) ? -EDOM : 0;
+}
+
+/* Its time does not wrap around into the past. */
+static void timer_beyond_the_clock_never_fires(void **state)
+{
+    struct diary *diary = *state;
+    diary->probe.init = far_timer_init;
+    contract_start(diary->stage);
+    assert_true(diary_kind.run_until(diary->stage->node, has_text, diary));
+    assert_string_equal(diary->text, "timer-1");
+}
+
 /* ---- Bounds -------------------------------------------------------------------------------- */
 
 /* A mailbox is bounded; the sender is told and keeps its message. */
@@ -309,6 +325,7 @@ int main(void)
         MODULE(timers_die_with_their_instance),
         MODULE(disarmed_timer_is_not_handled),
         MODULE(timer_out_of_range_is_refused),
+        MODULE(timer_beyond_the_clock_never_fires),
         MODULE(full_mailbox_refuses),
         cmocka_unit_test(same_seed_gives_the_same_order),
     };

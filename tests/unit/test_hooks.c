@@ -676,6 +676,18 @@ static void start_of_an_altered_child_stays_idempotent(void **state)
 
 #define NARRATIVE(name) cmocka_unit_test_setup_teardown(name, fake_set_up, fake_tear_down)
 
+/* It does not wrap around into the past. */
+static void timeout_beyond_the_clock_never_ends(void **state)
+{
+    struct fake_hub *fake = *state;
+    fake_advance(fake, 1000);
+    fake_hook_add(fake, "note", "patient", 0, UINT64_MAX);
+    send_notes(fake, 0, 1);
+    fake_advance(fake, 60000);
+    end_note_of(fake, "patient", 0);
+    assert_int_equal(fake_count_records(fake, "hook_failed"), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -688,6 +700,7 @@ int main(void)
         NARRATIVE(life_of_a_child_fires_its_hooks),
         NARRATIVE(failing_handler_harms_nothing),
         NARRATIVE(late_handler_harms_nothing),
+        NARRATIVE(timeout_beyond_the_clock_never_ends),
         NARRATIVE(stray_answers_are_ignored),
         NARRATIVE(function_is_called_for_every_event),
         NARRATIVE(full_queue_of_an_executable_loses_the_oldest_call),
