@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "engine/base/alloc.h"
+#include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/cluster/cluster.h"
 #include "engine/node/host.h"
@@ -21,7 +22,7 @@ const char *ph_state_name(enum ph_state state)
             [PH_CHILD_STOPPED] = "stopped",
         [PH_CHILD_DONE] = "done",
     };
-    return names[state];
+    return names[(unsigned)state < PH_COUNT_OF(names) ? state : PH_STATE_UNKNOWN];
 }
 
 /* Posts an event, with an op if the caller wants one. `ids`: the children that it is for. */
@@ -89,22 +90,30 @@ static int post_start(struct ph_hub *hub, struct ph_event *event, struct ph_op *
     return rc ? ph_error_set(error, rc, "too many requests wait in the hub's queue") : 0;
 }
 
-static int refuse_empty(struct ph_error *error)
+static int check_start(const struct ph_ids *ids, const struct ph_start_options *options,
+                       struct ph_error *error)
 {
-    return ph_error_set(error, PH_EUSAGE, "no ids: say what the children are called");
+    if (!ids->count)
+        return ph_error_set(error, PH_EUSAGE, "no ids: say what the children are called");
+    if (options && (unsigned)options->if_exists > PH_IF_EXISTS_KEEP)
+        return ph_error_set(error, PH_EUSAGE, "if_exists %d: use a value of enum ph_if_exists",
+                            (int)options->if_exists);
+    return 0;
 }
 
 int ph_start(struct ph_hub *hub, struct ph_ids *ids, struct ph_spec *spec,
              const struct ph_start_options *options, struct ph_op **op, struct ph_error *error)
 {
-    int rc = ids->count ? check_spec(hub, spec, error) : refuse_empty(error);
+    int rc = check_start(ids, options, error);
+    if (rc == 0)
+        rc = check_spec(hub, spec, error);
     return rc ? rc : post_start(hub, start_event(ids, spec, options), op, error);
 }
 
 int ph_start_each(struct ph_hub *hub, struct ph_ids *ids, struct ph_spec *const *specs,
                   const struct ph_start_options *options, struct ph_op **op, struct ph_error *error)
 {
-    int rc = ids->count ? 0 : refuse_empty(error);
+    int rc = check_start(ids, options, error);
     for (size_t i = 0; i < ids->count && rc == 0; i++)
         rc = check_spec(hub, specs[i], error);
     if (rc)
@@ -343,6 +352,9 @@ static int pin(struct ph_hub *hub, struct ph_ids *ids, const char *node, enum ph
 int ph_migrate(struct ph_hub *hub, struct ph_ids *ids, const char *node, enum ph_move_mode mode,
                struct ph_op **op, struct ph_error *error)
 {
+    if ((unsigned)mode >= PH_MOVE_MODES)
+        return ph_error_set(error, PH_EUSAGE,
+                            "mode %d: use PH_MOVE_ANY, PH_MOVE_HOT or PH_MOVE_COLD", (int)mode);
     if (!ph_name_is_valid(node) || !is_member(hub, node))
         return refuse_node(node, error);
     int rc = pin(hub, ids, node, mode, op);
@@ -395,6 +407,8 @@ int ph_join(struct ph_hub *hub, struct ph_op **op)
 
 int ph_moves(struct ph_hub *hub, enum ph_moves_order order, struct ph_op **op)
 {
+    if ((unsigned)order > PH_MOVES_CANCEL)
+        return PH_EUSAGE;
     struct ph_event *event = ph_event_create(PH_EVENT_MOVES);
     event->place.order = order;
     return post(hub, event, op);
@@ -504,6 +518,9 @@ int ph_dispatch(struct ph_hub *hub, const char *name, const char *payload,
     if (options->priority > PH_PRIORITY_USER_MAX)
         return ph_error_set(error, PH_EUSAGE, "priority %u: use 0 to %d", options->priority,
                             PH_PRIORITY_USER_MAX);
+    if ((unsigned)options->members > PH_MEMBERS_NODES)
+        return ph_error_set(error, PH_EUSAGE, "members %d: use a value of enum ph_audience",
+                            (int)options->members);
     if (payload && strlen(payload) > PH_MESSAGE_BYTES_MAX)
         return ph_error_set(error, PH_ELIMIT, "the payload is larger than %d bytes",
                             PH_MESSAGE_BYTES_MAX);

@@ -285,11 +285,38 @@ static void keeper_is_found_beside_the_library(void **state)
     end(&one);
 }
 
+/* A number that its enum does not have is refused, and the caller keeps its ids. */
+static void unknown_enum_values_are_refused(void **state)
+{
+    (void)state;
+    struct embedded one = embed("n1", NULL);
+    struct ph_spec *spec = ph_spec_create();
+    struct ph_ids ids = {0};
+    assert_int_equal(ph_spec_set(spec, "module", "counter", NULL), 0);
+    assert_int_equal(ph_ids_add(&ids, "c", 1), 0);
+    for (int far = 0; far < 2; far++) {
+        const struct ph_start_options start = {.if_exists = far ? ~0u : PH_IF_EXISTS_KEEP + 1};
+        const struct ph_dispatch_options to = {.members = far ? ~0u : PH_MEMBERS_NODES + 1};
+        assert_int_equal(ph_migrate(one.hub, &ids, "n1", far ? ~0u : PH_MOVE_MODES, NULL, NULL),
+                         PH_EUSAGE);
+        assert_int_equal(ph_start(one.hub, &ids, spec, &start, NULL, NULL), PH_EUSAGE);
+        assert_int_equal(ph_start_each(one.hub, &ids, &spec, &start, NULL, NULL), PH_EUSAGE);
+        assert_int_equal(ph_moves(one.hub, far ? ~0u : PH_MOVES_CANCEL + 1, NULL), PH_EUSAGE);
+        assert_int_equal(ph_dispatch(one.hub, "news", NULL, &to, NULL, NULL), PH_EUSAGE);
+        assert_string_equal(ph_state_name(far ? ~0u : PH_STATES + 2), "unknown");
+    }
+    assert_int_equal(ids.count, 1);
+    ph_ids_fini(&ids);
+    ph_spec_put(spec);
+    end(&one);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(process_stays_the_embedders),
         cmocka_unit_test(null_options_are_fine),
+        cmocka_unit_test(unknown_enum_values_are_refused),
         cmocka_unit_test(each_child_has_its_result),
         cmocka_unit_test(query_is_that_of_the_command),
         cmocka_unit_test(watch_wakes_a_poll_loop),
