@@ -182,8 +182,7 @@ struct ph_ids {
 /* Is `id` 1..255 bytes of UTF-8 without spaces and control characters? */
 bool ph_id_is_valid(const char *id, size_t length);
 
-/* Adds a copy. PH_EUSAGE for a bad id, PH_ELIMIT beyond PH_IDS_MAX. Does not look for
- * duplicates. */
+/* Adds a copy, also of a duplicate. PH_EUSAGE for a bad id, PH_ELIMIT beyond 4,000,000 ids. */
 PH_MUST_CHECK int ph_ids_add(struct ph_ids *, const char *id, size_t length);
 
 /* Adds an id or a range: "w-[1..1000]" adds w-1 … w-1000; "[01..10]" keeps leading zeros. */
@@ -227,7 +226,7 @@ struct ph_op_result {
     const char *text; /* for people; "" when code is 0 */
     uint64_t changed; /* children that this request changed */
     uint64_t same;    /* children that were already as wanted */
-    uint64_t failed;  /* children that failed; at most PH_FAILURES_MAX of them are listed */
+    uint64_t failed;  /* children that failed; at most 1,000 of them are listed */
     size_t failure_count;
     const struct ph_op_failure *failures;
     bool rolled_back;
@@ -285,21 +284,22 @@ enum ph_if_exists {
 struct ph_start_options {
     enum ph_if_exists if_exists;
     bool rollback; /* when one fails, stop the new children and restore the replaced ones */
-    /* With PH_IF_EXISTS_KEEP: ph_spec_hash of the line that this configuration had for the ids
-     * when it was applied last. 0: it had none. */
+    /* With PH_IF_EXISTS_KEEP: an internal hash of the line that the configuration of `prochub node`
+     * had for the ids when it was applied last. 0, as in other programs: it had none. */
     uint64_t applied;
     bool force; /* with PH_IF_EXISTS_KEEP: also a line that the hub has replaced by another one */
     uint64_t reserved[4];
 };
 
 /* Starts a child for every id, all with `spec` (referenced). `ids` is moved. `options` may be NULL.
- * `op` may be NULL when nobody waits. The op is done when every child runs (is ready) or failed. */
+ * `op` may be NULL when nobody waits. The op is done when every child runs (is ready), has failed,
+ * or is held back, as by after= or the hook pre_recovery. */
 PH_MUST_CHECK int ph_start(struct ph_hub *, struct ph_ids *ids, struct ph_spec *spec,
                            const struct ph_start_options *options, struct ph_op **op,
                            struct ph_error *error);
 
 /* The same with a spec of its own for each id: `specs` has as many as there are ids, in their
- * order. They are referenced; the list itself is not kept. */
+ * order. They are referenced; the list is not kept. An on= that fits no node refuses them all. */
 PH_MUST_CHECK int ph_start_each(struct ph_hub *, struct ph_ids *ids, struct ph_spec *const *specs,
                                 const struct ph_start_options *options, struct ph_op **op,
                                 struct ph_error *error);
@@ -314,8 +314,8 @@ PH_MUST_CHECK int ph_restart_in_turn(struct ph_hub *, struct ph_ids *ids, uint32
 PH_MUST_CHECK int ph_signal(struct ph_hub *, struct ph_ids *ids, int signal_number,
                             struct ph_op **op);
 
-/* A hub remembers the latest children (option `remember`) that were stopped or are done, where they
- * ran. Starts such children again as they were; one that runs is left alone. / Forgets them. */
+/* A node remembers the latest children (option `remember`) that were stopped or are done on it.
+ * Starts them again, unless they run / forgets them. Like ph_restart, only those of this node. */
 PH_MUST_CHECK int ph_start_again(struct ph_hub *, struct ph_ids *ids, struct ph_op **op);
 PH_MUST_CHECK int ph_forget(struct ph_hub *, struct ph_ids *ids, struct ph_op **op);
 
@@ -338,7 +338,7 @@ enum ph_move_mode { PH_MOVE_ANY, PH_MOVE_HOT, PH_MOVE_COLD, PH_MOVE_MODES };
  * moved. PH_ENOTFOUND when no member has that name. */
 PH_MUST_CHECK int ph_migrate(struct ph_hub *, struct ph_ids *ids, const char *node,
                              enum ph_move_mode mode, struct ph_op **op, struct ph_error *error);
-/* Takes the pins away; the children go where they belong. `ids` is moved. */
+/* Takes the pins away, and is done before the children go where they belong. `ids` is moved. */
 PH_MUST_CHECK int ph_unpin(struct ph_hub *, struct ph_ids *ids, struct ph_op **op);
 
 /* What becomes of a redistribution: moves go on / none begins any more, on no node of the hub,
@@ -500,8 +500,8 @@ struct ph_child_info {
     char id[256];
     enum ph_state state;
     uint64_t pid;      /* of an OS process; 0: none */
-    uint64_t instance; /* counts the starts of this child */
-    uint64_t epoch;
+    uint64_t instance; /* counts the starts of this child on its node: anew after a move */
+    uint64_t epoch;    /* ph_lookup shows one for a replica too; ph_instances tells them apart */
     uint32_t restarts;
     uint32_t queue;    /* unread messages */
     uint64_t since_ms; /* when it entered its state, on the node's clock */
@@ -589,7 +589,7 @@ PH_MUST_CHECK int ph_cast(struct ph_context *, const char *id, const void *data,
 PH_MUST_CHECK int ph_timer(struct ph_context *, int number, uint64_t delay_ms);
 /* In `save`: appends to the saved state; copied. Beyond 256 MiB the save fails. */
 void ph_save(struct ph_context *, const void *data, size_t length);
-/* In `save`: puts the move off, and `save` may return at once. False: it is forced, so save. */
+/* In `save`: puts the move off; return then. False (a forced move, replica.stream): save. */
 PH_MUST_CHECK bool ph_defer(struct ph_context *, const char *why);
 void ph_consent(struct ph_context *); /* in `handle`: it is ready for the move that it put off */
 
