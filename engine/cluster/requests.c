@@ -357,6 +357,17 @@ void ph_cluster_requests_end(struct ph_hub *hub)
         settle(hub, hub->cluster->pendings, PH_OUTCOME_FAILED, PH_ESTOPPING, "the hub is ending");
 }
 
+void ph_cluster_end_pin_requests(struct ph_hub *hub)
+{
+    struct ph_pending *after;
+    for (struct ph_pending *pending = hub->cluster->pendings; pending; pending = after) {
+        after = pending->after;
+        if (pending->verb == PH_EVENT_PIN)
+            settle(hub, pending, PH_OUTCOME_FAILED, PH_ESTOPPING,
+                   "the hub is ending on this node; the move goes on");
+    }
+}
+
 void ph_cluster_requests_fini(struct ph_hub *hub)
 {
     while (hub->cluster->pendings)

@@ -153,6 +153,26 @@ static void loser_of_two_instances_is_not_asked(void **state)
     fc_destroy(s.c);
 }
 
+/* A node that has only asked for the move does not wait for it when it ends, and its pin holds:
+ * also one that no other node has heard of when the end begins. */
+static void node_that_only_asked_ends_at_once(void **state)
+{
+    (void)state;
+    for (uint64_t asked_ms = 0; asked_ms <= 300; asked_ms += 300) {
+        struct scene s;
+        begin(&s, "");
+        struct ph_op *move = fc_pin(s.c, 2, s.id, "n2");
+        fc_run(s.c, asked_ms);
+        assert_int_equal(fc_wait(s.c, fake_shutdown(fc_hub(s.c, 2)), 2000), 0);
+        assert_int_equal(fake_code(move), PH_ESTOPPING);
+        assert_true(fc_hub(s.c, 2)->hub.stopped);
+        s.c->nodes[0]->defers = false;
+        fc_run(s.c, 2000);
+        assert_string_equal(fc_state(s.c, s.id), "born n1 n2");
+        fc_destroy(s.c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -162,6 +182,7 @@ int main(void)
         cmocka_unit_test(consent_does_not_undo_an_abort),
         cmocka_unit_test(move_is_forced_after_the_limit),
         cmocka_unit_test(leaving_node_forces_in_time),
+        cmocka_unit_test(node_that_only_asked_ends_at_once),
         cmocka_unit_test(loser_of_two_instances_is_not_asked),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
