@@ -21,7 +21,7 @@ static void note_death(void *arg, const struct ph_hub *hub, const struct ph_reco
     struct death *death = arg;
     (void)hub;
     /* Release: pairs with the acquire of who has seen the children run. */
-    if (strcmp(record->type, "node_down") == 0)
+    if (!*record->id && strcmp(record->type, "node_down") == 0)
         atomic_store_explicit(&death->ns, ph_now_ns(), memory_order_release);
 }
 
