@@ -305,7 +305,7 @@ static int take_state(struct ph_transfer *move, const struct offer *offer, struc
     return 0;
 }
 
-/* Returns the state, or refuses it and stops the standby instance that waits for it. */
+/* Returns the state, or refuses it and has the standby instance stand down. */
 static bool accept_state(struct ph_hub *hub, struct ph_member *member, const struct offer *offer,
                          struct ph_entry *entry, struct ph_text *state)
 {
@@ -364,7 +364,7 @@ static void take(struct ph_hub *hub, struct ph_member *member, struct offer *off
  * The source asks for the end of a move, because its answer was late or lost. The reply depends on
  * what happened here:
  *
- *   still starting or standby          the instance is stopped, and its end is the answer
+ *   still starting or standby          it stands down, and the move's end is the answer
  *   arrived, a newer instance runs     0: the move is complete
  *   arrived, and gone since            PH_EGONE: its messages may have been handled
  *   never arrived, another one runs    PH_EEXISTS: the states are merged

@@ -239,7 +239,9 @@ void ph_cluster_read_state(struct ph_hub *hub, struct ph_member *from, struct ph
     if (ph_unpack_end(frame) < 0 || !from->info.in_view)
         return;
     struct ph_entry *entry = ph_directory_find_rcu(hub->directory, id, id_length);
-    if (!entry || !ph_entry_rare(entry)->replica || !ph_stream_applies(hub, entry))
+    /* The standby instance of a move may be the replica again, with the state that it has then. */
+    if (!entry || !(ph_entry_rare(entry)->replica || ph_move_is_standby(entry)) ||
+        !ph_stream_applies(hub, entry))
         return;
     struct ph_stream *stream = stream_of(entry);
     const struct ph_placement *primary = ph_cluster_live_placement(hub->cluster, entry, 0);

@@ -53,7 +53,7 @@ void ph_super_demote(struct ph_hub *hub, struct ph_child *child)
 bool ph_super_is_promoted(const struct ph_child *child)
 {
     return ph_child_state(child) == PH_STATE_STARTING && child->supervision &&
-           child->supervision->promoted;
+           child->supervision->promoted && !child->supervision->altering;
 }
 
 bool ph_super_ends_replica(const struct ph_child *child)

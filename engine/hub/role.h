@@ -28,8 +28,7 @@ static inline bool ph_child_takes_calls(const struct ph_child *child)
 void ph_super_promote(struct ph_hub *, struct ph_child *, bool standby,
                       struct ph_super_call *start);
 
-/* Takes back the promotion of a passive replica that has only stood by, and has no entry any more.
- */
+/* Takes back the promotion of a passive replica that has only stood by. It has no entry. */
 void ph_super_demote(struct ph_hub *, struct ph_child *);
 
 /* Does the instance go on from a replica, and is not up as the primary yet? */

@@ -475,6 +475,41 @@ static void replica_outlives_the_source_of_a_move(void **state)
     fc_destroy(c);
 }
 
+/* The last state before the death of the primary arrives while the replica stands by for a move. */
+static void replica_that_stands_by_takes_streamed_states(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, WARM "migration=hot", 1);
+    unsigned source = primary_of(c), target = replica_of(c);
+    fc_run(c, 2000);
+    set_state(c, "work");
+    c->drop[PH_FRAME_MOVE_REPLIES] = 1;
+    c->pipes[target][source].stream_ms = 1200; /* the source still counts on the replica */
+    (void)fc_pin(c, source, "c-1", target ? "n2" : "n1");
+    fc_run(c, 1100);
+    fc_kill(c, source, true);
+    fc_run(c, 10000);
+    assert_state_begins(c, "work");
+    fc_destroy(c);
+}
+
+/* An active replica has ended for a standby instance, which still waits for its alter hook. */
+static void standby_without_an_instance_becomes_no_replica(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "redundancy=replica migration=hot hot.child_timeout=1s", 1);
+    unsigned source = primary_of(c), target = 1 - source;
+    struct fake_hub *hub = fc_hub(c, target);
+    assert_int_equal(fc_wait(c, fake_hook_add(hub, "child_data_alter", "slow", 0, 5000), 100), 0);
+    c->nodes[target]->hangs = true;
+    (void)fc_pin(c, source, "c-1", target ? "n2" : "n1");
+    fc_run(c, 2000);
+    assert_int_equal(fake_count_records(fc_hub(c, source), "move_aborted"), 1);
+    assert_non_null(fake_child(hub, "c-1"));
+    assert_false(ph_child_is_replica(fake_child(hub, "c-1")));
+    fc_destroy(c);
+}
+
 /* It goes as soon as the link has room, not with the next interval. */
 static void state_waits_for_a_full_link(void **state)
 {
@@ -608,6 +643,8 @@ int main(void)
         cmocka_unit_test(own_redundancy_sets_the_copies),
         cmocka_unit_test(move_that_is_put_off_spares_the_replica),
         cmocka_unit_test(replica_outlives_the_source_of_a_move),
+        cmocka_unit_test(replica_that_stands_by_takes_streamed_states),
+        cmocka_unit_test(standby_without_an_instance_becomes_no_replica),
         cmocka_unit_test(move_waits_for_a_missing_replica_only_so_long),
         cmocka_unit_test(state_waits_for_a_full_link),
         cmocka_unit_test(two_losses_at_once_leave_enough_replicas),

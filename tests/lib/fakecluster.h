@@ -44,7 +44,7 @@ struct fc_node {
     struct fc_post *posts, **posts_last; /* events that were posted in steps */
     const char *fails;                   /* id that cannot be started here; NULL: none … */
     bool fails_all;                      /* … but all */
-    bool hangs;                          /* looks are not answered */
+    bool hangs;                          /* looks and hooks are not answered */
     size_t looks;                        /* how many there were */
     bool mute;                           /* children read no messages */
     uint64_t paused_ms;                  /* until then it does nothing, as if it were stopped */

@@ -289,6 +289,10 @@ static void port_lease(void *context, uint64_t until_ms)
 
 static void port_hook(void *context, const struct ph_hook_request *request)
 {
+    if (((struct fc_node *)context)->hangs) {
+        ph_spec_put(request->alter);
+        return;
+    }
     const struct ph_hook_call call = {
         .hook = request->hook, .json = request->fields, .alter = request->alter};
     struct ph_event *event = ph_event_create(PH_EVENT_HOOK_DONE);
