@@ -329,7 +329,7 @@ bool ph_cluster_decide(struct ph_hub *hub, bool *keep)
     cluster->undecided = excluded && recent && is_kept_by_all(cluster, hub->now_ms);
     if (cluster->undecided)
         return false;
-    if (excluded && !cluster->excluded)
+    if (excluded != cluster->excluded)
         cluster->excluded_ms = hub->now_ms;
     cluster->excluded = excluded;
     memset(keep, 0, PH_MEMBERS_MAX * sizeof *keep);

@@ -252,7 +252,6 @@ bool ph_cluster_is_too_early(struct ph_hub *hub, const struct ph_entry *entry)
     if (!is_excluded(hub) && !has && (!comes || is_ours(hub, entry)) &&
         !ph_quorum_is_outside(hub, entry))
         return false;
-    if (cluster->retry_ms == PH_NEVER)
-        ph_due_scan_at(cluster, hub->now_ms + cluster->heartbeat_ms / 2);
+    ph_due_scan_at(cluster, hub->now_ms + cluster->heartbeat_ms / 2);
     return true;
 }

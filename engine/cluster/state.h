@@ -78,7 +78,7 @@ struct ph_cluster {
     bool agreed; /* no other node starts the children that belong here, see ph_cluster_agree */
     uint64_t same_view_ms; /* since when all members have had this view; 0: not all have it */
     bool excluded; /* the other nodes form a view without this one, although it reaches them */
-    uint64_t excluded_ms; /* since when */
+    uint64_t excluded_ms; /* when that began or ended last; 0: never */
 
     /* By fence.c: */
     uint64_t left_out_ms; /* since when a member of the view does not count this node; 0: all do */
