@@ -27,6 +27,8 @@ uint64_t ph_rule_needed(const struct ph_hub *hub, const struct ph_hub_options *o
 {
     const struct ph_quorum_options numbers = numbers_of(options);
     uint64_t needed = rule_of(hub, options)->needed(&numbers, nodes);
+    if (needed > UINT32_MAX) /* callers compute with it */
+        return UINT32_MAX;
     return needed ? needed : 1;
 }
 

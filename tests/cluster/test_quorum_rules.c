@@ -527,6 +527,25 @@ static void lost_node_counts_for_a_time_beyond_the_clock(void **state)
     fc_destroy(c);
 }
 
+static uint64_t far_too_many(const struct ph_quorum_options *options, uint64_t nodes)
+{
+    (void)options;
+    return nodes + (UINT64_C(1) << 63);
+}
+
+/* Such a number is not cut down to one that the hub has. */
+static void rule_may_need_any_number(void **state)
+{
+    (void)state;
+    static const struct ph_quorum_rule own = {.needed = far_too_many, .counts_ms = ten_seconds};
+    struct fake_cluster *c = fc_create(0, DYNAMIC(10));
+    c->strategies.quorum = &own;
+    fc_begin(c, 0, DYNAMIC(10));
+    fc_run(c, 1000);
+    assert_side(c, 1, true, UINT32_MAX);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -542,6 +561,7 @@ int main(void)
         cmocka_unit_test(running_hub_knows_better_than_a_journal),
         cmocka_unit_test(restarted_nodes_wait_for_the_lease_of_an_unknown_one),
         cmocka_unit_test(leave_ends_only_a_static_quorum),
+        cmocka_unit_test(rule_may_need_any_number),
         cmocka_unit_test(quorum_reset_forgets_lost_nodes),
         cmocka_unit_test(confirmed_size_changes_by_hub_set_only),
         cmocka_unit_test(change_of_the_strategy_stops_nothing),
