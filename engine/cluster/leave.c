@@ -140,8 +140,8 @@ static void abandon(struct ph_hub *hub)
 static void leave_moves_to_others(struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    if (hub->stopping && !hub->snapshot.children && !cluster->moves_out &&
-        ph_cluster_is_durable(hub, ph_cluster_commit_point(hub)))
+    if (hub->stopping && !hub->snapshot.children && !cluster->moves_out && !cluster->dirty.count &&
+        !cluster->scanning && ph_cluster_is_durable(hub, ph_cluster_commit_point(hub)))
         ph_cluster_end_pin_requests(hub);
 }
 
