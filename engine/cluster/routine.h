@@ -4,7 +4,8 @@
  *
  * It reads the placements once, and then does what reconcile.c would do. Whatever else it finds, it
  * leaves to reconcile.c, which may always look again: the simulator has it do so each time, and
- * demands that nothing changes. The hub's actor only.
+ * demands that nothing changes. A child whose node was lost goes straight to its takeover. The
+ * hub's actor only.
  */
 #ifndef PH_ENGINE_CLUSTER_ROUTINE_H
 #define PH_ENGINE_CLUSTER_ROUTINE_H
