@@ -190,14 +190,22 @@ void ph_cluster_review(struct ph_hub *hub)
 
 /* ---- A new view ---------------------------------------------------------------------------- */
 
+/* A lost member that is in the view is there in a new generation. */
+static const char *why_lost(const struct ph_hub *hub, const struct ph_member *member)
+{
+    if (member->gone)
+        return "";
+    if (member->info.in_view)
+        return ": it has started anew";
+    return ph_member_is_heard(hub->cluster, member, hub->now_ms)
+               ? ": not all nodes of this side hear it"
+               : ": silent for too long";
+}
+
 static void tell_change(struct ph_hub *hub, const struct ph_member *member, bool joined)
 {
     const char *how = joined ? "node_up" : member->left ? "node_left" : "node_down";
-    const char *why = joined         ? ""
-                      : member->gone ? ""
-                      : ph_member_is_heard(hub->cluster, member, hub->now_ms)
-                          ? ": not all nodes of this side hear it"
-                          : ": silent for too long";
+    const char *why = joined ? "" : why_lost(hub, member);
     ph_hub_record(hub, how, "", 0, "%s%s", member->info.name, why);
     enum ph_hook hook = joined ? PH_HOOK_POST_CLUSTER_JOIN : PH_HOOK_POST_CLUSTER_LEAVE;
     ph_hooks_tell(hub, hook, PH_HOOK_TEXT("node", member->info.name),

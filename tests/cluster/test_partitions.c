@@ -167,6 +167,20 @@ static void broken_link_doubles_no_child_of_others(void **state)
     }
 }
 
+/* The others never missed it, so its links are not to blame. */
+static void quick_restart_is_told_as_such(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "");
+    fc_kill(c, 2, true);
+    fc_begin(c, 2, "");
+    fc_link_all(c);
+    fc_settle(c);
+    assert_string_equal(fake_last(fc_hub(c, 0), "node_down", NULL)->text,
+                        "n3: it has started anew");
+    fc_destroy(c);
+}
+
 /* Who reaches one of the others only sees too little to tell that those are a side without it; it
  * stops what it has all the same, whichever node it is. */
 static void node_that_reaches_one_of_a_side_is_left_out(void **state)
@@ -554,6 +568,7 @@ int main(void)
         MAJORITY_TEST(partitions_lock_admits_members),
         MAJORITY_TEST(quorum_counts_from_the_largest_size),
         PARTITION_TEST(join_over_uneven_links_moves_each_child_once),
+        cmocka_unit_test(quick_restart_is_told_as_such),
         cmocka_unit_test(broken_link_doubles_no_child_of_others),
         cmocka_unit_test(node_with_a_broken_link_drives_no_member_out),
     };
