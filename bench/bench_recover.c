@@ -20,7 +20,8 @@ static void note_death(void *arg, const struct ph_hub *hub, const struct ph_reco
 {
     struct death *death = arg;
     (void)hub;
-    /* Release: pairs with the acquire of who has seen the children run. */
+    /* Records of children are passed over cheaply, since the ceiling has no trace. Release: pairs
+     * with the acquire of who has seen the children run. */
     if (!*record->id && strcmp(record->type, "node_down") == 0)
         atomic_store_explicit(&death->ns, ph_now_ns(), memory_order_release);
 }

@@ -160,7 +160,7 @@ struct ph_launch {
 
 /* Starts the child here, in this step. */
 struct ph_child *ph_cluster_launch(struct ph_hub *, struct ph_entry *, const struct ph_launch *);
-/* The child here, a standby instance that was a passive replica, is that again. */
+/* Makes the standby instance here, which was promoted for a move, a passive replica again. */
 void ph_cluster_demote(struct ph_hub *, struct ph_entry *);
 /* The child runs nowhere, as far as is known here. Is it too early to start it, because another
  * node may run or start it? Then it is checked again soon. */

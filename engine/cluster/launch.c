@@ -33,7 +33,7 @@ static __attribute__((noinline)) void place_own(struct ph_hub *hub, struct ph_en
     struct ph_child_info info;
     ph_child_figures_rcu(child, &info);
     struct ph_claim claim = ph_rivals_place(entry, &info);
-    if (ph_entry_has_rare(entry) || ph_child_spec_rcu(child)->asked)
+    if (ph_entry_has_rare(entry) || ph_child_spec_rcu(child)->asked) /* or it has no labels */
         ph_labels_note_own(hub, entry);
     const struct ph_placed placed = {
         .state = info.state,

@@ -163,8 +163,8 @@ bool ph_move_is_last(const struct ph_hub *, const struct ph_entry *, uint16_t ta
 
 /* ---- move_target.c ----------------------------------------------------------------------- */
 
-/* The source is lost, or has canceled: stops the standby instance. One that was a passive replica
- * is that again, and then the move has ended. */
+/* The source is lost, or has canceled: stops the standby instance. A promoted passive replica is
+ * demoted instead, which ends the move at once. */
 void ph_move_stand_down(struct ph_hub *, struct ph_transfer *);
 
 void ph_move_free(struct ph_transfer *);

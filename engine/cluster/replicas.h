@@ -9,8 +9,9 @@
  *
  * Replicas follow the primary: they run on the best other nodes of the child's order. When the
  * primary is to begin on a node that has one, after a loss or by a move, that replica is *promoted*
- * (hub/role.h). No primary ever becomes a replica: it ends, and its node may start one. A replica
- * that is not needed any more stays until all that replace it are ready.
+ * (hub/role.h). One that has only stood by for a move goes back to being a replica. A primary that
+ * has run never becomes one: it ends, and its node may start one. A replica that is not needed any
+ * more stays until all that replace it are ready.
  *
  *   replica_set.c         which nodes should have a replica, and whether they do
  *   replicas.c            the replica on this node

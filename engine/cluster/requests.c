@@ -388,7 +388,8 @@ static void start_new(struct ph_hub *hub, struct ph_job *job, struct ph_entry *e
     }
     if (!ph_job_note_begun(hub, job, entry->id, entry->id_length, NULL))
         return;
-    /* Nothing is known of most new ids, and then a child that begins here needs no look. */
+    /* Nothing is known of most new ids, and then a child that begins here needs no look. An entry
+     * that seems queued already is not queued by its intent. */
     bool blank = !entry->clock && !entry->queued && !ph_entry_first_rcu(entry) &&
                  ph_entry_more(entry) == &ph_nothing_more;
     ph_entry_never_ran(entry);
