@@ -16,9 +16,10 @@
  *      A node that would leave itself out waits, unless a member has left it out already: only the
  *      others can see whether the node that it has lost falls silent for them, too.
  *   5. It has been stable for longer, and all members have the same view: go on preferring them, so
- *      that a node which comes with a broken link drives no member out. That node prefers the
- *      others, if all that it reaches have one view without it.
- *   6. Otherwise decide by the matrix alone, which all nodes have in common.
+ *      that a node which comes with a broken link drives no member out.
+ *   6. A node that is alone prefers the nodes that have a *side*, a view with others. So does a
+ *      member, if all sides that it reaches are one, and leave it out.
+ *   7. Otherwise decide by the matrix alone, which all nodes have in common.
  */
 #include "engine/cluster/decide.h"
 
@@ -237,6 +238,25 @@ static bool anyone_suspect(struct ph_hub *hub)
     return suspect;
 }
 
+/* Has this node just left the others? That ends its sessions with them, and until new ones have
+ * begun it would take the few nodes that it still reaches for all. Plans the decision. */
+static bool has_just_parted(struct ph_hub *hub)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    uint64_t until_ms = cluster->excluded_ms + LATE_HEARTBEATS * cluster->heartbeat_ms;
+    if (!cluster->excluded || cluster->in_view > 1 || hub->now_ms >= until_ms)
+        return false;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        if (member->dropped_ms >= cluster->excluded_ms && !member->gone &&
+            !ph_member_is_heard(cluster, member, hub->now_ms)) {
+            ph_view_decide_at(cluster, until_ms);
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Step 3 above: the earliest decision about an incomplete matrix. */
 static uint64_t settled_at_ms(const struct ph_cluster *cluster, uint64_t now_ms)
 {
@@ -257,36 +277,75 @@ static bool is_view_common(const struct ph_cluster *cluster)
     return cluster->in_view > 1;
 }
 
-/* Do all nodes that this one reaches have one view, without it? */
-static bool is_outsider(const struct ph_cluster *cluster, uint64_t now_ms)
+uint64_t ph_member_view_hash(const struct ph_member *member)
 {
-    const struct ph_member *first = NULL;
-    for (uint16_t slot = 1; slot < cluster->count; slot++) {
-        const struct ph_member *member = cluster->members[slot];
-        if (!ph_member_is_heard(cluster, member, now_ms))
-            continue;
-        first = first ? first : member;
-        if ((member->flags & PH_HEARTBEAT_IN_VIEW) || member->view != first->view)
-            return false;
-    }
-    return first != NULL;
+    return (member->info.name_hash ^ member->info.generation * UINT64_C(0x9e3779b97f4a7c15)) | 1;
 }
 
-/* Steps 4 to 6 above. Returns whether step 4 applies: a node that is alone has no members to
+/* Is the node reached, and in a view with a third one? The hash is 0 until its view first
+ * changes. */
+static bool has_side(const struct ph_cluster *cluster, const struct ph_member *member,
+                     uint64_t now_ms)
+{
+    uint64_t others = member->view - ph_member_view_hash(member);
+    return ph_member_is_heard(cluster, member, now_ms) && member->view && others &&
+           others != ph_member_view_hash(cluster->members[0]);
+}
+
+/* The sides of the nodes that this one reaches. */
+struct sides {
+    bool any, differ;
+    bool without_self; /* at least half of these nodes leave this one out */
+};
+
+static struct sides find_sides(const struct ph_cluster *cluster, uint64_t now_ms)
+{
+    struct sides sides = {0};
+    uint64_t view = 0;
+    int votes = 0;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        if (!has_side(cluster, member, now_ms))
+            continue;
+        sides.differ |= sides.any && member->view != view;
+        sides.any = true;
+        view = member->view;
+        votes += member->flags & PH_HEARTBEAT_IN_VIEW ? 1 : -1;
+    }
+    sides.without_self = sides.any && votes <= 0;
+    return sides;
+}
+
+/* Does the node belong to a side, as far as this one can tell? Heartbeats have only the hash of a
+ * view. A node that is out of reach is in no view with this one, but may be in any other. */
+static bool belongs(const struct ph_cluster *cluster, const struct ph_member *member,
+                    struct sides sides, uint64_t now_ms)
+{
+    if (member && member->info.self)
+        return !sides.without_self;
+    if (!member || !ph_member_is_heard(cluster, member, now_ms))
+        return sides.without_self;
+    return has_side(cluster, member, now_ms);
+}
+
+/* Steps 4 to 7 above. Returns whether step 4 applies: a node that is alone has no members to
  * prefer. The views of others cause no decision, so it is repeated while links are missing. */
 static bool prefer(struct ph_hub *hub, const struct nodes *nodes, struct ph_view_matrix *matrix)
 {
     struct ph_cluster *cluster = hub->cluster;
     uint64_t noticed_ms = NOTICED_HEARTBEATS * cluster->heartbeat_ms;
     bool recent = hub->now_ms < cluster->matrix_since_ms + noticed_ms;
-    bool members = (recent && cluster->in_view > 1) || is_view_common(cluster);
-    bool others = !members && is_outsider(cluster, hub->now_ms);
+    bool alone = cluster->in_view == 1, leads = (recent && !alone) || is_view_common(cluster);
+    struct sides sides = find_sides(cluster, hub->now_ms);
+    bool follows = alone ? sides.any : sides.without_self && !sides.differ;
     ph_view_decide_at(cluster, (recent ? cluster->matrix_since_ms : hub->now_ms) + noticed_ms);
-    for (uint32_t i = 0; i < nodes->count; i++)
-        if (members ? nodes->members[i] && nodes->members[i]->info.in_view
-                    : others && i != nodes->self)
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        const struct ph_member *member = nodes->members[i];
+        if (leads ? member && member->info.in_view
+                  : follows && belongs(cluster, member, sides, hub->now_ms))
             ph_view_add(&matrix->preferred, i);
-    return recent && cluster->in_view > 1;
+    }
+    return recent && !alone;
 }
 
 /* Do all members that this node reaches still have it in their view? */
@@ -311,7 +370,7 @@ bool ph_cluster_decide(struct ph_hub *hub, bool *keep)
     struct nodes nodes;
     struct ph_view_matrix matrix;
     struct ph_view_set view = {{0}};
-    if (anyone_suspect(hub))
+    if (anyone_suspect(hub) || has_just_parted(hub))
         return false;
     uint64_t settled_ms = settled_at_ms(cluster, hub->now_ms);
     bool settled = hub->now_ms >= settled_ms, complete = false;

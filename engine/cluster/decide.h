@@ -23,5 +23,7 @@ void ph_cluster_note_pause(struct ph_hub *);
 bool ph_member_has_row(const struct ph_cluster *, const struct ph_member *, uint64_t now_ms);
 /* Does the member's newest heartbeat list the node with that name hash as reachable? */
 bool ph_member_lists(const struct ph_member *, uint64_t hash);
+/* The hash of a view is the sum of these for its members. */
+uint64_t ph_member_view_hash(const struct ph_member *);
 
 #endif

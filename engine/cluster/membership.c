@@ -56,11 +56,9 @@ static bool has_losses(const struct ph_cluster *cluster, const bool *keep)
 static uint64_t hash_view(const struct ph_cluster *cluster, const bool *keep)
 {
     uint64_t hash = 0;
-    for (uint16_t slot = 0; slot < cluster->count; slot++) {
-        const struct ph_member_info *info = &cluster->members[slot]->info;
+    for (uint16_t slot = 0; slot < cluster->count; slot++)
         if (keep[slot])
-            hash += (info->name_hash ^ info->generation * UINT64_C(0x9e3779b97f4a7c15)) | 1;
-    }
+            hash += ph_member_view_hash(cluster->members[slot]);
     return hash;
 }
 
