@@ -67,6 +67,19 @@ const struct ph_placement *ph_cluster_live_placement(const struct ph_cluster *cl
     return survey(cluster, entry, but).live;
 }
 
+/* A child that has failed for good stays on a node that can run it. One that waits for others
+ * (`after=`) stays on its starter until it runs. */
+static bool may_stay(const struct ph_cluster *cluster, const struct ph_entry *entry,
+                     const struct ph_placement *at)
+{
+    if (ph_placement_state(at) == PH_STATE_FAILED)
+        return !ph_entry_unfit_rcu(entry, at->member) &&
+               !cluster->members[at->member]->info.draining;
+    return ph_placement_state(at) == PH_STATE_BACKOFF && ph_entry_spec_rcu(entry)->after &&
+           !atomic_load_explicit(&at->instance, memory_order_relaxed) &&
+           at->member == ph_cluster_starter(cluster, entry);
+}
+
 /* Is the child in transit, duplicated, missing, or on another node than its owner? */
 static bool is_misplaced(const struct ph_cluster *cluster, const struct ph_entry *entry,
                          struct ph_survey found)
@@ -75,10 +88,7 @@ static bool is_misplaced(const struct ph_cluster *cluster, const struct ph_entry
     if (found.count != 1 || ph_placement_state(live) == PH_STATE_MOVING)
         return true;
     uint16_t owner = ph_cluster_owner(cluster, entry);
-    bool stays = ph_placement_state(live) == PH_STATE_FAILED &&
-                 !ph_entry_unfit_rcu(entry, live->member) &&
-                 !cluster->members[live->member]->info.draining;
-    return owner != PH_NO_MEMBER && owner != live->member && !stays;
+    return owner != PH_NO_MEMBER && owner != live->member && !may_stay(cluster, entry, live);
 }
 
 static enum ph_state shown_state(const struct ph_entry *entry, const struct ph_placement *live)

@@ -207,12 +207,35 @@ static void order_holds_when_the_handover_is_given_up(void **state)
 
 #define NEEDS_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* A rule or the balancer may want a waiting child on another node than the one where it waits. */
+static void settled_does_not_wait_for_a_waiting_child(void **state)
+{
+    static const char *const cases[][2] = {{"distribution=balancer", "after=db"},
+                                           {"", "after=db on=n2"}};
+    (void)state;
+    for (unsigned i = 0; i < 2; i++) {
+        struct fake_cluster *c = fc_create_settled(3, cases[i][0]);
+        fake_start(fc_hub(c, 0), "db", "on=n4 retry=1m");
+        fc_settle(c);
+        assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "app-[1..9]", cases[i][1]), 2000), 0);
+        fc_settle(c);
+        assert_int_equal(fc_starts(c), 0);
+        fc_begin(c, 3, cases[i][0]);
+        fc_link_all(c);
+        fc_run(c, 5000);
+        fc_settle(c);
+        assert_int_equal(fc_starts(c), 10);
+        fc_destroy(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(needed_child_may_run_on_another_node),
         cmocka_unit_test(start_during_a_change_is_answered),
         cmocka_unit_test(order_holds_when_the_handover_is_given_up),
+        cmocka_unit_test(settled_does_not_wait_for_a_waiting_child),
         NEEDS_TEST(rolling_restart_ends_no_child_that_would_have_to_wait),
         NEEDS_TEST(replaced_child_may_have_to_wait),
         NEEDS_TEST(waiting_child_waits_at_its_owner),
