@@ -127,6 +127,8 @@ static bool read_child(void *arg, struct ph_subject *subject)
 {
     struct witness *witness = arg;
     struct ph_child_row *row = &witness->row;
+    if (ph_child_is_replica(subject->child))
+        return true;
     ph_child_row_read_rcu(row, subject);
     struct ph_was was = {row->info.id, ph_state_name(row->info.state), witness->self,
                          ph_text_str(&row->reason), witness->zero_ms + (int64_t)row->info.since_ms};
@@ -190,13 +192,22 @@ static bool keeps_reason(const struct ph_was *was, const struct ph_gather_row *c
            (strcmp(was->state, "starting") == 0 || strcmp(was->state, "running") == 0);
 }
 
-/* The source records a move after the target, and a duplicate stops while the other instance goes
- * on. Neither changes what the node of the child has said. */
+/* Is it the record of an instance that ends, or begins again where it has ended? */
+static bool tells_of_an_end(const struct ph_gather_row *clue)
+{
+    static const char again[] = "restarted: ";
+    bool begins = says(clue, STATE, "running") || says(clue, STATE, "starting");
+    return ph_gather_number(clue, SEQ) != INT64_MAX &&
+           (!begins || strncmp(clue->fields[REASON], again, sizeof again - 1) == 0);
+}
+
+/* The source records a move after the target, and a duplicate or a replica ends while the child
+ * goes on. Neither changes what the node of the child has said. */
 static bool is_hearsay(const struct ph_was *was, const struct ph_gather_row *clue)
 {
     return says(clue, ABOUT, "child") && strcmp(clue->node, was->node) != 0 &&
            (says(clue, NODE, was->node) ||
-            (says(clue, STATE, "stopped") && strcmp(was->state, "running") == 0));
+            (tells_of_an_end(clue) && strcmp(was->state, "running") == 0));
 }
 
 /* From later clues only. A start means that the child did not exist, unless it is that of a move.

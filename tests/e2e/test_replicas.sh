@@ -39,6 +39,11 @@ has_roles()
     [ -e "$dir/roles" ] && [ "$(sort "$dir/roles" | xargs)" = "$1" ]
 }
 
+replica_has_restarted()
+{
+    [ "$(ask n2 'children s scope=local' '"%s %d" % (v[0]["state"], v[0]["restarts"])')" = 'running 1' ]
+}
+
 replica_ends()
 {
     [ "$(ask n3 'children e scope=local' 'v[0]["state"]')" = stopping ]
@@ -64,6 +69,12 @@ same "['n1', 'n2']" "$(ask n2 'child m' 'v["nodes"]')"
 same passive "$(ask n2 'children m scope=local' 'v[0]["mode"]')"
 same '7 5' "$(at n2 -e 'call m get' -e 'call s get' | xargs)"
 eventually "$patience" has_roles 'active passive'
+
+rule "a look back shows the primary, whatever has happened to its replica"
+kill -KILL "$(pid_on n2 s)"
+eventually "$patience" replica_has_restarted
+same 'n1 running' "$(ask n3 'top at=-1ms' '" ".join({c["node"] + " " + c["state"] for c in v})')"
+settled n1 n2 n3
 
 rule "after a crash of the node the passive instances go on, with the streamed state"
 before="$(pid_on n2 p) $(pid_on n2 s)"
