@@ -48,6 +48,7 @@ enum { PH_MOVE_RETRY_MS = 2000 }; /* pause after a failed move */
     X(PH_MOVE_SENT, "sent")           /* source awaits the answer */   \
     X(PH_MOVE_STARTING, "starting")   /* target activates it */        \
     X(PH_MOVE_DONE, "done")                                            \
+    X(PH_MOVE_DEFERRED, "deferred") /* the child has put it off */     \
     X(PH_MOVE_FAILED, "failed")
 
 enum ph_move_phase {

@@ -591,7 +591,8 @@ void ph_move_deferred(struct ph_hub *hub, struct ph_child *child, const char *wh
 {
     struct ph_entry *entry = ph_child_entry(child);
     retry_later(hub, entry, ph_consent_defer(hub, entry, why));
-    ph_move_withdraw(hub, ph_entry_move(entry), why);
+    cancel_standby(hub, ph_entry_move(entry));
+    ph_move_finish(hub, ph_entry_move(entry), PH_MOVE_DEFERRED, why);
     ph_mail_look(hub, entry);
 }
 

@@ -53,7 +53,8 @@ static int put_part(struct ph_session *session, const struct ph_args *args, int6
 
 static bool is_over(const struct ph_gather_row *move)
 {
-    return strcmp(move->fields[PHASE], "done") == 0 || strcmp(move->fields[PHASE], "failed") == 0;
+    const char *phase = move->fields[PHASE];
+    return !strcmp(phase, "done") || !strcmp(phase, "failed") || !strcmp(phase, "deferred");
 }
 
 /* Moves in flight come first, the oldest on top; then those that are over, the latest on top. */

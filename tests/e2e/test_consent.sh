@@ -33,6 +33,7 @@ on n2 'migrate all to n2 wait=no'
 eventually "$patience" have_refused n1
 same 'in a transaction' "$(ask n1 'events where type = move_deferred' '"".join({e["text"] for e in v})')"
 same 'it is pinned to n2, where it is not yet: it puts its move off' "$(ask n2 'child m' 'v["why"]')"
+same deferred "$(ask n1 migrations '"".join({m["phase"] for m in v if m["error"]})')"
 same '0 0' "$(at n2 -e 'call m x' -e 'call p x' | xargs)"
 
 rule "the deadline of a drain forces them, with their states, and counts them"

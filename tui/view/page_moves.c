@@ -18,7 +18,7 @@ static const struct phase {
 } phases[] = {
     {"preparing", 1, PH_STYLE_BUSY}, {"standby", 2, PH_STYLE_BUSY}, {"copying", 3, PH_STYLE_BUSY},
     {"saving", 3, PH_STYLE_MOVE},    {"sent", 4, PH_STYLE_MOVE},    {"starting", 4, PH_STYLE_MOVE},
-    {"done", STEPS, PH_STYLE_GOOD},  {"failed", 0, PH_STYLE_BAD},
+    {"done", STEPS, PH_STYLE_GOOD},  {"failed", 0, PH_STYLE_BAD},   {"deferred", 0, PH_STYLE_BUSY},
 };
 
 static const struct phase *phase_of(const struct ph_json *row)
@@ -198,7 +198,7 @@ static void draw_summary(struct ph_grid *grid, const struct ph_model *model)
     struct ph_text text = PH_TEXT_INIT;
     unsigned flying = 0, failed = 0;
     for (size_t i = 0; i < ph_data_count(data); i++) {
-        failed += phase_of(&data->rows[i])->steps == 0;
+        failed += phase_of(&data->rows[i])->style == PH_STYLE_BAD;
         flying += phase_of(&data->rows[i])->steps % STEPS != 0;
     }
     ph_text_printf(&text, "%s%u%s in flight  %u failed",
