@@ -309,6 +309,20 @@ static void nodes_are_planned_at_once_and_drained_with_consent(void **state)
                         "top limit=36 offset=0 sort=id where node = 'n2'");
 }
 
+/* Those of the node at the cursor; one with the defaults has no such pane. */
+static void nodes_show_what_placement_goes_by(void **state)
+{
+    struct ph_screen *screen = &((struct fixture *)*state)->screen;
+    press(screen, "7");
+    feed(screen, PH_SLOT_NODES, "%s\n%s",
+         "{\"name\":\"n1\",\"labels\":[\"ssd\",\"zone=a\"],\"weight\":3,\"load_percent\":12,"
+         "\"leader\":true}",
+         "{\"name\":\"n2\",\"labels\":[],\"weight\":1,\"load_percent\":null}");
+    assert_true(shows(screen, "labels ssd,zone=a  weight 3  balancer load 12%  leader"));
+    press(screen, "j");
+    assert_false(shows(screen, "PLACEMENT"));
+}
+
 /* A signal can be changed before the question is asked. */
 static void signals_are_edited_first(void **state)
 {
@@ -689,6 +703,7 @@ int main(void)
         WITH_SCREEN(moving_asks_where_and_then_whether),
         WITH_SCREEN(moves_are_held_retried_and_aborted_with_consent),
         WITH_SCREEN(nodes_are_planned_at_once_and_drained_with_consent),
+        WITH_SCREEN(nodes_show_what_placement_goes_by),
         WITH_SCREEN(signals_are_edited_first),
         WITH_SCREEN(the_line_completes_and_remembers),
         WITH_SCREEN(pasted_text_is_no_key),

@@ -1,12 +1,12 @@
 /*
  * The nodes page: the members of the hub with their load, those that are down below the others, and
- * what a drain of the node at the cursor would do.
+ * for the node at the cursor its labels and what its drain would do.
  */
 #include <string.h>
 
 #include "tui/view/page.h"
 
-enum { PLAN_ROWS = 4, PLAN_FROM_ROWS = 12 };
+enum { TRAITS_ROWS = 2, PLAN_ROWS = 4, PLAN_FROM_ROWS = 12 };
 
 /* ---- Lines: the live nodes, then a heading and those that are down --------------------------- */
 
@@ -193,6 +193,30 @@ static void draw_plan(struct ph_grid *rest, const struct ph_json *plan)
     ph_text_fini(&text);
 }
 
+/* What decides which children the node gets, as far as it is not the default. */
+static void put_traits(const struct ph_json *node, struct ph_text *out)
+{
+    if (*ph_json_str(node, "labels"))
+        ph_text_printf(out, "labels %s  ", ph_json_str(node, "labels"));
+    if (ph_json_uint(node, "weight", 1) != 1)
+        ph_text_printf(out, "weight %s  ", ph_json_str(node, "weight"));
+    if (ph_json_text(node, "load_percent"))
+        ph_text_printf(out, "balancer load %s%%  ", ph_json_str(node, "load_percent"));
+    if (ph_json_bool(node, "leader"))
+        ph_text_put(out, "leader");
+}
+
+static void draw_traits(struct ph_grid *rest, const struct ph_json *node)
+{
+    struct ph_text text = PH_TEXT_INIT;
+    put_traits(node, &text);
+    if (text.length && rest->rows > 1) {
+        struct ph_grid pane = ph_page_pane(rest, TRAITS_ROWS, "PLACEMENT on this node");
+        ph_grid_wrap(&pane, 0, 1, PH_STYLE_TEXT, text.data);
+    }
+    ph_text_fini(&text);
+}
+
 static void nodes_draw(const void *state, const struct ph_model *model, struct ph_grid *grid)
 {
     const struct ph_list *list = state;
@@ -206,6 +230,7 @@ static void nodes_draw(const void *state, const struct ph_model *model, struct p
     ph_page_summary(&summary, "Nodes", text.data);
     ph_nodes_draw(&table, model, list->top, false);
     ph_list_draw_cursor(list, grid);
+    draw_traits(&rest, node_at(model->data[PH_SLOT_NODES], list->cursor));
     if (ph_data_count(model->data[PH_SLOT_PLAN]) && rest.rows > 1)
         draw_plan(&rest, ph_data_row(model->data[PH_SLOT_PLAN], 0));
     ph_text_fini(&text);
