@@ -251,6 +251,7 @@ target_link_options(test_cluster_versions PRIVATE -Wl,--wrap=ph_spec_key_protoco
 ph_test(cluster hot ph_fakecluster)
 ph_test(cluster order ph_fakecluster)
 ph_test(cluster remembered ph_fakecluster)
+ph_test(cluster ended_lines ph_fakecluster)
 ph_test(cluster repeats ph_fakecluster)
 ph_test(cluster rivals ph_fakecluster)
 ph_test(cluster locks ph_fakecluster)

@@ -10,6 +10,7 @@
 #include "engine/base/extras.h"
 #include "engine/base/series.h"
 #include "engine/cluster/directory_ahead.h"
+#include "engine/cluster/ended_line.h"
 #include "engine/cluster/journal.h"
 #include "engine/cluster/routine.h"
 #include "engine/cluster/withdraw.h"
@@ -109,6 +110,7 @@ static void take_intent(struct ph_hub *hub, struct ph_entry *entry, struct ph_in
         return;
     if (ph_entry_spec_rcu(entry))
         ph_titles_note(hub, ph_entry_title(entry));
+    ph_ended_line_review(hub, entry);
     ph_journal_note(hub, entry);
     if (cluster->journal.restoring) /* the child ran before this node's restart */
         ph_entry_ran(entry);

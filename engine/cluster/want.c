@@ -2,6 +2,7 @@
  * that this node has seen, is queued for the other members and for the journal, and causes a look
  * at the entry. */
 #include "engine/base/base.h"
+#include "engine/cluster/ended_line.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/journal.h"
 
@@ -16,10 +17,13 @@ void ph_cluster_push(struct ph_cluster *cluster, struct ph_entry *entry)
 
 static void write_intent(struct ph_hub *hub, struct ph_entry *entry, const struct ph_intent *intent)
 {
+    if (intent->version.clock && !intent->spec)
+        ph_ended_line_keep(hub, entry);
     bool taken = ph_directory_want(hub->directory, entry, intent, hub->now_ms);
     ph_assert(taken); /* the hub's clock is above every version seen so far */
     if (intent->version.clock)
         entry->written = true;
+    ph_ended_line_review(hub, entry);
     ph_cluster_push(hub->cluster, entry);
     ph_journal_note(hub, entry);
     ph_cluster_touch(hub, entry);

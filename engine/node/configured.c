@@ -1,9 +1,11 @@
 /* Compares a line of a configuration with what the hub knows about the child. See configured.h. */
 #include "engine/node/configured.h"
 
+#include "engine/base/base.h"
 #include "engine/base/op.h"
 #include "engine/base/rcu.h"
 #include "engine/cluster/cluster.h"
+#include "engine/cluster/ended_line.h"
 #include "engine/hub/hub.h"
 #include "engine/spec/spec.h"
 
@@ -38,6 +40,26 @@ static enum ph_line judge_other(const struct ph_spec *holds, const struct ph_spe
     return ph_spec_runs_same(holds, line) ? PH_LINE_UPDATE : PH_LINE_CHANGE;
 }
 
+static bool has_replaced(const struct ph_ended_line *ended, uint64_t hash)
+{
+    for (size_t i = 0; i < PH_COUNT_OF(ended->replaced); i++)
+        if (ended->replaced[i] == hash)
+            return true;
+    return false;
+}
+
+/* The same where only hashes of the current spec are known. */
+static enum ph_line judge_by_hashes(const struct ph_ended_line *ended, const struct ph_spec *line,
+                                    const struct ph_start_options *options)
+{
+    uint64_t hash = ph_spec_hash(line), applied = options->applied;
+    if (ph_spec_runs_hash(line) == ended->runs)
+        return PH_LINE_ENDED;
+    bool back = applied > PH_APPLIED_GONE && !has_replaced(ended, applied);
+    bool old = applied == hash || (!back && has_replaced(ended, hash));
+    return old && !options->force ? PH_LINE_OLD : PH_LINE_START;
+}
+
 enum ph_line ph_line_judge(const struct ph_hub *hub, const char *id, size_t length,
                            const struct ph_spec *line, const struct ph_start_options *options)
 {
@@ -45,8 +67,14 @@ enum ph_line ph_line_judge(const struct ph_hub *hub, const char *id, size_t leng
     const struct ph_spec *holds = ph_known_spec(hub, id, length);
     bool runs = ph_cluster_wanted_spec(hub, id, length) ||
                 (!hub->cluster && ph_registry_find_rcu(hub->registry, id, length));
+    const struct ph_ended_line ended =
+        runs ? (struct ph_ended_line){0} : ph_ended_line_find(hub, id, length);
+    if (ended.runs && (!holds || ph_spec_runs_hash(holds) != ended.runs))
+        return judge_by_hashes(&ended, line, options);
+    if (!runs && !ended.runs && applied == PH_APPLIED_GONE)
+        return PH_LINE_START;
     if (!holds && ph_cluster_was_stopped(hub, id, length))
-        return applied && applied != ph_spec_hash(line) ? PH_LINE_START : PH_LINE_OLD;
+        return applied && applied != ph_spec_hash(line) ? PH_LINE_START : PH_LINE_ENDED;
     if (!holds)
         return PH_LINE_START;
     if (ph_spec_equal(holds, line))
@@ -61,11 +89,15 @@ enum ph_line ph_line_judge(const struct ph_hub *hub, const char *id, size_t leng
 static enum ph_line judge_for_people(const struct ph_hub *hub, const char *id, size_t length,
                                      const struct ph_event *event)
 {
-    const struct ph_spec *line = event->start.spec, *holds = ph_known_spec(hub, id, length);
+    const struct ph_spec *line = event->start.spec;
+    uint64_t applied = event->start.options.applied;
     enum ph_line judged = ph_line_judge(hub, id, length, line, &event->start.options);
-    if (judged == PH_LINE_OLD && !holds)
-        return PH_LINE_SAME;
-    return judged == PH_LINE_START && holds ? PH_LINE_CHANGE : judged;
+    if (judged == PH_LINE_ENDED)
+        return applied && applied != ph_spec_hash(line) ? PH_LINE_UPDATE : PH_LINE_SAME;
+    if (judged != PH_LINE_START || applied == PH_APPLIED_GONE)
+        return judged;
+    bool known = ph_known_spec(hub, id, length) || ph_ended_line_find(hub, id, length).runs;
+    return known ? PH_LINE_CHANGE : judged;
 }
 
 void ph_hub_on_judge(struct ph_hub *hub, struct ph_event *event)

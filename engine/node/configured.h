@@ -5,6 +5,7 @@
  * The hub knows the current spec of a child, and the latest ones that this spec has replaced
  * (ph_spec_has_replaced). So it can tell a node that comes back with an old file from one whose
  * file was edited. If the file is edited on one node after the other, each child changes only once.
+ * For a child that was stopped or has ended, hashes of these stand in (cluster/ended_line.h).
  */
 #ifndef PH_ENGINE_NODE_CONFIGURED_H
 #define PH_ENGINE_NODE_CONFIGURED_H
@@ -24,7 +25,12 @@ enum ph_line {
     PH_LINE_CHANGE, /* restart the child with the line */
     PH_LINE_UPDATE, /* the child continues with the line: only its supervision has changed */
     PH_LINE_OLD,    /* the current spec is newer than the line */
+    PH_LINE_ENDED,  /* the child was stopped or has ended, and stays so: remember the line */
 };
+
+/* In place of the hash in `applied`: the line was applied, and then removed from the file. One that
+ * comes back is new, although this node may remember its child. */
+enum { PH_APPLIED_GONE = 1 };
 
 /* The options are those of the request, with PH_IF_EXISTS_KEEP. */
 enum ph_line ph_line_judge(const struct ph_hub *, const char *id, size_t length,

@@ -10,6 +10,7 @@
 #include "engine/base/base.h"
 #include "engine/cluster/cluster.h"
 #include "engine/cluster/directory_ahead.h"
+#include "engine/cluster/ended_line.h"
 #include "engine/cluster/guide.h"
 #include "engine/cluster/intents.h"
 #include "engine/cluster/job_place.h"
@@ -282,20 +283,28 @@ static bool makes_circle(struct ph_hub *hub, struct ph_job *job, const char *id,
     return circle;
 }
 
+/* So that `start ID` knows the child, unless a command has given it another spec since. */
+static void remember_line(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
+{
+    const struct ph_spec *holds = ph_known_spec(hub, id, length);
+    bool done = ph_spec_is_job(job->spec) && !job->spec->every;
+    if (holds && holds->configured)
+        (void)ph_past_forget(hub, id, length);
+    ph_past_add(hub, done ? PH_CHILD_DONE : PH_CHILD_STOPPED, id, length, job->spec, NULL);
+    ph_hub_record(hub, "config_differs", id, job->cause,
+                  "it was stopped, or has ended: that stays");
+}
+
 /* Applies a line of a configuration. See configured.h. */
 static void apply_line(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
-    const struct ph_spec *holds = ph_known_spec(hub, id, length);
     enum ph_line judged = ph_line_judge(hub, id, length, job->spec, &job->options);
-    if (judged == PH_LINE_OLD && !holds) /* `start ID` knows it then */
-        ph_past_add(
-            hub, ph_spec_is_job(job->spec) && !job->spec->every ? PH_CHILD_DONE : PH_CHILD_STOPPED,
-            id, length, job->spec, NULL);
-    if (judged == PH_LINE_SAME || judged == PH_LINE_OLD) {
-        if (judged == PH_LINE_OLD)
-            ph_hub_record(hub, "config_differs", id, job->cause,
-                          holds ? "the hub has it with another spec: that stays"
-                                : "it was stopped, or has ended: that stays");
+    if (judged == PH_LINE_ENDED)
+        remember_line(hub, job, id, length);
+    if (judged == PH_LINE_OLD)
+        ph_hub_record(hub, "config_differs", id, job->cause,
+                      "the hub has it with another spec: that stays");
+    if (judged == PH_LINE_SAME || judged == PH_LINE_OLD || judged == PH_LINE_ENDED) {
         ph_job_settle(hub, job, id, PH_OUTCOME_SAME, 0, NULL);
         return;
     }
@@ -346,11 +355,11 @@ static void start_known(struct ph_hub *hub, struct ph_job *job, const char *id, 
 
 static void forget_one(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
-    bool runs =
-        ph_registry_find_rcu(hub->registry, id, length) || ph_cluster_wanted_spec(hub, id, length);
-    if (runs)
+    bool wanted = ph_cluster_wanted_spec(hub, id, length);
+    bool had_line = !wanted && ph_ended_line_forget(hub, id, length);
+    if (wanted || ph_registry_find_rcu(hub->registry, id, length))
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_EREFUSED, "it is wanted: stop it first");
-    else if (ph_past_forget(hub, id, length))
+    else if (ph_past_forget(hub, id, length) || had_line)
         ph_job_settle(hub, job, id, PH_OUTCOME_CHANGED, 0, NULL);
     else
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ENOTFOUND, "no such child");

@@ -481,9 +481,7 @@ static bool same_value(const struct ph_spec *a, const struct ph_spec *b,
     return ph_spec_load_number(a, row) == ph_spec_load_number(b, row);
 }
 
-/* Is the key used only by the supervisor or by readers, so that an instance does not depend on
- * it? */
-static bool is_supervision(const struct ph_spec_key *row)
+bool ph_spec_key_is_supervision(const struct ph_spec_key *row)
 {
     static const char *const names[] = {
         "restart",     "every",       "exit_ok",       "max_restarts",
@@ -505,7 +503,8 @@ static bool is_same(const struct ph_spec *a, const struct ph_spec *b, bool but_s
 {
     uint64_t keys = a->keys | b->keys;
     for (const struct ph_spec_key *row; (row = next_key(&keys));) {
-        if (!row->aside && !(but_supervision && is_supervision(row)) && !same_value(a, b, row))
+        if (!row->aside && !(but_supervision && ph_spec_key_is_supervision(row)) &&
+            !same_value(a, b, row))
             return false;
     }
     return same_texts(a->argv, a->argc, b->argv, b->argc) &&

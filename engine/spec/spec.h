@@ -153,10 +153,13 @@ uint64_t ph_spec_hash(const struct ph_spec *);
 /* Do the specs differ only in tags, metadata and restart rules? Then a running instance can
  * continue with the other one. */
 bool ph_spec_runs_same(const struct ph_spec *, const struct ph_spec *);
-/* Records that `before` was replaced by this spec. The second function tells whether the hash is
- * that of one of the latest eight specs that it has replaced. */
+uint64_t ph_spec_runs_hash(const struct ph_spec *); /* the same for such specs */
+/* Records that `before` was replaced by this spec. The other functions tell whether the hash is
+ * that of one of the latest specs that it has replaced, and which these are: 0 after the last. */
+enum { PH_SPEC_REPLACED_MAX = 8 };
 void ph_spec_note_replaced(struct ph_spec *, const struct ph_spec *before);
 bool ph_spec_has_replaced(const struct ph_spec *, uint64_t hash);
+uint64_t ph_spec_replaced_hash(const struct ph_spec *, size_t index);
 
 /* A copy with one reference, which the caller may change. */
 struct ph_spec *ph_spec_copy(const struct ph_spec *);

@@ -45,6 +45,9 @@ struct ph_spec_key {
 size_t ph_spec_key_count(void);
 const struct ph_spec_key *ph_spec_key_at(size_t index);
 size_t ph_spec_key_index(const struct ph_spec_key *);
+/* Is the key used only by the supervisor or by readers, so that an instance does not depend on
+ * it? */
+bool ph_spec_key_is_supervision(const struct ph_spec_key *);
 
 /* The row of `key` ("restart", "env.PATH"), or NULL. For a pair `*name` is the part behind the
  * dot. */

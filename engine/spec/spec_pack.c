@@ -138,18 +138,30 @@ const struct ph_packed_spec *ph_spec_packed(const struct ph_spec *spec_const)
     return known;
 }
 
-uint64_t ph_spec_hash(const struct ph_spec *spec)
+static uint64_t hash_of(const struct ph_spec *spec, bool but_supervision)
 {
     struct ph_text said = PH_TEXT_INIT;
     uint32_t count = 0;
-    for (size_t i = 0; i < ph_spec_key_count(); i++)
-        if (!ph_spec_key_at(i)->aside)
-            put_row(spec, ph_spec_key_at(i), &said, &count);
+    for (size_t i = 0; i < ph_spec_key_count(); i++) {
+        const struct ph_spec_key *row = ph_spec_key_at(i);
+        if (!row->aside && !(but_supervision && ph_spec_key_is_supervision(row)))
+            put_row(spec, row, &said, &count);
+    }
     for (size_t i = 0; i < spec->argc; i++)
         ph_pack_str(&said, spec->argv[i], strlen(spec->argv[i]));
     uint64_t hash = XXH3_64bits(ph_text_str(&said), said.length);
     ph_text_fini(&said);
     return hash;
+}
+
+uint64_t ph_spec_hash(const struct ph_spec *spec)
+{
+    return hash_of(spec, false);
+}
+
+uint64_t ph_spec_runs_hash(const struct ph_spec *spec)
+{
+    return hash_of(spec, true);
 }
 
 /* Reads a text and terminates it. A NUL inside is an error. */

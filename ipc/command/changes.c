@@ -105,6 +105,7 @@ static void add_judged(struct ph_changes *changes, const char *hub, const char *
         add_kept(changes, id);
         break;
     case PH_LINE_SAME:
+    case PH_LINE_ENDED:
         break;
     }
 }

@@ -25,10 +25,6 @@ enum {
     STOPPED_SHOWN = 20, /* ids in the remark about stopped children */
 };
 
-/* In place of a hash: the line was applied, and then removed from the file. A line that comes back
- * is then new, although the hub remembers that its child was stopped. */
-enum { LINE_GONE = 1 };
-
 /* A child that the configuration names. */
 struct line {
     char *key;     /* HUB/ID; the name of a hub has no slash */
@@ -107,7 +103,7 @@ static void note(struct ph_configuration *configuration, struct line *line, cons
 
 static bool is_named(const struct line *line)
 {
-    return line->hash != 0 && line->hash != LINE_GONE;
+    return line->hash != 0 && line->hash != PH_APPLIED_GONE;
 }
 
 bool ph_configuration_names(struct ph_configuration *configuration, const char *hub, const char *id)
@@ -117,6 +113,13 @@ bool ph_configuration_names(struct ph_configuration *configuration, const char *
     bool named = configuration->file && line && is_named(line);
     pthread_mutex_unlock(&configuration->lock);
     return named;
+}
+
+/* Is there nothing to judge? */
+static bool holds(const struct ph_hub *hub, const char *id, size_t length,
+                  const struct ph_spec *spec, uint64_t applied)
+{
+    return hub && applied != PH_APPLIED_GONE && ph_line_holds(hub, id, length, spec);
 }
 
 static void free_line(void *line)
@@ -331,7 +334,7 @@ int ph_configuration_see(struct ph_configuration *configuration, struct ph_sessi
             continue;
         }
         line->compared = true;
-        if (session->hub && ph_line_holds(session->hub, id, length, spec)) {
+        if (holds(session->hub, id, length, spec, line->hash)) {
             line->started = line->hash == hash;
             same &= line->started;
             continue;
@@ -414,7 +417,7 @@ int ph_configuration_start(struct ph_configuration *configuration, struct ph_ses
         }
         note(configuration, line, hub, id,
              hash); /* a child that was refused is still in the file */
-        if (rc != 0 || ph_line_holds(session->hub, id, length, spec))
+        if (rc != 0 || holds(session->hub, id, length, spec, before))
             continue;
         if (before != applied)
             rc = start_group(configuration, session, &group, spec, applied);
@@ -464,7 +467,7 @@ static void add_gone(struct ph_configuration *configuration, struct ph_session *
     else
         (void)!ph_ids_add(ids, id, strlen(id));
     pthread_mutex_lock(&configuration->lock);
-    line->hash = LINE_GONE;
+    line->hash = PH_APPLIED_GONE;
     pthread_mutex_unlock(&configuration->lock);
 }
 

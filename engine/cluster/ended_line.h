@@ -1,0 +1,43 @@
+/*
+ * What the whole hub keeps of a line of a configuration whose child was stopped or has ended, so
+ * that no node takes the line for a new one.
+ *
+ * The tombstone goes after a minute, and only the node where the child ran remembers it (past.h).
+ * So the node that writes the tombstone also writes hashes of the line, as settings like those of
+ * marks.c: all members and their disks have them, and older versions pass them on. They mean
+ * nothing while the child is wanted, and stay until it is forgotten, as it is when the last file
+ * drops its line. So the configurations bound their number.
+ *
+ * The hub's actor only, inside a step.
+ */
+#ifndef PH_ENGINE_CLUSTER_ENDED_LINE_H
+#define PH_ENGINE_CLUSTER_ENDED_LINE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "engine/spec/spec.h"
+
+struct ph_entry;
+struct ph_hub;
+
+struct ph_ended_line {
+    uint64_t runs;                           /* ph_spec_runs_hash; 0: there is no such line */
+    uint64_t replaced[PH_SPEC_REPLACED_MAX]; /* ph_spec_replaced_hash */
+};
+
+/* Call before this node writes the tombstone of the entry. */
+void ph_ended_line_keep(struct ph_hub *, const struct ph_entry *);
+
+/* Call when the entry has a new intent. If that is a line, what this node remembers of an earlier
+ * run is outdated, and `start ID` must not bring it back. */
+void ph_ended_line_review(struct ph_hub *, const struct ph_entry *);
+
+/* The line with which the child has ended last. A hub without a cluster half has none. */
+struct ph_ended_line ph_ended_line_find(const struct ph_hub *, const char *id, size_t length);
+
+/* Drops it on all nodes. False: there was none. */
+bool ph_ended_line_forget(struct ph_hub *, const char *id, size_t length);
+
+#endif

@@ -1,0 +1,195 @@
+/* Lines of a configuration whose children were stopped or have ended, on all nodes of a hub. */
+#include "tests/lib/fakecluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "engine/base/op.h"
+#include "engine/node/configured.h"
+#include "engine/spec/spec.h"
+
+enum { NODES = 3, TOMBSTONE_MS = 70000 };
+
+/* The child runs on the first node. */
+#define LINE(words) "configured=yes on=n1 " words
+
+static int set_up(void **state)
+{
+    struct fake_cluster *c = fc_create(0, "");
+    c->keeps = c->expects = true;
+    for (unsigned node = 0; node < NODES; node++)
+        fc_begin(c, node, "");
+    fc_link_all(c);
+    fc_settle(c);
+    *state = c;
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    fc_destroy(*state);
+    return 0;
+}
+
+static uint64_t hash_of(const char *line)
+{
+    struct ph_spec *spec = fake_spec(line);
+    uint64_t hash = ph_spec_hash(spec);
+    ph_spec_put(spec);
+    return hash;
+}
+
+/* The node applies the line of x. */
+static void apply(struct fake_cluster *c, unsigned node, const char *line, uint64_t applied)
+{
+    const struct ph_start_options options = {.if_exists = PH_IF_EXISTS_KEEP, .applied = applied};
+    assert_int_equal(fc_wait(c, fake_start_with(fc_hub(c, node), "x", line, options), 5000), 0);
+    fc_settle(c);
+}
+
+/* `start x` or `forget x`. */
+static void request(struct fake_cluster *c, unsigned node, enum ph_event_type type)
+{
+    struct ph_op *op;
+    struct ph_event *event = fake_event(fc_hub(c, node), type, &op);
+    *(type == PH_EVENT_START ? &event->start.ids : &event->target.ids) = fake_ids("x");
+    fake_submit(fc_hub(c, node), event);
+    assert_int_equal(fc_wait(c, op, 5000), 0);
+    fc_settle(c);
+}
+
+static void stop(struct fake_cluster *c)
+{
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 1), "x"), 5000), 0);
+    fc_settle(c);
+}
+
+static void outlive_tombstone(struct fake_cluster *c)
+{
+    fc_run(c, TOMBSTONE_MS);
+    for (unsigned node = 0; node < NODES; node++)
+        assert_false(ph_cluster_was_stopped(&fc_hub(c, node)->hub, "x", 1));
+}
+
+static void restart_node(struct fake_cluster *c, unsigned node)
+{
+    fc_kill(c, node, false);
+    fc_begin(c, node, "");
+    fc_link_all(c);
+    fc_settle(c);
+}
+
+static const char *running_args(struct fake_cluster *c)
+{
+    assert_int_equal(fc_where(c, "x"), 0);
+    return ph_child_spec_rcu(fake_child(fc_hub(c, 0), "x"))->args;
+}
+
+/* Neither a reload nor a restart starts it, on no node, with or without a disk. `start ID` does. */
+static void stop_outlives_its_tombstone(void **state)
+{
+    struct fake_cluster *c = *state;
+    apply(c, 0, LINE("args=1"), 0);
+    stop(c);
+    outlive_tombstone(c);
+    apply(c, 1, LINE("args=1"), hash_of(LINE("args=1")));
+    for (unsigned node = 0; node < NODES; node++) {
+        c->keeps = node != 2;
+        restart_node(c, node);
+        apply(c, node, LINE("args=1"), c->keeps ? hash_of(LINE("args=1")) : 0);
+        assert_int_equal(fc_where(c, "x"), FC_NOWHERE);
+    }
+    request(c, 2, PH_EVENT_START);
+    assert_string_equal(running_args(c), "1");
+}
+
+/* A job runs once for each version of its line, however late the other nodes get it. */
+static void job_runs_once_for_each_line(void **state)
+{
+    struct fake_cluster *c = *state;
+    const char *const lines[] = {LINE("restart=temporary args=1"),
+                                 LINE("restart=temporary args=2")};
+    for (unsigned i = 0; i < 2; i++) {
+        uint64_t applied = i ? hash_of(lines[0]) : 0;
+        apply(c, 1, lines[i], applied);
+        fc_exit(c, 0, "x", 0);
+        outlive_tombstone(c);
+        apply(c, 0, lines[i], applied);
+        apply(c, 2, lines[i], applied);
+        assert_int_equal(fc_starts(c), i + 1);
+    }
+}
+
+/* Other tags start nothing, and hold when the child is started. Another program starts it. */
+static void only_an_edit_of_what_runs_starts_it(void **state)
+{
+    struct fake_cluster *c = *state;
+    apply(c, 0, LINE("args=1"), 0);
+    stop(c);
+    apply(c, 1, LINE("args=1 tags=a"), hash_of(LINE("args=1")));
+    assert_int_equal(fc_where(c, "x"), FC_NOWHERE);
+    request(c, 1, PH_EVENT_START);
+    assert_int_equal(ph_child_spec_rcu(fake_child(fc_hub(c, 0), "x"))->tag_count, 1);
+    stop(c);
+    apply(c, 2, LINE("args=2"), 0);
+    assert_string_equal(running_args(c), "2");
+}
+
+/* A line that was replaced is old news, unless the node goes back to it from the present one. */
+static void old_file_starts_nothing(void **state)
+{
+    struct fake_cluster *c = *state;
+    apply(c, 0, LINE("args=1"), 0);
+    apply(c, 0, LINE("args=2"), hash_of(LINE("args=1")));
+    apply(c, 0, LINE("args=3"), hash_of(LINE("args=2")));
+    stop(c);
+    apply(c, 1, LINE("args=1"), 0);
+    apply(c, 1, LINE("args=2"), hash_of(LINE("args=1")));
+    assert_int_equal(fc_where(c, "x"), FC_NOWHERE);
+    apply(c, 2, LINE("args=2"), hash_of(LINE("args=3")));
+    assert_string_equal(running_args(c), "2");
+}
+
+/* What a node remembers of an earlier line must not come back by `start ID`. */
+static void newer_line_ends_the_memory_of_others(void **state)
+{
+    struct fake_cluster *c = *state;
+    apply(c, 0, LINE("args=1"), 0);
+    stop(c);
+    for (unsigned node = 1; node < NODES; node++)
+        apply(c, node, LINE("args=1"), 0);
+    apply(c, 1, LINE("args=2"), hash_of(LINE("args=1")));
+    for (unsigned node = 1; node < NODES; node++)
+        assert_null(ph_past_find(&fc_hub(c, node)->hub, "x", 1));
+}
+
+/* Nothing stays in the directory, and the line is new, also for the node where the child ran. */
+static void dropped_line_leaves_nothing(void **state)
+{
+    struct fake_cluster *c = *state;
+    uint64_t entries = ph_directory_entries(c->nodes[2]->directory);
+    apply(c, 0, LINE("args=1"), 0);
+    apply(c, 0, LINE("args=2"), hash_of(LINE("args=1")));
+    stop(c);
+    request(c, 1, PH_EVENT_FORGET);
+    outlive_tombstone(c);
+    assert_int_equal(ph_directory_entries(c->nodes[2]->directory), entries);
+    apply(c, 0, LINE("args=2"), PH_APPLIED_GONE);
+    assert_string_equal(running_args(c), "2");
+}
+
+#define LINES_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        LINES_TEST(stop_outlives_its_tombstone),          LINES_TEST(job_runs_once_for_each_line),
+        LINES_TEST(only_an_edit_of_what_runs_starts_it),  LINES_TEST(old_file_starts_nothing),
+        LINES_TEST(newer_line_ends_the_memory_of_others), LINES_TEST(dropped_line_leaves_nothing),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
