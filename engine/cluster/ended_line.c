@@ -1,45 +1,55 @@
 /* One setting for each hash: number 0 is that of what runs, the replaced lines follow. */
 #include "engine/cluster/ended_line.h"
 
-#include <stdio.h>
-
 #include "engine/cluster/inside.h"
 
-enum { NAME_BYTES = sizeof PH_MARK_SETTING + 16 + 1 + 10 };
+/* The name of a setting: the hash of the id, the number, and as much of the id as fits. */
+#define NAME_FORMAT PH_MARK_SETTING "%016llx.%u %.*s"
+enum { ID_AT = sizeof PH_MARK_SETTING - 1 + 16 + 3, ID_ROOM = PH_ID_MAX - ID_AT };
+_Static_assert(PH_SPEC_REPLACED_MAX < 10, "the number has one digit");
 
-static size_t name_of(uint64_t child, unsigned number, char name[NAME_BYTES])
+static struct ph_text name_of(const char *id, size_t length, unsigned number)
 {
-    return (size_t)snprintf(name, NAME_BYTES, PH_MARK_SETTING "%016llx.%u",
-                            (unsigned long long)child, number);
+    struct ph_text name = PH_TEXT_INIT;
+    ph_text_printf(&name, NAME_FORMAT, (unsigned long long)ph_name_hash(id, length), number,
+                   (int)(length < ID_ROOM ? length : ID_ROOM), id);
+    return name;
 }
 
-static uint64_t get(const struct ph_hub *hub, uint64_t child, unsigned number)
+static const struct ph_entry *find(const struct ph_hub *hub, const char *id, size_t length,
+                                   unsigned number)
 {
-    char name[NAME_BYTES];
-    size_t length = name_of(child, number, name);
-    const struct ph_entry *setting = ph_directory_find_rcu(hub->directory, name, length);
+    struct ph_text name = name_of(id, length, number);
+    const struct ph_entry *setting = ph_directory_find_rcu(hub->directory, name.data, name.length);
+    ph_text_fini(&name);
+    return setting;
+}
+
+static uint64_t get(const struct ph_hub *hub, const char *id, size_t length, unsigned number)
+{
+    const struct ph_entry *setting = find(hub, id, length, number);
     return setting ? ph_entry_setting(setting) : 0;
 }
 
-static void set(struct ph_hub *hub, uint64_t child, unsigned number, uint64_t hash)
+static void set(struct ph_hub *hub, const char *id, size_t length, unsigned number, uint64_t hash)
 {
-    char name[NAME_BYTES];
-    size_t length = name_of(child, number, name);
-    struct ph_entry *setting = ph_directory_make(hub->directory, name, length);
+    struct ph_text name = name_of(id, length, number);
+    struct ph_entry *setting = ph_directory_make(hub->directory, name.data, name.length);
+    ph_text_fini(&name);
     if (setting) /* else the directory is full, and only the tombstone tells */
         ph_cluster_want(hub, setting, NULL, hash);
 }
 
 /* Without a spec all are dropped. An equal hash is written again, because another node may be
  * dropping it. */
-static void set_all(struct ph_hub *hub, uint64_t child, const struct ph_spec *spec)
+static void set_all(struct ph_hub *hub, const char *id, size_t length, const struct ph_spec *spec)
 {
-    set(hub, child, 0, spec ? ph_spec_runs_hash(spec) : 0);
+    set(hub, id, length, 0, spec ? ph_spec_runs_hash(spec) : 0);
     for (unsigned i = 0; i < PH_SPEC_REPLACED_MAX; i++) {
         uint64_t hash = spec ? ph_spec_replaced_hash(spec, i) : 0;
-        if (!hash && !get(hub, child, i + 1))
+        if (!hash && !get(hub, id, length, i + 1))
             return;
-        set(hub, child, i + 1, hash);
+        set(hub, id, length, i + 1, hash);
     }
 }
 
@@ -47,7 +57,18 @@ void ph_ended_line_keep(struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
     if (spec && spec->configured)
-        set_all(hub, ph_entry_hash(entry), spec);
+        set_all(hub, entry->id, entry->id_length, spec);
+}
+
+/* The entry has neither a spec nor a value. It may be the setting 0 of a line. */
+static void review_dropped(struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const char *id = entry->id + ID_AT;
+    size_t length = entry->id_length - (size_t)ID_AT;
+    const struct ph_child *child = ph_past_find(hub, id, length);
+    if (child && ph_spec_asked(ph_child_spec_rcu(child))->configured &&
+        find(hub, id, length, 0) == entry)
+        (void)ph_past_forget(hub, id, length);
 }
 
 void ph_ended_line_review(struct ph_hub *hub, const struct ph_entry *entry)
@@ -55,23 +76,26 @@ void ph_ended_line_review(struct ph_hub *hub, const struct ph_entry *entry)
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
     if (spec && spec->configured && ph_ref_load(&entry->published))
         (void)ph_past_forget(hub, entry->id, entry->id_length);
+    else if (!spec && entry->id_length > ID_AT && entry->id[ID_AT - 1] == ' ' &&
+             !ph_entry_setting(entry))
+        review_dropped(hub, entry);
 }
 
 struct ph_ended_line ph_ended_line_find(const struct ph_hub *hub, const char *id, size_t length)
 {
-    uint64_t child = ph_name_hash(id, length);
-    struct ph_ended_line line = {.runs = hub->cluster ? get(hub, child, 0) : 0};
-    for (unsigned i = 0; line.runs && i < PH_SPEC_REPLACED_MAX; i++)
-        if (!(line.replaced[i] = get(hub, child, i + 1)))
+    struct ph_ended_line line = {.runs = hub->cluster ? get(hub, id, length, 0) : 0};
+    for (unsigned i = 0; line.runs && i < PH_SPEC_REPLACED_MAX; i++) {
+        line.replaced[i] = get(hub, id, length, i + 1);
+        if (!line.replaced[i])
             break;
+    }
     return line;
 }
 
 bool ph_ended_line_forget(struct ph_hub *hub, const char *id, size_t length)
 {
-    uint64_t child = ph_name_hash(id, length);
-    bool kept = hub->cluster && get(hub, child, 0);
+    bool kept = hub->cluster && get(hub, id, length, 0);
     if (kept)
-        set_all(hub, child, NULL);
+        set_all(hub, id, length, NULL);
     return kept;
 }

@@ -30,8 +30,8 @@ struct ph_ended_line {
 /* Call before this node writes the tombstone of the entry. */
 void ph_ended_line_keep(struct ph_hub *, const struct ph_entry *);
 
-/* Call when the entry has a new intent. If that is a line, what this node remembers of an earlier
- * run is outdated, and `start ID` must not bring it back. */
+/* Call when the entry has a new intent. If a line is wanted again, or was dropped, this node
+ * forgets its child: `start ID` must not bring back what is outdated. */
 void ph_ended_line_review(struct ph_hub *, const struct ph_entry *);
 
 /* The line with which the child has ended last. A hub without a cluster half has none. */

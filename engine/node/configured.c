@@ -71,8 +71,6 @@ enum ph_line ph_line_judge(const struct ph_hub *hub, const char *id, size_t leng
         runs ? (struct ph_ended_line){0} : ph_ended_line_find(hub, id, length);
     if (ended.runs && (!holds || ph_spec_runs_hash(holds) != ended.runs))
         return judge_by_hashes(&ended, line, options);
-    if (!runs && !ended.runs && applied == PH_APPLIED_GONE)
-        return PH_LINE_START;
     if (!holds && ph_cluster_was_stopped(hub, id, length))
         return applied && applied != ph_spec_hash(line) ? PH_LINE_START : PH_LINE_ENDED;
     if (!holds)
@@ -94,7 +92,7 @@ static enum ph_line judge_for_people(const struct ph_hub *hub, const char *id, s
     enum ph_line judged = ph_line_judge(hub, id, length, line, &event->start.options);
     if (judged == PH_LINE_ENDED)
         return applied && applied != ph_spec_hash(line) ? PH_LINE_UPDATE : PH_LINE_SAME;
-    if (judged != PH_LINE_START || applied == PH_APPLIED_GONE)
+    if (judged != PH_LINE_START)
         return judged;
     bool known = ph_known_spec(hub, id, length) || ph_ended_line_find(hub, id, length).runs;
     return known ? PH_LINE_CHANGE : judged;

@@ -29,7 +29,7 @@ enum ph_line {
 };
 
 /* In place of the hash in `applied`: the line was applied, and then removed from the file. One that
- * comes back is new, although this node may remember its child. */
+ * comes back is new, although its child has a tombstone. */
 enum { PH_APPLIED_GONE = 1 };
 
 /* The options are those of the request, with PH_IF_EXISTS_KEEP. */

@@ -9,7 +9,6 @@
 #include <cmocka.h>
 
 #include "engine/base/op.h"
-#include "engine/node/configured.h"
 #include "engine/spec/spec.h"
 
 enum { NODES = 3, TOMBSTONE_MS = 70000 };
@@ -167,7 +166,7 @@ static void newer_line_ends_the_memory_of_others(void **state)
         assert_null(ph_past_find(&fc_hub(c, node)->hub, "x", 1));
 }
 
-/* Nothing stays in the directory, and the line is new, also for the node where the child ran. */
+/* Nothing stays, neither in the directory nor on the node where the child ran. */
 static void dropped_line_leaves_nothing(void **state)
 {
     struct fake_cluster *c = *state;
@@ -178,7 +177,8 @@ static void dropped_line_leaves_nothing(void **state)
     request(c, 1, PH_EVENT_FORGET);
     outlive_tombstone(c);
     assert_int_equal(ph_directory_entries(c->nodes[2]->directory), entries);
-    apply(c, 0, LINE("args=2"), PH_APPLIED_GONE);
+    assert_null(ph_past_find(&fc_hub(c, 0)->hub, "x", 1));
+    apply(c, 0, LINE("args=2"), 0);
     assert_string_equal(running_args(c), "2");
 }
 
