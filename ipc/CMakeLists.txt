@@ -56,6 +56,7 @@ add_library(ph_ipc STATIC
   command/configure.c
   command/each.c
   command/gather.c
+  command/gone.c
   command/include.c
   command/instance_list.c
   command/key_list.c

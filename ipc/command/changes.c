@@ -34,9 +34,9 @@ static void add(struct ph_changes *changes, const char *change, const char *hub,
 }
 
 void ph_changes_add_gone(struct ph_changes *changes, const struct ph_hub *hub, const char *id,
-                         const char *node)
+                         bool stays, const char *node)
 {
-    add(changes, node ? "stays" : "gone", ph_hub_name(hub), id, node);
+    add(changes, stays ? "stays" : "gone", ph_hub_name(hub), id, node);
 }
 
 void ph_changes_add_new(struct ph_changes *changes, const char *hub, struct ph_ids *ids)

@@ -7,7 +7,7 @@
  *   changed  it goes on with other options
  *   restart  it restarts with its new line
  *   gone     it stops, because the file no longer names it
- *   stays    the same, but the configuration of another node names it
+ *   stays    the same, but the configuration of another node names it, or may name it
  *
  * or it is something else that the file says:
  *
@@ -36,8 +36,8 @@ PH_MUST_CHECK int ph_changes_add_line(struct ph_changes *, struct ph_session *, 
                                       struct ph_spec *line, uint64_t applied);
 /* Adds the children of a hub that the file creates. Empties `ids`. */
 void ph_changes_add_new(struct ph_changes *, const char *hub, struct ph_ids *ids);
-/* Adds a child that the file no longer names. `node`: whose configuration keeps it, or NULL. */
-void ph_changes_add_gone(struct ph_changes *, const struct ph_hub *, const char *id,
+/* Adds a child that the file no longer names. `node`: for which it stays, or NULL. */
+void ph_changes_add_gone(struct ph_changes *, const struct ph_hub *, const char *id, bool stays,
                          const char *node);
 
 /* Adds the options that differ from those `before`. */

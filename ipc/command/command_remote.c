@@ -174,29 +174,3 @@ size_t ph_session_others(struct ph_session *session, const struct ph_hub *hub,
     ph_rcu_exit();
     return count;
 }
-
-/* Does the configuration of that node name the child? True if the node does not answer, because it
- * may name it. */
-static bool is_named_on(struct ph_session *session, const struct ph_hub *hub, const char *id,
-                        const char *node)
-{
-    struct ph_text rows = PH_TEXT_INIT;
-    int rc = ph_session_ask_about(session, hub, node, "configured", id, &rows);
-    bool named = rc != 0 || rows.length > 0;
-    ph_text_fini(&rows);
-    return named;
-}
-
-bool ph_session_find_naming(struct ph_session *session, struct ph_hub *hub, const char *id,
-                            char node[PH_NAME_MAX + 1])
-{
-    char names[PH_MEMBERS_MAX][PH_NAME_MAX + 1];
-    size_t count = ph_session_others(session, hub, names);
-    for (size_t i = 0; i < count; i++) {
-        if (!is_named_on(session, hub, id, names[i]))
-            continue;
-        memcpy(node, names[i], PH_NAME_MAX + 1);
-        return true;
-    }
-    return false;
-}

@@ -114,10 +114,6 @@ struct ph_spec *ph_session_recall(struct ph_session *, const struct ph_args *);
 /* The names of the other nodes in the view. `names` has room for PH_MEMBERS_MAX. */
 size_t ph_session_others(struct ph_session *, const struct ph_hub *, char names[][PH_NAME_MAX + 1]);
 
-/* Does the configuration of another live node name the child? `node` gets its name. */
-bool ph_session_find_naming(struct ph_session *, struct ph_hub *, const char *id,
-                            char node[PH_NAME_MAX + 1]);
-
 /* ---- Commands ------------------------------------------------------------------------------ */
 
 /* command_children.c */

@@ -18,10 +18,10 @@
 #include "engine/spec/spec.h"
 #include "ipc/command/changes.h"
 #include "ipc/command/command_run.h"
+#include "ipc/command/gone.h"
 
 enum {
-    SETTLE_MS = 3000, /* longest wait for the start of the children */
-    QUORUM_LOOK_MS = 200,
+    SETTLE_MS = 3000,   /* longest wait for the start of the children */
     STOPPED_SHOWN = 20, /* ids in the remark about stopped children */
 };
 
@@ -32,6 +32,7 @@ struct line {
     bool seen;     /* the file names it */
     bool compared; /* it is among the changes of this run, if it changes */
     bool started;  /* a line of this run has requested it */
+    bool dropped;  /* the file does not name it any more; `hash` stays until that is settled */
 };
 
 /* A request of this run whose result is not known yet. */
@@ -98,6 +99,7 @@ static void note(struct ph_configuration *configuration, struct line *line, cons
     pthread_mutex_lock(&configuration->lock);
     line->hash = hash;
     line->seen = line->started = true;
+    line->dropped = false;
     pthread_mutex_unlock(&configuration->lock);
 }
 
@@ -110,16 +112,9 @@ bool ph_configuration_names(struct ph_configuration *configuration, const char *
 {
     pthread_mutex_lock(&configuration->lock);
     const struct line *line = find(configuration, hub, id);
-    bool named = configuration->file && line && is_named(line);
+    bool named = configuration->file && line && is_named(line) && !line->dropped;
     pthread_mutex_unlock(&configuration->lock);
     return named;
-}
-
-/* Is there nothing to judge? */
-static bool holds(const struct ph_hub *hub, const char *id, size_t length,
-                  const struct ph_spec *spec, uint64_t applied)
-{
-    return hub && applied != PH_APPLIED_GONE && ph_line_holds(hub, id, length, spec);
 }
 
 static void free_line(void *line)
@@ -334,7 +329,7 @@ int ph_configuration_see(struct ph_configuration *configuration, struct ph_sessi
             continue;
         }
         line->compared = true;
-        if (holds(session->hub, id, length, spec, line->hash)) {
+        if (session->hub && ph_line_holds(session->hub, id, length, spec)) {
             line->started = line->hash == hash;
             same &= line->started;
             continue;
@@ -417,7 +412,7 @@ int ph_configuration_start(struct ph_configuration *configuration, struct ph_ses
         }
         note(configuration, line, hub, id,
              hash); /* a child that was refused is still in the file */
-        if (rc != 0 || holds(session->hub, id, length, spec, before))
+        if (rc != 0 || ph_line_holds(session->hub, id, length, spec))
             continue;
         if (before != applied)
             rc = start_group(configuration, session, &group, spec, applied);
@@ -440,70 +435,41 @@ struct gone {
     size_t count;
 };
 
+/* With the lock. Those that this run has asked about are not asked about again. */
 static void collect_gone(const void *node, VISIT when, void *arg)
 {
     struct gone *gone = arg;
     struct line *line = *(struct line *const *)node;
-    if ((when != postorder && when != leaf) || line->seen || !is_named(line))
+    if (when != postorder && when != leaf)
+        return;
+    line->dropped = !line->seen;
+    if (line->seen || line->compared || !is_named(line))
         return;
     gone->list = ph_realloc(gone->list, (gone->count + 1) * sizeof *gone->list);
     gone->list[gone->count++] = line;
 }
 
-/* Adds the child to `ids`, unless the configuration of another node keeps it. */
+/* Adds the child to `ids`, unless the configuration of another node keeps it, or may keep it. */
 static void add_gone(struct ph_configuration *configuration, struct ph_session *session,
-                     struct ph_hub *hub, struct line *line, struct ph_ids *ids)
+                     struct ph_hub *hub, struct line *line, bool asks, struct ph_ids *ids)
 {
     const char *id = strchr(line->key, '/') + 1;
-    char node[PH_NAME_MAX + 1];
-    bool stays = ph_session_find_naming(session, hub, id, node);
+    char node[PH_NAME_MAX + 1] = "";
+    enum ph_gone gone = asks ? ph_gone_ask(session, hub, id, node) : PH_GONE_CUT_OFF;
+    line->compared = true;
     if (configuration->compares)
-        ph_changes_add_gone(&configuration->changes, hub, id, stays ? node : NULL);
+        ph_changes_add_gone(&configuration->changes, hub, id, gone != PH_GONE_ENDS,
+                            *node ? node : NULL);
     if (configuration->is_copy)
         return;
-    if (stays)
-        ph_session_note(session, "%s is gone from the configuration, and stays: node %s names it",
-                        id, node);
-    else
+    if (gone == PH_GONE_ENDS)
         (void)!ph_ids_add(ids, id, strlen(id));
+    else
+        ph_gone_say(session, gone, id, node);
     pthread_mutex_lock(&configuration->lock);
-    line->hash = PH_APPLIED_GONE;
+    if (gone == PH_GONE_ENDS || gone == PH_GONE_NAMED)
+        line->hash = PH_APPLIED_GONE;
     pthread_mutex_unlock(&configuration->lock);
-}
-
-/* Without a quorum nothing ends before other nodes are there, and they may start only when this one
- * is ready. */
-static int await_end(struct ph_session *session, struct ph_hub *hub, struct ph_op *op)
-{
-    struct ph_status status = {0};
-    int rc = PH_ETIMEOUT;
-    while (rc == PH_ETIMEOUT && !status.partitioned) {
-        rc = ph_op_wait(op, QUORUM_LOOK_MS, &session->waiter);
-        ph_status(hub, &status);
-    }
-    return rc;
-}
-
-/* One request for all, so that each ends before those that it needs. They are not remembered: the
- * hub would start them again with `start all`. */
-static int stop_gone(struct ph_session *session, struct ph_hub *hub, struct ph_ids *ids)
-{
-    struct ph_ids stopped = {0};
-    struct ph_op *op;
-    size_t cursor = 0, length;
-    const char *id;
-    while ((id = ph_ids_next(ids, &cursor, &length)))
-        (void)!ph_ids_add(&stopped, id, length);
-    int rc = ph_stop(hub, ids, &op);
-    if (rc < 0) {
-        ph_ids_fini(&stopped);
-        return rc;
-    }
-    rc = await_end(session, hub, op);
-    ph_op_put(op);
-    (void)!ph_forget(hub, &stopped, NULL);
-    ph_ids_fini(&stopped);
-    return rc;
 }
 
 static bool is_in_hub(const struct line *line, const char *hub)
@@ -512,20 +478,25 @@ static bool is_in_hub(const struct line *line, const char *hub)
     return strncmp(line->key, hub, length) == 0 && line->key[length] == '/';
 }
 
+/* All lines are dropped before the first question. So of nodes that reload at the same time, at
+ * least the last one finds that no other names the child. */
 static int stop_all_gone(struct ph_configuration *configuration, struct ph_session *session)
 {
     struct gone gone = {0};
     int rc = 0;
+    pthread_mutex_lock(&configuration->lock);
     twalk_r(configuration->lines, collect_gone, &gone);
+    pthread_mutex_unlock(&configuration->lock);
     for (size_t i = 0; i < gone.count && rc != PH_ECANCELED;) {
         char *name = ph_copy_text(gone.list[i]->key, strcspn(gone.list[i]->key, "/"));
         struct ph_hub *hub = ph_hub_get(session->node, name);
         struct ph_ids ids = {0};
+        rc = hub ? ph_gone_await_others(session, hub, !configuration->is_copy) : 0;
         for (; i < gone.count && is_in_hub(gone.list[i], name); i++)
-            if (hub)
-                add_gone(configuration, session, hub, gone.list[i], &ids);
+            if (hub && rc != PH_ECANCELED)
+                add_gone(configuration, session, hub, gone.list[i], rc == 0, &ids);
         if (ids.count)
-            rc = stop_gone(session, hub, &ids);
+            rc = ph_gone_stop(session, hub, &ids);
         ph_ids_fini(&ids);
         ph_hub_put(hub);
         ph_free(name);

@@ -3,9 +3,9 @@
  *
  * A run has two passes over the file. The first one only looks which children the file names: then
  * those that it no longer names are stopped, unless the configuration of another live node still
- * names them. The second pass runs the statements. Its `start` statements are handled here: they
- * request their children and wait for none of them, so one missing or slow program does not delay
- * the others.
+ * names them (gone.h). If that cannot be told, the next run asks again. The second pass runs the
+ * statements. Its `start` statements are handled here: they request their children and wait for
+ * none of them, so one missing or slow program does not delay the others.
  *
  * The list of named children exists as long as the node. With a state directory it is also saved,
  * so that an edit is noticed that was made while the node was down. Only the thread that runs the

@@ -41,3 +41,64 @@ for n in 2 3; do
 done
 eventually on n1 'assert count = 2'
 [ "$(pid_of web) $(pid_of api)" = "$changed $api" ] || fail "the rest of the rolling edit has restarted something"
+
+# Lines of these nodes from here on: the two above, and the arguments.
+write()
+{
+    local n=$1 id
+    shift
+    printf 'start web -- sleep 2000\nstart api -- sleep 1002\n' >"$DIR/conf$n"
+    for id in "$@"; do
+        echo "start $id on=n2 alive=0 -- sleep 1003" >>"$DIR/conf$n"
+    done
+}
+reload_with()
+{
+    local n
+    for n in 1 2 3; do
+        write "$n" "$@"
+        on "n$n" reload >/dev/null || fail "reload"
+    done
+}
+is_silent() { on "$1" "$2" >"$DIR/said" && [ ! -s "$DIR/said" ]; }
+n3=$LAST
+
+# No node remembers a child whose line is gone, and the line is new when it comes back.
+reload_with x
+on n1 'stop x' >/dev/null || fail "stop"
+reload_with x
+reload_with
+for n in 1 2 3; do
+    eventually is_silent "n$n" 'children where state = stopped'
+done
+reload_with x
+eventually on n1 'assert count = 3'
+
+# A node does not name a line any more while it asks the others, who may be asking it. One that does
+# not answer leaves the question open until the next reload.
+write 1
+write 2
+write 3
+on n2 reload >/dev/null 2>&1 || fail "reload"
+on n3 reload >/dev/null 2>&1 || fail "reload"
+kill -STOP "$n3"
+background asking "$PROCHUB" attach --name n1 -e reload
+eventually is_silent n1 'configured x'
+on n1 'assert nodes = 3' || fail "n1 has named x until it gave up on n3"
+kill -KILL "$n3"
+wait "$LAST" || fail "reload"
+has 'x is gone .* until the next reload: node n3' "$DIR/asking.log"
+expect $'gone\tx\tdefault\t' on n1 reload
+eventually on n1 'assert count = 2'
+
+# A node that starts with a line less asks the others when it has met them.
+start_n3() { node n3 --listen 'tcp://127.0.0.1:*' --join "$seed" -c "$DIR/conf3" --state "$DIR/state"; }
+start_n3
+reload_with y
+y=$(pid_of y)
+kill "$LAST"
+eventually is_gone "$LAST"
+write 3
+start_n3
+has 'y is gone from the configuration, and stays: node n[12] names it' "$DIR/n3.log"
+expect "$y" pid_of y

@@ -169,4 +169,9 @@ node n -c "$conf" --state "$DIR/alone" --listen 'tcp://127.0.0.1:*' --hub "$majo
 kill "$LAST"
 eventually is_gone "$LAST"
 sed -i '/start b/d' "$conf"
-node n -c "$conf" --state "$DIR/alone" --listen 'tcp://127.0.0.1:*' --hub "$majority=2"
+node n -c "$conf" --state "$DIR/alone" --listen 'tcp://127.0.0.1:*' --hub "$majority=2" \
+    --heartbeat 50ms --dead-after 400ms --lease 200ms
+# It cannot ask whether they name the child, so that stays open.
+has 'b is gone .* until the next reload: this node cannot ask' "$DIR/n.log"
+expect $'stays\tb\tdefault\t' attach reload
+expect "" attach 'configured b'

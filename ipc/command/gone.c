@@ -1,0 +1,111 @@
+#include "ipc/command/gone.h"
+
+#include <string.h>
+
+#include "engine/base/error.h"
+#include "engine/base/op.h"
+#include "engine/cluster/cluster.h"
+#include "engine/node/node.h"
+#include "ipc/command/command_run.h"
+
+enum { MEETING_LOOK_MS = 20, QUORUM_LOOK_MS = 200 };
+
+/* ---- Asking ---------------------------------------------------------------------------------- */
+
+static void read_meeting(const struct ph_hub *hub, struct ph_text *out)
+{
+    ph_text_put(out, ph_cluster_is_to_meet(hub) ? "waits" : "");
+}
+
+static bool has_met(struct ph_session *session, struct ph_hub *hub)
+{
+    struct ph_text waits = PH_TEXT_INIT;
+    bool met = ph_session_inspect(session, hub, read_meeting, &waits) == 0 && !waits.length;
+    ph_text_fini(&waits);
+    return met;
+}
+
+int ph_gone_await_others(struct ph_session *session, struct ph_hub *hub, bool waits)
+{
+    uint64_t until_ms = session->place.again ? 0 : ph_now_ms() + 2 * session->node->dead_after_ms;
+    for (;;) {
+        struct ph_status status;
+        bool met = has_met(session, hub);
+        ph_status(hub, &status);
+        if (met && !status.partitioned)
+            return 0;
+        if (!waits || status.stopping || (status.partitioned && ph_now_ms() >= until_ms))
+            return PH_EREFUSED;
+        if (ph_waiter_sleep(&session->waiter, ph_now_ms() + MEETING_LOOK_MS) == PH_ECANCELED)
+            return PH_ECANCELED;
+    }
+}
+
+enum ph_gone ph_gone_ask(struct ph_session *session, const struct ph_hub *hub, const char *id,
+                         char node[PH_NAME_MAX + 1])
+{
+    char names[PH_MEMBERS_MAX][PH_NAME_MAX + 1];
+    size_t count = ph_session_others(session, hub, names);
+    for (size_t i = 0; i < count; i++) {
+        struct ph_text rows = PH_TEXT_INIT;
+        int rc = ph_session_ask_about(session, hub, names[i], "configured", id, &rows);
+        bool named = rows.length > 0;
+        ph_text_fini(&rows);
+        if (rc == 0 && !named)
+            continue;
+        memcpy(node, names[i], PH_NAME_MAX + 1);
+        return rc == 0 ? PH_GONE_NAMED : PH_GONE_SILENT;
+    }
+    return PH_GONE_ENDS;
+}
+
+void ph_gone_say(struct ph_session *session, enum ph_gone gone, const char *id, const char *node)
+{
+    if (gone == PH_GONE_NAMED)
+        ph_session_note(session, "%s is gone from the configuration, and stays: node %s names it",
+                        id, node);
+    else if (gone == PH_GONE_SILENT)
+        ph_session_note(session,
+                        "%s is gone from the configuration, and stays until the next reload: node "
+                        "%s has not said whether it names it",
+                        id, node);
+    else
+        ph_session_note(session,
+                        "%s is gone from the configuration, and stays until the next reload: this "
+                        "node cannot ask the others whether they name it",
+                        id);
+}
+
+/* ---- Stopping -------------------------------------------------------------------------------- */
+
+/* If the quorum is lost meanwhile, nothing ends before it is back. */
+static int await_end(struct ph_session *session, struct ph_hub *hub, struct ph_op *op)
+{
+    struct ph_status status = {0};
+    int rc = PH_ETIMEOUT;
+    while (rc == PH_ETIMEOUT && !status.partitioned) {
+        rc = ph_op_wait(op, QUORUM_LOOK_MS, &session->waiter);
+        ph_status(hub, &status);
+    }
+    return rc;
+}
+
+int ph_gone_stop(struct ph_session *session, struct ph_hub *hub, struct ph_ids *ids)
+{
+    struct ph_ids stopped = {0};
+    struct ph_op *op;
+    size_t cursor = 0, length;
+    const char *id;
+    while ((id = ph_ids_next(ids, &cursor, &length)))
+        (void)!ph_ids_add(&stopped, id, length);
+    int rc = ph_stop(hub, ids, &op);
+    if (rc < 0) {
+        ph_ids_fini(&stopped);
+        return rc;
+    }
+    rc = await_end(session, hub, op);
+    ph_op_put(op);
+    (void)!ph_forget(hub, &stopped, NULL);
+    ph_ids_fini(&stopped);
+    return rc;
+}

@@ -1,0 +1,32 @@
+/*
+ * Children whose line is gone from this node's configuration. Such a child ends only if the
+ * configuration of no other live node names it, so all of them have to say so. While they cannot,
+ * the question stays open. For the thread that runs the configuration, or compares it.
+ */
+#ifndef PH_IPC_COMMAND_GONE_H
+#define PH_IPC_COMMAND_GONE_H
+
+#include "ipc/command/session.h"
+
+enum ph_gone {
+    PH_GONE_ENDS,    /* no other node names the child */
+    PH_GONE_NAMED,   /* `node` does */
+    PH_GONE_SILENT,  /* open: `node` has not answered */
+    PH_GONE_CUT_OFF, /* open: this node has no quorum, or has yet to meet the others */
+};
+
+/* Can this node ask the others? 0, PH_EREFUSED or PH_ECANCELED. `waits`: until it has met them. It
+ * waits for a quorum only at its start, and not for long: the others may be started after it. */
+PH_MUST_CHECK int ph_gone_await_others(struct ph_session *, struct ph_hub *, bool waits);
+
+enum ph_gone ph_gone_ask(struct ph_session *, const struct ph_hub *, const char *id,
+                         char node[PH_NAME_MAX + 1]);
+
+/* Prints why the child stays. */
+void ph_gone_say(struct ph_session *, enum ph_gone, const char *id, const char *node);
+
+/* Stops the children in one request, so that each ends before those that it needs. No node
+ * remembers them: `start all` would start them again. Takes over `ids`. */
+PH_MUST_CHECK int ph_gone_stop(struct ph_session *, struct ph_hub *, struct ph_ids *ids);
+
+#endif
