@@ -8,6 +8,7 @@
 #include "engine/node/configured.h"
 #include "engine/node/host.h"
 #include "ipc/command/command_run.h"
+#include "ipc/command/settings.h"
 
 enum { JUDGE_TIMEOUT_MS = 10000, KEPT_SHOWN = 20 };
 
@@ -62,6 +63,23 @@ void ph_changes_add_options(struct ph_changes *changes, const char *hub,
         add(changes, "option", hub, option + strspn(option, " "), NULL);
     }
     ph_text_fini(&differ);
+}
+
+void ph_changes_add_settings(struct ph_changes *changes, struct ph_session *session,
+                             const struct ph_settings *file)
+{
+    const struct ph_settings *settings = session->place.settings;
+    for (enum ph_setting_key key = 0; settings && key < PH_SETTINGS; key++) {
+        if (!ph_settings_are_edited(settings, file, key))
+            continue;
+        const char *has = ph_settings_get(settings, key), *value = ph_settings_get(file, key);
+        struct ph_text pair = PH_TEXT_INIT;
+        ph_text_printf(&pair, "%s=%s", ph_setting_name(key), value ? value : "");
+        add(changes, "node", "", pair.data, ph_node_name(session->node));
+        ph_text_fini(&pair);
+        ph_session_note(session, "%s changes only with a restart of the node: until then it is %s",
+                        ph_setting_name(key), has ? has : "not set");
+    }
 }
 
 void ph_changes_add_command(struct ph_changes *changes, const char *hub,

@@ -12,6 +12,7 @@
  * or it is something else that the file says:
  *
  *   option   KEY=VALUE: an option of the hub gets that value, on all nodes
+ *   node     KEY=VALUE: a setting of the node gets that value, or none, at its next start
  *   runs     a command that runs each time that the file is applied
  *
  * For one thread at a time.
@@ -43,6 +44,10 @@ void ph_changes_add_gone(struct ph_changes *, const struct ph_hub *, const char 
 /* Adds the options that differ from those `before`. */
 void ph_changes_add_options(struct ph_changes *, const char *hub, const struct ph_hub_options *,
                             const struct ph_hub_options *before);
+/* Adds the settings of the node that the file changes or no longer has, and prints a remark about
+ * each. */
+void ph_changes_add_settings(struct ph_changes *, struct ph_session *,
+                             const struct ph_settings *file);
 /* Adds a command as it stands in the file. */
 void ph_changes_add_command(struct ph_changes *, const char *hub, const struct ph_statement *);
 

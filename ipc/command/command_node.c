@@ -1,5 +1,6 @@
 /* The commands modules, module load, stats, config and node, for the node as a whole. */
 #include "ipc/command/command_run.h"
+#include "ipc/command/configuration.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -424,26 +425,24 @@ int ph_command_config(struct ph_session *session, const struct ph_args *args)
 
 /* Checks a setting of a `node` line. The node already runs with its settings when the configuration
  * runs, so the line only has to agree with them. */
-static int check_setting(struct ph_session *session, char *pair)
+static int check_setting(struct ph_session *session, const char *key, const char *value)
 {
     static const struct ph_settings none = {0};
     const struct ph_settings *settings = session->place.settings;
     const char *have = NULL;
     bool differ = false;
     struct ph_error error = {0};
-    char *value = strchr(pair, '=');
-    *value++ = '\0';
-    int rc = ph_settings_differ(settings ? settings : &none, pair, value, &differ, &have, &error);
+    int rc = ph_settings_differ(settings ? settings : &none, key, value, &differ, &have, &error);
     if (rc < 0)
         return ph_session_error(session, NULL, rc, "%s", error.text);
-    if (strcmp(pair, "name") == 0 && strcmp(value, ph_node_name(session->node)) == 0)
+    if (strcmp(key, "name") == 0 && strcmp(value, ph_node_name(session->node)) == 0)
         return 0;
     if (!differ)
         return 0;
     return ph_session_error(session, NULL, PH_EREFUSED,
                             "%s is set when the node starts: it is %s, restart the node to "
                             "change it",
-                            pair, have ? have : "not set");
+                            key, have ? have : "not set");
 }
 
 int ph_command_node(struct ph_session *session, const struct ph_args *args)
@@ -451,7 +450,15 @@ int ph_command_node(struct ph_session *session, const struct ph_args *args)
     for (size_t i = 0; i < args->key_count; i++) {
         char pair[1024];
         snprintf(pair, sizeof pair, "%s", args->keys[i]);
-        int rc = strchr(pair, '=') ? check_setting(session, pair) : 0;
+        char *value = strchr(pair, '=');
+        if (!value)
+            continue;
+        *value++ = '\0';
+        int rc = 0;
+        if (session->place.looks)
+            ph_configuration_see_setting(session->place.lines, pair, value);
+        else
+            rc = check_setting(session, pair, value);
         if (rc < 0)
             return rc;
     }

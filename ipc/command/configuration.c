@@ -19,6 +19,7 @@
 #include "ipc/command/changes.h"
 #include "ipc/command/command_run.h"
 #include "ipc/command/gone.h"
+#include "ipc/command/settings.h"
 
 enum {
     SETTLE_MS = 3000,   /* longest wait for the start of the children */
@@ -51,8 +52,9 @@ struct ph_configuration {
     char *file;  /* the configuration itself, or NULL; `lock` guards it */
     void *lines; /* tree (tsearch) of struct line; `lock` guards it, and only the run changes it */
     bool compares, is_copy;
-    bool complete;      /* the first pass has seen all children that the file names */
-    struct ph_ids hubs; /* that the file creates */
+    bool complete;               /* the first pass has seen all children that the file names */
+    struct ph_ids hubs;          /* that the file creates */
+    struct ph_settings settings; /* of its `node` lines */
     struct ph_changes changes;
     struct pending *pending, **last;
 };
@@ -234,6 +236,7 @@ void ph_configuration_destroy(struct ph_configuration *configuration)
     pthread_mutex_destroy(&configuration->lock);
     ph_changes_fini(&configuration->changes);
     ph_ids_fini(&configuration->hubs);
+    ph_settings_fini(&configuration->settings);
     ph_free(configuration->file);
     ph_free(configuration->path);
     ph_free(configuration);
@@ -256,6 +259,8 @@ void ph_configuration_begin(struct ph_configuration *configuration, bool compare
     ph_changes_fini(&configuration->changes);
     configuration->changes = (struct ph_changes){0};
     ph_ids_fini(&configuration->hubs);
+    ph_settings_fini(&configuration->settings);
+    configuration->settings = (struct ph_settings){0};
     configuration->compares = compares;
     configuration->complete = false;
 }
@@ -295,6 +300,13 @@ void ph_configuration_see_command(struct ph_configuration *configuration,
         ph_changes_add_command(&configuration->changes,
                                session->hub ? ph_hub_name(session->hub) : session->coming,
                                session->statement);
+}
+
+void ph_configuration_see_setting(struct ph_configuration *configuration, const char *key,
+                                  const char *value)
+{
+    struct ph_error ignored;
+    (void)!ph_settings_set(&configuration->settings, key, value, "config", &ignored);
 }
 
 /* Adds the changes of the children that had the same spec in the last run. */
@@ -508,6 +520,8 @@ static int stop_all_gone(struct ph_configuration *configuration, struct ph_sessi
 int ph_configuration_stop_gone(struct ph_configuration *configuration, struct ph_session *session)
 {
     configuration->complete = true;
+    if (configuration->compares)
+        ph_changes_add_settings(&configuration->changes, session, &configuration->settings);
     ph_changes_say_kept(&configuration->changes, session);
     return stop_all_gone(configuration, session);
 }

@@ -48,6 +48,8 @@ void ph_configuration_see_options(struct ph_configuration *, const char *hub,
                                   const struct ph_hub_options *,
                                   const struct ph_hub_options *before);
 void ph_configuration_see_command(struct ph_configuration *, const struct ph_session *);
+/* First pass: a `node` line has that setting. If it is invalid, the second pass says so. */
+void ph_configuration_see_setting(struct ph_configuration *, const char *key, const char *value);
 /* First pass: the file names these children. `line` is their spec, or NULL if the statement is not
  * applied by difference. Takes over `ids`. */
 PH_MUST_CHECK int ph_configuration_see(struct ph_configuration *, struct ph_session *,

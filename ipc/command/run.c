@@ -510,7 +510,7 @@ static int run_client(struct ph_run *run, struct place *place, const struct ph_s
 static bool is_looked_at(const struct ph_command *row)
 {
     static const char *const names[] = {"let", "source", "hub create", "hub set",
-                                        "use", "start",  "exit"};
+                                        "use", "start",  "exit",       "node"};
     for (size_t i = 0; i < PH_COUNT_OF(names); i++)
         if (strcmp(row->name, names[i]) == 0)
             return true;

@@ -358,6 +358,32 @@ int ph_settings_differ(const struct ph_settings *settings, const char *name, con
     return rc;
 }
 
+static bool has_each_label(const char *all, const char *labels)
+{
+    char *copy = ph_copy_text(labels, strlen(labels)), *rest = copy;
+    bool has = true;
+    for (const char *label; has && (label = strsep(&rest, ","));)
+        has = !*label || has_labels(all, label);
+    ph_free(copy);
+    return has;
+}
+
+bool ph_settings_are_edited(const struct ph_settings *settings, const struct ph_settings *file,
+                            enum ph_setting_key key)
+{
+    const struct ph_setting *has = &settings->list[key];
+    const char *value = file->list[key].value;
+    if (!has->value)
+        return value != NULL;
+    if (!value)
+        return strcmp(has->source, "config") == 0;
+    if (strcmp(has->source, "option") == 0)
+        return false;
+    if (key == PH_SETTING_LABEL)
+        return !has_each_label(has->value, value) || !has_each_label(value, has->value);
+    return strcmp(has->value, value) != 0;
+}
+
 /* Without keys, anyone who can reach the port could start programs. And no other node can reach the
  * address that stands for all of this machine. */
 static int check_reach(const struct ph_settings *settings, struct ph_error *error)

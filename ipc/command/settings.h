@@ -78,6 +78,10 @@ uint64_t ph_settings_ms(const struct ph_settings *, enum ph_setting_key);
 PH_MUST_CHECK int ph_settings_differ(const struct ph_settings *, const char *key, const char *value,
                                      bool *differ, const char **have, struct ph_error *);
 
+/* Would a start with the settings of `file`, which are those of a configuration, change the key? */
+bool ph_settings_are_edited(const struct ph_settings *, const struct ph_settings *file,
+                            enum ph_setting_key);
+
 /* The TCP endpoint that a value of `metrics` stands for. PH_EUSAGE says which values are valid. */
 PH_MUST_CHECK int ph_settings_metrics_endpoint(const char *value,
                                                char endpoint[PH_ENDPOINT_MAX + 1],

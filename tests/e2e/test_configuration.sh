@@ -175,3 +175,17 @@ node n -c "$conf" --state "$DIR/alone" --listen 'tcp://127.0.0.1:*' --hub "$majo
 has 'b is gone .* until the next reload: this node cannot ask' "$DIR/n.log"
 expect $'stays\tb\tdefault\t' attach reload
 expect "" attach 'configured b'
+kill "$LAST"
+eventually is_gone "$LAST"
+
+# Settings of the node change with its next start. Until then an edit of them is shown.
+printf 'node label=ssd,zone=a weight=2 workers=2\n' >"$conf"
+node n -c "$conf" --workers 1
+printf 'node label=zone=a weight=2 workers=3\nnode label=ssd\n' >"$conf"
+expect "" attach diff
+printf 'node label=hdd weight=2\n' >"$conf"
+expect $'node\tlabel=hdd\t\tn' attach diff
+expect_code 1 attach reload
+printf 'node label=ssd\n' >"$conf"
+expect $'node\tlabel=ssd\t\tn\nnode\tweight=\t\tn' attach reload
+has 'label changes only with a restart of the node: until then it is ssd,zone=a' "$DIR/err"
