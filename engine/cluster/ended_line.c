@@ -6,7 +6,7 @@
 /* The name of a setting: the hash of the id, the number, and as much of the id as fits. */
 #define NAME_FORMAT PH_MARK_SETTING "%016llx.%u %.*s"
 enum { ID_AT = sizeof PH_MARK_SETTING - 1 + 16 + 3, ID_ROOM = PH_ID_MAX - ID_AT };
-_Static_assert(PH_SPEC_REPLACED_MAX < 10, "the number has one digit");
+_Static_assert(PH_SPEC_REPLACED_MAX + 1 < 10, "the number has one digit");
 
 static struct ph_text name_of(const char *id, size_t length, unsigned number)
 {
@@ -31,33 +31,20 @@ static uint64_t get(const struct ph_hub *hub, const char *id, size_t length, uns
     return setting ? ph_entry_setting(setting) : 0;
 }
 
-static void set(struct ph_hub *hub, const char *id, size_t length, unsigned number, uint64_t hash)
+struct ph_entry *ph_ended_line_setting(struct ph_hub *hub, const char *id, size_t length,
+                                       const struct ph_spec *line, unsigned number, uint64_t *hash)
 {
+    uint64_t value = 0;
+    if (line && number <= PH_SPEC_REPLACED_MAX)
+        value = number ? ph_spec_replaced_hash(line, number - 1) : ph_spec_runs_hash(line);
+    if (!value && !get(hub, id, length, number))
+        return NULL;
     struct ph_text name = name_of(id, length, number);
     struct ph_entry *setting = ph_directory_make(hub->directory, name.data, name.length);
     ph_text_fini(&name);
-    if (setting) /* else the directory is full, and only the tombstone tells */
-        ph_cluster_want(hub, setting, NULL, hash);
-}
-
-/* Without a spec all are dropped. An equal hash is written again, because another node may be
- * dropping it. */
-static void set_all(struct ph_hub *hub, const char *id, size_t length, const struct ph_spec *spec)
-{
-    set(hub, id, length, 0, spec ? ph_spec_runs_hash(spec) : 0);
-    for (unsigned i = 0; i < PH_SPEC_REPLACED_MAX; i++) {
-        uint64_t hash = spec ? ph_spec_replaced_hash(spec, i) : 0;
-        if (!hash && !get(hub, id, length, i + 1))
-            return;
-        set(hub, id, length, i + 1, hash);
-    }
-}
-
-void ph_ended_line_keep(struct ph_hub *hub, const struct ph_entry *entry)
-{
-    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
-    if (spec && spec->configured)
-        set_all(hub, entry->id, entry->id_length, spec);
+    if (setting)
+        *hash = value;
+    return setting;
 }
 
 /* The entry has neither a spec nor a value. It may be the setting 0 of a line. */
@@ -90,12 +77,4 @@ struct ph_ended_line ph_ended_line_find(const struct ph_hub *hub, const char *id
             break;
     }
     return line;
-}
-
-bool ph_ended_line_forget(struct ph_hub *hub, const char *id, size_t length)
-{
-    bool kept = hub->cluster && get(hub, id, length, 0);
-    if (kept)
-        set_all(hub, id, length, NULL);
-    return kept;
 }

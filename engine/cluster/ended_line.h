@@ -27,8 +27,10 @@ struct ph_ended_line {
     uint64_t replaced[PH_SPEC_REPLACED_MAX]; /* ph_spec_replaced_hash */
 };
 
-/* Call before this node writes the tombstone of the entry. */
-void ph_ended_line_keep(struct ph_hub *, const struct ph_entry *);
+/* For want.c: the setting with that number, from 0, and the hash that it has for `line`, which may
+ * be NULL. Returns NULL after the last one to be written, or if the directory is full. */
+struct ph_entry *ph_ended_line_setting(struct ph_hub *, const char *id, size_t length,
+                                       const struct ph_spec *line, unsigned number, uint64_t *hash);
 
 /* Call when the entry has a new intent. If a line is wanted again, or was dropped, this node
  * forgets its child: `start ID` must not bring back what is outdated. */
@@ -37,7 +39,7 @@ void ph_ended_line_review(struct ph_hub *, const struct ph_entry *);
 /* The line with which the child has ended last. A hub without a cluster half has none. */
 struct ph_ended_line ph_ended_line_find(const struct ph_hub *, const char *id, size_t length);
 
-/* Drops it on all nodes. False: there was none. */
-bool ph_ended_line_forget(struct ph_hub *, const char *id, size_t length);
+/* Drops it on all nodes (want.c). False: there was none. */
+bool ph_cluster_forget_line(struct ph_hub *, const char *id, size_t length);
 
 #endif

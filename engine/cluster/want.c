@@ -17,8 +17,6 @@ void ph_cluster_push(struct ph_cluster *cluster, struct ph_entry *entry)
 
 static void write_intent(struct ph_hub *hub, struct ph_entry *entry, const struct ph_intent *intent)
 {
-    if (intent->version.clock && !intent->spec)
-        ph_ended_line_keep(hub, entry);
     bool taken = ph_directory_want(hub->directory, entry, intent, hub->now_ms);
     ph_assert(taken); /* the hub's clock is above every version seen so far */
     if (intent->version.clock)
@@ -37,9 +35,38 @@ static struct ph_version next_version(struct ph_hub *hub)
     };
 }
 
+/* Writes the settings for the line of a child, or drops them: see ended_line.h. An equal hash is
+ * written again, because another node may be dropping it. False: there was nothing to write. */
+static bool write_line(struct ph_hub *hub, const char *id, size_t length,
+                       const struct ph_spec *line)
+{
+    struct ph_entry *setting;
+    unsigned number = 0;
+    uint64_t hash;
+    for (; (setting = ph_ended_line_setting(hub, id, length, line, number, &hash)); number++)
+        write_intent(hub, setting,
+                     &(struct ph_intent){.version = next_version(hub), .setting = hash});
+    return number > 0;
+}
+
+/* Before the tombstone of the entry is written. */
+static void keep_line(struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
+    if (spec && spec->configured)
+        (void)write_line(hub, entry->id, entry->id_length, spec);
+}
+
+bool ph_cluster_forget_line(struct ph_hub *hub, const char *id, size_t length)
+{
+    return hub->cluster && write_line(hub, id, length, NULL);
+}
+
 void ph_cluster_want(struct ph_hub *hub, struct ph_entry *entry, struct ph_spec *spec,
                      uint64_t setting)
 {
+    if (!spec)
+        keep_line(hub, entry);
     const struct ph_intent intent = {
         .version = next_version(hub),
         .spec = spec,
@@ -68,6 +95,7 @@ uint64_t ph_cluster_end_clock(uint64_t clock, uint64_t generation)
 
 static void want_none_at(struct ph_hub *hub, struct ph_entry *entry, struct ph_version version)
 {
+    keep_line(hub, entry);
     (void)ph_hub_clock(hub); /* no intent may be ahead of the clock */
     write_intent(hub, entry, &(struct ph_intent){.version = version});
 }

@@ -356,7 +356,7 @@ static void start_known(struct ph_hub *hub, struct ph_job *job, const char *id, 
 static void forget_one(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
     bool wanted = ph_cluster_wanted_spec(hub, id, length);
-    bool had_line = !wanted && ph_ended_line_forget(hub, id, length);
+    bool had_line = !wanted && ph_cluster_forget_line(hub, id, length);
     if (wanted || ph_registry_find_rcu(hub->registry, id, length))
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_EREFUSED, "it is wanted: stop it first");
     else if (ph_past_forget(hub, id, length) || had_line)
