@@ -126,6 +126,12 @@ int ph_client_stop_gone(struct ph_client *client, enum ph_form form, struct ph_s
     return ph_configuration_stop_gone(session->place.lines, session);
 }
 
+void ph_client_retry_gone(struct ph_client *client, enum ph_form form, struct ph_sink *sink)
+{
+    struct ph_session *session = session_for(client, form, sink);
+    ph_configuration_retry(session->place.lines, session);
+}
+
 int ph_client_end_configuration(struct ph_client *client, enum ph_form form, struct ph_sink *sink)
 {
     struct ph_session *session = session_for(client, form, sink);

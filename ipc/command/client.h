@@ -40,6 +40,7 @@ PH_MUST_CHECK int ph_client_local(struct ph_node *, const char *hub, struct ph_c
 void ph_client_set_place(struct ph_client *, const struct ph_session_place *);
 /* Steps of a run of the node's configuration in this client's session: see configuration.h. */
 PH_MUST_CHECK int ph_client_stop_gone(struct ph_client *, enum ph_form, struct ph_sink *);
+void ph_client_retry_gone(struct ph_client *, enum ph_form, struct ph_sink *);
 PH_MUST_CHECK int ph_client_end_configuration(struct ph_client *, enum ph_form, struct ph_sink *);
 
 #endif

@@ -52,8 +52,9 @@ struct ph_configuration {
     char *file;  /* the configuration itself, or NULL; `lock` guards it */
     void *lines; /* tree (tsearch) of struct line; `lock` guards it, and only the run changes it */
     bool compares, is_copy;
-    bool complete;               /* the first pass has seen all children that the file names */
-    struct ph_ids hubs;          /* that the file creates */
+    bool open, retries; /* a dropped line is not settled; such lines are asked about again */
+    bool complete;      /* the first pass has seen all children that the file names */
+    struct ph_ids hubs; /* that the file creates */
     struct ph_settings settings; /* of its `node` lines */
     struct ph_changes changes;
     struct pending *pending, **last;
@@ -262,7 +263,7 @@ void ph_configuration_begin(struct ph_configuration *configuration, bool compare
     ph_settings_fini(&configuration->settings);
     configuration->settings = (struct ph_settings){0};
     configuration->compares = compares;
-    configuration->complete = false;
+    configuration->complete = configuration->retries = false;
 }
 
 struct ph_changes *ph_configuration_changes(struct ph_configuration *configuration)
@@ -445,17 +446,20 @@ int ph_configuration_start(struct ph_configuration *configuration, struct ph_ses
 struct gone {
     struct line **list;
     size_t count;
+    bool retries;
 };
 
-/* With the lock. Those that this run has asked about are not asked about again. */
+/* With the lock. Those that this run has asked about are not asked about again. A retry must not go
+ * by `seen`, which may be that of a file that was refused. */
 static void collect_gone(const void *node, VISIT when, void *arg)
 {
     struct gone *gone = arg;
     struct line *line = *(struct line *const *)node;
     if (when != postorder && when != leaf)
         return;
-    line->dropped = !line->seen;
-    if (line->seen || line->compared || !is_named(line))
+    if (!gone->retries)
+        line->dropped = !line->seen;
+    if (!line->dropped || (line->compared && !gone->retries) || !is_named(line))
         return;
     gone->list = ph_realloc(gone->list, (gone->count + 1) * sizeof *gone->list);
     gone->list[gone->count++] = line;
@@ -474,12 +478,14 @@ static void add_gone(struct ph_configuration *configuration, struct ph_session *
                             *node ? node : NULL);
     if (configuration->is_copy)
         return;
+    bool settled = gone == PH_GONE_ENDS || gone == PH_GONE_NAMED;
     if (gone == PH_GONE_ENDS)
         (void)!ph_ids_add(ids, id, strlen(id));
-    else
+    if (configuration->retries ? settled : gone != PH_GONE_ENDS)
         ph_gone_say(session, gone, id, node);
+    configuration->open |= !settled;
     pthread_mutex_lock(&configuration->lock);
-    if (gone == PH_GONE_ENDS || gone == PH_GONE_NAMED)
+    if (settled)
         line->hash = PH_APPLIED_GONE;
     pthread_mutex_unlock(&configuration->lock);
 }
@@ -494,7 +500,8 @@ static bool is_in_hub(const struct line *line, const char *hub)
  * least the last one finds that no other names the child. */
 static int stop_all_gone(struct ph_configuration *configuration, struct ph_session *session)
 {
-    struct gone gone = {0};
+    struct gone gone = {.retries = configuration->retries};
+    bool waits = !configuration->is_copy && !configuration->retries;
     int rc = 0;
     pthread_mutex_lock(&configuration->lock);
     twalk_r(configuration->lines, collect_gone, &gone);
@@ -503,7 +510,7 @@ static int stop_all_gone(struct ph_configuration *configuration, struct ph_sessi
         char *name = ph_copy_text(gone.list[i]->key, strcspn(gone.list[i]->key, "/"));
         struct ph_hub *hub = ph_hub_get(session->node, name);
         struct ph_ids ids = {0};
-        rc = hub ? ph_gone_await_others(session, hub, !configuration->is_copy) : 0;
+        rc = hub ? ph_gone_await_others(session, hub, waits) : 0;
         for (; i < gone.count && is_in_hub(gone.list[i], name); i++)
             if (hub && rc != PH_ECANCELED)
                 add_gone(configuration, session, hub, gone.list[i], rc == 0, &ids);
@@ -614,6 +621,16 @@ static void say_stopped(struct ph_configuration *configuration, struct ph_sessio
     ph_text_fini(&stopped.ids);
 }
 
+static void save_or_say(struct ph_configuration *configuration, struct ph_session *session)
+{
+    int rc = configuration->path ? save(configuration) : 0;
+    if (rc < 0)
+        ph_session_note(session,
+                        "%s cannot be written: %s; an edit of the configuration while "
+                        "this node is down may not be noticed",
+                        configuration->path, ph_error_text(rc));
+}
+
 int ph_configuration_end(struct ph_configuration *configuration, struct ph_session *session)
 {
     /* Those of a hub that the file has created now: its journal starts them. */
@@ -622,11 +639,20 @@ int ph_configuration_end(struct ph_configuration *configuration, struct ph_sessi
     int refusal = settle(configuration, session);
     if (!session->place.again)
         say_stopped(configuration, session);
-    int rc = configuration->path ? save(configuration) : 0;
-    if (rc < 0)
-        ph_session_note(session,
-                        "%s cannot be written: %s; an edit of the configuration while "
-                        "this node is down may not be noticed",
-                        configuration->path, ph_error_text(rc));
+    save_or_say(configuration, session);
     return refusal;
+}
+
+bool ph_configuration_is_open(const struct ph_configuration *configuration)
+{
+    return configuration->open;
+}
+
+void ph_configuration_retry(struct ph_configuration *configuration, struct ph_session *session)
+{
+    configuration->compares = configuration->open = false;
+    configuration->retries = true;
+    (void)!stop_all_gone(configuration, session);
+    if (!configuration->open)
+        save_or_say(configuration, session);
 }

@@ -3,7 +3,7 @@
  *
  * A run has two passes over the file. The first one only looks which children the file names: then
  * those that it no longer names are stopped, unless the configuration of another live node still
- * names them (gone.h). If that cannot be told, the next run asks again. The second pass runs the
+ * names them (gone.h). If that cannot be told, it is asked again later. The second pass runs the
  * statements. Its `start` statements are handled here: they request their children and wait for
  * none of them, so one missing or slow program does not delay the others.
  *
@@ -63,6 +63,9 @@ PH_MUST_CHECK int ph_configuration_start(struct ph_configuration *, struct ph_se
 /* Ends the run: prints which children could not start so far, and saves the list. Returns 0, or
  * the error of the first line that a hub has refused. */
 PH_MUST_CHECK int ph_configuration_end(struct ph_configuration *, struct ph_session *);
+/* Between runs: may a dropped line be left whose child could not be asked about? / Asks again. */
+bool ph_configuration_is_open(const struct ph_configuration *);
+void ph_configuration_retry(struct ph_configuration *, struct ph_session *);
 
 /* Does the configuration name that child of the hub? For any thread. */
 bool ph_configuration_names(struct ph_configuration *, const char *hub, const char *id);

@@ -130,6 +130,20 @@ void ph_configure_again(struct ph_configure *configure, const char *path, struct
     ph_script_destroy(script);
 }
 
+void ph_configure_retry(struct ph_configure *configure)
+{
+    struct ph_client *client;
+    struct ph_run run;
+    if (ph_client_local(configure->node, NULL, &client) < 0)
+        return;
+    configure->place.configuration = configure->place.again = true;
+    ph_client_set_place(client, &configure->place);
+    begin(configure, &run, client);
+    ph_client_retry_gone(client, configure->form, &configure->sink.sink);
+    end(configure, &run);
+    client->close(client);
+}
+
 void ph_configure_compare(struct ph_configure *configure, const char *path,
                           struct ph_reload *reload)
 {

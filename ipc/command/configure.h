@@ -31,7 +31,10 @@ int ph_configure_first(struct ph_configure *, const struct ph_script *);
 /* Applies a file again, or for the first time (`reload->file`). Fills in the result. */
 void ph_configure_again(struct ph_configure *, const char *path, struct ph_reload *);
 
-/* The same up to the first pass, on a copy of the configuration: nothing happens. */
+/* Asks again about the children of dropped lines, if ph_configuration_is_open. No file is read. */
+void ph_configure_retry(struct ph_configure *);
+
+/* ph_configure_again up to the first pass, on a copy of the configuration: nothing happens. */
 void ph_configure_compare(struct ph_configure *, const char *path, struct ph_reload *);
 
 #endif

@@ -61,17 +61,19 @@ enum ph_gone ph_gone_ask(struct ph_session *session, const struct ph_hub *hub, c
 
 void ph_gone_say(struct ph_session *session, enum ph_gone gone, const char *id, const char *node)
 {
-    if (gone == PH_GONE_NAMED)
+    if (gone == PH_GONE_ENDS)
+        ph_session_note(session, "%s is gone from all configurations, and is stopped now", id);
+    else if (gone == PH_GONE_NAMED)
         ph_session_note(session, "%s is gone from the configuration, and stays: node %s names it",
                         id, node);
     else if (gone == PH_GONE_SILENT)
         ph_session_note(session,
-                        "%s is gone from the configuration, and stays until the next reload: node "
+                        "%s is gone from the configuration, and stays for now: node "
                         "%s has not said whether it names it",
                         id, node);
     else
         ph_session_note(session,
-                        "%s is gone from the configuration, and stays until the next reload: this "
+                        "%s is gone from the configuration, and stays for now: this "
                         "node cannot ask the others whether they name it",
                         id);
 }

@@ -22,7 +22,7 @@ PH_MUST_CHECK int ph_gone_await_others(struct ph_session *, struct ph_hub *, boo
 enum ph_gone ph_gone_ask(struct ph_session *, const struct ph_hub *, const char *id,
                          char node[PH_NAME_MAX + 1]);
 
-/* Prints why the child stays. */
+/* Prints what becomes of the child, and why. */
 void ph_gone_say(struct ph_session *, enum ph_gone, const char *id, const char *node);
 
 /* Stops the children in one request, so that each ends before those that it needs. No node

@@ -75,7 +75,7 @@ reload_with x
 eventually on n1 'assert count = 3'
 
 # A node does not name a line any more while it asks the others, who may be asking it. One that does
-# not answer leaves the question open until the next reload.
+# not answer leaves the question open, and it is asked again without a reload.
 write 1
 write 2
 write 3
@@ -87,9 +87,9 @@ eventually is_silent n1 'configured x'
 on n1 'assert nodes = 3' || fail "n1 has named x until it gave up on n3"
 kill -KILL "$n3"
 wait "$LAST" || fail "reload"
-has 'x is gone .* until the next reload: node n3' "$DIR/asking.log"
-expect $'gone\tx\tdefault\t' on n1 reload
+has 'x is gone .* for now: node n3' "$DIR/asking.log"
 eventually on n1 'assert count = 2'
+has 'x is gone from all configurations' "$DIR/n1.log"
 
 # A node that starts with a line less asks the others when it has met them.
 start_n3() { node n3 --listen 'tcp://127.0.0.1:*' --join "$seed" -c "$DIR/conf3" --state "$DIR/state"; }

@@ -172,9 +172,16 @@ sed -i '/start b/d' "$conf"
 node n -c "$conf" --state "$DIR/alone" --listen 'tcp://127.0.0.1:*' --hub "$majority=2" \
     --heartbeat 50ms --dead-after 400ms --lease 200ms
 # It cannot ask whether they name the child, so that stays open.
-has 'b is gone .* until the next reload: this node cannot ask' "$DIR/n.log"
+has 'b is gone .* for now: this node cannot ask' "$DIR/n.log"
 expect $'stays\tb\tdefault\t' attach reload
 expect "" attach 'configured b'
+# With a quorum it ends, and only it, although the file has been broken since.
+echo 'start web module=$unset' >"$conf"
+expect_code 1 attach reload
+expect_code 0 attach 'hub set majority.initial_size=1' 'quorum reset'
+eventually grep -q 'b is gone from all configurations' "$DIR/n.log"
+eventually is_stopped b
+eventually runs web
 kill "$LAST"
 eventually is_gone "$LAST"
 

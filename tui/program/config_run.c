@@ -1,10 +1,13 @@
 #include "tui/program/config_run.h"
 
+#include "engine/base/base.h"
 #include "engine/base/text.h"
 #include "ipc/api/frontend.h"
 #include "ipc/command/configuration.h"
 #include "ipc/command/configure.h"
 #include "tui/program/service.h"
+
+enum { RETRY_MS = 500 };
 
 static void on_running(void *program, struct ph_run *run)
 {
@@ -86,6 +89,15 @@ bool ph_config_serve(struct ph_program *program)
     ph_text_fini(&reload.notes);
     ph_text_fini(&reload.changes);
     return true;
+}
+
+uint64_t ph_config_tick(struct ph_program *program)
+{
+    if (!ph_configuration_is_open(program->lines))
+        return UINT64_MAX;
+    struct ph_configure configure = configure_of(program, NULL);
+    ph_configure_retry(&configure);
+    return ph_now_ms() + RETRY_MS;
 }
 
 void ph_config_on_reload(void *arg, struct ph_reload *reload)

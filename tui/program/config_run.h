@@ -14,6 +14,10 @@ int ph_config_first(struct ph_program *, const struct ph_script *);
  * Returns whether there was any. */
 bool ph_config_serve(struct ph_program *);
 
+/* Main: settles what a run had to leave open. Returns when to call it again; UINT64_MAX: only after
+ * the next run. */
+uint64_t ph_config_tick(struct ph_program *);
+
 /* `reload` and `diff`, on any thread. Waits until main has done it. */
 void ph_config_on_reload(void *program, struct ph_reload *);
 

@@ -367,7 +367,8 @@ static void serve(struct ph_program *program)
            !atomic_load_explicit(&program->shutdown, memory_order_acquire)) {
         if (ph_config_serve(program))
             continue;
-        int rc = ph_waiter_sleep(program->waiter, ph_node_log_tick(program->log));
+        uint64_t retry_ms = ph_config_tick(program), log_ms = ph_node_log_tick(program->log);
+        int rc = ph_waiter_sleep(program->waiter, retry_ms < log_ms ? retry_ms : log_ms);
         (void)rc; /* whatever woke us, the flags say why */
     }
     ph_service_stop(program->service);
