@@ -148,6 +148,9 @@ struct ph_kind {
     bool (*takes_messages)(const struct ph_spec *);
     /* Can instances of this spec be standby instances? */
     bool (*can_prepare)(const struct ph_spec *);
+    /* Hub's actor: would the instance act on that signal, and neither die of it nor ignore it?
+     * NULL: it would. */
+    bool (*handles_signal)(const struct ph_child *, int signal_number);
     /* Hub's actor, when no instance exists: moves the unread messages to the end of `into`, in
      * order. A message that is being sent at the same time may remain. It goes with the next call,
      * or to the next instance. */

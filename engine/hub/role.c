@@ -1,8 +1,19 @@
 /* Promotes a replica. See role.h. */
 #include "engine/hub/role.h"
 
+#include <signal.h>
+
 #include "engine/hub/supervisor_inside.h"
 #include "engine/spec/spec.h"
+
+/* A program counts as running before it has set its handlers, unless it says when it is ready. */
+static bool is_woken_by_signal(const struct ph_hub *hub, const struct ph_child *child)
+{
+    const struct ph_kind *kind = ph_child_kind(child);
+    return hub->options.replica_signal & PH_SIGNAL_ACTIVE &&
+           (ph_child_spec_rcu(child)->ready_notify || !kind->handles_signal ||
+            kind->handles_signal(child, SIGUSR1));
+}
 
 /* A state is only ever loaded into an instance that has not worked yet. */
 static bool can_go_on(const struct ph_hub *hub, const struct ph_child *child,
@@ -14,8 +25,7 @@ static bool can_go_on(const struct ph_hub *hub, const struct ph_child *child,
         return false;
     if (passive && ph_child_takes_calls(child))
         return true;
-    return !standby && !ph_super_keeps_state(child) &&
-           (!passive || hub->options.replica_signal & PH_SIGNAL_ACTIVE);
+    return !standby && !ph_super_keeps_state(child) && (!passive || is_woken_by_signal(hub, child));
 }
 
 void ph_super_promote(struct ph_hub *hub, struct ph_child *child, bool standby,

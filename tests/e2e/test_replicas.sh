@@ -97,11 +97,37 @@ settled n2 n3
 on n3 "start r ready=notify -- python3 $dir/ready.py $dir/roles"
 eventually "$patience" has_roles 'active:SIGUSR1 passive:SIGUSR2'
 
-rule "the check of an instance knows its role"
-on n3 'stop all' 'hub set replica.signal=none'
+rule "a process that would die of the signal, or ignore it, is restarted to be promoted"
+cat >"$dir/deaf.sh" <<END
+trap "\$1" USR1
+echo "\$PROCHUB_ROLE" >>$dir/roles
+exec tail -f /dev/null
+END
+on n3 'stop all' 'hub set replica.signal=active' 'drain n3'
+rm "$dir/roles"
+on n3 "start d1 -- sh $dir/deaf.sh -" "start d2 -- sh $dir/deaf.sh ''" 'migrate all to n2' 'undrain n3'
+eventually "$patience" has_roles 'active active passive passive'
+on n3 'migrate all to n3'
+eventually "$patience" has_roles 'active active active active passive passive passive passive'
+same 0 "$(ask n3 children 'sum(c["restarts"] for c in v)')"
+
+rule "a process that is in sigwait goes on, and its check knows the role before and after"
+cat >"$dir/waits.py" <<'END'
+import os, signal, sys
+signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGUSR1})
+open(sys.argv[1] + "/blocks." + os.environ["PROCHUB_ROLE"], "w").close()
+while signal.sigwait({signal.SIGUSR1}):
+    pass
+END
 echo "touch $dir/checked.\$PROCHUB_ROLE" >"$dir/check.sh"
-on n3 "start c check='exec:sh $dir/check.sh' -- tail -f /dev/null"
-eventually "$patience" test -e "$dir/checked.active" -a -e "$dir/checked.passive"
+on n3 'stop all' 'drain n3' \
+    "start c check='exec:sh $dir/check.sh' check.every=100ms -- python3 $dir/waits.py $dir" \
+    'migrate c to n2' 'undrain n3'
+eventually "$patience" test -e "$dir/checked.active" -a -e "$dir/checked.passive" \
+    -a -e "$dir/blocks.passive"
+before=$(pid_on n3 c)
+on n3 'migrate c to n3'
+same "$before" "$(pid_on n3 c)"
 
 rule "messages wait while a promotion restarts an active replica"
 cat >"$dir/slow_end.sh" <<END

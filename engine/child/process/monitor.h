@@ -91,6 +91,8 @@ struct ph_process_info {
 void ph_process_inspect_any(const struct ph_process *, struct ph_process_info *);
 /* Only the process id (0: none). Costs one load. */
 uint64_t ph_process_pid_any(const struct ph_process *);
+/* Does the main process catch that signal, block it or wait for signals? Reads /proc. */
+bool ph_process_handles_signal_any(const struct ph_process *, int signal_number);
 
 /* Only `log_dropped`, without a look at /proc. */
 uint64_t ph_process_log_dropped_any(struct ph_process *);

@@ -638,6 +638,26 @@ uint64_t ph_process_pid_any(const struct ph_process *process_const)
     return (uint64_t)atomic_load_explicit(&process->pid, memory_order_relaxed);
 }
 
+/* Is the signal in a mask of /proc/PID/status? `line` is how that begins. */
+static bool is_in_mask(const char *status, const char *line, int signal_number)
+{
+    const char *at = strstr(status, line);
+    return at && strtoull(at + strlen(line), NULL, 16) >> (signal_number - 1) & 1;
+}
+
+/* While a process is in sigwait, the signals that it waits for are not shown as blocked. */
+bool ph_process_handles_signal_any(const struct ph_process *process, int signal_number)
+{
+    char text[4096];
+    int pid = (int)ph_process_pid_any(process);
+    read_proc(pid, "status", text, sizeof text);
+    if (is_in_mask(text, "\nSigCgt:", signal_number) ||
+        is_in_mask(text, "\nSigBlk:", signal_number))
+        return true;
+    read_proc(pid, "wchan", text, sizeof text);
+    return strstr(text, "sigtimedwait") != NULL;
+}
+
 void ph_process_inspect_any(const struct ph_process *process, struct ph_process_info *info)
 {
     struct ph_process *locked = (struct ph_process *)(uintptr_t)process; /* for the mutex */

@@ -101,6 +101,11 @@ static int kind_order(struct ph_child *child, struct ph_order *order)
     return 0;
 }
 
+static bool kind_handles_signal(const struct ph_child *child, int signal_number)
+{
+    return ph_process_handles_signal_any(process_of(child), signal_number);
+}
+
 static void kind_forward(struct ph_child *child, struct ph_queue *into)
 {
     ph_process_forward(process_of(child), into);
@@ -137,6 +142,7 @@ const struct ph_kind ph_kind_process = {
     .order = kind_order,
     .takes_messages = takes_messages,
     .can_prepare = takes_messages,
+    .handles_signal = kind_handles_signal,
     .forward = kind_forward,
     .resume = kind_resume,
     .deliver = kind_deliver,
