@@ -128,6 +128,8 @@ eventually "$patience" test -e "$dir/checked.active" -a -e "$dir/checked.passive
 before=$(pid_on n3 c)
 on n3 'migrate c to n3'
 same "$before" "$(pid_on n3 c)"
+rm "$dir/checked.active"
+eventually "$patience" test -e "$dir/checked.active"
 
 rule "messages wait while a promotion restarts an active replica"
 cat >"$dir/slow_end.sh" <<END

@@ -458,8 +458,10 @@ static void activate(struct ph_process *process, struct ph_text *state, uint64_t
         load(process, state);
     if (process->protocol.state != PH_CHILD_PROTOCOL_STANDBY) { /* it works already, or ends */
         ph_child_protocol_renew(&process->protocol, epoch);
-        if (process->stage == PH_PROCESS_RUNS && process->up)
+        if (process->stage == PH_PROCESS_RUNS && process->up) {
+            process->passive = false;
             ph_kind_up(process->child, process->instance);
+        }
         return;
     }
     process->passive = false;

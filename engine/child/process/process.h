@@ -99,7 +99,7 @@ struct ph_process {
     enum ph_process_ending ending;
     char failed[200]; /* why the monitor kills the program; "": it does not */
     enum ph_exit_how failed_how;
-    bool passive;  /* start as a standby instance */
+    bool passive;  /* it stands by, until it is activated */
     bool speaks;   /* the last instance had socket=yes: a stored memfd is no state */
     bool stood_by; /* reported to the hub */
     bool works;    /* it has accepted the active role */
