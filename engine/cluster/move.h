@@ -83,12 +83,13 @@ struct ph_transfer {
     uint64_t fences;          /* this node's fence count when the move began */
     bool incoming, hot;
     bool idle;    /* no instance ran when the move began */
+    bool unready; /* source: its instance was still starting then */
     bool refused; /* the target has refused the state */
     bool unfit;   /* the target cannot run the child */
     bool left;    /* the source leaves, no node can run it: the target keeps it */
     /* The source has only created the child, which its rules send to the target. To people that is
      * a start, so no event, hook or count tells of a move. It ends as soon as the target has the
-     * child. */
+     * child. So does the move of an `unready` one without a state, which the source records. */
     bool places;
     bool late;           /* canceled during the save: resumed once it is saved */
     bool ready;          /* prepared, waits in cluster->ready */

@@ -208,13 +208,14 @@ static void request(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_v
 /* ---- From the decision to the saved state ---------------------------------------------------- */
 
 /* Is this still the instance that the move began with? It may have been restarted while the target
- * prepared. A cold move also takes a child that waits for its next start. */
+ * prepared. A cold move also takes a child that waits for its next start, or is starting. */
 static bool is_the_same(const struct ph_transfer *move)
 {
     const struct ph_child *child = ph_entry_child(move->entry);
     enum ph_state state = ph_child_state(child);
     bool idle = state == PH_STATE_BACKOFF || state == PH_STATE_FAILED;
-    return (state == PH_STATE_RUNNING || (idle && !move->hot)) && epoch_of(child) == move->epoch;
+    return (state == PH_STATE_RUNNING || (!move->hot && (idle || ph_super_is_coming_up(child)))) &&
+           epoch_of(child) == move->epoch;
 }
 
 /* The size from which the state is copied while the child runs; 0: never. After a copy that size is
@@ -320,7 +321,8 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
     move->epoch = epoch_of(ph_entry_child(entry));
     move->began_clock = hub->last_epoch;
     enum ph_state state = ph_child_state(ph_entry_child(entry));
-    move->idle = state == PH_STATE_BACKOFF || state == PH_STATE_FAILED;
+    move->idle = state != PH_STATE_RUNNING;
+    move->unready = state == PH_STATE_STARTING;
     move->left = last;
     move->places = places;
     move->hot = !last && is_hot(hub, entry) && !would_disturb(entry, target);
@@ -434,7 +436,7 @@ void ph_move_look(struct ph_hub *hub, struct ph_entry *entry)
         ph_mail_forget_unread(hub, &move->unread);
     else /* a lost session brings no replies to calls */
         ph_mail_lose_unread(hub, &move->unread);
-    if (!move->places)
+    if (!move->places || move->unready)
         record_departure(hub, entry, member);
     ph_move_finish(hub, move, PH_MOVE_DONE, "");
     ph_super_handle(hub, ph_entry_child(entry), &call);
@@ -542,6 +544,8 @@ void ph_move_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *s
         return;
     move->state = *state;
     *state = PH_TEXT_INIT;
+    if (move->unready) /* to call it back would gain nothing */
+        move->places = !move->state.length && !move->left;
     move->version = ph_entry_version(ph_child_entry(child));
     move->bytes = move->state.length;
     ph_move_note_saved(hub, move);

@@ -199,12 +199,44 @@ static void stop_abandoned(struct ph_hub *hub, struct ph_entry *entry)
         ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
+/* Does the child have to go, and not only for a better balance? */
+static bool is_sent_away(const struct ph_hub *hub, const struct ph_entry *entry, uint16_t owner)
+{
+    const struct ph_member *self = hub->cluster->members[0];
+    return self->leaving || self->info.draining ||
+           ph_pin_is_to(ph_entry_pin(entry), hub->cluster->members[owner]->info.name_hash) ||
+           (ph_members_rcu(hub)->has_traits &&
+            !ph_member_may_run(&self->info, ph_entry_spec_rcu(entry), NULL));
+}
+
+/* Has a child that is starting had its time to come up? If not, the next look is planned. The
+ * deadline of a drain ends that time, unless the instance may be loading a state. */
+static bool has_had_its_time(struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    const struct ph_child *child = ph_entry_child(entry);
+    uint64_t wait_ms = hub->options.migrate_timeout_ms;
+    if (cluster->leaving && hub->options.shutdown_timeout_ms / 2 < wait_ms)
+        wait_ms = hub->options.shutdown_timeout_ms / 2;
+    if (cluster->members[0]->info.overdue && !entry->has_state)
+        wait_ms = 0;
+    uint64_t until_ms = atomic_load_explicit(&child->since_ms, memory_order_relaxed) + wait_ms;
+    if (hub->now_ms >= until_ms && ph_super_is_coming_up(child))
+        return true;
+    ph_due_scan_at(hub->cluster,
+                   until_ms > hub->now_ms ? until_ms : hub->now_ms + cluster->heartbeat_ms);
+    return false;
+}
+
 /* Can the child be moved now? One that is starting or stopping is looked at again when its state
- * changes. One that has failed for good moves only if this node cannot run it, or if it has a state
- * that no instance has loaded yet: another node would probably repeat the failure. */
-static bool may_move(const struct ph_entry *entry)
+ * changes; but a start may never end. One that has failed for good moves only if this node cannot
+ * run it, or if it has a state that no instance has loaded yet: another node would probably repeat
+ * the failure. */
+static bool may_move(struct ph_hub *hub, const struct ph_entry *entry, uint16_t owner)
 {
     enum ph_state state = ph_child_state(ph_entry_child(entry));
+    if (state == PH_STATE_STARTING)
+        return is_sent_away(hub, entry, owner) && has_had_its_time(hub, entry);
     return state == PH_STATE_RUNNING || state == PH_STATE_BACKOFF ||
            (state == PH_STATE_FAILED && !ph_super_is_tried(ph_entry_child(entry)) &&
             (ph_fit_refusal(entry) || ph_super_keeps_state(ph_entry_child(entry))));
@@ -240,6 +272,13 @@ static void try_here(struct ph_hub *hub, struct ph_entry *entry)
     ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
+static void move(struct ph_hub *hub, struct ph_entry *entry, uint16_t owner)
+{
+    if (ph_child_state(ph_entry_child(entry)) == PH_STATE_STARTING)
+        ph_cluster_detach_starts(hub, entry);
+    ph_move_begin(hub, entry, owner);
+}
+
 /* The order matters: a loser must not be moved or restarted with a new spec, because the winner
  * needs its state; and a new spec applies before a move, so that the target gets the right
  * child. */
@@ -261,9 +300,9 @@ static void reconcile_local(struct ph_hub *hub, struct ph_entry *entry, uint16_t
     else if (!elsewhere && (barred ? ph_guide_has_news(hub, entry) : stranded))
         try_here(hub, entry);
     else if (elsewhere && (!other || stranded) && /* two instances: one ends first */
-             !leaves_nothing(hub, entry, owner) && may_move(entry) &&
+             !leaves_nothing(hub, entry, owner) && may_move(hub, entry, owner) &&
              !(ph_replicas_matter(hub, entry) && ph_replicas_await(hub, entry, owner)))
-        ph_move_begin(hub, entry, owner);
+        move(hub, entry, owner);
 }
 
 /* Cancels a move whose child still runs here, when the child has to stop or to yield. Waiting for

@@ -303,6 +303,14 @@ void ph_cluster_settle(struct ph_hub *hub, struct ph_entry *entry)
     ph_cluster_settle_by(hub, entry, ph_cluster_survey(hub->cluster, entry));
 }
 
+void ph_cluster_detach_starts(struct ph_hub *hub, struct ph_entry *entry)
+{
+    struct ph_job *job;
+    while ((job = ph_super_take_start(ph_entry_child(entry))))
+        wait_for(hub, entry, job, PH_EVENT_START, PH_NO_MEMBER)->spec =
+            ph_spec_get(ph_entry_spec_rcu(entry));
+}
+
 void ph_cluster_end_waiting(struct ph_hub *hub, struct ph_entry *entry, enum ph_event_type verb,
                             int code, const char *why)
 {

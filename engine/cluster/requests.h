@@ -39,6 +39,8 @@ void ph_cluster_requests_lost(struct ph_hub *, uint16_t member); /* the member h
 /* The session has ended: requests to that member, and their answers, may be lost. */
 void ph_cluster_session_lost(struct ph_hub *, uint16_t member);
 void ph_cluster_session_begun(struct ph_hub *);
+/* The starts that wait for the child here wait for its entry instead, wherever it comes up. */
+void ph_cluster_detach_starts(struct ph_hub *, struct ph_entry *);
 /* Completes all requests of that kind for the entry; code 0: successfully. */
 void ph_cluster_end_waiting(struct ph_hub *, struct ph_entry *, enum ph_event_type verb, int code,
                             const char *why);

@@ -112,7 +112,9 @@ static __attribute__((flatten)) uint16_t look(struct ph_hub *hub, struct ph_entr
     if (survey.count > 1)
         ph_rivals_note(entry, found.other);
     ph_directory_trim(hub->directory, entry);
-    return strays && found.own && state == PH_STATE_RUNNING && !ph_entry_move(entry) ? owner : 0;
+    if (!strays || !found.own || ph_entry_move(entry))
+        return 0;
+    return state == PH_STATE_RUNNING ? owner : PH_NO_MEMBER;
 }
 
 static uint16_t end_move_and_look(struct ph_hub *hub, struct ph_entry *entry)

@@ -136,6 +136,28 @@ bool ph_super_has_job(const struct ph_child *child)
     return at || (child->supervision && child->supervision->job);
 }
 
+struct ph_job *ph_super_take_start(struct ph_child *child)
+{
+    struct ph_supervision *supervision = child->supervision;
+    if (!supervision)
+        return NULL;
+    struct ph_job *job = supervision->job;
+    if (job && job->verb == PH_EVENT_START) {
+        supervision->job = NULL;
+        return job;
+    }
+    for (struct ph_super_waiting **link = &supervision->waiting; *link; link = &(*link)->next) {
+        struct ph_super_waiting *waiting = *link;
+        job = waiting->job;
+        if (job && job->verb == PH_EVENT_START) {
+            *link = waiting->next;
+            ph_pool_give(waiting, sizeof *waiting);
+            return job;
+        }
+    }
+    return NULL;
+}
+
 static void settle_job(struct ph_hub *hub, struct ph_job *job, const struct ph_child *child,
                        enum ph_outcome outcome, int code, const char *text)
 {
@@ -314,6 +336,12 @@ void ph_super_start_instance(struct ph_hub *hub, struct ph_child *child)
 bool ph_super_is_tried(const struct ph_child *child)
 {
     return child->supervision && child->supervision->retrying;
+}
+
+bool ph_super_is_coming_up(const struct ph_child *child)
+{
+    return ph_child_state(child) == PH_STATE_STARTING &&
+           !(child->supervision && child->supervision->altering);
 }
 
 void ph_super_count_anew(struct ph_supervision *supervision)

@@ -49,6 +49,20 @@ static void running_move(struct ph_hub *hub, struct ph_child *child, struct ph_s
         ph_super_give_grace(hub, child);
 }
 
+static void starting_move(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
+{
+    ph_super_record_of(child)->unready = true;
+    child->supervision->came_up = false;
+    running_move(hub, child, call);
+}
+
+static void moving_up(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
+{
+    (void)hub;
+    (void)call;
+    ph_super_record_of(child)->came_up = true;
+}
+
 /* Has the instance of a child that is being moved not ended yet? */
 static bool is_saving(const struct ph_child *child)
 {
@@ -123,30 +137,6 @@ static void ending_asks_time(struct ph_hub *hub, struct ph_child *child, struct 
         hub->watch->ending(hub, child, call->more_ms + PH_KILL_WAIT_MS);
 }
 
-static void go_on(struct ph_hub *hub, struct ph_child *child)
-{
-    ph_super_clear_deadline(hub, child);
-    ph_super_record_of(child)->saving = false;
-    uint64_t since_ms = child->supervision->running_since_ms;
-    ph_super_set_state(hub, child, PH_STATE_RUNNING);
-    atomic_store_explicit(&child->since_ms, since_ms, memory_order_relaxed); /* its uptime */
-}
-
-static void moving_not_saved(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
-{
-    go_on(hub, child);
-    if (call->exit && call->exit->value == PH_SAVE_DEFERRED)
-        hub->watch->deferred(hub, child, call->exit->text);
-    else
-        hub->watch->not_saved(hub, child, call->exit ? call->exit->text : "");
-}
-
-static void moving_copied(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
-{
-    go_on(hub, child);
-    hub->watch->copied(hub, child, call->saved);
-}
-
 static void moving_deadline(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     (void)call;
@@ -203,7 +193,7 @@ static void moving_return(struct ph_hub *hub, struct ph_child *child, struct ph_
 {
     (void)call;
     struct ph_supervision *supervision = ph_super_record_of(child);
-    supervision->stop_waits = false;
+    supervision->stop_waits = supervision->unready = false;
     supervision->resumes = !supervision->restarting && !supervision->next_ms;
     ph_super_relaunch(hub, child);
 }
@@ -326,6 +316,35 @@ static void starting_up(struct ph_hub *hub, struct ph_child *child, struct ph_su
     ph_super_settle(hub, child, PH_OUTCOME_CHANGED, 0, NULL);
     hub->watch->up(hub, child);
     ph_super_maybe_forget(child);
+}
+
+/* The instance outlives its move, in the state that it has reached. */
+static void go_on(struct ph_hub *hub, struct ph_child *child)
+{
+    ph_super_clear_deadline(hub, child);
+    struct ph_supervision *supervision = ph_super_record_of(child);
+    uint64_t since_ms = supervision->running_since_ms;
+    bool unready = supervision->unready;
+    supervision->saving = supervision->unready = false;
+    ph_super_set_state(hub, child, unready ? PH_STATE_STARTING : PH_STATE_RUNNING);
+    atomic_store_explicit(&child->since_ms, since_ms, memory_order_relaxed); /* its uptime */
+    if (unready && supervision->came_up)
+        starting_up(hub, child, NULL);
+}
+
+static void moving_not_saved(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
+{
+    go_on(hub, child);
+    if (call->exit && call->exit->value == PH_SAVE_DEFERRED)
+        hub->watch->deferred(hub, child, call->exit->text);
+    else
+        hub->watch->not_saved(hub, child, call->exit ? call->exit->text : "");
+}
+
+static void moving_copied(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
+{
+    go_on(hub, child);
+    hub->watch->copied(hub, child, call->saved);
 }
 
 /* Keeps a state that the instance could not load, for the next one, here or on another node. */
@@ -601,6 +620,7 @@ static const ph_super_transition table[PH_STATES][PH_SUPER_EVENTS] = {
             [PH_SUPER_RESTART] = active_restart,
             [PH_SUPER_ALTERED] = starting_altered,
             [PH_SUPER_ACTIVATE] = starting_activate,
+            [PH_SUPER_MOVE] = starting_move,
             [PH_SUPER_FENCE] = active_fence,
         },
     [PH_STATE_RUNNING] =
@@ -635,6 +655,7 @@ static const ph_super_transition table[PH_STATES][PH_SUPER_EVENTS] = {
     [PH_STATE_MOVING] =
         {
             [PH_SUPER_START] = moving_refuse,
+            [PH_SUPER_UP] = moving_up,
             [PH_SUPER_DOWN] = moving_down,
             [PH_SUPER_STOP] = moving_stop,
             [PH_SUPER_RESTART] = moving_refuse,

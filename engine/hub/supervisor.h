@@ -92,6 +92,10 @@ static inline bool ph_hub_guides(const struct ph_hub *hub, const struct ph_spec 
 bool ph_super_is_barred(const struct ph_child *);
 /* Does a job of this node wait for the child? */
 bool ph_super_has_job(const struct ph_child *);
+/* Takes one of the jobs away that wait for its start, for the caller to answer. NULL: none. */
+struct ph_job *ph_super_take_start(struct ph_child *);
+/* Is it `starting`, and past its alter hooks, so that it has an instance? */
+bool ph_super_is_coming_up(const struct ph_child *);
 /* Sets the state for its next instance, which a move takes along if none begins here. Moved. */
 void ph_super_keep_state(struct ph_child *, struct ph_text *state);
 

@@ -46,6 +46,8 @@ struct ph_supervision {
     bool resumes;      /* this launch only follows a move or merge that has failed */
     bool saving;       /* moving: its instance has not ended yet */
     bool hot;          /* moving: it is a hot move */
+    bool unready;      /* moving: it was still starting … */
+    bool came_up;      /* … and its instance has reported since that it runs */
     bool stop_waits;   /* moving: what waits for it now wants its end */
     bool standby;      /* starting: as a standby instance */
     bool promoted;     /* starting, stopping: the instance has run as a replica */

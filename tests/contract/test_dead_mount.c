@@ -70,6 +70,24 @@ static void child_that_needs_a_dead_mount_waits_alone(void **state)
     end(&dead);
 }
 
+/* When it is moved away, the state that it was to begin with comes back. */
+static void waiting_child_gives_its_state_back(void **state)
+{
+    struct place place;
+    struct dead dead;
+    struct ph_text load = PH_TEXT_INIT;
+    begin(&dead, *state);
+    place_init(&place, dead.fixture);
+    ph_text_put(&load, "41");
+    place_load(&place, &load);
+    LAUNCH(&place, dead.env_file, "fdstore=1", "--", "true");
+    place_order(&place, PH_ORDER_SAVE);
+    struct place now = place_await_down(&place);
+    assert_string_equal(ph_text_str(&now.unused), "41");
+    place_destroy(&place);
+    end(&dead);
+}
+
 /* It gets as far as it can when the mount answers, with an error here. */
 static void child_goes_on_when_the_mount_answers(void **state)
 {
@@ -189,9 +207,8 @@ int main(int argc, char **argv)
         return 0;
     }
     const struct CMUnitTest tests[] = {
-        TEST(child_that_needs_a_dead_mount_waits_alone),
-        TEST(child_goes_on_when_the_mount_answers),
-        TEST(end_does_not_wait_for_a_dead_log),
+        TEST(child_that_needs_a_dead_mount_waits_alone), TEST(waiting_child_gives_its_state_back),
+        TEST(child_goes_on_when_the_mount_answers),      TEST(end_does_not_wait_for_a_dead_log),
         TEST(log_of_a_dead_mount_says_that_it_is_full),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -117,9 +117,12 @@ static void load(struct ph_process *process, struct ph_text *state)
     process->load = ph_text_take(state);
 }
 
-/* Keeps the state only if the instance could not start; then its `down` returns it. */
+/* Keeps the state only if the instance could not start, or moves before it has; then its `down`
+ * returns it. */
 static void keep_load(struct ph_process *process)
 {
+    if (process->stage == PH_PROCESS_PREPARES && process->saving)
+        return;
     if (process->exit.how != PH_EXIT_EXEC)
         ph_text_fini(&process->load);
     else if (process->protocol.load.data)
@@ -418,6 +421,11 @@ static void save(struct ph_process *process, bool forced)
 {
     char why[200];
     bool runs = process->stage == PH_PROCESS_RUNS;
+    if (process->stage == PH_PROCESS_PREPARES) {
+        process->saving = true;
+        call_off(process, process->spec->stop_signal);
+        return;
+    }
     if (runs && process->spec->socket && ph_child_protocol_save(&process->protocol, forced)) {
         process->saving = true;
         ph_process_watchdog_ease(process, PH_PROCESS_WINDS_UP);

@@ -1,0 +1,148 @@
+/* A child that stays `starting` is taken off its node when somebody asks for that. */
+#include "tests/lib/fakecluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#include "engine/base/base.h"
+#include "engine/base/op.h"
+#include "tests/lib/fakecluster_many.h"
+
+/* c-1 has just begun on n1, and does not come up there. */
+static struct fake_cluster *create(const char *options)
+{
+    struct fake_cluster *c = fc_create_settled(2, options);
+    fc_start(c, 0, "c-1");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "c-1", "n1"), 1000), 0);
+    fc_settle(c);
+    c->nodes[0]->slow = true;
+    fc_crash(c, 0, "c-1");
+    fc_run(c, 10);
+    fake_assert_state(fc_hub(c, 0), "c-1", PH_STATE_STARTING);
+    return c;
+}
+
+static void clear_state(struct fake_cluster *c, const char *id)
+{
+    *((struct fc_kid *)ph_child_tail(fake_child(fc_hub(c, 0), id)))->state = '\0';
+}
+
+/* By `migrate`, `drain` and `leave`, also to a replica; with its state, and not before
+ * migrate.timeout. */
+static void starting_child_moves_after_the_timeout(void **state)
+{
+    (void)state;
+    static const char *const options[] = {
+        "migrate.timeout=5s",
+        "migrate.timeout=5s redundancy=replica replica.model=active_passive",
+    };
+    for (unsigned i = 0; i < 6; i++) {
+        struct fake_cluster *c = create(options[i % 2]);
+        struct ph_op *op = i / 2 == 0   ? fc_pin(c, 1, "c-1", "n2")
+                           : i / 2 == 1 ? fc_drain(c, 1, "n1", true)
+                                        : fc_leave(c, 0);
+        assert_int_equal(fc_wait(c, op, 4500), 1);
+        assert_int_equal(fc_wait(c, op, 2000), 0);
+        assert_string_equal(fc_state(c, "c-1"), "born n1 n2");
+        assert_int_equal(c->doubled, 0);
+        fc_destroy(c);
+    }
+}
+
+/* It begins on n1 for the first time, asked for there. */
+static struct ph_op *start_slowly(struct fake_cluster *c, char id[16])
+{
+    unsigned i = 0;
+    while (fc_owner(c, 0, fc_put_id(id, i)) != 0)
+        i++;
+    c->nodes[0]->slow = true;
+    struct ph_op *start = fake_start(fc_hub(c, 0), id, "");
+    fc_run(c, 10);
+    return start;
+}
+
+static struct ph_op *drain_within(struct fake_cluster *c, uint64_t deadline_ms)
+{
+    struct ph_op *op = fc_drain(c, 1, "n1", true);
+    struct fc_post *last = ph_container_of(c->nodes[1]->posts_last, struct fc_post, next);
+    last->event->place.deadline_ms = deadline_ms;
+    return op;
+}
+
+/* What `forced` counts has moved. Without a state there is nothing to call back, so the drain ends
+ * although the child is not ready on the target either. Its start waits on. */
+static void deadline_moves_a_child_that_is_ready_nowhere(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = fc_create_settled(2, "");
+    struct ph_op *start = start_slowly(c, id);
+    clear_state(c, id);
+    c->nodes[1]->slow = true;
+    struct ph_op *drain = drain_within(c, 1000);
+    assert_int_equal(fc_wait(c, drain, 900), 1);
+    assert_int_equal(fc_wait(c, drain, 1000), 0);
+    assert_int_equal(ph_op_result(drain)->changed, 1);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "child_left"), 1);
+    assert_int_equal(fc_wait(c, start, 20000), 1);
+    assert_int_equal(fc_where(c, id), 1);
+    c->nodes[1]->slow = false;
+    fc_crash(c, 1, id);
+    assert_int_equal(fc_wait(c, start, 1000), 0);
+    fc_destroy(c);
+}
+
+/* It may only be slow, and a better balance is no reason to end it. */
+static void join_leaves_a_starting_child_alone(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(1, "migrate.timeout=1s");
+    c->nodes[0]->slow = true;
+    (void)fake_start(fc_hub(c, 0), "c-[1..10]", "");
+    fc_begin(c, 1, c->options);
+    fc_link_all(c);
+    fc_run(c, 10000);
+    assert_int_equal(fc_members(c, 0)->owners.count, 2);
+    assert_int_equal(fc_count_on(c, 10, 0), 10);
+    fc_destroy(c);
+}
+
+/* A refusal does not make it `running`, and its report in the meantime is not lost. */
+static void child_that_puts_the_move_off_goes_on_as_it_was(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("migrate.timeout=1s");
+    struct fake_hub *source = fc_hub(c, 0);
+    c->nodes[0]->defers = true;
+    (void)fc_pin(c, 1, "c-1", "n2");
+    fc_run(c, 1500);
+    assert_int_equal(c->nodes[0]->asked, 1);
+    fake_assert_state(source, "c-1", PH_STATE_STARTING);
+    c->nodes[0]->defers = false;
+    c->nodes[0]->busy = true;
+    fc_run(c, 1000);
+    fake_assert_state(source, "c-1", PH_STATE_MOVING);
+    static const enum ph_event_type reports[] = {PH_EVENT_CHILD_UP, PH_EVENT_CHILD_NOT_SAVED};
+    for (unsigned i = 0; i < 2; i++) {
+        struct ph_event *event = ph_event_create(reports[i]);
+        event->child.child = fake_child(source, "c-1");
+        event->child.instance = event->child.child->instance;
+        fc_post_event(&source->hub, event);
+    }
+    fc_run(c, 10);
+    fake_assert_state(source, "c-1", PH_STATE_RUNNING);
+    fc_destroy(c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(starting_child_moves_after_the_timeout),
+        cmocka_unit_test(deadline_moves_a_child_that_is_ready_nowhere),
+        cmocka_unit_test(join_leaves_a_starting_child_alone),
+        cmocka_unit_test(child_that_puts_the_move_off_goes_on_as_it_was),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
