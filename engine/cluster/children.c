@@ -80,6 +80,21 @@ static void child_homeless(struct ph_hub *hub, struct ph_child *child, const cha
     ph_cluster_tell_ended(hub, entry, PH_EFAILED, why);
 }
 
+/* An instance that has not worked has only the state that it began with. */
+static void child_unsaved(struct ph_hub *hub, struct ph_child *child, bool killed)
+{
+    struct ph_entry *entry = ph_child_entry(child);
+    struct ph_transfer *move = ph_entry_move(entry);
+    struct ph_child_info info;
+    ph_child_figures_rcu(child, &info);
+    bool worked = !(move && move->unready) && (info.handled || !ph_child_kind(child)->counts_work);
+    if (worked || entry->has_state)
+        ph_hub_record(hub, "state_lost", child->id, child->cause, "it %s before it had saved it",
+                      killed ? "was killed" : "has ended");
+    if (move)
+        move->idle = true; /* so a replica there begins with the streamed state */
+}
+
 static const struct ph_spec *wanted(struct ph_hub *hub, const char *id, size_t length,
                                     enum ph_state *state)
 {
@@ -176,6 +191,7 @@ const struct ph_child_watch ph_cluster_watch = {
     .copied = ph_move_copied,
     .not_saved = ph_move_not_saved,
     .deferred = ph_move_deferred,
+    .unsaved = child_unsaved,
     .arrives = ph_cluster_child_arrives,
     .is_placed = child_is_placed,
     .stays = ph_move_stays,

@@ -82,7 +82,7 @@ struct ph_transfer {
     uint64_t sent_generation; /* target's generation at that time */
     uint64_t fences;          /* this node's fence count when the move began */
     bool incoming, hot;
-    bool idle;    /* no instance ran when the move began */
+    bool idle;    /* no instance ran when the move began, or it ended unsaved */
     bool unready; /* source: its instance was still starting then */
     bool refused; /* the target has refused the state */
     bool unfit;   /* the target cannot run the child */

@@ -60,6 +60,8 @@ struct ph_child_watch {
     void (*copied)(struct ph_hub *, struct ph_child *, struct ph_text *state);
     void (*not_saved)(struct ph_hub *, struct ph_child *, const char *why);
     void (*deferred)(struct ph_hub *, struct ph_child *, const char *why); /* it puts it off */
+    /* Before `saved`: an instance that was asked for its state has ended without an answer. */
+    void (*unsaved)(struct ph_hub *, struct ph_child *, bool killed);
 
     /* Is it being moved to this node, while the other node still has its state? */
     bool (*arrives)(const struct ph_child *);

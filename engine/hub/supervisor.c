@@ -100,6 +100,8 @@ static void moving_down(struct ph_hub *hub, struct ph_child *child, struct ph_su
     struct ph_supervision *supervision = ph_super_record_of(child);
     bool by_itself = !call->saved || !call->saved->data;
     ph_super_clear_deadline(hub, child);
+    if (by_itself && !supervision->unloading && ph_child_takes_calls(child))
+        hub->watch->unsaved(hub, child, supervision->killed);
     if (by_itself && ph_child_kind(child)->keeps_state && !supervision->unloading) {
         unload(child); /* the instance had ended before it could be saved */
         return;

@@ -515,6 +515,23 @@ static void instance_that_ends_first_has_joined_nothing(void **state)
     assert_int_equal(records(c, "child_merged"), 1);
 }
 
+/* Killed after `shutdown=`: as the loser, and in a move. */
+static void state_that_is_not_saved_in_time_is_told_as_lost(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    unsigned stays = diverge_one(c, id);
+    c->nodes[2]->busy = true;
+    fc_heal(c);
+    fc_settle(c);
+    assert_int_equal(fake_count_records(fc_hub(c, 2), "state_lost"), 1);
+    c->nodes[stays]->busy = true;
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n3"), 10000), 0);
+    assert_string_equal(fake_last(fc_hub(c, stays), "state_lost", id)->text,
+                        "it was killed before it had saved it");
+    assert_int_equal(records(c, "state_lost"), 2);
+}
+
 /* A stop ends both, wherever it is asked for, and leaves nothing under way. */
 static void stop_during_a_merge_ends_both(void **state)
 {
@@ -663,6 +680,7 @@ int main(void)
         MERGE_TEST(state_of_a_move_that_finds_another_one_is_not_lost),
         MERGE_TEST(state_is_there_when_its_node_dies),
         MERGE_TEST(instance_that_ends_first_has_joined_nothing),
+        MERGE_TEST(state_that_is_not_saved_in_time_is_told_as_lost),
         MERGE_TEST(stop_during_a_merge_ends_both),
         MERGE_TEST(hub_is_not_settled_during_a_merge),
         MERGE_TEST(leaving_node_hands_its_state_over),

@@ -618,6 +618,19 @@ static void state_for_a_cold_replica_is_repeated_ever_more_seldom(void **state)
     fc_destroy(c);
 }
 
+/* The primary is killed before it has saved its state. */
+static void move_without_a_state_uses_the_streamed_one(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, WARM, 1);
+    set_state(c, "old");
+    fc_run(c, 1010);
+    c->nodes[primary_of(c)]->busy = true;
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "c-1", replica_of(c) ? "n2" : "n1"), 10000), 0);
+    assert_state_begins(c, "old n");
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -652,6 +665,7 @@ int main(void)
         cmocka_unit_test(stream_goes_on_after_a_failure),
         cmocka_unit_test(messages_wait_for_a_promotion_that_restarts),
         cmocka_unit_test(state_for_a_cold_replica_is_repeated_ever_more_seldom),
+        cmocka_unit_test(move_without_a_state_uses_the_streamed_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
