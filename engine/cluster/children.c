@@ -80,6 +80,12 @@ static void child_homeless(struct ph_hub *hub, struct ph_child *child, const cha
     ph_cluster_tell_ended(hub, entry, PH_EFAILED, why);
 }
 
+static void child_crashed(struct ph_hub *hub, struct ph_child *child)
+{
+    ph_merge_crashed(hub, child);
+    ph_stream_restore(hub, child);
+}
+
 /* An instance that has not worked has only the state that it began with. */
 static void child_unsaved(struct ph_hub *hub, struct ph_child *child, bool killed)
 {
@@ -183,7 +189,7 @@ const struct ph_child_watch ph_cluster_watch = {
     .wanted = wanted,
     .orders = orders,
     .failed_start = child_failed_start,
-    .crashed = ph_stream_restore,
+    .crashed = child_crashed,
     .ended = child_ended,
     .gone = child_gone,
     .ending = ph_move_ending,

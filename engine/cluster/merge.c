@@ -339,6 +339,15 @@ void ph_cluster_child_merged(struct ph_hub *hub, struct ph_child *child, int cod
     end_join(hub, merge, code ? STORED : JOINED);
 }
 
+/* The state may be the cause, and would then end each further instance. */
+void ph_merge_crashed(struct ph_hub *hub, struct ph_child *child)
+{
+    const struct ph_merge *merge = merge_of(child);
+    if (merge && merge->instance == atomic_load_explicit(&child->instance, memory_order_relaxed))
+        ph_cluster_child_merged(hub, child, PH_EFAILED,
+                                "the instance that was to merge it has ended by itself");
+}
+
 void ph_merge_check(struct ph_hub *hub, struct ph_entry *entry)
 {
     const struct ph_child *child = ph_entry_child(entry);

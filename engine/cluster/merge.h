@@ -52,6 +52,8 @@ bool ph_merge_is_loser(const struct ph_entry *);
 bool ph_merge_is_winner(const struct ph_entry *);
 void ph_merge_look(struct ph_hub *, struct ph_entry *);  /* looks at the merge of a loser again */
 void ph_merge_check(struct ph_hub *, struct ph_entry *); /* ends a merge whose winner has ended */
+/* The instance has ended by itself. A state that it was to join becomes a conflict. */
+void ph_merge_crashed(struct ph_hub *, struct ph_child *);
 void ph_merge_child_gone(struct ph_hub *, struct ph_entry *);
 void ph_merges_lost(struct ph_hub *, uint16_t member); /* the member has left the view */
 void ph_merges_fini(struct ph_hub *);

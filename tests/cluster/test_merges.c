@@ -515,6 +515,25 @@ static void instance_that_ends_first_has_joined_nothing(void **state)
     assert_int_equal(records(c, "child_merged"), 1);
 }
 
+/* The state may be what it crashed of, so no further instance gets it. */
+static void crash_in_a_merge_makes_a_conflict(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    unsigned stays = diverge_one(c, id);
+    set_unreachable(c, true);
+    fc_heal(c);
+    run_until_joining(c, stays);
+    set_unreachable(c, false);
+    fc_crash(c, stays, id);
+    fc_settle(c);
+    assert_int_equal(joins(c), 1);
+    assert_int_equal(conflicts(c), 1);
+    assert_string_equal(fc_hub(c, stays)->hub.cluster->merges.conflicts.first->saved_state->state,
+                        "born n3");
+    assert_idle(c);
+}
+
 /* Killed after `shutdown=`: as the loser, and in a move. */
 static void state_that_is_not_saved_in_time_is_told_as_lost(void **state)
 {
@@ -680,6 +699,7 @@ int main(void)
         MERGE_TEST(state_of_a_move_that_finds_another_one_is_not_lost),
         MERGE_TEST(state_is_there_when_its_node_dies),
         MERGE_TEST(instance_that_ends_first_has_joined_nothing),
+        MERGE_TEST(crash_in_a_merge_makes_a_conflict),
         MERGE_TEST(state_that_is_not_saved_in_time_is_told_as_lost),
         MERGE_TEST(stop_during_a_merge_ends_both),
         MERGE_TEST(hub_is_not_settled_during_a_merge),
