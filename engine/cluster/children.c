@@ -179,6 +179,7 @@ const struct ph_child_watch ph_cluster_watch = {
     .settles = child_settles,
     .outcome = ph_cluster_outcome,
     .up = child_up,
+    .awaits_replicas = ph_cluster_await_replicas,
     .waits = child_waits,
     .fitting = ph_guide_fitting,
     .homeless = child_homeless,

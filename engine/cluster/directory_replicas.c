@@ -35,7 +35,8 @@ static void replace(struct ph_directory *directory, struct ph_entry *entry,
 static bool is_same(const struct ph_replica_report *a, const struct ph_replica_report *b)
 {
     return a->state == b->state && a->passive == b->passive && a->cold == b->cold &&
-           a->pid == b->pid && a->instance == b->instance && a->restarts == b->restarts;
+           a->pid == b->pid && a->instance == b->instance && a->restarts == b->restarts &&
+           a->obeys == b->obeys;
 }
 
 bool ph_directory_note_replica(struct ph_directory *directory, struct ph_entry *entry,

@@ -82,6 +82,7 @@ struct ph_replica_report {
     bool cold; /* it waits for the state of the primary */
     uint32_t pid, instance, restarts;
     uint64_t since_ms;
+    uint64_t obeys; /* it follows each `restart` and replacement up to this clock; 0: unknown */
 };
 
 /* Constant, except for the first two fields, which are as those of struct ph_unfit. */

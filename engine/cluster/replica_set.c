@@ -145,6 +145,9 @@ static bool look(const struct ph_hub *hub, const struct ph_entry *entry, struct 
     if (state != PH_STATE_RUNNING)
         return false;
     ph_replica_set_rcu(ph_members_rcu(hub), entry, primary->member, set);
+    for (const struct ph_replica *at = ph_entry_first_replica_rcu(entry); at;
+         at = ph_replica_next_rcu(at))
+        set->ready &= !set->has[at->member] || !ph_replica_is_outdated(at, primary);
     return true;
 }
 
@@ -175,6 +178,8 @@ bool ph_replicas_await(const struct ph_hub *hub, struct ph_entry *entry, uint16_
     struct ph_replica_set set;
     if (self->leaving || self->info.overdue || !look(hub, entry, &set) || !set.has[target])
         return false;
+    if (ph_replica_is_outdated(replica, ph_directory_placement(hub->directory, entry, 0)))
+        replica = NULL; /* the next one has yet to begin */
     if (replica && replica->report.state != PH_STATE_STARTING)
         return false;
     if (!ph_entry_rare(entry)->awaits_ms)

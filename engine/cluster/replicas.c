@@ -12,6 +12,13 @@ static enum ph_role wanted_role(const struct ph_hub *hub)
                                                                    : PH_ROLE_ACTIVE;
 }
 
+static bool has_wanted_spec(const struct ph_entry *entry, const struct ph_child *child)
+{
+    const struct ph_spec *wanted = ph_entry_spec_rcu(entry);
+    const struct ph_spec *has = ph_spec_asked(ph_child_spec_rcu(child));
+    return has == wanted || (wanted && ph_spec_equal(has, wanted));
+}
+
 static void report(struct ph_hub *hub, struct ph_entry *entry)
 {
     const struct ph_child *child = ph_entry_rare(entry)->replica;
@@ -22,6 +29,7 @@ static void report(struct ph_hub *hub, struct ph_entry *entry)
     }
     bool passive = ph_child_role(child) == PH_ROLE_PASSIVE;
     ph_child_figures_rcu(child, &info);
+    bool updated = entry->clock > info.epoch && has_wanted_spec(entry, child);
     const struct ph_replica_report now = {
         .state = info.state,
         .passive = passive,
@@ -30,6 +38,7 @@ static void report(struct ph_hub *hub, struct ph_entry *entry)
         .instance = (uint32_t)info.instance,
         .restarts = info.restarts,
         .since_ms = info.since_ms,
+        .obeys = updated ? entry->clock : info.epoch,
     };
     ph_directory_note_replica(hub->directory, entry, 0, &now);
 }
@@ -67,16 +76,25 @@ static bool is_allowed(const struct ph_hub *hub, const struct ph_entry *entry)
 }
 
 /* Applies a spec that differs only in how the child is kept. False: it needs another replica. */
-static bool follows_spec(struct ph_hub *hub, const struct ph_entry *entry, struct ph_child *child)
+static bool follows_spec(struct ph_hub *hub, struct ph_entry *entry, struct ph_child *child)
 {
     struct ph_spec *wanted = ph_entry_spec_rcu(entry);
     const struct ph_spec *has = ph_spec_asked(ph_child_spec_rcu(child));
-    if (has == wanted || ph_spec_equal(has, wanted))
+    if (has_wanted_spec(entry, child))
         return true;
     if (!wanted->configured || !ph_spec_runs_same(has, wanted))
         return false;
     ph_super_update(hub, child, ph_spec_get(wanted));
+    report(hub, entry);
     return true;
+}
+
+/* One without an instance begins anew anyway. */
+static bool has_old_instance(const struct ph_entry *entry, const struct ph_child *child,
+                             const struct ph_placement *primary)
+{
+    return (ph_child_state(child) == PH_STATE_RUNNING || ph_super_is_coming_up(child)) &&
+           ph_replica_is_outdated(ph_entry_replica_rcu(entry, 0), primary);
 }
 
 /* Only while the primary runs elsewhere. Otherwise the replica here may be needed next. */
@@ -87,10 +105,11 @@ static void follow_primary(struct ph_hub *hub, struct ph_entry *entry, struct ph
     if (!primary || ph_placement_state(primary) != PH_STATE_RUNNING)
         return;
     ph_replica_set_rcu(ph_members_rcu(hub), entry, primary->member, &set);
+    bool surplus = child && !set.has[0] && set.ready && !ph_replica_pauses(ph_child_state(child)) &&
+                   ph_cluster_owner(hub->cluster, entry) == primary->member;
     if (!child && set.has[0])
         begin(hub, entry);
-    else if (child && !set.has[0] && set.ready && !ph_replica_pauses(ph_child_state(child)) &&
-             ph_cluster_owner(hub->cluster, entry) == primary->member)
+    else if (surplus || (child && has_old_instance(entry, child, primary)))
         end(hub, child);
 }
 

@@ -11,7 +11,8 @@
  * primary is to begin on a node that has one, after a loss or by a move, that replica is *promoted*
  * (hub/role.h). One that has only stood by for a move goes back to being a replica. A primary that
  * has run never becomes one: it ends, and its node may start one. A replica that is not needed any
- * more stays until all that replace it are ready.
+ * more stays until all that replace it are ready. One from before a `restart` ends when the primary
+ * runs again, and its node starts the next one.
  *
  *   replica_set.c         which nodes should have a replica, and whether they do
  *   replicas.c            the replica on this node
@@ -38,6 +39,14 @@ struct ph_replica_set {
 static inline bool ph_replica_pauses(enum ph_state state)
 {
     return state == PH_STATE_BACKOFF || state == PH_STATE_FAILED;
+}
+
+/* Did it begin before the `restart` or replacement that the primary follows? For the actor. */
+static inline bool ph_replica_is_outdated(const struct ph_replica *replica,
+                                          const struct ph_placement *primary)
+{
+    return replica && replica->report.obeys &&
+           replica->report.obeys < ph_placement_claim(primary).obeys;
 }
 
 /* For a primary on the member with that slot. */

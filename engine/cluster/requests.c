@@ -81,13 +81,20 @@ static void drop(struct ph_pending *pending)
     ph_pool_give(pending, sizeof *pending);
 }
 
+/* That of a child that was given up waits as a restart does. */
+static bool is_start(const struct ph_pending *pending)
+{
+    return pending->verb == PH_EVENT_START ||
+           (pending->verb == PH_EVENT_RESTART && pending->job->verb == PH_EVENT_START);
+}
+
 static void settle(struct ph_hub *hub, struct ph_pending *pending, enum ph_outcome outcome,
                    int code, const char *text)
 {
     struct ph_entry *entry = pending->entry;
     struct ph_job *job = pending->job;
-    if (pending->verb == PH_EVENT_START && outcome == PH_OUTCOME_CHANGED &&
-        ph_replicas_matter(hub, entry) && ph_replicas_are_missing(hub, entry)) {
+    if (is_start(pending) && outcome == PH_OUTCOME_CHANGED && ph_replicas_matter(hub, entry) &&
+        ph_replicas_are_missing(hub, entry)) {
         pending->verb = AWAITS_REPLICAS;
         pending->member = PH_NO_MEMBER;
         pending->token = 0;
@@ -309,6 +316,17 @@ void ph_cluster_detach_starts(struct ph_hub *hub, struct ph_entry *entry)
     while ((job = ph_super_take_start(ph_entry_child(entry))))
         wait_for(hub, entry, job, PH_EVENT_START, PH_NO_MEMBER)->spec =
             ph_spec_get(ph_entry_spec_rcu(entry));
+}
+
+void ph_cluster_await_replicas(struct ph_hub *hub, struct ph_child *child)
+{
+    struct ph_entry *entry = ph_child_entry(child);
+    struct ph_job *job;
+    if (!entry || !ph_super_has_job(child))
+        return;
+    ph_cluster_note_own(hub, entry);
+    while (ph_replicas_are_missing(hub, entry) && (job = ph_super_take_start(child)))
+        wait_for(hub, entry, job, AWAITS_REPLICAS, PH_NO_MEMBER)->token = 0;
 }
 
 void ph_cluster_end_waiting(struct ph_hub *hub, struct ph_entry *entry, enum ph_event_type verb,

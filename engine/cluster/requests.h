@@ -41,6 +41,8 @@ void ph_cluster_session_lost(struct ph_hub *, uint16_t member);
 void ph_cluster_session_begun(struct ph_hub *);
 /* The starts that wait for the child here wait for its entry instead, wherever it comes up. */
 void ph_cluster_detach_starts(struct ph_hub *, struct ph_entry *);
+/* The child here has come up: the starts that wait for it wait for its replicas, too. */
+void ph_cluster_await_replicas(struct ph_hub *, struct ph_child *);
 /* Completes all requests of that kind for the entry; code 0: successfully. */
 void ph_cluster_end_waiting(struct ph_hub *, struct ph_entry *, enum ph_event_type verb, int code,
                             const char *why);

@@ -23,7 +23,7 @@ enum {
     PH_ROW_RESTARTS,
     PH_ROW_MOVED_TO, /* name hash of the node that a child that is gone has moved to; 0: none */
     PH_ROW_MOVED_GENERATION,
-    PH_ROW_OBEYS,   /* see struct ph_claim */
+    PH_ROW_OBEYS,   /* see struct ph_claim, or struct ph_replica_report */
     PH_ROW_LABELED, /* clock of the intent that its labels belong to; 0: no labels follow */
     PH_ROW_UNFIT,   /* clock of the intent that the node cannot run, for the reason given */
     PH_ROW_REASON,  /* length of the reason */

@@ -318,6 +318,7 @@ static void put_replica(const struct ph_hub *hub, const struct ph_replica_report
     numbers[PH_ROW_PID] = replica->pid;
     numbers[PH_ROW_INSTANCE] = replica->instance;
     numbers[PH_ROW_RESTARTS] = replica->restarts;
+    numbers[PH_ROW_OBEYS] = replica->obeys;
 }
 
 /* Returns whether labels follow the row. */

@@ -37,6 +37,7 @@ static bool take_replica(struct ph_hub *hub, const struct ph_member *member, str
         .instance = placed->instance,
         .restarts = placed->restarts,
         .since_ms = placed->since_ms,
+        .obeys = placed->claim.obeys,
     };
     return ph_directory_note_replica(hub->directory, entry, member->slot, bits ? &report : NULL);
 }

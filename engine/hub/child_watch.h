@@ -24,6 +24,8 @@ struct ph_child_watch {
     void (*outcome)(struct ph_hub *, struct ph_asker, const struct ph_child *, enum ph_outcome,
                     int code, const char *text);
     void (*up)(struct ph_hub *, struct ph_child *);
+    /* In a hub with replicas, before `up`: may take the starts that wait (ph_super_take_start). */
+    void (*awaits_replicas)(struct ph_hub *, struct ph_child *);
     /* It may not start yet (after.h, repeat.h). That is fine for whoever waits for its start. */
     void (*waits)(struct ph_hub *, struct ph_child *);
     /* Unless it fits here, `why` says what it waits for. */

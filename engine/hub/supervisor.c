@@ -309,8 +309,10 @@ static void starting_up(struct ph_hub *hub, struct ph_child *child, struct ph_su
     record_start(hub, child, promoted);
     if (supervision)
         supervision->resumes = false;
-    if (hub->options.replica_signal)
+    if (hub->options.redundancy != PH_REDUNDANCY_SINGLE) {
         signal_role(hub, child, promoted);
+        hub->watch->awaits_replicas(hub, child);
+    }
     ph_super_fire_hook(hub, PH_HOOK_PROCESS_STARTUPS, child, NULL);
     ph_super_fire_hook(hub, child->announced ? PH_HOOK_PID_UPDATE : PH_HOOK_REGISTRY_PID_INSERT,
                        child, NULL);

@@ -631,6 +631,68 @@ static void move_without_a_state_uses_the_streamed_one(void **state)
     fc_destroy(c);
 }
 
+/* Once, and only when the primary runs again. A crash of the primary is no reason. */
+static void restart_renews_the_replicas(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, WARM "replica.factor=3", 1);
+    unsigned primary = primary_of(c);
+    uint64_t starts = fc_starts(c);
+    c->nodes[primary]->slow = true;
+    (void)fake_restart(fc_hub(c, replica_of(c)), "c-1");
+    fc_run(c, 1000);
+    assert_int_equal(fc_starts(c), starts + 1);
+    c->nodes[primary]->slow = false;
+    for (unsigned crashes = 1; crashes <= 2; crashes++) {
+        fc_crash(c, primary, "c-1");
+        fc_run(c, 1000);
+        fc_settle(c);
+        assert_int_equal(fc_starts(c), starts + 3 + crashes);
+    }
+    fc_assert_copies(c, 1, 3, false);
+    fc_destroy(c);
+}
+
+/* Nor is a configuration that changes only how the child is kept. */
+static void update_and_crash_spare_the_replica(void **state)
+{
+    (void)state;
+    const struct ph_start_options reload = {.if_exists = PH_IF_EXISTS_KEEP, .force = true};
+    struct fake_cluster *c = fc_create_settled(2, PASSIVE);
+    fc_start_many(c, 1, "configured=yes");
+    uint64_t starts = fc_starts(c);
+    (void)fake_start_with(fc_hub(c, 0), "c-1", "configured=yes max_restarts=7", reload);
+    fc_run(c, 1000);
+    fc_crash(c, primary_of(c), "c-1");
+    fc_run(c, 1000);
+    fc_settle(c);
+    assert_int_equal(ph_child_spec_rcu(fake_child(fc_hub(c, replica_of(c)), "c-1"))->max_restarts,
+                     7);
+    assert_int_equal(fc_starts(c), starts + 1);
+    fc_destroy(c);
+}
+
+/* Asked for on the primary's node, the replica's, or a third one; also while the old replica is
+ * still reported as running. */
+static void replacement_waits_for_the_replicas(void **state)
+{
+    (void)state;
+    for (unsigned asker = 0; asker < 3; asker++) {
+        struct fake_cluster *c = create(3, PASSIVE, 1);
+        unsigned slow = replica_of(c);
+        c->nodes[slow]->slow = true;
+        for (unsigned node = 0; node < 3; node++)
+            c->pipes[slow][node].stream_ms = 100;
+        struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+        struct ph_op *start = fake_start_with(fc_hub(c, asker), "c-1", "args=2", replace);
+        assert_int_equal(fc_wait(c, start, 1000), 1);
+        c->nodes[slow]->slow = false;
+        fc_crash(c, slow, "c-1");
+        assert_int_equal(fc_wait(c, start, 5000), 0);
+        fc_destroy(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -666,6 +728,9 @@ int main(void)
         cmocka_unit_test(messages_wait_for_a_promotion_that_restarts),
         cmocka_unit_test(state_for_a_cold_replica_is_repeated_ever_more_seldom),
         cmocka_unit_test(move_without_a_state_uses_the_streamed_one),
+        cmocka_unit_test(restart_renews_the_replicas),
+        cmocka_unit_test(update_and_crash_spare_the_replica),
+        cmocka_unit_test(replacement_waits_for_the_replicas),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
