@@ -33,7 +33,8 @@ enum { CLOCK_OF_ONE, CLOCK_OF_SEVERAL, CLOCKS };
 struct version {
     /* Clock of its `hub set`, or one of the values above. */
     uint64_t clock;
-    uint64_t began;  /* for these: generation of the hub whose configuration it was */
+    /* Generation of the hub that made it: a node that has lost its time may use a clock twice. */
+    uint64_t began;
     uint64_t author; /* hash of the node's name */
 };
 
@@ -527,6 +528,7 @@ static void set(struct ph_hub *hub, const struct ph_hub_options *next, const cha
     if (hub->cluster)
         shared->version = (struct version){
             .clock = ph_hub_clock(hub),
+            .began = hub->cluster->generation,
             .author = hub->cluster->members[0]->info.name_hash,
         };
     shared->agreed = *next;

@@ -537,6 +537,22 @@ static void old_answer_does_not_end_a_set(void **state)
 
 #define OPTIONS_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* A node that has lost its disk and its time may give two `hub set` the same clock. */
+static void sets_with_one_clock_end_in_agreement(void **state)
+{
+    struct fake_cluster *c = *state;
+    const uint64_t ahead = 100 * (uint64_t)FC_MS;
+    fc_hub(c, 0)->hub.last_epoch = ahead;
+    assert_int_equal(set(c, 0, "move.rate=6\n"), 0);
+    fc_kill(c, 0, false);
+    fc_begin(c, 0, "");
+    fc_hub(c, 0)->hub.last_epoch = ahead;
+    assert_int_equal(set(c, 0, "move.rate=7\n"), 0);
+    fc_link_all(c);
+    fc_settle(c);
+    assert_int_equal(options(c, 0)->move_rate, options(c, 1)->move_rate);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -563,6 +579,7 @@ int main(void)
         cmocka_unit_test(set_outlives_all_nodes),
         OPTIONS_TEST(configuration_that_is_read_again_sets_its_news),
         cmocka_unit_test(old_answer_does_not_end_a_set),
+        OPTIONS_TEST(sets_with_one_clock_end_in_agreement),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
