@@ -376,13 +376,26 @@ static void note_drains(struct ph_cluster *cluster)
 
 /* ---- Agreement ------------------------------------------------------------------------------- */
 
-/* Has the member answered since the owners changed here? Under a quorum strategy it must also have
- * the same view: a node that belonged to two majorities would let each of them start the same
- * child. */
-static bool has_answered(const struct ph_hub *hub, const struct ph_member *member)
+/* Must all members have the same view before anything starts? Under a quorum strategy always: a
+ * node that belonged to two majorities would let each of them start the same child. Otherwise for a
+ * moment after a node has ended: a member that has yet to notice may still take a child from it. */
+static bool needs_same_view(struct ph_hub *hub)
 {
-    return member->answered &&
-           (!ph_cluster_needs_quorum(hub) || member->view == hub->cluster->view) &&
+    struct ph_cluster *cluster = hub->cluster;
+    for (uint16_t slot = 1; !cluster->same_view_ms && slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        if (member->gone && hub->now_ms < member->gone_ms + cluster->heartbeat_ms) {
+            ph_cluster_look_again(cluster, member->gone_ms + cluster->heartbeat_ms);
+            return true;
+        }
+    }
+    return ph_cluster_needs_quorum(hub);
+}
+
+/* Has the member answered since the owners changed here? */
+static bool has_answered(const struct ph_hub *hub, const struct ph_member *member, bool same_view)
+{
+    return member->answered && (!same_view || member->view == hub->cluster->view) &&
            !(member->flags & PH_HEARTBEAT_HOLDS) && ph_member_has_basis(member);
 }
 
@@ -459,10 +472,10 @@ void ph_cluster_agree(struct ph_hub *hub)
     bool before = cluster->agreed;
     ph_cluster_review_meeting(hub);
     note_same_view(hub);
-    bool released = all_released(hub), agreed = true;
+    bool released = all_released(hub), same_view = needs_same_view(hub), agreed = true;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
-        released &= !member->info.in_view || has_answered(hub, member);
+        released &= !member->info.in_view || has_answered(hub, member, same_view);
         agreed &= !member->info.in_view || counts_us(member);
     }
     released &= !ph_cluster_may_be_leased_outside(hub) && !cluster->quorum.behind;

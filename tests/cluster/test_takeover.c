@@ -78,11 +78,37 @@ static void rumour_of_a_restart_ends_no_wait_for_a_lease(void **state)
     fc_destroy(c);
 }
 
+/* n3 learns of the end of n1 while the children that n1 has sent are on their way to n2. */
+static void children_on_their_way_from_a_dead_node_begin_once(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "c-[1..10]", ""), 2000), 0);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "c-[1..10]", "n1"), 5000), 0);
+    fc_settle(c);
+    c->pipes[0][1].late_ms = 30;
+    fc_pin_mode(c, 0, "c-[1..10]", "n2", PH_MOVE_COLD);
+    for (unsigned ms = 0; fc_where(c, "c-1") == 0; ms++) {
+        assert_true(ms < 2000);
+        fc_run(c, 1);
+    }
+    fc_run(c, 2);
+    c->nodes[0]->paused_ms = c->now_ms + DEAD_AFTER_MS;
+    fc_refuse(c, 2, 0);
+    fc_run(c, AT_ONCE_MS);
+    assert_int_equal(fc_local(c, 1), 10);
+    fc_kill(c, 0, false);
+    fc_settle(c);
+    assert_int_equal(c->doubled, 0);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(children_of_a_node_that_is_gone_begin_at_once),
         cmocka_unit_test(children_of_a_silent_node_begin_when_it_is_dead),
+        cmocka_unit_test(children_on_their_way_from_a_dead_node_begin_once),
         cmocka_unit_test(rumour_of_a_restart_ends_no_wait_for_a_lease),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -343,6 +343,13 @@ void fc_kill(struct fake_cluster *cluster, unsigned index, bool silent)
     }
 }
 
+void fc_refuse(struct fake_cluster *cluster, unsigned node, unsigned of)
+{
+    empty_pipe(&cluster->pipes[of][node]);
+    cluster->pipes[of][node].linked = cluster->pipes[node][of].linked = false;
+    tell_down(cluster, node, of, PH_PEER_REFUSED);
+}
+
 struct fake_cluster *fc_create(unsigned nodes, const char *options)
 {
     struct fake_cluster *cluster = ph_alloc(sizeof *cluster);

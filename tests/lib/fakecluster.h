@@ -116,6 +116,8 @@ void fc_begin(struct fake_cluster *, unsigned node, const char *options);
 /* It dies, with what its disk has not synced; the others are told that its process is gone, or
  * (`silent`) find out. */
 void fc_kill(struct fake_cluster *, unsigned node, bool silent);
+/* Only `node` is told that the process of the other one is gone. */
+void fc_refuse(struct fake_cluster *, unsigned node, unsigned of);
 void fc_link(struct fake_cluster *, unsigned a, unsigned b);
 void fc_link_all(struct fake_cluster *);
 void fc_cut(struct fake_cluster *, unsigned from, unsigned to); /* one direction */
