@@ -375,6 +375,15 @@ static void set_pin(struct ph_entry *entry, struct ph_version version, uint64_t 
     atomic_store_explicit(&more->pin, pin, memory_order_relaxed);
 }
 
+void ph_directory_drop_old_pin(struct ph_entry *entry, const struct ph_intent *intent)
+{
+    bool begins =
+        intent->spec && is_tombstone(entry) && entry->clock && entry->clock < intent->version.clock;
+    if (begins && !intent->pinned.clock && ph_entry_pin(entry) &&
+        ph_entry_more(entry)->pinned.clock < intent->version.clock)
+        set_pin(entry, (struct ph_version){0}, 0);
+}
+
 bool ph_directory_want(struct ph_directory *directory, struct ph_entry *entry,
                        const struct ph_intent *intent, uint64_t now_ms)
 {

@@ -75,6 +75,10 @@ struct ph_intent {
 bool ph_directory_want(struct ph_directory *, struct ph_entry *, const struct ph_intent *,
                        uint64_t now_ms);
 
+/* Before an intent of another node is applied. If it starts a new child, its author may have
+ * removed the tombstone already. Then the pin of the earlier child goes here, too. */
+void ph_directory_drop_old_pin(struct ph_entry *, const struct ph_intent *);
+
 /* Has any spec that was ever wanted an order (`after=`)? */
 bool ph_directory_has_order(const struct ph_directory *);
 

@@ -106,6 +106,7 @@ static void take_intent(struct ph_hub *hub, struct ph_entry *entry, struct ph_in
         setting = false; /* who starts the job next reads it */
     if (ph_withdraw_lift(entry, &intent))
         ph_cluster_push(cluster, entry);
+    ph_directory_drop_old_pin(entry, &intent);
     if (!ph_directory_want(cluster->directory, entry, &intent, hub->now_ms))
         return;
     if (ph_entry_spec_rcu(entry))

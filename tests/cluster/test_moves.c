@@ -649,6 +649,28 @@ static void every_message_is_heard_once_across_many_moves(void **state)
 
 #define MOVES_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* n1 has removed the tombstone with its pin when the id is used again, and n2 has not. */
+static void pin_of_an_earlier_child_moves_no_new_one(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct fake_hub *n1 = fc_hub(c, 0);
+    char id[16];
+    fc_start(c, 0, child_of(c, 0, id));
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n3"), 5000), 0);
+    c->pipes[0][1].stream_ms = c->pipes[2][1].stream_ms = 1000;
+    assert_int_equal(fc_wait(c, fake_stop(n1, id), 5000), 0);
+    fc_run(c, 2000);
+    c->pipes[0][1].stream_ms = c->pipes[2][1].stream_ms = 0;
+    for (unsigned ms = 0; ph_directory_find_rcu(n1->hub.directory, id, strlen(id)); ms += 50) {
+        assert_true(ms < 100000);
+        fc_run(c, 50);
+    }
+    fc_start(c, 0, id);
+    assert_int_equal(fc_owner(c, 1, id), 0);
+    fc_run(c, 5000);
+    assert_string_equal(fc_state(c, id), "born n1");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -675,6 +697,7 @@ int main(void)
         MOVES_TEST(stop_reaches_a_child_that_moves),
         MOVES_TEST(loss_of_a_target_is_no_long_step),
         MOVES_TEST(rate_of_moves_is_bounded),
+        MOVES_TEST(pin_of_an_earlier_child_moves_no_new_one),
         MOVES_TEST(thousands_of_children_move_once_each),
         MOVES_TEST(messages_follow_a_child_that_moves),
         MOVES_TEST(every_message_is_heard_once_across_many_moves),
