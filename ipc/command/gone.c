@@ -68,13 +68,13 @@ void ph_gone_say(struct ph_session *session, enum ph_gone gone, const char *id, 
                         id, node);
     else if (gone == PH_GONE_SILENT)
         ph_session_note(session,
-                        "%s is gone from the configuration, and stays for now: node "
-                        "%s has not said whether it names it",
+                        "%s is gone from the configuration, and stays until node %s says "
+                        "whether it names it",
                         id, node);
     else
         ph_session_note(session,
-                        "%s is gone from the configuration, and stays for now: this "
-                        "node cannot ask the others whether they name it",
+                        "%s is gone from the configuration, and stays until this node can "
+                        "ask the others whether they name it",
                         id);
 }
 

@@ -87,7 +87,7 @@ eventually is_silent n1 'configured x'
 on n1 'assert nodes = 3' || fail "n1 has named x until it gave up on n3"
 kill -KILL "$n3"
 wait "$LAST" || fail "reload"
-has 'x is gone .* for now: node n3' "$DIR/asking.log"
+has 'x is gone .* until node n3 says' "$DIR/asking.log"
 eventually on n1 'assert count = 2'
 has 'x is gone from all configurations' "$DIR/n1.log"
 

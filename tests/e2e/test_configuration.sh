@@ -172,7 +172,7 @@ sed -i '/start b/d' "$conf"
 node n -c "$conf" --state "$DIR/alone" --listen 'tcp://127.0.0.1:*' --hub "$majority=2" \
     --heartbeat 50ms --dead-after 400ms --lease 200ms
 # It cannot ask whether they name the child, so that stays open.
-has 'b is gone .* for now: this node cannot ask' "$DIR/n.log"
+has 'b is gone .* until this node can ask' "$DIR/n.log"
 expect $'stays\tb\tdefault\t' attach reload
 expect "" attach 'configured b'
 # With a quorum it ends, and only it, although the file has been broken since.
