@@ -360,6 +360,24 @@ static void take(struct ph_hub *hub, struct ph_member *member, struct offer *off
     ph_text_fini(&state);
 }
 
+/* Has the instance had its time to come up? Then it is the source that ends it, not an operator.
+ * The source cancels migrate.timeout after it sent the state, and a large state takes a part of
+ * that time to arrive: hence three quarters. */
+static bool is_too_slow(const struct ph_hub *hub, const struct ph_transfer *move)
+{
+    uint64_t enough_ms = hub->options.migrate_timeout_ms / 4 * 3;
+    return move->phase == PH_MOVE_STARTING && hub->now_ms >= move->taken_ms + enough_ms &&
+           ph_entry_spec_rcu(move->entry) && !hub->stopping;
+}
+
+/* A source that leaves, and has no other node for the child, would only drop its state. */
+static void stand_down_or_keep(struct ph_hub *hub, struct ph_entry *entry)
+{
+    struct ph_transfer *move = ph_entry_move(entry);
+    if (!is_too_slow(hub, move) || !entry->has_child || !ph_move_stays(hub, ph_entry_child(entry)))
+        ph_move_stand_down(hub, move);
+}
+
 /*
  * The source asks for the end of a move, because its answer was late or lost. The reply depends on
  * what happened here:
@@ -377,7 +395,7 @@ static void cancel(struct ph_hub *hub, struct ph_member *member, struct offer *o
     bool younger =
         child && atomic_load_explicit(&child->epoch, memory_order_relaxed) > offer->epoch;
     if (is_ours(entry, member, offer))
-        ph_move_stand_down(hub, ph_entry_move(entry));
+        stand_down_or_keep(hub, entry);
     else if (ph_move_has_come(hub, entry, member->slot, offer->about.number, offer->epoch))
         ph_move_answer(member, offer->about, younger ? 0 : PH_EGONE,
                        younger ? "" : "it came there, and is gone");
@@ -522,7 +540,7 @@ void ph_move_arrived(struct ph_hub *hub, struct ph_entry *entry, int code, const
 }
 
 /* The source has left and no node can run the child. So the move is complete although the start has
- * failed, and the state waits here for the next instance. */
+ * failed or takes too long, and the state waits here for an instance that comes up. */
 bool ph_move_stays(struct ph_hub *hub, const struct ph_child *child)
 {
     struct ph_entry *entry = ph_child_entry(child);
@@ -532,16 +550,6 @@ bool ph_move_stays(struct ph_hub *hub, const struct ph_child *child)
     ph_entry_ran(entry);
     ph_move_arrived(hub, entry, 0, "");
     return true;
-}
-
-/* Was the instance stopped because the source has canceled a slow start, not by an operator? The
- * source cancels migrate.timeout after it sent the state, and a large state takes a part of that
- * time to arrive: hence three quarters. */
-static bool is_too_slow(const struct ph_hub *hub, const struct ph_transfer *move)
-{
-    uint64_t enough_ms = hub->options.migrate_timeout_ms / 4 * 3;
-    return move->phase == PH_MOVE_STARTING && hub->now_ms >= move->taken_ms + enough_ms &&
-           ph_entry_spec_rcu(move->entry) && !hub->stopping;
 }
 
 static void end_incoming(struct ph_hub *hub, struct ph_entry *entry)

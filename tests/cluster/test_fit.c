@@ -395,6 +395,24 @@ static void state_waits_where_its_node_left_it(void **state)
     }
 }
 
+/* The only other node needs longer than migrate.timeout for each start. */
+static void slow_target_keeps_the_state_of_a_node_that_ends(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "migrate.timeout=1s");
+    start_well(c, 0, "p-1");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "p-1", "n1"), 5000), 0);
+    fc_settle(c);
+    c->nodes[1]->slow = true;
+    assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, 0)), 20000), 0);
+    fc_kill(c, 0, false);
+    fc_run(c, 5000);
+    fake_up(fc_hub(c, 1), "p-1");
+    fc_settle(c);
+    assert_string_equal(fc_state(c, "p-1"), "born n1 n1 n2"); /* the first try was called back */
+    fc_destroy(c);
+}
+
 /* The state is so late that the move is cancelled just after it has arrived. */
 static void state_is_left_at_the_second_attempt(void **state)
 {
@@ -697,6 +715,7 @@ int main(void)
         FIT_TEST(node_leaves_although_nobody_can_run_its_children),
         FIT_TEST(crashing_child_is_tried_on_each_node),
         cmocka_unit_test(state_waits_where_its_node_left_it),
+        cmocka_unit_test(slow_target_keeps_the_state_of_a_node_that_ends),
         cmocka_unit_test(state_is_left_at_the_second_attempt),
         cmocka_unit_test(leaving_node_waits_for_the_backoff_of_its_target),
         FIT_TEST(row_of_an_earlier_target_ends_no_move),
