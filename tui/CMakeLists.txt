@@ -71,8 +71,13 @@ if(PH_SANITIZE STREQUAL "") # see docs/decisions/0009-jemalloc.md; sanitizers br
   # With link-time optimization the linker sees the calls of malloc too late, and would drop it.
   target_link_options(prochub PRIVATE LINKER:--no-as-needed)
 endif()
-# Link-time optimization then drops the detours that the objects have for the shared library.
-target_link_options(prochub PRIVATE -fPIE -pie)
+if(PH_SANITIZE STREQUAL "address")
+  # Else each start relocates 240,000 pointers of the sanitizers' tables.
+  target_link_options(prochub PRIVATE -no-pie)
+else()
+  # Link-time optimization then drops the detours that the objects have for the shared library.
+  target_link_options(prochub PRIVATE -fPIE -pie)
+endif()
 # Modules in shared objects call what prochub.h declares.
 set_target_properties(prochub PROPERTIES ENABLE_EXPORTS ON)
 add_dependencies(prochub prochub-keeper)

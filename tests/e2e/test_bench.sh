@@ -70,7 +70,7 @@ trap '' HUP
 background deaf env TMPDIR="$DIR/tmp" "$PROCHUB" bench link --quick --keys yes
 trap - HUP
 hang_up() { kill -HUP "$LAST"; is_gone "$LAST"; }
-eventually hang_up
+PAUSE_MS_MAX=10 eventually hang_up
 expect_code 0 wait "$LAST"
 expect '' ls -A tmp
 

@@ -32,6 +32,8 @@ expect_code 5 attach "start never timeout=300ms $never"
 has 'never is still starting, its check fails: exited with code 1: no queue' "$DIR/err"
 expect_code 5 attach 'restart never timeout=300ms'
 has 'never is still starting, its check fails: exited with code 1: no queue' "$DIR/err"
+# Each check is a process, and those of that half minute need not be thousands.
+expect_code 0 attach 'stop never' "start never wait=no ${never/10ms/500ms}"
 background never "$PROCHUB" attach --name n1 -e 'restart never'
 
 # A check that succeeds makes a child running; one that fails restarts it, with the reason.
@@ -73,6 +75,7 @@ has 'not restarted after that: 2' "$DIR/err"
 expect 2 attach 'count v-* where state = running'
 
 # The restart from above.
+expect_code 0 attach 'stop w-* v-*'
 SOON=$((SOON + 30))
 eventually grep -q 'never is still starting, its check fails: exited with code 1: no queue' "$DIR/never.log"
 eventually grep -q 'timeout: not done after' "$DIR/never.log"

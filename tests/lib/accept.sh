@@ -63,14 +63,17 @@ need()
     done
 }
 
-# eventually SECONDS COMMAND…: until it succeeds. The only place that waits.
+# eventually SECONDS COMMAND…: until it succeeds. The only place that waits. Each try costs a process or
+# more, so the pauses grow.
 eventually()
 {
-    local end=$((SECONDS + $1 * (PH_SCALE > 1 ? 4 : 1) + 1))
+    local end=$((SECONDS + $1 * (PH_SCALE > 1 ? 4 : 1) + 1)) pause_ms=20 pause
     shift
     until "$@" 2>/dev/null; do
         [ $SECONDS -lt $end ] || fail "did not come true: $*"
-        sleep 0.02
+        printf -v pause 0.%03d $pause_ms
+        sleep "$pause"
+        pause_ms=$((pause_ms < 200 ? pause_ms * 11 / 10 : pause_ms))
     done
 }
 

@@ -24,20 +24,23 @@ fail()
     exit 1
 }
 
-# A hundredth of a second.
+# tick [SECONDS]: a hundredth of a second, or so long.
 tick()
 {
-    read -rt 0.01 _ <&"$TICK"
+    read -rt "${1:-0.01}" _ <&"$TICK"
     return 0
 }
 
-# eventually COMMAND...: until it succeeds.
+# eventually COMMAND...: until it succeeds. Each try costs a process or more, so the pauses grow, up
+# to PAUSE_MS_MAX.
 eventually()
 {
-    local end=$((SECONDS + SOON))
+    local end=$((SECONDS + SOON)) pause_ms=10 pause
     until "$@" >/dev/null 2>&1; do
         [ $SECONDS -lt $end ] || fail "did not come true in $SOON s: $*"
-        tick
+        printf -v pause 0.%03d $pause_ms
+        tick "$pause"
+        pause_ms=$((pause_ms < ${PAUSE_MS_MAX:-200} ? pause_ms * 11 / 10 : pause_ms))
     done
 }
 
