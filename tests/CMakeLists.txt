@@ -36,10 +36,15 @@ function(ph_test_command kind name)
   endif()
 endfunction()
 
+# The tests are two hundred programs, which gold links faster.
+include(CheckLinkerFlag)
+check_linker_flag(C -fuse-ld=gold PH_HAS_GOLD)
+
 # ph_test(KIND NAME [LIBRARIES...]): tests/KIND/test_NAME.c becomes the test KIND/NAME.
 function(ph_test kind name)
   add_executable(test_${kind}_${name} ${kind}/test_${name}.c)
   target_link_libraries(test_${kind}_${name} PRIVATE ${ARGN} PkgConfig::CMOCKA)
+  target_link_options(test_${kind}_${name} PRIVATE $<$<BOOL:${PH_HAS_GOLD}>:-fuse-ld=gold>)
   set_target_properties(test_${kind}_${name} PROPERTIES
     RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
   if(kind STREQUAL "cluster") # fake clusters have one thread, which needs no grace periods
