@@ -190,7 +190,7 @@ static void awaited_rows_are_enough_to_begin(void **state)
     uint64_t before = fc_starts(c), here = c->nodes[1]->starts;
     c->pipes[0][1].full = true;
     tell_gone(c, 0, 2);
-    fc_run(c, 10);
+    fc_run(c, PH_HEARTBEAT_MS + 10); /* so long n1 waits for n2 to notice */
     assert_true(fc_starts(c) > before);
     tell_gone(c, 1, 2);
     fc_run(c, 20);
