@@ -52,9 +52,10 @@ struct ph_configuration {
     char *file;  /* the configuration itself, or NULL; `lock` guards it */
     void *lines; /* tree (tsearch) of struct line; `lock` guards it, and only the run changes it */
     bool compares, is_copy;
-    bool open, retries; /* a dropped line is not settled; such lines are asked about again */
-    bool complete;      /* the first pass has seen all children that the file names */
-    struct ph_ids hubs; /* that the file creates */
+    bool open;                   /* the child of a dropped line could not be asked about */
+    bool retries;                /* it is asked about again, outside of a run */
+    bool complete;               /* the first pass has seen all children that the file names */
+    struct ph_ids hubs;          /* that the file creates */
     struct ph_settings settings; /* of its `node` lines */
     struct ph_changes changes;
     struct pending *pending, **last;
@@ -446,20 +447,30 @@ int ph_configuration_start(struct ph_configuration *configuration, struct ph_ses
 struct gone {
     struct line **list;
     size_t count;
-    bool retries;
 };
 
-/* With the lock. Those that this run has asked about are not asked about again. A retry must not go
- * by `seen`, which may be that of a file that was refused. */
+/* Only after a complete first pass: otherwise `seen` is that of a file that was refused. */
+static void drop_unseen(const void *node, VISIT when, void *arg)
+{
+    struct line *line = *(struct line *const *)node;
+    (void)when;
+    (void)arg;
+    line->dropped = !line->seen;
+}
+
+static void forget_compared(const void *node, VISIT when, void *arg)
+{
+    (void)when;
+    (void)arg;
+    (*(struct line *const *)node)->compared = false;
+}
+
+/* Those that this run has asked about are not asked about again. */
 static void collect_gone(const void *node, VISIT when, void *arg)
 {
     struct gone *gone = arg;
     struct line *line = *(struct line *const *)node;
-    if (when != postorder && when != leaf)
-        return;
-    if (!gone->retries)
-        line->dropped = !line->seen;
-    if (!line->dropped || (line->compared && !gone->retries) || !is_named(line))
+    if ((when != postorder && when != leaf) || !line->dropped || line->compared || !is_named(line))
         return;
     gone->list = ph_realloc(gone->list, (gone->count + 1) * sizeof *gone->list);
     gone->list[gone->count++] = line;
@@ -496,16 +507,12 @@ static bool is_in_hub(const struct line *line, const char *hub)
     return strncmp(line->key, hub, length) == 0 && line->key[length] == '/';
 }
 
-/* All lines are dropped before the first question. So of nodes that reload at the same time, at
- * least the last one finds that no other names the child. */
 static int stop_all_gone(struct ph_configuration *configuration, struct ph_session *session)
 {
-    struct gone gone = {.retries = configuration->retries};
+    struct gone gone = {0};
     bool waits = !configuration->is_copy && !configuration->retries;
     int rc = 0;
-    pthread_mutex_lock(&configuration->lock);
     twalk_r(configuration->lines, collect_gone, &gone);
-    pthread_mutex_unlock(&configuration->lock);
     for (size_t i = 0; i < gone.count && rc != PH_ECANCELED;) {
         char *name = ph_copy_text(gone.list[i]->key, strcspn(gone.list[i]->key, "/"));
         struct ph_hub *hub = ph_hub_get(session->node, name);
@@ -524,9 +531,14 @@ static int stop_all_gone(struct ph_configuration *configuration, struct ph_sessi
     return rc == PH_ECANCELED ? rc : 0;
 }
 
+/* All lines are dropped before the first question. So of nodes that reload at the same time, at
+ * least the last one finds that no other names the child. */
 int ph_configuration_stop_gone(struct ph_configuration *configuration, struct ph_session *session)
 {
     configuration->complete = true;
+    pthread_mutex_lock(&configuration->lock);
+    twalk_r(configuration->lines, drop_unseen, NULL);
+    pthread_mutex_unlock(&configuration->lock);
     if (configuration->compares)
         ph_changes_add_settings(&configuration->changes, session, &configuration->settings);
     ph_changes_say_kept(&configuration->changes, session);
@@ -652,6 +664,7 @@ void ph_configuration_retry(struct ph_configuration *configuration, struct ph_se
 {
     configuration->compares = configuration->open = false;
     configuration->retries = true;
+    twalk_r(configuration->lines, forget_compared, NULL);
     (void)!stop_all_gone(configuration, session);
     if (!configuration->open)
         save_or_say(configuration, session);
