@@ -13,6 +13,9 @@
  * did not exist. */
 enum { TIME, SEQ, ABOUT, NAME, STATE, NODE, REASON };
 
+#define SEQ_OF_NOW INT64_MAX /* the clue is a child as it is now, and no record */
+#define RESTARTED "restarted: "
+
 /* ---- The clues of one node ------------------------------------------------------------------ */
 
 /* What a record says about the time before it and after it. NULL: nothing. */
@@ -21,7 +24,7 @@ static const struct meaning {
     const char *verb; /* begins the reason */
 } meanings[] = {
     {"child_started", "child", "", "running", ""},
-    {"child_restarted", "child", "running", "running", "restarted: "},
+    {"child_restarted", "child", "running", "running", RESTARTED},
     {"child_resumed", "child", "running", "running", "resumed: "},
     {"replica_promoted", "child", NULL, "running", "promoted"},
     {"child_exited", "child", "running", "done", ""},
@@ -133,7 +136,7 @@ static bool read_child(void *arg, struct ph_subject *subject)
     struct ph_was was = {row->info.id, ph_state_name(row->info.state), witness->self,
                          ph_text_str(&row->reason), witness->zero_ms + (int64_t)row->info.since_ms};
     if (was.since_ms <= witness->at_ms)
-        put_clue(witness->out, "child", INT64_MAX, was);
+        put_clue(witness->out, "child", SEQ_OF_NOW, was);
     return true;
 }
 
@@ -195,10 +198,9 @@ static bool keeps_reason(const struct ph_was *was, const struct ph_gather_row *c
 /* Is it the record of an instance that ends, or begins again where it has ended? */
 static bool tells_of_an_end(const struct ph_gather_row *clue)
 {
-    static const char again[] = "restarted: ";
     bool begins = says(clue, STATE, "running") || says(clue, STATE, "starting");
-    return ph_gather_number(clue, SEQ) != INT64_MAX &&
-           (!begins || strncmp(clue->fields[REASON], again, sizeof again - 1) == 0);
+    return ph_gather_number(clue, SEQ) != SEQ_OF_NOW &&
+           (!begins || strncmp(clue->fields[REASON], RESTARTED, strlen(RESTARTED)) == 0);
 }
 
 /* The source records a move after the target, and a duplicate or a replica ends while the child

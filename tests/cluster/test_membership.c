@@ -169,14 +169,6 @@ static void dead_nodes_children_run_again_once(void **state)
     assert_int_equal(member_state(c, 0, "n3"), PH_MEMBER_DOWN);
 }
 
-static void tell_gone(struct fake_cluster *c, unsigned node, unsigned of)
-{
-    struct ph_event *event = ph_event_create(PH_EVENT_PEER_DOWN);
-    event->peer.peer.number = c->pipes[node][of].peer;
-    event->peer.why = PH_PEER_REFUSED;
-    fc_post_event(&fc_hub(c, node)->hub, event);
-}
-
 /* n2 hears later than n1 that n3 is dead, and knows by n1's heartbeat that n1 has begun with its
  * share: it waits for the rows of that, and not for another heartbeat. */
 static void awaited_rows_are_enough_to_begin(void **state)
@@ -189,10 +181,10 @@ static void awaited_rows_are_enough_to_begin(void **state)
     fc_kill(c, 2, true);
     uint64_t before = fc_starts(c), here = c->nodes[1]->starts;
     c->pipes[0][1].full = true;
-    tell_gone(c, 0, 2);
+    fc_refuse(c, 0, 2);
     fc_run(c, PH_HEARTBEAT_MS + 10); /* so long n1 waits for n2 to notice */
     assert_true(fc_starts(c) > before);
-    tell_gone(c, 1, 2);
+    fc_refuse(c, 1, 2);
     fc_run(c, 20);
     assert_int_equal(c->nodes[1]->starts, here);
     c->pipes[0][1].full = false;
