@@ -3,6 +3,10 @@
  * served by one thread, its owner. So a thread can be replaced while its handler is slow, and the
  * queued actors stay where they are.
  *
+ * The first actor that a run wakes passes the queue: it is the worker's `next` one. So a message is
+ * read while it is in the cache, and a mailbox with many senders stays short. A *streak* of such
+ * runs is bounded in number and time, because the queue waits meanwhile.
+ *
  * The bits of an actor's state:
  *
  *   0            idle       wake: to BUSY, and into a queue
@@ -29,6 +33,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/base/fence.h"
 #include "engine/base/futex.h"
 #include "engine/base/limits.h"
 #include "engine/base/rcu.h"
@@ -41,7 +46,8 @@ enum {
     WORKERS_MAX = 64,
     SPARES_MAX = 256,
     STEAL_BITE = 16,
-    SPINS = 300, /* searches before a worker sleeps: about 10 us */
+    STREAK_MAX = 32, /* runs; the watchdog's next sample ends a streak, too */
+    SPINS = 300,     /* searches before a worker sleeps: about 10 us */
     /* Interval of the watchdog's samples. A slow handler is seen after 12 to 16 ms. */
     WATCH_TICK_MS = 4,
     SLOW_TICKS = (PH_HANDLER_SLOW_MS + WATCH_TICK_MS - 1) / WATCH_TICK_MS,
@@ -71,12 +77,15 @@ struct worker {
     _Atomic(struct ph_actor *) running;
     _Atomic uint64_t seq;  /* number of runs; unchanged between two samples: the same run */
     atomic_bool inspected; /* the watchdog uses `running`: the worker must not leave the run */
-    _Atomic uint64_t parks;
+    /* Queued for this worker, or NULL. Its own thread fills it, and any thread may take it. */
+    _Atomic(struct ph_actor *) next;
+    atomic_uint streak; /* runs since the last one from a queue; only a hint, so relaxed */
     /* Futex words of this thread alone. They are not part of the slot, because a thread that has
      * just lost its slot may still be about to sleep on them. If the new owner used the same word,
      * a wake could reach the wrong thread. */
     _Alignas(PH_CACHE_LINE) atomic_uint parked; /* 1 while it sleeps because its slot has no work */
     atomic_uint hired;                          /* 1 when a spare thread has got a slot */
+    _Atomic uint64_t parks;
     struct worker *next_spare;
     /* Only for the worker of the system lane: the user slots to wake after the present run, a bit
      * for each. */
@@ -148,6 +157,23 @@ static struct ph_actor *steal_from(struct slot *victim, struct slot *own)
     for (unsigned i = 1; i < count; i++)
         ph_queue_push(&own->queue, bite[i]);
     return count ? ph_container_of(bite[0], struct ph_actor, link) : NULL;
+}
+
+static struct ph_actor *take_next(struct worker *worker)
+{
+    if (!atomic_load_explicit(&worker->next, memory_order_relaxed))
+        return NULL;
+    return atomic_exchange_explicit(&worker->next, NULL, memory_order_acquire); /* see schedule */
+}
+
+static struct ph_actor *steal_next(struct ph_sched *sched)
+{
+    struct ph_actor *actor = NULL;
+    for (unsigned i = 1; !actor && i < sched->slot_count; i++) {
+        struct worker *owner = atomic_load_explicit(&sched->slots[i].owner, memory_order_acquire);
+        actor = owner ? take_next(owner) : NULL; /* the threads start one by one */
+    }
+    return actor;
 }
 
 static struct ph_actor *find_work(struct ph_sched *sched, struct slot *own)
@@ -244,10 +270,14 @@ static void unpark_owed(struct worker *worker)
             unpark_any(worker->sched);
 }
 
-static void enqueue(struct ph_sched *sched, struct ph_actor *actor)
+static struct worker *worker_of(const struct ph_sched *sched)
 {
-    struct worker *worker =
-        current_worker && current_worker->sched == sched ? current_worker : NULL;
+    return current_worker && current_worker->sched == sched ? current_worker : NULL;
+}
+
+static __attribute__((noinline)) void enqueue(struct ph_sched *sched, struct ph_actor *actor)
+{
+    struct worker *worker = worker_of(sched);
     struct slot *slot = slot_for(sched, worker, actor);
     bool was_empty = ph_queue_push(&slot->queue, &actor->link);
     if (unpark_later(sched, worker, slot))
@@ -257,8 +287,38 @@ static void enqueue(struct ph_sched *sched, struct ph_actor *actor)
      * the slot's owner in between. */
     if (unpark(slot) || slot->lane == PH_LANE_SYSTEM)
         return;
-    if (!was_empty)
+    if (!was_empty || (worker && atomic_load_explicit(&worker->next, memory_order_relaxed)))
         unpark_any(sched);
+}
+
+static void enqueue_next(struct worker *worker)
+{
+    struct ph_actor *actor = take_next(worker);
+    if (actor)
+        enqueue(worker->sched, actor);
+}
+
+static bool may_be_next(const struct worker *worker, const struct ph_actor *actor)
+{
+    return worker && worker->number && ph_actor_class(actor)->lane == PH_LANE_USER &&
+           !atomic_load_explicit(&worker->next, memory_order_relaxed) &&
+           atomic_load_explicit(&worker->streak, memory_order_relaxed) < STREAK_MAX;
+}
+
+/* Finds a place for an actor that was idle. */
+static void schedule(struct ph_sched *sched, struct ph_actor *actor)
+{
+    struct worker *worker = worker_of(sched);
+    if (!may_be_next(worker, actor)) {
+        enqueue(sched, actor);
+        return;
+    }
+    atomic_store_explicit(&worker->next, actor, memory_order_release);
+    /* Pairs with replace_owner: either this thread sees that it has lost its slot, or the watchdog
+     * sees the actor. */
+    ph_fence_light();
+    if (!is_own(worker->slot, worker))
+        enqueue_next(worker);
 }
 
 bool ph_sched_claim(struct ph_sched *sched, struct ph_actor *actor)
@@ -279,7 +339,7 @@ void ph_sched_wake(struct ph_sched *sched, struct ph_actor *actor)
     if (idle ||
         !(atomic_fetch_or_explicit(&actor->state, ACTOR_BUSY | ACTOR_WOKEN, memory_order_acq_rel) &
           (ACTOR_BUSY | ACTOR_DEAD)))
-        enqueue(sched, actor);
+        schedule(sched, actor);
 }
 
 void ph_sched_kill(struct ph_sched *sched, struct ph_actor *actor)
@@ -329,10 +389,11 @@ static void run_actor(struct worker *worker, struct ph_actor *actor)
     /* Release: the watchdog uses the actor, and must see it completely. */
     atomic_store_explicit(&worker->running, actor, memory_order_release);
     bool more = ph_actor_class(actor)->run(actor);
-    /* seq_cst, pairs with tell_class: either the watchdog sees NULL, or this thread sees
-     * `inspected` and waits until the watchdog has finished with the actor. */
-    atomic_exchange_explicit(&worker->running, NULL, memory_order_seq_cst);
-    while (atomic_load_explicit(&worker->inspected, memory_order_seq_cst))
+    atomic_store_explicit(&worker->running, NULL, memory_order_relaxed);
+    /* Pairs with tell_class: either the watchdog sees NULL, or this thread sees `inspected` and
+     * waits until the watchdog has finished with the actor. */
+    ph_fence_light();
+    while (atomic_load_explicit(&worker->inspected, memory_order_acquire))
         sched_yield();
     ph_sched_release(worker->sched, actor, more);
 }
@@ -364,8 +425,8 @@ static void park(struct worker *worker, struct slot *slot)
 }
 
 /* Searches for work before the thread sleeps, because waking it costs 500 times as much as one
- * look. */
-static struct ph_actor *search(struct worker *worker, struct slot *slot)
+ * look. The next actor of another worker is the last resort: it usually runs in a moment. */
+static __attribute__((noinline)) struct ph_actor *search(struct worker *worker, struct slot *slot)
 {
     struct ph_sched *sched = worker->sched;
     bool user = slot->lane == PH_LANE_USER;
@@ -379,7 +440,17 @@ static struct ph_actor *search(struct worker *worker, struct slot *slot)
     }
     if (user)
         atomic_fetch_sub_explicit(&sched->searching, 1, memory_order_relaxed);
-    return actor;
+    return actor || !user ? actor : steal_next(sched);
+}
+
+static struct ph_actor *choose(struct worker *worker, struct slot *slot)
+{
+    struct ph_actor *actor = take_next(worker);
+    unsigned streak = actor ? atomic_load_explicit(&worker->streak, memory_order_relaxed) + 1 : 0;
+    atomic_store_explicit(&worker->streak, streak, memory_order_relaxed);
+    if (!actor)
+        actor = find_work(worker->sched, slot);
+    return actor ? actor : search(worker, slot);
 }
 
 /* Runs actors until another thread owns the slot (true), or the scheduler stops and the slot is
@@ -388,9 +459,7 @@ static bool serve_slot(struct worker *worker, struct slot *slot)
 {
     struct ph_sched *sched = worker->sched;
     while (is_own(slot, worker)) {
-        struct ph_actor *actor = find_work(sched, slot);
-        if (!actor)
-            actor = search(worker, slot);
+        struct ph_actor *actor = choose(worker, slot);
         if (actor) {
             run_actor(worker, actor);
             unpark_owed(worker);
@@ -494,19 +563,21 @@ static bool replace_owner(struct ph_sched *sched, struct slot *slot, struct work
         return false;
     hire(slot, spare);
     /* The slow thread may have returned and gone to sleep as the slot's owner just before. It is
-     * woken to notice that it is a spare one now. Pairs with the fence in park. */
-    atomic_thread_fence(memory_order_seq_cst);
+     * woken to notice that it is a spare one now. Pairs with the fences in park and schedule. */
+    ph_fence_heavy();
     unpark_worker(slow);
+    enqueue_next(slow);
     return true;
 }
 
 /* Calls `slow` or `lingers`, if the worker is still in that run. */
 static void tell_class(struct worker *worker, uint64_t seq, bool slow)
 {
-    /* seq_cst, pairs with run_actor: while `inspected` is set, a worker cannot leave its run, so
-     * the actor that is seen here exists until it is cleared. */
-    atomic_store_explicit(&worker->inspected, true, memory_order_seq_cst);
-    struct ph_actor *actor = atomic_load_explicit(&worker->running, memory_order_seq_cst);
+    atomic_store_explicit(&worker->inspected, true, memory_order_relaxed);
+    /* Pairs with run_actor: while `inspected` is set, a worker cannot leave its run, so the actor
+     * that is seen here exists until it is cleared. */
+    ph_fence_heavy();
+    struct ph_actor *actor = atomic_load_explicit(&worker->running, memory_order_acquire);
     if (actor && atomic_load_explicit(&worker->seq, memory_order_relaxed) == seq) {
         if (slow && ph_actor_class(actor)->slow)
             ph_actor_class(actor)->slow(actor, PH_HANDLER_SLOW_MS);
@@ -534,6 +605,7 @@ static bool sample(struct ph_sched *sched, struct slot *slot)
     struct worker *worker = atomic_load_explicit(&slot->owner, memory_order_acquire);
     uint64_t seq = atomic_load_explicit(&worker->seq, memory_order_relaxed);
     bool running = atomic_load_explicit(&worker->running, memory_order_acquire) != NULL;
+    atomic_store_explicit(&worker->streak, STREAK_MAX, memory_order_relaxed);
     if (!running || seq != slot->seen_seq) {
         slot->seen_seq = seq;
         slot->seen_ticks = 0;

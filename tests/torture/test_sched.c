@@ -358,6 +358,164 @@ static void actor_with_endless_work_shares_its_worker(void **state)
     test_free(greedy);
 }
 
+/* ---- Actors that wake others ----------------------------------------------------------------- */
+
+/* An actor that wakes its peer in each run, until it has none. */
+struct waking {
+    struct ph_actor actor;
+    struct ph_sched *sched;
+    _Atomic(struct ph_actor *) peer;
+    struct blocking hold; /* only `let_go` is used */
+    atomic_uint runs;
+};
+
+static bool run_waking(struct ph_actor *actor)
+{
+    struct waking *self = ph_container_of(actor, struct waking, actor);
+    struct ph_actor *peer = self->peer;
+    self->runs++;
+    if (peer)
+        ph_sched_wake(self->sched, peer);
+    eventually(is_let_go, &self->hold, 2 * SOON_MS);
+    return false;
+}
+
+static const struct ph_actor_class waking_class = {
+    .lane = PH_LANE_USER,
+    .run = run_waking,
+    .dead = never_dead,
+};
+
+static bool has_played(void *arg)
+{
+    struct waking *self = arg;
+    return self->runs > 1000;
+}
+
+/* Two actors that wake each other for ever pass the queue only for a while. */
+static void endless_talk_shares_its_worker(void **state)
+{
+    (void)state;
+    struct ph_sched *sched;
+    struct waking pair[2];
+    assert_int_equal(ph_sched_create(1, 0, &sched), 0);
+    for (unsigned i = 0; i < 2; i++) {
+        pair[i] = (struct waking){.sched = sched, .peer = &pair[!i].actor, .hold.let_go = true};
+        ph_actor_init(&pair[i].actor, &waking_class);
+    }
+    ph_sched_wake(sched, &pair[0].actor);
+    assert_true(eventually(has_played, &pair[0], SOON_MS));
+    assert_true(gets_a_run(sched, &user_class));
+    pair[0].peer = NULL;
+    ph_sched_destroy(sched);
+}
+
+/* An actor that wakes up to two others, and notes its turn. */
+struct turn {
+    struct ph_actor actor;
+    struct ph_sched *sched;
+    struct turn *wakes[2];
+    atomic_uint *turns;
+    unsigned number;
+};
+
+static bool run_turn(struct ph_actor *actor)
+{
+    struct turn *self = ph_container_of(actor, struct turn, actor);
+    self->number = ++*self->turns;
+    for (unsigned i = 0; i < 2 && self->wakes[i]; i++)
+        ph_sched_wake(self->sched, &self->wakes[i]->actor);
+    return false;
+}
+
+static const struct ph_actor_class turn_class = {
+    .lane = PH_LANE_USER,
+    .run = run_turn,
+    .dead = never_dead,
+};
+
+/* The first actor wakes the second and the third, and the second one the fourth. */
+static bool fourth_runs_before_third(void *arg)
+{
+    (void)arg;
+    struct ph_sched *sched;
+    atomic_uint turns = 0;
+    struct turn all[4] = {{.wakes = {&all[1], &all[2]}}, {.wakes = {&all[3]}}};
+    assert_int_equal(ph_sched_create(1, 0, &sched), 0);
+    for (unsigned i = 0; i < PH_COUNT_OF(all); i++) {
+        ph_actor_init(&all[i].actor, &turn_class);
+        all[i].sched = sched;
+        all[i].turns = &turns;
+    }
+    ph_sched_wake(sched, &all[0].actor);
+    ph_sched_destroy(sched);
+    return turns == PH_COUNT_OF(all) && all[3].number < all[2].number;
+}
+
+/* The first actor that a run wakes passes the queue. The watchdog may spoil single tries. */
+static void woken_actor_runs_next(void **state)
+{
+    (void)state;
+    assert_true(eventually(fourth_runs_before_third, NULL, SOON_MS));
+}
+
+/* The actor that a run has woken does not wait for the end of that run, if it blocks. Each round
+ * has the next thread, which steps in for the blocked one. */
+static void actor_woken_by_a_blocked_one_runs(void **state)
+{
+    (void)state;
+    enum { ROUNDS = 4 };
+    struct arena *arena = create_arena(1);
+    struct waking blocked[ROUNDS];
+    for (unsigned i = 0; i < ROUNDS; i++) {
+        struct counting *woken = &arena->actors[1 + i];
+        blocked[i] = (struct waking){.sched = arena->sched, .peer = &woken->actor};
+        ph_actor_init(&blocked[i].actor, &waking_class);
+        ph_sched_wake(arena->sched, &blocked[i].actor);
+        assert_true(eventually(has_run, woken, SOON_MS));
+    }
+    for (unsigned i = 0; i < ROUNDS; i++)
+        blocked[i].hold.let_go = true;
+    ph_sched_destroy(arena->sched);
+    test_free(arena);
+}
+
+/* An actor that blocks first, and then wakes its peer and blocks again. */
+struct late {
+    struct blocking first;
+    struct waking then;
+};
+
+static bool run_late(struct ph_actor *actor)
+{
+    struct late *self = ph_container_of(actor, struct late, first.actor);
+    run_blocking(actor);
+    return run_waking(&self->then.actor);
+}
+
+static const struct ph_actor_class late_class = {
+    .lane = PH_LANE_USER,
+    .run = run_late,
+    .dead = never_dead,
+    .slow = told_slow,
+};
+
+/* Nor does it when the thread of that run has been replaced already, and is watched no more. */
+static void actor_woken_by_a_replaced_thread_runs(void **state)
+{
+    (void)state;
+    struct arena *arena = create_arena(1);
+    struct late late = {.then = {.sched = arena->sched, .peer = &arena->actors[1].actor}};
+    ph_actor_init(&late.first.actor, &late_class);
+    ph_sched_wake(arena->sched, &late.first.actor);
+    assert_true(eventually(is_told, &late.first, SOON_MS));
+    late.first.let_go = true;
+    assert_true(eventually(has_run, &arena->actors[1], SOON_MS));
+    late.then.hold.let_go = true;
+    ph_sched_destroy(arena->sched);
+    test_free(arena);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -368,6 +526,10 @@ int main(void)
         cmocka_unit_test(others_go_on_while_all_workers_are_blocked),
         cmocka_unit_test(spare_threads_are_used_again),
         cmocka_unit_test(actor_with_endless_work_shares_its_worker),
+        cmocka_unit_test(endless_talk_shares_its_worker),
+        cmocka_unit_test(woken_actor_runs_next),
+        cmocka_unit_test(actor_woken_by_a_blocked_one_runs),
+        cmocka_unit_test(actor_woken_by_a_replaced_thread_runs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
