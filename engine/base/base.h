@@ -21,7 +21,21 @@ _Noreturn void ph_assert_failed(const char *condition, const char *file, int lin
 
 #define PH_CACHE_LINE 64
 
-/* Has the memory load these bytes. NULL is allowed. */
+/* Has the memory load a line, to be read or written. The empty statement counts as an effect:
+ * without one, gcc drops the calls of a function that only fetches. */
+static inline __attribute__((always_inline)) void ph_prefetch(const void *memory)
+{
+    __asm__ volatile("");
+    __builtin_prefetch(memory);
+}
+
+static inline __attribute__((always_inline)) void ph_prefetch_to_write(const void *memory)
+{
+    __asm__ volatile("");
+    __builtin_prefetch(memory, 1);
+}
+
+/* The same for reading these bytes. NULL is allowed. */
 static inline __attribute__((always_inline)) void ph_prefetch_bytes(const void *memory,
                                                                     size_t bytes)
 {
@@ -29,7 +43,8 @@ static inline __attribute__((always_inline)) void ph_prefetch_bytes(const void *
         return;
 #pragma GCC unroll 8
     for (size_t at = 0; at < bytes; at += PH_CACHE_LINE)
-        __builtin_prefetch((const char *)memory + at);
+        ph_prefetch((const char *)memory + at);
+    ph_prefetch((const char *)memory + bytes - 1); /* few records begin with a line */
 }
 
 #endif

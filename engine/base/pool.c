@@ -38,7 +38,7 @@ static struct {
     struct depot depots[SIZES];
 } pool = {.once = PTHREAD_ONCE_INIT};
 
-_Thread_local struct ph_pool_list *ph_pool_lists;
+_Thread_local struct ph_pool_list ph_pool_lists[SIZES];
 
 /* SIZES or more: blocks of this size, also of 0 bytes, are not kept. */
 static size_t size_index(size_t bytes)
@@ -61,10 +61,11 @@ static void free_blocks(void **blocks, size_t count)
 static void end_thread(void *arg)
 {
     struct ph_pool_list *lists = arg;
-    for (size_t size = 0; size < SIZES; size++)
+    for (size_t size = 0; size < SIZES; size++) {
         free_blocks(lists[size].blocks, lists[size].count);
-    ph_free(lists);
-    ph_pool_lists = NULL;
+        ph_free(lists[size].blocks);
+        lists[size] = (struct ph_pool_list){0};
+    }
 }
 
 static void create_key(void)
@@ -77,12 +78,13 @@ static struct ph_pool_list *open_list(size_t size)
 {
     if (KEEPS_NOTHING || size >= SIZES)
         return NULL;
-    if (!ph_pool_lists && pthread_once(&pool.once, create_key) == 0 && pool.has_key) {
-        ph_pool_lists = ph_alloc(SIZES * sizeof *ph_pool_lists);
-        if (pthread_setspecific(pool.key, ph_pool_lists) != 0)
-            end_thread(ph_pool_lists);
+    struct ph_pool_list *list = &ph_pool_lists[size];
+    if (!list->blocks && pthread_once(&pool.once, create_key) == 0 && pool.has_key &&
+        pthread_setspecific(pool.key, ph_pool_lists) == 0) {
+        list->blocks = ph_alloc(PH_POOL_THREAD_BLOCKS * sizeof *list->blocks);
+        list->capacity = PH_POOL_THREAD_BLOCKS;
     }
-    return ph_pool_lists ? &ph_pool_lists[size] : NULL;
+    return list->blocks ? list : NULL;
 }
 
 static size_t count_of(struct depot *depot)
@@ -125,7 +127,7 @@ static bool deposit(struct depot *depot, void *const *bundle, size_t bytes)
     return fits;
 }
 
-void *ph_pool_take_elsewhere(size_t bytes, bool may_fail)
+__attribute__((noinline)) void *ph_pool_take_elsewhere(size_t bytes, bool may_fail)
 {
     struct ph_pool_list *list = open_list(size_index(bytes));
     if (!list || !withdraw(&pool.depots[size_index(bytes)], list->blocks))

@@ -41,22 +41,21 @@ size_t ph_pool_kept(size_t bytes);
 
 /* ---- Inline: the thread's own list has a block, or room for one ------------------------------ */
 
-enum { PH_POOL_AHEAD = 2 }; /* a block is fetched so many takes before its own */
+enum { PH_POOL_AHEAD = 5 }; /* a block is fetched so many takes before its own */
 
 struct ph_pool_list {
-    size_t count;
-    void *blocks[PH_POOL_THREAD_BLOCKS];
+    void **blocks;
+    unsigned count, capacity; /* 0 until the thread first needs the list */
 };
 
-extern _Thread_local struct ph_pool_list *ph_pool_lists; /* one for each size, or NULL */
+extern _Thread_local struct ph_pool_list ph_pool_lists[PH_POOL_BYTES_MAX / PH_CACHE_LINE];
 
 void *ph_pool_take_elsewhere(size_t bytes, bool may_fail);
 void ph_pool_give_elsewhere(void *block, size_t bytes);
 
 static inline struct ph_pool_list *ph_pool_list_for(size_t bytes)
 {
-    struct ph_pool_list *lists = ph_pool_lists;
-    return lists && bytes - 1 < PH_POOL_BYTES_MAX ? &lists[(bytes - 1) / PH_CACHE_LINE] : NULL;
+    return bytes - 1 < PH_POOL_BYTES_MAX ? &ph_pool_lists[(bytes - 1) / PH_CACHE_LINE] : NULL;
 }
 
 static inline void *ph_pool_pop(size_t bytes, bool may_fail)
@@ -67,7 +66,7 @@ static inline void *ph_pool_pop(size_t bytes, bool may_fail)
     if (--list->count >= PH_POOL_AHEAD) {
         const char *later = list->blocks[list->count - PH_POOL_AHEAD];
         for (size_t at = 0; at < bytes; at += PH_CACHE_LINE)
-            __builtin_prefetch(later + at, 1);
+            ph_prefetch_to_write(later + at);
     }
     return list->blocks[list->count];
 }
@@ -85,7 +84,7 @@ static inline void *ph_pool_try_take(size_t bytes)
 static inline void ph_pool_give(void *block, size_t bytes)
 {
     struct ph_pool_list *list = ph_pool_list_for(bytes);
-    if (list && list->count < PH_POOL_THREAD_BLOCKS)
+    if (list && list->count < list->capacity)
         list->blocks[list->count++] = block;
     else
         ph_pool_give_elsewhere(block, bytes);

@@ -47,6 +47,11 @@ enum ph_queue_result ph_queue_take_all(struct ph_queue *queue, struct ph_queue *
     return PH_QUEUE_EMPTY;
 }
 
+const struct ph_queue_node *ph_queue_first(const struct ph_queue *queue)
+{
+    return (const struct ph_queue_node *)__atomic_load_n(&queue->head.node.next, __ATOMIC_RELAXED);
+}
+
 bool ph_queue_is_empty(const struct ph_queue *queue)
 {
     /* liburcu's function takes no const pointer, but changes nothing. */

@@ -46,6 +46,9 @@ enum ph_queue_result ph_queue_pop(struct ph_queue *, struct ph_queue_node **node
 /* Consumer: moves all nodes to the end of `into`, which belongs to the caller. */
 enum ph_queue_result ph_queue_take_all(struct ph_queue *, struct ph_queue *into);
 
+/* Consumer: the node that pop would give, or NULL. Only its address may be used, to fetch it. */
+const struct ph_queue_node *ph_queue_first(const struct ph_queue *);
+
 bool ph_queue_is_empty(const struct ph_queue *);
 
 #endif

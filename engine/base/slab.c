@@ -144,14 +144,14 @@ static void *take(struct ph_slabs *slabs, size_t stride)
     void *record = stock->used;
     if (record) {
         stock->used = next_of(record);
-        __builtin_prefetch(stock->used, 1);
+        ph_prefetch_to_write(stock->used);
         return record;
     }
     record = stock->fresh;
     stock->fresh += stride;
     stock->fresh_count--;
-    __builtin_prefetch(stock->fresh + FRESH_AHEAD, 1);
-    __builtin_prefetch(stock->fresh + FRESH_AHEAD + PH_CACHE_LINE, 1);
+    ph_prefetch_to_write(stock->fresh + FRESH_AHEAD);
+    ph_prefetch_to_write(stock->fresh + FRESH_AHEAD + PH_CACHE_LINE);
     return record;
 }
 

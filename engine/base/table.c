@@ -91,14 +91,14 @@ __attribute__((flatten)) void ph_table_prefetch_rcu(const struct ph_table *table
     for (size_t i = first; i < ahead->count; i++) {
         hashes[i] = ph_table_hash(table, ahead->ids[i], ahead->lengths[i]);
         homes[i] = ph_table_bucket(index, hashes[i], 0);
-        __builtin_prefetch(homes[i]);
+        ph_prefetch(homes[i]);
     }
     for (size_t i = first; i < ahead->count; i++) {
         ahead->likely[i] = ph_bucket_likely(homes[i], hashes[i]);
         /* An id that is not found is mostly added next. Later loads would wait for that store. */
         if (!ahead->likely[i])
-            __builtin_prefetch(
-                hashes_of(ph_table_segment(index, hashes[i]), buckets_of(index), homes[i]), 1);
+            ph_prefetch_to_write(
+                hashes_of(ph_table_segment(index, hashes[i]), buckets_of(index), homes[i]));
     }
 }
 
@@ -123,7 +123,7 @@ char *ph_table_next_rcu(const struct ph_table *table, struct ph_table_cursor *cu
         const struct ph_bucket *at =
             &cursor->index->segments[cursor->segment]->buckets[cursor->bucket];
         if (cursor->bucket + WALK_AHEAD < buckets_of(cursor->index))
-            __builtin_prefetch(ph_rcu_load(&at[WALK_AHEAD].keys[cursor->slot]));
+            ph_prefetch(ph_rcu_load(&at[WALK_AHEAD].keys[cursor->slot]));
         record = ph_rcu_load(&at->keys[cursor->slot]);
     }
     return record;

@@ -13,6 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "engine/base/base.h"
 #include "engine/base/rcu.h"
 #include "engine/base/ref.h"
 #include "engine/child/kind.h"
@@ -52,7 +53,7 @@ struct ph_child_host {
     void (*report)(struct ph_child *, struct ph_child_report *);
     /* Any thread: sends a message to another child of the hub; see ph_send. */
     int (*send)(struct ph_child_host *, const char *id, const void *data, size_t length);
-    /* Any thread, in a read section: the child of this node with that id, or NULL. */
+    /* Any thread, in a read section: the module child of this node with that id, or NULL. */
     struct ph_child *(*find_rcu)(struct ph_child_host *, const char *id);
     /* Counts children that are not found any more. While it stays the same, a child that was found
      * in an earlier read section may be used in the present one. */
@@ -150,6 +151,12 @@ static inline int ph_child_pass_order(struct ph_child *child, struct ph_order *o
 static inline void *ph_child_tail(const struct ph_child *child)
 {
     return (char *)(uintptr_t)child + (size_t)child->tail_words * PH_REF_WORD;
+}
+
+/* Has the memory load as much as a module child with a short id takes. NULL is allowed. */
+static inline void ph_child_prefetch(const struct ph_child *child)
+{
+    ph_prefetch_bytes(child, 2 * sizeof *child);
 }
 
 /* Fills in what the child and its kind know. In a read section. */

@@ -83,7 +83,7 @@ static bool advance(struct batch *batch, unsigned from)
 static void fetch(const struct ph_module_child *self)
 {
     for (int line = -2; line <= 1; line++)
-        __builtin_prefetch((const char *)self + (ptrdiff_t)line * PH_CACHE_LINE, 1);
+        ph_prefetch_to_write((const char *)self + (ptrdiff_t)line * PH_CACHE_LINE);
 }
 
 static bool run(struct ph_actor *actor)

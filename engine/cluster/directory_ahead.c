@@ -23,15 +23,18 @@ enum {
 static void prefetch_records(const struct ph_entry *entry)
 {
     ph_prefetch_bytes(ph_placement_next_rcu(&entry->room), sizeof entry->room);
-    ph_prefetch_bytes(ph_entry_more(entry), sizeof(struct ph_more) + PH_CACHE_LINE / 2);
+    ph_prefetch_bytes(ph_entry_more(entry), sizeof(struct ph_more));
     if (entry->has_child)
-        ph_prefetch_bytes(ph_entry_child(entry), 3 * PH_CACHE_LINE);
+        ph_child_prefetch(ph_entry_child(entry));
 }
 
 static void prefetch_changes(const struct ph_entry *entry)
 {
     ph_prefetch_bytes(ph_entry_more(entry)->pending, sizeof(struct ph_pending));
     ph_prefetch_bytes(ph_entry_move(entry), sizeof(struct ph_transfer));
+    ph_prefetch_bytes(ph_entry_more(entry)->retained, PH_CACHE_LINE);
+    if (entry->has_child)
+        ph_prefetch_bytes(ph_entry_child(entry)->supervision, 2 * (size_t)PH_CACHE_LINE);
 }
 
 void ph_entries_prefetch(struct ph_entry *const *entries, size_t at, size_t count)
@@ -42,6 +45,44 @@ void ph_entries_prefetch(struct ph_entry *const *entries, size_t at, size_t coun
         prefetch_records(entries[at + NEAR]);
     if (at + NEXT < count && entries[at + NEXT])
         prefetch_changes(entries[at + NEXT]);
+}
+
+static const struct ph_entry *entry_of_report(const struct ph_plain_reports *reports, size_t at)
+{
+    const struct ph_child *child = at < reports->count ? reports->list[at].child : NULL;
+    bool counts = child && atomic_load_explicit(&child->instance, memory_order_relaxed) ==
+                               reports->list[at].instance;
+    return counts ? ph_child_entry(child) : NULL;
+}
+
+void ph_entries_prefetch_reported(const struct ph_plain_reports *reports, size_t at)
+{
+    const struct ph_entry *near = entry_of_report(reports, at + NEAR);
+    const struct ph_entry *next = entry_of_report(reports, at + NEXT);
+    if (near)
+        prefetch_records(near);
+    if (next)
+        prefetch_changes(next);
+}
+
+static const struct ph_transfer *after(const struct cds_list_head *list,
+                                       const struct ph_transfer *move)
+{
+    return move && move->queued.next != list
+               ? ph_container_of(move->queued.next, struct ph_transfer, queued)
+               : NULL;
+}
+
+void ph_entries_prefetch_ready(const struct cds_list_head *ready)
+{
+    const struct ph_transfer *next =
+        after(ready, ph_container_of(ready->next, struct ph_transfer, queued));
+    const struct ph_transfer *near = after(ready, next);
+    ph_prefetch_bytes(after(ready, near), sizeof *near);
+    if (near)
+        ph_prefetch_bytes(near->entry, sizeof *near->entry);
+    if (next)
+        prefetch_records(next->entry);
 }
 
 /* The first entries have none before them that would load them. */
@@ -85,7 +126,7 @@ static size_t follow(const struct ph_directory *directory, struct ph_entries_ahe
         struct ph_entry *entry = entry_at(directory, index);
         if (!entry || !has_id(entry, &ahead->ids, at))
             break;
-        __builtin_prefetch((const char *)entry + (ptrdiff_t)step * NEIGHBOUR_BYTES);
+        ph_prefetch((const char *)entry + (ptrdiff_t)step * NEIGHBOUR_BYTES);
         ahead->entries[at] = entry;
     }
     return at;
@@ -110,7 +151,7 @@ static void find_by_hash(const struct ph_directory *directory, struct ph_entries
     struct ph_ahead *ids = &ahead->ids;
     ph_table_prefetch_rcu(directory->table, ids, first);
     for (size_t at = first; at < ids->count; at++)
-        __builtin_prefetch(ids->likely[at]);
+        ph_prefetch(ids->likely[at]);
     for (size_t at = first; at < ids->count; at++)
         ahead->entries[at] =
             ids->likely[at] ? ph_entry_of_key(ph_table_seek_ahead(directory->table, ids, at).key)

@@ -5,6 +5,9 @@
 #ifndef PH_ENGINE_CLUSTER_DIRECTORY_AHEAD_H
 #define PH_ENGINE_CLUSTER_DIRECTORY_AHEAD_H
 
+#include <urcu/list.h>
+
+#include "engine/child/report.h"
 #include "engine/cluster/directory.h"
 
 /* The caller fills in the ids. Valid until the end of the step. */
@@ -24,5 +27,9 @@ struct ph_entry *ph_entries_make_next(struct ph_directory *, const struct ph_ent
 
 /* Before the entry at that place is handled: loads later ones, and what nearer ones refer to. */
 void ph_entries_prefetch(struct ph_entry *const *entries, size_t at, size_t count);
+/* The same before a report is handled, after ph_super_prefetch has loaded the entries. */
+void ph_entries_prefetch_reported(const struct ph_plain_reports *, size_t at);
+/* The same before the first move of that list is handled. */
+void ph_entries_prefetch_ready(const struct cds_list_head *ready);
 
 #endif

@@ -527,6 +527,7 @@ void ph_mail_fetch_last(struct ph_hub *hub)
         struct ph_entry *entry = ph_child_entry(child);
         struct ph_routed_messages unread;
         cluster->mail.parted = child->next_retracted;
+        ph_child_prefetch(child->next_retracted);
         ph_routed_messages_init(&unread);
         take_unread(child, &unread);
         ph_registry_release(hub->registry, child);

@@ -155,11 +155,15 @@ struct ph_move_batch *ph_move_batch_find(const struct ph_cluster *cluster, uint1
 
 void ph_move_batch_prefetch(const struct ph_move_batch *batch, uint64_t place)
 {
-    enum { FAR = 8, NEAR = 4 };
+    enum { FAR = 12, NEAR = 8, NEXT = 4 };
     if (place + FAR < batch->count)
         ph_prefetch_bytes(batch->moves[place + FAR], sizeof **batch->moves);
+    if (batch->verb == PH_MOVE_TAKE) /* its answer only marks the move */
+        return;
     if (place + NEAR < batch->count && batch->moves[place + NEAR])
         ph_prefetch_bytes(batch->moves[place + NEAR]->entry, sizeof(struct ph_entry));
+    if (place + NEXT < batch->count && batch->moves[place + NEXT])
+        ph_child_prefetch(ph_entry_child(batch->moves[place + NEXT]->entry));
 }
 
 void ph_move_batches_fini(struct ph_cluster *cluster)

@@ -18,6 +18,7 @@
 #include "engine/base/base.h"
 #include "engine/base/extras.h"
 #include "engine/cluster/consent.h"
+#include "engine/cluster/directory_ahead.h"
 #include "engine/cluster/fit.h"
 #include "engine/cluster/guide.h"
 #include "engine/cluster/move_batch.h"
@@ -354,6 +355,7 @@ void ph_moves_work_ready(struct ph_hub *hub)
     for (unsigned i = 0; i < PH_RECONCILE_SLICE && !cds_list_empty(ready) && ph_moves_may_save(hub);
          i++) {
         struct ph_transfer *move = cds_list_first_entry(ready, struct ph_transfer, queued);
+        ph_entries_prefetch_ready(ready);
         cds_list_del_init(&move->queued);
         move->ready = false;
         hold_still(hub, move);
@@ -422,10 +424,10 @@ static void record_departure(struct ph_hub *hub, const struct ph_entry *entry,
 /* Ends a successful move, but only when the child's new placement is known here. Between the
  * target's answer and that update no node would seem to have the child, and it would be started
  * again. */
-void ph_move_look(struct ph_hub *hub, struct ph_entry *entry)
+static void end_if_seen(struct ph_hub *hub, struct ph_transfer *move)
 {
     struct ph_cluster *cluster = hub->cluster;
-    struct ph_transfer *move = ph_entry_move(entry);
+    struct ph_entry *entry = move->entry;
     struct ph_super_call call = {
         .event = PH_SUPER_MOVED, .kept = move->left, .placed = move->places};
     const struct ph_member *member = cluster->members[move->member];
@@ -440,6 +442,11 @@ void ph_move_look(struct ph_hub *hub, struct ph_entry *entry)
         record_departure(hub, entry, member);
     ph_move_finish(hub, move, PH_MOVE_DONE, "");
     ph_super_handle(hub, ph_entry_child(entry), &call);
+}
+
+void ph_move_look(struct ph_hub *hub, struct ph_entry *entry)
+{
+    end_if_seen(hub, ph_entry_move(entry));
 }
 
 /* ---- Copy of a large state ------------------------------------------------------------------- */
@@ -744,7 +751,7 @@ static void handle_answer(struct ph_hub *hub, struct ph_transfer *move, const st
         if (!move->confirmed)
             move->confirmed_ms = hub->now_ms;
         move->confirmed = move->arrived = true;
-        ph_move_look(hub, move->entry); /* the target runs the child: waits for its placement */
+        end_if_seen(hub, move); /* the target runs the child: waits for its placement */
     }
 }
 

@@ -71,8 +71,8 @@ void ph_registry_destroy(struct ph_registry *registry)
 static void prefetch_record(const char *key, size_t id_at)
 {
     for (size_t back = 0; back < id_at; back += PH_CACHE_LINE)
-        __builtin_prefetch(key - back);
-    __builtin_prefetch(key - id_at);
+        ph_prefetch(key - back);
+    ph_prefetch(key - id_at);
 }
 
 void ph_registry_prefetch(const struct ph_registry *registry, struct ph_ahead *ahead)
@@ -242,7 +242,7 @@ static void reclaim(struct rcu_head *head)
     ph_slab_batch_begin(&batch);
     for (struct ph_child *child = retracted->first, *next; child; child = next) {
         next = child->next_retracted;
-        __builtin_prefetch(next, 1);
+        ph_prefetch_to_write(next);
         ph_child_kind(child)->fini(child);
     }
     ph_slab_free(retracted);

@@ -696,10 +696,10 @@ void ph_super_handle(struct ph_hub *hub, struct ph_child *child, struct ph_super
 /* First the child, then what it points to. */
 void ph_super_prefetch(const struct ph_plain_reports *reports, unsigned at)
 {
-    enum { FAR = 6, NEAR = 3 };
+    enum { FAR = 9, NEAR = 6 };
     if (at + FAR < reports->count) {
         ph_prefetch_bytes(reports->list[at + FAR].state.data, PH_CACHE_LINE);
-        ph_prefetch_bytes(reports->list[at + FAR].child, 3 * PH_CACHE_LINE);
+        ph_child_prefetch(reports->list[at + FAR].child);
     }
     if (at + NEAR >= reports->count)
         return;

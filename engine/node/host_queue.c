@@ -21,8 +21,11 @@ struct ph_event *ph_host_peek_event(struct ph_host *host)
     enum ph_queue_result result = ph_queue_pop(&host->taken, &node);
     if (result == PH_QUEUE_EMPTY && ph_queue_take_all(&host->queue, &host->taken) == PH_QUEUE_OK)
         result = ph_queue_pop(&host->taken, &node);
-    if (result == PH_QUEUE_OK)
-        host->oldest = ph_container_of(node, struct ph_event, link);
+    if (result != PH_QUEUE_OK)
+        return NULL;
+    host->oldest = ph_container_of(node, struct ph_event, link);
+    /* The one after it is in the cache of its sender. */
+    ph_prefetch_bytes(ph_queue_first(&host->taken), 2 * (size_t)PH_CACHE_LINE);
     return host->oldest;
 }
 

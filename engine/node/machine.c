@@ -14,6 +14,7 @@
 #include "engine/cluster/cluster.h"
 #include "engine/cluster/consent.h"
 #include "engine/cluster/directory.h"
+#include "engine/cluster/directory_ahead.h"
 #include "engine/cluster/fit.h"
 #include "engine/cluster/gossip.h"
 #include "engine/cluster/options.h"
@@ -237,6 +238,8 @@ static void on_reports(struct ph_hub *hub, struct ph_event *event)
         struct ph_plain_report *report = &event->reports.list[i];
         struct ph_child *child = report->child;
         ph_super_prefetch(&event->reports, i);
+        if (hub->cluster)
+            ph_entries_prefetch_reported(&event->reports, i);
         struct ph_super_call call = {
             .event = report->type == PH_REPORT_UP ? PH_SUPER_UP : PH_SUPER_DOWN,
             .saved = &report->state,

@@ -21,9 +21,9 @@ hold()
 
 failed=0
 hub='ph_hub_submit ph_hub_work ph_hub_end_batch' # of both nodes
-hold start 13405 "$hub" fixed_work start 2000
-hold move 23085 "$hub" fixed_work move 2000
-hold hot 25863 "$hub" fixed_work hot 2000
+hold start 13538 "$hub" fixed_work start 2000
+hold move 23606 "$hub" fixed_work move 2000
+hold hot 26350 "$hub" fixed_work hot 2000
 hold dispatch 2303 "$hub" fixed_work dispatch 2000
 hold message 402 run fixed_messages 50000
 exit $failed
