@@ -151,14 +151,7 @@ static void kind_resume(struct ph_child *child)
 
 static int kind_deliver(struct ph_child *child, struct ph_message_box *box)
 {
-    struct ph_module_child *self = ph_child_tail(child);
-    if (atomic_fetch_add_explicit(&self->queued, 1, memory_order_relaxed) >= PH_MAILBOX_MAX) {
-        atomic_fetch_sub_explicit(&self->queued, 1, memory_order_relaxed);
-        return PH_ELIMIT;
-    }
-    ph_queue_push(&self->mail, &box->link);
-    ph_module_wake(self);
-    return 0;
+    return ph_module_deliver(child->host->sched, ph_child_tail(child), box);
 }
 
 static void kind_inspect(const struct ph_child *child, struct ph_child_info *info)

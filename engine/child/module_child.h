@@ -6,6 +6,7 @@
 #ifndef PH_ENGINE_CHILD_MODULE_CHILD_H
 #define PH_ENGINE_CHILD_MODULE_CHILD_H
 
+#include "engine/base/limits.h"
 #include "engine/base/sched.h"
 #include "engine/base/timer.h"
 #include "engine/child/child.h"
@@ -41,8 +42,8 @@ struct ph_module_extras {
     bool loads;
     bool defers; /* it has put a move off, and not consented since */
     struct ph_module_timers *timers;
-    struct ph_child *receiver; /* of the last message, or NULL; valid only as long as … */
-    uint64_t retired;          /* … the host has this count */
+    struct ph_module_child *receiver; /* of the last message, or NULL; valid only as long as … */
+    uint64_t retired;                 /* … the host has this count */
 };
 
 enum ph_module_life { PH_LIFE_NONE, PH_LIFE_STANDBY, PH_LIFE_ACTIVE };
@@ -78,6 +79,7 @@ struct ph_module_demand {
 /* What a module's function gets as its context. Exists during one call of the function. */
 struct ph_context {
     struct ph_module_child *self;
+    struct ph_child_host *host;
     struct ph_message_box *call; /* call that is being handled, or NULL */
     bool replied;
     char why[200];
@@ -115,6 +117,19 @@ void ph_module_drop_demands(struct ph_module_child *);
 static inline void ph_module_wake(struct ph_module_child *self)
 {
     ph_sched_wake(ph_module_child_of(self)->host->sched, &self->actor);
+}
+
+/* Any thread: as `deliver` of struct ph_kind. */
+static inline int ph_module_deliver(struct ph_sched *sched, struct ph_module_child *self,
+                                    struct ph_message_box *box)
+{
+    if (atomic_fetch_add_explicit(&self->queued, 1, memory_order_relaxed) >= PH_MAILBOX_MAX) {
+        atomic_fetch_sub_explicit(&self->queued, 1, memory_order_relaxed);
+        return PH_ELIMIT;
+    }
+    ph_queue_push(&self->mail, &box->link);
+    ph_sched_wake(sched, &self->actor);
+    return 0;
 }
 
 /* In the actor's run: cancels all timers, and frees the extras unless they hold a state. */

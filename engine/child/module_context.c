@@ -85,39 +85,58 @@ static bool has_id(const struct ph_child *child, const char *id)
     return false;
 }
 
-/* Most messages go where the one before went, which spares the lookup. */
-static struct ph_child *receiver_rcu(struct ph_child_host *host, struct ph_module_extras *extras,
-                                     const char *id)
+static __attribute__((noinline)) struct ph_module_child *
+look_up_rcu(struct ph_context *context, const char *id, uint64_t retired)
 {
-    /* Acquire: pairs with count_retired. */
-    uint64_t retired = atomic_load_explicit(&host->retired, memory_order_acquire);
-    if (extras->retired != retired || !extras->receiver || !has_id(extras->receiver, id)) {
-        extras->receiver = host->find_rcu(host, id);
-        extras->retired = retired;
-    }
+    struct ph_child *child = context->host->find_rcu(context->host, id);
+    if (!child)
+        return NULL;
+    struct ph_module_extras *extras = ph_module_extras_of(context->self);
+    extras->retired = retired;
+    extras->receiver = ph_child_tail(child);
     return extras->receiver;
 }
 
-static int deliver_rcu(struct ph_child *receiver, const void *data, size_t length)
+/* The module child with that id on this node, or NULL. Most messages go where the one before went,
+ * which spares the lookup. */
+static struct ph_module_child *receiver_rcu(struct ph_context *context, const char *id)
+{
+    const struct ph_module_extras *extras = context->self->extras;
+    /* Acquire: pairs with count_retired. */
+    uint64_t retired = atomic_load_explicit(&context->host->retired, memory_order_acquire);
+    if (extras && extras->receiver && extras->retired == retired &&
+        has_id(ph_module_child_of(extras->receiver), id))
+        return extras->receiver;
+    return look_up_rcu(context, id, retired);
+}
+
+static bool takes_directly(struct ph_child *child)
+{
+    return ph_child_state(child) == PH_STATE_RUNNING && ph_route_is_open(&child->route);
+}
+
+static int deliver_rcu(struct ph_sched *sched, struct ph_module_child *receiver, const void *data,
+                       size_t length)
 {
     struct ph_message_box *box = ph_message_box_create(PH_MESSAGE_CAST, data, length);
-    int rc = box ? ph_child_kind(receiver)->deliver(receiver, box) : -ENOMEM;
-    if (rc && box)
-        ph_message_box_destroy(box, 0, NULL);
+    int rc = box ? ph_module_deliver(sched, receiver, box) : -ENOMEM;
+    if (rc)
+        ph_free(box);
     return rc;
 }
 
-/* Delivers a short message to a child that runs here. The hub's `send` knows all other cases. */
-int ph_cast(struct ph_context *context, const char *id, const void *data, size_t length)
+/* Delivers a short message to a module child that runs here. The hub's `send` knows all other
+ * cases. */
+__attribute__((flatten)) int ph_cast(struct ph_context *context, const char *id, const void *data,
+                                     size_t length)
 {
-    struct ph_child_host *host = ph_module_child_of(context->self)->host;
+    struct ph_child_host *host = context->host;
     if (length > SHORT_BYTES)
         return host->send(host, id, data, length);
     ph_rcu_enter();
-    struct ph_child *receiver = receiver_rcu(host, ph_module_extras_of(context->self), id);
-    bool direct = receiver && ph_child_state(receiver) == PH_STATE_RUNNING &&
-                  ph_route_is_open(&receiver->route);
-    int rc = direct ? deliver_rcu(receiver, data, length) : 0;
+    struct ph_module_child *receiver = receiver_rcu(context, id);
+    bool direct = receiver && takes_directly(ph_module_child_of(receiver));
+    int rc = direct ? deliver_rcu(host->sched, receiver, data, length) : 0;
     ph_rcu_exit();
     return direct ? rc : host->send(host, id, data, length);
 }

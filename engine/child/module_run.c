@@ -34,6 +34,7 @@ static void init_context(struct ph_context *context, struct ph_module_child *sel
                          struct ph_message_box *call)
 {
     context->self = self;
+    context->host = ph_module_child_of(self)->host;
     context->call = call;
     context->replied = false;
     context->why[0] = '\0';
@@ -372,24 +373,27 @@ static void count_handled(struct ph_module_child *self)
                           memory_order_relaxed);
 }
 
-static bool handle(struct ph_module_child *self, struct ph_message_box *box)
+static bool handle(struct ph_context *context, const struct ph_module *module,
+                   struct ph_message_box *box)
 {
-    struct ph_context context;
-    init_context(&context, self, box->op ? box : NULL);
+    struct ph_module_child *self = context->self;
+    context->call = box->op ? box : NULL;
+    context->replied = false;
+    context->why[0] = '\0';
     const struct ph_message message = {
         .type = box->type,
         .data = box->data,
         .length = box->length,
     };
     count_handled(self);
-    int rc = module_of(self)->handle(&context, self->state, &message);
-    if (context.call && !context.replied) {
+    int rc = module->handle(context, self->state, &message);
+    if (context->call && !context->replied) {
         ph_op_complete(box->op, PH_EFAILED,
                        rc < 0 ? "the child failed while it handled the call" : "it gave no reply");
         box->op = NULL;
     }
     ph_message_box_destroy(box, 0, NULL);
-    return judge(&context, rc);
+    return judge(context, rc);
 }
 
 /* Has the lease ended, so that nothing may be handled? Relaxed: only this value matters. */
@@ -493,6 +497,9 @@ static bool run(struct ph_actor *actor)
                                        memory_order_relaxed) != UINT64_MAX;
     if (!handle_timers(self, leased))
         return false;
+    const struct ph_module *module = module_of(self);
+    struct ph_context context;
+    init_context(&context, self, NULL);
     for (unsigned i = 0; i < PH_ACTOR_BATCH; i++) {
         if (leased && lease_is_over(self))
             return false; /* until kind_resume */
@@ -500,7 +507,7 @@ static bool run(struct ph_actor *actor)
             break;
         /* A sender counts its message before it adds it, and wakes the actor afterwards. */
         bool last = atomic_fetch_sub_explicit(&self->queued, 1, memory_order_relaxed) == 1;
-        if (!handle(self, ph_container_of(node, struct ph_message_box, link)) || last)
+        if (!handle(&context, module, ph_container_of(node, struct ph_message_box, link)) || last)
             return false;
     }
     return !ph_queue_is_empty(&self->mail);

@@ -70,7 +70,8 @@ void ph_host_report_many(struct ph_child_host *host, struct ph_plain_reports *re
 struct ph_child *ph_host_find_rcu(struct ph_child_host *host, const char *id)
 {
     struct ph_hub *hub = ph_container_of(host, struct ph_hub, child_host);
-    return ph_registry_find_rcu(hub->registry, id, strlen(id));
+    struct ph_child *child = ph_registry_find_rcu(hub->registry, id, strlen(id));
+    return child && ph_child_kind(child) == &ph_kind_module ? child : NULL;
 }
 
 int ph_host_send(struct ph_child_host *host, const char *id, const void *data, size_t length)

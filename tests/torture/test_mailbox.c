@@ -227,6 +227,19 @@ static void casts_respect_a_closed_route(void **state)
     real_end(hub, node);
 }
 
+/* The short way leads only to module children: an OS process decides by itself what it takes. */
+static void cast_to_a_plain_process_is_refused(void **state)
+{
+    (void)state;
+    struct probe probe = {.handle = relay};
+    struct ph_node *node = real_node(0);
+    struct ph_hub *hub = real_hub(node, "mail", "");
+    real_start(hub, "relay", real_probe_spec(&probe, ""));
+    real_start(hub, "plain", real_shell_spec("exec sleep 600", ""));
+    assert_int_equal(ask(hub, "relay", "plain"), PH_EUNSUPPORTED);
+    real_end(hub, node);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -234,6 +247,7 @@ int main(void)
         cmocka_unit_test(counter_counts_messages_of_all_threads),
         cmocka_unit_test(casts_follow_the_id),
         cmocka_unit_test(casts_respect_a_closed_route),
+        cmocka_unit_test(cast_to_a_plain_process_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
