@@ -5,7 +5,7 @@
  * time. Each run is a bounded batch, after which others get their turn. ph_sched_wake tells that an
  * actor has work: an idle one is queued, and one that is queued or running will run again. What a
  * thread wrote before it woke an actor is visible to the run that follows. Actors that wake each
- * other may pass those in the queue, for 32 runs or 4 ms at most.
+ * other may pass those in the queue: for 32 runs at most, and after about 4 ms for one more.
  *
  * Hubs have a worker of their own (the system lane), so that they never wait behind user code or
  * bulk work, which run on the other workers. If a handler occupies a worker for PH_HANDLER_SLOW_MS,
