@@ -87,6 +87,7 @@ void ph_cluster_destroy(struct ph_hub *hub)
         ph_hub_finish_op(hub, cluster->members[slot]->drain, PH_ESTOPPING, "the hub is ending");
         ph_member_fini(cluster->members[slot]);
     }
+    ph_text_fini(&cluster->reach.packed);
     ph_intents_fini(cluster);
     ph_fifo_fini(&cluster->push);
     ph_fifo_fini(&cluster->dirty);

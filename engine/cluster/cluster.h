@@ -17,7 +17,7 @@
  *   member.c               finding a member, sending to it, and whether it is reachable
  *   outbox.c               records collected for members, sent as frames
  *   wire_numbers.c         numbers on the wire that differ from those in the program
- *   heartbeat.c            heartbeats: who is alive, and what it knows
+ *   heartbeat.c, reach.c   heartbeats: who is alive, and what it knows
  *   pace.c                 how often a large hub tells all members of changes
  *   view.c, decide.c       which members should form this side of the hub
  *   membership.c           the view, its changes, and agreement on who starts what

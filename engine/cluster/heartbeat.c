@@ -7,7 +7,6 @@
  * in both directions, and renews the lease of the other node (fence.c). A heartbeat is sent early
  * when a member waits for an answer; so nodes agree on a view in a few round trips.
  */
-#include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/prng.h"
 #include "engine/cluster/decide.h"
@@ -43,25 +42,11 @@ static unsigned heartbeat_flags(const struct ph_hub *hub, const struct ph_member
            ph_quorum_flags(cluster) | cluster->titles.flags;
 }
 
-/* The own row of the reachability matrix. It is the same for all members, so it is packed once. */
-static void pack_own_row(const struct ph_hub *hub, struct ph_text *row)
-{
-    const struct ph_cluster *cluster = hub->cluster;
-    uint32_t heard = 0;
-    for (uint16_t slot = 1; slot < cluster->count; slot++)
-        heard += ph_member_is_heard(cluster, cluster->members[slot], hub->now_ms);
-    ph_pack_array(row, heard);
-    for (uint16_t slot = 1; slot < cluster->count; slot++)
-        if (ph_member_is_heard(cluster, cluster->members[slot], hub->now_ms))
-            ph_pack_uint(row, cluster->members[slot]->info.name_hash);
-}
-
 /* HEARTBEAT: own time; time of the newest heartbeat received, and its age; end of the own log;
  * number of `intents` frames received; hash of the intents; digest; view; flags; quorum size and
- * its clock; name hashes of the reachable nodes; absent nodes that count; how much of its log is
+ * its clock; the reachable nodes (reach.h); absent nodes that count; how much of its log is
  * here; titles, if the member lacks some. */
-static void send_heartbeat(struct ph_hub *hub, struct ph_member *member, enum ph_link_class class,
-                           const struct ph_text *row)
+static void send_heartbeat(struct ph_hub *hub, struct ph_member *member, enum ph_link_class class)
 {
     struct ph_cluster *cluster = hub->cluster;
     struct ph_quorum_size quorum = ph_quorum_told(cluster);
@@ -77,11 +62,12 @@ static void send_heartbeat(struct ph_hub *hub, struct ph_member *member, enum ph
     ph_pack_uint(&frame, cluster->view);
     bool absent = ph_rule_tells_absent(hub, member);
     bool has_log = cluster->gossip && ph_sync_follows(member);
-    ph_pack_uint(&frame, heartbeat_flags(hub, member) | (absent ? PH_HEARTBEAT_ABSENT : 0u) |
-                             (has_log ? PH_HEARTBEAT_HAS_LOG : 0u));
+    unsigned flags = heartbeat_flags(hub, member) | ph_reach_flags(hub, member) |
+                     (absent ? PH_HEARTBEAT_ABSENT : 0u) | (has_log ? PH_HEARTBEAT_HAS_LOG : 0u);
+    ph_pack_uint(&frame, flags);
     ph_pack_uint(&frame, quorum.size);
     ph_pack_uint(&frame, quorum.clock);
-    ph_text_append(&frame, row->data, row->length);
+    ph_reach_pack(hub, flags, &frame);
     if (absent)
         ph_rule_pack_absent(hub, &frame);
     if (has_log)
@@ -112,7 +98,6 @@ static void check_member(struct ph_hub *hub, struct ph_member *member)
 void ph_cluster_heartbeat(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    struct ph_text row = PH_TEXT_INIT;
     bool early = ph_is_due(cluster, PH_DUE_HEARTBEAT) && cluster->early.next_ms <= hub->now_ms;
     if ((hub->now_ms < cluster->next_heartbeat_ms && !early) || hub->now_ms < cluster->basis_ms ||
         hub->now_ms < cluster->quorum.parts_ms)
@@ -124,15 +109,14 @@ void ph_cluster_heartbeat(struct ph_hub *hub)
     cluster->told_digest = ph_cluster_digest(cluster);
     cluster->last_heartbeat_ms = hub->now_ms;
     cluster->next_heartbeat_ms = ph_pace_end_ms(hub, cluster->heartbeat_ms);
-    pack_own_row(hub, &row);
+    ph_reach_update(hub);
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];
         if (!ph_member_is_linked(member))
             continue;
         check_member(hub, member);
-        send_heartbeat(hub, member, PH_LINK_HEARTBEAT, &row);
+        send_heartbeat(hub, member, PH_LINK_HEARTBEAT);
     }
-    ph_text_fini(&row);
 }
 
 /* Members compare digests to see that the whole hub has settled (`settled` in `status`). */
@@ -147,28 +131,10 @@ void ph_cluster_tell_rest(struct ph_hub *hub)
 void ph_cluster_tell_leaving(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    struct ph_text row = PH_TEXT_INIT;
-    pack_own_row(hub, &row);
+    ph_reach_update(hub);
     for (uint16_t slot = 1; slot < cluster->count; slot++)
         if (ph_member_is_linked(cluster->members[slot]))
-            send_heartbeat(hub, cluster->members[slot], PH_LINK_STREAM, &row);
-    ph_text_fini(&row);
-}
-
-/* Stores the member's row of the reachability matrix. Returns true if it has changed. */
-static bool keep_row(struct ph_member *member, struct ph_unpack *frame)
-{
-    uint32_t count = ph_unpack_array(frame, PH_MEMBERS_MAX);
-    bool changed = count != member->hears_count;
-    if (count > member->hears_count)
-        member->hears = ph_realloc(member->hears, PH_MEMBERS_MAX * sizeof *member->hears);
-    for (uint32_t i = 0; i < count; i++) {
-        uint64_t hash = ph_unpack_uint(frame, UINT64_MAX);
-        changed |= i >= member->hears_count || member->hears[i] != hash;
-        member->hears[i] = hash;
-    }
-    member->hears_count = count;
-    return changed;
+            send_heartbeat(hub, cluster->members[slot], PH_LINK_STREAM);
 }
 
 /* A tombstone may be removed when each member has been seen with the same intents. This counts only
@@ -206,15 +172,12 @@ void ph_cluster_read_heartbeat(struct ph_hub *hub, struct ph_member *member,
     unsigned flags = (unsigned)ph_unpack_uint(frame, UINT32_MAX);
     struct ph_quorum_size quorum = {.size = ph_unpack_uint(frame, PH_MEMBERS_MAX)};
     quorum.clock = ph_unpack_uint(frame, UINT64_MAX);
-    if (frame->broken || sent_ms < member->heartbeat_sent_ms) {
+    bool overtaken = sent_ms < member->heartbeat_sent_ms; /* heartbeats are unordered */
+    if (frame->broken || overtaken || !ph_reach_read(hub, member, flags, sent_ms, frame)) {
         while (!frame->broken && frame->at < frame->end)
             ph_unpack_skip(frame);
-        return; /* heartbeats are unordered: a newer one has arrived before */
-    }
-    if (keep_row(member, frame))
-        ph_view_rows_changed(cluster);
-    if (frame->broken)
         return;
+    }
     if (!member->heartbeat_heard_ms || (!member->echoed_ms && echo_ms))
         /* The member needs an echo to finish its session. */
         ph_due_at_end(cluster, PH_DUE_HEARTBEAT);

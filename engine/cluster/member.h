@@ -83,8 +83,11 @@ struct ph_member {
     uint64_t differs_ms;
     /* When it last had the same intents as this node, with none in transit or unsaved. */
     uint64_t equal_ms;
+
+    /* By reach.c: its row of the reachability matrix. */
     uint64_t *hears; /* name hashes of the nodes that it reaches */
     uint32_t hears_count;
+    uint64_t hears_ms; /* send time of the heartbeat that had them; 0: they are to be sent again */
 
     /* By membership.c, decide.c, members.c: its place in the view. */
     uint64_t view_generation;  /* generation that is in the view; 0: none */

@@ -21,6 +21,7 @@
 #include "engine/cluster/merge.h"
 #include "engine/cluster/messages.h"
 #include "engine/cluster/quorum.h"
+#include "engine/cluster/reach.h"
 #include "engine/cluster/retention.h"
 #include "engine/cluster/titles.h"
 #include "engine/cluster/view.h"
@@ -36,8 +37,7 @@ struct ph_cluster {
     /* By cluster.c, options.c, leave.c: set when the cluster half is created, or leaves. */
     struct ph_directory *directory;
     uint64_t generation; /* this hub's run on this node */
-    uint64_t options_hash;
-    uint64_t heartbeat_ms, dead_after_ms, lease_ms;
+    uint64_t options_hash, heartbeat_ms, dead_after_ms, lease_ms;
     uint64_t next_token; /* last number given out, see ph_cluster_number */
 
     /* By roster.c: */
@@ -108,9 +108,9 @@ struct ph_cluster {
     struct ph_hub_timer timer; /* fires at the earliest deadline of the cluster half */
     uint64_t armed_ms;         /* deadline that the timer is set to */
 
-    /* By heartbeat.c: */
-    uint64_t next_heartbeat_ms; /* time of the next regular heartbeat */
-    uint64_t last_heartbeat_ms;
+    /* By heartbeat.c, reach.c: */
+    uint64_t next_heartbeat_ms, last_heartbeat_ms; /* the next regular one; the last one */
+    struct ph_reach reach;
     struct ph_pace early; /* limits early heartbeats */
     uint64_t period_ms;   /* ph_pace_period_ms at the last heartbeat */
     uint64_t told_digest; /* digest in the last heartbeat */
