@@ -97,7 +97,7 @@ static void send_refusal(struct ph_mesh *mesh, uint64_t to, const struct ph_wire
     ph_wire_begin(&mesh->scratch);
     ph_wire_put_refuse(&mesh->scratch, refuse);
     if (link->state == PH_MESH_REFUSING) {
-        link->nonce = to;
+        ph_mesh_link_set_nonce(mesh, link, to);
         link->expires_at = mesh->now_ms + REFUSING_MS;
         ph_text_clear(&link->refusal);
         ph_text_append(&link->refusal, mesh->scratch.data, mesh->scratch.length);
@@ -245,7 +245,7 @@ static struct ph_mesh_link *link_of_caller(struct ph_mesh *mesh, uint64_t nonce,
         link->unverified = true;
         mesh->unverified++;
     }
-    link->nonce = nonce;
+    ph_mesh_link_set_nonce(mesh, link, nonce);
     set_name(link, hello->name);
     return link;
 }
@@ -276,11 +276,10 @@ static void follow_endpoint(struct ph_mesh *mesh, struct ph_mesh_link *link, uin
         return;
     }
     link->state = PH_MESH_ALIAS;
-    link->nonce = nonce;
+    ph_mesh_link_set_nonce(mesh, link, nonce);
     link->hello_at = mesh->now_ms + PH_MESH_RETRY_MAX_MS;
     mesh->setup.port->close(mesh->setup.context, link->channel);
     link->channel = 0;
-    mesh->recent = NULL;
     ph_mesh_link_prove(mesh, link);
 }
 
@@ -339,8 +338,7 @@ static struct ph_mesh_link *link_of_answer(struct ph_mesh *mesh, struct ph_mesh_
         merge_into(mesh, link, twin);
         return NULL;
     }
-    mesh->recent = NULL;
-    link->nonce = nonce;
+    ph_mesh_link_set_nonce(mesh, link, nonce);
     set_name(link, hello->name);
     return clear_rivals(mesh, link, hello) ? link : NULL;
 }
@@ -386,9 +384,10 @@ static void learn_node(struct ph_mesh *mesh, const char *name, const char *endpo
     if (same(name, mesh->name) || same(endpoint, mesh->endpoint) || mesh->leaving ||
         mesh->count >= PH_MESH_PEERS_MAX - PH_MESH_UNVERIFIED_MAX)
         return;
+    if (ph_mesh_link_by_endpoint(mesh, endpoint, ~0U))
+        return;
     for (struct ph_mesh_link *link = mesh->links; link; link = link->next)
-        if (!link->gone && (same(link->peer.endpoint, endpoint) ||
-                            (link->state == PH_MESH_UP && same(link->peer.name, name))))
+        if (!link->gone && link->state == PH_MESH_UP && same(link->peer.name, name))
             return;
     struct ph_mesh_link *link = ph_mesh_link_create(mesh, endpoint, name);
     link->expires_at = mesh->now_ms + ms;
@@ -449,10 +448,9 @@ static void meet_ourselves(struct ph_mesh *mesh, const struct ph_wire_hello *hel
         return;
     tell_error(mesh, link->peer.endpoint, "that is this node itself");
     link->state = PH_MESH_ALIAS;
-    link->nonce = mesh->setup.nonce;
+    ph_mesh_link_set_nonce(mesh, link, mesh->setup.nonce);
     mesh->setup.port->close(mesh->setup.context, link->channel);
     link->channel = 0;
-    mesh->recent = NULL;
 }
 
 /* The node calls itself otherwise than its key allows. */
@@ -575,7 +573,7 @@ void ph_mesh_hello_tick(struct ph_mesh *mesh, struct ph_mesh_link *link)
         return;
     case PH_MESH_ALIAS:
         link->state = PH_MESH_CALLING;
-        link->nonce = 0;
+        ph_mesh_link_set_nonce(mesh, link, 0);
         ph_mesh_link_dial(mesh, link);
         return;
     case PH_MESH_REFUSING:

@@ -84,8 +84,11 @@ struct ph_mesh_in {
 
 enum ph_mesh_state { PH_MESH_CALLING, PH_MESH_UP, PH_MESH_ALIAS, PH_MESH_REFUSING };
 
+/* The hash tables of links. Each frame looks for a nonce, and each list of nodes for endpoints. */
+enum ph_mesh_index { PH_MESH_BY_NONCE, PH_MESH_BY_ENDPOINT, PH_MESH_INDEXES };
+
 struct ph_mesh_link {
-    struct ph_mesh_link *next;
+    struct ph_mesh_link *next, *chain[PH_MESH_INDEXES];
     enum ph_mesh_state state;
     bool seed;
     bool unverified; /* the node has called, but not answered a token yet */
@@ -115,8 +118,8 @@ struct ph_mesh {
     char name[PH_NAME_MAX + 1], endpoint[PH_ENDPOINT_MAX + 1], cluster[PH_NAME_MAX + 1];
     struct ph_mesh_setup setup;
     struct ph_prng prng;
-    struct ph_mesh_link *links, **links_end; /* in order of creation */
-    struct ph_mesh_link *recent;             /* result of the last search; NULL: none */
+    struct ph_mesh_link *links, **links_end;                          /* in order of creation */
+    struct ph_mesh_link *buckets[PH_MESH_INDEXES][PH_MESH_PEERS_MAX]; /* none is `gone` */
     /* Open sessions by their numbers. Of two with the same place the older one is searched for. */
     struct ph_mesh_link *by_number[PH_MESH_PEERS_MAX];
     unsigned count, unverified;
@@ -156,13 +159,13 @@ void ph_mesh_message_destroy(struct ph_mesh_message *);
 struct ph_mesh_link *ph_mesh_link_create(struct ph_mesh *, const char *endpoint, const char *hint);
 void ph_mesh_link_drop(struct ph_mesh *, struct ph_mesh_link *);
 void ph_mesh_link_dial(struct ph_mesh *, struct ph_mesh_link *); /* with a new channel and token */
+void ph_mesh_link_set_nonce(struct ph_mesh *, struct ph_mesh_link *, uint64_t nonce);
 void ph_mesh_sweep(struct ph_mesh *); /* frees `gone` links; not inside a loop */
-/* The peer counts as verified from now on. */
-void ph_mesh_link_prove(struct ph_mesh *, struct ph_mesh_link *);
+void ph_mesh_link_prove(struct ph_mesh *, struct ph_mesh_link *); /* it is verified from now on */
 struct ph_mesh_link *ph_mesh_link_by_token(const struct ph_mesh *, uint64_t token);
 struct ph_mesh_link *ph_mesh_link_by_channel(const struct ph_mesh *, uint32_t channel);
 /* The first link with that endpoint in one of the states, a mask of 1 << state. */
-struct ph_mesh_link *ph_mesh_link_by_endpoint(const struct ph_mesh *, const char *endpoint,
+struct ph_mesh_link *ph_mesh_link_by_endpoint(struct ph_mesh *, const char *endpoint,
                                               unsigned states);
 struct ph_mesh_link *ph_mesh_link_by_nonce(struct ph_mesh *, uint64_t nonce);
 struct ph_mesh_link *ph_mesh_link_by_number(const struct ph_mesh *, uint64_t peer);

@@ -4,6 +4,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/cluster/rendezvous.h"
 #include "ipc/link/mesh_inside.h"
 
 /* ---- Frames and messages that wait ----------------------------------------------------------- */
@@ -76,6 +77,43 @@ static void fini_streams(struct ph_mesh *mesh, struct ph_mesh_link *link)
 
 /* ---- The table ------------------------------------------------------------------------------ */
 
+static struct ph_mesh_link **bucket_of(struct ph_mesh *mesh, enum ph_mesh_index index,
+                                       uint64_t hash)
+{
+    return &mesh->buckets[index][(hash ^ hash >> 32) % PH_COUNT_OF(mesh->buckets[index])];
+}
+
+static uint64_t hash_endpoint(const char *endpoint)
+{
+    return ph_name_hash(endpoint, strlen(endpoint));
+}
+
+/* Where the link is in its chain; if it is not there, the end of the chain. */
+static struct ph_mesh_link **place_of(struct ph_mesh *mesh, enum ph_mesh_index index,
+                                      const struct ph_mesh_link *link)
+{
+    uint64_t hash = index == PH_MESH_BY_NONCE ? link->nonce : hash_endpoint(link->peer.endpoint);
+    struct ph_mesh_link **at = bucket_of(mesh, index, hash);
+    while (*at && *at != link)
+        at = &(*at)->chain[index];
+    return at;
+}
+
+static void unchain(struct ph_mesh *mesh, enum ph_mesh_index index, struct ph_mesh_link *link)
+{
+    *place_of(mesh, index, link) = link->chain[index];
+    link->chain[index] = NULL;
+}
+
+void ph_mesh_link_set_nonce(struct ph_mesh *mesh, struct ph_mesh_link *link, uint64_t nonce)
+{
+    ph_assert(!link->gone);
+    unchain(mesh, PH_MESH_BY_NONCE, link);
+    link->nonce = nonce;
+    if (nonce)
+        *place_of(mesh, PH_MESH_BY_NONCE, link) = link;
+}
+
 struct ph_mesh_link *ph_mesh_link_create(struct ph_mesh *mesh, const char *endpoint,
                                          const char *hint)
 {
@@ -87,6 +125,7 @@ struct ph_mesh_link *ph_mesh_link_create(struct ph_mesh *mesh, const char *endpo
     init_streams(mesh, link);
     *mesh->links_end = link;
     mesh->links_end = &link->next;
+    *place_of(mesh, PH_MESH_BY_ENDPOINT, link) = link;
     mesh->count++;
     ph_mesh_link_dial(mesh, link);
     return link;
@@ -111,9 +150,10 @@ void ph_mesh_link_drop(struct ph_mesh *mesh, struct ph_mesh_link *link)
     ph_mesh_link_prove(mesh, link); /* keeps the count of unverified peers right */
     hang_up(mesh, link);
     unindex(mesh, link);
+    unchain(mesh, PH_MESH_BY_NONCE, link);
+    unchain(mesh, PH_MESH_BY_ENDPOINT, link);
     link->gone = mesh->dropped = true;
     mesh->count--;
-    mesh->recent = NULL;
 }
 
 void ph_mesh_link_dial(struct ph_mesh *mesh, struct ph_mesh_link *link)
@@ -156,15 +196,10 @@ void ph_mesh_link_prove(struct ph_mesh *mesh, struct ph_mesh_link *link)
 
 struct ph_mesh_link *ph_mesh_link_by_nonce(struct ph_mesh *mesh, uint64_t nonce)
 {
-    if (mesh->recent && mesh->recent->nonce == nonce && mesh->recent->state <= PH_MESH_UP)
-        return mesh->recent;
-    for (struct ph_mesh_link *link = mesh->links; link; link = link->next) {
-        if (link->nonce == nonce && link->state <= PH_MESH_UP && !link->gone) {
-            mesh->recent = link;
-            return link;
-        }
-    }
-    return NULL;
+    struct ph_mesh_link *link = *bucket_of(mesh, PH_MESH_BY_NONCE, nonce);
+    while (link && (link->nonce != nonce || link->state > PH_MESH_UP))
+        link = link->chain[PH_MESH_BY_NONCE];
+    return link;
 }
 
 struct ph_mesh_link *ph_mesh_link_by_number(const struct ph_mesh *mesh, uint64_t peer)
@@ -194,14 +229,13 @@ struct ph_mesh_link *ph_mesh_link_by_channel(const struct ph_mesh *mesh, uint32_
     return link;
 }
 
-struct ph_mesh_link *ph_mesh_link_by_endpoint(const struct ph_mesh *mesh, const char *endpoint,
+struct ph_mesh_link *ph_mesh_link_by_endpoint(struct ph_mesh *mesh, const char *endpoint,
                                               unsigned states)
 {
-    for (struct ph_mesh_link *link = mesh->links; link; link = link->next)
-        if (!link->gone && (states & 1U << link->state) &&
-            strcmp(link->peer.endpoint, endpoint) == 0)
-            return link;
-    return NULL;
+    struct ph_mesh_link *link = *bucket_of(mesh, PH_MESH_BY_ENDPOINT, hash_endpoint(endpoint));
+    while (link && (!(states & 1U << link->state) || strcmp(link->peer.endpoint, endpoint) != 0))
+        link = link->chain[PH_MESH_BY_ENDPOINT];
+    return link;
 }
 
 uint64_t ph_mesh_next_session(struct ph_mesh *mesh, uint64_t at_least)
