@@ -19,14 +19,12 @@ enum {
     PATIENCE_PERIODS = 20, /* a large hub waits so many periods longer before it repairs */
 };
 
-static unsigned heartbeat_flags(const struct ph_hub *hub, const struct ph_member *member)
+/* The flags that are the same for all members. */
+static unsigned common_flags(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
     bool holds = cluster->quorum.behind || cluster->quorum.apart, asks = false;
     bool behind = cluster->journal.persisted < cluster->journal.noted;
-    /* A node that lost the hub it was about to join must not help other nodes to a quorum. */
-    bool known = member->info.in_view && member->view_generation == member->info.generation &&
-                 !cluster->quorum.apart;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         holds |= cluster->members[slot]->dropped;
         asks |= cluster->members[slot]->info.in_view && !cluster->members[slot]->answered;
@@ -34,21 +32,35 @@ static unsigned heartbeat_flags(const struct ph_hub *hub, const struct ph_member
                   cluster->members[slot]->intents_echoed < cluster->members[slot]->intents_sent;
     }
     return (cluster->leaving ? PH_HEARTBEAT_LEAVING : 0u) |
-           (hub->fenced ? PH_HEARTBEAT_FENCED : 0u) | (known ? PH_HEARTBEAT_IN_VIEW : 0u) |
-           (known && ph_member_may_own(member) ? PH_HEARTBEAT_KNOWS : 0u) |
+           (hub->fenced ? PH_HEARTBEAT_FENCED : 0u) |
            (ph_member_may_own(cluster->members[0]) ? PH_HEARTBEAT_OWNS : 0u) |
            (holds ? PH_HEARTBEAT_HOLDS : 0u) | (asks ? PH_HEARTBEAT_ASKS : 0u) |
            (behind ? PH_HEARTBEAT_BEHIND : 0u) | (ph_journal_stays(hub) ? PH_HEARTBEAT_KEEPS : 0u) |
            ph_quorum_flags(cluster) | cluster->titles.flags;
 }
 
+static unsigned member_flags(const struct ph_hub *hub, const struct ph_member *member)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    /* A node that lost the hub it was about to join must not help other nodes to a quorum. */
+    bool known = member->info.in_view && member->view_generation == member->info.generation &&
+                 !cluster->quorum.apart;
+    return (known ? PH_HEARTBEAT_IN_VIEW : 0u) |
+           (known && ph_member_may_own(member) ? PH_HEARTBEAT_KNOWS : 0u) |
+           (ph_rule_tells_absent(hub, member) ? PH_HEARTBEAT_ABSENT : 0u) |
+           (cluster->gossip && ph_sync_follows(member) ? PH_HEARTBEAT_HAS_LOG : 0u) |
+           ph_reach_flags(hub, member);
+}
+
 /* HEARTBEAT: own time; time of the newest heartbeat received, and its age; end of the own log;
  * number of `intents` frames received; hash of the intents; digest; view; flags; quorum size and
  * its clock; the reachable nodes (reach.h); absent nodes that count; how much of its log is
  * here; titles, if the member lacks some. */
-static void send_heartbeat(struct ph_hub *hub, struct ph_member *member, enum ph_link_class class)
+static void send_heartbeat(struct ph_hub *hub, struct ph_member *member, enum ph_link_class class,
+                           unsigned common)
 {
     struct ph_cluster *cluster = hub->cluster;
+    unsigned flags = common | member_flags(hub, member);
     struct ph_quorum_size quorum = ph_quorum_told(cluster);
     struct ph_text frame = PH_TEXT_INIT;
     ph_frame_start(hub, &frame, PH_FRAME_HEARTBEAT, member->info.generation);
@@ -60,17 +72,13 @@ static void send_heartbeat(struct ph_hub *hub, struct ph_member *member, enum ph
     ph_pack_uint(&frame, ph_directory_hash(cluster->directory));
     ph_pack_uint(&frame, cluster->told_digest);
     ph_pack_uint(&frame, cluster->view);
-    bool absent = ph_rule_tells_absent(hub, member);
-    bool has_log = cluster->gossip && ph_sync_follows(member);
-    unsigned flags = heartbeat_flags(hub, member) | ph_reach_flags(hub, member) |
-                     (absent ? PH_HEARTBEAT_ABSENT : 0u) | (has_log ? PH_HEARTBEAT_HAS_LOG : 0u);
     ph_pack_uint(&frame, flags);
     ph_pack_uint(&frame, quorum.size);
     ph_pack_uint(&frame, quorum.clock);
     ph_reach_pack(hub, flags, &frame);
-    if (absent)
+    if (flags & PH_HEARTBEAT_ABSENT)
         ph_rule_pack_absent(hub, &frame);
-    if (has_log)
+    if (flags & PH_HEARTBEAT_HAS_LOG)
         ph_pack_uint(&frame, member->log_hi);
     ph_titles_give(cluster, member, &frame);
     ph_member_send(hub, member, class, &frame);
@@ -110,12 +118,13 @@ void ph_cluster_heartbeat(struct ph_hub *hub)
     cluster->last_heartbeat_ms = hub->now_ms;
     cluster->next_heartbeat_ms = ph_pace_end_ms(hub, cluster->heartbeat_ms);
     ph_reach_update(hub);
+    unsigned common = common_flags(hub);
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];
         if (!ph_member_is_linked(member))
             continue;
         check_member(hub, member);
-        send_heartbeat(hub, member, PH_LINK_HEARTBEAT);
+        send_heartbeat(hub, member, PH_LINK_HEARTBEAT, common);
     }
 }
 
@@ -132,9 +141,10 @@ void ph_cluster_tell_leaving(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     ph_reach_update(hub);
+    unsigned common = common_flags(hub);
     for (uint16_t slot = 1; slot < cluster->count; slot++)
         if (ph_member_is_linked(cluster->members[slot]))
-            send_heartbeat(hub, cluster->members[slot], PH_LINK_STREAM);
+            send_heartbeat(hub, cluster->members[slot], PH_LINK_STREAM, common);
 }
 
 /* A tombstone may be removed when each member has been seen with the same intents. This counts only
