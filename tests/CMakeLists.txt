@@ -524,6 +524,7 @@ if(NOT PH_SANITIZE STREQUAL "thread")
   endforeach()
   ph_test_command(sim program ${CMAKE_CURRENT_SOURCE_DIR}/sim/test_program.sh)
   ph_test_command(sim costs ${CMAKE_CURRENT_SOURCE_DIR}/sim/test_costs.sh 30)
+  ph_test_command(sim gossip ${CMAKE_CURRENT_SOURCE_DIR}/sim/test_gossip.sh 60)
   ph_test_command(sim costs_200 ${CMAKE_CURRENT_SOURCE_DIR}/sim/test_costs.sh 200)
   set_tests_properties(sim/costs_200 PROPERTIES LABELS "sim;slow" TIMEOUT 3600)
   # Bugs that are planted on purpose still fit the code; that each is found takes minutes.

@@ -7,6 +7,11 @@
 
 #include "engine/prochub.h"
 
+/* 1 in the preset `large`, which builds only the simulator, for hubs beyond the limit. */
+#ifndef PH_LARGE
+#define PH_LARGE 0
+#endif
+
 enum {
     /* Names and texts, in bytes without the terminating NUL. */
     PH_ID_MAX = 255,               /* child id */
@@ -68,7 +73,7 @@ enum {
     PH_HEARTBEAT_MIN_MS = 10, /* the shortest that the timers can keep */
     PH_DEAD_AFTER_MAX_MS = 3600 * 1000,
 
-    PH_MEMBERS_MAX = 256, /* nodes of a cluster, including former ones */
+    PH_MEMBERS_MAX = PH_LARGE ? 1024 : 256, /* nodes of a cluster, including former ones */
     PH_TITLES_MAX = 1024, /* hubs of one name that were founded separately, with children */
 
     /* Sizes. */

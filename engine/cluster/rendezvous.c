@@ -12,7 +12,7 @@
 /* A key contains the score of a node (23 bits) above its inverted index. So the keys of one list
  * are never equal, and the greatest one identifies its node. Signed, because every vector unit can
  * compare signed integers. */
-enum { INDEX_BITS = 9, INDEX_MASK = (1 << INDEX_BITS) - 1, NO_KEY = INT32_MIN };
+enum { INDEX_BITS = PH_LARGE ? 11 : 9, INDEX_MASK = (1 << INDEX_BITS) - 1, NO_KEY = INT32_MIN };
 
 _Static_assert(PH_OWNERS_MAX < 1 << INDEX_BITS, "an index fits a key, and no key is NO_KEY");
 

@@ -21,9 +21,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "engine/base/limits.h"
+
 #include "engine/prochub.h"
 
-enum { PH_OWNERS_MAX = 256 };
+enum { PH_OWNERS_MAX = PH_MEMBERS_MAX };
 
 /* The nodes that may own ids. */
 struct ph_owners {

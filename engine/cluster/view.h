@@ -23,7 +23,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { PH_VIEW_MAX = 256, PH_VIEW_WORDS = PH_VIEW_MAX / 64 };
+#include "engine/base/limits.h"
+
+enum { PH_VIEW_MAX = PH_MEMBERS_MAX, PH_VIEW_WORDS = PH_VIEW_MAX / 64 };
 
 /* A set of nodes: one bit for each. */
 struct ph_view_set {

@@ -26,11 +26,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "engine/base/limits.h"
 #include "engine/base/text.h"
 #include "engine/node/link_port.h"
 
 enum {
-    PH_MESH_PEERS_MAX = 1024,
+    PH_MESH_PEERS_MAX = 4 * PH_MEMBERS_MAX,
     PH_MESH_UNVERIFIED_MAX = 64,
     PH_MESH_FRAMES_MAX = 1024, /* in flight to one peer */
     PH_MESH_LOOSE_BYTES = 64 * 1024 * 1024,

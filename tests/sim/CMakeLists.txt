@@ -18,7 +18,6 @@ add_executable(prochub-sim
   network.c
   rcu.c
   recount.c
-  relay.c
   report.c
   second_look.c
   settle.c
@@ -33,7 +32,11 @@ set(routine ${PROJECT_SOURCE_DIR}/engine/cluster/routine.c)
 target_sources(prochub-sim PRIVATE ${routine})
 set_source_files_properties(${routine} PROPERTIES COMPILE_DEFINITIONS
   "ph_routine_touch=sim_real_touch;ph_routine_reconcile=sim_real_reconcile")
-target_link_libraries(prochub-sim PRIVATE ph_mesh ph_engine m)
+# world.c may put the end of a step off: see `tick_us` in sim.h.
+set(machine ${PROJECT_SOURCE_DIR}/engine/node/machine.c)
+target_sources(prochub-sim PRIVATE ${machine})
+set_source_files_properties(${machine} PROPERTIES COMPILE_DEFINITIONS ph_cluster_end_step=sim_end_step)
+target_link_libraries(prochub-sim PRIVATE ph_mesh ph_engine m $<$<BOOL:${PH_LARGE}>:PkgConfig::JEMALLOC>)
 if(PH_SANITIZE STREQUAL "thread") # it has one thread, and no test there runs it
   set_target_properties(prochub-sim PROPERTIES EXCLUDE_FROM_ALL TRUE)
 endif()

@@ -59,6 +59,7 @@ struct sim_config {
     /* The wire. */
     unsigned loss, twice, late, corrupt;
     uint64_t delay_us, late_us;
+    bool coarse; /* for large hubs: nodes begin in turn, with one seed, and their clocks agree */
     bool silent; /* nobody is told that a node's process is gone */
     /* Children. */
     unsigned start_fails, crashes, save_fails, stuck, like_processes;

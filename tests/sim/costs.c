@@ -12,6 +12,7 @@
 #include "tests/sim/workload.h"
 
 enum { SECOND_US = 1000000, LOOK_US = 10000, PATIENCE_S = 60, CHILDREN = 16, RESTARTS = 100 };
+enum { TICK_US = 10000, BOOTS_PER_TICK = 2 }; /* of --coarse */
 
 struct traffic {
     uint64_t frames, bytes;
@@ -24,6 +25,8 @@ static struct traffic sent_so_far(const struct sim *sim)
     struct traffic sent = {0};
     for (unsigned i = 0; i + 1 < sim->config.nodes; i++) {
         struct ph_mesh_stats stats;
+        if (!sim->nodes[i].alive)
+            continue;
         ph_mesh_stats(sim->nodes[i].mesh, 0, &stats);
         sent.frames += stats.frames_out;
         sent.of_node[i] = stats.bytes_out;
@@ -62,6 +65,17 @@ static void settle(struct sim *sim)
         sim_fail(sim, "not settled after %d s: %s", PATIENCE_S, why);
 }
 
+/* Hellos list all nodes. Those of a large hub that begins at once would not fit the memory. */
+static void form(struct sim *sim)
+{
+    for (unsigned i = 0; sim->config.coarse && i < sim->config.nodes; i++) {
+        sim_boot(&sim->nodes[i], SIM_LOST_NOTHING);
+        if ((i + 1) % BOOTS_PER_TICK == 0)
+            run_for(sim, TICK_US);
+    }
+    settle(sim);
+}
+
 static void start_children(struct sim *sim)
 {
     for (unsigned id = 0; id < CHILDREN; id++)
@@ -88,10 +102,13 @@ static void change(struct sim *sim)
     struct sim_instance *instance = sim->instances;
     while (instance->id != 0 || instance->ended)
         instance = instance->next;
+    uint64_t tick_us = sim->tick_us;
+    sim->tick_us = 0;
     sim_child_crash(instance);
     for (unsigned i = 0; i < sim->config.nodes; i++)
         while (!knows_epoch(sim->nodes[i].hub, instance->epoch + 1) && sim_step(sim))
             continue;
+    sim->tick_us = tick_us;
 }
 
 /* One child changes a hundred times in a second. */
@@ -125,9 +142,16 @@ static const struct phase {
     const char *name;
     void (*run)(struct sim *);
 } phases[] = {
-    {"form", settle}, {"start", start_children}, {"idle", idle},        {"change", change},
+    {"form", form},   {"start", start_children}, {"idle", idle},        {"change", change},
     {"churn", churn}, {"death", lose_node},      {"join", regain_node},
 };
+
+/* Lets the last answers pass. Where clocks agree, the next phase begins between two heartbeats. */
+static void rest(struct sim *sim)
+{
+    uint64_t beat_us = sim->config.heartbeat_ms * 1000;
+    run_for(sim, SECOND_US + (beat_us + beat_us / 2 - sim->now_us % beat_us) % beat_us);
+}
 
 static void measure(struct sim *sim, const struct phase *phase)
 {
@@ -148,7 +172,7 @@ static void measure(struct sim *sim, const struct phase *phase)
 }
 
 /* The default times and sizes of a node, on a local network. */
-static struct sim_config config_of(const struct sim_choice *choice)
+static struct sim_config config_of(const struct sim_choice *choice, bool coarse)
 {
     return (struct sim_config){
         .nodes = choice->nodes,
@@ -167,23 +191,26 @@ static struct sim_config config_of(const struct sim_choice *choice)
         .chunk_bytes = 64 << 10,
         .queue_bytes = 256 << 20,
         .delay_us = 1000,
+        .coarse = coarse,
         .start_us = 1000,
         .rules = (1u << SIM_RULES) - 1,
     };
 }
 
-bool sim_costs_run(uint64_t seed, const struct sim_choice *choice, bool narrates)
+bool sim_costs_run(uint64_t seed, const struct sim_choice *choice, bool coarse, bool narrates)
 {
-    const struct sim_config config = config_of(choice);
+    const struct sim_config config = config_of(choice, coarse);
     struct sim_report *report = sim_report_create(narrates, false);
     struct sim *sim = ph_alloc(sizeof *sim);
     sim->report = report;
     sim_create(sim, seed, &config);
+    sim->tick_us = coarse ? TICK_US : 0;
     printf("%-6s %8s %8s %8s %8s\n", "PHASE", "SECONDS", "FRAMES", "KIB", "MOST");
     for (size_t i = 0; i < PH_COUNT_OF(phases) && !sim->failed; i++) {
         measure(sim, &phases[i]);
-        sim_settle(sim); /* checks the promises, and lets the last answers pass */
+        rest(sim);
     }
+    sim_settle(sim); /* checks the promises */
     bool ok = !sim->failed;
     if (!ok)
         printf("FAIL: %s\n", report->reason);

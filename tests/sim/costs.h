@@ -11,6 +11,6 @@
 #include "tests/sim/config.h"
 
 /* Prints a row for each phase, and the result. Returns false if a check has failed. */
-bool sim_costs_run(uint64_t seed, const struct sim_choice *, bool narrates);
+bool sim_costs_run(uint64_t seed, const struct sim_choice *, bool coarse, bool narrates);
 
 #endif

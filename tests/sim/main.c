@@ -11,7 +11,6 @@
 #include "tests/sim/checks.h"
 #include "tests/sim/costs.h"
 #include "tests/sim/handover.h"
-#include "tests/sim/relay.h"
 #include "tests/sim/report.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/workload.h"
@@ -25,7 +24,7 @@ struct options {
     uint64_t seed, seeds, minutes, share;
     struct sim_choice choice;
     bool canary, narrates, quiet, stops; /* stops: at the first failure */
-    bool handovers, costs, relay;
+    bool handovers, costs, coarse;
     const char *only;  /* one case of the handovers … */
     const char *fault; /* … or one fault of them */
 };
@@ -286,8 +285,7 @@ static const char help[] =
     "                   [--world LIST] [--narrative] [--quiet] [--stop] [--canary]\n"
     "       prochub-sim --handovers [--seed N] [--seeds N] [--share N] [--fault NAME]\n"
     "                   [--case NAME] [--narrative] [--quiet] [--stop] [--canary]\n"
-    "       prochub-sim --costs --nodes K [--world gossip] [--seed N] [--narrative]\n"
-    "       prochub-sim --relay --nodes K [--seed N]\n"
+    "       prochub-sim --costs --nodes K [--coarse] [--world gossip] [--seed N] [--narrative]\n"
     "\n"
     "Runs hubs of several nodes on virtual time, with faults drawn from the seed, and checks "
     "them.\n"
@@ -310,7 +308,7 @@ static const char help[] =
     "  --case NAME    one case, as a failure names it\n"
     "\n"
     "  --costs        what each node sends while a hub forms, idles and changes\n"
-    "  --relay        a model of one change on its way to all, for up to 1000 nodes\n";
+    "  --coarse       in ticks, which is much faster; one change is still followed exactly\n";
 
 static int usage(const char *what)
 {
@@ -350,8 +348,8 @@ static const char *read_options(int argc, char **argv, struct options *options)
             options->handovers = true;
         } else if (strcmp(argv[i], "--costs") == 0) {
             options->costs = true;
-        } else if (strcmp(argv[i], "--relay") == 0) {
-            options->relay = true;
+        } else if (strcmp(argv[i], "--coarse") == 0) {
+            options->coarse = true;
         } else if (strcmp(argv[i], "--canary") == 0) {
             options->canary = true;
         } else if (strcmp(argv[i], "--narrative") == 0) {
@@ -364,10 +362,12 @@ static const char *read_options(int argc, char **argv, struct options *options)
             return "unknown option";
         }
     }
-    if (nodes && (nodes < 2 || nodes > (options->relay ? SIM_RELAY_NODES_MAX : SIM_NODES_MAX)))
-        return "--nodes takes 2 to 200, with --relay to 1000";
-    if ((options->costs || options->relay) && !nodes)
-        return "--costs and --relay need --nodes";
+    if (nodes && (nodes < 2 || nodes > SIM_NODES_MAX))
+        return "--nodes takes 2 to 200, or to 1000 when built by the preset `large`";
+    if (options->costs && !nodes)
+        return "--costs needs --nodes";
+    if (options->coarse && !options->costs)
+        return "--coarse needs --costs";
     if (!options->share)
         return "--share takes 1 or more";
     options->choice.nodes = (unsigned)nodes;
@@ -403,12 +403,9 @@ int main(int argc, char **argv)
     const char *wrong = read_options(argc, argv, &options);
     if (wrong)
         return usage(wrong);
-    if (options.relay) {
-        sim_relay_run(options.seed, options.choice.nodes);
-        return 0;
-    }
     if (options.costs)
-        return sim_costs_run(options.seed, &options.choice, options.narrates) ? 0 : 1;
+        return sim_costs_run(options.seed, &options.choice, options.coarse, options.narrates) ? 0
+                                                                                              : 1;
     signal(SIGABRT, tell_seed);
     signal(SIGSEGV, tell_seed);
     return options.handovers ? run_handovers(&options) : run_all(options);

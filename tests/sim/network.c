@@ -55,6 +55,7 @@ static void arrive(struct sim *sim, struct sim_item *item)
         sim_hash(sim, packet->bytes, packet->length);
         sim_touch(node);
     }
+    sim->wire_bytes -= packet->length;
     ph_free(packet);
 }
 
@@ -222,6 +223,7 @@ static void port_transmit(void *context, uint32_t number, const void *bytes, siz
             spoil(sim, packet);
             sim->fault_count++;
         }
+        sim->wire_bytes += packet->length;
         sim_at(sim, arrival(node, to->index), &packet->item);
     }
 }

@@ -34,7 +34,8 @@
 #include "tests/sim/config.h"
 #include "tests/sim/disks.h"
 
-enum { SIM_NODES_MAX = 200, SIM_IDS_MAX = 48, SIM_CHANNELS_MAX = 512 };
+enum { SIM_NODES_MAX = PH_LARGE ? 1000 : 200, SIM_CHANNELS_MAX = 2 * PH_MEMBERS_MAX };
+enum { SIM_IDS_MAX = 48 };
 
 #define SIM_NEVER UINT64_MAX
 
@@ -65,6 +66,7 @@ struct sim_hub {
     unsigned batch;          /* events that are taken before deadlines are looked at again */
     _Atomic uint64_t restart_slot_us;
     struct ph_traits traits;
+    bool goes_on;      /* another frame follows in this tick */
     bool handles_exit; /* the present step is about the end of an instance */
 };
 
@@ -101,6 +103,10 @@ struct sim {
     uint64_t seed;
     struct sim_config config;
     uint64_t now_us;
+    /* Not 0: time passes in such ticks. A node takes all frames of a tick at once, and ends its
+     * step after the last one, since that looks at all members. */
+    uint64_t tick_us;
+    uint64_t wire_bytes; /* of the packets that are on their way */
     struct sim_item **heap;
     size_t items, item_capacity;
     uint64_t tie;
@@ -153,6 +159,7 @@ enum sim_loss { SIM_LOST_NOTHING, SIM_LOST_CLOCK, SIM_LOST_DISK };
 void sim_boot(struct sim_node *, enum sim_loss);
 void sim_crash(struct sim_node *);
 void sim_hub_begin(struct sim_node *);
+void sim_end_step(struct ph_hub *);
 void sim_post(struct sim_hub *, struct ph_event *);
 
 /* ---- Chance: a generator each, so that one kind of fault does not shift the others. ---------- */

@@ -24,10 +24,6 @@ other=$("$sim" --seed 8 --steps 4000)
 # Several seeds end with a sum.
 "$sim" --seed 1 --seeds 3 --steps 500 | tail -n 1 | grep -q '^3 seeds, 0 failed' || fail "a sum"
 
-# 1 + 3 + … + 243 nodes are five hops from the origin at most, the others six.
-"$sim" --relay --nodes 1000 >relay
-grep -Eq '^pubsub +999 +999 +1 ' relay && grep -Eq '^gossip +999 +3 +6 ' relay || fail "$(cat relay)"
-
 # Seeds beyond the fixed range that reach rare cases.
 for seed in 3103710 "720282 --nodes 9" 8002010 9002035 9002137 9004672 9100766 9201648 \
     77002338 77003099 78106764 78203819 78210737 78304856 79106073 93002058 93107471 98004021 99005709 \
