@@ -1,0 +1,116 @@
+#!/usr/bin/env python3
+"""What one change costs with sync=pubsub and sync=gossip: real processes on loopback.
+
+    bench/gossip.py build/release/prochub 3 30 100
+
+A child crashes and restarts, once a second. The two ways take turns in the same hub. Prints a row
+for each size and way; docs/scale.md explains the columns.
+"""
+import argparse
+import contextlib
+import signal
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+
+sys.dont_write_bytecode = True  # nothing is left in the tree
+import nodes
+
+WAYS = ("pubsub", "gossip")
+COLUMNS = "NODES SYNC ALL_MS WORST_MS ORIGIN MEAN CPU_%"
+
+
+@contextlib.contextmanager
+def script(node, commands):
+    """Runs the commands at the node. Gives a function that waits for the next answer."""
+    words = [word for command in commands for word in ("-e", command)]
+    with subprocess.Popen([node.program, "attach", node.control, "-o", "json", *words],
+                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True) as process:
+        try:
+            yield lambda: process.stdout.readline() or sys.exit("a script has ended early")
+        finally:
+            process.kill()
+
+
+def time_changes(cluster, count):
+    """Seconds from each crash on the first node until all others show the new instance."""
+    origin, *others = cluster.nodes
+    first = origin.ask("children c")[0]["restarts"]
+    # The last wait keeps the script from ending while others still wait for the processor.
+    waits = [f"wait child c restarts >= {first + i}" for i in range(count + 2)]
+    with contextlib.ExitStack() as stack:
+        watchers = [stack.enter_context(script(node, waits)) for node in others]
+        for seen in watchers:
+            seen()
+        steps = ["sleep 1s", "echo now", "send c crash"] * count + ["sleep 10s"]
+        said = stack.enter_context(script(origin, steps))
+        for _ in range(count):
+            said()
+            began = time.monotonic()
+            for seen in watchers:
+                seen()
+            yield time.monotonic() - began
+            said()
+
+
+def counters(node):
+    stats = node.ask("stats")
+    return stats["uptime_ms"] / 1000, stats["links"]["bytes_out"], node.processor_s()
+
+
+def turn(cluster, way, count):
+    """The times of the changes; KiB a second from the origin and from a node; percent of a core."""
+    cluster.nodes[0].run(f"hub set sync={way}")
+    cluster.settle()
+    time.sleep(3)  # The last answers to a change follow `settled`.
+    before = [counters(node) for node in cluster.nodes]
+    times = list(time_changes(cluster, count))
+    after = [counters(node) for node in cluster.nodes]
+    spans = [[now - was for now, was in zip(*pair)] for pair in zip(after, before)]
+    rates = [sent / 1024 / seconds for seconds, sent, _ in spans]
+    load = statistics.mean(100 * used / seconds for seconds, _, used in spans)
+    return times, rates[0], statistics.mean(rates), load
+
+
+def compare(cluster, args):
+    turns = {way: [] for way in WAYS}
+    for way in WAYS * args.rounds:
+        turns[way].append(turn(cluster, way, args.changes))
+    for way in WAYS:
+        times, *costs = zip(*turns[way])
+        ms = [1000 * seconds for seconds in sum(times, [])]
+        figures = [statistics.median(ms), max(ms), *map(statistics.median, costs)]
+        print(f"{len(cluster.nodes):9}{way:>9}" + "".join(f"{x:9.2f}" for x in figures), flush=True)
+
+
+def run(args, size):
+    with tempfile.TemporaryDirectory() as directory:
+        with contextlib.closing(nodes.Cluster(args, directory)) as cluster:
+            cluster.found()
+            cluster.grow([f"n{i}" for i in range(1, size)])
+            cluster.nodes[0].run("start c module=crash on=n0 max_restarts=1000 backoff=0s")
+            cluster.children = 1
+            compare(cluster, args)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("program", help="path of prochub")
+    parser.add_argument("sizes", type=int, nargs="+", help="numbers of nodes, 2 or more")
+    parser.add_argument("--changes", type=int, default=20, help="in each turn")
+    parser.add_argument("--rounds", type=int, default=3, help="turns of each way")
+    parser.add_argument("--keys", action="store_true", help="link the nodes with keys")
+    parser.add_argument("--options", default="", help="further options for each node")
+    args = parser.parse_args()
+    if min(args.sizes) < 2 or min(args.changes, args.rounds) < 1:
+        parser.error("it takes 2 nodes, 1 change and 1 round at least")
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # The nodes end with this script.
+    print("".join(f"{name:>9}" for name in COLUMNS.split()))
+    for size in args.sizes:
+        run(args, size)
+
+
+if __name__ == "__main__":
+    main()
