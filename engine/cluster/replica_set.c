@@ -133,6 +133,24 @@ uint16_t ph_replica_heir_rcu(const struct ph_members *members, const struct ph_e
     return best < owners->count ? members->owner_slot[best] : PH_NO_MEMBER;
 }
 
+bool ph_replica_keeps_primary_rcu(const struct ph_members *members, const struct ph_entry *entry,
+                                  uint16_t holder)
+{
+    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
+    if (!members->replica_factor || members->replica_model != PH_REPLICA_ACTIVE_ACTIVE ||
+        holder == PH_NO_MEMBER || !spec || ph_spec_is_job(spec) ||
+        members->redundancy->copies(entry->id, members->replica_factor) < 2)
+        return false;
+    bool among[PH_OWNERS_MAX], has[PH_MEMBERS_MAX] = {false};
+    for (uint32_t i = 0; i < members->owners.count; i++)
+        among[i] = may_have(members, entry, spec, members->owner_slot[i]);
+    uint32_t first = best_among(members, entry, spec, among);
+    if (first == members->owners.count)
+        return false;
+    choose(members, entry, spec, members->owner_slot[first], has);
+    return holder == members->owner_slot[first] || has[holder];
+}
+
 /* ---- For the hub's actor --------------------------------------------------------------------- */
 
 /* False: the primary does not run, and replicas stay as they are. */

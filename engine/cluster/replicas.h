@@ -54,6 +54,10 @@ void ph_replica_set_rcu(const struct ph_members *, const struct ph_entry *, uint
                         struct ph_replica_set *);
 /* The best member with a running replica that may become the primary, or PH_NO_MEMBER. */
 uint16_t ph_replica_heir_rcu(const struct ph_members *, const struct ph_entry *);
+/* Under active_active: is that member among the first of the child's order, which should have its
+ * instances? Then a primary there stays, wherever it would be spread to. */
+bool ph_replica_keeps_primary_rcu(const struct ph_members *, const struct ph_entry *,
+                                  uint16_t holder);
 
 static inline bool ph_replicas_matter(const struct ph_hub *hub, const struct ph_entry *entry)
 {

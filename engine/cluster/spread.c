@@ -7,6 +7,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/prng.h"
+#include "engine/cluster/replicas.h"
 
 enum { GATHER_MS = 10 }; /* changes within this time cause one assignment */
 
@@ -28,9 +29,12 @@ struct ph_spread {
 
 static uint64_t basis_of(const struct ph_hub *hub, const struct ph_entry *entry)
 {
-    uint64_t basis = ph_mix(ph_entry_wanted(entry), ph_spread_holder(ph_members_rcu(hub), entry));
+    const struct ph_members *members = ph_members_rcu(hub);
+    uint16_t holder = ph_spread_holder(members, entry);
+    uint64_t basis = ph_mix(ph_entry_wanted(entry), holder);
     basis = ph_mix(basis, ph_entry_pin(entry)); /* it may be older than the intent, and change */
-    basis = ph_mix(basis, ph_spread_seniority(ph_members_rcu(hub), entry));
+    basis = ph_mix(basis, ph_spread_seniority(members, entry));
+    basis = ph_mix(basis, ph_replica_keeps_primary_rcu(members, entry, holder));
     for (const struct ph_unfit *at = ph_entry_first_unfit_rcu(entry); at;
          at = ph_unfit_next_rcu(at))
         basis += at->node;

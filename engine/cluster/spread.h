@@ -7,6 +7,10 @@
  * unless that domain is above its quota; the others go to the first node of their rendezvous order
  * whose domain has room. So a join moves no more children than the new domain's quota.
  *
+ * A primary that its active replicas keep in place (replicas.h) stays above the quota, too. It is
+ * counted after the others of its domain, so that it drives none away. Its age must not matter:
+ * each new instance is the youngest, and a restart would change which children are too many.
+ *
  * Each node computes this by itself, shortly after a change, and notes each child's node in its
  * entry. They may differ for a moment. That does no harm, because the assignment decides nothing
  * but where the node that has a child moves it: who starts a child does not depend on it.
@@ -27,7 +31,7 @@ struct ph_spread_child {
     uint16_t slot; /* the result; PH_NO_MEMBER: no node can have it */
     /* For ph_spread_assign itself. */
     uint16_t holder;
-    bool bound;
+    bool bound, stays;
     uint64_t group, seniority, hash;
 };
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "engine/base/prng.h"
+#include "engine/cluster/replicas.h"
 #include "engine/cluster/spread.h"
 
 struct domain {
@@ -62,7 +63,8 @@ uint64_t ph_spread_seniority(const struct ph_members *members, const struct ph_e
 }
 
 /* Children that are bound by a pin or a rule choose first, since they have fewer choices. Then the
- * old ones do, so that a replica which is promoted on a full node drives no other child away. */
+ * old ones do, so that a replica which is promoted on a full node drives no other child away. Those
+ * that stay anyway need no room, and come after the others. */
 static int compare(const void *left, const void *right)
 {
     const struct ph_spread_child *a = left, *b = right;
@@ -70,6 +72,8 @@ static int compare(const void *left, const void *right)
         return a->group < b->group ? -1 : 1;
     if (a->bound != b->bound)
         return a->bound ? -1 : 1;
+    if (a->stays != b->stays)
+        return a->stays ? 1 : -1;
     if (a->seniority != b->seniority)
         return a->seniority < b->seniority ? -1 : 1;
     return (a->hash > b->hash) - (a->hash < b->hash);
@@ -202,7 +206,8 @@ static void keep_or_place(struct division *division, bool bound)
     struct ph_spread_child *children = division->children;
     for (size_t i = 0; i < division->count; i++)
         if (children[i].bound == bound && children[i].slot == PH_NO_MEMBER &&
-            children[i].holder != PH_NO_MEMBER && has_room(division->domain_of[children[i].holder]))
+            children[i].holder != PH_NO_MEMBER &&
+            (children[i].stays || has_room(division->domain_of[children[i].holder])))
             assign(division, &children[i], children[i].holder);
     for (size_t i = 0; i < division->count; i++)
         if (children[i].bound == bound && children[i].slot == PH_NO_MEMBER)
@@ -233,6 +238,8 @@ void ph_spread_assign(const struct ph_members *members, struct ph_spread_child *
         children[i].hash = ph_entry_hash(children[i].entry);
         children[i].seniority = ph_spread_seniority(members, children[i].entry);
         children[i].bound = children[i].spec->on || children[i].spec->not_on;
+        children[i].stays = ph_replica_keeps_primary_rcu(
+            members, children[i].entry, ph_spread_holder(members, children[i].entry));
     }
     qsort(children, count, sizeof *children, compare);
     for (size_t first = 0, end = 0; first < count; first = end) {
