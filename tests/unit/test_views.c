@@ -209,6 +209,45 @@ static void filters_are_the_nodes_work(void **state)
     assert_string_equal(want_of(screen, PH_SLOT_CHILDREN), "top limit=36 offset=0 sort=id");
 }
 
+/* The style of the first cell of a text on the screen. */
+static unsigned style_of(const struct ph_screen *screen, const char *part)
+{
+    struct ph_grid grid;
+    struct ph_cursor cursor;
+    size_t length = strlen(part), same = 0;
+    ph_grid_init(&grid, screen->rows, screen->cols, true);
+    ph_screen_draw(screen, &grid, &cursor);
+    const struct ph_cell *at = grid.cells, *end = at + grid.rows * grid.cols;
+    for (; at < end && same < length; at++)
+        same = at->rune == (uint32_t)part[same] ? same + 1 : at->rune == (uint32_t)*part;
+    assert_int_equal(same, length);
+    unsigned style = (at - length)->style;
+    ph_grid_fini(&grid);
+    return style;
+}
+
+/* The preview and the details show it in the colour of its state, while the primary runs. */
+static void a_replica_in_trouble_is_marked(void **state)
+{
+    static const char child[] =
+        "{\"t\":\"child\",\"id\":\"worker-00000\",\"state\":\"running\",\"placements\":["
+        "{\"node\":\"n1\",\"state\":\"running\",\"epoch\":\"1.n1\"},"
+        "{\"node\":\"n2\",\"state\":\"backoff\",\"epoch\":null},"
+        "{\"node\":\"n3\",\"state\":\"running\",\"epoch\":null},"
+        "{\"node\":\"n4\",\"state\":\"failed\",\"epoch\":null}]}";
+    struct ph_screen *screen = &((struct fixture *)*state)->screen;
+    press(screen, "2");
+    feed_children(screen, 0, 3);
+    feed(screen, PH_SLOT_PREVIEW, "%s", child);
+    assert_int_equal(style_of(screen, "backoff on n2"), PH_STYLE_WARN);
+    assert_int_equal(style_of(screen, "failed on n4"), PH_STYLE_BAD);
+    assert_false(shows(screen, "running on"));
+    press(screen, "p\n");
+    feed(screen, PH_SLOT_DETAIL, "%s", child);
+    assert_true(shows(screen, "placements.1.state"));
+    assert_int_equal(style_of(screen, "backoff  "), PH_STYLE_WARN);
+}
+
 /* The row under the cursor stays the same child when others come in above it. */
 static void the_cursor_sticks_to_its_child(void **state)
 {
@@ -698,6 +737,7 @@ int main(void)
         cmocka_unit_test(pages_look_as_drawn),
         WITH_SCREEN(children_are_fetched_by_the_window),
         WITH_SCREEN(filters_are_the_nodes_work),
+        WITH_SCREEN(a_replica_in_trouble_is_marked),
         WITH_SCREEN(the_cursor_sticks_to_its_child),
         WITH_SCREEN(stopping_asks_first),
         WITH_SCREEN(moving_asks_where_and_then_whether),

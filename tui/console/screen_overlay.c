@@ -120,6 +120,13 @@ static int key_width(const struct ph_json *row)
     return width;
 }
 
+/* That of the child, or of one of its instances. */
+static bool is_state(const char *key)
+{
+    bool of_instance = strncmp(key, "placements.", strlen("placements.")) == 0;
+    return strcmp(of_instance ? strrchr(key, '.') + 1 : key, "state") == 0;
+}
+
 static void draw_field(struct ph_grid *grid, int row, int width, const struct ph_json *object,
                        size_t index)
 {
@@ -127,7 +134,7 @@ static void draw_field(struct ph_grid *grid, int row, int width, const struct ph
     const char *key = ph_json_key_at(object, index), *value = ph_json_value_at(object, index);
     size_t length = strlen(key);
     bool duration = length > 3 && !strcmp(key + length - 3, "_ms");
-    uint16_t style = strcmp(key, "state") ? PH_STYLE_TEXT : (uint16_t)ph_theme_state(value)->style;
+    uint16_t style = is_state(key) ? (uint16_t)ph_theme_state(value)->style : PH_STYLE_TEXT;
     if (duration && object->fields[index].type == PH_JSON_NUMBER)
         value = ph_human_duration(ph_json_uint(object, key, 0), human);
     ph_grid_put(grid, row, 1, width, PH_STYLE_DIM, key);

@@ -1,5 +1,8 @@
 #include "tui/view/preview.h"
 
+#include <stdio.h>
+#include <string.h>
+
 enum { ROOMY_ROWS = 12 };
 
 static void draw_last_exit(struct ph_grid *rest, const struct ph_model *model,
@@ -13,6 +16,29 @@ static void draw_last_exit(struct ph_grid *rest, const struct ph_model *model,
                        ph_json_str(detail, "last_exit"));
     ph_page_fact(rest, "last exit", PH_STYLE_TEXT, ph_text_str(&text));
     ph_text_fini(&text);
+}
+
+static const char *placement_text(const struct ph_json *detail, unsigned index, const char *field)
+{
+    char key[48];
+    snprintf(key, sizeof key, "placements.%u.%s", index, field);
+    return ph_json_text(detail, key);
+}
+
+/* The row of a child has only the state of its primary. A replica is an instance without an epoch,
+ * and gets a line unless it runs. */
+static void draw_replicas(struct ph_grid *rest, const struct ph_json *detail)
+{
+    const char *state;
+    for (unsigned i = 0; (state = placement_text(detail, i, "state")); i++) {
+        const char *node = placement_text(detail, i, "node");
+        if (!node || placement_text(detail, i, "epoch") || strcmp(state, "running") == 0)
+            continue;
+        struct ph_text text = PH_TEXT_INIT;
+        ph_text_printf(&text, "%s on %s", state, node);
+        ph_page_fact(rest, "replica", (uint16_t)ph_theme_state(state)->style, text.data);
+        ph_text_fini(&text);
+    }
 }
 
 void ph_preview_want(struct ph_wants *wants, const struct ph_json *child, int rows)
@@ -40,6 +66,7 @@ void ph_preview_draw(struct ph_grid *grid, const struct ph_model *model,
         return;
     ph_page_fact(&rest, ph_json_str(child, "state"),
                  (uint16_t)ph_theme_state(ph_json_str(child, "state"))->style, reason);
+    draw_replicas(&rest, detail);
     if (roomy || !*reason)
         draw_last_exit(&rest, model, detail);
     if (roomy) {

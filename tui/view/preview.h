@@ -1,6 +1,6 @@
 /*
- * The preview of a child beside or below a list: what is wrong with it, how it last ended, why it
- * is on its node, and the end of its log with its events. Only for the UI thread.
+ * The preview of a child beside or below a list: what is wrong with it or its replicas, how it last
+ * ended, why it is on its node, and the end of its log with its events. Only for the UI thread.
  */
 #ifndef PH_TUI_VIEW_PREVIEW_H
 #define PH_TUI_VIEW_PREVIEW_H
