@@ -80,15 +80,14 @@ static void put_info(const struct ph_member *member, struct ph_member_info *info
     info->old = !info->self && member->protocol < PH_PROTOCOL_EXTRAS;
 }
 
-/* All members have to choose the same nodes for the replicas of a child. */
-static bool ranks_replicas(const struct ph_hub *hub)
+/* All members have to choose the same nodes for the instances of a child. So a new rule for that
+ * applies only when all of them know it. */
+static bool all_speak(const struct ph_cluster *cluster, uint32_t protocol)
 {
-    const struct ph_cluster *cluster = hub->cluster;
-    bool ranks = hub->options.distribution == PH_DISTRIBUTION_GUIDED;
-    for (uint16_t slot = 1; ranks && slot < cluster->count; slot++)
-        ranks = !cluster->members[slot]->info.in_view ||
-                cluster->members[slot]->protocol >= PH_PROTOCOL_RANKED;
-    return ranks;
+    bool all = true;
+    for (uint16_t slot = 1; all && slot < cluster->count; slot++)
+        all = !cluster->members[slot]->info.in_view || cluster->members[slot]->protocol >= protocol;
+    return all;
 }
 
 static void put_quorum(const struct ph_hub *hub, struct ph_members *list)
@@ -113,7 +112,11 @@ static void put_strategies(struct ph_hub *hub, struct ph_members *list)
     list->leader = ph_balancer_review(hub);
     list->replica_factor = options->redundancy ? options->replica_factor : 0;
     list->replica_model = options->replica_model;
-    list->ranks_replicas = ranks_replicas(hub);
+    list->ranks_replicas = options->distribution == PH_DISTRIBUTION_GUIDED &&
+                           all_speak(hub->cluster, PH_PROTOCOL_RANKED);
+    list->keeps_primaries = list->replica_factor &&
+                            list->replica_model == PH_REPLICA_ACTIVE_ACTIVE &&
+                            all_speak(hub->cluster, PH_PROTOCOL_STAYING);
     list->streams = options->replica_stream_ms != 0;
     list->steered = list->leader != PH_NO_MEMBER || list->replica_factor;
     list->balancer = hub->strategies.balancer;
@@ -125,7 +128,7 @@ static bool have_same_strategies(const struct ph_members *a, const struct ph_mem
 {
     return a->distribution == b->distribution && a->replica_factor == b->replica_factor &&
            a->replica_model == b->replica_model && a->streams == b->streams &&
-           a->ranks_replicas == b->ranks_replicas;
+           a->ranks_replicas == b->ranks_replicas && a->keeps_primaries == b->keeps_primaries;
 }
 
 void ph_cluster_publish(struct ph_hub *hub)

@@ -89,8 +89,9 @@ struct ph_members {
     uint16_t leader;         /* slot of the balancer's leader, or PH_NO_MEMBER */
     uint32_t replica_factor; /* 0: children have no replicas */
     enum ph_replica_model replica_model;
-    bool streams;        /* replica.stream is set */
-    bool ranks_replicas; /* they follow the preference of distribution=guided */
+    bool streams;         /* replica.stream is set */
+    bool ranks_replicas;  /* they follow the preference of distribution=guided */
+    bool keeps_primaries; /* see ph_replica_keeps_primary_rcu */
     const struct ph_balancer *balancer;
     const struct ph_redundancy *redundancy;
     /* Nodes in the view; votes needed, 0: no quorum strategy. */

@@ -137,8 +137,7 @@ bool ph_replica_keeps_primary_rcu(const struct ph_members *members, const struct
                                   uint16_t holder)
 {
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
-    if (!members->replica_factor || members->replica_model != PH_REPLICA_ACTIVE_ACTIVE ||
-        holder == PH_NO_MEMBER || !spec || ph_spec_is_job(spec) ||
+    if (!members->keeps_primaries || holder == PH_NO_MEMBER || !spec || ph_spec_is_job(spec) ||
         members->redundancy->copies(entry->id, members->replica_factor) < 2)
         return false;
     bool among[PH_OWNERS_MAX], has[PH_MEMBERS_MAX] = {false};

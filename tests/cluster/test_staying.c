@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "engine/base/base.h"
+#include "engine/base/extras.h"
 
 #define ACTIVE "redundancy=replica replica.model=active_active "
 
@@ -30,10 +31,11 @@ static const struct layout layouts[] = {
 typedef unsigned (*upset_fn)(struct fake_cluster *, const char *id, const char *spec);
 
 /* The last two nodes join when the children run, and each of them brings a zone. */
-static struct fake_cluster *create_grown(const struct layout *layout)
+static struct fake_cluster *create_grown_with(const struct layout *layout, uint32_t first_protocol)
 {
     static const char *const zones[NODES] = {"zone=a", "zone=a", "zone=b", "zone=c", "zone=d"};
     struct fake_cluster *c = fc_create(0, layout->options);
+    c->protocols[0] = first_protocol;
     for (unsigned node = 0; node < NODES; node++) {
         assert_int_equal(ph_traits_set(&c->traits[node], 1, zones[node], NULL), 0);
         if (node == NODES - 2)
@@ -41,6 +43,11 @@ static struct fake_cluster *create_grown(const struct layout *layout)
         fc_add(c, node);
     }
     return c;
+}
+
+static struct fake_cluster *create_grown(const struct layout *layout)
+{
+    return create_grown_with(layout, PH_PROTOCOL_MAX);
 }
 
 static unsigned primary_of(const struct fake_cluster *c, const char *id)
@@ -204,6 +211,20 @@ static void primaries_become_even_without_active_replicas(void **state)
     }
 }
 
+/* A member with protocol 5 decides by age, and all have to expect each child on the same node. */
+static void rule_waits_for_the_last_older_member(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_grown_with(&layouts[0], 5);
+    for (unsigned node = 1; node < NODES; node++)
+        assert_false(fc_members(c, node)->keeps_primaries);
+    fc_kill(c, 0, false);
+    c->protocols[0] = PH_PROTOCOL_MAX;
+    fc_add(c, 0);
+    assert_all_stay(c, &layouts[0], crash);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -213,6 +234,7 @@ int main(void)
         cmocka_unit_test(backoff_moves_no_primary),
         cmocka_unit_test(failing_replica_moves_no_primary),
         cmocka_unit_test(primaries_become_even_without_active_replicas),
+        cmocka_unit_test(rule_waits_for_the_last_older_member),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
