@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
-"""What one change costs with sync=pubsub and sync=gossip: real processes on loopback.
+"""Compares sync=pubsub and sync=gossip: real processes on loopback.
 
     bench/gossip.py build/release/prochub 3 30 100
 
-A child crashes and restarts, once a second. The two ways take turns in the same hub. Prints a row
+A child is killed and restarts, about once a second. The two ways take turns in the same hub. Prints a row
 for each size and way; docs/scale.md explains the columns.
 """
 import argparse
 import contextlib
+import os
 import signal
 import statistics
 import subprocess
@@ -35,24 +36,25 @@ def script(node, commands):
 
 
 def time_changes(cluster, count):
-    """Seconds from each crash on the first node until all others show the new instance."""
+    """Seconds from each kill on the first node until all others show the new instance."""
     origin, *others = cluster.nodes
     first = origin.ask("children c")[0]["restarts"]
-    # The last wait keeps the script from ending while others still wait for the processor.
+    # The last wait keeps a script from ending while others still wait for the processor.
     waits = [f"wait child c restarts >= {first + i}" for i in range(count + 2)]
     with contextlib.ExitStack() as stack:
         watchers = [stack.enter_context(script(node, waits)) for node in others]
         for seen in watchers:
             seen()
-        steps = ["sleep 1s", "echo now", "send c crash"] * count + ["sleep 10s"]
-        said = stack.enter_context(script(origin, steps))
         for _ in range(count):
-            said()
+            pid = origin.ask("children c")[0]["pid"]
+            if not pid:
+                sys.exit("the child does not run")
+            time.sleep(1)
             began = time.monotonic()
+            os.kill(pid, signal.SIGKILL)
             for seen in watchers:
                 seen()
             yield time.monotonic() - began
-            said()
 
 
 def counters(node):
@@ -90,7 +92,7 @@ def run(args, size):
         with contextlib.closing(nodes.Cluster(args, directory)) as cluster:
             cluster.found()
             cluster.grow([f"n{i}" for i in range(1, size)])
-            cluster.nodes[0].run("start c module=crash on=n0 max_restarts=1000 backoff=0s")
+            cluster.nodes[0].run("start c on=n0 max_restarts=1000 backoff=0s -- sleep inf")
             cluster.children = 1
             compare(cluster, args)
 
