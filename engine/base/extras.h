@@ -21,7 +21,7 @@ enum { PH_PROTOCOL_TITLES = 3 };     /* see cluster/titles.h */
 enum { PH_PROTOCOL_TRAITS = 4 };     /* see spec/rules.h */
 enum { PH_PROTOCOL_STRATEGIES = 4 }; /* static and dynamic quorums, other distributions */
 enum { PH_PROTOCOL_RANKED = 5 };     /* replicas follow the preference of distribution=guided */
-enum { PH_PROTOCOL_SAME_ROW = 6 };   /* see cluster/reach.h */
+enum { PH_PROTOCOL_SAME_REACH = 6 }; /* see cluster/reach.h */
 enum { PH_PROTOCOL_STAYING = 6 };    /* active replicas keep a spread primary in place */
 
 static inline void ph_pack_extras(struct ph_text *out, const uint64_t *values, uint32_t count)

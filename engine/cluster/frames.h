@@ -65,8 +65,8 @@ enum {
     PH_HEARTBEAT_SAVED = 32768,  /* the same, whomever it knows */
     PH_HEARTBEAT_ABSENT = 65536, /* it names lost nodes that count: see quorum_rule.h */
     PH_HEARTBEAT_HAS_LOG = 131072, /* it says how much of the receiver's log it has: see gossip.h */
-    PH_HEARTBEAT_SAME_ROW = 262144,  /* it leaves out whom it reaches: see reach.h */
-    PH_HEARTBEAT_LACKS_ROW = 524288, /* it asks for the receiver's row */
+    PH_HEARTBEAT_SAME_REACH = 262144,  /* it leaves out whom it reaches: see reach.h */
+    PH_HEARTBEAT_LACKS_REACH = 524288, /* it asks whom the receiver reaches */
     /* The flags that decide which children the sender may start. */
     PH_HEARTBEAT_MINE = PH_HEARTBEAT_IN_VIEW | PH_HEARTBEAT_KNOWS | PH_HEARTBEAT_OWNS,
 };

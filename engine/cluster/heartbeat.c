@@ -212,7 +212,8 @@ void ph_cluster_read_heartbeat(struct ph_hub *hub, struct ph_member *member,
     ph_quorum_note_heartbeat(member, quorum, flags);
     if (flags & ~member->flags & PH_HEARTBEAT_FENCED)
         member->fenced_ms = hub->now_ms;
-    bool asks = (flags & PH_HEARTBEAT_ASKS) || (flags & ~member->flags & PH_HEARTBEAT_LACKS);
+    unsigned lacks = flags & ~member->flags & (PH_HEARTBEAT_LACKS | PH_HEARTBEAT_LACKS_REACH);
+    bool asks = (flags & PH_HEARTBEAT_ASKS) || lacks;
     member->flags = flags;
     ph_rule_read_absent(hub, member, frame);
     if (flags & PH_HEARTBEAT_HAS_LOG)

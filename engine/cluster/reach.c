@@ -35,19 +35,19 @@ void ph_reach_update(struct ph_hub *hub)
  * would ignore each other's heartbeats for good. */
 unsigned ph_reach_flags(const struct ph_hub *hub, const struct ph_member *member)
 {
-    if (member->protocol < PH_PROTOCOL_SAME_ROW)
+    if (member->protocol < PH_PROTOCOL_SAME_REACH)
         return 0;
     if (!member->hears_ms)
-        return PH_HEARTBEAT_LACKS_ROW;
+        return PH_HEARTBEAT_LACKS_REACH;
     bool has = member->echoed_ms > hub->cluster->reach.former_ms &&
-               !(member->flags & PH_HEARTBEAT_LACKS_ROW);
-    return has ? PH_HEARTBEAT_SAME_ROW : 0;
+               !(member->flags & PH_HEARTBEAT_LACKS_REACH);
+    return has ? PH_HEARTBEAT_SAME_REACH : 0;
 }
 
 void ph_reach_pack(const struct ph_hub *hub, unsigned flags, struct ph_text *frame)
 {
     const struct ph_reach *own = &hub->cluster->reach;
-    if (flags & PH_HEARTBEAT_SAME_ROW)
+    if (flags & PH_HEARTBEAT_SAME_REACH)
         ph_pack_uint(frame, own->former_ms);
     else
         ph_text_append(frame, own->packed.data, own->packed.length);
@@ -72,7 +72,7 @@ static bool keep_row(struct ph_member *member, struct ph_unpack *frame)
 bool ph_reach_read(struct ph_hub *hub, struct ph_member *member, unsigned flags, uint64_t sent_ms,
                    struct ph_unpack *frame)
 {
-    bool same = flags & PH_HEARTBEAT_SAME_ROW;
+    bool same = flags & PH_HEARTBEAT_SAME_REACH;
     if (same && member->hears_ms > ph_unpack_uint(frame, UINT64_MAX))
         return !frame->broken;
     if (same)

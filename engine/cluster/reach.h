@@ -3,9 +3,9 @@
  *
  * A row lists all nodes that its node reaches, and seldom changes. So it is only sent to a member
  * until that one has echoed a heartbeat with it. After that a heartbeat has a time in its place:
- * every heartbeat since then had the present row. The member knows the time of the one that its
- * copy is from, so it cannot take an old row for the present one. If it has lost its copy, it
- * ignores the heartbeat and says in its own that it lacks the row.
+ * every heartbeat after that time had the present row. The member knows the time of the one that
+ * its copy is from, so it cannot take an old row for the present one. If its copy is old or lost,
+ * it ignores the heartbeat and says in its own that it lacks the row.
  */
 #ifndef PH_ENGINE_CLUSTER_REACH_H
 #define PH_ENGINE_CLUSTER_REACH_H
@@ -24,7 +24,7 @@ struct ph_reach {
 
 /* Heartbeats are about to be sent. */
 void ph_reach_update(struct ph_hub *);
-/* PH_HEARTBEAT_SAME_ROW and PH_HEARTBEAT_LACKS_ROW, as far as they apply to the member. */
+/* PH_HEARTBEAT_SAME_REACH and PH_HEARTBEAT_LACKS_REACH, as far as they apply to the member. */
 unsigned ph_reach_flags(const struct ph_hub *, const struct ph_member *);
 /* Appends the row, or the time in its place, to a heartbeat with those flags. */
 void ph_reach_pack(const struct ph_hub *, unsigned flags, struct ph_text *frame);

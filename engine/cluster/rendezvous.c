@@ -9,7 +9,7 @@
 
 #include "engine/base/base.h"
 
-/* A key contains the score of a node (23 bits) above its inverted index. So the keys of one list
+/* A key contains the score of a node above its inverted index. So the keys of one list
  * are never equal, and the greatest one identifies its node. Signed, because every vector unit can
  * compare signed integers. */
 enum { INDEX_BITS = PH_LARGE ? 11 : 9, INDEX_MASK = (1 << INDEX_BITS) - 1, NO_KEY = INT32_MIN };

@@ -62,8 +62,9 @@ static void new_list_is_repeated_until_it_is_echoed(void **state)
     fc_destroy(c);
 }
 
-/* As after a new session on one side: the list is forgotten (time 0), or a late heartbeat has
- * brought an old one back. Also on both sides at once. No node is taken for dead. */
+/* The list is forgotten (time 0), or a late heartbeat has brought an old one back after a new
+ * session on one side. Also on both sides at once. The next heartbeat shows it, the cure follows at
+ * once, and no node is taken for dead. */
 static void lost_or_old_list_is_sent_again(void **state)
 {
     (void)state;
@@ -75,13 +76,13 @@ static void lost_or_old_list_is_sent_again(void **state)
             pair[side]->hears_count = 0;
             pair[side]->hears_ms = run / 2;
         }
-        fc_run(c, 1100);
+        fc_run(c, 550);
         assert_int_equal(pair[0]->hears_count, 2);
         assert_int_equal(pair[1]->hears_count, 2);
         fc_run(c, 10000);
         for (unsigned node = 0; node < 3; node++)
             assert_int_equal(fake_count_records(fc_hub(c, node), "node_down"), 0);
-        assert_true(pair[0]->flags & pair[1]->flags & PH_HEARTBEAT_SAME_ROW);
+        assert_true(pair[0]->flags & pair[1]->flags & PH_HEARTBEAT_SAME_REACH);
         fc_destroy(c);
     }
 }

@@ -59,7 +59,7 @@ struct sim_config {
     /* The wire. */
     unsigned loss, twice, late, corrupt;
     uint64_t delay_us, late_us;
-    bool coarse; /* for large hubs: nodes begin in turn, with one seed, and their clocks agree */
+    bool coarse; /* nodes begin in turn and join the first; their clocks agree within 30 ms */
     bool silent; /* nobody is told that a node's process is gone */
     /* Children. */
     unsigned start_fails, crashes, save_fails, stuck, like_processes;

@@ -96,7 +96,7 @@ static bool knows_epoch(const struct sim_hub *hub, uint64_t least)
     return placed.epoch >= least && placed.state == PH_STATE_RUNNING;
 }
 
-/* One child crashes, until all nodes know that it runs again. */
+/* One child crashes, until all nodes know that it runs again. That is shorter than a tick. */
 static void change(struct sim *sim)
 {
     struct sim_instance *instance = sim->instances;
@@ -168,6 +168,9 @@ static void measure(struct sim *sim, const struct phase *phase)
            (double)(sim->now_us - began_us) / SECOND_US,
            (double)(after.frames - before.frames) / nodes,
            (double)(after.bytes - before.bytes) / 1024 / nodes, (double)most / 1024);
+    if (sim->waits)
+        printf("       includes waits, because too much was on the wire\n");
+    sim->waits = 0;
     fflush(stdout);
 }
 

@@ -308,7 +308,7 @@ static const char help[] =
     "  --case NAME    one case, as a failure names it\n"
     "\n"
     "  --costs        what each node sends while a hub forms, idles and changes\n"
-    "  --coarse       in ticks, which is much faster; one change is still followed exactly\n";
+    "  --coarse       for large hubs: nodes begin in turn, and time passes in ticks of 10 ms\n";
 
 static int usage(const char *what)
 {

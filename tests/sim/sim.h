@@ -66,7 +66,7 @@ struct sim_hub {
     unsigned batch;          /* events that are taken before deadlines are looked at again */
     _Atomic uint64_t restart_slot_us;
     struct ph_traits traits;
-    bool goes_on;      /* another frame follows in this tick */
+    bool goes_on;      /* more from the links follows in this tick */
     bool handles_exit; /* the present step is about the end of an instance */
 };
 
@@ -106,7 +106,7 @@ struct sim {
     /* Not 0: time passes in such ticks. A node takes all frames of a tick at once, and ends its
      * step after the last one, since that looks at all members. */
     uint64_t tick_us;
-    uint64_t wire_bytes; /* of the packets that are on their way */
+    uint64_t wire_bytes, waits; /* of the packets on their way; turns that were put off for them */
     struct sim_item **heap;
     size_t items, item_capacity;
     uint64_t tie;
