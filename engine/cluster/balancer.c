@@ -49,22 +49,27 @@ static double score(const struct ph_load *history, size_t count, double decay)
 }
 
 /* A full node still gets a little, so that children have a place when all are full. */
-static uint64_t capacity_of(const struct ph_candidate *node)
+static uint32_t capacity_of(const struct ph_candidate *node)
 {
-    return node->weight * (uint64_t)(1000 * (node->load < 0.9 ? 1 - node->load : 0.1));
+    return node->weight * (uint32_t)(1000 * (node->load < 0.9 ? 1 - node->load : 0.1));
 }
 
-/* By the id, not the lowest load: all children of one interval would go to the same node. */
+/* By the id, not the lowest load: all children of one interval would go to the same node. And by
+ * rendezvous hashing, so that a small change of a load changes the node of few ids. */
 static size_t choose(const char *id, const struct ph_candidate *nodes, size_t count)
 {
-    uint64_t total = 0;
-    for (size_t i = 0; i < count; i++)
-        total += capacity_of(&nodes[i]);
-    uint64_t point = total ? ph_name_hash(id, strlen(id)) % total : 0;
-    size_t chosen = 0;
-    for (; chosen + 1 < count && point >= capacity_of(&nodes[chosen]); chosen++)
-        point -= capacity_of(&nodes[chosen]);
-    return chosen;
+    uint64_t hashes[PH_OWNERS_MAX];
+    uint32_t capacities[PH_OWNERS_MAX], order[PH_OWNERS_MAX];
+    struct ph_owners owners;
+    if (count < 2)
+        return 0;
+    for (size_t i = 0; i < count; i++) {
+        hashes[i] = ph_name_hash(nodes[i].name, strlen(nodes[i].name));
+        capacities[i] = capacity_of(&nodes[i]);
+    }
+    ph_owners_init(&owners, hashes, capacities, (uint32_t)count, order);
+    uint32_t chosen = ph_owner_of(&owners, ph_name_hash(id, strlen(id)));
+    return chosen < count ? order[chosen] : 0;
 }
 
 const struct ph_balancer ph_balancer_by_load = {.score = score, .choose = choose};

@@ -205,6 +205,21 @@ static void own_balancer_packs_a_node(void **state)
     fc_destroy(c);
 }
 
+/* So `plan` and `owner` still hold after the next scoreboard. */
+static void small_change_of_a_load_moves_few_choices(void **state)
+{
+    (void)state;
+    struct ph_candidate nodes[] = {{"n1", "", 1, 0.30}, {"n2", "", 1, 0.20}, {"n3", "", 1, 0.25}};
+    unsigned changed = 0;
+    for (unsigned number = 1; number <= 1000; number++) {
+        nodes[1].load = 0.20;
+        size_t before = ph_balancer_by_load.choose(fc_id(number), nodes, 3);
+        nodes[1].load = 0.23;
+        changed += ph_balancer_by_load.choose(fc_id(number), nodes, 3) != before;
+    }
+    assert_in_range(changed, 1, 30);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -218,6 +233,7 @@ int main(void)
         cmocka_unit_test(moves_keep_to_the_budget),
         cmocka_unit_test(scoreboard_is_told_to_hooks),
         cmocka_unit_test(own_balancer_packs_a_node),
+        cmocka_unit_test(small_change_of_a_load_moves_few_choices),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
