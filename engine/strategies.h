@@ -23,7 +23,14 @@ struct ph_load {
 struct ph_candidate {
     const char *name, *labels;
     uint32_t weight;
-    double load; /* its last score */
+    double load; /* its last score, under distribution=balancer */
+};
+
+/* distribution=hash */
+struct ph_distributor {
+    /* The index of the node for a child, among at least one. It is asked again when the nodes
+     * change, and the child moves if the answer is another one. */
+    size_t (*choose)(const char *id, const struct ph_candidate *nodes, size_t count);
 };
 
 /* distribution=balancer */
@@ -68,7 +75,8 @@ struct ph_strategies {
     const struct ph_quorum_rule *quorum; /* partition=dynamic */
     const struct ph_relay *relay;
     const struct ph_quorum_rule *static_quorum;
-    uint64_t reserved[3];
+    const struct ph_distributor *distribution;
+    uint64_t reserved[2];
 };
 
 #endif

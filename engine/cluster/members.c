@@ -118,7 +118,9 @@ static void put_strategies(struct ph_hub *hub, struct ph_members *list)
                             list->replica_model == PH_REPLICA_ACTIVE_ACTIVE &&
                             all_speak(hub->cluster, PH_PROTOCOL_STAYING);
     list->streams = options->replica_stream_ms != 0;
-    list->steered = list->leader != PH_NO_MEMBER || list->replica_factor;
+    list->table =
+        options->distribution == PH_DISTRIBUTION_HASH ? hub->strategies.distribution : NULL;
+    list->steered = list->leader != PH_NO_MEMBER || list->replica_factor || list->table;
     list->balancer = hub->strategies.balancer;
     list->redundancy = hub->strategies.redundancy;
     ph_gossip_review(hub);

@@ -84,14 +84,15 @@ struct ph_members {
     bool partitioned;
     bool has_traits; /* all in the view have them, so weights and rules apply */
     enum ph_distribution distribution;
-    /* Owners depend on where a child and its replicas are: a balancer or replicas are in use. */
+    /* A balancer, replicas or `table` have a say in who owns a child. */
     bool steered;
     uint16_t leader;         /* slot of the balancer's leader, or PH_NO_MEMBER */
     uint32_t replica_factor; /* 0: children have no replicas */
     enum ph_replica_model replica_model;
-    bool streams;         /* replica.stream is set */
-    bool ranks_replicas;  /* they follow the preference of distribution=guided */
-    bool keeps_primaries; /* see ph_replica_keeps_primary_rcu */
+    bool streams;                       /* replica.stream is set */
+    bool ranks_replicas;                /* they follow the preference of distribution=guided */
+    bool keeps_primaries;               /* see ph_replica_keeps_primary_rcu */
+    const struct ph_distributor *table; /* an embedder's, in the place of the hash; or NULL */
     const struct ph_balancer *balancer;
     const struct ph_redundancy *redundancy;
     /* Nodes in the view; votes needed, 0: no quorum strategy. */
@@ -132,11 +133,13 @@ static inline uint64_t ph_entry_spread_to(const struct ph_entry *entry)
  * choice, balancer.h and replicas.h change it. PH_NO_MEMBER: there is no owner, because all nodes
  * drain or none may run the child. `entry` may be NULL. */
 uint16_t ph_members_owner(const struct ph_members *, uint64_t id_hash, const struct ph_entry *);
+/* The same for an id that has no child, if one without rules were started now. */
+uint16_t ph_members_new_owner(const struct ph_members *, const char *id, const struct ph_entry *);
 /* The same for a child with rules, and the node that it was spread to (0: none). */
 uint16_t ph_members_ruled_owner(const struct ph_members *, uint64_t id_hash,
                                 const struct ph_entry *, const struct ph_spec *,
                                 uint64_t spread_to);
-/* What the balancer and replicas make of `first`, the owner without them. Only if `steered`. */
+/* What the strategies make of `first`, the owner without them. Only if `steered`. */
 uint16_t ph_members_steered_owner(const struct ph_members *, const struct ph_entry *,
                                   const struct ph_spec *, uint16_t first);
 /* Fills `owners`, `owner_slot` and `has_traits` from the list. `may_own` is by slot. */

@@ -1,5 +1,7 @@
 /* Computes from a list of members which node owns a child. Any thread, in a read section. See
  * members.h. */
+#include <string.h>
+
 #include "engine/base/base.h"
 #include "engine/cluster/members.h"
 #include "engine/cluster/replicas.h"
@@ -161,21 +163,25 @@ static uint16_t staying_holder(const struct ph_members *members, const struct ph
     return PH_NO_MEMBER;
 }
 
-static uint16_t balanced_owner(const struct ph_members *members, const struct ph_entry *entry,
-                               const struct ph_spec *spec)
+/* Asks a strategy. Without `spec` all owners are candidates. PH_NO_MEMBER: there is none. */
+static uint16_t chosen_owner(const struct ph_members *members,
+                             size_t (*strategy)(const char *, const struct ph_candidate *, size_t),
+                             const char *id, const struct ph_entry *entry,
+                             const struct ph_spec *spec)
 {
     struct ph_candidate nodes[PH_OWNERS_MAX];
     uint16_t slots[PH_OWNERS_MAX];
     size_t count = 0;
     for (uint32_t i = 0; i < members->owners.count; i++) {
         const struct ph_member_info *info = &members->list[members->owner_slot[i]];
-        if (!ph_member_may_run(info, spec, entry))
+        double load = members->leader == PH_NO_MEMBER ? 0 : (double)info->load / PH_LOAD_FULL;
+        if (spec && !ph_member_may_run(info, spec, entry))
             continue;
         slots[count] = members->owner_slot[i];
-        nodes[count++] = (struct ph_candidate){info->name, info->traits.labels, info->traits.weight,
-                                               (double)info->load / PH_LOAD_FULL};
+        nodes[count++] =
+            (struct ph_candidate){info->name, info->traits.labels, info->traits.weight, load};
     }
-    return count ? slots[members->balancer->choose(entry->id, nodes, count) % count] : PH_NO_MEMBER;
+    return count ? slots[strategy(id, nodes, count) % count] : PH_NO_MEMBER;
 }
 
 /* Between two active instances a move would only restart one of them. */
@@ -189,8 +195,8 @@ static bool is_one_of_equals(const struct ph_members *members, const struct ph_e
     return set.has[holder];
 }
 
-/* A pin comes before both strategies, and `spread=` before the balancer. A child that is spread and
- * still runs goes straight to its node, not by way of a replica. */
+/* A pin comes before all strategies, and `spread=` before those that choose a node. A child that is
+ * spread and still runs goes straight to its node, not by way of a replica. */
 uint16_t ph_members_steered_owner(const struct ph_members *members, const struct ph_entry *entry,
                                   const struct ph_spec *spec, uint16_t first)
 {
@@ -198,14 +204,18 @@ uint16_t ph_members_steered_owner(const struct ph_members *members, const struct
     if (first == PH_NO_MEMBER || !members->has_traits ||
         ph_pin_is_to(pin_of(entry), members->list[first].name_hash))
         return first;
-    uint16_t owner = staying_holder(members, entry, spec);
+    uint16_t owner = members->table && !spec->spread
+                         ? chosen_owner(members, members->table->choose, entry->id, entry, spec)
+                         : PH_NO_MEMBER;
+    first = owner == PH_NO_MEMBER ? first : owner;
+    owner = staying_holder(members, entry, spec);
     if (owner != PH_NO_MEMBER)
         return balances || is_one_of_equals(members, entry, first, owner) ? owner : first;
     if (ph_entry_spread_to(entry) && ph_spread_holder(members, entry) != PH_NO_MEMBER)
         return first;
     owner = ph_replica_heir_rcu(members, entry);
     if (owner == PH_NO_MEMBER && balances)
-        owner = balanced_owner(members, entry, spec);
+        owner = chosen_owner(members, members->balancer->choose, entry->id, entry, spec);
     return owner == PH_NO_MEMBER ? first : owner;
 }
 
@@ -229,4 +239,14 @@ uint16_t ph_members_owner(const struct ph_members *members, uint64_t id_hash,
     if (spec && (members->steered || ph_rules_exist(spec) || ph_entry_spread_to(entry)))
         return guided_owner(members, id_hash, entry, spec);
     return plain_owner(members, id_hash, entry);
+}
+
+uint16_t ph_members_new_owner(const struct ph_members *members, const char *id,
+                              const struct ph_entry *entry)
+{
+    if (members->has_traits && members->table)
+        return chosen_owner(members, members->table->choose, id, NULL, NULL);
+    if (members->has_traits && members->leader != PH_NO_MEMBER)
+        return chosen_owner(members, members->balancer->choose, id, NULL, NULL);
+    return plain_owner(members, ph_name_hash(id, strlen(id)), entry);
 }

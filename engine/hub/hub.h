@@ -67,7 +67,7 @@ struct ph_hub {
     struct ph_shared_options *shared;
     const char *node_name; /* borrowed, as are the node's traits */
     const struct ph_traits *traits;
-    struct ph_strategies strategies; /* constant; none is NULL */
+    struct ph_strategies strategies; /* constant; only `distribution` may be NULL */
     struct ph_ports ports;
     struct ph_prng prng;
     struct ph_registry *registry;

@@ -85,7 +85,7 @@ void ph_super_update(struct ph_hub *, struct ph_child *, struct ph_spec *);
 static inline bool ph_hub_guides(const struct ph_hub *hub, const struct ph_spec *spec)
 {
     return ph_rules_exist(spec) || hub->options.distribution >= PH_DISTRIBUTION_EVEN ||
-           hub->options.redundancy != PH_REDUNDANCY_SINGLE;
+           hub->options.redundancy != PH_REDUNDANCY_SINGLE || hub->strategies.distribution;
 }
 
 /* Does the child wait, without an instance, for a node that its rules allow? */

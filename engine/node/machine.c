@@ -37,6 +37,7 @@ static struct ph_strategies complete(const struct ph_strategies *own)
         .quorum = own->quorum ? own->quorum : &ph_quorum_dynamic,
         .relay = own->relay ? own->relay : &ph_relay_tree,
         .static_quorum = own->static_quorum ? own->static_quorum : &ph_quorum_static,
+        .distribution = own->distribution,
     };
 }
 

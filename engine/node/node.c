@@ -76,7 +76,8 @@ static int set_strategies(struct ph_node *node, const struct ph_strategies *own,
         return 0;
     if ((own->balancer && !(own->balancer->score && own->balancer->choose)) ||
         (own->redundancy && !own->redundancy->copies) || lacks_function(own->quorum) ||
-        lacks_function(own->static_quorum) || (own->relay && !own->relay->parent))
+        lacks_function(own->static_quorum) || (own->relay && !own->relay->parent) ||
+        (own->distribution && !own->distribution->choose))
         return ph_error_set(error, PH_EUSAGE, "strategies: fill all functions of a table");
     node->strategies = *own;
     return 0;

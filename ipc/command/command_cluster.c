@@ -95,7 +95,9 @@ static void find_owner(struct ph_session *session, const char *id, size_t length
     const struct ph_members *members = ph_hub_directory(hub) ? ph_members_rcu(hub) : NULL;
     if (members) {
         const struct ph_entry *entry = ph_directory_find_rcu(ph_hub_directory(hub), id, length);
-        uint16_t slot = ph_members_owner(members, ph_name_hash(id, length), entry);
+        uint16_t slot = entry && ph_entry_spec_rcu(entry)
+                            ? ph_members_owner(members, ph_entry_hash(entry), entry)
+                            : ph_members_new_owner(members, id, entry);
         found = slot < members->count ? members->list[slot].name : "";
     }
     memcpy(name, found, strlen(found) + 1);

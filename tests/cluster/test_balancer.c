@@ -220,6 +220,26 @@ static void small_change_of_a_load_moves_few_choices(void **state)
     assert_in_range(changed, 1, 30);
 }
 
+/* `owner` of an id that has no child yet. */
+static void new_id_goes_where_it_was_expected(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, OPTIONS);
+    c->nodes[1]->load = 80;
+    fc_run(c, 5000);
+    assert_int_equal(fc_set(c, 0, "balancer.push_interval=1h\n"), 0);
+    fc_run(c, 2000);
+    char expected[100];
+    for (unsigned i = 0; i < 100; i++) {
+        const struct ph_members *members = fc_members(c, 2);
+        expected[i] = members->list[ph_members_new_owner(members, fc_id(i + 1), NULL)].name[1];
+    }
+    fc_start_many(c, 100, "");
+    for (unsigned i = 0; i < 100; i++)
+        assert_int_equal('1' + fc_where(c, fc_id(i + 1)), expected[i]);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -234,6 +254,7 @@ int main(void)
         cmocka_unit_test(scoreboard_is_told_to_hooks),
         cmocka_unit_test(own_balancer_packs_a_node),
         cmocka_unit_test(small_change_of_a_load_moves_few_choices),
+        cmocka_unit_test(new_id_goes_where_it_was_expected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

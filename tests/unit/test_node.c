@@ -503,6 +503,10 @@ static void strategy_without_all_functions_is_refused(void **state)
         .name = "n1",
         .strategies = &(struct ph_strategies){.static_quorum = &(struct ph_quorum_rule){0}}};
     assert_int_equal(ph_node_create(&empty, &node, NULL), PH_EUSAGE);
+    const struct ph_node_config blind = {
+        .name = "n1",
+        .strategies = &(struct ph_strategies){.distribution = &(struct ph_distributor){0}}};
+    assert_int_equal(ph_node_create(&blind, &node, NULL), PH_EUSAGE);
 }
 
 int main(void)
