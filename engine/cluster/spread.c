@@ -130,6 +130,11 @@ void ph_spread_review(struct ph_hub *hub, struct ph_entry *entry)
     if (spread->few != (children <= PH_SPREAD_MAX) &&
         hub->options.distribution == PH_DISTRIBUTION_EVEN) {
         spread->few = !spread->few;
+        if (!spread->few)
+            ph_hub_record(
+                hub, "spread_off", "", 0,
+                "the hub has more than %d children: distribution=even places them by their hashes",
+                PH_SPREAD_MAX);
         ph_cluster_scan(hub);
     }
     if (!ph_spread_applies(ph_members_rcu(hub), ph_entry_spec_rcu(entry), children)) {

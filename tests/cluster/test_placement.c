@@ -450,13 +450,15 @@ static void pin_older_than_the_intent_spreads_anew(void **state)
 static void too_many_children_are_not_spread(void **state)
 {
     (void)state;
-    struct fake_cluster *c = create(4, "");
-    start(c, "a[1..1100]", "spread=node");
-    assert_int_equal(fake_count_records(fc_hub(c, 0), "spread_off"), 1);
-    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), "a[1001..1100]"), 5000), 0);
-    fc_settle(c);
-    assert_loads(c, "a", PH_SPREAD_MAX, "250 250 250 250");
-    fc_destroy(c);
+    for (unsigned even = 0; even < 2; even++) {
+        struct fake_cluster *c = create(4, even ? "distribution=even" : "");
+        start(c, "a[1..1100]", even ? "" : "spread=node");
+        assert_int_equal(fake_count_records(fc_hub(c, 0), "spread_off"), 1);
+        assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), "a[1001..1100]"), 5000), 0);
+        fc_settle(c);
+        assert_loads(c, "a", PH_SPREAD_MAX, "250 250 250 250");
+        fc_destroy(c);
+    }
 }
 
 /* ---- All together ---------------------------------------------------------------------------- */
