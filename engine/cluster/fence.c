@@ -97,8 +97,12 @@ static void fire_partition(struct ph_hub *hub, enum ph_hook hook)
     if (!ph_hooks_wanted(hub, hook))
         return;
     struct ph_text fields = PH_TEXT_INIT;
-    ph_text_printf(&fields, "\"nodes\":%u,\"needed\":%llu", hub->cluster->in_view,
-                   (unsigned long long)ph_quorum_needed(hub));
+    unsigned reached = 1; /* the lease may end before silent members are out of the view */
+    for (uint16_t slot = 1; slot < hub->cluster->count; slot++)
+        reached += hub->cluster->members[slot]->info.in_view &&
+                   ph_member_is_heard(hub->cluster, hub->cluster->members[slot], hub->now_ms);
+    ph_text_printf(&fields, "\"nodes\":%u,\"needed\":%llu,\"reached\":%u", hub->cluster->in_view,
+                   (unsigned long long)ph_quorum_needed(hub), reached);
     ph_hooks_fire(hub, hook, ph_text_str(&fields));
     ph_text_fini(&fields);
 }

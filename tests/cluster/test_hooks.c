@@ -1,5 +1,5 @@
 /* The hooks of nodes, moves and drains: on which node they fire, in which order, and with what. */
-#include "tests/lib/fakecluster.h"
+#include "tests/lib/fakecluster_many.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -194,6 +194,19 @@ static void hooks_of_a_replica_say_so(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* The lease ends while the silent node is still in the view, so `nodes` alone looks like a quorum.
+ */
+static void partition_tells_how_many_nodes_answer(void **state)
+{
+    struct fake_cluster *c = *state;
+    assert_int_equal(fc_set(c, 0, "partition=static\nstatic.size=2\n"), 0);
+    fc_settle(c);
+    listen(c, 0, "partitioned");
+    fc_split(c, 1);
+    fc_run(c, 5000);
+    expect(0, "partitioned \"nodes\":2,\"needed\":2,\"reached\":1\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -201,6 +214,7 @@ int main(void)
         TEST(redistribution_has_a_begin_for_each_end),
         TEST(move_and_takeover_are_told),
         TEST(hooks_of_a_replica_say_so),
+        TEST(partition_tells_how_many_nodes_answer),
         TEST(failed_move_delivers_nothing),
         TEST(start_that_is_handed_on_is_told),
         TEST(end_of_a_drain_is_told_where_it_was_asked),
