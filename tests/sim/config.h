@@ -48,7 +48,8 @@ struct sim_config {
     bool majority, strict; /* strict: a quorum counts from all nodes, so no two sides have one */
     uint64_t percent, window_ms; /* of the world `dynamic` */
     unsigned factor, recipients; /* of `replicas` and `gossip`; factor 0: all */
-    bool passive, even;          /* of `replicas` and `placed` */
+    bool passive;                /* of `replicas` */
+    enum { SIM_BY_HASH, SIM_BY_TABLE, SIM_EVEN, SIM_GUIDED } distribution; /* of `placed` */
     uint64_t stream_ms;
     uint64_t heartbeat_ms, dead_after_ms, lease_ms, migrate_timeout_ms, move_rate, in_flight;
     uint64_t hot_child_ms, hot_state_ms, hot_retention_ms;

@@ -31,7 +31,8 @@ void sim_draw_strategies(struct sim_config *config, uint64_t seed)
     config->passive = sim_chance(&prng, 700);
     config->stream_ms = sim_chance(&prng, 600) ? sim_between(&prng, 500, 5000) : 0;
     config->recipients = (unsigned)sim_between(&prng, 1, 2);
-    config->even = sim_chance(&prng, 300);
+    if (sim_has(config, SIM_PLACED) && !sim_has(config, SIM_BALANCER))
+        config->distribution = ph_prng_below(&prng, SIM_GUIDED + 1);
 }
 
 void sim_say_strategies(const struct sim_config *config, struct ph_text *lines)
@@ -48,8 +49,9 @@ void sim_say_strategies(const struct sim_config *config, struct ph_text *lines)
     if (sim_has(config, SIM_BALANCER))
         ph_text_put(lines,
                     "distribution=balancer\nbalancer.push_interval=2s\nbalancer.history=3\n");
-    else if (sim_has(config, SIM_PLACED) && config->even)
-        ph_text_put(lines, "distribution=even\n");
+    else if (config->distribution >= SIM_EVEN)
+        ph_text_printf(lines, "distribution=%s\n",
+                       config->distribution == SIM_EVEN ? "even" : "guided");
     if (sim_has(config, SIM_GOSSIP))
         ph_text_printf(lines, "sync=gossip\ngossip.recipients=%u\n", config->recipients);
     if (sim_has(config, SIM_CONSENT))
@@ -68,16 +70,47 @@ const struct ph_traits *sim_traits_of(struct sim_hub *hub)
     return &hub->traits;
 }
 
+/* Nearly every change of the nodes moves every child. */
+static size_t choose_by_modulus(const char *id, const struct ph_candidate *nodes, size_t count)
+{
+    (void)nodes;
+    return sim_id_of(id) % count;
+}
+
+struct ph_strategies sim_strategies_of(const struct sim_config *config)
+{
+    static const struct ph_distributor table = {.choose = choose_by_modulus};
+    return (struct ph_strategies){.distribution =
+                                      config->distribution == SIM_BY_TABLE ? &table : NULL};
+}
+
+static void set_rule(struct ph_spec *spec, const char *key, const char *value)
+{
+    struct ph_error error = {0};
+    int rc = ph_spec_set(spec, key, value, &error);
+    ph_assert(rc == 0);
+}
+
+void sim_guide(const struct sim_config *config, struct ph_spec *spec)
+{
+    if (config->distribution == SIM_GUIDED && !spec->on)
+        set_rule(spec, "on", "n2,n1,n0");
+}
+
 void sim_draw_rules(struct sim *sim, struct ph_spec *spec)
 {
-    static const char *const rules[][2] = {
-        {"on", "label:zone=a"}, {"not_on", "n1"}, {"spread", "node"}, {"spread", "label:zone"}};
-    struct ph_error error = {0};
-    if (!sim_has(&sim->config, SIM_PLACED) || sim_chance(&sim->requests, 300))
+    static const char *const rules[][2] = {{"on", "label:zone=a"},
+                                           {"on", "n2,n1,n0"},
+                                           {"not_on", "n1"},
+                                           {"spread", "node"},
+                                           {"spread", "label:zone"}};
+    if (!sim_has(&sim->config, SIM_PLACED))
         return;
-    const char *const *rule = rules[ph_prng_below(&sim->requests, PH_COUNT_OF(rules))];
-    int rc = ph_spec_set(spec, rule[0], rule[1], &error);
-    ph_assert(rc == 0);
+    for (uint64_t left = ph_prng_below(&sim->requests, 3); left; left--) {
+        const char *const *rule = rules[ph_prng_below(&sim->requests, PH_COUNT_OF(rules))];
+        set_rule(spec, rule[0], rule[1]);
+    }
+    sim_guide(&sim->config, spec);
 }
 
 void sim_measure(void *hub)
@@ -97,7 +130,8 @@ void sim_measure(void *hub)
 
 static bool is_allowed(const struct ph_spec *spec, unsigned node)
 {
-    return !(spec->on && node % 2) && !(spec->not_on && node == 1);
+    bool on = !spec->on || (strcmp(spec->on, "label:zone=a") == 0 ? node % 2 == 0 : node <= 2);
+    return on && !(spec->not_on && node == 1);
 }
 
 void sim_check_allowed(const struct sim_instance *instance)

@@ -8,7 +8,10 @@
 void sim_draw_strategies(struct sim_config *, uint64_t seed);
 void sim_say_strategies(const struct sim_config *, struct ph_text *lines); /* of hub options */
 const struct ph_traits *sim_traits_of(struct sim_hub *);                   /* NULL: none */
+struct ph_strategies sim_strategies_of(const struct sim_config *);
 void sim_draw_rules(struct sim *, struct ph_spec *);
+/* Gives it the `on=` that distribution=guided demands, if it has none. */
+void sim_guide(const struct sim_config *, struct ph_spec *);
 void sim_measure(void *hub); /* for the work port */
 
 /* It begins on a node that its rules allow, or those of the spec that replaces it. */
