@@ -150,6 +150,22 @@ bool ph_replica_keeps_primary_rcu(const struct ph_members *members, const struct
     return holder == members->owner_slot[first] || has[holder];
 }
 
+bool ph_replica_lacks_nodes_rcu(const struct ph_members *members, const char *id,
+                                const struct ph_entry *entry, const struct ph_spec *spec,
+                                struct ph_text *why)
+{
+    if (!members->replica_factor || !spec || ph_spec_is_job(spec))
+        return false;
+    uint32_t wanted = members->redundancy->copies(id, members->replica_factor), able = 0;
+    for (uint32_t i = 0; i < members->owners.count; i++)
+        able += ph_member_may_run(owner_at(members, i), spec, entry);
+    if (!able || able >= wanted || wanted == UINT32_MAX)
+        return false;
+    ph_text_printf(why, "only %u of its %u instances %s a node", able, wanted,
+                   able == 1 ? "has" : "have");
+    return true;
+}
+
 /* ---- For the hub's actor --------------------------------------------------------------------- */
 
 /* False: the primary does not run, and replicas stay as they are. */

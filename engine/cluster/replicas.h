@@ -59,6 +59,11 @@ uint16_t ph_replica_heir_rcu(const struct ph_members *, const struct ph_entry *)
 bool ph_replica_keeps_primary_rcu(const struct ph_members *, const struct ph_entry *,
                                   uint16_t holder);
 
+/* Are there fewer nodes for the child than replica.factor asks for? Then appends how many. `entry`
+ * may be NULL. */
+bool ph_replica_lacks_nodes_rcu(const struct ph_members *, const char *id, const struct ph_entry *,
+                                const struct ph_spec *, struct ph_text *why);
+
 static inline bool ph_replicas_matter(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     return hub->options.redundancy != PH_REDUNDANCY_SINGLE || ph_entry_first_replica_rcu(entry);

@@ -6,6 +6,7 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/child/process/monitor.h"
+#include "engine/cluster/replicas.h"
 #include "engine/node/host.h"
 #include "ipc/command/child_row.h"
 
@@ -109,6 +110,10 @@ static void put_why(struct ph_hub *hub, const struct ph_child_row *row, struct p
              !ph_entry_first_unfit_rcu(entry))
         ph_text_put(out, ", for the node that it is pinned to may have none");
     put_rules(members, ph_entry_spec_rcu(entry), out);
+    struct ph_text lack = PH_TEXT_INIT;
+    if (ph_replica_lacks_nodes_rcu(members, entry->id, entry, ph_entry_spec_rcu(entry), &lack))
+        ph_text_printf(out, "; %s", lack.data);
+    ph_text_fini(&lack);
     for (const struct ph_unfit *unfit = ph_entry_first_unfit_rcu(entry); unfit;
          unfit = ph_unfit_next_rcu(unfit))
         if (unfit->member < members->count)

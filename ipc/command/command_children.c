@@ -5,6 +5,7 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/op.h"
+#include "engine/cluster/replicas.h"
 #include "engine/spec/spec.h"
 #include "engine/spec/spec_keys.h"
 #include "ipc/command/command_result.h"
@@ -179,18 +180,45 @@ static int report_start(struct ph_session *session, const struct ph_args *args,
                : ph_session_await_up(session, op, asked, "started", timeout_ms);
 }
 
+/* Names the first child whose rules leave too few nodes for its replicas. It is started all the
+ * same, since such nodes may come later. */
+static void find_lack(struct ph_hub *hub, const struct ph_args *args, const struct ph_ids *ids,
+                      struct ph_text *note)
+{
+    struct ph_text lack = PH_TEXT_INIT;
+    size_t cursor = 0;
+    ph_rcu_enter();
+    const struct ph_members *members = ph_hub_directory(hub) ? ph_members_rcu(hub) : NULL;
+    for (size_t i = 0; members && !lack.length && i < (args->specs ? args->spec_count : 1); i++) {
+        const struct ph_spec *spec = args->specs ? args->specs[i] : args->spec;
+        const char *id = ph_ids_next(ids, &cursor, NULL);
+        if (id && (spec->on || spec->not_on) &&
+            ph_replica_lacks_nodes_rcu(members, id, NULL, spec, &lack)) {
+            ph_text_printf(note, "%s: %s by ", id, lack.data);
+            ph_rules_print(spec, note);
+        }
+    }
+    ph_rcu_exit();
+    ph_text_fini(&lack);
+}
+
 static int start_new(struct ph_session *session, const struct ph_args *args, struct ph_ids *ids)
 {
     struct ph_start_options options = start_options(session, args);
     struct ph_op *op = NULL, **result = ph_args_op(args, &op);
     struct ph_error error = {0};
     struct ph_ids asked = {0};
+    struct ph_text lack = PH_TEXT_INIT;
+    find_lack(session->hub, args, ids, &lack);
     int rc = result && ids->count <= EXPLAINED_MAX ? copy_ids(ids, &asked) : 0;
     if (rc == 0)
         rc = args->specs ? ph_start_each(session->hub, ids, args->specs, &options, result, &error)
                          : ph_start(session->hub, ids, args->spec, &options, result, &error);
+    if (rc == 0 && lack.length)
+        ph_session_note(session, "%s: allow more nodes, or lower replica.factor", lack.data);
     rc = rc < 0 ? ph_session_refuse(session, NULL, rc, &error)
                 : report_start(session, args, &asked, op);
+    ph_text_fini(&lack);
     ph_ids_fini(&asked);
     return rc;
 }

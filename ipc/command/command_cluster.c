@@ -178,6 +178,8 @@ static int say_plan_object(struct ph_session *session, const struct ph_plan *pla
         PH_NUMBER("ends_quorum", BOOL, plan->ends_quorum),
         PH_NUMBER("homeless", UINT, plan->unavailable),
         PH_JSON("to", plan->targets.data),
+        PH_NUMBER("new_replicas", UINT, plan->replicas),
+        PH_NUMBER("fewer_replicas", UINT, plan->thinned),
         {.text = NULL},
     };
     int rc = ph_session_object(session, "plan", values);
@@ -209,6 +211,11 @@ static int say_plan_rows(struct ph_session *session, const struct ph_plan *plan)
     if (plan->unavailable)
         ph_session_note(session, "%llu of them would have no node to run on",
                         (unsigned long long)plan->unavailable);
+    if (plan->replicas)
+        ph_session_note(session, "%llu replicas would start", (unsigned long long)plan->replicas);
+    if (plan->thinned)
+        ph_session_note(session, "%llu children would have fewer replicas",
+                        (unsigned long long)plan->thinned);
     if (plan->ends_quorum)
         ph_session_note(
             session,

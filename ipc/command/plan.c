@@ -7,6 +7,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/error.h"
+#include "engine/cluster/replicas.h"
 #include "engine/cluster/spread.h"
 #include "engine/node/host.h"
 #include "engine/node/node.h"
@@ -114,10 +115,28 @@ static void count_quorum(struct ph_hub *hub, struct ph_plan *plan)
     ph_rcu_exit();
 }
 
-static void note_move(struct planner *planner, const char *id, uint16_t from, uint16_t to)
+static void note_replicas(struct planner *planner, const struct ph_entry *entry, uint16_t from,
+                          uint16_t to)
+{
+    struct ph_replica_set before, after;
+    int gain = 0;
+    if (!entry || !planner->before->replica_factor || from == PH_NO_MEMBER || to == PH_NO_MEMBER)
+        return;
+    ph_replica_set_rcu(planner->before, entry, from, &before);
+    ph_replica_set_rcu(planner->after, entry, to, &after);
+    for (uint16_t slot = 0; slot < planner->after->count; slot++) {
+        planner->plan->replicas += after.has[slot] && !before.has[slot];
+        gain += after.has[slot] - before.has[slot];
+    }
+    planner->plan->thinned += gain < 0;
+}
+
+static void note_move(struct planner *planner, const char *id, const struct ph_entry *entry,
+                      uint16_t from, uint16_t to)
 {
     struct ph_plan *plan = planner->plan;
     const struct ph_member_info *list = planner->after->list;
+    note_replicas(planner, entry, from, to);
     if (from == to)
         return;
     plan->moves++;
@@ -155,7 +174,7 @@ static bool look(void *arg, struct ph_subject *subject)
         planner->spread[planner->spread_count++] =
             (struct ph_spread_child){.entry = entry, .spec = spec};
     else
-        note_move(planner, id, owner_of(planner->before, hash, entry, spec),
+        note_move(planner, id, entry, owner_of(planner->before, hash, entry, spec),
                   owner_of(planner->after, hash, entry, spec));
     return true;
 }
@@ -174,7 +193,7 @@ static void look_at_all_rcu(struct planner *planner, struct ph_hub *hub)
         uint16_t to = child->slot;
         if (planner->after->steered)
             to = ph_members_steered_owner(planner->after, child->entry, child->spec, to);
-        note_move(planner, child->entry->id,
+        note_move(planner, child->entry->id, child->entry,
                   ph_members_owner(planner->before, child->hash, child->entry), to);
     }
 }

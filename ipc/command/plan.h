@@ -34,6 +34,8 @@ struct ph_plan_row {
 struct ph_plan {
     uint64_t moves;       /* children whose owner changes */
     uint64_t unavailable; /* those that would have no owner */
+    uint64_t replicas;    /* that would begin */
+    uint64_t thinned;     /* children that would have fewer replicas than now */
     /* For a leave: `left` nodes would remain, fewer than the `needed` ones for a quorum. Then all
      * children would stop. */
     bool ends_quorum;

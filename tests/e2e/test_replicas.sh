@@ -56,6 +56,18 @@ settled n1 n2 n3
 rule "one node leads the balancer, and each has a load"
 same '1 3' "$(ask n3 nodes 'f"""{sum(n["leader"] for n in v)} {sum(0 <= n["load_percent"] <= 100 for n in v)}"""')"
 
+rule "start, child and plan say when there are too few nodes for the replicas"
+on n1 'start two module=kv on=n1,n2'
+silent
+on n1 'start one module=kv on=n3,n9'
+says 'one: only 1 of its 2 instances has a node by on=n3,n9: allow more nodes, or lower replica.factor'
+settled n1 n2 n3
+same True "$(ask n2 'child one' '"only 1 of its 2 instances has a node" in v["why"]')"
+same False "$(ask n2 'child two' '"instances" in v["why"]')"
+same '0 1' "$(ask n1 'plan drain n2' '"%d %d" % (v["new_replicas"], v["fewer_replicas"])')"
+same '1 0' "$(ask n1 'plan join n9' '"%d %d" % (v["new_replicas"], v["fewer_replicas"])')"
+on n1 'stop all'
+
 rule "any node lists the active instance and the passive one"
 on n3 'drain n2' 'drain n3' 'start m module=counter' "start p -- sh $dir/plain.sh" \
     "start s socket=yes -- sh $PH_SOURCE_DIR/docs/examples/counter_child.sh" \
