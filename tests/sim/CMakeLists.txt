@@ -36,7 +36,7 @@ set_source_files_properties(${routine} PROPERTIES COMPILE_DEFINITIONS
 set(machine ${PROJECT_SOURCE_DIR}/engine/node/machine.c)
 target_sources(prochub-sim PRIVATE ${machine})
 set_source_files_properties(${machine} PROPERTIES COMPILE_DEFINITIONS ph_cluster_end_step=sim_end_step)
-target_link_libraries(prochub-sim PRIVATE ph_mesh ph_engine m $<$<BOOL:${PH_LARGE}>:PkgConfig::JEMALLOC>)
+target_link_libraries(prochub-sim PRIVATE ph_mesh ph_engine m)
 if(PH_SANITIZE STREQUAL "thread") # it has one thread, and no test there runs it
   set_target_properties(prochub-sim PROPERTIES EXCLUDE_FROM_ALL TRUE)
 endif()
