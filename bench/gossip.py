@@ -70,7 +70,7 @@ def turn(cluster, way, count):
     before = [counters(node) for node in cluster.nodes]
     times = list(time_changes(cluster, count))
     after = [counters(node) for node in cluster.nodes]
-    spans = [[now - was for now, was in zip(*pair)] for pair in zip(after, before)]
+    spans = [[end - begin for end, begin in zip(*pair)] for pair in zip(after, before)]
     rates = [sent / 1024 / seconds for seconds, sent, _ in spans]
     load = statistics.mean(100 * used / seconds for seconds, _, used in spans)
     return times, rates[0], statistics.mean(rates), load

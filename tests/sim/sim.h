@@ -28,9 +28,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "engine/base/prng.h"
 #include "engine/cluster/cluster.h"
 #include "ipc/link/mesh.h"
+#include "tests/sim/chance.h"
 #include "tests/sim/config.h"
 #include "tests/sim/disks.h"
 
@@ -161,19 +161,6 @@ void sim_crash(struct sim_node *);
 void sim_hub_begin(struct sim_node *);
 void sim_end_step(struct ph_hub *);
 void sim_post(struct sim_hub *, struct ph_event *);
-
-/* ---- Chance: a generator each, so that one kind of fault does not shift the others. ---------- */
-
-static inline bool sim_chance(struct ph_prng *prng, unsigned thousandths)
-{
-    return ph_prng_below(prng, 1000) < thousandths;
-}
-static inline uint64_t sim_between(struct ph_prng *prng, uint64_t low, uint64_t high)
-{
-    return low + ph_prng_below(prng, high - low + 1);
-}
-/* Exponential with that mean, in whole numbers. */
-uint64_t sim_exponential(struct ph_prng *, uint64_t mean);
 
 /* ---- network.c ----------------------------------------------------------------------------- */
 
