@@ -28,8 +28,9 @@ struct ph_candidate {
 
 /* distribution=hash */
 struct ph_distributor {
-    /* The index of the node for a child, among at least one. It is asked again when the nodes
-     * change, and the child moves if the answer is another one. */
+    /* The index of the node for a child, among at least one; all members list them in the same
+     * order. It is asked again when the nodes change, and the child moves then, unless active
+     * replicas keep it. */
     size_t (*choose)(const char *id, const struct ph_candidate *nodes, size_t count);
 };
 

@@ -142,6 +142,8 @@ uint16_t ph_members_ruled_owner(const struct ph_members *, uint64_t id_hash,
 /* What the strategies make of `first`, the owner without them. Only if `steered`. */
 uint16_t ph_members_steered_owner(const struct ph_members *, const struct ph_entry *,
                                   const struct ph_spec *, uint16_t first);
+/* May the strategies give the child another owner on other members, for a moment? */
+bool ph_members_may_differ(const struct ph_members *, const struct ph_entry *);
 /* Fills `owners`, `owner_slot` and `has_traits` from the list. `may_own` is by slot. */
 void ph_members_list_owners(struct ph_members *, const bool *may_own);
 

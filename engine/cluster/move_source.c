@@ -60,7 +60,7 @@ static bool begins_anew(const struct ph_transfer *move)
 /* The target may not know yet that it is the owner, and takes the child all the same. */
 static bool is_chosen_here(const struct ph_hub *hub, const struct ph_entry *entry)
 {
-    return ph_members_rcu(hub)->steered || ph_entry_first_unfit_rcu(entry) ||
+    return ph_members_may_differ(ph_members_rcu(hub), entry) || ph_entry_first_unfit_rcu(entry) ||
            ph_entry_spread_to(entry);
 }
 

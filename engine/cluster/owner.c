@@ -196,7 +196,8 @@ static bool is_one_of_equals(const struct ph_members *members, const struct ph_e
 }
 
 /* A pin comes before all strategies, and `spread=` before those that choose a node. A child that is
- * spread and still runs goes straight to its node, not by way of a replica. */
+ * spread or placed by a table, and still runs, goes straight to its node, not by way of a replica.
+ */
 uint16_t ph_members_steered_owner(const struct ph_members *members, const struct ph_entry *entry,
                                   const struct ph_spec *spec, uint16_t first)
 {
@@ -207,16 +208,25 @@ uint16_t ph_members_steered_owner(const struct ph_members *members, const struct
     uint16_t owner = members->table && !spec->spread
                          ? chosen_owner(members, members->table->choose, entry->id, entry, spec)
                          : PH_NO_MEMBER;
+    bool fixed = owner != PH_NO_MEMBER || ph_entry_spread_to(entry);
     first = owner == PH_NO_MEMBER ? first : owner;
     owner = staying_holder(members, entry, spec);
     if (owner != PH_NO_MEMBER)
         return balances || is_one_of_equals(members, entry, first, owner) ? owner : first;
-    if (ph_entry_spread_to(entry) && ph_spread_holder(members, entry) != PH_NO_MEMBER)
+    if (fixed && ph_spread_holder(members, entry) != PH_NO_MEMBER)
         return first;
     owner = ph_replica_heir_rcu(members, entry);
     if (owner == PH_NO_MEMBER && balances)
         owner = chosen_owner(members, members->balancer->choose, entry->id, entry, spec);
     return owner == PH_NO_MEMBER ? first : owner;
+}
+
+/* A table gives all nodes the same answer for a child that runs. If it does not, as while a program
+ * is upgraded, the target must refuse: otherwise it would send the child back, without end. */
+bool ph_members_may_differ(const struct ph_members *members, const struct ph_entry *entry)
+{
+    return members->steered &&
+           (!members->table || ph_spread_holder(members, entry) == PH_NO_MEMBER);
 }
 
 /* Not inlined, so that other children do not pay for its registers. */

@@ -194,7 +194,7 @@ static void find_lack(struct ph_hub *hub, const struct ph_args *args, const stru
         const char *id = ph_ids_next(ids, &cursor, NULL);
         if (id && (spec->on || spec->not_on) &&
             ph_replica_lacks_nodes_rcu(members, id, NULL, spec, &lack)) {
-            ph_text_printf(note, "%s: %s by ", id, lack.data);
+            ph_text_printf(note, "%s: %s; it has ", id, lack.data);
             ph_rules_print(spec, note);
         }
     }
@@ -214,10 +214,11 @@ static int start_new(struct ph_session *session, const struct ph_args *args, str
     if (rc == 0)
         rc = args->specs ? ph_start_each(session->hub, ids, args->specs, &options, result, &error)
                          : ph_start(session->hub, ids, args->spec, &options, result, &error);
-    if (rc == 0 && lack.length)
-        ph_session_note(session, "%s: allow more nodes, or lower replica.factor", lack.data);
     rc = rc < 0 ? ph_session_refuse(session, NULL, rc, &error)
                 : report_start(session, args, &asked, op);
+    if (rc == 0 && lack.length)
+        ph_session_note(session, "%s: add or undrain a node that matches, or lower replica.factor",
+                        lack.data);
     ph_text_fini(&lack);
     ph_ids_fini(&asked);
     return rc;

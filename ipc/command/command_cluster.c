@@ -212,9 +212,9 @@ static int say_plan_rows(struct ph_session *session, const struct ph_plan *plan)
         ph_session_note(session, "%llu of them would have no node to run on",
                         (unsigned long long)plan->unavailable);
     if (plan->replicas)
-        ph_session_note(session, "%llu replicas would start", (unsigned long long)plan->replicas);
+        ph_session_note(session, "new replicas: %llu", (unsigned long long)plan->replicas);
     if (plan->thinned)
-        ph_session_note(session, "%llu children would have fewer replicas",
+        ph_session_note(session, "children with fewer replicas than now: %llu",
                         (unsigned long long)plan->thinned);
     if (plan->ends_quorum)
         ph_session_note(

@@ -60,7 +60,7 @@ rule "start, child and plan say when there are too few nodes for the replicas"
 on n1 'start two module=kv on=n1,n2'
 silent
 on n1 'start one module=kv on=n3,n9'
-says 'one: only 1 of its 2 instances has a node by on=n3,n9: allow more nodes, or lower replica.factor'
+says 'one: only 1 of its 2 instances has a node; it has on=n3,n9: add or undrain a node'
 settled n1 n2 n3
 same True "$(ask n2 'child one' '"only 1 of its 2 instances has a node" in v["why"]')"
 same False "$(ask n2 'child two' '"instances" in v["why"]')"
