@@ -3,7 +3,7 @@
 
     bench/gossip.py build/release/prochub 3 30 100
 
-A child is killed and restarts, about once a second. The two ways take turns in the same hub. Prints a row
+A child is killed and given up, about once a second. The two ways take turns in the same hub. Prints a row
 for each size and way; docs/scale.md explains the columns.
 """
 import argparse
@@ -35,20 +35,25 @@ def script(node, commands):
             process.kill()
 
 
-def time_changes(cluster, count):
-    """Seconds from each kill on the first node until all others show the new instance."""
-    origin, *others = cluster.nodes
-    first = origin.ask("children c")[0]["restarts"]
+def start_victims(cluster, count):
+    """Returns the pids of new processes on the first node. A restart would change no figure of
+    `status`, so `wait` would only see it at its next poll: these fail for good instead."""
+    origin = cluster.nodes[0]
+    origin.run("try stop all", f"start c-[1..{count}] on=n0 max_restarts=0 -- sleep inf")
+    cluster.children = count
+    cluster.settle()
+    return [child["pid"] for child in origin.ask("children")]
+
+
+def time_changes(cluster, pids):
+    """Seconds from each kill until all other nodes count the child as failed."""
     # The last wait keeps a script from ending while others still wait for the processor.
-    waits = [f"wait child c restarts >= {first + i}" for i in range(count + 2)]
+    waits = [f"wait failed >= {i}" for i in range(len(pids) + 2)]
     with contextlib.ExitStack() as stack:
-        watchers = [stack.enter_context(script(node, waits)) for node in others]
+        watchers = [stack.enter_context(script(node, waits)) for node in cluster.nodes[1:]]
         for seen in watchers:
             seen()
-        for _ in range(count):
-            pid = origin.ask("children c")[0]["pid"]
-            if not pid:
-                sys.exit("the child does not run")
+        for pid in pids:
             time.sleep(1)
             began = time.monotonic()
             os.kill(pid, signal.SIGKILL)
@@ -65,10 +70,10 @@ def counters(node):
 def turn(cluster, way, count):
     """The times of the changes; KiB a second from the origin and from a node; percent of a core."""
     cluster.nodes[0].run(f"hub set sync={way}")
-    cluster.settle()
+    pids = start_victims(cluster, count)
     time.sleep(3)  # The last answers to a change follow `settled`.
     before = [counters(node) for node in cluster.nodes]
-    times = list(time_changes(cluster, count))
+    times = list(time_changes(cluster, pids))
     after = [counters(node) for node in cluster.nodes]
     spans = [[end - begin for end, begin in zip(*pair)] for pair in zip(after, before)]
     rates = [sent / 1024 / seconds for seconds, sent, _ in spans]
@@ -92,8 +97,6 @@ def run(args, size):
         with contextlib.closing(nodes.Cluster(args, directory)) as cluster:
             cluster.found()
             cluster.grow([f"n{i}" for i in range(1, size)])
-            cluster.nodes[0].run("start c on=n0 max_restarts=1000 backoff=0s -- sleep inf")
-            cluster.children = 1
             compare(cluster, args)
 
 
@@ -101,8 +104,8 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("program", help="path of prochub")
     parser.add_argument("sizes", type=int, nargs="+", help="numbers of nodes, 2 or more")
-    parser.add_argument("--changes", type=int, default=20, help="in each turn")
-    parser.add_argument("--rounds", type=int, default=3, help="turns of each way")
+    parser.add_argument("--changes", type=int, default=10, help="in each turn")
+    parser.add_argument("--rounds", type=int, default=2, help="turns of each way")
     parser.add_argument("--keys", action="store_true", help="link the nodes with keys")
     parser.add_argument("--options", default="", help="further options for each node")
     args = parser.parse_args()
