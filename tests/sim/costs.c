@@ -210,6 +210,9 @@ bool sim_costs_run(uint64_t seed, const struct sim_choice *choice, bool coarse, 
     sim->tick_us = coarse ? TICK_US : 0;
     printf("%-6s %8s %8s %8s %8s\n", "PHASE", "SECONDS", "FRAMES", "KIB", "MOST");
     for (size_t i = 0; i < PH_COUNT_OF(phases) && !sim->failed; i++) {
+        if (coarse && phases[i].run == lose_node)
+            break; /* all send all their new rows at once: with 1,000 nodes that takes over 22 GiB
+                    */
         measure(sim, &phases[i]);
         rest(sim);
     }

@@ -10,7 +10,8 @@
 
 #include "tests/sim/config.h"
 
-/* Prints a row for each phase, and the result. Returns false if a check has failed. */
+/* Prints a row for each phase, and the result. Returns false if a check has failed. `coarse`
+ * is for large hubs: time passes in ticks (sim.h), and no node is lost. */
 bool sim_costs_run(uint64_t seed, const struct sim_choice *, bool coarse, bool narrates);
 
 #endif
