@@ -6,7 +6,6 @@
 A child is killed and given up, about once a second. The two ways take turns in the same hub. Prints a row
 for each size and way; docs/scale.md explains the columns.
 """
-import argparse
 import contextlib
 import os
 import signal
@@ -101,18 +100,13 @@ def run(args, size):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("program", help="path of prochub")
-    parser.add_argument("sizes", type=int, nargs="+", help="numbers of nodes, 2 or more")
+    parser = nodes.make_parser(__doc__)
     parser.add_argument("--changes", type=int, default=10, help="in each turn")
     parser.add_argument("--rounds", type=int, default=2, help="turns of each way")
-    parser.add_argument("--keys", action="store_true", help="link the nodes with keys")
-    parser.add_argument("--options", default="", help="further options for each node")
     args = parser.parse_args()
     if min(args.sizes) < 2 or min(args.changes, args.rounds) < 1:
         parser.error("it takes 2 nodes, 1 change and 1 round at least")
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # The nodes end with this script.
-    print("".join(f"{name:>9}" for name in COLUMNS.split()))
+    nodes.begin(COLUMNS)
     for size in args.sizes:
         run(args, size)
 

@@ -155,19 +155,29 @@ def figures(cluster, size):
     yield from cluster.grow([f"n{size}"])
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+def make_parser(doc):
+    """With the arguments that Cluster needs."""
+    parser = argparse.ArgumentParser(description=doc.splitlines()[0])
     parser.add_argument("program", help="path of prochub")
     parser.add_argument("sizes", type=int, nargs="+", help="numbers of nodes, 2 or more")
-    parser.add_argument("--children", type=int, default=20000, help="counters in the hub")
-    parser.add_argument("--seconds", type=float, default=10, help="length of the idle time")
     parser.add_argument("--keys", action="store_true", help="link the nodes with keys")
     parser.add_argument("--options", default="", help="further options for each node")
+    return parser
+
+
+def begin(columns):
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # The nodes end with the script.
+    print("".join(f"{name:>9}" for name in columns.split()))
+
+
+def main():
+    parser = make_parser(__doc__)
+    parser.add_argument("--children", type=int, default=20000, help="counters in the hub")
+    parser.add_argument("--seconds", type=float, default=10, help="length of the idle time")
     args = parser.parse_args()
     if min(args.sizes) < 2:
         parser.error("a hub needs 2 nodes to lose one")
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # The nodes end with this script.
-    print("".join(f"{name:>9}" for name in COLUMNS.split()))
+    begin(COLUMNS)
     for size in args.sizes:
         with tempfile.TemporaryDirectory() as directory:
             with contextlib.closing(Cluster(args, directory)) as cluster:
