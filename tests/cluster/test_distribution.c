@@ -35,6 +35,10 @@ static void children_follow_the_table(void **state)
     struct fake_cluster *c = create("", "");
     assert_int_equal(fc_count_on(c, 12, 2), 12);
     assert_int_equal(fc_starts(c), 12);
+    const struct ph_members *members = fc_members(c, 0);
+    for (unsigned number = 13; number <= 24; number++) /* `owner` of ids without a child */
+        assert_string_equal(members->list[ph_members_new_owner(members, fc_id(number), NULL)].name,
+                            "n3");
     fc_add(c, 3);
     assert_int_equal(fc_count_on(c, 12, 3), 12);
     assert_string_equal(fc_state(c, "c-1"), "born n3 n4");

@@ -76,7 +76,11 @@ static void lost_or_old_list_is_sent_again(void **state)
             pair[side]->hears_count = 0;
             pair[side]->hears_ms = run / 2;
         }
-        fc_run(c, 550);
+        for (unsigned ms = 0; !(pair[1]->flags & PH_HEARTBEAT_LACKS_REACH); ms++) {
+            assert_in_range(ms, 0, 520);
+            fc_run(c, 1);
+        }
+        fc_run(c, 30);
         assert_int_equal(pair[0]->hears_count, 2);
         assert_int_equal(pair[1]->hears_count, 2);
         fc_run(c, 10000);
