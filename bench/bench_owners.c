@@ -13,7 +13,7 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/waiter.h"
-#include "engine/cluster/rendezvous.h"
+#include "engine/strategy/rendezvous.h"
 
 enum { CHUNK = 1024, SHARES_CHECKED = 1000 /* ids for each node, at least */, FACTOR = 3 };
 

@@ -86,8 +86,7 @@ struct ph_node_config {
     const char *name;        /* [A-Za-z0-9._-]{1,64}; NULL: the host's name */
     const char *keeper_path; /* prochub-keeper; NULL: beside program or library, else PATH */
     const char *modules_dir; /* where module=NAME finds NAME.so; NULL: built-in modules only */
-    /* Where what is wanted is kept, crash-safe; made when it is missing, used by one node at a
-     * time. NULL: nothing is kept. */
+    /* Keeps what is wanted, crash-safe; made if missing, for one node at a time. NULL: none. */
     const char *state_dir;
     unsigned workers; /* threads for children; 0: one per core */
     uint64_t seed;    /* of the hubs' generators; 0: from the system */
@@ -104,7 +103,9 @@ struct ph_node_config {
     const char *labels; /* KEY or KEY=VALUE, joined by commas, for `on=` of children; NULL: none */
     uint64_t weight;    /* its share of the children, up to 1,000; 0: 1 */
     const struct ph_strategies *strategies; /* copied; NULL: the built-in ones */
-    uint64_t reserved[5];
+    const struct ph_storage *storage;       /* copied; in the place of state_dir */
+    const char *state_copy;                 /* a directory that gets copies of state_dir */
+    uint64_t reserved[3];
 };
 
 /* One event of a hub. `type` is a name of docs/events.md or a custom event's name. */
@@ -133,8 +134,7 @@ void ph_node_destroy(struct ph_node *);
 const char *ph_node_name(const struct ph_node *);
 uint64_t ph_node_uptime_ms(const struct ph_node *);
 
-/* The log files of children that were moved or removed are made again now; without this within
- * seconds. For who has moved them. */
+/* Log files of children that were moved or removed are made again now, not within seconds. */
 void ph_node_reopen_logs(struct ph_node *);
 
 /* Ends the RCU registration of the calling thread, if it has one. */

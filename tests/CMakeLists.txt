@@ -149,6 +149,7 @@ ph_test(unit schedule ph_engine)
 ph_test(unit logring ph_engine)
 ph_test(contract child_protocol ph_engine)
 ph_test(contract journal ph_engine)
+ph_test(contract state_copy ph_engine)
 
 # Contract tests of OS processes drive the real keeper.
 add_library(ph_test_place STATIC lib/dead_mount.c lib/place.c)
@@ -193,6 +194,7 @@ ph_e2e(script)
 ph_e2e(verbs)
 ph_e2e(sockets)
 ph_e2e(state)
+ph_e2e(state_copy)
 ph_e2e(start)
 
 # The engine's core, on virtual time.
@@ -430,7 +432,8 @@ target_compile_definitions(test_contract_library PRIVATE
   PH_KEEPER_PATH="$<TARGET_FILE:prochub-keeper>")
 ph_test(contract reference ph_flags libprochub)
 ph_test(contract results ph_flags libprochub)
-foreach(name reference results)
+ph_test(contract storage ph_flags libprochub)
+foreach(name reference results storage)
   target_compile_definitions(test_contract_${name} PRIVATE
     PH_KEEPER_PATH="$<TARGET_FILE:prochub-keeper>")
 endforeach()

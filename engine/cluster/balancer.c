@@ -8,12 +8,9 @@
 #include "engine/base/extras.h"
 #include "engine/base/prng.h"
 #include "engine/cluster/inside.h"
+#include "engine/strategy/strategy.h"
 
-enum {
-    CHILDREN_FULL = 10000, /* so many children, and … */
-    QUEUE_FULL = 4,        /* … so many threads for each processor count as a full load */
-    GATHER_MS = 100,       /* the leader passes on the score of a new member after this time */
-};
+enum { GATHER_MS = 100 }; /* the leader passes on the score of a new member after this time */
 
 struct ph_scoreboard {
     struct ph_hub_timer sample, push;
@@ -28,51 +25,6 @@ struct ph_scoreboard {
     uint16_t scores[PH_MEMBERS_MAX];
     uint64_t scored[PH_MEMBERS_MAX]; /* the generation that has sent it */
 };
-
-/* ---- The built-in strategy ------------------------------------------------------------------- */
-
-static double share(double part, double whole)
-{
-    return part >= whole ? 1 : part > 0 ? part / whole : 0;
-}
-
-static double score(const struct ph_load *history, size_t count, double decay)
-{
-    double sum = 0, weights = 0, weight = 1;
-    for (const struct ph_load *at = history; at < history + count; at++) {
-        sum += weight * (0.4 * at->processor + 0.3 * share(at->run_queue, QUEUE_FULL) +
-                         0.2 * share((double)at->children, CHILDREN_FULL) + 0.1 * at->memory);
-        weights += weight;
-        weight *= decay;
-    }
-    return sum / weights;
-}
-
-/* A full node still gets a little, so that children have a place when all are full. */
-static uint32_t capacity_of(const struct ph_candidate *node)
-{
-    return node->weight * (uint32_t)(1000 * (node->load < 0.9 ? 1 - node->load : 0.1));
-}
-
-/* By the id, not the lowest load: all children of one interval would go to the same node. And by
- * rendezvous hashing, so that a small change of a load changes the node of few ids. */
-static size_t choose(const char *id, const struct ph_candidate *nodes, size_t count)
-{
-    uint64_t hashes[PH_OWNERS_MAX];
-    uint32_t capacities[PH_OWNERS_MAX], order[PH_OWNERS_MAX];
-    struct ph_owners owners;
-    if (count < 2)
-        return 0;
-    for (size_t i = 0; i < count; i++) {
-        hashes[i] = ph_name_hash(nodes[i].name, strlen(nodes[i].name));
-        capacities[i] = capacity_of(&nodes[i]);
-    }
-    ph_owners_init(&owners, hashes, capacities, (uint32_t)count, order);
-    uint32_t chosen = ph_owner_of(&owners, ph_name_hash(id, strlen(id)));
-    return chosen < count ? order[chosen] : 0;
-}
-
-const struct ph_balancer ph_balancer_by_load = {.score = score, .choose = choose};
 
 /* ---- The scoreboard -------------------------------------------------------------------------- */
 
@@ -217,9 +169,9 @@ static struct ph_load sample_of(const struct ph_hub *hub, const struct ph_machin
     double ticks = (double)now->all_ticks - (double)last->all_ticks;
     double busy = (double)now->busy_ticks - (double)last->busy_ticks;
     return (struct ph_load){
-        .processor = ticks > 0 ? share(busy, ticks) : 0,
+        .processor = ticks > 0 ? ph_share(busy, ticks) : 0,
         .run_queue = now->processors ? (double)now->runnable / (double)now->processors : 0,
-        .memory = 1 - share((double)now->available_kib, (double)now->memory_kib),
+        .memory = 1 - ph_share((double)now->available_kib, (double)now->memory_kib),
         .children = hub->snapshot.children,
     };
 }
@@ -238,7 +190,7 @@ void ph_balancer_on_load(struct ph_hub *hub, struct ph_event *event)
     board->last = event->load;
     double load = hub->strategies.balancer->score(board->history, board->count,
                                                   (double)hub->options.balancer_decay / 1000);
-    take_score(hub, hub->cluster->members[0], (uint16_t)(share(load, 1) * PH_LOAD_FULL + 0.5));
+    take_score(hub, hub->cluster->members[0], (uint16_t)(ph_share(load, 1) * PH_LOAD_FULL + 0.5));
     report(hub, board);
 }
 

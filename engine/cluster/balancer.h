@@ -15,8 +15,6 @@
 
 #include "engine/cluster/state.h"
 
-extern const struct ph_balancer ph_balancer_by_load;
-
 /* The options or the view may have changed. Returns the leader's slot; PH_NO_MEMBER: no balancer.
  */
 uint16_t ph_balancer_review(struct ph_hub *);

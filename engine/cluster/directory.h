@@ -29,9 +29,9 @@
 #include "engine/base/rcu.h"
 #include "engine/base/table.h"
 #include "engine/cluster/entry.h"
-#include "engine/cluster/rendezvous.h"
 #include "engine/cluster/replica_list.h"
 #include "engine/prochub.h"
+#include "engine/strategy/rendezvous.h"
 
 struct ph_directory;
 struct ph_registry;

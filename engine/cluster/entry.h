@@ -16,8 +16,8 @@
 
 #include "engine/base/rcu.h"
 #include "engine/cluster/more.h"
-#include "engine/cluster/rendezvous.h"
 #include "engine/prochub.h"
+#include "engine/strategy/rendezvous.h"
 
 struct ph_child;
 struct ph_entry;

@@ -24,13 +24,6 @@ struct ph_gossip {
     } owed[PH_MEMBERS_MAX];
 };
 
-static uint32_t parent(uint32_t place, uint32_t recipients)
-{
-    return (place - 1) / recipients;
-}
-
-const struct ph_relay ph_relay_tree = {.parent = parent};
-
 /* The member has this node's log up to that number, or needs no more of it. */
 static void skip_to(struct ph_hub *hub, struct ph_member *member, uint64_t number)
 {

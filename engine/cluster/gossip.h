@@ -16,8 +16,6 @@
 
 #include "engine/cluster/state.h"
 
-extern const struct ph_relay ph_relay_tree;
-
 /* The options or the view may have changed. While gossip is on, the log has a cursor for slot 0. */
 void ph_gossip_review(struct ph_hub *);
 void ph_gossip_fini(struct ph_cluster *);

@@ -424,8 +424,21 @@ static void read_all(struct ph_hub *hub, const struct ph_event *event)
     ph_due_at_end(hub->cluster, PH_DUE_OWNERS | PH_DUE_REVIEW);
 }
 
+static void note_copy(struct ph_hub *hub, const char *why)
+{
+    journal_of(hub)->copy_failed = why != NULL;
+    if (why)
+        ph_hub_record(hub, "copy_failed", "", 0, "%s", why);
+    else
+        ph_hub_record(hub, "copy_kept", "", 0, "the journal is copied again");
+}
+
 void ph_cluster_on_journal(struct ph_hub *hub, struct ph_event *event)
 {
+    if (event->journal.of_copy) {
+        note_copy(hub, event->journal.text);
+        return;
+    }
     if (event->journal.flaw)
         read_flaw(hub, event);
     else if (event->journal.record.length)
@@ -583,4 +596,5 @@ void ph_journal_inspect(const struct ph_journal *journal, struct ph_text *out)
     ph_text_printf(out, "journal_behind\x1f%llu\x1e",
                    (unsigned long long)(journal->noted - journal->persisted));
     ph_text_printf(out, "journal_failed\x1f%d\x1e", journal->failed);
+    ph_text_printf(out, "journal_copy_failed\x1f%d\x1e", journal->copy_failed);
 }

@@ -45,10 +45,11 @@ enum { PH_JOURNAL_AWAIT = 2 };
 
 /* How far this hub's journal has got. */
 struct ph_journal {
-    bool on;        /* the node has a journal */
-    bool restoring; /* it is being read */
-    bool failed;    /* a write has failed; ends with a renewal */
-    bool idle;      /* failed: writes wait for the renewal */
+    bool on;          /* the node has a journal */
+    bool restoring;   /* it is being read */
+    bool failed;      /* a write has failed; ends with a renewal */
+    bool idle;        /* failed: writes wait for the renewal */
+    bool copy_failed; /* the copy outside of the state directory is behind */
     bool renewing;
     bool walked;  /* renewal: all entries were copied */
     bool emptied; /* the hub leaves and has emptied it */

@@ -1,7 +1,6 @@
 /* Publishes the member list for readers. owner.c computes from it which node owns a child. */
 #include "engine/cluster/members.h"
 
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -13,6 +12,7 @@
 #include "engine/cluster/gossip.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/quorum_inside.h"
+#include "engine/strategy/strategy.h"
 
 size_t ph_drain_id(char id[PH_DRAIN_ID_BYTES], const char *node)
 {
@@ -121,6 +121,7 @@ static void put_strategies(struct ph_hub *hub, struct ph_members *list)
     list->table =
         options->distribution == PH_DISTRIBUTION_HASH ? hub->strategies.distribution : NULL;
     list->steered = list->leader != PH_NO_MEMBER || list->replica_factor || list->table;
+    list->placer = ph_placer_complete(hub->strategies.placer);
     list->balancer = hub->strategies.balancer;
     list->redundancy = hub->strategies.redundancy;
     ph_gossip_review(hub);
@@ -215,18 +216,4 @@ bool ph_member_may_run(const struct ph_member_info *info, const struct ph_spec *
 {
     return ph_rules_allow(spec, info->name, &info->traits) &&
            !(entry && ph_entry_is_unfit_on(entry, info->name_hash));
-}
-
-void ph_members_keep_preferred(const struct ph_members *members, const struct ph_spec *spec,
-                               bool *among)
-{
-    unsigned ranks[PH_OWNERS_MAX], best = UINT_MAX;
-    for (uint32_t i = 0; i < members->owners.count; i++) {
-        const struct ph_member_info *info = &members->list[members->owner_slot[i]];
-        ranks[i] = ph_rule_match(spec->on, info->name, &info->traits);
-        if (among[i] && ranks[i] < best)
-            best = ranks[i];
-    }
-    for (uint32_t i = 0; i < members->owners.count; i++)
-        among[i] &= ranks[i] == best;
 }

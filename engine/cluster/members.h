@@ -17,11 +17,11 @@
 
 #include "engine/base/limits.h"
 #include "engine/cluster/directory.h"
-#include "engine/cluster/rendezvous.h"
 #include "engine/prochub.h"
 #include "engine/spec/hub_options.h"
 #include "engine/spec/rules.h"
 #include "engine/strategies.h"
+#include "engine/strategy/rendezvous.h"
 
 /* name, text shown to users */
 #define PH_MEMBER_STATE_MAP(X)                                                          \
@@ -93,6 +93,7 @@ struct ph_members {
     bool ranks_replicas;                /* they follow the preference of distribution=guided */
     bool keeps_primaries;               /* see ph_replica_keeps_primary_rcu */
     const struct ph_distributor *table; /* an embedder's, in the place of the hash; or NULL */
+    struct ph_placer placer;            /* with both functions */
     const struct ph_balancer *balancer;
     const struct ph_redundancy *redundancy;
     /* Nodes in the view; votes needed, 0: no quorum strategy. */
@@ -119,8 +120,11 @@ bool ph_member_may_run(const struct ph_member_info *, const struct ph_spec *,
                        const struct ph_entry *);
 
 /* Under distribution=guided `on=` is in the order of preference. Of the owners in `among`, keeps
- * those of its first selector that has any. */
-void ph_members_keep_preferred(const struct ph_members *, const struct ph_spec *, bool *among);
+ * those with the best rank. */
+void ph_members_keep_preferred(const struct ph_members *, const char *id, const struct ph_spec *,
+                               bool *among);
+/* A member as strategies see it. */
+struct ph_candidate ph_members_candidate(const struct ph_members *, uint16_t slot);
 
 static inline uint64_t ph_entry_spread_to(const struct ph_entry *entry)
 {
@@ -136,7 +140,7 @@ uint16_t ph_members_owner(const struct ph_members *, uint64_t id_hash, const str
 /* The same for an id that has no child, if one without rules were started now. */
 uint16_t ph_members_new_owner(const struct ph_members *, const char *id, const struct ph_entry *);
 /* The same for a child with rules, and the node that it was spread to (0: none). */
-uint16_t ph_members_ruled_owner(const struct ph_members *, uint64_t id_hash,
+uint16_t ph_members_ruled_owner(const struct ph_members *, const char *id, uint64_t id_hash,
                                 const struct ph_entry *, const struct ph_spec *,
                                 uint64_t spread_to);
 /* What the strategies make of `first`, the owner without them. Only if `steered`. */

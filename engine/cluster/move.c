@@ -299,3 +299,32 @@ struct ph_move_subject ph_move_about(const struct ph_entry *entry, enum ph_move_
 {
     return (struct ph_move_subject){verb, number, entry->id, entry->id_length};
 }
+
+/* ---- The kind of a move ---------------------------------------------------------------------- */
+
+bool ph_move_follows_change(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const struct ph_child *child = ph_entry_child(entry);
+    return atomic_load_explicit(&child->since_ms, memory_order_relaxed) < hub->cluster->basis_ms;
+}
+
+static bool strategy_says_hot(const struct ph_hub *hub, const char *id, uint16_t target)
+{
+    const struct ph_members *members = ph_members_rcu(hub);
+    const struct ph_candidate from = ph_members_candidate(members, 0);
+    const struct ph_candidate to = ph_members_candidate(members, target);
+    return hub->strategies.mover->is_hot(id, &from, &to);
+}
+
+/* The pin decides, otherwise the strategy. A hot move needs a running child whose kind supports
+ * standby instances. */
+bool ph_move_is_hot(const struct ph_hub *hub, const struct ph_entry *entry, uint16_t target)
+{
+    const struct ph_child *child = ph_entry_child(entry);
+    enum ph_move_mode mode = ph_pin_mode(ph_entry_pin(entry));
+    bool asks = mode == PH_MOVE_ANY && hub->options.migration == PH_MIGRATION_HOT;
+    if ((mode != PH_MOVE_HOT && !asks) || ph_child_state(child) != PH_STATE_RUNNING ||
+        !ph_child_kind(child)->can_prepare(ph_child_spec_rcu(child)))
+        return false;
+    return !asks || strategy_says_hot(hub, entry->id, target);
+}

@@ -82,6 +82,9 @@ struct ph_transfer {
     uint64_t sent_generation; /* target's generation at that time */
     uint64_t fences;          /* this node's fence count when the move began */
     bool incoming, hot;
+    /* After a change of the nodes the assignments of spread.h often differ for a moment. So even
+     * with an embedder's quotas the target trusts the source, but only once for each change. */
+    bool spread_anew;
     bool idle;    /* no instance ran when the move began, or it ended unsaved */
     bool unready; /* source: its instance was still starting then */
     bool refused; /* the target has refused the state */
@@ -160,6 +163,10 @@ void ph_move_arm(struct ph_hub *, struct ph_transfer *, uint64_t after_ms,
 bool ph_move_is_early(const struct ph_transfer *);
 /* Pauses the child once there is room for its state; cancels if it was restarted since. */
 void ph_move_queue(struct ph_hub *, struct ph_transfer *);
+/* Has the child been here, in its present state, since before the nodes last changed? */
+bool ph_move_follows_change(const struct ph_hub *, const struct ph_entry *);
+/* Does a standby instance start on that member before the child is stopped here? */
+bool ph_move_is_hot(const struct ph_hub *, const struct ph_entry *, uint16_t target);
 /* This node leaves and no other node can run the child: the target only keeps it. */
 bool ph_move_is_last(const struct ph_hub *, const struct ph_entry *, uint16_t target);
 

@@ -58,10 +58,10 @@ static bool begins_anew(const struct ph_transfer *move)
 }
 
 /* The target may not know yet that it is the owner, and takes the child all the same. */
-static bool is_chosen_here(const struct ph_hub *hub, const struct ph_entry *entry)
+static bool is_chosen_here(const struct ph_hub *hub, const struct ph_transfer *move)
 {
-    return ph_members_may_differ(ph_members_rcu(hub), entry) || ph_entry_first_unfit_rcu(entry) ||
-           ph_entry_spread_to(entry);
+    return move->spread_anew || ph_members_may_differ(ph_members_rcu(hub), move->entry) ||
+           ph_entry_first_unfit_rcu(move->entry);
 }
 
 /* Fields of each record: verb, number, id, version, epoch, and PH_MOVE_EXTRAS numbers. */
@@ -85,7 +85,7 @@ struct ph_text *ph_move_put(struct ph_hub *hub, struct ph_transfer *move, enum p
         const uint64_t extras[PH_MOVE_EXTRAS] = {
             [PH_MOVE_OBEYS] = ph_rivals_claim(entry).obeys,
             [PH_MOVE_BORN] = begins_anew(move) ? 0 : ph_rivals_claim(entry).born,
-            [PH_MOVE_HANDED_ON] = move->left || is_chosen_here(hub, entry),
+            [PH_MOVE_HANDED_ON] = move->left || is_chosen_here(hub, move),
             [PH_MOVE_LEFT] = move->left,
             [PH_MOVE_PLACES] = move->places,
         };
@@ -125,7 +125,7 @@ static bool fits_batch(const struct ph_hub *hub, const struct ph_transfer *move,
 {
     const struct ph_entry *entry = move->entry;
     if (hub->cluster->members[move->member]->protocol < PH_PROTOCOL_BATCHES || move->left ||
-        move->places || is_chosen_here(hub, entry))
+        move->places || is_chosen_here(hub, move))
         return false;
     const struct ph_mail *mail = ph_entry_rare(entry)->mail;
     bool has_mail = move->unread.first || (mail && mail->sequences);
@@ -257,19 +257,6 @@ static void hold_still(struct ph_hub *hub, struct ph_transfer *move)
     ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
-/* The pin decides between hot and cold, otherwise the hub's option. A hot move needs a running
- * child whose kind supports standby instances. */
-static bool is_hot(const struct ph_hub *hub, const struct ph_entry *entry)
-{
-    uint64_t pin = ph_entry_pin(entry);
-    enum ph_move_mode mode = ph_pin_mode(pin);
-    bool hot =
-        mode == PH_MOVE_HOT || (mode == PH_MOVE_ANY && hub->options.migration == PH_MIGRATION_HOT);
-    return hot && ph_child_state(ph_entry_child(entry)) == PH_STATE_RUNNING &&
-           ph_child_kind(ph_entry_child(entry))
-               ->can_prepare(ph_child_spec_rcu(ph_entry_child(entry)));
-}
-
 /* A standby instance would replace the target's active replica, at each try of a move that the
  * child puts off. */
 static bool would_disturb(const struct ph_entry *entry, uint16_t target)
@@ -326,7 +313,8 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
     move->unready = state == PH_STATE_STARTING;
     move->left = last;
     move->places = places;
-    move->hot = !last && is_hot(hub, entry) && !would_disturb(entry, target);
+    move->spread_anew = ph_entry_spread_to(entry) && ph_move_follows_change(hub, entry);
+    move->hot = !last && ph_move_is_hot(hub, entry, target) && !would_disturb(entry, target);
     if (last || (!move->hot && !has_to_ask(hub, entry, cluster->members[target]))) {
         hold_still(hub, move);
         return;

@@ -6,6 +6,7 @@
 #include "engine/cluster/members.h"
 #include "engine/cluster/replicas.h"
 #include "engine/cluster/spread.h"
+#include "engine/strategy/strategy.h"
 
 /* Relaxed: the pin is read on its own, so it needs no order with other fields. */
 static uint64_t pin_of(const struct ph_entry *entry)
@@ -95,6 +96,30 @@ static uint16_t plain_owner(const struct ph_members *members, uint64_t id_hash,
 
 /* ---- Children with rules --------------------------------------------------------------------- */
 
+struct ph_candidate ph_members_candidate(const struct ph_members *members, uint16_t slot)
+{
+    const struct ph_member_info *info = &members->list[slot];
+    double load = members->leader == PH_NO_MEMBER ? 0 : (double)info->load / PH_LOAD_FULL;
+    return (struct ph_candidate){info->name, info->traits.labels, info->traits.weight, load};
+}
+
+void ph_members_keep_preferred(const struct ph_members *members, const char *id,
+                               const struct ph_spec *spec, bool *among)
+{
+    uint32_t ranks[PH_OWNERS_MAX], best = UINT32_MAX;
+    for (uint32_t i = 0; i < members->owners.count; i++) {
+        if (!among[i])
+            continue;
+        const struct ph_member_info *info = &members->list[members->owner_slot[i]];
+        const struct ph_candidate node = ph_members_candidate(members, members->owner_slot[i]);
+        ranks[i] =
+            members->placer.rank(id, &node, ph_rule_match(spec->on, info->name, &info->traits));
+        best = ranks[i] < best ? ranks[i] : best;
+    }
+    for (uint32_t i = 0; i < members->owners.count; i++)
+        among[i] = among[i] && ranks[i] == best;
+}
+
 /* The node that has the child, if its rules allow that and the node stays. */
 static const struct ph_member_info *allowed_holder(const struct ph_members *members,
                                                    const struct ph_entry *entry,
@@ -111,7 +136,7 @@ static const struct ph_member_info *allowed_holder(const struct ph_members *memb
 
 /* In this order, among the nodes that may run the child: the pinned one, the one that it was spread
  * to, the first of the rendezvous order. */
-static uint32_t choose(const struct ph_members *members, uint64_t id_hash,
+static uint32_t choose(const struct ph_members *members, const char *id, uint64_t id_hash,
                        const struct ph_entry *entry, const struct ph_spec *spec, uint64_t spread_to)
 {
     const struct ph_owners *owners = &members->owners;
@@ -125,17 +150,17 @@ static uint32_t choose(const struct ph_members *members, uint64_t id_hash,
             return wished;
     }
     if (members->distribution == PH_DISTRIBUTION_GUIDED)
-        ph_members_keep_preferred(members, spec, among);
+        ph_members_keep_preferred(members, id, spec, among);
     return ph_owner_among(owners, id_hash, among);
 }
 
 /* A member of an older version ignores rules. While there is one, a child stays on a node that they
  * allow, and otherwise goes where that member expects it. */
-uint16_t ph_members_ruled_owner(const struct ph_members *members, uint64_t id_hash,
+uint16_t ph_members_ruled_owner(const struct ph_members *members, const char *id, uint64_t id_hash,
                                 const struct ph_entry *entry, const struct ph_spec *spec,
                                 uint64_t spread_to)
 {
-    uint32_t owner = members->has_traits ? choose(members, id_hash, entry, spec, spread_to)
+    uint32_t owner = members->has_traits ? choose(members, id, id_hash, entry, spec, spread_to)
                                          : members->owners.count;
     if (owner < members->owners.count)
         return members->owner_slot[owner];
@@ -173,13 +198,11 @@ static uint16_t chosen_owner(const struct ph_members *members,
     uint16_t slots[PH_OWNERS_MAX];
     size_t count = 0;
     for (uint32_t i = 0; i < members->owners.count; i++) {
-        const struct ph_member_info *info = &members->list[members->owner_slot[i]];
-        double load = members->leader == PH_NO_MEMBER ? 0 : (double)info->load / PH_LOAD_FULL;
-        if (spec && !ph_member_may_run(info, spec, entry))
+        uint16_t slot = members->owner_slot[i];
+        if (spec && !ph_member_may_run(&members->list[slot], spec, entry))
             continue;
-        slots[count] = members->owner_slot[i];
-        nodes[count++] =
-            (struct ph_candidate){info->name, info->traits.labels, info->traits.weight, load};
+        slots[count] = slot;
+        nodes[count++] = ph_members_candidate(members, slot);
     }
     return count ? slots[strategy(id, nodes, count) % count] : PH_NO_MEMBER;
 }
@@ -221,12 +244,23 @@ uint16_t ph_members_steered_owner(const struct ph_members *members, const struct
     return owner == PH_NO_MEMBER ? first : owner;
 }
 
-/* A table gives all nodes the same answer for a child that runs. If it does not, as while a program
- * is upgraded, the target must refuse: otherwise it would send the child back, without end. */
+static bool is_placed_by_embedder(const struct ph_members *members, const struct ph_entry *entry)
+{
+    if (ph_entry_spread_to(entry))
+        return members->placer.set_quotas != ph_placer_by_rules.set_quotas;
+    return members->table || (members->distribution == PH_DISTRIBUTION_GUIDED &&
+                              members->placer.rank != ph_placer_by_rules.rank);
+}
+
+/* An embedder's table gives all nodes the same answer for a child that runs. If it does not, as
+ * while a program is upgraded, the target must refuse: otherwise it would send the child back,
+ * without end. */
 bool ph_members_may_differ(const struct ph_members *members, const struct ph_entry *entry)
 {
-    return members->steered &&
-           (!members->table || ph_spread_holder(members, entry) == PH_NO_MEMBER);
+    if (!members->steered && !ph_entry_spread_to(entry))
+        return false;
+    return !is_placed_by_embedder(members, entry) ||
+           ph_spread_holder(members, entry) == PH_NO_MEMBER;
 }
 
 /* Not inlined, so that other children do not pay for its registers. */
@@ -236,9 +270,10 @@ static __attribute__((noinline)) uint16_t guided_owner(const struct ph_members *
                                                        const struct ph_spec *spec)
 {
     uint64_t spread_to = ph_entry_spread_to(entry);
-    uint16_t first = ph_rules_exist(spec) || spread_to
-                         ? ph_members_ruled_owner(members, id_hash, entry, spec, spread_to)
-                         : plain_owner(members, id_hash, entry);
+    uint16_t first =
+        ph_rules_exist(spec) || spread_to
+            ? ph_members_ruled_owner(members, entry->id, id_hash, entry, spec, spread_to)
+            : plain_owner(members, id_hash, entry);
     return members->steered ? ph_members_steered_owner(members, entry, spec, first) : first;
 }
 

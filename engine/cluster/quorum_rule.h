@@ -25,8 +25,6 @@ struct ph_hub;
 struct ph_cluster;
 struct ph_member;
 
-extern const struct ph_quorum_rule ph_quorum_static, ph_quorum_dynamic;
-
 static inline bool ph_rule_applies(const struct ph_hub_options *options)
 {
     return options->partition == PH_PARTITION_STATIC || options->partition == PH_PARTITION_DYNAMIC;

@@ -4,14 +4,6 @@
 
 #include "engine/cluster/replicas.h"
 
-static uint32_t copies(const char *id, uint32_t factor)
-{
-    (void)id;
-    return factor;
-}
-
-const struct ph_redundancy ph_redundancy_by_factor = {.copies = copies};
-
 /* ---- The order ------------------------------------------------------------------------------- */
 
 static const struct ph_member_info *owner_at(const struct ph_members *members, uint32_t index)
@@ -50,7 +42,7 @@ static uint32_t best_among(const struct ph_members *members, const struct ph_ent
     bool preferred[PH_OWNERS_MAX];
     if (members->ranks_replicas) {
         among = memcpy(preferred, among, members->owners.count * sizeof *among);
-        ph_members_keep_preferred(members, spec, preferred);
+        ph_members_keep_preferred(members, entry->id, spec, preferred);
     }
     return ph_owner_among(&members->owners, ph_entry_hash(entry), among);
 }

@@ -26,8 +26,6 @@
 
 /* ---- replica_set.c --------------------------------------------------------------------------- */
 
-extern const struct ph_redundancy ph_redundancy_by_factor;
-
 /* The replicas of a child, as they should be and are. */
 struct ph_replica_set {
     bool has[PH_MEMBERS_MAX]; /* by slot: it should have a replica */

@@ -6,21 +6,15 @@
 #include "engine/cluster/replicas.h"
 #include "engine/cluster/spread.h"
 
-struct domain {
-    uint64_t key;
-    uint32_t weight;      /* 0: no child of the group may run there */
-    uint32_t held, quota; /* children that run there now; that shall */
-    uint32_t load;        /* children that were assigned so far */
-};
-
 /* One group while it is divided. Nodes are counted as in `members->owners`. */
 struct division {
     const struct ph_members *members;
     struct ph_spread_child *children;
     size_t count;
-    struct domain domains[PH_OWNERS_MAX];
+    struct ph_domain domains[PH_OWNERS_MAX];
+    uint32_t loads[PH_OWNERS_MAX]; /* by domain: children that were assigned so far */
     uint32_t domain_count;
-    struct domain *domain_of[PH_MEMBERS_MAX]; /* by slot; NULL: it owns no children */
+    struct ph_domain *domain_of[PH_MEMBERS_MAX]; /* by slot; NULL: it owns no children */
 };
 
 bool ph_spread_applies(const struct ph_members *members, const struct ph_spec *spec,
@@ -79,12 +73,13 @@ static int compare(const void *left, const void *right)
     return (a->hash > b->hash) - (a->hash < b->hash);
 }
 
-static struct domain *find_domain(struct division *division, uint64_t key)
+static struct ph_domain *find_domain(struct division *division, uint64_t key, uint16_t slot)
 {
     for (uint32_t i = 0; i < division->domain_count; i++)
         if (division->domains[i].key == key)
             return &division->domains[i];
-    division->domains[division->domain_count] = (struct domain){.key = key};
+    division->domains[division->domain_count] =
+        (struct ph_domain){.node = ph_members_candidate(division->members, slot), .key = key};
     return &division->domains[division->domain_count++];
 }
 
@@ -114,59 +109,27 @@ static void list_domains(struct division *division)
         size_t length = 0;
         const char *value = label ? ph_traits_find(&info->traits, label, &length) : NULL;
         uint64_t key = label ? ph_name_hash(value ? value : "", length) : info->name_hash;
-        struct domain *domain = find_domain(division, ph_mix(key, division->children->group));
+        struct ph_domain *domain =
+            find_domain(division, ph_mix(key, division->children->group), slot);
         division->domain_of[slot] = domain;
         if (is_of_use(division, slot))
             domain->weight = label ? 1 : info->traits.weight;
     }
 }
 
-/* ---- Quotas ---------------------------------------------------------------------------------- */
-
-/* Which of two domains gets a child that is left over? One that has it already, so that it stays.
- */
-static bool is_before(const struct domain *a, const struct domain *b)
-{
-    bool a_has = a->held > a->quota, b_has = b->held > b->quota;
-    return a_has != b_has ? a_has : a->key > b->key;
-}
-
-/* Each domain gets its share, rounded down or up. */
-static void set_quotas(struct division *division)
-{
-    uint64_t weights = 0, left = division->count;
-    bool may_round[PH_OWNERS_MAX] = {false};
-    for (uint32_t i = 0; i < division->domain_count; i++)
-        weights += division->domains[i].weight;
-    for (uint32_t i = 0; weights && i < division->domain_count; i++) {
-        uint64_t share = division->count * division->domains[i].weight;
-        division->domains[i].quota = (uint32_t)(share / weights);
-        may_round[i] = share % weights != 0;
-        left -= share / weights;
-    }
-    for (; weights && left; left--) {
-        uint32_t best = 0;
-        for (uint32_t i = 1; i < division->domain_count; i++)
-            if (may_round[i] &&
-                (!may_round[best] || is_before(&division->domains[i], &division->domains[best])))
-                best = i;
-        division->domains[best].quota++;
-        may_round[best] = false;
-    }
-}
-
 /* ---- Assigning ------------------------------------------------------------------------------- */
 
-static bool has_room(const struct domain *domain)
+static bool has_room(const struct division *division, uint16_t slot)
 {
-    return domain->load < domain->quota;
+    const struct ph_domain *domain = division->domain_of[slot];
+    return division->loads[domain - division->domains] < domain->quota;
 }
 
 static void assign(struct division *division, struct ph_spread_child *child, uint16_t slot)
 {
     child->slot = slot;
     if (slot != PH_NO_MEMBER)
-        division->domain_of[slot]->load++;
+        division->loads[division->domain_of[slot] - division->domains]++;
 }
 
 static uint16_t pinned_slot(const struct division *division, const struct ph_spread_child *child)
@@ -184,8 +147,7 @@ static uint16_t first_choice(const struct division *division, const struct ph_sp
     bool among[PH_OWNERS_MAX];
     for (uint32_t i = 0; i < members->owners.count; i++) {
         uint16_t slot = members->owner_slot[i];
-        among[i] =
-            (!needs_room || has_room(division->domain_of[slot])) && may_have(division, child, slot);
+        among[i] = (!needs_room || has_room(division, slot)) && may_have(division, child, slot);
     }
     uint32_t at = ph_owner_among(&members->owners, child->hash, among);
     return at < members->owners.count ? members->owner_slot[at] : PH_NO_MEMBER;
@@ -207,7 +169,7 @@ static void keep_or_place(struct division *division, bool bound)
     for (size_t i = 0; i < division->count; i++)
         if (children[i].bound == bound && children[i].slot == PH_NO_MEMBER &&
             children[i].holder != PH_NO_MEMBER &&
-            (children[i].stays || has_room(division->domain_of[children[i].holder])))
+            (children[i].stays || has_room(division, children[i].holder)))
             assign(division, &children[i], children[i].holder);
     for (size_t i = 0; i < division->count; i++)
         if (children[i].bound == bound && children[i].slot == PH_NO_MEMBER)
@@ -225,7 +187,7 @@ static void divide(const struct ph_members *members, struct ph_spread_child *chi
             division.domain_of[holder]->held++;
         assign(&division, &children[i], pinned_slot(&division, &children[i]));
     }
-    set_quotas(&division);
+    members->placer.set_quotas(division.domains, division.domain_count, (uint32_t)count);
     keep_or_place(&division, true);
     keep_or_place(&division, false);
 }

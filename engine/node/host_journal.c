@@ -53,6 +53,14 @@ static void journal_done(void *arg, const struct ph_journal_answer *answer)
     ph_host_post_system(arg, event);
 }
 
+static void journal_copied(void *arg, const char *why)
+{
+    struct ph_event *event = ph_event_create(PH_EVENT_JOURNAL);
+    event->journal.of_copy = true;
+    event->journal.text = why ? ph_copy_text(why, strlen(why)) : NULL;
+    ph_host_post_system(arg, event);
+}
+
 int ph_host_read_journal(struct ph_host *host, struct ph_error *error)
 {
     if (!host->node->state)
@@ -61,6 +69,7 @@ int ph_host_read_journal(struct ph_host *host, struct ph_error *error)
     const struct ph_journal_owner owner = {
         .reader = {.record = journal_read, .flaw = journal_flaw, .arg = &reading},
         .done = journal_done,
+        .copied = journal_copied,
         .arg = host,
     };
     ph_queue_init(&reading.events);
@@ -77,6 +86,7 @@ int ph_host_read_journal(struct ph_host *host, struct ph_error *error)
     event->journal.code = ph_journal_fault(host->journal, &why);
     event->journal.text = why.data;
     event->journal.bytes = ph_journal_bytes(host->journal);
+    ph_journal_begin_copies(host->journal, host->hub.name);
     ph_host_post_system(host, event);
     return 0;
 }

@@ -26,20 +26,9 @@
 #include "engine/node/configured.h"
 #include "engine/node/jobs.h"
 #include "engine/spec/spec.h"
+#include "engine/strategy/strategy.h"
 
 enum { DEADLINES_PER_STEP = 128, RELEASES_PER_WORK = 128 };
-
-static struct ph_strategies complete(const struct ph_strategies *own)
-{
-    return (struct ph_strategies){
-        .balancer = own->balancer ? own->balancer : &ph_balancer_by_load,
-        .redundancy = own->redundancy ? own->redundancy : &ph_redundancy_by_factor,
-        .quorum = own->quorum ? own->quorum : &ph_quorum_dynamic,
-        .relay = own->relay ? own->relay : &ph_relay_tree,
-        .static_quorum = own->static_quorum ? own->static_quorum : &ph_quorum_static,
-        .distribution = own->distribution,
-    };
-}
 
 void ph_hub_init(struct ph_hub *hub, const struct ph_hub_setup *setup)
 {
@@ -47,7 +36,7 @@ void ph_hub_init(struct ph_hub *hub, const struct ph_hub_setup *setup)
     *hub = (struct ph_hub){
         .node_name = setup->node_name ? setup->node_name : "",
         .traits = setup->traits ? setup->traits : &plain,
-        .strategies = complete(&setup->strategies),
+        .strategies = ph_strategies_complete(&setup->strategies),
         .child_host.slabs = ph_registry_slabs(setup->registry),
         .child_host.lease_until_ms = UINT64_MAX,
         .options = setup->options,

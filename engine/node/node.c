@@ -11,6 +11,7 @@
 #include "engine/base/error.h"
 #include "engine/base/rcu.h"
 #include "engine/base/thread.h"
+#include "engine/strategy/strategy.h"
 
 enum { DESTROY_GRACE_MS = 10000 }; /* added to the longest shutdown.timeout of a hub */
 
@@ -64,25 +65,6 @@ int ph_node_check_times(uint64_t heartbeat_ms, uint64_t dead_after_ms, uint64_t 
     return 0;
 }
 
-static bool lacks_function(const struct ph_quorum_rule *rule)
-{
-    return rule && !(rule->needed && rule->counts_ms);
-}
-
-static int set_strategies(struct ph_node *node, const struct ph_strategies *own,
-                          struct ph_error *error)
-{
-    if (!own)
-        return 0;
-    if ((own->balancer && !(own->balancer->score && own->balancer->choose)) ||
-        (own->redundancy && !own->redundancy->copies) || lacks_function(own->quorum) ||
-        lacks_function(own->static_quorum) || (own->relay && !own->relay->parent) ||
-        (own->distribution && !own->distribution->choose))
-        return ph_error_set(error, PH_EUSAGE, "strategies: fill all functions of a table");
-    node->strategies = *own;
-    return 0;
-}
-
 static void set_times(struct ph_node *node, const struct ph_node_config *config)
 {
     node->heartbeat_ms = or_default(config->heartbeat_ms, PH_HEARTBEAT_MS);
@@ -90,18 +72,26 @@ static void set_times(struct ph_node *node, const struct ph_node_config *config)
     node->lease_ms = or_default(config->lease_ms, PH_LEASE_MS);
 }
 
-/* Chooses the incarnation from the time of day. With a state directory it is also higher than all
- * earlier ones, even if the clock was set back. */
-static int take_incarnation(struct ph_node *node, const char *state_dir, uint64_t random,
-                            struct ph_error *error)
+/* With a state directory the incarnation is higher than all earlier ones, even if the clock was set
+ * back. */
+static int open_state(struct ph_node *node, const struct ph_node_config *config,
+                      struct ph_error *error)
 {
-    node->incarnation = ph_incarnation((uint64_t)ph_wall_ms(), random);
-    if (!state_dir)
+    if (config->state_copy && !config->state_dir)
+        return ph_error_set(error, PH_EUSAGE,
+                            "state-copy without state: there is nothing to copy; add --state DIR");
+    if (config->storage && config->state_dir)
+        return ph_error_set(error, PH_EUSAGE, "storage takes the place of state_dir: set only one");
+    if (config->storage)
+        return ph_state_dir_open_storage(config->storage, &node->state, error);
+    if (!config->state_dir)
         return 0;
-    int rc = ph_state_dir_open(state_dir, node->name, node->incarnation, &node->state, error);
-    if (rc == 0)
-        node->incarnation = ph_state_dir_incarnation(node->state);
-    return rc;
+    int rc =
+        ph_state_dir_open(config->state_dir, node->name, node->incarnation, &node->state, error);
+    if (rc)
+        return rc;
+    node->incarnation = ph_state_dir_incarnation(node->state);
+    return config->state_copy ? ph_state_dir_copy_to(node->state, config->state_copy, error) : 0;
 }
 
 static uint64_t system_seed(void)
@@ -148,8 +138,10 @@ int ph_node_create(const struct ph_node_config *config, struct ph_node **result,
     int rc = choose_name(config->name, node->name, error);
     if (rc == 0)
         rc = ph_traits_set(&node->traits, config->weight, config->labels, error);
+    if (config->strategies)
+        node->strategies = *config->strategies;
     if (rc == 0)
-        rc = set_strategies(node, config->strategies, error);
+        rc = ph_strategies_check(&node->strategies, error);
     if (rc == 0)
         rc = ph_node_check_times(config->heartbeat_ms, config->dead_after_ms, config->lease_ms,
                                  error);
@@ -172,11 +164,12 @@ int ph_node_create(const struct ph_node_config *config, struct ph_node **result,
         rc = ph_sched_create(config->workers, seed, &node->sched);
     if (rc)
         ph_error_set(error, rc, "cannot start the node's threads: %s", ph_error_text(rc));
+    node->incarnation = ph_incarnation((uint64_t)ph_wall_ms(), ph_prng_next(&node->prng));
     if (rc == 0)
-        rc = take_incarnation(node, config->state_dir, ph_prng_next(&node->prng), error);
+        rc = open_state(node, config, error);
     if (rc == 0)
         rc = ph_monitor_create(config->keeper_path, config->sole_parent, &node->monitor, error);
-    if (rc == 0 && node->state)
+    if (rc == 0 && config->state_dir)
         ph_monitor_hold_any(node->monitor, PH_HOLD_STATE, ph_state_dir_lock(node->state));
     if (rc) {
         destroy_parts(node);

@@ -24,9 +24,9 @@
 #include "engine/base/thread.h"
 #include "engine/child/keeper/holder.h"
 #include "engine/hub/peer.h"
-#include "engine/node/journal_file.h"
+#include "engine/node/journal_storage.h"
 
-enum { NODE_FILE_MAX = 256, PROGRAM_MAX = 32 };
+enum { NODE_FILE_MAX = 256, PROGRAM_MAX = 32, COPY_PATIENCE_MS = 10000 };
 
 struct call {
     struct call *next;
@@ -39,7 +39,9 @@ struct call {
 struct ph_journal_writer {
     struct ph_state_dir *dir;
     struct ph_journal_owner owner;
-    struct ph_journal_file file; /* only for the thread, once the journal is open */
+    struct ph_journal_file file;        /* only for the thread, once the journal is open */
+    struct ph_journal_storage *storage; /* in the place of `file`; or NULL */
+    struct ph_copied_journal *copied;   /* NULL: it has no copies */
     struct ph_journal_writer *next_touched;
     bool touched, failed; /* only for the thread; failed: drop all calls before a RENEW */
     struct ph_journal_answer answer;
@@ -55,7 +57,9 @@ struct identity {
 };
 
 struct ph_state_dir {
-    char *path;
+    char *path; /* NULL: `storage` has the journals */
+    struct ph_storage storage;
+    struct ph_state_copy *copy; /* NULL: there is none */
     int lock_fd;
     struct identity identity;
     /* The node file could not be written, and is written when the disk allows it; only for the
@@ -86,7 +90,9 @@ static void do_call(struct call *call, struct ph_journal_writer **touched)
         return;
     writer->answer.done = call->mark;
     writer->answer.renewed |= call->verb == PH_JOURNAL_REPLACE;
-    writer->answer.code = ph_journal_file_call(&writer->file, call->verb, &call->record);
+    writer->answer.code = writer->storage
+                              ? ph_journal_storage_call(writer->storage, call->verb, &call->record)
+                              : ph_journal_file_call(&writer->file, call->verb, &call->record);
     writer->failed = writer->answer.code != 0;
 }
 
@@ -100,11 +106,15 @@ static void answer(struct ph_journal_writer *writer)
     if (answer->done.call == 0)
         return; /* all calls were dropped */
     if (answer->code == 0)
-        answer->code = ph_journal_file_sync(&writer->file);
-    answer->bytes = writer->file.bytes;
+        answer->code = writer->storage ? ph_journal_storage_sync(writer->storage)
+                                       : ph_journal_file_sync(&writer->file);
+    answer->bytes = ph_journal_bytes(writer);
+    if (answer->code == 0 && writer->copied)
+        ph_state_copy_note_change(writer->copied);
     if (answer->code) {
         writer->failed = true;
-        snprintf(text, sizeof text, "%s: %s", writer->file.path, ph_error_text(answer->code));
+        snprintf(text, sizeof text, "%s: %s", writer->storage ? "the storage" : writer->file.path,
+                 ph_error_text(answer->code));
         answer->text = text;
     } else if (writer->dir->unwritten) {
         writer->dir->unwritten = write_node(writer->dir) != 0;
@@ -366,27 +376,68 @@ static void destroy(struct ph_state_dir *dir)
     ph_free(dir);
 }
 
-int ph_state_dir_open(const char *path, const char *node, uint64_t incarnation,
-                      struct ph_state_dir **opened, struct ph_error *error)
+static struct ph_state_dir *create(void)
 {
     struct ph_state_dir *dir = ph_alloc(sizeof *dir);
-    dir->path = ph_copy_text(path, strlen(path));
     dir->lock_fd = -1;
     dir->last = &dir->first;
     pthread_mutex_init(&dir->lock, NULL);
     pthread_cond_init(&dir->work, NULL);
     pthread_cond_init(&dir->done, NULL);
+    return dir;
+}
+
+static int lacks_thread(int code, struct ph_error *error)
+{
+    return ph_error_set(error, code, "cannot start a thread for the journals: %s",
+                        ph_error_text(code));
+}
+
+/* Destroys the directory if there is an error, or has been one (`rc`). */
+static int start(struct ph_state_dir *dir, int rc, struct ph_state_dir **opened,
+                 struct ph_error *error)
+{
+    if (rc == 0 && (rc = ph_thread_start(&dir->thread, "ph-state", run, dir, 0)))
+        rc = lacks_thread(rc, error);
+    if (rc)
+        destroy(dir);
+    else
+        *opened = dir;
+    return rc;
+}
+
+int ph_state_dir_open(const char *path, const char *node, uint64_t incarnation,
+                      struct ph_state_dir **opened, struct ph_error *error)
+{
+    struct ph_state_dir *dir = create();
+    dir->path = ph_copy_text(path, strlen(path));
     int rc = take(dir, error);
     if (rc == 0)
         rc = identify(dir, node, incarnation, error);
-    if (rc == 0 && (rc = ph_thread_start(&dir->thread, "ph-state", run, dir, 0)))
-        rc = fault(dir, rc, error);
-    if (rc) {
-        destroy(dir);
-        return rc;
-    }
-    *opened = dir;
-    return 0;
+    return start(dir, rc, opened, error);
+}
+
+int ph_state_dir_open_storage(const struct ph_storage *storage, struct ph_state_dir **opened,
+                              struct ph_error *error)
+{
+    if (!storage->read || !storage->append || !storage->replace)
+        return ph_error_set(error, PH_EUSAGE, "storage: fill read, append and replace");
+    struct ph_state_dir *dir = create();
+    dir->storage = *storage;
+    return start(dir, 0, opened, error);
+}
+
+int ph_state_dir_copy_to(struct ph_state_dir *dir, const char *path, struct ph_error *error)
+{
+    const struct ph_state_copy_setup setup = {
+        .state_dir = dir->path,
+        .copy_dir = path,
+        .node = dir->identity.name,
+        .token = dir->identity.incarnation,
+        .patience_ms = COPY_PATIENCE_MS,
+    };
+    int rc = ph_state_copy_start(&setup, &dir->copy);
+    return rc ? lacks_thread(rc, error) : 0;
 }
 
 uint64_t ph_state_dir_incarnation(const struct ph_state_dir *dir)
@@ -403,21 +454,30 @@ void ph_state_dir_close(struct ph_state_dir *dir)
     pthread_cond_signal(&dir->work);
     pthread_mutex_unlock(&dir->lock);
     pthread_join(dir->thread, NULL);
+    ph_state_copy_end(dir->copy);
     destroy(dir);
 }
 
 /* ---- Journals -------------------------------------------------------------------------------- */
 
+static int open_file(struct ph_journal_writer *writer, const char *hub, struct ph_error *error)
+{
+    struct ph_text path = PH_TEXT_INIT;
+    ph_text_printf(&path, "%s/hub-%s.journal", writer->dir->path, hub);
+    int rc = ph_journal_file_open(&writer->file, path.data, &writer->owner.reader, error);
+    ph_text_fini(&path);
+    return rc;
+}
+
 int ph_journal_open(struct ph_state_dir *dir, const char *hub, const struct ph_journal_owner *owner,
                     struct ph_journal_writer **opened, struct ph_error *error)
 {
     struct ph_journal_writer *writer = ph_alloc(sizeof *writer);
-    struct ph_text path = PH_TEXT_INIT;
     writer->dir = dir;
     writer->owner = *owner;
-    ph_text_printf(&path, "%s/hub-%s.journal", dir->path, hub);
-    int rc = ph_journal_file_open(&writer->file, path.data, &owner->reader, error);
-    ph_text_fini(&path);
+    int rc = dir->path ? open_file(writer, hub, error)
+                       : ph_journal_storage_open(&dir->storage, hub, &owner->reader,
+                                                 &writer->storage, error);
     if (rc) {
         ph_free(writer);
         return rc;
@@ -427,9 +487,16 @@ int ph_journal_open(struct ph_state_dir *dir, const char *hub, const struct ph_j
     return 0;
 }
 
+void ph_journal_begin_copies(struct ph_journal_writer *writer, const char *hub)
+{
+    const struct ph_journal_owner *owner = &writer->owner;
+    if (writer->dir->copy)
+        writer->copied = ph_state_copy_add(writer->dir->copy, hub, owner->copied, owner->arg);
+}
+
 uint64_t ph_journal_bytes(const struct ph_journal_writer *writer)
 {
-    return writer->file.bytes;
+    return writer->storage ? ph_journal_storage_bytes(writer->storage) : writer->file.bytes;
 }
 
 int ph_journal_fault(const struct ph_journal_writer *writer, struct ph_text *why)
@@ -467,6 +534,11 @@ void ph_journal_close(struct ph_journal_writer *writer)
     while (writer->waiting)
         pthread_cond_wait(&dir->done, &dir->lock);
     pthread_mutex_unlock(&dir->lock);
-    ph_journal_file_close(&writer->file);
+    if (writer->copied)
+        ph_state_copy_remove(writer->copied);
+    if (writer->storage)
+        ph_journal_storage_close(writer->storage);
+    else
+        ph_journal_file_close(&writer->file);
     ph_free(writer);
 }

@@ -6,6 +6,9 @@
  *   node              the node's name, the incarnation of its last start, and the latest version of
  *                     prochub that has used the directory
  *   hub-NAME.journal  the intents of that hub (journal_file.h, cluster/journal.h)
+ *   origin            ties it to its copies (state_copy.h), if it has any
+ *
+ * With an embedder's storage there is only the thread, and no directory (journal_storage.h).
  *
  * One thread writes for all hubs, so that no other thread ever waits for the disk. It takes all
  * calls that have accumulated, does them in order, syncs once and answers. Their number is limited
@@ -22,6 +25,8 @@
 #include "engine/base/text.h"
 #include "engine/hub/ports.h"
 #include "engine/node/journal_file.h"
+#include "engine/node/state_copy.h"
+#include "engine/strategies.h"
 
 struct ph_state_dir;
 struct ph_journal_writer;
@@ -32,6 +37,11 @@ struct ph_journal_writer;
  * directory, otherwise -errno. */
 PH_MUST_CHECK int ph_state_dir_open(const char *path, const char *node, uint64_t incarnation,
                                     struct ph_state_dir **, struct ph_error *);
+/* The same without a directory. The table is copied. PH_EUSAGE if it lacks a function. */
+PH_MUST_CHECK int ph_state_dir_open_storage(const struct ph_storage *, struct ph_state_dir **,
+                                            struct ph_error *);
+/* Before the first journal is opened: all are copied to that directory. */
+PH_MUST_CHECK int ph_state_dir_copy_to(struct ph_state_dir *, const char *path, struct ph_error *);
 uint64_t ph_state_dir_incarnation(const struct ph_state_dir *);
 /* The descriptor of the directory's lock, for prochub-keeper, which holds a copy. */
 int ph_state_dir_lock(const struct ph_state_dir *);
@@ -50,6 +60,7 @@ struct ph_journal_answer {
 struct ph_journal_owner {
     struct ph_journal_reader reader; /* gets the records in ph_journal_open */
     void (*done)(void *arg, const struct ph_journal_answer *);
+    ph_copy_news_fn copied; /* only needed after ph_state_dir_copy_to */
     void *arg;
 };
 
@@ -57,6 +68,8 @@ struct ph_journal_owner {
 PH_MUST_CHECK int ph_journal_open(struct ph_state_dir *, const char *hub,
                                   const struct ph_journal_owner *, struct ph_journal_writer **,
                                   struct ph_error *);
+/* Begins its copies, if the directory has any. The owner may get news of them at once. */
+void ph_journal_begin_copies(struct ph_journal_writer *, const char *hub);
 /* Only before the first call: the size of the journal, and the error that prevents writing, or 0.
  * `why` gets the error as a text for operators. All calls are then dropped until a RENEW. */
 uint64_t ph_journal_bytes(const struct ph_journal_writer *);

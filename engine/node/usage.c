@@ -11,8 +11,8 @@
 #include "engine/base/limits.h"
 #include "engine/base/waiter.h"
 #include "engine/child/keeper/proctree.h"
-#include "engine/cluster/rendezvous.h"
 #include "engine/hub/registry.h"
+#include "engine/strategy/rendezvous.h"
 
 enum {
     PAUSE_MIN_MS = 900, /* a reader who asks every second gets a new sample each time */

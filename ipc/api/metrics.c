@@ -44,6 +44,7 @@
     X(JOURNAL, "prochub_journal_bytes", "Size of the journal.")                                \
     X(JOURNAL_BEHIND, "prochub_journal_unsaved_changes", "Changes that are not on disk yet.")  \
     X(JOURNAL_FAILED, "prochub_journal_failed", "Whether the journal cannot be written.")      \
+    X(COPY_FAILED, "prochub_journal_copy_failed", "Whether the journal cannot be copied.")     \
     X(HOOK_CALLS, "prochub_hook_calls_total", "Calls of a handler.")                           \
     X(HOOK_FAILURES, "prochub_hook_failures_total", "Calls that failed or timed out.")         \
     X(HOOK_DROPPED, "prochub_hook_dropped_total", "Calls that did not fit the queue.")         \
@@ -151,7 +152,7 @@ struct inside {
     uint64_t moved_in, moved_out, move_aborts, takeovers;
     struct ph_histogram move_times;
     uint64_t journal_bytes, journal_behind;
-    bool journal, journal_failed;
+    bool journal, journal_failed, copy_failed;
     size_t handler_count;
     struct handler {
         char id[PH_NAME_MAX + 1];
@@ -175,6 +176,7 @@ static void copy_inside(const struct ph_hub *hub, struct ph_text *reply)
             .journal_bytes = cluster->journal.bytes,
             .journal_behind = cluster->journal.noted - cluster->journal.persisted,
             .journal_failed = cluster->journal.failed,
+            .copy_failed = cluster->journal.copy_failed,
         };
     ph_text_append(reply, &inside, sizeof inside);
     for (const struct ph_hook_handler *at = hub->hooks.handlers; at; at = at->next) {
@@ -197,6 +199,7 @@ static void put_inside(struct scrape *scrape, const struct inside *inside)
         put(scrape, JOURNAL, inside->journal_bytes);
         put(scrape, JOURNAL_BEHIND, inside->journal_behind);
         put(scrape, JOURNAL_FAILED, inside->journal_failed);
+        put(scrape, COPY_FAILED, inside->copy_failed);
     }
     for (size_t i = 0; i < inside->handler_count; i++) {
         const struct handler *handler = &inside->handlers[i];

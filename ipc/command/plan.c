@@ -153,11 +153,11 @@ static void note_move(struct planner *planner, const char *id, const struct ph_e
 }
 
 /* As ph_members_owner, also for a child without an entry. */
-static uint16_t owner_of(const struct ph_members *members, uint64_t id_hash,
+static uint16_t owner_of(const struct ph_members *members, const char *id, uint64_t id_hash,
                          const struct ph_entry *entry, const struct ph_spec *spec)
 {
     if (!entry && ph_rules_exist(spec))
-        return ph_members_ruled_owner(members, id_hash, NULL, spec, 0);
+        return ph_members_ruled_owner(members, id, id_hash, NULL, spec, 0);
     return ph_members_owner(members, id_hash, entry);
 }
 
@@ -174,8 +174,8 @@ static bool look(void *arg, struct ph_subject *subject)
         planner->spread[planner->spread_count++] =
             (struct ph_spread_child){.entry = entry, .spec = spec};
     else
-        note_move(planner, id, entry, owner_of(planner->before, hash, entry, spec),
-                  owner_of(planner->after, hash, entry, spec));
+        note_move(planner, id, entry, owner_of(planner->before, id, hash, entry, spec),
+                  owner_of(planner->after, id, hash, entry, spec));
     return true;
 }
 

@@ -212,6 +212,7 @@ static const struct {
     [PH_SETTING_READERS] = {"readers", "", NULL},
     [PH_SETTING_MODULES] = {"modules", "", NULL},
     [PH_SETTING_STATE] = {"state", "", NULL},
+    [PH_SETTING_STATE_COPY] = {"state-copy", "", NULL},
     [PH_SETTING_WORKERS] = {"workers", "threads", check_workers},
     [PH_SETTING_KEEPER] = {"keeper", "", NULL},
     [PH_SETTING_CONFIG] = {"config", "", NULL},

@@ -9,8 +9,8 @@
 /* Does the key take a path? An entry that ends in a dot stands for all keys that begin with it. */
 static bool takes_path(const char *text, size_t length)
 {
-    static const char *const keys[] = {"cwd",   "log",     "env_file", "env.", "exec",
-                                       "state", "modules", "keeper",   "keys"};
+    static const char *const keys[] = {"cwd",   "log",        "env_file", "env.",   "exec",
+                                       "state", "state-copy", "modules",  "keeper", "keys"};
     for (size_t i = 0; i < PH_COUNT_OF(keys); i++) {
         size_t known = strlen(keys[i]);
         bool family = keys[i][known - 1] == '.';

@@ -4,7 +4,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
-#include "engine/cluster/rendezvous.h"
+#include "engine/strategy/rendezvous.h"
 #include "ipc/link/mesh_inside.h"
 
 /* ---- Frames and messages that wait ----------------------------------------------------------- */

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "engine/cluster/balancer.h"
+#include "engine/strategy/strategy.h"
 
 #define OPTIONS "distribution=balancer balancer.push_interval=1s balancer.history=3 "
 

@@ -5,6 +5,7 @@
 
 #include <cmocka.h>
 
+#include "engine/strategies.h"
 #include "ipc/prochub.h"
 
 /* What is in a caller's memory, or in an array, does not grow. */
@@ -26,6 +27,11 @@ static void structures_keep_their_size(void **state)
     assert_int_equal(sizeof(struct ph_op_failure), 24);
     assert_int_equal(sizeof(struct ph_meta), 16);
     assert_int_equal(sizeof(struct ph_module), 80);
+    assert_int_equal(sizeof(struct ph_strategies), 64);
+    assert_int_equal(sizeof(struct ph_candidate), 32);
+    assert_int_equal(sizeof(struct ph_domain), 56);
+    assert_int_equal(sizeof(struct ph_stored_record), 16);
+    assert_int_equal(sizeof(struct ph_storage), 64);
 }
 
 /* Nothing is put before the last member that a structure was released with. */

@@ -90,7 +90,7 @@ check_folders()
 # Calls go down, events come up: a folder includes itself and what stands on the lines above it here.
 folders='
 engine/base
-engine/spec
+engine/spec engine/strategy
 engine/child
 engine/hub
 engine/cluster

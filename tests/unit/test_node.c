@@ -507,6 +507,12 @@ static void strategy_without_all_functions_is_refused(void **state)
         .name = "n1",
         .strategies = &(struct ph_strategies){.distribution = &(struct ph_distributor){0}}};
     assert_int_equal(ph_node_create(&blind, &node, NULL), PH_EUSAGE);
+    const struct ph_strategies others[] = {{.placer = &(struct ph_placer){0}},
+                                           {.mover = &(struct ph_mover){0}}};
+    for (size_t i = 0; i < 2; i++)
+        assert_int_equal(
+            ph_node_create(&(struct ph_node_config){.strategies = &others[i]}, &node, NULL),
+            PH_EUSAGE);
 }
 
 int main(void)

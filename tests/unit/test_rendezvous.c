@@ -1,4 +1,4 @@
-#include "engine/cluster/rendezvous.h"
+#include "engine/strategy/rendezvous.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -156,6 +156,8 @@ static const struct {
     {{"state", "DIR",
       "keep what is wanted there; a node that is started again with it goes on where it was", 0},
      NULL},
+    {{"state-copy", "DIR", "keep a copy of that in DIR/NAME, as on a mount outside the cluster", 0},
+     NULL},
     {{"workers", "N", "threads for children (one per core)", 0}, NULL},
     {{"keeper", "PATH", "the program prochub-keeper (beside prochub, else from PATH)", 0}, NULL},
     {{"log-format", "text|json|journal",

@@ -201,6 +201,7 @@ static int create_node(struct ph_program *program, struct ph_error *error)
         .keeper_path = ph_settings_get(settings, PH_SETTING_KEEPER),
         .modules_dir = ph_settings_get(settings, PH_SETTING_MODULES),
         .state_dir = ph_settings_get(settings, PH_SETTING_STATE),
+        .state_copy = ph_settings_get(settings, PH_SETTING_STATE_COPY),
         .workers = (unsigned)count,
         .heartbeat_ms = ph_settings_ms(settings, PH_SETTING_HEARTBEAT),
         .dead_after_ms = ph_settings_ms(settings, PH_SETTING_DEAD_AFTER),

@@ -14,8 +14,8 @@
  * Scores use integers only, so that all machines agree; they are a part of the protocol between
  * nodes.
  */
-#ifndef PH_ENGINE_CLUSTER_RENDEZVOUS_H
-#define PH_ENGINE_CLUSTER_RENDEZVOUS_H
+#ifndef PH_ENGINE_STRATEGY_RENDEZVOUS_H
+#define PH_ENGINE_STRATEGY_RENDEZVOUS_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,6 +1,5 @@
 /* partition=static: a side needs static.size nodes, however the others were lost. */
-#include "engine/cluster/quorum_rule.h"
-#include "engine/hub/hub.h"
+#include "engine/strategy/strategy.h"
 
 /* Without static.startup_confirm a hub runs while it forms, but needs all nodes that it has had. */
 static uint64_t needed(const struct ph_quorum_options *options, uint64_t nodes)
@@ -13,7 +12,7 @@ static uint64_t counts_ms(const struct ph_quorum_options *options, bool left)
 {
     (void)options;
     (void)left;
-    return PH_NEVER;
+    return UINT64_MAX;
 }
 
 const struct ph_quorum_rule ph_quorum_static = {.needed = needed, .counts_ms = counts_ms};

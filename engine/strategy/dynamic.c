@@ -1,6 +1,6 @@
 /* partition=dynamic: a side needs dynamic.percent of the nodes that it has, or has lost within
  * dynamic.window. */
-#include "engine/cluster/quorum_rule.h"
+#include "engine/strategy/strategy.h"
 
 enum { PERCENT = 100 };
 

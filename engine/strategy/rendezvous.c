@@ -1,6 +1,6 @@
 /* Scores are computed for all nodes in one loop, which compilers turn into vector instructions. See
  * rendezvous.h. */
-#include "engine/cluster/rendezvous.h"
+#include "engine/strategy/rendezvous.h"
 
 #include <stdbool.h>
 

@@ -1,0 +1,324 @@
+#include "engine/node/state_copy.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "engine/base/alloc.h"
+#include "engine/base/error.h"
+#include "engine/base/limits.h"
+#include "engine/base/text.h"
+#include "engine/base/thread.h"
+#include "engine/base/waiter.h"
+#include "engine/node/journal_file.h"
+
+enum { PAUSE_MS_MIN = 1000, PAUSE_MS_MAX = 60000, PAUSE_FACTOR = 10 };
+enum { ORIGIN_BYTES = 64, PIECE_BYTES = 1 << 24 };
+
+struct ph_copied_journal {
+    struct ph_copied_journal *next;
+    struct ph_state_copy *copy;
+    char name[sizeof "hub-.journal" + PH_NAME_MAX];
+    ph_copy_news_fn news; /* NULL: removed; the thread frees it */
+    void *arg;
+    bool due;
+    int fault; /* of its last copy */
+};
+
+struct ph_state_copy {
+    char *from, *to;
+    uint64_t token, patience_ms;
+    pthread_t thread;
+    pthread_mutex_t lock; /* protects what follows and the journals; never held over a file call */
+    pthread_cond_t changed;
+    struct ph_copied_journal *journals;
+    uint64_t late_ms; /* from then on the present copy is late; UINT64_MAX: there is none */
+    bool ending, ended;
+    bool abandoned; /* the node has not waited for the thread, which frees this */
+};
+
+/* ---- Files ----------------------------------------------------------------------------------- */
+
+static char *path_of(const char *dir, const char *name, const char *ending)
+{
+    struct ph_text path = PH_TEXT_INIT;
+    ph_text_printf(&path, "%s/%s%s", dir, name, ending);
+    return path.data;
+}
+
+static int pour(int from, int to)
+{
+    ssize_t done;
+    do {
+        done = sendfile(to, from, NULL, PIECE_BYTES);
+    } while (done > 0);
+    return done < 0 ? -errno : 0;
+}
+
+/* Writes a file so that a crash leaves the old or the new one: `text`, or else what `from` has. */
+static int put_file(const char *dir, const char *name, const char *text, int from,
+                    struct ph_error *error)
+{
+    char *path = path_of(dir, name, ""), *new_path = path_of(dir, name, ".new");
+    int fd = open(new_path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    int rc = fd < 0 ? -errno : 0;
+    if (rc == 0)
+        rc = !text ? pour(from, fd) : dprintf(fd, "%s", text) < 0 ? -errno : 0;
+    if (rc == 0 && fsync(fd) < 0)
+        rc = -errno;
+    if (fd >= 0 && close(fd) < 0 && rc == 0) /* a network file system may fail only now */
+        rc = -errno;
+    if (rc == 0)
+        rc = rename(new_path, path) < 0 ? -errno : ph_journal_sync_directory(path);
+    if (rc) {
+        unlink(new_path);
+        ph_error_set(error, rc, "%s: %s", path, ph_error_text(rc));
+    }
+    ph_free(new_path);
+    ph_free(path);
+    return rc;
+}
+
+/* The text is empty if the directory has no origin. */
+static int read_origin(const char *dir, char text[ORIGIN_BYTES], struct ph_error *error)
+{
+    char *path = path_of(dir, "origin", "");
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t got = fd < 0 ? -1 : read(fd, text, ORIGIN_BYTES - 1);
+    int rc = got < 0 && errno != ENOENT ? -errno : 0;
+    text[got < 0 ? 0 : got] = '\0';
+    if (fd >= 0)
+        close(fd);
+    if (rc)
+        ph_error_set(error, rc, "%s: %s", path, ph_error_text(rc));
+    ph_free(path);
+    return rc;
+}
+
+static bool is_state_dir(const char *dir)
+{
+    char *path = path_of(dir, "lock", "");
+    bool has_lock = access(path, F_OK) == 0;
+    ph_free(path);
+    return has_lock;
+}
+
+/* Before each copy, because another file system may have been mounted since the last. The parent of
+ * the node's folder is not made, since it may be a mount that is missing. */
+static int claim_folder(const struct ph_state_copy *copy, struct ph_error *error)
+{
+    char here[ORIGIN_BYTES], there[ORIGIN_BYTES];
+    if (mkdir(copy->to, 0700) < 0 && errno != EEXIST)
+        return ph_error_set(error, -errno, "cannot make %s: %s", copy->to, ph_error_text(-errno));
+    if (is_state_dir(copy->to))
+        return ph_error_set(error, PH_EUSAGE, "%s is a state directory: name another state-copy",
+                            copy->to);
+    int rc = read_origin(copy->from, here, error);
+    if (rc || (rc = read_origin(copy->to, there, error)))
+        return rc;
+    if (*there && strcmp(here, there) != 0)
+        return ph_error_set(error, PH_EREFUSED,
+                            "%s is the copy of another state directory, and stays as it is: remove "
+                            "it, or end the node and copy its files into %s",
+                            copy->to, copy->from);
+    if (!*here) {
+        snprintf(here, sizeof here, "prochub origin %016" PRIx64 "\n", copy->token);
+        rc = put_file(copy->from, "origin", here, -1, error);
+    }
+    return rc || *there ? rc : put_file(copy->to, "origin", here, -1, error);
+}
+
+/* A journal only grows or is replaced, and an incomplete end does no harm. So it is read without a
+ * lock. One that is emptied meanwhile is due again. */
+static int copy_journal(const struct ph_state_copy *copy, const char *name, struct ph_error *error)
+{
+    int rc = claim_folder(copy, error);
+    if (rc)
+        return rc;
+    char *path = path_of(copy->from, name, "");
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        rc = ph_error_set(error, -errno, "%s: %s", path, ph_error_text(-errno));
+    } else {
+        rc = put_file(copy->to, name, NULL, fd, error);
+        close(fd);
+    }
+    ph_free(path);
+    return rc;
+}
+
+/* ---- The thread ------------------------------------------------------------------------------ */
+
+static void tell_locked(struct ph_copied_journal *journal, const struct ph_error *error)
+{
+    if (journal->news && error->code != journal->fault)
+        journal->news(journal->arg, error->code ? error->text : NULL);
+    journal->fault = error->code;
+}
+
+/* Releases the lock meanwhile. */
+static void copy_locked(struct ph_state_copy *copy, struct ph_copied_journal *journal)
+{
+    struct ph_error error = {0};
+    journal->due = false;
+    copy->late_ms = ph_now_ms() + copy->patience_ms;
+    pthread_mutex_unlock(&copy->lock);
+    int rc = copy_journal(copy, journal->name, &error);
+    pthread_mutex_lock(&copy->lock);
+    copy->late_ms = UINT64_MAX;
+    tell_locked(journal, &error);
+    journal->due |= rc && journal->news;
+}
+
+/* Copies what is due, and frees what is removed and done. */
+static void do_round_locked(struct ph_state_copy *copy)
+{
+    for (struct ph_copied_journal *at = copy->journals; at && !copy->abandoned; at = at->next)
+        if (at->due)
+            copy_locked(copy, at);
+    for (struct ph_copied_journal **link = &copy->journals, *at; (at = *link);) {
+        bool done = !at->news && !at->due;
+        link = done ? link : &at->next;
+        if (done) {
+            *link = at->next;
+            ph_free(at);
+        }
+    }
+}
+
+static bool is_any_due_locked(const struct ph_state_copy *copy)
+{
+    for (const struct ph_copied_journal *at = copy->journals; at; at = at->next)
+        if (at->due)
+            return true;
+    return false;
+}
+
+static void destroy(struct ph_state_copy *copy)
+{
+    for (struct ph_copied_journal *at = copy->journals, *next; at; at = next) {
+        next = at->next;
+        ph_free(at);
+    }
+    pthread_cond_destroy(&copy->changed);
+    pthread_mutex_destroy(&copy->lock);
+    ph_free(copy->from);
+    ph_free(copy->to);
+    ph_free(copy);
+}
+
+static uint64_t end_of_pause(uint64_t began_ms, uint64_t now_ms)
+{
+    uint64_t pause_ms = PAUSE_FACTOR * (now_ms - began_ms);
+    pause_ms = pause_ms < PAUSE_MS_MIN ? PAUSE_MS_MIN : pause_ms;
+    return now_ms + (pause_ms > PAUSE_MS_MAX ? PAUSE_MS_MAX : pause_ms);
+}
+
+static void *run(void *arg)
+{
+    struct ph_state_copy *copy = arg;
+    uint64_t next_ms = 0;
+    pthread_mutex_lock(&copy->lock);
+    while (!copy->ending) {
+        uint64_t began_ms = ph_now_ms();
+        bool due = is_any_due_locked(copy);
+        if (!due || began_ms < next_ms) {
+            ph_cond_wait_until(&copy->changed, &copy->lock, due ? next_ms : UINT64_MAX);
+            continue;
+        }
+        do_round_locked(copy);
+        next_ms = end_of_pause(began_ms, ph_now_ms());
+    }
+    do_round_locked(copy);
+    bool abandoned = copy->abandoned;
+    copy->ended = true;
+    pthread_cond_broadcast(&copy->changed);
+    pthread_mutex_unlock(&copy->lock);
+    ph_thread_leave();
+    if (abandoned)
+        destroy(copy);
+    return NULL;
+}
+
+int ph_state_copy_start(const struct ph_state_copy_setup *setup, struct ph_state_copy **started)
+{
+    struct ph_state_copy *copy = ph_alloc(sizeof *copy);
+    copy->from = ph_copy_text(setup->state_dir, strlen(setup->state_dir));
+    copy->to = path_of(setup->copy_dir, setup->node, "");
+    copy->token = setup->token;
+    copy->patience_ms = setup->patience_ms;
+    copy->late_ms = UINT64_MAX;
+    pthread_mutex_init(&copy->lock, NULL);
+    ph_cond_init(&copy->changed);
+    int rc = ph_thread_start(&copy->thread, "ph-copy", run, copy, 0);
+    if (rc)
+        destroy(copy);
+    else
+        *started = copy;
+    return rc;
+}
+
+void ph_state_copy_end(struct ph_state_copy *copy)
+{
+    if (!copy)
+        return;
+    pthread_t thread = copy->thread;
+    uint64_t deadline_ms = ph_now_ms() + copy->patience_ms;
+    pthread_mutex_lock(&copy->lock);
+    copy->ending = true;
+    pthread_cond_broadcast(&copy->changed);
+    while (!copy->ended && ph_now_ms() < deadline_ms)
+        ph_cond_wait_until(&copy->changed, &copy->lock, deadline_ms);
+    bool abandoned = copy->abandoned = !copy->ended;
+    pthread_mutex_unlock(&copy->lock);
+    if (abandoned) {
+        pthread_detach(thread);
+        return;
+    }
+    pthread_join(thread, NULL);
+    destroy(copy);
+}
+
+/* ---- Journals -------------------------------------------------------------------------------- */
+
+struct ph_copied_journal *ph_state_copy_add(struct ph_state_copy *copy, const char *hub,
+                                            ph_copy_news_fn news, void *arg)
+{
+    struct ph_copied_journal *journal = ph_alloc(sizeof *journal);
+    *journal = (struct ph_copied_journal){.copy = copy, .news = news, .arg = arg, .due = true};
+    snprintf(journal->name, sizeof journal->name, "hub-%s.journal", hub);
+    pthread_mutex_lock(&copy->lock);
+    journal->next = copy->journals;
+    copy->journals = journal;
+    pthread_cond_broadcast(&copy->changed);
+    pthread_mutex_unlock(&copy->lock);
+    return journal;
+}
+
+void ph_state_copy_note_change(struct ph_copied_journal *journal)
+{
+    struct ph_state_copy *copy = journal->copy;
+    pthread_mutex_lock(&copy->lock);
+    if (!journal->due)
+        pthread_cond_broadcast(&copy->changed);
+    journal->due = true;
+    if (ph_now_ms() >= copy->late_ms) {
+        struct ph_error error = {0};
+        ph_error_set(&error, PH_ETIMEOUT, "%s does not answer, or is slow", copy->to);
+        tell_locked(journal, &error);
+    }
+    pthread_mutex_unlock(&copy->lock);
+}
+
+void ph_state_copy_remove(struct ph_copied_journal *journal)
+{
+    struct ph_state_copy *copy = journal->copy;
+    pthread_mutex_lock(&copy->lock);
+    journal->news = NULL;
+    pthread_mutex_unlock(&copy->lock);
+}

@@ -1,0 +1,43 @@
+/*
+ * Copies of a state directory's journals in another directory, for the day when all disks of a
+ * cluster are lost. Any thread.
+ *
+ * A thread of its own copies each journal that has changed, as a whole, so a slow or dead mount
+ * delays nothing else. It then pauses ten times as long as that took, from 1 s to 1 min. The
+ * copies of a node are in the folder of its name, and each replaces the last one by a rename.
+ *
+ * The file `origin` has the same random text in both places. Copies with another origin are never
+ * replaced: a node that has lost its disk would otherwise destroy them with an empty journal.
+ */
+#ifndef PH_ENGINE_NODE_STATE_COPY_H
+#define PH_ENGINE_NODE_STATE_COPY_H
+
+#include <stdint.h>
+
+#include "engine/prochub.h"
+
+struct ph_state_copy;
+struct ph_copied_journal;
+
+struct ph_state_copy_setup {
+    const char *state_dir, *copy_dir, *node; /* copied */
+    uint64_t token;       /* becomes the origin of a state directory without one */
+    uint64_t patience_ms; /* a copy that takes longer is reported at the next change */
+};
+
+/* Starts the thread, and touches no file. Returns 0 or -errno. */
+PH_MUST_CHECK int ph_state_copy_start(const struct ph_state_copy_setup *, struct ph_state_copy **);
+/* Makes the last copies, but waits for them only for `patience_ms`. NULL is allowed. */
+void ph_state_copy_end(struct ph_state_copy *);
+
+/* Copies begin to fail, with the reason, or succeed again (NULL). Must not block. */
+typedef void (*ph_copy_news_fn)(void *arg, const char *why);
+
+/* The journal of that hub is copied from now on, the first time at once. */
+struct ph_copied_journal *ph_state_copy_add(struct ph_state_copy *, const char *hub,
+                                            ph_copy_news_fn, void *arg);
+void ph_state_copy_note_change(struct ph_copied_journal *);
+/* There are no news after this, but a last copy if one is due. */
+void ph_state_copy_remove(struct ph_copied_journal *);
+
+#endif

@@ -1,0 +1,106 @@
+/* The copies of journals while their directory hangs. tests/e2e/test_state_copy.sh has the rest. */
+#include "engine/node/state_copy.h"
+
+#include <fcntl.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "tests/lib/eventually.h"
+
+enum { SOON_MS = 20000 };
+
+static atomic_uint failures, successes;
+
+static void count_news(void *arg, const char *why)
+{
+    (void)arg;
+    atomic_fetch_add(why ? &failures : &successes, 1);
+}
+
+/* Reading its origin blocks, as on a dead mount. The test runs in a directory of its own. */
+static struct ph_state_copy *start_hanging(const char *node)
+{
+    char path[64];
+    const struct ph_state_copy_setup setup = {
+        .state_dir = ".", .copy_dir = ".", .node = node, .patience_ms = 50};
+    struct ph_state_copy *copy;
+    snprintf(path, sizeof path, "%s/origin", node);
+    assert_int_equal(mkdir(node, 0700), 0);
+    assert_int_equal(mkfifo(path, 0600), 0);
+    assert_int_equal(close(open("hub-a.journal", O_WRONLY | O_CREAT | O_CLOEXEC, 0600)), 0);
+    assert_int_equal(ph_state_copy_start(&setup, &copy), 0);
+    atomic_store(&failures, 0);
+    atomic_store(&successes, 0);
+    return copy;
+}
+
+static bool change_is_reported(void *journal)
+{
+    ph_state_copy_note_change(journal);
+    return atomic_load(&failures) > 0;
+}
+
+static bool has_succeeded(void *arg)
+{
+    (void)arg;
+    return atomic_load(&successes) == 1;
+}
+
+static bool exists(void *path)
+{
+    return access(path, F_OK) == 0;
+}
+
+/* The reader finds an empty origin, and later ones find none. */
+static void release(const char *origin)
+{
+    int fd = open(origin, O_WRONLY | O_CLOEXEC);
+    assert_int_equal(unlink(origin), 0);
+    assert_int_equal(close(fd), 0);
+}
+
+/* Changes do not wait for it. It is reported once, and so is its end. */
+static void hanging_copy_is_reported(void **state)
+{
+    (void)state;
+    struct ph_state_copy *copy = start_hanging("n1");
+    struct ph_copied_journal *journal = ph_state_copy_add(copy, "a", count_news, NULL);
+    assert_true(eventually(change_is_reported, journal, SOON_MS));
+    ph_state_copy_note_change(journal);
+    assert_int_equal(atomic_load(&failures), 1);
+    release("n1/origin");
+    assert_true(eventually(has_succeeded, NULL, SOON_MS));
+    assert_int_equal(access("n1/hub-a.journal", F_OK), 0);
+    ph_state_copy_remove(journal);
+    ph_state_copy_end(copy);
+}
+
+/* The thread goes on alone, and tells nobody. */
+static void end_does_not_wait_for_a_hanging_copy(void **state)
+{
+    (void)state;
+    struct ph_state_copy *copy = start_hanging("n2");
+    struct ph_copied_journal *journal = ph_state_copy_add(copy, "a", count_news, NULL);
+    assert_true(eventually(change_is_reported, journal, SOON_MS));
+    ph_state_copy_remove(journal);
+    ph_state_copy_end(copy);
+    release("n2/origin");
+    assert_true(eventually(exists, (char[]){"n2/hub-a.journal"}, SOON_MS));
+    assert_int_equal(atomic_load(&successes), 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(hanging_copy_is_reported),
+        cmocka_unit_test(end_does_not_wait_for_a_hanging_copy),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,65 @@
+#!/usr/bin/env bash
+# --state-copy brings the children back after the loss of the disk, and no empty node destroys the copy.
+. "$PH_SOURCE_DIR/tests/lib/e2e.sh"
+
+state=$DIR/state
+copy=$DIR/mount/n1
+
+begin()
+{
+    node n1 --state "$state" --state-copy "$DIR/mount"
+}
+
+has_event()
+{
+    attach "events where type = $1" | grep -q -- "$2"
+}
+
+is_copied()
+{
+    cmp "$state/hub-default.journal" "$copy/hub-default.journal"
+}
+
+end_by()
+{
+    kill "-$1" "$LAST"
+    wait "$LAST" 2>/dev/null
+}
+
+expect_code 2 "$PROCHUB" --state-copy "$DIR/mount" -e count
+has 'state-copy without state' "$DIR/err"
+
+# A mount that is missing is reported, disturbs nothing, and is used when it is there.
+begin
+expect_code 0 attach 'start c-[1..3] module=counter'
+eventually has_event copy_failed "cannot make $copy"
+has 'the journal is not copied' "$DIR/n1.log"
+"$PROCHUB" attach -o json -e stats | grep -q '"journal_copy_failed":1' || fail "stats do not show the failure"
+mkdir "$DIR/mount"
+eventually has_event copy_kept again
+expect_code 0 attach 'stop c-2'
+eventually is_copied
+
+# The disk is lost. The node comes up empty, and leaves the copy alone, also at its end.
+end_by KILL
+rm -r "$state"
+cp -r "$copy" "$DIR/before"
+begin
+eventually has_event copy_failed 'the copy of another state directory'
+expect_code 0 attach 'start other module=counter'
+end_by TERM
+diff -r "$DIR/before" "$copy" || fail "the copy has changed"
+
+# As the message says. The last change before an orderly end is copied without the pause.
+cp "$copy"/* "$state"
+begin
+expect_code 0 attach 'wait count(where state = running) = 2' 'child c-1' 'child c-3'
+expect_code 0 attach 'start last module=counter'
+! has_event copy_failed . || fail "the restored directory is not the origin of its copy"
+end_by TERM
+expect_code 0 is_copied
+
+# A copy would take the place of the journal that is in use.
+node n1 --state "$copy" --state-copy "$DIR/mount"
+eventually has_event copy_failed 'is a state directory'
+expect 3 attach count
