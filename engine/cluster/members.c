@@ -217,3 +217,27 @@ bool ph_member_may_run(const struct ph_member_info *info, const struct ph_spec *
     return ph_rules_allow(spec, info->name, &info->traits) &&
            !(entry && ph_entry_is_unfit_on(entry, info->name_hash));
 }
+
+struct ph_candidate ph_members_candidate(const struct ph_members *members, uint16_t slot)
+{
+    const struct ph_member_info *info = &members->list[slot];
+    double load = members->leader == PH_NO_MEMBER ? 0 : (double)info->load / PH_LOAD_FULL;
+    return (struct ph_candidate){info->name, info->traits.labels, info->traits.weight, load};
+}
+
+void ph_members_keep_preferred(const struct ph_members *members, const char *id,
+                               const struct ph_spec *spec, bool *among)
+{
+    uint32_t ranks[PH_OWNERS_MAX], best = UINT32_MAX;
+    for (uint32_t i = 0; i < members->owners.count; i++) {
+        if (!among[i])
+            continue;
+        const struct ph_member_info *info = &members->list[members->owner_slot[i]];
+        const struct ph_candidate node = ph_members_candidate(members, members->owner_slot[i]);
+        ranks[i] =
+            members->placer.rank(id, &node, ph_rule_match(spec->on, info->name, &info->traits));
+        best = ranks[i] < best ? ranks[i] : best;
+    }
+    for (uint32_t i = 0; i < members->owners.count; i++)
+        among[i] = among[i] && ranks[i] == best;
+}
