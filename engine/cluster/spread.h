@@ -7,6 +7,9 @@
  * unless that domain is above its quota; the others go to the first node of their rendezvous order
  * whose domain has room. So a join moves no more children than the new domain's quota.
  *
+ * Age decides which children go, never whether one does: if rules tie the youngest to a domain that
+ * is above its quota, an older one goes in its place.
+ *
  * A primary that its active replicas keep in place (replicas.h) stays above the quota, too. It is
  * counted after the others of its domain, so that it drives none away. Its age must not matter:
  * each new instance is the youngest, and a restart would change which children are too many.

@@ -11,6 +11,7 @@ struct domain {
     uint32_t weight;      /* 0: no child of the group may run there */
     uint32_t held, quota; /* children that run there now; that shall */
     uint32_t load;        /* children that were assigned so far */
+    uint32_t stuck;       /* … above the quota, since no node with room may have them */
 };
 
 /* One group while it is divided. Nodes are counted as in `members->owners`. */
@@ -195,9 +196,32 @@ static uint16_t first_choice(const struct division *division, const struct ph_sp
 static void place(struct division *division, struct ph_spread_child *child)
 {
     uint16_t slot = first_choice(division, child, true);
-    if (slot == PH_NO_MEMBER)
+    if (slot == PH_NO_MEMBER && child->holder != PH_NO_MEMBER) {
         slot = child->holder;
+        division->domain_of[slot]->stuck++;
+    }
     assign(division, child, slot == PH_NO_MEMBER ? first_choice(division, child, false) : slot);
+}
+
+/* For each child that is stuck an older one of its domain goes, the youngest that can. Otherwise
+ * that one would go whenever a restart makes it the youngest of all. */
+static void relieve(struct division *division, bool bound)
+{
+    for (size_t i = division->count; i--;) {
+        struct ph_spread_child *child = &division->children[i];
+        if (child->bound != bound || child->stays || child->holder == PH_NO_MEMBER ||
+            child->slot != child->holder)
+            continue;
+        struct domain *domain = division->domain_of[child->holder];
+        if (!domain->stuck || pinned_slot(division, child) != PH_NO_MEMBER)
+            continue;
+        uint16_t slot = first_choice(division, child, true);
+        if (slot == PH_NO_MEMBER)
+            continue;
+        domain->stuck--;
+        domain->load--;
+        assign(division, child, slot);
+    }
 }
 
 /* Bound children are placed before free ones stay, because only the free ones can make room. */
@@ -212,6 +236,7 @@ static void keep_or_place(struct division *division, bool bound)
     for (size_t i = 0; i < division->count; i++)
         if (children[i].bound == bound && children[i].slot == PH_NO_MEMBER)
             place(division, &children[i]);
+    relieve(division, bound);
 }
 
 static void divide(const struct ph_members *members, struct ph_spread_child *children, size_t count)

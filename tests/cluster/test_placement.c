@@ -419,6 +419,25 @@ static void restart_in_place_spreads_anew(void **state)
     fc_destroy(c);
 }
 
+/* n1 has one child too many, and its youngest may run nowhere else. So an older one goes when n2
+ * joins, and not when a restart makes it the youngest. */
+static void restart_moves_nothing_where_rules_bind_the_youngest(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(1, "");
+    start(c, "a1", "spread=node not_on=n3");
+    start(c, "a2", "spread=node on=n1");
+    begin(c, 1);
+    fc_settle(c);
+    int before = fc_where(c, "a1");
+    fc_crash(c, (unsigned)before, "a1");
+    fc_run(c, 1000);
+    fc_settle(c);
+    assert_int_equal(fc_where(c, "a1"), before);
+    assert_loads(c, "a", 2, "1 1 0 0");
+    fc_destroy(c);
+}
+
 /* Two children are pinned to n1, which writes a newer intent while the removal of a pin is on its
  * way there. That frees the child, although it is not the latest change. */
 static void pin_older_than_the_intent_spreads_anew(void **state)
@@ -705,6 +724,7 @@ int main(void)
         cmocka_unit_test(group_spreads_over_zones),
         cmocka_unit_test(pins_count_in_an_even_hub),
         cmocka_unit_test(restart_in_place_spreads_anew),
+        cmocka_unit_test(restart_moves_nothing_where_rules_bind_the_youngest),
         cmocka_unit_test(pin_older_than_the_intent_spreads_anew),
         cmocka_unit_test(too_many_children_are_not_spread),
         cmocka_unit_test(random_faults_keep_the_rules),
