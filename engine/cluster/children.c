@@ -111,9 +111,18 @@ static const struct ph_spec *wanted(struct ph_hub *hub, const char *id, size_t l
     return spec;
 }
 
+/* A child that was only created comes by an ordinary move if a request on its source waits for it.
+ */
 static bool child_is_placed(const struct ph_child *child)
 {
-    return ph_cluster_child_arrives(child) && ph_entry_move(ph_child_entry(child))->places;
+    if (!ph_cluster_child_arrives(child))
+        return false;
+    const struct ph_transfer *move = ph_entry_move(ph_child_entry(child));
+    const struct ph_placement *at = ph_entry_first_rcu(ph_child_entry(child));
+    while (at && at->member != move->member)
+        at = ph_placement_next_rcu(at);
+    bool began = at && atomic_load_explicit(&at->instance, memory_order_relaxed) > 0;
+    return move->places || (!began && !move->bytes);
 }
 
 static bool orders(const struct ph_hub *hub)

@@ -92,10 +92,11 @@ bool ph_after_lacks(struct ph_hub *hub, const struct ph_spec *spec, struct ph_te
     return lacks;
 }
 
-/* The node on which the child will run decides, not the one that creates it. */
+/* The node on which the child will run decides, not the one that creates it. One that has had an
+ * instance here came by a move, and goes on. */
 static bool recovery_holds(struct ph_hub *hub, const struct ph_child *child)
 {
-    if (!hub->after.recovery.holds)
+    if (!hub->after.recovery.holds || atomic_load_explicit(&child->instance, memory_order_relaxed))
         return false;
     if (hub->watch->arrives(child))
         return hub->watch->is_placed(child);

@@ -58,15 +58,18 @@ static void look(struct ph_hub *hub, struct ph_hub_timer *timer)
     bool well = ended && now.calls > recovery->calls && now.failures == recovery->failures;
     if (hub->stopping)
         return;
-    if (well || hub->now_ms - recovery->began_ms >= hub->options.recovery_wait_ms) {
+    uint64_t waited_ms = hub->now_ms - recovery->began_ms;
+    if (well || waited_ms >= hub->options.recovery_wait_ms) {
         release(hub, !well);
         return;
     }
+    uint64_t left_ms = hub->options.recovery_wait_ms - waited_ms;
     if (ended)
         recovery->asking = false;
     else if (!recovery->asking && ph_hooks_wanted(hub, PH_HOOK_PRE_RECOVERY))
         begin_round(hub, now);
-    ph_wheel_add(&hub->wheel, &timer->timer, hub->now_ms + (ended ? PAUSE_MS : LOOK_MS));
+    uint64_t next_ms = ended ? PAUSE_MS : LOOK_MS;
+    ph_wheel_add(&hub->wheel, &timer->timer, hub->now_ms + (next_ms < left_ms ? next_ms : left_ms));
 }
 
 void ph_recovery_begin(struct ph_hub *hub)

@@ -2,7 +2,7 @@
  * Recovery that waits for other services. A hub that begins with `recovery.wait` starts no child on
  * this node until all handlers of the hook pre_recovery have succeeded in one round, or that time
  * is up. Its children wait as they do for `after=` (after.h). Those that have run on another node
- * and are moved here do not.
+ * and are moved here do not, nor do their later instances.
  *
  * Part of the hub: only for its actor.
  */

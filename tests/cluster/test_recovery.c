@@ -56,7 +56,8 @@ static void children_wait_until_the_hook_succeeds(void **state)
     fc_destroy(c);
 }
 
-/* A service that never comes keeps nothing down for ever. */
+/* A service that never comes keeps nothing down for ever. The limit cuts the pause after a failed
+ * round short. */
 static void wait_ends_at_its_limit(void **state)
 {
     (void)state;
@@ -64,7 +65,7 @@ static void wait_ends_at_its_limit(void **state)
     struct fake_cluster *c = come_back(&service);
     fc_run(c, 29900);
     assert_int_equal(fc_starts(c), 0);
-    fc_run(c, 1200);
+    fc_run(c, 150);
     assert_int_equal(fc_count_on(c, 3, 0), 3);
     assert_int_equal(service.released, 1);
     assert_int_equal(fake_count_records(fc_hub(c, 0), "recovery_forced"), 1);
@@ -97,6 +98,24 @@ static void moved_children_do_not_wait(void **state)
     fc_destroy(c);
 }
 
+/* It has come to n2 by a move. Its move back fails, and it must not wait there with its state. */
+static void child_goes_on_after_a_failed_move(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(1, "recovery.wait=30s");
+    fc_run(c, 31000);
+    fc_start_many(c, 1, "");
+    fc_add(c, 1);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "c-1", "n2"), 5000), 0);
+    c->nodes[0]->fails = "c-1";
+    fc_pin(c, 0, "c-1", "n1");
+    fc_run(c, 500);
+    assert_true(fake_count_records(fc_hub(c, 1), "move_aborted") > 0);
+    assert_int_equal(fake_count_records(fc_hub(c, 1), "child_waits"), 0);
+    assert_int_equal(fc_where(c, "c-1"), 1);
+    fc_destroy(c);
+}
+
 /* Half of these children are created by the other node, and sent to n1. */
 static void node_of_the_child_decides(void **state)
 {
@@ -115,6 +134,21 @@ static void node_of_the_child_decides(void **state)
         assert_int_equal(fc_count_on(c, 12, 0), 12);
         fc_destroy(c);
     }
+}
+
+/* The child waits on n1, and gets a rule there that sends it to n2. It has not run anywhere. */
+static void new_rule_does_not_end_the_wait(void **state)
+{
+    (void)state;
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    struct fake_cluster *c = fc_create_settled(2, "recovery.wait=30s");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "c", "on=n1"), 500), 0);
+    assert_int_equal(fc_wait(c, fake_start_with(fc_hub(c, 0), "c", "on=n2", replace), 500), 0);
+    fc_run(c, 10000);
+    assert_int_equal(fc_starts(c), 0);
+    fc_run(c, 21000);
+    assert_int_equal(fc_where(c, "c"), 1);
+    fc_destroy(c);
 }
 
 /* What `hub set` has stored counts at the next start of the node. */
@@ -161,7 +195,9 @@ int main(void)
         cmocka_unit_test(wait_ends_at_its_limit),
         cmocka_unit_test(all_handlers_have_to_succeed),
         cmocka_unit_test(moved_children_do_not_wait),
+        cmocka_unit_test(child_goes_on_after_a_failed_move),
         cmocka_unit_test(node_of_the_child_decides),
+        cmocka_unit_test(new_rule_does_not_end_the_wait),
         cmocka_unit_test(option_of_the_journal_holds_too),
         cmocka_unit_test(option_of_the_joined_hub_holds_too),
     };
