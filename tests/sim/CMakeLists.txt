@@ -17,7 +17,9 @@ add_executable(prochub-sim
   main.c
   network.c
   rcu.c
+  reasons.c
   recount.c
+  recovery.c
   report.c
   second_look.c
   settle.c

@@ -311,6 +311,7 @@ void sim_check_start(struct sim_instance *instance)
                  (unsigned long long)(hub->now_ms - lease_ms));
     sim->oracle->acting[instance->id][instance->node->index] = instance;
     sim_check_allowed(instance);
+    sim_check_recovered(instance);
     check_single(sim, instance);
     check_epoch(instance);
     check_state(instance);
@@ -607,7 +608,7 @@ static bool has_come_back(const struct sim_oracle *oracle, size_t at)
 }
 
 /* An instance of what it asked for was there since, or one that is younger than what it wrote. One
- * that runs since before, from another spec, is no answer. */
+ * that runs since before, from another spec, is no answer. A wait for pre_recovery is one. */
 void sim_check_started(const struct sim_request *request)
 {
     struct sim *sim = request->sim;
@@ -620,7 +621,8 @@ void sim_check_started(const struct sim_request *request)
             oracle->written[i].life == request->hub->generation &&
             oracle->written[i].node == request->hub->node->index && !has_come_back(oracle, i))
             written = &oracle->written[i];
-    if (!written || (wanted && ph_spec_equal(wanted, request->spec)))
+    if (!written || (wanted && ph_spec_equal(wanted, request->spec)) ||
+        oracle->asked[request->id].held_us >= request->began_us)
         return;
     for (const struct sim_instance *at = sim->instances; at; at = at->next)
         if (at->id == request->id && (at->epoch > written->version.clock ||
@@ -746,6 +748,7 @@ void sim_check_step(struct sim_hub *hub)
     check_lease(hub);
     note_upheaval(hub);
     sim_check_owners(hub);
+    sim_note_terms(hub);
     check_intents(hub);
     sim_logs_note(hub);
     sim_logs_check(hub);

@@ -8,7 +8,7 @@
  *   checks.c  leases, epochs, states, intents, promises     logs.c     copies of logs
  *   groups.c  one instance on each side of a split          mail.c     messages
  *   recount.c counters, lists and hashes against a naive look
- *   healthy.c what runs goes on
+ *   healthy.c what runs goes on                             reasons.c  why a child may move
  */
 #ifndef PH_TESTS_SIM_CHECKS_H
 #define PH_TESTS_SIM_CHECKS_H

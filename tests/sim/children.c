@@ -497,6 +497,7 @@ static void begin(struct sim_instance *instance)
 static void prepare(struct sim_instance *instance)
 {
     instance->standby = true;
+    sim_check_recovered(instance);
     begin_later(instance, STANDS_BY);
 }
 
@@ -633,12 +634,6 @@ static void kind_forward(struct ph_child *child, struct ph_queue *into)
 
 /* ---- The exec port -------------------------------------------------------------------------- */
 
-static void exec_hook(void *context, const struct ph_hook_request *request)
-{
-    (void)context;
-    ph_spec_put(request->alter);
-}
-
 /* The end of a lease, for instances that are like processes: their keeper ends them by itself, also
  * when the node is paused. */
 struct lease {
@@ -687,7 +682,7 @@ static void exec_lease(void *context, uint64_t until_ms)
 const struct ph_exec_port sim_exec_port = {
     .look = sim_look,
     .lease = exec_lease,
-    .hook = exec_hook,
+    .hook = sim_recovery_ask,
 };
 
 /* ---- The kind ------------------------------------------------------------------------------- */

@@ -29,7 +29,8 @@ struct sim;
     X(SIM_GOSSIP, "gossip", 0)     /* sync=gossip */                                              \
     X(SIM_PLACED, "placed", 0)     /* nodes have labels and weights, and children have rules */   \
     X(SIM_CONSENT, "consent", 0)   /* children put their moves off */                             \
-    X(SIM_STRATEGIES, "strategies", 0) /* any combination of those from `static` on */
+    X(SIM_STRATEGIES, "strategies", 0) /* any combination of the others from `static` on */       \
+    X(SIM_RECOVERY, "recovery", 0)     /* a hook holds the first starts of each hub back */
 
 enum { SIM_LIST_TEXT = 200 }; /* bytes of all their names */
 
@@ -51,6 +52,7 @@ struct sim_config {
     bool passive;                /* of `replicas` */
     enum { SIM_BY_HASH, SIM_BY_TABLE, SIM_EVEN, SIM_GUIDED } distribution; /* of `placed` */
     uint64_t stream_ms;
+    uint64_t recovery_ms; /* recovery.wait; 0 in other worlds than `recovery` */
     uint64_t heartbeat_ms, dead_after_ms, lease_ms, migrate_timeout_ms, move_rate, in_flight;
     uint64_t hot_child_ms, hot_state_ms, hot_retention_ms;
     uint64_t hot_precopy, ballast; /* ballast: bytes of each state, see tests/lib/ballast.h */

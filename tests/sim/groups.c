@@ -123,6 +123,8 @@ void sim_check_groups(struct sim *sim)
     oracle->sides_us = sim->now_us + LOOK_US;
     look_at_sides(sim);
     sim_check_orphans(sim);
+    sim_check_released(sim);
+    sim_note_homes(sim);
     if (!fair) {
         for (unsigned i = 0; i < config->nodes; i++)
             oracle->sides[i].nodes = (struct ph_view_set){{0}};

@@ -271,6 +271,22 @@ void sim_check_owners(struct sim_hub *hub)
     oracle->owners_us = hub->node->sim->now_us;
 }
 
+/* With or without its state, it begins nowhere else until there is a reason. */
+static void check_home(const struct sim_instance *instance)
+{
+    struct sim *sim = instance->node->sim;
+    const struct sim_home *home = &sim->oracle->homes[instance->id];
+    if (!home->node || !home->node->hub || home->node->hub->ending)
+        return;                      /* a drained node that leaves changes no owners */
+    sim_check_owners(instance->hub); /* the reason may have come in this step */
+    sim_note_terms(instance->hub);
+    if (sim_is_quiet(sim) && home->node != instance->node &&
+        home->since_us > sim_reason_us(instance->hub, instance->id))
+        BROKEN(sim, SIM_STAYS,
+               "c%u begins on %s, and nothing has changed since it was at home on %s at %.3f",
+               instance->id, instance->node->name, home->node->name, (double)home->since_us / 1e6);
+}
+
 /* It has come from another node: there was a reason since it came to that one, or shortly before,
  * since not all hear of that at once. Later instances may begin with what had come, too. */
 void sim_check_moved(const struct sim_instance *instance, const struct sim_instance *from)
@@ -278,12 +294,11 @@ void sim_check_moved(const struct sim_instance *instance, const struct sim_insta
     struct sim *sim = instance->node->sim;
     struct sim_oracle *oracle = sim->oracle;
     uint64_t *came_us = &oracle->came_us[instance->id];
-    const struct sim_asked *asked = &oracle->asked[instance->id];
-    uint64_t reason_us = asked->pinned_us > asked->fit_us ? asked->pinned_us : asked->fit_us;
-    reason_us = (reason_us > oracle->owners_us ? reason_us : oracle->owners_us) + SETTLES_US;
     bool moved = from && from->node != instance->node && instance->instance == 1;
-    bool spread = sim_has(&sim->config, SIM_PLACED); /* others of its group are a reason, too */
-    if (moved && !spread && sim_is_quiet(sim) && *came_us > reason_us)
+    if (sim_has(&sim->config, SIM_PLACED))
+        check_home(instance);
+    if (moved && sim_is_quiet(sim) &&
+        *came_us > sim_reason_us(instance->hub, instance->id) + SETTLES_US)
         BROKEN(sim, SIM_STAYS,
                "c%u moves from %s to %s, and nothing has changed since it moved there",
                instance->id, from->node->name, instance->node->name);

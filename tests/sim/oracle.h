@@ -40,6 +40,20 @@ struct sim_written {
     bool by_exit; /* the end of an instance wrote it, not a request */
 };
 
+enum sim_group { SIM_NO_GROUP, SIM_OVER_NODES, SIM_OVER_ZONES, SIM_THE_REST, SIM_GROUPS };
+
+/* What the place of a child depends on, in the eyes of a hub: see reasons.c. */
+struct sim_terms {
+    uint64_t hash; /* 0: it is not wanted */
+    enum sim_group group;
+};
+
+/* Where a child came to rest. It counts until the next reason to move. */
+struct sim_home {
+    const struct sim_node *node;
+    uint64_t since_us;
+};
+
 /* What a hub had at the end of its last step. */
 struct sim_seen {
     struct ph_version version[SIM_IDS_MAX];
@@ -53,6 +67,7 @@ struct sim_seen {
     uint64_t began_us;
     uint64_t epoch, view, basis;
     bool unfit[SIM_IDS_MAX]; /* it has said that it cannot run it */
+    struct sim_terms terms[SIM_IDS_MAX];
     unsigned steps;
     struct sim_log *log;
     /* For bounds.c, by node, on the hub's clock: when a heartbeat could last get there; when it was
@@ -83,6 +98,8 @@ struct sim_asked {
     uint64_t last_us;   /* to start, stop or restart it */
     uint64_t pinned_us; /* when a node last learned of another pin */
     uint64_t fit_us;    /* when a node said that it cannot run it, or can again */
+    uint64_t terms_us;  /* when a node last learned of other terms */
+    uint64_t held_us;   /* when it last began to wait for the recovery of a node */
 };
 
 /* Who can reach whom: see groups.c. */
@@ -118,6 +135,8 @@ struct sim_oracle {
     uint64_t owners_us;              /* when a hub last changed whom children may belong to */
     uint64_t orphan_us[SIM_IDS_MAX]; /* since when nobody runs what all want; 0: somebody does */
     unsigned hubs_most;              /* that were there at a time */
+    uint64_t group_us[SIM_GROUPS];   /* when the terms of one of its children last changed */
+    struct sim_home homes[SIM_IDS_MAX];
     struct sim_log *logs;
 };
 
@@ -150,6 +169,12 @@ void sim_check_elder(const struct sim_instance *loser, const struct sim_instance
 /* One that begins with what `from` has left. */
 void sim_check_moved(const struct sim_instance *, const struct sim_instance *from);
 void sim_check_orphans(struct sim *);
+
+/* reasons.c: after each step of a hub; every 100 ms. */
+void sim_note_terms(const struct sim_hub *);
+void sim_note_homes(struct sim *);
+/* When the child last had a reason to move. The hub says which group it is in. */
+uint64_t sim_reason_us(const struct sim_hub *, unsigned id);
 
 /* mail.c: something that may cost any message, or one for that id. */
 void sim_mail_lost_any(struct sim *);

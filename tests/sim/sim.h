@@ -33,6 +33,7 @@
 #include "tests/sim/chance.h"
 #include "tests/sim/config.h"
 #include "tests/sim/disks.h"
+#include "tests/sim/recovery.h"
 
 enum { SIM_NODES_MAX = PH_LARGE ? 1000 : 200, SIM_CHANNELS_MAX = 2 * PH_MEMBERS_MAX };
 enum { SIM_IDS_MAX = 48 };
@@ -66,6 +67,7 @@ struct sim_hub {
     unsigned batch;          /* events that are taken before deadlines are looked at again */
     _Atomic uint64_t restart_slot_us;
     struct ph_traits traits;
+    struct sim_recovery recovery;
     bool goes_on;      /* more from the links follows in this tick */
     bool handles_exit; /* the present step is about the end of an instance */
 };
@@ -110,7 +112,7 @@ struct sim {
     struct sim_item **heap;
     size_t items, item_capacity;
     uint64_t tie;
-    struct ph_prng draw, wire, children, faults, requests, order, disks, lines;
+    struct ph_prng draw, wire, children, faults, requests, order, disks, lines, hooks;
     struct sim_node nodes[SIM_NODES_MAX]; /* config.nodes, and the one with a name that is taken */
     unsigned node_count;
     bool cut[SIM_NODES_MAX][SIM_NODES_MAX];         /* from, to */
