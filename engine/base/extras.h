@@ -15,7 +15,7 @@
  * both use the highest version that they have in common. Since version 2 records may end with
  * extras. Version 3 has frames for batches of children, version 4 weights and labels of nodes.
  * Version 5 changes no frame, only where replicas run. Version 6 has shorter heartbeats. */
-enum { PH_PROTOCOL_MIN = 1, PH_PROTOCOL_MAX = 6 };
+enum { PH_PROTOCOL_MIN = 1, PH_PROTOCOL_MAX = 7 };
 enum { PH_EXTRAS_MAX = 64, PH_PROTOCOL_EXTRAS = 2, PH_PROTOCOL_BATCHES = 3 };
 enum { PH_PROTOCOL_TITLES = 3 };     /* see cluster/titles.h */
 enum { PH_PROTOCOL_TRAITS = 4 };     /* see spec/rules.h */
@@ -23,6 +23,7 @@ enum { PH_PROTOCOL_STRATEGIES = 4 }; /* static and dynamic quorums, other distri
 enum { PH_PROTOCOL_RANKED = 5 };     /* replicas follow the preference of distribution=guided */
 enum { PH_PROTOCOL_SAME_REACH = 6 }; /* see cluster/reach.h */
 enum { PH_PROTOCOL_STAYING = 6 };    /* active replicas keep a spread primary in place */
+enum { PH_PROTOCOL_RELIEF = 7 };     /* an older spread child goes for one that is tied down */
 
 static inline void ph_pack_extras(struct ph_text *out, const uint64_t *values, uint32_t count)
 {

@@ -117,6 +117,7 @@ static void put_strategies(struct ph_hub *hub, struct ph_members *list)
     list->keeps_primaries = list->replica_factor &&
                             list->replica_model == PH_REPLICA_ACTIVE_ACTIVE &&
                             all_speak(hub->cluster, PH_PROTOCOL_STAYING);
+    list->relieves = all_speak(hub->cluster, PH_PROTOCOL_RELIEF);
     list->streams = options->replica_stream_ms != 0;
     list->table =
         options->distribution == PH_DISTRIBUTION_HASH ? hub->strategies.distribution : NULL;
@@ -131,7 +132,8 @@ static bool have_same_strategies(const struct ph_members *a, const struct ph_mem
 {
     return a->distribution == b->distribution && a->replica_factor == b->replica_factor &&
            a->replica_model == b->replica_model && a->streams == b->streams &&
-           a->ranks_replicas == b->ranks_replicas && a->keeps_primaries == b->keeps_primaries;
+           a->ranks_replicas == b->ranks_replicas && a->keeps_primaries == b->keeps_primaries &&
+           a->relieves == b->relieves;
 }
 
 void ph_cluster_publish(struct ph_hub *hub)

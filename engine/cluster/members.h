@@ -89,9 +89,10 @@ struct ph_members {
     uint16_t leader;         /* slot of the balancer's leader, or PH_NO_MEMBER */
     uint32_t replica_factor; /* 0: children have no replicas */
     enum ph_replica_model replica_model;
-    bool streams;                       /* replica.stream is set */
-    bool ranks_replicas;                /* they follow the preference of distribution=guided */
-    bool keeps_primaries;               /* see ph_replica_keeps_primary_rcu */
+    bool streams;         /* replica.stream is set */
+    bool ranks_replicas;  /* they follow the preference of distribution=guided */
+    bool keeps_primaries; /* see ph_replica_keeps_primary_rcu */
+    bool relieves;        /* an older child goes for one that its rules tie down; see spread.h */
     const struct ph_distributor *table; /* an embedder's, in the place of the hash; or NULL */
     struct ph_placer placer;            /* with both functions */
     const struct ph_balancer *balancer;

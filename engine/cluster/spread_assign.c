@@ -13,6 +13,7 @@ struct division {
     size_t count;
     struct ph_domain domains[PH_OWNERS_MAX];
     uint32_t loads[PH_OWNERS_MAX]; /* by domain: children that were assigned so far */
+    uint32_t stuck[PH_OWNERS_MAX]; /* those above the quota, which no node with room may have */
     uint32_t domain_count;
     struct ph_domain *domain_of[PH_MEMBERS_MAX]; /* by slot; NULL: it owns no children */
 };
@@ -119,17 +120,21 @@ static void list_domains(struct division *division)
 
 /* ---- Assigning ------------------------------------------------------------------------------- */
 
+static size_t domain_index(const struct division *division, uint16_t slot)
+{
+    return (size_t)(division->domain_of[slot] - division->domains);
+}
+
 static bool has_room(const struct division *division, uint16_t slot)
 {
-    const struct ph_domain *domain = division->domain_of[slot];
-    return division->loads[domain - division->domains] < domain->quota;
+    return division->loads[domain_index(division, slot)] < division->domain_of[slot]->quota;
 }
 
 static void assign(struct division *division, struct ph_spread_child *child, uint16_t slot)
 {
     child->slot = slot;
     if (slot != PH_NO_MEMBER)
-        division->loads[division->domain_of[slot] - division->domains]++;
+        division->loads[domain_index(division, slot)]++;
 }
 
 static uint16_t pinned_slot(const struct division *division, const struct ph_spread_child *child)
@@ -157,9 +162,32 @@ static uint16_t first_choice(const struct division *division, const struct ph_sp
 static void place(struct division *division, struct ph_spread_child *child)
 {
     uint16_t slot = first_choice(division, child, true);
-    if (slot == PH_NO_MEMBER)
+    if (slot == PH_NO_MEMBER && child->holder != PH_NO_MEMBER) {
         slot = child->holder;
+        division->stuck[domain_index(division, slot)]++;
+    }
     assign(division, child, slot == PH_NO_MEMBER ? first_choice(division, child, false) : slot);
+}
+
+/* For each child that is stuck an older one of its domain goes, the youngest that can. Otherwise
+ * that one would go whenever a restart makes it the youngest of all. */
+static void relieve(struct division *division, bool bound)
+{
+    for (size_t i = division->count; i--;) {
+        struct ph_spread_child *child = &division->children[i];
+        if (child->bound != bound || child->stays || child->holder == PH_NO_MEMBER ||
+            child->slot != child->holder)
+            continue;
+        size_t domain = domain_index(division, child->holder);
+        if (!division->stuck[domain] || pinned_slot(division, child) != PH_NO_MEMBER)
+            continue;
+        uint16_t slot = first_choice(division, child, true);
+        if (slot == PH_NO_MEMBER)
+            continue;
+        division->stuck[domain]--;
+        division->loads[domain]--;
+        assign(division, child, slot);
+    }
 }
 
 /* Bound children are placed before free ones stay, because only the free ones can make room. */
@@ -174,6 +202,8 @@ static void keep_or_place(struct division *division, bool bound)
     for (size_t i = 0; i < division->count; i++)
         if (children[i].bound == bound && children[i].slot == PH_NO_MEMBER)
             place(division, &children[i]);
+    if (division->members->relieves)
+        relieve(division, bound);
 }
 
 static void divide(const struct ph_members *members, struct ph_spread_child *children, size_t count)
