@@ -226,3 +226,20 @@ bool ph_replicas_await(const struct ph_hub *hub, struct ph_entry *entry, uint16_
         ph_due_scan_at(hub->cluster, until_ms);
     return waits;
 }
+
+/* ---- For commands ---------------------------------------------------------------------------- */
+
+uint32_t ph_replica_wanted_rcu(const struct ph_members *members, const struct ph_entry *entry,
+                               const struct ph_spec *spec)
+{
+    if (!members->replica_factor || ph_spec_is_job(spec))
+        return 1;
+    uint32_t wanted = members->redundancy->copies(entry->id, members->replica_factor);
+    if (wanted == UINT32_MAX) {
+        wanted = 0;
+        for (uint32_t i = 0; i < members->owners.count; i++)
+            wanted +=
+                ph_rules_allow(spec, owner_at(members, i)->name, &owner_at(members, i)->traits);
+    }
+    return wanted ? wanted : 1;
+}

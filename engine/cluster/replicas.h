@@ -102,4 +102,11 @@ bool ph_stream_is_warm(const struct ph_entry *);
 void ph_stream_restore(struct ph_hub *, struct ph_child *);
 void ph_stream_on_snapshot(struct ph_hub *, struct ph_event *);
 
+/* ---- replica_set.c, for commands ------------------------------------------------------------- */
+
+/* The instances that the child should have, its primary included. Under replica.factor=all there is
+ * one for each node that its rules allow. */
+uint32_t ph_replica_wanted_rcu(const struct ph_members *, const struct ph_entry *,
+                               const struct ph_spec *);
+
 #endif

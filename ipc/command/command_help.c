@@ -148,6 +148,9 @@ static void describe_words(unsigned flags, struct ph_text *out)
         {.flag = PH_COMMAND_TARGET,
          .text = "TARGET: ids, globs web-*, ranges web-[1..10], tag:NAME, node:NAME, all, or where "
                  "EXPR\n"},
+        {.flag = PH_COMMAND_TARGET,
+         .text = "With replicas, `where` selects a child if EXPR holds for one of its instances;\n"
+                 "`and primary` asks for the primary alone. node:NAME is the primary's node.\n"},
         {.flag = PH_COMMAND_WHERE | PH_COMMAND_TARGET | PH_COMMAND_EXPR,
          .text = "EXPR: FIELD and = != < <= > >= =~ and a value; and, or, not, ( )\n"},
         {.flag = PH_COMMAND_SPEC,

@@ -10,6 +10,7 @@
 #include "engine/base/op.h"
 #include "engine/node/host.h"
 #include "engine/node/node.h"
+#include "ipc/command/subject.h"
 
 enum { SET_TIMEOUT_MS = 30000 };
 
@@ -73,6 +74,7 @@ static int say_status(struct ph_session *session, const struct ph_status *status
         PH_WIDE("quorum_needed", NULLABLE, quorum.needed ? quorum.needed : UINT64_MAX),
         PH_NUMBER("conflicts", UINT, status->conflicts),
         PH_STR("options_taken", taken.data),
+        PH_WIDE("replicated", BOOL, ph_subjects_have_replicas(hub)),
         {.text = NULL},
     };
     int rc = ph_session_object(session, "status", values);

@@ -377,7 +377,7 @@ static int find_several(struct reader *reader, const struct ph_args *args)
                      error.error.text);
         return rc;
     }
-    search->target.local = reader->packed;
+    search->target.local = search->target.primaries = reader->packed;
     ph_target_each(&search->target, add_subject, reader);
     if (reader->too_many)
         return ph_session_error(session, NULL, PH_ELIMIT, "logs of more than %d children at a time",

@@ -28,6 +28,8 @@ static const struct {
     {"tag", {.key = "tags", .type = PH_COLUMN_LIST, .wide = true}},
     {"command", {.key = "command", .type = PH_COLUMN_TEXT}},
     {"reason", {.key = "reason", .type = PH_COLUMN_TEXT}},
+    {"ready", {.key = "ready", .type = PH_COLUMN_UINT, .wide = true}},
+    {"wanted", {.key = "wanted", .type = PH_COLUMN_UINT, .wide = true}},
 };
 
 enum { COLUMNS = PH_COUNT_OF(shown) };
@@ -66,7 +68,7 @@ static int put_part(struct ph_session *session, const struct ph_args *args, int6
     return 0;
 }
 
-static struct ph_usage_row *read_usage(const struct ph_gather *gather)
+static struct ph_usage_row *read_usage(const struct ph_gather *gather, bool by_node)
 {
     struct ph_usage_row *usage = ph_alloc((gather->count + 1) * sizeof *usage);
     for (size_t i = 0; i < gather->count; i++) {
@@ -74,6 +76,8 @@ static struct ph_usage_row *read_usage(const struct ph_gather *gather)
                                &usage[i].rate, &usage[i].queue};
         for (size_t field = 0; field < PH_COUNT_OF(numbers); field++)
             ph_parse_uint(gather->rows[i].fields[field], UINT64_MAX, numbers[field]);
+        if (by_node)
+            usage[i].id_hash = ph_top_usage_key(usage[i].id_hash, gather->rows[i].node);
     }
     qsort(usage, gather->count, sizeof *usage, ph_usage_compare);
     return usage;
@@ -81,10 +85,17 @@ static struct ph_usage_row *read_usage(const struct ph_gather *gather)
 
 /* ---- Choosing ------------------------------------------------------------------------------- */
 
+/* The past knows only the primary. */
+static bool holds(struct ph_top_child *child, const struct ph_expr *expr)
+{
+    return child->was ? ph_expr_holds(expr, &ph_top_resolver, child)
+                      : ph_subject_holds_by_rcu(child->subject, expr, &ph_top_resolver, child);
+}
+
 static void offer(struct top *top)
 {
     struct ph_top_child *child = &top->child;
-    if (top->args->expr && !ph_expr_holds(top->args->expr, &ph_top_resolver, child))
+    if (top->args->expr && !holds(child, top->args->expr))
         return;
     if (top->groups.field) {
         ph_top_groups_add(&top->groups, child);
@@ -224,9 +235,11 @@ static void read_options(struct top *top, const struct ph_args *args)
 static int say_top(struct ph_session *session, const struct ph_args *args, struct ph_gather *gather)
 {
     struct top top = {.session = session, .args = args, .past = gather->at_ms != PH_PRESENT};
-    struct ph_usage_row *usage = top.past ? NULL : read_usage(gather);
+    bool by_node = ph_subjects_have_replicas(session->hub);
+    struct ph_usage_row *usage = top.past ? NULL : read_usage(gather, by_node);
     top.child = (struct ph_top_child){.usage = usage,
                                       .usage_count = usage ? gather->count : 0,
+                                      .by_node = by_node,
                                       .at_ms = gather->at_ms,
                                       .zero_ms = ph_wall_of(0)};
     read_options(&top, args);

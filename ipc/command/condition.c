@@ -121,10 +121,16 @@ static void condition_value(void *subject, const char *field, struct ph_value *v
         read_field(&condition->status, at, value);
 }
 
+struct tally {
+    uint64_t count;
+    bool replicas; /* some are left for a while when the hub wants none any more */
+};
+
 static bool count_one(void *arg, struct ph_subject *subject)
 {
-    (void)subject;
-    ++*(uint64_t *)arg;
+    struct tally *tally = arg;
+    tally->count++;
+    tally->replicas |= ph_subject_replica_rcu(subject, NULL) != NULL;
     return true;
 }
 
@@ -133,15 +139,17 @@ static uint64_t condition_count(void *subject, const struct ph_expr *where)
     struct ph_condition *condition = subject;
     struct ph_script_error error = {0};
     struct ph_target target;
-    uint64_t count = 0;
+    struct tally tally = {0};
     if (!where)
         return condition->status.children;
     if (ph_target_init(&target, condition->hub, NULL, 0, where, &error) == 0) {
         target.past = ph_where_asks_past(where) ? PH_PAST_ALL : PH_PAST_NONE;
-        ph_target_each(&target, count_one, &count);
+        ph_target_each(&target, count_one, &tally);
         ph_target_fini(&target);
     }
-    return count;
+    condition->timed |=
+        !ph_expr_is_target(where) && (tally.replicas || ph_subjects_have_replicas(condition->hub));
+    return tally.count;
 }
 
 static bool changes_silently(const char *field)

@@ -3,8 +3,8 @@
  *
  * All fields of one evaluation come from the same status snapshot of the hub. `count(…)` and
  * `child ID FIELD` read the registry or the directory. Some of their fields change without a new
- * snapshot, for example the queue or uptime of a child. `timed` is set if the condition uses such a
- * field: then `wait` also has to evaluate it regularly.
+ * snapshot, for example the queue or uptime of a child, and all those of a replica. `timed` is set
+ * if the condition uses such a field: then `wait` also has to evaluate it regularly.
  */
 #ifndef PH_IPC_COMMAND_CONDITION_H
 #define PH_IPC_COMMAND_CONDITION_H

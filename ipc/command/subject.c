@@ -22,6 +22,7 @@ static bool in_view(const struct ph_subject *subject, const struct ph_placement 
 static void speak(struct ph_subject *subject, const struct ph_placement *placement)
 {
     subject->placement = placement;
+    subject->replica = NULL;
     subject->child = NULL;
     subject->looked = false;
     if (!placement)
@@ -71,6 +72,41 @@ bool ph_subject_next_rcu(struct ph_subject *subject)
     return found != NULL;
 }
 
+/* ---- Replicas ------------------------------------------------------------------------------- */
+
+bool ph_subjects_have_replicas(const struct ph_hub *hub)
+{
+    ph_rcu_enter();
+    bool wants = ph_hub_directory(hub) && ph_members_rcu(hub)->replica_factor;
+    ph_rcu_exit();
+    return wants;
+}
+
+const struct ph_replica *ph_subject_replica_rcu(const struct ph_subject *subject,
+                                                const struct ph_replica *after)
+{
+    if (!subject->entry)
+        return NULL;
+    const struct ph_members *members = subject->members;
+    const struct ph_replica *at =
+        after ? ph_replica_next_rcu(after) : ph_entry_first_replica_rcu(subject->entry);
+    while (at && !(at->member < members->count && members->list[at->member].in_view))
+        at = ph_replica_next_rcu(at);
+    return at;
+}
+
+void ph_subject_set_replica_rcu(struct ph_subject *subject, const struct ph_replica *replica)
+{
+    speak(subject, NULL);
+    subject->replica = replica;
+    subject->state = replica->report.state;
+}
+
+bool ph_subject_is_replica(const struct ph_subject *subject)
+{
+    return subject->entry ? subject->replica != NULL : ph_child_is_replica(subject->child);
+}
+
 /* ---- Whom it is about ------------------------------------------------------------------------ */
 
 void ph_subject_open_rcu(struct ph_subject *subject, struct ph_hub *hub)
@@ -79,6 +115,7 @@ void ph_subject_open_rcu(struct ph_subject *subject, struct ph_hub *hub)
     subject->members = ph_hub_directory(hub) ? ph_members_rcu(hub) : NULL;
     subject->entry = NULL;
     subject->placement = NULL;
+    subject->replica = NULL;
     subject->child = NULL;
     subject->looked = true;
 }
@@ -90,6 +127,7 @@ void ph_subject_fini(struct ph_subject *subject)
 
 void ph_subject_reset_rcu(struct ph_subject *subject)
 {
+    subject->replica = NULL;
     subject->child = NULL;
     subject->looked = false;
     subject->placement = ph_entry_shown_rcu(subject->members, subject->entry, &subject->state);
@@ -108,6 +146,7 @@ void ph_subject_set_child_rcu(struct ph_subject *subject, const struct ph_child 
 {
     subject->entry = NULL;
     subject->placement = NULL;
+    subject->replica = NULL;
     subject->child = child;
     subject->spec = ph_child_spec_rcu(child);
     subject->looked = true;
@@ -201,11 +240,18 @@ const char *ph_subject_kind(const struct ph_subject *subject)
     return subject->spec->argc ? "process" : "module";
 }
 
+static uint16_t current_member(const struct ph_subject *subject)
+{
+    if (subject->placement)
+        return subject->placement->member;
+    return subject->replica ? subject->replica->member : PH_NO_MEMBER;
+}
+
 const struct ph_child *ph_subject_local_rcu(struct ph_subject *subject)
 {
     if (!subject->looked) {
         subject->looked = true;
-        if (subject->placement && subject->placement->member == 0)
+        if (current_member(subject) == 0)
             subject->child = ph_registry_find_rcu(subject->hub->registry, subject->entry->id,
                                                   subject->entry->id_length);
     }
@@ -216,9 +262,8 @@ const char *ph_subject_node_rcu(const struct ph_subject *subject)
 {
     if (!subject->entry)
         return ph_host_of(subject->hub)->node->name;
-    if (!subject->placement || subject->placement->member >= subject->members->count)
-        return NULL;
-    return subject->members->list[subject->placement->member].name;
+    uint16_t member = current_member(subject);
+    return member < subject->members->count ? subject->members->list[member].name : NULL;
 }
 
 bool ph_subject_is_on_rcu(const struct ph_subject *subject, const char *node)
@@ -238,6 +283,10 @@ static void read_placed(const struct ph_subject *subject, struct ph_child_info *
     struct ph_placed placed = {0};
     if (subject->placement)
         ph_placement_read_rcu(subject->placement, &placed);
+    else if (subject->replica)
+        placed = (struct ph_placed){.pid = subject->replica->report.pid,
+                                    .instance = subject->replica->report.instance,
+                                    .restarts = subject->replica->report.restarts};
     *info = (struct ph_child_info){
         .pid = placed.pid,
         .instance = placed.instance,
@@ -261,29 +310,27 @@ void ph_subject_info_rcu(struct ph_subject *subject, struct ph_child_info *info)
 
 const char *ph_subject_mode(const struct ph_subject *subject)
 {
-    bool passive = !subject->entry && ph_child_role(subject->child) == PH_ROLE_PASSIVE;
+    bool passive = subject->entry ? subject->replica && subject->replica->report.passive
+                                  : ph_child_role(subject->child) == PH_ROLE_PASSIVE;
     return passive ? "passive" : "active";
 }
 
-void ph_subject_instances_rcu(struct ph_subject *subject,
+void ph_subject_instances_rcu(const struct ph_subject *subject,
                               void (*fn)(void *arg, const struct ph_instance_item *), void *arg)
 {
+    struct ph_subject each = *subject;
     struct ph_child_info info;
-    for (bool more = ph_subject_first_rcu(subject); more; more = ph_subject_next_rcu(subject)) {
-        const char *node = ph_subject_node_rcu(subject);
-        ph_subject_info_rcu(subject, &info);
+    for (bool more = ph_subject_first_rcu(&each); more; more = ph_subject_next_rcu(&each)) {
+        const char *node = ph_subject_node_rcu(&each);
+        ph_subject_info_rcu(&each, &info);
         if (node)
             fn(arg, &(struct ph_instance_item){node, info.state, true, false, info.epoch, info.pid,
                                                info.instance});
     }
-    const struct ph_replica *at =
-        subject->entry ? ph_entry_first_replica_rcu(subject->entry) : NULL;
-    for (; at; at = ph_replica_next_rcu(at)) {
-        const struct ph_member_info *member = &subject->members->list[at->member];
-        if (at->member < subject->members->count && member->in_view)
-            fn(arg, &(struct ph_instance_item){member->name, at->report.state, !at->report.passive,
-                                               true, 0, at->report.pid, at->report.instance});
-    }
+    for (const struct ph_replica *at = NULL; (at = ph_subject_replica_rcu(subject, at));)
+        fn(arg, &(struct ph_instance_item){subject->members->list[at->member].name,
+                                           at->report.state, !at->report.passive, true, 0,
+                                           at->report.pid, at->report.instance});
 }
 
 void ph_subject_put_epoch(const struct ph_subject *subject, uint64_t epoch, struct ph_text *out)

@@ -9,7 +9,8 @@
  * A child can have several placements. A subject shows one at a time, the *current* one. The first
  * is a placement in the view. If there is none, it is one on a lost node, in the state `unknown`.
  * If there is none at all, the child is `starting`. An expression is true for a child if it is true
- * for one of the placements, so ph_subject_holds_rcu tries all of them.
+ * for one of the placements or replicas, so ph_subject_holds_rcu makes each the current one in
+ * turn.
  *
  * A subject is for one thread, and valid in the read section in which it was opened. It allocates
  * nothing for each child, except one text that is reused.
@@ -29,7 +30,8 @@ struct ph_subject {
     const struct ph_members *members; /* NULL: the node has no links */
     const struct ph_entry *entry;     /* NULL: use only `child` */
     const struct ph_placement *placement;
-    enum ph_state state; /* of `placement` */
+    const struct ph_replica *replica; /* current instead of a placement, or NULL */
+    enum ph_state state;              /* of the current one */
     /* Read once, when the child is selected: another thread may stop the child meanwhile. */
     const struct ph_spec *spec;
     /* The child on this node. For an entry it is searched when it is first needed. */
@@ -39,6 +41,9 @@ struct ph_subject {
     struct ph_text scratch; /* text of the last value */
     uint64_t now_ms;        /* for `uptime`; 0: the current time */
 };
+
+/* Has the hub redundancy=replica, on a node with links? */
+bool ph_subjects_have_replicas(const struct ph_hub *);
 
 /* Prepares the subject for children of the hub. In a read section. Keeps `scratch` and `now_ms`. */
 void ph_subject_open_rcu(struct ph_subject *, struct ph_hub *);
@@ -72,27 +77,37 @@ const char *ph_subject_node_rcu(const struct ph_subject *);
 /* Has the child a placement on that node? */
 bool ph_subject_is_on_rcu(const struct ph_subject *, const char *node);
 
-/* The fields of a child in EXPR: id node state kind mode tag restarts epoch queue pid module uptime
- * meta.KEY. The argument is a struct ph_subject, in a read section. */
+/* The fields of a child in EXPR. The argument is a struct ph_subject, in a read section. */
 extern const struct ph_resolver ph_child_resolver;
 
-/* Is the expression true for one of the child's placements? */
+/* Is the expression true for one of the child's placements, or for a replica in the view? The
+ * subject is as it was selected afterwards. */
 bool ph_subject_holds_rcu(struct ph_subject *, const struct ph_expr *);
+/* The same with the fields of another resolver, which reads the subject through `arg`. */
+bool ph_subject_holds_by_rcu(struct ph_subject *, const struct ph_expr *,
+                             const struct ph_resolver *, void *arg);
 
 /* Makes the first or next placement the current one. Those on lost nodes count only if there are no
  * others. False: there is none (left), and the subject is as it was selected. */
 bool ph_subject_first_rcu(struct ph_subject *);
 bool ph_subject_next_rcu(struct ph_subject *);
 
+/* The child's replica in the view that follows `after`; NULL for the first. NULL: there is none. */
+const struct ph_replica *ph_subject_replica_rcu(const struct ph_subject *,
+                                                const struct ph_replica *after);
+/* Makes it the current one, until ph_subject_reset_rcu. */
+void ph_subject_set_replica_rcu(struct ph_subject *, const struct ph_replica *);
+bool ph_subject_is_replica(const struct ph_subject *);
+
 /* The state of the current placement. `pid` and `since_ms` are 0 if they are not known on this
  * node. */
 void ph_subject_info_rcu(struct ph_subject *, struct ph_child_info *info);
 
-/* "active", or "passive" for such a replica on this node. */
+/* "active", or "passive" for such a replica. */
 const char *ph_subject_mode(const struct ph_subject *);
 
 /* Calls `fn` for each placement, and then for each replica in the view. */
-void ph_subject_instances_rcu(struct ph_subject *,
+void ph_subject_instances_rcu(const struct ph_subject *,
                               void (*fn)(void *arg, const struct ph_instance_item *), void *arg);
 
 /* Prints an epoch as operators see it: "17.n1". */

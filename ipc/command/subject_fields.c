@@ -7,8 +7,9 @@
 #include "engine/base/waiter.h"
 #include "engine/spec/spec.h"
 
-#define FIELDS \
-    "id, node, state, kind, mode, tag, restarts, epoch, queue, pid, module, uptime, meta.KEY"
+#define FIELDS                                                                                 \
+    "id, node, state, kind, mode, primary, tag, restarts, epoch, queue, pid, module, uptime, " \
+    "meta.KEY"
 
 static void set_number(struct ph_value *value, uint64_t number)
 {
@@ -65,6 +66,13 @@ static void field_mode(struct ph_subject *subject, const struct ph_child_info *i
     set_text(value, ph_subject_mode(subject));
 }
 
+static void field_primary(struct ph_subject *subject, const struct ph_child_info *info,
+                          struct ph_value *value)
+{
+    (void)info;
+    *value = (struct ph_value){.type = PH_VALUE_BOOL, .number = !ph_subject_is_replica(subject)};
+}
+
 static void field_tag(struct ph_subject *subject, const struct ph_child_info *info,
                       struct ph_value *value)
 {
@@ -94,8 +102,8 @@ static void field_restarts(struct ph_subject *subject, const struct ph_child_inf
 static void field_epoch(struct ph_subject *subject, const struct ph_child_info *info,
                         struct ph_value *value)
 {
-    (void)subject;
-    set_number(value, info->epoch);
+    if (!ph_subject_is_replica(subject))
+        set_number(value, info->epoch);
 }
 
 static void field_queue(struct ph_subject *subject, const struct ph_child_info *info,
@@ -140,6 +148,7 @@ static const struct {
     {.name = "node", .value = field_node},
     {.name = "nodes", .value = field_node},
     {.name = "mode", .value = field_mode},
+    {.name = "primary", .value = field_primary},
     {.name = "tag", .value = field_tag},
     {.name = "tags", .value = field_tag},
     {.name = "module", .value = field_module},
@@ -164,6 +173,11 @@ static bool child_known(const char *field)
     return is_meta(field);
 }
 
+static enum ph_value_type child_type(const char *field)
+{
+    return strcmp(field, "primary") == 0 ? PH_VALUE_BOOL : PH_VALUE_NONE;
+}
+
 static void child_value(void *arg, const char *field, struct ph_value *value)
 {
     struct ph_subject *subject = arg;
@@ -185,19 +199,38 @@ const struct ph_resolver ph_child_resolver = {
     .known = child_known,
     .fields = FIELDS,
     .value = child_value,
+    .type = child_type,
 };
+
+static bool has_other_placements(const struct ph_subject *subject)
+{
+    const struct ph_placement *shown = subject->placement;
+    return shown && (shown != ph_entry_first_rcu(subject->entry) || ph_placement_next_rcu(shown));
+}
+
+bool ph_subject_holds_by_rcu(struct ph_subject *subject, const struct ph_expr *expr,
+                             const struct ph_resolver *resolver, void *arg)
+{
+    if (ph_expr_holds(expr, resolver, arg))
+        return true;
+    const struct ph_replica *replica = ph_subject_replica_rcu(subject, NULL);
+    bool others = has_other_placements(subject), holds = false;
+    if (!others && !replica)
+        return false;
+    for (bool more = others && ph_subject_first_rcu(subject); more;
+         more = !holds && ph_subject_next_rcu(subject))
+        holds = ph_expr_holds(expr, resolver, arg);
+    if (ph_expr_is_target(expr)) /* node:NAME is the primary's node */
+        replica = NULL;
+    for (; replica && !holds; replica = ph_subject_replica_rcu(subject, replica)) {
+        ph_subject_set_replica_rcu(subject, replica);
+        holds = ph_expr_holds(expr, resolver, arg);
+    }
+    ph_subject_reset_rcu(subject);
+    return holds;
+}
 
 bool ph_subject_holds_rcu(struct ph_subject *subject, const struct ph_expr *expr)
 {
-    if (ph_expr_holds(expr, &ph_child_resolver, subject))
-        return true;
-    const struct ph_placement *shown = subject->placement;
-    if (!shown || (shown == ph_entry_first_rcu(subject->entry) && !ph_placement_next_rcu(shown)))
-        return false; /* there are no other placements */
-    bool holds = false;
-    for (bool more = ph_subject_first_rcu(subject); more && !holds;
-         more = !holds && ph_subject_next_rcu(subject))
-        holds = ph_expr_holds(expr, &ph_child_resolver, subject);
-    ph_subject_reset_rcu(subject);
-    return holds;
+    return ph_subject_holds_by_rcu(subject, expr, &ph_child_resolver, subject);
 }

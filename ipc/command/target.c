@@ -217,10 +217,31 @@ static bool matches_any(const struct ph_target *target, const struct ph_subject 
     return false;
 }
 
+/* For a child of this node: is the condition true for one of its instances, wherever that is? */
+static bool holds_anywhere(struct walk *walk)
+{
+    struct ph_subject *subject = &walk->subject;
+    const struct ph_child *child = subject->child;
+    bool holds = ph_subject_find_rcu(subject, child->id, child->id_length) &&
+                 ph_subject_replica_rcu(subject, NULL) &&
+                 ph_subject_holds_rcu(subject, walk->target->where);
+    ph_subject_set_child_rcu(subject, child);
+    return holds;
+}
+
+static bool is_meant(struct walk *walk)
+{
+    const struct ph_target *target = walk->target;
+    if (target->primaries && ph_subject_is_replica(&walk->subject))
+        return false;
+    return !target->where || ph_subject_holds_rcu(&walk->subject, target->where) ||
+           (target->primaries && holds_anywhere(walk));
+}
+
 /* Passes the child to `fn` if the condition is true for it. */
 static bool visit(struct walk *walk)
 {
-    if (walk->target->where && !ph_subject_holds_rcu(&walk->subject, walk->target->where))
+    if (!is_meant(walk))
         return true;
     walk->stopped = !walk->fn(walk->arg, &walk->subject);
     return !walk->stopped;

@@ -22,7 +22,8 @@ enum ph_target_past { PH_PAST_NONE, PH_PAST_STOPPED, PH_PAST_ALL, PH_PAST_ONLY }
 
 struct ph_target {
     struct ph_hub *hub;
-    bool local;               /* only children on this node; set after ph_target_init */
+    bool local;     /* only children on this node; set after ph_target_init */
+    bool primaries; /* with `local`: no replicas, and `where` is about all instances of a child */
     enum ph_target_past past; /* set after ph_target_init */
     const struct ph_expr *where;
     struct ph_target_word *matchers; /* the words that are not ids */

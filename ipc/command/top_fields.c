@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "engine/base/base.h"
+#include "engine/cluster/replicas.h"
 #include "engine/spec/spec.h"
 
 static const struct ph_value none = {.type = PH_VALUE_NONE};
@@ -37,6 +38,8 @@ static struct ph_usage_row usage_of(const struct ph_top_child *child)
         return (struct ph_usage_row){0};
     const char *id = ph_subject_id(child->subject, &length);
     struct ph_usage_row key = {.id_hash = ph_name_hash(id, length)};
+    if (child->by_node)
+        key.id_hash = ph_top_usage_key(key.id_hash, ph_subject_node_rcu(child->subject));
     const struct ph_usage_row *found =
         bsearch(&key, child->usage, child->usage_count, sizeof key, ph_usage_compare);
     return found ? *found : key;
@@ -71,12 +74,54 @@ static struct ph_value field_since(struct ph_top_child *child)
     return since_ms ? number((uint64_t)child->zero_ms + since_ms) : none;
 }
 
+/* Of a primary that runs: a replica that was given up, else one that waits for its restart. */
+static const struct ph_replica *failing_replica(const struct ph_subject *subject)
+{
+    const struct ph_replica *found = NULL;
+    if (subject->state != PH_STATE_RUNNING || subject->replica)
+        return NULL;
+    for (const struct ph_replica *at = NULL; (at = ph_subject_replica_rcu(subject, at));)
+        if (ph_replica_pauses(at->report.state) && (!found || at->report.state == PH_STATE_FAILED))
+            found = at;
+    return found;
+}
+
 static struct ph_value field_reason(struct ph_top_child *child)
 {
+    const struct ph_replica *failing = failing_replica(child->subject);
+    if (failing) {
+        ph_text_clear(&child->scratch);
+        ph_text_printf(&child->scratch, "replica %s on %s", ph_state_name(failing->report.state),
+                       child->subject->members->list[failing->member].name);
+        return text(ph_text_str(&child->scratch));
+    }
     if (child->subject->state == PH_STATE_RUNNING)
         return none;
     ph_child_row_read_rcu(&child->row, child->subject);
     return text(ph_text_str(&child->row.reason));
+}
+
+static struct ph_value field_wanted(struct ph_top_child *child)
+{
+    const struct ph_subject *subject = child->subject;
+    if (!subject->entry || !subject->members->replica_factor)
+        return none;
+    return number(ph_replica_wanted_rcu(subject->members, subject->entry, subject->spec));
+}
+
+/* A replica that is about to end, because others have taken its place, is not a wanted one. */
+static struct ph_value field_ready(struct ph_top_child *child)
+{
+    const struct ph_subject *subject = child->subject;
+    struct ph_value wanted = field_wanted(child);
+    enum ph_state state;
+    if (wanted.type == PH_VALUE_NONE)
+        return none;
+    ph_entry_shown_rcu(subject->members, subject->entry, &state);
+    uint64_t ready = state == PH_STATE_RUNNING;
+    for (const struct ph_replica *at = NULL; (at = ph_subject_replica_rcu(subject, at));)
+        ready += at->report.state == PH_STATE_RUNNING && !at->report.cold;
+    return ready < wanted.number ? number(ready) : wanted;
 }
 
 static struct ph_value field_command(struct ph_top_child *child)
@@ -168,6 +213,8 @@ static const struct field {
     {"nodes", NULL, past_node},
     {"epoch", NULL, not_kept},
     {"pid", NULL, not_kept},
+    {"ready", field_ready, not_kept},
+    {"wanted", field_wanted, not_kept},
 };
 
 static const struct field *find(const char *name)
@@ -190,9 +237,17 @@ static void resolve(void *child, const char *name, struct ph_value *value)
 
 static enum ph_value_type type_of(const char *name)
 {
-    bool measured =
-        strcmp(name, "cpu") == 0 || strcmp(name, "memory") == 0 || strcmp(name, "rate") == 0;
-    return measured ? PH_VALUE_NUMBER : PH_VALUE_NONE;
+    static const char *const numbers[] = {"cpu", "memory", "rate", "ready", "wanted"};
+    for (size_t i = 0; i < PH_COUNT_OF(numbers); i++)
+        if (strcmp(name, numbers[i]) == 0)
+            return PH_VALUE_NUMBER;
+    return ph_child_resolver.type(name);
+}
+
+uint64_t ph_top_usage_key(uint64_t id_hash, const char *node)
+{
+    /* Not symmetric, because an id may be the name of a node. */
+    return node ? 3 * id_hash + ph_name_hash(node, strlen(node)) : id_hash;
 }
 
 void ph_top_child_fini(struct ph_top_child *child)
@@ -212,20 +267,23 @@ struct ph_value ph_top_field(struct ph_top_child *child, const char *name)
 const struct ph_resolver ph_top_resolver = {
     .known = is_known,
     .fields = "id, node, state, kind, tag, prefix, cpu, memory, rate, queue, restarts, uptime, "
-              "since, pid, epoch, module, command, reason, unwell, meta.KEY",
+              "since, pid, epoch, module, command, reason, unwell, mode, primary, ready, wanted, "
+              "meta.KEY",
     .value = resolve,
     .type = type_of,
 };
 
 unsigned ph_top_urgency(struct ph_top_child *child)
 {
-    static const char *const states[PH_TOP_WELL] = {"failed", "unknown", "backoff"};
+    enum { WAITS = 2, REPLICA_FAILS };
+    static const char *const states[REPLICA_FAILS] = {"failed", "unknown", "backoff"};
     const char *state = child->was ? child->was->state : ph_state_name(child->subject->state);
     unsigned urgency = 0;
-    while (urgency < PH_TOP_WELL && strcmp(states[urgency], state) != 0)
+    while (urgency < REPLICA_FAILS && strcmp(states[urgency], state) != 0)
         urgency++;
+    if (urgency == REPLICA_FAILS)
+        return !child->was && failing_replica(child->subject) ? REPLICA_FAILS : PH_TOP_WELL;
     /* A repeated job is in back-off between its runs, and nothing is wrong with that. */
-    bool rests =
-        urgency == PH_TOP_WELL - 1 && child->subject && ph_subject_spec_rcu(child->subject)->every;
+    bool rests = urgency == WAITS && child->subject && ph_subject_spec_rcu(child->subject)->every;
     return rests ? PH_TOP_WELL : urgency;
 }

@@ -65,6 +65,9 @@ bool ph_expr_holds(const struct ph_expr *, const struct ph_resolver *, void *sub
 /* Does the expression compare this field with this text anywhere? */
 bool ph_expr_compares(const struct ph_expr *, const char *field, const char *text);
 
+/* Was it made from the words of `count(TARGET…)`? */
+bool ph_expr_is_target(const struct ph_expr *);
+
 /* Explains the result with the values of all comparisons, for the messages of `assert` and `wait`:
  * "count = 1000 is false: count is 998". */
 void ph_expr_explain(const struct ph_expr *, const struct ph_resolver *, void *subject,

@@ -214,8 +214,7 @@ static void print_source(const struct ph_expr *node, struct ph_text *out)
     ph_text_put(out, node->field ? node->field : "count");
     if (!node->where)
         return;
-    bool target = node->where->first && node->where->first->kind == PH_EXPR_TARGET;
-    ph_text_put(out, target ? "(" : "(where ");
+    ph_text_put(out, ph_expr_is_target(node->where) ? "(" : "(where ");
     print(node->where, out);
     ph_text_put(out, ")");
 }
@@ -324,4 +323,9 @@ bool ph_expr_compares(const struct ph_expr *expr, const char *field, const char 
     for (const struct ph_expr *at = expr->first; at && !found; at = at->next)
         found = ph_expr_compares(at, field, text);
     return found;
+}
+
+bool ph_expr_is_target(const struct ph_expr *expr)
+{
+    return expr->first && expr->first->kind == PH_EXPR_TARGET;
 }

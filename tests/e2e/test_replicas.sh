@@ -44,6 +44,17 @@ replica_has_restarted()
     [ "$(ask n2 'children s scope=local' '"%s %d" % (v[0]["state"], v[0]["restarts"])')" = 'running 1' ]
 }
 
+# ids NODE COMMAND: those of its rows.
+ids()
+{
+    ask "$1" "$2" '" ".join(row["id"] for row in v if "id" in row)'
+}
+
+is_listed()
+{
+    [ "$(ids n3 "$2")" = "$1" ]
+}
+
 replica_ends()
 {
     [ "$(ask n3 'children e scope=local' 'v[0]["state"]')" = stopping ]
@@ -82,8 +93,33 @@ same passive "$(ask n2 'children m scope=local' 'v[0]["mode"]')"
 same '7 5' "$(at n2 -e 'call m get' -e 'call s get' | xargs)"
 eventually "$patience" has_roles 'active passive'
 
-rule "a look back shows the primary, whatever has happened to its replica"
+rule "a condition holds for the primary or a replica, from any node"
+for name in n1 n2 n3; do
+    on $name 'assert count(where node = n2 and mode = passive) = 3' \
+        'assert count(where node = n1 and mode = passive) = 0' 'assert count(node:n2) = 0'
+done
+same 'm p s' "$(ids n3 'children where mode = passive')"
+same 'm p s' "$(ids n3 'top where node = n2 and primary = false')"
+same 'm p s' "$(ids n2 'children scope=local where not primary and uptime >= 0')"
+same 'm p s' "$(ids n2 'children where not primary and uptime >= 0')"
+same '' "$(ids n1 'children scope=local where mode = passive')"
+same "{'2/2'}" "$(ask n3 top '{"%(ready)d/%(wanted)d" % c for c in v}')"
+same 0 "$(ask n3 'stop node:n2' 'v["changed"]')"
+
+rule "a wait ends when nothing but a replica has changed"
+# While this child starts, the hub is not settled either way, so the status of n3 stays as it is.
+on n3 'start slow ready=notify wait=no -- tail -f /dev/null' 'wait child slow node =~ n'
+"$prochub" attach "ipc://$dir/n3.d/c.sock" -e 'echo open' \
+    -e 'wait count(where not primary and restarts = 1) = 1 timeout=1h' >"$dir/waited" &
+waiter=$!
+own $waiter
+eventually "$patience" grep -q open "$dir/waited"
 kill -KILL "$(pid_on n2 s)"
+eventually "$patience" gone $waiter
+wait $waiter
+on n3 'stop slow'
+
+rule "a look back shows the primary, whatever has happened to its replica"
 eventually "$patience" replica_has_restarted
 same 'n1 running' "$(ask n3 'top at=-1ms' '" ".join({c["node"] + " " + c["state"] for c in v})')"
 settled n1 n2 n3
@@ -160,6 +196,30 @@ eventually "$patience" replica_ends
 on n3 'send e inc 1'
 seq 9 >&9 # for this instance, and for those after it
 same 6 "$(at n3 -e 'call e get' | xargs)"
+
+rule "top tells of a replica that fails; logs and stop find the child by it"
+cat >"$dir/fails.sh" <<'END'
+echo "$PROCHUB_ROLE"
+[ "$PROCHUB_ROLE" = active ] && exec tail -f /dev/null
+END
+on n3 'stop all' 'hub set replica.model=active_passive' 'drain n3' \
+    "start f max_restarts=0 -- sh $dir/fails.sh" 'start g module=echo' 'undrain n3'
+on n2 'wait count(where state = failed) = 1' 'assert child f state = running'
+same 'f 1/2 replica failed on n3' \
+    "$(ask n2 'top where unwell and primary' '",".join("%(id)s %(ready)d/%(wanted)d %(reason)s" % c for c in v)')"
+same 'f g' "$(ids n2 'top first=failures sort=-id')"
+same 'f | active' "$(at n3 -e 'logs where state = failed')"
+same 1 "$(ask n2 'stop where state = failed' 'v["changed"]')"
+
+rule "top has the memory of each instance"
+cat >"$dir/big.py" <<'END'
+import os, signal
+held = b"x" * (80_000_000 if os.environ["PROCHUB_ROLE"] == "active" else 1)
+signal.pause()
+END
+on n3 "start big -- python3 $dir/big.py"
+eventually "$patience" is_listed big 'top where primary and memory > 60M'
+eventually "$patience" is_listed big 'top where not primary and memory < 60M'
 
 rule "stop ends all instances"
 on n3 'stop all'

@@ -10,6 +10,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/cluster/cluster.h"
+#include "engine/cluster/replica_list.h"
 #include "engine/node/host.h"
 #include "engine/node/node.h"
 #include "engine/spec/spec.h"
@@ -245,7 +246,11 @@ static void rows_show_the_placement_that_speaks(void **state)
     ph_child_row_fini(&row);
 }
 
-static bool holds(struct fixture *fixture, const char *text)
+struct verdict {
+    bool holds, timed;
+};
+
+static struct verdict evaluate(struct fixture *fixture, const char *text)
 {
     struct ph_condition condition;
     struct words words = {0};
@@ -255,11 +260,17 @@ static bool holds(struct fixture *fixture, const char *text)
     assert_int_equal(ph_expr_parse(words.copy, words.count, &ph_condition_resolver, &expr, &error),
                      0);
     ph_condition_init(&condition, &fixture->host.hub);
-    bool result = ph_expr_holds(expr, &ph_condition_resolver, &condition);
+    struct verdict result = {.holds = ph_expr_holds(expr, &ph_condition_resolver, &condition)};
+    result.timed = condition.timed;
     ph_condition_fini(&condition);
     ph_expr_destroy(expr);
     ph_script_destroy(words.script);
     return result;
+}
+
+static bool holds(struct fixture *fixture, const char *text)
+{
+    return evaluate(fixture, text).holds;
 }
 
 /* Conditions count and look at children of all nodes. */
@@ -274,6 +285,75 @@ static void conditions_see_children_of_all_nodes(void **state)
     assert_true(holds(fixture, "child c state = unknown"));
     assert_true(holds(fixture, "child d state = starting"));
     assert_true(holds(fixture, "child f state = ''"));
+}
+
+static void replicate(struct fixture *fixture, const char *id, uint16_t member, enum ph_state state)
+{
+    struct ph_directory *directory = fixture->host.hub.directory;
+    struct ph_replica_report report = {.state = state, .passive = true, .pid = 40, .restarts = 5};
+    assert_true(ph_directory_note_replica(directory, ph_directory_make(directory, id, strlen(id)),
+                                          member, &report));
+}
+
+/* a has a replica that fails on n1, d one that runs on n2, and e had one on n3. */
+static struct fixture *with_replicas(void **state)
+{
+    replicate(*state, "a", 0, PH_STATE_BACKOFF);
+    replicate(*state, "d", 1, PH_STATE_RUNNING);
+    replicate(*state, "e", 2, PH_STATE_RUNNING);
+    return *state;
+}
+
+/* The whole expression has to hold for one instance. Replicas on lost nodes do not count. */
+static void expression_holds_for_the_primary_or_a_replica(void **state)
+{
+    with_replicas(state);
+    expect(state, "", "mode = passive", "a d");
+    expect(state, "", "node = n2 and mode = passive", "d");
+    expect(state, "", "node = n1 and state = running", "b");
+    expect(state, "", "state = backoff and pid = 40 and restarts = 5 and tag = web", "a");
+    expect(state, "", "epoch >= 0 and mode = passive", "");
+    expect(state, "", "state = running", "a b d");
+    expect(state, "", "state = running and primary = true", "a b");
+    expect(state, "", "primary", "a b c d e");
+    expect(state, "", "not primary", "a d");
+}
+
+/* node:NAME, `child ID FIELD` and what is shown of a match are about the primary. */
+static void targets_and_values_are_those_of_the_primary(void **state)
+{
+    struct fixture *fixture = with_replicas(state);
+    expect(state, "node:n1", NULL, "b");
+    expect(state, "node:n2", "mode = passive", "a");
+    assert_true(holds(fixture, "count(node:n1) = 1 and count(where node = n1) = 2"));
+    assert_true(holds(fixture, "child a state = running and child a primary"));
+    struct ph_subject subject = {0};
+    struct words words = {0};
+    struct ph_expr *expr;
+    struct ph_script_error error;
+    read_words(&words, "mode = passive");
+    assert_int_equal(ph_expr_parse(words.copy, words.count, &ph_child_resolver, &expr, &error), 0);
+    ph_rcu_enter();
+    ph_subject_open_rcu(&subject, &fixture->host.hub);
+    assert_true(ph_subject_find_rcu(&subject, "a", 1) && ph_subject_holds_rcu(&subject, expr));
+    assert_string_equal(ph_subject_node_rcu(&subject), "n2");
+    ph_rcu_exit();
+    ph_expr_destroy(expr);
+    ph_script_destroy(words.script);
+}
+
+/* Only a count that may depend on replicas is evaluated again without a new status. */
+static void only_waits_for_replicas_are_timed(void **state)
+{
+    struct fixture *fixture = *state;
+    struct ph_members *members =
+        atomic_load_explicit(&fixture->cluster.published, memory_order_relaxed);
+    assert_false(evaluate(fixture, "count(where state = running) = 9").timed);
+    members->replica_factor = 2;
+    assert_true(evaluate(fixture, "count(where state = running) = 9").timed);
+    assert_false(evaluate(fixture, "count(tag:web) = 9").timed);
+    members->replica_factor = 0; /* they have yet to end */
+    assert_true(evaluate(with_replicas(state), "count(where not primary) = 0").timed);
 }
 
 /* A list is sorted by what the speaking placements say; a field that is missing comes last. */
@@ -392,6 +472,9 @@ int main(void)
         TEST(lost_and_missing_placements_have_states),
         TEST(rows_show_the_placement_that_speaks),
         TEST(conditions_see_children_of_all_nodes),
+        TEST(expression_holds_for_the_primary_or_a_replica),
+        TEST(targets_and_values_are_those_of_the_primary),
+        TEST(only_waits_for_replicas_are_timed),
         TEST(lists_are_sorted_over_all_nodes),
         TEST(plan_lists_those_whose_owner_changes),
         TEST(plan_for_the_wrong_node_is_refused),
