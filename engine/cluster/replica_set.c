@@ -229,6 +229,31 @@ bool ph_replicas_await(const struct ph_hub *hub, struct ph_entry *entry, uint16_
 
 /* ---- For commands ---------------------------------------------------------------------------- */
 
+uint32_t ph_replica_nodes_rcu(const struct ph_members *members, const char *id,
+                              const struct ph_entry *entry, uint16_t primary,
+                              uint16_t slots[PH_OWNERS_MAX])
+{
+    const struct ph_owners *owners = &members->owners;
+    const struct ph_spec *spec = entry ? ph_entry_spec_rcu(entry) : NULL;
+    bool among[PH_OWNERS_MAX], has[PH_MEMBERS_MAX] = {false};
+    if (!members->replica_factor || (spec && ph_spec_is_job(spec)))
+        return 0;
+    if (spec)
+        choose(members, entry, spec, primary, has);
+    for (uint32_t i = 0; i < owners->count; i++)
+        among[i] = spec ? has[members->owner_slot[i]] : members->owner_slot[i] != primary;
+    uint32_t wanted = members->redundancy->copies(id, members->replica_factor), count = 0;
+    while (count + 1 < wanted) {
+        uint32_t best = spec ? best_among(members, entry, spec, among)
+                             : ph_owner_among(owners, ph_name_hash(id, strlen(id)), among);
+        if (best == owners->count)
+            break;
+        among[best] = false;
+        slots[count++] = members->owner_slot[best];
+    }
+    return count;
+}
+
 uint32_t ph_replica_wanted_rcu(const struct ph_members *members, const struct ph_entry *entry,
                                const struct ph_spec *spec)
 {

@@ -104,6 +104,10 @@ void ph_stream_on_snapshot(struct ph_hub *, struct ph_event *);
 
 /* ---- replica_set.c, for commands ------------------------------------------------------------- */
 
+/* The members that should have the replicas for that primary, in the order of the child, and their
+ * number. Without `entry` or its spec: those of a new child without rules. */
+uint32_t ph_replica_nodes_rcu(const struct ph_members *, const char *id, const struct ph_entry *,
+                              uint16_t primary, uint16_t slots[PH_OWNERS_MAX]);
 /* The instances that the child should have, its primary included. Under replica.factor=all there is
  * one for each node that its rules allow. */
 uint32_t ph_replica_wanted_rcu(const struct ph_members *, const struct ph_entry *,

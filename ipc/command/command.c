@@ -186,7 +186,7 @@ const struct ph_command ph_commands[] = {
     {
         .name = "owner",
         .usage = "owner ID…",
-        .summary = "the node where ids belong; they need not exist",
+        .summary = "the node where ids belong, then their replicas'; they need not exist",
         .flags = PH_COMMAND_HUB | PH_COMMAND_READS,
         .min = 1,
         .max = UINT_MAX,

@@ -10,6 +10,7 @@
 #include "engine/base/error.h"
 #include "engine/base/op.h"
 #include "engine/cluster/cluster.h"
+#include "engine/cluster/replicas.h"
 #include "engine/node/host.h"
 #include "ipc/command/node_list.h"
 #include "ipc/command/plan.h"
@@ -85,22 +86,33 @@ int ph_command_nodes(struct ph_session *session, const struct ph_args *args)
 
 /* ---- owner ---------------------------------------------------------------------------------- */
 
-/* Finds the name of the node to which the id belongs; "" if there is none. */
-static void find_owner(struct ph_session *session, const char *id, size_t length,
-                       char name[PH_NAME_MAX + 1])
+static void put_owners_rcu(const struct ph_hub *hub, const char *id, size_t length,
+                           struct ph_text *out)
 {
-    struct ph_hub *hub = session->hub;
-    const char *found = ph_hub_directory(hub) ? "" : session->node->name;
+    const struct ph_members *members = ph_members_rcu(hub);
+    const struct ph_entry *entry = ph_directory_find_rcu(ph_hub_directory(hub), id, length);
+    uint16_t replicas[PH_OWNERS_MAX];
+    uint16_t primary = entry && ph_entry_spec_rcu(entry)
+                           ? ph_members_owner(members, ph_entry_hash(entry), entry)
+                           : ph_members_new_owner(members, id, entry);
+    if (primary >= members->count)
+        return;
+    ph_text_put(out, members->list[primary].name);
+    uint32_t count = ph_replica_nodes_rcu(members, id, entry, primary, replicas);
+    for (uint32_t i = 0; i < count; i++)
+        ph_text_printf(out, "\x1f%s", members->list[replicas[i]].name);
+}
+
+/* Lists the node to which the id belongs, and then those of its replicas; "" if there is none. */
+static void find_owners(struct ph_session *session, const char *id, size_t length,
+                        struct ph_text *names)
+{
+    ph_text_clear(names);
     ph_rcu_enter();
-    const struct ph_members *members = ph_hub_directory(hub) ? ph_members_rcu(hub) : NULL;
-    if (members) {
-        const struct ph_entry *entry = ph_directory_find_rcu(ph_hub_directory(hub), id, length);
-        uint16_t slot = entry && ph_entry_spec_rcu(entry)
-                            ? ph_members_owner(members, ph_entry_hash(entry), entry)
-                            : ph_members_new_owner(members, id, entry);
-        found = slot < members->count ? members->list[slot].name : "";
-    }
-    memcpy(name, found, strlen(found) + 1);
+    if (ph_hub_directory(session->hub))
+        put_owners_rcu(session->hub, id, length, names);
+    else
+        ph_text_put(names, session->node->name);
     ph_rcu_exit();
 }
 
@@ -130,13 +142,14 @@ int ph_command_owner(struct ph_session *session, const struct ph_args *args)
         struct ph_rows *rows =
             ph_session_rows(session, "owner", columns, PH_COUNT_OF(columns), false);
         size_t cursor = 0, length;
-        char name[PH_NAME_MAX + 1];
+        struct ph_text names = PH_TEXT_INIT;
         for (const char *id; rc == 0 && (id = ph_ids_next(&ids, &cursor, &length));) {
-            find_owner(session, id, length, name);
+            find_owners(session, id, length, &names);
             ph_rows_text(rows, id, length);
-            ph_rows_str(rows, name);
+            ph_rows_str(rows, ph_text_str(&names));
             rc = ph_rows_end_row(rows);
         }
+        ph_text_fini(&names);
         int finished = ph_rows_finish(rows);
         rc = rc < 0 ? rc : finished;
     }

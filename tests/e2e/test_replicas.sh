@@ -55,12 +55,26 @@ is_listed()
     [ "$(ids n3 "$2")" = "$1" ]
 }
 
+# start_where_owner_says COUNT: new ids get that many nodes, and start on just those.
+start_where_owner_says()
+{
+    local places='[(c["id"], c["nodes"][0], sorted(c["nodes"])) for c in v]' said
+    same "{$1}" "$(ask n2 'owner new-[1..30]' '{len(set(o["nodes"])) for o in v}')"
+    said=$(ask n2 'owner new-[1..30]' '[o["nodes"] for o in v]')
+    on n1 'start new-[1..30] module=echo'
+    settled n1 n2 n3
+    same "$said" "$(ask n3 'owner new-[1..30]' '[o["nodes"] for o in v]')"
+    same "$(ask n3 'owner new-[1..30]' "$places")" "$(ask n3 children "$places")"
+    on n1 'stop all'
+}
+
 replica_ends()
 {
     [ "$(ask n3 'children e scope=local' 'v[0]["state"]')" = stopping ]
 }
 
 options=redundancy=replica,replica.model=active_passive,replica.signal=active,replica.stream=50ms
+options+=,balancer.push_interval=1h # new scores would change what `owner` has said
 start_nodes n1 n2 n3 -- --hub "default:$options,distribution=balancer,sync=gossip,gossip.recipients=1"
 settled n1 n2 n3
 
@@ -78,6 +92,18 @@ same False "$(ask n2 'child two' '"instances" in v["why"]')"
 same '0 1' "$(ask n1 'plan drain n2' '"%d %d" % (v["new_replicas"], v["fewer_replicas"])')"
 same '1 0' "$(ask n1 'plan join n9' '"%d %d" % (v["new_replicas"], v["fewer_replicas"])')"
 on n1 'stop all'
+
+rule "owner names the nodes of the primary and the replicas, also for a new id"
+start_where_owner_says 2
+on n1 'hub set redundancy=single'
+start_where_owner_says 1
+on n1 'hub set redundancy=replica distribution=hash replica.factor=all'
+start_where_owner_says 3
+on n1 'hub set distribution=balancer replica.factor=2' 'start job restart=transient module=echo'
+same 1 "$(ask n2 'owner job' 'len(v[0]["nodes"])')"
+same '1/1' "$(ask n2 'top job' '"%(ready)d/%(wanted)d" % v[0]')"
+on n1 'stop all'
+settled n1 n2 n3
 
 rule "any node lists the active instance and the passive one"
 on n3 'drain n2' 'drain n3' 'start m module=counter' "start p -- sh $dir/plain.sh" \
