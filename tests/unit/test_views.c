@@ -66,17 +66,21 @@ static void feed_children(struct ph_screen *screen, unsigned first, unsigned cou
     ph_text_fini(&rows);
 }
 
+static void feed_answer(struct ph_screen *screen, enum ph_slot slot, const char *command)
+{
+    struct ph_text rows = PH_TEXT_INIT;
+    canned_answer(command, &rows);
+    feed(screen, slot, "%s", ph_text_str(&rows));
+    ph_text_fini(&rows);
+}
+
 /* Answers all that is wanted as the canned hub does. One answer may lead to a later want. */
 static void feed_cluster(struct ph_screen *screen)
 {
     for (enum ph_slot slot = 0; slot < PH_SLOTS; slot++) {
-        struct ph_text rows = PH_TEXT_INIT;
         const char *command = slot ? ph_text_str(&screen->wants.slot[slot].command) : "status";
-        if (!*command)
-            continue;
-        canned_answer(command, &rows);
-        feed(screen, slot, "%s", ph_text_str(&rows));
-        ph_text_fini(&rows);
+        if (*command)
+            feed_answer(screen, slot, command);
     }
 }
 
@@ -140,6 +144,14 @@ static void check_view(const char *name, const char *keys, void (*more)(struct p
     ph_text_fini(&text);
 }
 
+/* A hub with replicas, one of which fails. */
+static void feed_replicas(struct ph_screen *screen)
+{
+    feed_answer(screen, PH_SLOT_STATUS, "replicas status");
+    feed_answer(screen, PH_SLOT_CHILDREN, "replicas top");
+    feed_answer(screen, PH_SLOT_REPLICAS, "replicas failing");
+}
+
 /* In ASCII: one node with its locks, and the pages of a cluster with the cursor on a failure. */
 static void pages_look_as_drawn(void **state)
 {
@@ -148,6 +160,7 @@ static void pages_look_as_drawn(void **state)
     check_view("overview_nodes", "1", NULL);
     check_view("children", "2", NULL);
     check_view("children_nodes", "2p  G", NULL);
+    check_view("children_replicas", "2p", feed_replicas);
     check_view("events", "4f", NULL);
     check_view("nodes", "7jjj", NULL);
     check_view("moves", "3jj", NULL);
@@ -246,6 +259,22 @@ static void a_replica_in_trouble_is_marked(void **state)
     feed(screen, PH_SLOT_DETAIL, "%s", child);
     assert_true(shows(screen, "placements.1.state"));
     assert_int_equal(style_of(screen, "backoff  "), PH_STYLE_WARN);
+}
+
+/* The alert leads to its children. What counts primaries lists only those. */
+static void a_failing_replica_is_an_alert(void **state)
+{
+    struct ph_screen *screen = &((struct fixture *)*state)->screen;
+    assert_string_equal(want_of(screen, PH_SLOT_REPLICAS), "");
+    feed_replicas(screen);
+    assert_non_null(strstr(want_of(screen, PH_SLOT_UNWELL), "and primary and state != running"));
+    assert_int_equal(style_of(screen, "1 with a failing replica: cart, replica fa"), PH_STYLE_BAD);
+    press(screen, "j\r");
+    assert_string_equal(screen->wants.whole.data, "top sort=id where unwell and state = running");
+    press(screen, "7");
+    feed_answer(screen, PH_SLOT_NODES, "nodes");
+    press(screen, "\r");
+    assert_string_equal(screen->wants.whole.data, "top sort=id where node = 'n1' and primary");
 }
 
 /* The row under the cursor stays the same child when others come in above it. */
@@ -738,6 +767,7 @@ int main(void)
         WITH_SCREEN(children_are_fetched_by_the_window),
         WITH_SCREEN(filters_are_the_nodes_work),
         WITH_SCREEN(a_replica_in_trouble_is_marked),
+        WITH_SCREEN(a_failing_replica_is_an_alert),
         WITH_SCREEN(the_cursor_sticks_to_its_child),
         WITH_SCREEN(stopping_asks_first),
         WITH_SCREEN(moving_asks_where_and_then_whether),

@@ -45,6 +45,10 @@ static void add_values(struct offer *offer, const char *field)
         add_list(offer, "running starting backoff moving stopping failed unknown stopped done");
         return;
     }
+    if (strcmp(field, "mode") == 0)
+        add_list(offer, "active passive");
+    if (strcmp(field, "primary") == 0)
+        add_list(offer, "true false");
     for (size_t i = 0; strcmp(field, "node") == 0 && i < ph_data_count(nodes); i++)
         add_list(offer, ph_json_str(&nodes->rows[i], "name"));
     for (enum ph_slot slot = 0; slot < PH_SLOTS; slot++)
@@ -87,7 +91,7 @@ static void offer_expression(struct offer *offer, const struct ph_resolver *reso
     else if (!*word || is_among(word, " and or not where filter sort group wait assert "))
         add_list(offer, resolver->fields);
     else
-        add_list(offer, resolver->known(word) && !is_among(word, " unwell trouble ")
+        add_list(offer, resolver->known(word) && !is_among(word, " unwell trouble primary ")
                             ? "= != < <= > >= =~"
                             : "and or");
 }

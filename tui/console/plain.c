@@ -10,15 +10,17 @@
 #include <unistd.h>
 
 #include "engine/base/base.h"
+#include "engine/base/waiter.h"
 #include "tui/console/consent.h"
 #include "tui/view/alerts.h"
 
-enum { LINE_MAX_BYTES = 8192 };
+enum { POLL_MS = 1000, LINE_MAX_BYTES = 8192 };
 
 struct plain {
     struct ph_runner *runner;
     struct ph_source *source;
     struct ph_model model;
+    uint64_t polled_ms;
     struct ph_wants wants;
     struct ph_alerts said; /* the alerts as they were announced */
     bool lost;             /* it was announced that the node does not answer */
@@ -53,6 +55,12 @@ static void put_new(const struct ph_alerts *alerts, const struct ph_alerts *know
     }
 }
 
+/* A replica changes without a new status. */
+static bool polls(const struct plain *plain)
+{
+    return ph_model_flag(&plain->model, "replicated");
+}
+
 static void announce(struct plain *plain)
 {
     struct ph_alerts alerts;
@@ -63,8 +71,14 @@ static void announce(struct plain *plain)
     ph_alerts_update(&alerts, &plain->model, &plain->wants);
     if (!ph_wanted(&plain->wants, &plain->model, PH_SLOT_UNWELL))
         ph_model_drop(&plain->model, PH_SLOT_UNWELL);
-    ph_source_ask(plain->source, &plain->wants,
-                  taken & 1u << PH_SLOT_STATUS && !lost ? PH_ON_CHANGE : 0);
+    if (!ph_wanted(&plain->wants, &plain->model, PH_SLOT_REPLICAS))
+        ph_model_drop(&plain->model, PH_SLOT_REPLICAS);
+    unsigned due = taken & 1u << PH_SLOT_STATUS ? PH_ON_CHANGE : 0;
+    if (polls(plain) && ph_now_ms() >= plain->polled_ms + POLL_MS) {
+        plain->polled_ms = ph_now_ms();
+        due |= PH_POLLED;
+    }
+    ph_source_ask(plain->source, &plain->wants, lost ? 0 : due);
     if (plain->running || plain->ended || plain->question.length || ph_source_busy(plain->source))
         return;
     if (lost != plain->lost)
@@ -199,7 +213,7 @@ int ph_plain_run(struct ph_runner *runner, struct ph_source *source, int event_f
             {.fd = event_fd, .events = POLLIN},
             {.fd = plain.running ? -1 : STDIN_FILENO, .events = POLLIN},
         };
-        if (poll(fds, PH_COUNT_OF(fds), -1) < 0)
+        if (poll(fds, PH_COUNT_OF(fds), polls(&plain) ? POLL_MS : -1) < 0)
             continue;
         if (fds[0].revents)
             on_signal(&plain, signal_fd);

@@ -7,6 +7,7 @@
 enum { UNWELL_ROWS = 50, TROUBLE_ROWS = 100, TIMES_FROM_COLS = 60 };
 
 #define OF_NODES "type =~ '^(node_|partitioned|quorum_)'"
+#define REPLICA_FAILS "unwell and state = running"
 
 __attribute__((format(printf, 4, 5))) static void add(struct ph_alerts *alerts,
                                                       const struct ph_alert *head,
@@ -80,6 +81,22 @@ static void add_children(struct ph_alerts *alerts, const struct ph_model *model,
         add_state(alerts, unwell, "backoff", all - failed - unknown, " waiting to start");
 }
 
+/* The order by reason puts "replica failed" before "replica backoff". The time of a row is that of
+ * the primary, so the alert has none. */
+static void add_replicas(struct ph_alerts *alerts, const struct ph_data *children)
+{
+    const struct ph_json *first = ph_data_row(children, 0);
+    bool given_up = strstr(ph_json_str(first, "reason"), "replica failed") != NULL;
+    struct ph_alert head = head_of("the replicas", given_up ? PH_STYLE_BAD : PH_STYLE_WARN, 0);
+    head.page = PH_PAGE_CHILDREN;
+    if (!first)
+        return;
+    uint64_t count = ph_json_uint(&children->total, "count", 1);
+    add(alerts, &head, REPLICA_FAILS, "%s with a failing replica%s %s, %s",
+        ph_human_count(count, PH_HUMAN), count > 1 ? ", first:" : ":", ph_json_str(first, "id"),
+        ph_json_str(first, "reason"));
+}
+
 static void add_hub(struct ph_alerts *alerts, const struct ph_model *model)
 {
     struct ph_alert head = head_of("the conflicts", PH_STYLE_WARN, 0);
@@ -117,14 +134,19 @@ void ph_alerts_update(struct ph_alerts *alerts, const struct ph_model *model,
     ph_want(wants, PH_SLOT_NODES, PH_ON_CHANGE, "nodes");
     ph_want(wants, PH_SLOT_TROUBLE, ph_model_uint(model, "nodes") > 1 ? PH_LIVE : PH_ON_CHANGE,
             "timeline n=%d where trouble", TROUBLE_ROWS);
+    bool replicated = ph_model_flag(model, "replicated");
     if (ph_model_uint(model, "failed") || ph_model_uint(model, "unknown") ||
         ph_model_uint(model, "backoff"))
         ph_want(wants, PH_SLOT_UNWELL, PH_ON_CHANGE,
-                "top sort=-since first=failures limit=%d where unwell", UNWELL_ROWS);
+                "top sort=-since first=failures limit=%d where unwell%s", UNWELL_ROWS,
+                replicated ? " and primary and state != running" : "");
+    if (replicated) /* a replica changes without a new status */
+        ph_want(wants, PH_SLOT_REPLICAS, PH_LIVE, "top sort=-reason limit=1 where " REPLICA_FAILS);
     const struct ph_data *trouble = ph_wanted(wants, model, PH_SLOT_TROUBLE);
     alerts->count = 0;
     add_nodes(alerts, model, ph_wanted(wants, model, PH_SLOT_NODES));
     add_children(alerts, model, ph_wanted(wants, model, PH_SLOT_UNWELL));
+    add_replicas(alerts, ph_wanted(wants, model, PH_SLOT_REPLICAS));
     add_hub(alerts, model);
     for (size_t i = 0; i < ph_data_count(trouble); i++)
         add_event(alerts, ph_stream_row(trouble, i));

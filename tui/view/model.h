@@ -35,9 +35,10 @@ enum ph_slot {
     PH_SLOT_MATCHES, /* children that are to be tagged */
     PH_SLOT_PREVIEW,
     PH_SLOT_LOG,
-    PH_SLOT_TROUBLE, /* events of things that went wrong */
-    PH_SLOT_UNWELL,  /* children that need an operator */
-    PH_SLOT_LOAD,    /* the sums of each node */
+    PH_SLOT_TROUBLE,  /* events of things that went wrong */
+    PH_SLOT_UNWELL,   /* children that need an operator */
+    PH_SLOT_REPLICAS, /* children that run, and have a replica that fails */
+    PH_SLOT_LOAD,     /* the sums of each node */
     PH_SLOT_BUSIEST,
     PH_SLOT_PLAN,
     PH_SLOTS,

@@ -33,6 +33,8 @@ static void draw_reason(struct ph_grid *cell, const struct ph_json *row,
     (void)model;
     const char *reason = ph_json_text(row, "reason");
     enum ph_style style = reason ? ph_theme_state(ph_json_str(row, "state"))->style : PH_STYLE_DIM;
+    if (reason && ph_json_is(row, "state", "running")) /* it is about a replica */
+        style = PH_STYLE_WARN;
     ph_grid_put(cell, 0, 0, cell->cols, (uint16_t)style,
                 reason ? ph_short_reason(reason) : ph_json_str(row, "command"));
 }
@@ -45,10 +47,24 @@ static void draw_node(struct ph_grid *cell, const struct ph_json *row, const str
     ph_grid_put(cell, 0, 0, cell->cols, PH_STYLE_TEXT, *node ? node : "-");
 }
 
+static void draw_ready(struct ph_grid *cell, const struct ph_json *row,
+                       const struct ph_model *model)
+{
+    (void)model;
+    unsigned long long ready = ph_json_uint(row, "ready", 0),
+                       wanted = ph_json_uint(row, "wanted", 0);
+    if (wanted)
+        ph_grid_printf(cell, 0, 0, cell->cols, ready < wanted ? PH_STYLE_WARN : PH_STYLE_TEXT,
+                       "%llu/%llu", ready, wanted);
+    else
+        ph_grid_put(cell, 0, 0, cell->cols, PH_STYLE_TEXT, "-");
+}
+
 const struct ph_table_column ph_children_columns[] = {
     PH_COLUMN("CHILD", "id", 12, 0, PH_AS_TEXT, 48, "id"),
     PH_COLUMN("STATE", "state", 10, 0, PH_AS_STATE, 0, "state"),
     PH_COLUMN("NODE", "node", 6, 1, PH_AS_TEXT, 24, "node", draw_node),
+    PH_COLUMN("READY", "ready", 5, 1, PH_AS_TEXT, 0, "ready", draw_ready, "replicated"),
     PH_COLUMN("CPU", "cpu_percent", 5, 2, PH_AS_PERCENT, 0, "cpu"),
     PH_COLUMN("MEM", "memory_bytes", 5, 3, PH_AS_BYTES, 0, "memory"),
     PH_COLUMN("EV/s", "rate", 6, 6, PH_AS_SHORT, 0, "rate"),
@@ -247,7 +263,7 @@ static const struct ph_table_column *column_of(const struct children *children, 
 static const char *next_field(const struct children *children)
 {
     const struct ph_table_column *column = column_of(children, sort_of(children));
-    while (column->title && !(++column)->field)
+    while (column->title && !((++column)->field && ph_table_has(&children->table, column)))
         continue;
     return column->title ? column->field : "id";
 }
@@ -304,12 +320,13 @@ static enum ph_reaction open_group(struct children *children, struct ph_model *m
                                    struct ph_request *request)
 {
     struct ph_text where = PH_TEXT_INIT;
-    (void)model;
     if (!*children->group || !request->row)
         return PH_REACT_NONE;
     put_where(children, &where);
     ph_text_printf(&request->text, "%s = ", children->group);
     ph_put_word(&request->text, ph_json_str(request->row, "name"));
+    if (strcmp(children->group, "tag") != 0 && strcmp(children->group, "prefix") != 0)
+        ph_put_primary(&request->text, model); /* groups go by its values */
     if (where.length)
         ph_text_printf(&request->text, " and ( %s )", where.data + strlen(" where "));
     ph_text_fini(&where);

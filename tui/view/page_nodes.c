@@ -174,8 +174,10 @@ static enum ph_reaction nodes_key(void *state, struct ph_model *model, struct ph
     if (request->action == PH_ACTION_OPEN) {
         request->page = PH_PAGE_CHILDREN;
         request->then = PH_ACTION_FILTER;
-        return ph_page_run(request, "node =", "name") == PH_REACT_RUN ? PH_REACT_GO
-                                                                      : PH_REACT_REFUSE;
+        if (ph_page_run(request, "node =", "name") != PH_REACT_RUN)
+            return PH_REACT_REFUSE;
+        ph_put_primary(&request->text, model);
+        return PH_REACT_GO;
     }
     if (!ph_list_key(list, request->action))
         return PH_REACT_NONE;

@@ -64,6 +64,8 @@ void ph_preview_draw(struct ph_grid *grid, const struct ph_model *model,
     struct ph_grid rest = ph_page_pane(grid, grid->rows, ph_json_str(child, "id"));
     if (!child)
         return;
+    if (ph_json_is(child, "state", "running") && ph_json_text(child, "wanted"))
+        reason = ""; /* it is about a replica, which gets a line of its own */
     ph_page_fact(&rest, ph_json_str(child, "state"),
                  (uint16_t)ph_theme_state(ph_json_str(child, "state"))->style, reason);
     draw_replicas(&rest, detail);

@@ -18,7 +18,8 @@ static int take_rank(struct ph_table_view *table, int rank, int room)
 {
     for (int i = 0; table->columns[i].title; i++) {
         const struct ph_table_column *column = &table->columns[i];
-        if ((is_sorted(table, column) ? 0 : column->rank) != rank || column->width > room)
+        if ((is_sorted(table, column) ? 0 : column->rank) != rank || column->width > room ||
+            !ph_table_has(table, column))
             continue;
         table->widths[i] = column->width;
         room -= column->width + 1;
@@ -91,6 +92,11 @@ static void draw_cell(const struct ph_table_view *table, const struct ph_table_c
     } else {
         ph_grid_put(cell, 0, 0, cell->cols, style, text);
     }
+}
+
+bool ph_table_has(const struct ph_table_view *table, const struct ph_table_column *column)
+{
+    return !column->only_if || ph_model_flag(table->model, column->only_if);
 }
 
 void ph_table_fit(struct ph_table_view *table, const struct ph_data *data, int cols)

@@ -36,6 +36,7 @@ struct ph_table_column {
     const char *field; /* its name for `sort=`, or NULL */
     /* Draws into a grid that is just the cell; NULL: the value of `key` is shown. */
     void (*draw)(struct ph_grid *cell, const struct ph_json *row, const struct ph_model *);
+    const char *only_if; /* the column exists only if this member of the status is true; or NULL */
 };
 
 /* Written like this, so that the compiler does not miss the fields that follow. */
@@ -52,6 +53,7 @@ struct ph_table_view {
     int widths[PH_TABLE_COLUMNS_MAX]; /* 0: left out */
 };
 
+bool ph_table_has(const struct ph_table_view *, const struct ph_table_column *);
 void ph_table_fit(struct ph_table_view *, const struct ph_data *, int cols);
 /* Draws a row, or the heading if `row` is NULL. */
 void ph_table_draw_row(const struct ph_table_view *, struct ph_grid *, int y,

@@ -116,6 +116,12 @@ void ph_put_filter(struct ph_text *out, const char *typed, const char *flag,
     }
 }
 
+void ph_put_primary(struct ph_text *out, const struct ph_model *model)
+{
+    if (ph_model_flag(model, "replicated"))
+        ph_text_put(out, " and primary");
+}
+
 uint64_t ph_hash_text(uint64_t hash, const char *text)
 {
     hash ^= 14695981039346656037u;

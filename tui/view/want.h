@@ -58,6 +58,8 @@ void ph_put_word(struct ph_text *, const char *text);
  * NULL, unless it is `flag`, a field that stands alone. */
 void ph_put_filter(struct ph_text *, const char *typed, const char *flag,
                    const char *const *fields);
+/* Narrows a condition to primaries if the hub has replicas. Earlier versions lack that field. */
+void ph_put_primary(struct ph_text *out, const struct ph_model *);
 
 /* Continues a hash, which may begin with 0. */
 uint64_t ph_hash_text(uint64_t hash, const char *text);
