@@ -105,6 +105,22 @@ same '1/1' "$(ask n2 'top job' '"%(ready)d/%(wanted)d" % v[0]')"
 on n1 'stop all'
 settled n1 n2 n3
 
+rule "a wait ends when nothing but a replica has changed"
+# Only one of two replicas gets ready, so the status of n1 stays the same.
+echo "[ \$PROCHUB_ROLE = active ] || rmdir $dir/ticket" >"$dir/is_ready.sh"
+on n1 'hub set replica.factor=3' 'drain n2' 'drain n3' \
+    "start slow check='exec:sh $dir/is_ready.sh' check.every=50ms check.failures=100 -- tail -f /dev/null" \
+    'undrain n2' 'undrain n3' 'wait count(where node = n2) = 1 and count(where node = n3) = 1'
+"$prochub" attach "ipc://$dir/n1.d/c.sock" -e 'echo open' \
+    -e 'wait count(where not primary and state = running) = 1 timeout=1h' >"$dir/waited" &
+waiter=$!
+own $waiter
+eventually "$patience" grep -q open "$dir/waited"
+mkdir "$dir/ticket"
+eventually "$patience" gone $waiter
+wait $waiter
+on n1 'stop all' 'hub set replica.factor=2'
+
 rule "any node lists the active instance and the passive one"
 on n3 'drain n2' 'drain n3' 'start m module=counter' "start p -- sh $dir/plain.sh" \
     "start s socket=yes -- sh $PH_SOURCE_DIR/docs/examples/counter_child.sh" \
@@ -132,20 +148,8 @@ same '' "$(ids n1 'children scope=local where mode = passive')"
 same "{'2/2'}" "$(ask n3 top '{"%(ready)d/%(wanted)d" % c for c in v}')"
 same 0 "$(ask n3 'stop node:n2' 'v["changed"]')"
 
-rule "a wait ends when nothing but a replica has changed"
-# While this child starts, the hub is not settled either way, so the status of n3 stays as it is.
-on n3 'start slow ready=notify wait=no -- tail -f /dev/null' 'wait child slow node =~ n'
-"$prochub" attach "ipc://$dir/n3.d/c.sock" -e 'echo open' \
-    -e 'wait count(where not primary and restarts = 1) = 1 timeout=1h' >"$dir/waited" &
-waiter=$!
-own $waiter
-eventually "$patience" grep -q open "$dir/waited"
-kill -KILL "$(pid_on n2 s)"
-eventually "$patience" gone $waiter
-wait $waiter
-on n3 'stop slow'
-
 rule "a look back shows the primary, whatever has happened to its replica"
+kill -KILL "$(pid_on n2 s)"
 eventually "$patience" replica_has_restarted
 same 'n1 running' "$(ask n3 'top at=-1ms' '" ".join({c["node"] + " " + c["state"] for c in v})')"
 settled n1 n2 n3

@@ -10,11 +10,12 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/cluster/cluster.h"
-#include "engine/cluster/replica_list.h"
+#include "engine/cluster/replicas.h"
 #include "engine/node/host.h"
 #include "engine/node/node.h"
 #include "engine/spec/spec.h"
 #include "ipc/command/child_row.h"
+#include "ipc/command/command_run.h"
 #include "ipc/command/condition.h"
 #include "ipc/command/pick.h"
 #include "ipc/command/plan.h"
@@ -377,6 +378,40 @@ static void lists_are_sorted_over_all_nodes(void **state)
     ph_target_fini(&target);
 }
 
+static size_t choose_n2(const char *id, const struct ph_candidate *nodes, size_t count)
+{
+    (void)id, (void)count;
+    return strcmp(nodes[0].name, "n2") == 0 ? 0 : 1;
+}
+
+/* The balancer chooses for ids that do not exist, whatever their hash; the replica follows. */
+static void owner_of_a_new_id_asks_the_balancer(void **state)
+{
+    static const struct ph_balancer balancer = {.choose = choose_n2};
+    struct fixture *fixture = *state;
+    struct ph_members *members =
+        atomic_load_explicit(&fixture->cluster.published, memory_order_relaxed);
+    members->has_traits = true;
+    members->balancer = &balancer;
+    members->redundancy = &ph_redundancy_by_factor;
+    members->replica_factor = 3;
+    struct ph_text out = PH_TEXT_INIT, wanted = PH_TEXT_INIT;
+    struct ph_text_sink sink = ph_text_sink(&out);
+    struct ph_session session = {
+        .hub = &fixture->host.hub, .sink = &sink.sink, .form = PH_FORM_JSONL};
+    struct words words = {0};
+    read_words(&words, "new-[1..20]");
+    assert_int_equal(
+        ph_command_owner(&session, &(struct ph_args){.words = words.list, .word_count = 1}), 0);
+    for (unsigned i = 1; i <= 20; i++)
+        ph_text_printf(&wanted, "{\"t\":\"owner\",\"id\":\"new-%u\",\"nodes\":[\"n2\",\"n1\"]}\n",
+                       i);
+    assert_string_equal(ph_text_str(&out), wanted.data);
+    ph_text_fini(&out);
+    ph_text_fini(&wanted);
+    ph_script_destroy(words.script);
+}
+
 /* A plan names exactly the children whose owner changes, and where they go. */
 static void plan_lists_those_whose_owner_changes(void **state)
 {
@@ -476,6 +511,7 @@ int main(void)
         TEST(targets_and_values_are_those_of_the_primary),
         TEST(only_waits_for_replicas_are_timed),
         TEST(lists_are_sorted_over_all_nodes),
+        TEST(owner_of_a_new_id_asks_the_balancer),
         TEST(plan_lists_those_whose_owner_changes),
         TEST(plan_for_the_wrong_node_is_refused),
         TEST(plan_knows_pins),
