@@ -349,6 +349,8 @@ static void help_is_made_from_the_table(void **state)
         "  size=SIZE               a size like 512, 64k, 10M\n"
         "  sort=TEXT               a text\n\n"
         "TARGET: ids, globs web-*, ranges web-[1..10], tag:NAME, node:NAME, all, or where EXPR\n\n"
+        "With replicas, `where` selects a child if EXPR holds for one of its instances;\n"
+        "`and primary` asks for the primary alone. node:NAME is the primary's node.\n\n"
         "EXPR: FIELD and = != < <= > >= =~ and a value; and, or, not, ( )\n"
         "FIELD: id, state, tag, restarts, node, meta.KEY\n");
     ph_text_fini(&out);
