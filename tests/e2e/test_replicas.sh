@@ -44,12 +44,37 @@ replica_has_restarted()
     [ "$(ask n2 'children s scope=local' '"%s %d" % (v[0]["state"], v[0]["restarts"])')" = 'running 1' ]
 }
 
+# ids NODE COMMAND: those of its rows.
+ids()
+{
+    ask "$1" "$2" '" ".join(row["id"] for row in v if "id" in row)'
+}
+
+is_listed()
+{
+    [ "$(ids n3 "$2")" = "$1" ]
+}
+
+# start_where_owner_says COUNT: new ids get that many nodes, and start on just those.
+start_where_owner_says()
+{
+    local places='[(c["id"], c["nodes"][0], sorted(c["nodes"])) for c in v]' said
+    same "{$1}" "$(ask n2 'owner new-[1..30]' '{len(set(o["nodes"])) for o in v}')"
+    said=$(ask n2 'owner new-[1..30]' '[o["nodes"] for o in v]')
+    on n1 'start new-[1..30] module=echo'
+    settled n1 n2 n3
+    same "$said" "$(ask n3 'owner new-[1..30]' '[o["nodes"] for o in v]')"
+    same "$(ask n3 'owner new-[1..30]' "$places")" "$(ask n3 children "$places")"
+    on n1 'stop all'
+}
+
 replica_ends()
 {
     [ "$(ask n3 'children e scope=local' 'v[0]["state"]')" = stopping ]
 }
 
 options=redundancy=replica,replica.model=active_passive,replica.signal=active,replica.stream=50ms
+options+=,balancer.push_interval=1h # new scores would change what `owner` has said
 start_nodes n1 n2 n3 -- --hub "default:$options,distribution=balancer,sync=gossip,gossip.recipients=1"
 settled n1 n2 n3
 
@@ -68,6 +93,34 @@ same '0 1' "$(ask n1 'plan drain n2' '"%d %d" % (v["new_replicas"], v["fewer_rep
 same '1 0' "$(ask n1 'plan join n9' '"%d %d" % (v["new_replicas"], v["fewer_replicas"])')"
 on n1 'stop all'
 
+rule "owner names the nodes of the primary and the replicas, also for a new id"
+start_where_owner_says 2
+on n1 'hub set redundancy=single'
+start_where_owner_says 1
+on n1 'hub set redundancy=replica distribution=hash replica.factor=all'
+start_where_owner_says 3
+on n1 'hub set distribution=balancer replica.factor=2' 'start job restart=transient module=echo'
+same 1 "$(ask n2 'owner job' 'len(v[0]["nodes"])')"
+same '1/1' "$(ask n2 'top job' '"%(ready)d/%(wanted)d" % v[0]')"
+on n1 'stop all'
+settled n1 n2 n3
+
+rule "a wait ends when nothing but a replica has changed"
+# Only one of two replicas gets ready, so the status of n1 stays the same.
+echo "[ \$PROCHUB_ROLE = active ] || rmdir $dir/ticket" >"$dir/is_ready.sh"
+on n1 'hub set replica.factor=3' 'drain n2' 'drain n3' \
+    "start slow check='exec:sh $dir/is_ready.sh' check.every=50ms check.failures=100 -- tail -f /dev/null" \
+    'undrain n2' 'undrain n3' 'wait count(where node = n2) = 1 and count(where node = n3) = 1'
+"$prochub" attach "ipc://$dir/n1.d/c.sock" -e 'echo open' \
+    -e 'wait count(where not primary and state = running) = 1 timeout=1h' >"$dir/waited" &
+waiter=$!
+own $waiter
+eventually "$patience" grep -q open "$dir/waited"
+mkdir "$dir/ticket"
+eventually "$patience" gone $waiter
+wait $waiter
+on n1 'stop all' 'hub set replica.factor=2'
+
 rule "any node lists the active instance and the passive one"
 on n3 'drain n2' 'drain n3' 'start m module=counter' "start p -- sh $dir/plain.sh" \
     "start s socket=yes -- sh $PH_SOURCE_DIR/docs/examples/counter_child.sh" \
@@ -81,6 +134,19 @@ same "['n1', 'n2']" "$(ask n2 'child m' 'v["nodes"]')"
 same passive "$(ask n2 'children m scope=local' 'v[0]["mode"]')"
 same '7 5' "$(at n2 -e 'call m get' -e 'call s get' | xargs)"
 eventually "$patience" has_roles 'active passive'
+
+rule "a condition holds for the primary or a replica, from any node"
+for name in n1 n2 n3; do
+    on $name 'assert count(where node = n2 and mode = passive) = 3' \
+        'assert count(where node = n1 and mode = passive) = 0' 'assert count(node:n2) = 0'
+done
+same 'm p s' "$(ids n3 'children where mode = passive')"
+same 'm p s' "$(ids n3 'top where node = n2 and primary = false')"
+same 'm p s' "$(ids n2 'children scope=local where not primary and uptime >= 0')"
+same 'm p s' "$(ids n2 'children where not primary and uptime >= 0')"
+same '' "$(ids n1 'children scope=local where mode = passive')"
+same "{'2/2'}" "$(ask n3 top '{"%(ready)d/%(wanted)d" % c for c in v}')"
+same 0 "$(ask n3 'stop node:n2' 'v["changed"]')"
 
 rule "a look back shows the primary, whatever has happened to its replica"
 kill -KILL "$(pid_on n2 s)"
@@ -160,6 +226,30 @@ eventually "$patience" replica_ends
 on n3 'send e inc 1'
 seq 9 >&9 # for this instance, and for those after it
 same 6 "$(at n3 -e 'call e get' | xargs)"
+
+rule "top tells of a replica that fails; logs and stop find the child by it"
+cat >"$dir/fails.sh" <<'END'
+echo "$PROCHUB_ROLE"
+[ "$PROCHUB_ROLE" = active ] && exec tail -f /dev/null
+END
+on n3 'stop all' 'hub set replica.model=active_passive' 'drain n3' \
+    "start f max_restarts=0 -- sh $dir/fails.sh" 'start g module=echo' 'undrain n3'
+on n2 'wait count(where state = failed) = 1' 'assert child f state = running'
+same 'f 1/2 replica failed on n3' \
+    "$(ask n2 'top where unwell and primary' '",".join("%(id)s %(ready)d/%(wanted)d %(reason)s" % c for c in v)')"
+same 'f g' "$(ids n2 'top first=failures sort=-id')"
+same 'f | active' "$(at n3 -e 'logs where state = failed')"
+same 1 "$(ask n2 'stop where state = failed' 'v["changed"]')"
+
+rule "top has the memory of each instance"
+cat >"$dir/big.py" <<'END'
+import os, signal
+held = b"x" * (80_000_000 if os.environ["PROCHUB_ROLE"] == "active" else 1)
+signal.pause()
+END
+on n3 "start big -- python3 $dir/big.py"
+eventually "$patience" is_listed big 'top where primary and memory > 60M'
+eventually "$patience" is_listed big 'top where not primary and memory < 60M'
 
 rule "stop ends all instances"
 on n3 'stop all'
