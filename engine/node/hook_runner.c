@@ -33,7 +33,8 @@ struct ph_hook_task {
     int code; /* result of the C function */
 };
 
-/* Describes the event as a JSON object: the members that every call has, then those of the hook. */
+/* Describes the event as a JSON object: the members that every call has, then those of the hook.
+ * A hook whose members begin with `node` means another node by it, and this one is not named. */
 static char *make_json(const struct ph_host *host, const struct ph_hook_request *request)
 {
     struct ph_text json = PH_TEXT_INIT;
@@ -41,8 +42,11 @@ static char *make_json(const struct ph_host *host, const struct ph_hook_request 
     ph_text_json(&json, request->hook, strlen(request->hook));
     ph_text_put(&json, ",\"time\":\"");
     ph_text_time(&json, ph_wall_of(request->now_ms));
-    ph_text_put(&json, "\",\"node\":");
-    ph_text_json(&json, host->node->name, strlen(host->node->name));
+    ph_text_put(&json, "\"");
+    if (strncmp(request->fields, "\"node\":", strlen("\"node\":")) != 0) {
+        ph_text_put(&json, ",\"node\":");
+        ph_text_json(&json, host->node->name, strlen(host->node->name));
+    }
     ph_text_put(&json, ",\"hub\":");
     ph_text_json(&json, host->hub.name, strlen(host->hub.name));
     ph_text_printf(&json, "%s%s}", request->fields[0] ? "," : "", request->fields);

@@ -51,9 +51,13 @@ expect $'high begins\nhigh ends\nlow' cat "$DIR/told"
 # What alter hooks make of tags and metadata is known on every node, and stays when the child moves to
 # a node without hooks, and when that is taken over.
 program alter "cat >/dev/null" 'echo tags=made,by-hook' 'echo meta.owner=hook'
+program keep "cat >>$DIR/joined"
+on n1 "hook add post_cluster_join exec=$DIR/keep" >/dev/null || fail "keep"
 node n2 --listen 'tcp://127.0.0.1:*' --join "$SEED" "${FAST[@]}"
 N2=$LAST
 on n2 'wait nodes = 2 and settled = true' || fail "two nodes"
+eventually grep -q member "$DIR/joined"
+expect '"node":"n2"' grep -o '"node":"[^"]*"' "$DIR/joined" # once, and it is the one that has joined
 on n1 "hook add child_data_alter exec=$DIR/alter id=alter" 'drain n2' >/dev/null || fail "alter"
 on n2 'start c-[1..6] module=counter tags=asked' >/dev/null || fail "start"
 all_know()
