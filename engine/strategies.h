@@ -128,7 +128,8 @@ struct ph_storage {
     /* Adds records, durably. After an error or a crash the first ones may be there, each whole. */
     int (*append)(void *arg, const char *hub, const struct ph_stored_record *records, size_t count);
     /* Puts these in the place of the list, durably; after an error or a crash it is the old list or
-     * the new one. Follows an error every second, until it succeeds. */
+     * the new one. Follows an error every second, until it succeeds. `records` may be NULL if
+     * `count` is 0. */
     int (*replace)(void *arg, const char *hub, const struct ph_stored_record *records,
                    size_t count);
     void *arg;

@@ -424,19 +424,22 @@ static void read_all(struct ph_hub *hub, const struct ph_event *event)
     ph_due_at_end(hub->cluster, PH_DUE_OWNERS | PH_DUE_REVIEW);
 }
 
-static void note_copy(struct ph_hub *hub, const char *why)
+static void note_copy(struct ph_hub *hub, enum ph_copy_news news, const char *text)
 {
-    journal_of(hub)->copy_failed = why != NULL;
-    if (why)
-        ph_hub_record(hub, "copy_failed", "", 0, "%s", why);
-    else
-        ph_hub_record(hub, "copy_kept", "", 0, "the journal is copied again");
+    static const char *const types[] = {
+        [PH_COPY_FAILS] = "copy_failed",
+        [PH_COPY_WORKS] = "copy_kept",
+        [PH_COPY_SET_ASIDE] = "copy_set_aside",
+    };
+    if (news != PH_COPY_SET_ASIDE)
+        journal_of(hub)->copy_failed = news == PH_COPY_FAILS;
+    ph_hub_record(hub, types[news], "", 0, "%s", text);
 }
 
 void ph_cluster_on_journal(struct ph_hub *hub, struct ph_event *event)
 {
     if (event->journal.of_copy) {
-        note_copy(hub, event->journal.text);
+        note_copy(hub, event->journal.of_copy, event->journal.text);
         return;
     }
     if (event->journal.flaw)

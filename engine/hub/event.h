@@ -129,7 +129,7 @@ struct ph_event {
             int code;                  /* 0, or the error of a call or of the journal … */
             char *text;   /* … as a text, or a description of the flaw; NULL; owned */
             bool renewed; /* the calls that are done include a REPLACE */
-            bool of_copy; /* news of the copy: `text` is why it fails; NULL: it does not */
+            enum ph_copy_news of_copy;   /* `text` says more */
             struct ph_journal_mark done; /* the newest call that is done */
             uint64_t bytes;              /* present size of the journal */
         } journal;

@@ -83,6 +83,14 @@ enum ph_journal_flaw {
     PH_FLAW_LOST,   /* one or more records cannot be read */
 };
 
+/* What has happened to the copy of a journal outside the state directory. */
+enum ph_copy_news {
+    PH_COPY_NO_NEWS,
+    PH_COPY_FAILS,
+    PH_COPY_WORKS,     /* again */
+    PH_COPY_SET_ASIDE, /* the former one has got another name */
+};
+
 /* Identifies a call in its answer. */
 struct ph_journal_mark {
     uint64_t call;    /* 1, 2, 3, … */

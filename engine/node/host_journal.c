@@ -53,11 +53,11 @@ static void journal_done(void *arg, const struct ph_journal_answer *answer)
     ph_host_post_system(arg, event);
 }
 
-static void journal_copied(void *arg, const char *why)
+static void journal_copied(void *arg, enum ph_copy_news news, const char *text)
 {
     struct ph_event *event = ph_event_create(PH_EVENT_JOURNAL);
-    event->journal.of_copy = true;
-    event->journal.text = why ? ph_copy_text(why, strlen(why)) : NULL;
+    event->journal.of_copy = news;
+    event->journal.text = ph_copy_text(text, strlen(text));
     ph_host_post_system(arg, event);
 }
 

@@ -129,6 +129,7 @@ static void cut_tail(struct ph_journal_file *file, uint64_t size,
 {
     unsigned long long tail = size - file->bytes;
     char *path = beside(file->path, ".torn");
+    file->partial = true;
     if (!file->fault)
         file->fault = copy_tail(file, size, path);
     if (!file->fault && ftruncate(file->fd, (off_t)file->bytes) < 0)
@@ -156,6 +157,7 @@ static void keep_damaged(struct ph_journal_file *file)
 static void tell_hole(struct ph_journal_file *file, const struct ph_journal_reader *reader,
                       uint64_t from, uint64_t to, struct ph_text *bytes)
 {
+    file->partial = true;
     keep_damaged(file);
     tell(reader, PH_FLAW_LOST, bytes, "%s: %llu bytes from byte %llu on are damaged%s", file->path,
          (unsigned long long)(to - from), (unsigned long long)from,
@@ -294,6 +296,7 @@ int ph_journal_file_open(struct ph_journal_file *file, const char *path,
     if (rc == 0)
         rc = look(file, &size, reader, error);
     file->bytes = sizeof magic;
+    file->partial = rc == 1;
     if (rc >= 0)
         remove_new(file);
     if (rc == 1 && !file->fault)

@@ -29,6 +29,7 @@ struct ph_journal_file {
     int fault; /* error that prevents writing, or 0 */
     bool unsynced;
     bool damaged; /* damage was found, and the file has its second name */
+    bool partial; /* it was missing when it was opened, or a part of it could not be read */
 };
 
 /* Gets the contents of a journal, in their order. */

@@ -27,17 +27,19 @@ struct ph_copied_journal {
     ph_copy_news_fn news; /* NULL: removed; the thread frees it */
     void *arg;
     bool due;
-    int fault; /* of its last copy */
+    bool suspect; /* in the place of a mark that could not be written */
+    int fault;    /* of its last copy */
 };
 
 struct ph_state_copy {
     char *from, *to;
     uint64_t token, patience_ms;
-    pthread_t thread;
+    pthread_t thread, watchdog;
     pthread_mutex_t lock; /* protects what follows and the journals; never held over a file call */
     pthread_cond_t changed;
     struct ph_copied_journal *journals;
-    uint64_t late_ms; /* from then on the present copy is late; UINT64_MAX: there is none */
+    struct ph_copied_journal *present; /* the one that is being copied, until that is late */
+    uint64_t late_ms;
     bool ending, ended;
     bool abandoned; /* the node has not waited for the thread, which frees this */
 };
@@ -100,12 +102,12 @@ static int read_origin(const char *dir, char text[ORIGIN_BYTES], struct ph_error
     return rc;
 }
 
-static bool is_state_dir(const char *dir)
+static bool has_file(const char *dir, const char *name)
 {
-    char *path = path_of(dir, "lock", "");
-    bool has_lock = access(path, F_OK) == 0;
+    char *path = path_of(dir, name, "");
+    bool has = access(path, F_OK) == 0;
     ph_free(path);
-    return has_lock;
+    return has;
 }
 
 /* Before each copy, because another file system may have been mounted since the last. The parent of
@@ -115,7 +117,7 @@ static int claim_folder(const struct ph_state_copy *copy, struct ph_error *error
     char here[ORIGIN_BYTES], there[ORIGIN_BYTES];
     if (mkdir(copy->to, 0700) < 0 && errno != EEXIST)
         return ph_error_set(error, -errno, "cannot make %s: %s", copy->to, ph_error_text(-errno));
-    if (is_state_dir(copy->to))
+    if (has_file(copy->to, "lock"))
         return ph_error_set(error, PH_EUSAGE, "%s is a state directory: name another state-copy",
                             copy->to);
     int rc = read_origin(copy->from, here, error);
@@ -133,15 +135,46 @@ static int claim_folder(const struct ph_state_copy *copy, struct ph_error *error
     return rc || *there ? rc : put_file(copy->to, "origin", here, -1, error);
 }
 
+/* Gives the copy of a journal the first free number as its ending, if there is a copy. */
+static int set_aside(const char *dir, const char *name, struct ph_text *aside,
+                     struct ph_error *error)
+{
+    char *path = path_of(dir, name, "");
+    unsigned number = 0;
+    do {
+        ph_text_fini(aside);
+        ph_text_printf(aside, "%s.%u", path, ++number);
+    } while (access(aside->data, F_OK) == 0);
+    int rc = errno != ENOENT || rename(path, aside->data) < 0 ? -errno : 0;
+    if (rc)
+        ph_text_fini(aside);
+    rc = rc == -ENOENT ? 0 : rc ? rc : ph_journal_sync_directory(path);
+    if (rc)
+        ph_error_set(error, rc, "%s: %s", path, ph_error_text(rc));
+    ph_free(path);
+    return rc;
+}
+
+static int spare_former(const struct ph_state_copy *copy, struct ph_copied_journal *journal,
+                        struct ph_text *aside, struct ph_error *error)
+{
+    char *mark = path_of(copy->from, journal->name, ".suspect");
+    bool suspect = journal->suspect || access(mark, F_OK) == 0;
+    int rc = suspect ? set_aside(copy->to, journal->name, aside, error) : 0;
+    if (suspect && rc == 0) {
+        journal->suspect = false;
+        unlink(mark);
+    }
+    ph_free(mark);
+    return rc;
+}
+
 /* A journal only grows or is replaced, and an incomplete end does no harm. So it is read without a
  * lock. One that is emptied meanwhile is due again. */
 static int copy_journal(const struct ph_state_copy *copy, const char *name, struct ph_error *error)
 {
-    int rc = claim_folder(copy, error);
-    if (rc)
-        return rc;
     char *path = path_of(copy->from, name, "");
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    int rc, fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0) {
         rc = ph_error_set(error, -errno, "%s: %s", path, ph_error_text(-errno));
     } else {
@@ -152,25 +185,43 @@ static int copy_journal(const struct ph_state_copy *copy, const char *name, stru
     return rc;
 }
 
-/* ---- The thread ------------------------------------------------------------------------------ */
+/* ---- The threads ----------------------------------------------------------------------------- */
 
 static void tell_locked(struct ph_copied_journal *journal, const struct ph_error *error)
 {
     if (journal->news && error->code != journal->fault)
-        journal->news(journal->arg, error->code ? error->text : NULL);
+        journal->news(journal->arg, error->code ? PH_COPY_FAILS : PH_COPY_WORKS,
+                      error->code ? error->text : "the journal is copied again");
     journal->fault = error->code;
+}
+
+static void tell_aside_locked(const struct ph_copied_journal *journal, const char *path)
+{
+    struct ph_text text = PH_TEXT_INIT;
+    ph_text_printf(&text, "the journal was missing or damaged: its former copy is now %s", path);
+    if (journal->news)
+        journal->news(journal->arg, PH_COPY_SET_ASIDE, text.data);
+    ph_text_fini(&text);
 }
 
 /* Releases the lock meanwhile. */
 static void copy_locked(struct ph_state_copy *copy, struct ph_copied_journal *journal)
 {
     struct ph_error error = {0};
+    struct ph_text aside = PH_TEXT_INIT;
     journal->due = false;
+    copy->present = journal;
     copy->late_ms = ph_now_ms() + copy->patience_ms;
+    pthread_cond_broadcast(&copy->changed);
     pthread_mutex_unlock(&copy->lock);
-    int rc = copy_journal(copy, journal->name, &error);
+    int rc = claim_folder(copy, &error);
+    rc = rc ? rc : spare_former(copy, journal, &aside, &error);
+    rc = rc ? rc : copy_journal(copy, journal->name, &error);
     pthread_mutex_lock(&copy->lock);
-    copy->late_ms = UINT64_MAX;
+    copy->present = NULL;
+    if (aside.length)
+        tell_aside_locked(journal, aside.data);
+    ph_text_fini(&aside);
     tell_locked(journal, &error);
     journal->due |= rc && journal->news;
 }
@@ -245,6 +296,35 @@ static void *run(void *arg)
     return NULL;
 }
 
+/* The thread that copies cannot say that it hangs. */
+static void *watch(void *arg)
+{
+    struct ph_state_copy *copy = arg;
+    struct ph_error error = {0};
+    ph_error_set(&error, PH_ETIMEOUT, "%s does not answer, or is slow", copy->to);
+    pthread_mutex_lock(&copy->lock);
+    while (!copy->ending) {
+        if (copy->present && ph_now_ms() >= copy->late_ms) {
+            tell_locked(copy->present, &error);
+            copy->present = NULL;
+        }
+        ph_cond_wait_until(&copy->changed, &copy->lock, copy->present ? copy->late_ms : UINT64_MAX);
+    }
+    pthread_mutex_unlock(&copy->lock);
+    ph_thread_leave();
+    return NULL;
+}
+
+/* Afterwards only the thread that copies is left. */
+static void begin_end(struct ph_state_copy *copy)
+{
+    pthread_mutex_lock(&copy->lock);
+    copy->ending = true;
+    pthread_cond_broadcast(&copy->changed);
+    pthread_mutex_unlock(&copy->lock);
+    pthread_join(copy->watchdog, NULL);
+}
+
 int ph_state_copy_start(const struct ph_state_copy_setup *setup, struct ph_state_copy **started)
 {
     struct ph_state_copy *copy = ph_alloc(sizeof *copy);
@@ -252,10 +332,11 @@ int ph_state_copy_start(const struct ph_state_copy_setup *setup, struct ph_state
     copy->to = path_of(setup->copy_dir, setup->node, "");
     copy->token = setup->token;
     copy->patience_ms = setup->patience_ms;
-    copy->late_ms = UINT64_MAX;
     pthread_mutex_init(&copy->lock, NULL);
     ph_cond_init(&copy->changed);
-    int rc = ph_thread_start(&copy->thread, "ph-copy", run, copy, 0);
+    int rc = ph_thread_start(&copy->watchdog, "ph-copy-watch", watch, copy, 0);
+    if (rc == 0 && (rc = ph_thread_start(&copy->thread, "ph-copy", run, copy, 0)))
+        begin_end(copy);
     if (rc)
         destroy(copy);
     else
@@ -269,9 +350,8 @@ void ph_state_copy_end(struct ph_state_copy *copy)
         return;
     pthread_t thread = copy->thread;
     uint64_t deadline_ms = ph_now_ms() + copy->patience_ms;
+    begin_end(copy);
     pthread_mutex_lock(&copy->lock);
-    copy->ending = true;
-    pthread_cond_broadcast(&copy->changed);
     while (!copy->ended && ph_now_ms() < deadline_ms)
         ph_cond_wait_until(&copy->changed, &copy->lock, deadline_ms);
     bool abandoned = copy->abandoned = !copy->ended;
@@ -286,12 +366,23 @@ void ph_state_copy_end(struct ph_state_copy *copy)
 
 /* ---- Journals -------------------------------------------------------------------------------- */
 
+static bool mark_suspect(const struct ph_state_copy *copy, const char *name)
+{
+    char *path = path_of(copy->from, name, ".suspect");
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    int rc = fd < 0 || close(fd) < 0 ? -errno : ph_journal_sync_directory(path);
+    ph_free(path);
+    return rc == 0;
+}
+
 struct ph_copied_journal *ph_state_copy_add(struct ph_state_copy *copy, const char *hub,
-                                            ph_copy_news_fn news, void *arg)
+                                            bool suspect, ph_copy_news_fn news, void *arg)
 {
     struct ph_copied_journal *journal = ph_alloc(sizeof *journal);
     *journal = (struct ph_copied_journal){.copy = copy, .news = news, .arg = arg, .due = true};
     snprintf(journal->name, sizeof journal->name, "hub-%s.journal", hub);
+    if (suspect && has_file(copy->from, "origin")) /* otherwise no copy is its own */
+        journal->suspect = !mark_suspect(copy, journal->name);
     pthread_mutex_lock(&copy->lock);
     journal->next = copy->journals;
     copy->journals = journal;
@@ -307,11 +398,6 @@ void ph_state_copy_note_change(struct ph_copied_journal *journal)
     if (!journal->due)
         pthread_cond_broadcast(&copy->changed);
     journal->due = true;
-    if (ph_now_ms() >= copy->late_ms) {
-        struct ph_error error = {0};
-        ph_error_set(&error, PH_ETIMEOUT, "%s does not answer, or is slow", copy->to);
-        tell_locked(journal, &error);
-    }
     pthread_mutex_unlock(&copy->lock);
 }
 

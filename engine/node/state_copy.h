@@ -8,12 +8,16 @@
  *
  * The file `origin` has the same random text in both places. Copies with another origin are never
  * replaced: a node that has lost its disk would otherwise destroy them with an empty journal.
+ * Nor is the copy of a journal that was found missing or damaged: it gets the ending .1, .2 and so
+ * on. Until then the file JOURNAL.suspect marks that journal, since the node may end first.
  */
 #ifndef PH_ENGINE_NODE_STATE_COPY_H
 #define PH_ENGINE_NODE_STATE_COPY_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
+#include "engine/hub/ports.h"
 #include "engine/prochub.h"
 
 struct ph_state_copy;
@@ -22,19 +26,20 @@ struct ph_copied_journal;
 struct ph_state_copy_setup {
     const char *state_dir, *copy_dir, *node; /* copied */
     uint64_t token;       /* becomes the origin of a state directory without one */
-    uint64_t patience_ms; /* a copy that takes longer is reported at the next change */
+    uint64_t patience_ms; /* a copy that takes longer is reported */
 };
 
-/* Starts the thread, and touches no file. Returns 0 or -errno. */
+/* Starts its threads, and touches no file. Returns 0 or -errno. */
 PH_MUST_CHECK int ph_state_copy_start(const struct ph_state_copy_setup *, struct ph_state_copy **);
 /* Makes the last copies, but waits for them only for `patience_ms`. NULL is allowed. */
 void ph_state_copy_end(struct ph_state_copy *);
 
-/* Copies begin to fail, with the reason, or succeed again (NULL). Must not block. */
-typedef void (*ph_copy_news_fn)(void *arg, const char *why);
+/* Must not block. */
+typedef void (*ph_copy_news_fn)(void *arg, enum ph_copy_news, const char *text);
 
-/* The journal of that hub is copied from now on, the first time at once. */
-struct ph_copied_journal *ph_state_copy_add(struct ph_state_copy *, const char *hub,
+/* The journal of that hub is copied from now on, the first time at once. `suspect`: it may lack
+ * records that its copy has; this call then writes to the state directory. */
+struct ph_copied_journal *ph_state_copy_add(struct ph_state_copy *, const char *hub, bool suspect,
                                             ph_copy_news_fn, void *arg);
 void ph_state_copy_note_change(struct ph_copied_journal *);
 /* There are no news after this, but a last copy if one is due. */

@@ -491,7 +491,8 @@ void ph_journal_begin_copies(struct ph_journal_writer *writer, const char *hub)
 {
     const struct ph_journal_owner *owner = &writer->owner;
     if (writer->dir->copy)
-        writer->copied = ph_state_copy_add(writer->dir->copy, hub, owner->copied, owner->arg);
+        writer->copied = ph_state_copy_add(writer->dir->copy, hub, writer->file.partial,
+                                           owner->copied, owner->arg);
 }
 
 uint64_t ph_journal_bytes(const struct ph_journal_writer *writer)

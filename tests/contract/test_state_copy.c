@@ -18,10 +18,11 @@ enum { SOON_MS = 20000 };
 
 static atomic_uint failures, successes;
 
-static void count_news(void *arg, const char *why)
+static void count_news(void *arg, enum ph_copy_news news, const char *text)
 {
     (void)arg;
-    atomic_fetch_add(why ? &failures : &successes, 1);
+    (void)text;
+    atomic_fetch_add(news == PH_COPY_FAILS ? &failures : &successes, 1);
 }
 
 /* Reading its origin blocks, as on a dead mount. The test runs in a directory of its own. */
@@ -41,9 +42,9 @@ static struct ph_state_copy *start_hanging(const char *node)
     return copy;
 }
 
-static bool change_is_reported(void *journal)
+static bool has_failed(void *arg)
 {
-    ph_state_copy_note_change(journal);
+    (void)arg;
     return atomic_load(&failures) > 0;
 }
 
@@ -66,13 +67,13 @@ static void release(const char *origin)
     assert_int_equal(close(fd), 0);
 }
 
-/* Changes do not wait for it. It is reported once, and so is its end. */
+/* Changes do not wait for it. It is reported once, also without a change, and so is its end. */
 static void hanging_copy_is_reported(void **state)
 {
     (void)state;
     struct ph_state_copy *copy = start_hanging("n1");
-    struct ph_copied_journal *journal = ph_state_copy_add(copy, "a", count_news, NULL);
-    assert_true(eventually(change_is_reported, journal, SOON_MS));
+    struct ph_copied_journal *journal = ph_state_copy_add(copy, "a", false, count_news, NULL);
+    assert_true(eventually(has_failed, NULL, SOON_MS));
     ph_state_copy_note_change(journal);
     assert_int_equal(atomic_load(&failures), 1);
     release("n1/origin");
@@ -87,8 +88,8 @@ static void end_does_not_wait_for_a_hanging_copy(void **state)
 {
     (void)state;
     struct ph_state_copy *copy = start_hanging("n2");
-    struct ph_copied_journal *journal = ph_state_copy_add(copy, "a", count_news, NULL);
-    assert_true(eventually(change_is_reported, journal, SOON_MS));
+    struct ph_copied_journal *journal = ph_state_copy_add(copy, "a", false, count_news, NULL);
+    assert_true(eventually(has_failed, NULL, SOON_MS));
     ph_state_copy_remove(journal);
     ph_state_copy_end(copy);
     release("n2/origin");

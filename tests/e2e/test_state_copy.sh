@@ -59,6 +59,32 @@ expect_code 0 attach 'start last module=counter'
 end_by TERM
 expect_code 0 is_copied
 
+# The directory is there, but its journal is missing, cut or damaged. The mount comes back only after another restart.
+journal=$state/hub-default.journal
+cp "$journal" "$DIR/whole"
+lose_1() { rm "$journal"; }
+lose_2() { truncate -s -5 "$journal"; }
+lose_3() { dd if=/dev/zero of="$journal" bs=1 seek=24 count=8 conv=notrunc status=none; }
+for number in 1 2 3; do
+    cp "$DIR/whole" "$journal"
+    cp "$DIR/whole" "$copy/hub-default.journal"
+    "lose_$number"
+    mv "$DIR/mount" "$DIR/away"
+    begin
+    eventually has_event copy_failed 'cannot make'
+    end_by TERM
+    mv "$DIR/away" "$DIR/mount"
+    begin
+    eventually has_event copy_set_aside "$copy/hub-default.journal.$number"
+    end_by TERM
+    expect_code 0 is_copied
+    expect_code 0 cmp "$DIR/whole" "$copy/hub-default.journal.$number"
+done
+begin
+expect_code 0 attach count
+end_by TERM
+expect_code 1 test -e "$copy/hub-default.journal.4"
+
 # A copy would take the place of the journal that is in use.
 node n1 --state "$copy" --state-copy "$DIR/mount"
 eventually has_event copy_failed 'is a state directory'

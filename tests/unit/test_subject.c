@@ -14,6 +14,7 @@
 #include "engine/node/host.h"
 #include "engine/node/node.h"
 #include "engine/spec/spec.h"
+#include "engine/strategy/strategy.h"
 #include "ipc/command/child_row.h"
 #include "ipc/command/command_run.h"
 #include "ipc/command/condition.h"

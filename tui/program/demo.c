@@ -135,7 +135,7 @@ int ph_demo_prepare(struct ph_options *options, struct ph_error *error)
         {PH_SETTING_CLUSTER, "demo"}, {PH_SETTING_HEARTBEAT, "100ms"},
         {PH_SETTING_STATE, NULL},     {PH_SETTING_JOIN, NULL},
         {PH_SETTING_BEACON, NULL},    {PH_SETTING_KEYS, NULL},
-        {PH_SETTING_ADVERTISE, NULL},
+        {PH_SETTING_ADVERTISE, NULL}, {PH_SETTING_STATE_COPY, NULL},
     };
     int rc = 0;
     if (options->mode == PH_MODE_ATTACH || options->config || options->hub_count)

@@ -62,6 +62,7 @@ static const struct row rows[] = {
      .said = "is not as the configuration says: "},
     {.type = "copy_failed", .level = PH_LOG_ERROR, .said = ": the journal is not copied: "},
     {.type = "copy_kept", .level = PH_LOG_NOTICE, .said = ": "},
+    {.type = "copy_set_aside", .level = PH_LOG_WARNING, .said = ": "},
     {.type = "drain", .level = PH_LOG_NOTICE, .said = " empties node "},
     {.type = "gate_expired", .level = PH_LOG_WARNING, .said = ": a lock has expired: "},
     {.type = "hook_dropped", .level = PH_LOG_WARNING, .said = ": hook ", .plain = true},
