@@ -342,6 +342,18 @@ static bool is_orphan(const struct sim *sim, unsigned id)
     return any && !has_lost_title(sim, id);
 }
 
+/* A node that comes back waits anew for the others, and so do the children that it shall start. */
+static bool starter_began_after(const struct sim *sim, unsigned id, uint64_t since_us)
+{
+    for (unsigned i = 0; i < sim->config.nodes; i++) {
+        const struct sim_hub *hub = sim->nodes[i].hub;
+        if (hub && sim->oracle->seen[i].began_us > since_us &&
+            ph_cluster_starter(hub->hub.cluster, entry_of(hub, id)) == 0)
+            return true;
+    }
+    return false;
+}
+
 void sim_check_orphans(struct sim *sim)
 {
     uint64_t most_us = (2 * sim->config.dead_after_ms + 4000) * 1000;
@@ -349,7 +361,8 @@ void sim_check_orphans(struct sim *sim)
         uint64_t *since_us = &sim->oracle->orphan_us[id];
         if (!is_orphan(sim, id))
             *since_us = 0;
-        else if (!*since_us || sim->oracle->crashed_us > *since_us) /* its next life waits anew */
+        else if (!*since_us || sim->oracle->crashed_us > *since_us ||
+                 starter_began_after(sim, id, *since_us))
             *since_us = sim->now_us;
         else if (sim->now_us - *since_us > most_us)
             BROKEN(sim, SIM_PROMPT, "nobody has run c%u for %llu ms, and all want it", id,
