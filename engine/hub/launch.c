@@ -324,7 +324,7 @@ void ph_super_start_instance(struct ph_hub *hub, struct ph_child *child)
                                                 .text = ph_text_take(&child->supervision->unused)});
     }
     if (child->supervision)
-        child->supervision->promoted = false;
+        child->supervision->promoted = child->supervision->moved_idle = false;
     bool standby = (child->supervision && child->supervision->standby) ||
                    ph_child_role(child) == PH_ROLE_PASSIVE;
     ph_child_order(child, (struct ph_order){.type = standby ? PH_ORDER_PREPARE : PH_ORDER_START,
@@ -404,6 +404,8 @@ static bool has_to_wait(struct ph_hub *hub, struct ph_child *child)
     struct ph_text why = PH_TEXT_INIT;
     if (!(spec->after || hub->after.recovery.holds) || (supervision && supervision->standby))
         return false;
+    if (supervision && supervision->resumes && !supervision->moved_idle)
+        return false; /* it was running, and only a move or merge that failed has ended it */
     bool waits = ph_after_holds(hub, child, spec, &why);
     if (waits)
         wait_for_others(hub, child, &why);

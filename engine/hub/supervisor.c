@@ -81,6 +81,7 @@ static void backoff_move(struct ph_hub *hub, struct ph_child *child, struct ph_s
     struct ph_text state = ph_text_take(&ph_super_record_of(child)->unused);
     struct ph_block_hashes none = {0};
     child->supervision->saving = child->supervision->unloading = false;
+    child->supervision->moved_idle = true;
     child->cause = call->cause;
     ph_super_clear_deadline(hub, child);
     ph_super_set_state(hub, child, PH_STATE_MOVING);

@@ -205,6 +205,28 @@ static void order_holds_when_the_handover_is_given_up(void **state)
     fc_destroy(c);
 }
 
+/* `app` was running when its move began. It must not wait for `db`, which restarts meanwhile. */
+static void child_goes_on_after_a_failed_move(void **state)
+{
+    struct fake_cluster *c = *state;
+    char db[16], app[16];
+    begin_both(c, 0, db, app);
+    fake_up(fc_hub(c, 0), db);
+    fc_run(c, 1000);
+    assert_int_equal(fc_where(c, app), 1);
+    fc_crash(c, 0, db);
+    fc_run(c, 1000);
+    assert_int_equal(state_at(c, 1, db), PH_STATE_STARTING);
+    c->nodes[2]->fails = app;
+    fc_pin(c, 1, app, "n3");
+    fc_run(c, 500);
+    assert_true(fake_count_records(fc_hub(c, 1), "move_aborted") > 0);
+    assert_int_equal(fc_where(c, app), 1);
+    c->nodes[2]->fails = NULL;
+    fc_run(c, 20000);
+    assert_string_equal(fc_state(c, app), "born n2 n2 n3"); /* each instance has had the state */
+}
+
 #define NEEDS_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 /* A rule or the balancer may want a waiting child on another node than the one where it waits. */
@@ -235,6 +257,7 @@ int main(void)
         cmocka_unit_test(needed_child_may_run_on_another_node),
         cmocka_unit_test(start_during_a_change_is_answered),
         cmocka_unit_test(order_holds_when_the_handover_is_given_up),
+        NEEDS_TEST(child_goes_on_after_a_failed_move),
         cmocka_unit_test(settled_does_not_wait_for_a_waiting_child),
         NEEDS_TEST(rolling_restart_ends_no_child_that_would_have_to_wait),
         NEEDS_TEST(replaced_child_may_have_to_wait),
