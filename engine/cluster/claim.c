@@ -55,9 +55,11 @@ void ph_rivals_unplace(struct ph_entry *entry)
 
 void ph_rivals_load(struct ph_hub *hub, struct ph_entry *entry, struct ph_text *state)
 {
+    const struct ph_spec *spec = ph_child_spec_rcu(ph_entry_child(entry));
     entry->goes_on = entry->has_state = true;
-    if (state->data && ph_hub_guides(hub, ph_child_spec_rcu(ph_entry_child(entry)))) {
-        ph_super_keep_state(ph_entry_child(entry), state); /* it may have to wait for its node */
+    if (state->data && (ph_hub_guides(hub, spec) || spec->after)) {
+        /* It may have to wait for its node or for other children, and be moved meanwhile. */
+        ph_super_keep_state(ph_entry_child(entry), state);
         return;
     }
     ph_child_order(ph_entry_child(entry),

@@ -265,11 +265,13 @@ static bool leaves_nothing(struct ph_hub *hub, struct ph_entry *entry, uint16_t 
 }
 
 /* No other node can run the child, so it is tried here once more. If that fails, the supervisor
- * reports the failure. */
+ * reports the failure. One that waits for others is tried when they run: now it would only wait
+ * again, which causes the next look. */
 static void try_here(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_super_call call = {.event = PH_SUPER_DEADLINE};
-    ph_super_handle(hub, ph_entry_child(entry), &call);
+    if (!ph_super_waits(ph_entry_child(entry)))
+        ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
 static void move(struct ph_hub *hub, struct ph_entry *entry, uint16_t owner)

@@ -227,6 +227,40 @@ static void child_goes_on_after_a_failed_move(void **state)
     assert_string_equal(fc_state(c, app), "born n2 n2 n3"); /* each instance has had the state */
 }
 
+/* No node can run `app`, and it waits for `db` with its state. That keeps no hub busy, and a drain
+ * whose move fails neither starts it nor loses the state. */
+static void failed_move_starts_no_child_too_early(void **state)
+{
+    struct fake_cluster *c = *state;
+    char db[16], app[16], spec[64];
+    fc_start(c, 0, id_at(c, 0, "db", db));
+    snprintf(spec, sizeof spec, "after=%s max_restarts=0", db);
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 1), id_at(c, 1, "app", app), spec), 2000), 0);
+    fc_settle(c);
+    c->nodes[0]->slow = true;
+    fc_crash(c, 0, db);
+    c->nodes[0]->fails = c->nodes[1]->fails = c->nodes[2]->fails = app;
+    fc_pin(c, 1, app, "n3");
+    fc_run(c, 100);
+    assert_int_equal(state_at(c, 1, app), PH_STATE_BACKOFF);
+    assert_in_range(fake_count_records(fc_hub(c, 1), "child_waits"), 1, 3);
+    size_t aborts = fake_count_records(fc_hub(c, 1), "move_aborted");
+    c->nodes[1]->fails = NULL;
+    fc_begin(c, 3, "");
+    c->nodes[3]->fails = app;
+    fc_link_all(c);
+    fc_drain(c, 1, "n2", true);
+    fc_run(c, 10000);
+    assert_true(fake_count_records(fc_hub(c, 1), "move_aborted") > aborts);
+    assert_int_equal(fc_where(c, app), FC_NOWHERE);
+    c->nodes[0]->fails = c->nodes[2]->fails = c->nodes[3]->fails = NULL;
+    c->nodes[0]->slow = false;
+    fake_up(fc_hub(c, 0), db);
+    fc_run(c, 120000);
+    assert_int_equal(fc_where(c, app), 2);
+    assert_memory_equal(fc_state(c, app), "born n2 ", strlen("born n2 "));
+}
+
 #define NEEDS_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 /* A rule or the balancer may want a waiting child on another node than the one where it waits. */
@@ -258,6 +292,7 @@ int main(void)
         cmocka_unit_test(start_during_a_change_is_answered),
         cmocka_unit_test(order_holds_when_the_handover_is_given_up),
         NEEDS_TEST(child_goes_on_after_a_failed_move),
+        NEEDS_TEST(failed_move_starts_no_child_too_early),
         cmocka_unit_test(settled_does_not_wait_for_a_waiting_child),
         NEEDS_TEST(rolling_restart_ends_no_child_that_would_have_to_wait),
         NEEDS_TEST(replaced_child_may_have_to_wait),
