@@ -38,8 +38,8 @@ struct ph_state_copy {
     pthread_mutex_t lock; /* protects what follows and the journals; never held over a file call */
     pthread_cond_t changed;
     struct ph_copied_journal *journals;
-    struct ph_copied_journal *present; /* the one that is being copied, until that is late */
-    uint64_t late_ms;
+    struct ph_copied_journal *present; /* the one that is being copied, or NULL */
+    uint64_t late_ms;                  /* from then on that is late */
     bool ending, ended;
     bool abandoned; /* the node has not waited for the thread, which frees this */
 };
@@ -296,7 +296,7 @@ static void *run(void *arg)
     return NULL;
 }
 
-/* The thread that copies cannot say that it hangs. */
+/* The thread that copies cannot say that it hangs. All journals that wait for it are told. */
 static void *watch(void *arg)
 {
     struct ph_state_copy *copy = arg;
@@ -304,11 +304,12 @@ static void *watch(void *arg)
     ph_error_set(&error, PH_ETIMEOUT, "%s does not answer, or is slow", copy->to);
     pthread_mutex_lock(&copy->lock);
     while (!copy->ending) {
-        if (copy->present && ph_now_ms() >= copy->late_ms) {
-            tell_locked(copy->present, &error);
-            copy->present = NULL;
-        }
-        ph_cond_wait_until(&copy->changed, &copy->lock, copy->present ? copy->late_ms : UINT64_MAX);
+        bool late = copy->present && ph_now_ms() >= copy->late_ms;
+        for (struct ph_copied_journal *at = copy->journals; late && at; at = at->next)
+            if (at == copy->present || at->due)
+                tell_locked(at, &error);
+        ph_cond_wait_until(&copy->changed, &copy->lock,
+                           copy->present && !late ? copy->late_ms : UINT64_MAX);
     }
     pthread_mutex_unlock(&copy->lock);
     ph_thread_leave();
@@ -366,12 +367,18 @@ void ph_state_copy_end(struct ph_state_copy *copy)
 
 /* ---- Journals -------------------------------------------------------------------------------- */
 
-static bool mark_suspect(const struct ph_state_copy *copy, const char *name)
+bool ph_state_copy_mark_suspect(const char *journal_path)
 {
-    char *path = path_of(copy->from, name, ".suspect");
-    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-    int rc = fd < 0 || close(fd) < 0 ? -errno : ph_journal_sync_directory(path);
+    const char *slash = strrchr(journal_path, '/');
+    char *dir = ph_copy_text(journal_path, (size_t)(slash - journal_path));
+    char *path = path_of(dir, slash + 1, ".suspect");
+    int rc = 0;
+    if (has_file(dir, "origin")) { /* otherwise no copy is its own */
+        int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+        rc = fd < 0 || close(fd) < 0 ? -errno : ph_journal_sync_directory(path);
+    }
     ph_free(path);
+    ph_free(dir);
     return rc == 0;
 }
 
@@ -381,8 +388,7 @@ struct ph_copied_journal *ph_state_copy_add(struct ph_state_copy *copy, const ch
     struct ph_copied_journal *journal = ph_alloc(sizeof *journal);
     *journal = (struct ph_copied_journal){.copy = copy, .news = news, .arg = arg, .due = true};
     snprintf(journal->name, sizeof journal->name, "hub-%s.journal", hub);
-    if (suspect && has_file(copy->from, "origin")) /* otherwise no copy is its own */
-        journal->suspect = !mark_suspect(copy, journal->name);
+    journal->suspect = suspect;
     pthread_mutex_lock(&copy->lock);
     journal->next = copy->journals;
     copy->journals = journal;

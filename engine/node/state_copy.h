@@ -37,8 +37,12 @@ void ph_state_copy_end(struct ph_state_copy *);
 /* Must not block. */
 typedef void (*ph_copy_news_fn)(void *arg, enum ph_copy_news, const char *text);
 
-/* The journal of that hub is copied from now on, the first time at once. `suspect`: it may lack
- * records that its copy has; this call then writes to the state directory. */
+/* Notes that DIR/NAME may lack records that its copy has. Also for a node that makes no copies now,
+ * since its next start may. False if the mark could not be written. */
+PH_MUST_CHECK bool ph_state_copy_mark_suspect(const char *journal_path);
+
+/* The journal of that hub is copied from now on, the first time at once. `suspect`: it should have
+ * the mark, but has not. */
 struct ph_copied_journal *ph_state_copy_add(struct ph_state_copy *, const char *hub, bool suspect,
                                             ph_copy_news_fn, void *arg);
 void ph_state_copy_note_change(struct ph_copied_journal *);

@@ -42,6 +42,7 @@ struct ph_journal_writer {
     struct ph_journal_file file;        /* only for the thread, once the journal is open */
     struct ph_journal_storage *storage; /* in the place of `file`; or NULL */
     struct ph_copied_journal *copied;   /* NULL: it has no copies */
+    bool unmarked;                      /* it is suspect, and its mark could not be written */
     struct ph_journal_writer *next_touched;
     bool touched, failed; /* only for the thread; failed: drop all calls before a RENEW */
     struct ph_journal_answer answer;
@@ -465,6 +466,8 @@ static int open_file(struct ph_journal_writer *writer, const char *hub, struct p
     struct ph_text path = PH_TEXT_INIT;
     ph_text_printf(&path, "%s/hub-%s.journal", writer->dir->path, hub);
     int rc = ph_journal_file_open(&writer->file, path.data, &writer->owner.reader, error);
+    if (rc == 0 && writer->file.partial)
+        writer->unmarked = !ph_state_copy_mark_suspect(path.data);
     ph_text_fini(&path);
     return rc;
 }
@@ -491,8 +494,8 @@ void ph_journal_begin_copies(struct ph_journal_writer *writer, const char *hub)
 {
     const struct ph_journal_owner *owner = &writer->owner;
     if (writer->dir->copy)
-        writer->copied = ph_state_copy_add(writer->dir->copy, hub, writer->file.partial,
-                                           owner->copied, owner->arg);
+        writer->copied =
+            ph_state_copy_add(writer->dir->copy, hub, writer->unmarked, owner->copied, owner->arg);
 }
 
 uint64_t ph_journal_bytes(const struct ph_journal_writer *writer)

@@ -83,6 +83,27 @@ static void hanging_copy_is_reported(void **state)
     ph_state_copy_end(copy);
 }
 
+static bool both_have_failed(void *arg)
+{
+    (void)arg;
+    return atomic_load(&failures) == 2;
+}
+
+/* One thread copies the journals of all hubs. */
+static void journal_behind_a_hanging_one_is_reported(void **state)
+{
+    (void)state;
+    struct ph_state_copy *copy = start_hanging("n3");
+    struct ph_copied_journal *first = ph_state_copy_add(copy, "a", false, count_news, NULL);
+    assert_true(eventually(has_failed, NULL, SOON_MS));
+    struct ph_copied_journal *second = ph_state_copy_add(copy, "b", false, count_news, NULL);
+    assert_true(eventually(both_have_failed, NULL, SOON_MS));
+    ph_state_copy_remove(first);
+    ph_state_copy_remove(second);
+    release("n3/origin");
+    ph_state_copy_end(copy);
+}
+
 /* The thread goes on alone, and tells nobody. */
 static void end_does_not_wait_for_a_hanging_copy(void **state)
 {
@@ -101,6 +122,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(hanging_copy_is_reported),
+        cmocka_unit_test(journal_behind_a_hanging_one_is_reported),
         cmocka_unit_test(end_does_not_wait_for_a_hanging_copy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

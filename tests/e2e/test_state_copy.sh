@@ -59,7 +59,7 @@ expect_code 0 attach 'start last module=counter'
 end_by TERM
 expect_code 0 is_copied
 
-# The directory is there, but its journal is missing, cut or damaged. The mount comes back only after another restart.
+# The directory is there, but its journal is missing, cut or damaged. Only the start after that makes copies.
 journal=$state/hub-default.journal
 cp "$journal" "$DIR/whole"
 lose_1() { rm "$journal"; }
@@ -69,11 +69,9 @@ for number in 1 2 3; do
     cp "$DIR/whole" "$journal"
     cp "$DIR/whole" "$copy/hub-default.journal"
     "lose_$number"
-    mv "$DIR/mount" "$DIR/away"
-    begin
-    eventually has_event copy_failed 'cannot make'
+    node n1 --state "$state"
+    expect_code 0 attach count
     end_by TERM
-    mv "$DIR/away" "$DIR/mount"
     begin
     eventually has_event copy_set_aside "$copy/hub-default.journal.$number"
     end_by TERM
