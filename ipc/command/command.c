@@ -222,11 +222,11 @@ const struct ph_command ph_commands[] = {
     },
     {
         .name = "logs",
-        .usage = "logs TARGET [n=100] [since=D] [follow]",
+        .usage = "logs TARGET [n=100] [since=D] [scope=local] [follow]",
         .summary = "what OS processes wrote on stdout and stderr",
         .flags = PH_COMMAND_TARGET | PH_COMMAND_READS,
         .max = UINT_MAX,
-        .options = {OPTION(UINT, "n"), OPTION(TEXT, "since"), OPTION(FLAG, "follow")},
+        .options = {OPTION(UINT, "n"), OPTION(TEXT, "since"), SCOPE, OPTION(FLAG, "follow")},
         .run = ph_command_logs,
     },
     {

@@ -63,6 +63,7 @@ struct reader {
     struct ph_text out;   /* plain lines that were not sent yet */
     bool several;         /* each line begins with its id */
     bool packed;          /* the lines are encoded for another node, which sorts them */
+    bool local;           /* scope=local */
     size_t width;         /* of the longest id */
     int64_t from_ms;      /* older lines are skipped */
     struct source *sources, *current;
@@ -377,7 +378,8 @@ static int find_several(struct reader *reader, const struct ph_args *args)
                      error.error.text);
         return rc;
     }
-    search->target.local = search->target.primaries = reader->packed;
+    search->target.local = reader->packed || reader->local;
+    search->target.primaries = reader->packed;
     ph_target_each(&search->target, add_subject, reader);
     if (reader->too_many)
         return ph_session_error(session, NULL, PH_ELIMIT, "logs of more than %d children at a time",
@@ -385,13 +387,16 @@ static int find_several(struct reader *reader, const struct ph_args *args)
     return 0;
 }
 
-static int no_process(struct ph_session *session, const struct ph_word *word, int rc)
+static int no_process(const struct reader *reader, const struct ph_word *word, int rc)
 {
+    struct ph_session *session = reader->session;
     struct ph_child_row row = {0};
     bool wanted = ph_child_row_find(&row, session->hub, word->text, word->length);
     ph_child_row_fini(&row);
     if (rc == PH_ENOTFOUND && wanted)
-        return ph_session_error(session, word, PH_EREFUSED, "%s runs nowhere yet", word->text);
+        return ph_session_error(
+            session, word, PH_EREFUSED,
+            reader->local ? "%s has no instance on this node" : "%s runs nowhere yet", word->text);
     return ph_session_error(session, word, rc,
                             rc == PH_ENOTFOUND
                                 ? "there is no child %s"
@@ -418,7 +423,7 @@ static int find_one(struct reader *reader, const struct ph_word *word)
         ph_process_hold_rcu(process);
     ph_rcu_exit();
     if (!process)
-        return no_process(reader->session, word, rc);
+        return no_process(reader, word, rc);
     add_source(reader, word->text, process, reader->from_ms);
     return 0;
 }
@@ -628,7 +633,7 @@ static int read_all(struct reader *reader, const struct ph_args *args, uint64_t 
         reader->rows =
             ph_session_rows(session, "log", log_columns, PH_COUNT_OF(log_columns), false);
     read_kept(reader, limit);
-    if (follows && reader->several && !reader->packed && ph_session_remote(session))
+    if (follows && reader->several && !reader->search.target.local && ph_session_remote(session))
         rc = begin_feeds(reader, args);
     else if (reader->others)
         rc = read_others(reader);
@@ -663,9 +668,11 @@ int ph_command_logs(struct ph_session *session, const struct ph_args *args)
 {
     struct ph_hub *hub;
     bool one = ph_logs_name_one(args), here = true;
+    const char *scope = ph_args_text(args, "scope");
+    bool local = scope && strcmp(scope, "local") == 0;
     uint64_t limit;
     int rc = ph_session_hub(session, &hub);
-    if (rc == 0 && one)
+    if (rc == 0 && one && !local)
         rc = ph_session_elsewhere(session, args->words[0], &here);
     if (rc < 0 || !here)
         return rc;
@@ -673,6 +680,7 @@ int ph_command_logs(struct ph_session *session, const struct ph_args *args)
     reader->session = session;
     reader->hub = hub;
     reader->several = !one;
+    reader->local = local;
     reader->packed = !one && session->served;
     reader->sources = ph_alloc(SOURCES_MAX * sizeof *reader->sources);
     rc = read_range(reader, args, &limit);

@@ -208,6 +208,14 @@ static bool has_other_placements(const struct ph_subject *subject)
     return shown && (shown != ph_entry_first_rcu(subject->entry) || ph_placement_next_rcu(shown));
 }
 
+/* node:NAME is the primary's node. Of a replica no node knows an epoch, and only its own one the
+ * uptime and the queue; `!=` and `not` would be true for what is unknown. */
+static bool is_about_the_primary(const struct ph_expr *expr)
+{
+    return ph_expr_is_target(expr) || ph_expr_reads(expr, "epoch") ||
+           ph_expr_reads(expr, "uptime") || ph_expr_reads(expr, "queue");
+}
+
 bool ph_subject_holds_by_rcu(struct ph_subject *subject, const struct ph_expr *expr,
                              const struct ph_resolver *resolver, void *arg)
 {
@@ -220,7 +228,7 @@ bool ph_subject_holds_by_rcu(struct ph_subject *subject, const struct ph_expr *e
     for (bool more = others && ph_subject_first_rcu(subject); more;
          more = !holds && ph_subject_next_rcu(subject))
         holds = ph_expr_holds(expr, resolver, arg);
-    if (ph_expr_is_target(expr)) /* node:NAME is the primary's node */
+    if (replica && is_about_the_primary(expr))
         replica = NULL;
     for (; replica && !holds; replica = ph_subject_replica_rcu(subject, replica)) {
         ph_subject_set_replica_rcu(subject, replica);

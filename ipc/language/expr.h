@@ -65,6 +65,9 @@ bool ph_expr_holds(const struct ph_expr *, const struct ph_resolver *, void *sub
 /* Does the expression compare this field with this text anywhere? */
 bool ph_expr_compares(const struct ph_expr *, const char *field, const char *text);
 
+/* Does it read this field anywhere? */
+bool ph_expr_reads(const struct ph_expr *, const char *field);
+
 /* Was it made from the words of `count(TARGET…)`? */
 bool ph_expr_is_target(const struct ph_expr *);
 

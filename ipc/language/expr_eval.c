@@ -325,6 +325,14 @@ bool ph_expr_compares(const struct ph_expr *expr, const char *field, const char 
     return found;
 }
 
+bool ph_expr_reads(const struct ph_expr *expr, const char *field)
+{
+    bool found = expr->field && strcmp(expr->field, field) == 0;
+    for (const struct ph_expr *at = expr->first; at && !found; at = at->next)
+        found = ph_expr_reads(at, field);
+    return found;
+}
+
 bool ph_expr_is_target(const struct ph_expr *expr)
 {
     return expr->first && expr->first->kind == PH_EXPR_TARGET;

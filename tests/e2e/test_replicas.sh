@@ -143,7 +143,9 @@ done
 same 'm p s' "$(ids n3 'children where mode = passive')"
 same 'm p s' "$(ids n3 'top where node = n2 and primary = false')"
 same 'm p s' "$(ids n2 'children scope=local where not primary and uptime >= 0')"
-same 'm p s' "$(ids n2 'children where not primary and uptime >= 0')"
+for name in n2 n3; do # only n2 knows that uptime, but all nodes have to say the same
+    same '' "$(ids $name 'children where not primary and not uptime < 0')"
+done
 same '' "$(ids n1 'children scope=local where mode = passive')"
 same "{'2/2'}" "$(ask n3 top '{"%(ready)d/%(wanted)d" % c for c in v}')"
 same 0 "$(ask n3 'stop node:n2' 'v["changed"]')"
@@ -239,6 +241,8 @@ same 'f 1/2 replica failed on n3' \
     "$(ask n2 'top where unwell and primary' '",".join("%(id)s %(ready)d/%(wanted)d %(reason)s" % c for c in v)')"
 same 'f g' "$(ids n2 'top first=failures sort=-id')"
 same 'f | active' "$(at n3 -e 'logs where state = failed')"
+same 'active passive' "$(at n3 -e 'logs f' -e 'logs f scope=local' | xargs)"
+same 'f | passive' "$(at n3 -e 'logs all scope=local')"
 same 1 "$(ask n2 'stop where state = failed' 'v["changed"]')"
 
 rule "top has the memory of each instance"

@@ -315,6 +315,8 @@ static void expression_holds_for_the_primary_or_a_replica(void **state)
     expect(state, "", "node = n1 and state = running", "b");
     expect(state, "", "state = backoff and pid = 40 and restarts = 5 and tag = web", "a");
     expect(state, "", "epoch >= 0 and mode = passive", "");
+    expect(state, "", "not epoch >= 0 and mode = passive", "");
+    expect(state, "", "not uptime > 1s and not primary", "");
     expect(state, "", "state = running", "a b d");
     expect(state, "", "state = running and primary = true", "a b");
     expect(state, "", "primary", "a b c d e");
