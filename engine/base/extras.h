@@ -13,8 +13,7 @@
 
 /* The protocol between the hubs of two nodes. Each node announces the range that it speaks, and
  * both use the highest version that they have in common. Since version 2 records may end with
- * extras. Version 3 has frames for batches of children, version 4 weights and labels of nodes.
- * Version 5 changes no frame, only where replicas run. Version 6 has shorter heartbeats. */
+ * extras. Version 3 has frames for batches of children, and docs/wire.md lists the later ones. */
 enum { PH_PROTOCOL_MIN = 1, PH_PROTOCOL_MAX = 7 };
 enum { PH_EXTRAS_MAX = 64, PH_PROTOCOL_EXTRAS = 2, PH_PROTOCOL_BATCHES = 3 };
 enum { PH_PROTOCOL_TITLES = 3 };     /* see cluster/titles.h */

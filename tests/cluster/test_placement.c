@@ -438,6 +438,20 @@ static void restart_moves_nothing_where_rules_bind_the_youngest(void **state)
     fc_destroy(c);
 }
 
+/* An older member would leave both where they are, and all have to divide a group alike. */
+static void older_child_goes_only_when_all_know_that_rule(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(1, "");
+    start(c, "a1", "spread=node not_on=n3");
+    start(c, "a2", "spread=node on=n1");
+    c->protocols[1] = PH_PROTOCOL_RELIEF - 1;
+    begin(c, 1);
+    fc_settle(c);
+    assert_loads(c, "a", 2, "2 0 0 0");
+    fc_destroy(c);
+}
+
 /* Two children are pinned to n1, which writes a newer intent while the removal of a pin is on its
  * way there. That frees the child, although it is not the latest change. */
 static void pin_older_than_the_intent_spreads_anew(void **state)
@@ -725,6 +739,7 @@ int main(void)
         cmocka_unit_test(pins_count_in_an_even_hub),
         cmocka_unit_test(restart_in_place_spreads_anew),
         cmocka_unit_test(restart_moves_nothing_where_rules_bind_the_youngest),
+        cmocka_unit_test(older_child_goes_only_when_all_know_that_rule),
         cmocka_unit_test(pin_older_than_the_intent_spreads_anew),
         cmocka_unit_test(too_many_children_are_not_spread),
         cmocka_unit_test(random_faults_keep_the_rules),

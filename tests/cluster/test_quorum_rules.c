@@ -546,6 +546,25 @@ static void rule_may_need_any_number(void **state)
     fc_destroy(c);
 }
 
+/* A further loss without a quorum, or a further join with one, is no news. */
+static void quorum_is_lost_and_regained_once(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(4, STATIC(3));
+    for (unsigned node = 1; node < 4; node++) {
+        fc_kill(c, node, false);
+        fc_run(c, 10000);
+        assert_int_equal(fake_count_records(fc_hub(c, 0), "partitioned"), node >= 2);
+    }
+    for (unsigned node = 1; node < 4; node++) {
+        fc_begin(c, node, STATIC(3));
+        fc_link_all(c);
+        fc_run(c, 10000);
+        assert_int_equal(fake_count_records(fc_hub(c, 0), "quorum_regained"), node >= 2);
+    }
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -562,6 +581,7 @@ int main(void)
         cmocka_unit_test(restarted_nodes_wait_for_the_lease_of_an_unknown_one),
         cmocka_unit_test(leave_ends_only_a_static_quorum),
         cmocka_unit_test(rule_may_need_any_number),
+        cmocka_unit_test(quorum_is_lost_and_regained_once),
         cmocka_unit_test(quorum_reset_forgets_lost_nodes),
         cmocka_unit_test(confirmed_size_changes_by_hub_set_only),
         cmocka_unit_test(change_of_the_strategy_stops_nothing),

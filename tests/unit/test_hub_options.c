@@ -19,6 +19,25 @@ static struct ph_hub_options parse(const char *const *texts, size_t count)
     return options;
 }
 
+/* Strategies and times that nobody has set are those of ProcessHub. */
+static void defaults_are_those_of_the_reference(void **state)
+{
+    (void)state;
+    struct ph_hub_options options = parse(NULL, 0);
+    assert_int_equal(options.redundancy, PH_REDUNDANCY_SINGLE);
+    assert_int_equal(options.migration, PH_MIGRATION_COLD);
+    assert_int_equal(options.sync, PH_SYNC_PUBSUB);
+    assert_int_equal(options.partition, PH_PARTITION_DIVERGE);
+    assert_int_equal(options.distribution, PH_DISTRIBUTION_HASH);
+    assert_int_equal(options.replica_factor, 2);
+    assert_int_equal(options.replica_model, PH_REPLICA_ACTIVE_ACTIVE);
+    assert_int_equal(options.replica_signal, PH_SIGNAL_NONE);
+    assert_int_equal(options.discover_interval_ms, 10000);
+    assert_int_equal(options.lock_timeout_ms, 60000);
+    assert_int_equal(options.migrate_timeout_ms, 15000);
+    assert_int_equal(options.shutdown_timeout_ms, 60000);
+}
+
 /* The same record comes of the same words in any order; the last word on a key counts. */
 static void record_has_one_order(void **state)
 {
@@ -144,6 +163,7 @@ static void fraction_has_the_usual_spellings(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(defaults_are_those_of_the_reference),
         cmocka_unit_test(record_has_one_order),
         cmocka_unit_test(every_version_can_read_the_record),
         cmocka_unit_test(keys_are_compared_whole),
