@@ -15,6 +15,8 @@
  *      view, because some nodes may not have noticed yet who is silent, or back.
  *      A node that would leave itself out waits, unless a member has left it out already: only the
  *      others can see whether the node that it has lost falls silent for them, too.
+ *      One that would leave out a member that it reaches waits until those who stay have echoed a
+ *      heartbeat from after the change: that member may only be the first to know of a death.
  *   5. It has been stable for longer, and all members have the same view: go on preferring them, so
  *      that a node which comes with a broken link drives no member out.
  *   6. A node that is alone prefers the nodes that have a *side*, a view with others. So does a
@@ -363,6 +365,24 @@ static bool is_kept_by_all(const struct ph_cluster *cluster, uint64_t now_ms)
     return any;
 }
 
+/* Would `view` drop a member that this node reaches, and keep one that may be dead? */
+static bool is_premature(const struct ph_cluster *cluster, const struct nodes *nodes,
+                         const struct ph_view_set *view, uint64_t now_ms)
+{
+    bool drops = false, unproven = false;
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        const struct ph_member *member = nodes->members[i];
+        if (!member || member->info.self || !member->info.in_view ||
+            !ph_member_is_heard(cluster, member, now_ms))
+            continue;
+        if (ph_view_has(view, i))
+            unproven |= member->echoed_ms < cluster->matrix_since_ms;
+        else
+            drops = true;
+    }
+    return drops && unproven;
+}
+
 /* The steps are listed at the head of this file. */
 bool ph_cluster_decide(struct ph_hub *hub, bool *keep)
 {
@@ -388,6 +408,11 @@ bool ph_cluster_decide(struct ph_hub *hub, bool *keep)
     cluster->undecided = excluded && recent && is_kept_by_all(cluster, hub->now_ms);
     if (cluster->undecided)
         return false;
+    if (recent && !excluded && is_premature(cluster, &nodes, &view, hub->now_ms)) {
+        cluster->undecided = true;
+        ph_view_decide_at(cluster, hub->now_ms + cluster->heartbeat_ms);
+        return false;
+    }
     if (excluded != cluster->excluded)
         cluster->excluded_ms = hub->now_ms;
     cluster->excluded = excluded;

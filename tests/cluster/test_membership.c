@@ -193,6 +193,26 @@ static void awaited_rows_are_enough_to_begin(void **state)
     fc_settle(c);
 }
 
+/* Until a node hears of a crash itself, the crash looks like a broken link of a member that has
+ * heard of it. Whichever of the two that link would cost, the living one stays. */
+static void late_news_of_a_crash_costs_no_member(void **state)
+{
+    (void)state;
+    for (unsigned round = 0; round < 12; round++) {
+        struct fake_cluster *c = fc_create_settled(3, "partition=majority");
+        unsigned dead = round % 3, early = (dead + 1 + round / 3 % 2) % 3, late = 3 - dead - early;
+        fc_run(c, 1000 + round / 6 * PH_HEARTBEAT_MS / 2);
+        fc_kill(c, dead, true);
+        fc_refuse(c, early, dead);
+        fc_run(c, 3 * PH_HEARTBEAT_MS);
+        fc_refuse(c, late, dead);
+        fc_settle(c);
+        assert_int_equal(fake_count_records(fc_hub(c, late), "node_down"), 1);
+        assert_int_equal(fake_count_records(fc_hub(c, early), "node_down"), 1);
+        fc_destroy(c);
+    }
+}
+
 /* A node that only falls silent is suspect, then dead; its children run again after that. */
 static void silent_node_is_dead_after_its_time(void **state)
 {
@@ -619,6 +639,7 @@ int main(void)
         MEMBERSHIP_TEST(join_waits_behind_a_lock),
         MEMBERSHIP_TEST(dead_nodes_children_run_again_once),
         MEMBERSHIP_TEST(awaited_rows_are_enough_to_begin),
+        cmocka_unit_test(late_news_of_a_crash_costs_no_member),
         MEMBERSHIP_TEST(silent_node_is_dead_after_its_time),
         MEMBERSHIP_TEST(nodes_that_vanish_together_are_one_change),
         MEMBERSHIP_TEST(node_that_comes_back_gets_its_share_again),
