@@ -317,6 +317,20 @@ static void drained_node_has_no_replicas(void **state)
     fc_destroy(c);
 }
 
+/* It may have the last state, and be needed next. */
+static void drain_spares_the_replica_while_no_primary_runs(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, PASSIVE, 1);
+    unsigned primary = primary_of(c), replica = replica_of(c);
+    c->nodes[primary]->slow = true;
+    fc_crash(c, primary, "c-1");
+    fc_run(c, 20);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, replica ? "n2" : "n1", true), 2000), 1);
+    assert_int_equal(replica_of(c), replica);
+    fc_destroy(c);
+}
+
 /* The next node gets one instead, and the first one has it again when it can. */
 static void replica_that_fails_is_replaced(void **state)
 {
@@ -711,6 +725,7 @@ int main(void)
         cmocka_unit_test(move_waits_for_a_starting_replica_only_so_long),
         cmocka_unit_test(replicas_follow_the_guided_preference),
         cmocka_unit_test(drained_node_has_no_replicas),
+        cmocka_unit_test(drain_spares_the_replica_while_no_primary_runs),
         cmocka_unit_test(replica_that_fails_is_replaced),
         cmocka_unit_test(replicas_follow_hub_set),
         cmocka_unit_test(job_has_no_replicas),

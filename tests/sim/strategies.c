@@ -178,6 +178,7 @@ struct found {
     const struct sim_instance *primary;
     unsigned replicas, able; /* able: other nodes that could have one */
     const struct sim_instance *wrong;
+    const struct sim_instance *drained; /* wrong as soon as there is a primary */
 };
 
 static void find_instance(const struct sim_node *eyes, const struct ph_entry *entry,
@@ -191,9 +192,10 @@ static void find_instance(const struct sim_node *eyes, const struct ph_entry *en
     const struct ph_spec *spec = entry ? ph_entry_spec_rcu(entry) : NULL;
     found->replicas++;
     if (!spec || !ph_entry_replica_rcu(entry, member->slot) || !ph_spec_runs_same(spec, at->spec) ||
-        !is_allowed(spec, at->node->index) || !may_own(eyes, at->node) ||
-        at->works == eyes->sim->config.passive)
+        !is_allowed(spec, at->node->index) || at->works == eyes->sim->config.passive)
         found->wrong = at;
+    if (!may_own(eyes, at->node))
+        found->drained = at;
 }
 
 /* A node whose replica keeps failing tries again only after minutes. */
@@ -221,6 +223,8 @@ static const char *check_replicas(const struct sim_node *node, unsigned id)
     for (const struct sim_instance *at = sim->instances; at; at = at->next)
         if (at->id == id && !at->ended && sim->core[at->node->index])
             find_instance(node, entry, at, &found);
+    if (found.primary && found.drained)
+        found.wrong = found.drained;
     if (found.wrong) {
         snprintf(why, sizeof why, "the replica of %s on %s is wrong or unknown for %s", name,
                  found.wrong->node->name, node->name);
