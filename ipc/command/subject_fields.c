@@ -102,8 +102,10 @@ static void field_restarts(struct ph_subject *subject, const struct ph_child_inf
 static void field_epoch(struct ph_subject *subject, const struct ph_child_info *info,
                         struct ph_value *value)
 {
-    if (!ph_subject_is_replica(subject))
-        set_number(value, info->epoch);
+    if (ph_subject_is_replica(subject))
+        return;
+    set_number(value, info->epoch);
+    value->suffix = ph_subject_node_rcu(subject);
 }
 
 static void field_queue(struct ph_subject *subject, const struct ph_child_info *info,

@@ -299,6 +299,14 @@ static bool is_bool_text(const char *text)
     return ph_parse_yes(text, &ignored);
 }
 
+static bool names_a_number(const struct parser *parser, const struct ph_expr *node)
+{
+    const struct ph_resolver *resolver = parser->resolver;
+    return !parser->token.literal && node->op != PH_OP_MATCH &&
+           type_of(parser, node) == PH_VALUE_NUMBER && resolver->known(node->text) &&
+           resolver->type && resolver->type(node->text) == PH_VALUE_NUMBER;
+}
+
 /* Checks that the value has the type of the field. */
 static int check_value(struct parser *parser, const struct ph_expr *node)
 {
@@ -330,7 +338,8 @@ static int parse_value(struct parser *parser, struct ph_expr *node)
                       ph_parse_size(node->text, &node->number) ||
                       (strcmp(node->text + strspn(node->text, "0123456789"), "%") == 0 &&
                        ph_parse_digits(node->text, node->length - 1, &node->number));
-    int rc = token->hidden ? 0 : check_value(parser, node);
+    node->is_field = names_a_number(parser, node);
+    int rc = token->hidden || node->is_field ? 0 : check_value(parser, node);
     if (!rc && !token->hidden && node->op == PH_OP_MATCH)
         rc = compile(parser, node);
     if (!rc)

@@ -5,7 +5,7 @@
  * names and values of the fields. The rules of comparisons:
  *
  *   - Numbers are compared as numbers. If the field is a number, durations and sizes are numbers,
- *     too. Everything else is compared as text.
+ *     too, and the right side may be another such field. Everything else is compared as text.
  *   - `=~` takes a POSIX extended regular expression.
  *   - A quoted word is always a value, never a field or keyword.
  *   - A list matches if one entry does. `!=` is true if no entry is equal.
@@ -35,6 +35,7 @@ struct ph_value {
     uint64_t number;  /* NUMBER, BOOL */
     const char *text; /* TEXT: ends with a NUL; LIST: strings separated by '\x1f' */
     size_t length;
+    const char *suffix; /* NUMBER, may be NULL: it is also equal to the text NUMBER.SUFFIX */
 };
 
 /* Knows the fields, which are the left sides of comparisons. */

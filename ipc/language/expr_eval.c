@@ -64,14 +64,18 @@ static bool text_fits(const struct ph_expr *node, const char *text, size_t lengt
     return order_fits(node->op, order_texts(node, text, length));
 }
 
-static bool number_fits(const struct ph_expr *node, uint64_t number)
+static bool number_fits(const struct ph_expr *node, const struct ph_value *value)
 {
-    if (node->op != PH_OP_MATCH)
-        return node->is_number ? order_fits(node->op, order_numbers(number, node->number))
-                               : node->op == PH_OP_NE;
+    bool spelled = value->suffix && (node->op == PH_OP_EQ || node->op == PH_OP_NE);
+    if (node->op != PH_OP_MATCH && node->is_number)
+        return order_fits(node->op, order_numbers(value->number, node->number));
+    if (node->op != PH_OP_MATCH && !spelled)
+        return node->op == PH_OP_NE;
     struct ph_text text = PH_TEXT_INIT;
-    ph_text_printf(&text, "%llu", (unsigned long long)number);
-    bool fits = matches(node, text.data, text.length);
+    ph_text_printf(&text, "%llu", (unsigned long long)value->number);
+    if (spelled)
+        ph_text_printf(&text, ".%s", value->suffix);
+    bool fits = text_fits(node, text.data, text.length);
     ph_text_fini(&text);
     return fits;
 }
@@ -103,7 +107,7 @@ static bool value_fits(const struct ph_expr *node, const struct ph_value *value)
     case PH_VALUE_NONE:
         return node->length == 0 ? node->op == PH_OP_EQ : node->op == PH_OP_NE;
     case PH_VALUE_NUMBER:
-        return number_fits(node, value->number);
+        return number_fits(node, value);
     case PH_VALUE_TEXT:
         return text_fits(node, value->text, value->length);
     case PH_VALUE_LIST:
@@ -149,6 +153,27 @@ static void read_source(const struct ph_expr *node, const struct ph_resolver *re
     }
 }
 
+static struct ph_value right_field(const struct ph_expr *node, const struct ph_resolver *resolver,
+                                   void *subject)
+{
+    struct ph_value value = {.type = PH_VALUE_NONE};
+    resolver->value(subject, node->text, &value);
+    return value;
+}
+
+static bool leaf_holds(const struct ph_expr *leaf, const struct ph_value *left,
+                       const struct ph_resolver *resolver, void *subject)
+{
+    if (leaf->kind == PH_EXPR_TRUTH)
+        return is_true(left);
+    if (!leaf->is_field)
+        return value_fits(leaf, left);
+    struct ph_value right = right_field(leaf, resolver, subject);
+    if (left->type == PH_VALUE_NUMBER && right.type == PH_VALUE_NUMBER)
+        return order_fits(leaf->op, order_numbers(left->number, right.number));
+    return leaf->op == (left->type == right.type ? PH_OP_EQ : PH_OP_NE);
+}
+
 static bool target_holds(const struct ph_expr *node, const struct ph_resolver *resolver,
                          void *subject)
 {
@@ -182,11 +207,9 @@ bool ph_expr_holds(const struct ph_expr *expr, const struct ph_resolver *resolve
     case PH_EXPR_TARGET:
         return target_holds(expr, resolver, subject);
     case PH_EXPR_COMPARE:
-        read_source(expr, resolver, subject, &value);
-        return value_fits(expr, &value);
     case PH_EXPR_TRUTH:
         read_source(expr, resolver, subject, &value);
-        return is_true(&value);
+        return leaf_holds(expr, &value, resolver, subject);
     }
     return false;
 }
@@ -255,6 +278,8 @@ static void print_value(const struct ph_value *value, struct ph_text *out)
         break;
     case PH_VALUE_NUMBER:
         ph_text_printf(out, "%llu", (unsigned long long)value->number);
+        if (value->suffix)
+            ph_text_printf(out, ".%s", value->suffix);
         break;
     case PH_VALUE_BOOL:
         ph_text_put(out, value->number ? "true" : "false");
@@ -279,7 +304,7 @@ static void explain_leaf(const struct ph_expr *leaf, const struct ph_resolver *r
 {
     struct ph_value value;
     read_source(leaf, resolver, subject, &value);
-    bool holds = leaf->kind == PH_EXPR_TRUTH ? is_true(&value) : value_fits(leaf, &value);
+    bool holds = leaf_holds(leaf, &value, resolver, subject);
     ph_text_put(out, out->length ? "; " : "");
     print(leaf, out);
     ph_text_printf(out, " is %s", holds ? "true" : "false");
@@ -288,6 +313,11 @@ static void explain_leaf(const struct ph_expr *leaf, const struct ph_resolver *r
     ph_text_put(out, ": ");
     print_source(leaf, out);
     ph_text_put(out, " is ");
+    print_value(&value, out);
+    if (!leaf->is_field)
+        return;
+    value = right_field(leaf, resolver, subject);
+    ph_text_printf(out, ", %s is ", leaf->text);
     print_value(&value, out);
 }
 
@@ -327,7 +357,8 @@ bool ph_expr_compares(const struct ph_expr *expr, const char *field, const char 
 
 bool ph_expr_reads(const struct ph_expr *expr, const char *field)
 {
-    bool found = expr->field && strcmp(expr->field, field) == 0;
+    bool found = (expr->field && strcmp(expr->field, field) == 0) ||
+                 (expr->is_field && strcmp(expr->text, field) == 0);
     for (const struct ph_expr *at = expr->first; at && !found; at = at->next)
         found = ph_expr_reads(at, field);
     return found;

@@ -41,6 +41,7 @@ struct ph_expr {
     char *text; /* the right side of the comparison, or the word of a TARGET */
     size_t length;
     bool is_number;
+    bool is_field; /* `text` names a field whose value is a number */
     uint64_t number;
     regex_t *regex;
 

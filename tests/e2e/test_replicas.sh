@@ -239,6 +239,10 @@ on n3 'stop all' 'hub set replica.model=active_passive' 'drain n3' \
 on n2 'wait count(where state = failed) = 1' 'assert child f state = running'
 same 'f 1/2 replica failed on n3' \
     "$(ask n2 'top where unwell and primary' '",".join("%(id)s %(ready)d/%(wanted)d %(reason)s" % c for c in v)')"
+same f "$(ids n2 'top where ready < wanted and id = f')"
+same '' "$(ids n2 'top where ready = wanted and id = f')"
+epoch=$(ask n2 'children f' 'v[0]["epoch"]')
+same f "$(ids n2 "children f where epoch = $epoch and epoch = ${epoch%.*} and epoch != ${epoch%.*}.n3")"
 same 'f g' "$(ids n2 'top first=failures sort=-id')"
 same 'f | active' "$(at n3 -e 'logs where state = failed')"
 same 'active passive' "$(at n3 -e 'logs f' -e 'logs f scope=local' | xargs)"

@@ -131,6 +131,11 @@ static void conditions_are_evaluated(void **state)
         {.text = "child web-1 state = running", .holds = true},
         {.text = "child web-1 restarts>=3 and nodes=3", .holds = true},
         {.text = "child nobody state = running", .holds = false},
+        {.text = "count < nodes", .holds = true},
+        {.text = "count(web-*)>=count", .holds = false},
+        {.text = "child web-1 restarts = nodes", .holds = true},
+        {.text = "child nobody restarts < nodes", .holds = false},
+        {.text = "child nobody restarts != nodes", .holds = true},
     };
     for (size_t i = 0; i < PH_COUNT_OF(cases); i++) {
         struct ph_text said = PH_TEXT_INIT;
@@ -153,6 +158,7 @@ static void conditions_are_explained(void **state)
         const char *text, *explained;
     } cases[] = {
         {.text = "count=1000", .explained = "count = 1000 is false: count is 2"},
+        {.text = "count=nodes", .explained = "count = nodes is false: count is 2, nodes is 3"},
         {.text = "count(where state=running or id='x y') = 2",
          .explained = "count(where state = running or id = x y) = 2 is false: "
                       "count(where state = running or id = x y) is 1"},
@@ -195,6 +201,10 @@ static void mistakes_are_explained(void **state)
     assert_refused("'state' = x", child, "1: a field comes first, and is not quoted: state");
     assert_refused("restarts = many", child,
                    "12: restarts is compared with a number, a duration or a size, not many");
+    assert_refused("nodes = 'count'", hub,
+                   "9: nodes is compared with a number, a duration or a size, not count");
+    assert_refused("nodes = locked", hub,
+                   "9: nodes is compared with a number, a duration or a size, not locked");
     assert_refused("locked = maybe", hub, "10: locked is compared with true or false, not maybe");
     assert_refused("count() = 1", hub, "7: write count, count(TARGET) or count(where EXPR)");
     assert_refused("count(w-[9..1]) = 1", hub,
