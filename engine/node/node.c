@@ -109,7 +109,7 @@ static void init_lock(struct ph_node *node)
     pthread_mutex_init(&node->creating, NULL);
 }
 
-static void destroy_parts(struct ph_node *node)
+static void destroy_parts(struct ph_node *node, struct ph_error *uncopied)
 {
     if (node->frontend)
         node->frontend->destroy(node->frontend);
@@ -118,7 +118,7 @@ static void destroy_parts(struct ph_node *node)
     ph_rcu_barrier();
     ph_timers_destroy(node->timers);
     ph_modules_destroy(node->modules);
-    ph_state_dir_close(node->state);
+    ph_state_dir_close(node->state, uncopied);
     for (struct ph_node_peer *known = node->peers, *next; known; known = next) {
         next = known->next;
         ph_free(known);
@@ -172,7 +172,7 @@ int ph_node_create(const struct ph_node_config *config, struct ph_node **result,
     if (rc == 0 && config->state_dir)
         ph_monitor_hold_any(node->monitor, PH_HOLD_STATE, ph_state_dir_lock(node->state));
     if (rc) {
-        destroy_parts(node);
+        destroy_parts(node, NULL);
         return rc;
     }
     *result = node;
@@ -604,12 +604,17 @@ static void abandon(struct ph_node *node)
     ph_monitor_stop(node->monitor);
 }
 
-void ph_node_destroy(struct ph_node *node)
+void ph_node_end(struct ph_node *node, struct ph_error *uncopied)
 {
     if (!node)
         return;
     if (ph_node_stop(node))
-        destroy_parts(node);
+        destroy_parts(node, uncopied);
     else
         abandon(node);
+}
+
+void ph_node_destroy(struct ph_node *node)
+{
+    ph_node_end(node, NULL);
 }

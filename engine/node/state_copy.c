@@ -40,6 +40,7 @@ struct ph_state_copy {
     struct ph_copied_journal *journals;
     struct ph_copied_journal *present; /* the one that is being copied, or NULL */
     uint64_t late_ms;                  /* from then on that is late */
+    struct ph_error behind;            /* why the last copy of some journal has failed */
     bool ending, ended;
     bool abandoned; /* the node has not waited for the thread, which frees this */
 };
@@ -224,6 +225,8 @@ static void copy_locked(struct ph_state_copy *copy, struct ph_copied_journal *jo
     ph_text_fini(&aside);
     tell_locked(journal, &error);
     journal->due |= rc && journal->news;
+    if (rc && !journal->due)
+        copy->behind = error;
 }
 
 /* Copies what is due, and frees what is removed and done. */
@@ -296,12 +299,17 @@ static void *run(void *arg)
     return NULL;
 }
 
+static void set_late(const struct ph_state_copy *copy, struct ph_error *error)
+{
+    ph_error_set(error, PH_ETIMEOUT, "%s does not answer, or is slow", copy->to);
+}
+
 /* The thread that copies cannot say that it hangs. All journals that wait for it are told. */
 static void *watch(void *arg)
 {
     struct ph_state_copy *copy = arg;
     struct ph_error error = {0};
-    ph_error_set(&error, PH_ETIMEOUT, "%s does not answer, or is slow", copy->to);
+    set_late(copy, &error);
     pthread_mutex_lock(&copy->lock);
     while (!copy->ending) {
         bool late = copy->present && ph_now_ms() >= copy->late_ms;
@@ -345,7 +353,7 @@ int ph_state_copy_start(const struct ph_state_copy_setup *setup, struct ph_state
     return rc;
 }
 
-void ph_state_copy_end(struct ph_state_copy *copy)
+void ph_state_copy_end(struct ph_state_copy *copy, struct ph_error *error)
 {
     if (!copy)
         return;
@@ -356,6 +364,10 @@ void ph_state_copy_end(struct ph_state_copy *copy)
     while (!copy->ended && ph_now_ms() < deadline_ms)
         ph_cond_wait_until(&copy->changed, &copy->lock, deadline_ms);
     bool abandoned = copy->abandoned = !copy->ended;
+    if (abandoned)
+        set_late(copy, error);
+    else if (error && copy->behind.code)
+        *error = copy->behind;
     pthread_mutex_unlock(&copy->lock);
     if (abandoned) {
         pthread_detach(thread);

@@ -31,8 +31,9 @@ struct ph_state_copy_setup {
 
 /* Starts its threads, and touches no file. Returns 0 or -errno. */
 PH_MUST_CHECK int ph_state_copy_start(const struct ph_state_copy_setup *, struct ph_state_copy **);
-/* Makes the last copies, but waits for them only for `patience_ms`. NULL is allowed. */
-void ph_state_copy_end(struct ph_state_copy *);
+/* Makes the last copies, but waits for them only for `patience_ms`. Sets the error, which may be
+ * NULL, if a copy has remained behind its journal. NULL is allowed. */
+void ph_state_copy_end(struct ph_state_copy *, struct ph_error *);
 
 /* Must not block. */
 typedef void (*ph_copy_news_fn)(void *arg, enum ph_copy_news, const char *text);

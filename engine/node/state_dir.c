@@ -446,7 +446,7 @@ uint64_t ph_state_dir_incarnation(const struct ph_state_dir *dir)
     return dir->identity.incarnation;
 }
 
-void ph_state_dir_close(struct ph_state_dir *dir)
+void ph_state_dir_close(struct ph_state_dir *dir, struct ph_error *uncopied)
 {
     if (!dir)
         return;
@@ -455,7 +455,7 @@ void ph_state_dir_close(struct ph_state_dir *dir)
     pthread_cond_signal(&dir->work);
     pthread_mutex_unlock(&dir->lock);
     pthread_join(dir->thread, NULL);
-    ph_state_copy_end(dir->copy);
+    ph_state_copy_end(dir->copy, uncopied);
     destroy(dir);
 }
 

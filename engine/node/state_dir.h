@@ -45,8 +45,9 @@ PH_MUST_CHECK int ph_state_dir_copy_to(struct ph_state_dir *, const char *path, 
 uint64_t ph_state_dir_incarnation(const struct ph_state_dir *);
 /* The descriptor of the directory's lock, for prochub-keeper, which holds a copy. */
 int ph_state_dir_lock(const struct ph_state_dir *);
-/* Closes the directory. No journal may be open. NULL is allowed. Waits for the disk. */
-void ph_state_dir_close(struct ph_state_dir *);
+/* Closes the directory. No journal may be open. NULL is allowed. Waits for the disk. Sets
+ * `uncopied` as ph_state_copy_end does. */
+void ph_state_dir_close(struct ph_state_dir *, struct ph_error *uncopied);
 
 /* The result of all calls up to `done`. Called on the directory's thread, and must not block. */
 struct ph_journal_answer {

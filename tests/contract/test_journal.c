@@ -536,7 +536,7 @@ static void calls_are_answered_in_order(void **state)
     assert_int_equal(last_answer(&a).bytes, 8 + 100 * 13);
     for (unsigned i = 1; i < a.count; i++)
         assert_true(a.list[i].done.call > a.list[i - 1].done.call);
-    ph_state_dir_close(dir);
+    ph_state_dir_close(dir, NULL);
 }
 
 /* A failure is told once, with the file and why; what follows is dropped until a renewal. */
@@ -566,7 +566,7 @@ static void failure_is_told_and_a_renewal_ends_it(void **state)
     for (unsigned i = 0; i < a.count; i++)
         assert_int_not_equal(a.list[i].done.call, 2);
     ph_journal_close(writer);
-    ph_state_dir_close(dir);
+    ph_state_dir_close(dir, NULL);
 }
 
 /* One node at a time, and always the same; its incarnation rises whatever the clock says. */
@@ -579,13 +579,13 @@ static void directory_is_one_nodes(void **state)
     assert_int_equal(first, UINT64_C(5) << 32);
     assert_null(open_dir(f, "n1", UINT64_C(6) << 32));
     assert_non_null(strstr(f->error.text, "another node uses it"));
-    ph_state_dir_close(dir);
+    ph_state_dir_close(dir, NULL);
     assert_null(open_dir(f, "n2", UINT64_C(6) << 32));
     assert_non_null(strstr(f->error.text, "that of node n1"));
     dir = open_dir(f, "n1", UINT64_C(3) << 32 | 42); /* the clock was set back */
     assert_non_null(dir);
     assert_int_equal(ph_state_dir_incarnation(dir), UINT64_C(6) << 32 | 42); /* new random bits */
-    ph_state_dir_close(dir);
+    ph_state_dir_close(dir, NULL);
 }
 
 static void put_node_file(const struct fixture *f, const char *text)
@@ -627,7 +627,7 @@ static void flipped_bit_changes_no_identity(void **state)
     char text[256];
     struct ph_state_dir *dir = open_dir(f, "n1", UINT64_C(5) << 32);
     assert_non_null(dir);
-    ph_state_dir_close(dir);
+    ph_state_dir_close(dir, NULL);
     read_node_file(f, text);
     for (size_t bit = 0; bit < 8 * strlen(text); bit += 5) {
         text[bit / 8] ^= (char)(1 << bit % 8);
@@ -637,7 +637,7 @@ static void flipped_bit_changes_no_identity(void **state)
         if (!dir)
             fail_msg("bit %zu: %s", bit, f->error.text);
         assert_int_equal(ph_state_dir_incarnation(dir), UINT64_C(6) << 32 | 7);
-        ph_state_dir_close(dir);
+        ph_state_dir_close(dir, NULL);
     }
 }
 
@@ -670,13 +670,13 @@ static void node_file_names_the_latest_version(void **state)
     put_node_file(f, "prochub node 1\nname n1\nincarnation 4294967296\n");
     struct ph_state_dir *dir = open_dir(f, "n1", 7);
     assert_non_null(dir);
-    ph_state_dir_close(dir);
+    ph_state_dir_close(dir, NULL);
     assert_node_file(f,
                      "prochub node 1\nname n1\nincarnation 8589934599\nprogram " PH_VERSION "\n");
     put_node_file(f, "prochub node 1\nname n1\nincarnation 4294967296\nprogram 12.4.0\n");
     dir = open_dir(f, "n1", 7);
     assert_non_null(dir);
-    ph_state_dir_close(dir);
+    ph_state_dir_close(dir, NULL);
     assert_node_file(f, "prochub node 1\nname n1\nincarnation 8589934599\nprogram 12.4.0\n");
 }
 
@@ -704,7 +704,7 @@ static void full_disk_keeps_nobody_out(void **state)
     ph_journal_call(writer, PH_JOURNAL_RENEW, (struct ph_journal_mark){1, 10}, NULL);
     ph_journal_call(writer, PH_JOURNAL_REPLACE, (struct ph_journal_mark){2, 20}, NULL);
     ph_journal_close(writer);
-    ph_state_dir_close(dir);
+    ph_state_dir_close(dir, NULL);
     assert_int_equal(last_answer(&a).code, 0);
     assert_node_file(f,
                      "prochub node 1\nname n1\nincarnation 8589934599\nprogram " PH_VERSION "\n");

@@ -80,7 +80,7 @@ static void hanging_copy_is_reported(void **state)
     assert_true(eventually(has_succeeded, NULL, SOON_MS));
     assert_int_equal(access("n1/hub-a.journal", F_OK), 0);
     ph_state_copy_remove(journal);
-    ph_state_copy_end(copy);
+    ph_state_copy_end(copy, NULL);
 }
 
 static bool both_have_failed(void *arg)
@@ -101,10 +101,10 @@ static void journal_behind_a_hanging_one_is_reported(void **state)
     ph_state_copy_remove(first);
     ph_state_copy_remove(second);
     release("n3/origin");
-    ph_state_copy_end(copy);
+    ph_state_copy_end(copy, NULL);
 }
 
-/* The thread goes on alone, and tells nobody. */
+/* The caller is told. The thread goes on alone, and tells nobody. */
 static void end_does_not_wait_for_a_hanging_copy(void **state)
 {
     (void)state;
@@ -112,7 +112,9 @@ static void end_does_not_wait_for_a_hanging_copy(void **state)
     struct ph_copied_journal *journal = ph_state_copy_add(copy, "a", false, count_news, NULL);
     assert_true(eventually(has_failed, NULL, SOON_MS));
     ph_state_copy_remove(journal);
-    ph_state_copy_end(copy);
+    struct ph_error error = {0};
+    ph_state_copy_end(copy, &error);
+    assert_int_equal(error.code, PH_ETIMEOUT);
     release("n2/origin");
     assert_true(eventually(exists, (char[]){"n2/hub-a.journal"}, SOON_MS));
     assert_int_equal(atomic_load(&successes), 0);

@@ -49,6 +49,7 @@ eventually has_event copy_failed 'the copy of another state directory'
 expect_code 0 attach 'start other module=counter'
 end_by TERM
 diff -r "$DIR/before" "$copy" || fail "the copy has changed"
+has 'may lack the last changes: .* another state directory' "$DIR/n1.log"
 
 # As the message says. The last change before an orderly end is copied without the pause.
 cp "$copy"/* "$state"
@@ -58,6 +59,7 @@ expect_code 0 attach 'start last module=counter'
 ! has_event copy_failed . || fail "the restored directory is not the origin of its copy"
 end_by TERM
 expect_code 0 is_copied
+expect_code 1 grep 'may lack' "$DIR/n1.log"
 
 # The directory is there, but its journal is missing, cut or damaged. Only the start after that makes copies.
 journal=$state/hub-default.journal

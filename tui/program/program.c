@@ -322,10 +322,17 @@ static int start_node(struct ph_program *program)
 
 static void stop_node(struct ph_program *program)
 {
+    struct ph_error uncopied = {0};
     ph_reloads_end(&program->reloads);
     ph_demo_stop(program);
-    ph_node_destroy(program->node);
+    ph_node_end(program->node, &uncopied);
     program->node = NULL;
+    if (!uncopied.code)
+        return;
+    if (!program->log) /* the console had the terminal until now */
+        program->log = ph_node_log_create(&program->options->settings, false, program->waiter);
+    ph_node_log_say(program->log, PH_LOG_ERROR,
+                    "the copy of a journal may lack the last changes: %s", uncopied.text);
 }
 
 static void close_log(struct ph_program *program)
