@@ -121,9 +121,13 @@ static void insert_due(struct ph_wheel *wheel, struct ph_wheel_timer *timer)
 /* The distance (1 to 256) from `from` to the next used slot of a level; 0: no slot is used. */
 static unsigned next_used(const struct ph_wheel *wheel, unsigned level, unsigned from)
 {
+    const uint64_t *used = wheel->used[level];
+    _Static_assert(PH_WHEEL_SLOTS == 4 * 64, "a level has four words");
+    if (!(used[0] | used[1] | used[2] | used[3]))
+        return 0;
     for (unsigned distance = 1; distance <= PH_WHEEL_SLOTS;) {
         unsigned index = (from + distance) & SLOT_MASK;
-        uint64_t word = wheel->used[level][index / 64] >> (index % 64);
+        uint64_t word = used[index / 64] >> (index % 64);
         if (word)
             return distance + (unsigned)__builtin_ctzll(word);
         distance += 64 - index % 64;
@@ -300,7 +304,7 @@ uint64_t ph_wheel_next(const struct ph_wheel *wheel)
     uint64_t next = earliest(&wheel->far, wheel->far_turn_ms);
     for (unsigned level = 0; level < PH_WHEEL_LEVELS; level++) {
         uint64_t turn_ms = next_turn(wheel, level);
-        if (turn_ms == PH_NEVER)
+        if (turn_ms >= next) /* no timer is due before its slot turns */
             continue;
         const struct ph_wheel_list *list = &wheel->slot[level][slot_index(turn_ms, level)];
         /* a slot of level 0 has one deadline only */
