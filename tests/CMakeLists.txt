@@ -20,7 +20,8 @@ set(PH_ONE_THREAD
   unit/block_hashes unit/command_read unit/conflicts unit/each unit/error unit/expr unit/frame
   unit/gate unit/grid unit/hub_options unit/ids unit/json unit/keys unit/line unit/log_lines
   unit/logring unit/mesh unit/mesh_hostile unit/pack unit/paste unit/prng unit/rendezvous unit/row
-  unit/script unit/settings unit/spec unit/spec_pack unit/text unit/view unit/views unit/wheel)
+  unit/script unit/settings unit/spec unit/spec_pack unit/text unit/view unit/views unit/wheel
+  contract/child_protocol)
 
 # ph_test_command(KIND NAME COMMAND...): the test KIND/NAME, run in a fresh directory of its own with
 # PH_BUILD_DIR (the programs) and PH_SOURCE_DIR (the tree) in its environment.

@@ -55,9 +55,16 @@ struct deed {
 
 /* ---- Names --------------------------------------------------------------------------------- */
 
+/* Without snprintf, which would take a sixth of a run: the checks name each child in each step. */
 void sim_id_name(unsigned id, char name[16])
 {
-    snprintf(name, 16, "c%u", id);
+    size_t length = 2;
+    for (unsigned rest = id / 10; rest; rest /= 10)
+        length++;
+    name[0] = 'c';
+    name[length] = '\0';
+    for (; length > 1; id /= 10)
+        name[--length] = (char)('0' + id % 10);
 }
 
 unsigned sim_id_of(const char *id)
