@@ -23,8 +23,10 @@ bool ph_cluster_is_to_meet(const struct ph_hub *hub)
 void ph_cluster_review_meeting(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    const struct ph_journal *journal = &cluster->journal;
+    struct ph_journal *journal = &cluster->journal;
     uint64_t until_ms = cluster->meets_until_ms;
+    if (journal->await_until_ms && cluster->in_view >= journal->await_nodes)
+        journal->await_until_ms = 0; /* all are back: one that goes later is lost like any other */
     if (cluster->met || journal->restoring)
         return;
     if (until_ms < journal->await_until_ms)

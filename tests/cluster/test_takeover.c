@@ -1,6 +1,6 @@
 /* When a node dies its children begin elsewhere at once: nothing is waited for but the others'
  * word. */
-#include "tests/lib/fakecluster.h"
+#include "tests/lib/fakecluster_many.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -103,6 +103,27 @@ static void children_on_their_way_from_a_dead_node_begin_once(void **state)
     fc_destroy(c);
 }
 
+/* After a crash a node waits for those that it knew. That has ended for good when they are back. */
+static void restarted_node_takes_over_at_once(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create(0, "");
+    c->keeps = true;
+    for (unsigned node = 0; node < 3; node++)
+        fc_add(c, node);
+    fc_start_many(c, CHILDREN, "");
+    fc_kill(c, 1, false);
+    fc_settle(c);
+    uint64_t began_ms = c->now_ms;
+    fc_add(c, 1);
+    assert_in_range(c->now_ms - began_ms, 0, DEAD_AFTER_MS); /* far from the end of its wait */
+    fc_kill(c, DEAD, false);
+    fc_run(c, AT_ONCE_MS);
+    assert_true(all_run(c));
+    assert_int_equal(c->doubled, 0);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -110,6 +131,7 @@ int main(void)
         cmocka_unit_test(children_of_a_silent_node_begin_when_it_is_dead),
         cmocka_unit_test(children_on_their_way_from_a_dead_node_begin_once),
         cmocka_unit_test(rumour_of_a_restart_ends_no_wait_for_a_lease),
+        cmocka_unit_test(restarted_node_takes_over_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
