@@ -274,6 +274,13 @@ static void try_here(struct ph_hub *hub, struct ph_entry *entry)
         ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
+static bool waits_for_replica(const struct ph_hub *hub, struct ph_entry *entry, uint16_t owner)
+{
+    return ph_replicas_matter(hub, entry) &&
+           (ph_replicas_await(hub, entry, owner) ||
+            (!is_sent_away(hub, entry, owner) && ph_replicas_await_recovery(hub, entry, owner)));
+}
+
 static void move(struct ph_hub *hub, struct ph_entry *entry, uint16_t owner)
 {
     if (ph_child_state(ph_entry_child(entry)) == PH_STATE_STARTING)
@@ -303,7 +310,7 @@ static void reconcile_local(struct ph_hub *hub, struct ph_entry *entry, uint16_t
         try_here(hub, entry);
     else if (elsewhere && (!other || stranded) && /* two instances: one ends first */
              !leaves_nothing(hub, entry, owner) && may_move(hub, entry, owner) &&
-             !(ph_replicas_matter(hub, entry) && ph_replicas_await(hub, entry, owner)))
+             !waits_for_replica(hub, entry, owner))
         move(hub, entry, owner);
 }
 
@@ -513,11 +520,14 @@ void ph_cluster_snapshot(const struct ph_hub *hub, struct ph_status *status)
 {
     const struct ph_cluster *cluster = hub->cluster;
     bool busy = cluster->scanning || cluster->dirty.count || cluster->view_wanted ||
-                cluster->journal.restoring || !cluster->met || cluster->mail.early;
+                cluster->journal.restoring || !cluster->met || cluster->mail.early ||
+                ph_spread_is_pending(cluster);
+    bool moves_unknown =
+        cluster->scanning || cluster->view_wanted || ph_spread_follows_nodes(cluster);
     status->children = ph_directory_wanted_count(cluster->directory);
     status->nodes = cluster->in_view;
     memcpy(status->by_state, cluster->by_state, sizeof status->by_state);
-    status->migrating = cluster->misplaced + (cluster->scanning || cluster->view_wanted);
+    status->migrating = cluster->misplaced + moves_unknown;
     status->partitioned = hub->fenced;
     status->paused = cluster->moves_order != PH_MOVES_RESUME;
     status->conflicts = cluster->merges.conflicts.count;

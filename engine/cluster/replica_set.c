@@ -219,6 +219,20 @@ bool ph_replicas_await(const struct ph_hub *hub, struct ph_entry *entry, uint16_
     return waits;
 }
 
+bool ph_replicas_await_recovery(const struct ph_hub *hub, const struct ph_entry *entry,
+                                uint16_t target)
+{
+    const struct ph_replica *replica = ph_entry_replica_rcu(entry, target);
+    if (!replica || replica->report.state != PH_STATE_BACKOFF || replica->report.instance ||
+        ph_child_state(ph_entry_child(entry)) != PH_STATE_RUNNING)
+        return false;
+    uint64_t until_ms = ph_deadline(replica->report.since_ms, hub->options.recovery_wait_ms);
+    bool waits = hub->now_ms < until_ms;
+    if (waits)
+        ph_due_scan_at(hub->cluster, until_ms);
+    return waits;
+}
+
 /* ---- For commands ---------------------------------------------------------------------------- */
 
 uint32_t ph_replica_nodes_rcu(const struct ph_members *members, const char *id,

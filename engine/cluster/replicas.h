@@ -75,6 +75,8 @@ bool ph_replicas_remain(const struct ph_hub *, const struct ph_entry *);
 /* Should the move to that member wait, since its replica is about to be ready for it? It waits
  * for migrate.timeout at most, and the next look is planned for that time. */
 bool ph_replicas_await(const struct ph_hub *, struct ph_entry *, uint16_t target);
+/* The same for a replica that its node holds back, for recovery.wait at most. */
+bool ph_replicas_await_recovery(const struct ph_hub *, const struct ph_entry *, uint16_t target);
 
 /* ---- replicas.c ------------------------------------------------------------------------------ */
 

@@ -23,8 +23,9 @@ struct ph_spread {
     struct ph_hub_timer timer; /* armed while an assignment is due */
     struct cds_list_head seats;
     size_t count;
-    bool few;    /* the hub has at most PH_SPREAD_MAX children */
-    bool failed; /* the last assignment found too many */
+    uint64_t basis; /* of the cluster at the last assignment */
+    bool few;       /* the hub has at most PH_SPREAD_MAX children */
+    bool failed;    /* the last assignment found too many */
 };
 
 static uint64_t basis_of(const struct ph_hub *hub, const struct ph_entry *entry)
@@ -81,6 +82,7 @@ static void gathered(struct ph_hub *hub, struct ph_hub_timer *timer)
     if (fails != spread->failed)
         ph_cluster_scan(hub);
     spread->failed = fails;
+    spread->basis = hub->cluster->basis;
     if (!fails)
         assign_all(hub, spread);
     if (!spread->count && hub->options.distribution != PH_DISTRIBUTION_EVEN)
@@ -156,6 +158,17 @@ bool ph_spread_is_due(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_spread *spread = hub->cluster->spread;
     return ph_entry_rare(entry)->seat && !spread->failed && ph_wheel_is_armed(&spread->timer.timer);
+}
+
+bool ph_spread_is_pending(const struct ph_cluster *cluster)
+{
+    const struct ph_spread *spread = cluster->spread;
+    return spread && cluster->in_view > 1 && ph_wheel_is_armed(&spread->timer.timer);
+}
+
+bool ph_spread_follows_nodes(const struct ph_cluster *cluster)
+{
+    return ph_spread_is_pending(cluster) && cluster->spread->basis != cluster->basis;
 }
 
 void ph_spread_fini(struct ph_hub *hub)

@@ -58,6 +58,10 @@ static inline bool ph_spread_is_used(const struct ph_hub *hub, const struct ph_s
 void ph_spread_review(struct ph_hub *, struct ph_entry *);
 /* Is the node of this child about to be chosen anew? Then it is neither started nor moved. */
 bool ph_spread_is_due(const struct ph_hub *, const struct ph_entry *);
+/* Is that so for any child? Then nobody knows yet whether all are where they belong. */
+bool ph_spread_is_pending(const struct ph_cluster *);
+/* Is it so because the nodes have changed? Then moves are to be expected. */
+bool ph_spread_follows_nodes(const struct ph_cluster *);
 void ph_spread_fini(struct ph_hub *);
 
 #endif

@@ -309,6 +309,34 @@ static void different_tables_move_no_child_to_and_fro(void **state)
     }
 }
 
+static void assert_honest(struct fake_cluster *c, unsigned node)
+{
+    struct ph_status status;
+    ph_hub_snapshot(&fc_hub(c, node)->hub, &status);
+    if (status.nodes == 4 && (status.settled || !status.migrating))
+        assert_int_equal(fc_count_on(c, 8, 3), 2);
+}
+
+/* Spread children get their nodes a moment after a change. A script must not go on in between. */
+static void join_is_not_settled_before_children_are_spread(void **state)
+{
+    (void)state;
+    for (unsigned even = 0; even < 2; even++) {
+        struct fake_cluster *c = fc_create_settled(3, even ? "distribution=even" : "");
+        fc_start_many(c, 8, even ? "" : "spread=node");
+        fc_begin(c, 3, c->options);
+        fc_link_all(c);
+        for (unsigned ms = 0; ms < 3000; ms++) {
+            fc_run(c, 1);
+            for (unsigned node = 0; node < 3; node++)
+                assert_honest(c, node);
+        }
+        fc_settle(c);
+        assert_int_equal(fc_count_on(c, 8, 3), 2);
+        fc_destroy(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -322,6 +350,7 @@ int main(void)
         cmocka_unit_test(children_without_a_quota_run_all_the_same),
         cmocka_unit_test(mover_chooses_hot_or_cold),
         cmocka_unit_test(different_tables_move_no_child_to_and_fro),
+        cmocka_unit_test(join_is_not_settled_before_children_are_spread),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

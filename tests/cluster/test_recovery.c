@@ -188,6 +188,45 @@ static void option_of_the_joined_hub_holds_too(void **state)
     fc_destroy(c);
 }
 
+/* n3 has come, and holds its replicas. The other two have ended their wait. */
+static struct fake_cluster *join_replicas(struct service *service)
+{
+    struct fake_cluster *c =
+        fc_create_settled(2, "recovery.wait=60s redundancy=replica replica.model=active_passive");
+    fc_run(c, 61000);
+    fc_start_many(c, 12, "");
+    fc_begin(c, 2, c->options);
+    fc_listen(c, 2, "pre_recovery", probe, service);
+    fc_link_all(c);
+    fc_run(c, 40000);
+    return c;
+}
+
+/* Primaries that work do not go to a node that is not ready for their replicas. */
+static void primaries_wait_for_held_replicas(void **state)
+{
+    (void)state;
+    struct service service = {0};
+    struct fake_cluster *c = join_replicas(&service);
+    assert_int_equal(c->nodes[2]->starts, 0);
+    service.up = true;
+    fc_run(c, 2000);
+    assert_true(fc_count_on(c, 12, 2) > 0);
+    fc_assert_copies(c, 12, 2, false);
+    fc_destroy(c);
+}
+
+/* An operator's order does not wait. */
+static void pinned_primary_passes_a_held_replica(void **state)
+{
+    (void)state;
+    struct service service = {0};
+    struct fake_cluster *c = join_replicas(&service);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "c-[1..12]", "n3"), 2000), 0);
+    assert_int_equal(fc_count_on(c, 12, 2), 12);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -200,6 +239,8 @@ int main(void)
         cmocka_unit_test(new_rule_does_not_end_the_wait),
         cmocka_unit_test(option_of_the_journal_holds_too),
         cmocka_unit_test(option_of_the_joined_hub_holds_too),
+        cmocka_unit_test(primaries_wait_for_held_replicas),
+        cmocka_unit_test(pinned_primary_passes_a_held_replica),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
