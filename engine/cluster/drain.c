@@ -83,6 +83,16 @@ static bool is_stuck(const struct ph_hub *hub, struct ph_member *member)
     return hub->now_ms >= member->undrained_ms + 2 * hub->cluster->dead_after_ms;
 }
 
+/* What stays was not forced to move, whatever the deadline has counted. */
+static void give_up(struct ph_hub *hub, struct ph_member *member)
+{
+    uint64_t forced = atomic_load_explicit(&member->drain->forced, memory_order_relaxed);
+    forced -= forced < member->undrained ? forced : member->undrained;
+    atomic_store_explicit(&member->drain->forced, forced, memory_order_relaxed);
+    end_drain(hub, member, PH_EFAILED,
+              "no other node can run what is left there: `child ID` says why");
+}
+
 /* Completes the request when the node has no children left, or only those that must stay. */
 void ph_cluster_check_drains(struct ph_hub *hub)
 {
@@ -103,8 +113,7 @@ void ph_cluster_check_drains(struct ph_hub *hub)
         else if (!member->info.draining)
             end_drain(hub, member, PH_ESUPERSEDED, "taken back by another request");
         else if (is_stuck(hub, member))
-            end_drain(hub, member, PH_EFAILED,
-                      "no other node can run what is left there: `child ID` says why");
+            give_up(hub, member);
     }
 }
 

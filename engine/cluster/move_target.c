@@ -246,13 +246,16 @@ void ph_cluster_child_prepared(struct ph_hub *hub, struct ph_child *child)
     answer(hub, move, PH_MOVE_PREPARE, 0, "");
 }
 
+/* The target is not told whether the move was put off, aborted or late. */
+#define CALLED_OFF "called off before its state came"
+
 void ph_move_stand_down(struct ph_hub *hub, struct ph_transfer *move)
 {
     struct ph_entry *entry = move->entry;
     struct ph_child *child = ph_entry_child(entry);
     struct ph_super_call call = {.event = PH_SUPER_STOP};
     if (child && ph_move_is_standby(entry) && ph_super_is_promoted(child)) {
-        ph_move_arrived(hub, entry, PH_ECANCELED, "stopped before it ran");
+        ph_move_arrived(hub, entry, PH_ECANCELED, CALLED_OFF);
         ph_cluster_demote(hub, entry);
     } else if (child && !ph_super_ends(child)) {
         ph_super_handle(hub, child, &call);
@@ -559,7 +562,8 @@ static void end_incoming(struct ph_hub *hub, struct ph_entry *entry)
         ph_fit_refuse(hub, entry, slow);
         ph_move_arrived(hub, entry, PH_EFAILED, slow);
     } else {
-        ph_move_arrived(hub, entry, PH_ECANCELED, "stopped before it ran");
+        ph_move_arrived(hub, entry, PH_ECANCELED,
+                        ph_move_is_standby(entry) ? CALLED_OFF : "stopped before it ran");
     }
 }
 

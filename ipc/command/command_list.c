@@ -225,6 +225,8 @@ int ph_command_pids(struct ph_session *session, const struct ph_args *args)
     };
     struct ph_child_row row = {0};
     int rc = ph_session_child(session, args->words[0], &row);
+    if (rc == 0 && !row.nodes.length && row.reason.length)
+        ph_session_note(session, "%s has no instance: %s", args->words[0]->text, row.reason.data);
     ph_child_row_fini(&row);
     if (rc < 0)
         return rc;

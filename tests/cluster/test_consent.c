@@ -6,6 +6,8 @@
 
 #include <cmocka.h>
 
+#include "engine/cluster/move.h"
+
 struct scene {
     struct fake_cluster *c;
     char id[16]; /* of a child on n1, which refuses to move */
@@ -40,6 +42,9 @@ static void child_moves_when_it_agrees(void **state)
         assert_int_equal(fc_heard(s.c, s.id, "meanwhile"), 1);
         assert_string_equal(fc_state(s.c, s.id), "born n1");
         assert_int_equal(s.c->nodes[0]->asked, 5);
+        if (i == 1)
+            assert_string_equal(s.c->nodes[1]->fake.hub.cluster->done_first->error,
+                                "called off before its state came");
         s.c->nodes[0]->defers = false;
         assert_int_equal(fc_wait(s.c, move, 1000), 0);
         assert_string_equal(fc_state(s.c, s.id), "born n1 n2");

@@ -94,6 +94,19 @@ static void deadline_moves_a_child_that_is_ready_nowhere(void **state)
     fc_destroy(c);
 }
 
+/* The deadline passes, but no other node may run the child. */
+static void child_that_stays_is_not_counted_as_forced(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "c", "on=n1"), 500), 0);
+    struct ph_op *drain = drain_within(c, 1000);
+    assert_int_equal(fc_wait(c, drain, 20000), PH_EFAILED);
+    assert_int_equal(fake_count_records(fc_hub(c, 1), "drain_forced"), 1);
+    assert_int_equal(drain->forced, 0);
+    fc_destroy(c);
+}
+
 /* It may only be slow, and a better balance is no reason to end it. */
 static void join_leaves_a_starting_child_alone(void **state)
 {
@@ -141,6 +154,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(starting_child_moves_after_the_timeout),
         cmocka_unit_test(deadline_moves_a_child_that_is_ready_nowhere),
+        cmocka_unit_test(child_that_stays_is_not_counted_as_forced),
         cmocka_unit_test(join_leaves_a_starting_child_alone),
         cmocka_unit_test(child_that_puts_the_move_off_goes_on_as_it_was),
     };

@@ -28,6 +28,9 @@ on n1 'plan leave n3'
 json 'v[0]["ends_quorum"]'
 node_kill n3
 eventually 10 runs service 0
+on n1 'wait count(where state = starting) > 0'
+on n1 "pids $(ask n1 'children where state = starting' 'v[0]["id"]')"
+says 'has no instance: '
 exits_on 4 n1 'quorum reset'
 says 'hub set static.size=2'
 on n1 'hub set static.size=2'
