@@ -49,8 +49,9 @@ bool sim_is_quiet(const struct sim *);
 void sim_check_ended(const struct sim_instance *);
 /* It is to be saved: it holds still, for a move or for another instance. */
 void sim_check_held(const struct sim_instance *);
+void sim_check_begun(struct sim *, unsigned id);   /* a hub carries a start out */
+void sim_check_learned(struct sim *, unsigned id); /* it hears of another spec for its child */
 /* The hub stops all it has, for that reason. */
-void sim_check_learned(struct sim *, unsigned id);
 void sim_check_fence(const struct sim_hub *, const char *why);
 /* The same: what waits for children that start again later ends with them. */
 void sim_mail_fenced(struct sim_hub *);

@@ -54,6 +54,11 @@ void sim_check_asked(struct sim_request *request)
     request->asked = ++asked->count;
 }
 
+void sim_check_begun(struct sim *sim, unsigned id)
+{
+    sim->oracle->asked[id].begun_us = sim->now_us;
+}
+
 /* What was asked for on another node comes to one that has begun the child without knowing it. */
 void sim_check_learned(struct sim *sim, unsigned id)
 {
@@ -201,7 +206,7 @@ void sim_check_elder(const struct sim_instance *loser, const struct sim_instance
     /* A clock that went back gives a young instance a low epoch. */
     bool elder = loser->born < winner->born && loser->born_us <= winner->born_us;
     if (sim->config.majority || old || !both_run || !by_itself || !elder ||
-        asked->last_us >= loser->born_us)
+        asked->last_us >= loser->born_us || asked->begun_us > loser->born_us)
         return;
     BROKEN(sim, SIM_ELDER,
            "c%u gives way on %s, where it began in epoch %llu, to one on %s of epoch %llu",

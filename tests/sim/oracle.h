@@ -96,6 +96,7 @@ struct sim_message {
 struct sim_asked {
     uint64_t count, any_us;
     uint64_t last_us;   /* to start, stop or restart it */
+    uint64_t begun_us;  /* when a hub last began such a start: its node may have been paused */
     uint64_t pinned_us; /* when a node last learned of another pin */
     uint64_t fit_us;    /* when a node said that it cannot run it, or can again */
     uint64_t terms_us;  /* when a node last learned of other terms */
