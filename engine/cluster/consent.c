@@ -36,7 +36,8 @@ uint64_t ph_consent_defer(struct ph_hub *hub, struct ph_entry *entry, const char
     uint64_t left_ms = end_ms > hub->now_ms ? end_ms - hub->now_ms : 0;
     uint64_t pause_ms = left_ms < interval_ms ? left_ms : interval_ms;
     struct ph_rare *rare = ph_entry_edit(entry);
-    rare->asks_ms = rare->consented ? 0 : hub->now_ms + pause_ms;
+    rare->refused_until_ms = hub->now_ms + pause_ms;
+    rare->asks_ms = rare->consented ? 0 : rare->refused_until_ms;
     rare->consented = false;
     return pause_ms;
 }

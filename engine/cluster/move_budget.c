@@ -93,6 +93,10 @@ bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, struct ph_mem
     /* `migrations abort` keeps no child on a node that has to be empty. */
     if (ph_entry_rare(entry)->retry_ms == PH_NEVER && (self->leaving || self->info.overdue))
         ph_entry_edit(entry)->retry_ms = 0;
+    /* Nor does the pause after a child's refusal outlast the deadline of a drain. */
+    if (self->info.overdue && ph_entry_rare(entry)->deferred_ms &&
+        ph_entry_rare(entry)->retry_ms == ph_entry_rare(entry)->refused_until_ms)
+        ph_entry_edit(entry)->retry_ms = 0;
     if (!ph_member_is_linked(target) && ph_entry_rare(entry)->retry_ms <= hub->now_ms)
         ph_entry_edit(entry)->retry_ms = hub->now_ms + PH_MOVE_RETRY_MS;
     if (hub->now_ms < ph_entry_rare(entry)->retry_ms) {

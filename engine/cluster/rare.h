@@ -58,6 +58,7 @@ struct ph_rare {
 
     /* By consent.c: */
     _Atomic uint64_t deferred_ms; /* when it first put its move off; 0: it has not */
+    uint64_t refused_until_ms;    /* end of the pause after its last refusal */
     uint64_t asks_ms; /* with `deferred_ms`: the retry_ms that its consent may cut short, or 0 */
     bool consented;   /* with `deferred_ms`: it was asked last because of its consent */
 

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "engine/base/base.h"
 #include "engine/cluster/move.h"
 
 struct scene {
@@ -178,6 +179,22 @@ static void node_that_only_asked_ends_at_once(void **state)
     }
 }
 
+/* The child is not due to be asked again for long. */
+static void deadline_of_a_drain_ends_the_interval(void **state)
+{
+    (void)state;
+    struct scene s;
+    begin(&s, "consent.interval=30s");
+    struct ph_op *drain = fc_drain(s.c, 1, "n1", true);
+    struct fc_post *last = ph_container_of(s.c->nodes[1]->posts_last, struct fc_post, next);
+    last->event->place.deadline_ms = 1000;
+    fc_run(s.c, 900);
+    assert_int_equal(s.c->nodes[0]->asked, 1);
+    assert_int_equal(fc_wait(s.c, drain, 500), 0);
+    assert_int_equal(records(&s, "move_forced"), 1);
+    fc_destroy(s.c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -189,6 +206,7 @@ int main(void)
         cmocka_unit_test(leaving_node_forces_in_time),
         cmocka_unit_test(node_that_only_asked_ends_at_once),
         cmocka_unit_test(loser_of_two_instances_is_not_asked),
+        cmocka_unit_test(deadline_of_a_drain_ends_the_interval),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
