@@ -135,14 +135,14 @@ static void abandon(struct ph_hub *hub)
     ph_cluster_scan(hub);
 }
 
-/* A hub that ends does not wait for moves between other nodes, which a child may put off for long.
- * They go on without it once their pins are durable. */
-static void leave_moves_to_others(struct ph_hub *hub)
+/* A hub that ends does not wait for children that start, stop or move on other nodes, which may
+ * take long. That goes on without it once its intents are durable. */
+static void leave_requests_to_others(struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
     if (hub->stopping && !hub->snapshot.children && !cluster->moves_out && !cluster->dirty.count &&
         !cluster->scanning && ph_cluster_is_durable(hub, ph_cluster_commit_point(hub)))
-        ph_cluster_end_pin_requests(hub);
+        ph_cluster_leave_requests(hub);
 }
 
 /* Adds the children that have left since the last look to the result of the request. */
@@ -161,7 +161,7 @@ void ph_cluster_review_leave(struct ph_hub *hub)
     count_left(hub->cluster);
     finish_leave(hub);
     abandon(hub);
-    leave_moves_to_others(hub);
+    leave_requests_to_others(hub);
 }
 
 /* A new generation, so that other nodes take nothing from before the leave for current. */

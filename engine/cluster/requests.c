@@ -383,14 +383,36 @@ void ph_cluster_requests_end(struct ph_hub *hub)
         settle(hub, hub->cluster->pendings, PH_OUTCOME_FAILED, PH_ESTOPPING, "the hub is ending");
 }
 
-void ph_cluster_end_pin_requests(struct ph_hub *hub)
+/* Does the job's next step depend on the outcomes that it waits for? */
+static bool acts_on_outcomes(const struct ph_job *job)
+{
+    bool takes_turns = job->at_a_time || job->next_pause < job->pause_count;
+    return (takes_turns && !job->walked) || (job->options.rollback && !job->rolling_back);
+}
+
+/* What is said of a request that other nodes complete by themselves. NULL: it is waited for, since
+ * its job needs the outcome, or the answer comes at once. */
+static const char *parting_words(const struct ph_pending *pending)
+{
+    enum ph_event_type verb = pending->job->verb;
+    if (acts_on_outcomes(pending->job))
+        return NULL;
+    return verb == PH_EVENT_START     ? "the hub is ending on this node; the start goes on"
+           : verb == PH_EVENT_STOP    ? "the hub is ending on this node; the stop goes on"
+           : verb == PH_EVENT_RESTART ? "the hub is ending on this node; the restart goes on"
+           : verb == PH_EVENT_PIN     ? "the hub is ending on this node; the move goes on"
+                                      : NULL;
+}
+
+void ph_cluster_leave_requests(struct ph_hub *hub)
 {
     struct ph_pending *after;
     for (struct ph_pending *pending = hub->cluster->pendings; pending; pending = after) {
+        const char *words = parting_words(pending);
         after = pending->after;
-        if (pending->verb == PH_EVENT_PIN)
+        if (words)
             settle(hub, pending, PH_OUTCOME_FAILED, PH_ESTOPPING,
-                   "the hub is ending on this node; the move goes on");
+                   hub->cluster->abandoned ? "the hub is ending" : words);
     }
 }
 

@@ -46,8 +46,8 @@ void ph_cluster_await_replicas(struct ph_hub *, struct ph_child *);
 /* Completes all requests of that kind for the entry; code 0: successfully. */
 void ph_cluster_end_waiting(struct ph_hub *, struct ph_entry *, enum ph_event_type verb, int code,
                             const char *why);
-/* The hub ends: requests that wait for a move fail. Their pins stay. */
-void ph_cluster_end_pin_requests(struct ph_hub *);
+/* The hub ends: requests that go on without this node fail. Their intents stay. */
+void ph_cluster_leave_requests(struct ph_hub *);
 void ph_cluster_requests_fini(struct ph_hub *);
 
 /* Sends the outcomes whose placement updates were sent. Without a session they are dropped. */

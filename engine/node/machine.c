@@ -293,9 +293,10 @@ static void on_job(struct ph_hub *hub, struct ph_event *event)
 static void shutdown_late(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
     (void)timer;
-    char text[96];
-    snprintf(text, sizeof text, "%llu children have not ended in time",
-             (unsigned long long)hub->snapshot.children);
+    char text[96] = "requests for children on other nodes have not ended in time";
+    if (hub->snapshot.children || !ph_hub_jobs_active(hub))
+        snprintf(text, sizeof text, "%llu children have not ended in time",
+                 (unsigned long long)hub->snapshot.children);
     ph_hub_record(hub, "shutdown_late", "", 0, "%s", text);
     if (hub->cluster) {
         ph_hub_stop_all(hub); /* no other node has taken the children over */

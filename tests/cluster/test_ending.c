@@ -1,0 +1,174 @@
+/* A node ends while requests that it was asked for are under way on other nodes. */
+#include "tests/lib/fakecluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#include "engine/base/op.h"
+
+enum { ASKED = 2, AT_ONCE_MS = 2000 };
+
+static int set_up(void **state)
+{
+    *state = fc_create_settled(3, "");
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    fc_destroy(*state);
+    return 0;
+}
+
+static void start_with(struct fake_cluster *c, const char *ids, const char *spec)
+{
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), ids, spec), 1000), 0);
+    fc_settle(c);
+}
+
+static void assert_ends_at_once(struct fake_cluster *c, struct ph_op *request, const char *why)
+{
+    assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, ASKED)), AT_ONCE_MS), 0);
+    assert_true(fc_hub(c, ASKED)->hub.stopped);
+    assert_string_equal(fc_failure(request), why);
+    assert_int_equal(fake_code(request), PH_ESTOPPING);
+}
+
+/* The child comes up without that node, also if no other has heard of it when the end begins. */
+static void start_goes_on(void **state)
+{
+    (void)state;
+    for (uint64_t asked_ms = 0; asked_ms <= 300; asked_ms += 300) {
+        struct fake_cluster *c = fc_create_settled(3, "");
+        c->nodes[0]->slow = true;
+        struct ph_op *start = fake_start(fc_hub(c, ASKED), "a", "on=n1");
+        fake_work(fc_hub(c, ASKED));
+        fc_run(c, asked_ms);
+        assert_ends_at_once(c, start, "the hub is ending on this node; the start goes on");
+        fc_run(c, 1000);
+        fake_up(fc_hub(c, 0), "a");
+        fake_assert_state(fc_hub(c, 0), "a", PH_STATE_RUNNING);
+        fc_destroy(c);
+    }
+}
+
+/* A stop reaches all of its children, also more than a job has under way at a time. */
+static void stop_goes_on(void **state)
+{
+    struct fake_cluster *c = *state;
+    _Static_assert(PH_JOB_WINDOW < 5000, "the job has to wait");
+    start_with(c, "a-[1..5000]", "on=n1");
+    c->nodes[0]->lingers = true;
+    struct ph_op *stop = fake_stop(fc_hub(c, ASKED), "a-[1..5000]");
+    fc_run(c, 100);
+    assert_ends_at_once(c, stop, "the hub is ending on this node; the stop goes on");
+    fc_run(c, 100);
+    fake_assert_state(fc_hub(c, 0), "a-1", PH_STATE_STOPPING);
+    fake_assert_state(fc_hub(c, 0), "a-5000", PH_STATE_STOPPING);
+}
+
+/* The request for a restart is sent before the goodbye. */
+static void restart_goes_on(void **state)
+{
+    struct fake_cluster *c = *state;
+    start_with(c, "a", "on=n1");
+    c->nodes[0]->slow = true;
+    struct ph_op *restart = fake_restart(fc_hub(c, ASKED), "a");
+    assert_ends_at_once(c, restart, "the hub is ending on this node; the restart goes on");
+    fc_run(c, 100);
+    assert_int_equal(c->nodes[0]->starts, 2);
+}
+
+/* The other node answers a signal at once, so its result is known. */
+static void signal_gets_its_answer(void **state)
+{
+    struct fake_cluster *c = *state;
+    start_with(c, "a", "on=n1");
+    c->pipes[0][ASKED].late_ms = 50;
+    struct ph_op *signal = fake_signal(fc_hub(c, ASKED), "a", 1);
+    assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, ASKED)), AT_ONCE_MS), 0);
+    assert_int_equal(fake_code(signal), 0);
+}
+
+/* Only the node that was asked keeps the order of a stop, so it stays until the last child's turn.
+ */
+static void stop_in_order_is_waited_for(void **state)
+{
+    struct fake_cluster *c = *state;
+    start_with(c, "db", "on=n1");
+    start_with(c, "web", "on=n2 after=db");
+    c->nodes[0]->lingers = c->nodes[1]->lingers = true;
+    fake_stop(fc_hub(c, ASKED), "db web");
+    struct ph_op *end = fake_shutdown(fc_hub(c, ASKED));
+    assert_int_equal(fc_wait(c, end, AT_ONCE_MS), 1);
+    fake_assert_state(fc_hub(c, 0), "db", PH_STATE_RUNNING);
+    fake_down(fc_hub(c, 1), "web", PH_EXIT_CODE, 0);
+    assert_int_equal(fc_wait(c, end, AT_ONCE_MS), 0);
+    fake_assert_state(fc_hub(c, 0), "db", PH_STATE_STOPPING);
+}
+
+/* The same holds for a rolling restart. */
+static void rolling_restart_is_waited_for(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_op *restart;
+    start_with(c, "a b", "on=n1");
+    c->nodes[0]->slow = true;
+    struct ph_event *event = fake_event(fc_hub(c, ASKED), PH_EVENT_RESTART, &restart);
+    event->target.ids = fake_ids("a b");
+    event->target.at_a_time = 1;
+    fake_submit(fc_hub(c, ASKED), event);
+    struct ph_op *end = fake_shutdown(fc_hub(c, ASKED));
+    assert_int_equal(fc_wait(c, end, AT_ONCE_MS), 1);
+    fake_assert_state(fc_hub(c, 0), "b", PH_STATE_RUNNING);
+    fake_up(fc_hub(c, 0), "a");
+    assert_int_equal(fc_wait(c, end, AT_ONCE_MS), 0);
+    fake_assert_state(fc_hub(c, 0), "b", PH_STATE_STARTING);
+}
+
+/* Only that node can roll a start back. If it waits in vain, it does not blame its children. */
+static void start_with_rollback_is_waited_for(void **state)
+{
+    struct fake_cluster *c = *state;
+    c->nodes[0]->slow = true;
+    fake_start_with(fc_hub(c, ASKED), "a", "on=n1", (struct ph_start_options){.rollback = true});
+    fc_run(c, 100);
+    struct ph_op *end = fake_shutdown(fc_hub(c, ASKED));
+    assert_int_equal(fc_wait(c, end, 70000), PH_ETIMEOUT);
+    assert_string_equal(ph_op_result(end)->text,
+                        "requests for children on other nodes have not ended in time");
+}
+
+/* A drain of another node delays no end. */
+static void drain_goes_on(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    fc_start_one(c, id);
+    c->nodes[0]->defers = true;
+    fc_drain(c, ASKED, "n1", true);
+    fc_run(c, 100);
+    assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, ASKED)), AT_ONCE_MS), 0);
+    c->nodes[0]->defers = false;
+    fc_run(c, 2000);
+    assert_int_equal(fc_where(c, id), 1);
+}
+
+#define ENDING_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(start_goes_on),
+        ENDING_TEST(stop_goes_on),
+        ENDING_TEST(restart_goes_on),
+        ENDING_TEST(signal_gets_its_answer),
+        ENDING_TEST(stop_in_order_is_waited_for),
+        ENDING_TEST(rolling_restart_is_waited_for),
+        ENDING_TEST(start_with_rollback_is_waited_for),
+        ENDING_TEST(drain_goes_on),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
