@@ -168,6 +168,7 @@ void ph_member_connect(struct ph_hub *hub, struct ph_member *member)
 {
     member->info.peer = member->link_peer;
     member->connected = false;
+    member->greeted_ms = hub->now_ms;
     ph_sync_end(member);
     ph_member_send_hello(hub, member, true);
 }

@@ -1,18 +1,61 @@
 /* A starting node waits until it has met the other nodes, because they may already run the
  * children that it wants. The wait ends when another node is in the view, or when none has
- * answered in time. */
+ * answered in time. But nodes that begin together may meet each other first, and know nothing: with
+ * only such nodes in the view it goes on while others answer, at most until the same deadline. */
 #include "engine/base/base.h"
 #include "engine/cluster/inside.h"
 
 /* Does a node answer that is not in the view yet? A lock may delay its joining for long, so the
- * wait goes on. */
+ * wait of a node that is alone goes on. */
 static bool anyone_answers(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    for (uint16_t slot = 1; slot < cluster->count; slot++)
-        if (ph_member_is_reached(cluster, cluster->members[slot], hub->now_ms))
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        if (!member->info.in_view && ph_member_is_reached(cluster, member, hub->now_ms))
             return true;
+    }
     return false;
+}
+
+/* Is a member of the view past its own wait? Its heartbeats name the rest of its hub. */
+static bool anyone_is_established(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member_info *info = &cluster->members[slot]->info;
+        if (info->in_view &&
+            hub->now_ms >= info->started_ms + PH_JOURNAL_AWAIT * cluster->dead_after_ms)
+            return true;
+    }
+    return false;
+}
+
+/* Until when the hello of a linked node is waited for; 0: none is. A node without this hub never
+ * sends one, so it has only a heartbeat. */
+static uint64_t hellos_due_ms(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    uint64_t due_ms = 0;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        if (member->info.peer && !member->connected &&
+            due_ms < member->greeted_ms + cluster->heartbeat_ms)
+            due_ms = member->greeted_ms + cluster->heartbeat_ms;
+    }
+    return due_ms > hub->now_ms ? due_ms : 0;
+}
+
+static bool has_met(struct ph_hub *hub, bool over)
+{
+    if (hub->cluster->in_view < 2)
+        return over && !anyone_answers(hub);
+    if (over || anyone_is_established(hub))
+        return true;
+    uint64_t due_ms = hellos_due_ms(hub);
+    if (due_ms)
+        ph_cluster_look_again(hub->cluster, due_ms);
+    return !due_ms && !anyone_answers(hub);
 }
 
 bool ph_cluster_is_to_meet(const struct ph_hub *hub)
@@ -32,7 +75,7 @@ void ph_cluster_review_meeting(struct ph_hub *hub)
     if (until_ms < journal->await_until_ms)
         until_ms = journal->await_until_ms;
     bool over = hub->now_ms >= until_ms;
-    if (cluster->in_view > 1 || (over && !anyone_answers(hub))) {
+    if (has_met(hub, over)) {
         cluster->met = true;
         ph_cluster_scan(hub);
         return;

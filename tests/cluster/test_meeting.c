@@ -144,6 +144,97 @@ static void former_life_starts_nothing(void **state)
     }
 }
 
+/* n3 and n4 begin with the same start as n1 and n2 had, and with slow links to those. */
+static void begin_two_far_away(struct fake_cluster *c, uint64_t late_ms, struct ph_op *ops[2])
+{
+    for (unsigned node = 2; node < 4; node++) {
+        fc_begin(c, node, "");
+        ops[node - 2] = fake_start(fc_hub(c, node), "a-[0..29]", "");
+    }
+    fc_link_all(c);
+    for (unsigned node = 2; node < 4; node++)
+        for (unsigned old = 0; old < 2; old++)
+            c->pipes[old][node].late_ms = c->pipes[node][old].late_ms = late_ms;
+}
+
+/* Two nodes that begin together meet each other first: before or after the hello of the others. */
+static void nodes_that_begin_together_wait_for_the_rest(void **state)
+{
+    (void)state;
+    for (uint64_t late_ms = 1; late_ms < 400; late_ms += 1 + late_ms / 2) {
+        struct fake_cluster *c = fc_create_settled(2, "");
+        struct ph_op *ops[2];
+        fc_start(c, 0, "a-[0..29]");
+        fc_settle(c);
+        c->expects = true;
+        begin_two_far_away(c, late_ms, ops);
+        for (unsigned i = 0; i < 2; i++) {
+            assert_int_equal(fc_wait(c, ops[i], 5000), 0);
+            assert_int_equal(ops[i]->result.same, 30);
+        }
+        fc_settle(c);
+        assert_int_equal(c->doubled, 0);
+        fc_destroy(c);
+    }
+}
+
+static uint64_t ms_until_met(struct fake_cluster *c, unsigned node)
+{
+    uint64_t began_ms = c->now_ms;
+    while (ph_cluster_is_to_meet(&fc_hub(c, node)->hub) && c->now_ms - began_ms < 10000)
+        fc_run(c, 1);
+    return c->now_ms - began_ms;
+}
+
+/* A node that answers, but never gets into the view, is waited for only until the deadline. */
+static void wait_for_the_rest_has_the_same_deadline(void **state)
+{
+    struct fake_cluster *c = *state;
+    fc_begin(c, 2, "");
+    fc_begin(c, 3, "");
+    struct ph_op *op = fake_start(fc_hub(c, 2), "a", "");
+    fc_link(c, 2, 0);
+    fc_link(c, 2, 1);
+    c->pipes[3][2].late_ms = 50;
+    fc_link(c, 2, 3);
+    uint64_t wait_ms = 2 * fc_hub(c, 2)->hub.cluster->dead_after_ms;
+    assert_in_range(ms_until_met(c, 2), wait_ms - 20, wait_ms + 20);
+    assert_int_equal(fc_wait(c, op, 200), 0);
+}
+
+/* Nodes that all begin together wait for no timer. */
+static void cold_start_waits_only_for_answers(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create(0, "");
+    c->expects = true;
+    for (unsigned node = 0; node < FC_NODES; node++)
+        fc_begin(c, node, "");
+    fc_link_all(c);
+    assert_in_range(ms_until_met(c, 0), 1, 50);
+    fc_destroy(c);
+}
+
+/* A linked node without the hub never says hello. It delays no node that joins an older member, and
+ * two new ones by a heartbeat. */
+static void node_without_the_hub_delays_little(void **state)
+{
+    struct fake_cluster *c = *state;
+    fc_run(c, 2 * fc_hub(c, 0)->hub.cluster->dead_after_ms);
+    for (unsigned node = 2; node < 5; node++)
+        fc_begin(c, node, "");
+    c->nodes[4]->paused_ms = UINT64_MAX;
+    fc_link(c, 2, 4);
+    fc_link(c, 2, 3);
+    uint64_t heartbeat_ms = fc_hub(c, 2)->hub.cluster->heartbeat_ms;
+    assert_in_range(ms_until_met(c, 2), 1, heartbeat_ms + 20);
+    fc_kill(c, 2, false);
+    fc_kill(c, 3, false);
+    fc_begin(c, 2, "");
+    fc_link_all(c);
+    assert_in_range(ms_until_met(c, 2), 1, 10);
+}
+
 #define MEETING_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -155,6 +246,10 @@ int main(void)
         MEETING_TEST(node_that_meets_nobody_begins),
         MEETING_TEST(node_that_is_kept_out_starts_nothing),
         MEETING_TEST(former_life_starts_nothing),
+        cmocka_unit_test(nodes_that_begin_together_wait_for_the_rest),
+        MEETING_TEST(wait_for_the_rest_has_the_same_deadline),
+        cmocka_unit_test(cold_start_waits_only_for_answers),
+        MEETING_TEST(node_without_the_hub_delays_little),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
