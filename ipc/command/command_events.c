@@ -27,6 +27,13 @@ static bool event_known(const char *field)
     return false;
 }
 
+static enum ph_value_type event_type(const char *field)
+{
+    bool number =
+        strcmp(field, "seq") == 0 || strcmp(field, "priority") == 0 || strcmp(field, "cause") == 0;
+    return number ? PH_VALUE_NUMBER : PH_VALUE_NONE;
+}
+
 static void event_value(void *subject, const char *field, struct ph_value *value)
 {
     const struct ph_record *record = subject;
@@ -52,6 +59,8 @@ const struct ph_resolver ph_event_resolver = {
     .known = event_known,
     .fields = "seq, type, id, priority, cause, text",
     .value = event_value,
+    .type = event_type,
+    .optional_numbers = true,
 };
 
 /* ---- Reading records ------------------------------------------------------------------------ */

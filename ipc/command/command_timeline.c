@@ -54,6 +54,11 @@ static bool is_known(const char *field)
            ph_event_resolver.known(field);
 }
 
+static enum ph_value_type type_of(const char *field)
+{
+    return strcmp(field, "trouble") == 0 ? PH_VALUE_BOOL : ph_event_resolver.type(field);
+}
+
 static void resolve(void *arg, const char *field, struct ph_value *value)
 {
     const struct reader *reader = arg;
@@ -70,6 +75,8 @@ const struct ph_resolver ph_timeline_resolver = {
     .known = is_known,
     .fields = "node, seq, type, id, priority, cause, text, trouble",
     .value = resolve,
+    .type = type_of,
+    .optional_numbers = true,
 };
 
 /* ---- Parts ---------------------------------------------------------------------------------- */

@@ -142,7 +142,8 @@ static void field_since(struct ph_subject *subject, const struct ph_child_info *
 static const struct {
     const char *name;
     field_fn value;
-    bool inspected; /* needs data of the placement or the kind */
+    enum ph_value_type type; /* for the parser; NONE: it takes any value */
+    bool inspected;          /* needs data of the placement or the kind */
 } fields[] = {
     {.name = "id", .value = field_id},
     {.name = "state", .value = field_state},
@@ -150,16 +151,16 @@ static const struct {
     {.name = "node", .value = field_node},
     {.name = "nodes", .value = field_node},
     {.name = "mode", .value = field_mode},
-    {.name = "primary", .value = field_primary},
+    {.name = "primary", .value = field_primary, .type = PH_VALUE_BOOL},
     {.name = "tag", .value = field_tag},
     {.name = "tags", .value = field_tag},
     {.name = "module", .value = field_module},
-    {.name = "restarts", .value = field_restarts, .inspected = true},
-    {.name = "epoch", .value = field_epoch, .inspected = true},
-    {.name = "queue", .value = field_queue, .inspected = true},
-    {.name = "pid", .value = field_pid, .inspected = true},
-    {.name = "uptime", .value = field_uptime, .inspected = true},
-    {.name = "since", .value = field_since, .inspected = true},
+    {.name = "restarts", .value = field_restarts, .type = PH_VALUE_NUMBER, .inspected = true},
+    {.name = "epoch", .value = field_epoch, .type = PH_VALUE_NUMBER, .inspected = true},
+    {.name = "queue", .value = field_queue, .type = PH_VALUE_NUMBER, .inspected = true},
+    {.name = "pid", .value = field_pid, .type = PH_VALUE_NUMBER, .inspected = true},
+    {.name = "uptime", .value = field_uptime, .type = PH_VALUE_NUMBER, .inspected = true},
+    {.name = "since", .value = field_since, .type = PH_VALUE_NUMBER, .inspected = true},
 };
 
 static bool is_meta(const char *field)
@@ -177,7 +178,10 @@ static bool child_known(const char *field)
 
 static enum ph_value_type child_type(const char *field)
 {
-    return strcmp(field, "primary") == 0 ? PH_VALUE_BOOL : PH_VALUE_NONE;
+    for (size_t i = 0; i < PH_COUNT_OF(fields); i++)
+        if (strcmp(fields[i].name, field) == 0)
+            return fields[i].type;
+    return PH_VALUE_NONE;
 }
 
 static void child_value(void *arg, const char *field, struct ph_value *value)
@@ -202,6 +206,8 @@ const struct ph_resolver ph_child_resolver = {
     .fields = FIELDS,
     .value = child_value,
     .type = child_type,
+    .optional_numbers = true,
+    .suffixed = "epoch",
 };
 
 static bool has_other_placements(const struct ph_subject *subject)

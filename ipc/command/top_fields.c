@@ -271,6 +271,8 @@ const struct ph_resolver ph_top_resolver = {
               "meta.KEY",
     .value = resolve,
     .type = type_of,
+    .optional_numbers = true,
+    .suffixed = "epoch",
 };
 
 unsigned ph_top_urgency(struct ph_top_child *child)

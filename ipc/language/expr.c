@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "engine/base/alloc.h"
+#include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/nearest.h"
 #include "ipc/language/expr_tree.h"
@@ -79,9 +80,9 @@ static int refuse_field(struct parser *parser, const struct ph_resolver *resolve
                         const char *field)
 {
     struct ph_nearest nearest = {0};
-    char names[32][64];
+    char names[48][64];
     size_t count = 0;
-    for (const char *at = resolver->fields; *at && count < 32;) {
+    for (const char *at = resolver->fields; *at && count < PH_COUNT_OF(names);) {
         size_t length = strcspn(at, ", ");
         if (length && length < sizeof names[0]) {
             memcpy(names[count], at, length);
@@ -228,14 +229,18 @@ static int parse_source(struct parser *parser, struct ph_expr *node)
 
 /* ---- Comparisons --------------------------------------------------------------------------- */
 
+static const struct ph_resolver *left_resolver(const struct parser *parser,
+                                               const struct ph_expr *node)
+{
+    return node->source == PH_SOURCE_CHILD ? parser->resolver->children : parser->resolver;
+}
+
 /* Type of the left side's value; NONE: any type is possible. */
 static enum ph_value_type type_of(const struct parser *parser, const struct ph_expr *node)
 {
-    const struct ph_resolver *resolver = parser->resolver;
+    const struct ph_resolver *resolver = left_resolver(parser, node);
     if (node->source == PH_SOURCE_COUNT)
         return PH_VALUE_NUMBER;
-    if (node->source == PH_SOURCE_CHILD)
-        resolver = resolver->children;
     bool known = resolver->type && resolver->known(node->field);
     return known ? resolver->type(node->field) : PH_VALUE_NONE;
 }
@@ -307,21 +312,60 @@ static bool names_a_number(const struct parser *parser, const struct ph_expr *no
            resolver->type && resolver->type(node->text) == PH_VALUE_NUMBER;
 }
 
+static bool is_equality(const struct ph_expr *node)
+{
+    return node->op == PH_OP_EQ || node->op == PH_OP_NE;
+}
+
+static int refuse_value(struct parser *parser, const struct ph_expr *node, const char *wanted)
+{
+    return ph_word_refuse(&parser->token.at, parser->error, PH_EUSAGE,
+                          "%s is compared with %s, not %s", node->field ? node->field : "count",
+                          wanted, node->length ? ph_shown(node->text, node->length).text : "''");
+}
+
+/* The right side is no plain number. NUMBER.NODE has no order, since nodes have none. */
+static int check_suffixed(struct parser *parser, const struct ph_expr *node)
+{
+    size_t digits = strspn(node->text, "0123456789");
+    if (!digits || node->text[digits] != '.' || !node->text[digits + 1])
+        return refuse_value(parser, node, "a number, or one with a node as in 17.n1");
+    if (is_equality(node))
+        return 0;
+    return ph_word_refuse(&parser->token.at, parser->error, PH_EUSAGE,
+                          "%s takes a node only with = and !=: write %s, not %s", node->field,
+                          ph_shown(node->text, digits).text,
+                          ph_shown(node->text, node->length).text);
+}
+
+static int check_number(struct parser *parser, const struct ph_expr *node)
+{
+    const struct ph_resolver *resolver = left_resolver(parser, node);
+    bool asks_missing = resolver->optional_numbers && !node->length && is_equality(node);
+    if (node->is_number || node->op == PH_OP_MATCH || asks_missing)
+        return 0;
+    if (resolver->suffixed && node->field && strcmp(node->field, resolver->suffixed) == 0)
+        return check_suffixed(parser, node);
+    return refuse_value(parser, node, "a number, a duration or a size");
+}
+
+static int check_bool(struct parser *parser, const struct ph_expr *node)
+{
+    if (!is_bool_text(node->text))
+        return refuse_value(parser, node, "true or false");
+    if (is_equality(node))
+        return 0;
+    return ph_word_refuse(&parser->token.at, parser->error, PH_EUSAGE,
+                          "%s is true or false: compare it with = or !=", node->field);
+}
+
 /* Checks that the value has the type of the field. */
 static int check_value(struct parser *parser, const struct ph_expr *node)
 {
     enum ph_value_type type = type_of(parser, node);
-    const char *wanted = NULL;
-    if (type == PH_VALUE_NUMBER && !node->is_number && node->op != PH_OP_MATCH)
-        wanted = "a number, a duration or a size";
-    if (type == PH_VALUE_BOOL && !is_bool_text(node->text))
-        wanted = "true or false";
-    if (!wanted)
-        return 0;
-    const char *name = node->field ? node->field : "count";
-    return ph_word_refuse(&parser->token.at, parser->error, PH_EUSAGE,
-                          "%s is compared with %s, not %s", name, wanted,
-                          ph_shown(node->text, node->length).text);
+    if (type == PH_VALUE_NUMBER)
+        return check_number(parser, node);
+    return type == PH_VALUE_BOOL ? check_bool(parser, node) : 0;
 }
 
 static int parse_value(struct parser *parser, struct ph_expr *node)
@@ -353,9 +397,9 @@ static int finish_comparison(struct parser *parser, struct ph_expr *node)
         return parse_value(parser, node);
     enum ph_value_type type = type_of(parser, node);
     node->kind = PH_EXPR_TRUTH;
-    if (type == PH_VALUE_BOOL || (type == PH_VALUE_NONE && !parser->resolver->type))
+    if (type == PH_VALUE_BOOL || type == PH_VALUE_NONE)
         return 0;
-    if (type == PH_VALUE_NONE) /* the field comes from a variable that is not replaced yet */
+    if (type == PH_VALUE_NUMBER && left_resolver(parser, node)->optional_numbers)
         return 0;
     return refuse_token(parser, "one of = != < <= > >= =~");
 }

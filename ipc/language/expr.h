@@ -10,7 +10,7 @@
  *   - A quoted word is always a value, never a field or keyword.
  *   - A list matches if one entry does. `!=` is true if no entry is equal.
  *   - A missing value equals the empty text, and is neither less nor greater than any value.
- *   - A boolean stands alone or is compared with true or false.
+ *   - A boolean stands alone or is compared with true or false, by `=` and `!=`.
  *
  * Conditions also have `count(TARGET…)`, `count(where EXPR)` and `child ID FIELD`. Their EXPR and
  * FIELD are looked up in the resolver's `children`.
@@ -48,6 +48,9 @@ struct ph_resolver {
     /* For the parser, may be NULL: the type of the field's value, or PH_VALUE_NONE if any is
      * possible. It lets the parser refuse `count = abc` before the script runs. */
     enum ph_value_type (*type)(const char *field);
+    /* Numbers may be missing or 0 for "none", so they can stand alone and be compared with ''. */
+    bool optional_numbers;
+    const char *suffixed; /* the field whose number has the name of a node as suffix, or NULL */
     /* Only for conditions, else NULL: `count(where EXPR)`, `count(TARGET…)` and `child ID FIELD`.
      * `count` gets a TARGET as an expression that uses the fields id, tag and node. */
     const struct ph_resolver *children; /* resolver for EXPR and FIELD */

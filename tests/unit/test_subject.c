@@ -17,10 +17,12 @@
 #include "engine/strategy/strategy.h"
 #include "ipc/command/child_row.h"
 #include "ipc/command/command_run.h"
+#include "ipc/command/command_watch.h"
 #include "ipc/command/condition.h"
 #include "ipc/command/pick.h"
 #include "ipc/command/plan.h"
 #include "ipc/command/target.h"
+#include "ipc/command/top_fields.h"
 
 /* A hub of three nodes, made by hand: n1 is this one, n2 is in the view, n3 is down. */
 struct fixture {
@@ -289,6 +291,63 @@ static void conditions_see_children_of_all_nodes(void **state)
     assert_true(holds(fixture, "child f state = ''"));
 }
 
+/* The numbers of a child are compared with each other, and with those of the hub. They may be
+ * missing, so they can also stand alone and be compared with the empty text. */
+static void numbers_of_children_are_compared(void **state)
+{
+    struct fixture *fixture = *state;
+    assert_true(holds(fixture, "child a restarts > locks"));
+    assert_false(holds(fixture, "child a restarts <= locks"));
+    expect(state, "a b", "restarts < epoch", "a b");
+    expect(state, "a d", "restarts", "a");
+    expect(state, "a b", "not pid and pid = '' and restarts != ''", "a b");
+    expect(state, "a d", "epoch = 7.n2 and epoch != 7.n1 and epoch >= 7 and epoch =~ ^7", "a");
+}
+
+static void assert_refused(const struct ph_resolver *resolver, const char *text, const char *said)
+{
+    struct words words = {0};
+    struct ph_expr *expr;
+    struct ph_script_error error;
+    struct ph_text out = PH_TEXT_INIT;
+    read_words(&words, text);
+    if (ph_expr_parse(words.copy, words.count, resolver, &expr, &error) != PH_EUSAGE)
+        fail_msg("not refused: %s", text);
+    ph_text_printf(&out, "%u: %s", error.column, error.error.text);
+    assert_string_equal(ph_text_str(&out), said);
+    ph_text_fini(&out);
+    ph_script_destroy(words.script);
+}
+
+#define NUMBER " is compared with a number, a duration or a size, not "
+
+/* A comparison that no value could satisfy is refused, with its place and what to write. */
+static void senseless_comparisons_are_refused(void **state)
+{
+    (void)state;
+    const struct ph_resolver *child = &ph_child_resolver, *hub = &ph_condition_resolver;
+    assert_refused(child, "restarts < wanted", "12: restarts" NUMBER "wanted");
+    assert_refused(child, "pid != state", "8: pid" NUMBER "state");
+    assert_refused(child, "queue > ''", "9: queue" NUMBER "''");
+    assert_refused(child, "restarts = 17.n1", "12: restarts" NUMBER "17.n1");
+    assert_refused(hub, "child a uptime > long", "18: uptime" NUMBER "long");
+    assert_refused(hub, "count(where restarts < children) = 0", "24: restarts" NUMBER "children");
+    assert_refused(hub, "nodes = ''", "9: nodes" NUMBER "''");
+    assert_refused(
+        child, "epoch = banana",
+        "9: epoch is compared with a number, or one with a node as in 17.n1, not banana");
+    assert_refused(hub, "child a epoch > 17.n1",
+                   "17: epoch takes a node only with = and !=: write 17, not 17.n1");
+    assert_refused(&ph_top_resolver, "epoch <= 5.n2",
+                   "10: epoch takes a node only with = and !=: write 5, not 5.n2");
+    assert_refused(child, "primary > false",
+                   "11: primary is true or false: compare it with = or !=");
+    assert_refused(&ph_event_resolver, "seq > last", "7: seq" NUMBER "last");
+    assert_refused(&ph_timeline_resolver, "priority = high", "12: priority" NUMBER "high");
+    assert_refused(&ph_timeline_resolver, "trouble = much",
+                   "11: trouble is compared with true or false, not much");
+}
+
 static void replicate(struct fixture *fixture, const char *id, uint16_t member, enum ph_state state)
 {
     struct ph_directory *directory = fixture->host.hub.directory;
@@ -510,6 +569,8 @@ int main(void)
         TEST(lost_and_missing_placements_have_states),
         TEST(rows_show_the_placement_that_speaks),
         TEST(conditions_see_children_of_all_nodes),
+        TEST(numbers_of_children_are_compared),
+        TEST(senseless_comparisons_are_refused),
         TEST(expression_holds_for_the_primary_or_a_replica),
         TEST(targets_and_values_are_those_of_the_primary),
         TEST(only_waits_for_replicas_are_timed),
