@@ -7,25 +7,24 @@
 #include "engine/base/base.h"
 #include "engine/node/host.h"
 #include "engine/node/node.h"
+#include "ipc/command/command_run.h"
 #include "ipc/command/target.h"
 
 enum field_type { FIELD_U64, FIELD_U32, FIELD_U8, FIELD_BOOL, FIELD_TEXT };
 
-/* Fields that are members of the snapshot. */
+/* Fields of the hub, as members of struct ph_condition. */
 static const struct {
     const char *name;
     enum field_type type;
     size_t offset;
 } fields[] = {
-#define FIELD(field_name, field_type, member)                                                    \
-    {                                                                                            \
-        .name = (field_name), .type = (field_type), .offset = offsetof(struct ph_status, member) \
+#define AT(field_name, field_type, member)              \
+    {                                                   \
+        .name = (field_name), .type = (field_type),     \
+        .offset = offsetof(struct ph_condition, member) \
     }
-#define STATE(field_name, state)                                                    \
-    {                                                                               \
-        .name = (field_name), .type = FIELD_U64,                                    \
-        .offset = offsetof(struct ph_status, by_state) + (state) * sizeof(uint64_t) \
-    }
+#define FIELD(field_name, field_type, member) AT(field_name, field_type, status.member)
+#define STATE(field_name, state) FIELD(field_name, FIELD_U64, by_state[state])
     FIELD("count", FIELD_U64, children),
     FIELD("children", FIELD_U64, children),
     FIELD("local", FIELD_U64, local),
@@ -57,6 +56,9 @@ static const struct {
     FIELD("gave_up", FIELD_U64, gave_up),
     FIELD("conflicts", FIELD_U64, conflicts),
     FIELD("locked", FIELD_BOOL, level), /* any level above 0, see read_field */
+    AT("quorum_seen", FIELD_U64, quorum_seen),
+    AT("quorum_needed", FIELD_U64, quorum_needed),
+#undef AT
 #undef FIELD
 #undef STATE
 };
@@ -84,9 +86,9 @@ static enum ph_value_type condition_type(const char *field)
     return fields[at].type == FIELD_BOOL ? PH_VALUE_BOOL : PH_VALUE_NUMBER;
 }
 
-static void read_field(const struct ph_status *status, size_t at, struct ph_value *value)
+static void read_field(const struct ph_condition *condition, size_t at, struct ph_value *value)
 {
-    const char *place = (const char *)status + fields[at].offset;
+    const char *place = (const char *)condition + fields[at].offset;
     *value = (struct ph_value){.type = PH_VALUE_NUMBER};
     switch (fields[at].type) {
     case FIELD_U64:
@@ -118,7 +120,8 @@ static void condition_value(void *subject, const char *field, struct ph_value *v
     size_t at = find(field);
     *value = (struct ph_value){.type = PH_VALUE_NONE};
     if (at < PH_COUNT_OF(fields))
-        read_field(&condition->status, at, value);
+        read_field(condition, at, value);
+    condition->timed |= strncmp(field, "quorum_", 7) == 0;
 }
 
 struct tally {
@@ -182,8 +185,9 @@ const struct ph_resolver ph_condition_resolver = {
     .fields =
         "count, nodes, migrating, settled, locked, partitioned, paused, children, local, starting, "
         "running, backoff, stopping, moving, failed, unknown, level, holder, reason, locks, "
-        "held, discarded, refused, expired, events, steps, starts, restarts, gave_up, conflicts, "
-        "count(TARGET or where EXPR), child ID FIELD",
+        "held, held_total, discarded, refused, expired, events, steps, starts, restarts, gave_up, "
+        "conflicts, "
+        "quorum_seen, quorum_needed, count(TARGET or where EXPR), child ID FIELD",
     .value = condition_value,
     .type = condition_type,
     .children = &ph_child_resolver,
@@ -207,6 +211,9 @@ bool ph_condition_holds(struct ph_condition *condition, const struct ph_expr *ex
     condition->timed = false;
     condition->child.now_ms = ph_now_ms();
     ph_status(condition->hub, &condition->status);
+    struct ph_quorum quorum = ph_hub_quorum(condition->hub);
+    condition->quorum_seen = quorum.seen;
+    condition->quorum_needed = quorum.needed;
     if (!ph_hub_directory(condition->hub)) /* all children are on this node */
         condition->status.local = condition->status.children;
     return ph_expr_holds(expr, &ph_condition_resolver, condition);

@@ -3,8 +3,9 @@
  *
  * All fields of one evaluation come from the same status snapshot of the hub. `count(…)` and
  * `child ID FIELD` read the registry or the directory. Some of their fields change without a new
- * snapshot, for example the queue or uptime of a child, and all those of a replica. `timed` is set
- * if the condition uses such a field: then `wait` also has to evaluate it regularly.
+ * snapshot, for example the queue or uptime of a child, all those of a replica, and the sizes of
+ * the quorum. `timed` is set if the condition uses such a field: then `wait` also has to evaluate
+ * it regularly.
  */
 #ifndef PH_IPC_COMMAND_CONDITION_H
 #define PH_IPC_COMMAND_CONDITION_H
@@ -20,6 +21,7 @@ extern const struct ph_resolver ph_condition_resolver;
 struct ph_condition {
     struct ph_hub *hub;
     struct ph_status status;
+    uint64_t quorum_seen, quorum_needed; /* taken with the snapshot, which lacks them */
     struct ph_subject child;
     struct ph_text text; /* text of the last field of a child */
     bool timed;

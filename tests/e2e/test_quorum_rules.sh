@@ -43,5 +43,6 @@ node_kill n2
 eventually 10 runs service 0
 on n1 status
 json 'v[0]["partitioned"] and v[0]["quorum_seen"] == 1 and v[0]["quorum_needed"] == 2'
+on n1 'assert quorum_seen = 1 and quorum_needed = 2 and quorum_seen < quorum_needed'
 on n1 'hub set dynamic.window=1s'
 eventually 10 runs service 6

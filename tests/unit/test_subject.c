@@ -348,6 +348,14 @@ static void senseless_comparisons_are_refused(void **state)
                    "11: trouble is compared with true or false, not much");
 }
 
+/* The sizes of the quorum may change without a new status. */
+static void waits_for_the_quorum_are_timed(void **state)
+{
+    assert_true(evaluate(*state, "quorum_seen = 2").timed);
+    assert_true(evaluate(*state, "nodes >= quorum_needed").timed);
+    assert_false(evaluate(*state, "nodes = 2").timed);
+}
+
 static void replicate(struct fixture *fixture, const char *id, uint16_t member, enum ph_state state)
 {
     struct ph_directory *directory = fixture->host.hub.directory;
@@ -571,6 +579,7 @@ int main(void)
         TEST(conditions_see_children_of_all_nodes),
         TEST(numbers_of_children_are_compared),
         TEST(senseless_comparisons_are_refused),
+        TEST(waits_for_the_quorum_are_timed),
         TEST(expression_holds_for_the_primary_or_a_replica),
         TEST(targets_and_values_are_those_of_the_primary),
         TEST(only_waits_for_replicas_are_timed),
