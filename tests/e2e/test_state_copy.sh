@@ -40,6 +40,13 @@ eventually has_event copy_kept again
 expect_code 0 attach 'stop c-2'
 eventually is_copied
 
+# A failure that a later copy has mended is not reported at the end.
+end_by TERM
+expect_code 0 is_copied
+expect_code 1 grep 'may lack' "$DIR/n1.log"
+begin
+eventually is_copied
+
 # The disk is lost. The node comes up empty, and leaves the copy alone, also at its end.
 end_by KILL
 rm -r "$state"
