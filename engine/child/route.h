@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #define PH_ROUTE_CLOSED UINT64_C(0x80000000)
+#define PH_ROUTE_DRAINED UINT64_C(0x40000000) /* closed for good, and the mailbox stays empty */
 
 static inline uint32_t ph_route_key(_Atomic uint64_t *route)
 {

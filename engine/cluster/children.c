@@ -174,7 +174,7 @@ static bool child_gone(struct ph_hub *hub, struct ph_child *child)
     }
     ph_move_child_gone(hub, entry);
     ph_merge_child_gone(hub, entry);
-    bool kept = ph_mail_child_gone(hub, entry, child);
+    bool kept = ph_parting_keep(hub, entry, child);
     child->entry = kept ? child->entry : 0; /* its last messages are fetched for that entry */
     entry->has_child = false;
     ph_rivals_forget(entry);

@@ -82,6 +82,7 @@ void ph_cluster_destroy(struct ph_hub *hub)
     ph_spread_fini(hub);
     ph_balancer_fini(hub);
     ph_gossip_fini(cluster);
+    ph_parting_fini(hub);
     ph_mail_fini(hub);
     for (uint16_t slot = 0; slot < cluster->count; slot++) {
         ph_hub_finish_op(hub, cluster->members[slot]->drain, PH_ESTOPPING, "the hub is ending");
@@ -234,8 +235,8 @@ void ph_cluster_read_dispatch(struct ph_hub *hub, struct ph_member *member, stru
 bool ph_cluster_has_work(const struct ph_hub *hub)
 {
     return hub->cluster && (ph_cluster_reconcile_has_work(hub) || ph_moves_waiting(hub) ||
-                            hub->cluster->mail.fetching || ph_cluster_sync_has_work(hub) ||
-                            ph_journal_has_work(hub));
+                            ph_parting_has_work(&hub->cluster->mail.parting) ||
+                            ph_cluster_sync_has_work(hub) || ph_journal_has_work(hub));
 }
 
 void ph_cluster_work(struct ph_hub *hub)
@@ -245,8 +246,7 @@ void ph_cluster_work(struct ph_hub *hub)
     ph_moves_work_review(hub);
     ph_moves_work_ready(hub);
     ph_moves_work_waiting(hub);
-    if (hub->cluster->mail.fetching)
-        ph_mail_fetch_last(hub);
+    ph_parting_work(hub);
     ph_cluster_sync_work(hub);
     ph_journal_work(hub);
 }
@@ -280,7 +280,7 @@ void ph_cluster_end_step(struct ph_hub *hub)
     for (uint16_t slot = 1; slot < cluster->count; slot++)
         ph_cluster_send_told(hub, cluster->members[slot]);
     ph_cluster_flush_full(hub);
-    ph_mail_begin_grace(hub);
+    ph_parting_begin_grace(hub);
     ph_cluster_review_leave(hub);
     ph_cluster_check_drains(hub);
     if (!ph_cluster_has_work(hub))

@@ -37,7 +37,7 @@ static void forget_flush(struct ph_member *member)
 bool ph_mail_has_ended(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    bool ended = !cluster->mail.parting && !cluster->mail.parted;
+    bool ended = !cluster->mail.parting.next && !cluster->mail.parting.present;
     if (!ended)
         return false;
     if (!cluster->mail.flush_ms)

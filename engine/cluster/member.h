@@ -139,8 +139,8 @@ struct ph_member {
     /* Intents to send first at the end of this step, see ph_intents_tell; or NULL. */
     struct ph_intents *told;
 
-    /* By requests.c, move.c, move_batch.c, messages.c, flush.c, merge.c: records that outbox.c
-     * sends after the step. */
+    /* By requests.c, move.c, move_batch.c, messages.c, calls.c, flush.c, merge.c: records that
+     * outbox.c sends after the step. */
     struct ph_batch requests, move_requests, move_replies, mail, answers, merge_requests,
         merge_replies;
 
@@ -150,7 +150,7 @@ struct ph_member {
     /* By merge.c: */
     struct ph_merge_window *merge_window; /* merges that it has sent; NULL: none yet */
 
-    /* By messages.c, flush.c: */
+    /* By calls.c, flush.c: */
     uint64_t flush;   /* number of the flush that it was asked for; 0: none */
     bool asked_flush; /* it has answered the flush */
 

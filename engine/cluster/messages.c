@@ -16,16 +16,9 @@ enum {
     HOPS_MAX = 64,       /* then the nodes disagree on where the child is, and the message waits */
     OUT_AT_A_TIME = 512, /* waiting messages that are handled in one step */
     RECORDS_MAX = 1 << 20,
-    TEXT_MAX = 500,
-};
-
-/* A call of this node that another node will answer. */
-struct ph_call_waiting {
-    struct ph_call_waiting *next;
-    uint64_t token;
-    struct ph_op *op;
-    uint16_t member;
-    bool with_move; /* it moves with its child, and the result of the move decides about it */
+    /* Number and size of the waiting calls that go with a state. */
+    CALLS_ALONG = 32,
+    CALL_ALONG_BYTES = 4096,
 };
 
 void ph_mail_begin_anew(struct ph_cluster *cluster)
@@ -38,101 +31,6 @@ uint32_t ph_mail_next_route_key(struct ph_cluster *cluster)
     if (++cluster->mail.route_keys == 0)
         cluster->mail.route_keys = 1;
     return cluster->mail.route_keys;
-}
-
-/* ---- Calls to other nodes ------------------------------------------------------------------- */
-
-static uint64_t expect_answer(struct ph_hub *hub, struct ph_op *op, uint16_t member, bool with_move)
-{
-    struct ph_cluster *cluster = hub->cluster;
-    struct ph_call_waiting *call = ph_alloc(sizeof *call);
-    call->token = ph_cluster_number(cluster);
-    call->op = op;
-    call->member = member;
-    call->with_move = with_move;
-    struct ph_call_waiting **bucket = &cluster->mail.calls[call->token % PH_CALL_BUCKETS];
-    call->next = *bucket;
-    *bucket = call;
-    return call->token;
-}
-
-static struct ph_op *take_call(struct ph_cluster *cluster, uint64_t token)
-{
-    struct ph_call_waiting **link = &cluster->mail.calls[token % PH_CALL_BUCKETS];
-    while (*link && (*link)->token != token)
-        link = &(*link)->next;
-    struct ph_call_waiting *call = *link;
-    if (!call)
-        return NULL;
-    struct ph_op *op = call->op;
-    *link = call->next;
-    ph_free(call);
-    return op;
-}
-
-/* Fails the calls to a member, or all of them (PH_NO_MEMBER), except those that move with a
- * child. */
-static void fail_calls(struct ph_hub *hub, uint16_t member, int code, const char *why)
-{
-    struct ph_cluster *cluster = hub->cluster;
-    for (unsigned i = 0; i < PH_CALL_BUCKETS; i++) {
-        struct ph_call_waiting **link = &cluster->mail.calls[i];
-        while (*link) {
-            struct ph_call_waiting *call = *link;
-            if (member != PH_NO_MEMBER && (call->member != member || call->with_move)) {
-                link = &call->next;
-                continue;
-            }
-            *link = call->next;
-            ph_hub_finish_op(hub, call->op, code, why);
-            ph_free(call);
-        }
-    }
-}
-
-/* The call has moved with its child, which has arrived: from now on it fails if that member is
- * lost. */
-static void stay_with_member(struct ph_cluster *cluster, uint64_t token)
-{
-    for (struct ph_call_waiting *call = cluster->mail.calls[token % PH_CALL_BUCKETS]; call;
-         call = call->next)
-        if (call->token == token)
-            call->with_move = false;
-}
-
-/* ---- Calls from other nodes ------------------------------------------------------------------ */
-
-/* The caller on another node that an op of this node answers. */
-struct caller {
-    struct ph_hub *hub;
-    uint64_t peer, token;
-    bool silent; /* another node answers the call */
-};
-
-/* Called on the thread that completes the op. The hub exists as long as the child that answers. */
-static void answered(void *arg, struct ph_op *op)
-{
-    struct caller *caller = arg;
-    if (caller->silent) {
-        ph_free(caller);
-        return;
-    }
-    struct ph_event *event = ph_event_create(PH_EVENT_ANSWER);
-    const struct ph_op_result *result = ph_op_result(op);
-    event->answer.peer = caller->peer;
-    event->answer.token = caller->token;
-    event->answer.code = result->code;
-    event->answer.text = ph_copy_text(result->text, strlen(result->text));
-    ph_text_append(&event->answer.reply, result->reply, result->reply_length);
-    caller->hub->post(caller->hub, event);
-    ph_free(caller);
-}
-
-/* The message is dropped here without an answer to its caller. */
-static void silence(const struct ph_routed_message *message)
-{
-    if (message->box && message->box->op && message->box->op->done_fn == answered)
-        ((struct caller *)message->box->op->done_arg)->silent = true;
 }
 
 /* ---- Messages that wait for a child ---------------------------------------------------------- */
@@ -171,6 +69,13 @@ static void drop(struct ph_hub *hub, struct ph_routed_message *message, int code
     hub->cluster->mail.dropped++;
     ph_message_box_destroy(message->box, code, why);
     message->box = NULL;
+}
+
+/* The message will be dropped here without an answer to its caller. */
+static void silence(const struct ph_routed_message *message)
+{
+    if (message->box)
+        ph_calls_silence(message->box->op);
 }
 
 static void drop_all(struct ph_hub *hub, struct ph_routed_messages *messages, int code,
@@ -284,28 +189,42 @@ void ph_mail_lost(struct ph_hub *hub, uint16_t member)
     cluster->mail.lost_ms = hub->now_ms;
     if (cluster->mail.mails) /* missing messages may have been lost */
         look_again(hub, cluster->dead_after_ms);
-    fail_calls(hub, member, PH_ECONNECTION, "the child's node was lost before it answered");
+    ph_calls_fail(hub, member, PH_ECONNECTION, "the child's node was lost before it answered");
 }
 
 /* ---- Receiving and forwarding ---------------------------------------------------------------- */
+
+/* Does the message have to be put in order? One of this node does while earlier ones may be under
+ * way, and gets its number then. */
+static bool is_numbered(struct ph_hub *hub, struct ph_entry *entry,
+                        struct ph_routed_message *message)
+{
+    if (!message->origin && ph_entry_rare(entry)->mail && ph_entry_rare(entry)->mail->stream)
+        ph_order_stamp(hub, ph_entry_rare(entry)->mail, message, NULL);
+    return message->origin;
+}
+
+static void put_in_order(struct ph_hub *hub, struct ph_entry *entry,
+                         const struct ph_routed_message *message, struct ph_routed_messages *due)
+{
+    struct ph_mail *mail = mail_of(hub, entry);
+    ph_order_receive(hub, mail, message, due);
+    if (mail->early)
+        look_again(hub, hub->cluster->dead_after_ms);
+}
 
 static void receive(struct ph_hub *hub, struct ph_entry *entry, struct ph_routed_message *message)
 {
     struct ph_routed_messages due;
     struct ph_routed_message next;
-    if (!message->origin && ph_entry_rare(entry)->mail && ph_entry_rare(entry)->mail->stream)
-        ph_order_stamp(hub, ph_entry_rare(entry)->mail, message, NULL);
-    if (!message->origin) {
+    if (!is_numbered(hub, entry, message)) {
         deliver(hub, ph_entry_child(entry), message);
         return;
     }
-    struct ph_mail *mail = mail_of(hub, entry);
     ph_routed_messages_init(&due);
-    ph_order_receive(hub, mail, message, &due);
+    put_in_order(hub, entry, message, &due);
     while (ph_routed_messages_take(&due, &next))
         deliver(hub, ph_entry_child(entry), &next);
-    if (mail->early)
-        look_again(hub, hub->cluster->dead_after_ms);
 }
 
 /* MAIL, after the head: number of a call (0: none), bytes or nil. */
@@ -323,7 +242,7 @@ static void send_to(struct ph_hub *hub, struct ph_member *member, struct ph_entr
         ph_pack_nil(records);
         return;
     }
-    ph_pack_uint(records, box->op ? expect_answer(hub, box->op, member->slot, false) : 0);
+    ph_pack_uint(records, box->op ? ph_calls_expect(hub, box->op, member, false) : 0);
     ph_pack_bin(records, box->data, box->length);
     box->op = NULL;
     ph_message_box_destroy(box, 0, NULL);
@@ -499,74 +418,26 @@ static void put_first(struct ph_mail *mail, struct ph_routed_messages *unread)
     ph_routed_messages_init(unread);
 }
 
-/* If the child is still wanted, its unread messages are for its next instance, here or elsewhere.
- * Else they fail. */
-bool ph_mail_child_gone(struct ph_hub *hub, struct ph_entry *entry, struct ph_child *child)
+void ph_mail_collect(struct ph_hub *hub, struct ph_entry *entry, struct ph_child *child)
 {
-    struct ph_cluster *cluster = hub->cluster;
     struct ph_routed_messages unread;
-    bool moved = ph_child_state(child) == PH_STATE_MOVING;
-    if (ph_entry_spec_rcu(entry) && !hub->fenced && (moved || !hub->stopping)) {
-        ph_entry_edit_more(entry)->parting++;
-        child->next_retracted = cluster->mail.parting;
-        cluster->mail.parting = child;
-        return true;
-    }
     ph_routed_messages_init(&unread);
     take_unread(child, &unread);
-    drop_all(hub, &unread, PH_EGONE, "the child was stopped before it read the message");
-    return false;
+    if (unread.first)
+        put_first(mail_of(hub, entry), &unread);
 }
 
-/* One slice. Each child that is finished here was kept by ph_mail_child_gone. */
-void ph_mail_fetch_last(struct ph_hub *hub)
+void ph_mail_refuse_unread(struct ph_hub *hub, struct ph_child *child)
 {
-    struct ph_cluster *cluster = hub->cluster;
-    for (unsigned i = 0; i < PH_RECONCILE_SLICE && cluster->mail.parted; i++) {
-        struct ph_child *child = cluster->mail.parted;
-        struct ph_entry *entry = ph_child_entry(child);
-        struct ph_routed_messages unread;
-        cluster->mail.parted = child->next_retracted;
-        ph_child_prefetch(child->next_retracted);
-        ph_routed_messages_init(&unread);
-        take_unread(child, &unread);
-        ph_registry_release(hub->registry, child);
-        /* An entry with ended instances is not purged before this. */
-        ph_entry_edit_more(entry)->parting--;
-        if (unread.first)
-            put_first(mail_of(hub, entry), &unread);
-        if (ph_entry_spec_rcu(entry))
-            ph_mail_look(hub, entry);
-        else
-            ph_mail_drop(hub, entry, PH_EGONE, "the child was stopped before it read the message");
-    }
-    cluster->mail.fetching = cluster->mail.parted;
-}
-
-void ph_mail_begin_grace(struct ph_hub *hub)
-{
-    struct ph_cluster *cluster = hub->cluster;
-    if (!cluster->mail.parting || cluster->mail.parted)
-        return;
-    cluster->mail.parted = cluster->mail.parting;
-    cluster->mail.parting = NULL;
-    hub->ports.work->await_grace(hub->ports.context);
-}
-
-static void release_all(struct ph_hub *hub, struct ph_child *child)
-{
-    while (child) {
-        struct ph_child *next = child->next_retracted;
-        ph_registry_release(hub->registry, child);
-        child = next;
-    }
+    struct ph_routed_messages unread;
+    ph_routed_messages_init(&unread);
+    take_unread(child, &unread);
+    drop_all(hub, &unread, PH_EGONE, PH_MAIL_UNREAD);
 }
 
 void ph_mail_fini(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    release_all(hub, cluster->mail.parting);
-    release_all(hub, cluster->mail.parted);
     while (cluster->mail.mails) {
         struct ph_mail *mail = cluster->mail.mails;
         ph_order_take_early(hub, mail, &mail->waiting);
@@ -575,19 +446,60 @@ void ph_mail_fini(struct ph_hub *hub)
         drop_all(hub, &mail->waiting, PH_ESTOPPING, "the hub is ending");
         free_mail(mail);
     }
-    fail_calls(hub, PH_NO_MEMBER, PH_ESTOPPING, "the hub is ending");
+    ph_calls_fail(hub, PH_NO_MEMBER, PH_ESTOPPING, "the hub is ending");
 }
 
 /* ---- Unread messages move with their child --------------------------------------------------- */
 
-void ph_mail_take_unread(struct ph_hub *hub, struct ph_child *child, uint16_t member,
+/* Would a waiting message pass one that is still in a mailbox, or bring too many along? */
+static bool may_pass(const struct ph_child *child, const struct ph_routed_messages *unread)
+{
+    const struct ph_entry *entry = ph_child_entry(child);
+    struct ph_child_info info;
+    ph_child_figures_rcu(child, &info);
+    return !info.queue && !ph_entry_more(entry)->parting && !ph_entry_rare(entry)->mail->early &&
+           unread->count + CALLS_ALONG <= PH_MAILBOX_MAX;
+}
+
+static bool is_small_call(const struct ph_routed_message *message)
+{
+    return message && message->box && message->box->op && message->box->length <= CALL_ALONG_BYTES;
+}
+
+/* Adds the calls that have come during the pause, as if they had come before it. That spares their
+ * callers two trips. Other messages stay: nobody would learn if they were lost with the target. */
+static void take_calls_along(struct ph_hub *hub, struct ph_child *child,
+                             struct ph_routed_messages *unread)
+{
+    struct ph_entry *entry = ph_child_entry(child);
+    struct ph_mail *mail = ph_entry_rare(entry)->mail;
+    struct ph_routed_messages due;
+    struct ph_routed_message call;
+    if (!mail || !may_pass(child, unread))
+        return;
+    ph_routed_messages_init(&due);
+    for (unsigned i = 0; i < CALLS_ALONG && is_small_call(mail->waiting.first); i++) {
+        ph_routed_messages_take(&mail->waiting, &call);
+        if (is_numbered(hub, entry, &call))
+            put_in_order(hub, entry, &call, &due);
+        else
+            ph_routed_messages_add(&due, &call);
+    }
+    while (ph_routed_messages_take(&due, &call))
+        ph_routed_messages_add(unread, &(struct ph_routed_message){.box = call.box});
+}
+
+void ph_mail_take_unread(struct ph_hub *hub, struct ph_child *child, uint16_t member, bool hot,
                          struct ph_routed_messages *unread)
 {
     take_unread(child, unread);
+    if (hot)
+        take_calls_along(hub, child, unread);
     for (struct ph_routed_message *message = unread->first; message; message = message->next) {
         if (!message->box->op)
             continue;
-        message->token = expect_answer(hub, message->box->op, member, true);
+        message->token =
+            ph_calls_expect(hub, message->box->op, hub->cluster->members[member], true);
         message->box->op = NULL;
     }
 }
@@ -599,7 +511,7 @@ static void take_back_calls(struct ph_hub *hub, struct ph_routed_messages *unrea
     for (struct ph_routed_message *message = unread->first; message; message = message->next) {
         if (!message->token)
             continue;
-        message->box->op = take_call(hub->cluster, message->token);
+        message->box->op = ph_calls_take(&hub->cluster->mail.calls, message->token);
         if (message->box->op)
             continue;
         ph_message_box_destroy(message->box, 0, NULL);
@@ -628,7 +540,7 @@ void ph_mail_forget_unread(struct ph_hub *hub, struct ph_routed_messages *unread
     while (ph_routed_messages_take(unread, &message)) {
         ph_message_box_destroy(message.box, 0, NULL);
         if (message.token)
-            stay_with_member(hub->cluster, message.token);
+            ph_calls_stay(&hub->cluster->mail.calls, message.token);
     }
 }
 
@@ -668,24 +580,13 @@ void ph_cluster_on_send(struct ph_hub *hub, struct ph_event *event)
     }
 }
 
-static struct ph_op *remote_op(struct ph_hub *hub, const struct ph_member *member, uint64_t token)
-{
-    struct caller *caller = ph_alloc(sizeof *caller);
-    *caller = (struct caller){.hub = hub, .peer = member->info.peer, .token = token};
-    struct ph_op *op = ph_op_create();
-    op->done_fn = answered;
-    op->done_arg = caller;
-    ph_op_put(op); /* nobody waits for this op; its completion calls `answered` */
-    return op;
-}
-
 static struct ph_message_box *make_box(struct ph_hub *hub, const struct ph_member *member,
                                        uint64_t token, const void *data, size_t length)
 {
     struct ph_message_box *box =
         ph_message_box_create(token ? PH_MESSAGE_CALL : PH_MESSAGE_CAST, data, length);
     if (box && token)
-        box->op = remote_op(hub, member, token);
+        box->op = ph_calls_relay(hub, member, token);
     hub->cluster->mail.dropped += !box;
     return box;
 }
@@ -727,8 +628,10 @@ void ph_mail_put_unread(struct ph_hub *hub, struct ph_child *child,
                         struct ph_routed_messages *unread)
 {
     struct ph_routed_message message;
-    while (ph_routed_messages_take(unread, &message))
+    while (ph_routed_messages_take(unread, &message)) {
+        message.box->op = ph_calls_reclaim(hub, message.box->op);
         deliver(hub, child, &message);
+    }
 }
 
 void ph_cluster_read_mail(struct ph_hub *hub, struct ph_member *member, struct ph_unpack *frame)
@@ -754,42 +657,8 @@ void ph_cluster_read_mail(struct ph_hub *hub, struct ph_member *member, struct p
         }
         if (!empty)
             message.box = make_box(hub, member, token, data, length);
+        if (message.box)
+            message.box->op = ph_calls_reclaim(hub, message.box->op);
         ph_mail_route(hub, id, id_length, &message);
-    }
-}
-
-/* ANSWER, per record: number of the call, code, text, reply. */
-void ph_cluster_on_answer(struct ph_hub *hub, struct ph_event *event)
-{
-    struct ph_member *member =
-        hub->cluster ? ph_member_by_peer(hub->cluster, event->answer.peer) : NULL;
-    if (!member || !ph_member_is_linked(member))
-        return;
-    struct ph_text *records = &member->answers.records;
-    ph_pack_uint(records, event->answer.token);
-    ph_pack_uint(records, (uint64_t)-event->answer.code);
-    ph_pack_str(records, event->answer.text, strnlen(event->answer.text, TEXT_MAX));
-    ph_pack_bin(records, ph_text_str(&event->answer.reply), event->answer.reply.length);
-    member->answers.count++;
-}
-
-void ph_cluster_read_answer(struct ph_hub *hub, struct ph_member *member, struct ph_unpack *frame)
-{
-    uint32_t count = ph_unpack_array(frame, RECORDS_MAX);
-    for (uint32_t i = 0; i < count; i++) {
-        size_t text_length, length;
-        char text[TEXT_MAX + 1];
-        uint64_t token = ph_unpack_uint(frame, UINT64_MAX);
-        int code = -(int)ph_unpack_uint(frame, 1 << 16);
-        const char *why = ph_unpack_str(frame, TEXT_MAX, &text_length);
-        const void *reply = ph_unpack_bin(frame, PH_MESSAGE_BYTES_MAX, &length);
-        if (frame->broken)
-            return;
-        member->asked_flush |= token == member->flush;
-        struct ph_op *op = take_call(hub->cluster, token);
-        memcpy(text, why, text_length);
-        text[text_length] = '\0';
-        ph_op_set_reply(op, reply, length);
-        ph_hub_finish_op(hub, op, code, code ? text : NULL);
     }
 }

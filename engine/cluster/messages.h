@@ -8,6 +8,8 @@
  *                     is known where the child is
  *   message_order.c   the order: messages of one node to one child are handled once, in the order
  *                     in which they were sent
+ *   calls.c           the way of an answer back to its caller
+ *   parting.c         the last messages of an instance that has left
  *   flush.c           the end: nothing is in transit to a node that leaves
  *
  * While messages to a child are in transit, its direct *route* is closed: local senders then use
@@ -24,9 +26,10 @@
 
 #include "engine/base/pack.h"
 #include "engine/child/kind.h"
+#include "engine/cluster/calls.h"
+#include "engine/cluster/parting.h"
 #include "engine/hub/hooks.h"
 
-struct ph_call_waiting;
 struct ph_child;
 struct ph_cluster;
 struct ph_entry;
@@ -81,24 +84,18 @@ struct ph_mail {
     struct ph_routed_messages waiting; /* messages that wait until it is known where the child is */
 };
 
-enum { PH_CALL_BUCKETS = 256 };
-
 /* The messages of a hub. */
 struct ph_mail_desk {
     struct ph_mail *mails;     /* of all children that have some */
     struct ph_hub_timer timer; /* gives up missing messages, and tries again to send waiting ones */
-    /* Ended instances. Other threads may still send to them, so their last messages are collected
-     * after a grace period: `parting` wait for the next one … */
-    struct ph_child *parting;
-    struct ph_child *parted;    /* … `parted` for the present one */
-    bool fetching;              /* that one is over */
+    struct ph_parting parting;
     uint64_t flush_ms;          /* when the other nodes were asked for the flush; 0: not yet */
     uint32_t route_keys;        /* last key given to a route */
     uint64_t renewals, returns; /* how often nodes were lost; how often they have returned */
     uint64_t early;             /* number of messages that arrived early */
     uint64_t lost_ms;           /* when a node or a session was lost last, perhaps with messages */
-    struct ph_call_waiting *calls[PH_CALL_BUCKETS]; /* calls that other nodes will answer */
-    uint64_t dropped, gaps, doubled;                /* counters for `stats` */
+    struct ph_calls calls;
+    uint64_t dropped, gaps, doubled; /* counters for `stats` */
 };
 
 /* ---- Notifications --------------------------------------------------------------------------- */
@@ -124,11 +121,10 @@ void ph_mail_child_returned(struct ph_entry *);
 /* The way to the child may have changed, so waiting messages are tried again. Moves call this when
  * they pause or resume the child. */
 void ph_mail_look(struct ph_hub *, struct ph_entry *);
-/* The child here is being removed. Returns true if it is kept until its last messages were
- * collected after a grace period, and then released by ph_registry_release. */
-bool ph_mail_child_gone(struct ph_hub *, struct ph_entry *, struct ph_child *);
-void ph_mail_begin_grace(struct ph_hub *); /* starts it, at the end of a step */
-void ph_mail_fetch_last(struct ph_hub *);  /* then: collects a slice of the messages */
+/* The mailbox of an ended instance: its messages wait, before all others; or they fail. */
+void ph_mail_collect(struct ph_hub *, struct ph_entry *, struct ph_child *);
+void ph_mail_refuse_unread(struct ph_hub *, struct ph_child *);
+#define PH_MAIL_UNREAD "the child was stopped before it read the message"
 /* This node leaves and has no children any more. Returns true when all messages that were in
  * transit to it have arrived and were forwarded, or after `dead_after`. The first call asks all
  * members for a flush. */
@@ -138,8 +134,9 @@ bool ph_mail_has_ended(struct ph_hub *);
 void ph_mail_answer_flush(struct ph_member *, uint64_t token);
 
 /* Takes the unread messages of a paused child, so that they move with it. Calls among them stay
- * registered here, so that their callers get the answer of the target. */
-void ph_mail_take_unread(struct ph_hub *, struct ph_child *, uint16_t member,
+ * registered here, so that their callers get the answer of the target. A `hot` move also takes the
+ * first calls that wait for it. */
+void ph_mail_take_unread(struct ph_hub *, struct ph_child *, uint16_t member, bool hot,
                          struct ph_routed_messages *);
 void ph_mail_pack_unread(struct ph_text *, const struct ph_routed_messages *);
 /* The move has failed: puts the messages back into the mailbox of `child`, or lets them wait for a

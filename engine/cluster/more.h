@@ -37,7 +37,7 @@ struct ph_more {
     struct ph_claim claim; /* of the instance here, until its placement has it; see rivals.h */
     uint32_t claimed;      /* number of the instance that `claim` belongs to */
 
-    /* By messages.c: */
+    /* By parting.c: */
     uint32_t parting; /* ended instances whose last messages have not been collected yet */
 };
 

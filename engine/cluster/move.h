@@ -80,6 +80,7 @@ struct ph_transfer {
     uint32_t asked_session;   /* session of the last request; 0: none */
     uint32_t sent_session;    /* session in which the state was sent */
     uint64_t sent_generation; /* target's generation at that time */
+    uint64_t grace;           /* the grace period that began after it, see parting.h */
     uint64_t fences;          /* this node's fence count when the move began */
     bool incoming, hot;
     /* After a change of the nodes the assignments of spread.h often differ for a moment. So even

@@ -428,6 +428,7 @@ static void end_if_seen(struct ph_hub *hub, struct ph_transfer *move)
         ph_mail_lose_unread(hub, &move->unread);
     if (!move->places || move->unready)
         record_departure(hub, entry, member);
+    ph_parting_drain(hub, ph_entry_child(entry), move->grace);
     ph_move_finish(hub, move, PH_MOVE_DONE, "");
     ph_super_handle(hub, ph_entry_child(entry), &call);
 }
@@ -548,7 +549,7 @@ void ph_move_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *s
     ph_move_disarm(hub, move);
     ph_move_reserve(hub, move, move->state.length);
     move->phase = PH_MOVE_SENT;
-    ph_mail_take_unread(hub, child, move->member, &move->unread);
+    ph_mail_take_unread(hub, child, move->member, move->hot, &move->unread);
     if (!ph_entry_spec_rcu(ph_child_entry(child))) {
         cancel_standby(hub, move);
         ph_move_discard(hub, move, "stopped meanwhile");
@@ -558,6 +559,7 @@ void ph_move_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *s
         ph_move_bring_back(hub, move, "the node is gone");
     } else {
         request(hub, move, PH_MOVE_TAKE, hashes);
+        move->grace = ph_parting_prepare(hub, child);
         move->sent_session = ph_member_session(cluster->members[move->member]);
         move->sent_generation = cluster->members[move->member]->info.generation;
         if (move->hot && !hub->options.hot_confirm) { /* the answer does not matter */

@@ -105,7 +105,7 @@ struct ph_event {
             uint32_t route;             /* key from ph_route_enter; 0: the message is not counted */
         } send;
         struct {
-            uint64_t peer, token; /* the node and the number of the call that is answered */
+            uint64_t peer, generation, token; /* whose call is answered, and which one */
             int code;
             char *text;
             struct ph_text reply; /* owned */

@@ -259,7 +259,7 @@ static void on_work_done(struct ph_hub *hub, struct ph_event *event)
 {
     (void)event;
     if (hub->cluster)
-        hub->cluster->mail.fetching = true;
+        ph_parting_end_grace(&hub->cluster->mail.parting);
 }
 
 static void on_inspect(struct ph_hub *hub, struct ph_event *event)

@@ -42,7 +42,17 @@ static struct ph_event *take_post(struct fc_node *node)
 static void await_grace(void *context)
 {
     struct fc_node *node = context;
-    fc_post_event(&node->fake.hub, ph_event_create(PH_EVENT_WORK_DONE));
+    node->awaits_grace = node->has_reader;
+    if (!node->awaits_grace)
+        fc_post_event(&node->fake.hub, ph_event_create(PH_EVENT_WORK_DONE));
+}
+
+void fc_end_reading(struct fake_cluster *cluster, unsigned index)
+{
+    struct fc_node *node = cluster->nodes[index];
+    node->has_reader = false;
+    if (node->awaits_grace)
+        await_grace(node);
 }
 
 /* A machine with one processor, all of whose figures are the node's `load`. */

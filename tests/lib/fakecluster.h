@@ -52,6 +52,7 @@ struct fc_node {
     bool lingers;                        /* children that are to stop or be killed do not end */
     bool busy;                           /* children are not saved, … */
     const char *lazy;                    /* … or the one of that id; NULL: none */
+    bool has_reader, awaits_grace;       /* no grace period ends before fc_end_reading */
     bool deaf, defers;       /* merges are not answered; moves are put off, unless forced */
     size_t joins, asked;     /* merges that were asked for; moves that were put off */
     size_t starts, prepares; /* of instances, ever; how many of them stood by first */
@@ -126,6 +127,7 @@ void fc_break(struct fake_cluster *, unsigned a, unsigned b);
 /* Cuts / heals both directions of every pair between the nodes of a bit set and the others. */
 void fc_split(struct fake_cluster *, unsigned side);
 void fc_heal(struct fake_cluster *);
+void fc_end_reading(struct fake_cluster *, unsigned node);
 /* A frame that comes to `to` from `from` as if it had been sent; the text is moved. */
 void fc_inject(struct fake_cluster *, unsigned from, unsigned to, struct ph_text *frame);
 
@@ -191,9 +193,7 @@ void fc_assert_listed_everywhere(const struct fake_cluster *, const char *ids);
 /* No move is under way, and no message. */
 void fc_assert_at_rest(struct fake_cluster *);
 
-/* ---- Shared by the files -------------------------------------------------------------------- */
-
-/* Queues an event for a hub. */
+/* Queues an event for a hub; for the files of this library. */
 void fc_post_event(struct ph_hub *, struct ph_event *);
 
 #endif

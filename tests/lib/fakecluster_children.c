@@ -340,8 +340,7 @@ static void kid_nothing(struct ph_child *child)
 
 static void kid_inspect(const struct ph_child *child, struct ph_child_info *info)
 {
-    (void)child;
-    (void)info;
+    info->queue = !ph_queue_is_empty(&((struct fc_kid *)ph_child_tail(child))->unread);
 }
 
 static bool kid_can_prepare(const struct ph_spec *spec)

@@ -730,8 +730,7 @@ static int kind_deliver(struct ph_child *child, struct ph_message_box *box)
 
 static void kind_inspect(const struct ph_child *child, struct ph_child_info *info)
 {
-    (void)child;
-    (void)info;
+    info->queue = !ph_queue_is_empty(&((struct tail *)ph_child_tail(child))->unread);
 }
 
 static bool kind_can_prepare(const struct ph_spec *spec)

@@ -1,0 +1,206 @@
+/* The calls that other nodes answer, and those that this node answers for them. See calls.h. */
+#include "engine/cluster/calls.h"
+
+#include <string.h>
+
+#include "engine/base/alloc.h"
+#include "engine/base/op.h"
+#include "engine/cluster/inside.h"
+
+enum { RECORDS_MAX = 1 << 20, TEXT_MAX = 500 };
+
+/* The token of a call that goes back: this bit, the slot of its member, the original token. The
+ * slot keeps the tokens of different callers apart. */
+#define GOES_BACK (UINT64_C(1) << 63)
+#define ORIGINAL_BITS 47
+#define ORIGINAL_MASK ((UINT64_C(1) << ORIGINAL_BITS) - 1)
+
+struct ph_call_waiting {
+    struct ph_call_waiting *next;
+    uint64_t token;
+    struct ph_op *op;
+    uint16_t member;
+    bool with_move;
+};
+
+/* Whom a relay answers. Each generation of a hub counts its tokens from 1. */
+struct caller {
+    struct ph_hub *hub;
+    uint64_t peer, generation, token;
+    bool silent;
+};
+
+/* ---- Calls from other nodes ------------------------------------------------------------------ */
+
+/* Called on the thread that completes the op. The hub exists as long as the child that answers. */
+static void answered(void *arg, struct ph_op *op)
+{
+    struct caller *caller = arg;
+    if (caller->silent) {
+        ph_free(caller);
+        return;
+    }
+    struct ph_event *event = ph_event_create(PH_EVENT_ANSWER);
+    const struct ph_op_result *result = ph_op_result(op);
+    event->answer.peer = caller->peer;
+    event->answer.generation = caller->generation;
+    event->answer.token = caller->token;
+    event->answer.code = result->code;
+    event->answer.text = ph_copy_text(result->text, strlen(result->text));
+    ph_text_append(&event->answer.reply, result->reply, result->reply_length);
+    caller->hub->post(caller->hub, event);
+    ph_free(caller);
+}
+
+struct ph_op *ph_calls_relay(struct ph_hub *hub, const struct ph_member *member, uint64_t token)
+{
+    struct caller *caller = ph_alloc(sizeof *caller);
+    *caller = (struct caller){
+        .hub = hub,
+        .peer = member->info.peer,
+        .generation = member->info.generation,
+        .token = token,
+    };
+    struct ph_op *op = ph_op_create();
+    op->done_fn = answered;
+    op->done_arg = caller;
+    ph_op_put(op); /* nobody waits for this op; its completion calls `answered` */
+    return op;
+}
+
+/* NULL: the op is no relay. */
+static struct caller *caller_of(const struct ph_op *op)
+{
+    return op && op->done_fn == answered ? op->done_arg : NULL;
+}
+
+static bool is_from(const struct caller *caller, const struct ph_member *member)
+{
+    return caller->peer == member->info.peer && caller->generation == member->info.generation;
+}
+
+void ph_calls_silence(struct ph_op *op)
+{
+    if (caller_of(op))
+        caller_of(op)->silent = true;
+}
+
+/* ANSWER, per record: token, code, text, reply. */
+void ph_cluster_on_answer(struct ph_hub *hub, struct ph_event *event)
+{
+    struct ph_member *member =
+        hub->cluster ? ph_member_by_peer(hub->cluster, event->answer.peer) : NULL;
+    if (!member || !ph_member_is_linked(member) ||
+        member->info.generation != event->answer.generation)
+        return;
+    struct ph_text *records = &member->answers.records;
+    ph_pack_uint(records, event->answer.token);
+    ph_pack_uint(records, (uint64_t)-event->answer.code);
+    ph_pack_str(records, event->answer.text, strnlen(event->answer.text, TEXT_MAX));
+    ph_pack_bin(records, ph_text_str(&event->answer.reply), event->answer.reply.length);
+    member->answers.count++;
+}
+
+/* ---- Calls to other nodes ------------------------------------------------------------------- */
+
+/* The link that leads to the call, or that ends its bucket. */
+static struct ph_call_waiting **link_to(struct ph_calls *calls, uint64_t token)
+{
+    struct ph_call_waiting **link = &calls->buckets[token % PH_CALL_BUCKETS];
+    while (*link && (*link)->token != token)
+        link = &(*link)->next;
+    return link;
+}
+
+static uint64_t token_for(struct ph_cluster *cluster, const struct ph_op *op,
+                          const struct ph_member *member)
+{
+    const struct caller *caller = caller_of(op);
+    if (!caller || !is_from(caller, member) || caller->token > ORIGINAL_MASK)
+        return ph_cluster_number(cluster);
+    uint64_t token = GOES_BACK | (uint64_t)member->slot << ORIGINAL_BITS | caller->token;
+    /* A call of an earlier generation may still be part of a move. */
+    return *link_to(&cluster->mail.calls, token) ? ph_cluster_number(cluster) : token;
+}
+
+uint64_t ph_calls_expect(struct ph_hub *hub, struct ph_op *op, const struct ph_member *member,
+                         bool with_move)
+{
+    uint64_t token = token_for(hub->cluster, op, member);
+    struct ph_call_waiting **bucket = &hub->cluster->mail.calls.buckets[token % PH_CALL_BUCKETS];
+    struct ph_call_waiting *call = ph_alloc(sizeof *call);
+    *call = (struct ph_call_waiting){*bucket, token, op, member->slot, with_move};
+    *bucket = call;
+    return token;
+}
+
+void ph_calls_stay(struct ph_calls *calls, uint64_t token)
+{
+    struct ph_call_waiting *call = *link_to(calls, token);
+    if (call)
+        call->with_move = false;
+}
+
+static struct ph_op *remove_call(struct ph_call_waiting **link)
+{
+    struct ph_call_waiting *call = *link;
+    struct ph_op *op = call->op;
+    *link = call->next;
+    ph_free(call);
+    return op;
+}
+
+struct ph_op *ph_calls_take(struct ph_calls *calls, uint64_t token)
+{
+    struct ph_call_waiting **link = link_to(calls, token);
+    return *link ? remove_call(link) : NULL;
+}
+
+void ph_calls_fail(struct ph_hub *hub, uint16_t member, int code, const char *why)
+{
+    for (unsigned i = 0; i < PH_CALL_BUCKETS; i++) {
+        struct ph_call_waiting **link = &hub->cluster->mail.calls.buckets[i];
+        while (*link) {
+            if (member == PH_NO_MEMBER || ((*link)->member == member && !(*link)->with_move))
+                ph_hub_finish_op(hub, remove_call(link), code, why);
+            else
+                link = &(*link)->next;
+        }
+    }
+}
+
+/* The relay's empty answer frees the op of the other node. What that one answers in turn finds no
+ * call here any more. */
+struct ph_op *ph_calls_reclaim(struct ph_hub *hub, struct ph_op *op)
+{
+    const struct caller *caller = caller_of(op);
+    if (!caller || !(caller->token & GOES_BACK))
+        return op;
+    struct ph_call_waiting **link =
+        link_to(&hub->cluster->mail.calls, caller->token & ORIGINAL_MASK);
+    if (!*link || !is_from(caller, hub->cluster->members[(*link)->member]))
+        return op;
+    ph_op_complete(op, 0, NULL);
+    return remove_call(link);
+}
+
+void ph_cluster_read_answer(struct ph_hub *hub, struct ph_member *member, struct ph_unpack *frame)
+{
+    uint32_t count = ph_unpack_array(frame, RECORDS_MAX);
+    for (uint32_t i = 0; i < count; i++) {
+        size_t text_length, length;
+        char text[TEXT_MAX + 1];
+        uint64_t token = ph_unpack_uint(frame, UINT64_MAX);
+        int code = -(int)ph_unpack_uint(frame, 1 << 16);
+        const char *why = ph_unpack_str(frame, TEXT_MAX, &text_length);
+        const void *reply = ph_unpack_bin(frame, PH_MESSAGE_BYTES_MAX, &length);
+        if (frame->broken)
+            return;
+        member->asked_flush |= token == member->flush;
+        struct ph_op *op = ph_calls_take(&hub->cluster->mail.calls, token);
+        memcpy(text, why, text_length);
+        text[text_length] = '\0';
+        ph_op_set_reply(op, reply, length);
+        ph_hub_finish_op(hub, op, code, code ? text : NULL);
+    }
+}

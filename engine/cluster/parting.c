@@ -1,0 +1,94 @@
+/* Keeps ended instances until nobody can send to them any more. See parting.h. */
+#include "engine/cluster/parting.h"
+
+#include "engine/cluster/inside.h"
+
+static uint64_t ask_grace(struct ph_parting *parting)
+{
+    parting->asked = parting->begun + 1;
+    return parting->asked;
+}
+
+uint64_t ph_parting_prepare(struct ph_hub *hub, struct ph_child *child)
+{
+    return ph_route_is_closed(&child->route) ? ask_grace(&hub->cluster->mail.parting) : 0;
+}
+
+void ph_parting_begin_grace(struct ph_hub *hub)
+{
+    struct ph_parting *parting = &hub->cluster->mail.parting;
+    if (parting->asked <= parting->begun || parting->ended < parting->begun || parting->present)
+        return;
+    parting->begun++;
+    parting->present = parting->next;
+    parting->next = NULL;
+    hub->ports.work->await_grace(hub->ports.context);
+}
+
+void ph_parting_end_grace(struct ph_parting *parting)
+{
+    parting->ended++;
+}
+
+/* A mailbox with messages takes the longer way, which ends with a look at them. */
+void ph_parting_drain(struct ph_hub *hub, struct ph_child *child, uint64_t grace)
+{
+    struct ph_child_info info;
+    if (!grace || hub->cluster->mail.parting.ended < grace)
+        return;
+    ph_child_kind(child)->inspect(child, &info);
+    if (!info.queue) /* only the hub reads this bit */
+        atomic_fetch_or_explicit(&child->route, PH_ROUTE_DRAINED, memory_order_relaxed);
+}
+
+/* If the child is still wanted, its unread messages are for its next instance, here or elsewhere.
+ * Else they fail. */
+bool ph_parting_keep(struct ph_hub *hub, struct ph_entry *entry, struct ph_child *child)
+{
+    struct ph_parting *parting = &hub->cluster->mail.parting;
+    bool moved = ph_child_state(child) == PH_STATE_MOVING;
+    if (atomic_load_explicit(&child->route, memory_order_relaxed) & PH_ROUTE_DRAINED)
+        return false;
+    if (!ph_entry_spec_rcu(entry) || hub->fenced || (hub->stopping && !moved)) {
+        ph_mail_refuse_unread(hub, child);
+        return false;
+    }
+    ph_entry_edit_more(entry)->parting++;
+    child->next_retracted = parting->next;
+    parting->next = child;
+    (void)ask_grace(parting);
+    return true;
+}
+
+void ph_parting_work(struct ph_hub *hub)
+{
+    struct ph_parting *parting = &hub->cluster->mail.parting;
+    for (unsigned i = 0; i < PH_RECONCILE_SLICE && ph_parting_has_work(parting); i++) {
+        struct ph_child *child = parting->present;
+        struct ph_entry *entry = ph_child_entry(child); /* it is not purged before this */
+        parting->present = child->next_retracted;
+        ph_child_prefetch(parting->present);
+        ph_mail_collect(hub, entry, child);
+        ph_registry_release(hub->registry, child);
+        ph_entry_edit_more(entry)->parting--;
+        if (ph_entry_spec_rcu(entry))
+            ph_mail_look(hub, entry);
+        else
+            ph_mail_drop(hub, entry, PH_EGONE, PH_MAIL_UNREAD);
+    }
+}
+
+static void release_all(struct ph_hub *hub, struct ph_child *child)
+{
+    while (child) {
+        struct ph_child *next = child->next_retracted;
+        ph_registry_release(hub->registry, child);
+        child = next;
+    }
+}
+
+void ph_parting_fini(struct ph_hub *hub)
+{
+    release_all(hub, hub->cluster->mail.parting.present);
+    release_all(hub, hub->cluster->mail.parting.next);
+}

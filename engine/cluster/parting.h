@@ -1,0 +1,48 @@
+/*
+ * The last messages of an instance that has ended here, while its child is still wanted.
+ *
+ * Other threads put messages into a mailbox within a read section, so one may arrive after the
+ * route was closed or the child removed. The child is therefore kept for a grace period. Then its
+ * mailbox is collected, and only then other messages are sent on.
+ *
+ * A move asks for its grace period when it sends the state. Mostly that is over before the target
+ * answers, and the child need not be kept.
+ *
+ * One grace period runs at a time. Part of a hub's cluster half: only for the hub's actor.
+ */
+#ifndef PH_ENGINE_CLUSTER_PARTING_H
+#define PH_ENGINE_CLUSTER_PARTING_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct ph_child;
+struct ph_entry;
+struct ph_hub;
+
+struct ph_parting {
+    struct ph_child *present, *next; /* kept for the last grace period that began; for the next */
+    uint64_t begun, ended, asked;    /* numbers of grace periods */
+};
+
+void ph_parting_begin_grace(struct ph_hub *); /* at the end of a step, if one is needed */
+void ph_parting_end_grace(struct ph_parting *);
+
+/* Returns the number of a grace period after which nobody sends to the child; 0: its route is open.
+ */
+uint64_t ph_parting_prepare(struct ph_hub *, struct ph_child *);
+/* The child is about to be removed, and its route has stayed closed since ph_parting_prepare.
+ * Spares it another grace period if possible. */
+void ph_parting_drain(struct ph_hub *, struct ph_child *, uint64_t grace);
+/* The child is being removed. Returns true if it is kept, and released by ph_parting_work. */
+bool ph_parting_keep(struct ph_hub *, struct ph_entry *, struct ph_child *);
+
+static inline bool ph_parting_has_work(const struct ph_parting *parting)
+{
+    return parting->present && parting->ended == parting->begun;
+}
+
+void ph_parting_work(struct ph_hub *); /* collects a slice of the mailboxes */
+void ph_parting_fini(struct ph_hub *);
+
+#endif
