@@ -388,14 +388,14 @@ int ph_host_await_journal(struct ph_host *host, struct ph_waiter *waiter)
 /* Ends a batch: publishes the snapshot, then completes ops, so that callers find their own changes.
  * Requests that only read, which a console sends all the time, wake nobody who waits for
  * changes. */
-static void end_batch(struct ph_host *host, bool changed, bool started)
+static void end_batch(struct ph_host *host, bool changed, bool report_follows)
 {
     ph_host_free_places(host);
     bool news = changed && publish(host);
     if (is_reading(host) && !host->hub.cluster->journal.restoring)
         end_reading(host);
     ph_hub_end_batch(&host->hub);
-    ph_host_end_frames(host, started);
+    ph_host_end_frames(host, report_follows);
     if (news)
         ph_waitlist_wake(&host->changes);
 }
@@ -405,6 +405,14 @@ static unsigned work_once(struct ph_host *host, struct step_clock *clock)
 {
     timed_work(host, clock);
     return PH_JOB_SLICE;
+}
+
+/* Has this run started a child, or given an order to a module child? */
+static bool expects_report(struct ph_host *host, uint64_t starting_before)
+{
+    bool ordered = host->batch.has_ordered;
+    host->batch.has_ordered = false;
+    return ordered || host->hub.snapshot.by_state[PH_STATE_STARTING] > starting_before;
 }
 
 static bool run_host(struct ph_actor *actor)
@@ -445,7 +453,7 @@ static bool run_host(struct ph_actor *actor)
         host->ended(host); /* before the stop is answered, so that the name is free then */
     }
     if (done || host->held.count)
-        end_batch(host, changed, host->hub.snapshot.by_state[PH_STATE_STARTING] > starting);
+        end_batch(host, changed, expects_report(host, starting));
     ph_module_batch_flush(&host->hub.child_host);
     if (!host->gone && ph_supply_claim_refill())
         begin_bulk(host, refill_supply, NULL);

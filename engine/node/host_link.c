@@ -14,10 +14,11 @@ static void send_held(struct ph_host *host)
     held->count = held->bytes = 0;
 }
 
-void ph_host_end_frames(struct ph_host *host, bool started)
+void ph_host_end_frames(struct ph_host *host, bool report_follows)
 {
     struct ph_held_frames *held = &host->held;
-    held->lingering = started && held->count && held->bytes <= PH_LINGER_BYTES && !held->lingering;
+    held->lingering =
+        report_follows && held->count && held->bytes <= PH_LINGER_BYTES && !held->lingering;
     if (!held->lingering)
         send_held(host);
 }

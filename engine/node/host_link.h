@@ -27,9 +27,9 @@ struct ph_held_frames {
 
 extern const struct ph_link_port ph_host_link_port;
 
-/* At the end of a run. If it has started a child, a few bytes wait for the next run: mostly that
- * has the child's report within microseconds, and one packet tells of both. The caller sees to it
- * that there is a next run within PH_LINGER_MS while frames are held. */
-void ph_host_end_frames(struct ph_host *, bool started);
+/* At the end of a run. If it has given an order to a child, a few bytes wait for the next run:
+ * mostly that has the child's report within microseconds, and one packet tells of both. The caller
+ * sees to it that there is a next run within PH_LINGER_MS while frames are held. */
+void ph_host_end_frames(struct ph_host *, bool report_follows);
 
 #endif
