@@ -3,9 +3,10 @@
  * through the hub. After a move some messages still have to go through the hub. New ones must then
  * do the same, or they would overtake the older ones.
  *
- * The lower half counts the messages that go through the hub and have not arrived. One of its bits
- * sends all new messages through the hub. The upper half is a key that is never used again. By it a
- * message for this child is not taken for one of a later child with the same id.
+ * The lower half counts the messages that go through the hub and have not arrived. Its two highest
+ * bits are flags, which send all new messages through the hub. The upper half is a key that is
+ * never used again. By it a message for this child is not taken for one of a later child with the
+ * same id.
  */
 #ifndef PH_ENGINE_CHILD_ROUTE_H
 #define PH_ENGINE_CHILD_ROUTE_H

@@ -61,6 +61,7 @@ struct ph_op *ph_calls_relay(struct ph_hub *hub, const struct ph_member *member,
         .generation = member->info.generation,
         .token = token,
     };
+    hub->cluster->mail.calls.owed++;
     struct ph_op *op = ph_op_create();
     op->done_fn = answered;
     op->done_arg = caller;
@@ -81,15 +82,18 @@ static bool is_from(const struct caller *caller, const struct ph_member *member)
 
 void ph_calls_silence(struct ph_op *op)
 {
-    if (caller_of(op))
-        caller_of(op)->silent = true;
+    struct caller *caller = caller_of(op);
+    if (!caller || caller->silent)
+        return;
+    caller->silent = true;
+    caller->hub->cluster->mail.calls.owed--;
 }
 
 /* ANSWER, per record: token, code, text, reply. */
 void ph_cluster_on_answer(struct ph_hub *hub, struct ph_event *event)
 {
-    struct ph_member *member =
-        hub->cluster ? ph_member_by_peer(hub->cluster, event->answer.peer) : NULL;
+    struct ph_member *member = ph_member_by_peer(hub->cluster, event->answer.peer);
+    hub->cluster->mail.calls.owed--;
     if (!member || !ph_member_is_linked(member) ||
         member->info.generation != event->answer.generation)
         return;

@@ -22,9 +22,9 @@ struct ph_op;
 
 enum { PH_CALL_BUCKETS = 256 };
 
-/* The calls that other nodes will answer, by their tokens. */
 struct ph_calls {
-    struct ph_call_waiting *buckets[PH_CALL_BUCKETS];
+    struct ph_call_waiting *buckets[PH_CALL_BUCKETS]; /* those that other nodes will answer */
+    uint64_t owed;                                    /* relays whose result is still to be sent */
 };
 
 /* Keeps the op until the member answers or is lost, and returns its token. `with_move`: the call

@@ -5,7 +5,7 @@
  *   2. Behind them, in the same stream, it sends a flush request to each member.
  *   3. The member answers when it has handled everything before the request. From then on it sends
  *      messages for these children elsewhere, so all that it sent here is before its answer.
- *   4. The node forwards the messages that it received, and ends.
+ *   4. The node forwards the messages that it received, passes on the replies to calls, and ends.
  *
  * After `dead_after` it ends without the missing answers. See messages.h.
  */
@@ -46,6 +46,7 @@ bool ph_mail_has_ended(struct ph_hub *hub)
         ended &= asks_flush(hub, cluster->members[slot]);
     for (const struct ph_mail *mail = cluster->mail.mails; mail; mail = mail->next)
         ended &= !mail->waiting.first;
+    ended &= !cluster->mail.calls.owed;
     ended |= hub->now_ms >= cluster->mail.flush_ms + cluster->dead_after_ms;
     for (uint16_t slot = 1; ended && slot < cluster->count; slot++)
         forget_flush(cluster->members[slot]);

@@ -118,6 +118,7 @@ static void finish_leave(struct ph_hub *hub)
         !ph_cluster_is_quiet(hub))
         return;
     ph_cluster_goodbye(hub);
+    ph_calls_fail(hub, PH_NO_MEMBER, PH_ECONNECTION, "this node left before the child answered");
     cluster->away = true;
     ph_cluster_stand_alone(hub);
     cluster->forgetting = true;

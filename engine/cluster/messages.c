@@ -489,11 +489,11 @@ static void take_calls_along(struct ph_hub *hub, struct ph_child *child,
         ph_routed_messages_add(unread, &(struct ph_routed_message){.box = call.box});
 }
 
-void ph_mail_take_unread(struct ph_hub *hub, struct ph_child *child, uint16_t member, bool hot,
-                         struct ph_routed_messages *unread)
+void ph_mail_take_unread(struct ph_hub *hub, struct ph_child *child, uint16_t member,
+                         bool with_calls, struct ph_routed_messages *unread)
 {
     take_unread(child, unread);
-    if (hot)
+    if (with_calls)
         take_calls_along(hub, child, unread);
     for (struct ph_routed_message *message = unread->first; message; message = message->next) {
         if (!message->box->op)

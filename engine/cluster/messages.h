@@ -126,17 +126,17 @@ void ph_mail_collect(struct ph_hub *, struct ph_entry *, struct ph_child *);
 void ph_mail_refuse_unread(struct ph_hub *, struct ph_child *);
 #define PH_MAIL_UNREAD "the child was stopped before it read the message"
 /* This node leaves and has no children any more. Returns true when all messages that were in
- * transit to it have arrived and were forwarded, or after `dead_after`. The first call asks all
- * members for a flush. */
+ * transit to it were forwarded and its relays have answered, or after `dead_after`. The first call
+ * asks all members for a flush. */
 bool ph_mail_has_ended(struct ph_hub *);
 /* Answers the flush of another node: everything that this node has sent to it comes before the
  * answer. */
 void ph_mail_answer_flush(struct ph_member *, uint64_t token);
 
 /* Takes the unread messages of a paused child, so that they move with it. Calls among them stay
- * registered here, so that their callers get the answer of the target. A `hot` move also takes the
- * first calls that wait for it. */
-void ph_mail_take_unread(struct ph_hub *, struct ph_child *, uint16_t member, bool hot,
+ * registered here, so that their callers get the answer of the target. `with_calls`: also the first
+ * calls that wait for it. */
+void ph_mail_take_unread(struct ph_hub *, struct ph_child *, uint16_t member, bool with_calls,
                          struct ph_routed_messages *);
 void ph_mail_pack_unread(struct ph_text *, const struct ph_routed_messages *);
 /* The move has failed: puts the messages back into the mailbox of `child`, or lets them wait for a

@@ -549,7 +549,8 @@ void ph_move_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *s
     ph_move_disarm(hub, move);
     ph_move_reserve(hub, move, move->state.length);
     move->phase = PH_MOVE_SENT;
-    ph_mail_take_unread(hub, child, move->member, move->hot, &move->unread);
+    ph_mail_take_unread(hub, child, move->member, move->hot && hub->options.hot_confirm,
+                        &move->unread);
     if (!ph_entry_spec_rcu(ph_child_entry(child))) {
         cancel_standby(hub, move);
         ph_move_discard(hub, move, "stopped meanwhile");

@@ -37,7 +37,7 @@ void ph_parting_drain(struct ph_hub *hub, struct ph_child *child, uint64_t grace
     if (!grace || hub->cluster->mail.parting.ended < grace)
         return;
     ph_child_kind(child)->inspect(child, &info);
-    if (!info.queue) /* only the hub reads this bit */
+    if (!info.queue) /* relaxed: to senders the route is closed already */
         atomic_fetch_or_explicit(&child->route, PH_ROUTE_DRAINED, memory_order_relaxed);
 }
 

@@ -151,7 +151,7 @@ struct ph_cluster {
     /* By requests.c: */
     struct ph_pending *pendings;
 
-    /* By messages.c, message_order.c, flush.c: */
+    /* By messages.c, message_order.c, calls.c, parting.c, flush.c: */
     struct ph_mail_desk mail;
 
     /* By move.c, moves.c, move_budget.c, move_source.c, move_target.c: moves, the newest first. The

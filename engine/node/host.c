@@ -407,12 +407,14 @@ static unsigned work_once(struct ph_host *host, struct step_clock *clock)
     return PH_JOB_SLICE;
 }
 
-/* Has this run started a child, or given an order to a module child? */
+/* Has this run started a child, or given an order to a module child? A hub that has ended may not
+ * run again. */
 static bool expects_report(struct ph_host *host, uint64_t starting_before)
 {
     bool ordered = host->batch.has_ordered;
     host->batch.has_ordered = false;
-    return ordered || host->hub.snapshot.by_state[PH_STATE_STARTING] > starting_before;
+    return !host->gone &&
+           (ordered || host->hub.snapshot.by_state[PH_STATE_STARTING] > starting_before);
 }
 
 static bool run_host(struct ph_actor *actor)
@@ -465,20 +467,25 @@ static bool run_host(struct ph_actor *actor)
            ph_hub_has_work(&host->hub, clock.now_ns / 1000000);
 }
 
+static void drop_events(struct ph_host *host)
+{
+    for (struct ph_event *event; (event = ph_host_next_event(host));)
+        ph_event_destroy(event);
+}
+
 static void destroy(struct ph_actor *actor)
 {
     struct ph_host *host = ph_container_of(actor, struct ph_host, actor);
-    struct ph_event *event;
     ph_timers_cancel(host->node->timers, &host->alarm);
     ph_host_close_looks(host);
     /* Before the queue is emptied: the journal may still post answers. */
     ph_journal_close(host->journal);
     if (is_reading(host)) /* the journal could not be read */
         end_reading(host);
-    while ((event = ph_host_next_event(host)))
-        ph_event_destroy(event);
+    drop_events(host);
     ph_hub_fini(&host->hub);
     ph_registry_destroy(host->hub.registry);
+    drop_events(host); /* the answers to calls of other nodes that have just failed */
     ph_directory_destroy(host->directory);
     free_retired(host);
     ph_rcu_free(atomic_load_explicit(&host->snapshot, memory_order_relaxed));

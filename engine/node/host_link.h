@@ -2,8 +2,8 @@
  * The link port of a hub. Waking the threads between two hubs costs more than a frame does, so the
  * frames of one run of the hub's actor are passed to the links together, in their order.
  *
- * They wait until the run ends, and no longer than until there are PH_HELD_FRAMES of them, or
- * PH_HELD_BYTES, or a heartbeat. Only for the host's actor.
+ * They wait until the run ends, a few bytes maybe for one more, and no longer than until there are
+ * PH_HELD_FRAMES of them, or PH_HELD_BYTES, or a heartbeat. Only for the host's actor.
  */
 #ifndef PH_ENGINE_NODE_HOST_LINK_H
 #define PH_ENGINE_NODE_HOST_LINK_H
@@ -27,9 +27,9 @@ struct ph_held_frames {
 
 extern const struct ph_link_port ph_host_link_port;
 
-/* At the end of a run. If it has given an order to a child, a few bytes wait for the next run:
- * mostly that has the child's report within microseconds, and one packet tells of both. The caller
- * sees to it that there is a next run within PH_LINGER_MS while frames are held. */
+/* At the end of a run. If the report of a child follows, a few bytes wait for the next run: mostly
+ * that has the report within microseconds, and one packet tells of both. The caller sees to it that
+ * there is a next run within PH_LINGER_MS while frames are held. */
 void ph_host_end_frames(struct ph_host *, bool report_follows);
 
 #endif

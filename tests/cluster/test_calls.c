@@ -189,6 +189,38 @@ static void call_that_came_home_outlives_the_source(void **state)
     fc_settle(c);
 }
 
+/* The reply passes the node that has forwarded the call, so that one stays for it. */
+static void node_that_leaves_passes_replies_on(void **state)
+{
+    struct fake_cluster *c = *state;
+    c->nodes[SOURCE]->mute = c->nodes[TARGET]->mute = true;
+    struct ph_op *call = fc_call(c, THIRD, id, "a");
+    fc_run(c, 5);
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, id, "n2"), 5000), 0);
+    struct ph_op *leave = fc_leave(c, SOURCE);
+    fc_run(c, 200);
+    fc_pin(c, TARGET, id, "n3");
+    trips_until_reply(c, call, "a of n3");
+    assert_int_equal(fc_wait(c, leave, 20), 0);
+}
+
+/* It does not stay for a child that never replies, and its own calls end, too. */
+static void node_that_leaves_gives_a_reply_up(void **state)
+{
+    struct fake_cluster *c = *state;
+    c->nodes[SOURCE]->mute = c->nodes[TARGET]->mute = true;
+    struct ph_op *call = fc_call(c, THIRD, id, "a");
+    fc_run(c, 5);
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, id, "n2"), 5000), 0);
+    struct ph_op *own = fc_call(c, SOURCE, id, "b");
+    uint64_t dead_after_ms = fc_hub(c, SOURCE)->hub.cluster->dead_after_ms;
+    assert_int_equal(fc_wait(c, fc_leave(c, SOURCE), 2 * dead_after_ms), 0);
+    assert_int_equal(fc_wait(c, call, 100), PH_ECONNECTION);
+    assert_int_equal(fc_wait(c, own, 100), PH_ECONNECTION);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, TARGET), id), 5000), 0);
+    fc_run(c, 1);
+}
+
 /* A hub that is created anew counts its tokens from the beginning, while the link goes on. */
 static void answer_is_for_the_generation_that_asked(void **state)
 {
@@ -291,6 +323,8 @@ int main(void)
         TEST(waiting_calls_follow_unread_messages),
         TEST(calls_come_back_with_the_child),
         TEST(call_that_came_home_outlives_the_source),
+        TEST(node_that_leaves_passes_replies_on),
+        TEST(node_that_leaves_gives_a_reply_up),
         TEST(answer_is_for_the_generation_that_asked),
         TEST(messages_follow_the_answer_at_once),
         TEST(late_message_comes_first),

@@ -360,6 +360,7 @@ void fc_assert_at_rest(struct fake_cluster *cluster)
         const struct ph_cluster *of = fc_hub(cluster, node)->hub.cluster;
         assert_int_equal(of->moves_in + of->moves_out, 0);
         assert_int_equal(of->moves_saving + of->moves_bytes, 0);
+        assert_int_equal(of->mail.calls.owed, 0);
         ph_rcu_enter();
         ph_directory_each_rcu(of->directory, assert_slim, NULL);
         ph_rcu_exit();

@@ -24,8 +24,8 @@ static void queue_and_wake(void *context, uint64_t peer, const char *hub, enum p
     ph_text_put(context, "!");
 }
 
-/* 'a' to 'c': small frames, 'L': a large one, 'H': a heartbeat. '.' ends a run, '+' one that has
- * started a child. */
+/* 'a' to 'c': small frames, 'L': a large one, 'H': a heartbeat. '.' ends a run, '+' one after which
+ * a child will report. */
 static void expect(const char *script, const char *expected)
 {
     static const struct ph_links_port port = {.send = queue_and_wake, .queue = queue};
