@@ -158,6 +158,7 @@ static void obey(struct ph_hub *hub, struct ph_member *member, struct ph_child *
 
 /* Another node has requested a start, and the child exists here already: is the request satisfied?
  * No answer is needed if the child is about to be replaced, because the new instance will be seen.
+ * A move may end without one, so then the asker is told to ask again when it sees the child run.
  * If a third node has written a newer intent, the asker is sent that first, so that it does not
  * report success for an outdated request. */
 static void answer_whether_up(struct ph_hub *hub, struct ph_member *member, struct ph_child *child,
@@ -165,14 +166,17 @@ static void answer_whether_up(struct ph_hub *hub, struct ph_member *member, stru
 {
     enum ph_state state = ph_child_state(child);
     struct ph_super_call call = {.event = PH_SUPER_START, .member = member->slot, .token = token};
-    if (!ph_child_entry(child) || !ph_entry_spec_rcu(ph_child_entry(child)) ||
-        ph_cluster_has_other_spec(ph_child_entry(child)))
+    const struct ph_asker asker = {member->slot, token};
+    if (!ph_child_entry(child) || !ph_entry_spec_rcu(ph_child_entry(child)))
+        return;
+    if (state == PH_STATE_MOVING)
+        ph_cluster_outcome(hub, asker, child, PH_OUTCOME_FAILED, PH_ESTOPPING, "is being moved");
+    if (ph_cluster_has_other_spec(ph_child_entry(child)))
         return;
     if (ph_child_entry(child)->clock > token)
         ph_intents_tell(member, ph_child_entry(child));
     if (state == PH_STATE_RUNNING)
-        ph_cluster_outcome(hub, (struct ph_asker){member->slot, token}, child, PH_OUTCOME_SAME, 0,
-                           NULL);
+        ph_cluster_outcome(hub, asker, child, PH_OUTCOME_SAME, 0, NULL);
     else if (state == PH_STATE_STARTING)
         ph_super_await_remote(child, member->slot, token);
     else if (state == PH_STATE_FAILED)

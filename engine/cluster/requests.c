@@ -242,7 +242,7 @@ static void ask(struct ph_member *member, enum ph_event_type verb, int signal,
 
 /* The child existed before the start was requested. Whether it satisfies the request is known only
  * to its node, which is asked after it was sent the intent: once per session, and again for each
- * newer instance, since a child that is being moved or restarted gives no answer. */
+ * newer instance, since a child that is being restarted gives no answer. */
 static void ask_whether_up(struct ph_hub *hub, struct ph_pending *pending)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -634,7 +634,7 @@ static struct ph_pending *find_pending(const struct ph_hub *hub, const char *id,
 
 /* Does the request continue on other nodes although this one has answered? A stop does, because
  * another node may have the child, too. A start does if the node is ending, because another one
- * will start the child. */
+ * will start the child, or if the child is being moved. */
 static bool goes_on_elsewhere(struct ph_pending *pending, enum ph_outcome outcome, int code)
 {
     if (pending->verb == PH_EVENT_START && code == PH_ESTOPPING)

@@ -206,6 +206,31 @@ static void rollback_leaves_later_requests_alone(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* The second start asks for the spec that still runs, while the child is being saved. Its move is
+ * put off, so no new instance tells the asker that it may ask again. */
+static void start_is_answered_after_a_move_that_is_put_off(void **state)
+{
+    struct fake_cluster *c = *state;
+    assert_int_equal(fc_wait(c, replace(c, last, "args=1", false), 5000), 0);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, last, "n1"), 5000), 0);
+    fc_settle(c);
+    struct ph_child *child = fake_child(fc_hub(c, 0), last);
+    const struct ph_start_options options = {.if_exists = PH_IF_EXISTS_REPLACE};
+    c->nodes[0]->busy = true;
+    c->pipes[0][2].stream_ms = 100; /* n3 still sees it running */
+    fc_pin(c, 0, last, "n2");
+    fc_run(c, 10);
+    assert_int_equal(ph_child_state(child), PH_STATE_MOVING);
+    fake_start_with(fc_hub(c, 2), last, "args=2", options);
+    struct ph_op *start = fake_start_with(fc_hub(c, 2), last, "args=1", options);
+    fc_run(c, 200);
+    c->nodes[0]->defers = true;
+    assert_int_equal(ph_child_kind(child)->order(child, &(struct ph_order){.type = PH_ORDER_SAVE}),
+                     0);
+    assert_int_equal(fc_wait(c, start, 500), 0);
+    assert_string_equal(args_of(c, last), "1");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -219,6 +244,7 @@ int main(void)
         TEST(start_after_a_stop_lets_the_restart_go_on),
         TEST(rollback_restores_replaced_children),
         TEST(rollback_leaves_later_requests_alone),
+        TEST(start_is_answered_after_a_move_that_is_put_off),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
