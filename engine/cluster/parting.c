@@ -3,6 +3,10 @@
 
 #include "engine/cluster/inside.h"
 
+/* More moves than these wait for each other longer than for a grace period, and an early one would
+ * cost them a twentieth of their rate. */
+enum { FEW_MOVES = 32 };
+
 static uint64_t ask_grace(struct ph_parting *parting)
 {
     parting->asked = parting->begun + 1;
@@ -11,7 +15,9 @@ static uint64_t ask_grace(struct ph_parting *parting)
 
 uint64_t ph_parting_prepare(struct ph_hub *hub, struct ph_child *child)
 {
-    return ph_route_is_closed(&child->route) ? ask_grace(&hub->cluster->mail.parting) : 0;
+    if (hub->cluster->moves_out > FEW_MOVES || !ph_route_is_closed(&child->route))
+        return 0;
+    return ask_grace(&hub->cluster->mail.parting);
 }
 
 void ph_parting_begin_grace(struct ph_hub *hub)

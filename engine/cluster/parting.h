@@ -5,8 +5,8 @@
  * route was closed or the child removed. The child is therefore kept for a grace period. Then its
  * mailbox is collected, and only then other messages are sent on.
  *
- * A move asks for its grace period when it sends the state. Mostly that is over before the target
- * answers, and the child need not be kept.
+ * While only few children move, each asks for its grace period when its state is sent. Mostly that
+ * is over before the target answers, and the child need not be kept.
  *
  * One grace period runs at a time. Part of a hub's cluster half: only for the hub's actor.
  */
@@ -28,8 +28,7 @@ struct ph_parting {
 void ph_parting_begin_grace(struct ph_hub *); /* at the end of a step, if one is needed */
 void ph_parting_end_grace(struct ph_parting *);
 
-/* Returns the number of a grace period after which nobody sends to the child; 0: its route is open.
- */
+/* Returns the number of a grace period after which nobody sends to the child; 0: there is none. */
 uint64_t ph_parting_prepare(struct ph_hub *, struct ph_child *);
 /* The child is about to be removed, and its route has stayed closed since ph_parting_prepare.
  * Spares it another grace period if possible. */
