@@ -3,8 +3,7 @@
 
 #include "engine/cluster/inside.h"
 
-/* More moves than these wait for each other longer than for a grace period, and an early one would
- * cost them a twentieth of their rate. */
+/* With more moves under way than these, early grace periods would lower their rate. */
 enum { FEW_MOVES = 32 };
 
 static uint64_t ask_grace(struct ph_parting *parting)

@@ -186,8 +186,7 @@ const struct ph_resolver ph_condition_resolver = {
         "count, nodes, migrating, settled, locked, partitioned, paused, children, local, starting, "
         "running, backoff, stopping, moving, failed, unknown, level, holder, reason, locks, "
         "held, held_total, discarded, refused, expired, events, steps, starts, restarts, gave_up, "
-        "conflicts, "
-        "quorum_seen, quorum_needed, count(TARGET or where EXPR), child ID FIELD",
+        "conflicts, quorum_seen, quorum_needed, count(TARGET or where EXPR), child ID FIELD",
     .value = condition_value,
     .type = condition_type,
     .children = &ph_child_resolver,

@@ -99,6 +99,37 @@ static void call_of_the_target_is_answered_there(void **state)
     fc_settle(c);
 }
 
+/* The others follow when the move is over. */
+static void only_32_calls_go_with_the_state(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_child *child = pause_child(c, PH_MOVE_HOT);
+    struct ph_op *calls[33];
+    for (size_t i = 0; i < 33; i++)
+        calls[i] = fc_call(c, SOURCE, id, "a");
+    fc_run(c, 5);
+    end_save(c, child);
+    assert_int_equal(trips_until_reply(c, calls[31], "a of n2"), 2);
+    assert_int_equal(trips_until_reply(c, calls[32], "a of n2"), 2);
+    fc_settle(c);
+}
+
+/* A call of more than 4 KiB would make the pause longer. */
+static void large_call_follows_the_move(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_child *child = pause_child(c, PH_MOVE_HOT);
+    char text[4097 + 1] = "";
+    memset(text, 'a', sizeof text - 1);
+    struct ph_op *call = fc_call(c, SOURCE, id, text);
+    fc_run(c, 5);
+    end_save(c, child);
+    fc_run(c, 3);
+    assert_false(ph_op_is_done(call));
+    assert_int_equal(fc_wait(c, call, 100), 0);
+    fc_settle(c);
+}
+
 /* Both nodes give their first call the same token. */
 static void each_caller_gets_its_own_reply(void **state)
 {
@@ -311,6 +342,25 @@ static void earlier_grace_period_does_not_count(void **state)
     assert_heard(c, TARGET, "a");
 }
 
+/* Their grace period begins when they have arrived, not when their states are sent. */
+static void many_moves_ask_for_no_early_grace_period(void **state)
+{
+    struct fake_cluster *c = *state;
+    fc_start(c, SOURCE, "w-[1..100]");
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "w-[1..100]", "n1"), 5000), 0);
+    fc_settle(c);
+    c->nodes[SOURCE]->has_reader = true;
+    c->pipes[TARGET][SOURCE].stream_ms = 100;
+    struct ph_op *move = fc_pin_mode(c, SOURCE, "w-[1..100]", "n2", PH_MOVE_COLD);
+    fc_run(c, 50);
+    assert_int_equal(fc_local(c, TARGET), 100);
+    assert_false(c->nodes[SOURCE]->awaits_grace);
+    assert_int_equal(fc_wait(c, move, 5000), 0);
+    assert_true(c->nodes[SOURCE]->awaits_grace);
+    fc_end_reading(c, SOURCE);
+    fc_settle(c);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -318,6 +368,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(call_of_the_source_goes_with_the_state),
         TEST(call_of_the_target_is_answered_there),
+        TEST(only_32_calls_go_with_the_state),
+        TEST(large_call_follows_the_move),
         TEST(each_caller_gets_its_own_reply),
         TEST(message_waits_where_it_is_safe),
         TEST(waiting_calls_follow_unread_messages),
@@ -330,6 +382,7 @@ int main(void)
         TEST(late_message_comes_first),
         TEST(message_after_the_move_comes_first),
         TEST(earlier_grace_period_does_not_count),
+        TEST(many_moves_ask_for_no_early_grace_period),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -324,7 +324,7 @@ static int kid_deliver(struct ph_child *child, struct ph_message_box *box)
     snprintf(message->id, sizeof message->id, "%s", child->id);
     snprintf(message->text, sizeof message->text, "%s", box->data);
     if (box->op) {
-        int length = snprintf(reply, sizeof reply, "%s of n%u", box->data, node->index + 1);
+        int length = snprintf(reply, sizeof reply, "%.64s of n%u", box->data, node->index + 1);
         ph_op_set_reply(box->op, reply, (size_t)length);
         ph_op_complete(box->op, 0, NULL);
         box->op = NULL;
