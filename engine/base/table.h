@@ -1,7 +1,7 @@
 /*
- * A hash table of records by id, with one writer and readers that never wait. A hub has one, in
- * its registry. A record is known by its *key*: the address of its id, which has its length in the
- * byte before it. So records of different types can share a table.
+ * A hash table of records by id, with one writer and readers that never wait. A record is known by
+ * its *key*: the address of its id, which has its length in the byte before it. So records of
+ * different types can share a table, as they do in a hub's registry.
  *
  * A bucket is one cache line with seven records and a byte of their hashes, so a lookup reads one
  * line of the table and then only the record that it wants. A full bucket counts the records that

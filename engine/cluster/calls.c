@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "engine/base/alloc.h"
+#include "engine/base/base.h"
 #include "engine/base/op.h"
+#include "engine/base/pool.h"
 #include "engine/cluster/inside.h"
 
 enum { RECORDS_MAX = 1 << 20, TEXT_MAX = 500 };
@@ -15,12 +17,14 @@ enum { RECORDS_MAX = 1 << 20, TEXT_MAX = 500 };
 #define ORIGINAL_BITS 47
 #define ORIGINAL_MASK ((UINT64_C(1) << ORIGINAL_BITS) - 1)
 
-struct ph_call_waiting {
-    struct ph_call_waiting *next;
-    uint64_t token;
+struct call {
+    struct cds_list_head link;
     struct ph_op *op;
+    uint32_t hash;
     uint16_t member;
     bool with_move;
+    uint8_t key_length; /* the table expects it right before the key */
+    char key[sizeof(uint64_t)];
 };
 
 /* Whom a relay answers. Each generation of a hub counts its tokens from 1. */
@@ -107,13 +111,22 @@ void ph_cluster_on_answer(struct ph_hub *hub, struct ph_event *event)
 
 /* ---- Calls to other nodes ------------------------------------------------------------------- */
 
-/* The link that leads to the call, or that ends its bucket. */
-static struct ph_call_waiting **link_to(struct ph_calls *calls, uint64_t token)
+void ph_calls_init(struct ph_calls *calls, uint64_t secret)
 {
-    struct ph_call_waiting **link = &calls->buckets[token % PH_CALL_BUCKETS];
-    while (*link && (*link)->token != token)
-        link = &(*link)->next;
-    return link;
+    CDS_INIT_LIST_HEAD(&calls->waiting);
+    ph_table_init(&calls->by_token, secret);
+}
+
+void ph_calls_fini(struct ph_hub *hub)
+{
+    ph_calls_fail(hub, PH_NO_MEMBER, PH_ESTOPPING, "the hub is ending");
+    ph_table_fini(&hub->cluster->mail.calls.by_token);
+}
+
+static struct call *find(const struct ph_calls *calls, uint64_t token)
+{
+    char *key = ph_table_find_rcu(&calls->by_token, (const char *)&token, sizeof token);
+    return key ? (struct call *)(void *)(key - offsetof(struct call, key)) : NULL;
 }
 
 static uint64_t token_for(struct ph_cluster *cluster, const struct ph_op *op,
@@ -124,52 +137,55 @@ static uint64_t token_for(struct ph_cluster *cluster, const struct ph_op *op,
         return ph_cluster_number(cluster);
     uint64_t token = GOES_BACK | (uint64_t)member->slot << ORIGINAL_BITS | caller->token;
     /* A call of an earlier generation may still be part of a move. */
-    return *link_to(&cluster->mail.calls, token) ? ph_cluster_number(cluster) : token;
+    return find(&cluster->mail.calls, token) ? ph_cluster_number(cluster) : token;
 }
 
 uint64_t ph_calls_expect(struct ph_hub *hub, struct ph_op *op, const struct ph_member *member,
                          bool with_move)
 {
     uint64_t token = token_for(hub->cluster, op, member);
-    struct ph_call_waiting **bucket = &hub->cluster->mail.calls.buckets[token % PH_CALL_BUCKETS];
-    struct ph_call_waiting *call = ph_alloc(sizeof *call);
-    *call = (struct ph_call_waiting){*bucket, token, op, member->slot, with_move};
-    *bucket = call;
+    struct ph_calls *calls = &hub->cluster->mail.calls;
+    struct call *call = ph_pool_take(sizeof *call);
+    *call = (struct call){
+        .op = op, .member = member->slot, .with_move = with_move, .key_length = sizeof token};
+    memcpy(call->key, &token, sizeof token);
+    struct ph_table_place place = ph_table_seek(&calls->by_token, call->key, sizeof token);
+    call->hash = place.hash;
+    ph_table_put(&calls->by_token, place, call->key);
+    cds_list_add_tail(&call->link, &calls->waiting);
     return token;
 }
 
 void ph_calls_stay(struct ph_calls *calls, uint64_t token)
 {
-    struct ph_call_waiting *call = *link_to(calls, token);
+    struct call *call = find(calls, token);
     if (call)
         call->with_move = false;
 }
 
-static struct ph_op *remove_call(struct ph_call_waiting **link)
+static struct ph_op *remove_call(struct ph_calls *calls, struct call *call)
 {
-    struct ph_call_waiting *call = *link;
     struct ph_op *op = call->op;
-    *link = call->next;
-    ph_free(call);
+    ph_table_put(&calls->by_token, (struct ph_table_place){call->key, call->hash}, NULL);
+    cds_list_del(&call->link);
+    ph_pool_give(call, sizeof *call);
     return op;
 }
 
 struct ph_op *ph_calls_take(struct ph_calls *calls, uint64_t token)
 {
-    struct ph_call_waiting **link = link_to(calls, token);
-    return *link ? remove_call(link) : NULL;
+    struct call *call = find(calls, token);
+    return call ? remove_call(calls, call) : NULL;
 }
 
 void ph_calls_fail(struct ph_hub *hub, uint16_t member, int code, const char *why)
 {
-    for (unsigned i = 0; i < PH_CALL_BUCKETS; i++) {
-        struct ph_call_waiting **link = &hub->cluster->mail.calls.buckets[i];
-        while (*link) {
-            if (member == PH_NO_MEMBER || ((*link)->member == member && !(*link)->with_move))
-                ph_hub_finish_op(hub, remove_call(link), code, why);
-            else
-                link = &(*link)->next;
-        }
+    struct ph_calls *calls = &hub->cluster->mail.calls;
+    for (struct cds_list_head *at = calls->waiting.next, *next; at != &calls->waiting; at = next) {
+        struct call *call = ph_container_of(at, struct call, link);
+        next = at->next;
+        if (member == PH_NO_MEMBER || (call->member == member && !call->with_move))
+            ph_hub_finish_op(hub, remove_call(calls, call), code, why);
     }
 }
 
@@ -180,12 +196,12 @@ struct ph_op *ph_calls_reclaim(struct ph_hub *hub, struct ph_op *op)
     const struct caller *caller = caller_of(op);
     if (!caller || !(caller->token & GOES_BACK))
         return op;
-    struct ph_call_waiting **link =
-        link_to(&hub->cluster->mail.calls, caller->token & ORIGINAL_MASK);
-    if (!*link || !is_from(caller, hub->cluster->members[(*link)->member]))
+    struct ph_calls *calls = &hub->cluster->mail.calls;
+    struct call *call = find(calls, caller->token & ORIGINAL_MASK);
+    if (!call || !is_from(caller, hub->cluster->members[call->member]))
         return op;
     ph_op_complete(op, 0, NULL);
-    return remove_call(link);
+    return remove_call(calls, call);
 }
 
 void ph_cluster_read_answer(struct ph_hub *hub, struct ph_member *member, struct ph_unpack *frame)

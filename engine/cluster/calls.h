@@ -14,18 +14,23 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <urcu/list.h>
 
-struct ph_call_waiting;
+#include "engine/base/table.h"
+
 struct ph_hub;
 struct ph_member;
 struct ph_op;
 
-enum { PH_CALL_BUCKETS = 256 };
-
 struct ph_calls {
-    struct ph_call_waiting *buckets[PH_CALL_BUCKETS]; /* those that other nodes will answer */
-    uint64_t owed;                                    /* relays whose result is still to be sent */
+    struct cds_list_head waiting; /* those that other nodes will answer, oldest first */
+    struct ph_table by_token;     /* the same ones */
+    uint64_t owed;                /* relays whose result is still to be sent */
 };
+
+void ph_calls_init(struct ph_calls *, uint64_t secret);
+/* Fails those that still wait. */
+void ph_calls_fini(struct ph_hub *);
 
 /* Keeps the op until the member answers or is lost, and returns its token. `with_move`: the call
  * moves with its child, and until ph_calls_stay only the result of that move decides about it. */

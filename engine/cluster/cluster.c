@@ -48,6 +48,7 @@ void ph_cluster_create(struct ph_hub *hub, const struct ph_cluster_setup *setup)
     CDS_INIT_LIST_HEAD(&cluster->ready);
     CDS_INIT_LIST_HEAD(&cluster->refused);
     ph_retention_init(&cluster->retention);
+    ph_calls_init(&cluster->mail.calls, setup->generation);
     ph_conflicts_init(&cluster->merges.conflicts);
     cluster->timer.fire = timer_fired;
     struct ph_member *self = ph_member_add(cluster, setup->node, setup->endpoint);

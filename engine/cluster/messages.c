@@ -446,7 +446,7 @@ void ph_mail_fini(struct ph_hub *hub)
         drop_all(hub, &mail->waiting, PH_ESTOPPING, "the hub is ending");
         free_mail(mail);
     }
-    ph_calls_fail(hub, PH_NO_MEMBER, PH_ESTOPPING, "the hub is ending");
+    ph_calls_fini(hub);
 }
 
 /* ---- Unread messages move with their child --------------------------------------------------- */

@@ -1,5 +1,5 @@
-/* fixed_work start|move|hot|dispatch COUNT: that work on two hubs with virtual time. callgrind is
- * told where it begins. */
+/* fixed_work start|move|hot|dispatch|call COUNT: that work on two hubs with virtual time. callgrind
+ * is told where it begins. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,10 +13,24 @@ static int move(struct fake_cluster *cluster, const char *ids, const char *to,
     return fc_wait(cluster, fc_pin_mode(cluster, 0, ids, to, mode), 60000);
 }
 
+/* All calls to the other node are under way at the same time. */
+static int call(struct fake_cluster *cluster, unsigned long count)
+{
+    char id[16];
+    struct ph_op *last = NULL;
+    fc_start_one(cluster, id);
+    CALLGRIND_START_INSTRUMENTATION;
+    for (unsigned long i = 0; i < count; i++)
+        last = fc_call(cluster, 1, id, "get");
+    return fc_wait(cluster, last, 60000);
+}
+
 static int work(struct fake_cluster *cluster, const char *what, unsigned long count)
 {
     char ids[32];
     int failed = 0;
+    if (strcmp(what, "call") == 0)
+        return call(cluster, count);
     snprintf(ids, sizeof ids, "w-[1..%lu]", count);
     if (strcmp(what, "start") == 0 || strcmp(what, "dispatch") == 0)
         CALLGRIND_START_INSTRUMENTATION;
