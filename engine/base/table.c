@@ -129,6 +129,27 @@ char *ph_table_next_rcu(const struct ph_table *table, struct ph_table_cursor *cu
     return record;
 }
 
+/* The position is the lowest hash that is still to be seen. Its segment begins below it if two were
+ * joined since the last part. */
+bool ph_table_each_part(const struct ph_table *table, uint64_t *position,
+                        bool (*fn)(void *arg, char *key), void *arg)
+{
+    const struct ph_table_index *index = ph_rcu_load(&table->index);
+    uint32_t from = (uint32_t)*position, buckets = buckets_of(index);
+    struct ph_segment *segment = ph_table_segment(index, from);
+    const uint32_t *hashes = hashes_of(segment, buckets, segment->buckets);
+    for (size_t at = 0; at < (size_t)buckets * SLOTS; at++) {
+        const struct ph_bucket *bucket = &segment->buckets[at / SLOTS];
+        char *key = ph_rcu_load(&bucket->keys[at % SLOTS]);
+        if (at / SLOTS + WALK_AHEAD < buckets)
+            ph_prefetch(ph_rcu_load(&bucket[WALK_AHEAD].keys[at % SLOTS]));
+        if (key && hashes[at] >= from && !fn(arg, key))
+            break;
+    }
+    *position = (uint64_t)(from | UINT32_MAX >> segment->depth) + 1;
+    return *position <= UINT32_MAX;
+}
+
 /* ---- Writing -------------------------------------------------------------------------------- */
 
 /* The slot that has that key, or with NULL a free one, whose tag is 0. SLOTS: there is none. */

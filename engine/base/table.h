@@ -58,6 +58,12 @@ struct ph_table_cursor {
 };
 char *ph_table_next_rcu(const struct ph_table *, struct ph_table_cursor *);
 
+/* The writer: a walk in parts of one segment each, between which the table may change. It begins
+ * with a `*position` of 0, and this returns false after the last part. Each record that stays is
+ * seen once. `fn` changes nothing in the table, and may skip the rest of the part with false. */
+bool ph_table_each_part(const struct ph_table *, uint64_t *position,
+                        bool (*fn)(void *arg, char *key), void *arg);
+
 /* The writer: the memory of its segments. */
 size_t ph_table_bytes(const struct ph_table *);
 

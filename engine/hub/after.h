@@ -62,14 +62,17 @@ const char *ph_after_next(const char **rest, size_t *length);
 const struct ph_spec *ph_after_find(struct ph_hub *, const char *id, size_t length,
                                     enum ph_state *state);
 
-/* ---- Order (after_order.c) ------------------------------------------------------------------- */
+/* ---- Circles (after_circle.c) and order (after_order.c) -------------------------------------- */
 
 /* Returns PH_EREFUSED with a path such as "a -> b -> a" if children with that spec would wait for
  * themselves. Follows at most PH_AFTER_CHAIN ids. */
 enum { PH_AFTER_CHAIN = 1000 };
 PH_MUST_CHECK int ph_after_check(struct ph_hub *, const struct ph_ids *, const struct ph_spec *,
                                  struct ph_error *);
-/* Sorts the ids of a job that stops children: a child is stopped before its dependencies. */
+/* Sorts the ids of a job that stops children: a child is stopped before its dependencies. With many
+ * ids that goes on as the job's chore. */
 void ph_after_sort(struct ph_hub *, struct ph_job *);
+/* Gives that up, if it is under way. */
+void ph_after_end_sort(struct ph_job *);
 
 #endif

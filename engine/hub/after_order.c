@@ -1,221 +1,260 @@
-/* Circles of dependencies (`after=`), and the order in which children are stopped. */
-#include <stdlib.h>
+/*
+ * The order in which a job stops children: each one before those that it needs (`after=`).
+ *
+ * A child that no other one of the job needs has rank 0, and every other has a higher rank than all
+ * that need it. The job's ids are sorted by rank, with a pause after each rank. That takes five
+ * passes of linear cost, which can be interrupted after any id:
+ *
+ *   read    builds the graph of the dependencies
+ *   search  puts it into topological order, by a depth-first search
+ *   rank    gives out the ranks in that order
+ *   count   adds up the bytes of the ids of each rank
+ *   place   copies each id to its new place
+ *
+ * Two nodes may have accepted one half of a circle each. The search then disregards one edge of the
+ * circle, and no other.
+ */
 #include <string.h>
 
 #include "engine/base/alloc.h"
+#include "engine/base/arena.h"
 #include "engine/base/base.h"
-#include "engine/base/error.h"
+#include "engine/base/table.h"
 #include "engine/hub/after.h"
+#include "engine/hub/child_watch.h"
 #include "engine/hub/hub.h"
-#include "engine/hub/supervisor.h"
 #include "engine/spec/spec.h"
 
-/* ---- Circles --------------------------------------------------------------------------------- */
-
-/* An id in a chain of dependencies. The link at `by` depends on it, or (-1) the requested spec. */
-struct link {
-    const char *id;
-    size_t length;
-    int by;
+enum {
+    WORK_PER_STEP = 512, /* ids, vertices and edges that are looked at */
+    WORK_TO_ADD = 4,     /* a new vertex needs fresh memory, and may split a segment of the table */
 };
 
-struct chain {
-    struct link links[PH_AFTER_CHAIN];
-    int count;
+struct edge {
+    struct edge *next;
+    struct vertex *needed;
 };
 
-static bool is_same(const char *id, size_t length, const char *other, size_t other_length)
+/* An id that needs another one, or is needed. */
+struct vertex {
+    struct vertex *next_read, *next_in_order;
+    struct edge *edges;
+    struct edge *unsearched; /* the rest of its edges */
+    struct vertex *found_by; /* where the search returns to */
+    uint32_t rank;
+    bool found, ranked;
+    uint8_t id_length; /* right before the id, as a table wants it */
+    char id[];
+};
+
+enum pass { READ, SEARCH, RANK, COUNT, PLACE, SORTED };
+
+struct ph_sorting {
+    enum pass pass;
+    size_t cursor; /* in the job's ids */
+    struct ph_arena memory;
+    struct ph_table vertices;
+    struct vertex *unsearched, *searching; /* the rest of those that were read; the present one */
+    struct vertex *unranked;               /* in topological order */
+    uint32_t top_rank;
+    size_t *places; /* for each rank: its bytes, then where its next id goes */
+    char *bytes;    /* of the sorted ids */
+};
+
+/* ---- The graph ------------------------------------------------------------------------------- */
+
+static struct vertex *vertex_at(char *key)
 {
-    return length == other_length && memcmp(id, other, length) == 0;
+    return key ? (struct vertex *)(void *)(key - offsetof(struct vertex, id)) : NULL;
 }
 
-static void add_needed(struct chain *chain, const struct ph_spec *spec, int by)
+static struct vertex *make_vertex(struct ph_sorting *sorting, const char *id, size_t length)
 {
-    const char *rest = spec->after, *name;
-    size_t length;
-    while ((name = ph_after_next(&rest, &length)) && chain->count < PH_AFTER_CHAIN) {
-        bool known = false;
-        for (int i = 0; i < chain->count && !known; i++)
-            known = is_same(chain->links[i].id, chain->links[i].length, name, length);
-        if (!known)
-            chain->links[chain->count++] = (struct link){.id = name, .length = length, .by = by};
-    }
+    struct ph_table_place place = ph_table_seek(&sorting->vertices, id, length);
+    if (place.key)
+        return vertex_at(place.key);
+    struct vertex *vertex = ph_arena_take(&sorting->memory, sizeof *vertex + length);
+    vertex->id_length = (uint8_t)length;
+    memcpy(vertex->id, id, length);
+    vertex->next_read = sorting->unsearched;
+    sorting->unsearched = vertex;
+    ph_table_put(&sorting->vertices, place, vertex->id);
+    return vertex;
 }
 
-static bool has_id(const struct ph_ids *ids, const char *wanted, size_t wanted_length)
+static void add_edge(struct ph_sorting *sorting, struct vertex *from, struct vertex *needed)
 {
-    size_t cursor = 0, length;
-    const char *id;
-    while ((id = ph_ids_next(ids, &cursor, &length))) {
-        if (is_same(id, length, wanted, wanted_length))
-            return true;
-    }
-    return false;
+    struct edge *edge = ph_arena_take(&sorting->memory, sizeof *edge);
+    *edge = (struct edge){.next = from->edges, .needed = needed};
+    from->edges = from->unsearched = edge;
 }
 
-/* Fills the error with the path of the circle, which begins and ends with the same id. */
-static int refuse_circle(const struct chain *chain, int last, struct ph_error *error)
+static uint32_t rank_of(const struct ph_sorting *sorting, const char *id, size_t length)
 {
-    struct ph_text path = PH_TEXT_INIT;
-    int steps[PH_AFTER_CHAIN], count = 0;
-    const struct link *end = &chain->links[last];
-    for (int at = last; at >= 0; at = chain->links[at].by)
-        steps[count++] = at;
-    ph_text_append(&path, end->id, end->length);
-    while (count--) {
-        const struct link *link = &chain->links[steps[count]];
-        ph_text_printf(&path, " -> %.*s", (int)link->length, link->id);
-    }
-    int rc = ph_error_set(error, PH_EREFUSED, "after: a circle, each waits for the next: %s",
-                          ph_text_str(&path));
-    ph_text_fini(&path);
-    return rc;
+    const struct vertex *vertex = vertex_at(ph_table_find_rcu(&sorting->vertices, id, length));
+    return vertex ? vertex->rank : 0;
 }
 
-int ph_after_check(struct ph_hub *hub, const struct ph_ids *ids, const struct ph_spec *spec,
-                   struct ph_error *error)
+/* ---- The passes: each function does one piece, and returns its work, or 0 at the end ----------
+ */
+
+static size_t read_one(struct ph_hub *hub, struct ph_job *job, struct ph_sorting *sorting)
 {
-    int rc = 0;
-    if (!spec->after)
+    size_t length, work = WORK_TO_ADD;
+    enum ph_state state;
+    const char *id = ph_ids_next(&job->ids, &sorting->cursor, &length);
+    if (!id)
         return 0;
-    hub->after.used = true;
-    struct chain *chain = ph_alloc(sizeof *chain);
-    add_needed(chain, spec, -1);
-    for (int i = 0; i < chain->count && rc == 0; i++) {
-        const struct link *link = &chain->links[i];
-        enum ph_state state;
-        if (has_id(ids, link->id, link->length)) {
-            rc = refuse_circle(chain, i, error);
-            continue;
-        }
-        const struct ph_spec *next = ph_after_find(hub, link->id, link->length, &state);
-        if (next)
-            add_needed(chain, next, i);
-    }
-    ph_free(chain);
-    return rc;
+    const struct ph_spec *spec = ph_after_find(hub, id, length, &state);
+    if (!spec || !spec->after)
+        return 1;
+    struct vertex *vertex = make_vertex(sorting, id, length);
+    for (const char *rest = spec->after; (id = ph_after_next(&rest, &length)); work += WORK_TO_ADD)
+        add_edge(sorting, vertex, make_vertex(sorting, id, length));
+    return work;
 }
 
-/* ---- Stopping -------------------------------------------------------------------------------- */
-
-/* A child to stop, after all children of a lower rank, because they may depend on it. */
-struct leaver {
-    const char *id;
-    size_t length;
-    const char *after;
-    unsigned rank;
-};
-
-struct leavers {
-    struct leaver *all;     /* in the order of the job */
-    struct leaver **sorted; /* by id */
-    size_t count;
-    unsigned ranks;
-};
-
-static int compare_ids(const void *a, const void *b)
+static void descend(struct ph_sorting *sorting, struct vertex *vertex)
 {
-    const struct leaver *one = *(struct leaver *const *)a, *other = *(struct leaver *const *)b;
-    return strcmp(one->id, other->id);
+    if (vertex->found)
+        return;
+    vertex->found = true;
+    vertex->found_by = sorting->searching;
+    sorting->searching = vertex;
 }
 
-static struct leaver *find_leaver(const struct leavers *leavers, const char *id, size_t length)
+static size_t search_one(struct ph_sorting *sorting)
 {
-    size_t low = 0, high = leavers->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        struct leaver *leaver = leavers->sorted[middle];
-        int order = strncmp(leaver->id, id, length);
-        if (order == 0 && leaver->length == length)
-            return leaver;
-        if (order < 0)
-            low = middle + 1;
-        else
-            high = middle;
+    struct vertex *vertex = sorting->searching;
+    if (vertex && vertex->unsearched) {
+        descend(sorting, vertex->unsearched->needed);
+        vertex->unsearched = vertex->unsearched->next;
+    } else if (vertex) {
+        vertex->next_in_order = sorting->unranked;
+        sorting->unranked = vertex;
+        sorting->searching = vertex->found_by;
+    } else if (sorting->unsearched) {
+        descend(sorting, sorting->unsearched);
+        sorting->unsearched = sorting->unsearched->next_read;
+    } else {
+        return 0;
     }
-    return NULL;
+    return 1;
 }
 
-static bool any_order(struct ph_hub *hub, const struct ph_ids *ids, struct leavers *leavers)
+static size_t rank_one(struct ph_sorting *sorting)
 {
-    size_t cursor = 0, length;
-    const char *id;
-    bool any = false;
-    leavers->all = ph_alloc(ids->count * sizeof *leavers->all);
-    leavers->sorted = ph_alloc(ids->count * sizeof *leavers->sorted);
-    while ((id = ph_ids_next(ids, &cursor, &length))) {
-        enum ph_state state;
-        const struct ph_spec *spec = ph_after_find(hub, id, length, &state);
-        struct leaver *leaver = &leavers->all[leavers->count];
-        *leaver = (struct leaver){.id = id, .length = length, .after = spec ? spec->after : NULL};
-        leavers->sorted[leavers->count++] = leaver;
-        any |= leaver->after != NULL;
+    struct vertex *vertex = sorting->unranked;
+    size_t work = 1;
+    if (!vertex)
+        return 0;
+    sorting->unranked = vertex->next_in_order;
+    vertex->ranked = true;
+    if (vertex->rank > sorting->top_rank)
+        sorting->top_rank = vertex->rank;
+    for (const struct edge *edge = vertex->edges; edge; edge = edge->next, work++) {
+        if (!edge->needed->ranked && edge->needed->rank <= vertex->rank)
+            edge->needed->rank = vertex->rank + 1;
     }
-    return any;
+    return work;
 }
 
-/* Ranks the dependencies of a child above it. Returns whether a rank has changed. */
-static bool put_off(struct leavers *leavers, const struct leaver *leaver)
+/* Counts the bytes of an id, and copies them if they have a place already. */
+static size_t deal_one(const struct ph_job *job, struct ph_sorting *sorting)
 {
-    const char *rest = leaver->after, *name;
-    size_t length;
-    bool news = false;
-    while ((name = ph_after_next(&rest, &length))) {
-        struct leaver *needed = find_leaver(leavers, name, length);
-        if (!needed || needed->rank > leaver->rank)
-            continue;
-        needed->rank = leaver->rank + 1;
-        if (needed->rank >= leavers->ranks)
-            leavers->ranks = needed->rank + 1;
-        news = true;
-    }
-    return news;
+    size_t from = sorting->cursor, length;
+    const char *id = ph_ids_next(&job->ids, &sorting->cursor, &length);
+    if (!id)
+        return 0;
+    size_t *place = &sorting->places[rank_of(sorting, id, length)];
+    if (sorting->bytes)
+        memcpy(sorting->bytes + *place, job->ids.bytes + from, sorting->cursor - from);
+    *place += sorting->cursor - from;
+    return 1;
 }
 
-/* Ranks all children. The rounds are limited, because two nodes may have accepted one half of a
- * circle each, and its ranks would rise without end. */
-static void rank_all(struct leavers *leavers)
+/* ---- Between the passes ---------------------------------------------------------------------- */
+
+/* Ids outside of the job have ranks too, so the highest ones may have no id. */
+static void begin_places(const struct ph_job *job, struct ph_sorting *sorting)
 {
-    bool news = true;
-    leavers->ranks = 1;
-    for (size_t round = 0; news && round < leavers->count && leavers->ranks < PH_AFTER_CHAIN;
-         round++) {
-        news = false;
-        for (size_t i = 0; i < leavers->count; i++)
-            news |= put_off(leavers, &leavers->all[i]);
+    while (sorting->top_rank && !sorting->places[sorting->top_rank])
+        sorting->top_rank--;
+    for (size_t rank = 0, place = 0; rank <= sorting->top_rank; rank++) {
+        size_t bytes = sorting->places[rank];
+        sorting->places[rank] = place;
+        place += bytes;
     }
+    sorting->bytes = ph_alloc_raw(job->ids.length);
 }
 
-static void rebuild(struct ph_job *job, const struct leavers *leavers)
+/* Each place has arrived at the end of its rank. */
+static void hand_over(struct ph_job *job, struct ph_sorting *sorting)
 {
-    struct ph_ids ids = {0};
-    job->pauses = ph_alloc(leavers->ranks * sizeof *job->pauses);
-    for (unsigned rank = 0; rank < leavers->ranks; rank++) {
-        for (size_t i = 0; i < leavers->count; i++) {
-            const struct leaver *leaver = &leavers->all[i];
-            if (leaver->rank == rank && ph_ids_add(&ids, leaver->id, leaver->length) != 0) {
-                ph_ids_fini(&ids); /* no memory: keep the order of the job */
-                job->pause_count = 0;
-                return;
-            }
-        }
-        job->pauses[job->pause_count++] = ids.length;
+    ph_free(job->ids.bytes);
+    job->ids.bytes = sorting->bytes;
+    job->ids.capacity = job->ids.length;
+    job->pauses = sorting->places;
+    job->pause_count = (size_t)sorting->top_rank + 1;
+    sorting->bytes = NULL;
+    sorting->places = NULL;
+}
+
+static void end_pass(struct ph_job *job, struct ph_sorting *sorting)
+{
+    if (sorting->pass == RANK)
+        sorting->places = ph_alloc(((size_t)sorting->top_rank + 1) * sizeof *sorting->places);
+    else if (sorting->pass == COUNT)
+        begin_places(job, sorting);
+    else if (sorting->pass == PLACE)
+        hand_over(job, sorting);
+    bool all_alike = sorting->pass >= RANK && sorting->top_rank == 0;
+    sorting->pass = all_alike ? SORTED : sorting->pass + 1;
+    sorting->cursor = 0;
+}
+
+static size_t do_piece(struct ph_hub *hub, struct ph_job *job, struct ph_sorting *sorting)
+{
+    if (sorting->pass == READ)
+        return read_one(hub, job, sorting);
+    if (sorting->pass == SEARCH)
+        return search_one(sorting);
+    return sorting->pass == RANK ? rank_one(sorting) : deal_one(job, sorting);
+}
+
+static void sort_more(struct ph_hub *hub, struct ph_job *job)
+{
+    struct ph_sorting *sorting = job->sorting;
+    for (size_t done = 0; done < WORK_PER_STEP && sorting->pass != SORTED;) {
+        size_t work = do_piece(hub, job, sorting);
+        if (!work)
+            end_pass(job, sorting);
+        done += work;
     }
-    ph_ids_fini(&job->ids);
-    job->ids = ids;
+    if (sorting->pass == SORTED)
+        ph_after_end_sort(job);
 }
 
 void ph_after_sort(struct ph_hub *hub, struct ph_job *job)
 {
-    struct leavers leavers = {0};
     if (job->ids.count < 2 || !(hub->after.used || hub->watch->orders(hub)))
         return;
-    if (any_order(hub, &job->ids, &leavers)) {
-        qsort(leavers.sorted, leavers.count, sizeof *leavers.sorted, compare_ids);
-        rank_all(&leavers);
-        if (leavers.ranks > 1)
-            rebuild(job, &leavers);
-    }
-    ph_free(leavers.all);
-    ph_free(leavers.sorted);
+    job->sorting = ph_alloc(sizeof *job->sorting);
+    ph_table_init(&job->sorting->vertices, ph_registry_table(hub->registry)->secret);
+    job->chore = sort_more;
+    sort_more(hub, job);
+}
+
+void ph_after_end_sort(struct ph_job *job)
+{
+    struct ph_sorting *sorting = job->sorting;
+    if (!sorting)
+        return;
+    ph_table_fini(&sorting->vertices);
+    ph_arena_fini(&sorting->memory);
+    ph_free(sorting->places);
+    ph_free(sorting->bytes);
+    ph_free(sorting);
+    job->sorting = NULL;
+    job->chore = NULL;
 }

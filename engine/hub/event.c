@@ -7,7 +7,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/op.h"
 #include "engine/base/pool.h"
-#include "engine/spec/spec.h"
+#include "engine/spec/specs.h"
 
 static const struct {
     const char *name;

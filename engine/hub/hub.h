@@ -21,7 +21,7 @@
  *   supervisor.c          the life of one child
  *   role.c                replicas, and how one becomes the primary
  *   recovery.c            a hook holds the first starts back
- *   after.c               the order among children (`after=`)
+ *   after*.c              the order among children (`after=`)
  *   repeat.c              jobs that run again and again (`every=`)
  *   hooks.c               handlers and their calls
  *   engine/node/machine.c the steps

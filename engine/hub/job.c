@@ -8,7 +8,7 @@
 #include "engine/child/child.h"
 #include "engine/hub/hub.h"
 #include "engine/hub/job_order.h"
-#include "engine/spec/spec.h"
+#include "engine/spec/specs.h"
 
 void ph_jobs_init(struct ph_jobs *jobs)
 {

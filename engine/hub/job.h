@@ -10,6 +10,9 @@
  *   settled    all children have reported: the job ends with the present step
  *   undurable  it has ended, but is answered only when its changes are durable
  *
+ * A step never does work for all ids of a job. Where a job has to list or to sort them first, that
+ * is its *chore*, which is done in parts in place of its slices.
+ *
  * A start with `rollback` that fails for one child becomes runnable again, to take back what it has
  * done (job_rollback.c). job_order.h says what holds if two jobs name the same child.
  */
@@ -49,6 +52,10 @@ struct ph_job {
      * ph_after_sort. */
     size_t *pauses;
     size_t pause_count, next_pause;
+    /* Does a part of the chore, and resets this with the last one. NULL: there is none. */
+    void (*chore)(struct ph_hub *, struct ph_job *);
+    struct ph_sorting *sorting; /* of the chore that sorts */
+    uint64_t listed;            /* of the chore that lists: see ph_registry_each_part */
     uint32_t under_way;
     uint64_t cause; /* sequence number of the request's record */
 
@@ -91,7 +98,7 @@ struct ph_jobs {
     bool durability_changed; /* more has become durable in this step */
     bool quorum_came;        /* the first quorum was reached in this step */
     bool stops_all;          /* the hub ends, and a job was created that stops all children */
-    bool in_order; /* that job stops them in the order of their dependencies, and goes on */
+    bool in_order; /* that job goes on, and stops them or may do so by their dependencies */
 };
 
 void ph_jobs_init(struct ph_jobs *);

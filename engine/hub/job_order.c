@@ -4,12 +4,11 @@
 #include <string.h>
 
 #include "engine/base/alloc.h"
+#include "engine/base/arena.h"
 #include "engine/base/base.h"
 #include "engine/base/limits.h"
 #include "engine/base/table.h"
 #include "engine/hub/hub.h"
-
-enum { CHUNK_WORDS = 4096 };
 
 struct note {
     uint64_t started_or_stopped_by, specified_by, pinned_by; /* numbers of jobs; 0: none */
@@ -18,16 +17,9 @@ struct note {
     char id[];
 };
 
-/* Notes lie side by side, so that they are freed by the thousand. */
-struct chunk {
-    struct chunk *before;
-    size_t used;
-    uint64_t words[CHUNK_WORDS];
-};
-
 struct ph_job_notes {
     struct ph_table table;
-    struct chunk *last;
+    struct ph_arena memory;
     size_t count;
 };
 
@@ -40,14 +32,7 @@ static struct note *note_of(char *key)
 
 static struct note *add_note(struct ph_job_notes *notes, const char *id, size_t length)
 {
-    size_t words = (offsetof(struct note, id) + length) / sizeof(uint64_t) + 1;
-    if (!notes->last || notes->last->used + words > CHUNK_WORDS) {
-        struct chunk *chunk = ph_alloc(sizeof *chunk);
-        chunk->before = notes->last;
-        notes->last = chunk;
-    }
-    struct note *note = (struct note *)(void *)&notes->last->words[notes->last->used];
-    notes->last->used += words;
+    struct note *note = ph_arena_take(&notes->memory, offsetof(struct note, id) + length + 1);
     notes->count++;
     note->id_length = (uint8_t)length;
     memcpy(note->id, id, length);
@@ -73,10 +58,7 @@ static struct note *make_note(struct ph_hub *hub, const char *id)
 
 static void drop_notes(struct ph_jobs *jobs)
 {
-    for (struct chunk *chunk = jobs->notes->last, *before; chunk; chunk = before) {
-        before = chunk->before;
-        ph_free(chunk);
-    }
+    ph_arena_fini(&jobs->notes->memory);
     ph_table_fini(&jobs->notes->table);
     ph_free(jobs->notes);
     jobs->notes = NULL;

@@ -5,14 +5,17 @@
 #include <string.h>
 
 #include "engine/base/alloc.h"
+#include "engine/base/base.h"
+#include "engine/base/rcu.h"
 #include "engine/hub/after.h"
 #include "engine/hub/hub.h"
 #include "engine/hub/job_order.h"
-#include "engine/spec/spec.h"
+#include "engine/spec/specs.h"
 
 /* A remembered child whose place the job has given to a new one. */
 struct ph_job_past {
     struct ph_job_past *next;
+    struct rcu_head dropped;
     struct ph_spec *spec;
     struct ph_exit *exit; /* or NULL */
     enum ph_child_past state;
@@ -51,27 +54,50 @@ static void restore_past(struct ph_hub *hub, const struct ph_job *job, struct ph
     past->exit = NULL;
 }
 
+/* Returns the next one. */
+static struct ph_job_past *free_past(struct ph_job_past *past)
+{
+    struct ph_job_past *next = past->next;
+    ph_spec_put(past->spec);
+    ph_free(past->exit);
+    ph_free(past);
+    return next;
+}
+
+static void free_pasts(struct rcu_head *head)
+{
+    ph_rcu_callback_begin();
+    PH_TSAN_ACQUIRE(head);
+    for (struct ph_job_past *past = ph_container_of(head, struct ph_job_past, dropped); past;)
+        past = free_past(past);
+    ph_rcu_callback_end();
+}
+
+/* On liburcu's thread, since there may be too many for a step. */
 void ph_job_drop_pasts(struct ph_job *job)
 {
-    while (job->pasts) {
-        struct ph_job_past *past = job->pasts;
-        job->pasts = past->next;
-        ph_spec_put(past->spec);
-        ph_free(past->exit);
-        ph_free(past);
+    if (job->pasts)
+        ph_rcu_call(&job->pasts->dropped, free_pasts);
+    job->pasts = NULL;
+}
+
+static void restore_some(struct ph_hub *hub, struct ph_job *job)
+{
+    for (unsigned i = 0; i < PH_JOB_STEP && job->pasts; i++) {
+        restore_past(hub, job, job->pasts);
+        job->pasts = free_past(job->pasts);
     }
 }
 
-/* The list doubles whenever its count is a power of two. */
-static void add_spec(struct ph_specs **specs, struct ph_spec *spec)
+/* A chore, which ends the job. */
+static void restore_more(struct ph_hub *hub, struct ph_job *job)
 {
-    size_t count = *specs ? (*specs)->count : 0;
-    if ((count & (count - 1)) == 0)
-        *specs =
-            ph_realloc(*specs, sizeof **specs + (count ? 2 * count : 1) * sizeof(struct ph_spec *));
-    (*specs)->next = 0;
-    (*specs)->count = count + 1;
-    (*specs)->list[count] = ph_spec_get(spec);
+    restore_some(hub, job);
+    if (job->pasts)
+        return;
+    job->chore = NULL;
+    job->walked = true;
+    ph_job_end(hub, job);
 }
 
 bool ph_job_note_begun(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length,
@@ -85,7 +111,7 @@ bool ph_job_note_begun(struct ph_hub *hub, struct ph_job *job, const char *id, s
         return false;
     }
     if (replaced)
-        add_spec(&job->replaced_specs, replaced);
+        ph_specs_add(&job->replaced_specs, replaced);
     else
         note_past(hub, job, id, length);
     return true;
@@ -117,16 +143,17 @@ bool ph_job_roll_back(struct ph_hub *hub, struct ph_job *job)
 {
     if (!job->failed)
         return false;
-    if (!job->begun_ids.count && !job->replaced_ids.count) {
-        for (struct ph_job_past *past = job->pasts; past; past = past->next)
-            restore_past(hub, job, past);
-        return false;
-    }
     if (job->begun_ids.count) {
         begin_again(job, PH_EVENT_STOP, &job->begun_ids);
         ph_after_sort(hub, job);
-    } else {
+    } else if (job->replaced_ids.count) {
         restore_specs(job);
+    } else {
+        restore_some(hub, job);
+        if (!job->pasts)
+            return false;
+        job->chore = restore_more;
+        job->walked = false;
     }
     ph_job_link(hub, job);
     return true;

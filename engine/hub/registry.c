@@ -150,6 +150,24 @@ void ph_registry_each_past_rcu(const struct ph_registry *registry,
     each(registry, true, fn, arg);
 }
 
+struct visit {
+    bool (*fn)(void *arg, struct ph_child *);
+    void *arg;
+};
+
+static bool visit_child(void *arg, char *key)
+{
+    const struct visit *visit = arg;
+    struct ph_child *child = child_of(key);
+    return !child || ph_child_is_past(child) || visit->fn(visit->arg, child);
+}
+
+bool ph_registry_each_part(const struct ph_registry *registry, uint64_t *position,
+                           bool (*fn)(void *arg, struct ph_child *), void *arg)
+{
+    return ph_table_each_part(&registry->table, position, visit_child, &(struct visit){fn, arg});
+}
+
 static void note_write(struct ph_registry *registry)
 {
     if (!atomic_load_explicit(&registry->open, memory_order_relaxed))

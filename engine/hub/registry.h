@@ -45,6 +45,11 @@ void ph_registry_each_past_rcu(const struct ph_registry *, bool (*fn)(void *arg,
 void ph_registry_each_rcu(const struct ph_registry *, bool (*fn)(void *arg, struct ph_child *),
                           void *arg);
 
+/* Hub's actor: the same for one part of the children, see ph_table_each_part. Returns false after
+ * the last part. */
+bool ph_registry_each_part(const struct ph_registry *, uint64_t *position,
+                           bool (*fn)(void *arg, struct ph_child *), void *arg);
+
 /* Hub's actor, in a step: adds a child. PH_EEXISTS if the id is taken; the caller then keeps the
  * child. */
 PH_MUST_CHECK int ph_registry_publish(struct ph_registry *, struct ph_child *);

@@ -11,7 +11,7 @@
 #include "engine/cluster/cluster.h"
 #include "engine/node/host.h"
 #include "engine/node/node.h"
-#include "engine/spec/spec.h"
+#include "engine/spec/specs.h"
 
 const char *ph_state_name(enum ph_state state)
 {

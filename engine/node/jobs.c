@@ -18,7 +18,7 @@
 #include "engine/hub/job_order.h"
 #include "engine/hub/supervisor.h"
 #include "engine/node/configured.h"
-#include "engine/spec/spec.h"
+#include "engine/spec/specs.h"
 
 /* ---- Hooks of a start ---------------------------------------------------------------------- */
 
@@ -45,12 +45,18 @@ static void fire_with_ids(struct ph_hub *hub, enum ph_hook hook, size_t count,
 
 /* ---- The end of a job ---------------------------------------------------------------------- */
 
+static void drop_job(struct ph_hub *hub, struct ph_job *job)
+{
+    ph_after_end_sort(job);
+    ph_job_drop_pasts(job);
+    ph_job_destroy(hub, job);
+}
+
 static void end_job(struct ph_hub *hub, struct ph_job *job)
 {
     const char *unkept = ph_cluster_not_durable(hub, job->commit_point);
     ph_hub_finish_op(hub, job->op, unkept ? PH_EFAILED : 0, unkept);
-    ph_job_drop_pasts(job);
-    ph_job_destroy(hub, job);
+    drop_job(hub, job);
 }
 
 /* All children have reported: answers the request, unless its changes are not durable yet. */
@@ -132,8 +138,7 @@ void ph_hub_jobs_fini(struct ph_hub *hub)
     while ((job = jobs->undurable)) {
         jobs->undurable = job->next;
         ph_hub_finish_op(hub, job->op, PH_ESTOPPING, "the hub is ending");
-        ph_job_drop_pasts(job);
-        ph_job_destroy(hub, job);
+        drop_job(hub, job);
     }
 }
 
@@ -542,6 +547,13 @@ static void run_slice(struct ph_hub *hub, struct ph_job *job, bool overtakes)
     }
 }
 
+static void run_chore(struct ph_hub *hub, struct ph_job *job)
+{
+    job->chore(hub, job);
+    if (job->verb == PH_EVENT_SHUTDOWN && !job->chore && !job->pause_count && hub->jobs.in_order)
+        ph_cluster_stop_rest(hub); /* it has turned out that there is no order to keep */
+}
+
 void ph_hub_jobs_run(struct ph_hub *hub)
 {
     struct ph_job *job = hub->jobs.runnable;
@@ -551,7 +563,9 @@ void ph_hub_jobs_run(struct ph_hub *hub)
     ph_job_unlink(hub, job);
     ph_job_link(hub, job);
     bool overtakes = ph_job_overtakes(&hub->jobs, job);
-    if (job->verb == PH_EVENT_PIN && hub->cluster)
+    if (job->chore)
+        run_chore(hub, job);
+    else if (job->verb == PH_EVENT_PIN && hub->cluster)
         pin_slice(hub, job, overtakes);
     else
         run_slice(hub, job, overtakes);
@@ -580,19 +594,15 @@ static void begin_job(struct ph_hub *hub, struct ph_job *job)
     job->locate = locate;
     if (job->verb == PH_EVENT_STOP || job->verb == PH_EVENT_SHUTDOWN)
         ph_after_sort(hub, job);
-    if (job->verb == PH_EVENT_SHUTDOWN) {
-        hub->jobs.stops_all = true;
-        hub->jobs.in_order = job->pause_count > 0;
-    }
     job->walked = job->ids.count == 0;
     if (job->walked)
         ph_job_end(hub, job);
 }
 
-/* Of a request with a spec for each id all rules are checked, since they may differ. */
+/* Of a request with a spec for each id all different rules are checked. */
 static int check_specs(struct ph_hub *hub, const struct ph_event *event, struct ph_error *error)
 {
-    const struct ph_specs *each = event->start.specs;
+    const struct ph_specs *each = event->start.specs ? event->start.specs->samples : NULL;
     int rc = ph_intents_check(hub, event->start.spec, error);
     for (size_t i = 0; rc == 0 && i < (each ? each->count : 1); i++)
         rc = ph_guide_check(hub, each ? each->list[i] : event->start.spec, error);
@@ -651,11 +661,20 @@ static bool collect_id(void *arg, struct ph_child *child)
     return ph_ids_add(arg, child->id, child->id_length) == 0;
 }
 
+/* A chore. */
+static void list_more(struct ph_hub *hub, struct ph_job *job)
+{
+    if (ph_registry_each_part(hub->registry, &job->listed, collect_id, &job->ids))
+        return;
+    job->chore = NULL;
+    begin_job(hub, job);
+}
+
 void ph_hub_stop_all(struct ph_hub *hub)
 {
-    struct ph_ids ids = {0};
-    ph_rcu_enter();
-    ph_registry_each_rcu(hub->registry, collect_id, &ids);
-    ph_rcu_exit();
-    begin_job(hub, ph_job_create(hub, PH_EVENT_SHUTDOWN, &ids));
+    struct ph_job *job = ph_job_create(hub, PH_EVENT_SHUTDOWN, &(struct ph_ids){0});
+    job->chore = list_more;
+    list_more(hub, job);
+    hub->jobs.stops_all = true;
+    hub->jobs.in_order = job->chore || job->pause_count;
 }

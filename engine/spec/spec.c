@@ -372,21 +372,6 @@ int ph_spec_add_arg(struct ph_spec *spec, const char *arg, struct ph_error *erro
     return 0;
 }
 
-struct ph_specs *ph_specs_create(struct ph_spec *const *specs, size_t count)
-{
-    struct ph_specs *copy = ph_alloc(sizeof *copy + count * sizeof *copy->list);
-    for (copy->count = 0; copy->count < count; copy->count++)
-        copy->list[copy->count] = ph_spec_get(specs[copy->count]);
-    return copy;
-}
-
-void ph_specs_destroy(struct ph_specs *specs)
-{
-    for (size_t i = 0; specs && i < specs->count; i++)
-        ph_spec_put(specs->list[i]);
-    ph_free(specs);
-}
-
 /* ---- Checking and comparing ---- */
 
 /* The next row among those of a bit set; NULL: there is none. Only keys that were set can matter,

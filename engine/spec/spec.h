@@ -164,14 +164,6 @@ uint64_t ph_spec_replaced_hash(const struct ph_spec *, size_t index);
 /* A copy with one reference, which the caller may change. */
 struct ph_spec *ph_spec_copy(const struct ph_spec *);
 
-/* The specs of a request, one for each id. They are referenced; NULL may be destroyed. */
-struct ph_specs {
-    size_t count, next; /* `next`: index of the next id's */
-    struct ph_spec *list[];
-};
-struct ph_specs *ph_specs_create(struct ph_spec *const *specs, size_t count);
-void ph_specs_destroy(struct ph_specs *);
-
 /* Stores a key or a value that this version does not know. It has no effect here, but is passed on
  * unchanged. Only for specs from other nodes and from the disk, not for input of operators. Bounded
  * by PH_FOREIGN_KEYS_MAX and the spec's bytes. PH_EUSAGE if the key cannot be one of a later

@@ -156,6 +156,35 @@ static void drain_goes_on(void **state)
     assert_int_equal(fc_where(c, id), 1);
 }
 
+/* The last node stops children that have no order without waiting for each other: also more than a
+ * job has under way, and than it lists in one step. */
+static void last_node_stops_many_together(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(1, "");
+    start_with(c, "a-[1..6000]", "");
+    c->nodes[0]->lingers = true;
+    fake_shutdown(fc_hub(c, 0));
+    fc_run(c, 100);
+    assert_int_equal(fc_hub(c, 0)->hub.snapshot.by_state[PH_STATE_STOPPING], 6000);
+    fc_destroy(c);
+}
+
+/* It keeps the order of that many, although it does not know it yet when its end begins. */
+static void last_node_keeps_the_order_of_many(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(1, "");
+    start_with(c, "db", "");
+    start_with(c, "a-[1..6000]", "after=db");
+    c->nodes[0]->lingers = true;
+    fake_shutdown(fc_hub(c, 0));
+    fc_run(c, 100);
+    assert_int_equal(fc_hub(c, 0)->hub.snapshot.by_state[PH_STATE_STOPPING], PH_JOB_WINDOW);
+    fake_assert_state(fc_hub(c, 0), "db", PH_STATE_RUNNING);
+    fc_destroy(c);
+}
+
 #define ENDING_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -169,6 +198,8 @@ int main(void)
         ENDING_TEST(rolling_restart_is_waited_for),
         ENDING_TEST(start_with_rollback_is_waited_for),
         ENDING_TEST(drain_goes_on),
+        cmocka_unit_test(last_node_stops_many_together),
+        cmocka_unit_test(last_node_keeps_the_order_of_many),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,6 +22,7 @@ struct arena {
     atomic_uint missed, walks;
     struct record {
         bool inside; /* the writer's */
+        uint8_t visits;
         uint8_t length;
         char id[14];
     } records[RECORDS];
@@ -101,6 +102,36 @@ static void walk_outlives_the_growth(void **state)
     ph_rcu_exit();
     assert_int_equal(seen, (1u << STAYING) - 1);
     destroy(arena);
+}
+
+static bool count_visit(void *arg, char *key)
+{
+    (void)arg;
+    record_of(key)->visits++;
+    return true;
+}
+
+/* A walk in parts sees each record that stays once, while segments are split and joined. */
+static void walk_in_parts_outlives_any_change(void **state)
+{
+    enum { STAYS_EVERY = 100 };
+    (void)state;
+    for (unsigned shrinks = 0; shrinks < 2; shrinks++) {
+        struct arena *arena = create(shrinks);
+        uint64_t position = 0;
+        for (unsigned i = 0; i < RECORDS; i++)
+            if (shrinks || i % STAYS_EVERY == 0 || i < RECORDS / 5)
+                toggle(arena, &arena->records[i]);
+        assert_true(ph_table_each_part(&arena->table, &position, count_visit, NULL));
+        for (unsigned i = shrinks ? 0 : RECORDS / 5; i < RECORDS; i++)
+            if (i % STAYS_EVERY)
+                toggle(arena, &arena->records[i]);
+        while (ph_table_each_part(&arena->table, &position, count_visit, NULL))
+            continue;
+        for (unsigned i = 0; i < RECORDS; i++)
+            assert_in_range(arena->records[i].visits, i % STAYS_EVERY == 0, 1);
+        destroy(arena);
+    }
 }
 
 static void *read_all(void *arg)
@@ -214,6 +245,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(table_agrees_with_an_array),
         cmocka_unit_test(walk_outlives_the_growth),
+        cmocka_unit_test(walk_in_parts_outlives_any_change),
         cmocka_unit_test(readers_miss_nothing_that_stays),
         cmocka_unit_test(table_shrinks_under_its_readers),
         cmocka_unit_test(each_byte_of_an_id_counts),
