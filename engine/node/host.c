@@ -317,14 +317,12 @@ static unsigned submit_light(struct ph_host *host, struct step_clock *clock)
 static unsigned timed_submit(struct ph_host *host, struct ph_event *event, struct step_clock *clock)
 {
     enum ph_event_type type = event->type;
-    /* A frame may contain many records, and LINKED concerns all children. */
-    bool long_one = type == PH_EVENT_FRAME || type == PH_EVENT_LINKED || type == PH_EVENT_REPORTS;
     /* A report counts as much as its order did, so that reports keep up with jobs. */
     unsigned reports = event->type == PH_EVENT_REPORTS ? event->reports.count : 0;
     unsigned weight = 1 + reports * PH_JOB_SLICE / PH_JOB_STEP;
-    begin_step(host, clock, long_one);
+    begin_step(host, clock, true);
     ph_hub_submit(&host->hub, event, clock->now_ns / 1000000);
-    end_step(host, clock, type, long_one);
+    end_step(host, clock, type, true);
     if (type == PH_EVENT_FRAME && host->hub.directory)
         weight += (unsigned)(ph_directory_touched(host->hub.directory) - clock->touched) /
                   ENTRIES_PER_EVENT;

@@ -27,7 +27,7 @@ void ph_stats_step(struct ph_stats *, int worker, enum ph_event_type type, uint6
 void ph_stats_more(struct ph_stats *, int worker, enum ph_event_type type, uint64_t events);
 
 /* Records the processor time of the same step, which excludes the time that the machine gave to
- * other threads. Only for steps that may be long. */
+ * other threads. Not for light events, which are bounded. */
 void ph_stats_cpu(struct ph_stats *, int worker, enum ph_event_type type, uint64_t cpu_ns);
 
 /* Records how many entries of the hub's directory the same step has handled. Unlike its duration

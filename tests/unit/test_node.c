@@ -13,6 +13,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/op.h"
+#include "engine/base/thread.h"
 #include "tests/lib/eventually.h"
 #include "tests/lib/realnode.h"
 
@@ -482,6 +483,30 @@ static void a_backlog_of_events_keeps_its_order(void **state)
     real_end(hub, node);
 }
 
+enum { BUSY_NS = 50 * 1000 * 1000 };
+
+static void keep_busy(const struct ph_hub *hub, struct ph_text *reply)
+{
+    (void)hub, (void)reply;
+    for (uint64_t began_ns = ph_thread_cpu_ns(); ph_thread_cpu_ns() - began_ns < BUSY_NS;)
+        continue;
+}
+
+/* The longest step by processor time may be that of any request. */
+static void long_request_is_the_longest_step(void **state)
+{
+    (void)state;
+    struct ph_node *node = real_node(1);
+    struct ph_hub *hub = real_hub(node, "busy", "");
+    struct ph_stats_sum sum;
+    struct ph_op *op;
+    assert_int_equal(ph_hub_inspect(hub, keep_busy, &op), 0);
+    assert_int_equal(real_finish(op), 0);
+    ph_stats_read(ph_host_of(hub)->stats, &sum);
+    assert_true(sum.max_cpu_ns > BUSY_NS / 2);
+    real_end(hub, node);
+}
+
 static size_t first_node(const char *id, const struct ph_candidate *nodes, size_t count)
 {
     (void)id, (void)nodes, (void)count;
@@ -532,6 +557,7 @@ int main(void)
         cmocka_unit_test(deadlines_and_calls_go_on_while_handlers_block),
         cmocka_unit_test(hubs_end_while_their_children_report),
         cmocka_unit_test(a_backlog_of_events_keeps_its_order),
+        cmocka_unit_test(long_request_is_the_longest_step),
         cmocka_unit_test(listener_hears_events_until_it_is_removed),
         cmocka_unit_test(strategy_without_all_functions_is_refused),
     };
