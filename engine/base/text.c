@@ -313,3 +313,12 @@ bool ph_parse_digits(const char *text, size_t length, uint64_t *value)
     digits[length] = '\0';
     return ph_parse_uint(digits, UINT64_MAX, value);
 }
+
+void ph_text_hex(struct ph_text *text, const char *bytes, size_t length)
+{
+    static const char digits[] = "0123456789abcdef";
+    for (size_t i = 0; i < length; i++) {
+        unsigned char byte = (unsigned char)bytes[i];
+        ph_text_append(text, (const char[]){digits[byte >> 4], digits[byte & 15]}, 2);
+    }
+}

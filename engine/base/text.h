@@ -114,6 +114,9 @@ void ph_format(char *text, size_t size, const char *format, va_list args)
  * \u00XX. */
 void ph_text_json(struct ph_text *, const char *text, size_t length);
 
+/* Appends two hexadecimal digits for each byte. */
+void ph_text_hex(struct ph_text *, const char *bytes, size_t length);
+
 /* Appends text for a terminal or a field of one line. Control bytes, DEL and bytes that are not
  * UTF-8 become \xNN, characters that are invisible or change the direction \u{XXXX}, a backslash
  * \\. The result never contains a line break. */

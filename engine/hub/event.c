@@ -79,6 +79,7 @@ static void release_start(struct ph_event *event)
 
 static void release_target(struct ph_event *event)
 {
+    ph_specs_destroy(event->target.recalled);
     ph_ids_fini(&event->target.ids);
 }
 

@@ -62,6 +62,9 @@ struct ph_job {
     struct ph_spec *spec;   /* start: the spec; with `known` that of the present child */
     bool known;             /* start without a spec: each child gets the one that it had */
     struct ph_specs *specs; /* start: the specs of all ids, or NULL; `spec` is the present one */
+    /* With `known`, or for a restart, `specs` has what other nodes remember. This is the present
+     * id's, borrowed, or NULL. */
+    struct ph_spec *recalled;
     /* Spec that the last child had, and the one that replaced it. */
     struct ph_spec *replaced, *successor;
     const struct ph_kind *kind;

@@ -113,6 +113,12 @@ PH_MUST_CHECK int ph_host_post_sparing(struct ph_host *, struct ph_event *);
 /* The same for events that are always accepted. */
 void ph_host_post_system(struct ph_host *, struct ph_event *);
 
+/* ph_start_again, or for PH_EVENT_RESTART ph_restart_in_turn. `recalled` is moved, and may be NULL:
+ * for each id NULL, or the spec that it gets if this node knows none. */
+PH_MUST_CHECK int ph_hub_bring_back(struct ph_hub *, enum ph_event_type verb, struct ph_ids *,
+                                    struct ph_specs *recalled, uint32_t at_a_time,
+                                    struct ph_op **op);
+
 /* Calls `fn` in a step of the hub. The op's reply is what `fn` has written. */
 PH_MUST_CHECK int ph_hub_inspect(struct ph_hub *, ph_inspect_fn fn, struct ph_op **op);
 

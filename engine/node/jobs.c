@@ -347,6 +347,8 @@ static void start_own(struct ph_hub *hub, struct ph_job *job, const char *id, si
 static void start_known(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
     struct ph_spec *spec = ph_known_spec(hub, id, length);
+    if (!spec)
+        spec = job->recalled;
     if (!spec) {
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ENOTFOUND,
                       "no such child: say what to run, module=NAME or -- PROGRAM ARG...");
@@ -402,7 +404,8 @@ static void target_one(struct ph_hub *hub, struct ph_job *job, const char *id, s
     struct ph_child *child = ph_registry_find_at(place_of(hub, job, id, length));
     if (child && ph_cluster_child_is_standby(child))
         child = NULL;
-    bool past = !child && !ph_cluster_wanted_spec(hub, id, length) && ph_past_find(hub, id, length);
+    bool past = !child && !ph_cluster_wanted_spec(hub, id, length) &&
+                (job->recalled || ph_past_find(hub, id, length));
     if (job->verb == PH_EVENT_FORGET) {
         forget_one(hub, job, id, length);
         return;
@@ -515,6 +518,8 @@ static void pin_slice(struct ph_hub *hub, struct ph_job *job, bool overtakes)
 
 static void run_one(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
+    if (job->specs && (job->known || job->verb == PH_EVENT_RESTART))
+        job->recalled = job->specs->list[job->specs->next++];
     if (job->verb == PH_EVENT_START && job->known)
         start_known(hub, job, id, length);
     else if (job->verb == PH_EVENT_START && job->specs)
@@ -646,9 +651,12 @@ void ph_hub_on_target(struct ph_hub *hub, struct ph_event *event)
     if (pin) {
         memcpy(job->node, event->place.node, sizeof job->node);
         job->mode = event->place.mode;
-    } else
+    } else {
         job->signal = event->target.signal;
-    job->at_a_time = pin ? 0 : (uint32_t)event->target.at_a_time;
+        job->at_a_time = (uint32_t)event->target.at_a_time;
+        job->specs = event->target.recalled;
+        event->target.recalled = NULL;
+    }
     size_t cursor = 0, length;
     const char *first = ph_ids_next(&job->ids, &cursor, &length);
     job->cause = ph_hub_record(hub, ph_event_name(event->type), count == 1 ? first : "", 0,

@@ -48,7 +48,7 @@ void ph_specs_add(struct ph_specs **specs, struct ph_spec *spec)
         *specs = ph_alloc(sizeof **specs + sizeof(struct ph_spec *));
     else if ((count & (count - 1)) == 0)
         *specs = ph_realloc(*specs, sizeof **specs + 2 * count * sizeof(struct ph_spec *));
-    (*specs)->list[(*specs)->count++] = ph_spec_get(spec);
+    (*specs)->list[(*specs)->count++] = spec ? ph_spec_get(spec) : NULL;
 }
 
 static void free_list(struct ph_specs *specs)

@@ -18,7 +18,8 @@ struct ph_specs {
 };
 
 struct ph_specs *ph_specs_create(struct ph_spec *const *specs, size_t count);
-/* Appends to a list that this function has made, or makes one if `*specs` is NULL. */
+/* Appends to a list that this function has made, or makes one if `*specs` is NULL. Such a list
+ * may have NULL for an id. */
 void ph_specs_add(struct ph_specs **specs, struct ph_spec *);
 /* NULL is allowed. The work is left to liburcu's thread, since it may be too much for a step. */
 void ph_specs_destroy(struct ph_specs *);

@@ -234,53 +234,21 @@ static int report_up(struct ph_session *session, const struct ph_args *args, str
               : ph_session_outcome(session, NULL, 0, op, type, 0);
 }
 
-/* Sends a request for children that are to run then. Moves `ids`. */
+/* Starts or restarts children with the specs that they had. Moves `ids`. */
 static int request_up(struct ph_session *session, const struct ph_args *args, struct ph_ids *ids,
-                      const char *type, uint32_t at_a_time)
+                      enum ph_event_type verb, uint32_t at_a_time)
 {
-    bool starts = strcmp(type, "started") == 0;
+    const char *type = verb == PH_EVENT_START ? "started" : "restarted";
     struct ph_op *op = NULL, **result = ph_args_op(args, &op);
     struct ph_ids asked = {0};
     int rc = result ? copy_ids(ids, &asked) : 0;
     if (rc == 0)
-        rc = starts ? ph_start_again(session->hub, ids, result)
-                    : ph_restart_in_turn(session->hub, ids, at_a_time, result);
+        rc = ph_hub_bring_back(session->hub, verb, ids, ph_session_recall(session, ids), at_a_time,
+                               result);
     rc = rc < 0 ? ph_session_refuse(session, NULL, rc, NULL)
                 : report_up(session, args, op, &asked, type);
     ph_ids_fini(&asked);
     return rc;
-}
-
-/* As it was, with the spec that another node has remembered. */
-static int start_recalled(struct ph_session *session, const struct ph_args *args,
-                          struct ph_spec *spec, const char *type)
-{
-    const struct ph_start_options options = {.if_exists = PH_IF_EXISTS_SAME};
-    const struct ph_word *id = args->words[0];
-    struct ph_error error = {0};
-    struct ph_ids ids = {0}, asked = {0};
-    struct ph_op *op = NULL;
-    int rc = ph_ids_add(&ids, id->text, id->length);
-    if (rc == 0)
-        rc = copy_ids(&ids, &asked);
-    if (rc == 0)
-        rc = ph_start(session->hub, &ids, spec, &options, ph_args_op(args, &op), &error);
-    ph_ids_fini(&ids);
-    ph_spec_put(spec);
-    if (rc < 0)
-        rc = ph_session_refuse(session, NULL, rc, &error);
-    else
-        rc = report_up(session, args, op, &asked, type);
-    ph_ids_fini(&asked);
-    return rc;
-}
-
-/* Without a program or module: as they were. */
-static int start_again(struct ph_session *session, const struct ph_args *args, struct ph_ids *ids)
-{
-    struct ph_spec *recalled = ph_session_recall(session, args);
-    return recalled ? start_recalled(session, args, recalled, "started")
-                    : request_up(session, args, ids, "started", 0);
 }
 
 /* Starts the children and, with wait=exit, waits for their end. */
@@ -293,7 +261,8 @@ static int start(struct ph_session *session, const struct ph_args *args, struct 
     if (rc == 0 && until_end)
         rc = ph_session_prepare_end(session, ids, !args->spec, &awaited);
     if (rc == 0)
-        rc = args->spec ? start_new(session, args, ids) : start_again(session, args, ids);
+        rc = args->spec ? start_new(session, args, ids)
+                        : request_up(session, args, ids, PH_EVENT_START, 0);
     uint64_t took_ms = ph_now_ms() - before_ms;
     if (rc == 0 && until_end)
         rc = ph_session_await_end(session, &awaited,
@@ -339,13 +308,10 @@ int ph_command_restart(struct ph_session *session, const struct ph_args *args)
     if (in_turn && (at_a_time == 0 || at_a_time > UINT32_MAX))
         return ph_session_error(session, ph_args_value(args, "at_a_time"), PH_EUSAGE,
                                 "use a number from 1 on");
-    struct ph_spec *recalled = ph_session_recall(session, args);
-    if (recalled)
-        return start_recalled(session, args, recalled, "restarted");
     int rc = ph_session_past_targets(session, args, PH_PAST_STOPPED, &hub, &ids);
     if (rc < 0)
         return rc;
-    rc = request_up(session, args, &ids, "restarted", (uint32_t)at_a_time);
+    rc = request_up(session, args, &ids, PH_EVENT_RESTART, (uint32_t)at_a_time);
     ph_ids_fini(&ids);
     return rc;
 }

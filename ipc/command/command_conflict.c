@@ -65,15 +65,6 @@ static bool is_text(const char *bytes, size_t length)
     return true;
 }
 
-static void put_hex(struct ph_text *out, const char *bytes, size_t length)
-{
-    static const char digits[] = "0123456789abcdef";
-    for (size_t i = 0; i < length; i++) {
-        unsigned char byte = (unsigned char)bytes[i];
-        ph_text_append(out, (const char[]){digits[byte >> 4], digits[byte & 15]}, 2);
-    }
-}
-
 static int say_object(struct ph_session *session, const char *const *fields, const char *state,
                       size_t length)
 {
@@ -86,7 +77,7 @@ static int say_object(struct ph_session *session, const char *const *fields, con
         ph_rows_text(rows, state, length);
         ph_rows_str(rows, NULL);
     } else {
-        put_hex(&hex, state, length);
+        ph_text_hex(&hex, state, length);
         ph_rows_str(rows, NULL);
         ph_rows_text(rows, hex.data, hex.length);
     }
@@ -110,7 +101,7 @@ static int say_lines(struct ph_session *session, const char *state, size_t lengt
         }
         step = step < HEX_BYTES ? step : HEX_BYTES;
         ph_text_clear(&hex);
-        put_hex(&hex, state + at, step);
+        ph_text_hex(&hex, state + at, step);
         rc = ph_session_line(session, hex.data, hex.length);
         at += step;
     }

@@ -1,15 +1,17 @@
-/* `start ID` and `restart ID` for a child that was stopped on another node. Only that node
- * remembers it, so the others ask for its spec (command `recall`), and start it as it was. */
+/* `start` and `restart` for children that were stopped on other nodes. Only that node remembers a
+ * child, so the others ask for its spec (command `recall`), and start it as it was. */
 #include "ipc/command/command_run.h"
 
-#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "engine/base/alloc.h"
 #include "engine/base/base.h"
-#include "engine/base/error.h"
 #include "engine/spec/spec_pack.h"
+#include "engine/spec/specs.h"
 #include "ipc/command/subject.h"
-#include "ipc/language/target_word.h"
+
+enum { BATCH = 1024 }; /* ids of one question; the longest ones fill a quarter of a frame */
 
 /* ---- The node that remembers ----------------------------------------------------------------- */
 
@@ -22,8 +24,7 @@ static bool write_spec(const struct ph_hub *hub, const char *id, struct ph_text 
     if (child)
         ph_spec_pack(ph_spec_asked(ph_child_spec_rcu(child)), &packed);
     ph_rcu_exit();
-    for (size_t i = 0; i < packed.length; i++)
-        ph_text_printf(hex, "%02x", (unsigned char)packed.data[i]);
+    ph_text_hex(hex, packed.data, packed.length);
     ph_text_fini(&packed);
     return child != NULL;
 }
@@ -50,14 +51,24 @@ int ph_command_recall(struct ph_session *session, const struct ph_args *args)
 
 /* ---- The node that asks ---------------------------------------------------------------------- */
 
-static struct ph_spec *read_spec(const char *hex)
+struct recall {
+    char nodes[PH_MEMBERS_MAX][PH_NAME_MAX + 1]; /* "": it has not answered, and is left out */
+    size_t node_count;
+    struct ph_spec *specs[BATCH]; /* of the present ids */
+    const char *unknown[BATCH];   /* those of them that have none so far, … */
+    size_t places[BATCH];         /* … and their places in `specs` */
+    size_t unknown_count;
+    struct ph_text hex; /* of the spec that was read last, which equal ones share */
+    struct ph_spec *last;
+};
+
+static struct ph_spec *unpack_spec(const char *hex)
 {
     struct ph_text packed = PH_TEXT_INIT;
     struct ph_unpack in;
-    unsigned byte;
-    for (; sscanf(hex, "%2x", &byte) == 1; hex += 2) {
-        const char one = (char)byte;
-        ph_text_append(&packed, &one, 1);
+    for (; hex[0] && hex[1]; hex += 2) {
+        const char byte = (char)strtoul((const char[]){hex[0], hex[1], '\0'}, NULL, 16);
+        ph_text_append(&packed, &byte, 1);
     }
     ph_unpack_init(&in, ph_text_str(&packed), packed.length);
     struct ph_spec *spec = ph_spec_unpack(&in);
@@ -65,42 +76,87 @@ static struct ph_spec *read_spec(const char *hex)
     return spec;
 }
 
-static struct ph_spec *ask(struct ph_session *session, const char *node, const char *id)
+static struct ph_spec *read_spec(struct recall *recall, const char *hex)
 {
-    struct ph_text rows = PH_TEXT_INIT;
-    int rc = ph_session_ask_about(session, session->hub, node, "recall", id, &rows);
-    const char *tab = rc == 0 && rows.length ? strchr(rows.data, '\t') : NULL;
-    struct ph_spec *spec = tab ? read_spec(tab + 1) : NULL;
-    ph_text_fini(&rows);
-    return spec;
+    if (strcmp(hex, ph_text_str(&recall->hex)) != 0) {
+        ph_spec_put(recall->last);
+        recall->last = unpack_spec(hex);
+        ph_text_clear(&recall->hex);
+        ph_text_put(&recall->hex, hex);
+    }
+    return recall->last ? ph_spec_get(recall->last) : NULL;
 }
 
-/* The id, if the command is about one that this node knows nothing of. */
-static const char *unknown_id(struct ph_session *session, const struct ph_args *args)
+/* The spec in the next row, if that is about this id. Rows have the order of the question. */
+static const char *take_row(char **rows, const char *id, struct ph_text *scratch)
 {
-    struct ph_target_word word;
-    struct ph_script_error error;
-    struct ph_subject subject = {0};
-    if (args->word_count != 1 || args->expr ||
-        ph_target_word_read(args->words[0], &word, &error) != 0 || word.form != PH_TARGET_ID)
+    ph_text_clear(scratch);
+    ph_text_printable(scratch, id, strlen(id));
+    ph_text_put(scratch, "\t");
+    if (!*rows || strncmp(*rows, scratch->data, scratch->length) != 0)
         return NULL;
-    const char *id = args->words[0]->text;
+    return strsep(rows, "\n") + scratch->length;
+}
+
+static void ask(struct ph_session *session, struct recall *recall, char *node)
+{
+    struct ph_text rows = PH_TEXT_INIT, scratch = PH_TEXT_INIT;
+    size_t left = 0;
+    if (ph_session_ask_about_many(session, session->hub, node, "recall", recall->unknown,
+                                  recall->unknown_count, &rows) != 0)
+        *node = '\0';
+    char *rest = *node ? rows.data : NULL;
+    for (size_t i = 0; i < recall->unknown_count; i++) {
+        const char *hex = take_row(&rest, recall->unknown[i], &scratch);
+        if (hex && (recall->specs[recall->places[i]] = read_spec(recall, hex)))
+            continue;
+        recall->unknown[left] = recall->unknown[i];
+        recall->places[left++] = recall->places[i];
+    }
+    recall->unknown_count = left;
+    ph_text_fini(&scratch);
+    ph_text_fini(&rows);
+}
+
+/* Goes on to the next ids, and returns their number. */
+static size_t next_batch(struct ph_hub *hub, struct recall *recall, const struct ph_ids *ids,
+                         size_t *cursor)
+{
+    struct ph_subject subject = {0};
+    size_t count = 0, length;
+    recall->unknown_count = 0;
     ph_rcu_enter();
-    ph_subject_open_rcu(&subject, session->hub);
-    bool known = ph_subject_find_rcu(&subject, id, strlen(id)) ||
-                 ph_registry_find_past_rcu(session->hub->registry, id, strlen(id));
+    ph_subject_open_rcu(&subject, hub);
+    for (const char *id; count < BATCH && (id = ph_ids_next(ids, cursor, &length)); count++) {
+        recall->specs[count] = NULL;
+        if (ph_subject_find_rcu(&subject, id, length) ||
+            ph_registry_find_past_rcu(hub->registry, id, length))
+            continue;
+        recall->unknown[recall->unknown_count] = id;
+        recall->places[recall->unknown_count++] = count;
+    }
     ph_rcu_exit();
     ph_subject_fini(&subject);
-    return known ? NULL : id;
+    return count;
 }
 
-struct ph_spec *ph_session_recall(struct ph_session *session, const struct ph_args *args)
+struct ph_specs *ph_session_recall(struct ph_session *session, const struct ph_ids *ids)
 {
-    char names[PH_MEMBERS_MAX][PH_NAME_MAX + 1];
-    const char *id = session->hub ? unknown_id(session, args) : NULL;
-    size_t count = id ? ph_session_others(session, session->hub, names) : 0;
-    struct ph_spec *spec = NULL;
-    for (size_t i = 0; i < count && !spec; i++)
-        spec = ask(session, names[i], id);
-    return spec;
+    struct recall *recall = ph_alloc(sizeof *recall);
+    struct ph_specs *specs = NULL;
+    size_t cursor = 0, count;
+    recall->node_count = ph_session_others(session, session->hub, recall->nodes);
+    while (recall->node_count && (count = next_batch(session->hub, recall, ids, &cursor))) {
+        for (size_t i = 0; i < recall->node_count && recall->unknown_count; i++)
+            if (recall->nodes[i][0])
+                ask(session, recall, recall->nodes[i]);
+        for (size_t i = 0; i < count; i++) {
+            ph_specs_add(&specs, recall->specs[i]);
+            ph_spec_put(recall->specs[i]);
+        }
+    }
+    ph_spec_put(recall->last);
+    ph_text_fini(&recall->hex);
+    ph_free(recall);
+    return specs;
 }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/node/host.h"
@@ -140,15 +141,17 @@ int ph_session_ask(struct ph_session *session, const char *node, struct ph_sink 
 /* ---- Questions to other nodes ------------------------------------------------------------------
  */
 
-int ph_session_ask_about(struct ph_session *session, const struct ph_hub *hub, const char *node,
-                         const char *verb, const char *id, struct ph_text *rows)
+int ph_session_ask_about_many(struct ph_session *session, const struct ph_hub *hub,
+                              const char *node, const char *verb, const char *const *ids,
+                              size_t count, struct ph_text *rows)
 {
     struct ph_text_sink sink = ph_text_sink(rows);
-    struct ph_word words[] = {
-        {.text = verb, .length = strlen(verb), .line = 1, .column = 1},
-        {.text = id, .length = strlen(id), .line = 1, .column = 12, .quoted = true},
-    };
-    const struct ph_statement statement = {.words = words, .count = 2, .argv = 2};
+    struct ph_word *words = ph_alloc((count + 1) * sizeof *words);
+    words[0] = (struct ph_word){.text = verb, .length = strlen(verb), .line = 1, .column = 1};
+    for (size_t i = 0; i < count; i++)
+        words[i + 1] = (struct ph_word){
+            .text = ids[i], .length = strlen(ids[i]), .line = 1, .column = 12, .quoted = true};
+    const struct ph_statement statement = {.words = words, .count = count + 1, .argv = count + 1};
     const struct ph_remote_question question = {
         .node = node,
         .hub = ph_hub_name(hub),
@@ -158,7 +161,15 @@ int ph_session_ask_about(struct ph_session *session, const struct ph_hub *hub, c
         .sink = &sink.sink,
         .waiter = &session->waiter,
     };
-    return session->place.ask(ph_session_remote(session), &question);
+    int rc = session->place.ask(ph_session_remote(session), &question);
+    ph_free(words);
+    return rc;
+}
+
+int ph_session_ask_about(struct ph_session *session, const struct ph_hub *hub, const char *node,
+                         const char *verb, const char *id, struct ph_text *rows)
+{
+    return ph_session_ask_about_many(session, hub, node, verb, &id, 1, rows);
 }
 
 size_t ph_session_others(struct ph_session *session, const struct ph_hub *hub,

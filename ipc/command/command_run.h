@@ -108,9 +108,14 @@ PH_MUST_CHECK int ph_session_ask_quietly(struct ph_session *, const char *node, 
 /* Runs `VERB ID` on another node, and appends the rows, tab-separated. Errors are not printed. */
 PH_MUST_CHECK int ph_session_ask_about(struct ph_session *, const struct ph_hub *, const char *node,
                                        const char *verb, const char *id, struct ph_text *rows);
-/* The spec of the one child that a command names without a spec, if this node does not know it and
- * another one remembers it. NULL otherwise. */
-struct ph_spec *ph_session_recall(struct ph_session *, const struct ph_args *);
+/* The same for `VERB ID…`. */
+PH_MUST_CHECK int ph_session_ask_about_many(struct ph_session *, const struct ph_hub *,
+                                            const char *node, const char *verb,
+                                            const char *const *ids, size_t count,
+                                            struct ph_text *rows);
+/* For ph_hub_bring_back: the specs of those ids that this node does not know, and another one
+ * remembers. */
+struct ph_specs *ph_session_recall(struct ph_session *, const struct ph_ids *);
 /* The names of the other nodes in the view. `names` has room for PH_MEMBERS_MAX. */
 size_t ph_session_others(struct ph_session *, const struct ph_hub *, char names[][PH_NAME_MAX + 1]);
 

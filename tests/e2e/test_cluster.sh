@@ -135,6 +135,20 @@ for from in n1 n2; do
     done
 done
 
+# So do several, each with its own spec, among running ones and more than one question to a node holds.
+many='many-[1..1500] "back\\slash" back-ä'
+for again in "start $many no-such" "restart $many no-such" "restart $many no-such at_a_time=100"; do
+    on n1 'start many-[1..1500] module=counter each=yes tags=old meta.number=%i' \
+        'start "back\\slash" back-ä module=counter tags=old on=n2' "stop $many" \
+        'start many-7 module=counter tags=old' >/dev/null || fail "many do not start"
+    on n1 "$again" >/dev/null 2>"$DIR/errors" && fail "no-such has started"
+    expect 1 grep -c . "$DIR/errors"
+    expect 1502 on n1 'count tag:old'
+    expect 1 on n1 'count many-1499 where meta.number = 1499'
+    on n1 'stop tag:old' >/dev/null
+    for node in n1 n2; do on "$node" 'forget all' >/dev/null; done
+done
+
 # A node that ends hands its children over; one that is alone again has all.
 on n2 shutdown
 on n1 'wait nodes = 1' 'wait settled = true' || fail "n2 has not left"
