@@ -67,7 +67,7 @@ void ph_journal_past_pack(struct ph_hub *hub, struct ph_text *record)
     put_dropped(past, record);
     for (; past->unsaved && count < PH_INTENTS_MAX; count++) {
         put_child(hub, past->unsaved, &children);
-        past->unsaved = past->unsaved->next_retracted;
+        past->unsaved = ph_past_newer(past->unsaved);
     }
     ph_pack_array(record, count);
     ph_text_append(record, ph_text_str(&children), children.length);
@@ -138,7 +138,7 @@ void ph_journal_past_end(struct ph_hub *hub)
     struct ph_text ids = PH_TEXT_INIT;
     size_t count = 0;
     hub->past.saves = true;
-    for (const struct ph_child *at = hub->past.first; at; at = at->next_retracted)
+    for (const struct ph_child *at = hub->past.first; at; at = ph_past_newer(at))
         if (ph_child_state(at) == (enum ph_state)PH_CHILD_STOPPED && ++count <= STOPPED_SHOWN)
             ph_text_printf(&ids, "%s%s", ids.length ? ", " : "", at->id);
     if (count)

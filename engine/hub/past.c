@@ -66,26 +66,28 @@ static void refuse_all(struct ph_past *past, struct ph_child *child)
 
 /* ---- The list -------------------------------------------------------------------------------- */
 
-/* Only removes the child from the list, if it is there. */
-static void unlist(struct ph_hub *hub, const struct ph_child *child)
+/* Only removes the child from the list, if it is there. Finding out whether one in the middle is on
+ * the disk would take a walk, and it does no harm to drop an id that is not. */
+static void unlist(struct ph_hub *hub, struct ph_child *child)
 {
     struct ph_past *past = &hub->past;
-    struct ph_child *before = NULL, *at = past->first;
-    bool saved = past->saves;
-    while (at && at != child) {
-        saved &= at != past->unsaved;
-        before = at;
-        at = at->next_retracted;
-    }
-    if (!at)
+    struct ph_child *older = ph_deref(child->remembered.older), *newer = ph_past_newer(child);
+    bool may_be_saved = past->saves && past->unsaved != past->first && past->unsaved != child;
+    if (!older && past->first != child)
         return;
-    *(before ? &before->next_retracted : &past->first) = at->next_retracted;
-    if (past->last == child)
-        past->last = before;
+    if (older)
+        older->remembered.newer = child->remembered.newer;
+    else
+        past->first = newer;
+    if (newer)
+        newer->remembered.older = child->remembered.older;
+    else
+        past->last = older;
+    child->remembered = (struct ph_child_links){0};
     past->count--;
     if (past->unsaved == child)
-        past->unsaved = at->next_retracted;
-    else if (saved && ph_ids_add(&past->dropped, child->id, child->id_length) == 0)
+        past->unsaved = newer;
+    if (may_be_saved && ph_ids_add(&past->dropped, child->id, child->id_length) == 0)
         hub->watch->remembers(hub);
 }
 
@@ -100,7 +102,7 @@ static void prefetch_oldest(struct ph_hub *hub)
 {
     struct ph_ahead ahead;
     const struct ph_child *child = hub->past.first;
-    for (ahead.count = 0; child && ahead.count < FETCHED_AHEAD; child = child->next_retracted) {
+    for (ahead.count = 0; child && ahead.count < FETCHED_AHEAD; child = ph_past_newer(child)) {
         ahead.ids[ahead.count] = child->id;
         ahead.lengths[ahead.count++] = child->id_length;
     }
@@ -111,8 +113,11 @@ static void prefetch_oldest(struct ph_hub *hub)
 static void list(struct ph_hub *hub, struct ph_child *child)
 {
     struct ph_past *past = &hub->past;
-    child->next_retracted = NULL;
-    *(past->last ? &past->last->next_retracted : &past->first) = child;
+    child->remembered.older = ph_ref_of(past->last);
+    if (past->last)
+        past->last->remembered.newer = ph_ref_of(child);
+    else
+        past->first = child;
     past->last = child;
     past->count++;
     if (past->saves) {
@@ -131,6 +136,7 @@ void ph_past_keep(struct ph_hub *hub, struct ph_child *child, enum ph_child_past
     atomic_store_explicit(&child->since_ms, hub->now_ms, memory_order_relaxed);
     atomic_store_explicit(&child->state, (uint8_t)state, memory_order_relaxed);
     refuse_all(&hub->past, child);
+    child->remembered = (struct ph_child_links){0};
     if (!ph_spec_asked(ph_child_spec_rcu(child))->configured)
         list(hub, child);
 }

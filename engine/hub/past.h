@@ -23,7 +23,7 @@ struct ph_hub;
 struct ph_spec;
 
 struct ph_past {
-    /* Those that count towards the limit, oldest first, linked by next_retracted. */
+    /* Those that count towards the limit, oldest first. */
     struct ph_child *first, *last;
     uint64_t count, displaced; /* the latter: how many had to make room so far */
     /* With a journal (engine/cluster/journal_past.c): the first of them that is not on the disk,
@@ -48,6 +48,12 @@ void ph_past_update(struct ph_hub *, struct ph_child *, struct ph_spec *);
 
 /* The remembered child with that id, or NULL. */
 struct ph_child *ph_past_find(const struct ph_hub *, const char *id, size_t length);
+
+/* The next one in that list, or NULL. */
+static inline struct ph_child *ph_past_newer(const struct ph_child *child)
+{
+    return ph_deref(child->remembered.newer);
+}
 
 /* If there are `ended` ones, and before ph_registry_reclaim: begins their grace period. */
 void ph_past_end_step(struct ph_past *);

@@ -127,6 +127,26 @@ static void former_spec_outlives_a_rollback(void **state)
     assert_string_equal(ph_child_spec_rcu(fake_child(fc_hub(c, 0), "web"))->args, "1");
 }
 
+/* Children leave the list in any order, before and after they are on the disk. */
+static void any_of_them_can_be_forgotten(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    run_and_stop(c, "c-[0..9]", "");
+    request(c, PH_EVENT_FORGET, "c-9 c-4 c-0 c-5");
+    run_and_stop(c, "c-4 c-10", "");
+    request(c, PH_EVENT_FORGET, "c-8 c-10");
+    for (int round = 0; round < 2; round++) {
+        for (unsigned i = 0; i <= 10; i++) {
+            bool kept = (i >= 1 && i <= 4) || i == 6 || i == 7;
+            snprintf(id, sizeof id, "c-%u", i);
+            assert_int_equal(past_state(c, id), kept ? PH_CHILD_STOPPED : -1);
+        }
+        assert_int_equal(fc_hub(c, 0)->hub.past.count, 6);
+        begin_again(c);
+    }
+}
+
 #define REMEMBERED_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -134,6 +154,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         REMEMBERED_TEST(node_that_died_knows_what_was_stopped),
         REMEMBERED_TEST(disk_keeps_no_more_than_the_node),
+        REMEMBERED_TEST(any_of_them_can_be_forgotten),
         REMEMBERED_TEST(former_spec_outlives_a_rollback),
         cmocka_unit_test(node_that_remembers_nothing_answers),
     };

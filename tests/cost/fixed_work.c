@@ -1,5 +1,5 @@
-/* fixed_work start|move|hot|dispatch|call COUNT: that work on two hubs with virtual time. callgrind
- * is told where it begins. */
+/* fixed_work start|again|move|hot|dispatch|call COUNT: that work on two hubs with virtual time.
+ * callgrind is told where it begins. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,12 +25,27 @@ static int call(struct fake_cluster *cluster, unsigned long count)
     return fc_wait(cluster, last, 60000);
 }
 
+/* Starts remembered children, behind as many others that were stopped before. */
+static int again(struct fake_cluster *cluster, unsigned long count)
+{
+    char ids[48];
+    snprintf(ids, sizeof ids, "v-[1..%lu] w-[1..%lu]", count, count);
+    fc_hub(cluster, 0)->hub.options.remember = fc_hub(cluster, 1)->hub.options.remember = 2 * count;
+    if (fc_wait(cluster, fake_start(fc_hub(cluster, 0), ids, ""), 60000) ||
+        fc_wait(cluster, fake_stop(fc_hub(cluster, 0), ids), 60000))
+        return 1;
+    CALLGRIND_START_INSTRUMENTATION;
+    return fc_wait(cluster, fake_start(fc_hub(cluster, 0), strchr(ids, 'w'), ""), 60000);
+}
+
 static int work(struct fake_cluster *cluster, const char *what, unsigned long count)
 {
     char ids[32];
     int failed = 0;
     if (strcmp(what, "call") == 0)
         return call(cluster, count);
+    if (strcmp(what, "again") == 0)
+        return again(cluster, count);
     snprintf(ids, sizeof ids, "w-[1..%lu]", count);
     if (strcmp(what, "start") == 0 || strcmp(what, "dispatch") == 0)
         CALLGRIND_START_INSTRUMENTATION;

@@ -22,6 +22,7 @@ hold()
 failed=0
 hub='ph_hub_submit ph_hub_work ph_hub_end_batch' # of both nodes
 hold start 13538 "$hub" fixed_work start 2000
+hold again 16998 "$hub" fixed_work again 2000
 hold move 23606 "$hub" fixed_work move 2000
 hold hot 26350 "$hub" fixed_work hot 2000
 hold dispatch 2303 "$hub" fixed_work dispatch 2000
