@@ -58,10 +58,16 @@ static void review_dropped(struct ph_hub *hub, const struct ph_entry *entry)
         (void)ph_past_forget(hub, id, length);
 }
 
+static bool outdates(const struct ph_spec *wanted, const struct ph_child *child)
+{
+    return child && ph_child_is_past(child) &&
+           (wanted->configured || !ph_spec_equal(ph_spec_asked(ph_child_spec_rcu(child)), wanted));
+}
+
 void ph_ended_line_review(struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
-    if (spec && spec->configured && ph_ref_load(&entry->published))
+    if (spec && outdates(spec, ph_ref_load_rare(&entry->published)))
         (void)ph_past_forget(hub, entry->id, entry->id_length);
     else if (!spec && entry->id_length > ID_AT && entry->id[ID_AT - 1] == ' ' &&
              !ph_entry_setting(entry))

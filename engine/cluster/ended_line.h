@@ -32,8 +32,9 @@ struct ph_ended_line {
 struct ph_entry *ph_ended_line_setting(struct ph_hub *, const char *id, size_t length,
                                        const struct ph_spec *line, unsigned number, uint64_t *hash);
 
-/* Call when the entry has a new intent. If a line is wanted again, or was dropped, this node
- * forgets its child: `start ID` must not bring back what is outdated. */
+/* Call when the entry has a new intent. If a line is wanted again or was dropped, or the id is
+ * wanted with another spec, this node forgets its child: `start ID` must not bring back what is
+ * outdated. */
 void ph_ended_line_review(struct ph_hub *, const struct ph_entry *);
 
 /* The line with which the child has ended last. A hub without a cluster half has none. */

@@ -147,6 +147,19 @@ static void any_of_them_can_be_forgotten(void **state)
     }
 }
 
+/* A node forgets a stopped child that has got another spec elsewhere, and keeps the others. */
+static void outdated_spec_is_forgotten(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "");
+    run_and_stop(c, "web other", "on=n1 args=1");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 2), "web", "on=n2 args=2"), 2000), 0);
+    fc_settle(c);
+    assert_int_equal(past_state(c, "web"), -1);
+    assert_int_equal(past_state(c, "other"), PH_CHILD_STOPPED);
+    fc_destroy(c);
+}
+
 #define REMEMBERED_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -156,6 +169,7 @@ int main(void)
         REMEMBERED_TEST(disk_keeps_no_more_than_the_node),
         REMEMBERED_TEST(any_of_them_can_be_forgotten),
         REMEMBERED_TEST(former_spec_outlives_a_rollback),
+        cmocka_unit_test(outdated_spec_is_forgotten),
         cmocka_unit_test(node_that_remembers_nothing_answers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
