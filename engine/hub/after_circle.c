@@ -4,6 +4,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
+#include "engine/base/table_find.h"
 #include "engine/hub/after.h"
 #include "engine/hub/hub.h"
 #include "engine/hub/supervisor.h"
@@ -16,14 +17,25 @@ struct link {
     int by;
 };
 
+enum { SLOTS = 4096 };
+_Static_assert(SLOTS >= 4 * PH_AFTER_CHAIN, "most searches end at their first slot");
+
 struct chain {
-    struct link links[PH_AFTER_CHAIN];
+    const struct ph_table *hasher;
+    uint16_t slots[SLOTS]; /* a hash table of the links, by their numbers from 1 */
     int count;
+    struct link links[PH_AFTER_CHAIN];
 };
 
-static bool is_same(const char *id, size_t length, const char *other, size_t other_length)
+/* The slot of that id's link, or the free one for it. */
+static uint16_t *slot_of(struct chain *chain, const char *id, size_t length)
 {
-    return length == other_length && memcmp(id, other, length) == 0;
+    for (uint32_t at = ph_table_hash(chain->hasher, id, length);; at++) {
+        uint16_t *slot = &chain->slots[at % SLOTS];
+        const struct link *link = *slot ? &chain->links[*slot - 1] : NULL;
+        if (!link || (link->length == length && memcmp(link->id, id, length) == 0))
+            return slot;
+    }
 }
 
 static void add_needed(struct chain *chain, const struct ph_spec *spec, int by)
@@ -31,23 +43,42 @@ static void add_needed(struct chain *chain, const struct ph_spec *spec, int by)
     const char *rest = spec->after, *name;
     size_t length;
     while ((name = ph_after_next(&rest, &length)) && chain->count < PH_AFTER_CHAIN) {
-        bool known = false;
-        for (int i = 0; i < chain->count && !known; i++)
-            known = is_same(chain->links[i].id, chain->links[i].length, name, length);
-        if (!known)
-            chain->links[chain->count++] = (struct link){.id = name, .length = length, .by = by};
+        uint16_t *slot = slot_of(chain, name, length);
+        if (*slot)
+            continue;
+        chain->links[chain->count++] = (struct link){.id = name, .length = length, .by = by};
+        *slot = (uint16_t)chain->count;
     }
 }
 
-static bool has_id(const struct ph_ids *ids, const char *wanted, size_t wanted_length)
+/* All that a child with that spec would wait for, the nearest first. */
+static struct chain *follow(struct ph_hub *hub, const struct ph_spec *spec)
+{
+    struct chain *chain = ph_alloc_raw(sizeof *chain);
+    memset(chain, 0, offsetof(struct chain, links));
+    chain->hasher = ph_registry_table(hub->registry);
+    add_needed(chain, spec, -1);
+    for (int i = 0; i < chain->count; i++) {
+        const struct link *link = &chain->links[i];
+        enum ph_state state;
+        const struct ph_spec *next = ph_after_find(hub, link->id, link->length, &state);
+        if (next)
+            add_needed(chain, next, i);
+    }
+    return chain;
+}
+
+/* The nearest link that is one of the ids, or -1. */
+static int find_nearest(struct chain *chain, const struct ph_ids *ids)
 {
     size_t cursor = 0, length;
-    const char *id;
-    while ((id = ph_ids_next(ids, &cursor, &length))) {
-        if (is_same(id, length, wanted, wanted_length))
-            return true;
+    int nearest = -1;
+    for (const char *id; (id = ph_ids_next(ids, &cursor, &length));) {
+        int at = *slot_of(chain, id, length) - 1;
+        if (at >= 0 && (nearest < 0 || at < nearest))
+            nearest = at;
     }
-    return false;
+    return nearest;
 }
 
 /* Fills the error with the path of the circle, which begins and ends with the same id. */
@@ -72,23 +103,12 @@ static int refuse_circle(const struct chain *chain, int last, struct ph_error *e
 int ph_after_check(struct ph_hub *hub, const struct ph_ids *ids, const struct ph_spec *spec,
                    struct ph_error *error)
 {
-    int rc = 0;
     if (!spec->after)
         return 0;
     hub->after.used = true;
-    struct chain *chain = ph_alloc(sizeof *chain);
-    add_needed(chain, spec, -1);
-    for (int i = 0; i < chain->count && rc == 0; i++) {
-        const struct link *link = &chain->links[i];
-        enum ph_state state;
-        if (has_id(ids, link->id, link->length)) {
-            rc = refuse_circle(chain, i, error);
-            continue;
-        }
-        const struct ph_spec *next = ph_after_find(hub, link->id, link->length, &state);
-        if (next)
-            add_needed(chain, next, i);
-    }
+    struct chain *chain = follow(hub, spec);
+    int nearest = find_nearest(chain, ids);
+    int rc = nearest < 0 ? 0 : refuse_circle(chain, nearest, error);
     ph_free(chain);
     return rc;
 }

@@ -95,8 +95,9 @@ static uint32_t rank_of(const struct ph_sorting *sorting, const char *id, size_t
     return vertex ? vertex->rank : 0;
 }
 
-/* ---- The passes: each function does one piece, and returns its work, or 0 at the end ----------
- */
+/* ---- The passes ------------------------------------------------------------------------------ */
+
+/* Each function does one piece, and returns its work, or 0 at the end of its pass. */
 
 static size_t read_one(struct ph_hub *hub, struct ph_job *job, struct ph_sorting *sorting)
 {

@@ -10,8 +10,9 @@
  *   settled    all children have reported: the job ends with the present step
  *   undurable  it has ended, but is answered only when its changes are durable
  *
- * A step never does work for all ids of a job. Where a job has to list or to sort them first, that
- * is its *chore*, which is done in parts in place of its slices.
+ * A step may read all ids of a job in a row, but looks at the children of only a few. Listing or
+ * sorting them all, and the end of a rollback, are a job's *chores*: they are done in parts, in
+ * place of its slices.
  *
  * A start with `rollback` that fails for one child becomes runnable again, to take back what it has
  * done (job_rollback.c). job_order.h says what holds if two jobs name the same child.
@@ -101,7 +102,7 @@ struct ph_jobs {
     bool durability_changed; /* more has become durable in this step */
     bool quorum_came;        /* the first quorum was reached in this step */
     bool stops_all;          /* the hub ends, and a job was created that stops all children */
-    bool in_order; /* that job goes on, and stops them or may do so by their dependencies */
+    bool in_order; /* they may have an order, so the cluster half leaves them to that job */
 };
 
 void ph_jobs_init(struct ph_jobs *);

@@ -177,6 +177,20 @@ static void circle_is_refused_with_its_path(void **state)
     assert_int_equal(fake_code(fake_start(fake, "d", "after=a,b")), 0);
 }
 
+/* Among many ids, and behind a long chain, the shortest circle is named. */
+static void circle_is_found_among_many(void **state)
+{
+    struct fake_hub *fake = *state;
+    char id[16], spec[32];
+    for (unsigned i = 1; i < 900; i++) {
+        snprintf(id, sizeof id, "d-%u", i);
+        snprintf(spec, sizeof spec, "after=d-%u,w-%u", i + 1, 2000 - i);
+        fake_start(fake, id, spec);
+    }
+    assert_circle(fake_start(fake, "w-[1..1998]", "after=d-1"), "w-1998 -> d-1 -> d-2 -> w-1998");
+    assert_int_equal(fake_code(fake_start(fake, "w-[1..1100]", "after=d-1")), 0);
+}
+
 /* ---- Stops ----------------------------------------------------------------------------------- */
 
 static size_t stops(struct fake_hub *fake)
@@ -318,6 +332,7 @@ int main(void)
         AFTER_TEST(requests_reach_one_that_waits),
         AFTER_TEST(many_wait_for_one),
         AFTER_TEST(circle_is_refused_with_its_path),
+        AFTER_TEST(circle_is_found_among_many),
         AFTER_TEST(who_needs_is_stopped_first),
         AFTER_TEST(end_of_the_hub_keeps_the_order),
         AFTER_TEST(restart_in_turn_waits_for_the_former),
