@@ -33,7 +33,7 @@ struct ph_event {
         struct {
             struct ph_ids ids;
             struct ph_spec *spec;
-            struct ph_specs *specs; /* one for each id, or NULL; without `spec` as `recalled` */
+            struct ph_specs *specs; /* one for each id, or NULL; see also ph_hub_bring_back */
             const struct ph_kind *kind;
             struct ph_start_options options;
         } start;

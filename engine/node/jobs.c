@@ -343,12 +343,30 @@ static void start_own(struct ph_hub *hub, struct ph_job *job, const char *id, si
         start_one(hub, job, id, length);
 }
 
+/* The spec that a child has or had, here or on another node. */
+static struct ph_spec *former_spec(struct ph_hub *hub, const struct ph_job *job, const char *id,
+                                   size_t length)
+{
+    struct ph_spec *spec = ph_known_spec(hub, id, length);
+    return spec ? spec : job->recalled;
+}
+
+/* A spec from another node is checked as that of a request is. */
+static bool refuses_recalled(struct ph_hub *hub, struct ph_job *job, const char *id)
+{
+    struct ph_error refusal;
+    bool refuses = job->spec == job->recalled && (ph_intents_check(hub, job->spec, &refusal) ||
+                                                  ph_guide_check(hub, job->spec, &refusal));
+    if (refuses)
+        ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_EREFUSED, refusal.text);
+    return refuses;
+}
+
 /* Starts a child with the spec that it had. One that runs is not changed. */
 static void start_known(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
-    struct ph_spec *spec = ph_known_spec(hub, id, length);
-    if (!spec)
-        spec = job->recalled;
+    struct ph_spec *spec = former_spec(hub, job, id, length);
+    enum ph_state state;
     if (!spec) {
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ENOTFOUND,
                       "no such child: say what to run, module=NAME or -- PROGRAM ARG...");
@@ -357,6 +375,9 @@ static void start_known(struct ph_hub *hub, struct ph_job *job, const char *id, 
     ph_spec_put(job->spec);
     job->spec = ph_spec_get(spec);
     job->kind = hub->kind_of(spec);
+    bool may_close_circle = spec->after && !ph_after_find(hub, id, length, &state);
+    if (refuses_recalled(hub, job, id) || (may_close_circle && makes_circle(hub, job, id, length)))
+        return;
     start_one(hub, job, id, length);
 }
 
@@ -390,7 +411,7 @@ static void retry_or_abort_one(struct ph_hub *hub, struct ph_job *job, struct ph
 /* A rolling restart ends no child that could not start again now. */
 static bool could_not_return(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
-    const struct ph_spec *spec = job->at_a_time ? ph_known_spec(hub, id, length) : NULL;
+    const struct ph_spec *spec = job->at_a_time ? former_spec(hub, job, id, length) : NULL;
     struct ph_text why = PH_TEXT_INIT;
     bool lacks = spec && ph_after_lacks(hub, spec, &why);
     if (lacks)

@@ -6,8 +6,8 @@
 #include "engine/base/error.h"
 #include "engine/base/op.h"
 #include "engine/cluster/replicas.h"
-#include "engine/spec/spec.h"
 #include "engine/spec/spec_keys.h"
+#include "engine/spec/specs.h"
 #include "ipc/command/command_result.h"
 #include "ipc/command/configuration.h"
 #include "ipc/command/starting.h"
@@ -242,9 +242,13 @@ static int request_up(struct ph_session *session, const struct ph_args *args, st
     struct ph_op *op = NULL, **result = ph_args_op(args, &op);
     struct ph_ids asked = {0};
     int rc = result ? copy_ids(ids, &asked) : 0;
+    struct ph_specs *recalled = NULL;
     if (rc == 0)
-        rc = ph_hub_bring_back(session->hub, verb, ids, ph_session_recall(session, ids), at_a_time,
-                               result);
+        rc = ph_session_recall(session, ids, ph_args_timeout(args, UINT64_MAX), &recalled);
+    if (rc == 0)
+        rc = ph_hub_bring_back(session->hub, verb, ids, recalled, at_a_time, result);
+    else
+        ph_specs_destroy(recalled);
     rc = rc < 0 ? ph_session_refuse(session, NULL, rc, NULL)
                 : report_up(session, args, op, &asked, type);
     ph_ids_fini(&asked);

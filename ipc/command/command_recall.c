@@ -7,6 +7,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/base/error.h"
 #include "engine/spec/spec_pack.h"
 #include "engine/spec/specs.h"
 #include "ipc/command/subject.h"
@@ -52,8 +53,10 @@ int ph_command_recall(struct ph_session *session, const struct ph_args *args)
 /* ---- The node that asks ---------------------------------------------------------------------- */
 
 struct recall {
-    char nodes[PH_MEMBERS_MAX][PH_NAME_MAX + 1]; /* "": it has not answered, and is left out */
+    char nodes[PH_MEMBERS_MAX][PH_NAME_MAX + 1];
+    int errors[PH_MEMBERS_MAX]; /* a node that has one is not asked again */
     size_t node_count;
+    uint64_t deadline_ms;
     struct ph_spec *specs[BATCH]; /* of the present ids */
     const char *unknown[BATCH];   /* those of them that have none so far, … */
     size_t places[BATCH];         /* … and their places in `specs` */
@@ -98,14 +101,13 @@ static const char *take_row(char **rows, const char *id, struct ph_text *scratch
     return strsep(rows, "\n") + scratch->length;
 }
 
-static void ask(struct ph_session *session, struct recall *recall, char *node)
+static int ask(struct ph_session *session, struct recall *recall, const char *node)
 {
     struct ph_text rows = PH_TEXT_INIT, scratch = PH_TEXT_INIT;
     size_t left = 0;
-    if (ph_session_ask_about_many(session, session->hub, node, "recall", recall->unknown,
-                                  recall->unknown_count, &rows) != 0)
-        *node = '\0';
-    char *rest = *node ? rows.data : NULL;
+    int rc = ph_session_ask_about_many(session, session->hub, node, "recall", recall->unknown,
+                                       recall->unknown_count, recall->deadline_ms, &rows);
+    char *rest = rc == 0 ? rows.data : NULL;
     for (size_t i = 0; i < recall->unknown_count; i++) {
         const char *hex = take_row(&rest, recall->unknown[i], &scratch);
         if (hex && (recall->specs[recall->places[i]] = read_spec(recall, hex)))
@@ -116,6 +118,27 @@ static void ask(struct ph_session *session, struct recall *recall, char *node)
     recall->unknown_count = left;
     ph_text_fini(&scratch);
     ph_text_fini(&rows);
+    return rc;
+}
+
+static int ask_all(struct ph_session *session, struct recall *recall)
+{
+    for (size_t i = 0; i < recall->node_count && recall->unknown_count; i++) {
+        if (!recall->errors[i])
+            recall->errors[i] = ask(session, recall, recall->nodes[i]);
+        if (recall->errors[i] == PH_ECANCELED)
+            return PH_ECANCELED;
+    }
+    return 0;
+}
+
+static void name_silent_nodes(struct ph_session *session, const struct recall *recall)
+{
+    for (size_t i = 0; i < recall->node_count; i++) {
+        if (recall->errors[i])
+            ph_session_note(session, "node %s has not said which children were stopped there (%s)",
+                            recall->nodes[i], ph_error_text(recall->errors[i]));
+    }
 }
 
 /* Goes on to the next ids, and returns their number. */
@@ -140,23 +163,28 @@ static size_t next_batch(struct ph_hub *hub, struct recall *recall, const struct
     return count;
 }
 
-struct ph_specs *ph_session_recall(struct ph_session *session, const struct ph_ids *ids)
+int ph_session_recall(struct ph_session *session, const struct ph_ids *ids, uint64_t timeout_ms,
+                      struct ph_specs **recalled)
 {
     struct recall *recall = ph_alloc(sizeof *recall);
-    struct ph_specs *specs = NULL;
-    size_t cursor = 0, count;
+    size_t cursor = 0, count, unknown = 0;
+    int rc = 0;
+    *recalled = NULL;
     recall->node_count = ph_session_others(session, session->hub, recall->nodes);
-    while (recall->node_count && (count = next_batch(session->hub, recall, ids, &cursor))) {
-        for (size_t i = 0; i < recall->node_count && recall->unknown_count; i++)
-            if (recall->nodes[i][0])
-                ask(session, recall, recall->nodes[i]);
+    recall->deadline_ms = timeout_ms == UINT64_MAX ? 0 : ph_now_ms() + timeout_ms;
+    while (rc == 0 && recall->node_count &&
+           (count = next_batch(session->hub, recall, ids, &cursor))) {
+        rc = ask_all(session, recall);
+        unknown += recall->unknown_count;
         for (size_t i = 0; i < count; i++) {
-            ph_specs_add(&specs, recall->specs[i]);
+            ph_specs_add(recalled, recall->specs[i]);
             ph_spec_put(recall->specs[i]);
         }
     }
+    if (rc == 0 && unknown)
+        name_silent_nodes(session, recall);
     ph_spec_put(recall->last);
     ph_text_fini(&recall->hex);
     ph_free(recall);
-    return specs;
+    return rc;
 }

@@ -143,7 +143,7 @@ int ph_session_ask(struct ph_session *session, const char *node, struct ph_sink 
 
 int ph_session_ask_about_many(struct ph_session *session, const struct ph_hub *hub,
                               const char *node, const char *verb, const char *const *ids,
-                              size_t count, struct ph_text *rows)
+                              size_t count, uint64_t deadline_ms, struct ph_text *rows)
 {
     struct ph_text_sink sink = ph_text_sink(rows);
     struct ph_word *words = ph_alloc((count + 1) * sizeof *words);
@@ -160,6 +160,7 @@ int ph_session_ask_about_many(struct ph_session *session, const struct ph_hub *h
         .form = PH_FORM_TSV,
         .sink = &sink.sink,
         .waiter = &session->waiter,
+        .deadline_ms = deadline_ms,
     };
     int rc = session->place.ask(ph_session_remote(session), &question);
     ph_free(words);
@@ -169,7 +170,7 @@ int ph_session_ask_about_many(struct ph_session *session, const struct ph_hub *h
 int ph_session_ask_about(struct ph_session *session, const struct ph_hub *hub, const char *node,
                          const char *verb, const char *id, struct ph_text *rows)
 {
-    return ph_session_ask_about_many(session, hub, node, verb, &id, 1, rows);
+    return ph_session_ask_about_many(session, hub, node, verb, &id, 1, 0, rows);
 }
 
 size_t ph_session_others(struct ph_session *session, const struct ph_hub *hub,

@@ -23,6 +23,7 @@ struct ph_remote_question {
     enum ph_form form;
     struct ph_sink *sink;
     struct ph_waiter *waiter; /* cancels the statement */
+    uint64_t deadline_ms;     /* 0: as long as the node is linked */
 };
 
 /* A request to apply the configuration again, and its result. */

@@ -152,8 +152,11 @@ static int follow(struct ph_remote *remote, const struct ph_remote_question *que
 {
     int rc, slept;
     uint64_t check_ms = ph_now_ms() + PH_REMOTE_CHECK_MS;
+    uint64_t end_ms = question->deadline_ms ? question->deadline_ms : UINT64_MAX;
     while (!take(remote, question, ask, &rc)) {
-        slept = ph_waiter_sleep(question->waiter, check_ms);
+        if (ph_now_ms() >= end_ms)
+            return PH_ETIMEOUT;
+        slept = ph_waiter_sleep(question->waiter, check_ms < end_ms ? check_ms : end_ms);
         if (slept == PH_ECANCELED)
             return slept;
         if (ph_now_ms() < check_ms)

@@ -61,7 +61,7 @@ void ph_remote_receive(struct ph_remote *, uint64_t peer, const void *bytes, siz
 
 /* Runs a statement on the other node, and passes output and errors to the sink. Returns the result
  * of the statement. No message was printed for PH_EGONE (the child or conflict is not there),
- * PH_ECONNECTION, PH_ECANCELED and PH_ELIMIT. */
+ * PH_ECONNECTION, PH_ECANCELED, PH_ELIMIT and a PH_ETIMEOUT of the question's deadline. */
 PH_MUST_CHECK int ph_remote_run(struct ph_remote *, const struct ph_remote_question *);
 
 #endif

@@ -4,17 +4,6 @@
 
 FAST=(--heartbeat 100 --dead-after 1s --lease 800)
 
-# on NODE COMMAND...: runs the commands on that node.
-on()
-{
-    local name=$1 words=()
-    shift
-    for command in "$@"; do
-        words+=(-e "$command")
-    done
-    "$PROCHUB" attach --name "$name" "${words[@]}"
-}
-
 # The endpoint in a node's ready line.
 endpoint_of()
 {
@@ -124,30 +113,6 @@ on n1 'wait nodes = 2' 'wait settled = true' || fail "n3 is still there"
 expect 66 on n2 count
 expect 0 on n2 'count where state = unknown'
 [ "$(on n1 nodes | column n3 3)" = down ] || fail "n3 is not down"
-
-# A stopped child comes back as it was from every node, not only from the one that remembers it.
-for from in n1 n2; do
-    for id in back-1 back-2 back-3 back-4; do
-        on n1 "start $id module=counter tags=old" "stop $id" >/dev/null || fail "$id does not start"
-        on "$from" "start $id" >/dev/null || fail "$from does not start $id again"
-        [ "$(on "$from" 'count tag:old')" = 1 ] || fail "$id came back otherwise"
-        on "$from" "stop $id" "forget $id" >/dev/null || on n1 "forget $id" >/dev/null
-    done
-done
-
-# So do several, each with its own spec, among running ones and more than one question to a node holds.
-many='many-[1..1500] "back\\slash" back-ä'
-for again in "start $many no-such" "restart $many no-such" "restart $many no-such at_a_time=100"; do
-    on n1 'start many-[1..1500] module=counter each=yes tags=old meta.number=%i' \
-        'start "back\\slash" back-ä module=counter tags=old on=n2' "stop $many" \
-        'start many-7 module=counter tags=old' >/dev/null || fail "many do not start"
-    on n1 "$again" >/dev/null 2>"$DIR/errors" && fail "no-such has started"
-    expect 1 grep -c . "$DIR/errors"
-    expect 1502 on n1 'count tag:old'
-    expect 1 on n1 'count many-1499 where meta.number = 1499'
-    on n1 'stop tag:old' >/dev/null
-    for node in n1 n2; do on "$node" 'forget all' >/dev/null; done
-done
 
 # A node that ends hands its children over; one that is alone again has all.
 on n2 shutdown

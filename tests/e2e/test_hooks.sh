@@ -12,17 +12,6 @@ program()
     chmod +x "$DIR/$name"
 }
 
-# on NODE COMMAND...: runs the commands there.
-on()
-{
-    local name=$1 words=()
-    shift
-    for command in "$@"; do
-        words+=(-e "$command")
-    done
-    "$PROCHUB" attach --name "$name" "${words[@]}"
-}
-
 # The value of a member of the handler NAME on n1.
 member()
 {

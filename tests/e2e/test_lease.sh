@@ -5,17 +5,6 @@
 # Between the end of the lease and the start elsewhere a busy machine has time to end processes.
 FAST=(--heartbeat 200 --dead-after 5s --lease 1500 --hub default:partition=majority)
 
-# on NODE COMMAND...: runs the commands on that node.
-on()
-{
-    local name=$1 words=()
-    shift
-    for command in "$@"; do
-        words+=(-e "$command")
-    done
-    "$PROCHUB" attach --name "$name" "${words[@]}"
-}
-
 # The endpoint in a node's ready line.
 endpoint_of()
 {

@@ -4,17 +4,6 @@
 
 FAST=(--heartbeat 100 --dead-after 1s --lease 800)
 
-# on NODE COMMAND...: runs the commands on that node.
-on()
-{
-    local name=$1 words=()
-    shift
-    for command in "$@"; do
-        words+=(-e "$command")
-    done
-    "$PROCHUB" attach --name "$name" "${words[@]}"
-}
-
 node n1 "${FAST[@]}"
 on n1 'start both module=counter' 'send both inc 5' 'start a-[1..300] module=counter' \
     'send a-7 inc 3' 'start web -- /bin/sleep 1000' >/dev/null || fail "start on n1"

@@ -5,17 +5,6 @@
 
 COUNT=30
 
-# on NODE COMMAND...: runs the commands on that node.
-on()
-{
-    local name=$1 words=()
-    shift
-    for command in "$@"; do
-        words+=(-e "$command")
-    done
-    "$PROCHUB" attach --name "$name" "${words[@]}"
-}
-
 # The endpoint in a node's ready line.
 endpoint_of()
 {

@@ -5,17 +5,6 @@
 
 EXAMPLES=$PH_SOURCE_DIR/docs/examples
 
-# on NODE COMMAND...: runs the commands on that node.
-on()
-{
-    local name=$1 words=()
-    shift
-    for command in "$@"; do
-        words+=(-e "$command")
-    done
-    "$PROCHUB" attach --name "$name" "${words[@]}"
-}
-
 node n1 --listen 'tcp://127.0.0.1:*'
 SEED=$(sed -n 's/.* is ready, listen \([^,]*\), control .*/\1/p' "$DIR/n1.log")
 

@@ -136,3 +136,14 @@ has()
 {
     grep -qE -- "$1" "$2" || fail "no '$1' in: $(head -c 500 "$2")"
 }
+
+# on NODE COMMAND...: runs the commands on that node.
+on()
+{
+    local name=$1 words=()
+    shift
+    for command in "$@"; do
+        words+=(-e "$command")
+    done
+    "$PROCHUB" attach --name "$name" "${words[@]}"
+}
