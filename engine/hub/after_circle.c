@@ -23,9 +23,15 @@ _Static_assert(SLOTS >= 4 * PH_AFTER_CHAIN, "most searches end at their first sl
 struct chain {
     const struct ph_table *hasher;
     uint16_t slots[SLOTS]; /* a hash table of the links, by their numbers from 1 */
+    bool marks[256];       /* of the links' ids: most other ids then need no hash */
     int count;
     struct link links[PH_AFTER_CHAIN];
 };
+
+static uint8_t mark_of(const char *id, size_t length)
+{
+    return (uint8_t)((uint8_t)id[0] + 37 * length);
+}
 
 /* The slot of that id's link, or the free one for it. */
 static uint16_t *slot_of(struct chain *chain, const char *id, size_t length)
@@ -48,6 +54,7 @@ static void add_needed(struct chain *chain, const struct ph_spec *spec, int by)
             continue;
         chain->links[chain->count++] = (struct link){.id = name, .length = length, .by = by};
         *slot = (uint16_t)chain->count;
+        chain->marks[mark_of(name, length)] = true;
     }
 }
 
@@ -74,7 +81,7 @@ static int find_nearest(struct chain *chain, const struct ph_ids *ids)
     size_t cursor = 0, length;
     int nearest = -1;
     for (const char *id; (id = ph_ids_next(ids, &cursor, &length));) {
-        int at = *slot_of(chain, id, length) - 1;
+        int at = chain->marks[mark_of(id, length)] ? *slot_of(chain, id, length) - 1 : -1;
         if (at >= 0 && (nearest < 0 || at < nearest))
             nearest = at;
     }
