@@ -79,12 +79,9 @@ static int reserve(struct ph_ids *ids, size_t more)
     size_t capacity = ids->capacity ? ids->capacity : 256;
     while (capacity - ids->length < more)
         capacity *= 2;
-    char *bytes = ph_try_alloc(capacity);
+    char *bytes = realloc(ids->bytes, capacity); /* which mostly need not copy a large block */
     if (!bytes)
         return -ENOMEM;
-    if (ids->length)
-        memcpy(bytes, ids->bytes, ids->length);
-    ph_free(ids->bytes);
     ids->bytes = bytes;
     ids->capacity = capacity;
     return 0;
