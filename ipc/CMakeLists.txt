@@ -57,6 +57,7 @@ add_library(ph_ipc STATIC
   command/each.c
   command/gather.c
   command/gone.c
+  command/inquiry.c
   command/include.c
   command/instance_list.c
   command/key_list.c

@@ -14,6 +14,11 @@
 
 typedef uint32_t ph_ref; /* 0 is NULL */
 
+/* The neighbours in a doubly linked list, in the room of one pointer. */
+struct ph_ref_links {
+    ph_ref older, newer;
+};
+
 enum {
     PH_REF_WORD = 8,
     PH_REF_SHIFT = 13, /* bits for the words of a slab */

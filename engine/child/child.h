@@ -75,9 +75,7 @@ struct ph_child {
     union {
         uint64_t cause;                  /* number of the record that caused the present state */
         struct ph_child *next_retracted; /* after its end */
-        struct ph_child_links {
-            ph_ref older, newer;
-        } remembered; /* see engine/hub/past.h */
+        struct ph_ref_links remembered;  /* see engine/hub/past.h */
     };
     ph_ref entry; /* in the hub's directory, or 0 */
 

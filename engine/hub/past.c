@@ -83,7 +83,7 @@ static void unlist(struct ph_hub *hub, struct ph_child *child)
         newer->remembered.older = child->remembered.older;
     else
         past->last = older;
-    child->remembered = (struct ph_child_links){0};
+    child->remembered = (struct ph_ref_links){0};
     past->count--;
     if (past->unsaved == child)
         past->unsaved = newer;
@@ -136,7 +136,7 @@ void ph_past_keep(struct ph_hub *hub, struct ph_child *child, enum ph_child_past
     atomic_store_explicit(&child->since_ms, hub->now_ms, memory_order_relaxed);
     atomic_store_explicit(&child->state, (uint8_t)state, memory_order_relaxed);
     refuse_all(&hub->past, child);
-    child->remembered = (struct ph_child_links){0};
+    child->remembered = (struct ph_ref_links){0};
     if (!ph_spec_asked(ph_child_spec_rcu(child))->configured)
         list(hub, child);
 }

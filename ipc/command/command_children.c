@@ -10,6 +10,7 @@
 #include "engine/spec/specs.h"
 #include "ipc/command/command_result.h"
 #include "ipc/command/configuration.h"
+#include "ipc/command/inquiry.h"
 #include "ipc/command/starting.h"
 
 enum {

@@ -11,6 +11,7 @@
 #include "engine/base/error.h"
 #include "engine/spec/spec.h"
 #include "ipc/command/child_row.h"
+#include "ipc/command/inquiry.h"
 
 enum {
     LEAST_PAUSE_MS = 5, /* between two looks on a busy hub */

@@ -11,6 +11,7 @@
 #include "engine/node/host.h"
 #include "ipc/command/child_row.h"
 #include "ipc/command/command_run.h"
+#include "ipc/command/inquiry.h"
 #include "ipc/command/log_feeds.h"
 #include "ipc/command/log_lines.h"
 #include "ipc/command/target.h"

@@ -10,6 +10,7 @@
 #include "engine/base/error.h"
 #include "engine/spec/spec_pack.h"
 #include "engine/spec/specs.h"
+#include "ipc/command/inquiry.h"
 #include "ipc/command/subject.h"
 
 enum { BATCH = 1024 }; /* ids of one question; the longest ones fill a quarter of a frame */
@@ -105,8 +106,15 @@ static int ask(struct ph_session *session, struct recall *recall, const char *no
 {
     struct ph_text rows = PH_TEXT_INIT, scratch = PH_TEXT_INIT;
     size_t left = 0;
-    int rc = ph_session_ask_about_many(session, session->hub, node, "recall", recall->unknown,
-                                       recall->unknown_count, recall->deadline_ms, &rows);
+    const struct ph_inquiry inquiry = {
+        .hub = session->hub,
+        .node = node,
+        .verb = "recall",
+        .ids = recall->unknown,
+        .count = recall->unknown_count,
+        .deadline_ms = recall->deadline_ms,
+    };
+    int rc = ph_session_inquire(session, &inquiry, &rows);
     char *rest = rc == 0 ? rows.data : NULL;
     for (size_t i = 0; i < recall->unknown_count; i++) {
         const char *hex = take_row(&rest, recall->unknown[i], &scratch);

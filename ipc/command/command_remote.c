@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/node/host.h"
@@ -136,53 +135,4 @@ int ph_session_ask(struct ph_session *session, const char *node, struct ph_sink 
 {
     int rc = ph_session_ask_quietly(session, node, sink);
     return rc < 0 ? explain(session, NULL, node, rc) : 0;
-}
-
-/* ---- Questions to other nodes ------------------------------------------------------------------
- */
-
-int ph_session_ask_about_many(struct ph_session *session, const struct ph_hub *hub,
-                              const char *node, const char *verb, const char *const *ids,
-                              size_t count, uint64_t deadline_ms, struct ph_text *rows)
-{
-    struct ph_text_sink sink = ph_text_sink(rows);
-    struct ph_word *words = ph_alloc((count + 1) * sizeof *words);
-    words[0] = (struct ph_word){.text = verb, .length = strlen(verb), .line = 1, .column = 1};
-    for (size_t i = 0; i < count; i++)
-        words[i + 1] = (struct ph_word){
-            .text = ids[i], .length = strlen(ids[i]), .line = 1, .column = 12, .quoted = true};
-    const struct ph_statement statement = {.words = words, .count = count + 1, .argv = count + 1};
-    const struct ph_remote_question question = {
-        .node = node,
-        .hub = ph_hub_name(hub),
-        .script = session->script ? session->script : "-",
-        .statement = &statement,
-        .form = PH_FORM_TSV,
-        .sink = &sink.sink,
-        .waiter = &session->waiter,
-        .deadline_ms = deadline_ms,
-    };
-    int rc = session->place.ask(ph_session_remote(session), &question);
-    ph_free(words);
-    return rc;
-}
-
-int ph_session_ask_about(struct ph_session *session, const struct ph_hub *hub, const char *node,
-                         const char *verb, const char *id, struct ph_text *rows)
-{
-    return ph_session_ask_about_many(session, hub, node, verb, &id, 1, 0, rows);
-}
-
-size_t ph_session_others(struct ph_session *session, const struct ph_hub *hub,
-                         char names[][PH_NAME_MAX + 1])
-{
-    size_t count = 0;
-    ph_rcu_enter();
-    const struct ph_members *members =
-        ph_session_remote(session) && ph_hub_directory(hub) ? ph_members_rcu(hub) : NULL;
-    for (uint16_t slot = 1; members && slot < members->count; slot++)
-        if (members->list[slot].in_view)
-            memcpy(names[count++], members->list[slot].name, PH_NAME_MAX + 1);
-    ph_rcu_exit();
-    return count;
 }

@@ -105,22 +105,6 @@ PH_MUST_CHECK int ph_session_on_node(struct ph_session *, const struct ph_word *
 PH_MUST_CHECK int ph_session_ask(struct ph_session *, const char *node, struct ph_sink *sink);
 PH_MUST_CHECK int ph_session_ask_quietly(struct ph_session *, const char *node, struct ph_sink *);
 
-/* Runs `VERB ID` on another node, and appends the rows, tab-separated. Errors are not printed. */
-PH_MUST_CHECK int ph_session_ask_about(struct ph_session *, const struct ph_hub *, const char *node,
-                                       const char *verb, const char *id, struct ph_text *rows);
-/* The same for `VERB ID…`, with the deadline of a struct ph_remote_question. */
-PH_MUST_CHECK int ph_session_ask_about_many(struct ph_session *, const struct ph_hub *,
-                                            const char *node, const char *verb,
-                                            const char *const *ids, size_t count,
-                                            uint64_t deadline_ms, struct ph_text *rows);
-/* Asks the other nodes for the ids that this one does not know. `*recalled` is for
- * ph_hub_bring_back: NULL without other nodes, else for each id its spec or NULL. A node that gives
- * no answer is named in a note. The only error is PH_ECANCELED, which is not printed. */
-PH_MUST_CHECK int ph_session_recall(struct ph_session *, const struct ph_ids *, uint64_t timeout_ms,
-                                    struct ph_specs **recalled);
-/* The names of the other nodes in the view. `names` has room for PH_MEMBERS_MAX. */
-size_t ph_session_others(struct ph_session *, const struct ph_hub *, char names[][PH_NAME_MAX + 1]);
-
 /* ---- Commands ------------------------------------------------------------------------------ */
 
 /* command_children.c */

@@ -7,6 +7,7 @@
 #include "engine/cluster/cluster.h"
 #include "engine/node/node.h"
 #include "ipc/command/command_run.h"
+#include "ipc/command/inquiry.h"
 
 enum { MEETING_LOOK_MS = 20, QUORUM_LOOK_MS = 200 };
 

@@ -1,0 +1,57 @@
+/* See inquiry.h. */
+#include "ipc/command/inquiry.h"
+
+#include <string.h>
+
+#include "engine/base/alloc.h"
+#include "engine/node/host.h"
+#include "ipc/command/subject.h"
+
+int ph_session_inquire(struct ph_session *session, const struct ph_inquiry *inquiry,
+                       struct ph_text *rows)
+{
+    struct ph_text_sink sink = ph_text_sink(rows);
+    size_t count = 1 + inquiry->count;
+    struct ph_word *words = ph_alloc(count * sizeof *words);
+    for (size_t i = 0; i < count; i++) {
+        const char *text = i ? inquiry->ids[i - 1] : inquiry->verb;
+        words[i] = (struct ph_word){
+            .text = text, .length = strlen(text), .line = 1, .column = i ? 12 : 1, .quoted = i > 0};
+    }
+    const struct ph_statement statement = {.words = words, .count = count, .argv = count};
+    const struct ph_remote_question question = {
+        .node = inquiry->node,
+        .hub = ph_hub_name(inquiry->hub),
+        .script = session->script ? session->script : "-",
+        .statement = &statement,
+        .form = PH_FORM_TSV,
+        .sink = &sink.sink,
+        .waiter = &session->waiter,
+        .deadline_ms = inquiry->deadline_ms,
+    };
+    int rc = session->place.ask(ph_session_remote(session), &question);
+    ph_free(words);
+    return rc;
+}
+
+int ph_session_ask_about(struct ph_session *session, const struct ph_hub *hub, const char *node,
+                         const char *verb, const char *id, struct ph_text *rows)
+{
+    const struct ph_inquiry inquiry = {
+        .hub = hub, .node = node, .verb = verb, .ids = &id, .count = 1};
+    return ph_session_inquire(session, &inquiry, rows);
+}
+
+size_t ph_session_others(struct ph_session *session, const struct ph_hub *hub,
+                         char names[][PH_NAME_MAX + 1])
+{
+    size_t count = 0;
+    ph_rcu_enter();
+    const struct ph_members *members =
+        ph_session_remote(session) && ph_hub_directory(hub) ? ph_members_rcu(hub) : NULL;
+    for (uint16_t slot = 1; members && slot < members->count; slot++)
+        if (members->list[slot].in_view)
+            memcpy(names[count++], members->list[slot].name, PH_NAME_MAX + 1);
+    ph_rcu_exit();
+    return count;
+}

@@ -1,0 +1,33 @@
+/* What a command asks other nodes about children, to use the answer itself. For the thread of the
+ * session, which waits meanwhile. Nothing is printed unless a function says so. */
+#ifndef PH_IPC_COMMAND_INQUIRY_H
+#define PH_IPC_COMMAND_INQUIRY_H
+
+#include "ipc/command/command_run.h"
+
+/* The statement `VERB ID…` for another node. */
+struct ph_inquiry {
+    const struct ph_hub *hub;
+    const char *node, *verb;
+    const char *const *ids;
+    size_t count;
+    uint64_t deadline_ms; /* 0: as long as the node is linked */
+};
+
+/* Runs it, and appends the rows, tab-separated. */
+PH_MUST_CHECK int ph_session_inquire(struct ph_session *, const struct ph_inquiry *,
+                                     struct ph_text *rows);
+/* The same for one id, without a deadline. */
+PH_MUST_CHECK int ph_session_ask_about(struct ph_session *, const struct ph_hub *, const char *node,
+                                       const char *verb, const char *id, struct ph_text *rows);
+
+/* The names of the other nodes in the view. `names` has room for PH_MEMBERS_MAX. */
+size_t ph_session_others(struct ph_session *, const struct ph_hub *, char names[][PH_NAME_MAX + 1]);
+
+/* Asks the other nodes for the ids that this one does not know (command_recall.c). `*recalled` is
+ * for ph_hub_bring_back: NULL without other nodes, else for each id its spec or NULL. A node that
+ * gives no answer is named in a note. The only error is PH_ECANCELED. */
+PH_MUST_CHECK int ph_session_recall(struct ph_session *, const struct ph_ids *, uint64_t timeout_ms,
+                                    struct ph_specs **recalled);
+
+#endif
