@@ -57,10 +57,10 @@ bool ph_mail_has_ended(struct ph_hub *hub)
 
 void ph_mail_answer_flush(struct ph_member *member, uint64_t token)
 {
-    struct ph_text *records = &member->answers.records;
+    struct ph_text *records = &member->flush_answers.records;
     ph_pack_uint(records, token);
     ph_pack_uint(records, 0);
     ph_pack_str(records, "", 0);
     ph_pack_bin(records, "", 0);
-    member->answers.count++;
+    member->flush_answers.count++;
 }

@@ -20,8 +20,8 @@
 void ph_member_fini(struct ph_member *member)
 {
     struct ph_batch *batches[] = {
-        &member->requests, &member->move_requests,  &member->move_replies, &member->mail,
-        &member->answers,  &member->merge_requests, &member->merge_replies};
+        &member->requests, &member->move_requests,  &member->move_replies,  &member->mail,
+        &member->answers,  &member->merge_requests, &member->merge_replies, &member->flush_answers};
     for (size_t i = 0; i < PH_COUNT_OF(batches); i++)
         ph_text_fini(&batches[i]->records);
     ph_cluster_drop_outcomes(member);

@@ -142,7 +142,7 @@ struct ph_member {
     /* By requests.c, move.c, move_batch.c, messages.c, calls.c, flush.c, merge.c: records that
      * outbox.c sends after the step. */
     struct ph_batch requests, move_requests, move_replies, mail, answers, merge_requests,
-        merge_replies;
+        merge_replies, flush_answers;
 
     /* By outcomes.c: */
     struct ph_outcomes *outcomes_first, *outcomes_last; /* results for it, see requests.h */

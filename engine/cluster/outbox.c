@@ -20,6 +20,7 @@ static void flush_member(struct ph_hub *hub, struct ph_member *member)
         {PH_FRAME_MAIL, &member->mail},
         {PH_FRAME_MERGE_REQUESTS, &member->merge_requests},
         {PH_FRAME_MERGE_REPLIES, &member->merge_replies},
+        {PH_FRAME_ANSWER, &member->flush_answers}, /* last: the member may end when it has that */
     };
     /* Records for a member without a session are discarded: whatever waits for an answer was told
      * that the session has ended. */

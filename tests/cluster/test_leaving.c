@@ -285,6 +285,26 @@ static void flush_is_answered_at_once(void **state)
     fc_destroy(c);
 }
 
+/* A busy node sends a message the old way, and answers the flush, in one batch of steps. The
+ * message arrives first, and is passed on. */
+static void flush_is_answered_behind_the_last_message(void **state)
+{
+    (void)state;
+    for (int ends = 0; ends < 2; ends++) {
+        struct fake_cluster *c = fc_create_settled(3, "");
+        char id[16];
+        fc_start_one(c, id);
+        fc_drain(c, 0, "n3", true);
+        fc_settle(c);
+        c->nodes[2]->paused_ms = c->now_ms + 200;
+        fc_send(c, 2, id, "last");
+        assert_int_equal(fc_wait(c, ends ? fc_begin_end(c, 0) : fc_leave(c, 0), 1000), 0);
+        fc_run(c, 100);
+        assert_int_equal(fc_heard(c, id, "last"), 1);
+        fc_destroy(c);
+    }
+}
+
 /* The result of a leave counts the children that have left the node, as that of a drain does. */
 static void leave_counts_what_it_hands_over(void **state)
 {
@@ -316,6 +336,7 @@ int main(void)
         cmocka_unit_test(leaves_stop_at_the_initial_size),
         cmocka_unit_test(end_of_all_lowers_nothing),
         cmocka_unit_test(flush_is_answered_at_once),
+        cmocka_unit_test(flush_is_answered_behind_the_last_message),
         cmocka_unit_test(leave_counts_what_it_hands_over),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
