@@ -79,7 +79,7 @@ static int reserve(struct ph_ids *ids, size_t more)
     size_t capacity = ids->capacity ? ids->capacity : 256;
     while (capacity - ids->length < more)
         capacity *= 2;
-    char *bytes = realloc(ids->bytes, capacity); /* which mostly need not copy a large block */
+    char *bytes = realloc(ids->bytes, capacity); /* which may spare the copy */
     if (!bytes)
         return -ENOMEM;
     ids->bytes = bytes;
