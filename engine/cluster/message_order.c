@@ -14,10 +14,10 @@
  *   another lower number    it is a duplicate, and dropped
  *
  * A sender begins a new sequence when messages may have been lost (a node or session was lost, or a
- * node has returned with another instance), or after 30 s without messages. After the loss of a
- * node each message also names the previous sequence and its last number, so the new sequence waits
- * until the previous one is complete. After the loss of a session it does not, because messages
- * were probably lost with it.
+ * node has returned with another instance), when the child was started anew, or after 30 s without
+ * messages. After the loss of a node each message also names the previous sequence and its last
+ * number, so the new sequence waits until the previous one is complete. After the loss of a session
+ * it does not, because messages were probably lost with it; nor after a fresh start.
  *
  * How long missing messages are waited for (patience_ms):
  *
@@ -26,7 +26,7 @@
  *   too many messages are waiting    not at all
  *
  * After that, later messages are delivered without them. No message is handled twice, but the order
- * is not guaranteed when the child was started anew on another node.
+ * is not guaranteed for messages that take different ways to a child that was started anew.
  */
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
@@ -110,6 +110,14 @@ static bool has_broken(const struct ph_cluster *cluster, const struct ph_mail *m
            has_other_receiver(cluster, mail);
 }
 
+/* Was the child started anew? Then it may know nothing of the sequence, and would wait for messages
+ * that an earlier instance has handled. Rows of the first protocol do not tell. */
+static bool has_begun_anew(const struct ph_cluster *cluster, const struct ph_mail *mail)
+{
+    uint64_t born = receiver_born(cluster, mail);
+    return born && mail->born && born != mail->born;
+}
+
 /* `follows`: the messages of the previous sequence have arrived, or are in transit, so the new one
  * waits for them. */
 static void begin_stream(struct ph_cluster *cluster, struct ph_mail *mail, bool follows)
@@ -127,7 +135,7 @@ void ph_order_stamp(struct ph_hub *hub, struct ph_mail *mail, struct ph_routed_m
                     const struct ph_member *to)
 {
     struct ph_cluster *cluster = hub->cluster;
-    if (!mail->stream || mail->sent_ms + RENEW_MS < hub->now_ms)
+    if (!mail->stream || mail->sent_ms + RENEW_MS < hub->now_ms || has_begun_anew(cluster, mail))
         begin_stream(cluster, mail, false);
     else if (has_broken(cluster, mail))
         begin_stream(cluster, mail, !has_lost_session(cluster, mail));
