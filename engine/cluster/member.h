@@ -49,6 +49,7 @@ struct ph_member {
     uint32_t protocol;  /* highest protocol that both nodes speak, see PH_PROTOCOL_MAX */
     struct ph_traits traits; /* as its last hello had them */
     uint32_t sessions;       /* number of sessions with it so far */
+    uint32_t bye_session;    /* the last of them that it has ended with a goodbye; 0: none */
     uint64_t greeted_ms;     /* when the first hello was sent on this link */
     uint64_t connected_ms;   /* begin of this session */
     uint64_t sender;         /* sender's generation of the frame being handled */

@@ -257,6 +257,12 @@ bool ph_move_is_lost(const struct ph_hub *hub, const struct ph_transfer *move)
     return move->refused || move->losses != hub->cluster->members[move->member]->losses;
 }
 
+bool ph_move_was_ignored(const struct ph_hub *hub, const struct ph_transfer *move)
+{
+    return move->sent_session == hub->cluster->members[move->member]->bye_session &&
+           !move->confirmed && !move->seen;
+}
+
 /* ---- Entries that wait for the budget -------------------------------------------------------- */
 
 void ph_move_wait_for_budget(struct ph_cluster *cluster, struct ph_entry *entry)

@@ -682,9 +682,10 @@ static void read_answer(struct ph_unpack *frame, struct answer *answer)
 
 /* The target's hub was restarted since. Its answer says nothing about the generation that received
  * the state, which may have handled the messages. */
-static bool is_of_another_generation(const struct ph_hub *hub, const struct ph_transfer *move)
+static bool was_with_earlier_generation(const struct ph_hub *hub, const struct ph_transfer *move)
 {
-    return hub->cluster->members[move->member]->info.generation != move->sent_generation;
+    return hub->cluster->members[move->member]->info.generation != move->sent_generation &&
+           !ph_move_was_ignored(hub, move);
 }
 
 /*
@@ -699,7 +700,7 @@ static void handle_refusal(struct ph_hub *hub, struct ph_transfer *move,
 {
     move->entry->left_not |= move->left && answer->code != PH_ECANCELED; /* that was only late */
     if (answer->code == PH_EGONE ||
-        is_of_another_generation(hub, move)) /* the target may have handled them */
+        was_with_earlier_generation(hub, move)) /* the target may have handled them */
         ph_mail_lose_unread(hub, &move->unread);
     if (answer->code == PH_EEXISTS && ph_entry_spec_rcu(move->entry)) {
         surrender(hub, move, answer->why);

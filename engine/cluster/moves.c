@@ -207,7 +207,7 @@ static void settle_sent(struct ph_hub *hub, struct ph_transfer *move)
         ask_again(hub, move);
         return;
     }
-    if (!move->refused)
+    if (!move->refused && !ph_move_was_ignored(hub, move))
         ph_mail_lose_unread(hub, &move->unread);
     if (is_elsewhere(cluster, move))
         leave_behind(hub, move);

@@ -102,6 +102,7 @@ void ph_cluster_read_bye(struct ph_hub *hub, struct ph_member *member, struct ph
     bool remembers = ph_unpack_bool(frame);
     if (ph_unpack_end(frame) < 0)
         return;
+    member->bye_session = ph_member_session(member);
     member->connected = false;
     member->gone = true;
     member->gone_ms = hub->now_ms;

@@ -305,6 +305,34 @@ static void flush_is_answered_behind_the_last_message(void **state)
     }
 }
 
+/* A state is on its way to a node that ends in order and never looks at it. The message that went
+ * with it is handled by the source, whether or not that node is back before the source decides. */
+static void goodbye_gives_unread_messages_back(void **state)
+{
+    (void)state;
+    for (int returns = 0; returns < 2; returns++) {
+        struct fake_cluster *c = fc_create_settled(3, "");
+        char id[16];
+        fc_start_one(c, id);
+        c->pipes[2][0].late_ms = 400; /* the source decides when it has heard of all */
+        c->nodes[0]->mute = true;
+        fc_send(c, 0, id, "unread");
+        c->drop[PH_FRAME_MOVE_REQUESTS] = 1;
+        fc_pin(c, 0, id, "n2");
+        fc_run(c, 10);
+        assert_int_equal(c->drop[PH_FRAME_MOVE_REQUESTS], 0);
+        c->nodes[0]->mute = false;
+        fc_end(c, 1);
+        if (returns) {
+            fc_begin(c, 1, "");
+            fc_link_all(c);
+        }
+        fc_settle(c);
+        assert_int_equal(fc_heard(c, id, "unread"), 1);
+        fc_destroy(c);
+    }
+}
+
 /* The result of a leave counts the children that have left the node, as that of a drain does. */
 static void leave_counts_what_it_hands_over(void **state)
 {
@@ -337,6 +365,7 @@ int main(void)
         cmocka_unit_test(end_of_all_lowers_nothing),
         cmocka_unit_test(flush_is_answered_at_once),
         cmocka_unit_test(flush_is_answered_behind_the_last_message),
+        cmocka_unit_test(goodbye_gives_unread_messages_back),
         cmocka_unit_test(leave_counts_what_it_hands_over),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
