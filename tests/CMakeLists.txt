@@ -529,10 +529,12 @@ if(NOT PH_SANITIZE STREQUAL "thread")
   ph_test_command(sim seeds $<TARGET_FILE:prochub-sim> --seed 1 --seeds ${PH_SIM_SEEDS})
   ph_test_command(sim handovers $<TARGET_FILE:prochub-sim> --handovers --share ${PH_SIM_SHARE})
   set_tests_properties(sim/seeds sim/handovers PROPERTIES TIMEOUT 600)
-  foreach(world static dynamic replicas placed recovery strategies)
+  foreach(world static dynamic replicas placed recovery strategies busy)
     ph_test_command(sim ${world} $<TARGET_FILE:prochub-sim> --seed 1 --seeds ${PH_SIM_RULE_SEEDS}
       --world ${world})
   endforeach()
+  ph_test_command(sim goodbyes $<TARGET_FILE:prochub-sim> --seed 1 --seeds ${PH_SIM_RULE_SEEDS}
+    --world quiet,busy)
   ph_test_command(sim program ${CMAKE_CURRENT_SOURCE_DIR}/sim/test_program.sh)
   ph_test_command(sim costs ${CMAKE_CURRENT_SOURCE_DIR}/sim/test_costs.sh 30)
   ph_test_command(sim gossip ${CMAKE_CURRENT_SOURCE_DIR}/sim/test_gossip.sh 60)

@@ -738,11 +738,6 @@ static void check_gate(struct sim_hub *hub)
 
 /* ---- Steps and lives ------------------------------------------------------------------------ */
 
-void sim_check_losses(struct sim *sim)
-{
-    sim_mail_lost_any(sim);
-}
-
 void sim_check_step(struct sim_hub *hub)
 {
     check_lease(hub);
@@ -754,6 +749,7 @@ void sim_check_step(struct sim_hub *hub)
     sim_logs_check(hub);
     check_counters(hub);
     check_gate(hub);
+    sim_mail_check_waits(hub);
     if (++hub->node->sim->oracle->recount_steps % RECOUNT_STEPS == 0)
         sim_recount(hub);
 }
@@ -776,7 +772,10 @@ void sim_check_hub_ends(struct sim_hub *hub)
     struct sim *sim = hub->node->sim;
     sim->oracle->crashed_us = sim->now_us;
     sim->oracle->upheavals++;
-    sim_mail_lost_any(sim);
+    if (hub->hub.stopped)
+        sim_check_goodbye(sim);
+    else
+        sim_check_losses(sim);
     forget_lost(sim, hub);
     for (unsigned id = 0; id < SIM_IDS_MAX; id++)
         sim->oracle->acting[id][hub->node->index] = NULL;

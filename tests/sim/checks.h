@@ -40,9 +40,11 @@ void sim_check_conflict(struct sim_hub *, const char *id, const char *text);
 void sim_check_came(struct sim_hub *, const char *id);
 /* An instance is gone that gave way to another one; `text` says what became of its state. */
 void sim_check_gave_way(struct sim_hub *, const char *id, const char *text);
-/* A session between two nodes is over, in the eyes of one of them, or a hub is asked to end: that
- * may cost messages. */
+/* A session between two nodes is over, in the eyes of one of them, or a hub is lost: that may cost
+ * messages. */
 void sim_check_losses(struct sim *);
+/* A hub ends in order. In a quiet world that costs no message. */
+void sim_check_goodbye(struct sim *);
 /* Nobody is cut off, slow or paused. */
 bool sim_is_quiet(const struct sim *);
 /* Its hub ends it, not for a move. */

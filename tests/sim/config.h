@@ -30,7 +30,8 @@ struct sim;
     X(SIM_PLACED, "placed", 0)     /* nodes have labels and weights, and children have rules */   \
     X(SIM_CONSENT, "consent", 0)   /* children put their moves off */                             \
     X(SIM_STRATEGIES, "strategies", 0) /* any combination of the others from `static` on */       \
-    X(SIM_RECOVERY, "recovery", 0)     /* a hook holds the first starts of each hub back */
+    X(SIM_RECOVERY, "recovery", 0)     /* a hook holds the first starts of each hub back */       \
+    X(SIM_BUSY, "busy", 0) /* hubs get a processor late, and send after a batch of steps */
 
 enum { SIM_LIST_TEXT = 200 }; /* bytes of all their names */
 

@@ -190,7 +190,8 @@ static void end(struct sim_node *node, bool process)
     sim_note(node->sim, node, "fault", process ? "leaves" : "its hub is stopped");
     node->leaving = process;
     node->hub->ending = true;
-    sim_check_losses(node->sim);
+    sim_check_goodbye(node->sim);
+    sim_workload_burst(node->sim);
     sim_post(node->hub, ph_event_create(PH_EVENT_SHUTDOWN));
 }
 

@@ -31,6 +31,7 @@ static const struct world {
     bool hot, confirm, strict, copied; /* copied: a copy of its state goes ahead */
     unsigned children;
     bool batch; /* one request moves all, and only the last one gets messages */
+    bool busy;  /* as in the world of that name */
 } worlds[] = {
     {"cold.diverge", .confirm = true, .children = 1},
     {"cold.strict", .confirm = true, .strict = true, .children = 1},
@@ -45,6 +46,8 @@ static const struct world {
     {"cold.diverge.batch", .confirm = true, .children = 5, .batch = true},
     {"hot.strict.batch", .hot = true, .confirm = true, .strict = true, .children = 5,
      .batch = true},
+    {"cold.diverge.busy", .confirm = true, .children = 1, .busy = true},
+    {"hot.strict.busy", .hot = true, .confirm = true, .strict = true, .children = 3, .busy = true},
 };
 
 /* What a child's state is worth in the end, … */
@@ -104,6 +107,7 @@ static void configure(struct sim_config *config, const struct world *world, stru
     *config = (struct sim_config){
         .nodes = 3,
         .ids = world->children,
+        .worlds = (unsigned)world->busy << SIM_BUSY,
         .majority = world->strict,
         .strict = world->strict,
         .heartbeat_ms = 500,
@@ -433,7 +437,7 @@ static void check_place(const struct sim_play *play, unsigned id, bool wanted)
 static void check_mail(struct sim *sim)
 {
     for (uint64_t number = 1; number <= sim->messages; number++)
-        if (!sim->oracle->messages[number].handled)
+        if (!sim->oracle->messages[number].handled && !sim->oracle->messages[number].last_words)
             sim_fail(sim, "message %llu of n%u is not handled, and nothing was lost",
                      (unsigned long long)number, sim->oracle->messages[number].node);
 }

@@ -144,6 +144,9 @@ void sim_check_ended(const struct sim_instance *instance)
     const struct ph_hub *hub = &instance->hub->hub;
     const struct ph_entry *entry = entry_of(instance->hub, instance->id);
     bool excused = hub->stopping || hub->fenced || hub->cluster->leaving;
+    /* A busy hub may see the deadline of a start before the report that is waiting for it. */
+    excused |= sim_has(&sim->config, SIM_BUSY) && entry && ph_entry_child(entry) &&
+               !ph_entry_child(entry)->announced;
     if (!sim_is_quiet(sim) || !instance->up || instance->stopping || instance->standby || excused ||
         !entry || sim_was_asked(sim, instance->id))
         return;

@@ -3,12 +3,16 @@
  * nothing happened that may cost one.
  *
  * What may cost one: the end of a hub, the end of a session between two nodes (declared by either),
- * an end of an instance that has not been saved, a new intent for the child. A message is held
+ * an end of an instance that has not been saved, a new intent for the child. In quiet worlds a hub
+ * that ends in order costs only what it sends itself after its last child. A message is held
  * against that when it was sent while all were at one: every hub had the newest intent of its
  * child, knew no row from before it, and the child was somewhere, or on its way. Only its order is
  * open when a hub still knew a row of an instance that had ended unsaved, and the child began anew
  * at another place, or of one that had given way: what was sent there may come late.
+ *
+ * No message waits for long behind others that were all handled.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "engine/base/alloc.h"
@@ -17,11 +21,26 @@
 #include "tests/sim/oracle.h"
 #include "tests/sim/report.h"
 
+enum { UNDER_WAY_US = 90 * 1000000 }; /* longer than any wait for a message */
+
 /* ---- What may cost a message ----------------------------------------------------------------- */
 
-void sim_mail_lost_any(struct sim *sim)
+void sim_check_losses(struct sim *sim)
 {
     sim->oracle->losses++;
+}
+
+/* Not where a child may find no node, or be held back: a hub that ends does not wait for that. */
+static bool is_goodbye_free(const struct sim_config *config)
+{
+    return sim_has(config, SIM_QUIET) && !sim_has(config, SIM_UNABLE) &&
+           !sim_has(config, SIM_PLACED) && !sim_has(config, SIM_RECOVERY);
+}
+
+void sim_check_goodbye(struct sim *sim)
+{
+    if (!is_goodbye_free(&sim->config))
+        sim_check_losses(sim);
 }
 
 void sim_mail_lost_of(struct sim *sim, unsigned id)
@@ -94,7 +113,9 @@ static bool all_at_one(const struct sim *sim, unsigned id)
     for (unsigned i = 0; i < sim->config.nodes; i++) {
         const struct sim_hub *hub = sim->nodes[i].hub;
         const struct ph_entry *entry = hub ? entry_of(hub, id) : NULL;
-        if (hub && (hub->ending || !is_up_to_date(hub, id, sim->oracle->newest[id])))
+        if (hub && hub->ending && !is_goodbye_free(&sim->config))
+            return false;
+        if (hub && !is_up_to_date(hub, id, sim->oracle->newest[id]))
             return false;
         if (entry && ph_entry_child(entry) &&
             ph_child_state(ph_entry_child(entry)) == PH_STATE_FAILED)
@@ -186,9 +207,11 @@ void sim_check_sent(struct sim_hub *hub, unsigned id, uint64_t number)
 {
     struct sim *sim = hub->node->sim;
     struct sim_oracle *oracle = sim->oracle;
+    bool last_words = hub->ending && !hub->hub.snapshot.children;
     *sim_message_of(oracle, number) = (struct sim_message){
         .sent = true,
-        .counts = all_at_one(sim, id),
+        .counts = !last_words && all_at_one(sim, id),
+        .last_words = last_words,
         .id = (uint8_t)id,
         .node = (uint8_t)hub->node->index,
         .sent_us = sim->now_us,
@@ -266,4 +289,50 @@ uint64_t sim_mail_missing(const struct sim *sim)
             return number;
     }
     return 0;
+}
+
+/* ---- Waiting ------------------------------------------------------------------------------- */
+
+static uint64_t number_of(const struct ph_message_box *box)
+{
+    char text[24] = {0};
+    memcpy(text, box->data, box->length);
+    return strtoull(text, NULL, 10);
+}
+
+/* Has its node sent one to the same child before, which may still come? */
+static bool follows_unhandled(const struct sim_oracle *oracle, uint64_t number)
+{
+    const struct sim_message *late = &oracle->messages[number];
+    for (const struct sim_message *at = late - 1;
+         at->sent && at->sent_us + UNDER_WAY_US > late->sent_us; at--)
+        if (!at->handled && at->id == late->id && at->node == late->node)
+            return true;
+    return false;
+}
+
+/* A message that was numbered for an earlier instance may wait in vain: nobody can know. */
+static void check_wait(const struct sim_hub *hub, const struct ph_sequence *sequence)
+{
+    struct sim *sim = hub->node->sim;
+    uint64_t until_ms = sequence->since_ms + 2 * sim->config.dead_after_ms;
+    if (!sequence->early || !sequence->early->box || hub->hub.now_ms < until_ms)
+        return;
+    uint64_t number = number_of(sequence->early->box);
+    const struct sim_message *message = &sim->oracle->messages[number];
+    bool outdated = message->ended || message->given_way ||
+                    message->lost_of != sim->oracle->lost_of[message->id];
+    if (!outdated && !follows_unhandled(sim->oracle, number))
+        sim_fail(sim, "message %llu to c%u waits on %s for earlier ones, which were all handled",
+                 (unsigned long long)number, message->id, hub->node->name);
+}
+
+void sim_mail_check_waits(const struct sim_hub *hub)
+{
+    const struct ph_mail_desk *desk = &hub->hub.cluster->mail;
+    if (!desk->early || sim_has_old(&hub->node->sim->config))
+        return;
+    for (const struct ph_mail *mail = desk->mails; mail; mail = mail->next)
+        for (const struct ph_sequence *at = mail->sequences; at; at = at->next)
+            check_wait(hub, at);
 }

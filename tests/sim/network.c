@@ -267,7 +267,10 @@ static void port_peer_down(void *context, uint64_t peer, enum ph_peer_end why)
                                        [PH_PEER_LOST] = "lost"};
     struct sim_node *node = context;
     sim_note(node->sim, node, "peer_down", "%llu: %s", (unsigned long long)peer, whys[why]);
-    sim_check_losses(node->sim);
+    if (why == PH_PEER_CLOSED)
+        sim_check_goodbye(node->sim);
+    else
+        sim_check_losses(node->sim);
     if (!node->hub)
         return;
     struct ph_event *event = ph_event_create(PH_EVENT_PEER_DOWN);

@@ -86,6 +86,7 @@ struct sim_saved {
 /* A message, by its number. */
 struct sim_message {
     bool sent, counts, handled; /* see mail.c */
+    bool last_words; /* its hub was ending and had no child left: it may be gone before it sends */
     uint8_t id, node;
     uint64_t sent_us, losses, lost_of; /* how many there were then */
     uint64_t ended; /* epoch of an instance that some node saw then, and had ended unsaved; 0 */
@@ -178,7 +179,7 @@ void sim_note_homes(struct sim *);
 uint64_t sim_reason_us(const struct sim_hub *, unsigned id);
 
 /* mail.c: something that may cost any message, or one for that id. */
-void sim_mail_lost_any(struct sim *);
+void sim_mail_check_waits(const struct sim_hub *);
 void sim_mail_lost_of(struct sim *, unsigned id);
 struct sim_message *sim_message_of(struct sim_oracle *, uint64_t number);
 

@@ -61,7 +61,7 @@ static bool ask_to_end(struct sim_play *play, enum sim_place place, bool process
     struct sim_node *node = node_at(play, place);
     node->leaving = process;
     node->hub->ending = true;
-    sim_check_losses(play->sim);
+    sim_check_goodbye(play->sim);
     sim_post(node->hub, ph_event_create(PH_EVENT_SHUTDOWN));
     return true;
 }
@@ -247,8 +247,8 @@ const struct sim_fault sim_faults[] = {
     {FAULT("pause", pauses, NODES, 700), .mail = true},
     {FAULT("pause-lease", pauses, NODES, 2700), .loss = LEASE_LOST, .silent = true},
     {FAULT("pause-long", pauses, NODES, 9000), .loss = LEASE_LOST, .silent = true},
-    {FAULT("end", hub_ends, NODES, 1000)},
-    {FAULT("leave", leaves, NODES, 1000)},
+    {FAULT("end", hub_ends, NODES, 1000), .mail = true},
+    {FAULT("leave", leaves, NODES, 1000), .mail = true},
     {FAULT("cut-off", cut_off, NODES, 400), .mail = true},
     {FAULT("cut-off-lease", cut_off, NODES, 2700), .loss = LEASE_LOST, .silent = true},
     {FAULT("cut-off-long", cut_off, NODES, 8000), .loss = LEASE_LOST, .silent = true},

@@ -32,6 +32,8 @@ void sim_workload_pin(struct sim_hub *, unsigned id, unsigned node);
 void sim_workload_pin_many(struct sim_hub *, unsigned id, unsigned count, unsigned node);
 /* A cast or a call. */
 void sim_workload_mail(struct sim_hub *, unsigned id);
+/* In the world `busy`: messages from all nodes, for about as long as a move takes. */
+void sim_workload_burst(struct sim *);
 /* What the node asks for when its hub begins. */
 void sim_workload_lines(struct sim_hub *);
 void sim_workload_begin(struct sim *);
@@ -42,6 +44,9 @@ void sim_workload_calm(struct sim *);
 
 /* Is such a request for the child still unanswered? */
 bool sim_workload_is_open(const struct sim *, enum ph_event_type verb, unsigned id);
+
+/* Has the hub decided a start or a stop whose answer is still to be given? */
+bool sim_workload_is_promising(const struct sim_hub *);
 
 /* Locks the hub's gate for all that can be held. */
 void sim_workload_lock(struct sim_hub *, uint64_t for_ms);
