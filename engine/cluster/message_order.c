@@ -39,6 +39,9 @@ enum {
     SLOW_MS = 30 * 1000,   /* wait for missing messages if none were lost */
 };
 
+/* In the place of an instance's birth: its node does not say; the child waits for its start. */
+enum { BORN_UNKNOWN, BORN_LATER };
+
 /* ---- Lists ----------------------------------------------------------------------------------- */
 
 void ph_routed_messages_init(struct ph_routed_messages *messages)
@@ -88,11 +91,13 @@ static bool has_lost_session(const struct ph_cluster *cluster, const struct ph_m
     return mail->sent_to && cluster->members[mail->sent_to]->info.peer != mail->sent_peer;
 }
 
-/* When the instance began that messages go to now; moves keep this. 0: it is not known. */
+/* When the instance began that messages go to now; moves keep this. */
 static uint64_t receiver_born(const struct ph_cluster *cluster, const struct ph_mail *mail)
 {
     const struct ph_placement *at = ph_cluster_live_placement(cluster, mail->entry, PH_NO_MEMBER);
-    return at ? at->born : 0;
+    if (!at || cluster->members[at->member]->protocol == PH_PROTOCOL_MIN)
+        return BORN_UNKNOWN;
+    return at->born ? at->born : BORN_LATER;
 }
 
 /* Has a node returned with another instance, which does not know the sequence? Otherwise the
@@ -100,7 +105,7 @@ static uint64_t receiver_born(const struct ph_cluster *cluster, const struct ph_
 static bool has_other_receiver(const struct ph_cluster *cluster, const struct ph_mail *mail)
 {
     return mail->returns != cluster->mail.returns &&
-           (!mail->born || mail->born != receiver_born(cluster, mail));
+           (mail->born <= BORN_LATER || mail->born != receiver_born(cluster, mail));
 }
 
 /* May some messages of this node have been lost, with a session or a node? */
@@ -108,14 +113,6 @@ static bool has_broken(const struct ph_cluster *cluster, const struct ph_mail *m
 {
     return mail->renewals != cluster->mail.renewals || has_lost_session(cluster, mail) ||
            has_other_receiver(cluster, mail);
-}
-
-/* Was the child started anew? Then it may know nothing of the sequence, and would wait for messages
- * that an earlier instance has handled. Rows of the first protocol do not tell. */
-static bool has_begun_anew(const struct ph_cluster *cluster, const struct ph_mail *mail)
-{
-    uint64_t born = receiver_born(cluster, mail);
-    return born && mail->born && born != mail->born;
 }
 
 /* `follows`: the messages of the previous sequence have arrived, or are in transit, so the new one
@@ -131,14 +128,25 @@ static void begin_stream(struct ph_cluster *cluster, struct ph_mail *mail, bool 
     mail->born = receiver_born(cluster, mail);
 }
 
+/* An instance that was started anew may know nothing of the sequence, and would wait for messages
+ * that an earlier one has handled. If none ran when the sequence began, this may be the first. */
+static void renew_stream(struct ph_hub *hub, struct ph_mail *mail)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    uint64_t born = receiver_born(cluster, mail);
+    bool other = born != mail->born && born != BORN_UNKNOWN && mail->born != BORN_UNKNOWN;
+    bool anew = other && mail->born != BORN_LATER;
+    if (!mail->stream || mail->sent_ms + RENEW_MS < hub->now_ms || anew)
+        begin_stream(cluster, mail, false);
+    else if (other || has_broken(cluster, mail))
+        begin_stream(cluster, mail, !has_lost_session(cluster, mail));
+}
+
 void ph_order_stamp(struct ph_hub *hub, struct ph_mail *mail, struct ph_routed_message *message,
                     const struct ph_member *to)
 {
     struct ph_cluster *cluster = hub->cluster;
-    if (!mail->stream || mail->sent_ms + RENEW_MS < hub->now_ms || has_begun_anew(cluster, mail))
-        begin_stream(cluster, mail, false);
-    else if (has_broken(cluster, mail))
-        begin_stream(cluster, mail, !has_lost_session(cluster, mail));
+    renew_stream(hub, mail);
     message->after = mail->after;
     message->after_sent = mail->after_sent;
     message->origin = own_origin(cluster);

@@ -22,6 +22,14 @@ static void move(struct fake_cluster *c, const char *id, const char *to)
     fc_settle(c);
 }
 
+/* The sender never sees the child as stopped. */
+static void start_again_unseen(struct fake_cluster *c, const char *id)
+{
+    c->nodes[SENDER]->paused_ms = c->now_ms + 200;
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), id), 1000), 0);
+    fc_start(c, 0, id);
+}
+
 /* No other node may take the child over, and its own one returns without knowing of an earlier
  * instance. The sender's last message went to a node that has stayed. */
 static void child_of_a_restarted_node_hears_at_once(void **state)
@@ -43,7 +51,7 @@ static void child_of_a_restarted_node_hears_at_once(void **state)
     fc_destroy(c);
 }
 
-/* The sender never sees the child as stopped, and its next message finds it on another node. */
+/* The next message of the sender finds the child on a node that has never heard from it. */
 static void child_that_is_started_again_and_moved_hears_at_once(void **state)
 {
     (void)state;
@@ -51,9 +59,33 @@ static void child_that_is_started_again_and_moved_hears_at_once(void **state)
     char id[16];
     fc_start_one(c, id);
     assert_heard_at_once(c, id, "before");
-    c->nodes[SENDER]->paused_ms = c->now_ms + 200;
+    start_again_unseen(c, id);
+    move(c, id, "n2");
+    assert_heard_at_once(c, id, "after");
+    fc_destroy(c);
+}
+
+/* The first message is sent while the child waits for another one, so it has no instance yet. */
+static void child_that_waited_and_is_started_again_hears_at_once(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "");
+    char id[16];
+    fc_start_one(c, id);
     assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), id), 1000), 0);
-    fc_start(c, 0, id);
+    unsigned at = (unsigned)fc_owner(c, 0, "first");
+    c->nodes[at]->slow = true;
+    fake_start(fc_hub(c, 0), "first", "");
+    fake_start(fc_hub(c, 0), id, "after=first");
+    fc_run(c, 100);
+    fc_send(c, SENDER, id, "before");
+    fc_run(c, 100);
+    assert_int_equal(fc_where(c, id), FC_NOWHERE);
+    c->nodes[at]->slow = false;
+    fake_up(fc_hub(c, at), "first");
+    fc_settle(c);
+    assert_int_equal(fc_heard(c, id, "before"), 1);
+    start_again_unseen(c, id);
     move(c, id, "n2");
     assert_heard_at_once(c, id, "after");
     fc_destroy(c);
@@ -107,6 +139,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(child_of_a_restarted_node_hears_at_once),
         cmocka_unit_test(child_that_is_started_again_and_moved_hears_at_once),
+        cmocka_unit_test(child_that_waited_and_is_started_again_hears_at_once),
         cmocka_unit_test(restart_in_place_keeps_the_order),
         cmocka_unit_test(move_to_an_old_node_is_no_fresh_start),
     };

@@ -10,7 +10,8 @@
  * open when a hub still knew a row of an instance that had ended unsaved, and the child began anew
  * at another place, or of one that had given way: what was sent there may come late.
  *
- * No message waits for long behind others that were all handled.
+ * In quiet worlds no message waits for long behind others that were all handled. Elsewhere one may:
+ * what an instance that has given way knew of its senders is lost.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -330,7 +331,8 @@ static void check_wait(const struct sim_hub *hub, const struct ph_sequence *sequ
 void sim_mail_check_waits(const struct sim_hub *hub)
 {
     const struct ph_mail_desk *desk = &hub->hub.cluster->mail;
-    if (!desk->early || sim_has_old(&hub->node->sim->config))
+    const struct sim_config *config = &hub->node->sim->config;
+    if (!desk->early || !sim_has(config, SIM_QUIET) || sim_has_old(config))
         return;
     for (const struct ph_mail *mail = desk->mails; mail; mail = mail->next)
         for (const struct ph_sequence *at = mail->sequences; at; at = at->next)
