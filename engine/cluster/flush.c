@@ -18,9 +18,11 @@ static bool asks_flush(struct ph_hub *hub, struct ph_member *member)
     struct ph_text *records = &member->mail.records;
     if (!ph_member_is_linked(member) || member->asked_flush)
         return true;
-    if (member->flush || member->sent_hi < ph_directory_log_hi(hub->directory))
+    bool asked = member->flush && member->flush_session == ph_member_session(member);
+    if (asked || member->sent_hi < ph_directory_log_hi(hub->directory))
         return false;
     member->flush = ph_cluster_number(hub->cluster);
+    member->flush_session = ph_member_session(member);
     ph_routed_message_pack_head(records, &(struct ph_routed_message){0}, "", 0);
     ph_pack_uint(records, member->flush);
     ph_pack_nil(records);

@@ -152,8 +152,9 @@ struct ph_member {
     struct ph_merge_window *merge_window; /* merges that it has sent; NULL: none yet */
 
     /* By calls.c, flush.c: */
-    uint64_t flush;   /* number of the flush that it was asked for; 0: none */
-    bool asked_flush; /* it has answered the flush */
+    uint64_t flush;         /* number of the flush that it was asked for; 0: none */
+    uint32_t flush_session; /* in which it was asked; the request may be lost with that */
+    bool asked_flush;       /* it has answered the flush */
 
     /* By move.c: */
     struct ph_flow sent, received;

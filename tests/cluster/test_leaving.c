@@ -285,6 +285,21 @@ static void flush_is_answered_at_once(void **state)
     fc_destroy(c);
 }
 
+/* The request is lost with its session. The leave does not wait for `dead-after` then. */
+static void flush_is_asked_for_again_in_a_new_session(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "");
+    c->pipes[2][1].stream_ms = 300; /* the leave outlasts the break */
+    c->drop[PH_FRAME_MAIL] = 1;
+    struct ph_op *leave = fc_leave(c, 1);
+    fc_run(c, 50);
+    assert_int_equal(c->drop[PH_FRAME_MAIL], 0);
+    fc_break(c, 0, 1);
+    assert_int_equal(fc_wait(c, leave, 2000), 0);
+    fc_destroy(c);
+}
+
 /* A busy node sends a message the old way, and answers the flush, in one batch of steps. The
  * message arrives first, and is passed on. */
 static void flush_is_answered_behind_the_last_message(void **state)
@@ -364,6 +379,7 @@ int main(void)
         cmocka_unit_test(leaves_stop_at_the_initial_size),
         cmocka_unit_test(end_of_all_lowers_nothing),
         cmocka_unit_test(flush_is_answered_at_once),
+        cmocka_unit_test(flush_is_asked_for_again_in_a_new_session),
         cmocka_unit_test(flush_is_answered_behind_the_last_message),
         cmocka_unit_test(goodbye_gives_unread_messages_back),
         cmocka_unit_test(leave_counts_what_it_hands_over),
