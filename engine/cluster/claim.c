@@ -81,7 +81,7 @@ void ph_rivals_inherit(struct ph_entry *entry, struct ph_claim claim)
     uint32_t instance =
         atomic_load_explicit(&ph_entry_child(entry)->instance, memory_order_relaxed);
     keep(entry, claim, instance);
-    entry->goes_on &= !instance; /* unless an alter hook still delays the instance */
+    entry->goes_on = !instance; /* an alter hook may still delay the instance */
     if (claim.obeys > ph_entry_rare(entry)->anew)
         ph_entry_edit(entry)->anew = claim.obeys;
 }

@@ -241,8 +241,7 @@ static void lose_member(struct ph_hub *hub, struct ph_member *member)
  * have instances that do not know the send sequences of this node. */
 static void find_member(struct ph_hub *hub, struct ph_member *member)
 {
-    if (member->known_generation == member->info.generation)
-        ph_mail_node_returned(hub->cluster);
+    ph_mail_node_entered(hub->cluster, member->known_generation == member->info.generation);
     member->known_generation = member->info.generation;
 }
 

@@ -13,11 +13,15 @@
  *   a number given up       it is delivered late
  *   another lower number    it is a duplicate, and dropped
  *
- * A sender begins a new sequence when messages may have been lost (a node or session was lost, or a
- * node has returned with another instance), when the child was started anew, or after 30 s without
- * messages. After the loss of a node each message also names the previous sequence and its last
- * number, so the new sequence waits until the previous one is complete. After the loss of a session
- * it does not, because messages were probably lost with it; nor after a fresh start.
+ * A sender begins a new sequence in these cases (renew_stream). If it *follows* the previous one,
+ * each message names that and its last number, and waits until it is complete.
+ *
+ *   30 s without messages                        it does not follow
+ *   a session was lost                           it does not: messages were probably lost with it
+ *   a hub has begun, and the child began anew    it does not: that hub may take its instance for
+ * the first one, and would wait in vain a node was lost, or has returned with        it follows
+ *   another instance
+ *   the child began anew for a new intent        it follows
  *
  * How long missing messages are waited for (patience_ms):
  *
@@ -26,7 +30,7 @@
  *   too many messages are waiting    not at all
  *
  * After that, later messages are delivered without them. No message is handled twice, but the order
- * is not guaranteed for messages that take different ways to a child that was started anew.
+ * is not guaranteed when the child was started anew on another node, or replaced.
  */
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
@@ -39,8 +43,11 @@ enum {
     SLOW_MS = 30 * 1000,   /* wait for missing messages if none were lost */
 };
 
-/* In the place of an instance's birth: its node does not say; the child waits for its start. */
-enum { BORN_UNKNOWN, BORN_LATER };
+/* Values of `born` that are no epoch. */
+enum {
+    BORN_UNKNOWN, /* the child has no placement, or one of a node with the first protocol */
+    BORN_LATER,   /* it waits for its first instance */
+};
 
 /* ---- Lists ----------------------------------------------------------------------------------- */
 
@@ -125,21 +132,22 @@ static void begin_stream(struct ph_cluster *cluster, struct ph_mail *mail, bool 
     mail->sent = 0;
     mail->renewals = cluster->mail.renewals;
     mail->returns = cluster->mail.returns;
-    mail->born = receiver_born(cluster, mail);
 }
 
-/* An instance that was started anew may know nothing of the sequence, and would wait for messages
- * that an earlier one has handled. If none ran when the sequence began, this may be the first. */
+/* The head of this file lists the cases. Another instance alone is none: after a restart the child
+ * still has its receive sequences, and only the same sequence is sure to keep the order. */
 static void renew_stream(struct ph_hub *hub, struct ph_mail *mail)
 {
     struct ph_cluster *cluster = hub->cluster;
     uint64_t born = receiver_born(cluster, mail);
-    bool other = born != mail->born && born != BORN_UNKNOWN && mail->born != BORN_UNKNOWN;
-    bool anew = other && mail->born != BORN_LATER;
-    if (!mail->stream || mail->sent_ms + RENEW_MS < hub->now_ms || anew)
+    bool anew = mail->born > BORN_LATER && born != BORN_UNKNOWN && born != mail->born;
+    if (!mail->stream || mail->sent_ms + RENEW_MS < hub->now_ms ||
+        (anew && mail->arrivals != cluster->mail.arrivals))
         begin_stream(cluster, mail, false);
-    else if (other || has_broken(cluster, mail))
+    else if (has_broken(cluster, mail) || (anew && mail->born < mail->entry->clock))
         begin_stream(cluster, mail, !has_lost_session(cluster, mail));
+    mail->born = born;
+    mail->arrivals = cluster->mail.arrivals;
 }
 
 void ph_order_stamp(struct ph_hub *hub, struct ph_mail *mail, struct ph_routed_message *message,

@@ -26,6 +26,12 @@ void ph_mail_begin_anew(struct ph_cluster *cluster)
     cluster->mail.renewals++;
 }
 
+void ph_mail_node_entered(struct ph_cluster *cluster, bool again)
+{
+    cluster->mail.returns += again;
+    cluster->mail.arrivals += !again;
+}
+
 uint32_t ph_mail_next_route_key(struct ph_cluster *cluster)
 {
     if (++cluster->mail.route_keys == 0)

@@ -71,10 +71,11 @@ struct ph_mail {
     struct ph_entry *entry;
     struct ph_mail *next, **link; /* list of all, see ph_mail_desk */
     /* This node's own send sequence to the child. */
-    uint64_t stream;             /* its number; 0: there is none */
-    uint64_t renewals, returns;  /* those of the hub when it began */
-    uint64_t born;               /* of the instance that it began with, see struct ph_claim */
-    uint64_t sent;               /* number of its last message */
+    uint64_t stream;            /* its number; 0: there is none */
+    uint64_t renewals, returns; /* those of the hub when it began */
+    uint64_t born,
+        arrivals;  /* of the instance (struct ph_claim) and the hub, at its last message */
+    uint64_t sent; /* number of its last message */
     uint64_t after, after_sent;  /* previous sequence, as in the messages */
     uint64_t sent_ms, sent_peer; /* time and session of the last message … */
     uint16_t sent_to;            /* … and the member that it was sent to; 0: none */
@@ -92,6 +93,7 @@ struct ph_mail_desk {
     uint64_t flush_ms;          /* when the other nodes were asked for the flush; 0: not yet */
     uint32_t route_keys;        /* last key given to a route */
     uint64_t renewals, returns; /* how often nodes were lost; how often they have returned */
+    uint64_t arrivals;          /* how often a hub that was not known has entered the view */
     uint64_t early;             /* number of messages that arrived early */
     uint64_t lost_ms;           /* when a node or a session was lost last, perhaps with messages */
     struct ph_calls calls;
@@ -102,6 +104,8 @@ struct ph_mail_desk {
 
 /* A node was lost. */
 void ph_mail_begin_anew(struct ph_cluster *);
+/* A hub has entered the view: again after it was lost, or for the first time. */
+void ph_mail_node_entered(struct ph_cluster *, bool again);
 /* A key for the direct route of a child that begins here. */
 uint32_t ph_mail_next_route_key(struct ph_cluster *);
 

@@ -128,7 +128,9 @@ bool ph_move_has_come(const struct ph_hub *, const struct ph_entry *, uint16_t m
 /* The other side has left the view since the move began, or has refused the state. */
 bool ph_move_is_lost(const struct ph_hub *, const struct ph_transfer *);
 /* The target has said goodbye without a word about the state that was sent. Its answers come before
- * its goodbye, so the child never ran there, and the unread messages are still to be handled. */
+ * its goodbye, so the child never ran there, and the unread messages are still to be handled. (A
+ * target that has lost this node does not answer, but then the session has ended, or its row was
+ * seen.) */
 bool ph_move_was_ignored(const struct ph_hub *, const struct ph_transfer *);
 /* May another child be paused and saved now? Limits the bytes of states in flight. */
 bool ph_moves_may_save(const struct ph_hub *);

@@ -167,12 +167,6 @@ static inline void ph_entry_never_ran(struct ph_entry *entry)
 
 /* ---- Messages -------------------------------------------------------------------------------- */
 
-/* A node that was lost is in the view again. */
-static inline void ph_mail_node_returned(struct ph_cluster *cluster)
-{
-    cluster->mail.returns++;
-}
-
 /* Another instance of the child may have received messages that are unknown here. */
 static inline void ph_mail_has_rival(struct ph_entry *entry)
 {

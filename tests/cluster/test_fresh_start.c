@@ -4,6 +4,8 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdio.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -30,19 +32,25 @@ static void start_again_unseen(struct fake_cluster *c, const char *id)
     fc_start(c, 0, id);
 }
 
-/* No other node may take the child over, and its own one returns without knowing of an earlier
- * instance. The sender's last message went to a node that has stayed. */
+/* No other node may take the child over, and its own one dies. The sender's last message went to a
+ * node that stays. */
+static void kill_its_node(struct fake_cluster *c, const char *id)
+{
+    assert_heard_at_once(c, id, "before");
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n3", true), 5000), 0);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n1", true), 5000), 0);
+    fc_kill(c, 1, false);
+    fc_run(c, 1000);
+}
+
+/* The node returns without knowing of an earlier instance. */
 static void child_of_a_restarted_node_hears_at_once(void **state)
 {
     (void)state;
     struct fake_cluster *c = fc_create_settled(3, "");
     char id[16];
     fc_start_one(c, id);
-    assert_heard_at_once(c, id, "before");
-    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n3", true), 5000), 0);
-    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n1", true), 5000), 0);
-    fc_kill(c, 1, false);
-    fc_run(c, 1000);
+    kill_its_node(c, id);
     fc_begin(c, 1, "");
     fc_link_all(c);
     fc_settle(c);
@@ -65,56 +73,80 @@ static void child_that_is_started_again_and_moved_hears_at_once(void **state)
     fc_destroy(c);
 }
 
-/* The first message is sent while the child waits for another one, so it has no instance yet. */
-static void child_that_waited_and_is_started_again_hears_at_once(void **state)
+/* The child has to wait for another one on its restarted node, so that it has no instance yet. */
+static void child_that_waits_on_a_restarted_node_hears_when_it_runs(void **state)
 {
     (void)state;
     struct fake_cluster *c = fc_create_settled(3, "");
     char id[16];
     fc_start_one(c, id);
     assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), id), 1000), 0);
-    unsigned at = (unsigned)fc_owner(c, 0, "first");
-    c->nodes[at]->slow = true;
-    fake_start(fc_hub(c, 0), "first", "");
-    fake_start(fc_hub(c, 0), id, "after=first");
-    fc_run(c, 100);
-    fc_send(c, SENDER, id, "before");
-    fc_run(c, 100);
-    assert_int_equal(fc_where(c, id), FC_NOWHERE);
-    c->nodes[at]->slow = false;
-    fake_up(fc_hub(c, at), "first");
+    fc_start(c, 0, "first");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), id, "after=first"), 1000), 0);
     fc_settle(c);
-    assert_int_equal(fc_heard(c, id, "before"), 1);
-    start_again_unseen(c, id);
-    move(c, id, "n2");
-    assert_heard_at_once(c, id, "after");
+    kill_its_node(c, id);
+    fc_begin(c, 1, "");
+    c->nodes[1]->slow = true;
+    fc_link_all(c);
+    fc_run(c, 2000);
+    fc_send(c, SENDER, id, "after");
+    fc_run(c, 20);
+    assert_int_equal(fc_where(c, id), FC_NOWHERE);
+    c->nodes[1]->slow = false;
+    fake_up(fc_hub(c, 1), "first");
+    fc_run(c, 100);
+    assert_int_equal(fc_heard(c, id, "after"), 1);
     fc_destroy(c);
 }
 
-/* Each restart begins a new sequence. That costs no message that is on its way, nor their order. */
-static void restart_in_place_keeps_the_order(void **state)
+/* ---- What is no fresh start ------------------------------------------------------------------ */
+
+/* The sender's first message takes a slow way to the child on n1. */
+static void send_slowly(struct fake_cluster *c, const char *id)
 {
-    static const char *const texts[] = {"1", "2", "3", "4"};
+    c->pipes[SENDER][0].stream_ms = 2000;
+    fc_send(c, SENDER, id, "slow");
+    fc_run(c, 2);
+}
+
+static void add_node(struct fake_cluster *c)
+{
+    fc_begin(c, 3, "");
+    fc_link_all(c);
+    fc_run(c, 100);
+}
+
+/* The child moves to n2, and the second message goes straight there. */
+static void assert_not_overtaken(struct fake_cluster *c, const char *id)
+{
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n2"), 1000), 0);
+    fc_run(c, 100);
+    fc_send(c, SENDER, id, "fast");
+    fc_run(c, 20);
+    assert_int_equal(c->nodes[1]->heard_count, 0);
+    fc_run(c, 3000);
+    assert_int_equal(c->nodes[1]->heard_count, 2);
+    assert_string_equal(c->nodes[1]->heard[0].text, "slow");
+    fc_destroy(c);
+}
+
+/* Also for a child that had an earlier life, of which its node cannot tell what it has handled. */
+static void restart_before_a_move_keeps_the_order(void **state)
+{
     (void)state;
     struct fake_cluster *c = fc_create_settled(3, "");
     char id[16];
     fc_start_one(c, id);
-    c->pipes[SENDER][0].stream_ms = 400;
-    for (size_t i = 0; i < 4; i++) {
-        fc_send(c, SENDER, id, texts[i]);
-        assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, 0), id), 1000), 0);
-        fc_run(c, 50);
-    }
-    fc_run(c, 1000);
-    assert_int_equal(c->nodes[0]->heard_count, 4);
-    for (size_t i = 0; i < 4; i++)
-        assert_string_equal(c->nodes[0]->heard[i].text, texts[i]);
-    fc_destroy(c);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), id), 1000), 0);
+    fc_start(c, 0, id);
+    fc_settle(c);
+    send_slowly(c, id);
+    assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, 0), id), 1000), 0);
+    assert_not_overtaken(c, id);
 }
 
-/* A node of the first protocol does not say when a child began, which is no sign of a fresh start.
- */
-static void move_to_an_old_node_is_no_fresh_start(void **state)
+/* A node of the first protocol does not say when a child began. */
+static void move_to_an_old_node_keeps_the_order(void **state)
 {
     (void)state;
     struct fake_cluster *c = fc_create(3, "");
@@ -123,15 +155,38 @@ static void move_to_an_old_node_is_no_fresh_start(void **state)
     fc_link_all(c);
     fc_settle(c);
     fc_start_one(c, id);
-    c->pipes[SENDER][0].stream_ms = 400;
-    fc_send(c, SENDER, id, "slow");
-    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n2"), 5000), 0);
-    fc_run(c, 100);
-    fc_send(c, SENDER, id, "fast");
-    fc_run(c, 1000);
-    assert_int_equal(c->nodes[1]->heard_count, 2);
-    assert_string_equal(c->nodes[1]->heard[0].text, "slow");
-    fc_destroy(c);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n1"), 1000), 0);
+    send_slowly(c, id);
+    add_node(c);
+    assert_not_overtaken(c, id);
+}
+
+static int alter_nothing(void *arg, const struct ph_hook_call *call)
+{
+    (void)arg;
+    (void)call;
+    return 0;
+}
+
+/* A child without a state keeps its age in a move, also if a hook delays its instance. */
+static void move_that_a_hook_delays_keeps_the_order(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "");
+    struct ph_event *hook = fake_event(fc_hub(c, 1), PH_EVENT_HOOK_ADD, NULL);
+    char id[16];
+    snprintf(hook->hook.hook, sizeof hook->hook.hook, "child_data_alter");
+    snprintf(hook->hook.id, sizeof hook->hook.id, "delay");
+    hook->hook.function = alter_nothing;
+    fake_submit(fc_hub(c, 1), hook);
+    fc_start_one(c, id);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n1"), 1000), 0);
+    struct fc_kid *kid =
+        ph_child_tail(ph_registry_find_rcu(fc_hub(c, 0)->hub.registry, id, strlen(id)));
+    kid->state[0] = '\0';
+    send_slowly(c, id);
+    add_node(c);
+    assert_not_overtaken(c, id);
 }
 
 int main(void)
@@ -139,9 +194,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(child_of_a_restarted_node_hears_at_once),
         cmocka_unit_test(child_that_is_started_again_and_moved_hears_at_once),
-        cmocka_unit_test(child_that_waited_and_is_started_again_hears_at_once),
-        cmocka_unit_test(restart_in_place_keeps_the_order),
-        cmocka_unit_test(move_to_an_old_node_is_no_fresh_start),
+        cmocka_unit_test(child_that_waits_on_a_restarted_node_hears_when_it_runs),
+        cmocka_unit_test(restart_before_a_move_keeps_the_order),
+        cmocka_unit_test(move_to_an_old_node_keeps_the_order),
+        cmocka_unit_test(move_that_a_hook_delays_keeps_the_order),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -31,7 +31,7 @@ static const struct world {
     bool hot, confirm, strict, copied; /* copied: a copy of its state goes ahead */
     unsigned children;
     bool batch; /* one request moves all, and only the last one gets messages */
-    bool busy;  /* as in the world of that name */
+    bool busy;  /* hubs wake late and send in batches */
 } worlds[] = {
     {"cold.diverge", .confirm = true, .children = 1},
     {"cold.strict", .confirm = true, .strict = true, .children = 1},

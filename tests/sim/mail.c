@@ -31,10 +31,18 @@ void sim_check_losses(struct sim *sim)
     sim->oracle->losses++;
 }
 
-/* Not where a child may find no node, or be held back: a hub that ends does not wait for that. */
+/* Does a sender learn of each fresh start? Not from nodes of the first protocol, nor when a source
+ * takes a child back that it has given away unconfirmed. */
+static bool are_starts_known(const struct sim_config *config)
+{
+    return sim_has(config, SIM_QUIET) && !sim_has_old(config) && config->hot_confirm;
+}
+
+/* Not where a child may find no node, or a call may have to wait: a hub that ends does not wait for
+ * long. */
 static bool is_goodbye_free(const struct sim_config *config)
 {
-    return sim_has(config, SIM_QUIET) && !sim_has(config, SIM_UNABLE) &&
+    return are_starts_known(config) && !sim_has(config, SIM_UNABLE) &&
            !sim_has(config, SIM_PLACED) && !sim_has(config, SIM_RECOVERY);
 }
 
@@ -331,8 +339,7 @@ static void check_wait(const struct sim_hub *hub, const struct ph_sequence *sequ
 void sim_mail_check_waits(const struct sim_hub *hub)
 {
     const struct ph_mail_desk *desk = &hub->hub.cluster->mail;
-    const struct sim_config *config = &hub->node->sim->config;
-    if (!desk->early || !sim_has(config, SIM_QUIET) || sim_has_old(config))
+    if (!desk->early || !are_starts_known(&hub->node->sim->config))
         return;
     for (const struct ph_mail *mail = desk->mails; mail; mail = mail->next)
         for (const struct ph_sequence *at = mail->sequences; at; at = at->next)
