@@ -230,22 +230,27 @@ static void requests_at_the_target_outlive_a_move_that_is_off(void **state)
     fc_destroy(c);
 }
 
-/* The source is asked about a child that it is moving, and says nothing. When the child has come
- * back, its row cannot tell whether it satisfies the start, so the source is asked again. */
+/* The source is asked about a child that it is moving. It says so; an earlier version says nothing.
+ * When the child has come back, its row cannot tell whether it satisfies the start, so the source
+ * is asked again. */
 static void start_asks_again_about_a_child_that_came_back(void **state)
 {
     (void)state;
-    char id[16];
-    struct fake_cluster *c = create("", id);
-    c->nodes[TARGET]->fails_all = true;
-    c->pipes[SOURCE][BYSTANDER].stream_ms = 50;
-    c->pipes[SOURCE][TARGET].stream_ms = 100;
-    hand_over(c, id);
-    fake_stop(fc_hub(c, BYSTANDER), id);
-    struct ph_op *start = fake_start(fc_hub(c, BYSTANDER), id, "");
-    assert_int_equal(fc_wait(c, start, 20000), 0);
-    assert_int_equal(fc_where(c, id), SOURCE);
-    fc_destroy(c);
+    for (unsigned silent = 0; silent < 2; silent++) {
+        char id[16];
+        struct fake_cluster *c = create("", id);
+        c->nodes[TARGET]->fails_all = true;
+        c->pipes[SOURCE][BYSTANDER].stream_ms = 50;
+        c->pipes[SOURCE][TARGET].stream_ms = 100;
+        hand_over(c, id);
+        c->drop[PH_FRAME_OUTCOMES] = silent;
+        fake_stop(fc_hub(c, BYSTANDER), id);
+        struct ph_op *start = fake_start(fc_hub(c, BYSTANDER), id, "");
+        assert_int_equal(fc_wait(c, start, 20000), 0);
+        assert_int_equal(c->drop[PH_FRAME_OUTCOMES], 0);
+        assert_int_equal(fc_where(c, id), SOURCE);
+        fc_destroy(c);
+    }
 }
 
 int main(void)
