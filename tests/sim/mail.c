@@ -31,19 +31,19 @@ void sim_check_losses(struct sim *sim)
     sim->oracle->losses++;
 }
 
-/* Does a sender learn of each fresh start? Not from nodes of the first protocol, nor when a source
- * takes a child back that it has given away unconfirmed. */
+/* Does a sender learn of each fresh start? Not from nodes of the first protocol, when a source
+ * takes back a child that it has given away unconfirmed, or when two nodes hold one back. */
 static bool are_starts_known(const struct sim_config *config)
 {
-    return sim_has(config, SIM_QUIET) && !sim_has_old(config) && config->hot_confirm;
+    return sim_has(config, SIM_QUIET) && !sim_has_old(config) && config->hot_confirm &&
+           !sim_has(config, SIM_RECOVERY);
 }
 
-/* Not where a child may find no node, or a call may have to wait: a hub that ends does not wait for
- * long. */
+/* Not where a child may find no node, or a call may wait: a hub that ends does not wait for long.
+ */
 static bool is_goodbye_free(const struct sim_config *config)
 {
-    return are_starts_known(config) && !sim_has(config, SIM_UNABLE) &&
-           !sim_has(config, SIM_PLACED) && !sim_has(config, SIM_RECOVERY);
+    return are_starts_known(config) && !sim_has(config, SIM_UNABLE) && !sim_has(config, SIM_PLACED);
 }
 
 void sim_check_goodbye(struct sim *sim)
