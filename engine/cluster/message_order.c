@@ -16,12 +16,11 @@
  * A sender begins a new sequence in these cases (renew_stream). If it *follows* the previous one,
  * each message names that and its last number, and waits until it is complete.
  *
- *   30 s without messages                        it does not follow
- *   a session was lost                           it does not: messages were probably lost with it
- *   a hub has begun, and the child began anew    it does not: that hub may take its instance for
- * the first one, and would wait in vain a node was lost, or has returned with        it follows
- *   another instance
- *   the child began anew for a new intent        it follows
+ *   a node was lost, or is back with another instance   it follows
+ *   the child began anew for a new intent               it follows
+ *   30 s without messages                               it does not follow
+ *   a session was lost                                  it does not: messages were probably lost
+ *   the child began anew, and a hub is new              it does not: that hub may wait in vain
  *
  * How long missing messages are waited for (patience_ms):
  *

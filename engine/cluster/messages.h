@@ -71,11 +71,11 @@ struct ph_mail {
     struct ph_entry *entry;
     struct ph_mail *next, **link; /* list of all, see ph_mail_desk */
     /* This node's own send sequence to the child. */
-    uint64_t stream;            /* its number; 0: there is none */
-    uint64_t renewals, returns; /* those of the hub when it began */
-    uint64_t born,
-        arrivals;  /* of the instance (struct ph_claim) and the hub, at its last message */
-    uint64_t sent; /* number of its last message */
+    uint64_t stream;             /* its number; 0: there is none */
+    uint64_t renewals, returns;  /* those of the hub when it began */
+    uint64_t arrivals;           /* those of the hub at its last message */
+    uint64_t born;               /* of the instance that this went to, see struct ph_claim */
+    uint64_t sent;               /* number of its last message */
     uint64_t after, after_sent;  /* previous sequence, as in the messages */
     uint64_t sent_ms, sent_peer; /* time and session of the last message … */
     uint16_t sent_to;            /* … and the member that it was sent to; 0: none */
