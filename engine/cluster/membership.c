@@ -238,7 +238,8 @@ static void lose_member(struct ph_hub *hub, struct ph_member *member)
 }
 
 /* A member is new in the view. If it has been there before in the same generation, its side may
- * have instances that do not know the send sequences of this node. */
+ * have instances that do not know the send sequences of this node. If not, it knows of no instance
+ * that has ended before. */
 static void find_member(struct ph_hub *hub, struct ph_member *member)
 {
     ph_mail_node_entered(hub->cluster, member->known_generation == member->info.generation);

@@ -97,7 +97,7 @@ static bool has_lost_session(const struct ph_cluster *cluster, const struct ph_m
     return mail->sent_to && cluster->members[mail->sent_to]->info.peer != mail->sent_peer;
 }
 
-/* When the instance began that messages go to now; moves keep this. */
+/* When the instance began that messages go to now; a completed move keeps this. */
 static uint64_t receiver_born(const struct ph_cluster *cluster, const struct ph_mail *mail)
 {
     const struct ph_placement *at = ph_cluster_live_placement(cluster, mail->entry, PH_NO_MEMBER);

@@ -43,7 +43,7 @@ void sim_check_gave_way(struct sim_hub *, const char *id, const char *text);
 /* A session between two nodes is over, in the eyes of one of them, or a hub is lost: that may cost
  * messages. */
 void sim_check_losses(struct sim *);
-/* A hub ends in order. In a quiet world that costs no message. */
+/* A hub ends in order. In most quiet worlds that costs no message: see mail.c. */
 void sim_check_goodbye(struct sim *);
 /* Nobody is cut off, slow or paused. */
 bool sim_is_quiet(const struct sim *);

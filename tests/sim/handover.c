@@ -274,12 +274,19 @@ static bool states_share_batch(const struct sim_play *play)
     return move;
 }
 
+static bool any_in_batch(const struct sim_play *play)
+{
+    return hub_of(play, SIM_SOURCE)->in_batch || hub_of(play, SIM_TARGET)->in_batch ||
+           hub_of(play, SIM_BYSTANDER)->in_batch;
+}
+
 /* What is left of it when nothing strikes: `points` tells of each step. */
 static bool count_points(struct sim_play *play, struct points *points)
 {
-    bool shared = false;
+    bool shared = false, batched = false;
     while (!is_over(play) && points->count < POINTS_MAX) {
         shared |= states_share_batch(play);
+        batched |= any_in_batch(play);
         points->before[points->count++] = play->sim->planted;
         if (!sim_step(play->sim))
             return false;
@@ -287,6 +294,8 @@ static bool count_points(struct sim_play *play, struct points *points)
     points->before[points->count] = play->sim->planted;
     if (play->batch && !shared)
         sim_fail(play->sim, "no two states have shared a batch");
+    if (sim_has(&play->sim->config, SIM_BUSY) && !batched)
+        sim_fail(play->sim, "no two steps of a hub have shared its outbox");
     if (points->count == POINTS_MAX)
         sim_fail(play->sim, "the handover is not over after %d steps", POINTS_MAX);
     return !play->sim->failed;

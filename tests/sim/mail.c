@@ -39,8 +39,7 @@ static bool are_starts_known(const struct sim_config *config)
            !sim_has(config, SIM_RECOVERY);
 }
 
-/* Not where a child may find no node, or a call may wait: a hub that ends does not wait for long.
- */
+/* Does the orderly end of a hub cost no message? It may where a child finds no other node. */
 static bool is_goodbye_free(const struct sim_config *config)
 {
     return are_starts_known(config) && !sim_has(config, SIM_UNABLE) && !sim_has(config, SIM_PLACED);

@@ -178,8 +178,9 @@ void sim_note_homes(struct sim *);
 /* When the child last had a reason to move. The hub says which group it is in. */
 uint64_t sim_reason_us(const struct sim_hub *, unsigned id);
 
-/* mail.c: something that may cost any message, or one for that id. */
+/* mail.c: does a message wait on that hub behind others that were all handled? */
 void sim_mail_check_waits(const struct sim_hub *);
+/* Something that may cost a message for that id. */
 void sim_mail_lost_of(struct sim *, unsigned id);
 struct sim_message *sim_message_of(struct sim_oracle *, uint64_t number);
 

@@ -65,10 +65,10 @@ struct sim_hub {
     struct ph_queue inbox;
     struct ph_event *newest; /* the last event in the inbox, or NULL */
     unsigned batch;          /* events that are taken before deadlines are looked at again */
-    unsigned unsent;         /* steps since it has emptied its outbox; only in the world `busy` */
     _Atomic uint64_t restart_slot_us;
     struct ph_traits traits;
     struct sim_recovery recovery;
+    bool in_batch;     /* it has not emptied its outbox since its last step: the world `busy` */
     bool goes_on;      /* more from the links follows in this tick */
     bool handles_exit; /* the present step is about the end of an instance */
 };
