@@ -197,8 +197,10 @@ void ph_super_set_state(struct ph_hub *hub, struct ph_child *child, enum ph_stat
     hub->snapshot.by_state[state]++;
     atomic_store_explicit(&child->since_ms, hub->now_ms, memory_order_relaxed);
     atomic_store_explicit(&child->state, (uint8_t)state, memory_order_relaxed);
-    if (child->supervision)
+    if (child->supervision) {
         ph_after_leave(hub, child->supervision);
+        child->supervision->retrying &= state != PH_STATE_BACKOFF; /* it has no instance then */
+    }
     if (state == PH_STATE_RUNNING || state == PH_STATE_FAILED)
         ph_after_changed(hub);
     hub->watch->changed(hub, child);
@@ -306,8 +308,6 @@ static void begin_run(struct ph_hub *hub, struct ph_child *child)
 void ph_super_start_instance(struct ph_hub *hub, struct ph_child *child)
 {
     if (hub->fenced) { /* no child may run here: the fence ends this one soon */
-        if (child->supervision)
-            child->supervision->retrying = false;
         ph_super_set_state(hub, child, PH_STATE_BACKOFF);
         ph_super_set_deadline(hub, child, LEASE_WAIT_MS);
         return;
@@ -473,7 +473,6 @@ static bool has_to_wait_for_place(struct ph_hub *hub, struct ph_child *child)
     if (fitting == PH_FITS_HERE)
         return false;
     ph_super_record_of(child)->barred = true;
-    child->supervision->retrying = false;
     wait_with_reason(hub, child, &why);
     if (fitting == PH_FITS_NOWHERE)
         fits_nowhere(hub, child, &why);

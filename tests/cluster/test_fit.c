@@ -1,6 +1,7 @@
 /* Nodes that cannot run some children: where those run instead, and what that costs others. */
 #include "tests/lib/fakecluster.h"
 
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -504,6 +505,28 @@ static void row_of_a_later_target_ends_no_move(void **state)
     assert_int_equal(fc_hub(c, 0)->hub.cluster->done_count, 0);
 }
 
+/* The child was given up. A node that can run it joins during its next try, which fails too. */
+static void child_that_is_tried_again_is_handed_on(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(1, "");
+    c->nodes[0]->fails = "p-1";
+    fake_start(fc_hub(c, 0), "p-1", "args=program max_restarts=0 retry=10s");
+    fc_run(c, 1000);
+    fake_assert_state(fc_hub(c, 0), "p-1", PH_STATE_FAILED);
+    c->nodes[0]->fails = NULL;
+    c->nodes[0]->slow = c->nodes[0]->hangs = true;
+    fc_run(c, 10000);
+    fc_begin(c, 1, "");
+    fc_link_all(c);
+    fc_run(c, 100);
+    fake_down(fc_hub(c, 0), "p-1", PH_EXIT_EXEC, -ENOENT);
+    fc_run(c, 5000);
+    assert_int_equal(fc_local(c, 0), 0);
+    fake_assert_state(fc_hub(c, 1), "p-1", PH_STATE_RUNNING);
+    fc_destroy(c);
+}
+
 /* A new rule for a child of a configuration, and time to follow it. */
 static void send_to(struct fake_cluster *c, const char *id, const char *node)
 {
@@ -726,6 +749,7 @@ int main(void)
         FIT_TEST(start_fails_if_its_child_only_went_to_a_keeper),
         cmocka_unit_test(child_that_comes_back_late_ends_with_its_node),
         cmocka_unit_test(winner_comes_to_the_node_of_the_loser),
+        cmocka_unit_test(child_that_is_tried_again_is_handed_on),
         FIT_TEST(newcomer_is_told),
         FIT_TEST(stop_forgets_who_could_not_run_it),
         FIT_TEST(restart_of_a_child_that_is_only_kept_fails),
