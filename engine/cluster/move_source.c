@@ -620,6 +620,8 @@ void ph_move_bring_back(struct ph_hub *hub, struct ph_transfer *move, const char
     failed(hub, move, why);
     if (move->state.length)
         ph_rivals_load(hub, entry, &move->state);
+    else
+        entry->goes_on |= !move->idle;
     if (move->sent_session)
         ph_mail_child_returned(entry);
     ph_mail_give_back(hub, entry, child, &move->unread);
