@@ -34,6 +34,7 @@ void ph_cluster_ask_again(struct ph_cluster *);
 /* ---- meet.c ---------------------------------------------------------------------------------- */
 
 void ph_cluster_review_meeting(struct ph_hub *);
+void ph_cluster_meet_again(struct ph_hub *); /* it joins after a `leave` */
 
 /* ---- fence.c --------------------------------------------------------------------------------- */
 

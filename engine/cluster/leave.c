@@ -9,7 +9,8 @@
  *   4. finish_leave            it is alone in its view, and deletes the hub's intents in slices
  *   5. ph_cluster_has_left     its hub continues with a new generation, and may join again
  *
- * Steps 4 and 5 follow only after the command `leave`.
+ * Steps 4 and 5 follow only after the command `leave`. That is called off in step 1 if no node is
+ * left to take the children.
  */
 #include "engine/base/error.h"
 #include "engine/base/op.h"
@@ -17,14 +18,17 @@
 #include "engine/cluster/inside.h"
 #include "engine/cluster/requests.h"
 
-/* Begins a session with each node that is linked. */
+/* Begins a session with each node that is linked. These may run what is asked for here next. */
 static void connect_all(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     cluster->away = false;
-    for (uint16_t slot = 1; slot < cluster->count; slot++)
-        if (cluster->members[slot]->link_peer)
-            ph_member_connect(hub, cluster->members[slot]);
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        if (!cluster->members[slot]->link_peer)
+            continue;
+        ph_member_connect(hub, cluster->members[slot]);
+        ph_cluster_meet_again(hub);
+    }
 }
 
 static void join_again(struct ph_hub *hub, struct ph_op *op)
@@ -115,14 +119,36 @@ static void finish_leave(struct ph_hub *hub)
     struct ph_cluster *cluster = hub->cluster;
     if (!cluster->leave_asked || cluster->forgetting || hub->snapshot.children ||
         cluster->scanning || cluster->dirty.count || cluster->moves_out ||
-        !ph_cluster_is_quiet(hub))
+        !ph_cluster_is_durable(hub, ph_cluster_commit_point(hub)) || !ph_cluster_is_quiet(hub))
         return;
+    ph_jobs_cut_off(&hub->jobs);
+    ph_cluster_requests_end(hub);
     ph_cluster_goodbye(hub);
     ph_calls_fail(hub, PH_NO_MEMBER, PH_ECONNECTION, "this node left before the child answered");
     cluster->away = true;
     ph_cluster_stand_alone(hub);
     cluster->forgetting = true;
     ph_cluster_scan(hub);
+}
+
+/* All other nodes are drained, lost or leaving, too. Unlike a hub that ends this one may not stop
+ * its children, and so it would wait for ever. */
+static void call_off(struct ph_hub *hub)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    if (!cluster->leave_asked || hub->stopping || hub->fenced || !hub->snapshot.children ||
+        ph_members_rcu(hub)->owners.count)
+        return;
+    cluster->leave_asked = cluster->leaving = false;
+    ph_member_set_leaving(cluster->members[0], false);
+    ph_cluster_tell_leaving(hub);
+    ph_cluster_ask_again(cluster);
+    ph_hub_record(hub, "leave_aborted", "", 0, "no other node can take its %llu children",
+                  (unsigned long long)hub->snapshot.children);
+    ph_cluster_owners_changed(hub);
+    ph_hub_finish_op(hub, cluster->leave_op, PH_EREFUSED,
+                     "no other node can take its children, so it stays: see `nodes`");
+    cluster->leave_op = NULL;
 }
 
 /* All other nodes end as well, so no node can take the children: the scan stops them here. */
@@ -160,12 +186,14 @@ static void count_left(struct ph_cluster *cluster)
 void ph_cluster_review_leave(struct ph_hub *hub)
 {
     count_left(hub->cluster);
+    call_off(hub);
     finish_leave(hub);
     abandon(hub);
     leave_requests_to_others(hub);
 }
 
-/* A new generation, so that other nodes take nothing from before the leave for current. */
+/* A new generation, so that other nodes take nothing from before the leave for current. It counts
+ * as just started, since it has forgotten the leases that it gave (fence.c). */
 void ph_cluster_has_left(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -174,8 +202,8 @@ void ph_cluster_has_left(struct ph_hub *hub)
     cluster->generation += UINT64_C(1) << 32;
     cluster->members[0]->info.generation = cluster->generation;
     ph_view_enter(cluster->members[0]);
-    hub->epoch_offset_ms =
-        ph_incarnation_ms(cluster->generation) - cluster->members[0]->info.started_ms;
+    hub->epoch_offset_ms += 1000; /* its generation is a second later, too */
+    cluster->members[0]->info.started_ms = hub->now_ms;
     ph_journal_begin_anew(hub);
     ph_hub_finish_op(hub, cluster->leave_op, 0, NULL);
     cluster->leave_op = NULL;

@@ -63,6 +63,13 @@ bool ph_cluster_is_to_meet(const struct ph_hub *hub)
     return hub->cluster && !hub->cluster->met;
 }
 
+void ph_cluster_meet_again(struct ph_hub *hub)
+{
+    hub->cluster->met = false;
+    hub->cluster->meets_until_ms = hub->now_ms + PH_JOURNAL_AWAIT * hub->cluster->dead_after_ms;
+    ph_due_at_end(hub->cluster, PH_DUE_REVIEW);
+}
+
 void ph_cluster_review_meeting(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;

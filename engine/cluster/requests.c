@@ -379,8 +379,10 @@ void ph_cluster_session_begun(struct ph_hub *hub)
 
 void ph_cluster_requests_end(struct ph_hub *hub)
 {
+    const char *why =
+        hub->stopping ? "the hub is ending" : "this node has left; the others go on with it";
     while (hub->cluster->pendings)
-        settle(hub, hub->cluster->pendings, PH_OUTCOME_FAILED, PH_ESTOPPING, "the hub is ending");
+        settle(hub, hub->cluster->pendings, PH_OUTCOME_FAILED, PH_ESTOPPING, why);
 }
 
 /* Does the job's next step depend on the outcomes that it waits for? */

@@ -102,6 +102,14 @@ void ph_job_end(struct ph_hub *hub, struct ph_job *job)
     hub->jobs.settled_last = &job->next;
 }
 
+void ph_jobs_cut_off(struct ph_jobs *jobs)
+{
+    struct ph_job *lists[] = {jobs->runnable, jobs->parked, jobs->settled};
+    for (size_t i = 0; i < PH_COUNT_OF(lists); i++)
+        for (struct ph_job *job = lists[i]; job; job = job->next)
+            job->cut_off = true;
+}
+
 /* ---- Outcomes ------------------------------------------------------------------------------ */
 
 /* Records a started child for a hook. Also without handlers, because one may be added before the

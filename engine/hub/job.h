@@ -79,6 +79,7 @@ struct ph_job {
     uint64_t failed;                 /* children so far */
     bool rolling_back;
     bool aborted;       /* a rolling restart has failed: the remaining ids are skipped */
+    bool cut_off;       /* the remaining ids fail, and nothing is rolled back */
     uint32_t at_a_time; /* of a restart: so many are under way, and a failure is the end; 0: no */
     int signal;
     char node[PH_NAME_MAX + 1];          /* pin: the node; "": unpin */
@@ -106,6 +107,8 @@ struct ph_jobs {
 };
 
 void ph_jobs_init(struct ph_jobs *);
+/* The node leaves its cluster, so what the jobs have yet to do would be done to another hub. */
+void ph_jobs_cut_off(struct ph_jobs *);
 
 /* The outcome for one child of a job. PH_OUTCOME_CHANGED with a text means that the child is not
  * ready yet, for that reason: a job with pauses treats that as a failure. */

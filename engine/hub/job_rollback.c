@@ -141,7 +141,7 @@ static void restore_specs(struct ph_job *job)
 
 bool ph_job_roll_back(struct ph_hub *hub, struct ph_job *job)
 {
-    if (!job->failed)
+    if (!job->failed || job->cut_off)
         return false;
     if (job->begun_ids.count) {
         begin_again(job, PH_EVENT_STOP, &job->begun_ids);

@@ -541,14 +541,17 @@ static void run_one(struct ph_hub *hub, struct ph_job *job, const char *id, size
 {
     if (job->specs && (job->known || job->verb == PH_EVENT_RESTART))
         job->recalled = job->specs->list[job->specs->next++];
-    if (job->verb == PH_EVENT_START && job->known)
+    if (job->aborted)
+        ph_job_skip(hub, job, id);
+    else if (job->cut_off)
+        ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ESTOPPING,
+                      "this node has left before its turn: ask another one");
+    else if (job->verb == PH_EVENT_START && job->known)
         start_known(hub, job, id, length);
     else if (job->verb == PH_EVENT_START && job->specs)
         start_own(hub, job, id, length);
     else if (job->verb == PH_EVENT_START)
         start_one(hub, job, id, length);
-    else if (job->aborted)
-        ph_job_skip(hub, job, id);
     else if (gives_way(hub, job, id) || could_not_return(hub, job, id, length))
         return;
     else if (job->verb == PH_EVENT_STOP && hub->cluster)

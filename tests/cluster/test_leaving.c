@@ -5,6 +5,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdio.h>
 
 #include <cmocka.h>
 
@@ -363,6 +364,102 @@ static void leave_counts_what_it_hands_over(void **state)
     fc_destroy(c);
 }
 
+/* The node stays a member like any other, and may leave later. */
+static void leave_is_refused_if_the_others_are_drained(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, MAJORITY);
+    fc_start(c, 0, "a-[1..20]");
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n2", true), 5000), 0);
+    assert_int_equal(fc_wait(c, fc_leave(c, 0), 1000), PH_EREFUSED);
+    fc_start(c, 1, "b-[1..20]");
+    fc_settle(c);
+    assert_int_equal(fc_local(c, 0), 40);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n2", false), 1000), 0);
+    assert_int_equal(fc_wait(c, fc_leave(c, 0), 5000), 0);
+    assert_int_equal(fc_local(c, 1), 40);
+    fc_destroy(c);
+}
+
+/* Neither waits for the other, and no child is lost. */
+static void last_two_nodes_do_not_both_leave(void **state)
+{
+    (void)state;
+    for (unsigned after_ms = 0; after_ms < 4; after_ms++) {
+        struct fake_cluster *c = fc_create_settled(2, MAJORITY);
+        fc_start(c, 0, "a-[1..20]");
+        fc_settle(c);
+        struct ph_op *first = fc_leave(c, 0);
+        fc_run(c, after_ms);
+        int codes[] = {fc_wait(c, fc_leave(c, 1), 10000), fc_wait(c, first, 10000)};
+        for (unsigned i = 0; i < 2; i++)
+            assert_true(codes[i] == 0 || codes[i] == PH_EREFUSED);
+        fc_run(c, 10000);
+        assert_int_equal(fc_local(c, 0) + fc_local(c, 1), 20);
+        assert_int_equal(c->doubled, 0);
+        fc_destroy(c);
+    }
+}
+
+/* How many the node has ever written. */
+static uint64_t intents_of(struct fake_cluster *c, unsigned node)
+{
+    return ph_cluster_commit_point(&fc_hub(c, node)->hub).pushed;
+}
+
+/* A replacement is under way on another node. Its rollback would want the child here once more. */
+static void node_that_has_left_rolls_nothing_back(void **state)
+{
+    (void)state;
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE, .rollback = true};
+    struct fake_cluster *c = fc_create_settled(3, MAJORITY);
+    char id[16];
+    fc_start_one(c, id);
+    c->nodes[0]->slow = true;
+    struct ph_op *start = fake_start_with(fc_hub(c, 2), id, "args=new", replace);
+    assert_int_equal(fc_wait(c, fc_leave(c, 2), 5000), 0);
+    assert_int_equal(fc_wait(c, start, 1000), PH_ESTOPPING);
+    fc_run(c, 1000);
+    assert_int_equal(intents_of(c, 2), 1);
+    assert_int_equal(fake_state(fc_hub(c, 0), id), PH_STATE_STARTING);
+    fc_destroy(c);
+}
+
+/* Most of its ids wait for their turn, since no child comes up on the others. */
+static void node_that_has_left_starts_no_rest(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, MAJORITY);
+    char ids[32];
+    snprintf(ids, sizeof ids, "a-[1..%d]", PH_JOB_WINDOW + 100);
+    c->nodes[0]->slow = true;
+    struct ph_op *leave = fc_leave(c, 1);
+    fc_run(c, 1);
+    struct ph_op *start = fake_start(fc_hub(c, 1), ids, "");
+    assert_int_equal(fc_wait(c, leave, 20000), 0);
+    assert_int_equal(fc_wait(c, start, 1000), PH_ESTOPPING);
+    assert_int_equal(intents_of(c, 1), PH_JOB_WINDOW);
+    assert_int_equal(fc_local(c, 0), PH_JOB_WINDOW);
+    fc_destroy(c);
+}
+
+/* As on a node that starts, a request waits until the others were met. */
+static void start_right_after_a_join_finds_its_child(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, MAJORITY);
+    char id[16];
+    fc_start_one(c, id);
+    assert_int_equal(fc_wait(c, fc_leave(c, 2), 5000), 0);
+    fc_run(c, 5000);
+    uint64_t starts = fc_starts(c);
+    assert_int_equal(fc_wait(c, fc_join(c, 2), 1000), 0);
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 2), id, ""), 1000), 0);
+    fc_settle(c);
+    assert_int_equal(fc_starts(c), starts);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -383,6 +480,11 @@ int main(void)
         cmocka_unit_test(flush_is_answered_behind_the_last_message),
         cmocka_unit_test(goodbye_gives_unread_messages_back),
         cmocka_unit_test(leave_counts_what_it_hands_over),
+        cmocka_unit_test(leave_is_refused_if_the_others_are_drained),
+        cmocka_unit_test(last_two_nodes_do_not_both_leave),
+        cmocka_unit_test(node_that_has_left_rolls_nothing_back),
+        cmocka_unit_test(node_that_has_left_starts_no_rest),
+        cmocka_unit_test(start_right_after_a_join_finds_its_child),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -397,6 +397,24 @@ static void restarted_node_outwaits_the_leases_it_gave(void **state)
     fc_destroy(c);
 }
 
+/* The same for a node that leaves and joins again, while its goodbye does not arrive. */
+static void node_that_has_left_outwaits_the_leases_it_gave(void **state)
+{
+    static const char options[] = MAJORITY " majority.initial_size=3";
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, options);
+    fc_start(c, 0, CHILDREN);
+    fc_split(c, 1 << 2);
+    expect_all_running(c);
+    c->drop[PH_FRAME_BYE] = 2;
+    assert_int_equal(fc_wait(c, fc_leave(c, 1), 5000), 0);
+    fc_heal(c);
+    fc_split(c, 1 << 0);
+    fc_join(c, 1);
+    expect_all_running(c);
+    fc_destroy(c);
+}
+
 /* ---- Journals of nodes that end -------------------------------------------------------------- */
 
 /* Each of two nodes takes the other for its heir, but their link is down. */
@@ -526,6 +544,7 @@ int main(void)
         cmocka_unit_test(echoes_from_another_view_give_no_lease),
         cmocka_unit_test(regained_node_waits_for_all_members),
         cmocka_unit_test(restarted_node_outwaits_the_leases_it_gave),
+        cmocka_unit_test(node_that_has_left_outwaits_the_leases_it_gave),
         cmocka_unit_test(nodes_that_end_unheard_keep_their_journals),
         cmocka_unit_test(guests_go_on_beside_one_outsider),
         cmocka_unit_test(nodes_that_join_at_once_do_not_wait_for_each_other),
