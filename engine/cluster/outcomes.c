@@ -177,6 +177,8 @@ static void answer_whether_up(struct ph_hub *hub, struct ph_member *member, stru
         ph_intents_tell(member, ph_child_entry(child));
     if (state == PH_STATE_RUNNING)
         ph_cluster_outcome(hub, asker, child, PH_OUTCOME_SAME, 0, NULL);
+    else if (ph_super_waits(child) || ph_super_waits_for_time(child))
+        ph_cluster_outcome(hub, asker, child, PH_OUTCOME_CHANGED, 0, NULL);
     else if (state == PH_STATE_STARTING)
         ph_super_await_remote(child, member->slot, token);
     else if (state == PH_STATE_FAILED)

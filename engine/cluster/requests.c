@@ -115,20 +115,29 @@ static void settle_failed(struct ph_hub *hub, struct ph_pending *pending,
     ph_text_fini(&why);
 }
 
+/* Has another request replaced the spec that this start asked for? */
+static bool is_overtaken(const struct ph_pending *pending)
+{
+    struct ph_spec *wanted = ph_entry_spec_rcu(pending->entry);
+    return pending->spec && wanted && wanted != pending->spec &&
+           !ph_spec_equal(wanted, pending->spec);
+}
+
 /* Does the child run, in an instance that began after the request's intent? An older one may have a
  * higher epoch, too, if it has won against a rival. For a state from before the intent only its
- * node knows which spec runs, and is asked (ask_whether_up). */
+ * node knows which spec runs, and is asked (ask_whether_up). Here an older one will do if it has
+ * the spec: a replacement may have been taken back while a move of the child was failing. */
 static bool has_started(const struct ph_cluster *cluster, const struct ph_pending *pending)
 {
     const struct ph_placement *placement =
         ph_cluster_live_placement(cluster, pending->entry, PH_NO_MEMBER);
-    if (!placement || ph_placement_state(placement) != PH_STATE_RUNNING ||
-        ph_placement_epoch(placement) <= pending->token)
+    if (!placement || ph_placement_state(placement) != PH_STATE_RUNNING)
         return false;
+    bool younger = ph_placement_epoch(placement) > pending->token;
     if (placement->member == 0 && pending->entry->has_child)
-        return !ph_cluster_has_other_spec(pending->entry);
+        return !ph_cluster_has_other_spec(pending->entry) && (younger || !is_overtaken(pending));
     struct ph_claim claim = ph_placement_claim(placement);
-    return !claim.born || claim.born > pending->token || claim.obeys >= pending->token;
+    return younger && (!claim.born || claim.born > pending->token || claim.obeys >= pending->token);
 }
 
 /* Is the child on the target of the pin and nowhere else? */
@@ -151,14 +160,6 @@ static const struct ph_exit *failure_here(const struct ph_pending *pending)
                   ph_child_state(child) == PH_STATE_FAILED &&
                   atomic_load_explicit(&child->epoch, memory_order_relaxed) > pending->token;
     return failed ? ph_child_exit_rcu(child) : NULL;
-}
-
-/* Has another request replaced the spec that this start asked for? */
-static bool is_overtaken(const struct ph_pending *pending)
-{
-    struct ph_spec *wanted = ph_entry_spec_rcu(pending->entry);
-    return pending->spec && wanted && wanted != pending->spec &&
-           !ph_spec_equal(wanted, pending->spec);
 }
 
 /* Has the child ended by itself on a node that was lost? Its tombstone came by way of others then,
@@ -242,7 +243,8 @@ static void ask(struct ph_member *member, enum ph_event_type verb, int signal,
 
 /* The child existed before the start was requested. Whether it satisfies the request is known only
  * to its node, which is asked after it was sent the intent: once per session, and again for each
- * newer instance, since a child that is being restarted gives no answer. */
+ * newer instance, since a child that is being restarted gives no answer. So is the node of a child
+ * in `backoff`: no row shows that it waits as it should, and that outcome may be lost. */
 static void ask_whether_up(struct ph_hub *hub, struct ph_pending *pending)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -253,10 +255,15 @@ static void ask_whether_up(struct ph_hub *hub, struct ph_pending *pending)
         return;
     struct ph_member *member = cluster->members[placement->member];
     enum ph_state state = ph_placement_state(placement);
-    bool newer = state == PH_STATE_RUNNING && ph_placement_epoch(placement) > pending->epoch;
+    uint64_t backoff_ms = state == PH_STATE_BACKOFF
+                              ? atomic_load_explicit(&placement->since_ms, memory_order_relaxed)
+                              : 0;
+    bool newer = backoff_ms != pending->backoff_ms ||
+                 (state == PH_STATE_RUNNING && ph_placement_epoch(placement) > pending->epoch);
     if ((placement->member == pending->member && !newer) || !ph_member_is_linked(member) ||
-        (state != PH_STATE_RUNNING && state != PH_STATE_FAILED))
+        (state != PH_STATE_RUNNING && state != PH_STATE_FAILED && state != PH_STATE_BACKOFF))
         return;
+    pending->backoff_ms = backoff_ms;
     pending->member = placement->member;
     pending->epoch = ph_placement_epoch(placement);
     ask(member, PH_EVENT_CHILD_UP, 0, pending);

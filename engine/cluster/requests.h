@@ -28,6 +28,7 @@ struct ph_pending {
     uint64_t token;       /* see token_of */
     struct ph_spec *spec; /* start: the spec that was asked for; referenced */
     uint64_t epoch;       /* start: the instance that its node was last asked about */
+    uint64_t backoff_ms;  /* … and since when it was `backoff` then, or 0 */
     uint16_t member;      /* node that was asked, or target of a pin; PH_NO_MEMBER: none */
 };
 

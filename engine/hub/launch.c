@@ -356,6 +356,12 @@ bool ph_super_waits(const struct ph_child *child)
     return child->supervision && child->supervision->after_waits;
 }
 
+bool ph_super_waits_for_time(const struct ph_child *child)
+{
+    return child->supervision && child->supervision->next_ms &&
+           ph_child_state(child) == PH_STATE_BACKOFF;
+}
+
 /* It has an epoch also before its first instance. */
 static void wait_idle(struct ph_hub *hub, struct ph_child *child)
 {

@@ -120,6 +120,7 @@ bool ph_super_is_tried(const struct ph_child *);
 
 /* Does it wait for others before it starts (after.h)? */
 bool ph_super_waits(const struct ph_child *);
+bool ph_super_waits_for_time(const struct ph_child *); /* the same for its next run (repeat.h) */
 
 /* Is there a state that the last instance could not load, and that waits for the next one? */
 bool ph_super_keeps_state(const struct ph_child *);

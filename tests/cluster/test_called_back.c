@@ -253,6 +253,30 @@ static void start_asks_again_about_a_child_that_came_back(void **state)
     }
 }
 
+/* The spec is replaced and put back while the child is being saved. Then it goes on as it is. */
+static void start_is_answered_by_the_instance_that_goes_on(void **state)
+{
+    (void)state;
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    struct fake_cluster *c = fc_create_settled(2, "");
+    char id[16];
+    fc_start_one(c, id);
+    c->nodes[0]->busy = true;
+    fc_pin(c, 0, id, "n2");
+    fc_run(c, 100);
+    fake_assert_state(fc_hub(c, 0), id, PH_STATE_MOVING);
+    struct ph_op *other = fake_start_with(fc_hub(c, 0), id, "args=other", replace);
+    struct ph_op *same = fake_start_with(fc_hub(c, 0), id, "", replace);
+    struct ph_event *event = ph_event_create(PH_EVENT_CHILD_NOT_SAVED);
+    event->child.child = fake_child(fc_hub(c, 0), id);
+    event->child.instance = 1;
+    fake_submit(fc_hub(c, 0), event);
+    assert_int_equal(fc_wait(c, same, 1000), 0);
+    assert_int_equal(fc_wait(c, other, 1000), PH_ESUPERSEDED);
+    assert_int_equal(c->nodes[0]->starts, 1);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -265,6 +289,7 @@ int main(void)
         cmocka_unit_test(fenced_source_that_ends_sends_nothing_again),
         cmocka_unit_test(requests_at_the_target_outlive_a_move_that_is_off),
         cmocka_unit_test(start_asks_again_about_a_child_that_came_back),
+        cmocka_unit_test(start_is_answered_by_the_instance_that_goes_on),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
