@@ -1,6 +1,7 @@
 #include "engine/cluster/adopt.h"
 
 #include "engine/base/base.h"
+#include "engine/cluster/failed_jobs.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/options.h"
 #include "engine/spec/spec.h"
@@ -39,6 +40,13 @@ static bool open_route(void *arg, struct ph_child *child)
     return true;
 }
 
+static void adopt_failed_jobs(struct ph_hub *hub)
+{
+    for (size_t i = 0; i < PH_FAILED_JOBS; i++)
+        if (hub->after.failed[i])
+            ph_failed_jobs_note(hub, hub->after.failed[i], true);
+}
+
 void ph_cluster_on_linked(struct ph_hub *hub, struct ph_event *event)
 {
     const struct ph_cluster_setup *setup = event->linked;
@@ -52,6 +60,7 @@ void ph_cluster_on_linked(struct ph_hub *hub, struct ph_event *event)
     hub->directory = setup->directory;
     ph_cluster_create(hub, setup);
     ph_options_adopt(hub);
+    adopt_failed_jobs(hub);
     ph_registry_each_rcu(hub->registry, adopt_child, hub);
     ph_hub_show_directory(hub);
     ph_registry_each_rcu(hub->registry, open_route, hub);

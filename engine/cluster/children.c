@@ -1,6 +1,7 @@
 /* What the cluster half does when something happens to a local child. The supervisor calls these
  * functions through struct ph_child_watch, so that it need not know the cluster half. */
 #include "engine/cluster/directory.h"
+#include "engine/cluster/failed_jobs.h"
 #include "engine/cluster/fit.h"
 #include "engine/cluster/guide.h"
 #include "engine/cluster/implied.h"
@@ -198,6 +199,8 @@ const struct ph_child_watch ph_cluster_watch = {
     .marked = ph_marks_set,
     .wanted = wanted,
     .orders = orders,
+    .note_end = ph_failed_jobs_note,
+    .has_failed = ph_failed_jobs_has,
     .failed_start = child_failed_start,
     .crashed = child_crashed,
     .ended = child_ended,

@@ -555,6 +555,7 @@ void ph_cluster_start_one(struct ph_hub *hub, struct ph_job *job, struct ph_tabl
 
 static void stop_wanting(struct ph_hub *hub, struct ph_entry *entry)
 {
+    ph_after_ended(hub, entry->id, entry->id_length, false);
     ph_marks_forget(hub, entry, ph_entry_spec_rcu(entry));
     ph_cluster_want(hub, entry, NULL, 0);
 }

@@ -2,11 +2,11 @@
 
 #include <string.h>
 
-#include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/hub/hub.h"
 #include "engine/hub/supervisor_inside.h"
 #include "engine/spec/spec.h"
+#include "engine/strategy/rendezvous.h"
 
 enum {
     LOOK_MS = 1000,    /* interval of checks, in case a change was missed */
@@ -38,26 +38,35 @@ const struct ph_spec *ph_after_find(struct ph_hub *hub, const char *id, size_t l
 
 /* ---- Failed jobs ----------------------------------------------------------------------------- */
 
-static char **find_failed(struct ph_after *after, const char *id, size_t length)
+static uint64_t *find_failed(struct ph_after *after, uint64_t hash)
 {
-    for (size_t i = 0; i < PH_FAILED_JOBS; i++) {
-        const char *failed = after->failed[i];
-        if (failed && strncmp(failed, id, length) == 0 && !failed[length])
+    for (size_t i = 0; after->next_failed && i < PH_FAILED_JOBS; i++)
+        if (after->failed[i] == hash)
             return &after->failed[i];
-    }
     return NULL;
 }
 
-void ph_after_ended(struct ph_hub *hub, const char *id, bool well)
+bool ph_after_has_failed(struct ph_hub *hub, const char *id, size_t length)
 {
-    struct ph_after *after = &hub->after;
-    char **place = find_failed(after, id, strlen(id));
-    if (!place && !well)
+    uint64_t hash = ph_name_hash(id, length);
+    return hub->cluster ? hub->watch->has_failed(hub, hash) : !!find_failed(&hub->after, hash);
+}
+
+static void note_here(struct ph_after *after, uint64_t hash, bool failed)
+{
+    uint64_t *place = find_failed(after, hash);
+    if (!place && failed)
         place = &after->failed[after->next_failed++ % PH_FAILED_JOBS];
-    if (!place)
-        return;
-    ph_free(*place);
-    *place = well ? NULL : ph_copy_text(id, strlen(id));
+    if (place)
+        *place = failed ? hash : 0;
+}
+
+void ph_after_ended(struct ph_hub *hub, const char *id, size_t length, bool failed)
+{
+    if (hub->cluster)
+        hub->watch->note_end(hub, ph_name_hash(id, length), failed);
+    else if (failed || hub->after.next_failed)
+        note_here(&hub->after, ph_name_hash(id, length), failed);
 }
 
 /* ---- Dependencies of a child ----------------------------------------------------------------- */
@@ -74,7 +83,7 @@ static const char *obstacle(struct ph_hub *hub, const char *id, size_t length)
     const struct ph_spec *spec = ph_after_find(hub, id, length, &state);
     if (spec)
         return spec->every ? NULL : remarks[state];
-    return find_failed(&hub->after, id, length) ? remarks[PH_STATE_FAILED] : NULL;
+    return ph_after_has_failed(hub, id, length) ? remarks[PH_STATE_FAILED] : NULL;
 }
 
 bool ph_after_lacks(struct ph_hub *hub, const struct ph_spec *spec, struct ph_text *why)
@@ -199,10 +208,4 @@ static void look_again(struct ph_hub *hub, struct ph_hub_timer *timer)
     after->soon = after->unseen && after->first;
     if (after->first)
         arm(hub, after->soon ? 1 : LOOK_MS);
-}
-
-void ph_after_fini(struct ph_hub *hub)
-{
-    for (size_t i = 0; i < PH_FAILED_JOBS; i++)
-        ph_free(hub->after.failed[i]);
 }

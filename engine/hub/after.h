@@ -4,8 +4,9 @@
  * A child that may not start yet is in state `backoff`, with the reason "waits for db", and in a
  * list of its hub. The hub checks the list when a child runs or is removed, and at least once a
  * second, and starts the children that need not wait any more. A dependency may run on any node of
- * the cluster. An id that is not wanted does not block, unless it was a job that has failed: the
- * latest PH_FAILED_JOBS of these are remembered. Running children are never stopped by this.
+ * the cluster. An id that is not wanted does not block, unless it was a job that has failed. A
+ * hub without a cluster remembers the latest PH_FAILED_JOBS of these, and one with a cluster has
+ * engine/cluster/failed_jobs.h. Running children are never stopped by this.
  *
  * Only for the hub's actor. A hub without such specs pays one comparison for a change of state.
  */
@@ -30,12 +31,12 @@ enum { PH_FAILED_JOBS = 100 };
 
 struct ph_after {
     struct ph_supervision *first, *last; /* children that wait */
-    uint32_t waiting, unseen;     /* their number, and how many are still to be checked now */
-    struct ph_hub_timer timer;    /* for the next check */
-    bool soon;                    /* the next check follows at once */
-    bool used;                    /* a request had a spec with `after=` */
-    char *failed[PH_FAILED_JOBS]; /* ids of failed jobs, a ring */
-    uint32_t next_failed;
+    uint32_t waiting, unseen;        /* their number, and how many are still to be checked now */
+    struct ph_hub_timer timer;       /* for the next check */
+    bool soon;                       /* the next check follows at once */
+    bool used;                       /* a request had a spec with `after=` */
+    uint64_t failed[PH_FAILED_JOBS]; /* hashes of the ids of failed jobs, a ring */
+    uint64_t next_failed;
     struct ph_recovery recovery; /* while it holds, every child waits */
 };
 
@@ -52,9 +53,10 @@ void ph_after_join(struct ph_hub *, struct ph_supervision *);
 void ph_after_leave(struct ph_hub *, struct ph_supervision *);
 /* Checks the waiting children soon, because a child runs or was removed. */
 void ph_after_changed(struct ph_hub *);
-/* A child has ended by itself and is not restarted. `well`: it was successful. */
-void ph_after_ended(struct ph_hub *, const char *id, bool well);
-void ph_after_fini(struct ph_hub *);
+/* Call before a child is not wanted any more: it has ended by itself, or is stopped or forgotten.
+ * Only the latest end of an id counts. `failed`: it is a job, and was not successful. */
+void ph_after_ended(struct ph_hub *, const char *id, size_t length, bool failed);
+bool ph_after_has_failed(struct ph_hub *, const char *id, size_t length);
 
 /* The next id in a spec's list, or NULL. Begin with the list itself in `*rest`. */
 const char *ph_after_next(const char **rest, size_t *length);

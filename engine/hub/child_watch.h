@@ -44,6 +44,9 @@ struct ph_child_watch {
     const struct ph_spec *(*wanted)(struct ph_hub *, const char *id, size_t length,
                                     enum ph_state *);
     bool (*orders)(const struct ph_hub *);
+    /* Of a hub with a cluster: see ph_after_ended. By the hash of the id. */
+    void (*note_end)(struct ph_hub *, uint64_t hash, bool failed);
+    bool (*has_failed)(struct ph_hub *, uint64_t hash);
     /* Its first instance never ran, and it is about to be retired. */
     void (*failed_start)(struct ph_hub *, struct ph_child *, int code, const char *why);
     /* An instance that ran has ended by itself. Its successor may be given a state. */

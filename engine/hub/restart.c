@@ -232,7 +232,7 @@ static void end_job(struct ph_hub *hub, struct ph_child *child, struct ph_exit *
         ph_super_launch(hub, child);
         return;
     }
-    ph_after_ended(hub, child->id, normal);
+    ph_after_ended(hub, child->id, child->id_length, !normal);
     ph_super_publish_exit(hub, child, exit);
     hub->watch->ended(hub, child, why);
     ph_super_retire_as(hub, child, PH_CHILD_DONE);

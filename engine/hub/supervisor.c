@@ -394,9 +394,9 @@ static void starting_down(struct ph_hub *hub, struct ph_child *child, struct ph_
     ph_exit_describe(exit, &why);
     ph_hub_record(hub, "start_failed", child->id, child->cause, "%s", ph_text_str(&why));
     ph_super_settle(hub, child, PH_OUTCOME_FAILED, code_of(exit), ph_text_str(&why));
+    if (!hub->watch->arrives(child))
+        ph_after_ended(hub, child->id, child->id_length, spec->restart != PH_RESTART_PERMANENT);
     hub->watch->failed_start(hub, child, code_of(exit), ph_text_str(&why));
-    if (never_ran && ph_child_spec_rcu(child)->restart != PH_RESTART_PERMANENT)
-        ph_after_ended(hub, child->id, false); /* a job */
     ph_text_fini(&why);
     ph_free(exit);
     ph_super_retire(hub, child);
@@ -468,6 +468,8 @@ static void removed(struct ph_hub *hub, struct ph_child *child, const char *how)
     /* Not for a standby instance, of which operators do not know. */
     if (!child->supervision || !child->supervision->standby)
         ph_hub_record_key(hub, "child_stopped", child->id, child->cause, how);
+    if (!hub->cluster) /* there the node that writes the stop does it */
+        ph_after_ended(hub, child->id, child->id_length, false);
     ph_super_settle(hub, child, PH_OUTCOME_CHANGED, 0, NULL);
     ph_super_retire_as(hub, child, PH_CHILD_STOPPED);
 }

@@ -385,9 +385,13 @@ static void forget_one(struct ph_hub *hub, struct ph_job *job, const char *id, s
 {
     bool wanted = ph_cluster_wanted_spec(hub, id, length);
     bool had_line = !wanted && ph_cluster_forget_line(hub, id, length);
-    if (wanted || ph_registry_find_rcu(hub->registry, id, length))
+    if (wanted || ph_registry_find_rcu(hub->registry, id, length)) {
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_EREFUSED, "it is wanted: stop it first");
-    else if (ph_past_forget(hub, id, length) || had_line)
+        return;
+    }
+    bool had_failed = ph_after_has_failed(hub, id, length);
+    ph_after_ended(hub, id, length, false);
+    if (ph_past_forget(hub, id, length) || had_line || had_failed)
         ph_job_settle(hub, job, id, PH_OUTCOME_CHANGED, 0, NULL);
     else
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ENOTFOUND, "no such child");

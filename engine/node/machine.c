@@ -102,7 +102,6 @@ void ph_hub_fini(struct ph_hub *hub)
     ph_registry_each_rcu(hub->registry, forget_child, NULL);
     ph_rcu_exit();
     ph_hub_jobs_fini(hub);
-    ph_after_fini(hub);
     ph_past_fini(&hub->past);
     for (struct ph_hook_handler *handler = hub->hooks.handlers; handler; handler = handler->next)
         ph_hub_finish_op(hub, handler->removal, PH_ESTOPPING, "the hub is ending");

@@ -9,6 +9,8 @@
 #include <cmocka.h>
 
 #include "engine/base/op.h"
+#include "engine/base/prng.h"
+#include "engine/cluster/failed_jobs.h"
 
 static int set_up(void **state)
 {
@@ -93,6 +95,113 @@ static void start_during_a_change_is_answered(void **state)
         assert_int_equal(fc_where(c, app), FC_NOWHERE);
         fc_destroy(c);
     }
+}
+
+/* The outcome that says so is lost with a session, at any moment. */
+static void start_of_a_waiting_child_outlasts_a_broken_link(void **state)
+{
+    (void)state;
+    for (unsigned turn = 0; turn < 12; turn++) {
+        struct fake_cluster *c = fc_create_settled(3, "");
+        char db[16], app[16], spec[40];
+        snprintf(spec, sizeof spec, "after=%s", id_at(c, 0, "db", db));
+        c->nodes[0]->slow = true;
+        fake_start(fc_hub(c, 0), db, "");
+        fc_run(c, 1000);
+        struct ph_op *start =
+            fake_start(fc_hub(c, 2), id_at(c, 1, "app", app), turn % 2 ? spec : "every=@yearly");
+        fc_run(c, turn / 2);
+        fc_break(c, 1, 2);
+        assert_int_equal(fc_wait(c, start, 5000), 0);
+        assert_int_equal(state_at(c, 2, app), PH_STATE_BACKOFF);
+        fc_destroy(c);
+    }
+}
+
+/* A job fails on n1, and then `app` on n2 is to start after it. */
+static void fail_job(struct fake_cluster *c, char job[16], char app[16])
+{
+    char spec[40];
+    snprintf(spec, sizeof spec, "after=%s", id_at(c, 0, "job", job));
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), job, "restart=temporary"), 2000), 0);
+    fc_exit(c, 0, job, 1);
+    fc_settle(c);
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 2), id_at(c, 1, "app", app), spec), 2000), 0);
+    fc_run(c, 5000);
+    assert_int_equal(state_at(c, 2, app), PH_STATE_BACKOFF);
+}
+
+static void run_job_again(struct fake_cluster *c, const char *job)
+{
+    c->nodes[0]->slow = true; /* a job that runs holds nothing up */
+    fake_start(fc_hub(c, 2), job, "restart=temporary");
+    fc_run(c, 100);
+}
+
+/* Also when its tombstone is gone, and all nodes have restarted from their disks. */
+static void failed_job_holds_a_child_on_another_node(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create(0, "");
+    char job[16], app[16];
+    c->keeps = c->expects = true;
+    for (unsigned life = 0; life < 2; life++) {
+        for (unsigned node = 0; node < 3; node++)
+            fc_begin(c, node, "");
+        fc_link_all(c);
+        fc_settle(c);
+        if (life == 0)
+            fail_job(c, job, app);
+        fc_run(c, 180000);
+        assert_int_equal(state_at(c, 2, app), PH_STATE_BACKOFF);
+        assert_int_equal(fc_where(c, app), FC_NOWHERE);
+        for (unsigned node = 0; life == 0 && node < 3; node++)
+            fc_kill(c, node, false);
+    }
+    fc_destroy(c);
+}
+
+/* No setting is left of it afterwards. */
+static void stop_ends_the_failure_of_a_job(void **state)
+{
+    struct fake_cluster *c = *state;
+    char job[16], app[16];
+    uint64_t entries = ph_directory_entries(c->nodes[1]->directory);
+    fail_job(c, job, app);
+    run_job_again(c, job);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 2), job), 2000), 0);
+    fc_run_until_at(c, app, 1);
+    fc_run(c, 180000);
+    assert_int_equal(ph_directory_entries(c->nodes[1]->directory), entries + 1);
+}
+
+/* On a node that does not remember the job itself. */
+static void forget_ends_the_failure_of_a_job(void **state)
+{
+    struct fake_cluster *c = *state;
+    char job[16], app[16];
+    struct ph_op *op;
+    fail_job(c, job, app);
+    struct ph_event *event = fake_event(fc_hub(c, 2), PH_EVENT_FORGET, &op);
+    event->target.ids = fake_ids(job);
+    fake_submit(fc_hub(c, 2), event);
+    assert_int_equal(fc_wait(c, op, 2000), 0);
+    fc_run_until_at(c, app, 1);
+}
+
+/* Ten times as many jobs fail as there are settings for them. The latest ones are known. */
+static void failed_jobs_are_bounded(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_hub *hub = &fc_hub(c, 0)->hub;
+    enum { JOBS = 10 * PH_FAILED_JOB_SLOTS };
+    uint64_t entries = ph_directory_entries(hub->directory);
+    for (uint64_t job = 1; job <= JOBS; job++)
+        ph_failed_jobs_note(hub, ph_mix(job, 1), true);
+    fc_settle(c);
+    assert_in_range(ph_directory_entries(hub->directory) - entries, 1, PH_FAILED_JOB_SLOTS);
+    for (uint64_t job = JOBS - 49; job <= JOBS; job++)
+        assert_true(ph_failed_jobs_has(&fc_hub(c, 1)->hub, ph_mix(job, 1)));
 }
 
 /* A start that replaces a running child by one that must wait is answered, too. */
@@ -290,6 +399,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(needed_child_may_run_on_another_node),
         cmocka_unit_test(start_during_a_change_is_answered),
+        cmocka_unit_test(start_of_a_waiting_child_outlasts_a_broken_link),
+        cmocka_unit_test(failed_job_holds_a_child_on_another_node),
+        NEEDS_TEST(stop_ends_the_failure_of_a_job),
+        NEEDS_TEST(forget_ends_the_failure_of_a_job),
+        NEEDS_TEST(failed_jobs_are_bounded),
         cmocka_unit_test(order_holds_when_the_handover_is_given_up),
         NEEDS_TEST(child_goes_on_after_a_failed_move),
         NEEDS_TEST(failed_move_starts_no_child_too_early),

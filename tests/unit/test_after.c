@@ -114,6 +114,19 @@ static void job_has_to_end_well(void **state)
     assert_state(fake, "web", PH_STATE_STARTING);
 }
 
+/* Only the latest end of an id counts. */
+static void stop_ends_the_failure_of_a_job(void **state)
+{
+    struct fake_hub *fake = *state;
+    run_child(fake, "job", "restart=temporary");
+    fake_down(fake, "job", PH_EXIT_CODE, 1);
+    run_child(fake, "job", "restart=temporary");
+    fake_stop(fake, "job");
+    fake_down(fake, "job", PH_EXIT_CODE, 0);
+    fake_start(fake, "web", "after=job");
+    assert_state(fake, "web", PH_STATE_STARTING);
+}
+
 /* A child whose start was accepted, and fails later, becomes `failed`. It is not removed, because
  * no request would hear of that. */
 static void accepted_child_is_not_forgotten(void **state)
@@ -328,6 +341,7 @@ int main(void)
         AFTER_TEST(unwanted_id_holds_nothing_up),
         AFTER_TEST(failed_one_is_waited_for),
         AFTER_TEST(job_has_to_end_well),
+        AFTER_TEST(stop_ends_the_failure_of_a_job),
         AFTER_TEST(accepted_child_is_not_forgotten),
         AFTER_TEST(requests_reach_one_that_waits),
         AFTER_TEST(many_wait_for_one),
