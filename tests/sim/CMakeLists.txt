@@ -12,6 +12,8 @@ add_executable(prochub-sim
   groups.c
   handover.c
   healthy.c
+  keeper.c
+  leaves.c
   logs.c
   mail.c
   main.c
@@ -22,7 +24,9 @@ add_executable(prochub-sim
   recovery.c
   report.c
   second_look.c
+  services.c
   settle.c
+  states.c
   strategies.c
   strike.c
   unable.c

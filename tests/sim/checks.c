@@ -1,18 +1,16 @@
 #include "tests/sim/checks.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
-#include "engine/child/saved_state.h"
 #include "engine/cluster/inside.h"
 #include "engine/spec/spec.h"
-#include "tests/lib/ballast.h"
 #include "tests/sim/disks.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/report.h"
+#include "tests/sim/services.h"
 #include "tests/sim/strategies.h"
 #include "tests/sim/workload.h"
 
@@ -31,7 +29,7 @@ void sim_oracle_destroy(struct sim_oracle *oracle)
     ph_free(oracle);
 }
 
-static struct ph_entry *entry_of(const struct sim_hub *hub, unsigned id)
+struct ph_entry *sim_entry_of(const struct sim_hub *hub, unsigned id)
 {
     char name[16];
     sim_id_name(id, name);
@@ -48,7 +46,7 @@ static unsigned node_of(const struct sim *sim, const char *name)
 
 struct ph_version sim_version_of(const struct sim_hub *hub, unsigned id)
 {
-    const struct ph_entry *entry = entry_of(hub, id);
+    const struct ph_entry *entry = sim_entry_of(hub, id);
     return entry ? ph_entry_version(entry) : (struct ph_version){0};
 }
 
@@ -75,7 +73,7 @@ static void check_single(struct sim *sim, const struct sim_instance *instance)
 /* Was it followed on its node by another child of that id, which has had no instance? */
 static bool is_of_earlier_child(const struct sim_hub *hub, const struct sim_instance *instance)
 {
-    const struct ph_placement *at = ph_entry_first_rcu(entry_of(hub, instance->id));
+    const struct ph_placement *at = ph_entry_first_rcu(sim_entry_of(hub, instance->id));
     while (at && ph_placement_epoch(at) != instance->epoch)
         at = ph_placement_next_rcu(at);
     return instance->ended && !at;
@@ -108,7 +106,7 @@ static void check_epoch(struct sim_instance *instance)
 {
     struct sim *sim = instance->node->sim;
     struct sim_seen *seen = &sim->oracle->seen[instance->node->index];
-    const struct ph_entry *entry = entry_of(instance->hub, instance->id);
+    const struct ph_entry *entry = sim_entry_of(instance->hub, instance->id);
     if (instance->epoch <= seen->epoch)
         sim_fail(sim, "%s starts c%u in epoch %llu after one in epoch %llu", instance->node->name,
                  instance->id, (unsigned long long)instance->epoch,
@@ -123,157 +121,6 @@ static void check_epoch(struct sim_instance *instance)
                      instance->node->name, instance->id, (unsigned long long)instance->epoch,
                      (unsigned long long)placed.epoch);
     }
-}
-
-/* ---- State that is handed on ----------------------------------------------------------------- */
-
-static void note_upheaval(const struct sim_hub *hub)
-{
-    struct sim_oracle *oracle = hub->node->sim->oracle;
-    struct sim_seen *seen = &oracle->seen[hub->node->index];
-    const struct ph_cluster *cluster = hub->hub.cluster;
-    if (cluster->view == seen->view && hub->hub.fenced == seen->fenced)
-        return;
-    seen->view = cluster->view;
-    seen->fenced = hub->hub.fenced;
-    oracle->upheavals++;
-}
-
-void sim_check_saved(const struct sim_instance *instance)
-{
-    struct sim_oracle *oracle = instance->node->sim->oracle;
-    const struct ph_entry *entry = entry_of(instance->hub, instance->id);
-    /* The state of a child that was stopped or replaced meanwhile is for nobody. */
-    bool wanted = entry && ph_entry_spec_rcu(entry);
-    oracle->saved[instance->id] = (struct sim_saved){
-        .waits = wanted && !(ph_entry_child(entry) && ph_cluster_has_other_spec(entry)),
-        .upheavals = oracle->upheavals,
-        .written = sim_version_of(instance->hub, instance->id),
-    };
-}
-
-/* To the last byte, and not as it was at some time before. */
-void sim_check_loaded(const struct sim_hub *hub, unsigned id, const struct ph_text *state)
-{
-    struct sim *sim = hub->node->sim;
-    const char *text = ph_text_str(state);
-    const struct sim_instance *from = sim_saver_of(sim, id, text);
-    unsigned long long counter = strtoull(text, NULL, 10);
-    uint64_t number = counter;
-    if (!from)
-        sim_fail(sim, "c%u is to begin on %s with what nobody has saved", id, hub->node->name);
-    else if (sim_is_streamed(text) ? from->counter < counter : from->counter != counter)
-        sim_fail(sim, "c%u is to begin on %s with %llu, and ended on %s with %llu", id,
-                 hub->node->name, counter, from->node->name, (unsigned long long)from->counter);
-    else if (sim->config.ballast &&
-             (!ballast_get(text, state->length, sim->config.ballast, &number) || number != counter))
-        sim_fail(sim, "c%u is to begin on %s with a state that is not whole", id, hub->node->name);
-}
-
-void sim_check_unsaved(const struct sim_instance *instance)
-{
-    uint64_t *unsaved = &instance->node->sim->oracle->unsaved[instance->id];
-    if (instance->replica)
-        return;
-    sim_mail_lost_of(instance->node->sim, instance->id);
-    *unsaved = instance->epoch > *unsaved ? instance->epoch : *unsaved;
-}
-
-void sim_check_spent(const struct sim_instance *instance)
-{
-    instance->node->sim->oracle->saved[instance->id].waits = false;
-}
-
-/* A child that was moved does not begin anew, whether its move ended well or not. */
-static void check_state(const struct sim_instance *instance)
-{
-    struct sim *sim = instance->node->sim;
-    struct sim_oracle *oracle = sim->oracle;
-    const struct sim_saved *saved = &oracle->saved[instance->id];
-    note_upheaval(instance->hub);
-    const struct ph_hub_options *options = &instance->hub->hub.options;
-    bool unconfirmed =
-        options->migration == PH_MIGRATION_HOT && !options->hot_confirm; /* that may lose it */
-    if (sim->config.strict && !unconfirmed && saved->waits && !instance->loaded &&
-        instance->instance == 1 && saved->upheavals == oracle->upheavals &&
-        ph_version_compare(saved->written, oracle->newest[instance->id]) == 0)
-        sim_fail(sim, "%s starts c%u without the state that was saved", instance->node->name,
-                 instance->id);
-}
-
-/* ---- State of instances that give way -------------------------------------------------------- */
-
-/* Once, unless the node that has joined it before is dead, or its reply has not come and the loser
- * went on. */
-void sim_check_joined(const struct sim_instance *instance, const char *state)
-{
-    struct sim *sim = instance->node->sim;
-    struct sim_instance *from = sim_saver_of(sim, instance->id, state);
-    if (!from)
-        sim_fail(sim, "c%u joins '%s' on %s, which nobody has saved", instance->id, state,
-                 instance->node->name);
-    else if (from->joined_into && from->joined_into->hub && !from->resumed)
-        sim_fail(sim, "c%u joins the state of epoch %llu on %s, and it was joined on %s",
-                 instance->id, (unsigned long long)from->epoch, instance->node->name,
-                 from->joined_into->node->name);
-    else
-        from->joined_into = instance;
-    if (from)
-        from->resumed = false;
-    sim_check_spent(instance);
-}
-
-void sim_check_conflict(struct sim_hub *hub, const char *id, const char *text)
-{
-    unsigned long long number;
-    const struct ph_conflict *conflict =
-        sscanf(text, "conflict %llu", &number) == 1
-            ? ph_conflicts_find(&hub->hub.cluster->merges.conflicts, number)
-            : NULL;
-    struct sim_instance *from =
-        conflict ? sim_saver_of(hub->node->sim, sim_id_of(id), conflict->saved_state->state) : NULL;
-    if (from) {
-        from->stored = true;
-        sim_check_spent(from);
-        return;
-    }
-    sim_fail(hub->node->sim, "%s says that it keeps a state of %s, and does not", hub->node->name,
-             id);
-}
-
-/* A child that arrives and cannot start has the state of its source, not that of the last instance
- * here. */
-void sim_check_came(struct sim_hub *hub, const char *id)
-{
-    struct sim_instance **last = &hub->node->sim->oracle->acting[sim_id_of(id)][hub->node->index];
-    const struct ph_child *child = ph_registry_find_rcu(hub->hub.registry, id, strlen(id));
-    if (*last && (*last)->ended && child && (*last)->epoch < child->epoch)
-        *last = NULL;
-}
-
-/* Has it given way without an instance, while it is wanted? Its next one would have begun with what
- * the last one could not load. */
-static bool gave_way_idle(const struct sim_instance *from, const char *text)
-{
-    const struct sim_oracle *oracle = from->node->sim->oracle;
-    const struct ph_entry *entry = from->hub ? entry_of(from->hub, from->id) : NULL;
-    return !*text && !from->up && from->from && from->ended && !from->stopping && entry &&
-           ph_entry_spec_rcu(entry) && oracle->gave_way[from->id][from->node->index] == from->epoch;
-}
-
-/* Nothing is lost in a collapse: what went to another one is in its state, or in a store. What an
- * instance that never came up leaves is what it was to begin with. */
-void sim_check_gave_way(struct sim_hub *hub, const char *id, const char *text)
-{
-    struct sim *sim = hub->node->sim;
-    const struct sim_instance *from = sim->oracle->acting[sim_id_of(id)][hub->node->index];
-    if (!from || (strncmp(text, "it gave way to", 14) != 0 && !gave_way_idle(from, text)))
-        return;
-    while (!from->up && from->from)
-        from = from->from;
-    if (!from->joined_into && !from->stored)
-        sim_fail(sim, "the state of %s in epoch %llu on %s is in no other one and in no store", id,
-                 (unsigned long long)from->epoch, hub->node->name);
 }
 
 /* ---- Starts and leases ----------------------------------------------------------------------- */
@@ -291,7 +138,7 @@ static void note_started(const struct sim_instance *instance)
 /* It goes on with the work of the one whose state it has loaded. */
 static void note_born(struct sim_instance *instance)
 {
-    const struct sim_instance *from = instance->from;
+    const struct sim_instance *from = instance->forerunner;
     instance->born = from ? from->born : instance->epoch;
     instance->born_us = from ? from->born_us : instance->node->sim->now_us;
     instance->asked = sim_was_asked(instance->node->sim, instance->id) ||
@@ -312,9 +159,10 @@ void sim_check_start(struct sim_instance *instance)
     sim->oracle->acting[instance->id][instance->node->index] = instance;
     sim_check_allowed(instance);
     sim_check_recovered(instance);
+    sim_check_needs(instance);
     check_single(sim, instance);
     check_epoch(instance);
-    check_state(instance);
+    sim_check_state(instance);
     note_started(instance);
     note_born(instance);
 }
@@ -360,7 +208,7 @@ static const struct sim_hub *holder_of(struct sim *sim, unsigned id, struct ph_v
 /* Has a node, or its disk, another intent of the same version? */
 static bool contradicts(const struct sim_node *node, const struct ph_entry *written, unsigned id)
 {
-    const struct ph_entry *have = node->hub ? entry_of(node->hub, id) : NULL;
+    const struct ph_entry *have = node->hub ? sim_entry_of(node->hub, id) : NULL;
     bool stopped = !ph_entry_spec_rcu(written), wanted;
     if (have && have != written && !ph_entry_spec_rcu(have) != stopped &&
         ph_version_compare(ph_entry_version(have), ph_entry_version(written)) == 0)
@@ -458,7 +306,7 @@ static void check_forgotten(struct sim_hub *hub, unsigned id)
     sim->oracle->commit_point[id] = (struct ph_version){0};
     for (unsigned i = 0; i < sim->config.nodes; i++) {
         const struct sim_hub *other = sim->nodes[i].hub;
-        const struct ph_entry *entry = other ? entry_of(other, id) : NULL;
+        const struct ph_entry *entry = other ? sim_entry_of(other, id) : NULL;
         if (entry && ph_entry_spec_rcu(entry) && has_met(hub, other) &&
             written_at(sim->oracle, id, ph_entry_version(entry)) < stopped)
             sim_fail(sim, "%s forgets that c%u is stopped, and %s still wants it", hub->node->name,
@@ -493,7 +341,7 @@ static void check_intents(struct sim_hub *hub)
     struct sim_oracle *oracle = sim->oracle;
     struct sim_seen *seen = &oracle->seen[hub->node->index];
     for (unsigned id = 0; id < sim->config.ids; id++) {
-        const struct ph_entry *entry = entry_of(hub, id);
+        const struct ph_entry *entry = sim_entry_of(hub, id);
         struct ph_version now = entry ? ph_entry_version(entry) : (struct ph_version){0};
         int order = ph_version_compare(now, seen->version[id]);
         if (order < 0 && entry && now.clock)
@@ -535,7 +383,7 @@ static bool is_purged(const struct sim_hub *hub, unsigned id, struct ph_version 
     bool had = false;
     for (unsigned i = 0; i < sim->config.nodes; i++) {
         const struct sim_node *node = &sim->nodes[i];
-        const struct ph_entry *entry = node->hub ? entry_of(node->hub, id) : NULL;
+        const struct ph_entry *entry = node->hub ? sim_entry_of(node->hub, id) : NULL;
         bool on_disk = false;
         if (sim_keeps(node))
             (void)sim_disk_version(node, id, &on_disk);
@@ -584,7 +432,7 @@ void sim_check_acknowledged(const struct sim_request *request)
 void sim_check_request(struct sim_request *request)
 {
     const struct ph_hub *hub = &request->hub->hub;
-    struct ph_entry *entry = entry_of(request->hub, request->id);
+    struct ph_entry *entry = sim_entry_of(request->hub, request->id);
     request->version = sim_version_of(request->hub, request->id);
     request->known_on = SIM_NODES_MAX;
     const struct ph_placement *at =
@@ -614,7 +462,7 @@ void sim_check_started(const struct sim_request *request)
     struct sim *sim = request->sim;
     const struct sim_oracle *oracle = sim->oracle;
     const struct sim_written *written = NULL;
-    const struct ph_entry *entry = entry_of(request->hub, request->id);
+    const struct ph_entry *entry = sim_entry_of(request->hub, request->id);
     struct ph_spec *wanted = entry ? ph_entry_spec_rcu(entry) : NULL;
     for (size_t i = request->mark; i < oracle->written_count && !written; i++)
         if (oracle->written[i].id == request->id && !oracle->written[i].stopped &&
@@ -639,7 +487,7 @@ void sim_check_stopped(const struct sim_request *request)
 {
     struct sim *sim = request->sim;
     const struct ph_hub *hub = &request->hub->hub;
-    const struct ph_entry *entry = entry_of(request->hub, request->id);
+    const struct ph_entry *entry = sim_entry_of(request->hub, request->id);
     bool same =
         ph_version_compare(sim_version_of(request->hub, request->id), request->version) == 0;
     if (entry && ph_entry_spec_rcu(entry) && same)
@@ -690,7 +538,7 @@ void sim_check_promises(struct sim *sim)
     for (unsigned i = 0; i < sim->config.nodes; i++) {
         const struct sim_hub *hub = sim->core[i] ? sim->nodes[i].hub : NULL;
         for (unsigned id = 0; hub && id < sim->config.ids; id++) {
-            const struct ph_entry *entry = entry_of(hub, id);
+            const struct ph_entry *entry = sim_entry_of(hub, id);
             struct ph_version version = sim_version_of(hub, id);
             bool wanted = entry && ph_entry_spec_rcu(entry);
             if (ph_version_compare(version, oracle->commit_point[id]) >= 0 ||
@@ -741,7 +589,7 @@ static void check_gate(struct sim_hub *hub)
 void sim_check_step(struct sim_hub *hub)
 {
     check_lease(hub);
-    note_upheaval(hub);
+    sim_note_upheaval(hub);
     sim_check_owners(hub);
     sim_note_terms(hub);
     check_intents(hub);
@@ -767,12 +615,19 @@ void sim_check_hub_begins(struct sim_hub *hub)
     sim_check_hubs(hub->node->sim);
 }
 
+void sim_check_hub_joins(struct sim_hub *hub)
+{
+    struct sim *sim = hub->node->sim;
+    sim->oracle->seen[hub->node->index].began_us = sim->now_us;
+    sim_check_hubs(sim);
+}
+
 void sim_check_hub_ends(struct sim_hub *hub)
 {
     struct sim *sim = hub->node->sim;
     sim->oracle->crashed_us = sim->now_us;
     sim->oracle->upheavals++;
-    if (hub->hub.stopped)
+    if (hub->hub.stopped || hub->has_left)
         sim_check_goodbye(sim);
     else
         sim_check_losses(sim);

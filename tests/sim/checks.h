@@ -5,9 +5,9 @@
  * grow with the run: the rows and intents of the few ids, the lease, the instances. Every few steps
  * it counts everything anew.
  *
- *   checks.c  leases, epochs, states, intents, promises     logs.c     copies of logs
+ *   checks.c  leases, epochs, intents, promises             logs.c     copies of logs
  *   groups.c  one instance on each side of a split          mail.c     messages
- *   recount.c counters, lists and hashes against a naive look
+ *   recount.c counters and lists against a naive look       states.c   states and ages
  *   healthy.c what runs goes on                             reasons.c  why a child may move
  */
 #ifndef PH_TESTS_SIM_CHECKS_H
@@ -20,10 +20,12 @@ struct sim_oracle *sim_oracle_create(void);
 void sim_oracle_destroy(struct sim_oracle *);
 
 void sim_check_hub_begins(struct sim_hub *);
+void sim_check_hub_joins(struct sim_hub *); /* again, after it has left */
 /* The hub's process dies; it is still whole. */
 void sim_check_hub_ends(struct sim_hub *);
 void sim_check_step(struct sim_hub *);
 void sim_check_start(struct sim_instance *);
+void sim_check_age(const struct sim_instance *); /* it has come up */
 /* It has ended and left its state, which another one is to begin with. */
 void sim_check_saved(const struct sim_instance *);
 /* A state comes to a node that is to begin with it: it is what its last instance left. */
@@ -51,7 +53,7 @@ bool sim_is_quiet(const struct sim *);
 void sim_check_ended(const struct sim_instance *);
 /* It is to be saved: it holds still, for a move or for another instance. */
 void sim_check_held(const struct sim_instance *);
-void sim_check_begun(struct sim *, unsigned id);   /* a hub carries a start out */
+void sim_check_begun(struct sim *, unsigned id);   /* a hub carries a start or restart out */
 void sim_check_learned(struct sim *, unsigned id); /* it hears of another spec for its child */
 /* The hub stops all it has, for that reason. */
 void sim_check_fence(const struct sim_hub *, const char *why);

@@ -1,6 +1,7 @@
 #include "tests/sim/children.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,11 +11,13 @@
 #include "engine/base/error.h"
 #include "engine/base/op.h"
 #include "engine/child/saved_state.h"
+#include "engine/cluster/move.h"
 #include "engine/spec/spec.h"
 #include "tests/lib/ballast.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/report.h"
+#include "tests/sim/services.h"
 #include "tests/sim/workload.h"
 
 /* What every simulated child carries. */
@@ -228,6 +231,7 @@ static void come_up(struct sim_instance *instance)
     instance->up = true;
     ph_text_fini(&((struct tail *)ph_child_tail(instance->child))->state);
     sim_check_spent(instance);
+    sim_check_age(instance);
     if (sim->canary)
         plant_twin(instance);
     tell(instance, PH_EVENT_CHILD_UP, NULL, NULL);
@@ -362,9 +366,9 @@ static void merge(struct sim_instance *instance)
     tell(instance, PH_EVENT_CHILD_MERGED, make_exit(PH_EXIT_CODE, code, "it cannot"), NULL);
 }
 
-void sim_child_crash(struct sim_instance *instance)
+void sim_child_crash(struct sim_instance *instance, int signal)
 {
-    end(instance, make_exit(PH_EXIT_SIGNAL, 11, ""), NULL);
+    end(instance, make_exit(PH_EXIT_SIGNAL, signal, ""), NULL);
 }
 
 static void do_deed(struct sim_instance *instance, enum what what)
@@ -394,7 +398,7 @@ static void do_deed(struct sim_instance *instance, enum what what)
         if (sim_chance(&sim->children, 300))
             end(instance, NULL, NULL);
         else
-            sim_child_crash(instance);
+            sim_child_crash(instance, SIGSEGV);
         break;
     case FINISHES:
         if (!instance->stopping && !instance->saving)
@@ -462,7 +466,8 @@ static struct sim_instance *make_instance(struct sim_hub *hub, struct ph_child *
     instance->epoch = atomic_load_explicit(&child->epoch, memory_order_relaxed);
     instance->started_us = sim->now_us;
     instance->spec = ph_spec_get(ph_spec_asked(ph_child_spec_rcu(child)));
-    instance->like_process = sim_chance(&sim->children, sim->config.like_processes);
+    instance->like_process =
+        sim_chance(&sim->children, sim->config.like_processes) || !instance->spec->module;
     tail->now = instance;
     instance->next = sim->instances;
     sim->instances = instance;
@@ -494,6 +499,8 @@ static void begin(struct sim_instance *instance)
                                                                 ph_text_str(&tail->state))
                                                  : NULL;
     instance->from = from;
+    instance->by_move = ph_cluster_child_arrives(instance->child);
+    instance->forerunner = instance->spec->module ? from : sim_forerunner_of(instance);
     if (from && from->node == instance->node)
         from->resumed = true;
     tail->loaded = false;
@@ -546,8 +553,10 @@ static void stop_child(const struct sim_hub *hub, struct ph_child *child)
     if (!tail->now || tail->now->stopping)
         return;
     sim_check_ended(tail->now);
-    if (tail->now->loaded && !tail->now->up &&
-        sim_workload_is_open(hub->node->sim, PH_EVENT_RESTART, tail->now->id))
+    bool restarts = sim_workload_is_open(hub->node->sim, PH_EVENT_RESTART, tail->now->id);
+    if (restarts)
+        sim_check_begun(hub->node->sim, tail->now->id);
+    if (restarts && tail->now->loaded && !tail->now->up)
         sim_check_spent(tail->now); /* `restart` drops what it was loading */
     tail->now->stopping = true;
     sim_check_unsaved(tail->now);
@@ -634,65 +643,38 @@ static int kind_order(struct ph_child *child, struct ph_order *order)
     return 0;
 }
 
+/* A program that is to be saved ends, and leaves nothing. */
+static int service_order(struct ph_child *child, struct ph_order *order)
+{
+    struct sim_hub *hub = ph_container_of(child->host, struct sim_hub, hub.child_host);
+    struct tail *tail = ph_child_tail(child);
+    if (order->type == PH_ORDER_UNLOAD || order->type == PH_ORDER_MERGE) {
+        bool merges = order->type == PH_ORDER_MERGE;
+        struct ph_event *event =
+            ph_event_create(merges ? PH_EVENT_CHILD_MERGED : PH_EVENT_CHILD_DOWN);
+        ph_assert(merges || !tail->now);
+        event->child.child = child;
+        event->child.instance = atomic_load_explicit(&child->instance, memory_order_relaxed);
+        event->child.exit = merges ? make_exit(PH_EXIT_CODE, PH_EUNSUPPORTED, "it cannot") : NULL;
+        sim_post(hub, event);
+    } else if (order->type != PH_ORDER_SAVE && order->type != PH_ORDER_COPY) {
+        return kind_order(child, order);
+    } else if (tail->now) {
+        sim_check_held(tail->now);
+        const struct ph_transfer *move = ph_entry_move(ph_child_entry(child));
+        tail->now->saving = true;
+        tail->now->hands_over = move && !move->idle;
+        end_later(tail->now, false);
+    }
+    return 0;
+}
+
 static void kind_forward(struct ph_child *child, struct ph_queue *into)
 {
     ph_queue_take_all(&((struct tail *)ph_child_tail(child))->unread, into);
 }
 
-/* ---- The exec port -------------------------------------------------------------------------- */
-
-/* The end of a lease, for instances that are like processes: their keeper ends them by itself, also
- * when the node is paused. */
-struct lease {
-    struct sim_item item; /* first */
-    struct sim_node *node;
-    uint64_t generation;
-};
-
-static void end_lease(struct sim *sim, struct sim_item *item)
-{
-    struct lease *lease = ph_container_of(item, struct lease, item);
-    struct sim_hub *hub = lease->node->hub;
-    if (!hub || hub->generation != lease->generation) {
-        ph_free(lease);
-        return;
-    }
-    if (hub->lease_ms > sim_local_ms(hub->node)) {
-        hub->lease_watched = hub->lease_ms != UINT64_MAX;
-        if (hub->lease_watched)
-            sim_at(sim, sim_when(hub->node, hub->lease_ms), item);
-        else
-            ph_free(lease);
-        return;
-    }
-    hub->lease_watched = false;
-    ph_free(lease);
-    for (struct sim_instance *at = sim->instances; at; at = at->next)
-        if (at->hub == hub && at->like_process && !at->ended)
-            end(at, make_exit(PH_EXIT_SIGNAL, 9, ""), NULL);
-}
-
-static void exec_lease(void *context, uint64_t until_ms)
-{
-    struct sim_hub *hub = context;
-    hub->lease_ms = until_ms;
-    if (hub->lease_watched || until_ms == UINT64_MAX)
-        return;
-    struct lease *lease = ph_alloc(sizeof *lease);
-    lease->item.act = end_lease;
-    lease->node = hub->node;
-    lease->generation = hub->generation;
-    hub->lease_watched = true;
-    sim_at(hub->node->sim, sim_when(hub->node, until_ms), &lease->item);
-}
-
-const struct ph_exec_port sim_exec_port = {
-    .look = sim_look,
-    .lease = exec_lease,
-    .hook = sim_recovery_ask,
-};
-
-/* ---- The kind ------------------------------------------------------------------------------- */
+/* ---- The kinds ------------------------------------------------------------------------------ */
 
 static void kind_init(struct ph_child *child)
 {
@@ -733,15 +715,14 @@ static void kind_inspect(const struct ph_child *child, struct ph_child_info *inf
     info->queue = !ph_queue_is_empty(&((struct tail *)ph_child_tail(child))->unread);
 }
 
-static bool kind_can_prepare(const struct ph_spec *spec)
+static bool is_module(const struct ph_spec *spec)
 {
-    (void)spec;
-    return true;
+    return spec->module;
 }
 
 static bool kind_may_lack(const struct ph_spec *spec)
 {
-    return strcmp(spec->module, SIM_INSTALLED) == 0;
+    return !spec->module || strcmp(spec->module, SIM_INSTALLED) == 0;
 }
 
 const struct ph_kind sim_kind = {
@@ -751,7 +732,23 @@ const struct ph_kind sim_kind = {
     .init = kind_init,
     .fini = kind_fini,
     .order = kind_order,
-    .can_prepare = kind_can_prepare,
+    .can_prepare = is_module,
+    .forward = kind_forward,
+    .resume = kind_resume,
+    .deliver = kind_deliver,
+    .inspect = kind_inspect,
+};
+
+static const struct ph_kind service_kind = {
+    .name = "service",
+    .child_bytes = sizeof(struct tail),
+    .keeps_state = true,
+    .may_lack = kind_may_lack,
+    .init = kind_init,
+    .fini = kind_fini,
+    .order = service_order,
+    .takes_messages = is_module,
+    .can_prepare = is_module,
     .forward = kind_forward,
     .resume = kind_resume,
     .deliver = kind_deliver,
@@ -760,6 +757,5 @@ const struct ph_kind sim_kind = {
 
 const struct ph_kind *sim_kind_of(const struct ph_spec *spec)
 {
-    (void)spec;
-    return &sim_kind;
+    return spec->module ? &sim_kind : &service_kind;
 }

@@ -1,6 +1,6 @@
 /*
  * Fake children: instances that start after a while or not at all, crash, hang, save and load a
- * counter, and handle messages. The exec port and the kind of every simulated hub.
+ * counter, and handle messages. The exec port and the kinds of every simulated hub.
  *
  * An instance *acts* from its start until it has ended, or was told to die: an instance that hangs
  * after the kill does nothing any more. Instances like OS processes go on while their node is
@@ -24,11 +24,14 @@ struct sim_instance {
     struct ph_spec *spec;   /* as it was asked for; referenced */
     uint64_t counter;
     bool up, stopping, saving, killed, ended, like_process;
+    bool by_move;    /* it began on the target of a move */
+    bool hands_over; /* a service that ends for a move, which began while it ran */
     bool standby;
     bool replica; /* until it is promoted; for the checks it stands by, also if it is active */
     bool works;   /* it began as an active replica */
     bool loaded;  /* it began with what another one had saved, … */
     const struct sim_instance *from;        /* … which is that one */
+    const struct sim_instance *forerunner;  /* the same, also without a state */
     bool asked;                             /* operators have just asked for it */
     bool stored;                            /* what it saved is, or was, in a conflict store */
     const struct sim_instance *joined_into; /* … is in that one's state, since its last merge */
@@ -56,7 +59,7 @@ void sim_look(void *hub, struct ph_spec *, const char *id, uint64_t number); /* 
 /* Does it act, under its node's lease? */
 bool sim_acts(const struct sim_instance *);
 /* It must not have ended. */
-void sim_child_crash(struct sim_instance *);
+void sim_child_crash(struct sim_instance *, int signal);
 /* Those of a node that has crashed are gone with it. */
 void sim_children_end(struct sim_hub *);
 

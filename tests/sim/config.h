@@ -21,7 +21,9 @@ struct sim;
     X(SIM_UNABLE, "unable", 150)     /* some nodes cannot run some children */                    \
     X(SIM_SHRINKS, "shrinks", 150)   /* at last all but two nodes leave, one after the other */   \
     X(SIM_SECOND, "second", 150)     /* some nodes speak no protocol above the second */          \
-    X(SIM_GROWS, "grows", 0)   /* always a majority whose size begins at 1, so with titles */     \
+    X(SIM_GROWS, "grows", 0)       /* always a majority whose size begins at 1, so with titles */ \
+    X(SIM_SERVICES, "services", 0) /* half of the children are programs without a state */        \
+    X(SIM_LEAVES, "leaves", 0)     /* hubs leave by the command, and join again */                \
     X(SIM_STATIC, "static", 0) /* partition=static with more than half, confirmed at the start */ \
     X(SIM_DYNAMIC, "dynamic", 0)   /* partition=dynamic */                                        \
     X(SIM_REPLICAS, "replicas", 0) /* redundancy=replica */                                       \
@@ -31,6 +33,7 @@ struct sim;
     X(SIM_CONSENT, "consent", 0)   /* children put their moves off */                             \
     X(SIM_STRATEGIES, "strategies", 0) /* any combination of the others from `static` on */       \
     X(SIM_RECOVERY, "recovery", 0)     /* a hook holds the first starts of each hub back */       \
+    X(SIM_NEEDS, "needs", 0)           /* children have after= and retry= */                      \
     X(SIM_BUSY, "busy", 0) /* hubs get a processor late, and send after a batch of steps */
 
 enum { SIM_LIST_TEXT = 200 }; /* bytes of all their names */

@@ -1,6 +1,7 @@
 /* The phases of `prochub-sim --costs`, and what the nodes send in each. See costs.h. */
 #include "tests/sim/costs.h"
 
+#include <signal.h>
 #include <stdio.h>
 
 #include "engine/base/alloc.h"
@@ -104,7 +105,7 @@ static void change(struct sim *sim)
         instance = instance->next;
     uint64_t tick_us = sim->tick_us;
     sim->tick_us = 0;
-    sim_child_crash(instance);
+    sim_child_crash(instance, SIGSEGV);
     for (unsigned i = 0; i < sim->config.nodes; i++)
         while (!knows_epoch(sim->nodes[i].hub, instance->epoch + 1) && sim_step(sim))
             continue;

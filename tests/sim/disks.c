@@ -30,7 +30,7 @@ static void answer(struct sim *sim, struct sim_item *item)
     struct sync *sync = ph_container_of(item, struct sync, item);
     struct sim_node *node = sync->node;
     (void)sim;
-    if (node->hub && node->hub->generation == sync->generation) {
+    if (node->hub && node->hub->life == sync->generation) {
         node->disk.syncing = false;
         struct ph_event *event = fakedisk_sync(&node->disk.journal);
         if (event)
@@ -45,7 +45,7 @@ static void begin_sync(struct sim_hub *hub)
     struct sync *sync = ph_alloc(sizeof *sync);
     sync->item.act = answer;
     sync->node = hub->node;
-    sync->generation = hub->generation;
+    sync->generation = hub->life;
     hub->node->disk.syncing = true;
     sim_at(sim, sim->now_us + sim_exponential(&sim->disks, sim->config.sync_us), &sync->item);
 }

@@ -8,6 +8,7 @@
 #include "engine/cluster/quorum.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/disks.h"
+#include "tests/sim/leaves.h"
 #include "tests/sim/report.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/workload.h"
@@ -205,6 +206,10 @@ static void shut_down(struct sim_node *node, bool process)
     struct sim *sim = node->sim;
     if (!node->hub || node->hub->ending)
         return;
+    if (sim_has(&sim->config, SIM_LEAVES) && sim_chance(&sim->faults, 700)) {
+        sim_leave_for(node->hub, some_seconds(sim));
+        return;
+    }
     end(node, process);
     later(node, 2 * SECOND_US + some_seconds(sim), process ? boot_again : begin_hub_again);
 }

@@ -108,17 +108,10 @@ static bool any_ends(const struct sim *sim)
     return sim->oracle->crashed_us && sim->now_us - sim->oracle->crashed_us < SETTLES_US;
 }
 
-static const struct ph_entry *entry_of(const struct sim_hub *hub, unsigned id)
-{
-    char name[16];
-    sim_id_name(id, name);
-    return ph_directory_find_rcu(hub->hub.directory, name, strlen(name));
-}
-
 /* A node that returns may bring an earlier pin, whose clock was ahead. */
 static bool is_pinned_by_another(const struct sim_request *request)
 {
-    const struct ph_entry *entry = entry_of(request->hub, request->id);
+    const struct ph_entry *entry = sim_entry_of(request->hub, request->id);
     return request->verb == PH_EVENT_PIN && entry && ph_entry_more(entry)->pinned.clock &&
            ph_entry_more(entry)->pinned.author != request->hub->node->name_hash;
 }
@@ -142,7 +135,7 @@ void sim_check_ended(const struct sim_instance *instance)
 {
     struct sim *sim = instance->node->sim;
     const struct ph_hub *hub = &instance->hub->hub;
-    const struct ph_entry *entry = entry_of(instance->hub, instance->id);
+    const struct ph_entry *entry = sim_entry_of(instance->hub, instance->id);
     bool excused = hub->stopping || hub->fenced || hub->cluster->leaving;
     /* A busy hub may see the deadline of a start before the report that is waiting for it. */
     excused |= sim_has(&sim->config, SIM_BUSY) && entry && ph_entry_child(entry) &&
@@ -159,7 +152,7 @@ void sim_check_held(const struct sim_instance *instance)
 {
     struct sim *sim = instance->node->sim;
     const struct ph_cluster *cluster = instance->hub->hub.cluster;
-    const struct ph_entry *entry = entry_of(instance->hub, instance->id);
+    const struct ph_entry *entry = sim_entry_of(instance->hub, instance->id);
     if (!sim_has(&sim->config, SIM_UNABLE) || !entry || !ph_entry_move(entry) ||
         ph_entry_move(entry)->left)
         return;
@@ -204,7 +197,8 @@ void sim_check_elder(const struct sim_instance *loser, const struct sim_instance
     /* One that another spec was just to take the place of has ended by that. */
     bool both_run = loser->up && !loser->ended && !loser->stopping && winner->up &&
                     !winner->ended && !winner->stopping;
-    bool by_itself = winner->instance == 1 && !winner->from && !winner->asked;
+    bool by_itself = winner->instance == 1 && !winner->from && !winner->asked &&
+                     (winner->spec->module || !winner->by_move);
     bool old = sim_has_old(&sim->config); /* such nodes know epochs alone */
     /* A clock that went back gives a young instance a low epoch. */
     bool elder = loser->born < winner->born && loser->born_us <= winner->born_us;
@@ -322,11 +316,18 @@ static bool has_lost_title(const struct sim *sim, unsigned id)
     for (unsigned i = 0; i < sim->config.nodes; i++) {
         const struct sim_hub *hub = sim->nodes[i].hub;
         away |= !hub;
-        if (hub &&
-            (!hub->hub.cluster->titles.apply || sim_holds(hub, ph_entry_title(entry_of(hub, id)))))
+        if (hub && (!hub->hub.cluster->titles.apply ||
+                    sim_holds(hub, ph_entry_title(sim_entry_of(hub, id)))))
             return false;
     }
     return away;
+}
+
+/* Without titles a child waits for a node that was never a member here, and may return with it. */
+static bool awaits_stranger(const struct sim_hub *hub, const struct ph_entry *entry)
+{
+    return hub->node->sim->config.journals && !hub->hub.cluster->titles.apply &&
+           ph_quorum_is_outside(&hub->hub, entry);
 }
 
 static bool is_orphan(const struct sim *sim, unsigned id)
@@ -339,11 +340,12 @@ static bool is_orphan(const struct sim *sim, unsigned id)
     }
     for (unsigned i = 0; i < sim->config.nodes; i++) {
         const struct sim_hub *hub = sim->nodes[i].hub;
-        const struct ph_entry *entry = hub ? entry_of(hub, id) : NULL;
+        const struct ph_entry *entry = hub ? sim_entry_of(hub, id) : NULL;
         if (!hub)
             continue;
         if (!entry || !ph_entry_spec_rcu(entry) || ph_entry_child(entry) || hub->hub.fenced ||
-            ph_cluster_starter(hub->hub.cluster, entry) == PH_NO_MEMBER)
+            ph_cluster_starter(hub->hub.cluster, entry) == PH_NO_MEMBER ||
+            awaits_stranger(hub, entry))
             return false;
         any |= !hub->ending;
     }
@@ -356,7 +358,7 @@ static bool starter_began_after(const struct sim *sim, unsigned id, uint64_t sin
     for (unsigned i = 0; i < sim->config.nodes; i++) {
         const struct sim_hub *hub = sim->nodes[i].hub;
         if (hub && sim->oracle->seen[i].began_us > since_us &&
-            ph_cluster_starter(hub->hub.cluster, entry_of(hub, id)) == 0)
+            ph_cluster_starter(hub->hub.cluster, sim_entry_of(hub, id)) == 0)
             return true;
     }
     return false;

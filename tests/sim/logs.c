@@ -15,13 +15,6 @@ void *sim_grow(void *array, size_t count, size_t *capacity, size_t bytes)
     return ph_realloc(array, *capacity * bytes);
 }
 
-static struct ph_entry *entry_of(const struct sim_hub *hub, unsigned id)
-{
-    char name[16];
-    sim_id_name(id, name);
-    return ph_directory_find_rcu(hub->hub.directory, name, strlen(name));
-}
-
 /* ---- The owner's side ----------------------------------------------------------------------- */
 
 static void note_row(struct sim_log *log, const struct ph_entry *entry, unsigned id)
@@ -52,7 +45,7 @@ void sim_logs_note(struct sim_hub *hub)
     if (log->end_count && log->ends[log->end_count - 1] == hi)
         return;
     for (unsigned id = 0; id < sim->config.ids; id++) {
-        const struct ph_entry *entry = entry_of(hub, id);
+        const struct ph_entry *entry = sim_entry_of(hub, id);
         if (entry)
             note_row(log, entry, id);
     }
@@ -94,7 +87,7 @@ static const struct sim_row *row_at(const struct sim_rows *rows, uint64_t number
 static void check_row(struct sim_hub *hub, const struct ph_member *member,
                       const struct sim_row *row, unsigned id)
 {
-    const struct ph_entry *entry = entry_of(hub, id);
+    const struct ph_entry *entry = sim_entry_of(hub, id);
     const struct ph_placement *have =
         entry ? ph_directory_placement(hub->hub.directory, entry, member->slot) : NULL;
     struct ph_placed placed = {.state = PH_STATES};

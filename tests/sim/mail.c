@@ -83,17 +83,10 @@ static uint64_t oldest_epoch(const struct ph_entry *entry)
     return oldest;
 }
 
-static const struct ph_entry *entry_of(const struct sim_hub *hub, unsigned id)
-{
-    char name[16];
-    sim_id_name(id, name);
-    return ph_directory_find_rcu(hub->hub.directory, name, strlen(name));
-}
-
 /* It knows what is wanted of the id, and nothing of what ran before. */
 static bool is_up_to_date(const struct sim_hub *hub, unsigned id, struct ph_version newest)
 {
-    const struct ph_entry *entry = entry_of(hub, id);
+    const struct ph_entry *entry = sim_entry_of(hub, id);
     if (!entry || !ph_entry_spec_rcu(entry) ||
         ph_version_compare(ph_entry_version(entry), newest) != 0)
         return false;
@@ -120,7 +113,7 @@ static bool all_at_one(const struct sim *sim, unsigned id)
     const struct sim_instance *only = only_instance(sim, id, &instances);
     for (unsigned i = 0; i < sim->config.nodes; i++) {
         const struct sim_hub *hub = sim->nodes[i].hub;
-        const struct ph_entry *entry = hub ? entry_of(hub, id) : NULL;
+        const struct ph_entry *entry = hub ? sim_entry_of(hub, id) : NULL;
         if (hub && hub->ending && !is_goodbye_free(&sim->config))
             return false;
         if (hub && !is_up_to_date(hub, id, sim->oracle->newest[id]))
@@ -138,7 +131,7 @@ static uint64_t seen_unsaved(const struct sim *sim, unsigned id)
     uint64_t unsaved = sim->oracle->unsaved[id];
     for (unsigned i = 0; i < sim->config.nodes; i++) {
         const struct sim_hub *hub = sim->nodes[i].hub;
-        const struct ph_entry *entry = hub ? entry_of(hub, id) : NULL;
+        const struct ph_entry *entry = hub ? sim_entry_of(hub, id) : NULL;
         if (entry && oldest_epoch(entry) <= unsaved)
             return unsaved;
     }
@@ -150,7 +143,7 @@ static bool seen_given_way(const struct sim *sim, unsigned id)
 {
     for (unsigned i = 0; i < sim->config.nodes; i++) {
         const struct sim_hub *hub = sim->nodes[i].hub;
-        const struct ph_entry *entry = hub ? entry_of(hub, id) : NULL;
+        const struct ph_entry *entry = hub ? sim_entry_of(hub, id) : NULL;
         for (unsigned other = 0; entry && other < sim->config.nodes; other++) {
             const struct ph_member *member =
                 ph_member_by_hash(hub->hub.cluster, sim->nodes[other].name_hash);
@@ -171,7 +164,7 @@ static bool seen_given_way(const struct sim *sim, unsigned id)
  * One that is on its way to its first start counts only while the two nodes are apart. */
 static bool waits_beside(const struct sim_hub *hub, unsigned id, const struct sim_node *other)
 {
-    const struct ph_entry *entry = hub ? entry_of(hub, id) : NULL;
+    const struct ph_entry *entry = hub ? sim_entry_of(hub, id) : NULL;
     if (!entry || !ph_entry_child(entry))
         return false;
     const struct ph_transfer *move = ph_entry_move(entry);
@@ -187,7 +180,7 @@ static bool has_idle_rival(const struct sim *sim, unsigned id)
 {
     for (unsigned i = 0; i < sim->config.nodes; i++) {
         const struct sim_hub *hub = sim->nodes[i].hub;
-        const struct ph_entry *entry = hub ? entry_of(hub, id) : NULL;
+        const struct ph_entry *entry = hub ? sim_entry_of(hub, id) : NULL;
         if (!entry || !ph_entry_child(entry) || ph_entry_move(entry) ||
             ph_child_state(ph_entry_child(entry)) != PH_STATE_RUNNING)
             continue;
@@ -280,6 +273,8 @@ void sim_check_answered(struct sim_hub *hub, uint64_t number, int code)
         message->handled = true;
         return;
     }
+    if (code == PH_ECONNECTION && hub->hub.cluster->away) /* `leave` does not wait for replies */
+        return;
     /* What this very step has written counts, too. */
     bool same = ph_version_compare(sim_version_of(hub, message->id), newest) == 0;
     if (code && same && is_owed(sim->oracle, message))

@@ -145,6 +145,12 @@ struct sim_oracle {
 /* Makes room for one more. */
 void *sim_grow(void *array, size_t count, size_t *capacity, size_t bytes);
 
+struct ph_entry *sim_entry_of(const struct sim_hub *, unsigned id); /* or NULL */
+
+/* states.c: the hub's view or fence may have changed; an instance begins. */
+void sim_note_upheaval(const struct sim_hub *);
+void sim_check_state(const struct sim_instance *);
+
 /* logs.c: what the hub's own log says now; what it knows of the others'. */
 void sim_logs_note(struct sim_hub *);
 void sim_logs_check(struct sim_hub *);

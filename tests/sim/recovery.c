@@ -59,7 +59,7 @@ static void arrive(struct sim *sim, struct sim_item *item)
         sim_at(sim, news->node->paused_until_us, item);
         return;
     }
-    bool lives = hub && news->node->lives == news->life && hub->generation == news->generation;
+    bool lives = hub && news->node->lives == news->life && hub->life == news->generation;
     if (lives && news->handler)
         answer(hub, news->handler);
     for (unsigned i = 0; lives && i < news->count; i++)
@@ -74,7 +74,7 @@ static struct news *later(const struct sim_hub *hub, uint64_t mean_us)
     news->item.act = arrive;
     news->node = hub->node;
     news->life = hub->node->lives;
-    news->generation = hub->generation;
+    news->generation = hub->life;
     sim_at(sim, sim->now_us + sim_exponential(&sim->hooks, mean_us), &news->item);
     return news;
 }
@@ -130,8 +130,6 @@ void sim_recovery_record(struct sim_hub *hub, const struct ph_record *record)
 {
     struct sim *sim = hub->node->sim;
     const char *type = record->type;
-    if (strcmp(type, "child_waits") == 0 && strstr(record->text, "pre_recovery"))
-        sim->oracle->asked[sim_id_of(record->id)].held_us = sim->now_us;
     if (strcmp(type, "hook_failed") == 0)
         hub->recovery.failed = true;
     if (strcmp(type, "recovery_released") == 0 && !has_passed(&hub->recovery))
@@ -165,9 +163,11 @@ static bool is_overdue(const struct sim_hub *hub)
            (has_passed(recovery) && hub->node->sim->now_us > recovery->passed_us + RELEASED_US);
 }
 
-/* No child of the simulator has `after=`, so those that wait do so for the hook. */
+/* Without `after=` those that wait do so for the hook. */
 void sim_check_released(struct sim *sim)
 {
+    if (sim_has(&sim->config, SIM_NEEDS))
+        return;
     for (unsigned i = 0; sim->config.recovery_ms && sim_is_quiet(sim) && i < sim->config.nodes;
          i++) {
         const struct sim_hub *hub = sim->nodes[i].hub;

@@ -12,6 +12,7 @@
 #include "tests/sim/children.h"
 #include "tests/sim/disks.h"
 #include "tests/sim/report.h"
+#include "tests/sim/services.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/strategies.h"
 #include "tests/sim/workload.h"
@@ -86,9 +87,11 @@ static const char *check_idle(const struct sim_node *node)
                        (unsigned long long)cluster->moves_in);
     if (cluster->waiting.count)
         return because("%s has children that wait to be moved", node->name);
-    if (cluster->pendings)
-        return because("%s waits for a request for %s", node->name, cluster->pendings->entry->id);
-    if (cluster->push.count || hub->jobs.undurable || hub->jobs.runnable || hub->jobs.parked)
+    for (const struct ph_pending *at = cluster->pendings; at; at = at->after)
+        if (at->verb != PH_EVENT_PIN || !sim_may_wait(node->hub, sim_id_of(at->entry->id)))
+            return because("%s waits for a request for %s", node->name, at->entry->id);
+    if (cluster->push.count || hub->jobs.undurable || hub->jobs.runnable ||
+        (hub->jobs.parked && !cluster->pendings))
         return because("%s has requests under way", node->name);
     if (hub->gate.level || hub->gate.held_count)
         return because("%s has its gate at level %u, %u events wait", node->name, hub->gate.level,
@@ -100,7 +103,7 @@ static const char *check_idle(const struct sim_node *node)
     }
     struct ph_status status;
     ph_hub_snapshot(hub, &status);
-    if (!status.settled || status.migrating)
+    if ((!status.settled && !cluster->pendings) || status.migrating)
         return because("%s says that it is not settled (%llu migrating)", node->name,
                        (unsigned long long)status.migrating);
     return NULL;
@@ -134,7 +137,8 @@ static const char *check_id(struct sim *sim, const struct sim_node *node, unsign
     }
     /* Else moves fail for that alone, again and again. */
     bool in_time = sim->config.migrate_timeout_ms * 1000 > 4 * sim->config.start_us;
-    if (wanted && in_time && ph_entry_unfit_rcu(entry, 0) && sim_is_able(node, id))
+    bool gave_up = wanted && sim_may_hand_on(sim, ph_entry_spec_rcu(entry)); /* for a day */
+    if (wanted && in_time && !gave_up && ph_entry_unfit_rcu(entry, 0) && sim_is_able(node, id))
         return because("%s says that it cannot run %s, and it can", node->name, name);
     if (!wanted && running)
         return because("%s runs on n%u although %s knows that it is stopped", name, where,
@@ -154,7 +158,7 @@ static const char *check_id(struct sim *sim, const struct sim_node *node, unsign
     struct ph_placed placed;
     ph_placement_read_rcu(only, &placed);
     const char *on = hub->cluster->members[only->member]->info.name;
-    if (placed.state == PH_STATE_FAILED)
+    if (placed.state == PH_STATE_FAILED || sim_may_wait(node->hub, id))
         return NULL;
     if (placed.state != PH_STATE_RUNNING || running != 1)
         return because("%s is %s on %s in the eyes of %s, and %u instances run", name,
@@ -171,10 +175,17 @@ static const char *check_id(struct sim *sim, const struct sim_node *node, unsign
     return NULL;
 }
 
+/* A call and a move wait with their child. */
+static bool may_be_open(const struct sim_request *request)
+{
+    return (request->verb == PH_EVENT_SEND || request->verb == PH_EVENT_PIN) &&
+           sim_may_wait(request->hub, request->id);
+}
+
 static const char *check_pending(const struct sim *sim)
 {
     for (const struct sim_request *at = sim->pending; at; at = at->next)
-        if (sim->core[at->hub->node->index])
+        if (sim->core[at->hub->node->index] && !may_be_open(at))
             return because("a request of %s is not answered: %s c%u since %.3f",
                            at->hub->node->name, ph_event_name(at->verb), at->id,
                            (double)at->began_us / 1e6);

@@ -57,11 +57,14 @@ struct sim_channel {
 struct sim_hub {
     struct ph_hub hub; /* first */
     struct sim_node *node;
-    uint64_t generation;
-    uint64_t lease_ms; /* as its instances were told */
+    uint64_t life, generation; /* its first generation, and the present one */
+    uint64_t lease_ms;         /* as its instances were told */
     bool lease_watched;
-    bool ending; /* it was asked to end */
-    bool dead;   /* being taken apart: events are dropped */
+    bool ending;      /* it was asked to end, or to leave and has not joined again */
+    bool has_left;    /* by the command, and the checks know it: see leaves.h */
+    bool apart;       /* … and has not been in a view with others since */
+    uint64_t away_us; /* … and how long it stays away then */
+    bool dead;        /* being taken apart: events are dropped */
     struct ph_queue inbox;
     struct ph_event *newest; /* the last event in the inbox, or NULL */
     unsigned batch;          /* events that are taken before deadlines are looked at again */

@@ -1,4 +1,6 @@
 /* What strikes a handover. See handover.h. */
+#include <signal.h>
+
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/cluster/inside.h"
@@ -154,7 +156,7 @@ static bool instance_crashes(struct sim_play *play, enum sim_place place)
     struct sim_instance *instance = sim_play_instance(play, 0, place);
     if (!instance || instance->stopping)
         return false;
-    sim_child_crash(instance);
+    sim_child_crash(instance, SIGSEGV);
     return true;
 }
 

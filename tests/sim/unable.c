@@ -39,7 +39,7 @@ static void end_look(struct sim *sim, struct sim_item *item)
         sim_at(sim, look->node->paused_until_us, item);
         return;
     }
-    if (hub && hub->generation == look->generation) {
+    if (hub && hub->life == look->generation) {
         struct ph_event *event = ph_event_create(PH_EVENT_LOOKED);
         char name[16];
         sim_id_name(look->id, name);
@@ -62,7 +62,7 @@ void sim_look(void *context, struct ph_spec *spec, const char *id, uint64_t numb
     (void)spec;
     look->item.act = end_look;
     look->node = hub->node;
-    look->generation = hub->generation;
+    look->generation = hub->life;
     look->number = number;
     look->id = sim_id_of(id);
     sim_at(sim, sim->now_us + sim_exponential(&sim->lines, hangs ? 20000000 : 2000), &look->item);
