@@ -141,13 +141,15 @@ static void find_wrong(struct ph_hub *hub, struct ph_fit *fit, const char *why)
     answer_asker(hub, fit, PH_EFAILED, why);
 }
 
-/* What was missing is there again. Starts a child that has failed here for that reason. */
+/* What was missing is there again. Starts a child that has failed here for that reason; a job with
+ * `every=` keeps its time. */
 static void begin_again(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_super_call call = {.event = PH_SUPER_RESTART};
     enum ph_state state =
         ph_entry_child(entry) ? ph_child_state(ph_entry_child(entry)) : PH_STATE_RUNNING;
     if ((state == PH_STATE_FAILED || state == PH_STATE_BACKOFF) && !ph_entry_move(entry) &&
+        !ph_super_waits_for_time(ph_entry_child(entry)) &&
         ph_cluster_owner(hub->cluster, entry) == 0)
         ph_super_handle(hub, ph_entry_child(entry), &call);
 }

@@ -429,8 +429,8 @@ static bool has_to_wait_for_time(struct ph_hub *hub, struct ph_child *child)
     if (!next_ms)
         return false;
     ph_super_set_deadline(hub, child, ph_repeat_left(hub, next_ms));
-    if (supervision->next_ms == next_ms)
-        return true; /* only another look at the clock */
+    if (supervision->next_ms == next_ms && ph_child_state(child) == PH_STATE_BACKOFF)
+        return true; /* only another look at the clock, and no return from a move */
     supervision->next_ms = next_ms;
     supervision->accepted = true;
     ph_child_set_exit(child, ph_repeat_exit(hub, child, next_ms));

@@ -109,6 +109,37 @@ static void waiting_job_can_be_moved(void **state)
     assert_int_equal(fc_where(c, "job"), to);
 }
 
+/* The target refuses it, since it is drained at that moment. */
+static void waiting_job_keeps_its_time_after_a_failed_move(void **state)
+{
+    struct fake_cluster *c = *state;
+    uint64_t begun_ms = c->now_ms;
+    int node = start_job(c, 0), to = (node + 1) % 3;
+    char name[8];
+    snprintf(name, sizeof name, "n%d", to + 1);
+    end_run(c);
+    fc_pin(c, (unsigned)node, "job", name);
+    fc_drain(c, (unsigned)to, name, true);
+    fc_run(c, 1000);
+    assert_int_equal(fake_count_records(fc_hub(c, (unsigned)node), "move_aborted"), 1);
+    assert_waits_until(c, begun_ms + HOUR);
+    assert_int_equal(fc_where(c, "job"), node);
+}
+
+/* No node had its program at the first run. */
+static void job_keeps_its_time_when_its_program_is_back(void **state)
+{
+    struct fake_cluster *c = *state;
+    uint64_t begun_ms = c->now_ms;
+    c->nodes[0]->fails_all = true;
+    fake_start(fc_hub(c, 0), "job", "args=program every=1h retry=1m");
+    fc_run(c, 10000);
+    fake_assert_state(fc_hub(c, 0), "job", PH_STATE_BACKOFF);
+    c->nodes[0]->fails_all = false;
+    assert_waits_until(c, begun_ms + HOUR);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "child_fit"), 1);
+}
+
 /* What was missed while no node lived is made up for once; nothing else runs early. */
 static void missed_run_is_made_up_for_once(void **state)
 {
@@ -183,6 +214,9 @@ int main(void)
         REPEATS_TEST(next_node_keeps_the_time),
         REPEATS_TEST(run_that_was_cut_off_begins_again),
         REPEATS_TEST(waiting_job_can_be_moved),
+        REPEATS_TEST(waiting_job_keeps_its_time_after_a_failed_move),
+        cmocka_unit_test_setup_teardown(job_keeps_its_time_when_its_program_is_back, set_up_disk,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(missed_run_is_made_up_for_once, set_up_disk, tear_down),
         REPEATS_TEST(stopped_job_is_forgotten_everywhere),
         REPEATS_TEST(first_version_does_not_run_it_all_the_time),
