@@ -92,7 +92,7 @@ static struct ph_fit *fit_of(struct ph_hub *hub, struct ph_entry *entry)
         fit->wanted = wanted;
         fit->until_ms = 0;
         fit->failures = fit->lacks = fit->refusals = 0;
-        fit->fresh = fit->waits = false;
+        fit->fresh = fit->waits = fit->gave_up = false;
     }
     return fit;
 }
@@ -225,6 +225,7 @@ void ph_fit_refuse(struct ph_hub *hub, struct ph_entry *entry, const char *why)
     struct ph_fit *fit = fit_of(hub, entry);
     uint64_t pause_ms = failure_pause_ms(++fit->failures, FAILURES_MAX);
     fit->until_ms = hub->now_ms + pause_ms;
+    fit->gave_up = false;
     fit->shell = entry->has_child && ph_child_state(ph_entry_child(entry)) == PH_STATE_RUNNING;
     say(hub, entry, why);
     if (ph_fit_needs_look(hub, entry))
@@ -307,6 +308,7 @@ bool ph_fit_gives_up(struct ph_hub *hub, struct ph_child *child, const char *why
         return false;
     struct ph_fit *fit = fit_of(hub, entry);
     fit->until_ms = hub->now_ms + GIVEN_UP_MS;
+    fit->gave_up = true;
     say(hub, entry, why);
     arm(hub, fit, GIVEN_UP_MS);
     return wait_for_next(hub, child, why);
@@ -329,6 +331,16 @@ bool ph_fit_is_stranded(const struct ph_entry *entry)
            ph_child_state(ph_entry_child(entry)) == PH_STATE_BACKOFF;
 }
 
+/* Does the child wait on a node that its rules forbid, since all others have given it up? The one
+ * that tried it again (`retry=`) was lost or fenced. */
+static bool is_tried_nowhere(const struct ph_cluster *cluster, const struct ph_entry *entry)
+{
+    const struct ph_placement *at = ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER);
+    return at && at->member && ph_placement_state(at) == PH_STATE_BACKOFF &&
+           !ph_entry_unfit_rcu(entry, at->member) &&
+           ph_cluster_owner(cluster, entry) == PH_NO_MEMBER;
+}
+
 void ph_fit_review(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_fit *fit = ph_entry_rare(entry)->fit;
@@ -337,7 +349,8 @@ void ph_fit_review(struct ph_hub *hub, struct ph_entry *entry)
         return;
     if (!entry->has_child)
         fit->waits = false;
-    if (!fit->look && (fit->wanted != ph_entry_wanted(entry) || !ph_entry_spec_rcu(entry)))
+    if (!fit->look && (fit->wanted != ph_entry_wanted(entry) || !ph_entry_spec_rcu(entry) ||
+                       (fit->gave_up && own_word(entry) && is_tried_nowhere(hub->cluster, entry))))
         forget(hub, fit);
 }
 

@@ -35,9 +35,10 @@ struct ph_fit {
     uint32_t failures;     /* failed starts on this node, in a row */
     uint32_t lacks;        /* checks that found something missing, in a row */
     uint32_t refusals;     /* moves refused after the child was paused, in a row */
-    bool fresh; /* no instance of the intent has run yet: the start fails if no node can run it */
-    bool waits; /* the child waits here until another node takes it */
-    bool shell; /* the last start failed although its instance ran: a shell found no program */
+    bool fresh;   /* no instance of the intent has run yet: the start fails if no node can run it */
+    bool waits;   /* the child waits here until another node takes it */
+    bool gave_up; /* the announcement is that of ph_fit_gives_up */
+    bool shell;   /* the last start failed although its instance ran: a shell found no program */
 };
 
 /* ---- This node ------------------------------------------------------------------------------- */
@@ -46,7 +47,8 @@ struct ph_fit {
  * another one may, so the child waits here until it is moved. */
 bool ph_fit_hands_on(struct ph_hub *, struct ph_child *, struct ph_exit *, uint64_t generation_ms);
 /* This node has given up the child after too many restarts. Returns true if another node has not:
- * then that one tries next. The announcement stands for a day, or until the intent changes, because
+ * then that one tries next. The announcement stands for a day, or until the intent changes or no
+ * node is left to try, because
  * this node could find out that it can run the child again only by another crash, and an instance
  * that runs elsewhere is not stopped for that. */
 bool ph_fit_gives_up(struct ph_hub *, struct ph_child *, const char *why);

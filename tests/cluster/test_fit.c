@@ -527,6 +527,23 @@ static void child_that_is_tried_again_is_handed_on(void **state)
     fc_destroy(c);
 }
 
+/* Both nodes that its rules allow have given it up, and the one that would try again dies. */
+static void child_is_tried_again_when_its_last_node_is_lost(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    start_with(c, 0, id_of(c, 0, 1, id), "on=n2,n3 max_restarts=0 retry=10m");
+    int node = FC_NOWHERE;
+    for (int tries = 0; tries < 2; tries++) {
+        node = fc_where(c, id);
+        fc_crash(c, (unsigned)node, id);
+        fc_run(c, 5000);
+    }
+    fake_assert_state(fc_hub(c, (unsigned)node), id, PH_STATE_FAILED);
+    fc_kill(c, (unsigned)node, false);
+    fc_run_until_at(c, id, node == 1 ? 2 : 1);
+}
+
 /* A new rule for a child of a configuration, and time to follow it. */
 static void send_to(struct fake_cluster *c, const char *id, const char *node)
 {
@@ -750,6 +767,7 @@ int main(void)
         cmocka_unit_test(child_that_comes_back_late_ends_with_its_node),
         cmocka_unit_test(winner_comes_to_the_node_of_the_loser),
         cmocka_unit_test(child_that_is_tried_again_is_handed_on),
+        FIT_TEST(child_is_tried_again_when_its_last_node_is_lost),
         FIT_TEST(newcomer_is_told),
         FIT_TEST(stop_forgets_who_could_not_run_it),
         FIT_TEST(restart_of_a_child_that_is_only_kept_fails),
