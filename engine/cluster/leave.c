@@ -9,8 +9,8 @@
  *   4. finish_leave            it is alone in its view, and deletes the hub's intents in slices
  *   5. ph_cluster_has_left     its hub continues with a new generation, and may join again
  *
- * Steps 4 and 5 follow only after the command `leave`. That is called off in step 1 if no node is
- * left to take the children.
+ * Steps 4 and 5 follow only after the command `leave`. That is called off in step 1 if no other
+ * node takes the children.
  */
 #include "engine/base/error.h"
 #include "engine/base/op.h"
@@ -61,6 +61,7 @@ void ph_cluster_on_leave(struct ph_hub *hub, struct ph_event *event)
     }
     cluster->leave_op = op;
     cluster->leave_placed = ph_directory_placed(cluster->directory, 0);
+    cluster->leave_ms = hub->now_ms;
     cluster->leave_asked = true;
 }
 
@@ -131,23 +132,30 @@ static void finish_leave(struct ph_hub *hub)
     ph_cluster_scan(hub);
 }
 
-/* All other nodes are drained, lost or leaving, too. Unlike a hub that ends this one may not stop
- * its children, and so it would wait for ever. */
+/* All other nodes are drained, lost or leaving, too; or the children that are left keep coming
+ * back. A hub that ends would stop them, but this one would wait for ever. */
+static bool is_stuck(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    if (!cluster->leave_asked || hub->stopping || hub->fenced || !hub->snapshot.children)
+        return false;
+    return !ph_members_rcu(hub)->owners.count ||
+           (!cluster->moves_out &&
+            hub->now_ms >= cluster->leave_ms + hub->options.shutdown_timeout_ms);
+}
+
 static void call_off(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    if (!cluster->leave_asked || hub->stopping || hub->fenced || !hub->snapshot.children ||
-        ph_members_rcu(hub)->owners.count)
-        return;
     cluster->leave_asked = cluster->leaving = false;
     ph_member_set_leaving(cluster->members[0], false);
     ph_cluster_tell_leaving(hub);
     ph_cluster_ask_again(cluster);
-    ph_hub_record(hub, "leave_aborted", "", 0, "no other node can take its %llu children",
+    ph_hub_record(hub, "leave_aborted", "", 0, "no other node takes its %llu children",
                   (unsigned long long)hub->snapshot.children);
     ph_cluster_owners_changed(hub);
     ph_hub_finish_op(hub, cluster->leave_op, PH_EREFUSED,
-                     "no other node can take its children, so it stays: see `nodes`");
+                     "no other node takes its children, so it stays: see `nodes` and `migrations`");
     cluster->leave_op = NULL;
 }
 
@@ -173,11 +181,14 @@ static void leave_requests_to_others(struct ph_hub *hub)
 }
 
 /* Adds the children that have left since the last look to the result of the request. */
-static void count_left(struct ph_cluster *cluster)
+static void count_left(struct ph_hub *hub)
 {
-    if (!cluster->leave_op)
+    struct ph_cluster *cluster = hub->cluster;
+    if (!cluster->leave_asked)
         return;
     uint64_t placed = ph_directory_placed(cluster->directory, 0);
+    if (placed < cluster->leave_placed)
+        cluster->leave_ms = hub->now_ms;
     for (; cluster->leave_placed > placed; cluster->leave_placed--)
         ph_op_changed(cluster->leave_op, NULL);
     cluster->leave_placed = placed;
@@ -185,8 +196,9 @@ static void count_left(struct ph_cluster *cluster)
 
 void ph_cluster_review_leave(struct ph_hub *hub)
 {
-    count_left(hub->cluster);
-    call_off(hub);
+    count_left(hub);
+    if (is_stuck(hub))
+        call_off(hub);
     finish_leave(hub);
     abandon(hub);
     leave_requests_to_others(hub);

@@ -97,10 +97,10 @@ struct ph_cluster {
     bool leaving;
     bool abandoned; /* the hub ends without a handover, or its time is up: children stop */
     struct ph_op *leave_op;
-    uint64_t leave_placed; /* with `leave_op`: the children here at the last look */
-    bool leave_asked;      /* by the command `leave`, not by the end of the hub */
-    bool away;             /* this node has left the hub, and sends no hello until it joins again */
-    bool forgetting;       /* it has left, and is deleting the intents of the hub */
+    uint64_t leave_placed, leave_ms; /* children here at the last look; when one last went */
+    bool leave_asked;                /* by the command `leave`, not by the end of the hub */
+    bool away;       /* this node has left the hub, and sends no hello until it joins again */
+    bool forgetting; /* it has left, and is deleting the intents of the hub */
 
     /* By due.c: */
     unsigned due;              /* tasks for the end of this step: enum ph_due */

@@ -381,6 +381,37 @@ static void leave_is_refused_if_the_others_are_drained(void **state)
     fc_destroy(c);
 }
 
+/* One child cannot start on the other node, and comes back each time. The others have gone. */
+static void leave_is_refused_if_a_child_keeps_coming_back(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, MAJORITY " shutdown.timeout=20s");
+    char id[16];
+    c->nodes[1]->fails = fc_start_one(c, id);
+    fc_start(c, 0, "a-[1..20]");
+    fc_run(c, 60000);
+    struct ph_op *leave = fc_leave(c, 0);
+    assert_int_equal(fc_wait(c, leave, 19000), 1);
+    assert_int_equal(fc_local(c, 0), 1);
+    assert_int_equal(fc_wait(c, leave, 2000), PH_EREFUSED);
+    fc_settle(c);
+    assert_int_equal(fc_where(c, id), 0);
+    fc_destroy(c);
+}
+
+/* At one child a second it takes longer than shutdown.timeout. */
+static void leave_goes_on_while_children_go(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, MAJORITY " shutdown.timeout=3s move.rate=1");
+    fc_start(c, 0, "a-[1..30]");
+    fc_settle(c);
+    struct ph_op *leave = fc_leave(c, 0);
+    assert_int_equal(fc_wait(c, leave, 6000), 1);
+    assert_int_equal(fc_wait(c, leave, 60000), 0);
+    fc_destroy(c);
+}
+
 /* Neither waits for the other, and no child is lost. */
 static void last_two_nodes_do_not_both_leave(void **state)
 {
@@ -481,6 +512,8 @@ int main(void)
         cmocka_unit_test(goodbye_gives_unread_messages_back),
         cmocka_unit_test(leave_counts_what_it_hands_over),
         cmocka_unit_test(leave_is_refused_if_the_others_are_drained),
+        cmocka_unit_test(leave_is_refused_if_a_child_keeps_coming_back),
+        cmocka_unit_test(leave_goes_on_while_children_go),
         cmocka_unit_test(last_two_nodes_do_not_both_leave),
         cmocka_unit_test(node_that_has_left_rolls_nothing_back),
         cmocka_unit_test(node_that_has_left_starts_no_rest),
