@@ -116,6 +116,21 @@ static struct ph_op *retry_or_abort(struct fake_cluster *c, unsigned node, const
     return op;
 }
 
+/* The request is lost with the session. */
+static void retry_on_another_node_fails_with_its_link(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    char id[16];
+    fc_start_one(c, id);
+    fc_cut(c, 1, 0);
+    struct ph_op *retry = retry_or_abort(c, 1, id, false);
+    fc_run(c, 10);
+    fc_break(c, 0, 1);
+    assert_int_equal(fc_wait(c, retry, 100), PH_ECONNECTION);
+    fc_destroy(c);
+}
+
 /* One move is called off, whoever asks: the child stays, unpinned, until its move is tried again.
  * What the other node has been given cannot be called back. */
 static void aborted_move_stays_until_it_is_retried(void **state)
@@ -347,6 +362,7 @@ int main(void)
         cmocka_unit_test(paused_moves_do_not_keep_a_node_from_leaving),
         cmocka_unit_test(joins_in_a_row_move_each_child_once),
         cmocka_unit_test(what_happens_is_what_was_planned),
+        cmocka_unit_test(retry_on_another_node_fails_with_its_link),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
