@@ -18,6 +18,7 @@ add_executable(prochub-sim
   mail.c
   main.c
   network.c
+  operators.c
   rcu.c
   reasons.c
   recount.c

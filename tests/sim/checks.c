@@ -160,6 +160,7 @@ void sim_check_start(struct sim_instance *instance)
     sim_check_allowed(instance);
     sim_check_recovered(instance);
     sim_check_needs(instance);
+    sim_check_run_begins(instance);
     check_single(sim, instance);
     check_epoch(instance);
     sim_check_state(instance);
@@ -456,7 +457,8 @@ static bool has_come_back(const struct sim_oracle *oracle, size_t at)
 }
 
 /* An instance of what it asked for was there since, or one that is younger than what it wrote. One
- * that runs since before, from another spec, is no answer. A wait for pre_recovery is one. */
+ * that runs since before, from another spec, is no answer. A wait is one, and with the same
+ * spec it may have begun before. */
 void sim_check_started(const struct sim_request *request)
 {
     struct sim *sim = request->sim;
@@ -470,7 +472,8 @@ void sim_check_started(const struct sim_request *request)
             oracle->written[i].node == request->hub->node->index && !has_come_back(oracle, i))
             written = &oracle->written[i];
     if (!written || (wanted && ph_spec_equal(wanted, request->spec)) ||
-        oracle->asked[request->id].held_us >= request->began_us)
+        oracle->asked[request->id].held_us >= request->began_us ||
+        (oracle->asked[request->id].held_us && (request->spec->after || request->spec->every)))
         return;
     for (const struct sim_instance *at = sim->instances; at; at = at->next)
         if (at->id == request->id && (at->epoch > written->version.clock ||

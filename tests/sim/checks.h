@@ -55,6 +55,7 @@ void sim_check_ended(const struct sim_instance *);
 void sim_check_held(const struct sim_instance *);
 void sim_check_begun(struct sim *, unsigned id);   /* a hub carries a start or restart out */
 void sim_check_learned(struct sim *, unsigned id); /* it hears of another spec for its child */
+void sim_check_options(struct sim *); /* they have changed, which is a reason to move */
 /* The hub stops all it has, for that reason. */
 void sim_check_fence(const struct sim_hub *, const char *why);
 /* The same: what waits for children that start again later ends with them. */
@@ -78,6 +79,8 @@ struct sim_request;
 void sim_check_request(struct sim_request *);
 /* … to change it. */
 void sim_check_asked(struct sim_request *);
+/* One for several children begins, or is answered. */
+void sim_check_many(const struct sim_request *);
 /* A start or stop is answered: what it wrote is commit_point now. */
 void sim_check_acknowledged(const struct sim_request *);
 /* A start is answered with success: what it asked for ran. */

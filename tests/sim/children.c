@@ -239,6 +239,8 @@ static void come_up(struct sim_instance *instance)
     if (!sim->healing && sim_has(&sim->config, SIM_JOBS) &&
         instance->spec->restart != PH_RESTART_PERMANENT)
         later(instance, FINISHES, sim_exponential(&sim->children, 500));
+    else if (!sim->healing && instance->spec->every)
+        later(instance, FINISHES, sim_exponential(&sim->children, 500000));
     handle_next(instance);
 }
 
@@ -401,7 +403,8 @@ static void do_deed(struct sim_instance *instance, enum what what)
             sim_child_crash(instance, SIGSEGV);
         break;
     case FINISHES:
-        if (!instance->stopping && !instance->saving)
+        instance->completed = !instance->stopping && !instance->saving;
+        if (instance->completed)
             end(instance, NULL, NULL);
         break;
     case ENDS:

@@ -23,6 +23,8 @@ struct sim_instance {
     uint64_t born, born_us; /* epoch and time of the first one whose work it has */
     struct ph_spec *spec;   /* as it was asked for; referenced */
     uint64_t counter;
+    uint64_t turn;  /* of a job with `every=`: the time that it runs for */
+    bool completed; /* a job that has ended well, by itself */
     bool up, stopping, saving, killed, ended, like_process;
     bool by_move;    /* it began on the target of a move */
     bool hands_over; /* a service that ends for a move, which began while it ran */

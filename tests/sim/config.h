@@ -33,7 +33,8 @@ struct sim;
     X(SIM_CONSENT, "consent", 0)   /* children put their moves off */                             \
     X(SIM_STRATEGIES, "strategies", 0) /* any combination of the others from `static` on */       \
     X(SIM_RECOVERY, "recovery", 0)     /* a hook holds the first starts of each hub back */       \
-    X(SIM_NEEDS, "needs", 0)           /* children have after= and retry= */                      \
+    X(SIM_NEEDS, "needs", 0)           /* children have after=, retry= and every= */              \
+    X(SIM_OPERATORS, "operators", 0)   /* requests for many children, for moves, for options */   \
     X(SIM_BUSY, "busy", 0) /* hubs get a processor late, and send after a batch of steps */
 
 enum { SIM_LIST_TEXT = 200 }; /* bytes of all their names */

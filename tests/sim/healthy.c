@@ -48,10 +48,27 @@ void sim_check_asked(struct sim_request *request)
     bool pins = request->verb == PH_EVENT_PIN;
     request->contested = asked->count && sim->now_us - asked->any_us < SETTLES_US;
     for (const struct sim_request *at = request->next; at; at = at->next)
-        request->contested |= at->id == request->id && at->verb != PH_EVENT_SEND;
+        request->contested |= sim_is_for(at, request->id) && at->verb != PH_EVENT_SEND;
     asked->any_us = sim->now_us;
     asked->last_us = pins ? asked->last_us : sim->now_us;
     request->asked = ++asked->count;
+}
+
+static bool changes_instances(enum ph_event_type verb)
+{
+    return verb == PH_EVENT_START || verb == PH_EVENT_STOP || verb == PH_EVENT_RESTART;
+}
+
+void sim_check_many(const struct sim_request *request)
+{
+    struct sim *sim = request->sim;
+    for (uint64_t left = request->many; left; left &= left - 1) {
+        struct sim_asked *asked = &sim->oracle->asked[__builtin_ctzll(left)];
+        asked->count++;
+        asked->any_us = sim->now_us;
+        if (changes_instances(request->verb))
+            asked->last_us = sim->now_us;
+    }
 }
 
 void sim_check_begun(struct sim *sim, unsigned id)
@@ -96,6 +113,8 @@ bool sim_was_asked(const struct sim *sim, unsigned id)
         lately |=
             sim->nodes[i].alive && began_us > asked->last_us && sim->now_us - began_us < SETTLES_US;
     }
+    for (const struct sim_request *at = sim->pending; at; at = at->next)
+        lately |= at->many >> id & 1 && changes_instances(at->verb); /* its turn may come late */
     return asked->last_us && lately;
 }
 
@@ -271,6 +290,11 @@ void sim_check_owners(struct sim_hub *hub)
         return;
     seen->basis = hub->hub.cluster->basis;
     oracle->owners_us = hub->node->sim->now_us;
+}
+
+void sim_check_options(struct sim *sim)
+{
+    sim->oracle->owners_us = sim->now_us;
 }
 
 /* With or without its state, it begins nowhere else until there is a reason. */

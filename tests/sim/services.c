@@ -42,7 +42,9 @@ void sim_draw_needs(struct sim *sim, struct ph_spec *spec, unsigned id)
         sim_id_name((unsigned)ph_prng_below(&sim->requests, id), needed);
         rc |= ph_spec_set(spec, "after", needed, &error);
     }
-    if (sim_chance(&sim->requests, 400))
+    if (spec->restart != PH_RESTART_PERMANENT && sim_chance(&sim->requests, 500))
+        rc |= ph_spec_set(spec, "every", "5s", &error);
+    else if (sim_chance(&sim->requests, 400))
         rc |= ph_spec_set(spec, "retry", "1s", &error);
     if (sim_chance(&sim->requests, 400))
         rc |= ph_spec_set(spec, "max_restarts", "1", &error);
@@ -108,7 +110,8 @@ void sim_check_needs(const struct sim_instance *instance)
 {
     struct sim *sim = instance->node->sim;
     const char *after = instance->spec->after;
-    if (!after || !sim_is_quiet(sim) || !wanted_entry(instance->hub, after))
+    const struct ph_entry *needed = after ? wanted_entry(instance->hub, after) : NULL;
+    if (!needed || !sim_is_quiet(sim) || ph_entry_spec_rcu(needed)->every)
         return;
     const struct sim_asked *asked = sim->oracle->asked;
     if (instance->by_move &&
@@ -133,4 +136,27 @@ bool sim_may_wait(struct sim_hub *hub, unsigned id)
     if (!needed)
         return ph_after_has_failed(&hub->hub, after, strlen(after));
     return needed->shown == PH_STATE_FAILED || needed->shown == PH_STATE_BACKOFF;
+}
+
+/* ---- Repeated jobs --------------------------------------------------------------------------- */
+
+/* The time from which the next run of the job counts: see repeat.c. */
+static uint64_t turn_of(const struct sim_instance *instance)
+{
+    return ph_marks_get(&instance->hub->hub, instance->child) >> 16;
+}
+
+void sim_check_run_begins(struct sim_instance *instance)
+{
+    struct sim *sim = instance->node->sim;
+    if (!instance->spec->every)
+        return;
+    instance->turn = turn_of(instance);
+    const struct sim_instance *last = instance->next;
+    while (last && (last->id != instance->id || last->standby))
+        last = last->next;
+    if (last && last->completed && last->turn == instance->turn && sim_is_quiet(sim) &&
+        sim->oracle->crashed_us < last->started_us && !sim_was_asked(sim, instance->id))
+        sim_fail(sim, "c%u runs on %s for a time for which it has run on %s", instance->id,
+                 instance->node->name, last->node->name);
 }

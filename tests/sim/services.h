@@ -1,7 +1,7 @@
 /*
  * The worlds of administrators. In `services` each child with an odd number is an ordinary program:
- * it has no state, takes no messages and has no standby instance. In `needs` children have `after=`
- * and `retry=`.
+ * it has no state, takes no messages and has no standby instance. In `needs` children have
+ * `after=`, `retry=` and `every=`.
  */
 #ifndef PH_TESTS_SIM_SERVICES_H
 #define PH_TESTS_SIM_SERVICES_H
@@ -22,6 +22,8 @@ const struct sim_instance *sim_forerunner_of(const struct sim_instance *);
 void sim_check_waiting(struct sim *, unsigned id, const char *what);
 /* An instance begins: it has waited for the child that it needs. */
 void sim_check_needs(const struct sim_instance *);
+/* … and it is no job with `every=` that has completed its run for that time already. */
+void sim_check_run_begins(struct sim_instance *);
 /* In the end: is the child wanted, and needs one that has failed or waits itself? */
 bool sim_may_wait(struct sim_hub *, unsigned id);
 

@@ -11,6 +11,7 @@
 #include "tests/sim/checks.h"
 #include "tests/sim/children.h"
 #include "tests/sim/disks.h"
+#include "tests/sim/operators.h"
 #include "tests/sim/report.h"
 #include "tests/sim/services.h"
 #include "tests/sim/sim.h"
@@ -158,7 +159,8 @@ static const char *check_id(struct sim *sim, const struct sim_node *node, unsign
     struct ph_placed placed;
     ph_placement_read_rcu(only, &placed);
     const char *on = hub->cluster->members[only->member]->info.name;
-    if (placed.state == PH_STATE_FAILED || sim_may_wait(node->hub, id))
+    bool fails = ph_entry_spec_rcu(entry)->every && ph_entry_unfit_rcu(entry, only->member);
+    if (placed.state == PH_STATE_FAILED || fails || sim_may_wait(node->hub, id))
         return NULL;
     if (placed.state != PH_STATE_RUNNING || running != 1)
         return because("%s is %s on %s in the eyes of %s, and %u instances run", name,
@@ -178,8 +180,10 @@ static const char *check_id(struct sim *sim, const struct sim_node *node, unsign
 /* A call and a move wait with their child. */
 static bool may_be_open(const struct sim_request *request)
 {
-    return (request->verb == PH_EVENT_SEND || request->verb == PH_EVENT_PIN) &&
-           sim_may_wait(request->hub, request->id);
+    bool waits = false;
+    for (unsigned id = 0; id < request->sim->config.ids; id++)
+        waits |= sim_is_for(request, id) && sim_may_wait(request->hub, id);
+    return waits && (request->verb == PH_EVENT_SEND || request->verb == PH_EVENT_PIN);
 }
 
 static const char *check_pending(const struct sim *sim)
@@ -282,7 +286,7 @@ bool sim_settle(struct sim *sim)
         if (sim->now_us < look_us)
             continue;
         look_us = sim->now_us + 250000;
-        why = sim_unsettled(sim);
+        why = sim_operators_undo(sim) ? "operators hold moves back" : sim_unsettled(sim);
         if (!why)
             break;
     }

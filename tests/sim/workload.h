@@ -14,6 +14,7 @@ struct sim_request {
     struct sim_hub *hub;
     enum ph_event_type verb;
     unsigned id;                       /* SIM_IDS_MAX: of none */
+    uint64_t many;                     /* … or of several, a bit for each */
     uint64_t mark, began_us, began_ms; /* ms: on the hub's clock */
     struct ph_version version;         /* what the hub knew of the id when it was asked, … */
     unsigned known_on; /* … and where it ran as far as it knew; SIM_NODES_MAX: nowhere */
@@ -23,6 +24,17 @@ struct sim_request {
     uint64_t asked;       /* how often the child was asked for anything, with this */
     bool contested;       /* others were not answered yet */
 };
+
+static inline bool sim_is_for(const struct sim_request *request, unsigned id)
+{
+    return request->id == id || request->many >> id & 1;
+}
+
+void sim_add_id(struct ph_ids *, unsigned id);
+struct ph_spec *sim_workload_spec(struct sim *, unsigned id); /* draws one */
+/* A request for those children, which the caller completes and posts. Only that it is answered is
+ * checked. */
+struct ph_event *sim_workload_for_many(struct sim_hub *, enum ph_event_type verb, uint64_t ids);
 
 /* Each asks the hub for one thing; it must be alive. A spec is moved. */
 void sim_workload_replace(struct sim_hub *, unsigned id, struct ph_spec *);
@@ -42,6 +54,8 @@ void sim_workload_end(struct sim *);
 /* All is healed: only moves and messages. */
 void sim_workload_calm(struct sim *);
 
+/* A hub is asked nothing more for a child then, so that the checks know who wrote its intents. */
+bool sim_workload_waits_for(const struct sim_hub *, unsigned id);
 /* Is such a request for the child still unanswered? */
 bool sim_workload_is_open(const struct sim *, enum ph_event_type verb, unsigned id);
 
