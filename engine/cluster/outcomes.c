@@ -171,7 +171,7 @@ static void answer_whether_up(struct ph_hub *hub, struct ph_member *member, stru
         return;
     if (state == PH_STATE_MOVING)
         ph_cluster_outcome(hub, asker, child, PH_OUTCOME_FAILED, PH_ESTOPPING, "is being moved");
-    if (ph_cluster_has_other_spec(ph_child_entry(child)))
+    if (ph_cluster_is_to_be_replaced(ph_child_entry(child)))
         return;
     if (ph_child_entry(child)->clock > token)
         ph_intents_tell(member, ph_child_entry(child));

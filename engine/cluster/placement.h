@@ -55,5 +55,7 @@ const struct ph_placement *ph_cluster_live_placement(const struct ph_cluster *,
                                                      const struct ph_entry *, uint16_t but);
 /* Does the child run here with another spec than the wanted one? */
 bool ph_cluster_has_other_spec(const struct ph_entry *);
+/* … and needs a new instance for that? Not if a configuration changes only how it is kept. */
+bool ph_cluster_is_to_be_replaced(const struct ph_entry *);
 
 #endif

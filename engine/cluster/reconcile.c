@@ -159,7 +159,7 @@ static bool update_spec(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_spec *wanted = ph_entry_spec_rcu(entry);
     const struct ph_spec *has = ph_spec_asked(ph_child_spec_rcu(ph_entry_child(entry)));
-    if (!wanted->configured || !ph_spec_runs_same(has, wanted))
+    if (ph_cluster_is_to_be_replaced(entry))
         return false;
     bool moves = ph_rules_exist(has) || ph_rules_exist(wanted); /* it may have to, afterwards */
     if (!wanted->every)

@@ -136,7 +136,7 @@ static bool has_started(const struct ph_cluster *cluster, const struct ph_pendin
         return false;
     bool younger = ph_placement_epoch(placement) > pending->token;
     if (placement->member == 0 && pending->entry->has_child)
-        return !ph_cluster_has_other_spec(pending->entry) && (younger || !is_overtaken(pending));
+        return !ph_cluster_is_to_be_replaced(pending->entry) && (younger || !is_overtaken(pending));
     struct ph_claim claim = ph_placement_claim(placement);
     return younger && (!claim.born || claim.born > pending->token || claim.obeys >= pending->token);
 }

@@ -277,6 +277,20 @@ static void start_is_answered_by_the_instance_that_goes_on(void **state)
     fc_destroy(c);
 }
 
+/* As a rollback does it. The line differs only in how the child is kept, so no instance begins. */
+static void start_of_a_line_is_answered_by_an_update(void **state)
+{
+    (void)state;
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    struct fake_cluster *c = fc_create_settled(2, "");
+    char id[16];
+    fc_start_one(c, id);
+    struct ph_op *start = fake_start_with(fc_hub(c, 1), id, "configured=yes tags=a", replace);
+    assert_int_equal(fc_wait(c, start, 1000), 0);
+    assert_int_equal(fc_starts(c), 1);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -290,6 +304,7 @@ int main(void)
         cmocka_unit_test(requests_at_the_target_outlive_a_move_that_is_off),
         cmocka_unit_test(start_asks_again_about_a_child_that_came_back),
         cmocka_unit_test(start_is_answered_by_the_instance_that_goes_on),
+        cmocka_unit_test(start_of_a_line_is_answered_by_an_update),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
