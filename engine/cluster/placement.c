@@ -2,6 +2,8 @@
  * placement.h. */
 #include "engine/cluster/placement.h"
 
+#include <string.h>
+
 #include "engine/base/base.h"
 #include "engine/base/extras.h"
 #include "engine/base/prng.h"
@@ -67,6 +69,14 @@ const struct ph_placement *ph_cluster_live_placement(const struct ph_cluster *cl
     return survey(cluster, entry, but).live;
 }
 
+/* For a child in `backoff` that has had an instance, only the reason in its row tells that. */
+static bool waits_for_others(const struct ph_placement *at)
+{
+    const char *reason = ph_placement_reason_rcu(at);
+    return !atomic_load_explicit(&at->instance, memory_order_relaxed) ||
+           (reason && strncmp(reason, PH_WAITS_FOR, strlen(PH_WAITS_FOR)) == 0);
+}
+
 /* A child that has failed for good stays on a node that can run it. One that waits for others
  * (`after=`) stays on its starter until it runs. */
 static bool may_stay(const struct ph_cluster *cluster, const struct ph_entry *entry,
@@ -76,8 +86,7 @@ static bool may_stay(const struct ph_cluster *cluster, const struct ph_entry *en
         return !ph_entry_unfit_rcu(entry, at->member) &&
                !cluster->members[at->member]->info.draining;
     return ph_placement_state(at) == PH_STATE_BACKOFF && ph_entry_spec_rcu(entry)->after &&
-           !atomic_load_explicit(&at->instance, memory_order_relaxed) &&
-           at->member == ph_cluster_starter(cluster, entry);
+           waits_for_others(at) && at->member == ph_cluster_starter(cluster, entry);
 }
 
 /* Is the child in transit, duplicated, missing, or on another node than its owner? */

@@ -94,7 +94,7 @@ bool ph_after_lacks(struct ph_hub *hub, const struct ph_spec *spec, struct ph_te
     while ((name = ph_after_next(&rest, &length))) {
         const char *remark = obstacle(hub, name, length);
         if (remark)
-            ph_text_printf(why, "%s%.*s%s", why->length ? ", " : "waits for ", (int)length, name,
+            ph_text_printf(why, "%s%.*s%s", why->length ? ", " : PH_WAITS_FOR, (int)length, name,
                            remark);
         lacks |= remark != NULL;
     }
@@ -122,7 +122,7 @@ bool ph_after_holds(struct ph_hub *hub, const struct ph_child *child, const stru
 {
     bool recovers = recovery_holds(hub, child);
     if (recovers)
-        ph_text_put(why, "waits for the hook pre_recovery");
+        ph_text_put(why, PH_WAITS_FOR "the hook pre_recovery");
     return (!hub->watch->arrives(child) && ph_after_lacks(hub, spec, why)) || recovers;
 }
 

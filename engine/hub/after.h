@@ -28,6 +28,7 @@ struct ph_spec;
 struct ph_supervision;
 
 enum { PH_FAILED_JOBS = 100 };
+#define PH_WAITS_FOR "waits for " /* the reason begins so; fixed, since other nodes read it */
 
 struct ph_after {
     struct ph_supervision *first, *last; /* children that wait */

@@ -394,6 +394,22 @@ static void settled_does_not_wait_for_a_waiting_child(void **state)
     }
 }
 
+/* The same for one that has run before, and is pinned elsewhere while it waits. */
+static void settled_does_not_wait_for_a_restarted_child(void **state)
+{
+    struct fake_cluster *c = *state;
+    char app[16];
+    assert_int_equal(
+        fc_wait(c, fake_start(fc_hub(c, 0), id_at(c, 0, "app", app), "after=db"), 2000), 0);
+    fake_start(fc_hub(c, 0), "db", "on=n4 retry=1m");
+    fc_settle(c);
+    fc_crash(c, 0, app);
+    fc_run(c, 1000);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, app, "n2"), 1000), 1);
+    assert_true(fc_settle_some(c, 1 << 1 | 1 << 2, 3, 5000));
+    fake_assert_state(fc_hub(c, 0), app, PH_STATE_BACKOFF);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -408,6 +424,7 @@ int main(void)
         NEEDS_TEST(child_goes_on_after_a_failed_move),
         NEEDS_TEST(failed_move_starts_no_child_too_early),
         cmocka_unit_test(settled_does_not_wait_for_a_waiting_child),
+        NEEDS_TEST(settled_does_not_wait_for_a_restarted_child),
         NEEDS_TEST(rolling_restart_ends_no_child_that_would_have_to_wait),
         NEEDS_TEST(replaced_child_may_have_to_wait),
         NEEDS_TEST(waiting_child_waits_at_its_owner),
