@@ -257,10 +257,10 @@ static bool leaves_nothing(struct ph_hub *hub, struct ph_entry *entry, uint16_t 
     if ((leaves || ph_super_waits(ph_entry_child(entry))) &&
         !ph_super_keeps_state(ph_entry_child(entry)))
         ph_super_handle(hub, ph_entry_child(entry), &call);
-    else if (entry->left_not && ph_move_is_last(hub, entry, owner))
-        stop_abandoned(hub, entry); /* no node keeps it: it ends with this node */
-    else
+    else if (!entry->left_not || !ph_move_is_last(hub, entry, owner))
         return false;
+    else if (hub->stopping) /* no node keeps it: it ends with this node, or holds a `leave` up */
+        stop_abandoned(hub, entry);
     return true;
 }
 
@@ -407,6 +407,7 @@ void ph_cluster_reconcile_fully(struct ph_hub *hub, struct ph_entry *entry)
         ph_cluster_push_again(hub, entry);
     if (cluster->mixed)
         ph_cluster_disown(hub, entry);
+    entry->left_not &= cluster->leaving;
     drop_void(hub, entry);
     if (ph_entry_has_rare(entry)) {
         ph_labels_review(hub, entry);

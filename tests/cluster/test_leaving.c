@@ -399,6 +399,25 @@ static void leave_is_refused_if_a_child_keeps_coming_back(void **state)
     fc_destroy(c);
 }
 
+/* The other node cannot run the child, and has refused to keep it. A later leave asks again. */
+static void leave_stops_no_child_that_nobody_keeps(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, MAJORITY " shutdown.timeout=5s");
+    c->nodes[1]->fails_all = true;
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "p", "args=program"), 5000), 0);
+    assert_int_not_equal(fc_wait(c, fc_pin(c, 0, "p", "n2"), 5000), 0);
+    fc_settle(c);
+    uint64_t starts = c->nodes[0]->starts;
+    ph_directory_find_rcu(c->nodes[0]->directory, "p", 1)->left_not = true;
+    assert_int_equal(fc_wait(c, fc_leave(c, 0), 10000), PH_EREFUSED);
+    assert_int_equal(fc_where(c, "p"), 0);
+    assert_int_equal(c->nodes[0]->starts, starts);
+    fc_settle(c);
+    assert_int_equal(fc_wait(c, fc_leave(c, 0), 4000), 0);
+    fc_destroy(c);
+}
+
 /* At one child a second it takes longer than shutdown.timeout. */
 static void leave_goes_on_while_children_go(void **state)
 {
@@ -513,6 +532,7 @@ int main(void)
         cmocka_unit_test(leave_counts_what_it_hands_over),
         cmocka_unit_test(leave_is_refused_if_the_others_are_drained),
         cmocka_unit_test(leave_is_refused_if_a_child_keeps_coming_back),
+        cmocka_unit_test(leave_stops_no_child_that_nobody_keeps),
         cmocka_unit_test(leave_goes_on_while_children_go),
         cmocka_unit_test(last_two_nodes_do_not_both_leave),
         cmocka_unit_test(node_that_has_left_rolls_nothing_back),
