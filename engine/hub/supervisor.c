@@ -411,10 +411,12 @@ static void starting_altered(struct ph_hub *hub, struct ph_child *child, struct 
         supervision->next_spec = call->spec;
         call->spec = NULL;
     }
-    if (!hub->fenced)
-        ph_super_start_instance(hub, child);
-    else
+    if (hub->fenced) {
         ph_super_lose_place(hub, child);
+        return;
+    }
+    ph_super_start_instance(hub, child);
+    hub->watch->changed(hub, child); /* its epoch has changed, not its state */
 }
 
 static void running_down(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
