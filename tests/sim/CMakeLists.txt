@@ -1,6 +1,7 @@
 # prochub-sim. rcu.c takes the place of engine/base/rcu.c: the linker finds it first.
 add_executable(prochub-sim
   ../lib/ballast.c
+  alter.c
   bounds.c
   checks.c
   children.c

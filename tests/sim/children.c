@@ -605,6 +605,15 @@ static void merge_child(struct ph_child *child, struct ph_saved_state *saved_sta
         later(tail->now, MERGES, work_us(tail->now->node->sim));
 }
 
+static void update_child(struct ph_child *child)
+{
+    struct sim_instance *now = ((struct tail *)ph_child_tail(child))->now;
+    if (!now)
+        return;
+    ph_spec_put(now->spec);
+    now->spec = ph_spec_get(ph_spec_asked(ph_child_spec_rcu(child)));
+}
+
 static int kind_order(struct ph_child *child, struct ph_order *order)
 {
     struct sim_hub *hub = ph_container_of(child->host, struct sim_hub, hub.child_host);
@@ -637,8 +646,10 @@ static int kind_order(struct ph_child *child, struct ph_order *order)
     case PH_ORDER_MERGE:
         merge_child(child, order->saved_state);
         break;
-    case PH_ORDER_RENEW:
     case PH_ORDER_UPDATE:
+        update_child(child);
+        break;
+    case PH_ORDER_RENEW:
     case PH_ORDER_UNLOAD:
     case PH_ORDER_SIGNAL:
         break;
@@ -666,7 +677,7 @@ static int service_order(struct ph_child *child, struct ph_order *order)
         sim_check_held(tail->now);
         const struct ph_transfer *move = ph_entry_move(ph_child_entry(child));
         tail->now->saving = true;
-        tail->now->hands_over = move && !move->idle;
+        tail->now->move = move && !move->idle ? move->number : 0;
         end_later(tail->now, false);
     }
     return 0;

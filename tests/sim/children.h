@@ -26,8 +26,8 @@ struct sim_instance {
     uint64_t turn;  /* of a job with `every=`: the time that it runs for */
     bool completed; /* a job that has ended well, by itself */
     bool up, stopping, saving, killed, ended, like_process;
-    bool by_move;    /* it began on the target of a move */
-    bool hands_over; /* a service that ends for a move, which began while it ran */
+    bool by_move;  /* it began on the target of a move */
+    uint64_t move; /* of a service: number of the move that began while it ran, and ends it */
     bool standby;
     bool replica; /* until it is promoted; for the checks it stands by, also if it is active */
     bool works;   /* it began as an active replica */

@@ -3,6 +3,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "tests/sim/alter.h"
 #include "tests/sim/children.h"
 
 /* The end of a lease, for instances that are like processes: their keeper ends them by itself, also
@@ -50,8 +51,16 @@ static void exec_lease(void *context, uint64_t until_ms)
     sim_at(hub->node->sim, sim_when(hub->node, until_ms), &lease->item);
 }
 
+static void exec_hook(void *hub, const struct ph_hook_request *request)
+{
+    if (request->alter)
+        sim_alter_ask(hub, request);
+    else
+        sim_recovery_ask(hub, request);
+}
+
 const struct ph_exec_port sim_exec_port = {
     .look = sim_look,
     .lease = exec_lease,
-    .hook = sim_recovery_ask,
+    .hook = exec_hook,
 };

@@ -275,6 +275,8 @@ void sim_check_answered(struct sim_hub *hub, uint64_t number, int code)
     }
     if (code == PH_ECONNECTION && hub->hub.cluster->away) /* `leave` does not wait for replies */
         return;
+    if (code == PH_ESTOPPING && sim_has(&sim->config, SIM_ALTER)) /* stopped without an instance */
+        return;
     /* What this very step has written counts, too. */
     bool same = ph_version_compare(sim_version_of(hub, message->id), newest) == 0;
     if (code && same && is_owed(sim->oracle, message))

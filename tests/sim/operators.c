@@ -5,6 +5,8 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/base/error.h"
+#include "engine/spec/spec.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/workload.h"
 
@@ -56,6 +58,25 @@ static struct ph_event *replace(struct sim_hub *hub)
     event->start.kind = &sim_kind;
     event->start.options.if_exists = PH_IF_EXISTS_REPLACE;
     event->start.options.rollback = draw(hub, 2);
+    return event;
+}
+
+/* A line of a configuration. Most edits change only how a child is kept, which restarts none. */
+static struct ph_event *reload(struct sim_hub *hub)
+{
+    unsigned id = (unsigned)draw(hub, hub->node->sim->config.ids);
+    uint64_t children = (uint64_t)!sim_workload_waits_for(hub, id) << id;
+    struct ph_event *event = sim_workload_for_many(hub, PH_EVENT_START, children);
+    struct ph_error error = {0};
+    event->start.ids = ids_of(children);
+    event->start.spec = sim_workload_spec(hub->node->sim, id);
+    event->start.spec->configured = true;
+    const char *key = event->start.spec->module ? "args" : "env.EDITED";
+    int rc = draw(hub, 4) ? 0 : ph_spec_set(event->start.spec, key, "yes", &error);
+    ph_assert(rc == 0);
+    event->start.kind = sim_kind_of(event->start.spec);
+    event->start.options.if_exists = PH_IF_EXISTS_KEEP;
+    event->start.options.force = draw(hub, 2);
     return event;
 }
 
@@ -162,9 +183,9 @@ static struct ph_event *set_any(struct sim_hub *hub)
 void sim_operate(struct sim_hub *hub)
 {
     static struct ph_event *(*const requests[])(struct sim_hub *) = {
-        replace,           start_again, stop,    restart,        forget,
-        send_signal,       migrate,     migrate, retry_or_abort, pause_or_resume,
-        drain_by_deadline, set_any,
+        reload,  reload,         reload,          replace,           start_again,
+        stop,    restart,        forget,          send_signal,       migrate,
+        migrate, retry_or_abort, pause_or_resume, drain_by_deadline, set_any,
     };
     sim_post(hub, requests[draw(hub, PH_COUNT_OF(requests))](hub));
 }

@@ -1,6 +1,6 @@
 /*
  * The world `operators`: the requests that workload.c does not make. They are for several children
- * at once, steer moves, or change options of the running hub.
+ * at once, are lines of a configuration, steer moves, or change options of the running hub.
  */
 #ifndef PH_TESTS_SIM_OPERATORS_H
 #define PH_TESTS_SIM_OPERATORS_H

@@ -284,7 +284,7 @@ static bool check_child(void *arg, struct ph_child *child)
     if (!ph_queue_is_empty((struct ph_queue *)(uintptr_t)&hub->inbox) || hub->batch)
         return true; /* it may be about to hear of its end */
     const struct sim_instance *instance = instance_of(hub, child);
-    EXPECT(hub, instance || (state != PH_STATE_STARTING && state != PH_STATE_RUNNING),
+    EXPECT(hub, instance || (!ph_super_is_coming_up(child) && state != PH_STATE_RUNNING),
            "%s has %s as %s, and nothing runs", hub->node->name, child->id, ph_state_name(state));
     EXPECT(hub, !instance || state != PH_STATE_RUNNING || instance->up || instance->replica,
            "%s has %s as running, and it has not come up", hub->node->name, child->id);

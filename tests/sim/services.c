@@ -59,26 +59,22 @@ bool sim_may_hand_on(const struct sim *sim, const struct ph_spec *spec)
 
 /* ---- Moves without a state ------------------------------------------------------------------- */
 
-/* The latest instance of that epoch, if it has ended for a move. */
-static const struct sim_instance *moved_out(const struct sim_instance *heir, const char *node,
-                                            uint64_t epoch)
+static bool is_moved_by(const struct sim_instance *at, const struct sim_instance *heir)
 {
-    for (const struct sim_instance *at = heir->next; at; at = at->next)
-        if (at->id == heir->id && at->epoch == epoch && strcmp(at->node->name, node) == 0)
-            return at->hands_over && !at->stopping ? at : NULL;
-    return NULL;
+    const struct ph_transfer *move = ph_entry_move(ph_child_entry(heir->child));
+    if (!move) /* it has failed */
+        return at->hub && at->child == heir->child && at->instance + 1 == heir->instance;
+    const char *source = heir->hub->hub.cluster->members[move->member]->info.name;
+    return heir->instance == 1 && at->move == move->number && at->epoch == move->epoch &&
+           strcmp(at->node->name, source) == 0;
 }
 
 const struct sim_instance *sim_forerunner_of(const struct sim_instance *instance)
 {
-    const struct ph_transfer *move = ph_entry_move(ph_child_entry(instance->child));
-    const struct sim_instance *last =
-        instance->node->sim->oracle->acting[instance->id][instance->node->index];
-    if (move && move->incoming && instance->instance == 1)
-        return moved_out(instance, instance->hub->hub.cluster->members[move->member]->info.name,
-                         move->epoch);
-    bool returns = last && last->hub && instance->instance > 1 && last->child == instance->child;
-    return returns ? moved_out(instance, last->node->name, last->epoch) : NULL;
+    for (const struct sim_instance *at = instance->next; at; at = at->next)
+        if (at->id == instance->id && at->move && !at->stopping && is_moved_by(at, instance))
+            return at;
+    return NULL;
 }
 
 /* ---- The order ------------------------------------------------------------------------------- */
@@ -114,9 +110,9 @@ void sim_check_needs(const struct sim_instance *instance)
     if (!needed || !sim_is_quiet(sim) || ph_entry_spec_rcu(needed)->every)
         return;
     const struct sim_asked *asked = sim->oracle->asked;
-    if (instance->by_move &&
+    if ((instance->by_move || sim_has(&sim->config, SIM_ALTER)) &&
         asked[sim_id_of(after)].last_us + LATELY_US > asked[instance->id].last_us)
-        return; /* its source may not have known the other one yet */
+        return; /* the other one may not have been wanted yet when this one was launched */
     uint64_t lately_us = sim->now_us > LATELY_US ? sim->now_us - LATELY_US : 0;
     if (!has_existed(instance, sim_id_of(after), lately_us, true) &&
         !has_existed(instance, instance->id, lately_us, false))

@@ -13,13 +13,12 @@
  * may be pending. Some seeds heal only a core that holds a quorum and leave the rest broken for
  * good.
  *
- *   world.c     time, nodes, hubs, the loop        network.c  the wire and its faults
- *   children.c  children that do as they are told  workload.c requests from all nodes
- *   faults.c    crashes, pauses, cuts, returns     checks.c   what must hold after every step
- *   settle.c    what must hold in the end          report.c   hash, narrative, failure
- *   disks.c     what nodes keep, and lose          strategies.c worlds with other strategies
- *   logs.c, groups.c, mail.c, recount.c, healthy.c parts of the checks, see checks.h
- *   handover.c, strike.c                           instead of drawn faults, see handover.h
+ *   world.c     time, nodes, hubs, the loop         network.c   the wire and its faults
+ *   children.c  children that do as they are told   workload.c  requests from all nodes
+ *   faults.c    crashes, pauses, cuts, returns      checks.h    what must hold after every step
+ *   settle.c    what must hold in the end           report.c    hash, narrative, failure
+ *   disks.c     what nodes keep, and lose           handover.h  instead of drawn faults
+ *   config.h    the worlds; most have a file of their name
  */
 #ifndef PH_TESTS_SIM_SIM_H
 #define PH_TESTS_SIM_SIM_H
@@ -71,6 +70,7 @@ struct sim_hub {
     _Atomic uint64_t restart_slot_us;
     struct ph_traits traits;
     struct sim_recovery recovery;
+    struct ph_spec *altered; /* what its alter hook was last asked about, or NULL; referenced */
     bool in_batch;     /* it has not emptied its outbox since its last step: the world `busy` */
     bool goes_on;      /* more from the links follows in this tick */
     bool handles_exit; /* the present step is about the end of an instance */
