@@ -48,9 +48,8 @@ struct ph_fit {
 bool ph_fit_hands_on(struct ph_hub *, struct ph_child *, struct ph_exit *, uint64_t generation_ms);
 /* This node has given up the child after too many restarts. Returns true if another node has not:
  * then that one tries next. The announcement stands for a day, or until the intent changes or no
- * node is left to try, because
- * this node could find out that it can run the child again only by another crash, and an instance
- * that runs elsewhere is not stopped for that. */
+ * node is left to try, because this node could find out that it can run the child again only by
+ * another crash, and an instance that runs elsewhere is not stopped for that. */
 bool ph_fit_gives_up(struct ph_hub *, struct ph_child *, const char *why);
 /* The instance here could not start. Was it the first one of its intent, on any node? */
 bool ph_fit_never_ran(struct ph_hub *, const struct ph_child *);
