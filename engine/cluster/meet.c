@@ -49,7 +49,7 @@ static uint64_t hellos_due_ms(const struct ph_hub *hub)
 static bool has_met(struct ph_hub *hub, bool over)
 {
     if (hub->cluster->in_view < 2)
-        return over && !anyone_answers(hub);
+        return over && (hub->cluster->meets_again || !anyone_answers(hub));
     if (over || anyone_is_established(hub))
         return true;
     uint64_t due_ms = hellos_due_ms(hub);
@@ -63,9 +63,11 @@ bool ph_cluster_is_to_meet(const struct ph_hub *hub)
     return hub->cluster && !hub->cluster->met;
 }
 
+/* This wait ends at its deadline in any case, because the node may have children to look after. */
 void ph_cluster_meet_again(struct ph_hub *hub)
 {
     hub->cluster->met = false;
+    hub->cluster->meets_again = true;
     hub->cluster->meets_until_ms = hub->now_ms + PH_JOURNAL_AWAIT * hub->cluster->dead_after_ms;
     ph_due_at_end(hub->cluster, PH_DUE_REVIEW);
 }

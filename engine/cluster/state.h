@@ -50,8 +50,8 @@ struct ph_cluster {
     uint16_t by_peer[PH_MEMBERS_MAX];
 
     /* By meet.c: */
-    /* It has met the other nodes, or there are none; the wait was reported. */
-    bool met, meeting_told;
+    /* It has met the other nodes, or there are none; the wait was reported; it follows a leave. */
+    bool met, meeting_told, meets_again;
     uint64_t meets_until_ms; /* end of the wait for other nodes; 0: it starts alone */
 
     /* By membership.c, decide.c, members.c, due.c: the view. */

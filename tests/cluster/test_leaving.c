@@ -510,6 +510,22 @@ static void start_right_after_a_join_finds_its_child(void **state)
     fc_destroy(c);
 }
 
+/* It reaches only one of the others, so it stays out of their view. */
+static void node_that_cannot_join_again_answers_requests(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, MAJORITY);
+    assert_int_equal(fc_wait(c, fc_leave(c, 2), 5000), 0);
+    fc_run(c, 20000);
+    fc_start(c, 2, "own");
+    fc_cut(c, 2, 1);
+    fc_cut(c, 1, 2);
+    assert_int_equal(fc_wait(c, fc_join(c, 2), 1000), 0);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 2), "own"), 10000), 0);
+    assert_int_equal(fc_members(c, 2)->in_view, 1);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -538,6 +554,7 @@ int main(void)
         cmocka_unit_test(node_that_has_left_rolls_nothing_back),
         cmocka_unit_test(node_that_has_left_starts_no_rest),
         cmocka_unit_test(start_right_after_a_join_finds_its_child),
+        cmocka_unit_test(node_that_cannot_join_again_answers_requests),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
