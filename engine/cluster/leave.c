@@ -132,15 +132,24 @@ static void finish_leave(struct ph_hub *hub)
     ph_cluster_scan(hub);
 }
 
+/* Is a child on its way out, or will it be once it has stopped? */
+static bool is_handing_over(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    return cluster->moves_out || cluster->waiting.count || cluster->dirty.count ||
+           cluster->scanning || hub->snapshot.by_state[PH_STATE_STOPPING];
+}
+
 /* All other nodes are drained, lost or leaving, too; or the children that are left keep coming
  * back. A hub that ends would stop them, but this one would wait for ever. */
 static bool is_stuck(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    if (!cluster->leave_asked || hub->stopping || hub->fenced || !hub->snapshot.children)
+    if (!cluster->leave_asked || hub->stopping || hub->fenced ||
+        hub->snapshot.children == hub->snapshot.by_state[PH_STATE_STOPPING])
         return false;
     return !ph_members_rcu(hub)->owners.count ||
-           (!cluster->moves_out &&
+           (!is_handing_over(hub) &&
             hub->now_ms >= cluster->leave_ms + hub->options.shutdown_timeout_ms);
 }
 

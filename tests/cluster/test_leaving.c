@@ -418,17 +418,36 @@ static void leave_stops_no_child_that_nobody_keeps(void **state)
     fc_destroy(c);
 }
 
-/* At one child a second it takes longer than shutdown.timeout. */
+/* A single move takes longer than shutdown.timeout: it waits for its turn. */
 static void leave_goes_on_while_children_go(void **state)
 {
     (void)state;
-    struct fake_cluster *c = fc_create_settled(2, MAJORITY " shutdown.timeout=3s move.rate=1");
+    struct fake_cluster *c = fc_create_settled(2, MAJORITY " shutdown.timeout=500ms move.rate=1");
     fc_start(c, 0, "a-[1..30]");
     fc_settle(c);
     struct ph_op *leave = fc_leave(c, 0);
     assert_int_equal(fc_wait(c, leave, 6000), 1);
     assert_int_equal(fc_wait(c, leave, 60000), 0);
     fc_destroy(c);
+}
+
+/* It needs no other node, so it does not matter whether that one is drained. */
+static void leave_waits_for_a_slow_stop(void **state)
+{
+    (void)state;
+    for (int drained = 0; drained < 2; drained++) {
+        struct fake_cluster *c = fc_create_settled(2, MAJORITY " shutdown.timeout=1s");
+        char id[16];
+        fc_start_one(c, id);
+        assert_int_equal(fc_wait(c, fc_drain(c, 0, "n2", drained), 1000), 0);
+        c->nodes[0]->lingers = true;
+        fake_stop(fc_hub(c, 0), id);
+        struct ph_op *leave = fc_leave(c, 0);
+        assert_int_equal(fc_wait(c, leave, 3000), 1);
+        fc_exit(c, 0, id, 0);
+        assert_int_equal(fc_wait(c, leave, 5000), 0);
+        fc_destroy(c);
+    }
 }
 
 /* Neither waits for the other, and no child is lost. */
@@ -550,6 +569,7 @@ int main(void)
         cmocka_unit_test(leave_is_refused_if_a_child_keeps_coming_back),
         cmocka_unit_test(leave_stops_no_child_that_nobody_keeps),
         cmocka_unit_test(leave_goes_on_while_children_go),
+        cmocka_unit_test(leave_waits_for_a_slow_stop),
         cmocka_unit_test(last_two_nodes_do_not_both_leave),
         cmocka_unit_test(node_that_has_left_rolls_nothing_back),
         cmocka_unit_test(node_that_has_left_starts_no_rest),
