@@ -6,7 +6,8 @@
  * the hash of its id.
  *
  * Bounded: PH_FAILED_JOB_SLOTS settings. A job may use two of them, and displaces the older failure
- * if both are taken. The hub's actor only, inside a step.
+ * if both are taken, or one for which another node takes the slot at the same time. The hub's actor
+ * only, inside a step.
  */
 #ifndef PH_ENGINE_CLUSTER_FAILED_JOBS_H
 #define PH_ENGINE_CLUSTER_FAILED_JOBS_H
