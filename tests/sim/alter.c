@@ -1,12 +1,10 @@
 #include "tests/sim/alter.h"
 
-#include <stdio.h>
-
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
-#include "engine/base/op.h"
 #include "engine/spec/spec.h"
+#include "tests/sim/workload.h"
 
 enum { TIMEOUT_MS = 1000 };
 
@@ -20,14 +18,8 @@ struct answer {
 void sim_alter_begin(struct sim_hub *hub)
 {
     struct sim *sim = hub->node->sim;
-    if (!sim_has(&sim->config, SIM_ALTER) || sim_chance(&sim->hooks, 250))
-        return;
-    struct ph_event *event = ph_event_create(PH_EVENT_HOOK_ADD);
-    snprintf(event->hook.hook, sizeof event->hook.hook, "child_data_alter");
-    event->hook.timeout_ms = TIMEOUT_MS;
-    event->op = ph_op_create();
-    ph_op_put(event->op); /* nobody waits for it */
-    sim_post(hub, event);
+    if (sim_has(&sim->config, SIM_ALTER) && !sim_chance(&sim->hooks, 250))
+        sim_workload_add_hook(hub, "child_data_alter", TIMEOUT_MS);
 }
 
 static void answer(struct sim *sim, struct sim_item *item)

@@ -11,14 +11,14 @@
 struct lease {
     struct sim_item item; /* first */
     struct sim_node *node;
-    uint64_t generation;
+    uint64_t life;
 };
 
 static void end_lease(struct sim *sim, struct sim_item *item)
 {
     struct lease *lease = ph_container_of(item, struct lease, item);
     struct sim_hub *hub = lease->node->hub;
-    if (!hub || hub->life != lease->generation) {
+    if (!hub || hub->life != lease->life) {
         ph_free(lease);
         return;
     }
@@ -46,7 +46,7 @@ static void exec_lease(void *context, uint64_t until_ms)
     struct lease *lease = ph_alloc(sizeof *lease);
     lease->item.act = end_lease;
     lease->node = hub->node;
-    lease->generation = hub->life;
+    lease->life = hub->life;
     hub->lease_watched = true;
     sim_at(hub->node->sim, sim_when(hub->node, until_ms), &lease->item);
 }

@@ -1,16 +1,15 @@
 #include "tests/sim/recovery.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
-#include "engine/base/op.h"
 #include "engine/cluster/move.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/report.h"
+#include "tests/sim/workload.h"
 
 enum { HANDLER_TIMEOUT_MS = 2000 };
 enum { RELEASED_US = 200 * 1000 }; /* so long after the end of a hold a child may still wait */
@@ -25,16 +24,6 @@ struct news {
     uint64_t handler; /* that answers; 0: `count` handlers are added */
     unsigned count;
 };
-
-static void add_handler(struct sim_hub *hub)
-{
-    struct ph_event *event = ph_event_create(PH_EVENT_HOOK_ADD);
-    snprintf(event->hook.hook, sizeof event->hook.hook, "pre_recovery");
-    event->hook.timeout_ms = HANDLER_TIMEOUT_MS;
-    event->op = ph_op_create();
-    ph_op_put(event->op); /* nobody waits for it */
-    sim_post(hub, event);
-}
 
 static void answer(struct sim_hub *hub, uint64_t handler)
 {
@@ -63,7 +52,7 @@ static void arrive(struct sim *sim, struct sim_item *item)
     if (lives && news->handler)
         answer(hub, news->handler);
     for (unsigned i = 0; lives && i < news->count; i++)
-        add_handler(hub);
+        sim_workload_add_hook(hub, "pre_recovery", HANDLER_TIMEOUT_MS);
     ph_free(news);
 }
 

@@ -64,5 +64,7 @@ bool sim_workload_is_promising(const struct sim_hub *);
 
 /* Locks the hub's gate for all that can be held. */
 void sim_workload_lock(struct sim_hub *, uint64_t for_ms);
+/* Adds a handler to that hook. Its calls come to sim_exec_port. */
+void sim_workload_add_hook(struct sim_hub *, const char *hook, uint64_t timeout_ms);
 
 #endif
