@@ -397,13 +397,14 @@ static void a_dumb_terminal_gets_lines(void **state)
     open_with(vt, "TERM=dumb", "LANG=C.UTF-8", NULL);
     vt_await(vt, "prochub>");
     vt_send(vt, "start x module=echo\n");
-    vt_await(vt, "changed");
+    /* The terminal echoes at once: what is typed before the prompt would stand before it. */
+    vt_await(vt, "changed  1\nsame     0\nfailed   []\nprochub>");
     vt_send(vt, "count\n");
-    vt_await(vt, "\n1\n");
+    vt_await(vt, "prochub> count\n1\nprochub>");
     vt_send(vt, "stop all\n");
     vt_await(vt, "Type yes to run it:");
     vt_send(vt, "no\n");
-    vt_await(vt, "canceled: nothing was done");
+    vt_await(vt, "canceled: nothing was done\nprochub>");
     vt_send(vt, "exit 3\n");
     vt_await(vt, "This ends the node and its 1 child.");
     vt_send(vt, "yes\n");
