@@ -27,6 +27,7 @@ struct ph_directory *ph_directory_create(struct ph_registry *registry)
     directory->registry = registry;
     directory->table = ph_registry_table(registry);
     directory->slabs = ph_slabs_create();
+    CDS_INIT_LIST_HEAD(&directory->failures);
     return directory;
 }
 
@@ -353,7 +354,7 @@ static void take_want(struct ph_directory *directory, struct ph_entry *entry,
     directory->has_order |= wanted && wanted->after;
     uint64_t setting = wanted ? 0 : intent->setting;
     if (setting != ph_entry_setting(entry))
-        atomic_store_explicit(&ph_entry_edit(entry)->setting, setting, memory_order_relaxed);
+        ph_directory_set_setting(directory, entry, setting);
     add(&directory->wanted, (wanted != NULL) - (before != NULL));
 }
 

@@ -42,6 +42,8 @@ struct ph_directory {
     uint64_t touched; /* entries looked at so far */
     uint32_t round[PH_MEMBERS_MAX], valid_from[PH_MEMBERS_MAX];
     struct ph_fifo tombstones;
+    struct cds_list_head failures; /* see failure_list.h */
+    size_t failure_count;
     struct ph_terms *terms[PH_TERMS_CACHED]; /* those that were used lately */
     struct garbage *garbage;
     uint32_t graces_begun;        /* numbers the grace periods of the garbage */
@@ -88,6 +90,9 @@ void ph_directory_discard(struct ph_directory *, void *memory, void (*release)(v
 void ph_directory_discard_spec(struct ph_directory *, struct ph_spec *);
 /* The number of a grace period that begins at the end of this step. */
 uint32_t ph_directory_next_grace(struct ph_directory *);
+
+/* directory_failures.c. The only way to change the value of a setting. */
+void ph_directory_set_setting(struct ph_directory *, struct ph_entry *, uint64_t setting);
 
 /* directory_terms.c. The entry gets terms that are equal to these, which are borrowed. */
 void ph_directory_set_terms(struct ph_directory *, struct ph_entry *, const struct ph_terms *);

@@ -131,6 +131,9 @@ static inline uint64_t ph_entry_hash(const struct ph_entry *entry)
     return ph_name_hash(entry->id, entry->id_length);
 }
 
+/* The id of a setting about a child begins with this; marks.c has the reason. */
+#define PH_MARK_SETTING "drain :mark "
+
 static inline uint64_t ph_entry_setting(const struct ph_entry *entry)
 {
     return atomic_load_explicit(&ph_entry_rare(entry)->setting, memory_order_relaxed);

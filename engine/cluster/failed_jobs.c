@@ -1,62 +1,48 @@
-/* The value of a setting is the hash of its job, or 0. See failed_jobs.h. */
+/* See failed_jobs.h. */
 #include "engine/cluster/failed_jobs.h"
 
+#include "engine/cluster/failure_list.h"
 #include "engine/cluster/inside.h"
 
-#define NAME PH_MARK_SETTING "failed.000"
+/* More than a new failure adds, since nodes that write at the same time drop the same ones. */
+enum { DROPPED_AT_ONCE = 2 };
 
-enum { CHOICES = 2, DIGITS = 3 };
-_Static_assert(PH_FAILED_JOB_SLOTS == 1 << 4 * DIGITS, "the digits name every slot");
-
-struct slot {
-    char name[sizeof NAME];
-    uint64_t hash, clock; /* 0: it is free */
-};
-
-/* Without printf, since each stop of a child comes here. */
-static struct slot slot_of(const struct ph_hub *hub, uint64_t hash, unsigned choice)
+static struct ph_entry *find(const struct ph_hub *hub, uint64_t hash)
 {
-    struct slot slot = {.name = NAME};
-    for (unsigned i = 0; i < DIGITS; i++)
-        slot.name[sizeof NAME - 2 - i] = "0123456789abcdef"[hash >> 4 * (DIGITS * choice + i) & 15];
-    const struct ph_entry *entry =
-        ph_directory_find_rcu(hub->directory, slot.name, sizeof NAME - 1);
-    slot.hash = entry ? ph_entry_setting(entry) : 0;
-    slot.clock = slot.hash ? entry->clock : 0;
-    return slot;
-}
-
-static void set(struct ph_hub *hub, const struct slot *slot, uint64_t hash)
-{
-    struct ph_entry *entry = ph_directory_make(hub->directory, slot->name, sizeof NAME - 1);
-    if (entry) /* else the directory is full */
-        ph_cluster_want(hub, entry, NULL, hash);
+    struct ph_failure_id id = ph_failure_id_of(hash);
+    return ph_directory_find_rcu(hub->directory, id.text, PH_FAILURE_ID_LENGTH);
 }
 
 bool ph_failed_jobs_has(struct ph_hub *hub, uint64_t hash)
 {
-    return slot_of(hub, hash, 0).hash == hash || slot_of(hub, hash, 1).hash == hash;
+    if (!ph_directory_failures(hub->directory))
+        return false;
+    const struct ph_entry *entry = find(hub, hash);
+    return entry && ph_entry_setting(entry);
+}
+
+static void drop(struct ph_hub *hub, uint64_t hash)
+{
+    ph_cluster_want(hub, find(hub, hash), NULL, 0);
 }
 
 /* A failure that is known is written again, because another node may be dropping it. */
 static void add(struct ph_hub *hub, uint64_t hash)
 {
-    struct slot first = slot_of(hub, hash, 0), second = slot_of(hub, hash, 1);
-    bool takes_second = second.hash == hash || (first.hash != hash && second.clock < first.clock);
-    set(hub, takes_second ? &second : &first, hash);
-}
-
-/* Two nodes may have chosen different slots at the same time. */
-static void drop(struct ph_hub *hub, uint64_t hash)
-{
-    for (unsigned choice = 0; choice < CHOICES; choice++) {
-        struct slot slot = slot_of(hub, hash, choice);
-        if (slot.hash == hash)
-            set(hub, &slot, 0);
-    }
+    struct ph_directory *directory = hub->directory;
+    struct ph_failure_id id = ph_failure_id_of(hash);
+    struct ph_entry *entry = ph_directory_make(directory, id.text, PH_FAILURE_ID_LENGTH);
+    if (entry) /* else the directory is full */
+        ph_cluster_want(hub, entry, NULL, hash);
+    for (unsigned i = 0; i < DROPPED_AT_ONCE; i++)
+        if (ph_directory_failures(directory) > PH_FAILED_JOBS_SHARED)
+            drop(hub, ph_directory_oldest_failure(directory));
 }
 
 void ph_failed_jobs_note(struct ph_hub *hub, uint64_t hash, bool failed)
 {
-    (failed ? add : drop)(hub, hash);
+    if (failed)
+        add(hub, hash);
+    else if (ph_failed_jobs_has(hub, hash))
+        drop(hub, hash);
 }

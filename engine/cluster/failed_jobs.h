@@ -5,9 +5,8 @@
  * marks.c: all members and their disks have it, and older versions pass it on. A job is known by
  * the hash of its id.
  *
- * Bounded: PH_FAILED_JOB_SLOTS settings. A job may use two of them, and displaces the older failure
- * if both are taken, or one for which another node takes the slot at the same time. The hub's actor
- * only, inside a step.
+ * Bounded: a node that notes a failure and then knows more than PH_FAILED_JOBS_SHARED drops those
+ * that it has known longest. The hub's actor only, inside a step.
  */
 #ifndef PH_ENGINE_CLUSTER_FAILED_JOBS_H
 #define PH_ENGINE_CLUSTER_FAILED_JOBS_H
@@ -17,7 +16,7 @@
 
 struct ph_hub;
 
-enum { PH_FAILED_JOB_SLOTS = 4096 };
+enum { PH_FAILED_JOBS_SHARED = 4096 };
 
 bool ph_failed_jobs_has(struct ph_hub *, uint64_t hash);
 void ph_failed_jobs_note(struct ph_hub *, uint64_t hash, bool failed);

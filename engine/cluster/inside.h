@@ -103,8 +103,6 @@ uint64_t ph_marks_get(struct ph_hub *, const struct ph_child *);
 void ph_marks_set(struct ph_hub *, const struct ph_child *, uint64_t mark);
 /* The child with that spec is not wanted any more, or is no such job from now on. */
 void ph_marks_forget(struct ph_hub *, const struct ph_entry *, const struct ph_spec *);
-/* The id of their settings begins with this. */
-#define PH_MARK_SETTING "drain :mark "
 
 /* ---- sync.c ---------------------------------------------------------------------------------- */
 

@@ -8,6 +8,7 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <urcu/list.h>
 
 /* A new field must also be named in ph_rare_is_empty. */
 struct ph_rare {
@@ -16,6 +17,9 @@ struct ph_rare {
     _Atomic(struct ph_unfit *) unfits; /* list of nodes that cannot run it */
     /* Value of a hub-wide setting such as a drain, which is an entry without a child. */
     _Atomic uint64_t setting;
+
+    /* By directory_failures.c, for the hub's actor. */
+    struct cds_list_head failure; /* with the `setting` of a failed job: see failure_list.h */
 
     /* By directory_replicas.c. Written by the hub's actor, read by any thread. */
     _Atomic(struct ph_replica *) replicas;

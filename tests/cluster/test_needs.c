@@ -189,19 +189,51 @@ static void forget_ends_the_failure_of_a_job(void **state)
     fc_run_until_at(c, app, 1);
 }
 
-/* Ten times as many jobs fail as there are settings for them. The latest ones are known. */
+/* The nodes take turns. None hears of the others' failures before it has noted all its own. */
+static void fail_at_once(struct fake_cluster *c, uint64_t first, uint64_t count)
+{
+    for (uint64_t job = first; job < first + count; job++)
+        ph_failed_jobs_note(&fc_hub(c, (unsigned)(job % 3))->hub, ph_mix(job, 1), true);
+    fc_run(c, 2000);
+}
+
+static uint64_t known_failures(struct fake_cluster *c, uint64_t first, uint64_t count)
+{
+    uint64_t known = 0;
+    for (uint64_t job = first; job < first + count; job++)
+        known += ph_failed_jobs_has(&fc_hub(c, 1)->hub, ph_mix(job, 1));
+    return known;
+}
+
+/* Up to the limit, whichever nodes note them. */
+static void jobs_that_fail_at_once_are_all_known(void **state)
+{
+    struct fake_cluster *c = *state;
+    fail_at_once(c, 1, PH_FAILED_JOBS_SHARED);
+    assert_int_equal(known_failures(c, 1, PH_FAILED_JOBS_SHARED), PH_FAILED_JOBS_SHARED);
+}
+
+/* A job that fails and runs again takes the place of one failure, however often it does. */
+static void job_that_keeps_failing_displaces_no_other(void **state)
+{
+    struct fake_cluster *c = *state;
+    fail_at_once(c, 1, 1);
+    for (unsigned run = 0; run < 4 * PH_FAILED_JOBS_SHARED; run++)
+        ph_failed_jobs_note(&fc_hub(c, 1)->hub, ph_mix(2, 1), run % 2);
+    assert_int_equal(known_failures(c, 1, 2), 2);
+}
+
+/* Ten times as many jobs fail as are kept. The latest ones are known, and nothing else remains. */
 static void failed_jobs_are_bounded(void **state)
 {
     struct fake_cluster *c = *state;
-    struct ph_hub *hub = &fc_hub(c, 0)->hub;
-    enum { JOBS = 10 * PH_FAILED_JOB_SLOTS };
-    uint64_t entries = ph_directory_entries(hub->directory);
-    for (uint64_t job = 1; job <= JOBS; job++)
-        ph_failed_jobs_note(hub, ph_mix(job, 1), true);
-    fc_settle(c);
-    assert_in_range(ph_directory_entries(hub->directory) - entries, 1, PH_FAILED_JOB_SLOTS);
-    for (uint64_t job = JOBS - 49; job <= JOBS; job++)
-        assert_true(ph_failed_jobs_has(&fc_hub(c, 1)->hub, ph_mix(job, 1)));
+    enum { KEPT = PH_FAILED_JOBS_SHARED, JOBS = 10 * KEPT, AT_ONCE = KEPT / 8 };
+    uint64_t entries = ph_directory_entries(c->nodes[1]->directory);
+    for (uint64_t first = 1; first <= JOBS; first += AT_ONCE)
+        fail_at_once(c, first, AT_ONCE);
+    fc_run(c, 180000);
+    assert_int_equal(known_failures(c, 1 + JOBS - KEPT + AT_ONCE, KEPT - AT_ONCE), KEPT - AT_ONCE);
+    assert_in_range(ph_directory_entries(c->nodes[1]->directory) - entries, KEPT, KEPT + AT_ONCE);
 }
 
 /* A start that replaces a running child by one that must wait is answered, too. */
@@ -419,6 +451,8 @@ int main(void)
         cmocka_unit_test(failed_job_holds_a_child_on_another_node),
         NEEDS_TEST(stop_ends_the_failure_of_a_job),
         NEEDS_TEST(forget_ends_the_failure_of_a_job),
+        NEEDS_TEST(jobs_that_fail_at_once_are_all_known),
+        NEEDS_TEST(job_that_keeps_failing_displaces_no_other),
         NEEDS_TEST(failed_jobs_are_bounded),
         cmocka_unit_test(order_holds_when_the_handover_is_given_up),
         NEEDS_TEST(child_goes_on_after_a_failed_move),
