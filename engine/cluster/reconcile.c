@@ -362,7 +362,7 @@ static void correct(struct ph_hub *hub, struct ph_entry *entry)
         stop_fenced(hub, entry);
     } else if (ph_merge_is_loser(entry)) {
         ph_merge_look(hub, entry);
-    } else if (cluster->abandoned) {
+    } else if (cluster->abandoned && !ph_entry_move(entry)) {
         stop_abandoned(hub, entry);
     } else if (!ph_entry_spec_rcu(entry)) {
         if (ph_entry_move(entry) && ph_entry_move(entry)->phase != PH_MOVE_SAVING)
