@@ -67,6 +67,8 @@ enum {
     PH_HEARTBEAT_HAS_LOG = 131072, /* it says how much of the receiver's log it has: see gossip.h */
     PH_HEARTBEAT_SAME_REACH = 262144,  /* it leaves out whom it reaches: see reach.h */
     PH_HEARTBEAT_LACKS_REACH = 524288, /* it asks whom the receiver reaches */
+    /* With LEAVING: it stays and takes children again if no other node takes its own. */
+    PH_HEARTBEAT_MAY_STAY = 1048576,
     /* The flags that decide which children the sender may start. */
     PH_HEARTBEAT_MINE = PH_HEARTBEAT_IN_VIEW | PH_HEARTBEAT_KNOWS | PH_HEARTBEAT_OWNS,
 };

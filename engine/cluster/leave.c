@@ -55,7 +55,7 @@ void ph_cluster_on_leave(struct ph_hub *hub, struct ph_event *event)
                          cluster && cluster->leaving ? "it is leaving already" : NULL);
         return;
     }
-    if (!ph_cluster_hand_over(hub)) {
+    if (hub->fenced) {
         ph_hub_finish_op(hub, op, PH_EREFUSED, "this node is partitioned: nobody takes over");
         return;
     }
@@ -63,6 +63,7 @@ void ph_cluster_on_leave(struct ph_hub *hub, struct ph_event *event)
     cluster->leave_placed = ph_directory_placed(cluster->directory, 0);
     cluster->leave_ms = hub->now_ms;
     cluster->leave_asked = true;
+    (void)ph_cluster_hand_over(hub);
 }
 
 bool ph_cluster_hand_over(struct ph_hub *hub)
@@ -145,8 +146,7 @@ static bool is_handing_over(const struct ph_hub *hub)
 static bool is_stuck(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    if (!cluster->leave_asked || hub->stopping || hub->fenced ||
-        hub->snapshot.children == hub->snapshot.by_state[PH_STATE_STOPPING])
+    if (!ph_cluster_may_stay(hub))
         return false;
     return !ph_members_rcu(hub)->owners.count ||
            (!is_handing_over(hub) &&
@@ -168,12 +168,24 @@ static void call_off(struct ph_hub *hub)
     cluster->leave_op = NULL;
 }
 
+/* Will a member call its leave off when it hears that this node ends, and take the children? */
+static bool has_heir_to_come(const struct ph_cluster *cluster)
+{
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        if (member->info.in_view && !member->info.draining &&
+            (member->flags & PH_HEARTBEAT_MAY_STAY))
+            return true;
+    }
+    return false;
+}
+
 /* All other nodes end as well, so no node can take the children: the scan stops them here. */
 static void abandon(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     if (!hub->stopping || !cluster->leaving || cluster->abandoned ||
-        ph_members_rcu(hub)->owners.count)
+        ph_members_rcu(hub)->owners.count || has_heir_to_come(cluster))
         return;
     cluster->abandoned = true;
     ph_cluster_scan(hub);

@@ -84,6 +84,14 @@ void ph_cluster_flush_full(struct ph_hub *);
 void ph_cluster_review_leave(struct ph_hub *); /* at the end of a step: has the last child gone? */
 void ph_cluster_has_left(struct ph_hub *);     /* all intents of the hub are deleted */
 
+/* Will this node call its `leave` off if no other one takes the children? Those that stop need no
+ * other node. */
+static inline bool ph_cluster_may_stay(const struct ph_hub *hub)
+{
+    return hub->cluster->leave_asked && !hub->stopping && !hub->fenced &&
+           hub->snapshot.children != hub->snapshot.by_state[PH_STATE_STOPPING];
+}
+
 /* ---- hello.c --------------------------------------------------------------------------------- */
 
 void ph_member_fini(struct ph_member *);

@@ -470,6 +470,68 @@ static void last_two_nodes_do_not_both_leave(void **state)
     }
 }
 
+/* n2 ends while n1 still hands a child over. That leave is called off, so the child of n2 has a
+ * node to go to. */
+static void node_that_ends_waits_for_a_leave_to_be_called_off(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    char id[16];
+    fc_wait(c, fc_pin(c, 0, fc_start_one(c, id), "n2"), 5000);
+    fc_start(c, 0, "lazy");
+    fc_wait(c, fc_pin(c, 0, "lazy", "n1"), 5000);
+    fc_settle(c);
+    c->nodes[0]->lazy = "lazy";
+    struct ph_op *leave = fc_leave(c, 0);
+    fc_run(c, 100);
+    assert_in_range(fc_end(c, 1), 0, 1000);
+    assert_int_equal(fc_wait(c, leave, 1000), PH_EREFUSED);
+    fc_run_until_at(c, id, 0);
+    assert_string_equal(fc_state(c, id), "born n1 n2 n1");
+    fc_destroy(c);
+}
+
+/* The other node has just taken the children when it ends, too, and needs long to stop them. */
+static void node_that_ends_sees_its_last_moves_arrive(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    fc_start(c, 0, "a-[1..20]");
+    fc_settle(c);
+    c->pipes[0][1].full = true; /* the rows of n1 come after its answers */
+    c->nodes[0]->lingers = true;
+    struct ph_op *end = fc_begin_end(c, 1);
+    fc_run(c, 10);
+    fc_begin_end(c, 0);
+    fc_run(c, 10);
+    c->pipes[0][1].full = false;
+    assert_int_equal(fc_wait(c, end, 1000), 0);
+    fc_destroy(c);
+}
+
+/* The node that leaves is drained, or ends, too: it will take no child, whatever it hears. */
+static void node_that_ends_waits_for_no_other_leave(void **state)
+{
+    (void)state;
+    for (int drained = 0; drained < 2; drained++) {
+        struct fake_cluster *c = fc_create_settled(2, "");
+        fc_start(c, 0, "a-[1..20]");
+        fc_settle(c);
+        c->nodes[0]->busy = c->nodes[0]->lingers = true;
+        fc_leave(c, 0);
+        if (drained)
+            fc_drain(c, 1, "n1", true);
+        else
+            fc_begin_end(c, 0);
+        fc_run(c, 10);
+        c->pipes[1][0].late_ms = 1000;
+        fc_begin_end(c, 1);
+        fc_run(c, 100);
+        assert_int_equal(fc_local(c, 1), 0);
+        fc_destroy(c);
+    }
+}
+
 /* How many the node has ever written. */
 static uint64_t intents_of(struct fake_cluster *c, unsigned node)
 {
@@ -571,6 +633,9 @@ int main(void)
         cmocka_unit_test(leave_goes_on_while_children_go),
         cmocka_unit_test(leave_waits_for_a_slow_stop),
         cmocka_unit_test(last_two_nodes_do_not_both_leave),
+        cmocka_unit_test(node_that_ends_waits_for_a_leave_to_be_called_off),
+        cmocka_unit_test(node_that_ends_sees_its_last_moves_arrive),
+        cmocka_unit_test(node_that_ends_waits_for_no_other_leave),
         cmocka_unit_test(node_that_has_left_rolls_nothing_back),
         cmocka_unit_test(node_that_has_left_starts_no_rest),
         cmocka_unit_test(start_right_after_a_join_finds_its_child),
