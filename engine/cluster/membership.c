@@ -500,13 +500,14 @@ void ph_cluster_owners_changed(struct ph_hub *hub)
     ph_cluster_agree(hub);
 }
 
+/* The former members are strangers from now on: they go on as a hub with a quorum of its own. */
 void ph_cluster_stand_alone(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];
         member->info.in_view = false;
-        member->view_generation = 0;
+        member->view_generation = member->known_generation = 0;
         ph_member_forget(hub, member);
     }
     cluster->in_view = 1;

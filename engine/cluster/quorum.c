@@ -545,7 +545,9 @@ static void remember_lost(struct ph_cluster *cluster)
 static void learn_sizes(struct ph_hub *hub, bool anew)
 {
     struct ph_cluster *cluster = hub->cluster;
-    bool joins = by_majority(hub) && hub->options.majority_track_max;
+    /* A size that does not grow is the same for all nodes, but for one that has left its hub. */
+    bool joins = by_majority(hub) && (hub->options.majority_track_max ||
+                                      cluster->quorum_max < hub->options.majority_initial_size);
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];
         member->counted &= !is_left_out(cluster, member);
@@ -691,10 +693,10 @@ void ph_quorum_stand_alone(struct ph_cluster *cluster)
     cluster->quorum = (struct ph_quorum_change){0};
     cluster->quorum_max = 1;
     ph_rule_forget_absent(cluster);
+    forget_hubs(cluster);
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         cluster->members[slot]->quorum = (struct ph_quorum_size){0};
-        cluster->members[slot]->lost_hub = (struct ph_quorum_size){0};
-        cluster->members[slot]->counted = false;
+        cluster->members[slot]->counted = cluster->members[slot]->was_here = false;
     }
 }
 

@@ -267,6 +267,8 @@ void ph_titles_forget(struct ph_cluster *cluster)
 {
     cluster->titles = (struct ph_titles){.apply = cluster->titles.apply};
     appoint(cluster, false);
+    for (uint16_t slot = 1; slot < cluster->count; slot++)
+        cluster->members[slot]->trusted_generation = 0;
 }
 
 /* ---- Heartbeats ------------------------------------------------------------------------------ */

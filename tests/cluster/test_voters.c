@@ -415,6 +415,37 @@ static void node_that_has_left_outwaits_the_leases_it_gave(void **state)
     fc_destroy(c);
 }
 
+/* After `join` it gets the intents of the others, but hears them too late to enter their view. Its
+ * quorum of one gives it no right to their children, not even if its size is the newest. */
+static void node_that_has_left_takes_no_child_before_it_is_back(void **state)
+{
+    static const char *const options[] = {
+        MAJORITY, MAJORITY " majority.initial_size=3",
+        MAJORITY " majority.initial_size=3 majority.track_max=false",
+        MAJORITY, /* with `quorum reset` */
+    };
+    (void)state;
+    for (size_t i = 0; i < 2 * PH_COUNT_OF(options); i++) {
+        struct fake_cluster *c = create_hub_with(options[i / 2], 3, false);
+        assert_int_equal(fc_wait(c, fc_leave(c, 1), 5000), 0);
+        if (i / 2 == 3)
+            fake_submit(fc_hub(c, 1), fake_event(fc_hub(c, 1), PH_EVENT_QUORUM, NULL));
+        c->pipes[0][1].late_ms = c->pipes[2][1].late_ms = 6000;
+        fc_join(c, 1);
+        fc_run_as_one(c, 2 * LONG_MS);
+        if (i % 2) {
+            fc_split(c, 1 << 1);
+            fc_run_as_one(c, 2 * LONG_MS);
+        }
+        assert_int_equal(fc_local(c, 1), 0);
+        c->pipes[0][1].late_ms = c->pipes[2][1].late_ms = 0;
+        fc_heal(c);
+        expect_all_running(c);
+        assert_int_not_equal(fc_local(c, 1), 0);
+        fc_destroy(c);
+    }
+}
+
 /* ---- Journals of nodes that end -------------------------------------------------------------- */
 
 /* Each of two nodes takes the other for its heir, but their link is down. */
@@ -545,6 +576,7 @@ int main(void)
         cmocka_unit_test(regained_node_waits_for_all_members),
         cmocka_unit_test(restarted_node_outwaits_the_leases_it_gave),
         cmocka_unit_test(node_that_has_left_outwaits_the_leases_it_gave),
+        cmocka_unit_test(node_that_has_left_takes_no_child_before_it_is_back),
         cmocka_unit_test(nodes_that_end_unheard_keep_their_journals),
         cmocka_unit_test(guests_go_on_beside_one_outsider),
         cmocka_unit_test(nodes_that_join_at_once_do_not_wait_for_each_other),
