@@ -67,7 +67,7 @@ static uint16_t keeper_of(const struct ph_members *members, const struct ph_entr
     const struct ph_placement *at = ph_entry_shown_rcu(members, entry, &state);
     const struct ph_member_info *info =
         at && at->member < members->count ? &members->list[at->member] : NULL;
-    bool keeps = info && info->in_view && info->draining && info->state != PH_MEMBER_LEAVING;
+    bool keeps = info && info->in_view && info->draining && !info->leaving;
     return keeps ? at->member : PH_NO_MEMBER;
 }
 

@@ -418,6 +418,23 @@ static void leave_stops_no_child_that_nobody_keeps(void **state)
     fc_destroy(c);
 }
 
+/* The node is drained, too, and the child that only it can run belongs there again. */
+static void drain_ends_after_a_leave_that_was_refused(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, MAJORITY " shutdown.timeout=5s");
+    c->nodes[1]->fails_all = true;
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "p", "args=program"), 5000), 0);
+    assert_int_not_equal(fc_wait(c, fc_pin(c, 0, "p", "n2"), 5000), 0);
+    fc_settle(c);
+    ph_directory_find_rcu(c->nodes[0]->directory, "p", 1)->left_not = true;
+    struct ph_op *leave = fc_leave(c, 0), *drain = fc_drain(c, 0, "n1", true);
+    assert_int_equal(fc_wait(c, leave, 10000), PH_EREFUSED);
+    assert_int_equal(fc_wait(c, drain, 10000), PH_EFAILED);
+    fc_settle(c);
+    fc_destroy(c);
+}
+
 /* A single move takes longer than shutdown.timeout: it waits for its turn. */
 static void leave_goes_on_while_children_go(void **state)
 {
@@ -630,6 +647,7 @@ int main(void)
         cmocka_unit_test(leave_is_refused_if_the_others_are_drained),
         cmocka_unit_test(leave_is_refused_if_a_child_keeps_coming_back),
         cmocka_unit_test(leave_stops_no_child_that_nobody_keeps),
+        cmocka_unit_test(drain_ends_after_a_leave_that_was_refused),
         cmocka_unit_test(leave_goes_on_while_children_go),
         cmocka_unit_test(leave_waits_for_a_slow_stop),
         cmocka_unit_test(last_two_nodes_do_not_both_leave),
