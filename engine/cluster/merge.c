@@ -608,6 +608,7 @@ static bool has_to_move(const struct ph_hub *hub, const struct ph_entry *entry,
  *   the winner has failed for good       the loser resumes; conflict here if it had failed, too
  *   the last receiver is in doubt        conflict here, see leave_doubted
  *   the winner has to move first         conflict here, see has_to_move
+ *   the winner is a job between runs     conflict here, since its next run may be days away
  *   a winner runs                        sent there
  *   no instance is left                  one of the losers resumes
  *   otherwise                            look again later
@@ -631,6 +632,8 @@ static void look_saved(struct ph_hub *hub, struct ph_merge *merge)
         leave_doubted(hub, merge);
     else if (other && has_to_move(hub, entry, other))
         store_as_conflict(hub, merge, "the one that stays has yet to reach its node");
+    else if (placed.state == PH_STATE_BACKOFF && ph_entry_spec_rcu(entry)->every)
+        store_as_conflict(hub, merge, "the one that stays waits for its next run");
     else if (other && placed.state != PH_STATE_MOVING)
         send_to(hub, merge, cluster->members[other->member]);
     else if (goes_on_first(cluster, entry) && !ph_cluster_is_too_early(hub, entry))

@@ -160,6 +160,29 @@ static void missed_run_is_made_up_for_once(void **state)
     assert_waits_until(c, begun_ms + 7 * HOUR);
 }
 
+/* Both sides of a partition run it. The one that was restarted wins, but has ended its run: the
+ * state of the other one does not wait an hour for an instance to merge it. */
+static void waiting_job_holds_up_no_merge(void **state)
+{
+    struct fake_cluster *c = *state;
+    c->merges = true;
+    unsigned node = (unsigned)start_job(c, 0), other = (node + 1) % 3;
+    fc_settle(c);
+    fc_split(c, 1u << node);
+    fc_run(c, 10000);
+    fc_send(c, other, "job", "work");
+    assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, node), "job"), 2000), 0);
+    fc_crash(c, node, "job");
+    fc_run(c, 1000);
+    fc_heal(c);
+    fc_settle(c);
+    size_t conflicts = 0;
+    for (unsigned at = 0; at < 3; at++)
+        conflicts += fc_hub(c, at)->hub.cluster->merges.conflicts.count;
+    assert_int_equal(conflicts, 1);
+    assert_int_equal(fc_where(c, "job"), FC_NOWHERE);
+}
+
 static const struct ph_entry *entry_at(struct fake_cluster *c, unsigned node)
 {
     return ph_directory_find_rcu(c->nodes[node]->directory, "job", 3);
@@ -218,6 +241,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(job_keeps_its_time_when_its_program_is_back, set_up_disk,
                                         tear_down),
         cmocka_unit_test_setup_teardown(missed_run_is_made_up_for_once, set_up_disk, tear_down),
+        REPEATS_TEST(waiting_job_holds_up_no_merge),
         REPEATS_TEST(stopped_job_is_forgotten_everywhere),
         REPEATS_TEST(first_version_does_not_run_it_all_the_time),
     };
