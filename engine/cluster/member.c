@@ -147,6 +147,7 @@ void ph_member_forget(struct ph_hub *hub, struct ph_member *member)
     member->info.peer = 0;
     member->info.generation = 0; /* a new session sends the whole log again */
     member->connected = false;
+    member->connected_ms = 0;
     member->left = member->gone = true;
     ph_sync_forget(member);
     ph_directory_log_close(hub->directory, member->slot);

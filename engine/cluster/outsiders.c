@@ -72,18 +72,25 @@ static bool is_inside(const struct ph_cluster *cluster, const struct ph_entry *e
 }
 
 /* If the size is still majority.initial_size, all sides consist of the same configured nodes. Then
- * only one of them can have a majority, and no other one runs the child. */
+ * only one of them can have a majority, unless the other counts from 1, as after `leave`. */
+static bool may_have_quorum(const struct ph_hub *hub, const struct ph_member *member)
+{
+    uint64_t size = hub->cluster->quorum_max;
+    return size == 1 || size > hub->options.majority_initial_size || member->quorum.size == 1;
+}
+
 bool ph_quorum_is_outside(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    bool outside = false, given = cluster->quorum_max <= hub->options.majority_initial_size;
-    if (!by_majority(hub) || (given && cluster->quorum_max > 1) || is_inside(cluster, entry))
+    bool outside = false;
+    if (!by_majority(hub) || is_inside(cluster, entry))
         return false;
     /* With a title it is known whether the child belongs to a node that has ended. */
     bool titled = cluster->titles.apply && ph_entry_title(entry);
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
-        outside |= is_newcomer(member) && !(titled && member->gone) && may_run(hub, member);
+        outside |= is_newcomer(member) && may_have_quorum(hub, member) &&
+                   !(titled && member->gone) && may_run(hub, member);
     }
     return outside;
 }

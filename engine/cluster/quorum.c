@@ -540,22 +540,28 @@ static void remember_lost(struct ph_cluster *cluster)
             stay_apart(cluster, cluster->members[slot]->lost_hub);
 }
 
+/* May the member's hub be larger than this one? Sizes that do not grow differ only after `leave` or
+ * `quorum reset`. */
+static bool may_be_larger(const struct ph_hub *hub, const struct ph_member *member)
+{
+    uint64_t size = hub->cluster->quorum_max;
+    return hub->options.majority_track_max || size < hub->options.majority_initial_size ||
+           size < member->quorum.size;
+}
+
 /* Strangers come last: whether they belong to a larger hub depends on the size that this node has
  * adopted from its own. */
 static void learn_sizes(struct ph_hub *hub, bool anew)
 {
     struct ph_cluster *cluster = hub->cluster;
-    /* A size that does not grow is the same for all nodes, but for one that has left its hub. */
-    bool joins = by_majority(hub) && (hub->options.majority_track_max ||
-                                      cluster->quorum_max < hub->options.majority_initial_size);
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];
         member->counted &= !is_left_out(cluster, member);
         if (!is_newcomer(member))
             learn_from(hub, member, anew);
     }
-    for (uint16_t slot = 1; slot < cluster->count && joins; slot++)
-        if (is_newcomer(cluster->members[slot]))
+    for (uint16_t slot = 1; slot < cluster->count && by_majority(hub); slot++)
+        if (is_newcomer(cluster->members[slot]) && may_be_larger(hub, cluster->members[slot]))
             learn_of_stranger(hub, cluster->members[slot]);
 }
 

@@ -446,6 +446,60 @@ static void node_that_has_left_takes_no_child_before_it_is_back(void **state)
     }
 }
 
+/* The same for a size that only `quorum reset` has raised. */
+static void node_that_has_left_yields_to_a_size_that_was_reset(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_hub_with(MAJORITY " majority.track_max=false", 3, false);
+    assert_int_equal(fc_wait(c, fc_leave(c, 1), 5000), 0);
+    fake_submit(fc_hub(c, 0), fake_event(fc_hub(c, 0), PH_EVENT_QUORUM, NULL));
+    fc_run(c, LONG_MS);
+    fc_join(c, 1);
+    fc_run(c, 2);
+    fc_split(c, 1 << 1);
+    expect_all_running(c);
+    assert_true(fc_is_fenced(c, 1));
+    fc_destroy(c);
+}
+
+/* The other way round: a strict majority starts no child that a node runs which has left. */
+static void children_of_a_node_that_has_left_stay_its_own(void **state)
+{
+    (void)state;
+    for (int breaks_off = 0; breaks_off < 2; breaks_off++) {
+        struct fake_cluster *c = fc_create_settled(3, MAJORITY " majority.initial_size=3");
+        assert_int_equal(fc_wait(c, fc_leave(c, 1), 5000), 0);
+        fc_start(c, 1, CHILDREN);
+        c->pipes[0][1].late_ms = c->pipes[2][1].late_ms = 6000;
+        fc_join(c, 1);
+        fc_run_as_one(c, 2 * LONG_MS);
+        assert_int_equal(fc_local(c, 1), COUNT);
+        c->pipes[0][1].late_ms = c->pipes[2][1].late_ms = 0;
+        if (breaks_off)
+            fc_split(c, 1 << 1);
+        expect_all_running(c);
+        fc_destroy(c);
+    }
+}
+
+/* It waits for no node that has crashed before, although that one has asked for the children. */
+static void node_that_is_back_takes_children_over(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_hub_with(MAJORITY " majority.initial_size=3", 3, false);
+    begin_with(c, 3, ~0u);
+    begin_with(c, 4, ~0u);
+    expect_all_running(c);
+    fc_kill(c, 0, false);
+    expect_all_running(c);
+    assert_int_equal(fc_wait(c, fc_leave(c, 1), 5000), 0);
+    fc_join(c, 1);
+    expect_all_running(c);
+    fc_kill(c, 4, false);
+    expect_all_running(c);
+    fc_destroy(c);
+}
+
 /* ---- Journals of nodes that end -------------------------------------------------------------- */
 
 /* Each of two nodes takes the other for its heir, but their link is down. */
@@ -577,6 +631,9 @@ int main(void)
         cmocka_unit_test(restarted_node_outwaits_the_leases_it_gave),
         cmocka_unit_test(node_that_has_left_outwaits_the_leases_it_gave),
         cmocka_unit_test(node_that_has_left_takes_no_child_before_it_is_back),
+        cmocka_unit_test(node_that_has_left_yields_to_a_size_that_was_reset),
+        cmocka_unit_test(children_of_a_node_that_has_left_stay_its_own),
+        cmocka_unit_test(node_that_is_back_takes_children_over),
         cmocka_unit_test(nodes_that_end_unheard_keep_their_journals),
         cmocka_unit_test(guests_go_on_beside_one_outsider),
         cmocka_unit_test(nodes_that_join_at_once_do_not_wait_for_each_other),
