@@ -6,7 +6,8 @@
  * the hash of its id.
  *
  * Bounded: a node that notes a failure and then knows more than PH_FAILED_JOBS_SHARED drops those
- * that it has known longest. The hub's actor only, inside a step.
+ * that it has known longest. Each leaves a tombstone, as the job itself does. The hub's actor only,
+ * inside a step.
  */
 #ifndef PH_ENGINE_CLUSTER_FAILED_JOBS_H
 #define PH_ENGINE_CLUSTER_FAILED_JOBS_H

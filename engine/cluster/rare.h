@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <urcu/list.h>
 
-/* A new field must also be named in ph_rare_is_empty. */
+/* A new field must also be named in ph_rare_is_empty, unless it counts only with another one. */
 struct ph_rare {
     /* By directory.c. Written by the hub's actor, read by any thread. */
     _Atomic(struct ph_spec *) labeled; /* the spec with changed labels, see labels.h */
