@@ -151,7 +151,8 @@ void ph_cluster_on_frame(struct ph_hub *hub, struct ph_event *event)
     if (frame.broken || !is_for_us(hub, member, type, from, to)) {
         ph_cluster_count_refused(cluster);
         /* Its hub began anew, and the hello that said so was refused for options it had then. */
-        if (type == PH_FRAME_HEARTBEAT && member->connected && from > member->info.generation)
+        if (type == PH_FRAME_HEARTBEAT && (member->connected || member->left) &&
+            from > member->info.generation)
             ph_member_hello_later(member);
         return;
     }

@@ -483,6 +483,21 @@ static void heartbeat_of_a_new_generation_is_greeted(void **state)
     assert_int_equal(c->sent[PH_FRAME_HELLO], hellos + 2); /* and its answer */
 }
 
+/* The same after a goodbye, when this node has no hello of its own under way. */
+static void heartbeat_after_a_goodbye_is_greeted(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_text frame = PH_TEXT_INIT;
+    assert_int_equal(fc_wait(c, fc_leave(c, 1), 5000), 0);
+    fc_run(c, 1000);
+    uint64_t hellos = c->sent[PH_FRAME_HELLO];
+    frame_head(&frame, PH_FRAME_HEARTBEAT, fc_hub(c, 1)->hub.cluster->generation,
+               fc_hub(c, 0)->hub.cluster->generation);
+    fc_inject(c, 1, 0, &frame);
+    fc_run(c, 10);
+    assert_int_equal(c->sent[PH_FRAME_HELLO], hellos + 1);
+}
+
 /* Bytes that make no sense are refused and counted, whatever their type; nothing else happens. */
 static void senseless_frames_are_refused(void **state)
 {
@@ -651,6 +666,7 @@ int main(void)
         MEMBERSHIP_TEST(gate_of_the_sender_decides),
         MEMBERSHIP_TEST(frame_of_an_old_generation_is_refused),
         MEMBERSHIP_TEST(heartbeat_of_a_new_generation_is_greeted),
+        MEMBERSHIP_TEST(heartbeat_after_a_goodbye_is_greeted),
         MEMBERSHIP_TEST(senseless_frames_are_refused),
         MEMBERSHIP_TEST(lost_frame_heals_by_itself),
         MEMBERSHIP_TEST(paused_node_takes_nobody_for_dead),
