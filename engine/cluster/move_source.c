@@ -214,7 +214,8 @@ static bool is_the_same(const struct ph_transfer *move)
 {
     const struct ph_child *child = ph_entry_child(move->entry);
     enum ph_state state = ph_child_state(child);
-    bool idle = state == PH_STATE_BACKOFF || state == PH_STATE_FAILED;
+    bool idle =
+        (state == PH_STATE_BACKOFF || state == PH_STATE_FAILED) && !ph_super_is_tried(child);
     return (state == PH_STATE_RUNNING || (!move->hot && (idle || ph_super_is_coming_up(child)))) &&
            epoch_of(child) == move->epoch;
 }

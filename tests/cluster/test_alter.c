@@ -233,6 +233,30 @@ static void older_member_reads_what_it_gets(void **state)
     fc_destroy(c);
 }
 
+/* The child was given up, and a node joins that can run it. Whenever that node answers, the next
+ * try may just be waiting for a hook, and so have no instance to save. */
+static void try_that_waits_for_a_hook_is_not_saved(void **state)
+{
+    (void)state;
+    for (unsigned after_ms = 0; after_ms < 3000; after_ms += 200) {
+        struct fake_cluster *c = fc_create_settled(1, "");
+        add_hooks(c, 1);
+        c->nodes[0]->fails = "p";
+        fake_start(fc_hub(c, 0), "p", "args=program max_restarts=0 retry=2s");
+        fc_run(c, 10000);
+        c->nodes[0]->hangs = true;
+        fc_run(c, after_ms);
+        fc_begin(c, 1, "");
+        fc_link_all(c);
+        c->pipes[1][0].late_ms = 400;
+        fc_run(c, 5000);
+        c->nodes[0]->hangs = false;
+        fc_run(c, 60000);
+        fake_assert_state(fc_hub(c, 1), "p", PH_STATE_RUNNING);
+        fc_destroy(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -244,6 +268,7 @@ int main(void)
         cmocka_unit_test(labels_go_with_what_was_asked_for),
         cmocka_unit_test(labels_may_come_before_the_intent),
         cmocka_unit_test(older_member_reads_what_it_gets),
+        cmocka_unit_test(try_that_waits_for_a_hook_is_not_saved),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
