@@ -335,6 +335,24 @@ static bool has_resumed(const struct ph_entry *entry, const struct ph_placement 
            other->born == ph_rivals_claim(entry).born;
 }
 
+/* Another instance has won, and the one that is arriving here has had its time to come up. Its
+ * source may be lost, or have taken this node for lost, and then does not cancel the move. */
+static bool is_overtaken(struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const struct ph_transfer *move = ph_entry_move(entry);
+    const struct ph_child *child = ph_entry_child(entry);
+    if (!move || !move->incoming || move->phase != PH_MOVE_STARTING || !child ||
+        ph_child_state(child) != PH_STATE_STARTING)
+        return false;
+    const struct ph_placement *winner = ph_rivals_yields_to(hub, entry);
+    if (!winner || ph_placement_state(winner) != PH_STATE_RUNNING)
+        return false;
+    uint64_t until_ms = move->taken_ms + hub->options.migrate_timeout_ms;
+    if (hub->now_ms < until_ms)
+        ph_due_scan_at(hub->cluster, until_ms);
+    return hub->now_ms >= until_ms;
+}
+
 static void stop_fenced(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_super_call call = {.event = PH_SUPER_FENCE};
@@ -354,7 +372,7 @@ static void correct(struct ph_hub *hub, struct ph_entry *entry)
         ph_rivals_note(entry, other);
         ph_rivals_outlive(hub, entry);
     }
-    if (other && has_resumed(entry, other))
+    if (other && (has_resumed(entry, other) || is_overtaken(hub, entry)))
         ph_move_stand_down(hub, ph_entry_move(entry));
     if (ph_entry_move(entry) && ph_move_is_early(ph_entry_move(entry)))
         call_off_early(hub, entry);

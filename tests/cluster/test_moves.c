@@ -671,6 +671,28 @@ static void pin_of_an_earlier_child_moves_no_new_one(void **state)
     assert_string_equal(fc_state(c, id), "born n1");
 }
 
+/* The source has taken the paused target for lost, and has restarted the child since. The instance
+ * that began with the state has its time to come up and be merged, but no more. */
+static void target_gives_up_a_start_that_another_instance_has_overtaken(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    fc_start(c, 0, child_of(c, 0, id));
+    c->nodes[1]->slow = true;
+    fc_pin(c, 0, id, "n2");
+    fc_run(c, 100);
+    c->nodes[1]->paused_ms = c->now_ms + 8000;
+    fc_run(c, 6000);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, ""), 500), 0);
+    assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, 0), id), 500), 0);
+    fc_run(c, 6000);
+    assert_int_equal(fc_local(c, 1), 1);
+    fc_run(c, 5000);
+    assert_int_equal(fc_local(c, 1), 0);
+    fc_settle(c);
+    assert_int_equal(fc_where(c, id), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -695,6 +717,7 @@ int main(void)
         cmocka_unit_test(target_is_asked_again_in_each_session),
         cmocka_unit_test(cancel_waits_for_no_view),
         MOVES_TEST(stop_reaches_a_child_that_moves),
+        MOVES_TEST(target_gives_up_a_start_that_another_instance_has_overtaken),
         MOVES_TEST(loss_of_a_target_is_no_long_step),
         MOVES_TEST(rate_of_moves_is_bounded),
         MOVES_TEST(pin_of_an_earlier_child_moves_no_new_one),
