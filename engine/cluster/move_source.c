@@ -213,10 +213,8 @@ static void request(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_v
 static bool is_the_same(const struct ph_transfer *move)
 {
     const struct ph_child *child = ph_entry_child(move->entry);
-    enum ph_state state = ph_child_state(child);
-    bool idle =
-        (state == PH_STATE_BACKOFF || state == PH_STATE_FAILED) && !ph_super_is_tried(child);
-    return (state == PH_STATE_RUNNING || (!move->hot && (idle || ph_super_is_coming_up(child)))) &&
+    return (ph_child_state(child) == PH_STATE_RUNNING ||
+            (!move->hot && (ph_super_is_idle(child) || ph_super_is_coming_up(child)))) &&
            epoch_of(child) == move->epoch;
 }
 

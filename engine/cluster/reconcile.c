@@ -105,11 +105,9 @@ static bool may_come_up(struct ph_hub *hub, const struct ph_child *child)
 /* Has the child a state to merge? Without an instance it has what the next one would begin with. */
 static bool has_state(const struct ph_child *child)
 {
-    enum ph_state state = ph_child_state(child);
-    bool idle =
-        (state == PH_STATE_BACKOFF || state == PH_STATE_FAILED) && !ph_super_is_tried(child);
-    return state == PH_STATE_RUNNING ||
-           (idle && (ph_super_keeps_state(child) || ph_child_kind(child)->keeps_state));
+    return ph_child_state(child) == PH_STATE_RUNNING ||
+           (ph_super_is_idle(child) &&
+            (ph_super_keeps_state(child) || ph_child_kind(child)->keeps_state));
 }
 
 /* May the winner have ended long ago? A member that has just joined may still be sending its log,

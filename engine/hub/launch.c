@@ -344,6 +344,12 @@ bool ph_super_is_coming_up(const struct ph_child *child)
            !(child->supervision && child->supervision->altering);
 }
 
+bool ph_super_is_idle(const struct ph_child *child)
+{
+    enum ph_state state = ph_child_state(child);
+    return (state == PH_STATE_BACKOFF || state == PH_STATE_FAILED) && !ph_super_is_tried(child);
+}
+
 void ph_super_count_anew(struct ph_supervision *supervision)
 {
     supervision->failures = supervision->retries = 0;
