@@ -399,17 +399,24 @@ static void leave_is_refused_if_a_child_keeps_coming_back(void **state)
     fc_destroy(c);
 }
 
-/* The other node cannot run the child, and has refused to keep it. A later leave asks again. */
-static void leave_stops_no_child_that_nobody_keeps(void **state)
+/* `p` runs on n1. The other node cannot run it, and has refused to keep it. */
+static struct fake_cluster *create_with_unwelcome_child(void)
 {
-    (void)state;
     struct fake_cluster *c = fc_create_settled(2, MAJORITY " shutdown.timeout=5s");
     c->nodes[1]->fails_all = true;
     assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "p", "args=program"), 5000), 0);
     assert_int_not_equal(fc_wait(c, fc_pin(c, 0, "p", "n2"), 5000), 0);
     fc_settle(c);
-    uint64_t starts = c->nodes[0]->starts;
     ph_directory_find_rcu(c->nodes[0]->directory, "p", 1)->left_not = true;
+    return c;
+}
+
+/* A later leave asks the other node again. */
+static void leave_stops_no_child_that_nobody_keeps(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_unwelcome_child();
+    uint64_t starts = c->nodes[0]->starts;
     assert_int_equal(fc_wait(c, fc_leave(c, 0), 10000), PH_EREFUSED);
     assert_int_equal(fc_where(c, "p"), 0);
     assert_int_equal(c->nodes[0]->starts, starts);
@@ -422,12 +429,7 @@ static void leave_stops_no_child_that_nobody_keeps(void **state)
 static void drain_ends_after_a_leave_that_was_refused(void **state)
 {
     (void)state;
-    struct fake_cluster *c = fc_create_settled(2, MAJORITY " shutdown.timeout=5s");
-    c->nodes[1]->fails_all = true;
-    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "p", "args=program"), 5000), 0);
-    assert_int_not_equal(fc_wait(c, fc_pin(c, 0, "p", "n2"), 5000), 0);
-    fc_settle(c);
-    ph_directory_find_rcu(c->nodes[0]->directory, "p", 1)->left_not = true;
+    struct fake_cluster *c = create_with_unwelcome_child();
     struct ph_op *leave = fc_leave(c, 0), *drain = fc_drain(c, 0, "n1", true);
     assert_int_equal(fc_wait(c, leave, 10000), PH_EREFUSED);
     assert_int_equal(fc_wait(c, drain, 10000), PH_EFAILED);
