@@ -236,6 +236,19 @@ static void failed_jobs_are_bounded(void **state)
     assert_in_range(ph_directory_entries(c->nodes[1]->directory) - entries, KEPT, KEPT + AT_ONCE);
 }
 
+/* Nodes that write at once exceed the limit together. Later failures bring the hub back to it. */
+static void excess_of_failed_jobs_goes(void **state)
+{
+    struct fake_cluster *c = *state;
+    enum { KEPT = PH_FAILED_JOBS_SHARED, FIRST = 2 * KEPT, ALL = 3 * KEPT };
+    fail_at_once(c, 1, FIRST);
+    assert_int_equal(known_failures(c, 1, FIRST), FIRST);
+    for (uint64_t job = FIRST + 1; job <= ALL; job++)
+        ph_failed_jobs_note(&fc_hub(c, 0)->hub, ph_mix(job, 1), true);
+    fc_run(c, 2000);
+    assert_int_equal(known_failures(c, 1, ALL), KEPT);
+}
+
 /* A start that replaces a running child by one that must wait is answered, too. */
 static void replaced_child_may_have_to_wait(void **state)
 {
@@ -454,6 +467,7 @@ int main(void)
         NEEDS_TEST(jobs_that_fail_at_once_are_all_known),
         NEEDS_TEST(job_that_keeps_failing_displaces_no_other),
         NEEDS_TEST(failed_jobs_are_bounded),
+        NEEDS_TEST(excess_of_failed_jobs_goes),
         cmocka_unit_test(order_holds_when_the_handover_is_given_up),
         NEEDS_TEST(child_goes_on_after_a_failed_move),
         NEEDS_TEST(failed_move_starts_no_child_too_early),
