@@ -437,6 +437,24 @@ static void every_end_restores_the_terminal(void **state)
     }
 }
 
+/* ncurses saves the cursor for some scrolls. A terminal with one place for that returns to its
+ * first screen with the visibility and the attributes of that moment, unless they are set again. */
+static void a_saved_cursor_does_not_outlast_it(void **state)
+{
+    struct vt *vt = *state;
+    static const char scroll[] = "\x1b[7m\0337\x1b[m";
+    static const int numbers[] = {SIGTERM, SIGABRT};
+    for (size_t i = 0; i < PH_COUNT_OF(numbers); i++) {
+        vt_start(vt, 24, 80, usual, embedded);
+        vt_await(vt, "LIVE");
+        vterm_input_write(vt->vterm, scroll, strlen(scroll));
+        kill(vt->pid, numbers[i]);
+        vt_await_end(vt);
+        vt_assert_restored(vt);
+        vt_stop(vt);
+    }
+}
+
 /* A console that was started with SIGHUP ignored goes on after one. */
 static void ignored_hangup_does_not_end_it(void **state)
 {
@@ -613,6 +631,7 @@ int main(void)
         IN_TERMINAL(other_locales_get_ascii),
         IN_TERMINAL(a_dumb_terminal_gets_lines),
         IN_TERMINAL(every_end_restores_the_terminal),
+        IN_TERMINAL(a_saved_cursor_does_not_outlast_it),
         IN_TERMINAL(ignored_hangup_does_not_end_it),
         IN_CONSOLE(suspending_comes_back_whole),
         IN_CONSOLE(control_c_ends_what_runs),

@@ -248,6 +248,9 @@ void vt_assert_restored(struct vt *vt)
     assert_int_equal(now.c_lflag, vt->before.c_lflag);
     assert_int_equal(now.c_iflag, vt->before.c_iflag);
     assert_int_equal(now.c_oflag, vt->before.c_oflag);
+    VTermValue reverse;
+    vterm_state_get_penattr(vterm_obtain_state(vt->vterm), VTERM_ATTR_REVERSE, &reverse);
+    assert_false(reverse.boolean);
     assert_true(vt->cursor);
     assert_false(vt->alternate);
 }

@@ -53,7 +53,7 @@ void vt_await(struct vt *, const char *text);
 void vt_await_gone(struct vt *, const char *text);
 /* Wait for its end; returns the status of waitpid. */
 int vt_await_end(struct vt *);
-/* The terminal is as it was before: cursor shown, first screen, settings. */
+/* The terminal is as it was before: cursor shown, plain text, first screen, settings. */
 void vt_assert_restored(struct vt *);
 
 #endif

@@ -76,6 +76,7 @@ static struct {
     int output, input, stderr_before, stderr_pipe;
     char bytes[RESTORE_MAX];
     size_t length;
+    size_t reset_at; /* from here on `bytes` reset the attributes and the cursor */
     struct termios before;
     struct sigaction old[PH_COUNT_OF(fatal_signals)];
 } guard;
@@ -137,19 +138,22 @@ static void add_restore(const char *text)
     }
 }
 
+/* The attributes and the cursor are reset after the return to the first screen, because some
+ * terminals (libvterm) then restore what ncurses last saved for a scroll. */
 static void prepare_restore(const struct ph_term *term)
 {
     guard.length = 0;
     add_restore(SYNC_END);
     add_restore(MOUSE_OFF);
     add_restore(PASTES_OFF);
-    add_restore(tigetstr("sgr0"));
-    add_restore(tigetstr("cnorm"));
     add_restore(tigetstr("rmkx"));
     if (tigetstr("rmcup") && tigetstr("rmcup") != (char *)-1)
         add_restore(tigetstr("rmcup"));
     else
         add_restore("\r\n");
+    guard.reset_at = guard.length;
+    add_restore(tigetstr("sgr0"));
+    add_restore(tigetstr("cnorm"));
     guard.output = term->output;
     guard.input = STDIN_FILENO;
     guard.before = term->before;
@@ -701,6 +705,7 @@ void ph_term_lend(struct ph_term *term)
     curs_set(1);
     endwin();
     collect(term);
+    ph_text_append(&term->pending, guard.bytes + guard.reset_at, guard.length - guard.reset_at);
     drain_all(term);
     tcsetattr(STDIN_FILENO, TCSANOW, &term->before);
     guard.armed = 0;
