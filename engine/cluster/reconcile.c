@@ -90,24 +90,29 @@ static void stop_unwanted(struct ph_hub *hub, struct ph_entry *entry)
         ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
-/* May the instance here still become `running`? It may have started with a state, which can be
- * saved only when it runs. The wait is limited by migrate.timeout. */
-static bool may_come_up(struct ph_hub *hub, const struct ph_child *child)
+/* Is the child starting, and has its instance not had `wait_ms` to come up yet? Then the next look
+ * is planned. An instance may begin with a state, which a process can save only when it runs. */
+static bool may_come_up(struct ph_hub *hub, const struct ph_child *child, uint64_t wait_ms)
 {
-    uint64_t until_ms = atomic_load_explicit(&child->since_ms, memory_order_relaxed) +
-                        hub->options.migrate_timeout_ms;
-    if (ph_child_state(child) != PH_STATE_STARTING || hub->now_ms >= until_ms)
+    if (!ph_super_is_starting(child))
         return false;
-    ph_due_scan_at(hub->cluster, until_ms);
-    return true;
+    uint64_t launched_ms = ph_super_launched_ms(child);
+    if (launched_ms == PH_NEVER)
+        return true;
+    if (hub->now_ms < launched_ms + wait_ms)
+        ph_due_scan_at(hub->cluster, launched_ms + wait_ms);
+    return hub->now_ms < launched_ms + wait_ms;
 }
 
-/* Has the child a state to merge? Without an instance it has what the next one would begin with. */
-static bool has_state(const struct ph_child *child)
+/* Has the child a state to merge? Without an instance it has what the next one would begin with,
+ * and one that does not come up has what it began with. */
+static bool has_state(const struct ph_entry *entry)
 {
-    return ph_child_state(child) == PH_STATE_RUNNING ||
-           (ph_super_is_idle(child) &&
-            (ph_super_keeps_state(child) || ph_child_kind(child)->keeps_state));
+    const struct ph_child *child = ph_entry_child(entry);
+    if (ph_super_is_idle(child))
+        return ph_super_keeps_state(child) || ph_child_kind(child)->keeps_state;
+    return ph_super_is_starting(child) ? entry->has_state
+                                       : ph_child_state(child) == PH_STATE_RUNNING;
 }
 
 /* May the winner have ended long ago? A member that has just joined may still be sending its log,
@@ -138,10 +143,10 @@ static void begin_merge(struct ph_hub *hub, struct ph_entry *entry,
 {
     struct ph_child *child = ph_entry_child(entry);
     struct ph_super_call call = {.event = PH_SUPER_STOP};
-    bool merges = has_state(child);
-    if (ph_super_ends(child) || may_come_up(hub, child) || may_have_sent_it_back(entry, other) ||
-        ph_merge_is_winner(entry) || may_be_outdated(hub, other) ||
-        (merges && !ph_merge_has_room(hub, entry)))
+    bool merges = has_state(entry);
+    if (ph_super_ends(child) || may_come_up(hub, child, hub->options.migrate_timeout_ms) ||
+        may_have_sent_it_back(entry, other) || ph_merge_is_winner(entry) ||
+        may_be_outdated(hub, other) || (merges && !ph_merge_has_room(hub, entry)))
         return;
     hub->cluster->duplicates++;
     ph_hub_record(hub, "child_duplicate", entry->id, 0, "it runs on %s, too, and stays there",
@@ -212,18 +217,12 @@ static bool is_sent_away(const struct ph_hub *hub, const struct ph_entry *entry,
 static bool has_had_its_time(struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    const struct ph_child *child = ph_entry_child(entry);
     uint64_t wait_ms = hub->options.migrate_timeout_ms;
     if (cluster->leaving && hub->options.shutdown_timeout_ms / 2 < wait_ms)
         wait_ms = hub->options.shutdown_timeout_ms / 2;
     if (cluster->members[0]->info.overdue && !entry->has_state)
         wait_ms = 0;
-    uint64_t until_ms = atomic_load_explicit(&child->since_ms, memory_order_relaxed) + wait_ms;
-    if (hub->now_ms >= until_ms && ph_super_is_coming_up(child))
-        return true;
-    ph_due_scan_at(hub->cluster,
-                   until_ms > hub->now_ms ? until_ms : hub->now_ms + cluster->heartbeat_ms);
-    return false;
+    return !may_come_up(hub, ph_entry_child(entry), wait_ms);
 }
 
 /* Can the child be moved now? One that is starting or stopping is looked at again when its state

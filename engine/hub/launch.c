@@ -323,8 +323,10 @@ void ph_super_start_instance(struct ph_hub *hub, struct ph_child *child)
         ph_child_order(child, (struct ph_order){.type = PH_ORDER_LOAD,
                                                 .text = ph_text_take(&child->supervision->unused)});
     }
-    if (child->supervision)
+    if (child->supervision) {
         child->supervision->promoted = child->supervision->moved_idle = false;
+        child->supervision->launched_ms = hub->now_ms;
+    }
     bool standby = (child->supervision && child->supervision->standby) ||
                    ph_child_role(child) == PH_ROLE_PASSIVE;
     ph_child_order(child, (struct ph_order){.type = standby ? PH_ORDER_PREPARE : PH_ORDER_START,
@@ -342,6 +344,20 @@ bool ph_super_is_coming_up(const struct ph_child *child)
 {
     return ph_child_state(child) == PH_STATE_STARTING &&
            !(child->supervision && child->supervision->altering);
+}
+
+bool ph_super_is_starting(const struct ph_child *child)
+{
+    return ph_child_state(child) == PH_STATE_STARTING || ph_super_is_tried(child);
+}
+
+uint64_t ph_super_launched_ms(const struct ph_child *child)
+{
+    const struct ph_supervision *supervision = child->supervision;
+    uint64_t since_ms = atomic_load_explicit(&child->since_ms, memory_order_relaxed);
+    if (supervision && supervision->altering)
+        return PH_NEVER;
+    return supervision && supervision->launched_ms > since_ms ? supervision->launched_ms : since_ms;
 }
 
 bool ph_super_is_idle(const struct ph_child *child)

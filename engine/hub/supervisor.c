@@ -53,6 +53,8 @@ static void starting_move(struct ph_hub *hub, struct ph_child *child, struct ph_
 {
     ph_super_record_of(child)->unready = true;
     child->supervision->came_up = false;
+    if (child->supervision->retrying)
+        ph_super_count_anew(child->supervision);
     running_move(hub, child, call);
 }
 

@@ -96,6 +96,10 @@ bool ph_super_has_job(const struct ph_child *);
 struct ph_job *ph_super_take_start(struct ph_child *);
 /* Is it `starting`, and past its alter hooks, so that it has an instance? */
 bool ph_super_is_coming_up(const struct ph_child *);
+/* Is it `starting`, or being tried? Since when has it then had an instance? PH_NEVER: the alter
+ * hooks still have its spec, and their end is reported as a change of the child. */
+bool ph_super_is_starting(const struct ph_child *);
+uint64_t ph_super_launched_ms(const struct ph_child *);
 /* Is it in `backoff` or `failed`, and not being tried, so that it has no instance? */
 bool ph_super_is_idle(const struct ph_child *);
 /* Sets the state for its next instance, which a move takes along if none begins here. Moved. */

@@ -33,27 +33,28 @@ struct ph_supervision {
     uint32_t retries;  /* tries since the child was given up, for `retry=` */
     struct ph_supervision *after_before, *after_next; /* neighbours in the list of after.h */
     uint64_t mark;                                    /* of a job with `every=`: see repeat.h */
-    int64_t next_ms;   /* it waits for that time of day; 0: it does not */
-    bool retrying;     /* it has an instance although it is `failed`: see ph_super_is_tried */
-    bool after_waits;  /* the child is in the list of after.h */
-    bool barred;       /* backoff: see ph_super_is_barred */
-    bool runs_now;     /* a request runs it before its time */
-    bool accepted;     /* the start was answered with success, and no instance has run since */
-    bool altering;     /* the alter hooks have its spec */
-    bool again;        /* stopping: launch it again afterwards */
-    bool killed;       /* stopping: the kill was sent */
-    bool restarting;   /* this launch is a restart by the supervisor */
-    bool moved_idle;   /* a move has begun since its last instance ended */
-    bool resumes;      /* this launch only follows a move or merge that has failed */
-    bool saving;       /* moving: its instance has not ended yet */
-    bool hot;          /* moving: it is a hot move */
-    bool unready;      /* moving: it was still starting … */
-    bool came_up;      /* … and its instance has reported since that it runs */
-    bool stop_waits;   /* moving: what waits for it now wants its end */
-    bool standby;      /* starting: as a standby instance */
-    bool promoted;     /* starting, stopping: the instance has run as a replica */
-    bool unloading;    /* moving: PH_ORDER_UNLOAD was given */
-    uint64_t grace_ms; /* time that the end may take, with all that the child has asked for */
+    int64_t next_ms;      /* it waits for that time of day; 0: it does not */
+    bool retrying;        /* it has an instance although it is `failed`: see ph_super_is_tried */
+    bool after_waits;     /* the child is in the list of after.h */
+    bool barred;          /* backoff: see ph_super_is_barred */
+    bool runs_now;        /* a request runs it before its time */
+    bool accepted;        /* the start was answered with success, and no instance has run since */
+    bool altering;        /* the alter hooks have its spec */
+    bool again;           /* stopping: launch it again afterwards */
+    bool killed;          /* stopping: the kill was sent */
+    bool restarting;      /* this launch is a restart by the supervisor */
+    bool moved_idle;      /* a move has begun since its last instance ended */
+    bool resumes;         /* this launch only follows a move or merge that has failed */
+    bool saving;          /* moving: its instance has not ended yet */
+    bool hot;             /* moving: it is a hot move */
+    bool unready;         /* moving: it was still starting … */
+    bool came_up;         /* … and its instance has reported since that it runs */
+    bool stop_waits;      /* moving: what waits for it now wants its end */
+    bool standby;         /* starting: as a standby instance */
+    bool promoted;        /* starting, stopping: the instance has run as a replica */
+    bool unloading;       /* moving: PH_ORDER_UNLOAD was given */
+    uint64_t grace_ms;    /* time that the end may take, with all that the child has asked for */
+    uint64_t launched_ms; /* when the last instance was started, if the record existed then */
     uint64_t running_since_ms; /* moving: for an instance that goes on */
 };
 

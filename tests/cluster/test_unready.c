@@ -1,8 +1,11 @@
-/* A child that stays `starting` is taken off its node when somebody asks for that. */
+/* A child that stays `starting` is taken off its node when somebody asks for that, or when another
+ * instance has won. Its state is not lost by that. */
 #include "tests/lib/fakecluster.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -149,6 +152,106 @@ static void child_that_puts_the_move_off_goes_on_as_it_was(void **state)
     fc_destroy(c);
 }
 
+static int alter_nothing(void *arg, const struct ph_hook_call *call)
+{
+    (void)arg;
+    (void)call;
+    return 0;
+}
+
+/* The next start on that node waits 5 s for an alter hook. */
+static void delay_next_start(struct fake_cluster *c, unsigned node)
+{
+    struct ph_event *event = fake_event(fc_hub(c, node), PH_EVENT_HOOK_ADD, NULL);
+    snprintf(event->hook.hook, sizeof event->hook.hook, "child_data_alter");
+    snprintf(event->hook.id, sizeof event->hook.id, "delay");
+    event->hook.function = alter_nothing;
+    fake_submit(fc_hub(c, node), event);
+    c->nodes[node]->hangs = true;
+}
+
+/* The time to come up counts from the start of the instance, not from that of the hooks. */
+static void slow_hook_leaves_the_instance_its_time(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("migrate.timeout=3s");
+    delay_next_start(c, 0);
+    fake_restart(fc_hub(c, 0), "c-1");
+    struct ph_op *drain = fc_drain(c, 1, "n1", true);
+    assert_int_equal(fc_wait(c, drain, 7500), 1);
+    assert_int_equal(fc_wait(c, drain, 1000), 0);
+    fc_destroy(c);
+}
+
+/* c-1 runs on n3, and n1 has given it up with a state that no instance could load. The next try
+ * comes after 2 s. */
+static struct fake_cluster *create_loser(void)
+{
+    struct fake_cluster *c = fc_create_settled(3, "migrate.timeout=3s");
+    c->merges = true;
+    struct ph_op *start = fake_start(fc_hub(c, 0), "c-1", "max_restarts=0 retry=2s");
+    assert_int_equal(fc_wait(c, start, 1000), 0);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "c-1", "n1"), 1000), 0);
+    fc_settle(c);
+    fc_split(c, 4);
+    fc_run(c, 10000);
+    c->nodes[0]->fails = c->nodes[1]->fails = "c-1";
+    fc_pin(c, 0, "c-1", "n2");
+    fc_run(c, 100);
+    fc_kill(c, 1, true);
+    fc_run(c, 100);
+    fake_assert_state(fc_hub(c, 0), "c-1", PH_STATE_FAILED);
+    return c;
+}
+
+static void assert_merged(struct fake_cluster *c)
+{
+    fc_heal(c);
+    fc_run(c, 12000);
+    assert_int_equal(c->nodes[2]->joins, 1);
+    c->nodes[0]->fails = NULL;
+    c->nodes[0]->slow = c->nodes[0]->hangs = false;
+    fc_run(c, 60000);
+    assert_non_null(strstr(fc_state(c, "c-1"), " + born "));
+    fc_destroy(c);
+}
+
+/* A loser keeps its state for the winner while a try waits for a hook, and in a try that never
+ * comes up. */
+static void loser_in_a_try_keeps_its_state(void **state)
+{
+    (void)state;
+    for (unsigned hooked = 0; hooked < 2; hooked++) {
+        struct fake_cluster *c = create_loser();
+        if (hooked)
+            delay_next_start(c, 0);
+        else
+            c->nodes[0]->fails = NULL;
+        c->nodes[0]->slow = true;
+        fc_run(c, 2500);
+        assert_true(ph_super_is_tried(fake_child(fc_hub(c, 0), "c-1")));
+        assert_merged(c);
+    }
+}
+
+/* The same when it is started by request, and the hook alone takes longer than migrate.timeout. */
+static void starting_loser_keeps_its_state(void **state)
+{
+    (void)state;
+    for (unsigned hooked = 0; hooked < 2; hooked++) {
+        struct fake_cluster *c = create_loser();
+        if (hooked)
+            delay_next_start(c, 0);
+        c->nodes[0]->fails = NULL;
+        c->nodes[0]->slow = true;
+        fake_restart(fc_hub(c, 0), "c-1");
+        fc_run(c, 100);
+        assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, 2), "c-1"), 1000), 0);
+        fake_assert_state(fc_hub(c, 0), "c-1", PH_STATE_STARTING);
+        assert_merged(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -157,6 +260,9 @@ int main(void)
         cmocka_unit_test(child_that_stays_is_not_counted_as_forced),
         cmocka_unit_test(join_leaves_a_starting_child_alone),
         cmocka_unit_test(child_that_puts_the_move_off_goes_on_as_it_was),
+        cmocka_unit_test(slow_hook_leaves_the_instance_its_time),
+        cmocka_unit_test(loser_in_a_try_keeps_its_state),
+        cmocka_unit_test(starting_loser_keeps_its_state),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
