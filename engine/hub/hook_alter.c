@@ -56,12 +56,14 @@ void ph_hook_alter_next(struct ph_hub *hub, struct ph_hook_handler *handler, str
         return;
     }
     struct ph_spec *present = ph_child_spec_rcu(child);
-    bool unchanged = ph_spec_equal(spec, present);
-    if (!unchanged && !spec->asked && spec != ph_spec_asked(present))
-        spec->asked = ph_spec_get(ph_spec_asked(present));
-    if (unchanged)
+    /* If the child has got other options meanwhile, the handlers begin again with those. */
+    bool outdated = ph_spec_asked(spec) != ph_spec_asked(present);
+    if (outdated || ph_spec_equal(spec, present)) {
         ph_spec_put(spec);
-    hub->hooks.altered(hub, child, unchanged ? NULL : spec);
+        spec = NULL;
+    }
+    if (!outdated || !ph_hooks_alter(hub, child))
+        hub->hooks.altered(hub, child, spec);
 }
 
 void ph_hook_alter_skip(struct ph_hub *hub, struct ph_hook_handler *handler)

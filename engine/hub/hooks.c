@@ -155,6 +155,8 @@ void ph_hooks_on_done(struct ph_hub *hub, struct ph_event *event)
     struct ph_spec *altered = event->hook_done.code ? NULL : event->hook_done.spec;
     if (altered && !handler->late && child && !ph_hook_alter_check(hub, handler, altered, child))
         altered = NULL;
+    if (altered && child)
+        altered->asked = ph_spec_get(ph_spec_asked(handler->line.first->spec));
     end_call(hub, handler, altered);
 }
 

@@ -9,6 +9,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/hub/supervisor.h"
 #include "tests/lib/fakehub.h"
 
 static struct ph_hook_handler *handler_of(struct fake_hub *fake, const char *id)
@@ -642,6 +643,30 @@ static void restart_of_an_altering_child_asks_once_more(void **state)
     assert_string_equal(spec_of(fake, "b")->args, "b");
 }
 
+/* A reload changes the options of a child while a handler has its former spec. Whether that call
+ * succeeds or fails, the handler is asked again, and the former spec stays as it was. */
+static void update_of_an_altering_child_asks_once_more(void **state)
+{
+    struct fake_hub *fake = *state;
+    fake_hook_add(fake, "child_data_alter", "h", 0, 0);
+    for (unsigned fails = 0; fails < 2; fails++) {
+        const char *id = fails ? "b" : "a";
+        fake_start(fake, id, "max_restarts=1");
+        uint64_t number = assert_called(fake, "h");
+        struct ph_spec *former = ph_spec_get(ph_child_spec_rcu(fake_child(fake, id)));
+        ph_super_update(&fake->hub, fake_child(fake, id), fake_spec("max_restarts=2"));
+        fake_hook_done(fake, number, fails ? PH_EFAILED : 0, fake_spec("max_restarts=1 args=old"));
+        assert_null(former->asked);
+        ph_spec_put(former);
+        const struct fake_call *call = fake_take_verb(fake, FAKE_HOOK);
+        assert_int_equal(call->alter->max_restarts, 2);
+        fake_hook_done(fake, number, 0, fake_spec("max_restarts=2 args=new"));
+        assert_string_equal(spec_of(fake, id)->args, "new");
+        assert_int_equal(spec_of(fake, id)->asked->max_restarts, 2);
+        fake_take_verb(fake, FAKE_START);
+    }
+}
+
 /* Children that wait for an alter handler go on when it is removed; its running call counts. */
 static void removed_alter_handler_holds_up_no_child(void **state)
 {
@@ -723,6 +748,7 @@ int main(void)
         NARRATIVE(stuck_alter_handler_holds_up_no_child),
         NARRATIVE(alterations_do_not_pile_up_over_restarts),
         NARRATIVE(restart_of_an_altering_child_asks_once_more),
+        NARRATIVE(update_of_an_altering_child_asks_once_more),
         NARRATIVE(removed_alter_handler_holds_up_no_child),
         NARRATIVE(start_of_an_altered_child_stays_idempotent),
     };
