@@ -292,9 +292,7 @@ static const char help[] =
     "  --seed N       the seed, or the first of them (1)\n"
     "  --steps M      end the faults after that many steps\n"
     "  --nodes K      that many nodes; else drawn from the seed\n"
-    "  --world LIST   worlds of that kind, beside what the seed draws: quiet, lines, jobs,\n"
-    "                 discards, old, options, unable, shrinks, second, grows, static, dynamic,\n"
-    "                 replicas, balancer, gossip, placed, consent, strategies\n"
+    "  --world LIST   worlds of that kind, beside what the seed draws; see below\n"
     "  --seeds N      so many seeds in turn\n"
     "  --minutes N    seeds in turn for so long\n"
     "  --narrative    print every event\n"
@@ -310,9 +308,17 @@ static const char help[] =
     "  --costs        what each node sends while a hub forms, idles and changes\n"
     "  --coarse       for large hubs: nodes begin in turn, and time passes in ticks of 10 ms\n";
 
+static void print_help(FILE *out)
+{
+    char worlds[SIM_LIST_TEXT];
+    sim_print_worlds(~0u, worlds);
+    fprintf(out, "%s\nWorlds: %s\n", help, worlds);
+}
+
 static int usage(const char *what)
 {
-    fprintf(stderr, "prochub-sim: %s\n%s", what, help);
+    fprintf(stderr, "prochub-sim: %s\n", what);
+    print_help(stderr);
     return 2;
 }
 
@@ -397,7 +403,7 @@ int main(int argc, char **argv)
 {
     struct options options = {.seed = 1, .seeds = 1, .share = 1};
     if (argc == 2 && strcmp(argv[1], "--help") == 0) {
-        fputs(help, stdout);
+        print_help(stdout);
         return 0;
     }
     const char *wrong = read_options(argc, argv, &options);
