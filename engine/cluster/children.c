@@ -112,6 +112,11 @@ static const struct ph_spec *wanted(struct ph_hub *hub, const char *id, size_t l
     return spec;
 }
 
+static bool child_has_waited(const struct ph_child *child)
+{
+    return ph_cluster_child_arrives(child) && !ph_entry_move(ph_child_entry(child))->waits;
+}
+
 /* A child that was only created comes by an ordinary move if a request on its source waits for it.
  */
 static bool child_is_placed(const struct ph_child *child)
@@ -212,6 +217,7 @@ const struct ph_child_watch ph_cluster_watch = {
     .deferred = ph_move_deferred,
     .unsaved = child_unsaved,
     .arrives = ph_cluster_child_arrives,
+    .has_waited = child_has_waited,
     .is_placed = child_is_placed,
     .stays = ph_move_stays,
     .never_ran = ph_fit_never_ran,

@@ -24,14 +24,15 @@ enum ph_move_verb {
 
 /* Extra numbers of a record. OBEYS and BORN: the claim of the instance (rivals.h). HANDED_ON: a
  * node cannot run the child, which the target may not know yet. LEFT: the source leaves and no node
- * can run the child, so the target keeps it and its state for a later start. PLACES: see `places`
- * below. */
+ * can run the child, so the target keeps it and its state for a later start. PLACES and WAITS:
+ * see `places` and `waits` in move.h. */
 enum {
     PH_MOVE_OBEYS,
     PH_MOVE_BORN,
     PH_MOVE_HANDED_ON,
     PH_MOVE_LEFT,
     PH_MOVE_PLACES,
+    PH_MOVE_WAITS,
     PH_MOVE_EXTRAS
 };
 

@@ -88,6 +88,7 @@ struct ph_text *ph_move_put(struct ph_hub *hub, struct ph_transfer *move, enum p
             [PH_MOVE_HANDED_ON] = move->left || is_chosen_here(hub, move),
             [PH_MOVE_LEFT] = move->left,
             [PH_MOVE_PLACES] = move->places,
+            [PH_MOVE_WAITS] = move->waits,
         };
         ph_pack_extras(records, extras, PH_MOVE_EXTRAS);
     }
@@ -125,7 +126,7 @@ static bool fits_batch(const struct ph_hub *hub, const struct ph_transfer *move,
 {
     const struct ph_entry *entry = move->entry;
     if (hub->cluster->members[move->member]->protocol < PH_PROTOCOL_BATCHES || move->left ||
-        move->places || is_chosen_here(hub, move))
+        move->places || move->waits || is_chosen_here(hub, move))
         return false;
     const struct ph_mail *mail = ph_entry_rare(entry)->mail;
     bool has_mail = move->unread.first || (mail && mail->sequences);
@@ -248,6 +249,7 @@ static void hold_still(struct ph_hub *hub, struct ph_transfer *move)
     call.forced = ph_consent_forces(hub, entry);
     ph_move_disarm(hub, move);
     move->phase = PH_MOVE_SAVING;
+    move->waits = ph_super_waits(ph_entry_child(entry));
     move->counted = !move->reserved && ph_move_may_be_large(ph_entry_child(entry));
     hub->cluster->moves_saving += move->counted;
     ph_mail_look(hub, entry); /* closes the route: messages wait from now on */

@@ -29,7 +29,7 @@ struct offer {
     struct ph_move_place place;
     uint64_t epoch;
     struct ph_claim claim;
-    bool handed_on, left, places, sole;
+    bool handed_on, left, places, waits, sole;
     struct ph_version version;
     const void *state; /* state of a TAKE */
     size_t state_length;
@@ -79,6 +79,7 @@ static bool read_offer(struct ph_hub *hub, struct ph_member *member, struct ph_u
     offer->handed_on = extras[PH_MOVE_HANDED_ON];
     offer->left = extras[PH_MOVE_LEFT];
     offer->places = extras[PH_MOVE_PLACES];
+    offer->waits = extras[PH_MOVE_WAITS];
     bool load = offer->about.verb == PH_MOVE_TAKE || offer->about.verb == PH_MOVE_PATCH;
     if (load && !frame->broken)
         read_load(hub, member, frame, offer);
@@ -342,6 +343,7 @@ static void take(struct ph_hub *hub, struct ph_member *member, struct offer *off
     move->taken_ms = hub->now_ms;
     move->left = offer->left;
     move->places = offer->places;
+    move->waits = offer->waits;
     move->bytes = state.length;
     move->last_bytes = offer->about.verb == PH_MOVE_PATCH ? offer->patch.changed : move->bytes;
     ph_mail_move_unread(&move->unread, &offer->unread); /* delivered later, see ph_move_arrived */

@@ -116,14 +116,13 @@ static bool recovery_holds(struct ph_hub *hub, const struct ph_child *child)
     return !goes;
 }
 
-/* A child that was moved here has waited for its dependencies on its source. */
 bool ph_after_holds(struct ph_hub *hub, const struct ph_child *child, const struct ph_spec *spec,
                     struct ph_text *why)
 {
     bool recovers = recovery_holds(hub, child);
     if (recovers)
         ph_text_put(why, PH_WAITS_FOR "the hook pre_recovery");
-    return (!hub->watch->arrives(child) && ph_after_lacks(hub, spec, why)) || recovers;
+    return (!hub->watch->has_waited(child) && ph_after_lacks(hub, spec, why)) || recovers;
 }
 
 /* ---- Waiting children ------------------------------------------------------------------------ */

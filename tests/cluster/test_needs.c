@@ -400,6 +400,7 @@ static void failed_move_starts_no_child_too_early(void **state)
     assert_in_range(fake_count_records(fc_hub(c, 1), "child_waits"), 1, 3);
     size_t aborts = fake_count_records(fc_hub(c, 1), "move_aborted");
     c->nodes[1]->fails = NULL;
+    c->protocols[3] = 1; /* so it tries to start the child, instead of waiting */
     fc_begin(c, 3, "");
     c->nodes[3]->fails = app;
     fc_link_all(c);
@@ -413,6 +414,32 @@ static void failed_move_starts_no_child_too_early(void **state)
     fc_run(c, 120000);
     assert_int_equal(fc_where(c, app), 2);
     assert_memory_equal(fc_state(c, app), "born n2 ", strlen("born n2 "));
+}
+
+/* `app` waits for `db` with a state that no node could load. A drain moves it, and it waits on. */
+static void moved_child_goes_on_waiting(void **state)
+{
+    struct fake_cluster *c = *state;
+    char db[16], app[16], spec[64];
+    fc_start(c, 0, id_at(c, 0, "db", db));
+    snprintf(spec, sizeof spec, "after=%s max_restarts=0", db);
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 1), id_at(c, 1, "app", app), spec), 2000), 0);
+    fc_settle(c);
+    c->nodes[0]->slow = true;
+    fc_crash(c, 0, db);
+    c->nodes[0]->fails = c->nodes[1]->fails = c->nodes[2]->fails = app;
+    fc_pin(c, 1, app, "n3");
+    fc_run(c, 100);
+    assert_true(ph_super_waits(fake_child(fc_hub(c, 1), app)));
+    fc_begin(c, 3, "");
+    fc_link_all(c);
+    fc_run(c, 2000);
+    assert_int_equal(fc_wait(c, fc_drain(c, 1, "n2", true), 10000), 0);
+    assert_true(ph_super_waits(fake_child(fc_hub(c, 3), app)));
+    assert_int_equal(c->nodes[3]->starts, 0);
+    fake_up(fc_hub(c, 0), db);
+    fc_run(c, 1000);
+    assert_memory_equal(fc_state(c, app), "born n2 n4", strlen("born n2 n4"));
 }
 
 #define NEEDS_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -471,6 +498,7 @@ int main(void)
         cmocka_unit_test(order_holds_when_the_handover_is_given_up),
         NEEDS_TEST(child_goes_on_after_a_failed_move),
         NEEDS_TEST(failed_move_starts_no_child_too_early),
+        NEEDS_TEST(moved_child_goes_on_waiting),
         cmocka_unit_test(settled_does_not_wait_for_a_waiting_child),
         NEEDS_TEST(settled_does_not_wait_for_a_restarted_child),
         NEEDS_TEST(rolling_restart_ends_no_child_that_would_have_to_wait),
