@@ -55,15 +55,10 @@ void ph_hook_alter_next(struct ph_hub *hub, struct ph_hook_handler *handler, str
         alter_with(hub, next, child, spec);
         return;
     }
-    struct ph_spec *present = ph_child_spec_rcu(child);
-    /* If the child has got other options meanwhile, the handlers begin again with those. */
-    bool outdated = ph_spec_asked(spec) != ph_spec_asked(present);
-    if (outdated || ph_spec_equal(spec, present)) {
+    bool unchanged = ph_spec_equal(spec, ph_child_spec_rcu(child));
+    if (unchanged)
         ph_spec_put(spec);
-        spec = NULL;
-    }
-    if (!outdated || !ph_hooks_alter(hub, child))
-        hub->hooks.altered(hub, child, spec);
+    hub->hooks.altered(hub, child, unchanged ? NULL : spec);
 }
 
 void ph_hook_alter_skip(struct ph_hub *hub, struct ph_hook_handler *handler)

@@ -516,7 +516,7 @@ void ph_super_launch(struct ph_hub *hub, struct ph_child *child)
     ph_super_clear_deadline(hub, child);
     use_next_spec(child);
     if (child->supervision)
-        child->supervision->barred = false;
+        child->supervision->barred = child->supervision->updated = false;
     if (has_to_wait_for_time(hub, child) || has_to_wait(hub, child) ||
         (ph_hub_guides(hub, ph_child_spec_rcu(child)) && has_to_wait_for_place(hub, child)))
         return;

@@ -404,10 +404,16 @@ static void starting_down(struct ph_hub *hub, struct ph_child *child, struct ph_
     ph_super_retire(hub, child);
 }
 
+/* After an update the hooks have answered for the wrong spec, and the child may have to wait now,
+ * or belong elsewhere: its launch begins again. */
 static void starting_altered(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     struct ph_supervision *supervision = ph_super_record_of(child);
     supervision->altering = false;
+    if (supervision->updated) {
+        ph_super_relaunch(hub, child);
+        return;
+    }
     if (call->spec) {
         ph_spec_put(supervision->next_spec);
         supervision->next_spec = call->spec;
@@ -725,6 +731,8 @@ void ph_super_deadline(struct ph_hub *hub, struct ph_hub_timer *timer)
 void ph_super_update(struct ph_hub *hub, struct ph_child *child, struct ph_spec *spec)
 {
     ph_child_update_spec(child, spec);
+    if (child->supervision)
+        child->supervision->updated = true;
     /* It may wait for another time or place now. */
     if ((child->supervision && child->supervision->next_ms) || ph_super_is_barred(child))
         ph_super_deadline(hub, &child->supervision->deadline);

@@ -39,7 +39,8 @@ struct ph_supervision {
     bool barred;          /* backoff: see ph_super_is_barred */
     bool runs_now;        /* a request runs it before its time */
     bool accepted;        /* the start was answered with success, and no instance has run since */
-    bool altering;        /* the alter hooks have its spec */
+    bool altering;        /* the alter hooks have its spec … */
+    bool updated;         /* … and it has got other options since */
     bool again;           /* stopping: launch it again afterwards */
     bool killed;          /* stopping: the kill was sent */
     bool restarting;      /* this launch is a restart by the supervisor */
