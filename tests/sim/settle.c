@@ -12,6 +12,7 @@
 #include "tests/sim/children.h"
 #include "tests/sim/disks.h"
 #include "tests/sim/operators.h"
+#include "tests/sim/oracle.h"
 #include "tests/sim/report.h"
 #include "tests/sim/services.h"
 #include "tests/sim/sim.h"
@@ -120,6 +121,15 @@ static const struct ph_placement *counting(const struct ph_hub *hub,
     return placement;
 }
 
+/* Is it a job with `every=` that its node cannot run? That is tried again and again. */
+static bool never_runs(const struct sim_hub *hub, unsigned id)
+{
+    const struct ph_entry *entry = sim_entry_of(hub, id);
+    const struct ph_spec *spec = entry ? ph_entry_spec_rcu(entry) : NULL;
+    const struct ph_placement *at = spec ? counting(&hub->hub, ph_entry_first_rcu(entry)) : NULL;
+    return at && spec->every && ph_entry_unfit_rcu(entry, at->member);
+}
+
 /* What the node's directory says about an id, against what runs. */
 static const char *check_id(struct sim *sim, const struct sim_node *node, unsigned id)
 {
@@ -159,8 +169,7 @@ static const char *check_id(struct sim *sim, const struct sim_node *node, unsign
     struct ph_placed placed;
     ph_placement_read_rcu(only, &placed);
     const char *on = hub->cluster->members[only->member]->info.name;
-    bool fails = ph_entry_spec_rcu(entry)->every && ph_entry_unfit_rcu(entry, only->member);
-    if (placed.state == PH_STATE_FAILED || fails || sim_may_wait(node->hub, id))
+    if (placed.state == PH_STATE_FAILED || never_runs(node->hub, id) || sim_may_wait(node->hub, id))
         return NULL;
     if (placed.state != PH_STATE_RUNNING || running != 1)
         return because("%s is %s on %s in the eyes of %s, and %u instances run", name,
@@ -182,7 +191,9 @@ static bool may_be_open(const struct sim_request *request)
 {
     bool waits = false;
     for (unsigned id = 0; id < request->sim->config.ids; id++)
-        waits |= sim_is_for(request, id) && sim_may_wait(request->hub, id);
+        waits |= sim_is_for(request, id) &&
+                 (sim_may_wait(request->hub, id) ||
+                  (request->verb == PH_EVENT_SEND && never_runs(request->hub, id)));
     return waits && (request->verb == PH_EVENT_SEND || request->verb == PH_EVENT_PIN);
 }
 

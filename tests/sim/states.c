@@ -161,14 +161,14 @@ static bool gave_way_idle(const struct sim_instance *from, const char *text)
 }
 
 /* Nothing is lost in a collapse: what went to another one is in its state, or in a store. What an
- * instance that never came up leaves is what it was to begin with. */
+ * instance that never came up leaves is what it was to begin with, unless it has saved that. */
 void sim_check_gave_way(struct sim_hub *hub, const char *id, const char *text)
 {
     struct sim *sim = hub->node->sim;
     const struct sim_instance *from = sim->oracle->acting[sim_id_of(id)][hub->node->index];
     if (!from || (strncmp(text, "it gave way to", 14) != 0 && !gave_way_idle(from, text)))
         return;
-    while (!from->up && from->from)
+    while (!from->up && from->from && !from->joined_into && !from->stored)
         from = from->from;
     if (!from->joined_into && !from->stored)
         sim_fail(sim, "the state of %s in epoch %llu on %s is in no other one and in no store", id,
