@@ -500,6 +500,26 @@ static void half_a_state_is_none(void **state)
     contract_free_child(stage);
 }
 
+/* One that is to be saved while it hangs in `load` leaves the state that it was given. */
+static void state_that_was_not_loaded_comes_back(void **state)
+{
+    static const char script[] = "while read -r verb text; do "
+                                 "[ $verb != load ] || echo hangs; done <&3";
+    struct contract_stage *stage = *state;
+    struct ph_text text = PH_TEXT_INIT;
+    ph_text_put(&text, "precious");
+    contract_make_child(stage, real_shell_spec(script, "socket=yes"));
+    contract_order_state(stage, PH_ORDER_LOAD, &text);
+    contract_start(stage);
+    assert_true(eventually(has_said_something, stage->child, REAL_SOON_MS));
+    contract_order(stage, PH_ORDER_SAVE);
+    contract_wait_downs(stage, 1);
+    text = contract_take_saved(stage);
+    assert_string_equal(ph_text_str(&text), "precious");
+    ph_text_fini(&text);
+    contract_free_child(stage);
+}
+
 /* One that is stopped while it saves is not said to go on. */
 static void stop_wins_over_a_save(void **state)
 {
@@ -616,6 +636,7 @@ int main(void)
         KIND(child_that_cannot_be_saved_goes_on),
         KIND(saved_child_is_ended),
         KIND(half_a_state_is_none),
+        KIND(state_that_was_not_loaded_comes_back),
         KIND(stop_wins_over_a_save),
         KIND(nonsense_is_an_end_with_its_reason),
         KIND(refused_cast_is_noted),

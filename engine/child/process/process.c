@@ -117,13 +117,11 @@ static void load(struct ph_process *process, struct ph_text *state)
     process->load = ph_text_take(state);
 }
 
-/* Keeps the state only if the instance could not start, or moves before it has; then its `down`
- * returns it. */
+/* Keeps the state only if the instance could not start, or is to be saved before it has loaded it;
+ * then its `down` returns it. */
 static void keep_load(struct ph_process *process)
 {
-    if (process->stage == PH_PROCESS_PREPARES && process->saving)
-        return;
-    if (process->exit.how != PH_EXIT_EXEC)
+    if (process->exit.how != PH_EXIT_EXEC && !process->saving)
         ph_text_fini(&process->load);
     else if (process->protocol.load.data)
         load(process, &process->protocol.load);
