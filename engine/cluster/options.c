@@ -461,8 +461,9 @@ void ph_cluster_read_options(struct ph_hub *hub, struct ph_member *member, struc
     bool behind = is_later(&shared->version, &theirs) && !same;
     if (asks || taken || behind)
         ph_options_tell(hub, member, false);
-    /* A member that takes its session for begun does not greet again when it adopts options. */
-    if (same && !member->connected && shared->refused[member->slot] == member->info.peer)
+    /* A member that takes its session for begun does not greet again when it adopts options, but
+     * only asks. The frame before each hello does not ask, so hellos cannot chase each other. */
+    if (asks && same && !member->connected && shared->refused[member->slot] == member->info.peer)
         ph_member_hello_later(member);
     answer(hub);
 }

@@ -117,6 +117,20 @@ static void newcomer_agrees_with_one_node_after_the_other(void **state)
     assert_int_equal(options(c, 3)->partition, PH_PARTITION_DIVERGE);
 }
 
+/* Two versions may read the same lines differently. They stay apart, and greet each other seldom.
+ */
+static void same_lines_with_another_meaning_cause_few_hellos(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create(2, "");
+    fc_run(c, 100);
+    fc_hub(c, 1)->hub.cluster->options_hash ^= 1;
+    fc_link_all(c);
+    fc_run(c, 3010);
+    assert_in_range(c->sent[PH_FRAME_HELLO], 2, 20);
+    fc_destroy(c);
+}
+
 /* Two nodes exchange their options while each is joined by another one. Each record is then older
  * than that of its receiver, which several nodes hold by now. */
 static void hubs_agree_that_grow_while_they_meet(void **state)
@@ -561,6 +575,7 @@ int main(void)
         OPTIONS_TEST(newcomer_agrees_with_one_node_after_the_other),
         cmocka_unit_test(set_of_what_is_so_already_ends_everywhere),
         OPTIONS_TEST(losing_options_are_answered_unasked),
+        cmocka_unit_test(same_lines_with_another_meaning_cause_few_hellos),
         cmocka_unit_test(hubs_agree_that_grow_while_they_meet),
         cmocka_unit_test(newcomer_learns_that_a_quorum_is_needed),
         OPTIONS_TEST(set_reaches_all_and_those_that_come_later),
