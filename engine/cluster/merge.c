@@ -380,7 +380,7 @@ bool ph_merge_has_room(struct ph_hub *hub, struct ph_entry *entry)
 void ph_merge_begin(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_merges *merges = &hub->cluster->merges;
-    struct ph_super_call call = {.event = PH_SUPER_MOVE, .forced = true};
+    struct ph_super_call call = {.event = PH_SUPER_MOVE, .forced = true, .yields = true};
     struct ph_merge *merge = add(hub, entry, SAVING);
     enum ph_state state = ph_child_state(ph_entry_child(entry));
     merge->number = ++merges->next_number;

@@ -90,29 +90,31 @@ static void stop_unwanted(struct ph_hub *hub, struct ph_entry *entry)
         ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
-/* Is the child starting, and has its instance not had `wait_ms` to come up yet? Then the next look
- * is planned. An instance may begin with a state, which a process can save only when it runs. */
-static bool may_come_up(struct ph_hub *hub, const struct ph_child *child, uint64_t wait_ms)
+/* Has a child that is starting still time to come up? An instance may begin with a state, which a
+ * process can save only when it runs. It has migrate.timeout, until `latest_ms` at most, and the
+ * next look is planned for then. Alter hooks are waited for: their end causes the next look. */
+static bool may_come_up(struct ph_hub *hub, const struct ph_child *child, uint64_t latest_ms)
 {
-    if (!ph_super_is_starting(child))
-        return false;
     uint64_t launched_ms = ph_super_launched_ms(child);
     if (launched_ms == PH_NEVER)
         return true;
-    if (hub->now_ms < launched_ms + wait_ms)
-        ph_due_scan_at(hub->cluster, launched_ms + wait_ms);
-    return hub->now_ms < launched_ms + wait_ms;
+    uint64_t until_ms = launched_ms + hub->options.migrate_timeout_ms;
+    until_ms = until_ms < latest_ms ? until_ms : latest_ms;
+    if (hub->now_ms < until_ms)
+        ph_due_scan_at(hub->cluster, until_ms);
+    return hub->now_ms < until_ms;
 }
 
-/* Has the child a state to merge? Without an instance it has what the next one would begin with,
- * and one that does not come up has what it began with. */
+/* May the child have a state to merge? Without an instance it has what the next one would begin
+ * with; one that is starting has what it was given, or has stored. */
 static bool has_state(const struct ph_entry *entry)
 {
     const struct ph_child *child = ph_entry_child(entry);
     if (ph_super_is_idle(child))
         return ph_super_keeps_state(child) || ph_child_kind(child)->keeps_state;
-    return ph_super_is_starting(child) ? entry->has_state
-                                       : ph_child_state(child) == PH_STATE_RUNNING;
+    if (ph_super_is_starting(child))
+        return entry->has_state || ph_child_spec_rcu(child)->fdstore;
+    return ph_child_state(child) == PH_STATE_RUNNING;
 }
 
 /* May the winner have ended long ago? A member that has just joined may still be sending its log,
@@ -144,7 +146,9 @@ static void begin_merge(struct ph_hub *hub, struct ph_entry *entry,
     struct ph_child *child = ph_entry_child(entry);
     struct ph_super_call call = {.event = PH_SUPER_STOP};
     bool merges = has_state(entry);
-    if (ph_super_ends(child) || may_come_up(hub, child, hub->options.migrate_timeout_ms) ||
+    bool starts =
+        ph_child_state(child) == PH_STATE_STARTING || (merges && ph_super_is_tried(child));
+    if (ph_super_ends(child) || (starts && may_come_up(hub, child, PH_NEVER)) ||
         may_have_sent_it_back(entry, other) || ph_merge_is_winner(entry) ||
         may_be_outdated(hub, other) || (merges && !ph_merge_has_room(hub, entry)))
         return;
@@ -217,12 +221,14 @@ static bool is_sent_away(const struct ph_hub *hub, const struct ph_entry *entry,
 static bool has_had_its_time(struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    uint64_t wait_ms = hub->options.migrate_timeout_ms;
-    if (cluster->leaving && hub->options.shutdown_timeout_ms / 2 < wait_ms)
-        wait_ms = hub->options.shutdown_timeout_ms / 2;
+    const struct ph_child *child = ph_entry_child(entry);
+    uint64_t latest_ms = PH_NEVER;
+    if (cluster->leaving)
+        latest_ms = ph_deadline(atomic_load_explicit(&child->since_ms, memory_order_relaxed),
+                                hub->options.shutdown_timeout_ms / 2);
     if (cluster->members[0]->info.overdue && !entry->has_state)
-        wait_ms = 0;
-    return !may_come_up(hub, ph_entry_child(entry), wait_ms);
+        latest_ms = 0;
+    return !may_come_up(hub, child, latest_ms);
 }
 
 /* Can the child be moved now? One that is starting or stopping is looked at again when its state

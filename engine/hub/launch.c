@@ -510,7 +510,7 @@ static bool has_to_wait_for_place(struct ph_hub *hub, struct ph_child *child)
     return true;
 }
 
-/* The place comes last, since a child that was moved here does not wait for its dependencies. */
+/* The place comes last, since a child that has waited on its source does not wait again. */
 void ph_super_launch(struct ph_hub *hub, struct ph_child *child)
 {
     ph_super_clear_deadline(hub, child);

@@ -51,6 +51,9 @@ static void running_move(struct ph_hub *hub, struct ph_child *child, struct ph_s
 
 static void starting_move(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
+    if (call->yields)
+        ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_ESUPERSEDED,
+                        "it gives way to an instance on another node");
     ph_super_record_of(child)->unready = true;
     child->supervision->came_up = false;
     if (child->supervision->retrying)
@@ -411,6 +414,7 @@ static void starting_altered(struct ph_hub *hub, struct ph_child *child, struct 
     struct ph_supervision *supervision = ph_super_record_of(child);
     supervision->altering = false;
     if (supervision->updated) {
+        hub->watch->changed(hub, child); /* a try may end without another state */
         ph_super_relaunch(hub, child);
         return;
     }

@@ -46,6 +46,7 @@ struct ph_super_call {
     enum ph_super_event event;
     bool hot;             /* MOVE: do not kill the child if it is slow to save its state */
     bool forced;          /* PH_SUPER_MOVE: the child may not put it off */
+    bool yields;          /* PH_SUPER_MOVE: to an instance that runs elsewhere */
     bool kept;            /* PH_SUPER_MOVED: to a node that may only keep it */
     bool placed;          /* PH_SUPER_MOVED: to the node that starts it, and says how that ends */
     uint16_t member;      /* another member that waits for the outcome (0: none), with … */
@@ -96,9 +97,9 @@ bool ph_super_has_job(const struct ph_child *);
 struct ph_job *ph_super_take_start(struct ph_child *);
 /* Is it `starting`, and past its alter hooks, so that it has an instance? */
 bool ph_super_is_coming_up(const struct ph_child *);
-/* Is it `starting`, or being tried? Since when has it then had an instance? PH_NEVER: the alter
- * hooks still have its spec, and their end is reported as a change of the child. */
-bool ph_super_is_starting(const struct ph_child *);
+bool ph_super_is_starting(const struct ph_child *); /* `starting`, or being tried */
+/* When the instance of such a child was started. PH_NEVER: the alter hooks still have its spec;
+ * their end is reported as a change of the child. */
 uint64_t ph_super_launched_ms(const struct ph_child *);
 /* Is it in `backoff` or `failed`, and not being tried, so that it has no instance? */
 bool ph_super_is_idle(const struct ph_child *);

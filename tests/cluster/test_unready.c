@@ -183,13 +183,33 @@ static void slow_hook_leaves_the_instance_its_time(void **state)
     fc_destroy(c);
 }
 
+/* A node that ends gives the hooks and the instance half of its time together. */
+static void slow_hook_costs_an_ending_node_no_state(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("shutdown.timeout=8s");
+    fake_up(fc_hub(c, 0), "c-1");
+    delay_next_start(c, 0);
+    c->nodes[1]->fails = "c-1";
+    fc_pin(c, 0, "c-1", "n2");
+    fc_run(c, 100);
+    c->nodes[1]->fails = NULL;
+    fake_assert_state(fc_hub(c, 0), "c-1", PH_STATE_STARTING);
+    fake_shutdown(fc_hub(c, 0));
+    fc_run(c, 20000);
+    assert_string_equal(fc_state(c, "c-1"), "born n1 n1 n2");
+    fc_destroy(c);
+}
+
+#define TRIED "configured=yes max_restarts=0 retry=2s"
+
 /* c-1 runs on n3, and n1 has given it up with a state that no instance could load. The next try
  * comes after 2 s. */
 static struct fake_cluster *create_loser(void)
 {
     struct fake_cluster *c = fc_create_settled(3, "migrate.timeout=3s");
     c->merges = true;
-    struct ph_op *start = fake_start(fc_hub(c, 0), "c-1", "max_restarts=0 retry=2s");
+    struct ph_op *start = fake_start(fc_hub(c, 0), "c-1", TRIED);
     assert_int_equal(fc_wait(c, start, 1000), 0);
     assert_int_equal(fc_wait(c, fc_pin(c, 0, "c-1", "n1"), 1000), 0);
     fc_settle(c);
@@ -234,6 +254,27 @@ static void loser_in_a_try_keeps_its_state(void **state)
     }
 }
 
+/* The same if a reload during the hook makes it wait for another child, so that the try ends
+ * without an instance. */
+static void loser_whose_try_comes_to_nothing_is_merged(void **state)
+{
+    (void)state;
+    const struct ph_start_options reload = {.if_exists = PH_IF_EXISTS_KEEP, .force = true};
+    struct fake_cluster *c = create_loser();
+    c->nodes[0]->slow = true;
+    fake_start(fc_hub(c, 0), "db", "on=n1");
+    fc_run(c, 10);
+    delay_next_start(c, 0);
+    fc_run(c, 2500);
+    assert_true(ph_super_is_tried(fake_child(fc_hub(c, 0), "c-1")));
+    fake_start_with(fc_hub(c, 0), "c-1", TRIED " after=db", reload);
+    fc_run(c, 10);
+    fc_heal(c);
+    fc_run(c, 12000);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "child_duplicate"), 1);
+    fc_destroy(c);
+}
+
 /* The same when it is started by request, and the hook alone takes longer than migrate.timeout. */
 static void starting_loser_keeps_its_state(void **state)
 {
@@ -244,10 +285,12 @@ static void starting_loser_keeps_its_state(void **state)
             delay_next_start(c, 0);
         c->nodes[0]->fails = NULL;
         c->nodes[0]->slow = true;
-        fake_restart(fc_hub(c, 0), "c-1");
+        struct ph_op *restart = fake_restart(fc_hub(c, 0), "c-1");
         fc_run(c, 100);
         assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, 2), "c-1"), 1000), 0);
         fake_assert_state(fc_hub(c, 0), "c-1", PH_STATE_STARTING);
+        fc_heal(c);
+        assert_int_equal(fc_wait(c, restart, 12000), PH_ESUPERSEDED);
         assert_merged(c);
     }
 }
@@ -261,7 +304,9 @@ int main(void)
         cmocka_unit_test(join_leaves_a_starting_child_alone),
         cmocka_unit_test(child_that_puts_the_move_off_goes_on_as_it_was),
         cmocka_unit_test(slow_hook_leaves_the_instance_its_time),
+        cmocka_unit_test(slow_hook_costs_an_ending_node_no_state),
         cmocka_unit_test(loser_in_a_try_keeps_its_state),
+        cmocka_unit_test(loser_whose_try_comes_to_nothing_is_merged),
         cmocka_unit_test(starting_loser_keeps_its_state),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
