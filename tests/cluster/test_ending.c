@@ -1,4 +1,4 @@
-/* A node ends while requests that it was asked for are under way on other nodes. */
+/* A node ends while requests are under way between it and other nodes. */
 #include "tests/lib/fakecluster.h"
 
 #include <setjmp.h>
@@ -185,6 +185,26 @@ static void last_node_keeps_the_order_of_many(void **state)
     fc_destroy(c);
 }
 
+/* The node of the child ends while it replaces it, and can hand it to nobody. No request has
+ * stopped the child, and the start is done when another node can run it. */
+static void start_outlasts_the_node_of_its_child(void **state)
+{
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "shutdown.timeout=2s");
+    start_with(c, "a", "");
+    unsigned holder = (unsigned)fc_where(c, "a");
+    c->nodes[holder]->lingers = true;
+    struct ph_op *start = fake_start_with(fc_hub(c, !holder), "a", "args=new", replace);
+    fc_run(c, 100);
+    fake_shutdown(fc_hub(c, holder));
+    fc_run(c, 3000);
+    fc_kill(c, holder, false);
+    assert_int_equal(fc_wait(c, start, 20000), 0);
+    assert_int_equal(fc_where(c, "a"), !holder);
+    fc_destroy(c);
+}
+
 #define ENDING_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -198,6 +218,7 @@ int main(void)
         ENDING_TEST(rolling_restart_is_waited_for),
         ENDING_TEST(start_with_rollback_is_waited_for),
         ENDING_TEST(drain_goes_on),
+        cmocka_unit_test(start_outlasts_the_node_of_its_child),
         cmocka_unit_test(last_node_stops_many_together),
         cmocka_unit_test(last_node_keeps_the_order_of_many),
     };
