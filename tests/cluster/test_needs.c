@@ -381,12 +381,10 @@ static void child_goes_on_after_a_failed_move(void **state)
     assert_string_equal(fc_state(c, app), "born n2 n2 n3"); /* each instance has had the state */
 }
 
-/* No node can run `app`, and it waits for `db` with its state. That keeps no hub busy, and a drain
- * whose move fails neither starts it nor loses the state. */
-static void failed_move_starts_no_child_too_early(void **state)
+/* No node can run `app`, and it waits on n2 for `db`, with its state. */
+static void wait_with_state(struct fake_cluster *c, char db[16], char app[16])
 {
-    struct fake_cluster *c = *state;
-    char db[16], app[16], spec[64];
+    char spec[64];
     fc_start(c, 0, id_at(c, 0, "db", db));
     snprintf(spec, sizeof spec, "after=%s max_restarts=0", db);
     assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 1), id_at(c, 1, "app", app), spec), 2000), 0);
@@ -396,6 +394,16 @@ static void failed_move_starts_no_child_too_early(void **state)
     c->nodes[0]->fails = c->nodes[1]->fails = c->nodes[2]->fails = app;
     fc_pin(c, 1, app, "n3");
     fc_run(c, 100);
+    assert_true(ph_super_waits(fake_child(fc_hub(c, 1), app)));
+}
+
+/* Such a wait keeps no hub busy, and a drain whose move fails neither starts the child nor loses
+ * the state. */
+static void failed_move_starts_no_child_too_early(void **state)
+{
+    struct fake_cluster *c = *state;
+    char db[16], app[16];
+    wait_with_state(c, db, app);
     assert_int_equal(state_at(c, 1, app), PH_STATE_BACKOFF);
     assert_in_range(fake_count_records(fc_hub(c, 1), "child_waits"), 1, 3);
     size_t aborts = fake_count_records(fc_hub(c, 1), "move_aborted");
@@ -416,21 +424,12 @@ static void failed_move_starts_no_child_too_early(void **state)
     assert_memory_equal(fc_state(c, app), "born n2 ", strlen("born n2 "));
 }
 
-/* `app` waits for `db` with a state that no node could load. A drain moves it, and it waits on. */
+/* A drain moves such a child to a node that can run it, and it waits on. */
 static void moved_child_goes_on_waiting(void **state)
 {
     struct fake_cluster *c = *state;
-    char db[16], app[16], spec[64];
-    fc_start(c, 0, id_at(c, 0, "db", db));
-    snprintf(spec, sizeof spec, "after=%s max_restarts=0", db);
-    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 1), id_at(c, 1, "app", app), spec), 2000), 0);
-    fc_settle(c);
-    c->nodes[0]->slow = true;
-    fc_crash(c, 0, db);
-    c->nodes[0]->fails = c->nodes[1]->fails = c->nodes[2]->fails = app;
-    fc_pin(c, 1, app, "n3");
-    fc_run(c, 100);
-    assert_true(ph_super_waits(fake_child(fc_hub(c, 1), app)));
+    char db[16], app[16];
+    wait_with_state(c, db, app);
     fc_begin(c, 3, "");
     fc_link_all(c);
     fc_run(c, 2000);
