@@ -146,8 +146,8 @@ static void begin_merge(struct ph_hub *hub, struct ph_entry *entry,
     struct ph_child *child = ph_entry_child(entry);
     struct ph_super_call call = {.event = PH_SUPER_STOP};
     bool merges = has_state(entry);
-    bool starts =
-        ph_child_state(child) == PH_STATE_STARTING || (merges && ph_super_is_tried(child));
+    /* A try that has nothing to save is stopped at once, so that it does not run a job again. */
+    bool starts = ph_super_is_starting(child) && (merges || !ph_super_is_tried(child));
     if (ph_super_ends(child) || (starts && may_come_up(hub, child, PH_NEVER)) ||
         may_have_sent_it_back(entry, other) || ph_merge_is_winner(entry) ||
         may_be_outdated(hub, other) || (merges && !ph_merge_has_room(hub, entry)))

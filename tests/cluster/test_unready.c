@@ -295,6 +295,58 @@ static void starting_loser_keeps_its_state(void **state)
     }
 }
 
+/* A child that has never moved runs on n1, and after a restart on n2, which therefore wins. Then it
+ * crashes on n1, where no instance comes up any more. */
+static struct fake_cluster *create_unmoved_loser(const char *spec, char id[16])
+{
+    struct fake_cluster *c = fc_create_settled(2, "migrate.timeout=3s");
+    c->merges = true;
+    for (unsigned i = 0; fc_owner(c, 0, fc_put_id(id, i)) != 0; i++)
+        continue;
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), id, spec), 1000), 0);
+    fc_settle(c);
+    fc_split(c, 2);
+    fc_run(c, 10000);
+    assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, 1), id), 1000), 0);
+    c->nodes[0]->slow = true;
+    fc_crash(c, 0, id);
+    fc_run(c, 10);
+    return c;
+}
+
+/* A process may have stored a state by itself; others that were given none are just stopped. */
+static void starting_loser_may_have_stored_a_state(void **state)
+{
+    char id[16];
+    (void)state;
+    for (unsigned stores = 0; stores < 2; stores++) {
+        struct fake_cluster *c = create_unmoved_loser("", id);
+        /* Set by hand, since the children here are modules, which may not have the key. */
+        ph_child_spec_rcu(fake_child(fc_hub(c, 0), id))->fdstore = stores;
+        fc_heal(c);
+        fc_run(c, 12000);
+        assert_int_equal(fake_count_records(fc_hub(c, 0), "child_duplicate"), 1);
+        assert_int_equal(c->nodes[1]->joins, stores);
+        fc_destroy(c);
+    }
+}
+
+/* A try that waits for a hook and has nothing to save does not start beside the winner. */
+static void try_without_a_state_gives_way_at_once(void **state)
+{
+    char id[16];
+    (void)state;
+    struct fake_cluster *c = create_unmoved_loser(TRIED, id);
+    delay_next_start(c, 0);
+    fc_run(c, 2500);
+    assert_true(ph_super_is_tried(fake_child(fc_hub(c, 0), id)));
+    fc_heal(c);
+    fc_run(c, 3000);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "child_duplicate"), 1);
+    fake_assert_state(fc_hub(c, 0), id, PH_STATE_STOPPING);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -308,6 +360,8 @@ int main(void)
         cmocka_unit_test(loser_in_a_try_keeps_its_state),
         cmocka_unit_test(loser_whose_try_comes_to_nothing_is_merged),
         cmocka_unit_test(starting_loser_keeps_its_state),
+        cmocka_unit_test(starting_loser_may_have_stored_a_state),
+        cmocka_unit_test(try_without_a_state_gives_way_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
