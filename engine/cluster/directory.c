@@ -440,11 +440,13 @@ void ph_directory_forget(struct ph_directory *directory, struct ph_entry *entry)
         ph_directory_place(directory, entry, ph_entry_first_rcu(entry)->member, NULL, NULL);
 }
 
-/* The report that a node cannot run a child may arrive before the intent does, and is not sent
- * again. */
-static bool is_needed(const struct ph_entry *entry)
+/* That a child has moved, or that a node cannot run it, may be heard before the intent arrives, and
+ * is not said again. */
+static bool is_needed(const struct ph_entry *entry, uint64_t before_ms)
 {
     const struct ph_rare *rare = ph_entry_rare(entry);
+    if (rare->moved_to && rare->moved_ms >= before_ms)
+        return true;
     return !is_tombstone(entry) || ph_entry_first_rcu(entry) || ph_entry_first_unfit_rcu(entry) ||
            entry->has_child || ph_entry_more(entry)->pending || ph_entry_move(entry) ||
            rare->merge || ph_entry_more(entry)->retained || ph_entry_more(entry)->parting ||
@@ -467,7 +469,7 @@ bool ph_directory_purge(struct ph_directory *directory, uint64_t before_ms, unsi
         entry->in_tombstones = false;
         if (young) {
             put_tombstone(directory, entry);
-        } else if (is_tombstone(entry) && is_needed(entry)) {
+        } else if (is_tombstone(entry) && is_needed(entry, before_ms)) {
             set_stopped_ms(directory, entry, before_ms); /* still in use: looked at again later */
             put_tombstone(directory, entry);
         } else if (is_tombstone(entry)) {
