@@ -15,13 +15,14 @@
  *      view, because some nodes may not have noticed yet who is silent, or back.
  *      A node that would leave itself out waits, unless a member has left it out already: only the
  *      others can see whether the node that it has lost falls silent for them, too.
- *      One that would leave out a member that it reaches waits until those who stay have echoed a
- *      heartbeat from after the change: that member may only be the first to know of a death.
  *   5. It has been stable for longer, and all members have the same view: go on preferring them, so
  *      that a node which comes with a broken link drives no member out.
  *   6. A node that is alone prefers the nodes that have a *side*, a view with others. So does a
  *      member, if all sides that it reaches are one, and leave it out.
  *   7. Otherwise decide by the matrix alone, which all nodes have in common.
+ *
+ * A node that would leave out a member that it reaches waits until those who stay have echoed a
+ * heartbeat from after the change: that member may only be the first to know of a death.
  */
 #include "engine/cluster/decide.h"
 
@@ -408,7 +409,7 @@ bool ph_cluster_decide(struct ph_hub *hub, bool *keep)
     cluster->undecided = excluded && recent && is_kept_by_all(cluster, hub->now_ms);
     if (cluster->undecided)
         return false;
-    if (recent && !excluded && is_premature(cluster, &nodes, &view, hub->now_ms)) {
+    if (!excluded && is_premature(cluster, &nodes, &view, hub->now_ms)) {
         cluster->undecided = true;
         ph_view_decide_at(cluster, hub->now_ms + cluster->heartbeat_ms);
         return false;
