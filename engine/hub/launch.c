@@ -557,11 +557,20 @@ void ph_super_begin(struct ph_hub *hub, struct ph_child *child, struct ph_job *j
 
 /* ---- Stopping ------------------------------------------------------------------------------- */
 
+void ph_super_fail_starts(struct ph_hub *hub, struct ph_child *child)
+{
+    if (hub->fenced)
+        ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_EREFUSED, "this node is partitioned");
+    else
+        ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_ESUPERSEDED,
+                        hub->stopping ? "stopped with the hub" : "stopped by another request");
+}
+
 void ph_super_begin_stop(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call,
                          bool again)
 {
     struct ph_supervision *supervision = ph_super_record_of(child);
-    ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_ESUPERSEDED, "stopped by another request");
+    ph_super_fail_starts(hub, child);
     ph_super_await(child, call);
     ph_super_set_state(hub, child, PH_STATE_STOPPING);
     child->cause = call->cause;

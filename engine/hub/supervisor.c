@@ -155,19 +155,18 @@ static void moving_deadline(struct ph_hub *hub, struct ph_child *child, struct p
 
 /* Fails the starts that came along with a child that has no instance yet. Only once, since later
  * it is stops that wait. */
-static void fail_starts(struct ph_hub *hub, struct ph_child *child)
+static void fail_starts_once(struct ph_hub *hub, struct ph_child *child)
 {
     struct ph_supervision *supervision = ph_super_record_of(child);
     if (!supervision->stop_waits)
-        ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_ESUPERSEDED,
-                        "stopped by another request");
+        ph_super_fail_starts(hub, child);
     supervision->stop_waits = true;
 }
 
 static void moving_moved(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     if (call->unwanted)
-        fail_starts(hub, child);
+        fail_starts_once(hub, child);
     else if (call->placed && !ph_super_record_of(child)->stop_waits) /* the asker waits on */
         ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_ESTOPPING, "it begins on another node");
     else if (call->kept && !ph_super_record_of(child)->stop_waits &&
@@ -185,7 +184,7 @@ static void moving_stop(struct ph_hub *hub, struct ph_child *child, struct ph_su
     if (is_saving(child)) {
         ph_super_begin_stop(hub, child, call, false);
     } else {
-        fail_starts(hub, child);
+        fail_starts_once(hub, child);
         ph_super_await(child, call);
     }
     if (ph_child_state(child) == PH_STATE_MOVING && hub->stopping && hub->fenced)
@@ -490,7 +489,7 @@ static void removed(struct ph_hub *hub, struct ph_child *child, const char *how)
 
 static void idle_stop(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
-    ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_ESUPERSEDED, "stopped by another request");
+    ph_super_fail_starts(hub, child);
     ph_super_await(child, call);
     child->cause = call->cause;
     removed(hub, child, "");
@@ -581,8 +580,7 @@ static void await_end(struct ph_hub *hub, struct ph_child *child, const struct p
 static void stopping_stop(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     if (child->supervision->again)
-        ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_ESUPERSEDED,
-                        "stopped by another request");
+        ph_super_fail_starts(hub, child);
     child->supervision->again = false;
     await_end(hub, child, call);
 }

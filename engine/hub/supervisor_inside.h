@@ -95,6 +95,8 @@ void ph_super_launch(struct ph_hub *, struct ph_child *);
 void ph_super_relaunch(struct ph_hub *, struct ph_child *);
 /* Somebody wants it to run now: what it did before no longer counts against it. */
 void ph_super_count_anew(struct ph_supervision *);
+/* The child is being stopped: tells those who wait for its start why. */
+void ph_super_fail_starts(struct ph_hub *, struct ph_child *);
 void ph_super_begin_stop(struct ph_hub *, struct ph_child *, struct ph_super_call *, bool again);
 void ph_super_retire(struct ph_hub *, struct ph_child *);
 /* The same, and the child is remembered (past.h). */

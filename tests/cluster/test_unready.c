@@ -347,6 +347,21 @@ static void try_without_a_state_gives_way_at_once(void **state)
     fc_destroy(c);
 }
 
+/* No request has stopped the child, so the answer must not say so. */
+static void fence_is_named_to_who_waits_for_a_start(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "partition=majority");
+    unsigned owner = (unsigned)fc_owner(c, 0, "a");
+    c->nodes[owner]->slow = true;
+    struct ph_op *op = fake_start(fc_hub(c, owner), "a", "");
+    fc_run(c, 100);
+    fc_split(c, 1u << owner);
+    assert_int_equal(fc_wait(c, op, 10000), PH_EREFUSED);
+    assert_non_null(strstr(fc_failure(op), "this node is partitioned"));
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -362,6 +377,7 @@ int main(void)
         cmocka_unit_test(starting_loser_keeps_its_state),
         cmocka_unit_test(starting_loser_may_have_stored_a_state),
         cmocka_unit_test(try_without_a_state_gives_way_at_once),
+        cmocka_unit_test(fence_is_named_to_who_waits_for_a_start),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
