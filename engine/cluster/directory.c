@@ -358,11 +358,6 @@ static void take_want(struct ph_directory *directory, struct ph_entry *entry,
     add(&directory->wanted, (wanted != NULL) - (before != NULL));
 }
 
-static uint64_t stopped_ms(const struct ph_entry *tombstone)
-{
-    return ph_rcu_load(&tombstone->terms)->title_or_ms;
-}
-
 static void set_stopped_ms(struct ph_directory *directory, struct ph_entry *tombstone, uint64_t ms)
 {
     const struct ph_terms terms = {.author = ph_entry_version(tombstone).author, .title_or_ms = ms};
@@ -460,10 +455,11 @@ bool ph_directory_purge(struct ph_directory *directory, uint64_t before_ms, unsi
     for (unsigned i = 0; i < limit && directory->tombstones.count; i++) {
         struct ph_entry *entry = ph_fifo_peek(&directory->tombstones, 0);
         const struct ph_entry *next = ph_fifo_peek(&directory->tombstones, 1);
-        bool young = is_tombstone(entry) && stopped_ms(entry) >= before_ms;
+        bool young = is_tombstone(entry) && ph_tombstone_ms(entry) >= before_ms;
         /* An entry that was stopped again has a new time, but its old place in the list. It must
          * not hold up the older ones behind it, so it goes to the end. */
-        if (young && (!next || (is_tombstone(next) && stopped_ms(next) >= stopped_ms(entry))))
+        if (young &&
+            (!next || (is_tombstone(next) && ph_tombstone_ms(next) >= ph_tombstone_ms(entry))))
             return false;
         ph_fifo_take(&directory->tombstones);
         entry->in_tombstones = false;

@@ -120,6 +120,12 @@ bool ph_directory_note_unfit(struct ph_directory *, struct ph_entry *,
 /* Removes such notes if their round is void. */
 void ph_directory_drop_unfits(struct ph_directory *, struct ph_entry *);
 
+/* When it arrived, or later if it is kept beyond its time. */
+static inline uint64_t ph_tombstone_ms(const struct ph_entry *tombstone)
+{
+    return ph_rcu_load(&tombstone->terms)->title_or_ms;
+}
+
 /* An instance of that epoch was seen. */
 static inline void ph_entry_saw(struct ph_entry *entry, uint64_t epoch)
 {

@@ -180,6 +180,63 @@ static bool has_ended_unheard(struct ph_cluster *cluster, const struct ph_pendin
                         version.clock == ph_cluster_end_clock(pending->token, generation));
 }
 
+/* May the outcome of a start still come, although its child has ended by itself? A third node may
+ * pass the tombstone on while the stream of the child's node is slow. In that stream the outcome
+ * comes before the row of the end. */
+static bool outcome_may_follow(struct ph_hub *hub, const struct ph_pending *pending)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    const struct ph_entry *entry = pending->entry;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        struct ph_version end = {
+            .clock = ph_cluster_end_clock(pending->token, member->info.generation),
+            .author = member->info.name_hash,
+        };
+        bool may_be_its = ph_version_is_lifted(ph_entry_version(entry))
+                              ? entry->clock == pending->token + 1
+                              : ph_version_compare(ph_entry_version(entry), end) == 0;
+        if (may_be_its && member->info.in_view && ph_member_is_linked(member) &&
+            !ph_member_has_log_until(member, ph_tombstone_ms(entry))) {
+            ph_due_scan_at(cluster, hub->now_ms + cluster->heartbeat_ms);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The child of a start is not wanted any more. */
+static void settle_unwanted(struct ph_hub *hub, struct ph_pending *pending)
+{
+    if (outcome_may_follow(hub, pending))
+        return;
+    if (has_ended_unheard(hub->cluster, pending))
+        settle(hub, pending, PH_OUTCOME_FAILED, PH_ECONNECTION,
+               "it has ended, and its node was lost before it said how");
+    else
+        settle(hub, pending, PH_OUTCOME_FAILED, PH_ESUPERSEDED, "stopped by another request");
+}
+
+static void stop_wanting(struct ph_hub *hub, struct ph_entry *entry)
+{
+    ph_after_ended(hub, entry->id, entry->id_length, false);
+    ph_marks_forget(hub, entry, ph_entry_spec_rcu(entry));
+    ph_cluster_want(hub, entry, NULL, 0);
+}
+
+/* The child of a stop is wanted. If its placement came before its intent, the stop was meant for
+ * that intent. */
+static void stop_again_or_fail(struct ph_hub *hub, struct ph_pending *pending)
+{
+    struct ph_entry *entry = pending->entry;
+    if (entry->clock >= pending->epoch) {
+        settle(hub, pending, PH_OUTCOME_FAILED, PH_ESUPERSEDED, "started again by another request");
+        return;
+    }
+    stop_wanting(hub, entry);
+    pending->token = entry->clock;
+}
+
 /* The reason why no child can move to that node now, or NULL. */
 static const char *why_no_target(const struct ph_member *member)
 {
@@ -270,7 +327,8 @@ static void ask_whether_up(struct ph_hub *hub, struct ph_pending *pending)
     ask(member, PH_EVENT_CHILD_UP, 0, pending);
 }
 
-/* Completes the request if the entry shows its outcome. See the head of this file. */
+/* Completes the request if the entry shows its outcome. See the head of this file. False: the
+ * child's node may have to be asked. */
 static __attribute__((noinline)) bool try_settle(struct ph_hub *hub, struct ph_pending *pending)
 {
     const struct ph_cluster *cluster = hub->cluster;
@@ -278,18 +336,15 @@ static __attribute__((noinline)) bool try_settle(struct ph_hub *hub, struct ph_p
     bool wanted = ph_entry_spec_rcu(entry) != NULL;
     bool starts = pending->verb == PH_EVENT_START;
     if (pending->verb == PH_EVENT_STOP && wanted)
-        settle(hub, pending, PH_OUTCOME_FAILED, PH_ESUPERSEDED, "started again by another request");
+        stop_again_or_fail(hub, pending);
     else if (pending->verb == AWAITS_REPLICAS && !ph_replicas_are_missing(hub, entry))
         settle(hub, pending, PH_OUTCOME_CHANGED, 0, NULL);
     else if (pending->verb == PH_EVENT_STOP && !entry->has_child &&
              !ph_replicas_remain(hub, entry) &&
              !ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER))
         settle(hub, pending, PH_OUTCOME_CHANGED, 0, NULL);
-    else if (starts && !wanted && has_ended_unheard(hub->cluster, pending))
-        settle(hub, pending, PH_OUTCOME_FAILED, PH_ECONNECTION,
-               "it has ended, and its node was lost before it said how");
     else if (starts && !wanted)
-        settle(hub, pending, PH_OUTCOME_FAILED, PH_ESUPERSEDED, "stopped by another request");
+        settle_unwanted(hub, pending);
     else if (starts && has_started(cluster, pending))
         settle(hub, pending, PH_OUTCOME_CHANGED, 0, NULL);
     else if (is_overtaken(pending))
@@ -553,13 +608,6 @@ void ph_cluster_start_one(struct ph_hub *hub, struct ph_job *job, struct ph_tabl
         start_new(hub, job, entry, job->spec);
 }
 
-static void stop_wanting(struct ph_hub *hub, struct ph_entry *entry)
-{
-    ph_after_ended(hub, entry->id, entry->id_length, false);
-    ph_marks_forget(hub, entry, ph_entry_spec_rcu(entry));
-    ph_cluster_want(hub, entry, NULL, 0);
-}
-
 void ph_cluster_stop_one(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -579,7 +627,8 @@ void ph_cluster_stop_one(struct ph_hub *hub, struct ph_job *job, const char *id,
     bool only_here = here && !replicas && !ph_cluster_live_placement(cluster, entry, 0);
     struct ph_super_call call = {.event = PH_SUPER_STOP, .job = only_here ? job : NULL};
     if (!only_here && (ph_entry_child(entry) || placement || replicas))
-        wait_for(hub, entry, job, PH_EVENT_STOP, placement ? placement->member : 0);
+        wait_for(hub, entry, job, PH_EVENT_STOP, placement ? placement->member : 0)->epoch =
+            placement ? ph_placement_epoch(placement) : 0;
     if (here)
         ph_super_handle(hub, ph_entry_child(entry), &call);
     else if (!entry->has_child && !placement && !replicas)

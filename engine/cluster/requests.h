@@ -27,9 +27,10 @@ struct ph_pending {
     enum ph_event_type verb;
     uint64_t token;       /* see token_of */
     struct ph_spec *spec; /* start: the spec that was asked for; referenced */
-    uint64_t epoch;       /* start: the instance that its node was last asked about */
-    uint64_t backoff_ms;  /* … and since when it was `backoff` then, or 0 */
-    uint16_t member;      /* node that was asked, or target of a pin; PH_NO_MEMBER: none */
+    /* Of an instance. start: the one that its node was last asked about; stop: the one it saw. */
+    uint64_t epoch;
+    uint64_t backoff_ms; /* start: since when that one was `backoff` then, or 0 */
+    uint16_t member;     /* node that was asked, or target of a pin; PH_NO_MEMBER: none */
 };
 
 /* The entry's intent or placements have changed: completes the requests that waited for that. */

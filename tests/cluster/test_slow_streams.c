@@ -1,0 +1,143 @@
+/* The stream from one node to another is seconds late, as behind a large state, while heartbeats
+ * pass. Third nodes then tell of things before the node that did them. */
+#include "tests/lib/fakecluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+enum { LATE_MS = 6000 };
+
+static int set_up(void **state)
+{
+    *state = fc_create_settled(3, "partition=majority");
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    fc_destroy(*state);
+    return 0;
+}
+
+static bool is_wanted(struct fake_cluster *c, unsigned node, const char *id)
+{
+    return ph_cluster_wanted_spec(&fc_hub(c, node)->hub, id, strlen(id)) != NULL;
+}
+
+/* Runs until a third node has brought the tombstone, which is long before the stream does. */
+static void run_until_unwanted(struct fake_cluster *c, unsigned node, const char *id)
+{
+    for (unsigned ms = 0; is_wanted(c, node, id); ms++) {
+        assert_true(ms < LATE_MS - 1000);
+        fc_run(c, 1);
+    }
+}
+
+/* The asker sees that the job is not wanted any more, and waits to hear why. */
+static void job_that_has_ended_was_started(void **state)
+{
+    struct fake_cluster *c = *state;
+    unsigned owner = (unsigned)fc_owner(c, 0, "job"), asker = (owner + 1) % 3;
+    c->pipes[owner][asker].stream_ms = LATE_MS;
+    struct ph_op *op = fake_start(fc_hub(c, asker), "job", "restart=temporary");
+    fc_run_until_at(c, "job", (int)owner);
+    fc_run(c, 10);
+    fc_exit(c, owner, "job", 0);
+    run_until_unwanted(c, asker, "job");
+    assert_int_equal(fc_wait(c, op, LATE_MS), 0);
+}
+
+/* n2 asks for a child that fails on n1, its only node. n3 brings the tombstone. */
+static struct ph_op *start_in_vain(struct fake_cluster *c)
+{
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n2", true), 1000), 0);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n3", true), 1000), 0);
+    fc_settle(c);
+    c->nodes[0]->fails = "a";
+    c->pipes[0][1].stream_ms = LATE_MS;
+    struct ph_op *op = fake_start(fc_hub(c, 1), "a", "");
+    fc_run(c, 1);
+    run_until_unwanted(c, 1, "a");
+    return op;
+}
+
+/* The tombstone of a start that was taken back does not even name its node. */
+static void failed_start_says_why(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_op *op = start_in_vain(c);
+    assert_int_equal(fc_wait(c, op, LATE_MS), PH_EFAILED);
+    assert_non_null(strstr(fc_failure(op), "no such program"));
+}
+
+/* The wait has an end if the outcome was lost with a session. */
+static void outcome_that_is_lost_is_not_waited_for(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_op *op = start_in_vain(c);
+    c->pipes[0][1].stream_ms = 0;
+    fc_break(c, 0, 1);
+    assert_int_equal(fc_wait(c, op, 2000), PH_ECONNECTION);
+}
+
+/* The third node sees the child run before it has the intent. */
+static void stop_counts_for_a_start_that_is_on_its_way(void **state)
+{
+    struct fake_cluster *c = *state;
+    unsigned owner = (unsigned)fc_owner(c, 0, "a"), asker = (owner + 1) % 3;
+    unsigned third = (owner + 2) % 3;
+    c->pipes[asker][third].stream_ms = LATE_MS;
+    fc_start(c, asker, "a");
+    fc_run(c, 50);
+    assert_false(is_wanted(c, third, "a"));
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, third), "a"), LATE_MS), 0);
+    fc_run(c, LATE_MS);
+    assert_int_equal(fc_where(c, "a"), FC_NOWHERE);
+    assert_int_equal(fc_starts(c), 1);
+}
+
+/* One node is told at once that `dead` is gone. The other one reads its frames for another second,
+ * and has to choose between the two. */
+static void assert_both_stay(unsigned dead, unsigned told)
+{
+    struct fake_cluster *c = fc_create_settled(3, "partition=majority");
+    unsigned slow = 3 - dead - told;
+    c->pipes[dead][slow].stream_ms = 1000;
+    fake_start(fc_hub(c, dead), "a", "");
+    fc_run(c, 2);
+    c->nodes[dead]->paused_ms = c->now_ms + 2 * LATE_MS;
+    fc_refuse(c, told, dead);
+    for (unsigned ms = 0; ms < LATE_MS; ms++) {
+        fc_run(c, 1);
+        assert_false(fc_hub(c, told)->hub.fenced || fc_hub(c, slow)->hub.fenced);
+    }
+    assert_int_equal(fc_members(c, slow)->in_view, 2);
+    fc_destroy(c);
+}
+
+/* Names break the tie, so all orders are tried. */
+static void first_to_know_of_a_death_stays_a_member(void **state)
+{
+    (void)state;
+    for (unsigned dead = 0; dead < 3; dead++) {
+        assert_both_stay(dead, (dead + 1) % 3);
+        assert_both_stay(dead, (dead + 2) % 3);
+    }
+}
+
+#define SLOW_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        SLOW_TEST(job_that_has_ended_was_started),
+        SLOW_TEST(failed_start_says_why),
+        SLOW_TEST(outcome_that_is_lost_is_not_waited_for),
+        SLOW_TEST(stop_counts_for_a_start_that_is_on_its_way),
+        cmocka_unit_test(first_to_know_of_a_death_stays_a_member),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
