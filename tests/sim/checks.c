@@ -630,10 +630,14 @@ void sim_check_hub_ends(struct sim_hub *hub)
     struct sim *sim = hub->node->sim;
     sim->oracle->crashed_us = sim->now_us;
     sim->oracle->upheavals++;
-    if (hub->hub.stopped || hub->has_left)
+    uint64_t clogged_us = sim->oracle->seen[hub->node->index].clogged_us;
+    bool in_order = hub->hub.stopped || hub->has_left, clogged = clogged_us > sim->now_us;
+    if (in_order && !clogged)
         sim_check_goodbye(sim);
     else
         sim_check_losses(sim);
+    if (in_order && clogged && clogged_us > sim->oracle->unheard_us)
+        sim->oracle->unheard_us = clogged_us;
     forget_lost(sim, hub);
     for (unsigned id = 0; id < SIM_IDS_MAX; id++)
         sim->oracle->acting[id][hub->node->index] = NULL;

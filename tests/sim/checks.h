@@ -56,6 +56,8 @@ void sim_check_held(const struct sim_instance *);
 void sim_check_begun(struct sim *, unsigned id);   /* a hub carries a start or restart out */
 void sim_check_learned(struct sim *, unsigned id); /* it hears of another spec for its child */
 void sim_check_options(struct sim *); /* they have changed, which is a reason to move */
+/* The stream from that node to another stands still until then. */
+void sim_check_clog(const struct sim_node *, unsigned to, uint64_t until_us);
 /* The hub stops all it has, for that reason. */
 void sim_check_fence(const struct sim_hub *, const char *why);
 /* The same: what waits for children that start again later ends with them. */

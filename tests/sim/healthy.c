@@ -27,8 +27,11 @@ enum { SETTLES_US = 2 * SECOND_US };
 /* By then a node that has begun has met all others: links try again every 5 s at least. */
 enum { MEETING_US = 12 * SECOND_US };
 
+/* A hub that begins again is cut off from a node while its goodbye waits in the stream. */
 bool sim_is_quiet(const struct sim *sim)
 {
+    if (sim->oracle->unheard_us && sim->now_us < sim->oracle->unheard_us + MEETING_US)
+        return false;
     return sim_has(&sim->config, SIM_QUIET) || (sim->calm && !sim->config.core_only);
 }
 
@@ -46,7 +49,9 @@ void sim_check_asked(struct sim_request *request)
     struct sim *sim = request->sim;
     struct sim_asked *asked = &sim->oracle->asked[request->id];
     bool pins = request->verb == PH_EVENT_PIN;
-    request->contested = asked->count && sim->now_us - asked->any_us < SETTLES_US;
+    bool clogged = sim->oracle->clogged_us && sim->now_us < sim->oracle->clogged_us + SETTLES_US;
+    request->contested =
+        asked->count && sim->now_us - asked->any_us < (clogged ? ASKED_US : SETTLES_US);
     for (const struct sim_request *at = request->next; at; at = at->next)
         request->contested |= sim_is_for(at, request->id) && at->verb != PH_EVENT_SEND;
     asked->any_us = sim->now_us;
@@ -157,8 +162,9 @@ void sim_check_ended(const struct sim_instance *instance)
     const struct ph_entry *entry = sim_entry_of(instance->hub, instance->id);
     bool excused = hub->stopping || hub->fenced || hub->cluster->leaving;
     /* A busy hub may see the deadline of a start before the report that is waiting for it. */
-    excused |= sim_has(&sim->config, SIM_BUSY) && entry && ph_entry_child(entry) &&
-               !ph_entry_child(entry)->announced;
+    excused |=
+        sim_has(&sim->config, SIM_BUSY) && entry && ph_entry_child(entry) &&
+        (!ph_entry_child(entry)->announced || ph_cluster_child_arrives(ph_entry_child(entry)));
     if (!sim_is_quiet(sim) || !instance->up || instance->stopping || instance->standby || excused ||
         !entry || sim_was_asked(sim, instance->id))
         return;
@@ -396,7 +402,7 @@ void sim_check_orphans(struct sim *sim)
         if (!is_orphan(sim, id))
             *since_us = 0;
         else if (!*since_us || sim->oracle->crashed_us > *since_us ||
-                 starter_began_after(sim, id, *since_us))
+                 sim->oracle->clogged_us > sim->now_us || starter_began_after(sim, id, *since_us))
             *since_us = sim->now_us;
         else if (sim->now_us - *since_us > most_us)
             BROKEN(sim, SIM_PROMPT, "nobody has run c%u for %llu ms, and all want it", id,

@@ -4,6 +4,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/cluster/inside.h"
 #include "ipc/link/wire.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/report.h"
@@ -130,6 +131,39 @@ static uint64_t arrival(struct sim_node *from, unsigned to)
     return *last_us;
 }
 
+static bool sees(const struct sim_node *node, const struct sim_node *other)
+{
+    struct ph_cluster *cluster = node->hub && other->hub ? node->hub->hub.cluster : NULL;
+    const struct ph_member *member = cluster ? ph_member_by_name(cluster, other->name) : NULL;
+    return member && member->info.in_view && member->info.generation == other->hub->generation;
+}
+
+/* For how much longer the packet waits. A clog stands for a large state on a slow link: what
+ * follows it in the stream waits, and heartbeats and acknowledgements pass. States only travel
+ * within a view. */
+static uint64_t clog_us(struct sim_node *from, struct sim_channel *channel, const void *bytes,
+                        size_t length)
+{
+    enum { CLOGS = 10 /* of 1000 packets */, LONGEST_US = 8 * 1000 * 1000 };
+    struct sim *sim = from->sim;
+    const struct sim_node *to = &sim->nodes[channel->to];
+    struct ph_wire_header header;
+    if (!sim_has(&sim->config, SIM_CLOGS) || ph_wire_read(bytes, length, &header) != PH_WIRE_GOOD ||
+        header.class != PH_WIRE_STREAM)
+        return 0;
+    if (!sees(from, to) || !sees(to, from)) {
+        channel->clogged_us = 0;
+    } else if (channel->clogged_us <= sim->now_us && !sim->healing &&
+               sim_chance(&sim->wire, CLOGS)) {
+        channel->clogged_us = sim->now_us + sim_between(&sim->wire, 1000, LONGEST_US);
+        sim_note(sim, from, "fault", "its stream to n%u stands still for %llu ms", channel->to,
+                 (unsigned long long)(channel->clogged_us - sim->now_us) / 1000);
+        sim_check_clog(from, channel->to, channel->clogged_us);
+        sim->fault_count++;
+    }
+    return channel->clogged_us > sim->now_us ? channel->clogged_us - sim->now_us : 0;
+}
+
 /* ---- Other protocols ------------------------------------------------------------------------- */
 
 bool sim_speak(const struct sim_node *a, const struct sim_node *b)
@@ -196,7 +230,7 @@ static void port_transmit(void *context, uint32_t number, const void *bytes, siz
 {
     struct sim_node *node = context;
     struct sim *sim = node->sim;
-    const struct sim_channel *channel = find_channel(node, number);
+    struct sim_channel *channel = find_channel(node, number);
     if (channel->to == SIM_NODES_MAX)
         return;
     struct sim_node *to = &sim->nodes[channel->to];
@@ -215,6 +249,7 @@ static void port_transmit(void *context, uint32_t number, const void *bytes, siz
     if (!sim->healing && sim_chance(&sim->wire, sim->config.twice))
         copies = 2;
     sim->fault_count += copies - 1;
+    uint64_t waits_us = clog_us(node, channel, bytes, length);
     while (copies--) {
         struct packet *packet = create_packet(to, bytes, length);
         if (sim->config.mixed || sim_has(&sim->config, SIM_OLD))
@@ -224,7 +259,7 @@ static void port_transmit(void *context, uint32_t number, const void *bytes, siz
             sim->fault_count++;
         }
         sim->wire_bytes += packet->length;
-        sim_at(sim, arrival(node, to->index), &packet->item);
+        sim_at(sim, arrival(node, to->index) + waits_us, &packet->item);
     }
 }
 

@@ -56,6 +56,7 @@ struct sim_home {
 
 /* What a hub had at the end of its last step. */
 struct sim_seen {
+    uint64_t clogged_us; /* until when a stream from or to its node stands still */
     struct ph_version version[SIM_IDS_MAX];
     struct ph_version purged[SIM_IDS_MAX]; /* of the last tombstone that it has forgotten */
     struct ph_version pinned[SIM_IDS_MAX];
@@ -123,6 +124,8 @@ struct sim_oracle {
     uint64_t upheavals;                    /* changes of any view or fence, ends of hubs */
     struct ph_version newest[SIM_IDS_MAX]; /* that was written */
     uint64_t crashed_us;                   /* when a hub ended last */
+    uint64_t clogged_us;                   /* until when a stream stands still */
+    uint64_t unheard_us; /* until when the end of a hub may be unheard of for that reason */
     struct sim_message *messages;
     size_t message_capacity;
     uint64_t losses, lost_of[SIM_IDS_MAX];

@@ -87,13 +87,23 @@ static uint64_t latest(uint64_t a_us, uint64_t b_us)
     return a_us > b_us ? a_us : b_us;
 }
 
+/* What waits in the stream is heard of only then. */
+void sim_check_clog(const struct sim_node *from, unsigned to, uint64_t until_us)
+{
+    struct sim_oracle *oracle = from->sim->oracle;
+    oracle->clogged_us = latest(oracle->clogged_us, until_us);
+    oracle->seen[to].clogged_us = latest(oracle->seen[to].clogged_us, until_us);
+    oracle->seen[from->index].clogged_us = latest(oracle->seen[from->index].clogged_us, until_us);
+}
+
 uint64_t sim_reason_us(const struct sim_hub *hub, unsigned id)
 {
     const struct sim_oracle *oracle = hub->node->sim->oracle;
     const struct sim_asked *asked = &oracle->asked[id];
     enum sim_group group = oracle->seen[hub->node->index].terms[id].group;
     uint64_t own_us = latest(asked->terms_us, latest(asked->pinned_us, asked->fit_us));
-    return latest(latest(own_us, oracle->owners_us), group ? oracle->group_us[group] : 0);
+    uint64_t all_us = latest(oracle->owners_us, oracle->clogged_us);
+    return latest(latest(own_us, all_us), group ? oracle->group_us[group] : 0);
 }
 
 /* ---- Homes ----------------------------------------------------------------------------------- */

@@ -39,8 +39,6 @@ enum { SIM_IDS_MAX = 48 };
 
 #define SIM_NEVER UINT64_MAX
 
-struct sim;
-
 /* Something that will happen. Freed by who acts on it, or with the world. */
 struct sim_item {
     uint64_t at_us, tie;
@@ -49,7 +47,8 @@ struct sim_item {
 
 struct sim_channel {
     uint32_t number;
-    unsigned to; /* SIM_NODES_MAX: nobody listens there, ever */
+    unsigned to;         /* SIM_NODES_MAX: nobody listens there, ever */
+    uint64_t clogged_us; /* until then its stream stands still: the world `clogs` */
 };
 
 /* One life of a hub on a node. */
