@@ -168,7 +168,8 @@ static bool update_spec(struct ph_hub *hub, struct ph_entry *entry)
     const struct ph_spec *has = ph_spec_asked(ph_child_spec_rcu(ph_entry_child(entry)));
     if (ph_cluster_is_to_be_replaced(entry))
         return false;
-    bool moves = ph_rules_exist(has) || ph_rules_exist(wanted); /* it may have to, afterwards */
+    /* It may have to move afterwards. */
+    bool moves = entry->misplaced || ph_rules_exist(has) || ph_rules_exist(wanted);
     if (!wanted->every)
         ph_marks_forget(hub, entry, has);
     ph_super_update(hub, ph_entry_child(entry), ph_spec_get(wanted));

@@ -203,6 +203,24 @@ static void new_rule_of_a_configuration_moves_the_child(void **state)
     fc_destroy(c);
 }
 
+/* New options also end the note that its proper node could not run the child. */
+static void updated_child_goes_back_to_its_node(void **state)
+{
+    (void)state;
+    const struct ph_start_options reload = {.if_exists = PH_IF_EXISTS_KEEP, .force = true};
+    struct fake_cluster *c = create(2, "");
+    int owner = fc_owner(c, 0, "a");
+    c->nodes[owner]->fails = "a";
+    start(c, "a", "configured=yes");
+    fc_run_until_at(c, "a", 1 - owner);
+    c->nodes[owner]->fails = NULL;
+    struct ph_op *op = fake_start_with(fc_hub(c, 0), "a", "configured=yes tags=new", reload);
+    assert_int_equal(fc_wait(c, op, 500), 0);
+    fc_run(c, 500);
+    assert_int_equal(fc_where(c, "a"), owner);
+    fc_destroy(c);
+}
+
 /* Test 3 of the reference's integration tests, and its mapping as an order of preference. */
 static void reference_3_guided(void **state)
 {
@@ -730,6 +748,7 @@ int main(void)
         cmocka_unit_test(state_outlasts_the_leave_of_the_only_node),
         cmocka_unit_test(drained_node_keeps_what_may_run_nowhere_else),
         cmocka_unit_test(new_rule_of_a_configuration_moves_the_child),
+        cmocka_unit_test(updated_child_goes_back_to_its_node),
         cmocka_unit_test(reference_3_guided),
         cmocka_unit_test(weights_set_the_shares),
         cmocka_unit_test(older_member_disturbs_no_child_with_rules),
