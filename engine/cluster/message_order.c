@@ -133,13 +133,19 @@ static void begin_stream(struct ph_cluster *cluster, struct ph_mail *mail, bool 
     mail->returns = cluster->mail.returns;
 }
 
+/* Is another instance there than the one that the last message went to? */
+static bool has_begun_anew(const struct ph_mail *mail, uint64_t born)
+{
+    return mail->born > BORN_LATER && born != BORN_UNKNOWN && born != mail->born;
+}
+
 /* The head of this file lists the cases. Another instance alone is none: after a restart the child
  * still has its receive sequences, and only the same sequence is sure to keep the order. */
 static void renew_stream(struct ph_hub *hub, struct ph_mail *mail)
 {
     struct ph_cluster *cluster = hub->cluster;
     uint64_t born = receiver_born(cluster, mail);
-    bool anew = mail->born > BORN_LATER && born != BORN_UNKNOWN && born != mail->born;
+    bool anew = has_begun_anew(mail, born);
     if (!mail->stream || mail->sent_ms + RENEW_MS < hub->now_ms ||
         (anew && mail->arrivals != cluster->mail.arrivals))
         begin_stream(cluster, mail, false);
@@ -147,6 +153,12 @@ static void renew_stream(struct ph_hub *hub, struct ph_mail *mail)
         begin_stream(cluster, mail, !has_lost_session(cluster, mail));
     mail->born = born;
     mail->arrivals = cluster->mail.arrivals;
+}
+
+void ph_order_look(const struct ph_cluster *cluster, struct ph_mail *mail)
+{
+    if (mail->born == BORN_LATER && receiver_born(cluster, mail) != BORN_UNKNOWN)
+        mail->born = receiver_born(cluster, mail);
 }
 
 void ph_order_stamp(struct ph_hub *hub, struct ph_mail *mail, struct ph_routed_message *message,
@@ -388,6 +400,13 @@ void ph_order_receive(struct ph_hub *hub, struct ph_mail *mail,
     }
 }
 
+/* Did this node's messages go to an instance of an earlier intent, which may have handled them? */
+static bool went_to_another(const struct ph_cluster *cluster, const struct ph_mail *mail)
+{
+    return !mail->entry->sole && mail->born < mail->entry->clock &&
+           has_begun_anew(mail, receiver_born(cluster, mail));
+}
+
 /* The sequence of this node is treated like that of any other sender, since its messages may have
  * been forwarded by other nodes. */
 bool ph_order_own_came(struct ph_hub *hub, struct ph_mail *mail)
@@ -396,6 +415,10 @@ bool ph_order_own_came(struct ph_hub *hub, struct ph_mail *mail)
         return true;
     uint64_t origin = own_origin(hub->cluster);
     struct ph_sequence *sequence = find_sequence(mail, origin);
+    if (!sequence && went_to_another(hub->cluster, mail)) {
+        mail->stream = 0;
+        return true;
+    }
     if (!sequence)
         sequence = begin_sequence(hub, mail,
                                   &(struct ph_routed_message){.origin = origin,

@@ -316,6 +316,8 @@ void ph_mail_look(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_mail *mail = ph_entry_rare(entry)->mail;
     struct ph_member *to;
+    if (mail)
+        ph_order_look(hub->cluster, mail);
     if (mail && mail->sequences && !ph_entry_more(entry)->parting && !entry->has_child)
         ph_order_take_early(hub, mail, &mail->waiting);
     if (mail && mail->waiting.first && way_of(hub, entry, &to) != WAY_NONE && let_out(hub, entry))

@@ -30,7 +30,6 @@
 #include "engine/cluster/parting.h"
 #include "engine/hub/hooks.h"
 
-struct ph_child;
 struct ph_cluster;
 struct ph_entry;
 struct ph_hub;
@@ -179,6 +178,8 @@ bool ph_routed_messages_take(struct ph_routed_messages *, struct ph_routed_messa
  * here. */
 void ph_order_stamp(struct ph_hub *, struct ph_mail *, struct ph_routed_message *,
                     const struct ph_member *to);
+/* The placements may have changed: notes the instance that messages have waited for. */
+void ph_order_look(const struct ph_cluster *, struct ph_mail *);
 /* A message has reached the node of its child: appends all messages that can be delivered now to
  * `due`. */
 void ph_order_receive(struct ph_hub *, struct ph_mail *, const struct ph_routed_message *,

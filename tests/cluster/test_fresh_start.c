@@ -73,6 +73,48 @@ static void child_that_is_started_again_and_moved_hears_at_once(void **state)
     fc_destroy(c);
 }
 
+/* The same if the child comes to the sender itself. */
+static void child_that_is_started_again_hears_its_own_node_at_once(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "");
+    char id[16];
+    fc_start_one(c, id);
+    assert_heard_at_once(c, id, "before");
+    start_again_unseen(c, id);
+    move(c, id, "n3");
+    assert_heard_at_once(c, id, "after");
+    fc_destroy(c);
+}
+
+/* The sender's last message has waited for the first instance. */
+static void child_that_had_to_wait_hears_at_once_on_a_new_hub(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "");
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n3", true), 5000), 0);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n2", true), 5000), 0);
+    c->nodes[0]->slow = true;
+    fake_start(fc_hub(c, 0), "first", "");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "a", "after=first"), 1000), 0);
+    fc_run(c, 20);
+    fc_send(c, SENDER, "a", "before");
+    fc_run(c, 20);
+    c->nodes[0]->slow = false;
+    fake_up(fc_hub(c, 0), "first");
+    fc_run(c, 100);
+    assert_int_equal(fc_heard(c, "a", "before"), 1);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n2", false), 5000), 0);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n1", true), 5000), 0);
+    fc_kill(c, 1, false);
+    fc_run(c, 1000);
+    fc_begin(c, 1, "");
+    fc_link_all(c);
+    fc_settle(c);
+    assert_heard_at_once(c, "a", "after");
+    fc_destroy(c);
+}
+
 /* The child has to wait for another one on its restarted node, so that it has no instance yet. */
 static void child_that_waits_on_a_restarted_node_hears_when_it_runs(void **state)
 {
@@ -194,6 +236,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(child_of_a_restarted_node_hears_at_once),
         cmocka_unit_test(child_that_is_started_again_and_moved_hears_at_once),
+        cmocka_unit_test(child_that_is_started_again_hears_its_own_node_at_once),
+        cmocka_unit_test(child_that_had_to_wait_hears_at_once_on_a_new_hub),
         cmocka_unit_test(child_that_waits_on_a_restarted_node_hears_when_it_runs),
         cmocka_unit_test(restart_before_a_move_keeps_the_order),
         cmocka_unit_test(move_to_an_old_node_keeps_the_order),
