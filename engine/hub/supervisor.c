@@ -231,6 +231,8 @@ static void moving_fence(struct ph_hub *hub, struct ph_child *child, struct ph_s
         active_fence(hub, child, call);
     else if (hub->stopping)
         idle_fence(hub, child, call);
+    else /* those that it needs have been stopped */
+        ph_super_record_of(child)->moved_idle = true;
 }
 
 static void stopping_fence(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)

@@ -481,6 +481,29 @@ static void settled_does_not_wait_for_a_restarted_child(void **state)
     fake_assert_state(fc_hub(c, 0), app, PH_STATE_BACKOFF);
 }
 
+/* The target never hears of the move. The fence has stopped what the child needs meanwhile. */
+static void child_of_a_move_waits_again_after_a_fence(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "partition=majority");
+    fc_start(c, 0, "db");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "app", "after=db"), 1000), 0);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "db", "n2"), 1000), 0);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "app", "n1"), 1000), 0);
+    fc_settle(c);
+    fc_pin_mode(c, 0, "app", "n2", PH_MOVE_COLD);
+    fc_kill(c, 1, true);
+    fc_run(c, 10000);
+    assert_int_equal(state_at(c, 0, "app"), PH_STATE_MOVING);
+    fc_begin(c, 1, "partition=majority");
+    c->nodes[1]->slow = true;
+    fc_link_all(c);
+    fc_run(c, 1000);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "move_aborted"), 1);
+    assert_int_equal(fc_where(c, "app"), FC_NOWHERE);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -505,6 +528,7 @@ int main(void)
         NEEDS_TEST(waiting_child_waits_at_its_owner),
         NEEDS_TEST(pinned_child_waits_where_it_is),
         NEEDS_TEST(who_needs_is_stopped_first_on_any_node),
+        cmocka_unit_test(child_of_a_move_waits_again_after_a_fence),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
