@@ -275,16 +275,21 @@ static void advance(struct ph_hub *hub, struct ph_mail *mail, struct ph_sequence
     sequence->since_ms = sequence->early ? hub->now_ms : 0;
 }
 
+static void skip_to(struct ph_hub *hub, struct ph_sequence *sequence, uint64_t number)
+{
+    if (!sequence->skipped)
+        sequence->skipped = sequence->expected;
+    sequence->expected = sequence->skipped_to = number;
+    hub->cluster->mail.gaps++;
+}
+
 /* Stops waiting for the missing messages before the first early one. */
 static void give_up_gap(struct ph_hub *hub, struct ph_mail *mail, struct ph_sequence *sequence,
                         struct ph_routed_messages *due)
 {
     if (sequence->stream != sequence->early->stream)
         renew_sequence(hub, sequence, sequence->early->stream);
-    if (!sequence->skipped)
-        sequence->skipped = sequence->expected;
-    sequence->expected = sequence->skipped_to = sequence->early->number;
-    hub->cluster->mail.gaps++;
+    skip_to(hub, sequence, sequence->early->number);
     advance(hub, mail, sequence, due);
 }
 
@@ -430,7 +435,8 @@ bool ph_order_own_came(struct ph_hub *hub, struct ph_mail *mail)
             sequence->since_ms = hub->now_ms;
         return false;
     }
-    drop_sequence(mail, sequence);
+    if (!sequence->skipped) /* or it is needed to recognize those that were given up */
+        drop_sequence(mail, sequence);
     mail->stream = 0;
     return true;
 }
@@ -441,9 +447,9 @@ static void give_up_own(struct ph_hub *hub, struct ph_mail *mail, struct ph_sequ
     sequence->since_ms = 0;
     if (sequence->origin != own_origin(hub->cluster))
         return;
-    sequence->stream = mail->stream;
-    sequence->expected = mail->sent + 1;
-    hub->cluster->mail.gaps++;
+    if (sequence->stream != mail->stream)
+        renew_sequence(hub, sequence, mail->stream);
+    skip_to(hub, sequence, mail->sent + 1);
 }
 
 static uint64_t slow_ms(const struct ph_cluster *cluster)
