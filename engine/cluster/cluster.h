@@ -174,7 +174,7 @@ struct ph_commit_point ph_cluster_commit_point(const struct ph_hub *);
  * (if there is a working journal)? The flag `durability_changed` of the jobs tells when to ask
  * again. */
 bool ph_cluster_is_durable(const struct ph_hub *, struct ph_commit_point);
-/* Why these intents are neither on a disk nor known to another member; NULL: they are. */
+/* Why these intents will be neither on a disk nor known to another member; NULL: they will. */
 const char *ph_cluster_not_durable(const struct ph_hub *, struct ph_commit_point);
 
 /* The functions by which the supervisor reports events of local children. */

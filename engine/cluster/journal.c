@@ -492,7 +492,12 @@ bool ph_journal_has(const struct ph_journal *journal, uint64_t noted)
 const char *ph_cluster_not_durable(const struct ph_hub *hub, struct ph_commit_point promise)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    if (!cluster || cluster->in_view > 1 || cluster->journal.persisted >= promise.noted)
+    if (!cluster || cluster->in_view > 1)
+        return NULL;
+    if (cluster->leave_asked && !ph_cluster_may_stay(hub) && cluster->push_acked < promise.pushed)
+        return "this node leaves, and has lost the others before they confirmed it: ask one of "
+               "them";
+    if (cluster->journal.persisted >= promise.noted)
         return NULL;
     return "done, but neither on this node's disk nor on another node: see event journal_failed";
 }

@@ -99,6 +99,42 @@ static void stop_counts_for_a_start_that_is_on_its_way(void **state)
     assert_int_equal(fc_starts(c), 1);
 }
 
+/* n1 is to forget all intents, and n2, which would have kept this one, dies. */
+static void node_that_leaves_alone_promises_nothing(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "partition=majority");
+    char id[16];
+    fc_start_one(c, id);
+    c->pipes[0][1].stream_ms = 2 * LATE_MS;
+    struct ph_op *op = fake_stop(fc_hub(c, 0), id);
+    fc_run(c, 100);
+    fc_leave(c, 0);
+    fc_kill(c, 1, false);
+    assert_int_equal(fc_wait(c, op, LATE_MS), PH_EFAILED);
+    fc_destroy(c);
+}
+
+/* The child comes to n3, which gives its own slow message up since a link has broken. */
+static void own_message_that_was_given_up_is_handled_when_it_comes(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    fc_start_one(c, id);
+    c->pipes[2][0].stream_ms = LATE_MS;
+    fc_send(c, 2, id, "first");
+    fc_run(c, LATE_MS + 10);
+    fc_send(c, 2, id, "slow");
+    fc_run(c, 2);
+    fc_pin(c, 0, id, "n2");
+    fc_run_until_at(c, id, 1);
+    fc_pin(c, 1, id, "n3");
+    fc_run_until_at(c, id, 2);
+    fc_break(c, 1, 2);
+    fc_run(c, LATE_MS + 10);
+    assert_int_equal(fc_heard(c, id, "slow"), 1);
+}
+
 /* One node is told at once that `dead` is gone. The other one reads its frames for another second,
  * and has to choose between the two. */
 static void assert_both_stay(unsigned dead, unsigned told)
@@ -137,6 +173,8 @@ int main(void)
         SLOW_TEST(failed_start_says_why),
         SLOW_TEST(outcome_that_is_lost_is_not_waited_for),
         SLOW_TEST(stop_counts_for_a_start_that_is_on_its_way),
+        cmocka_unit_test(node_that_leaves_alone_promises_nothing),
+        SLOW_TEST(own_message_that_was_given_up_is_handled_when_it_comes),
         cmocka_unit_test(first_to_know_of_a_death_stays_a_member),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
