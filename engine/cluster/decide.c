@@ -331,6 +331,12 @@ static bool belongs(const struct ph_cluster *cluster, const struct ph_member *me
     return has_side(cluster, member, now_ms);
 }
 
+/* A node that has restarted is a newcomer, also while the view still has its name. */
+static bool is_member(const struct ph_member *member)
+{
+    return member && member->info.in_view && member->view_generation == member->info.generation;
+}
+
 /* Steps 4 to 7 above. Returns whether step 4 applies: a node that is alone has no members to
  * prefer. The views of others cause no decision, so it is repeated while links are missing. */
 static bool prefer(struct ph_hub *hub, const struct nodes *nodes, struct ph_view_matrix *matrix)
@@ -344,8 +350,7 @@ static bool prefer(struct ph_hub *hub, const struct nodes *nodes, struct ph_view
     ph_view_decide_at(cluster, (recent ? cluster->matrix_since_ms : hub->now_ms) + noticed_ms);
     for (uint32_t i = 0; i < nodes->count; i++) {
         const struct ph_member *member = nodes->members[i];
-        if (leads ? member && member->info.in_view
-                  : follows && belongs(cluster, member, sides, hub->now_ms))
+        if (leads ? is_member(member) : follows && belongs(cluster, member, sides, hub->now_ms))
             ph_view_add(&matrix->preferred, i);
     }
     return recent && !alone;
@@ -357,7 +362,7 @@ static bool is_kept_by_all(const struct ph_cluster *cluster, uint64_t now_ms)
     bool any = false;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
-        if (!member->info.in_view || !ph_member_is_heard(cluster, member, now_ms))
+        if (!is_member(member) || !ph_member_is_heard(cluster, member, now_ms))
             continue;
         if (!(member->flags & PH_HEARTBEAT_IN_VIEW))
             return false;

@@ -40,10 +40,12 @@ static void peer_up(struct ph_hub *hub, const struct ph_peer *peer)
 /* Ends the session with a member that is not in the view any more. The link is reset, so that
  * nothing that was in transit reaches the next generation of the member, or arrives after a
  * partition. If the member has left, only its hub ended: the link belongs to the node and may serve
- * other hubs. */
+ * other hubs. A session with its next generation goes on: others would accept that one meanwhile,
+ * and leave this node out for not reaching it. */
 void ph_session_end(struct ph_hub *hub, struct ph_member *member)
 {
-    if (!member->info.peer || ph_member_is_heard(hub->cluster, member, hub->now_ms))
+    bool next = member->connected && member->info.generation != member->known_generation;
+    if (!member->info.peer || next || ph_member_is_heard(hub->cluster, member, hub->now_ms))
         return;
     if (!member->left) {
         hub->ports.link->reset(hub->ports.context, member->info.peer);
