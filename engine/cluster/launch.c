@@ -201,17 +201,20 @@ static bool outsider_has(const struct ph_hub *hub, const struct ph_entry *entry,
 }
 
 /* The child was moved to another node, whose placement update has not arrived yet. It will: that
- * node had logged the placement before this one could hear of the move. */
+ * node had logged the placement before this one could hear of the move. The source may have it in
+ * its view before this node does. */
 static bool is_on_its_way(struct ph_hub *hub, const struct ph_entry *entry)
 {
     struct ph_cluster *cluster = hub->cluster;
     const struct ph_rare *rare = ph_entry_rare(entry);
     const struct ph_member *to = rare->moved_to ? ph_member_by_hash(cluster, rare->moved_to) : NULL;
-    if (!to || !to->info.in_view || to->info.generation != rare->moved_generation)
+    if (!to || to->info.generation != rare->moved_generation ||
+        !(to->info.in_view || ph_member_is_reached(cluster, to, hub->now_ms)))
         return false;
     uint64_t until_ms = rare->moved_ms + cluster->dead_after_ms;
-    if (hub->now_ms >= until_ms && ph_member_has_log_until(to, rare->moved_ms))
-        return false; /* the child arrived there and ended */
+    if (hub->now_ms >= until_ms &&
+        (!to->info.in_view || ph_member_has_log_until(to, rare->moved_ms)))
+        return false; /* the child arrived there and ended, or that node does not join */
     ph_due_scan_at(cluster,
                    until_ms > hub->now_ms ? until_ms : hub->now_ms + cluster->heartbeat_ms);
     return true;

@@ -1,5 +1,5 @@
 /* The stream from one node to another is seconds late, as behind a large state, while heartbeats
- * pass. Third nodes then tell of things before the node that did them. */
+ * pass, or one link is slower than the others. So nodes learn of things in different orders. */
 #include "tests/lib/fakecluster.h"
 
 #include <setjmp.h>
@@ -164,6 +164,62 @@ static void first_to_know_of_a_death_stays_a_member(void **state)
     }
 }
 
+/* ---- Nodes that come ------------------------------------------------------------------------- */
+
+static void assert_nobody_is_fenced(struct fake_cluster *c, unsigned but)
+{
+    for (unsigned ms = 0; ms < LATE_MS; ms++) {
+        fc_run(c, 1);
+        for (unsigned node = 0; node < FC_NODES; node++)
+            assert_false(node != but && c->nodes[node] && fc_hub(c, node)->hub.fenced);
+    }
+}
+
+/* It is back before it was missed, and reaches only one of the two others. */
+static void restarted_node_drives_no_member_out(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 6; i++) {
+        struct fake_cluster *c = fc_create_settled(3, "partition=majority");
+        unsigned again = i / 2, near = (again + 1 + i % 2) % 3, far = 3 - again - near;
+        fc_refuse(c, far, again);
+        fc_kill(c, again, true);
+        fc_split(c, 1u << again);
+        fc_begin(c, again, "partition=majority");
+        c->pipes[again][near].cut = c->pipes[near][again].cut = false;
+        fc_link(c, again, near);
+        assert_nobody_is_fenced(c, again);
+        fc_destroy(c);
+    }
+}
+
+/* n1 has n3 in its view before n2 does. n2 hears that the children have left n1, and would be the
+ * one to start some of them. */
+static void move_to_a_node_that_is_still_joining_starts_no_second_one(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    fc_start(c, 0, "c-[1..10]");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "c-[1..10]", "n1"), 1000), 0);
+    fc_settle(c);
+    fc_begin(c, 2, "");
+    c->pipes[1][2].late_ms = 100;
+    fc_link_all(c);
+    struct ph_cluster *second = fc_hub(c, 1)->hub.cluster;
+    for (unsigned ms = 0; fc_members(c, 0)->in_view < 3; ms++) {
+        const struct ph_member *third = ph_member_by_name(second, "n3");
+        if (third && ph_member_is_heard(second, third, fc_hub(c, 1)->hub.now_ms))
+            c->pipes[2][1].late_ms = 300;
+        assert_true(ms < LATE_MS);
+        fc_run(c, 1);
+    }
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "c-[1..10]", "n3"), 100), 0);
+    assert_int_equal(fc_members(c, 1)->in_view, 2);
+    fc_settle(c);
+    assert_int_equal(c->doubled, 0);
+    fc_destroy(c);
+}
+
 #define SLOW_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -176,6 +232,8 @@ int main(void)
         cmocka_unit_test(node_that_leaves_alone_promises_nothing),
         SLOW_TEST(own_message_that_was_given_up_is_handled_when_it_comes),
         cmocka_unit_test(first_to_know_of_a_death_stays_a_member),
+        cmocka_unit_test(restarted_node_drives_no_member_out),
+        cmocka_unit_test(move_to_a_node_that_is_still_joining_starts_no_second_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
