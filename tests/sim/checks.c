@@ -621,6 +621,12 @@ void sim_check_hub_begins(struct sim_hub *hub)
 void sim_check_hub_joins(struct sim_hub *hub)
 {
     struct sim *sim = hub->node->sim;
+    /* Two that begin together may meet each other first, and nobody waits for a link. */
+    uint64_t young_us = sim->config.dead_after_ms * 1000 * PH_JOURNAL_AWAIT;
+    for (unsigned i = 0; sim_has(&sim->config, SIM_UNEVEN) && i < sim->config.nodes; i++)
+        if (i != hub->node->index && sim->now_us - sim->oracle->seen[i].began_us < young_us &&
+            sim->now_us > sim->oracle->unheard_us)
+            sim->oracle->unheard_us = sim->now_us;
     sim->oracle->seen[hub->node->index].began_us = sim->now_us;
     sim_check_hubs(sim);
 }

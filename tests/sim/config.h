@@ -36,8 +36,9 @@ struct sim;
     X(SIM_NEEDS, "needs", 0)           /* children have after=, retry= and every= */              \
     X(SIM_OPERATORS, "operators", 0)   /* requests for many children, for moves, for options */   \
     X(SIM_ALTER, "alter", 0)           /* alter hooks delay starts */                             \
-    X(SIM_BUSY, "busy", 0)   /* hubs get a processor late, and send after a batch of steps */     \
-    X(SIM_CLOGS, "clogs", 0) /* a stream stands still for seconds, while heartbeats pass */
+    X(SIM_BUSY, "busy", 0)     /* hubs get a processor late, and send after a batch of steps */   \
+    X(SIM_CLOGS, "clogs", 0)   /* a stream stands still for seconds, while heartbeats pass */     \
+    X(SIM_UNEVEN, "uneven", 0) /* some links are slow; some nodes are not told of an end */
 
 enum { SIM_LIST_TEXT = 200 }; /* bytes of all their names */
 

@@ -27,12 +27,16 @@ enum { SETTLES_US = 2 * SECOND_US };
 /* By then a node that has begun has met all others: links try again every 5 s at least. */
 enum { MEETING_US = 12 * SECOND_US };
 
-/* A hub that begins again is cut off from a node while its goodbye waits in the stream. */
+/* A slow link may hide that a hub has ended or begun, which is like a short partition. */
+static bool is_unheard(const struct sim *sim)
+{
+    return sim->oracle->unheard_us && sim->now_us < sim->oracle->unheard_us + MEETING_US;
+}
+
 bool sim_is_quiet(const struct sim *sim)
 {
-    if (sim->oracle->unheard_us && sim->now_us < sim->oracle->unheard_us + MEETING_US)
-        return false;
-    return sim_has(&sim->config, SIM_QUIET) || (sim->calm && !sim->config.core_only);
+    return !is_unheard(sim) &&
+           (sim_has(&sim->config, SIM_QUIET) || (sim->calm && !sim->config.core_only));
 }
 
 #define BROKEN(sim, rule, ...)               \
@@ -263,7 +267,7 @@ void sim_check_fence(const struct sim_hub *hub, const char *why)
     bool lonely =
         remembers && hub->hub.cluster->in_view == 1 && !sim->oracle->seen[hub->node->index].met;
     bool begins = hub->node->hub != hub;
-    if (sim->shrinks && !begins && !lonely && !hub->ending)
+    if (sim->shrinks && !begins && !lonely && !hub->ending && !is_unheard(sim))
         BROKEN(sim, SIM_QUORUM, "%s is fenced (%s), and others have only left", hub->node->name,
                why);
     bool enough = sim_has(config, SIM_DYNAMIC)

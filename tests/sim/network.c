@@ -116,6 +116,26 @@ static void port_close(void *context, uint32_t channel)
     *closed = node->channels[--node->channel_count];
 }
 
+/* In the world `uneven` a third of the links take up to half a heartbeat longer, in one direction.
+ */
+static uint64_t distance_us(const struct sim_node *from, unsigned to)
+{
+    const struct sim_config *config = &from->sim->config;
+    uint64_t drawn = ph_mix(from->sim->seed, from->index * SIM_NODES_MAX + to);
+    return sim_has(config, SIM_UNEVEN) && drawn % 3 == 0 ? drawn / 3 % (config->heartbeat_ms * 500)
+                                                         : 0;
+}
+
+/* Does the node learn that nothing listens there any more? In that world only every second one. */
+static bool is_refused(const struct sim_node *node, const struct sim_node *gone)
+{
+    const struct sim *sim = node->sim;
+    uint64_t drawn =
+        ph_mix(ph_mix(sim->seed, gone->lives), node->index * SIM_NODES_MAX + gone->index);
+    return !sim->config.silent && !sim->cut[node->index][gone->index] &&
+           !(sim_has(&sim->config, SIM_UNEVEN) && drawn % 2);
+}
+
 /* When it arrives: in order, as over one connection, but for those that are late. */
 static uint64_t arrival(struct sim_node *from, unsigned to)
 {
@@ -123,7 +143,7 @@ static uint64_t arrival(struct sim_node *from, unsigned to)
     const struct sim_config *config = &sim->config;
     uint64_t at_us =
         sim->now_us + config->delay_us / 2 + sim_exponential(&sim->wire, config->delay_us / 2);
-    at_us += sim->nodes[to].lag_us;
+    at_us += sim->nodes[to].lag_us + distance_us(from, to);
     if (!sim->healing && sim_chance(&sim->wire, config->late))
         return at_us + sim_exponential(&sim->wire, config->late_us);
     uint64_t *last_us = &sim->last_us[from->index][to];
@@ -234,14 +254,13 @@ static void port_transmit(void *context, uint32_t number, const void *bytes, siz
     if (channel->to == SIM_NODES_MAX)
         return;
     struct sim_node *to = &sim->nodes[channel->to];
-    bool cut = sim->cut[node->index][to->index];
     if (!to->alive) {
-        if (!sim->config.silent && !cut)
+        if (is_refused(node, to))
             send_signal(node, number, false);
         return;
     }
     bool lost = !sim->healing && sim_chance(&sim->wire, sim->config.loss);
-    if (cut || lost) {
+    if (sim->cut[node->index][to->index] || lost) {
         sim->fault_count += lost;
         return;
     }
@@ -356,10 +375,10 @@ const struct ph_mesh_port sim_mesh_port = {
 void sim_tell_refused(struct sim_node *gone)
 {
     struct sim *sim = gone->sim;
-    for (unsigned i = 0; !sim->config.silent && i < sim->node_count; i++) {
+    for (unsigned i = 0; i < sim->node_count; i++) {
         struct sim_node *node = &sim->nodes[i];
         for (unsigned c = 0; node->alive && c < node->channel_count; c++)
-            if (node->channels[c].to == gone->index && !sim->cut[i][gone->index])
+            if (node->channels[c].to == gone->index && is_refused(node, gone))
                 send_signal(node, node->channels[c].number, false);
     }
 }

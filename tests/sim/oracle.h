@@ -125,7 +125,7 @@ struct sim_oracle {
     struct ph_version newest[SIM_IDS_MAX]; /* that was written */
     uint64_t crashed_us;                   /* when a hub ended last */
     uint64_t clogged_us;                   /* until when a stream stands still */
-    uint64_t unheard_us; /* until when the end of a hub may be unheard of for that reason */
+    uint64_t unheard_us; /* until when a slow link has hidden the end or the start of a hub */
     struct sim_message *messages;
     size_t message_capacity;
     uint64_t losses, lost_of[SIM_IDS_MAX];
