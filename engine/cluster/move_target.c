@@ -8,7 +8,7 @@
  *   starting   an instance begins with the state
  *   done, failed
  *
- * Every request gets an answer, also a CANCEL for a move that is not known here: the source keeps
+ * Every move gets an answer, also one that is only known from its CANCEL: the source keeps
  * the state until it has one.
  */
 #include <stdio.h>
@@ -365,20 +365,28 @@ static void take(struct ph_hub *hub, struct ph_member *member, struct offer *off
     ph_text_fini(&state);
 }
 
+static bool is_coming_up(const struct ph_hub *hub, const struct ph_transfer *move)
+{
+    return move->phase == PH_MOVE_STARTING && ph_entry_spec_rcu(move->entry) && !hub->stopping;
+}
+
 /* Has the instance had its time to come up? Then it is the source that ends it, not an operator.
  * The source cancels migrate.timeout after it sent the state, and a large state takes a part of
  * that time to arrive: hence three quarters. */
 static bool is_too_slow(const struct ph_hub *hub, const struct ph_transfer *move)
 {
     uint64_t enough_ms = hub->options.migrate_timeout_ms / 4 * 3;
-    return move->phase == PH_MOVE_STARTING && hub->now_ms >= move->taken_ms + enough_ms &&
-           ph_entry_spec_rcu(move->entry) && !hub->stopping;
+    return is_coming_up(hub, move) && hub->now_ms >= move->taken_ms + enough_ms;
 }
 
-/* A source that leaves, and has no other node for the child, would only drop its state. */
+/* An instance that has not had its time goes on, until the source asks again: on a slow link the
+ * CANCEL comes right behind the state, at each try. And a source that leaves, and has no other node
+ * for the child, would only drop its state. */
 static void stand_down_or_keep(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_transfer *move = ph_entry_move(entry);
+    if (is_coming_up(hub, move) && !is_too_slow(hub, move))
+        return;
     if (!is_too_slow(hub, move) || !entry->has_child || !ph_move_stays(hub, ph_entry_child(entry)))
         ph_move_stand_down(hub, move);
 }
@@ -387,7 +395,8 @@ static void stand_down_or_keep(struct ph_hub *hub, struct ph_entry *entry)
  * The source asks for the end of a move, because its answer was late or lost. The reply depends on
  * what happened here:
  *
- *   still starting or standby          it stands down, and the move's end is the answer
+ *   standby, or starting for too long  it stands down, and the move's end is the answer
+ *   starting since a short time        none yet
  *   arrived, a newer instance runs     0: the move is complete
  *   arrived, and gone since            PH_EGONE: its messages may have been handled
  *   never arrived, another one runs    PH_EEXISTS: the states are merged

@@ -414,7 +414,7 @@ static void slow_target_keeps_the_state_of_a_node_that_ends(void **state)
     fc_destroy(c);
 }
 
-/* The state is so late that the move is cancelled just after it has arrived. */
+/* The state is lost with a session, so the target says that it never came. */
 static void state_is_left_at_the_second_attempt(void **state)
 {
     (void)state;
@@ -432,7 +432,7 @@ static void state_is_left_at_the_second_attempt(void **state)
         fc_run(c, 1);
     fc_run(c, 5);
     c->pipes[0][1].stream_ms = 0;
-    fc_run(c, 990);
+    fc_break(c, 0, 1);
     c->nodes[1]->slow = false;
     assert_int_equal(fc_wait(c, end, 5000), 0);
     assert_true(fake_count_records(fc_hub(c, 0), "move_aborted") > 1);
