@@ -121,11 +121,14 @@ void ph_cluster_outcome(struct ph_hub *hub, struct ph_asker asker, const struct 
         return;
     if (ph_child_entry(child))
         ph_cluster_note_own(hub, ph_child_entry(child));
-    /* A node that ends stops children that are still wanted. The asker goes on waiting then, and
-     * sees for itself whether another request has stopped the child. */
+    /* A node that ends or is fenced stops children that are still wanted. The asker of a start goes
+     * on waiting then, and sees for itself whether another request has stopped the child. */
     if (code == PH_ESUPERSEDED && hub->stopping) {
         code = PH_ESTOPPING;
         text = "the hub is stopping";
+    } else if (code == PH_EREFUSED && hub->fenced) {
+        code = asker.token & PH_TO_ONE_NODE ? code : PH_ESTOPPING;
+        text = "its node is partitioned";
     }
     struct ph_outcomes *outcomes = outcomes_for(member);
     /* The asker must find the child running when it hears so: the outcome waits for this placement

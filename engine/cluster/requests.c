@@ -30,7 +30,8 @@
 
 /* The verb of a start whose child runs, while its replicas do not yet. */
 #define AWAITS_REPLICAS PH_EVENT_CHILD_PREPARED
-#define TO_ONE_NODE (UINT64_C(1) << 63) /* see token_of */
+
+enum { OUTCOME_WAIT_MS = 30 * 1000 }; /* a log that is always late proves nothing */
 
 /* ---- Requests that wait here ----------------------------------------------------------------- */
 
@@ -44,7 +45,7 @@ static uint64_t token_of(struct ph_cluster *cluster, const struct ph_entry *entr
         return 0;
     if (verb == PH_EVENT_START || verb == PH_EVENT_STOP)
         return entry->clock;
-    return ph_cluster_number(cluster) | TO_ONE_NODE;
+    return ph_cluster_number(cluster) | PH_TO_ONE_NODE;
 }
 
 static struct ph_pending *wait_for(struct ph_hub *hub, struct ph_entry *entry, struct ph_job *job,
@@ -426,7 +427,7 @@ void ph_cluster_session_lost(struct ph_hub *hub, uint16_t member)
         after = pending->after;
         if (pending->member == member && pending->verb == PH_EVENT_START)
             pending->member = PH_NO_MEMBER; /* ask again in the next session */
-        else if (pending->member == member && pending->token & TO_ONE_NODE)
+        else if (pending->member == member && pending->token & PH_TO_ONE_NODE)
             settle(hub, pending, PH_OUTCOME_FAILED, PH_ECONNECTION,
                    "the link to its node broke meanwhile");
     }

@@ -18,6 +18,9 @@
 /* Bytes of the text of an outcome; requests or outcomes in one frame. */
 enum { PH_OUTCOME_TEXT_MAX = 300, PH_REQUESTS_MAX = 4 * PH_JOB_WINDOW };
 
+/* In the token of a request that only the asked node can complete: no start, stop or pin. */
+#define PH_TO_ONE_NODE (UINT64_C(1) << 63)
+
 /* A request for one child whose result has yet to show in the placements, or to be told. */
 struct ph_pending {
     struct ph_pending *next;          /* next request for the same entry */

@@ -362,6 +362,28 @@ static void fence_is_named_to_who_waits_for_a_start(void **state)
     fc_destroy(c);
 }
 
+/* A broken link leaves the child's node out. A start from a node that stays goes on. */
+static void start_outlasts_the_fence_of_its_node(void **state)
+{
+    (void)state;
+    unsigned fenced = 0;
+    for (unsigned i = 0; i < 6; i++) {
+        struct fake_cluster *c = fc_create_settled(3, "partition=majority");
+        const char *id = fc_id(i + 1);
+        unsigned owner = (unsigned)fc_owner(c, 0, id), asker = (owner + 1 + i % 2) % 3;
+        c->nodes[owner]->slow = true;
+        struct ph_op *op = fake_start(fc_hub(c, asker), id, "");
+        fc_run(c, 100);
+        fc_cut(c, owner, 3 - owner - asker);
+        fc_cut(c, 3 - owner - asker, owner);
+        int code = fc_wait(c, op, 20000);
+        fenced += fc_hub(c, owner)->hub.fenced;
+        assert_int_equal(code, fc_hub(c, owner)->hub.fenced ? 0 : 1);
+        fc_destroy(c);
+    }
+    assert_true(fenced > 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -378,6 +400,7 @@ int main(void)
         cmocka_unit_test(starting_loser_may_have_stored_a_state),
         cmocka_unit_test(try_without_a_state_gives_way_at_once),
         cmocka_unit_test(fence_is_named_to_who_waits_for_a_start),
+        cmocka_unit_test(start_outlasts_the_fence_of_its_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
