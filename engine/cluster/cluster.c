@@ -24,6 +24,7 @@ static void timer_fired(struct ph_hub *hub, struct ph_hub_timer *timer)
     (void)timer;
     ph_due_scan(hub);
     ph_cluster_purge(hub);
+    ph_cluster_review_outcomes(hub);
     ph_cluster_heartbeat(hub);
     ph_cluster_review(hub);
 }

@@ -11,7 +11,8 @@
  *   others   the node with the child has answered
  *            failed: the node or the session was lost
  *
- * A start and a stop survive the loss of a node or session, because the intent does.
+ * A start and a stop survive the loss of a node or session, because the intent does. A stop that
+ * sees an instance before the intent that it follows writes its own intent later, in try_settle.
  */
 #include "engine/cluster/requests.h"
 
@@ -184,10 +185,12 @@ static bool has_ended_unheard(struct ph_cluster *cluster, const struct ph_pendin
 /* May the outcome of a start still come, although its child has ended by itself? A third node may
  * pass the tombstone on while the stream of the child's node is slow. In that stream the outcome
  * comes before the row of the end. */
-static bool outcome_may_follow(struct ph_hub *hub, const struct ph_pending *pending)
+static bool outcome_may_follow(const struct ph_hub *hub, const struct ph_pending *pending)
 {
-    struct ph_cluster *cluster = hub->cluster;
+    const struct ph_cluster *cluster = hub->cluster;
     const struct ph_entry *entry = pending->entry;
+    if (hub->now_ms >= ph_tombstone_ms(entry) + OUTCOME_WAIT_MS)
+        return false;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
         struct ph_version end = {
@@ -198,10 +201,8 @@ static bool outcome_may_follow(struct ph_hub *hub, const struct ph_pending *pend
                               ? entry->clock == pending->token + 1
                               : ph_version_compare(ph_entry_version(entry), end) == 0;
         if (may_be_its && member->info.in_view && ph_member_is_linked(member) &&
-            !ph_member_has_log_until(member, ph_tombstone_ms(entry))) {
-            ph_due_scan_at(cluster, hub->now_ms + cluster->heartbeat_ms);
+            !ph_member_has_log_until(member, ph_tombstone_ms(entry)))
             return true;
-        }
     }
     return false;
 }
@@ -225,17 +226,30 @@ static void stop_wanting(struct ph_hub *hub, struct ph_entry *entry)
     ph_cluster_want(hub, entry, NULL, 0);
 }
 
-/* The child of a stop is wanted. If its placement came before its intent, the stop was meant for
- * that intent. */
+/* Has the stop seen an instance whose intent is not overruled yet? That was still on its way. */
+static bool is_early_stop(const struct ph_pending *pending)
+{
+    return pending->verb == PH_EVENT_STOP && pending->entry->clock < pending->epoch;
+}
+
+/* The child of a stop is wanted: again, or by the intent that the stop was meant for. */
 static void stop_again_or_fail(struct ph_hub *hub, struct ph_pending *pending)
 {
     struct ph_entry *entry = pending->entry;
-    if (entry->clock >= pending->epoch) {
+    if (!is_early_stop(pending)) {
         settle(hub, pending, PH_OUTCOME_FAILED, PH_ESUPERSEDED, "started again by another request");
         return;
     }
     stop_wanting(hub, entry);
     pending->token = entry->clock;
+}
+
+/* No node has the child of a stop. An intent that is still on its way must not start it again. */
+static void settle_stopped(struct ph_hub *hub, struct ph_pending *pending)
+{
+    if (is_early_stop(pending))
+        ph_cluster_want_since(hub, pending->entry, NULL, pending->epoch);
+    settle(hub, pending, PH_OUTCOME_CHANGED, 0, NULL);
 }
 
 /* The reason why no child can move to that node now, or NULL. */
@@ -343,7 +357,7 @@ static __attribute__((noinline)) bool try_settle(struct ph_hub *hub, struct ph_p
     else if (pending->verb == PH_EVENT_STOP && !entry->has_child &&
              !ph_replicas_remain(hub, entry) &&
              !ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER))
-        settle(hub, pending, PH_OUTCOME_CHANGED, 0, NULL);
+        settle_stopped(hub, pending);
     else if (starts && !wanted)
         settle_unwanted(hub, pending);
     else if (starts && has_started(cluster, pending))
@@ -440,6 +454,13 @@ void ph_cluster_session_begun(struct ph_hub *hub)
             ph_cluster_touch(hub, pending->entry);
 }
 
+void ph_cluster_review_outcomes(struct ph_hub *hub)
+{
+    for (struct ph_pending *pending = hub->cluster->pendings; pending; pending = pending->after)
+        if (pending->verb == PH_EVENT_START && !ph_entry_spec_rcu(pending->entry))
+            ph_cluster_touch(hub, pending->entry);
+}
+
 void ph_cluster_requests_end(struct ph_hub *hub)
 {
     const char *why =
@@ -456,11 +477,11 @@ static bool acts_on_outcomes(const struct ph_job *job)
 }
 
 /* What is said of a request that other nodes complete by themselves. NULL: it is waited for, since
- * its job needs the outcome, or the answer comes at once. */
+ * its job needs the outcome, no other node knows of it, or the answer comes at once. */
 static const char *parting_words(const struct ph_pending *pending)
 {
     enum ph_event_type verb = pending->job->verb;
-    if (acts_on_outcomes(pending->job))
+    if (acts_on_outcomes(pending->job) || is_early_stop(pending))
         return NULL;
     return verb == PH_EVENT_START     ? "the hub is ending on this node; the start goes on"
            : verb == PH_EVENT_STOP    ? "the hub is ending on this node; the stop goes on"

@@ -44,6 +44,8 @@ void ph_cluster_requests_lost(struct ph_hub *, uint16_t member); /* the member h
 /* The session has ended: requests to that member, and their answers, may be lost. */
 void ph_cluster_session_lost(struct ph_hub *, uint16_t member);
 void ph_cluster_session_begun(struct ph_hub *);
+/* At each tick: looks at the starts whose child has ended, and whose outcome has not come. */
+void ph_cluster_review_outcomes(struct ph_hub *);
 /* The starts that wait for the child here wait for its entry instead, wherever it comes up. */
 void ph_cluster_detach_starts(struct ph_hub *, struct ph_entry *);
 /* The child here has come up: the starts that wait for it wait for its replicas, too. */

@@ -47,7 +47,9 @@ static void job_that_has_ended_was_started(void **state)
     fc_run(c, 10);
     fc_exit(c, owner, "job", 0);
     run_until_unwanted(c, asker, "job");
+    size_t scans = fake_count_records(fc_hub(c, asker), "reconciled");
     assert_int_equal(fc_wait(c, op, LATE_MS), 0);
+    assert_in_range(fake_count_records(fc_hub(c, asker), "reconciled"), scans, scans + 1);
 }
 
 /* n2 asks for a child that fails on n1, its only node. n3 brings the tombstone. */
@@ -83,20 +85,78 @@ static void outcome_that_is_lost_is_not_waited_for(void **state)
     assert_int_equal(fc_wait(c, op, 2000), PH_ECONNECTION);
 }
 
-/* The third node sees the child run before it has the intent. */
-static void stop_counts_for_a_start_that_is_on_its_way(void **state)
+/* It has one, too, if the log of a node that takes no part is always late. */
+static void busy_bystander_delays_no_answer_for_ever(void **state)
 {
     struct fake_cluster *c = *state;
-    unsigned owner = (unsigned)fc_owner(c, 0, "a"), asker = (owner + 1) % 3;
-    unsigned third = (owner + 2) % 3;
+    fc_start(c, 2, "busy");
+    assert_int_equal(fc_wait(c, fc_pin(c, 2, "busy", "n3"), 1000), 0);
+    fc_settle(c);
+    c->nodes[0]->fails = "a";
+    c->pipes[2][1].stream_ms = 1000;
+    c->pipes[0][1].stream_ms = 50;
+    struct ph_op *op = fake_start(fc_hub(c, 1), "a", "on=n1");
+    fc_run(c, 20);
+    c->pipes[0][1].stream_ms = 0;
+    fc_break(c, 0, 1);
+    for (unsigned ms = 0; fc_wait(c, op, 200) == 1; ms += 200) {
+        assert_true(ms < 40000);
+        fake_restart(fc_hub(c, 2), "busy");
+    }
+    assert_int_equal(fake_code(op), PH_ECONNECTION);
+}
+
+/* A third node is asked to stop a child that it sees run, before it has the intent. */
+static struct ph_op *stop_early(struct fake_cluster *c, unsigned owner)
+{
+    unsigned asker = (owner + 1) % 3, third = (owner + 2) % 3;
     c->pipes[asker][third].stream_ms = LATE_MS;
     fc_start(c, asker, "a");
     fc_run(c, 50);
     assert_false(is_wanted(c, third, "a"));
-    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, third), "a"), LATE_MS), 0);
+    return fake_stop(fc_hub(c, third), "a");
+}
+
+/* It stops the child when the intent has come. */
+static void stop_counts_for_a_start_that_is_on_its_way(void **state)
+{
+    struct fake_cluster *c = *state;
+    assert_int_equal(fc_wait(c, stop_early(c, (unsigned)fc_owner(c, 0, "a")), LATE_MS), 0);
     fc_run(c, LATE_MS);
     assert_int_equal(fc_where(c, "a"), FC_NOWHERE);
     assert_int_equal(fc_starts(c), 1);
+}
+
+/* If the child is gone before that, the stop is final all the same. */
+static void early_stop_outlasts_the_node_of_its_child(void **state)
+{
+    struct fake_cluster *c = *state;
+    unsigned owner = (unsigned)fc_owner(c, 0, "a");
+    struct ph_op *op = stop_early(c, owner);
+    fc_run(c, 10);
+    fc_kill(c, owner, false);
+    assert_int_equal(fc_wait(c, op, 2 * LATE_MS), 0);
+    fc_run(c, 3 * LATE_MS);
+    assert_int_equal(fc_where(c, "a"), FC_NOWHERE);
+}
+
+/* The state takes longer than migrate.timeout, so the request to give it back comes with it. */
+static void slow_state_completes_its_move(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "migrate.timeout=2s");
+    char id[16];
+    fc_start_one(c, id);
+    c->pipes[0][1].stream_ms = LATE_MS;
+    c->nodes[1]->slow = true;
+    struct ph_op *op = fc_pin_mode(c, 0, id, "n2", PH_MOVE_COLD);
+    for (; c->pipes[0][1].stream_ms; c->pipes[0][1].stream_ms--)
+        fc_run(c, 1); /* what follows waits only for the state */
+    fc_run(c, 100);
+    fake_up(fc_hub(c, 1), id);
+    assert_int_equal(fc_wait(c, op, 100), 0);
+    assert_string_equal(fc_state(c, id), "born n1 n2");
+    fc_destroy(c);
 }
 
 /* n1 is to forget all intents, and n2, which would have kept this one, dies. */
@@ -228,7 +288,10 @@ int main(void)
         SLOW_TEST(job_that_has_ended_was_started),
         SLOW_TEST(failed_start_says_why),
         SLOW_TEST(outcome_that_is_lost_is_not_waited_for),
+        SLOW_TEST(busy_bystander_delays_no_answer_for_ever),
         SLOW_TEST(stop_counts_for_a_start_that_is_on_its_way),
+        SLOW_TEST(early_stop_outlasts_the_node_of_its_child),
+        cmocka_unit_test(slow_state_completes_its_move),
         cmocka_unit_test(node_that_leaves_alone_promises_nothing),
         SLOW_TEST(own_message_that_was_given_up_is_handled_when_it_comes),
         cmocka_unit_test(first_to_know_of_a_death_stays_a_member),
