@@ -11,6 +11,7 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/cluster/move.h"
+#include "engine/hub/role.h"
 #include "engine/spec/spec.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/report.h"
@@ -165,10 +166,9 @@ void sim_check_ended(const struct sim_instance *instance)
     const struct ph_hub *hub = &instance->hub->hub;
     const struct ph_entry *entry = sim_entry_of(instance->hub, instance->id);
     bool excused = hub->stopping || hub->fenced || hub->cluster->leaving;
-    /* A busy hub may see the deadline of a start before the report that is waiting for it. */
-    excused |=
-        sim_has(&sim->config, SIM_BUSY) && entry && ph_entry_child(entry) &&
-        (!ph_entry_child(entry)->announced || ph_cluster_child_arrives(ph_entry_child(entry)));
+    /* A busy hub may see the deadline of a start or a promotion before the report that waits. */
+    excused |= sim_has(&sim->config, SIM_BUSY) && entry && ph_entry_child(entry) &&
+               (!ph_entry_child(entry)->announced || ph_super_is_promoted(ph_entry_child(entry)));
     if (!sim_is_quiet(sim) || !instance->up || instance->stopping || instance->standby || excused ||
         !entry || sim_was_asked(sim, instance->id))
         return;
