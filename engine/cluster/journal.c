@@ -495,8 +495,7 @@ const char *ph_cluster_not_durable(const struct ph_hub *hub, struct ph_commit_po
     if (!cluster || cluster->in_view > 1)
         return NULL;
     if (cluster->leave_asked && !ph_cluster_may_stay(hub) && cluster->push_acked < promise.pushed)
-        return "this node leaves, and has lost the others before they confirmed it: ask one of "
-               "them";
+        return "this node leaves, and no other has confirmed it: repeat the request on another";
     if (cluster->journal.persisted >= promise.noted)
         return NULL;
     return "done, but neither on this node's disk nor on another node: see event journal_failed";

@@ -29,7 +29,8 @@
  *   too many messages are waiting    not at all
  *
  * After that, later messages are delivered without them. No message is handled twice, but the order
- * is not guaranteed when the child was started anew on another node, or replaced.
+ * is not guaranteed when the child was started anew on another node, or after a new intent: what is
+ * missing may have gone to another instance then (begin_sequence, went_to_another).
  */
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"

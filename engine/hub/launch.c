@@ -324,7 +324,7 @@ void ph_super_start_instance(struct ph_hub *hub, struct ph_child *child)
                                                 .text = ph_text_take(&child->supervision->unused)});
     }
     if (child->supervision) {
-        child->supervision->promoted = child->supervision->moved_idle = false;
+        child->supervision->promoted = child->supervision->waits_again = false;
         child->supervision->launched_ms = hub->now_ms;
     }
     bool standby = (child->supervision && child->supervision->standby) ||
@@ -432,7 +432,7 @@ static bool has_to_wait(struct ph_hub *hub, struct ph_child *child)
     struct ph_text why = PH_TEXT_INIT;
     if (!(spec->after || hub->after.recovery.holds) || (supervision && supervision->standby))
         return false;
-    if (supervision && supervision->resumes && !supervision->moved_idle)
+    if (supervision && supervision->resumes && !supervision->waits_again)
         return false; /* it was running, and only a move or merge that failed has ended it */
     bool waits = ph_after_holds(hub, child, spec, &why);
     if (waits)

@@ -86,7 +86,7 @@ static void backoff_move(struct ph_hub *hub, struct ph_child *child, struct ph_s
     struct ph_text state = ph_text_take(&ph_super_record_of(child)->unused);
     struct ph_block_hashes none = {0};
     child->supervision->saving = child->supervision->unloading = false;
-    child->supervision->moved_idle = true;
+    child->supervision->waits_again = true;
     child->cause = call->cause;
     ph_super_clear_deadline(hub, child);
     ph_super_set_state(hub, child, PH_STATE_MOVING);
@@ -231,8 +231,8 @@ static void moving_fence(struct ph_hub *hub, struct ph_child *child, struct ph_s
         active_fence(hub, child, call);
     else if (hub->stopping)
         idle_fence(hub, child, call);
-    else /* those that it needs have been stopped */
-        ph_super_record_of(child)->moved_idle = true;
+    else /* the fence also stops those that it needs */
+        ph_super_record_of(child)->waits_again = true;
 }
 
 static void stopping_fence(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)

@@ -44,7 +44,7 @@ struct ph_supervision {
     bool again;           /* stopping: launch it again afterwards */
     bool killed;          /* stopping: the kill was sent */
     bool restarting;      /* this launch is a restart by the supervisor */
-    bool moved_idle;      /* it was moved without an instance, or fenced during its move */
+    bool waits_again;     /* after a failed move: it had no instance, or a fence came since */
     bool resumes;         /* this launch only follows a move or merge that has failed */
     bool saving;          /* moving: its instance has not ended yet */
     bool hot;             /* moving: it is a hot move */
