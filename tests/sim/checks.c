@@ -605,6 +605,17 @@ void sim_check_step(struct sim_hub *hub)
         sim_recount(hub);
 }
 
+/* Two hubs that begin together may meet each other first, and nobody waits for a slow link. */
+static void note_company(const struct sim_hub *hub)
+{
+    struct sim *sim = hub->node->sim;
+    uint64_t young_us = sim->config.dead_after_ms * 1000 * PH_JOURNAL_AWAIT;
+    for (unsigned i = 0; sim_has(&sim->config, SIM_UNEVEN) && i < sim->config.nodes; i++)
+        if (i != hub->node->index && sim->now_us - sim->oracle->seen[i].began_us < young_us &&
+            sim->now_us > sim->oracle->unheard_us)
+            sim->oracle->unheard_us = sim->now_us;
+}
+
 void sim_check_hub_begins(struct sim_hub *hub)
 {
     struct sim_oracle *oracle = hub->node->sim->oracle;
@@ -615,18 +626,14 @@ void sim_check_hub_begins(struct sim_hub *hub)
     log->generation = hub->generation;
     log->next = oracle->logs;
     oracle->logs = log;
+    note_company(hub);
     sim_check_hubs(hub->node->sim);
 }
 
 void sim_check_hub_joins(struct sim_hub *hub)
 {
     struct sim *sim = hub->node->sim;
-    /* Two that begin together may meet each other first, and nobody waits for a link. */
-    uint64_t young_us = sim->config.dead_after_ms * 1000 * PH_JOURNAL_AWAIT;
-    for (unsigned i = 0; sim_has(&sim->config, SIM_UNEVEN) && i < sim->config.nodes; i++)
-        if (i != hub->node->index && sim->now_us - sim->oracle->seen[i].began_us < young_us &&
-            sim->now_us > sim->oracle->unheard_us)
-            sim->oracle->unheard_us = sim->now_us;
+    note_company(hub);
     sim->oracle->seen[hub->node->index].began_us = sim->now_us;
     sim_check_hubs(sim);
 }
