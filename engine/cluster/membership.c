@@ -226,7 +226,8 @@ static void lose_member(struct ph_hub *hub, struct ph_member *member)
     tell_change(hub, member, false); /* while it is still known whether the member is heard */
     if (!member->info.in_view && !member->gone) {
         member->dropped = ph_cluster_needs_quorum(hub);
-        member->dropped_ms = hub->now_ms;
+        if (!ph_member_is_back(member)) /* or it has proved its link already */
+            member->dropped_ms = hub->now_ms;
     }
     if (!member->left)
         ph_mail_begin_anew(hub->cluster);

@@ -44,8 +44,8 @@ static void peer_up(struct ph_hub *hub, const struct ph_peer *peer)
  * and leave this node out for not reaching it. */
 void ph_session_end(struct ph_hub *hub, struct ph_member *member)
 {
-    bool next = member->connected && member->info.generation != member->known_generation;
-    if (!member->info.peer || next || ph_member_is_heard(hub->cluster, member, hub->now_ms))
+    if (!member->info.peer || ph_member_is_back(member) ||
+        ph_member_is_heard(hub->cluster, member, hub->now_ms))
         return;
     if (!member->left) {
         hub->ports.link->reset(hub->ports.context, member->info.peer);

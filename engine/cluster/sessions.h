@@ -57,6 +57,12 @@ bool ph_member_has_basis(const struct ph_member *); /* has its log arrived up to
  * heartbeat, which tells the end of the log, was sent later. */
 bool ph_member_has_log_until(const struct ph_member *, uint64_t ms);
 
+/* Is its session with a later generation than the one that was in the view? */
+static inline bool ph_member_is_back(const struct ph_member *member)
+{
+    return member->connected && member->info.generation != member->known_generation;
+}
+
 /* ---- roster.c -------------------------------------------------------------------------------- */
 
 struct ph_member *ph_member_add(struct ph_cluster *, const char *name, const char *endpoint);
