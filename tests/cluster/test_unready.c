@@ -362,6 +362,20 @@ static void fence_is_named_to_who_waits_for_a_start(void **state)
     fc_destroy(c);
 }
 
+/* Nor has one if the hub ends. */
+static void end_of_the_hub_is_named_to_who_waits_for_a_start(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(1, "");
+    c->nodes[0]->slow = true;
+    struct ph_op *op = fake_start(fc_hub(c, 0), "a", "");
+    fc_run(c, 100);
+    fake_shutdown(fc_hub(c, 0));
+    assert_int_equal(fc_wait(c, op, 10000), PH_ESUPERSEDED);
+    assert_non_null(strstr(fc_failure(op), "stopped with the hub"));
+    fc_destroy(c);
+}
+
 /* A broken link leaves the child's node out. A start from a node that stays goes on. */
 static void start_outlasts_the_fence_of_its_node(void **state)
 {
@@ -400,6 +414,7 @@ int main(void)
         cmocka_unit_test(starting_loser_may_have_stored_a_state),
         cmocka_unit_test(try_without_a_state_gives_way_at_once),
         cmocka_unit_test(fence_is_named_to_who_waits_for_a_start),
+        cmocka_unit_test(end_of_the_hub_is_named_to_who_waits_for_a_start),
         cmocka_unit_test(start_outlasts_the_fence_of_its_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
