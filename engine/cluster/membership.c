@@ -226,7 +226,7 @@ static void lose_member(struct ph_hub *hub, struct ph_member *member)
     tell_change(hub, member, false); /* while it is still known whether the member is heard */
     if (!member->info.in_view && !member->gone) {
         member->dropped = ph_cluster_needs_quorum(hub);
-        if (!ph_member_is_back(member)) /* or it has proved its link already */
+        if (!ph_member_is_back(member)) /* the new session proves that the link works */
             member->dropped_ms = hub->now_ms;
     }
     if (!member->left)

@@ -8,8 +8,8 @@
  *   starting   an instance begins with the state
  *   done, failed
  *
- * Every move gets an answer, also one that is only known from its CANCEL: the source keeps
- * the state until it has one.
+ * Every move gets an answer, also one that is only known from its CANCEL: the source keeps the
+ * state until it has one.
  */
 #include <stdio.h>
 #include <string.h>
@@ -396,7 +396,7 @@ static void stand_down_or_keep(struct ph_hub *hub, struct ph_entry *entry)
  * what happened here:
  *
  *   standby, or starting for too long  it stands down, and the move's end is the answer
- *   starting since a short time        none yet
+ *   starting for a short time          none yet
  *   arrived, a newer instance runs     0: the move is complete
  *   arrived, and gone since            PH_EGONE: its messages may have been handled
  *   never arrived, another one runs    PH_EEXISTS: the states are merged

@@ -116,8 +116,7 @@ static void port_close(void *context, uint32_t channel)
     *closed = node->channels[--node->channel_count];
 }
 
-/* In the world `uneven` a third of the links take up to half a heartbeat longer, in one direction.
- */
+/* In the world `uneven` a third of the one-way links take up to half a heartbeat longer. */
 static uint64_t distance_us(const struct sim_node *from, unsigned to)
 {
     const struct sim_config *config = &from->sim->config;
