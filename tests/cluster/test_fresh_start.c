@@ -59,32 +59,21 @@ static void child_of_a_restarted_node_hears_at_once(void **state)
     fc_destroy(c);
 }
 
-/* The next message of the sender finds the child on a node that has never heard from it. */
+/* The next message of the sender finds the child on a node that has never heard from it, or on the
+ * sender itself. */
 static void child_that_is_started_again_and_moved_hears_at_once(void **state)
 {
     (void)state;
-    struct fake_cluster *c = fc_create_settled(3, "");
-    char id[16];
-    fc_start_one(c, id);
-    assert_heard_at_once(c, id, "before");
-    start_again_unseen(c, id);
-    move(c, id, "n2");
-    assert_heard_at_once(c, id, "after");
-    fc_destroy(c);
-}
-
-/* The same if the child comes to the sender itself. */
-static void child_that_is_started_again_hears_its_own_node_at_once(void **state)
-{
-    (void)state;
-    struct fake_cluster *c = fc_create_settled(3, "");
-    char id[16];
-    fc_start_one(c, id);
-    assert_heard_at_once(c, id, "before");
-    start_again_unseen(c, id);
-    move(c, id, "n3");
-    assert_heard_at_once(c, id, "after");
-    fc_destroy(c);
+    for (unsigned to_sender = 0; to_sender < 2; to_sender++) {
+        struct fake_cluster *c = fc_create_settled(3, "");
+        char id[16];
+        fc_start_one(c, id);
+        assert_heard_at_once(c, id, "before");
+        start_again_unseen(c, id);
+        move(c, id, to_sender ? "n3" : "n2");
+        assert_heard_at_once(c, id, "after");
+        fc_destroy(c);
+    }
 }
 
 /* The sender's last message has waited for the first instance. */
@@ -236,7 +225,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(child_of_a_restarted_node_hears_at_once),
         cmocka_unit_test(child_that_is_started_again_and_moved_hears_at_once),
-        cmocka_unit_test(child_that_is_started_again_hears_its_own_node_at_once),
         cmocka_unit_test(child_that_had_to_wait_hears_at_once_on_a_new_hub),
         cmocka_unit_test(child_that_waits_on_a_restarted_node_hears_when_it_runs),
         cmocka_unit_test(restart_before_a_move_keeps_the_order),

@@ -140,6 +140,18 @@ static void early_stop_outlasts_the_node_of_its_child(void **state)
     assert_int_equal(fc_where(c, "a"), FC_NOWHERE);
 }
 
+/* No other node knows of that stop, so its node does not leave it to them when it ends. */
+static void early_stop_outlasts_the_end_of_its_own_node(void **state)
+{
+    struct fake_cluster *c = *state;
+    unsigned owner = (unsigned)fc_owner(c, 0, "a");
+    struct ph_op *op = stop_early(c, owner);
+    fc_run(c, 10);
+    fake_shutdown(fc_hub(c, (owner + 2) % 3));
+    assert_int_equal(fc_wait(c, op, 2 * LATE_MS), 0);
+    assert_int_equal(fc_where(c, "a"), FC_NOWHERE);
+}
+
 /* The state takes longer than migrate.timeout, so the request to give it back comes with it. */
 static void slow_state_completes_its_move(void **state)
 {
@@ -291,6 +303,7 @@ int main(void)
         SLOW_TEST(busy_bystander_delays_no_answer_for_ever),
         SLOW_TEST(stop_counts_for_a_start_that_is_on_its_way),
         SLOW_TEST(early_stop_outlasts_the_node_of_its_child),
+        SLOW_TEST(early_stop_outlasts_the_end_of_its_own_node),
         cmocka_unit_test(slow_state_completes_its_move),
         cmocka_unit_test(node_that_leaves_alone_promises_nothing),
         SLOW_TEST(own_message_that_was_given_up_is_handled_when_it_comes),
