@@ -211,8 +211,8 @@ static bool outcome_may_follow(const struct ph_hub *hub, const struct ph_pending
 static void settle_unwanted(struct ph_hub *hub, struct ph_pending *pending)
 {
     if (outcome_may_follow(hub, pending))
-        return;
-    if (has_ended_unheard(hub->cluster, pending))
+        hub->cluster->outcome_is_late = true;
+    else if (has_ended_unheard(hub->cluster, pending))
         settle(hub, pending, PH_OUTCOME_FAILED, PH_ECONNECTION,
                "it has ended, and its node was lost before it said how");
     else
@@ -454,8 +454,13 @@ void ph_cluster_session_begun(struct ph_hub *hub)
             ph_cluster_touch(hub, pending->entry);
 }
 
+/* A mass move has thousands of requests and a tick in each millisecond, so the list is walked only
+ * for a reason. The look at a start that still waits gives that reason again. */
 void ph_cluster_review_outcomes(struct ph_hub *hub)
 {
+    if (!hub->cluster->outcome_is_late)
+        return;
+    hub->cluster->outcome_is_late = false;
     for (struct ph_pending *pending = hub->cluster->pendings; pending; pending = pending->after)
         if (pending->verb == PH_EVENT_START && !ph_entry_spec_rcu(pending->entry))
             ph_cluster_touch(hub, pending->entry);

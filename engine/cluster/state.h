@@ -150,6 +150,7 @@ struct ph_cluster {
 
     /* By requests.c: */
     struct ph_pending *pendings;
+    bool outcome_is_late; /* a start may wait for the outcome of a child that has ended */
 
     /* By messages.c, message_order.c, calls.c, parting.c, flush.c: */
     struct ph_mail_desk mail;
@@ -169,8 +170,7 @@ struct ph_cluster {
     struct cds_list_head ready; /* moves whose target is prepared, waiting for their turn */
     /* Moves that the target has refused: the child resumes here or moves on. */
     struct cds_list_head refused;
-    /* Next move in a review of all; NULL: no review is in progress. */
-    struct ph_transfer *review_at;
+    struct ph_transfer *review_at; /* next move in a review of all; NULL: none is in progress */
     bool review_lost; /* the review found moves with a lost target that it could not settle yet */
     /* With move.rate: start of the next move; no move starts before. */
     uint64_t move_slot_us, moves_hold_ms;
