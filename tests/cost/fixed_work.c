@@ -1,10 +1,11 @@
-/* fixed_work start|again|move|hot|dispatch|call COUNT: that work on two hubs with virtual time.
- * callgrind is told where it begins. */
+/* fixed_work start|again|move|hot|dispatch|call|tick COUNT: that work on two hubs with virtual
+ * time. callgrind is told where it begins. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <valgrind/callgrind.h>
 
+#include "engine/cluster/due.h"
 #include "tests/lib/fakecluster.h"
 
 static int move(struct fake_cluster *cluster, const char *ids, const char *to,
@@ -38,6 +39,22 @@ static int again(struct fake_cluster *cluster, unsigned long count)
     return fc_wait(cluster, fake_start(fc_hub(cluster, 0), strchr(ids, 'w'), ""), 60000);
 }
 
+/* Ticks of a node whose many moves get no answer. */
+static int tick(struct fake_cluster *cluster, unsigned long count)
+{
+    struct ph_hub *hub = &fc_hub(cluster, 0)->hub;
+    fc_start(cluster, 0, "w-[1..4000]");
+    fc_cut(cluster, 1, 0);
+    struct ph_op *moves = fc_pin_mode(cluster, 0, "w-[1..4000]", "n2", PH_MOVE_COLD);
+    fc_run(cluster, 100);
+    CALLGRIND_START_INSTRUMENTATION;
+    for (unsigned long i = 0; i < count; i++) {
+        ph_due_wake(hub, hub->now_ms + 1);
+        fc_run(cluster, 1);
+    }
+    return ph_op_is_done(moves);
+}
+
 static int work(struct fake_cluster *cluster, const char *what, unsigned long count)
 {
     char ids[32];
@@ -46,6 +63,8 @@ static int work(struct fake_cluster *cluster, const char *what, unsigned long co
         return call(cluster, count);
     if (strcmp(what, "again") == 0)
         return again(cluster, count);
+    if (strcmp(what, "tick") == 0)
+        return tick(cluster, count);
     snprintf(ids, sizeof ids, "w-[1..%lu]", count);
     if (strcmp(what, "start") == 0 || strcmp(what, "dispatch") == 0)
         CALLGRIND_START_INSTRUMENTATION;
