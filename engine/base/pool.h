@@ -1,6 +1,6 @@
 /*
- * Free lists for small objects that one thread takes and another gives back: events and messages.
- * Any thread; no call waits for another thread.
+ * Free lists for small objects that one thread takes and another gives back: events, messages and
+ * texts. Any thread; no call waits for another thread.
  *
  * malloc is slow at this pattern, because the taker's cache is always empty and the giver's always
  * full. Here each thread has a list for each size, and passes blocks on by the dozen through a

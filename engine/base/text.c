@@ -1,4 +1,4 @@
-/* The text buffer of text.h, its escapes, and UTF-8. Memory comes from ph_alloc. */
+/* The text buffer of text.h, its escapes, and UTF-8. Small buffers come from the pool. */
 #include "engine/base/text.h"
 
 #include <stdio.h>
@@ -7,6 +7,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/base/pool.h"
 
 void ph_text_reserve(struct ph_text *text, size_t more)
 {
@@ -17,8 +18,18 @@ void ph_text_reserve(struct ph_text *text, size_t more)
     size_t capacity = text->capacity ? text->capacity : 64;
     while (capacity < wanted)
         capacity = capacity > SIZE_MAX / 2 ? wanted : capacity * 2;
-    text->data = ph_realloc(text->data, capacity);
+    text->data = text->data ? ph_realloc(text->data, capacity) : ph_pool_take(capacity);
     text->capacity = capacity;
+}
+
+/* A small state is written by one thread and freed by another, which the pool does faster than
+ * malloc. A buffer that its owner has allocated may be too small for the size class. */
+void ph_text_free_data(const struct ph_text *text)
+{
+    if (text->capacity % PH_CACHE_LINE == 0)
+        ph_pool_give(text->data, text->capacity);
+    else
+        ph_free(text->data);
 }
 
 void ph_text_clear(struct ph_text *text)

@@ -30,10 +30,13 @@ struct ph_text {
         0            \
     }
 
+void ph_text_free_data(const struct ph_text *); /* for ph_text_fini */
+
 /* Inline, because most texts of events and orders never get memory. */
 static inline void ph_text_fini(struct ph_text *text)
 {
-    ph_free(text->data);
+    if (text->data)
+        ph_text_free_data(text);
     *text = PH_TEXT_INIT;
 }
 

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "engine/base/base.h"
+#include "engine/base/pool.h"
 
 /* A text that nothing was appended to reads as "". */
 static void empty_text_is_a_string(void **state)
@@ -18,6 +19,16 @@ static void empty_text_is_a_string(void **state)
     assert_string_equal(ph_text_str(&text), "");
     ph_text_clear(&text);
     ph_text_fini(&text);
+}
+
+/* The pool would hand a buffer of 65 bytes out as one of 128. */
+static void buffer_of_any_size_is_not_pooled(void **state)
+{
+    (void)state;
+    struct ph_text text = {.data = ph_alloc(65), .capacity = 65};
+    size_t kept = ph_pool_kept(65);
+    ph_text_fini(&text);
+    assert_int_equal(ph_pool_kept(65), kept);
 }
 
 /* Growing keeps what was there and the NUL behind it. */
@@ -276,6 +287,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(formats_are_those_of_printf),
         cmocka_unit_test(empty_text_is_a_string),
+        cmocka_unit_test(buffer_of_any_size_is_not_pooled),
         cmocka_unit_test(text_grows_and_stays_terminated),
         cmocka_unit_test(json_escapes_everything_foreign),
         cmocka_unit_test(printable_shows_controls_as_escapes),
