@@ -27,7 +27,6 @@ struct ph_pair {
 };
 
 struct ph_spec {
-    atomic_uint refs;
     _Atomic(struct ph_packed_spec *) packed; /* see ph_spec_packed; NULL: not made yet */
     size_t bytes;                            /* size of all texts, at most PH_SPEC_BYTES_MAX */
     uint64_t keys; /* which keys were set explicitly: a bit for each row of the key table */
@@ -58,10 +57,13 @@ struct ph_spec {
     char *check;       /* tcp://…, http://… or exec:…, or NULL */
     uint64_t check_every_ms, check_timeout_ms;
     uint32_t check_failures; /* failed checks in a row that end the instance */
-    uint64_t watchdog_ms;    /* 0: none */
-    uint32_t fdstore;        /* the most descriptors that the child may store */
-    char *listen;            /* endpoint, or NULL */
-    bool socket;             /* the process uses the child protocol on PROCHUB_SOCKET */
+    /* Each child counts here, and other threads free them. So it lies a cache line away from the
+     * keys that are read for each module child. */
+    atomic_uint refs;
+    uint64_t watchdog_ms; /* 0: none */
+    uint32_t fdstore;     /* the most descriptors that the child may store */
+    char *listen;         /* endpoint, or NULL */
+    bool socket;          /* the process uses the child protocol on PROCHUB_SOCKET */
     enum ph_sigpipe sigpipe;
     bool stop_main;                        /* only the main process gets the stop signal */
     bool stdin_open;                       /* its standard input never ends */
