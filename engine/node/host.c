@@ -257,11 +257,16 @@ struct step_clock {
     uint64_t touched;  /* directory entries handled before the step */
 };
 
+static uint64_t entries_touched(const struct ph_host *host)
+{
+    return host->hub.directory ? ph_directory_touched(host->hub.directory) : 0;
+}
+
 static void begin_step(const struct ph_host *host, struct step_clock *clock, bool may_be_long)
 {
     if (may_be_long && !clock->cpu_ns)
         clock->cpu_ns = ph_thread_cpu_ns();
-    clock->touched = host->hub.directory ? ph_directory_touched(host->hub.directory) : 0;
+    clock->touched = entries_touched(host);
 }
 
 /* The processor time of the last step, as far as it is known. */
@@ -313,19 +318,23 @@ static unsigned submit_light(struct ph_host *host, struct step_clock *clock)
     return count;
 }
 
+static unsigned weight_of_replies(uint64_t children)
+{
+    return (unsigned)(children * PH_JOB_SLICE / PH_JOB_STEP);
+}
+
 /* Returns for how many events of a run it counts. */
 static unsigned timed_submit(struct ph_host *host, struct ph_event *event, struct step_clock *clock)
 {
     enum ph_event_type type = event->type;
-    /* A report counts as much as its order did, so that reports keep up with jobs. */
-    unsigned reports = event->type == PH_EVENT_REPORTS ? event->reports.count : 0;
-    unsigned weight = 1 + reports * PH_JOB_SLICE / PH_JOB_STEP;
+    unsigned weight = 1 + weight_of_replies(type == PH_EVENT_REPORTS ? event->reports.count : 0);
     begin_step(host, clock, true);
     ph_hub_submit(&host->hub, event, clock->now_ns / 1000000);
     end_step(host, clock, type, true);
-    if (type == PH_EVENT_FRAME && host->hub.directory)
-        weight += (unsigned)(ph_directory_touched(host->hub.directory) - clock->touched) /
-                  ENTRIES_PER_EVENT;
+    if (type != PH_EVENT_FRAME)
+        return weight;
+    weight += (unsigned)(entries_touched(host) - clock->touched) / ENTRIES_PER_EVENT;
+    host->peers_weight += weight;
     return weight;
 }
 
@@ -398,11 +407,22 @@ static void end_batch(struct ph_host *host, bool changed, bool report_follows)
         ph_waitlist_wake(&host->changes);
 }
 
-/* Does a part of the hub's own work: deadlines, events that the gate releases, a slice of a job. */
+/* The reports and answers that are to come for the children here. */
+static uint64_t replies_due(const struct ph_hub *hub)
+{
+    const uint64_t *counts = hub->snapshot.by_state;
+    return counts[PH_STATE_STARTING] + counts[PH_STATE_MOVING] +
+           (hub->cluster ? hub->cluster->moves_out : 0);
+}
+
+/* Does a part of the hub's own work: deadlines, events that the gate releases, a slice of a job. It
+ * counts as much as the replies that it has asked for, so that these keep up with it. */
 static unsigned work_once(struct ph_host *host, struct step_clock *clock)
 {
+    uint64_t before = replies_due(&host->hub);
     timed_work(host, clock);
-    return PH_JOB_SLICE;
+    uint64_t after = replies_due(&host->hub);
+    return after > before + PH_JOB_STEP ? weight_of_replies(after - before) : PH_JOB_SLICE;
 }
 
 /* Has this run started a child, or given an order to a module child? A hub that has ended may not
@@ -423,6 +443,7 @@ static bool run_host(struct ph_actor *actor)
     bool changed = false;
     uint64_t starting = host->hub.snapshot.by_state[PH_STATE_STARTING];
     host->hub.wall_offset_ms = ph_wall_of(0);
+    host->peers_weight = 0;
     while (ph_hub_has_work(&host->hub, clock.now_ns / 1000000) && done < PH_HUB_BATCH) {
         done += work_once(host, &clock);
         changed = true;
@@ -461,12 +482,12 @@ static bool run_host(struct ph_actor *actor)
     if (host->alarm_ms <= clock.now_ns / 1000000)
         host->alarm_ms = PH_NEVER;
     set_alarm(host);
-    return host->oldest || !ph_queue_is_empty(&host->taken) || !ph_queue_is_empty(&host->queue) ||
-           ph_hub_has_work(&host->hub, clock.now_ns / 1000000);
+    return ph_host_has_events(host) || ph_hub_has_work(&host->hub, clock.now_ns / 1000000);
 }
 
 static void drop_events(struct ph_host *host)
 {
+    host->peers_weight = 0;
     for (struct ph_event *event; (event = ph_host_next_event(host));)
         ph_event_destroy(event);
 }
@@ -621,6 +642,7 @@ void ph_host_create(struct ph_node *node, const char *name, const struct ph_hub_
     ph_actor_init(&host->actor, &host_class);
     ph_queue_init(&host->queue);
     ph_queue_init(&host->taken);
+    ph_queue_init(&host->put_off);
     atomic_init(&host->refs, 1);
     host->alarm.fire = alarm_fired;
     host->alarm_ms = PH_NEVER;

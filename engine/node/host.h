@@ -44,6 +44,9 @@ struct ph_host {
     struct ph_queue taken;
     struct ph_event *oldest;
     unsigned removed;
+    /* Events from other nodes that wait for a later run; what those of this run have weighed. */
+    struct ph_queue put_off;
+    unsigned peers_weight;
     _Alignas(PH_CACHE_LINE) struct ph_actor actor; /* senders write this line */
     struct ph_queue queue;
     atomic_uint queued; /* number of requests that wait */
@@ -95,10 +98,14 @@ PH_MUST_CHECK int ph_host_await_journal(struct ph_host *, struct ph_waiter *);
 void ph_host_get(struct ph_host *);
 void ph_host_put(struct ph_host *);
 
-/* Only for the host's actor: removes the oldest event from the queue; NULL: it is empty. */
+/* Only for the host's actor: removes the oldest event from the queue; NULL: this run has no more.
+ * Once `peers_weight` has reached PH_HUB_PEERS, events from other nodes are put off, in their
+ * order. To the hub that is a slow link. Otherwise a backlog of frames would start thousands of
+ * children before the report of the first one is read, and the sender would wait for them all. */
 struct ph_event *ph_host_next_event(struct ph_host *);
 /* The same, but the event stays in the queue. */
 struct ph_event *ph_host_peek_event(struct ph_host *);
+bool ph_host_has_events(struct ph_host *); /* also those that were put off */
 /* Gives the places of the removed requests to new ones. */
 void ph_host_free_places(struct ph_host *);
 

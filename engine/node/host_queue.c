@@ -13,20 +13,50 @@ static bool is_request(const struct ph_event *event)
     return event->gated.priority < PH_PRIORITY_SYSTEM || event->type == PH_EVENT_SEND;
 }
 
-struct ph_event *ph_host_peek_event(struct ph_host *host)
+/* Frames belong to the sessions that begin and end between them. */
+static bool is_from_peer(const struct ph_event *event)
+{
+    return event->type == PH_EVENT_FRAME || event->type == PH_EVENT_PEER_UP ||
+           event->type == PH_EVENT_PEER_DOWN;
+}
+
+static struct ph_event *take_posted(struct ph_host *host)
 {
     struct ph_queue_node *node;
-    if (host->oldest)
-        return host->oldest;
     enum ph_queue_result result = ph_queue_pop(&host->taken, &node);
     if (result == PH_QUEUE_EMPTY && ph_queue_take_all(&host->queue, &host->taken) == PH_QUEUE_OK)
         result = ph_queue_pop(&host->taken, &node);
     if (result != PH_QUEUE_OK)
         return NULL;
-    host->oldest = ph_container_of(node, struct ph_event, link);
     /* The one after it is in the cache of its sender. */
     ph_prefetch_bytes(ph_queue_first(&host->taken), 2 * (size_t)PH_CACHE_LINE);
+    return ph_container_of(node, struct ph_event, link);
+}
+
+static struct ph_event *take_oldest(struct ph_host *host)
+{
+    struct ph_queue_node *node;
+    struct ph_event *event;
+    if (host->peers_weight < PH_HUB_PEERS)
+        return ph_queue_pop(&host->put_off, &node) == PH_QUEUE_OK
+                   ? ph_container_of(node, struct ph_event, link)
+                   : take_posted(host);
+    while ((event = take_posted(host)) && is_from_peer(event))
+        ph_queue_push(&host->put_off, &event->link);
+    return event;
+}
+
+struct ph_event *ph_host_peek_event(struct ph_host *host)
+{
+    if (!host->oldest)
+        host->oldest = take_oldest(host);
     return host->oldest;
+}
+
+bool ph_host_has_events(struct ph_host *host)
+{
+    return host->oldest || !ph_queue_is_empty(&host->put_off) || !ph_queue_is_empty(&host->taken) ||
+           !ph_queue_is_empty(&host->queue);
 }
 
 struct ph_event *ph_host_next_event(struct ph_host *host)
