@@ -265,6 +265,28 @@ static void restarted_node_drives_no_member_out(void **state)
     }
 }
 
+/* n1 gives the former generation up before the new one has read its intents. A reset of the link
+ * would make them begin again. */
+static void restarted_node_keeps_its_new_session(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "partition=majority");
+    const struct ph_member *again = ph_member_by_name(fc_hub(c, 0)->hub.cluster, "n3");
+    fc_kill(c, 2, true);
+    fc_begin(c, 2, "partition=majority");
+    c->pipes[0][2].stream_ms = LATE_MS;
+    fc_link_all(c);
+    fc_run(c, 100);
+    uint32_t session = ph_member_session(again);
+    assert_int_not_equal(session, 0);
+    fc_run(c, LATE_MS - 1000);
+    assert_false(again->info.in_view);
+    c->pipes[0][2].stream_ms = 0;
+    fc_settle(c);
+    assert_int_equal(ph_member_session(again), session);
+    fc_destroy(c);
+}
+
 /* n1 has n3 in its view before n2 does. n2 hears that the children have left n1, and would be the
  * one to start some of them. */
 static void move_to_a_node_that_is_still_joining_starts_no_second_one(void **state)
@@ -309,6 +331,7 @@ int main(void)
         SLOW_TEST(own_message_that_was_given_up_is_handled_when_it_comes),
         cmocka_unit_test(first_to_know_of_a_death_stays_a_member),
         cmocka_unit_test(restarted_node_drives_no_member_out),
+        cmocka_unit_test(restarted_node_keeps_its_new_session),
         cmocka_unit_test(move_to_a_node_that_is_still_joining_starts_no_second_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
