@@ -69,6 +69,23 @@ void ph_member_send(struct ph_hub *hub, struct ph_member *member, enum ph_link_c
     ph_text_fini(frame);
 }
 
+/* A buffer that has grown for a large state becomes the frame. Otherwise the state would be copied
+ * to fresh memory, and the buffer would keep its size for good. */
+static void take_records(struct ph_text *frame, struct ph_text *records)
+{
+    size_t length = records->length;
+    if (records->capacity <= PH_BATCH_KEPT_BYTES) {
+        ph_text_append(frame, records->data, length);
+        ph_text_clear(records);
+        return;
+    }
+    ph_text_extend(records, frame->length);
+    memmove(records->data + frame->length, records->data, length);
+    memcpy(records->data, frame->data, frame->length);
+    ph_text_fini(frame);
+    *frame = ph_text_take(records);
+}
+
 void ph_member_flush(struct ph_hub *hub, struct ph_member *member, enum ph_hub_frame type,
                      struct ph_batch *batch)
 {
@@ -77,8 +94,7 @@ void ph_member_flush(struct ph_hub *hub, struct ph_member *member, enum ph_hub_f
         return;
     ph_frame_start(hub, &frame, type, member->info.generation);
     ph_pack_array(&frame, batch->count);
-    ph_text_append(&frame, batch->records.data, batch->records.length);
-    ph_text_clear(&batch->records);
+    take_records(&frame, &batch->records);
     batch->count = 0;
     if (type == PH_FRAME_MOVE_REQUESTS || type == PH_FRAME_MOVE_REPLIES)
         ph_sync_hurry(member);

@@ -22,6 +22,8 @@
 #include "engine/cluster/quorum_rule.h"
 #include "engine/hub/hooks.h"
 
+enum { PH_BATCH_KEPT_BYTES = 2 * 1024 * 1024 }; /* of a batch's buffer, when it is empty */
+
 /* Records collected for one member. They are sent as one frame. */
 struct ph_batch {
     struct ph_text records;

@@ -29,7 +29,7 @@ static void flush_member(struct ph_hub *hub, struct ph_member *member)
     ph_move_batches_flush(hub, member);
     for (size_t i = 0; i < PH_COUNT_OF(batches); i++) {
         if (!linked) {
-            ph_text_clear(&batches[i].batch->records);
+            ph_text_fini(&batches[i].batch->records);
             batches[i].batch->count = 0;
         }
         ph_member_flush(hub, member, batches[i].type, batches[i].batch);

@@ -55,6 +55,20 @@ static void end(struct fake_cluster *c, const char *id, unsigned node, uint64_t 
     fc_destroy(c);
 }
 
+/* The buffer in which a cold move has sent its state is not kept. */
+static void whole_state_leaves_no_large_buffer(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = begin("", id);
+    c->ballast = PH_BATCH_KEPT_BYTES;
+    assert_int_equal(fc_wait(c, fc_pin_mode(c, 0, id, "n2", PH_MOVE_COLD), 1000), 0);
+    assert_true(c->sent_bytes[PH_FRAME_MOVE_REQUESTS] > PH_BATCH_KEPT_BYTES);
+    const struct ph_member *target = ph_member_by_name(half(c, 0), "n2");
+    assert_in_range(target->move_requests.records.capacity, 0, PH_BATCH_KEPT_BYTES);
+    end(c, id, 1, 0);
+}
+
 /* The move of a child as its node shows it. */
 static bool is_shown(struct fake_cluster *c, unsigned node, const char *id, const char *phase)
 {
@@ -409,6 +423,7 @@ static void what_makes_no_sense_is_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(whole_state_leaves_no_large_buffer),
         cmocka_unit_test(child_works_while_its_copy_goes_ahead),
         cmocka_unit_test(only_changed_blocks_go_in_the_end),
         cmocka_unit_test(what_is_small_or_not_wanted_is_not_copied),
