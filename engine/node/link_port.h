@@ -58,9 +58,9 @@ void ph_node_name_taken(struct ph_node *);
 /* Removes a peer whose session was reset by a hub, so that new hubs do not get it. Causes no
  * event. */
 void ph_node_peer_forget(struct ph_node *, uint64_t peer);
-/* Passes a frame to its hub. `bytes` are copied. Returns false, and drops the frame, if that hub
- * does not run here. */
+/* Passes a frame to its hub, and moves `bytes`. Returns false, and leaves them, if that hub does
+ * not run here. */
 bool ph_node_frame(struct ph_node *, uint64_t peer, const char *hub, size_t hub_length,
-                   const void *bytes, size_t length);
+                   struct ph_text *bytes);
 
 #endif

@@ -298,7 +298,7 @@ static bool has_name(const struct ph_host *host, const char *name, size_t length
 }
 
 bool ph_node_frame(struct ph_node *node, uint64_t peer, const char *hub, size_t hub_length,
-                   const void *bytes, size_t length)
+                   struct ph_text *bytes)
 {
     pthread_mutex_lock(&node->lock);
     struct ph_host *host = node->hubs;
@@ -307,7 +307,7 @@ bool ph_node_frame(struct ph_node *node, uint64_t peer, const char *hub, size_t 
     if (host) {
         struct ph_event *event = ph_event_create(PH_EVENT_FRAME);
         event->frame.peer = peer;
-        ph_text_append(&event->frame.bytes, bytes, length);
+        event->frame.bytes = ph_text_take(bytes);
         ph_host_post_system(host, event);
     }
     pthread_mutex_unlock(&node->lock);

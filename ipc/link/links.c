@@ -273,13 +273,15 @@ static void mesh_peer_down(void *context, uint64_t peer, enum ph_peer_end why)
 }
 
 static void mesh_frame(void *context, uint64_t peer, const char *hub, size_t hub_length,
-                       const void *bytes, size_t length)
+                       struct ph_text *frame)
 {
     struct ph_links *links = context;
     if (hub_length) {
-        ph_node_frame(links->node, peer, hub, hub_length, bytes, length);
+        ph_node_frame(links->node, peer, hub, hub_length, frame);
         return;
     }
+    const char *bytes = ph_text_str(frame);
+    size_t length = frame->length;
     if (ph_keys_share_is(&links->share, bytes, length)) {
         if (ph_keys_share_take(&links->share, bytes, length))
             send_keys_to_all(links);

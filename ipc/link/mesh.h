@@ -47,9 +47,10 @@ struct ph_mesh_port {
     void (*transmit)(void *context, uint32_t channel, const void *bytes, size_t length);
     void (*peer_up)(void *context, const struct ph_peer *);
     void (*peer_down)(void *context, uint64_t peer, enum ph_peer_end);
-    /* `hub` is "" if the frame is for the node itself. */
+    /* `hub` is "" if the frame is for the node itself. It may take `bytes`, so that a large state
+     * is not copied once more. */
     void (*frame)(void *context, uint64_t peer, const char *hub, size_t hub_length,
-                  const void *bytes, size_t length);
+                  struct ph_text *bytes);
     /* Two live nodes have the same name. `refused`: the node at `endpoint` has the name of this
      * one, which was refused; repeated with each attempt to connect. Otherwise this node has
      * refused the one at `endpoint`. */

@@ -240,18 +240,25 @@ void ph_mesh_take_ack(struct ph_mesh *mesh, struct ph_mesh_link *link,
 
 /* ---- In ------------------------------------------------------------------------------------- */
 
-/* Passes on a complete message. */
-static void deliver(struct ph_mesh *mesh, struct ph_mesh_link *link,
-                    const struct ph_wire_record *whole)
+void ph_mesh_deliver(struct ph_mesh *mesh, struct ph_mesh_link *link, const char *hub,
+                     size_t hub_length, struct ph_text *bytes)
 {
-    if (whole->flags & PH_WIRE_NODES) {
-        mesh->on_nodes(mesh, link, whole->bytes, whole->length);
-        return;
-    }
     link->stats.messages_in++;
     mesh->totals.messages_in++;
-    mesh->setup.port->frame(mesh->setup.context, link->peer.number, whole->hub, whole->hub_length,
-                            whole->bytes, whole->length);
+    mesh->setup.port->frame(mesh->setup.context, link->peer.number, hub, hub_length, bytes);
+    ph_text_fini(bytes);
+}
+
+static void end_message(struct ph_mesh *mesh, struct ph_mesh_link *link)
+{
+    struct ph_mesh_in *in = &link->in;
+    struct ph_text message = ph_text_take(&in->message);
+    in->open = false;
+    if (in->flags & PH_WIRE_NODES)
+        mesh->on_nodes(mesh, link, ph_text_str(&message), message.length);
+    else
+        ph_mesh_deliver(mesh, link, in->hub, in->hub_length, &message);
+    ph_text_fini(&message);
 }
 
 static bool begin_message(struct ph_mesh_in *in, const struct ph_wire_record *record)
@@ -274,12 +281,6 @@ static bool take_record(struct ph_mesh *mesh, struct ph_mesh_link *link,
     bool first = record->flags & PH_WIRE_FIRST, last = record->flags & PH_WIRE_LAST;
     if (first && record->total > mesh->setup.message_bytes_max)
         return false;
-    if (first && last && !in->open) { /* a complete message needs no copy */
-        if (record->total != record->length)
-            return false;
-        deliver(mesh, link, record);
-        return true;
-    }
     if (first && !begin_message(in, record))
         return false;
     if (!in->open || (record->flags & PH_WIRE_NODES) != in->flags ||
@@ -290,17 +291,7 @@ static bool take_record(struct ph_mesh *mesh, struct ph_mesh_link *link,
         return true;
     if (in->message.length != in->total)
         return false;
-    in->open = false;
-    struct ph_text message = ph_text_take(&in->message);
-    deliver(mesh, link,
-            &(struct ph_wire_record){
-                .flags = in->flags,
-                .hub = in->hub,
-                .hub_length = in->hub_length,
-                .bytes = ph_text_str(&message),
-                .length = message.length,
-            });
-    ph_text_fini(&message);
+    end_message(mesh, link);
     return true;
 }
 

@@ -67,14 +67,14 @@ static void fuzz_down(void *context, uint64_t peer, enum ph_peer_end why)
 }
 
 static void fuzz_frame(void *context, uint64_t peer, const char *hub, size_t hub_length,
-                       const void *bytes, size_t length)
+                       struct ph_text *bytes)
 {
     (void)context;
     unsigned sum = 0; /* every byte is there */
     for (size_t i = 0; i < hub_length; i++)
         sum += (unsigned char)hub[i];
-    for (size_t i = 0; i < length; i++)
-        sum += ((const unsigned char *)bytes)[i];
+    for (size_t i = 0; i < bytes->length; i++)
+        sum += (unsigned char)bytes->data[i];
     ph_assert(peer && sum < UINT32_MAX);
 }
 

@@ -76,14 +76,13 @@ static void on_down(void *context, uint64_t peer, enum ph_peer_end why)
 }
 
 static void on_frame(void *context, uint64_t peer, const char *hub, size_t hub_length,
-                     const void *bytes, size_t length)
+                     struct ph_text *bytes)
 {
     (void)context;
     (void)peer;
     (void)hub;
     (void)hub_length;
     (void)bytes;
-    (void)length;
     ph_assert(false); /* nobody has sent one */
 }
 

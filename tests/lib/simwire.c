@@ -163,13 +163,14 @@ static void sim_peer_down(void *context, uint64_t peer, enum ph_peer_end why)
 }
 
 static void sim_frame(void *context, uint64_t peer, const char *hub, size_t hub_length,
-                      const void *bytes, size_t length)
+                      struct ph_text *bytes)
 {
     struct sim_node *node = context;
     const struct sim_peer *told = sim_told(node->net, node->index, peer);
     assert_true(told && !told->down);
     if (node->net->frame)
-        node->net->frame(node->net->arg, node, peer, hub, hub_length, bytes, length);
+        node->net->frame(node->net->arg, node, peer, hub, hub_length, ph_text_str(bytes),
+                         bytes->length);
 }
 
 static void sim_clash(void *context, const char *name, const char *endpoint, bool refused)

@@ -333,7 +333,7 @@ static void port_peer_down(void *context, uint64_t peer, enum ph_peer_end why)
 }
 
 static void port_frame(void *context, uint64_t peer, const char *hub, size_t hub_length,
-                       const void *bytes, size_t length)
+                       struct ph_text *bytes)
 {
     struct sim_node *node = context;
     (void)hub;
@@ -341,7 +341,7 @@ static void port_frame(void *context, uint64_t peer, const char *hub, size_t hub
         return;
     struct ph_event *event = ph_event_create(PH_EVENT_FRAME);
     event->frame.peer = peer;
-    ph_text_append(&event->frame.bytes, bytes, length);
+    event->frame.bytes = ph_text_take(bytes);
     sim_post(node->hub, event);
 }
 

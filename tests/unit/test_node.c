@@ -515,7 +515,7 @@ static void post_frames_and_a_note(const struct ph_hub *hub, struct ph_text *rep
     struct ph_host *host = ph_host_of(hub);
     (void)reply;
     for (unsigned i = 0; i < BACKLOG; i++)
-        (void)ph_node_frame(host->node, 1, hub->name, strlen(hub->name), "", 0);
+        (void)ph_node_frame(host->node, 1, hub->name, strlen(hub->name), &PH_TEXT_INIT);
     ph_hub_note(&host->hub, "behind", "");
 }
 
