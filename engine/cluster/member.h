@@ -22,7 +22,7 @@
 #include "engine/cluster/quorum_rule.h"
 #include "engine/hub/hooks.h"
 
-enum { PH_BATCH_KEPT_BYTES = 2 * 1024 * 1024 }; /* of a batch's buffer, when it is empty */
+enum { PH_BATCH_KEPT_BYTES = 2 * 1024 * 1024 }; /* largest buffer that a batch keeps */
 
 /* Records collected for one member. They are sent as one frame. */
 struct ph_batch {

@@ -455,7 +455,7 @@ void ph_cluster_session_begun(struct ph_hub *hub)
 }
 
 /* A mass move has thousands of requests and a tick in each millisecond, so the list is walked only
- * for a reason. The look at a start that still waits gives that reason again. */
+ * if a start waits for a late outcome. settle_unwanted sets the flag again while it does. */
 void ph_cluster_review_outcomes(struct ph_hub *hub)
 {
     if (!hub->cluster->outcome_is_late)
