@@ -486,6 +486,7 @@ add_library(ph_test_links OBJECT contract/link_contract.c contract/link_nodes.c 
 target_link_libraries(ph_test_links PUBLIC ph_simwire)
 ph_test(contract link_sim ph_test_links)
 ph_test(contract link_loop ph_test_links)
+ph_test(contract backlog ph_realnode ph_simwire)
 if(NOT PH_SANITIZE STREQUAL "thread")
   ph_test(contract link_zmq ph_test_links)
   target_link_options(test_contract_link_zmq PRIVATE -Wl,--wrap=zmq_setsockopt)

@@ -20,6 +20,15 @@ static bool is_from_peer(const struct ph_event *event)
            event->type == PH_EVENT_PEER_DOWN;
 }
 
+/* The results of what the hub has ordered. Requests must not pass frames: a caller that does not
+ * wait behind them sends more than the other nodes can read, until heartbeats are too late. */
+static bool is_report(const struct ph_event *event)
+{
+    return event->type == PH_EVENT_REPORTS || event->type == PH_EVENT_CHILD_UP ||
+           event->type == PH_EVENT_CHILD_PREPARED || event->type == PH_EVENT_CHILD_DOWN ||
+           event->type == PH_EVENT_CHILD_NOTE || event->type == PH_EVENT_WORK_DONE;
+}
+
 static struct ph_event *take_posted(struct ph_host *host)
 {
     struct ph_queue_node *node;
@@ -33,17 +42,31 @@ static struct ph_event *take_posted(struct ph_host *host)
     return ph_container_of(node, struct ph_event, link);
 }
 
+/* Returns the next report that only events of peers precede, and puts those off. */
+static struct ph_event *take_report(struct ph_host *host)
+{
+    struct ph_event *event;
+    while ((event = take_posted(host)) && is_from_peer(event))
+        ph_queue_push(&host->put_off, &event->link);
+    if (!event || is_report(event))
+        return event;
+    host->behind_put_off = event;
+    return NULL;
+}
+
 static struct ph_event *take_oldest(struct ph_host *host)
 {
     struct ph_queue_node *node;
-    struct ph_event *event;
-    if (host->peers_weight < PH_HUB_PEERS)
-        return ph_queue_pop(&host->put_off, &node) == PH_QUEUE_OK
-                   ? ph_container_of(node, struct ph_event, link)
-                   : take_posted(host);
-    while ((event = take_posted(host)) && is_from_peer(event))
-        ph_queue_push(&host->put_off, &event->link);
-    return event;
+    if (host->peers_weight >= PH_HUB_PEERS && !host->behind_put_off) {
+        struct ph_event *report = take_report(host);
+        if (!host->behind_put_off)
+            return report;
+    }
+    if (ph_queue_pop(&host->put_off, &node) == PH_QUEUE_OK)
+        return ph_container_of(node, struct ph_event, link);
+    struct ph_event *event = host->behind_put_off;
+    host->behind_put_off = NULL;
+    return event ? event : take_posted(host);
 }
 
 struct ph_event *ph_host_peek_event(struct ph_host *host)
@@ -55,8 +78,8 @@ struct ph_event *ph_host_peek_event(struct ph_host *host)
 
 bool ph_host_has_events(struct ph_host *host)
 {
-    return host->oldest || !ph_queue_is_empty(&host->put_off) || !ph_queue_is_empty(&host->taken) ||
-           !ph_queue_is_empty(&host->queue);
+    return host->oldest || host->behind_put_off || !ph_queue_is_empty(&host->put_off) ||
+           !ph_queue_is_empty(&host->taken) || !ph_queue_is_empty(&host->queue);
 }
 
 struct ph_event *ph_host_next_event(struct ph_host *host)

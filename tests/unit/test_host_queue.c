@@ -8,15 +8,13 @@
 
 #include "engine/node/host.h"
 
-/* 'U' and 'D': a session begins and ends, 'F': a frame, 'r': a report of children. */
+/* 'U' and 'D': a session begins and ends, 'F': a frame, 'r': a report, 'q': a request. */
 static const struct {
     char letter;
     enum ph_event_type type;
 } kinds[] = {
-    {'U', PH_EVENT_PEER_UP},
-    {'D', PH_EVENT_PEER_DOWN},
-    {'F', PH_EVENT_FRAME},
-    {'r', PH_EVENT_REPORTS},
+    {'U', PH_EVENT_PEER_UP}, {'D', PH_EVENT_PEER_DOWN}, {'F', PH_EVENT_FRAME},
+    {'r', PH_EVENT_REPORTS}, {'q', PH_EVENT_DISPATCH},
 };
 
 static void post(struct ph_host *host, char letter)
@@ -72,11 +70,20 @@ static void peers_keep_their_order(void **state)
     expect("FFD.rFU.", "FF+DrFU.");
 }
 
+/* A request waits for all frames before it, and no report passes it. */
+static void requests_keep_their_place(void **state)
+{
+    (void)state;
+    expect("FFFrFqrFr..", "FFrFFqrr+F.");
+    expect("FFFFFF.qr.", "FF+FFFFqr.");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(few_frames_keep_their_place),
         cmocka_unit_test(peers_keep_their_order),
+        cmocka_unit_test(requests_keep_their_place),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

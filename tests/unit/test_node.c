@@ -507,57 +507,6 @@ static void long_request_is_the_longest_step(void **state)
     real_end(hub, node);
 }
 
-enum { BACKLOG = 3 * PH_HUB_PEERS };
-
-/* Posted from a step, so that the hub finds all of them waiting. */
-static void post_frames_and_a_note(const struct ph_hub *hub, struct ph_text *reply)
-{
-    struct ph_host *host = ph_host_of(hub);
-    (void)reply;
-    for (unsigned i = 0; i < BACKLOG; i++)
-        (void)ph_node_frame(host->node, 1, hub->name, strlen(hub->name), &PH_TEXT_INIT);
-    ph_hub_note(&host->hub, "behind", "");
-}
-
-static uint64_t frames_read(const struct ph_hub *hub)
-{
-    struct ph_stats_sum sum;
-    ph_stats_read(ph_host_of(hub)->stats, &sum);
-    return sum.count[PH_EVENT_FRAME];
-}
-
-static void count_frames_before_note(void *arg, const struct ph_hub *hub,
-                                     const struct ph_record *record)
-{
-    if (strcmp(record->type, "behind") == 0)
-        atomic_store((_Atomic uint64_t *)arg, frames_read(hub));
-}
-
-static bool has_read_backlog(void *hub)
-{
-    return frames_read(hub) == BACKLOG;
-}
-
-/* An event of the node itself waits for the frames of one run only, and the others follow it. */
-static void backlog_of_frames_is_overtaken(void **state)
-{
-    (void)state;
-    _Atomic uint64_t before = 0;
-    const struct ph_node_config config = {.name = "a",
-                                          .keeper_path = PH_KEEPER_PATH,
-                                          .trace = count_frames_before_note,
-                                          .trace_arg = &before};
-    struct ph_node *node;
-    struct ph_op *op;
-    assert_int_equal(ph_node_create(&config, &node, NULL), 0);
-    struct ph_hub *hub = real_hub(node, "late", "");
-    assert_int_equal(ph_hub_inspect(hub, post_frames_and_a_note, &op), 0);
-    assert_int_equal(real_finish(op), 0);
-    assert_true(eventually(has_read_backlog, hub, 10000));
-    assert_int_equal(atomic_load(&before), PH_HUB_PEERS);
-    real_end(hub, node);
-}
-
 static size_t first_node(const char *id, const struct ph_candidate *nodes, size_t count)
 {
     (void)id, (void)nodes, (void)count;
@@ -609,7 +558,6 @@ int main(void)
         cmocka_unit_test(hubs_end_while_their_children_report),
         cmocka_unit_test(a_backlog_of_events_keeps_its_order),
         cmocka_unit_test(long_request_is_the_longest_step),
-        cmocka_unit_test(backlog_of_frames_is_overtaken),
         cmocka_unit_test(listener_hears_events_until_it_is_removed),
         cmocka_unit_test(strategy_without_all_functions_is_refused),
     };
