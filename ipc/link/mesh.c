@@ -197,7 +197,11 @@ static void take_heartbeat(struct ph_mesh *mesh, struct ph_mesh_link *link,
     }
     struct ph_text bytes = PH_TEXT_INIT;
     ph_text_append(&bytes, heartbeat.bytes, heartbeat.length);
-    ph_mesh_deliver(mesh, link, heartbeat.hub, heartbeat.hub_length, &bytes);
+    link->stats.messages_in++;
+    mesh->totals.messages_in++;
+    mesh->setup.port->frame(mesh->setup.context, link->peer.number, heartbeat.hub,
+                            heartbeat.hub_length, &bytes);
+    ph_text_fini(&bytes);
 }
 
 /* The link that a frame belongs to; NULL: the frame is refused, because its session is not open. */

@@ -194,9 +194,6 @@ void ph_mesh_stream_queue(struct ph_mesh *, struct ph_mesh_link *, const char *h
 void ph_mesh_stream_tick(struct ph_mesh *, struct ph_mesh_link *);
 uint64_t ph_mesh_stream_deadline(const struct ph_mesh *, const struct ph_mesh_link *);
 void ph_mesh_take_ack(struct ph_mesh *, struct ph_mesh_link *, const struct ph_wire_header *);
-/* Passes a complete message to the port. Moves `bytes`. */
-void ph_mesh_deliver(struct ph_mesh *, struct ph_mesh_link *, const char *hub, size_t hub_length,
-                     struct ph_text *bytes);
 void ph_mesh_take_stream(struct ph_mesh *, struct ph_mesh_link *, const struct ph_wire_header *,
                          const void *body);
 

@@ -240,24 +240,20 @@ void ph_mesh_take_ack(struct ph_mesh *mesh, struct ph_mesh_link *link,
 
 /* ---- In ------------------------------------------------------------------------------------- */
 
-void ph_mesh_deliver(struct ph_mesh *mesh, struct ph_mesh_link *link, const char *hub,
-                     size_t hub_length, struct ph_text *bytes)
-{
-    link->stats.messages_in++;
-    mesh->totals.messages_in++;
-    mesh->setup.port->frame(mesh->setup.context, link->peer.number, hub, hub_length, bytes);
-    ph_text_fini(bytes);
-}
-
+/* Passes on the message, which is complete. */
 static void end_message(struct ph_mesh *mesh, struct ph_mesh_link *link)
 {
     struct ph_mesh_in *in = &link->in;
     struct ph_text message = ph_text_take(&in->message);
     in->open = false;
-    if (in->flags & PH_WIRE_NODES)
+    if (in->flags & PH_WIRE_NODES) {
         mesh->on_nodes(mesh, link, ph_text_str(&message), message.length);
-    else
-        ph_mesh_deliver(mesh, link, in->hub, in->hub_length, &message);
+    } else {
+        link->stats.messages_in++;
+        mesh->totals.messages_in++;
+        mesh->setup.port->frame(mesh->setup.context, link->peer.number, in->hub, in->hub_length,
+                                &message);
+    }
     ph_text_fini(&message);
 }
 
