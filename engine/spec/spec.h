@@ -57,8 +57,8 @@ struct ph_spec {
     char *check;       /* tcp://…, http://… or exec:…, or NULL */
     uint64_t check_every_ms, check_timeout_ms;
     uint32_t check_failures; /* failed checks in a row that end the instance */
-    /* Each child counts here, and other threads free them. So it lies a cache line away from the
-     * keys that are read for each module child. */
+    /* Several threads change this for each child that begins or ends. So it lies a cache line away
+     * from the keys that are read for module children. */
     atomic_uint refs;
     uint64_t watchdog_ms; /* 0: none */
     uint32_t fdstore;     /* the most descriptors that the child may store */
