@@ -53,7 +53,7 @@ enum {
 
     /* Slices: the most that is done before others get their turn. */
     PH_HUB_BATCH = 512,       /* events of one run of a hub's actor */
-    PH_HUB_PEERS = 256,       /* frames of a run, before reports pass; a large one counts more */
+    PH_PEERS_ORDERS = 512,    /* orders that the frames of a run give, before reports pass */
     PH_JOB_SLICE = 32,        /* records of a plain frame, and of one step of rare work */
     PH_RECONCILE_SLICE = 128, /* entries that the cluster half acts on in one step */
     PH_JOB_STEP = 64,         /* children that one step of a job handles */

@@ -159,7 +159,7 @@ void ph_module_batch_add(struct ph_module_child *self)
     struct ph_child_host *host = ph_module_child_of(self)->host;
     struct ph_open_batch *open = host->batch;
     if (open)
-        open->has_ordered = true;
+        open->orders++;
     if (!open || !ph_sched_claim(host->sched, &self->actor)) {
         ph_module_wake(self);
         return;

@@ -22,7 +22,7 @@ struct ph_module_child;
 struct ph_open_batch {
     /* Any thread: passes reports, which are moved, to the hub. Constant. */
     void (*report)(struct ph_child_host *, struct ph_plain_reports *);
-    bool has_ordered; /* set by each order, also to a busy child; cleared by the hub */
+    unsigned orders; /* counts each order, also to a busy child; cleared by the hub */
     unsigned count;
     struct ph_module_child *children[PH_ORDER_BATCH];
 };

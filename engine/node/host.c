@@ -318,6 +318,7 @@ static unsigned submit_light(struct ph_host *host, struct step_clock *clock)
     return count;
 }
 
+/* The reports for a slice of a job count as much as that slice. */
 static unsigned weight_of_replies(uint64_t children)
 {
     return (unsigned)(children * PH_JOB_SLICE / PH_JOB_STEP);
@@ -328,14 +329,14 @@ static unsigned timed_submit(struct ph_host *host, struct ph_event *event, struc
 {
     enum ph_event_type type = event->type;
     unsigned weight = 1 + weight_of_replies(type == PH_EVENT_REPORTS ? event->reports.count : 0);
+    unsigned orders = host->batch.orders;
     begin_step(host, clock, true);
     ph_hub_submit(&host->hub, event, clock->now_ns / 1000000);
     end_step(host, clock, type, true);
     if (type != PH_EVENT_FRAME)
         return weight;
-    weight += (unsigned)(entries_touched(host) - clock->touched) / ENTRIES_PER_EVENT;
-    host->peers_weight += weight;
-    return weight;
+    host->peers_orders += host->batch.orders - orders;
+    return weight + (unsigned)(entries_touched(host) - clock->touched) / ENTRIES_PER_EVENT;
 }
 
 static void timed_work(struct ph_host *host, struct step_clock *clock)
@@ -429,8 +430,8 @@ static unsigned work_once(struct ph_host *host, struct step_clock *clock)
  * run again. */
 static bool expects_report(struct ph_host *host, uint64_t starting_before)
 {
-    bool ordered = host->batch.has_ordered;
-    host->batch.has_ordered = false;
+    bool ordered = host->batch.orders;
+    host->batch.orders = 0;
     return !host->gone &&
            (ordered || host->hub.snapshot.by_state[PH_STATE_STARTING] > starting_before);
 }
@@ -443,7 +444,7 @@ static bool run_host(struct ph_actor *actor)
     bool changed = false;
     uint64_t starting = host->hub.snapshot.by_state[PH_STATE_STARTING];
     host->hub.wall_offset_ms = ph_wall_of(0);
-    host->peers_weight = 0;
+    host->peers_orders = 0;
     while (ph_hub_has_work(&host->hub, clock.now_ns / 1000000) && done < PH_HUB_BATCH) {
         done += work_once(host, &clock);
         changed = true;
@@ -487,7 +488,7 @@ static bool run_host(struct ph_actor *actor)
 
 static void drop_events(struct ph_host *host)
 {
-    host->peers_weight = 0;
+    host->peers_orders = 0;
     for (struct ph_event *event; (event = ph_host_next_event(host));)
         ph_event_destroy(event);
 }

@@ -46,7 +46,7 @@ struct ph_host {
     unsigned removed;
     struct ph_queue put_off;         /* events from other nodes that reports may pass */
     struct ph_event *behind_put_off; /* the next event, if it may not pass them; or NULL */
-    unsigned peers_weight;           /* of the frames that this run has read */
+    unsigned peers_orders;           /* to module children, by the frames of this run */
     _Alignas(PH_CACHE_LINE) struct ph_actor actor; /* senders write this line */
     struct ph_queue queue;
     atomic_uint queued; /* number of requests that wait */
@@ -99,10 +99,10 @@ void ph_host_get(struct ph_host *);
 void ph_host_put(struct ph_host *);
 
 /* Only for the host's actor: removes the oldest event from the queue; NULL: this run has no more.
- * Once `peers_weight` has reached PH_HUB_PEERS, events from other nodes are left for the next run,
- * and the reports of children pass them. Otherwise a backlog of frames would start thousands of
- * children before the report of the first one is read, and the sender would wait for them all. All
- * other events keep their order. */
+ * Once `peers_orders` has reached PH_PEERS_ORDERS, events from other nodes are left for the next
+ * run, and the reports of children pass them. Otherwise a backlog of frames would start thousands
+ * of children before the report of the first one is read, and the sender would wait for them all.
+ * All other events keep their order. */
 struct ph_event *ph_host_next_event(struct ph_host *);
 /* The same, but the event stays in the queue. */
 struct ph_event *ph_host_peek_event(struct ph_host *);

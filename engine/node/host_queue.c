@@ -57,7 +57,7 @@ static struct ph_event *take_report(struct ph_host *host)
 static struct ph_event *take_oldest(struct ph_host *host)
 {
     struct ph_queue_node *node;
-    if (host->peers_weight >= PH_HUB_PEERS && !host->behind_put_off) {
+    if (host->peers_orders >= PH_PEERS_ORDERS && !host->behind_put_off) {
         struct ph_event *report = take_report(host);
         if (!host->behind_put_off)
             return report;

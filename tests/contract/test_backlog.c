@@ -135,8 +135,8 @@ static bool all_are_moving(void *hub)
     return status.by_state[PH_STATE_MOVING] == CHILDREN;
 }
 
-/* A report waits for the first frames of a backlog only, however few hold its children. */
-static void target_begins_a_thousand_at_a_time(void **state)
+/* A report waits only for the first frames of a backlog. */
+static void target_begins_a_part_at_a_time(void **state)
 {
     (void)state;
     step(target.hub, hold);
@@ -146,7 +146,7 @@ static void target_begins_a_thousand_at_a_time(void **state)
     ph_hub_note(target.hub, "behind", "");
     atomic_store(&released, true);
     assert_int_equal(real_finish(moves), 0);
-    assert_in_range(atomic_load(&seen), 0, 1500);
+    assert_in_range(atomic_load(&seen), 0, 4 * PH_PEERS_ORDERS);
 }
 
 /* Follows itself, so that the hub's own work has only its turn at the start of a run. */
@@ -170,7 +170,7 @@ static void source_begins_what_a_run_can_finish(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(target_begins_a_thousand_at_a_time, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(target_begins_a_part_at_a_time, set_up, tear_down),
         cmocka_unit_test_setup_teardown(source_begins_what_a_run_can_finish, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

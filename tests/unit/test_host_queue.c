@@ -24,15 +24,15 @@ static void post(struct ph_host *host, char letter)
             ph_queue_push(&host->queue, &ph_event_create(kinds[i].type)->link);
 }
 
-/* Each frame takes half of what a run may read. */
+/* Each frame gives half of the orders that a run has room for. */
 static void run(struct ph_host *host, struct ph_text *seen)
 {
-    host->peers_weight = 0;
+    host->peers_orders = 0;
     for (struct ph_event *event; (event = ph_host_next_event(host));) {
         for (size_t i = 0; i < PH_COUNT_OF(kinds); i++)
             if (kinds[i].type == event->type)
                 ph_text_append(seen, &kinds[i].letter, 1);
-        host->peers_weight += event->type == PH_EVENT_FRAME ? PH_HUB_PEERS / 2 : 0;
+        host->peers_orders += event->type == PH_EVENT_FRAME ? PH_PEERS_ORDERS / 2 : 0;
         ph_event_destroy(event);
     }
     ph_text_put(seen, ph_host_has_events(host) ? "+" : ".");
