@@ -1,4 +1,6 @@
 /* In which order a hub gets its events when those from other nodes are put off. */
+#include <ctype.h>
+#include <limits.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -24,11 +26,11 @@ static void post(struct ph_host *host, char letter)
             ph_queue_push(&host->queue, &ph_event_create(kinds[i].type)->link);
 }
 
-/* Each frame gives half of the orders that a run has room for. */
-static void run(struct ph_host *host, struct ph_text *seen)
+/* Takes `most` events. Each frame gives half of the orders that a run has room for. */
+static void run(struct ph_host *host, int most, struct ph_text *seen)
 {
     host->peers_orders = 0;
-    for (struct ph_event *event; (event = ph_host_next_event(host));) {
+    for (struct ph_event *event; most-- && (event = ph_host_next_event(host));) {
         for (size_t i = 0; i < PH_COUNT_OF(kinds); i++)
             if (kinds[i].type == event->type)
                 ph_text_append(seen, &kinds[i].letter, 1);
@@ -38,7 +40,8 @@ static void run(struct ph_host *host, struct ph_text *seen)
     ph_text_put(seen, ph_host_has_events(host) ? "+" : ".");
 }
 
-/* A '.' in the script is a run. In the result it ends with '+' if events are left. */
+/* A '.' in the script is a run, a digit one that ends after so many events. In the result it ends
+ * with '+' if events are left. */
 static void expect(const char *script, const char *expected)
 {
     struct ph_text seen = PH_TEXT_INIT;
@@ -48,7 +51,9 @@ static void expect(const char *script, const char *expected)
     ph_queue_init(&host.put_off);
     for (; *script; script++)
         if (*script == '.')
-            run(&host, &seen);
+            run(&host, INT_MAX, &seen);
+        else if (isdigit((unsigned char)*script))
+            run(&host, *script - '0', &seen);
         else
             post(&host, *script);
     assert_string_equal(ph_text_str(&seen), expected);
@@ -78,12 +83,20 @@ static void requests_keep_their_place(void **state)
     expect("FFFFFF.qr.", "FF+FFFFqr.");
 }
 
+/* A run may end between the last frame and the request that has waited for it. */
+static void waiting_request_causes_another_run(void **state)
+{
+    (void)state;
+    expect("FFFq3.", "FFF+q.");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(few_frames_keep_their_place),
         cmocka_unit_test(peers_keep_their_order),
         cmocka_unit_test(requests_keep_their_place),
+        cmocka_unit_test(waiting_request_causes_another_run),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
