@@ -4,6 +4,10 @@
 #ifndef PH_ENGINE_CLUSTER_FRAMES_H
 #define PH_ENGINE_CLUSTER_FRAMES_H
 
+#include <stdbool.h>
+
+struct ph_text;
+
 /* Each frame begins with its type, the generation of the sender, the generation of the receiver (0:
  * any) and the sender's hub clock. docs/wire.md lists the other fields. The numbers are part of the
  * protocol, so new types go to the end. */
@@ -72,5 +76,7 @@ enum {
     /* The flags that decide which children the sender may start. */
     PH_HEARTBEAT_MINE = PH_HEARTBEAT_IN_VIEW | PH_HEARTBEAT_KNOWS | PH_HEARTBEAT_OWNS,
 };
+
+bool ph_frame_is_heartbeat(const struct ph_text *frame); /* for any thread */
 
 #endif

@@ -61,6 +61,13 @@ void ph_frame_start(struct ph_hub *hub, struct ph_text *frame, enum ph_hub_frame
     ph_pack_uint(frame, hub->last_epoch);
 }
 
+bool ph_frame_is_heartbeat(const struct ph_text *bytes)
+{
+    struct ph_unpack frame;
+    ph_unpack_init(&frame, bytes->data, bytes->length);
+    return ph_unpack_uint(&frame, PH_FRAMES - 1) == PH_FRAME_HEARTBEAT && !frame.broken;
+}
+
 void ph_member_send(struct ph_hub *hub, struct ph_member *member, enum ph_link_class class,
                     struct ph_text *frame)
 {

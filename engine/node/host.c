@@ -436,15 +436,24 @@ static bool expects_report(struct ph_host *host, uint64_t starting_before)
            (ordered || host->hub.snapshot.by_state[PH_STATE_STARTING] > starting_before);
 }
 
+/* They come before the deadlines, which they may put off. */
+static bool read_heartbeats(struct ph_host *host, struct step_clock *clock)
+{
+    unsigned count = 0;
+    for (struct ph_event *event; count < PH_HUB_BATCH && (event = ph_host_next_heartbeat(host));)
+        count += timed_submit(host, event, clock);
+    return count > 0;
+}
+
 static bool run_host(struct ph_actor *actor)
 {
     struct ph_host *host = ph_container_of(actor, struct ph_host, actor);
     struct step_clock clock = {.now_ns = ph_now_ns()};
-    unsigned done = 0;
-    bool changed = false;
     uint64_t starting = host->hub.snapshot.by_state[PH_STATE_STARTING];
     host->hub.wall_offset_ms = ph_wall_of(0);
     host->peers_orders = 0;
+    bool changed = read_heartbeats(host, &clock);
+    unsigned done = changed;
     while (ph_hub_has_work(&host->hub, clock.now_ns / 1000000) && done < PH_HUB_BATCH) {
         done += work_once(host, &clock);
         changed = true;
@@ -483,13 +492,16 @@ static bool run_host(struct ph_actor *actor)
     if (host->alarm_ms <= clock.now_ns / 1000000)
         host->alarm_ms = PH_NEVER;
     set_alarm(host);
-    return ph_host_has_events(host) || ph_hub_has_work(&host->hub, clock.now_ns / 1000000);
+    return ph_host_end_run(host, clock.now_ns / 1000000) ||
+           ph_hub_has_work(&host->hub, clock.now_ns / 1000000);
 }
 
 static void drop_events(struct ph_host *host)
 {
     host->peers_orders = 0;
     for (struct ph_event *event; (event = ph_host_next_event(host));)
+        ph_event_destroy(event);
+    for (struct ph_event *event; (event = ph_host_next_heartbeat(host));)
         ph_event_destroy(event);
 }
 
@@ -644,6 +656,7 @@ void ph_host_create(struct ph_node *node, const char *name, const struct ph_hub_
     ph_queue_init(&host->queue);
     ph_queue_init(&host->taken);
     ph_queue_init(&host->put_off);
+    ph_queue_init(&host->heartbeats);
     atomic_init(&host->refs, 1);
     host->alarm.fire = alarm_fired;
     host->alarm_ms = PH_NEVER;

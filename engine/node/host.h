@@ -32,6 +32,8 @@
 #include "engine/node/stats.h"
 #include "engine/node/usage.h"
 
+enum { PH_BEHIND_MS = 20 };
+
 struct ph_looks;
 struct ph_node;
 struct ph_snapshot;
@@ -47,10 +49,13 @@ struct ph_host {
     struct ph_queue put_off;         /* events from other nodes that reports may pass */
     struct ph_event *behind_put_off; /* the next event, if it may not pass them; or NULL */
     unsigned peers_orders;           /* to module children, by the frames of this run */
+    uint64_t backlog_ms;             /* since when each run has left events; 0: the last did not */
     _Alignas(PH_CACHE_LINE) struct ph_actor actor; /* senders write this line */
     struct ph_queue queue;
     atomic_uint queued; /* number of requests that wait */
     _Alignas(PH_CACHE_LINE) struct ph_node *node;
+    atomic_bool behind;         /* see ph_host_post_frame; relaxed, since either order is right */
+    struct ph_queue heartbeats; /* those that have come while it was */
     atomic_uint refs;
     struct ph_timers_alarm alarm; /* wakes the actor at the hub's next deadline */
     uint64_t alarm_ms;            /* time to which the alarm is set; only for the actor */
@@ -107,6 +112,10 @@ struct ph_event *ph_host_next_event(struct ph_host *);
 /* The same, but the event stays in the queue. */
 struct ph_event *ph_host_peek_event(struct ph_host *);
 bool ph_host_has_events(struct ph_host *); /* also those that were put off */
+/* Removes a heartbeat that passes the queue; NULL: there is none. */
+struct ph_event *ph_host_next_heartbeat(struct ph_host *);
+/* At the end of a run: notes whether the hub is behind. Returns true if events are left. */
+bool ph_host_end_run(struct ph_host *, uint64_t now_ms);
 /* Gives the places of the removed requests to new ones. */
 void ph_host_free_places(struct ph_host *);
 
@@ -120,6 +129,11 @@ PH_MUST_CHECK int ph_host_post_sparing(struct ph_host *, struct ph_event *);
 
 /* The same for events that are always accepted. */
 void ph_host_post_system(struct ph_host *, struct ph_event *);
+
+/* The same for a frame. If the queue has not been empty for PH_BEHIND_MS, a heartbeat passes all of
+ * it, as it may pass a stream on its link: a busy node must not lose its lease. Not earlier, since
+ * one that overtakes the hello of its session is ignored. */
+void ph_host_post_frame(struct ph_host *, struct ph_event *);
 
 /* ph_start_again, or for PH_EVENT_RESTART ph_restart_in_turn. `recalled` is moved, and may be NULL:
  * for each id NULL, or the spec that it gets if this node knows none. */

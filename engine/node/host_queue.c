@@ -3,6 +3,7 @@
  */
 #include "engine/base/base.h"
 #include "engine/base/rcu.h"
+#include "engine/cluster/frames.h"
 #include "engine/node/host.h"
 #include "engine/node/node.h"
 
@@ -21,7 +22,7 @@ static bool is_from_peer(const struct ph_event *event)
 }
 
 /* The results of what the hub has ordered. Requests must not pass frames: a caller that does not
- * wait behind them sends more than the other nodes can read, until heartbeats are too late. */
+ * wait behind them keeps its hub from reading what other nodes send. */
 static bool is_report(const struct ph_event *event)
 {
     return event->type == PH_EVENT_REPORTS || event->type == PH_EVENT_CHILD_UP ||
@@ -90,6 +91,25 @@ struct ph_event *ph_host_next_event(struct ph_host *host)
     return event;
 }
 
+struct ph_event *ph_host_next_heartbeat(struct ph_host *host)
+{
+    struct ph_queue_node *node;
+    if (ph_queue_pop(&host->heartbeats, &node) != PH_QUEUE_OK)
+        return NULL;
+    return ph_container_of(node, struct ph_event, link);
+}
+
+bool ph_host_end_run(struct ph_host *host, uint64_t now_ms)
+{
+    bool left = ph_host_has_events(host);
+    if (!left || !host->backlog_ms)
+        host->backlog_ms = left ? now_ms : 0;
+    bool behind = left && now_ms >= host->backlog_ms + PH_BEHIND_MS;
+    if (behind != atomic_load_explicit(&host->behind, memory_order_relaxed))
+        atomic_store_explicit(&host->behind, behind, memory_order_relaxed);
+    return left || !ph_queue_is_empty(&host->heartbeats);
+}
+
 void ph_host_free_places(struct ph_host *host)
 {
     if (host->removed)
@@ -109,15 +129,27 @@ void ph_host_put(struct ph_host *host)
         ph_sched_kill(host->node->sched, &host->actor);
 }
 
-void ph_host_post_system(struct ph_host *host, struct ph_event *event)
+static void push(struct ph_host *host, struct ph_queue *queue, struct ph_event *event)
 {
     /* As soon as the event is queued, the hub may handle it, end and be freed by its worker. A read
      * section delays that until the actor has been woken, because the host is freed after a grace
      * period. */
     ph_rcu_enter();
-    ph_queue_push(&host->queue, &event->link);
+    ph_queue_push(queue, &event->link);
     ph_sched_wake(host->node->sched, &host->actor);
     ph_rcu_exit();
+}
+
+void ph_host_post_system(struct ph_host *host, struct ph_event *event)
+{
+    push(host, &host->queue, event);
+}
+
+void ph_host_post_frame(struct ph_host *host, struct ph_event *event)
+{
+    bool passes = atomic_load_explicit(&host->behind, memory_order_relaxed) &&
+                  ph_frame_is_heartbeat(&event->frame.bytes);
+    push(host, passes ? &host->heartbeats : &host->queue, event);
 }
 
 static bool has_place(struct ph_host *host, const struct ph_event *event)

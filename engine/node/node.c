@@ -308,7 +308,7 @@ bool ph_node_frame(struct ph_node *node, uint64_t peer, const char *hub, size_t 
         struct ph_event *event = ph_event_create(PH_EVENT_FRAME);
         event->frame.peer = peer;
         event->frame.bytes = ph_text_take(bytes);
-        ph_host_post_system(host, event);
+        ph_host_post_frame(host, event);
     }
     pthread_mutex_unlock(&node->lock);
     return host != NULL;
