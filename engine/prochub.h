@@ -319,8 +319,8 @@ PH_MUST_CHECK int ph_signal(struct ph_hub *, struct ph_ids *ids, int signal_numb
 PH_MUST_CHECK int ph_start_again(struct ph_hub *, struct ph_ids *ids, struct ph_op **op);
 PH_MUST_CHECK int ph_forget(struct ph_hub *, struct ph_ids *ids, struct ph_op **op);
 
-/* Delivers a message to a child: exactly once and in order per sending thread while the child
- * lives. Copied. 0 means it is in the mailbox, which outlives a restart. */
+/* Delivers a copy to a child: exactly once and in order per sending thread while the child lives.
+ * Its mailbox outlives a restart. PH_ELIMIT: that is full, or too much waits on the way there. */
 PH_MUST_CHECK int ph_send(struct ph_hub *, const char *id, const void *data, size_t length);
 
 /* The same, and the op completes with the child's reply, or with a failure when the child fails
@@ -403,7 +403,7 @@ struct ph_dispatch_options {
 };
 
 /* Sends a custom event through this hub's gate to its listeners. The op's reply is "passed", "held"
- * or "discarded". All copied. */
+ * or "discarded". All copied. PH_ELIMIT: too much waits for the hub, or for one of the nodes. */
 PH_MUST_CHECK int ph_dispatch(struct ph_hub *, const char *event, const char *payload,
                               const struct ph_dispatch_options *, struct ph_op **op,
                               struct ph_error *error);
@@ -583,7 +583,7 @@ void ph_reply_error(struct ph_context *, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Says why the handler is about to fail; shown to people as the child's last exit. */
 void ph_fail(struct ph_context *, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* Sends to another child of the same hub. */
+/* As ph_send, to another child of the same hub. */
 PH_MUST_CHECK int ph_cast(struct ph_context *, const char *id, const void *data, size_t length);
 /* (Re)arms the instance's timer `number` (0..15) for one shot; UINT64_MAX disarms it. */
 PH_MUST_CHECK int ph_timer(struct ph_context *, int number, uint64_t delay_ms);

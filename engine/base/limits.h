@@ -23,6 +23,8 @@ enum {
     PH_SPEC_BYTES_MAX = 64 * 1024, /* all texts of one spec together, with their NULs */
     PH_MESSAGE_BYTES_MAX = 1024 * 1024,
     PH_STATE_BYTES_MAX = 256 * 1024 * 1024, /* saved state of one child */
+    /* Messages and events that another node has not read. Less than its link may queue. */
+    PH_UNREAD_BYTES_MAX = 192 * 1024 * 1024,
 
     /* Counts. */
     PH_HUBS_MAX = 64,             /* hubs of one node */

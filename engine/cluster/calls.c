@@ -216,6 +216,7 @@ void ph_cluster_read_answer(struct ph_hub *hub, struct ph_member *member, struct
         const void *reply = ph_unpack_bin(frame, PH_MESSAGE_BYTES_MAX, &length);
         if (frame->broken)
             return;
+        ph_congestion_answered(hub, member, token);
         member->asked_flush |= token == member->flush;
         struct ph_op *op = ph_calls_take(&hub->cluster->mail.calls, token);
         memcpy(text, why, text_length);

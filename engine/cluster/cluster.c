@@ -45,6 +45,7 @@ void ph_cluster_create(struct ph_hub *hub, const struct ph_cluster_setup *setup)
     cluster->dead_after_ms = setup->dead_after_ms;
     cluster->lease_ms = setup->lease_ms;
     cluster->meets_until_ms = setup->meets_until_ms;
+    cluster->mail.unread_max = PH_UNREAD_BYTES_MAX;
     cluster->done_last = &cluster->done_first;
     CDS_INIT_LIST_HEAD(&cluster->ready);
     CDS_INIT_LIST_HEAD(&cluster->refused);
@@ -172,73 +173,15 @@ void ph_cluster_on_frame(struct ph_hub *hub, struct ph_event *event)
         ph_cluster_count_refused(cluster);
 }
 
-/* ---- Custom events ------------------------------------------------------------------------- */
-
-static bool is_named(const char *nodes, const char *name)
-{
-    size_t length = strlen(name);
-    for (const char *at = nodes; *at;) {
-        size_t word = strcspn(at, ",");
-        if (word == length && memcmp(at, name, length) == 0)
-            return true;
-        at += word + (at[word] == ',');
-    }
-    return false;
-}
-
-bool ph_cluster_is_named(const struct ph_hub *hub, const char *nodes)
-{
-    return is_named(nodes, hub->cluster->members[0]->info.name);
-}
-
-void ph_cluster_dispatch(struct ph_hub *hub, const struct ph_event *event)
-{
-    struct ph_cluster *cluster = hub->cluster;
-    const char *payload = event->dispatch.payload ? event->dispatch.payload : "";
-    for (uint16_t slot = 1; slot < cluster->count; slot++) {
-        struct ph_member *member = cluster->members[slot];
-        if (!member->info.in_view || (event->dispatch.members == PH_MEMBERS_NODES &&
-                                      !is_named(event->dispatch.nodes, member->info.name)))
-            continue;
-        struct ph_text frame = PH_TEXT_INIT;
-        ph_frame_start(hub, &frame, PH_FRAME_DISPATCH, member->info.generation);
-        ph_pack_str(&frame, event->dispatch.name, event->dispatch.name_length);
-        ph_pack_uint(&frame, event->gated.priority);
-        ph_pack_str(&frame, payload, strlen(payload));
-        ph_member_send(hub, member, PH_LINK_STREAM, &frame);
-    }
-}
-
-/* DISPATCH: the event has passed the sender's gate already, so it is not held here again. */
-void ph_cluster_read_dispatch(struct ph_hub *hub, struct ph_member *member, struct ph_unpack *frame)
-{
-    char name[PH_NAME_MAX + 1];
-    size_t length;
-    (void)member;
-    ph_unpack_name(frame, name, sizeof name);
-    uint8_t priority = (uint8_t)ph_unpack_uint(frame, PH_PRIORITY_USER_MAX);
-    const char *payload = ph_unpack_str(frame, PH_MESSAGE_BYTES_MAX, &length);
-    if (ph_unpack_end(frame) < 0)
-        return;
-    char *copy = ph_copy_text(payload, length);
-    struct ph_record record = {
-        .priority = priority,
-        .type = name,
-        .id = "",
-        .text = copy,
-    };
-    ph_hub_append(hub, &record);
-    ph_hooks_fire_custom(hub, &record);
-    ph_free(copy);
-}
-
 /* ---- Work and the end of a step -------------------------------------------------------------- */
 
-/* Work that is done in slices, between events. */
+/* Work that is done in slices, between events. A congestion may begin outside of a full step, and
+ * needs one to be published. */
 bool ph_cluster_has_work(const struct ph_hub *hub)
 {
     return hub->cluster && (ph_cluster_reconcile_has_work(hub) || ph_moves_waiting(hub) ||
                             ph_parting_has_work(&hub->cluster->mail.parting) ||
+                            ph_is_due(hub->cluster, PH_DUE_PUBLISH) ||
                             ph_cluster_sync_has_work(hub) || ph_journal_has_work(hub));
 }
 
@@ -316,6 +259,7 @@ void ph_cluster_inspect(const struct ph_hub *hub, struct ph_text *out)
         {"conflicted", cluster->merges.stored},
         {"conflicts", cluster->merges.conflicts.count},
         {"resyncs", cluster->resyncs},
+        {"congestions", cluster->mail.congestions},
         {"mail_dropped", cluster->mail.dropped},
         {"mail_gaps", cluster->mail.gaps},
         {"mail_doubled", cluster->mail.doubled},

@@ -9,7 +9,7 @@
  *
  * Files, from the links upward:
  *
- *   cluster.c              creation and end, frames in, custom events of other members
+ *   cluster.c              creation and end, and the frames that come in
  *   adopt.c                a hub that ran alone gets its cluster half
  *   due.c                  what is to be done at the end of the step, or at some time
  *   roster.c, members.c    the members, past ones included, and the list of them for readers
@@ -22,8 +22,7 @@
  *   view.c, decide.c       which members should form this side of the hub
  *   membership.c           the view, its changes, and agreement on who starts what
  *   meet.c                 a starting node waits until it has met the others
- *   quorum.c               the quorum size, and who votes
- *   quorum_record.c        what the journal keeps of that
+ *   quorum.c               the quorum size, and who votes; quorum_record.c: that in the journal
  *   quorum_rule.c          the nodes that count for quorum_static.c and quorum_dynamic.c
  *   outsiders.c            children that a side may run which has yet to join
  *   titles.c               which of several hubs of one name may start a child
@@ -55,10 +54,10 @@
  *   retention.c            states that are kept after a hot move
  *   rivals.c, claim.c      two instances of one child meet: which one wins
  *   merge.c, conflict*.c   the state of the loser: joined with that of the winner, or stored
- *   messages.c, message_order.c, flush.c   messages to children on other nodes
+ *   messages.c, dispatch.c messages to children on other nodes (messages.h), and custom events
  *
  * Limits: PH_MEMBERS_MAX members, PH_RECONCILE_SLICE entries a step, PH_MAILBOX_MAX messages that
- * wait for one child. What is queued for a member is limited by the room of its link.
+ * wait for one child. The room of a link and congestion.h limit what is queued for a member.
  */
 #ifndef PH_ENGINE_CLUSTER_CLUSTER_H
 #define PH_ENGINE_CLUSTER_CLUSTER_H

@@ -11,11 +11,17 @@
  */
 #include "engine/cluster/inside.h"
 
+void ph_mail_pack_flush(struct ph_text *records, uint64_t token)
+{
+    ph_routed_message_pack_head(records, &(struct ph_routed_message){0}, "", 0);
+    ph_pack_uint(records, token);
+    ph_pack_nil(records);
+}
+
 /* Sends the flush request once the member has all placement updates. Returns true if it has
  * answered. */
 static bool asks_flush(struct ph_hub *hub, struct ph_member *member)
 {
-    struct ph_text *records = &member->mail.records;
     if (!ph_member_is_linked(member) || member->asked_flush)
         return true;
     bool asked = member->flush && member->flush_session == ph_member_session(member);
@@ -23,9 +29,7 @@ static bool asks_flush(struct ph_hub *hub, struct ph_member *member)
         return false;
     member->flush = ph_cluster_number(hub->cluster);
     member->flush_session = ph_member_session(member);
-    ph_routed_message_pack_head(records, &(struct ph_routed_message){0}, "", 0);
-    ph_pack_uint(records, member->flush);
-    ph_pack_nil(records);
+    ph_mail_pack_flush(&member->mail.records, member->flush);
     member->mail.count++;
     return false;
 }

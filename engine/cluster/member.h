@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #include "engine/base/text.h"
+#include "engine/cluster/congestion.h"
 #include "engine/cluster/directory.h"
 #include "engine/cluster/members.h"
 #include "engine/cluster/origin.h"
@@ -146,6 +147,9 @@ struct ph_member {
      * outbox.c sends after the step. */
     struct ph_batch requests, move_requests, move_replies, mail, answers, merge_requests,
         merge_replies, flush_answers;
+
+    /* By congestion.c: */
+    struct ph_unread unread;
 
     /* By outcomes.c: */
     struct ph_outcomes *outcomes_first, *outcomes_last; /* results for it, see requests.h */

@@ -153,6 +153,7 @@ void ph_cluster_publish(struct ph_hub *hub)
     bool may_own[PH_MEMBERS_MAX];
     for (uint16_t slot = 0; slot < cluster->count; slot++) {
         put_info(cluster->members[slot], &list->list[slot]);
+        list->congested |= list->list[slot].congested;
         may_own[slot] = ph_member_may_own(cluster->members[slot]);
     }
     ph_members_list_owners(list, may_own);

@@ -70,6 +70,9 @@ struct ph_member_info {
     /* By balancer.c: */
     uint16_t load; /* its last score, up to PH_LOAD_FULL */
 
+    /* By congestion.c: */
+    bool congested; /* it has too many messages and events of this node to read */
+
     /* By members.c: */
     bool leaving; /* it hands its children over; `state` may not say so yet */
     bool old;     /* it speaks protocol 1, and takes no children of other nodes */
@@ -82,6 +85,7 @@ struct ph_members {
     uint64_t view;    /* hash of the names and generations in the view */
     uint64_t version; /* number of this list, rising */
     bool partitioned;
+    bool congested;  /* a member is */
     bool has_traits; /* all in the view have them, so weights and rules apply */
     enum ph_distribution distribution;
     /* A balancer, replicas or `table` have a say in who owns a child. */
@@ -112,6 +116,9 @@ const struct ph_members *ph_members_rcu(const struct ph_hub *);
 
 /* In a read section: the slot of the node with that name, or PH_NO_MEMBER. */
 uint16_t ph_members_find(const struct ph_members *, const char *name, size_t length);
+
+/* In a read section: the name of a congested member that a dispatch would go to, or NULL. */
+const char *ph_members_congested(const struct ph_members *, enum ph_audience, const char *nodes);
 
 /* In a read section: has the node with that name hash announced that it cannot run the child? */
 bool ph_entry_is_unfit_on(const struct ph_entry *, uint64_t node);

@@ -8,6 +8,7 @@
  *                     is known where the child is
  *   message_order.c   the order: messages of one node to one child are handled once, in the order
  *                     in which they were sent
+ *   congestion.c      the limit: how much another node has not read yet
  *   calls.c           the way of an answer back to its caller
  *   parting.c         the last messages of an instance that has left
  *   flush.c           the end: nothing is in transit to a node that leaves
@@ -96,13 +97,13 @@ struct ph_mail_desk {
     uint64_t early;             /* number of messages that arrived early */
     uint64_t lost_ms;           /* when a node or a session was lost last, perhaps with messages */
     struct ph_calls calls;
-    uint64_t dropped, gaps, doubled; /* counters for `stats` */
+    uint64_t unread_max;                          /* PH_UNREAD_BYTES_MAX, but for tests */
+    uint64_t dropped, gaps, doubled, congestions; /* counters for `stats` */
 };
 
 /* ---- Notifications --------------------------------------------------------------------------- */
 
-/* A node was lost. */
-void ph_mail_begin_anew(struct ph_cluster *);
+void ph_mail_begin_anew(struct ph_cluster *); /* a node was lost */
 /* A hub has entered the view: again after it was lost, or for the first time. */
 void ph_mail_node_entered(struct ph_cluster *, bool again);
 /* A key for the direct route of a child that begins here. */
@@ -132,6 +133,7 @@ void ph_mail_refuse_unread(struct ph_hub *, struct ph_child *);
  * transit to it were forwarded and its relays have answered, or after `dead_after`. The first call
  * asks all members for a flush. */
 bool ph_mail_has_ended(struct ph_hub *);
+void ph_mail_pack_flush(struct ph_text *records, uint64_t token);
 /* Answers the flush of another node: everything that this node has sent to it comes before the
  * answer. */
 void ph_mail_answer_flush(struct ph_member *, uint64_t token);
@@ -161,16 +163,14 @@ void ph_mail_put_unread(struct ph_hub *, struct ph_child *, struct ph_routed_mes
 void ph_mail_disown(struct ph_routed_messages *);
 
 void ph_mail_linked(struct ph_hub *); /* a member is linked: sends what waits */
-/* Drops all messages to the child. */
-void ph_mail_drop(struct ph_hub *, struct ph_entry *, int code, const char *why);
+void ph_mail_drop(struct ph_hub *, struct ph_entry *, int code, const char *why); /* all of them */
 void ph_mail_lost(struct ph_hub *, uint16_t member);
 void ph_mail_fini(struct ph_hub *);
 
 /* ---- message_order.c ------------------------------------------------------------------------- */
 
 void ph_routed_messages_init(struct ph_routed_messages *);
-/* Appends a copy. */
-void ph_routed_messages_add(struct ph_routed_messages *, const struct ph_routed_message *);
+void ph_routed_messages_add(struct ph_routed_messages *, const struct ph_routed_message *copied);
 /* Removes the first message. Returns false if there is none. */
 bool ph_routed_messages_take(struct ph_routed_messages *, struct ph_routed_message *);
 

@@ -25,6 +25,8 @@ static void flush_member(struct ph_hub *hub, struct ph_member *member)
     /* Records for a member without a session are discarded: whatever waits for an answer was told
      * that the session has ended. */
     bool linked = ph_member_is_linked(member);
+    size_t mail_bytes = member->mail.records.length;
+    uint32_t messages = member->mail.count;
     ph_cluster_flush_outcomes(hub, member);
     ph_move_batches_flush(hub, member);
     for (size_t i = 0; i < PH_COUNT_OF(batches); i++) {
@@ -35,6 +37,9 @@ static void flush_member(struct ph_hub *hub, struct ph_member *member)
         ph_member_flush(hub, member, batches[i].type, batches[i].batch);
     }
     ph_sync_acknowledge(hub, member);
+    if (messages)
+        ph_congestion_sent(hub, member, mail_bytes, messages);
+    ph_congestion_review(hub, member);
 }
 
 void ph_cluster_flush(struct ph_hub *hub)

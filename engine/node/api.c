@@ -255,8 +255,11 @@ static int refusal_rcu(struct ph_hub *hub, const char *id)
     const struct ph_kind *kind = hub->kind_of(spec);
     if (kind->takes_messages && !kind->takes_messages(spec))
         return PH_EUNSUPPORTED;
-    const struct ph_placement *at = ph_entry_shown_rcu(ph_members_rcu(hub), entry, &state);
-    return at && state == PH_STATE_FAILED ? PH_EGAVEUP : 0;
+    const struct ph_members *members = ph_members_rcu(hub);
+    const struct ph_placement *at = ph_entry_shown_rcu(members, entry, &state);
+    if (at && state == PH_STATE_FAILED)
+        return PH_EGAVEUP;
+    return at && at->member < members->count && members->list[at->member].congested ? PH_ELIMIT : 0;
 }
 
 /* Passes a message to the hub, which knows where the child is. Takes the box on success only. */
@@ -515,6 +518,22 @@ static int check_nodes(struct ph_hub *hub, const struct ph_dispatch_options *opt
     return 0;
 }
 
+static int check_congestion(struct ph_hub *hub, const struct ph_dispatch_options *options,
+                            struct ph_error *error)
+{
+    int rc = 0;
+    if (!ph_hub_directory(hub))
+        return 0;
+    ph_rcu_enter();
+    const char *node = ph_members_congested(ph_members_rcu(hub), options->members, options->nodes);
+    if (node)
+        rc = ph_error_set(error, PH_ELIMIT,
+                          "node '%s' has %d MiB of events and messages to read: try again later",
+                          node, PH_UNREAD_BYTES_MAX >> 20);
+    ph_rcu_exit();
+    return rc;
+}
+
 int ph_dispatch(struct ph_hub *hub, const char *name, const char *payload,
                 const struct ph_dispatch_options *options, struct ph_op **op,
                 struct ph_error *error)
@@ -535,6 +554,8 @@ int ph_dispatch(struct ph_hub *hub, const char *name, const char *payload,
                             PH_MESSAGE_BYTES_MAX);
     int rc = check_nodes(hub, options, error);
     struct ph_event *lock = NULL;
+    if (rc == 0)
+        rc = check_congestion(hub, options, error);
     if (rc == 0 && options->lock && (rc = lock_event(options->lock, &lock)))
         return ph_error_set(error, rc, "bad lock of a dispatch");
     if (rc)

@@ -349,6 +349,7 @@ int ph_command_signal(struct ph_session *session, const struct ph_args *args)
 
 static int message_error(struct ph_session *session, const struct ph_word *id, int rc)
 {
+    struct ph_child_info here;
     switch (rc) {
     case PH_ENOTFOUND:
         return ph_session_error(session, id, rc, "there is no child %s", id->text);
@@ -357,7 +358,11 @@ static int message_error(struct ph_session *session, const struct ph_word *id, i
                                 "%s is an OS process without socket=yes: it takes no messages",
                                 id->text);
     case PH_ELIMIT:
-        return ph_session_error(session, id, rc, "the mailbox of %s is full", id->text);
+        if (ph_lookup(session->hub, id->text, &here) == 0)
+            return ph_session_error(session, id, rc, "the mailbox of %s is full", id->text);
+        return ph_session_error(
+            session, id, rc,
+            "too many messages are on their way to %s or its node: try again later", id->text);
     default:
         return ph_session_error(session, id, rc, "%s: %s", id->text, ph_error_text(rc));
     }

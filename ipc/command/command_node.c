@@ -365,6 +365,7 @@ static void put_limits(struct ph_rows *rows)
         {"children", PH_CHILDREN_MAX, "children of a hub"},
         {"message", PH_MESSAGE_BYTES_MAX, "bytes"},
         {"mailbox", PH_MAILBOX_MAX, "messages"},
+        {"unread", PH_UNREAD_BYTES_MAX, "bytes sent to a node"},
         {"spec", PH_SPEC_BYTES_MAX, "bytes"},
         {"locks", PH_LOCKS_MAX, "locks"},
         {"held", PH_GATE_HELD_MAX, "events"},

@@ -1,5 +1,5 @@
-/* How much of a mass move a hub does in one run, with two real nodes. Steps of the test look at it
- * from inside, so that nothing depends on the speed of a thread. */
+/* Two real nodes of which one has more to do than it can. Steps of the test hold it up or look at
+ * it from inside, so that nothing depends on the speed of a thread. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "engine/cluster/state.h"
 #include "engine/node/node.h"
 #include "ipc/link/links.h"
 #include "tests/lib/eventually.h"
@@ -27,12 +28,16 @@ static struct ph_loop_wire *wire;
 static atomic_bool held, released;
 static _Atomic uint64_t seen; /* children that a step has found */
 
-static void count_children_at_note(void *arg, const struct ph_hub *hub,
-                                   const struct ph_record *record)
+static _Atomic uint64_t floods;    /* events of that name, on both nodes */
+static _Atomic uint64_t posted_ms; /* when the last step of a backlog was */
+
+static void count(void *arg, const struct ph_hub *hub, const struct ph_record *record)
 {
     (void)arg;
     if (strcmp(record->type, "behind") == 0)
         atomic_store(&seen, hub->snapshot.children);
+    if (strcmp(record->type, "flood") == 0)
+        atomic_fetch_add(&floods, 1);
 }
 
 static struct side begin(const char *name, const char *listen, const char *seed)
@@ -46,7 +51,7 @@ static struct side begin(const char *name, const char *listen, const char *seed)
     };
     struct side side = {
         .node = real_node_with((struct ph_node_config){
-            .name = name, .dead_after_ms = 2 * REAL_SOON_MS, .trace = count_children_at_note}),
+            .name = name, .dead_after_ms = 2 * REAL_SOON_MS, .trace = count}),
     };
     assert_int_equal(ph_links_start(side.node, &config, &side.links, NULL), 0);
     side.hub = real_hub(side.node, "backlog", "");
@@ -84,6 +89,7 @@ static int set_up(void **state)
     (void)state;
     held = released = false;
     seen = UINT64_MAX;
+    floods = 0;
     wire = ph_loop_wire_create();
     source = begin("a", "loop://a", NULL);
     target = begin("b", "loop://b", "loop://a");
@@ -167,11 +173,83 @@ static void source_begins_what_a_run_can_finish(void **state)
     assert_in_range(atomic_load(&seen), 1, PH_HUB_BATCH + PH_RECONCILE_SLICE);
 }
 
+/* Takes 50 us, until a heartbeat has been read that is younger than all these steps. */
+static void look_for_heartbeat(const struct ph_hub *hub, struct ph_text *reply)
+{
+    (void)reply;
+    if (hub->cluster->members[1]->heartbeat_sent_ms > atomic_load(&posted_ms))
+        atomic_store(&seen, 1);
+    for (uint64_t end_ns = ph_now_ns() + 50000; atomic_load(&seen) != 1 && ph_now_ns() < end_ns;)
+        continue;
+}
+
+/* Otherwise a node would lose its lease behind some seconds of requests. */
+static void heartbeats_pass_a_backlog(void **state)
+{
+    (void)state;
+    step(target.hub, hold);
+    assert_true(eventually(is_set, &held, REAL_SOON_MS));
+    for (unsigned i = 0; i < 200000; i++)
+        step(target.hub, look_for_heartbeat);
+    atomic_store(&posted_ms, ph_now_ms());
+    atomic_store(&released, true);
+    assert_int_equal(real_finish(ph_hub_ping(target.hub)), 0);
+    assert_int_equal(atomic_load(&seen), 1);
+}
+
+static void lower_the_limit(const struct ph_hub *hub, struct ph_text *reply)
+{
+    (void)reply;
+    hub->cluster->mail.unread_max = 65536;
+}
+
+static bool has_flooded(void *count)
+{
+    return atomic_load(&floods) == *(uint64_t *)count;
+}
+
+static bool takes_a_message(void *id)
+{
+    return ph_send(source.hub, id, "inc", 3) == 0;
+}
+
+/* Callers learn that a node does not keep up. All that was accepted arrives. */
+static void congested_node_is_refused(void **state)
+{
+    (void)state;
+    const struct ph_dispatch_options here = {.members = PH_MEMBERS_LOCAL};
+    struct ph_error error = {0};
+    struct ph_ids one = real_ids("w-1");
+    struct ph_op *op;
+    uint64_t expected = 0;
+    assert_int_equal(ph_migrate(source.hub, &one, "b", PH_MOVE_COLD, &op, NULL), 0);
+    assert_int_equal(real_finish(op), 0);
+    assert_true(eventually(has_settled, source.hub, REAL_SOON_MS));
+    step(source.hub, lower_the_limit);
+    step(target.hub, hold);
+    assert_true(eventually(is_set, &held, REAL_SOON_MS));
+    for (; expected < 10000 && !ph_dispatch(source.hub, "flood", "", NULL, &op, &error);
+         expected += 2)
+        assert_int_equal(real_finish(op), 0);
+    int away = ph_send(source.hub, "w-1", "inc", 3), near = ph_send(source.hub, "w-2", "inc", 3);
+    int local = ph_dispatch(source.hub, "other", "", &here, NULL, NULL);
+    atomic_store(&released, true);
+    assert_int_equal(error.code, PH_ELIMIT);
+    assert_non_null(strstr(error.text, "node 'b'"));
+    assert_int_equal(away, PH_ELIMIT);
+    assert_int_equal(near, 0);
+    assert_int_equal(local, 0);
+    assert_true(eventually(has_flooded, &expected, REAL_SOON_MS));
+    assert_true(eventually(takes_a_message, "w-1", REAL_SOON_MS));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(target_begins_a_part_at_a_time, set_up, tear_down),
         cmocka_unit_test_setup_teardown(source_begins_what_a_run_can_finish, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(heartbeats_pass_a_backlog, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(congested_node_is_refused, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
