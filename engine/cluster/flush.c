@@ -7,7 +7,8 @@
  *      messages for these children elsewhere, so all that it sent here is before its answer.
  *   4. The node forwards the messages that it received, passes on the replies to calls, and ends.
  *
- * After `dead_after` it ends without the missing answers. See messages.h.
+ * It waits for members that are reachable, up to shutdown.timeout, and then `dead_after` for other
+ * answers and for replies. See messages.h.
  */
 #include "engine/cluster/inside.h"
 
@@ -40,6 +41,31 @@ static void forget_flush(struct ph_member *member)
     member->flush = 0;
 }
 
+/* The answer of a member that is reachable is only late: behind a backlog, or a large state. */
+static bool is_answer_coming(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        if (!member->asked_flush && member->info.in_view &&
+            ph_member_is_heard(cluster, member, hub->now_ms))
+            return true;
+    }
+    return false;
+}
+
+static bool is_out_of_time(struct ph_hub *hub)
+{
+    struct ph_mail_desk *desk = &hub->cluster->mail;
+    bool patient = hub->stopping ? ph_wheel_is_armed(&hub->shutdown_timer.timer)
+                                 : hub->now_ms < desk->flush_ms + hub->options.shutdown_timeout_ms;
+    if (patient && is_answer_coming(hub))
+        desk->awaited_ms = hub->now_ms;
+    uint64_t since_ms =
+        patient && desk->awaited_ms > desk->flush_ms ? desk->awaited_ms : desk->flush_ms;
+    return hub->now_ms >= since_ms + hub->cluster->dead_after_ms;
+}
+
 bool ph_mail_has_ended(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -53,7 +79,7 @@ bool ph_mail_has_ended(struct ph_hub *hub)
     for (const struct ph_mail *mail = cluster->mail.mails; mail; mail = mail->next)
         ended &= !mail->waiting.first;
     ended &= !cluster->mail.calls.owed;
-    ended |= hub->now_ms >= cluster->mail.flush_ms + cluster->dead_after_ms;
+    ended |= is_out_of_time(hub);
     for (uint16_t slot = 1; ended && slot < cluster->count; slot++)
         forget_flush(cluster->members[slot]);
     if (ended)

@@ -91,6 +91,7 @@ struct ph_mail_desk {
     struct ph_hub_timer timer; /* gives up missing messages, and tries again to send waiting ones */
     struct ph_parting parting;
     uint64_t flush_ms;          /* when the other nodes were asked for the flush; 0: not yet */
+    uint64_t awaited_ms;        /* when a reachable one last had not answered */
     uint32_t route_keys;        /* last key given to a route */
     uint64_t renewals, returns; /* how often nodes were lost; how often they have returned */
     uint64_t arrivals;          /* how often a hub that was not known has entered the view */
@@ -130,7 +131,7 @@ void ph_mail_collect(struct ph_hub *, struct ph_entry *, struct ph_child *);
 void ph_mail_refuse_unread(struct ph_hub *, struct ph_child *);
 #define PH_MAIL_UNREAD "the child was stopped before it read the message"
 /* This node leaves and has no children any more. Returns true when all messages that were in
- * transit to it were forwarded and its relays have answered, or after `dead_after`. The first call
+ * transit to it were forwarded and its relays have answered, or it is out of time. The first call
  * asks all members for a flush. */
 bool ph_mail_has_ended(struct ph_hub *);
 void ph_mail_pack_flush(struct ph_text *records, uint64_t token);
@@ -171,8 +172,7 @@ void ph_mail_fini(struct ph_hub *);
 
 void ph_routed_messages_init(struct ph_routed_messages *);
 void ph_routed_messages_add(struct ph_routed_messages *, const struct ph_routed_message *copied);
-/* Removes the first message. Returns false if there is none. */
-bool ph_routed_messages_take(struct ph_routed_messages *, struct ph_routed_message *);
+bool ph_routed_messages_take(struct ph_routed_messages *, struct ph_routed_message *first);
 
 /* Gives a message of this node the next number. `to`: the member that it is sent to; NULL: it stays
  * here. */

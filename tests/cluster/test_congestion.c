@@ -137,6 +137,82 @@ static void congestion_ends_with_its_session(void **state)
     assert_string_equal(congested(c), "");
 }
 
+/* What n1 sends takes so long to reach n2, while heartbeats pass. */
+static void build_backlog(struct fake_cluster *c, uint64_t ms)
+{
+    c->pipes[0][1].stream_ms = ms;
+    flood(c, 80);
+}
+
+static size_t events_read(struct fake_cluster *c)
+{
+    return fake_count_records(fc_hub(c, 1), "flood");
+}
+
+/* The answer to its flush comes later than dead-after. */
+static void leaving_reader_waits_for_its_backlog(void **state)
+{
+    struct fake_cluster *c = *state;
+    build_backlog(c, 8000);
+    assert_int_equal(fc_wait(c, fc_leave(c, 1), 9000), 0);
+    assert_int_equal(events_read(c), 80);
+}
+
+/* Its link would end with its process. */
+static void ending_sender_waits_for_its_backlog(void **state)
+{
+    struct fake_cluster *c = *state;
+    build_backlog(c, 8000);
+    assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, 0)), 9000), 0);
+    assert_int_equal(events_read(c), 80);
+}
+
+/* The child has gone to n3 long before its message reaches n2. */
+static void leaving_reader_forwards_a_late_message(void **state)
+{
+    struct fake_cluster *c = *state;
+    fc_start(c, 0, "a");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "a", "n2"), 2000), 0);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n1", true), 2000), 0);
+    fc_settle(c);
+    c->pipes[0][1].stream_ms = 8000;
+    fc_send(c, 0, "a", "late");
+    fc_run(c, 1);
+    assert_int_equal(fc_wait(c, fc_leave(c, 1), 9000), 0);
+    fc_run(c, 10);
+    assert_int_equal(fc_heard(c, "a", "late"), 1);
+}
+
+/* All are reachable, but only a reply is missing, which never comes. */
+static void answered_flush_ends_after_dead_after(void **state)
+{
+    struct fake_cluster *c = *state;
+    fc_start(c, 0, "a");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "a", "n2"), 2000), 0);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n1", true), 2000), 0);
+    c->nodes[1]->mute = c->nodes[2]->mute = true;
+    struct ph_op *call = fc_call(c, 0, "a", "never");
+    fc_run(c, 2 * (uint64_t)LATE_MS);
+    assert_int_equal(fc_wait(c, fc_leave(c, 1), 5000), 0);
+    assert_int_equal(fc_wait(c, call, 1000), PH_ECONNECTION);
+}
+
+/* Neither a leave nor an end waits longer than shutdown.timeout. */
+static void backlog_is_not_waited_for_for_ever(void **state)
+{
+    (void)state;
+    for (int ends = 0; ends < 2; ends++) {
+        struct fake_cluster *c = fc_create_settled(3, "shutdown.timeout=5s");
+        build_backlog(c, 20000);
+        (void)(ends ? fake_shutdown(fc_hub(c, 1)) : fc_leave(c, 1));
+        fc_run(c, 4500);
+        assert_int_equal(fake_count_records(fc_hub(c, 2), "node_left"), 0);
+        fc_run(c, 1500);
+        assert_int_equal(fake_count_records(fc_hub(c, 2), "node_left"), 1);
+        fc_destroy(c);
+    }
+}
+
 #define CONGESTION_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -149,6 +225,11 @@ int main(void)
         CONGESTION_TEST(congestion_lasts_until_a_quarter_is_read),
         CONGESTION_TEST(lost_probes_are_repeated),
         CONGESTION_TEST(congestion_ends_with_its_session),
+        CONGESTION_TEST(leaving_reader_waits_for_its_backlog),
+        CONGESTION_TEST(ending_sender_waits_for_its_backlog),
+        CONGESTION_TEST(leaving_reader_forwards_a_late_message),
+        CONGESTION_TEST(answered_flush_ends_after_dead_after),
+        cmocka_unit_test(backlog_is_not_waited_for_for_ever),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
