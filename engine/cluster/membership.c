@@ -16,6 +16,8 @@
  *   members are lost               pass, since their children are to run elsewhere
  *   another member has that view   passes, since that member waits for this node before it starts
  *                                  anything
+ *   a node that joins has it       passes under partition=majority, since that node's quorum counts
+ *                                  this one already, and its lease would end
  *   this node is fenced            all pass, since the lock is that of the fence, which only a new
  *                                  view ends
  */
@@ -27,6 +29,7 @@
 #include "engine/cluster/decide.h"
 #include "engine/cluster/intents.h"
 #include "engine/cluster/options.h"
+#include "engine/cluster/quorum_inside.h"
 #include "engine/cluster/requests.h"
 
 /* Is `keep` the present view, with the same generations? */
@@ -62,20 +65,24 @@ static uint64_t hash_view(const struct ph_cluster *cluster, const bool *keep)
     return hash;
 }
 
-/* Does another member already have this view? */
-static bool is_shared(const struct ph_cluster *cluster, const bool *keep)
+/* Does another member already have this view? `or_new`: also one that joins by it, unless
+ * that is fenced and has nothing to lose. */
+static bool is_shared(const struct ph_cluster *cluster, const bool *keep, bool or_new)
 {
     uint64_t view = hash_view(cluster, keep);
-    for (uint16_t slot = 1; slot < cluster->count; slot++)
-        if (cluster->members[slot]->info.in_view && cluster->members[slot]->view == view)
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        bool runs = keep[slot] && !(member->flags & PH_HEARTBEAT_FENCED);
+        if ((member->info.in_view || (or_new && runs)) && member->view == view)
             return true;
+    }
     return false;
 }
 
 /* May `keep` become the view now? */
 static bool may_have(struct ph_hub *hub, const bool *keep)
 {
-    return ph_quorum_is_taken_in(hub, keep, is_shared(hub->cluster, keep));
+    return ph_quorum_is_taken_in(hub, keep, is_shared(hub->cluster, keep, false));
 }
 
 /* ---- States -------------------------------------------------------------------------------- */
@@ -175,8 +182,8 @@ void ph_cluster_review(struct ph_hub *hub)
         if (ph_cluster_decide(hub, keep)) {
             cluster->view_wanted = !is_current(cluster, keep) && may_have(hub, keep);
             /* No lock delays a node that has not met the others, since it does nothing before. */
-            cluster->view_shared =
-                cluster->view_wanted && (!cluster->met || is_shared(cluster, keep));
+            cluster->view_shared = cluster->view_wanted &&
+                                   (!cluster->met || is_shared(cluster, keep, by_majority(hub)));
             cluster->loss_wanted = has_losses(cluster, keep);
         }
     }

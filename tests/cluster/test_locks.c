@@ -142,6 +142,45 @@ static void lock_of_a_lone_node_holds_a_join(void **state)
     fc_destroy(c);
 }
 
+/* Under a majority the hub counts a node from the moment that it accepts it. If the lock of that
+ * node held the join, a hub of one would lose its lease, and a larger one would start nothing. */
+static void lock_of_a_newcomer_disturbs_no_hub(void **state)
+{
+    (void)state;
+    for (unsigned nodes = 1; nodes <= 2; nodes++) {
+        struct fake_cluster *c = fc_create_settled(nodes, "partition=majority");
+        fc_start(c, 0, "a-[0..29]");
+        fc_begin(c, nodes, "partition=majority");
+        lock_one(c, nodes, false);
+        fc_run(c, 1000);
+        fc_link_all(c);
+        fc_run(c, 5000);
+        assert_int_equal(fake_count_records(fc_hub(c, 0), "partitioned"), 0);
+        assert_int_equal(fc_members(c, nodes)->in_view, nodes + 1);
+        fc_start(c, 0, "b-[0..29]");
+        assert_int_equal(fc_hub(c, nodes)->hub.gate.level, PH_PRIORITY_LOCKED);
+        assert_int_equal(c->doubled, 0);
+        fc_destroy(c);
+    }
+}
+
+/* The newcomer waits to be accepted, so nobody counts on the locked nodes. */
+static void lock_of_a_majority_hub_holds_a_join(void **state)
+{
+    (void)state;
+    for (unsigned nodes = 1; nodes <= 2; nodes++) {
+        struct fake_cluster *c = fc_create_settled(nodes, "partition=majority");
+        for (unsigned node = 0; node < nodes; node++)
+            lock_one(c, node, false);
+        fc_begin(c, nodes, "partition=majority");
+        fc_link_all(c);
+        fc_run(c, 5000);
+        assert_int_equal(fc_members(c, 0)->in_view, nodes);
+        assert_int_equal(fake_count_records(fc_hub(c, 0), "partitioned"), 0);
+        fc_destroy(c);
+    }
+}
+
 /* Redistribution that has not begun waits; a move that somebody asks for does not. */
 static void lock_holds_redistribution(void **state)
 {
@@ -174,6 +213,8 @@ int main(void)
         LOCKS_TEST(lock_of_one_node_holds_up_no_other),
         LOCKS_TEST(lock_holds_redistribution),
         cmocka_unit_test(lock_of_a_lone_node_holds_a_join),
+        cmocka_unit_test(lock_of_a_newcomer_disturbs_no_hub),
+        cmocka_unit_test(lock_of_a_majority_hub_holds_a_join),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
