@@ -136,7 +136,8 @@ void ph_cluster_end_handover(struct ph_hub *);
  * received all messages that were in transit to it, and its journal is complete. Each call
  * continues this work. */
 bool ph_cluster_is_quiet(struct ph_hub *);
-void ph_cluster_goodbye(struct ph_hub *); /* after the end: tells all members */
+const char *ph_cluster_flush_awaits(const struct ph_hub *); /* a reachable member, or NULL */
+void ph_cluster_goodbye(struct ph_hub *);                   /* after the end: tells all members */
 
 /* This node has just started, and other nodes may run the children that it wants. Until it has met
  * them, or has waited long enough for an answer, it starts, stops and changes nothing. */

@@ -7,9 +7,10 @@
  *      messages for these children elsewhere, so all that it sent here is before its answer.
  *   4. The node forwards the messages that it received, passes on the replies to calls, and ends.
  *
- * It waits for members that are reachable, up to shutdown.timeout, and then `dead_after` for other
- * answers and for replies. See messages.h.
+ * It gives up `dead_after` after the last reachable member has answered, and at shutdown.timeout.
+ * See messages.h.
  */
+#include "engine/cluster/cluster.h"
 #include "engine/cluster/inside.h"
 
 void ph_mail_pack_flush(struct ph_text *records, uint64_t token)
@@ -19,39 +20,36 @@ void ph_mail_pack_flush(struct ph_text *records, uint64_t token)
     ph_pack_nil(records);
 }
 
-/* Sends the flush request once the member has all placement updates. Returns true if it has
- * answered. */
+/* Sends the flush request once the member has all placement updates. It is repeated, since a member
+ * ignores frames until it has accepted the hello. Returns true if it has answered. */
 static bool asks_flush(struct ph_hub *hub, struct ph_member *member)
 {
     if (!ph_member_is_linked(member) || member->asked_flush)
         return true;
     bool asked = member->flush && member->flush_session == ph_member_session(member);
-    if (asked || member->sent_hi < ph_directory_log_hi(hub->directory))
+    if (asked ? hub->now_ms < member->flush_ms + hub->cluster->heartbeat_ms
+              : member->sent_hi < ph_directory_log_hi(hub->directory))
         return false;
-    member->flush = ph_cluster_number(hub->cluster);
+    if (!asked)
+        member->flush = ph_cluster_number(hub->cluster);
     member->flush_session = ph_member_session(member);
+    member->flush_ms = hub->now_ms;
     ph_mail_pack_flush(&member->mail.records, member->flush);
     member->mail.count++;
     return false;
 }
 
-static void forget_flush(struct ph_member *member)
-{
-    member->asked_flush = false;
-    member->flush = 0;
-}
-
 /* The answer of a member that is reachable is only late: behind a backlog, or a large state. */
-static bool is_answer_coming(const struct ph_hub *hub)
+const char *ph_cluster_flush_awaits(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+    for (uint16_t slot = 1; cluster && cluster->mail.flush_ms && slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
         if (!member->asked_flush && member->info.in_view &&
             ph_member_is_heard(cluster, member, hub->now_ms))
-            return true;
+            return member->info.name;
     }
-    return false;
+    return NULL;
 }
 
 static bool is_out_of_time(struct ph_hub *hub)
@@ -59,7 +57,7 @@ static bool is_out_of_time(struct ph_hub *hub)
     struct ph_mail_desk *desk = &hub->cluster->mail;
     bool patient = hub->stopping ? ph_wheel_is_armed(&hub->shutdown_timer.timer)
                                  : hub->now_ms < desk->flush_ms + hub->options.shutdown_timeout_ms;
-    if (patient && is_answer_coming(hub))
+    if (patient && ph_cluster_flush_awaits(hub))
         desk->awaited_ms = hub->now_ms;
     uint64_t since_ms =
         patient && desk->awaited_ms > desk->flush_ms ? desk->awaited_ms : desk->flush_ms;
@@ -79,12 +77,16 @@ bool ph_mail_has_ended(struct ph_hub *hub)
     for (const struct ph_mail *mail = cluster->mail.mails; mail; mail = mail->next)
         ended &= !mail->waiting.first;
     ended &= !cluster->mail.calls.owed;
-    ended |= is_out_of_time(hub);
-    for (uint16_t slot = 1; ended && slot < cluster->count; slot++)
-        forget_flush(cluster->members[slot]);
-    if (ended)
-        cluster->mail.flush_ms = 0;
-    return ended;
+    return is_out_of_time(hub) || ended;
+}
+
+void ph_mail_forget_flush(struct ph_cluster *cluster)
+{
+    cluster->mail.flush_ms = 0;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        cluster->members[slot]->asked_flush = false;
+        cluster->members[slot]->flush = 0;
+    }
 }
 
 void ph_mail_answer_flush(struct ph_member *member, uint64_t token)

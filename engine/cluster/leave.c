@@ -123,6 +123,11 @@ static void finish_leave(struct ph_hub *hub)
         cluster->scanning || cluster->dirty.count || cluster->moves_out ||
         !ph_cluster_is_durable(hub, ph_cluster_commit_point(hub)) || !ph_cluster_is_quiet(hub))
         return;
+    const char *late = ph_cluster_flush_awaits(hub);
+    if (late)
+        ph_hub_record(hub, "leave_late", "", 0, "%s has not answered in time: messages may be lost",
+                      late);
+    ph_mail_forget_flush(cluster);
     ph_jobs_cut_off(&hub->jobs);
     ph_cluster_requests_end(hub);
     ph_cluster_goodbye(hub);
@@ -157,6 +162,7 @@ static void call_off(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     cluster->leave_asked = cluster->leaving = false;
+    ph_mail_forget_flush(cluster);
     ph_member_set_leaving(cluster->members[0], false);
     ph_cluster_tell_leaving(hub);
     ph_cluster_ask_again(cluster);

@@ -159,6 +159,7 @@ struct ph_member {
 
     /* By calls.c, flush.c: */
     uint64_t flush;         /* number of the flush that it was asked for; 0: none */
+    uint64_t flush_ms;      /* when it was asked last */
     uint32_t flush_session; /* in which it was asked; the request may be lost with that */
     bool asked_flush;       /* it has answered the flush */
 

@@ -107,8 +107,7 @@ struct ph_mail_desk {
 void ph_mail_begin_anew(struct ph_cluster *); /* a node was lost */
 /* A hub has entered the view: again after it was lost, or for the first time. */
 void ph_mail_node_entered(struct ph_cluster *, bool again);
-/* A key for the direct route of a child that begins here. */
-uint32_t ph_mail_next_route_key(struct ph_cluster *);
+uint32_t ph_mail_next_route_key(struct ph_cluster *); /* for a child that begins here */
 
 /* ---- messages.c -------------------------------------------------------------------------- */
 
@@ -132,8 +131,9 @@ void ph_mail_refuse_unread(struct ph_hub *, struct ph_child *);
 #define PH_MAIL_UNREAD "the child was stopped before it read the message"
 /* This node leaves and has no children any more. Returns true when all messages that were in
  * transit to it were forwarded and its relays have answered, or it is out of time. The first call
- * asks all members for a flush. */
+ * asks all members for a flush, whose answers count until it is forgotten. */
 bool ph_mail_has_ended(struct ph_hub *);
+void ph_mail_forget_flush(struct ph_cluster *);
 void ph_mail_pack_flush(struct ph_text *records, uint64_t token);
 /* Answers the flush of another node: everything that this node has sent to it comes before the
  * answer. */

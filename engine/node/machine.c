@@ -292,8 +292,11 @@ static void on_job(struct ph_hub *hub, struct ph_event *event)
 static void shutdown_late(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
     (void)timer;
-    char text[96] = "requests for children on other nodes have not ended in time";
-    if (hub->snapshot.children || !ph_hub_jobs_active(hub))
+    char text[PH_NAME_MAX + 64] = "requests for children on other nodes have not ended in time";
+    const char *late = ph_cluster_flush_awaits(hub);
+    if (late && !hub->snapshot.children)
+        snprintf(text, sizeof text, "%s has not answered in time: messages may be lost", late);
+    else if (hub->snapshot.children || !ph_hub_jobs_active(hub))
         snprintf(text, sizeof text, "%llu children have not ended in time",
                  (unsigned long long)hub->snapshot.children);
     ph_hub_record(hub, "shutdown_late", "", 0, "%s", text);

@@ -197,18 +197,45 @@ static void answered_flush_ends_after_dead_after(void **state)
     assert_int_equal(fc_wait(c, call, 1000), PH_ECONNECTION);
 }
 
-/* Neither a leave nor an end waits longer than shutdown.timeout. */
+/* A member ignores it while it has not accepted the hello, which the other node cannot see. */
+static void lost_flush_is_repeated(void **state)
+{
+    struct fake_cluster *c = *state;
+    c->drop[PH_FRAME_MAIL] = 2;
+    assert_int_equal(fc_wait(c, fc_leave(c, 2), 2000), 0);
+    assert_int_equal(c->drop[PH_FRAME_MAIL], 0);
+}
+
+/* The answers to the flush of an earlier leave say nothing about this one. */
+static void each_leave_has_its_own_flush(void **state)
+{
+    struct fake_cluster *c = *state;
+    assert_int_equal(fc_wait(c, fc_leave(c, 1), 2000), 0);
+    assert_int_equal(fc_wait(c, fc_join(c, 1), 2000), 0);
+    fc_settle(c);
+    leaving_reader_waits_for_its_backlog(state);
+}
+
+/* Neither a leave nor an end waits longer than shutdown.timeout, also not for a journal. */
 static void backlog_is_not_waited_for_for_ever(void **state)
 {
     (void)state;
     for (int ends = 0; ends < 2; ends++) {
-        struct fake_cluster *c = fc_create_settled(3, "shutdown.timeout=5s");
+        struct fake_cluster *c = fc_create(0, "shutdown.timeout=5s");
+        c->keeps = true;
+        for (unsigned node = 0; node < 3; node++)
+            fc_begin(c, node, c->options);
+        fc_link_all(c);
+        fc_settle(c);
         build_backlog(c, 20000);
         (void)(ends ? fake_shutdown(fc_hub(c, 1)) : fc_leave(c, 1));
         fc_run(c, 4500);
         assert_int_equal(fake_count_records(fc_hub(c, 2), "node_left"), 0);
         fc_run(c, 1500);
         assert_int_equal(fake_count_records(fc_hub(c, 2), "node_left"), 1);
+        assert_string_equal(
+            fake_last(fc_hub(c, 1), ends ? "shutdown_late" : "leave_late", "")->text,
+            "n1 has not answered in time: messages may be lost");
         fc_destroy(c);
     }
 }
@@ -229,6 +256,8 @@ int main(void)
         CONGESTION_TEST(ending_sender_waits_for_its_backlog),
         CONGESTION_TEST(leaving_reader_forwards_a_late_message),
         CONGESTION_TEST(answered_flush_ends_after_dead_after),
+        CONGESTION_TEST(lost_flush_is_repeated),
+        CONGESTION_TEST(each_leave_has_its_own_flush),
         cmocka_unit_test(backlog_is_not_waited_for_for_ever),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -79,6 +79,7 @@ static const struct row rows[] = {
      .said = ": the journal had an incomplete end: "},
     {.type = "leader_elected", .level = PH_LOG_INFO, .said = " is balanced by node "},
     {.type = "leave_aborted", .level = PH_LOG_WARNING, .said = " does not leave: "},
+    {.type = "leave_late", .level = PH_LOG_WARNING, .said = " leaves, but "},
     {.type = "leaving", .level = PH_LOG_NOTICE, .said = " leaves the others: "},
     {.type = "log_failed", .level = PH_LOG_WARNING, .said = "has no log: "},
     {.type = "member_refused", .level = PH_LOG_ERROR, .said = " refuses a node: "},
