@@ -25,6 +25,7 @@ static void timer_fired(struct ph_hub *hub, struct ph_hub_timer *timer)
     ph_due_scan(hub);
     ph_cluster_purge(hub);
     ph_cluster_review_outcomes(hub);
+    ph_moves_tick(hub->cluster);
     ph_cluster_heartbeat(hub);
     ph_cluster_review(hub);
 }

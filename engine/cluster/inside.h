@@ -164,6 +164,8 @@ void ph_cluster_demote(struct ph_hub *, struct ph_entry *);
 /* The child runs nowhere, as far as is known here. Is it too early to start it, because another
  * node may run or start it? Then it is checked again soon. */
 bool ph_cluster_is_too_early(struct ph_hub *, const struct ph_entry *);
+/* One such reason: a node has said where the child went, and the row from there has not come. */
+bool ph_cluster_is_on_its_way(struct ph_hub *, const struct ph_entry *);
 
 /* ---- reconcile.c ----------------------------------------------------------------------------- */
 

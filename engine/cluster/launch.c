@@ -203,7 +203,7 @@ static bool outsider_has(const struct ph_hub *hub, const struct ph_entry *entry,
 /* The child was moved to another node, whose placement update has not arrived yet. It will: that
  * node had logged the placement before this one could hear of the move. The source may have it in
  * its view before this node does. */
-static bool is_on_its_way(struct ph_hub *hub, const struct ph_entry *entry)
+bool ph_cluster_is_on_its_way(struct ph_hub *hub, const struct ph_entry *entry)
 {
     struct ph_cluster *cluster = hub->cluster;
     const struct ph_rare *rare = ph_entry_rare(entry);
@@ -239,7 +239,7 @@ bool ph_cluster_is_too_early(struct ph_hub *hub, const struct ph_entry *entry)
      * wait for it. */
     bool comes = cluster->undecided || (cluster->view_wanted && !cluster->view_queued);
     bool has = outsider_has(hub, entry, &comes);
-    if (is_on_its_way(hub, entry))
+    if (ph_cluster_is_on_its_way(hub, entry))
         return true; /* the target's placement update will follow */
     /* A child that exists here has a published placement, so no other node starts it. It is enough
      * that former members run nothing any more. To start a new one, all members must also agree on

@@ -8,6 +8,7 @@
  * (settle_sent):
  *
  *   another node runs the child        the state becomes a conflict on this node
+ *   it moves between two others        nothing yet: the row of its new node is waited for
  *   nobody runs it, and it is wanted   the child continues here with its state
  *   it was stopped meanwhile           its state is dropped
  *
@@ -151,6 +152,12 @@ void ph_moves_review(struct ph_hub *hub)
     hub->cluster->review_at = hub->cluster->moves_first;
 }
 
+void ph_moves_tick(struct ph_cluster *cluster)
+{
+    cluster->review_lost |= cluster->review_later;
+    cluster->review_later = false;
+}
+
 /* A request of an earlier session may have been lost. Its deadline fires now: the source then asks
  * the target how the move ended, or cancels it. */
 static void ask_again(struct ph_hub *hub, struct ph_transfer *move)
@@ -207,9 +214,14 @@ static void settle_sent(struct ph_hub *hub, struct ph_transfer *move)
         ask_again(hub, move);
         return;
     }
+    bool elsewhere = is_elsewhere(cluster, move);
+    if (!elsewhere && ph_cluster_is_on_its_way(hub, move->entry)) {
+        cluster->review_later = true;
+        return;
+    }
     if (!move->refused && !ph_move_was_ignored(hub, move))
         ph_mail_lose_unread(hub, &move->unread);
-    if (is_elsewhere(cluster, move))
+    if (elsewhere)
         leave_behind(hub, move);
     else if (ph_entry_spec_rcu(move->entry))
         ph_move_bring_back(hub, move, why);

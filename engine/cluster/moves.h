@@ -21,6 +21,7 @@ void ph_moves_lost(struct ph_hub *, uint16_t member); /* the member has left the
 /* Looks at all moves again, in slices. Needed when a session begins, because requests of the
  * previous one may have been lost. */
 void ph_moves_review(struct ph_hub *);
+void ph_moves_tick(struct ph_cluster *); /* at least with each heartbeat */
 /* The state was sent: only the target's answer decides what happens to the child. */
 bool ph_move_is_sent(const struct ph_entry *);
 /* Does the child here accept messages? Not while it is paused for a move, or before its move here

@@ -170,8 +170,8 @@ struct ph_cluster {
     struct cds_list_head ready; /* moves whose target is prepared, waiting for their turn */
     /* Moves that the target has refused: the child resumes here or moves on. */
     struct cds_list_head refused;
-    struct ph_transfer *review_at; /* next move in a review of all; NULL: none is in progress */
-    bool review_lost; /* the review found moves with a lost target that it could not settle yet */
+    struct ph_transfer *review_at;  /* next move in a review of all; NULL: none is in progress */
+    bool review_lost, review_later; /* moves in doubt wait until they may be settled; for a row */
     /* With move.rate: start of the next move; no move starts before. */
     uint64_t move_slot_us, moves_hold_ms;
     /* When the first of several nodes joined; until then moves wait for more of them. */

@@ -314,6 +314,31 @@ static void move_to_a_node_that_is_still_joining_starts_no_second_one(void **sta
     fc_destroy(c);
 }
 
+/* The target dies with the state. Its source has been told that another instance went to n3, and
+ * resumes the child only when no row has come from there for dead-after. */
+static void move_in_doubt_waits_for_a_child_on_its_way(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_hub *hub = &fc_hub(c, 0)->hub;
+    char id[16];
+    fc_start_one(c, id);
+    c->pipes[0][1].stream_ms = LATE_MS;
+    (void)fc_pin_mode(c, 0, id, "n2", PH_MOVE_COLD);
+    fc_run(c, 100);
+    assert_int_equal(fc_where(c, id), FC_NOWHERE);
+    const struct ph_member *third = ph_member_by_name(hub->cluster, "n3");
+    struct ph_rare *rare = ph_entry_edit(ph_directory_find_rcu(hub->directory, id, strlen(id)));
+    rare->moved_to = third->info.name_hash;
+    rare->moved_generation = third->info.generation;
+    rare->moved_epoch = hub->last_epoch;
+    rare->moved_ms = hub->now_ms;
+    fc_kill(c, 1, false);
+    fc_run(c, 2000);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "move_aborted"), 0);
+    fc_run(c, 2000);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "child_resumed"), 1);
+}
+
 #define SLOW_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -333,6 +358,7 @@ int main(void)
         cmocka_unit_test(restarted_node_drives_no_member_out),
         cmocka_unit_test(restarted_node_keeps_its_new_session),
         cmocka_unit_test(move_to_a_node_that_is_still_joining_starts_no_second_one),
+        SLOW_TEST(move_in_doubt_waits_for_a_child_on_its_way),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
