@@ -10,7 +10,7 @@
  * under a lock that is held only briefly.
  *
  * Order: the links may start before the first hub of the node, or later: then the hubs continue
- * with their children. They stop after the last hub: the hubs leave, then ph_links_leave,
+ * with their children. They stop after the last hub: ph_node_stop, then ph_links_leave,
  * ph_links_stop, ph_node_destroy.
  */
 #ifndef PH_IPC_LINK_LINKS_H

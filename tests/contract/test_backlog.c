@@ -60,10 +60,8 @@ static struct side begin(const char *name, const char *listen, const char *seed)
 
 static void end(struct side *side)
 {
-    struct ph_op *op;
-    assert_int_equal(ph_hub_stop(side->hub, &op, NULL), 0);
-    assert_int_equal(real_finish(op), 0);
     ph_hub_put(side->hub);
+    assert_true(ph_node_stop(side->node));
     ph_links_leave(side->links);
     ph_links_stop(side->links);
     ph_node_destroy(side->node);
