@@ -3,10 +3,10 @@
 #include "engine/base/block_hashes.h"
 
 #include <string.h>
-#include <xxhash.h>
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/base/checksum.h"
 #include "engine/base/text.h"
 
 static size_t blocks_of(uint64_t length)

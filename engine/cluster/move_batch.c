@@ -2,10 +2,10 @@
 #include "engine/cluster/move_batch.h"
 
 #include <string.h>
-#include <xxhash.h>
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/base/checksum.h"
 #include "engine/base/extras.h"
 #include "engine/base/series.h"
 
