@@ -14,15 +14,16 @@
 /* The protocol between the hubs of two nodes. Each node announces the range that it speaks, and
  * both use the highest version that they have in common. Since version 2 records may end with
  * extras. Version 3 has frames for batches of children, and docs/wire.md lists the later ones. */
-enum { PH_PROTOCOL_MIN = 1, PH_PROTOCOL_MAX = 7 };
+enum { PH_PROTOCOL_MIN = 1, PH_PROTOCOL_MAX = 8 };
 enum { PH_EXTRAS_MAX = 64, PH_PROTOCOL_EXTRAS = 2, PH_PROTOCOL_BATCHES = 3 };
-enum { PH_PROTOCOL_TITLES = 3 };     /* see cluster/titles.h */
-enum { PH_PROTOCOL_TRAITS = 4 };     /* see spec/rules.h */
-enum { PH_PROTOCOL_STRATEGIES = 4 }; /* static and dynamic quorums, other distributions */
-enum { PH_PROTOCOL_RANKED = 5 };     /* replicas follow the preference of distribution=guided */
-enum { PH_PROTOCOL_SAME_REACH = 6 }; /* see cluster/reach.h */
-enum { PH_PROTOCOL_STAYING = 6 };    /* active replicas keep a spread primary in place */
-enum { PH_PROTOCOL_RELIEF = 7 };     /* an older spread child goes for one that is tied down */
+enum { PH_PROTOCOL_TITLES = 3 };      /* see cluster/titles.h */
+enum { PH_PROTOCOL_TRAITS = 4 };      /* see spec/rules.h */
+enum { PH_PROTOCOL_STRATEGIES = 4 };  /* static and dynamic quorums, other distributions */
+enum { PH_PROTOCOL_RANKED = 5 };      /* replicas follow the preference of distribution=guided */
+enum { PH_PROTOCOL_SAME_REACH = 6 };  /* see cluster/reach.h */
+enum { PH_PROTOCOL_STAYING = 6 };     /* active replicas keep a spread primary in place */
+enum { PH_PROTOCOL_RELIEF = 7 };      /* an older spread child goes for one that is tied down */
+enum { PH_PROTOCOL_ATTACHMENTS = 8 }; /* see cluster/attachment.h */
 
 static inline void ph_pack_extras(struct ph_text *out, const uint64_t *values, uint32_t count)
 {

@@ -22,7 +22,8 @@ enum {
     PH_FOREIGN_KEYS_MAX = 256,     /* keys of one spec that only later versions know */
     PH_SPEC_BYTES_MAX = 64 * 1024, /* all texts of one spec together, with their NULs */
     PH_MESSAGE_BYTES_MAX = 1024 * 1024,
-    PH_STATE_BYTES_MAX = 256 * 1024 * 1024, /* saved state of one child */
+    PH_STATE_BYTES_MAX = 256 * 1024 * 1024,  /* saved state of one child */
+    PH_FRAME_BYTES_MAX = PH_STATE_BYTES_MAX, /* frame for another hub; its attachment */
     /* Messages and events that another node has not read. Less than its link may queue. */
     PH_UNREAD_BYTES_MAX = 192 * 1024 * 1024,
 

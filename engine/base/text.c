@@ -8,6 +8,14 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/pool.h"
+#include "engine/base/rcu.h"
+
+enum {
+    PAGE_BYTES = 4096,
+    SLICE_BYTES = 64 * 1024,     /* one call maps it, and it is still in the cache for the copy */
+    LARGE_BYTES = 512 * 1024,    /* such a buffer mostly gets fresh pages */
+    HUGE_BYTES = 2 * 1024 * 1024 /* such a one may go back to the system within free() */
+};
 
 void ph_text_reserve(struct ph_text *text, size_t more)
 {
@@ -18,6 +26,9 @@ void ph_text_reserve(struct ph_text *text, size_t more)
     size_t capacity = text->capacity ? text->capacity : 64;
     while (capacity < wanted)
         capacity = capacity > SIZE_MAX / 2 ? wanted : capacity * 2;
+    /* A state mostly comes in one piece, and its NUL must not double the buffer. */
+    if (wanted >= SLICE_BYTES && wanted / 2 > text->capacity)
+        capacity = wanted + (capacity - wanted) % PAGE_BYTES;
     text->data = text->data ? ph_realloc(text->data, capacity) : ph_pool_take(capacity);
     text->capacity = capacity;
 }
@@ -30,6 +41,13 @@ void ph_text_free_data(const struct ph_text *text)
         ph_pool_give(text->data, text->capacity);
     else
         ph_free(text->data);
+}
+
+void ph_text_discard(struct ph_text *text)
+{
+    if (text->capacity >= HUGE_BYTES)
+        ph_rcu_free(ph_text_take(text).data);
+    ph_text_fini(text);
 }
 
 void ph_text_clear(struct ph_text *text)
@@ -52,6 +70,17 @@ void ph_text_resize(struct ph_text *text, size_t length)
         memset(text->data + before, 0, length - before);
     text->length = length;
     text->data[length] = '\0';
+}
+
+void ph_text_append_bulk(struct ph_text *text, const char *bytes, size_t length)
+{
+    char *to = ph_text_extend(text, length);
+    for (size_t at = 0, slice; at < length; at += slice) {
+        slice = length - at < SLICE_BYTES ? length - at : SLICE_BYTES;
+        if (text->capacity >= LARGE_BYTES && slice >= SLICE_BYTES / 2)
+            ph_prefault(to + at, slice);
+        memcpy(to + at, bytes + at, slice);
+    }
 }
 
 void ph_text_put(struct ph_text *text, const char *string)

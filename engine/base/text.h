@@ -40,6 +40,10 @@ static inline void ph_text_fini(struct ph_text *text)
     *text = PH_TEXT_INIT;
 }
 
+/* The same for a hub's actor. Giving pages back to the system takes 0.1 ms a MiB, so that is left
+ * to liburcu's thread. */
+void ph_text_discard(struct ph_text *);
+
 void ph_text_clear(struct ph_text *);            /* keeps the memory */
 const char *ph_text_str(const struct ph_text *); /* never NULL */
 
@@ -89,6 +93,9 @@ static inline void ph_text_append(struct ph_text *text, const void *bytes, size_
     if (length)
         memcpy(at, bytes, length);
 }
+
+/* The same for what may be a large state: fresh pages are mapped many at a time. */
+void ph_text_append_bulk(struct ph_text *, const char *bytes, size_t length);
 
 /* memcpy, without a call for the few bytes of an id or a name. Both ends are copied, which may
  * overlap in the middle. */

@@ -147,7 +147,7 @@ void ph_save(struct ph_context *context, const void *data, size_t length)
         return;
     context->overflow = length > PH_STATE_BYTES_MAX - context->saved->length;
     if (!context->overflow)
-        ph_text_append(context->saved, data, length);
+        ph_text_append_bulk(context->saved, data, length);
 }
 
 bool ph_defer(struct ph_context *context, const char *why)

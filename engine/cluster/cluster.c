@@ -8,6 +8,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
+#include "engine/cluster/attachment.h"
 #include "engine/cluster/balancer.h"
 #include "engine/cluster/decide.h"
 #include "engine/cluster/gossip.h"
@@ -46,6 +47,7 @@ void ph_cluster_create(struct ph_hub *hub, const struct ph_cluster_setup *setup)
     cluster->dead_after_ms = setup->dead_after_ms;
     cluster->lease_ms = setup->lease_ms;
     cluster->meets_until_ms = setup->meets_until_ms;
+    cluster->attached_from = PH_ATTACHED_FROM_BYTES;
     cluster->mail.unread_max = PH_UNREAD_BYTES_MAX;
     cluster->done_last = &cluster->done_first;
     CDS_INIT_LIST_HEAD(&cluster->ready);
@@ -169,7 +171,9 @@ void ph_cluster_on_frame(struct ph_hub *hub, struct ph_event *event)
     }
     ph_session_heard(hub, member, from, clock);
     prefetch_ids(hub, type, frame);
+    member->attachment = &event->frame.attachment;
     readers[type](hub, member, &frame);
+    member->attachment = NULL;
     if (ph_unpack_end(&frame) < 0)
         ph_cluster_count_refused(cluster);
 }

@@ -23,7 +23,7 @@ void ph_member_fini(struct ph_member *member)
         &member->requests, &member->move_requests,  &member->move_replies,  &member->mail,
         &member->answers,  &member->merge_requests, &member->merge_replies, &member->flush_answers};
     for (size_t i = 0; i < PH_COUNT_OF(batches); i++)
-        ph_text_fini(&batches[i]->records);
+        ph_batch_discard(batches[i]);
     ph_cluster_drop_outcomes(member);
     ph_free(member->merge_window);
     ph_free(member->hears);

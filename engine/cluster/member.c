@@ -105,7 +105,19 @@ void ph_member_flush(struct ph_hub *hub, struct ph_member *member, enum ph_hub_f
     batch->count = 0;
     if (type == PH_FRAME_MOVE_REQUESTS || type == PH_FRAME_MOVE_REPLIES)
         ph_sync_hurry(member);
-    ph_member_send(hub, member, PH_LINK_STREAM, &frame);
+    if (batch->attachment)
+        hub->ports.link->send_attached(hub->ports.context, member->info.peer, &frame,
+                                       batch->attachment);
+    else
+        ph_member_send(hub, member, PH_LINK_STREAM, &frame);
+    batch->attachment = NULL;
+}
+
+void ph_batch_discard(struct ph_batch *batch)
+{
+    ph_text_fini(&batch->records);
+    ph_loan_return(batch->attachment);
+    *batch = (struct ph_batch){0};
 }
 
 /* ---- Reachability -------------------------------------------------------------------------- */

@@ -13,7 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "engine/base/text.h"
+#include "engine/base/loan.h"
 #include "engine/cluster/congestion.h"
 #include "engine/cluster/directory.h"
 #include "engine/cluster/members.h"
@@ -29,6 +29,7 @@ enum { PH_BATCH_KEPT_BYTES = 2 * 1024 * 1024 }; /* largest buffer that a batch k
 struct ph_batch {
     struct ph_text records;
     uint32_t count;
+    struct ph_loan *attachment; /* see attachment.h; NULL: none */
 };
 
 /* The moves in one direction that are done. */
@@ -50,13 +51,14 @@ struct ph_member {
     uint16_t slot;
     uint64_t link_peer; /* session of the links, which remains while this node has left the hub */
     uint32_t protocol;  /* highest protocol that both nodes speak, see PH_PROTOCOL_MAX */
-    struct ph_traits traits; /* as its last hello had them */
-    uint32_t sessions;       /* number of sessions with it so far */
-    uint32_t bye_session;    /* the last of them that it has ended with a goodbye; 0: none */
-    uint64_t greeted_ms;     /* when the first hello was sent on this link */
-    uint64_t connected_ms;   /* begin of this session */
-    uint64_t sender;         /* sender's generation of the frame being handled */
-    bool hello_due;          /* send a hello that asks for an answer at the end of the step */
+    struct ph_traits traits;    /* as its last hello had them */
+    uint32_t sessions;          /* number of sessions with it so far */
+    uint32_t bye_session;       /* the last of them that it has ended with a goodbye; 0: none */
+    uint64_t greeted_ms;        /* when the first hello was sent on this link */
+    uint64_t connected_ms;      /* begin of this session */
+    uint64_t sender;            /* sender's generation of the frame being handled */
+    struct ph_text *attachment; /* of that frame, by cluster.c and attachment.c */
+    bool hello_due;             /* send a hello that asks for an answer at the end of the step */
     bool connected; /* it has sent its hello in this session; info.generation is its current run */
     bool comparing; /* a hello asked for its hashes, to send it the intents that it lacks */
     bool left;      /* it said goodbye */

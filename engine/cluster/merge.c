@@ -6,6 +6,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/child/saved_state.h"
+#include "engine/cluster/attachment.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/rivals.h"
 #include "engine/spec/spec.h"
@@ -64,7 +65,7 @@ struct ph_merge {
     bool doubted;                       /* kept: `member` was cut off and may have the state */
     bool given_up;                      /* the loser had failed for good before */
     uint64_t peer, sent_ms;             /* sent: peer session and time of the last send */
-    struct ph_text state;               /* state of the loser */
+    struct ph_lendable state;           /* state of the loser */
     struct ph_saved_state *saved_state; /* joining: the loser's state */
     uint32_t instance;                  /* joining: instance that joins it */
 };
@@ -113,7 +114,7 @@ static struct ph_merge *add(struct ph_hub *hub, struct ph_entry *entry, enum pha
 
 static void free_merge(struct ph_merge *merge)
 {
-    ph_text_fini(&merge->state);
+    ph_lendable_discard(&merge->state);
     ph_saved_state_put(merge->saved_state);
     ph_free(merge);
 }
@@ -305,7 +306,10 @@ void ph_cluster_read_merge_requests(struct ph_hub *hub, struct ph_member *member
         offer.id = ph_unpack_str(frame, PH_ID_MAX, &offer.length);
         offer.ran_ms = ph_unpack_uint(frame, UINT64_MAX);
         offer.updates = ph_unpack_uint(frame, UINT64_MAX);
-        offer.state = ph_unpack_bin(frame, PH_STATE_BYTES_MAX, &offer.state_length);
+        const struct ph_text *attached = ph_attachment_read(member, frame);
+        offer.state_length = attached ? attached->length : 0;
+        offer.state = attached ? attached->data
+                               : ph_unpack_bin(frame, PH_STATE_BYTES_MAX, &offer.state_length);
         if (frame->broken)
             return;
         receive(hub, member, &offer);
@@ -407,8 +411,8 @@ static void roll_back(struct ph_hub *hub, struct ph_merge *merge, const char *wh
     struct ph_child *child = ph_entry_child(merge->entry);
     struct ph_super_call call = {.event = PH_SUPER_RETURN};
     ph_hub_record(hub, "merge_aborted", child->id, child->cause, "%s: it goes on here", why);
-    if (merge->state.length)
-        ph_rivals_load(hub, merge->entry, &merge->state);
+    if (merge->state.text.length)
+        ph_rivals_load(hub, merge->entry, ph_lendable_own(&merge->state));
     finish(hub, merge);
     ph_super_handle(hub, child, &call);
 }
@@ -427,15 +431,14 @@ static void take_state(struct ph_hub *hub, struct ph_merge *merge, struct ph_tex
     struct ph_child_info info;
     ph_child_inspect_rcu(child, &info);
     merge->figures.updates = info.handled;
-    merge->state = *state;
-    *state = PH_TEXT_INIT;
+    merge->state.text = ph_text_take(state);
     /* An instance that has handled no message has changed nothing, so there is no state to merge.
      * That only holds if it did not begin with the state of an earlier one. */
     if (ph_child_kind(child)->counts_work && !info.handled && !merge->entry->has_state)
         complete(hub, merge, "it gave way, and had handled nothing");
-    else if (merge->state.length)
+    else if (merge->state.text.length)
         keep(hub, merge, 0);
-    else if (merge->state.data)
+    else if (merge->state.text.data)
         complete(hub, merge, "it gave way, and had no state");
     else
         complete(hub, merge, "it gave way, and left no state");
@@ -475,17 +478,21 @@ void ph_merge_adopt(struct ph_hub *hub, struct ph_entry *entry, struct ph_text *
  * state. */
 static void put_merge(struct ph_hub *hub, struct ph_merge *merge, struct ph_member *member)
 {
-    struct ph_text *records = &member->merge_requests.records;
+    struct ph_batch *batch = &member->merge_requests;
+    struct ph_text *records = &batch->records;
     ph_pack_uint(records, merge->number);
     ph_pack_uint(records, merge->attempt);
     ph_pack_uint(records, floor_of(&hub->cluster->merges));
     ph_pack_str(records, merge->entry->id, merge->entry->id_length);
     ph_pack_uint(records, merge->figures.ran_ms);
     ph_pack_uint(records, merge->figures.updates);
-    ph_pack_bin(records, merge->state.data, merge->state.length);
-    member->merge_requests.count++;
-    if (member->merge_requests.records.length >= ROOM_WANTED)
-        ph_member_flush(hub, member, PH_FRAME_MERGE_REQUESTS, &member->merge_requests);
+    if (ph_attachment_fits(hub, member, batch, merge->state.text.length))
+        ph_attachment_put(batch, &merge->state);
+    else
+        ph_pack_bin(records, merge->state.text.data, merge->state.text.length);
+    batch->count++;
+    if (batch->attachment || records->length >= ROOM_WANTED)
+        ph_member_flush(hub, member, PH_FRAME_MERGE_REQUESTS, batch);
     merge->peer = member->info.peer;
     merge->sent_ms = hub->now_ms;
 }
@@ -548,7 +555,7 @@ static void abandon(struct ph_hub *hub, struct ph_merge *merge)
 
 static void store_as_conflict(struct ph_hub *hub, struct ph_merge *merge, const char *why)
 {
-    ph_conflict_keep(hub, merge->entry, &merge->state, &merge->figures, why);
+    ph_conflict_keep(hub, merge->entry, &merge->state.text, &merge->figures, why);
     complete(hub, merge, "it gave way, and its state is a conflict here");
 }
 

@@ -31,7 +31,7 @@ void ph_move_copy_drop(struct ph_transfer *move)
 {
     if (!move->copy)
         return;
-    ph_text_fini(&move->copy->bytes);
+    ph_text_discard(&move->copy->bytes);
     ph_block_hashes_fini(&move->copy->hashes);
     ph_free(move->copy);
     move->copy = NULL;
@@ -40,7 +40,7 @@ void ph_move_copy_drop(struct ph_transfer *move)
 void ph_move_free(struct ph_transfer *move)
 {
     ph_move_copy_drop(move);
-    ph_text_fini(&move->state);
+    ph_lendable_discard(&move->state);
     ph_free(move->error);
     ph_pool_give(move, sizeof *move + strlen(move->id) + 1);
 }
@@ -141,7 +141,7 @@ static void remember(struct ph_hub *hub, struct ph_transfer *move)
     if (move->incoming)
         note_arrival(hub->cluster, move);
     else if (move->hot)
-        ph_retention_keep(hub, move->entry, move->version, &move->state);
+        ph_retention_keep(hub, move->entry, move->version, ph_lendable_own(&move->state));
 }
 
 void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_phase phase,
@@ -169,7 +169,7 @@ void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_p
         ph_entry_edit_more(entry)->move = NULL;
     if (phase == PH_MOVE_DONE)
         remember(hub, move);
-    ph_text_fini(&move->state);
+    ph_lendable_discard(&move->state);
     move->entry = NULL;
     if (phase != PH_MOVE_DONE) /* otherwise the child comes up or goes, which causes a look */
         ph_cluster_touch(hub, entry);

@@ -30,6 +30,7 @@
  *   move_budget.c  when a move may begin
  *   move_batch.c   one request for many children, both sides
  *   move_source.c  the source
+ *   move_request.c its requests as records
  *   move_target.c  the target
  *   move_copy.c    copies of large states, both sides
  */
@@ -107,7 +108,7 @@ struct ph_transfer {
     uint64_t confirmed_ms;
     uint64_t refused_clock; /* target's hub clock when it refused */
     enum ph_move_phase phase;
-    struct ph_text state;             /* kept until the answer; see also retention.h */
+    struct ph_lendable state;         /* kept until the answer; see also retention.h */
     struct ph_routed_messages unread; /* kept until the answer */
     char *error;                      /* NULL: none */
     char id[];
@@ -161,9 +162,6 @@ void ph_move_withdraw(struct ph_hub *, struct ph_transfer *, const char *why); /
 /* Drops a move whose state was sent, because the child is not wanted any more. */
 void ph_move_abandon(struct ph_hub *, struct ph_transfer *);
 
-/* Starts a record for the target and returns the buffer, to which the caller adds the verb's
- * fields. */
-struct ph_text *ph_move_put(struct ph_hub *, struct ph_transfer *, enum ph_move_verb);
 void ph_move_arm(struct ph_hub *, struct ph_transfer *, uint64_t after_ms,
                  void (*fire)(struct ph_hub *, struct ph_hub_timer *));
 /* The child still runs here and its state was not sent, so the move can be canceled. */

@@ -12,6 +12,16 @@ enum {
     COPIES_BYTES_MAX = 64 * 1024 * 1024, /* limit; a single copy may be larger */
 };
 
+uint64_t ph_move_patch_bytes(const struct ph_transfer *move, struct ph_block_hashes *hashes)
+{
+    uint64_t bytes = 0, at = 0, length;
+    if (!hashes->blocks)
+        *hashes = ph_block_hashes_of(&move->state.text);
+    for (; ph_block_hashes_next_change(hashes, &move->copy->hashes, &at, &length); at += length)
+        bytes += length;
+    return bytes;
+}
+
 static uint32_t count_changes(const struct ph_block_hashes *state,
                               const struct ph_block_hashes *copy)
 {
@@ -30,13 +40,13 @@ void ph_move_pack_patch(struct ph_text *records, const struct ph_transfer *move,
     const struct ph_block_hashes *copy = &move->copy->hashes;
     uint64_t at = 0, length;
     if (!hashes->blocks)
-        *hashes = ph_block_hashes_of(&move->state);
+        *hashes = ph_block_hashes_of(&move->state.text);
     ph_pack_uint(records, hashes->length);
     ph_pack_uint(records, ph_block_hashes_checksum(hashes));
     ph_pack_array(records, count_changes(hashes, copy));
     for (; ph_block_hashes_next_change(hashes, copy, &at, &length); at += length) {
         ph_pack_uint(records, at / PH_BLOCK_BYTES);
-        ph_pack_bin(records, move->state.data + at, (size_t)length);
+        ph_pack_bin(records, move->state.text.data + at, (size_t)length);
     }
 }
 

@@ -24,6 +24,7 @@ void ph_move_copy_drop(struct ph_transfer *);
  * hashes are passed, and computed if they are empty. */
 void ph_move_pack_patch(struct ph_text *records, const struct ph_transfer *,
                         struct ph_block_hashes *);
+uint64_t ph_move_patch_bytes(const struct ph_transfer *, struct ph_block_hashes *); /* changed */
 
 /* For the target: a piece of a copy, and the changes to a complete copy. Their pointers are
  * borrowed from the frame. */

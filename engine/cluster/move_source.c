@@ -12,7 +12,6 @@
  * target may run the child, so only its answer decides.
  */
 #include <string.h>
-#include <xxhash.h>
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
@@ -23,6 +22,7 @@
 #include "engine/cluster/guide.h"
 #include "engine/cluster/move_batch.h"
 #include "engine/cluster/move_copy.h"
+#include "engine/cluster/move_request.h"
 #include "engine/cluster/rivals.h"
 #include "engine/spec/spec.h"
 
@@ -48,113 +48,6 @@ static uint64_t epoch_of(const struct ph_child *child)
 }
 
 /* ---- To the target --------------------------------------------------------------------------- */
-
-/* The child waits here for a node that can run it, or nothing of it ran, and there is no state: the
- * target starts it from scratch, and gives it a new claim then, which may be much later. */
-static bool begins_anew(const struct ph_transfer *move)
-{
-    bool waits = ph_entry_rare(move->entry)->fit && ph_entry_rare(move->entry)->fit->waits;
-    return (waits || move->idle) && !move->state.length;
-}
-
-/* The target may not know yet that it is the owner, and takes the child all the same. */
-static bool is_chosen_here(const struct ph_hub *hub, const struct ph_transfer *move)
-{
-    return move->spread_anew || ph_members_may_differ(ph_members_rcu(hub), move->entry) ||
-           ph_entry_first_unfit_rcu(move->entry);
-}
-
-/* Fields of each record: verb, number, id, version, epoch, and PH_MOVE_EXTRAS numbers. */
-struct ph_text *ph_move_put(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_verb verb)
-{
-    const struct ph_entry *entry = move->entry;
-    struct ph_member *target = hub->cluster->members[move->member];
-    struct ph_batch *batch = &target->move_requests;
-    struct ph_text *records = &batch->records;
-    if (verb == PH_MOVE_CANCEL) /* it must not overtake the request that it cancels */
-        ph_move_batches_close(hub, target);
-    move->asked_session = ph_member_session(target);
-    batch->count++;
-    ph_pack_uint(records, verb);
-    ph_pack_uint(records, move->number);
-    ph_pack_str(records, move->id, strlen(move->id));
-    ph_pack_uint(records, entry->clock);
-    ph_pack_uint(records, ph_entry_version(entry).author);
-    ph_pack_uint(records, move->epoch);
-    if (target->protocol >= PH_PROTOCOL_EXTRAS) {
-        const uint64_t extras[PH_MOVE_EXTRAS] = {
-            [PH_MOVE_OBEYS] = ph_rivals_claim(entry).obeys,
-            [PH_MOVE_BORN] = begins_anew(move) ? 0 : ph_rivals_claim(entry).born,
-            [PH_MOVE_HANDED_ON] = move->left || is_chosen_here(hub, move),
-            [PH_MOVE_LEFT] = move->left,
-            [PH_MOVE_PLACES] = move->places,
-            [PH_MOVE_WAITS] = move->waits,
-        };
-        ph_pack_extras(records, extras, PH_MOVE_EXTRAS);
-    }
-    return records;
-}
-
-/* With hot.handover=false the new instance starts without the state. */
-static size_t sent_bytes(const struct ph_hub *hub, const struct ph_transfer *move)
-{
-    return move->hot && !hub->options.hot_handover ? 0 : move->state.length;
-}
-
-/* Fields of a TAKE: state and its checksum. Of a PATCH: see ph_move_pack_patch. Then of both:
- * unread messages, whether no other instance is known (`sole`), and the message sequences. */
-static void pack_state(struct ph_hub *hub, struct ph_transfer *move, struct ph_block_hashes *hashes,
-                       struct ph_text *records)
-{
-    if (move->copy) {
-        ph_move_pack_patch(records, move, hashes);
-        ph_move_copy_drop(move);
-        move->patched = true;
-    } else {
-        size_t length = sent_bytes(hub, move);
-        ph_pack_bin(records, ph_text_str(&move->state), length);
-        ph_pack_uint(records, XXH3_64bits(ph_text_str(&move->state), length));
-    }
-    ph_mail_pack_unread(records, &move->unread);
-    ph_pack_bool(records, move->entry->sole);
-    ph_order_pack(hub, ph_entry_rare(move->entry)->mail, records);
-}
-
-/* Does a batch have fields for all that the request has to say? */
-static bool fits_batch(const struct ph_hub *hub, const struct ph_transfer *move,
-                       enum ph_move_verb verb)
-{
-    const struct ph_entry *entry = move->entry;
-    if (hub->cluster->members[move->member]->protocol < PH_PROTOCOL_BATCHES || move->left ||
-        move->places || move->waits || is_chosen_here(hub, move))
-        return false;
-    const struct ph_mail *mail = ph_entry_rare(entry)->mail;
-    bool has_mail = move->unread.first || (mail && mail->sequences);
-    return verb != PH_MOVE_TAKE ||
-           (!has_mail && !move->copy && move->state.length <= PH_MOVE_BATCH_STATE_MAX);
-}
-
-static void put_in_batch(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_verb verb,
-                         uint64_t after_ms)
-{
-    const struct ph_entry *entry = move->entry;
-    struct ph_claim claim = ph_rivals_claim(entry);
-    const struct ph_batched child = {
-        .numbers[PH_BATCHED_NUMBER] = move->number,
-        .numbers[PH_BATCHED_CLOCK] = entry->clock,
-        .numbers[PH_BATCHED_AUTHOR] = ph_entry_version(entry).author,
-        .numbers[PH_BATCHED_EPOCH] = move->epoch,
-        .numbers[PH_BATCHED_OBEYS] = claim.obeys,
-        .numbers[PH_BATCHED_BORN] = begins_anew(move) ? 0 : claim.born,
-        .numbers[PH_BATCHED_SOLE] = entry->sole,
-        .id = entry->id,
-        .id_length = entry->id_length,
-        .state = ph_text_str(&move->state),
-        .state_length = sent_bytes(hub, move),
-    };
-    move->asked_session = ph_member_session(hub->cluster->members[move->member]);
-    ph_move_batch_add(hub, move, verb, &child, after_ms);
-}
 
 /* Tells the target to stop its standby instance. */
 static void cancel_standby(struct ph_hub *hub, struct ph_transfer *move)
@@ -197,14 +90,7 @@ static void request(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_v
     bool takes = verb == PH_MOVE_TAKE;
     uint64_t after_ms = takes ? hub->options.migrate_timeout_ms : hub->options.hot_child_timeout_ms;
     move->deadline.fire = takes ? cancel_late : prepare_late;
-    if (fits_batch(hub, move, verb)) {
-        put_in_batch(hub, move, verb, after_ms);
-        return;
-    }
-    struct ph_text *records = ph_move_put(hub, move, move->copy ? PH_MOVE_PATCH : verb);
-    if (takes)
-        pack_state(hub, move, hashes, records);
-    ph_wheel_add(&hub->wheel, &move->deadline.timer, hub->now_ms + after_ms);
+    ph_move_request(hub, move, verb, hashes, after_ms);
 }
 
 /* ---- From the decision to the saved state ---------------------------------------------------- */
@@ -537,18 +423,18 @@ void ph_move_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *s
 {
     struct ph_cluster *cluster = hub->cluster;
     struct ph_transfer *move = ph_entry_move(ph_child_entry(child));
+    const char *why;
     if (ph_merge_saved(hub, child, state) || !move)
         return;
-    move->state = *state;
-    *state = PH_TEXT_INIT;
+    move->state.text = ph_text_take(state);
     if (move->unready) /* to call it back would gain nothing */
-        move->places = !move->state.length && !move->left;
+        move->places = !move->state.text.length && !move->left;
     move->version = ph_entry_version(ph_child_entry(child));
-    move->bytes = move->state.length;
+    move->bytes = move->state.text.length;
     ph_move_note_saved(hub, move);
-    move->bytes = sent_bytes(hub, move);
+    move->bytes = ph_move_sent_bytes(hub, move);
     ph_move_disarm(hub, move);
-    ph_move_reserve(hub, move, move->state.length);
+    ph_move_reserve(hub, move, move->state.text.length);
     move->phase = PH_MOVE_SENT;
     ph_mail_take_unread(hub, child, move->member, move->hot && hub->options.hot_confirm,
                         &move->unread);
@@ -559,6 +445,8 @@ void ph_move_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *s
         ph_move_bring_back(hub, move, "it was not saved in time");
     } else if (ph_move_is_lost(hub, move) || !ph_member_is_linked(cluster->members[move->member])) {
         ph_move_bring_back(hub, move, "the node is gone");
+    } else if ((why = ph_move_why_too_large(hub, move, hashes))) {
+        ph_move_bring_back(hub, move, why);
     } else {
         request(hub, move, PH_MOVE_TAKE, hashes);
         move->grace = ph_parting_prepare(hub, child);
@@ -619,8 +507,8 @@ void ph_move_bring_back(struct ph_hub *hub, struct ph_transfer *move, const char
     struct ph_child *child = ph_entry_child(entry);
     struct ph_super_call call = {.event = PH_SUPER_RETURN};
     failed(hub, move, why);
-    if (move->state.length)
-        ph_rivals_load(hub, entry, &move->state);
+    if (move->state.text.length)
+        ph_rivals_load(hub, entry, ph_lendable_own(&move->state));
     else
         entry->goes_on |= !move->idle;
     if (move->sent_session)
@@ -652,8 +540,7 @@ void ph_move_discard(struct ph_hub *hub, struct ph_transfer *move, const char *w
 static void surrender(struct ph_hub *hub, struct ph_transfer *move, const char *why)
 {
     struct ph_entry *entry = move->entry;
-    struct ph_text state = move->state;
-    move->state = PH_TEXT_INIT;
+    struct ph_text state = ph_text_take(ph_lendable_own(&move->state));
     ph_mail_give_back(hub, entry, ph_entry_child(entry), &move->unread);
     ph_move_finish(hub, move, PH_MOVE_FAILED, why);
     ph_merge_adopt(hub, entry, &state);

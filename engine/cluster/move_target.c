@@ -13,10 +13,11 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include <xxhash.h>
 
 #include "engine/base/base.h"
+#include "engine/base/checksum.h"
 #include "engine/base/extras.h"
+#include "engine/cluster/attachment.h"
 #include "engine/cluster/directory_ahead.h"
 #include "engine/cluster/fit.h"
 #include "engine/cluster/move_batch.h"
@@ -33,6 +34,7 @@ struct offer {
     struct ph_version version;
     const void *state; /* state of a TAKE */
     size_t state_length;
+    struct ph_text *attached; /* the same, if it came as an attachment */
     struct ph_patch patch;
     struct ph_piece piece;
     struct ph_routed_messages unread;
@@ -41,8 +43,11 @@ struct offer {
 
 /* ---- Reading --------------------------------------------------------------------------------- */
 
-static void read_state(struct ph_unpack *frame, struct offer *offer)
+static void read_state(struct ph_member *member, struct ph_unpack *frame, struct offer *offer)
 {
+    offer->attached = ph_attachment_read(member, frame);
+    if (offer->attached)
+        return; /* the links have verified its checksum */
     offer->state = ph_unpack_bin(frame, PH_STATE_BYTES_MAX, &offer->state_length);
     uint64_t checksum = ph_unpack_uint(frame, UINT64_MAX);
     if (!frame->broken && checksum != XXH3_64bits(offer->state, offer->state_length))
@@ -53,7 +58,7 @@ static void read_load(struct ph_hub *hub, struct ph_member *member, struct ph_un
                       struct offer *offer)
 {
     if (offer->about.verb == PH_MOVE_TAKE)
-        read_state(frame, offer);
+        read_state(member, frame, offer);
     else
         ph_move_read_patch(frame, &offer->patch);
     if (!frame->broken)
@@ -300,7 +305,9 @@ static void take_mail(struct ph_hub *hub, struct ph_entry *entry, struct offer *
 static int take_state(struct ph_transfer *move, const struct offer *offer, struct ph_text *state,
                       const char **why)
 {
-    if (offer->about.verb == PH_MOVE_TAKE)
+    if (offer->attached)
+        *state = ph_text_take(offer->attached);
+    else if (offer->about.verb == PH_MOVE_TAKE)
         ph_text_append(state, offer->state, offer->state_length);
     *why = "nothing stands by for it there";
     if (offer->about.verb == PH_MOVE_PATCH &&

@@ -200,7 +200,7 @@ static bool is_elsewhere(const struct ph_cluster *cluster, const struct ph_trans
 static void leave_behind(struct ph_hub *hub, struct ph_transfer *move)
 {
     static const char why[] = "others took it over";
-    ph_conflict_keep(hub, move->entry, &move->state, &(struct ph_figures){0}, why);
+    ph_conflict_keep(hub, move->entry, &move->state.text, &(struct ph_figures){0}, why);
     ph_move_discard(hub, move, why);
 }
 

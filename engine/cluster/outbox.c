@@ -30,10 +30,8 @@ static void flush_member(struct ph_hub *hub, struct ph_member *member)
     ph_cluster_flush_outcomes(hub, member);
     ph_move_batches_flush(hub, member);
     for (size_t i = 0; i < PH_COUNT_OF(batches); i++) {
-        if (!linked) {
-            ph_text_fini(&batches[i].batch->records);
-            batches[i].batch->count = 0;
-        }
+        if (!linked)
+            ph_batch_discard(batches[i].batch);
         ph_member_flush(hub, member, batches[i].type, batches[i].batch);
     }
     ph_sync_acknowledge(hub, member);
@@ -52,7 +50,7 @@ void ph_cluster_flush(struct ph_hub *hub)
 /* The receiver handles a frame in one step, so its size is limited. */
 static bool is_full(const struct ph_member *member)
 {
-    return ph_move_batches_are_full(member) ||
+    return ph_move_batches_are_full(member) || member->move_requests.attachment ||
            member->move_requests.records.length >= BATCH_BYTES ||
            member->mail.records.length >= BATCH_BYTES ||
            member->move_requests.count >= PH_JOB_SLICE ||

@@ -47,7 +47,7 @@ void ph_retention_drop(struct ph_hub *hub, struct ph_entry *entry)
     if (!ph_entry_more(entry)->retained)
         return;
     struct ph_text state = detach(hub, entry);
-    ph_text_fini(&state);
+    ph_text_discard(&state);
 }
 
 static uint64_t end_of(const struct ph_hub *hub, const struct ph_retained *retained)

@@ -18,6 +18,7 @@ void ph_frame_start(struct ph_hub *, struct ph_text *, enum ph_hub_frame, uint64
 void ph_member_send(struct ph_hub *, struct ph_member *, enum ph_link_class, struct ph_text *);
 /* Sends the records of a batch as one frame, and empties the batch. */
 void ph_member_flush(struct ph_hub *, struct ph_member *, enum ph_hub_frame, struct ph_batch *);
+void ph_batch_discard(struct ph_batch *); /* frees its memory, too */
 struct ph_member *ph_member_by_name(struct ph_cluster *, const char *name);
 struct ph_member *ph_member_by_hash(struct ph_cluster *, uint64_t name_hash);
 struct ph_member *ph_member_by_peer(struct ph_cluster *, uint64_t peer);

@@ -161,9 +161,9 @@ struct ph_cluster {
     uint64_t moves_out, moves_in; /* moves in progress */
     /* Children being saved; bytes sent or copied, but not acknowledged. */
     uint64_t moves_saving, moves_bytes;
-    uint64_t copies_bytes; /* bytes of copies received before their children */
-    /* Number of states saved so far; expected size of the next one. */
-    uint64_t moves_saved, state_bytes;
+    uint64_t copies_bytes;             /* bytes of copies received before their children */
+    uint64_t moves_saved, state_bytes; /* states saved so far; expected size of the next one */
+    uint64_t attached_from;            /* PH_ATTACHED_FROM_BYTES, but for tests */
     uint64_t done_count;               /* finished moves in the list */
     uint64_t *arrivals, arrival_count; /* a ring of hashes of the last moves to this node */
     struct ph_retention retention;

@@ -107,6 +107,7 @@ static void release_linked(struct ph_event *event)
 static void release_frame(struct ph_event *event)
 {
     ph_text_fini(&event->frame.bytes);
+    ph_text_fini(&event->frame.attachment);
 }
 
 static void release_answer(struct ph_event *event)

@@ -89,7 +89,7 @@ struct ph_event {
         } peer;
         struct {
             uint64_t peer;
-            struct ph_text bytes; /* owned */
+            struct ph_text bytes, attachment; /* owned */
         } frame;
         struct {
             struct ph_ids ids;          /* pin */

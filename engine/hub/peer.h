@@ -2,7 +2,7 @@
  * Peers: the other nodes that this one has links to, as its hubs see them.
  *
  * A *peer* is one session with one run of another node's process. Its number is never used again.
- * Frames of the class STREAM arrive exactly once, complete and in order, whatever their size.
+ * Frames of the class STREAM arrive exactly once, complete and in order, up to PH_FRAME_BYTES_MAX.
  * Frames of the class HEARTBEAT may be lost, and do not wait behind the others. A session ends when
  * the peer is gone, when its process was restarted, or by ph_links_port.reset. Frames on their way
  * are then lost, and a new session is a new peer.

@@ -58,12 +58,15 @@ struct ph_work_port {
     void (*measure)(void *context); /* the answer is one LOAD */
 };
 
+struct ph_loan;
+
 /* Other nodes of this hub: as struct ph_links_port, which gets the hub's name, too. Not used if the
  * node has no links. */
 struct ph_link_port {
     void (*send)(void *context, uint64_t peer, enum ph_link_class, struct ph_text *frame);
     uint64_t (*room)(void *context, uint64_t peer);
     void (*reset)(void *context, uint64_t peer);
+    void (*send_attached)(void *context, uint64_t peer, struct ph_text *frame, struct ph_loan *);
 };
 
 /* Calls to the journal; see journal_file.h. */

@@ -33,6 +33,15 @@ static void link_send(void *context, uint64_t peer, enum ph_link_class class, st
         send_held(host);
 }
 
+static void link_send_attached(void *context, uint64_t peer, struct ph_text *frame,
+                               struct ph_loan *attachment)
+{
+    struct ph_host *host = context;
+    const struct ph_links_port_binding *links = &host->node->links;
+    send_held(host);
+    links->port->send_attached(links->context, peer, host->hub.name, frame, attachment);
+}
+
 /* All that is held counts, as if it were for this peer. */
 static uint64_t link_room(void *context, uint64_t peer)
 {
@@ -54,4 +63,5 @@ const struct ph_link_port ph_host_link_port = {
     .send = link_send,
     .room = link_room,
     .reset = link_reset,
+    .send_attached = link_send_attached,
 };

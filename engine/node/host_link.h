@@ -3,7 +3,7 @@
  * frames of one run of the hub's actor are passed to the links together, in their order.
  *
  * They wait until the run ends, a few bytes maybe for one more, and no longer than until there are
- * PH_HELD_FRAMES of them, or PH_HELD_BYTES, or a heartbeat. Only for the host's actor.
+ * PH_HELD_FRAMES of them, PH_HELD_BYTES, a heartbeat or an attachment. Only for the host's actor.
  */
 #ifndef PH_ENGINE_NODE_HOST_LINK_H
 #define PH_ENGINE_NODE_HOST_LINK_H

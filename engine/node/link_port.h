@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "engine/base/text.h"
+#include "engine/base/loan.h"
 #include "engine/hub/peer.h"
 #include "engine/prochub.h"
 
@@ -31,6 +31,10 @@ struct ph_links_port {
      * woken once, and the frames share a packet. */
     void (*queue)(void *context, uint64_t peer, const char *hub, enum ph_link_class,
                   struct ph_text *frame);
+    /* As `send` of class STREAM, to a peer with PH_PROTOCOL_ATTACHMENTS. The lent bytes arrive with
+     * the frame as its attachment. The links return the loan, whatever happens. */
+    void (*send_attached)(void *context, uint64_t peer, const char *hub, struct ph_text *frame,
+                          struct ph_loan *);
 };
 
 struct ph_links_port_binding {
@@ -58,9 +62,9 @@ void ph_node_name_taken(struct ph_node *);
 /* Removes a peer whose session was reset by a hub, so that new hubs do not get it. Causes no
  * event. */
 void ph_node_peer_forget(struct ph_node *, uint64_t peer);
-/* Passes a frame to its hub, and moves `bytes`. Returns false, and leaves them, if that hub does
+/* Passes a frame to its hub, and moves both texts. Returns false, and leaves them, if that hub does
  * not run here. */
 bool ph_node_frame(struct ph_node *, uint64_t peer, const char *hub, size_t hub_length,
-                   struct ph_text *bytes);
+                   struct ph_text *bytes, struct ph_text *attachment);
 
 #endif

@@ -298,7 +298,7 @@ static bool has_name(const struct ph_host *host, const char *name, size_t length
 }
 
 bool ph_node_frame(struct ph_node *node, uint64_t peer, const char *hub, size_t hub_length,
-                   struct ph_text *bytes)
+                   struct ph_text *bytes, struct ph_text *attachment)
 {
     pthread_mutex_lock(&node->lock);
     struct ph_host *host = node->hubs;
@@ -308,6 +308,7 @@ bool ph_node_frame(struct ph_node *node, uint64_t peer, const char *hub, size_t 
         struct ph_event *event = ph_event_create(PH_EVENT_FRAME);
         event->frame.peer = peer;
         event->frame.bytes = ph_text_take(bytes);
+        event->frame.attachment = ph_text_take(attachment);
         ph_host_post_frame(host, event);
     }
     pthread_mutex_unlock(&node->lock);

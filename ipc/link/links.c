@@ -46,6 +46,7 @@ struct command {
     enum ph_link_class class;
     uint64_t peer;
     struct ph_text frame;
+    struct ph_loan *attachment;     /* NULL: none */
     char text[PH_ENDPOINT_MAX + 1]; /* name of the hub, or the endpoint to join */
 };
 
@@ -134,31 +135,57 @@ static struct known_peer *find_locked(struct ph_links *links, uint64_t peer)
     return NULL;
 }
 
-static void port_queue(void *context, uint64_t peer, const char *hub, enum ph_link_class class,
-                       struct ph_text *frame)
+static void free_command(struct command *command)
 {
-    struct ph_links *links = context;
-    pthread_mutex_lock(&links->lock);
-    struct known_peer *known = find_locked(links, peer);
-    if (known && class == PH_LINK_STREAM)
-        known->pending_bytes += frame->length;
-    pthread_mutex_unlock(&links->lock);
-    if (!known || strlen(hub) > PH_NAME_MAX) {
-        ph_text_fini(frame);
-        return;
-    }
+    ph_text_fini(&command->frame);
+    ph_loan_return(command->attachment);
+    ph_free(command);
+}
+
+static uint64_t stream_bytes(const struct command *command)
+{
+    uint64_t attached = command->attachment ? command->attachment->text.length : 0;
+    return command->class == PH_LINK_STREAM ? command->frame.length + attached : 0;
+}
+
+static void queue_send(struct ph_links *links, uint64_t peer, const char *hub,
+                       enum ph_link_class class, struct ph_text *frame, struct ph_loan *attachment)
+{
     struct command *command = new_command(COMMAND_SEND);
     command->class = class;
     command->peer = peer;
     command->frame = ph_text_take(frame);
+    command->attachment = attachment;
+    pthread_mutex_lock(&links->lock);
+    struct known_peer *known = strlen(hub) <= PH_NAME_MAX ? find_locked(links, peer) : NULL;
+    if (known)
+        known->pending_bytes += stream_bytes(command);
+    pthread_mutex_unlock(&links->lock);
+    if (!known) {
+        free_command(command);
+        return;
+    }
     memcpy(command->text, hub, strlen(hub));
     ph_queue_push(&links->commands, &command->link);
+}
+
+static void port_queue(void *context, uint64_t peer, const char *hub, enum ph_link_class class,
+                       struct ph_text *frame)
+{
+    queue_send(context, peer, hub, class, frame, NULL);
 }
 
 static void port_send(void *context, uint64_t peer, const char *hub, enum ph_link_class class,
                       struct ph_text *frame)
 {
-    port_queue(context, peer, hub, class, frame);
+    queue_send(context, peer, hub, class, frame, NULL);
+    wake(context);
+}
+
+static void port_send_attached(void *context, uint64_t peer, const char *hub, struct ph_text *frame,
+                               struct ph_loan *attachment)
+{
+    queue_send(context, peer, hub, PH_LINK_STREAM, frame, attachment);
     wake(context);
 }
 
@@ -185,6 +212,7 @@ static const struct ph_links_port links_port = {
     .room = port_room,
     .reset = port_reset,
     .queue = port_queue,
+    .send_attached = port_send_attached,
 };
 
 /* ---- Keys, on the links' thread ---------------------------------------------------------------
@@ -273,11 +301,11 @@ static void mesh_peer_down(void *context, uint64_t peer, enum ph_peer_end why)
 }
 
 static void mesh_frame(void *context, uint64_t peer, const char *hub, size_t hub_length,
-                       struct ph_text *frame)
+                       struct ph_text *frame, struct ph_text *attachment)
 {
     struct ph_links *links = context;
     if (hub_length) {
-        ph_node_frame(links->node, peer, hub, hub_length, frame);
+        ph_node_frame(links->node, peer, hub, hub_length, frame, attachment);
         return;
     }
     const char *bytes = ph_text_str(frame);
@@ -345,9 +373,14 @@ static const struct ph_mesh_port mesh_port = {
 
 static void do_send(struct ph_links *links, struct command *command, uint64_t now_ms)
 {
-    uint64_t bytes = command->class == PH_LINK_STREAM ? command->frame.length : 0;
-    ph_mesh_send(links->mesh, command->peer, command->text, command->class, &command->frame,
-                 now_ms);
+    uint64_t bytes = stream_bytes(command);
+    if (command->attachment)
+        ph_mesh_send_attached(links->mesh, command->peer, command->text, &command->frame,
+                              command->attachment, now_ms);
+    else
+        ph_mesh_send(links->mesh, command->peer, command->text, command->class, &command->frame,
+                     now_ms);
+    command->attachment = NULL;
     pthread_mutex_lock(&links->lock);
     struct known_peer *known = find_locked(links, command->peer);
     if (known) {
@@ -382,8 +415,7 @@ static void do_command(struct ph_links *links, struct command *command, uint64_t
         links->quit = true;
         break;
     }
-    ph_text_fini(&command->frame);
-    ph_free(command);
+    free_command(command);
 }
 
 /* Handles queued commands. Returns how long the transport may wait; -1: for ever. */

@@ -43,7 +43,7 @@ static void fill_setup(struct ph_mesh_setup *setup)
     set_default(&setup->window_bytes, 4 << 20);
     set_default(&setup->queue_bytes_max, 256 << 20);
     set_default(&setup->chunk_bytes, 64 << 10);
-    set_default(&setup->message_bytes_max, 256 << 20);
+    set_default(&setup->message_bytes_max, PH_FRAME_BYTES_MAX);
     if (setup->chunk_bytes < 1024)
         setup->chunk_bytes = 1024;
     if (setup->window_bytes > UINT32_MAX)
@@ -117,6 +117,18 @@ void ph_mesh_send(struct ph_mesh *mesh, uint64_t peer, const char *hub, enum ph_
         else
             ph_mesh_stream_queue(mesh, link, hub, 0, frame);
     }
+    ph_text_fini(frame);
+}
+
+void ph_mesh_send_attached(struct ph_mesh *mesh, uint64_t peer, const char *hub,
+                           struct ph_text *frame, struct ph_loan *attachment, uint64_t now_ms)
+{
+    mesh->now_ms = now_ms;
+    struct ph_mesh_link *link = ph_mesh_link_by_number(mesh, peer);
+    if (link && !link->broken && !link->parted)
+        ph_mesh_stream_queue_attached(mesh, link, hub, frame, attachment);
+    else
+        ph_loan_return(attachment);
     ph_text_fini(frame);
 }
 
@@ -195,12 +207,12 @@ static void take_heartbeat(struct ph_mesh *mesh, struct ph_mesh_link *link,
         ph_mesh_refuse(mesh, PH_MESH_MALFORMED);
         return;
     }
-    struct ph_text bytes = PH_TEXT_INIT;
+    struct ph_text bytes = PH_TEXT_INIT, attachment = PH_TEXT_INIT;
     ph_text_append(&bytes, heartbeat.bytes, heartbeat.length);
     link->stats.messages_in++;
     mesh->totals.messages_in++;
     mesh->setup.port->frame(mesh->setup.context, link->peer.number, heartbeat.hub,
-                            heartbeat.hub_length, &bytes);
+                            heartbeat.hub_length, &bytes, &attachment);
     ph_text_fini(&bytes);
 }
 

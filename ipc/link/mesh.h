@@ -13,8 +13,9 @@
  *
  * Limits: PH_MESH_PEERS_MAX nodes, PH_MESH_UNVERIFIED_MAX of them unverified. For each peer:
  * PH_MESH_LOOSE_BYTES a second of hellos and heartbeats, which no window holds back,
- * `queue_bytes_max` queued, `window_bytes` and PH_MESH_FRAMES_MAX frames in flight, and one
- * incomplete message of at most `message_bytes_max`, which takes memory only as its bytes arrive.
+ * `queue_bytes_max` queued without attachments, `window_bytes` and PH_MESH_FRAMES_MAX frames in
+ * flight, and one incomplete message and its attachment. Each of these has at most
+ * `message_bytes_max`, and takes memory only as its bytes arrive.
  *
  * Only for one thread at a time. The port may call ph_mesh_send and ph_mesh_room, and nothing else.
  * Text and bytes that it is given are borrowed until it returns.
@@ -47,10 +48,10 @@ struct ph_mesh_port {
     void (*transmit)(void *context, uint32_t channel, const void *bytes, size_t length);
     void (*peer_up)(void *context, const struct ph_peer *);
     void (*peer_down)(void *context, uint64_t peer, enum ph_peer_end);
-    /* `hub` is "" if the frame is for the node itself. It may take `bytes`, so that a large state
-     * is not copied once more. */
+    /* `hub` is "" if the frame is for the node itself. It may take both texts, so that they are
+     * not copied once more. Most frames have an empty attachment. */
     void (*frame)(void *context, uint64_t peer, const char *hub, size_t hub_length,
-                  struct ph_text *bytes);
+                  struct ph_text *bytes, struct ph_text *attachment);
     /* Two live nodes have the same name. `refused`: the node at `endpoint` has the name of this
      * one, which was refused; repeated with each attempt to connect. Otherwise this node has
      * refused the one at `endpoint`. */
@@ -118,10 +119,12 @@ void ph_mesh_explain(struct ph_mesh *, uint32_t channel, const char *text);
  * instead of at the next retry. */
 void ph_mesh_connected(struct ph_mesh *, uint32_t channel, uint64_t now_ms);
 
-/* The same as send, room and reset of ph_links_port. A heartbeat is sent at once, a stream message
- * with the next tick, which is then due. A heartbeat that is too long for one frame is dropped. */
+/* The same as the functions of ph_links_port. A heartbeat is sent at once, a stream message with
+ * the next tick, which is then due. A heartbeat that is too long for one frame is dropped. */
 void ph_mesh_send(struct ph_mesh *, uint64_t peer, const char *hub, enum ph_link_class,
                   struct ph_text *frame, uint64_t now_ms);
+void ph_mesh_send_attached(struct ph_mesh *, uint64_t peer, const char *hub, struct ph_text *frame,
+                           struct ph_loan *, uint64_t now_ms);
 uint64_t ph_mesh_room(const struct ph_mesh *, uint64_t peer);
 void ph_mesh_reset(struct ph_mesh *, uint64_t peer, uint64_t now_ms);
 

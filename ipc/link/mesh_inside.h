@@ -17,6 +17,7 @@
 
 #include "engine/base/prng.h"
 #include "ipc/link/mesh.h"
+#include "ipc/link/mesh_stream.h"
 #include "ipc/link/wire.h"
 
 enum {
@@ -33,53 +34,6 @@ enum {
     PH_MESH_DELAY_MS = 100,  /* a round trip with more than twice this delay shrinks the window */
     PH_MESH_ACK_FRAMES = 64, /* received frames that are acknowledged without delay */
     PH_MESH_SPARES_MAX = 32,
-};
-
-/* An encoded frame that is not acknowledged yet. It begins with room for its header. */
-struct ph_mesh_sent {
-    struct ph_mesh_sent *next;
-    uint64_t sequence, sent_ms;
-    /* `on_wire`: counts as in flight. `again`: sent more than once, so it cannot tell the
-     * round-trip time. */
-    bool on_wire, again;
-    struct ph_text frame;
-};
-
-struct ph_mesh_message {
-    struct ph_mesh_message *next;
-    struct ph_text bytes;
-    size_t at; /* bytes that are in frames already */
-    unsigned flags;
-    size_t hub_length;
-    char hub[PH_NAME_MAX + 1];
-};
-
-/* The sending and the receiving side of a session. mesh_stream.c explains them. */
-struct ph_mesh_out {
-    struct ph_mesh_message *queue, **queue_end;
-    struct ph_mesh_sent *sent, **sent_end; /* not acknowledged, in order of their sequences */
-    struct ph_mesh_sent *cursor;           /* next frame to send again; NULL: none */
-    uint64_t sequence, acked;              /* last one used; last one acknowledged */
-    uint64_t queued_bytes, wire_bytes, frames;
-    /* Bytes that may be in flight: by the congestion control, and by the peer's own limit. */
-    uint64_t window, credit;
-    /* rto_at UINT64_MAX: the timer is off */
-    uint64_t rtt_ms, rtt_min_ms, deviation_ms, rto_ms, rto_at;
-    /* The window does not shrink again before this sequence is acknowledged. */
-    uint64_t shrink_after;
-    unsigned gaps;
-    uint64_t gaps_from_ms; /* time from which gaps are counted */
-};
-
-struct ph_mesh_in {
-    uint64_t sequence;                              /* last one that has arrived in order */
-    uint64_t unacked_bytes, unacked_frames, ack_at; /* ack_at UINT64_MAX: all is acknowledged */
-    bool gap, open;                                 /* open: `message` is incomplete */
-    struct ph_text message;
-    uint64_t total;
-    unsigned flags;
-    size_t hub_length;
-    char hub[PH_NAME_MAX + 1];
 };
 
 enum ph_mesh_state { PH_MESH_CALLING, PH_MESH_UP, PH_MESH_ALIAS, PH_MESH_REFUSING };
@@ -187,14 +141,5 @@ void ph_mesh_transmit(struct ph_mesh *, struct ph_mesh_link *, struct ph_wire_he
 bool ph_mesh_close(struct ph_mesh *, struct ph_mesh_link *);
 /* The same, and reports the peer as down if the session was open. */
 void ph_mesh_down(struct ph_mesh *, struct ph_mesh_link *, enum ph_peer_end);
-
-/* ---- mesh_stream.c */
-void ph_mesh_stream_queue(struct ph_mesh *, struct ph_mesh_link *, const char *hub, unsigned flags,
-                          struct ph_text *bytes);
-void ph_mesh_stream_tick(struct ph_mesh *, struct ph_mesh_link *);
-uint64_t ph_mesh_stream_deadline(const struct ph_mesh *, const struct ph_mesh_link *);
-void ph_mesh_take_ack(struct ph_mesh *, struct ph_mesh_link *, const struct ph_wire_header *);
-void ph_mesh_take_stream(struct ph_mesh *, struct ph_mesh_link *, const struct ph_wire_header *,
-                         const void *body);
 
 #endif

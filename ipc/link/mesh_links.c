@@ -27,6 +27,7 @@ static void init_streams(struct ph_mesh *mesh, struct ph_mesh_link *link)
 void ph_mesh_message_destroy(struct ph_mesh_message *message)
 {
     ph_text_fini(&message->bytes);
+    ph_loan_return(message->loan);
     ph_free(message);
 }
 
@@ -73,6 +74,7 @@ static void fini_streams(struct ph_mesh *mesh, struct ph_mesh_link *link)
         ph_mesh_sent_destroy(mesh, sent);
     }
     ph_text_fini(&link->in.message);
+    ph_text_fini(&link->in.attachment);
 }
 
 /* ---- The table ------------------------------------------------------------------------------ */

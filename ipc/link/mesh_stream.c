@@ -33,28 +33,62 @@ static uint64_t window_min(const struct ph_mesh *mesh)
 
 /* ---- Out ------------------------------------------------------------------------------------ */
 
+static const struct ph_text *bytes_of(const struct ph_mesh_message *message)
+{
+    return message->loan ? &message->loan->text : &message->bytes;
+}
+
+static bool may_queue(struct ph_mesh *mesh, const char *hub, size_t length)
+{
+    if (length <= mesh->setup.message_bytes_max && strlen(hub) <= PH_NAME_MAX)
+        return true;
+    ph_mesh_refuse(mesh, PH_MESH_LIMIT);
+    return false;
+}
+
+static void append_message(struct ph_mesh_out *out, struct ph_mesh_message *message,
+                           const char *hub)
+{
+    message->hub_length = strlen(hub);
+    memcpy(message->hub, hub, message->hub_length);
+    *out->queue_end = message;
+    out->queue_end = &message->next;
+    out->queued_bytes += bytes_of(message)->length + sizeof *message;
+}
+
 void ph_mesh_stream_queue(struct ph_mesh *mesh, struct ph_mesh_link *link, const char *hub,
                           unsigned flags, struct ph_text *bytes)
 {
-    if (bytes->length > mesh->setup.message_bytes_max || strlen(hub) > PH_NAME_MAX) {
-        ph_mesh_refuse(mesh, PH_MESH_LIMIT);
+    if (!may_queue(mesh, hub, bytes->length)) {
         ph_text_fini(bytes);
         return;
     }
     struct ph_mesh_message *message = ph_alloc(sizeof *message);
     message->bytes = ph_text_take(bytes);
     message->flags = flags;
-    message->hub_length = strlen(hub);
-    memcpy(message->hub, hub, message->hub_length);
-    *link->out.queue_end = message;
-    link->out.queue_end = &message->next;
-    link->out.queued_bytes += message->bytes.length + sizeof *message;
+    append_message(&link->out, message, hub);
     link->stats.messages_out++;
     mesh->totals.messages_out++;
-    if (link->out.queued_bytes > mesh->setup.queue_bytes_max) {
+    /* The limit is one on memory, and lent bytes take none here. */
+    if (link->out.queued_bytes - link->out.lent_bytes > mesh->setup.queue_bytes_max) {
         ph_mesh_refuse(mesh, PH_MESH_LIMIT);
         link->broken = true;
     }
+}
+
+void ph_mesh_stream_queue_attached(struct ph_mesh *mesh, struct ph_mesh_link *link, const char *hub,
+                                   struct ph_text *bytes, struct ph_loan *attachment)
+{
+    if (!may_queue(mesh, hub, most(bytes->length, attachment->text.length))) {
+        ph_loan_return(attachment);
+        return;
+    }
+    struct ph_mesh_message *message = ph_alloc(sizeof *message);
+    message->loan = attachment;
+    message->flags = PH_WIRE_ATTACHMENT;
+    append_message(&link->out, message, hub);
+    link->out.lent_bytes += attachment->text.length;
+    ph_mesh_stream_queue(mesh, link, hub, 0, bytes);
 }
 
 static void transmit_sent(struct ph_mesh *mesh, struct ph_mesh_link *link,
@@ -75,7 +109,8 @@ static bool append_piece(const struct ph_mesh *mesh, struct ph_mesh_out *out, st
 {
     struct ph_mesh_message *message = out->queue;
     size_t taken = frame->length - PH_WIRE_HEADER + PH_WIRE_RECORD_OVERHEAD;
-    size_t left = message->bytes.length - message->at;
+    const struct ph_text *bytes = bytes_of(message);
+    size_t left = bytes->length - message->at;
     if (taken >= mesh->setup.chunk_bytes)
         return false;
     size_t room = mesh->setup.chunk_bytes - taken;
@@ -85,10 +120,15 @@ static bool append_piece(const struct ph_mesh *mesh, struct ph_mesh_out *out, st
                  (length == left ? PH_WIRE_LAST : 0),
         .hub = message->hub,
         .hub_length = message->hub_length,
-        .total = message->bytes.length,
-        .bytes = message->bytes.data ? message->bytes.data + message->at : "",
+        .total = bytes->length,
+        .bytes = ph_text_str(bytes) + message->at,
         .length = length,
     };
+    if (message->loan) {
+        message->checksum = ph_wire_add_piece(message->checksum, record.bytes, length);
+        record.checksum = message->checksum;
+        out->lent_bytes -= length;
+    }
     ph_wire_put_record(frame, &record);
     message->at += length;
     out->queued_bytes -= length;
@@ -246,27 +286,55 @@ static void end_message(struct ph_mesh *mesh, struct ph_mesh_link *link)
     struct ph_mesh_in *in = &link->in;
     struct ph_text message = ph_text_take(&in->message);
     in->open = false;
+    if (in->flags & PH_WIRE_ATTACHMENT) {
+        in->attachment = message;
+        return;
+    }
+    struct ph_text attachment = ph_text_take(&in->attachment);
     if (in->flags & PH_WIRE_NODES) {
         mesh->on_nodes(mesh, link, ph_text_str(&message), message.length);
     } else {
         link->stats.messages_in++;
         mesh->totals.messages_in++;
         mesh->setup.port->frame(mesh->setup.context, link->peer.number, in->hub, in->hub_length,
-                                &message);
+                                &message, &attachment);
     }
     ph_text_fini(&message);
+    ph_text_fini(&attachment);
+}
+
+/* The flags that all pieces of a message have. */
+static unsigned kind_of(const struct ph_wire_record *record)
+{
+    return record->flags & (PH_WIRE_NODES | PH_WIRE_ATTACHMENT);
 }
 
 static bool begin_message(struct ph_mesh_in *in, const struct ph_wire_record *record)
 {
-    if (in->open)
+    if (in->open || (in->attachment.data && kind_of(record)))
         return false;
     in->open = true;
     in->total = record->total;
-    in->flags = record->flags & PH_WIRE_NODES;
+    in->checksum = 0;
+    in->flags = kind_of(record);
     in->hub_length = record->hub_length;
     memcpy(in->hub, record->hub, record->hub_length);
     return true;
+}
+
+/* Memory that grows is copied, so it does in few large steps. But the length that a peer claims is
+ * believed only as far as GROWTH times of what has arrived. */
+static void append_bytes(struct ph_mesh_in *in, const struct ph_wire_record *record)
+{
+    enum { GROWTH = 16 };
+    struct ph_text *message = &in->message;
+    size_t at = message->length, room = (size_t)in->total;
+    while (room / GROWTH > at + record->length)
+        room /= GROWTH;
+    ph_text_reserve(message, room - at);
+    ph_text_append_bulk(message, record->bytes, record->length);
+    if (in->flags & PH_WIRE_ATTACHMENT)
+        in->checksum = ph_wire_add_piece(in->checksum, message->data + at, record->length);
 }
 
 /* Handles one record. False: it is invalid. */
@@ -279,13 +347,13 @@ static bool take_record(struct ph_mesh *mesh, struct ph_mesh_link *link,
         return false;
     if (first && !begin_message(in, record))
         return false;
-    if (!in->open || (record->flags & PH_WIRE_NODES) != in->flags ||
+    if (!in->open || kind_of(record) != in->flags ||
         record->length > in->total - in->message.length)
         return false;
-    ph_text_append(&in->message, record->bytes, record->length);
+    append_bytes(in, record);
     if (!last)
         return true;
-    if (in->message.length != in->total)
+    if (in->message.length != in->total || in->checksum != record->checksum)
         return false;
     end_message(mesh, link);
     return true;

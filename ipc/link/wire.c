@@ -3,8 +3,7 @@
 
 #include <string.h>
 
-#include <xxhash.h>
-
+#include "engine/base/checksum.h"
 #include "engine/node/node.h"
 
 enum { HELLO_FIELDS = 10, REFUSE_FIELDS = 4, FIELDS_MAX = 32 };
@@ -185,6 +184,16 @@ int ph_wire_read_refuse(const void *body, size_t length, struct ph_wire_refuse *
 /* ---- Streams and heartbeats
  * ---------------------------------------------------------------------- */
 
+uint64_t ph_wire_add_piece(uint64_t checksum, const void *bytes, size_t length)
+{
+    return XXH3_64bits_withSeed(bytes, length, checksum);
+}
+
+static bool ends_attachment(const struct ph_wire_record *record)
+{
+    return (record->flags & PH_WIRE_ATTACHMENT) && (record->flags & PH_WIRE_LAST);
+}
+
 void ph_wire_put_record(struct ph_text *out, const struct ph_wire_record *record)
 {
     ph_pack_uint(out, record->flags);
@@ -193,6 +202,8 @@ void ph_wire_put_record(struct ph_text *out, const struct ph_wire_record *record
         ph_pack_uint(out, record->total);
     }
     ph_pack_bin(out, record->bytes, record->length);
+    if (ends_attachment(record))
+        ph_pack_uint(out, record->checksum);
 }
 
 bool ph_wire_next_record(struct ph_unpack *in, struct ph_wire_record *record)
@@ -208,6 +219,8 @@ bool ph_wire_next_record(struct ph_unpack *in, struct ph_wire_record *record)
         record->total = ph_unpack_uint(in, UINT64_MAX);
     }
     record->bytes = ph_unpack_bin(in, SIZE_MAX, &record->length);
+    if (ends_attachment(record))
+        record->checksum = ph_unpack_uint(in, UINT64_MAX);
     return !in->broken;
 }
 

@@ -104,8 +104,9 @@ PH_MUST_CHECK int ph_wire_read_refuse(const void *body, size_t length, struct ph
 enum {
     PH_WIRE_FIRST = 1, /* first piece: hub and total length follow */
     PH_WIRE_LAST = 2,
-    PH_WIRE_NODES = 4, /* message of the mesh: the nodes that the sender knows */
-    PH_WIRE_RECORD_FLAGS = 7,
+    PH_WIRE_NODES = 4,      /* message of the mesh: the nodes that the sender knows */
+    PH_WIRE_ATTACHMENT = 8, /* belongs to the next message; its last piece has a checksum */
+    PH_WIRE_RECORD_FLAGS = 15,
     PH_WIRE_RECORD_OVERHEAD = 96, /* most bytes that a record needs in addition to its piece */
 };
 
@@ -116,7 +117,11 @@ struct ph_wire_record {
     uint64_t total; /* only in the first piece: length of the whole message */
     const void *bytes;
     size_t length;
+    uint64_t checksum; /* only in the last piece of an attachment */
 };
+
+/* The checksum of an attachment up to this piece, from that of the pieces before; at first 0. */
+uint64_t ph_wire_add_piece(uint64_t checksum, const void *bytes, size_t length);
 
 void ph_wire_put_record(struct ph_text *, const struct ph_wire_record *);
 /* Reads the next record. False: there is none, or it is malformed, which sets `broken` in the

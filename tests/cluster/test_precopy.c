@@ -13,6 +13,7 @@
 
 #include "engine/base/base.h"
 #include "engine/base/error.h"
+#include "engine/base/extras.h"
 #include "engine/base/op.h"
 #include "engine/cluster/move_copy.h"
 
@@ -55,13 +56,14 @@ static void end(struct fake_cluster *c, const char *id, unsigned node, uint64_t 
     fc_destroy(c);
 }
 
-/* The buffer in which a cold move has sent its state is not kept. */
+/* The buffer in which a cold move has sent its state to an older node is not kept. */
 static void whole_state_leaves_no_large_buffer(void **state)
 {
     (void)state;
     char id[16];
     struct fake_cluster *c = begin("", id);
     c->ballast = PH_BATCH_KEPT_BYTES;
+    ph_member_by_name(half(c, 0), "n2")->protocol = PH_PROTOCOL_ATTACHMENTS - 1;
     assert_int_equal(fc_wait(c, fc_pin_mode(c, 0, id, "n2", PH_MOVE_COLD), 1000), 0);
     assert_true(c->sent_bytes[PH_FRAME_MOVE_REQUESTS] > PH_BATCH_KEPT_BYTES);
     const struct ph_member *target = ph_member_by_name(half(c, 0), "n2");

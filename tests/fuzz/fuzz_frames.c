@@ -67,7 +67,7 @@ static void fuzz_down(void *context, uint64_t peer, enum ph_peer_end why)
 }
 
 static void fuzz_frame(void *context, uint64_t peer, const char *hub, size_t hub_length,
-                       struct ph_text *bytes)
+                       struct ph_text *bytes, struct ph_text *attachment)
 {
     (void)context;
     unsigned sum = 0; /* every byte is there */
@@ -75,6 +75,8 @@ static void fuzz_frame(void *context, uint64_t peer, const char *hub, size_t hub
         sum += (unsigned char)hub[i];
     for (size_t i = 0; i < bytes->length; i++)
         sum += (unsigned char)bytes->data[i];
+    for (size_t i = 0; i < attachment->length; i++)
+        sum += (unsigned char)attachment->data[i];
     ph_assert(peer && sum < UINT32_MAX);
 }
 

@@ -76,8 +76,9 @@ static void on_down(void *context, uint64_t peer, enum ph_peer_end why)
 }
 
 static void on_frame(void *context, uint64_t peer, const char *hub, size_t hub_length,
-                     struct ph_text *bytes)
+                     struct ph_text *bytes, struct ph_text *attachment)
 {
+    (void)attachment;
     (void)context;
     (void)peer;
     (void)hub;

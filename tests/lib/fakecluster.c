@@ -104,6 +104,7 @@ static bool sync_disk(struct fake_cluster *cluster, unsigned index)
 static void drop_frame(struct fc_frame *frame)
 {
     ph_text_fini(&frame->text);
+    ph_text_fini(&frame->attachment);
     ph_free(frame);
 }
 
@@ -135,7 +136,7 @@ static struct fc_pipe *pipe_to(struct fc_node *node, uint64_t peer)
 }
 
 static void put_frame(struct fake_cluster *cluster, struct fc_pipe *pipe, enum ph_link_class class,
-                      struct ph_text *text)
+                      struct ph_text *text, const struct ph_loan *attachment)
 {
     struct fc_frame *frame = ph_alloc(sizeof *frame), **before = pipe->last;
     bool overtakes = class == PH_LINK_HEARTBEAT && pipe->stream_ms;
@@ -145,6 +146,8 @@ static void put_frame(struct fake_cluster *cluster, struct fc_pipe *pipe, enum p
     frame->class = class;
     frame->text = *text;
     *text = (struct ph_text)PH_TEXT_INIT;
+    if (attachment)
+        ph_text_append(&frame->attachment, attachment->text.data, attachment->text.length);
     if (overtakes)
         for (before = &pipe->first; *before && (*before)->due_ms <= frame->due_ms;)
             before = &(*before)->next;
@@ -154,13 +157,14 @@ static void put_frame(struct fake_cluster *cluster, struct fc_pipe *pipe, enum p
         pipe->last = &frame->next;
 }
 
-static void port_send(void *context, uint64_t peer, enum ph_link_class class, struct ph_text *text)
+static void send_frame(struct fc_node *node, uint64_t peer, enum ph_link_class class,
+                       struct ph_text *text, const struct ph_loan *attachment)
 {
-    struct fc_node *node = context;
     struct fake_cluster *cluster = node->cluster;
     struct fc_pipe *pipe = pipe_to(node, peer);
     unsigned char type = (unsigned char)text->data[0];
     assert_in_range(type, 0, PH_FRAMES - 1);
+    ph_assert(text->length <= PH_FRAME_BYTES_MAX);
     cluster->sent[type]++;
     cluster->sent_bytes[type] += text->length;
     bool lost = !pipe || (pipe->cut && class == PH_LINK_HEARTBEAT);
@@ -171,8 +175,22 @@ static void port_send(void *context, uint64_t peer, enum ph_link_class class, st
         ph_text_append(&cluster->lost, text->data, text->length);
     }
     if (!lost)
-        put_frame(cluster, pipe, class, text);
+        put_frame(cluster, pipe, class, text, attachment);
     ph_text_fini(text);
+}
+
+static void port_send(void *context, uint64_t peer, enum ph_link_class class, struct ph_text *text)
+{
+    send_frame(context, peer, class, text, NULL);
+}
+
+static void port_send_attached(void *context, uint64_t peer, struct ph_text *text,
+                               struct ph_loan *attachment)
+{
+    struct fc_node *node = context;
+    node->cluster->attached_bytes += attachment->text.length;
+    send_frame(node, peer, PH_LINK_STREAM, text, attachment);
+    ph_loan_return(attachment);
 }
 
 static uint64_t port_room(void *context, uint64_t peer)
@@ -196,6 +214,7 @@ static const struct ph_link_port link_port = {
     .send = port_send,
     .room = port_room,
     .reset = port_reset,
+    .send_attached = port_send_attached,
 };
 
 static void tell_down(struct fake_cluster *cluster, unsigned node, unsigned of,
@@ -270,7 +289,7 @@ void fc_heal(struct fake_cluster *cluster)
 
 void fc_inject(struct fake_cluster *cluster, unsigned from, unsigned to, struct ph_text *frame)
 {
-    put_frame(cluster, &cluster->pipes[from][to], PH_LINK_STREAM, frame);
+    put_frame(cluster, &cluster->pipes[from][to], PH_LINK_STREAM, frame, NULL);
 }
 
 /* ---- Life ---------------------------------------------------------------------------------- */
@@ -426,8 +445,8 @@ static void deliver(struct fake_cluster *cluster, unsigned from, unsigned to,
     if (cluster->nodes[to] && back->peer && back->session == frame->session) {
         struct ph_event *event = ph_event_create(PH_EVENT_FRAME);
         event->frame.peer = back->peer;
-        event->frame.bytes = frame->text;
-        frame->text = (struct ph_text)PH_TEXT_INIT;
+        event->frame.bytes = ph_text_take(&frame->text);
+        event->frame.attachment = ph_text_take(&frame->attachment);
         fc_post_event(&cluster->nodes[to]->fake.hub, event);
     }
     drop_frame(frame);

@@ -69,7 +69,7 @@ struct fc_frame {
     struct fc_frame *next;
     uint64_t session, due_ms;
     enum ph_link_class class;
-    struct ph_text text;
+    struct ph_text text, attachment;
 };
 
 /* From one node to another. */
@@ -100,8 +100,8 @@ struct fake_cluster {
     unsigned drop[PH_FRAMES];          /* how many frames of a type are still to be lost, … */
     struct ph_text lost;               /* … and the last one of them */
     uint64_t sent[PH_FRAMES];          /* frames of each type, … */
-    uint64_t sent_bytes[PH_FRAMES];    /* … and their bytes */
-    size_t ballast;                    /* of each state: see ballast.h; 0: none */
+    uint64_t sent_bytes[PH_FRAMES], attached_bytes; /* … and their bytes */
+    size_t ballast;                                 /* of each state: see ballast.h; 0: none */
 };
 
 /* Nodes that are not linked yet. */

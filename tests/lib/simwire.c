@@ -163,11 +163,13 @@ static void sim_peer_down(void *context, uint64_t peer, enum ph_peer_end why)
 }
 
 static void sim_frame(void *context, uint64_t peer, const char *hub, size_t hub_length,
-                      struct ph_text *bytes)
+                      struct ph_text *bytes, struct ph_text *attachment)
 {
     struct sim_node *node = context;
     const struct sim_peer *told = sim_told(node->net, node->index, peer);
     assert_true(told && !told->down);
+    ph_text_fini(&node->attachment);
+    node->attachment = ph_text_take(attachment);
     if (node->net->frame)
         node->net->frame(node->net->arg, node, peer, hub, hub_length, ph_text_str(bytes),
                          bytes->length);
@@ -260,6 +262,7 @@ void sim_kill(struct sim_net *net, unsigned index)
     struct sim_node *node = &net->nodes[index];
     ph_mesh_destroy(node->mesh);
     node->mesh = NULL;
+    ph_text_fini(&node->attachment);
     for (unsigned i = 0; i < SIM_CHANNELS_MAX; i++)
         assert_false(node->endpoints[i][0]);
 }

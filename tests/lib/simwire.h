@@ -33,7 +33,8 @@ struct sim_node {
     struct sim_peer peers[SIM_PEERS_MAX];  /* in the order in which they came up */
     unsigned peer_count, clashes;
     char clash_name[65], trouble[200];
-    uint64_t down_ms; /* when a peer went down last */
+    uint64_t down_ms;          /* when a peer went down last */
+    struct ph_text attachment; /* of the last frame that came */
 };
 
 struct sim_net {

@@ -333,7 +333,7 @@ static void port_peer_down(void *context, uint64_t peer, enum ph_peer_end why)
 }
 
 static void port_frame(void *context, uint64_t peer, const char *hub, size_t hub_length,
-                       struct ph_text *bytes)
+                       struct ph_text *bytes, struct ph_text *attachment)
 {
     struct sim_node *node = context;
     (void)hub;
@@ -342,6 +342,7 @@ static void port_frame(void *context, uint64_t peer, const char *hub, size_t hub
     struct ph_event *event = ph_event_create(PH_EVENT_FRAME);
     event->frame.peer = peer;
     event->frame.bytes = ph_text_take(bytes);
+    event->frame.attachment = ph_text_take(attachment);
     sim_post(node->hub, event);
 }
 
@@ -390,6 +391,13 @@ static void link_send(void *context, uint64_t peer, enum ph_link_class class, st
     ph_mesh_send(hub->node->mesh, peer, "hub", class, frame, sim_local_ms(hub->node));
 }
 
+static void link_send_attached(void *context, uint64_t peer, struct ph_text *frame,
+                               struct ph_loan *attachment)
+{
+    struct sim_hub *hub = context;
+    ph_mesh_send_attached(hub->node->mesh, peer, "hub", frame, attachment, sim_local_ms(hub->node));
+}
+
 /* Hubs hold back by sizes that fit the default windows; smaller ones count for as much. */
 static uint64_t link_room(void *context, uint64_t peer)
 {
@@ -412,4 +420,5 @@ const struct ph_link_port sim_link_port = {
     .send = link_send,
     .room = link_room,
     .reset = link_reset,
+    .send_attached = link_send_attached,
 };

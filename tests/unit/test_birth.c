@@ -42,7 +42,8 @@ static void ask_status(void *arg, const struct ph_hub *hub, const struct ph_reco
 static void node_is_born_without_a_quorum(void **state)
 {
     (void)state;
-    static const struct ph_links_port port = {link_nothing, no_room, reset_nothing, link_nothing};
+    static const struct ph_links_port port = {
+        .send = link_nothing, .room = no_room, .reset = reset_nothing, .queue = link_nothing};
     static const char *const options[] = {"partition=majority", "majority.initial_size=3"};
     _Atomic bool told = false;
     const struct ph_node_config config = {.name = "n1", .trace = ask_status, .trace_arg = &told};
