@@ -21,7 +21,7 @@ set(PH_ONE_THREAD
   unit/gate unit/grid unit/hub_options unit/ids unit/json unit/keys unit/line unit/log_lines
   unit/logring unit/mesh unit/mesh_hostile unit/pack unit/paste unit/prng unit/rendezvous unit/row
   unit/script unit/settings unit/spec unit/spec_pack unit/text unit/view unit/views unit/wheel
-  contract/child_protocol)
+  unit/mesh_attachments contract/child_protocol)
 
 # ph_test_command(KIND NAME COMMAND...): the test KIND/NAME, run in a fresh directory of its own with
 # PH_BUILD_DIR (the programs) and PH_SOURCE_DIR (the tree) in its environment.
@@ -476,6 +476,7 @@ endif()
 add_library(ph_simwire STATIC lib/simwire.c lib/link_loop.c lib/numbered.c)
 target_link_libraries(ph_simwire PUBLIC ph_ipc PkgConfig::CMOCKA)
 ph_test(unit mesh ph_simwire)
+ph_test(unit mesh_attachments ph_simwire)
 ph_test(unit mesh_hostile ph_simwire)
 ph_test(unit discover ph_simwire ph_realnode)
 ph_test(unit links ph_simwire)
