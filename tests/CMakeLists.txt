@@ -227,6 +227,7 @@ add_library(ph_fakecluster STATIC lib/ballast.c lib/fakecluster.c lib/fakecluste
 target_compile_definitions(ph_fakecluster PUBLIC FC_NODES_MAX=5)
 target_link_libraries(ph_fakecluster PUBLIC ph_fakehub ph_fakedisk)
 ph_test(cluster alter ph_fakecluster)
+ph_test(cluster attachments ph_fakecluster)
 ph_test(cluster broken_links ph_fakecluster)
 ph_test(cluster children ph_fakecluster)
 ph_test(cluster distribution ph_fakecluster)
