@@ -9,13 +9,12 @@
 #define PH_ENGINE_CHILD_CHILD_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
-#include <stdint.h>
 
 #include "engine/base/base.h"
 #include "engine/base/rcu.h"
 #include "engine/base/ref.h"
+#include "engine/child/in_transit.h"
 #include "engine/child/kind.h"
 #include "engine/child/report.h"
 #include "engine/child/route.h"
@@ -34,7 +33,7 @@ struct ph_timers;
 enum { PH_KINDS_MAX = 4 };
 
 /* What the children of one hub run on. Does not change while there are children, except for the
- * lease, `has_processes`, `kinds` and `retired`. */
+ * lease, `has_processes`, `kinds`, `retired` and `in_transit`. */
 struct ph_child_host {
     struct ph_slabs *slabs;                    /* their memory */
     struct ph_sched *sched;                    /* runs module children */
@@ -58,6 +57,7 @@ struct ph_child_host {
     /* Counts children that are not found any more. While it stays the same, a child that was found
      * in an earlier read section may be used in the present one. */
     _Atomic uint64_t retired;
+    struct ph_in_transit in_transit;
     struct ph_open_batch *batch; /* see module_batch.h; NULL: each order goes by itself */
 };
 

@@ -108,6 +108,11 @@ void ph_kind_deferred(struct ph_child *child, uint32_t instance, const char *why
     report_reason(child, PH_REPORT_SAVE_FAILED, instance, PH_SAVE_DEFERRED, why);
 }
 
+void ph_kind_crowded(struct ph_child *child, uint32_t instance)
+{
+    report_reason(child, PH_REPORT_SAVE_FAILED, instance, PH_SAVE_CROWDED, "");
+}
+
 void ph_kind_consents(struct ph_child *child, uint32_t instance)
 {
     report_bare(child, PH_REPORT_CONSENTS, instance);

@@ -89,7 +89,8 @@ enum ph_order_type {
     /* Save the state, then stop. The state comes with the `down`; a module without `save` has an
      * empty one. The `down` has no state if the kind has none, or if the instance ended or was
      * stopped before it could save. If saving fails the instance continues, and ph_kind_not_saved
-     * reports it. Unless the order is `forced`, it may also refuse: ph_kind_deferred. */
+     * reports it. Unless the order is `forced`, it may also refuse: ph_kind_deferred, or
+     * ph_kind_crowded. */
     PH_ORDER_SAVE,
     /* As SAVE if the state has less than `copy_from` bytes. Otherwise the instance continues, and
      * ph_kind_copied reports a copy of its state, taken between two messages. `text` may contain

@@ -85,6 +85,7 @@ struct ph_context {
     char why[200];
     struct ph_text *saved; /* in `save`: the state that it writes */
     bool forced, deferred; /* in `save`: it may not put the move off; it has */
+    bool departs;          /* in `save`: its bytes count as in transit */
     bool overflow;         /* the state is too large */
 };
 

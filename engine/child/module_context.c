@@ -146,8 +146,12 @@ void ph_save(struct ph_context *context, const void *data, size_t length)
     if (!context->saved || context->overflow)
         return;
     context->overflow = length > PH_STATE_BYTES_MAX - context->saved->length;
-    if (!context->overflow)
-        ph_text_append_bulk(context->saved, data, length);
+    if (context->overflow)
+        return;
+    if (context->departs)
+        ph_in_transit_add(&context->host->in_transit, context->saved->length,
+                          context->saved->length + length);
+    ph_text_append_bulk(context->saved, data, length);
 }
 
 bool ph_defer(struct ph_context *context, const char *why)

@@ -39,7 +39,7 @@ static void init_context(struct ph_context *context, struct ph_module_child *sel
     context->replied = false;
     context->why[0] = '\0';
     context->saved = NULL;
-    context->overflow = false;
+    context->departs = context->overflow = false;
 }
 
 static uint32_t instance_of(const struct ph_module_child *self)
@@ -259,12 +259,18 @@ static void save(struct ph_module_child *self, struct ph_module_turn *turn, uint
                  struct ph_text state, bool forced)
 {
     struct ph_block_hashes hashes = {0};
-    bool sum = state.data;
+    struct ph_in_transit *transit = &ph_module_child_of(self)->host->in_transit;
+    bool sum = state.data; /* a copy went ahead, so the hub has counted its bytes */
     struct ph_context context;
     struct ph_exit exit;
+    if (ph_in_transit_is_full(transit) && !forced && !sum && module_of(self)->save) {
+        ph_kind_crowded(ph_module_child_of(self), instance_of(self));
+        return;
+    }
     init_context(&context, self, NULL);
     context.saved = &state;
     context.forced = forced;
+    context.departs = !sum;
     if (write_state(&context, &exit) || context.deferred) {
         ph_text_fini(&state);
         if (context.deferred) {

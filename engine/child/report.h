@@ -18,7 +18,8 @@ enum ph_report_type {
     PH_REPORT_NOTE,     /* something for the history: `note` and `text` */
 };
 
-enum { PH_SAVE_DEFERRED = 1 }; /* `exit->value` of a SAVE_FAILED: the instance puts it off */
+/* `exit->value` of a SAVE_FAILED: the instance puts it off; there is no room for its state. */
+enum { PH_SAVE_DEFERRED = 1, PH_SAVE_CROWDED };
 
 struct ph_child_report {
     enum ph_report_type type;
@@ -71,6 +72,7 @@ void ph_kind_no_snapshot(struct ph_child *, uint32_t instance, const char *why);
 /* The instance could not be saved, and continues. */
 void ph_kind_not_saved(struct ph_child *, uint32_t instance, const char *why);
 void ph_kind_deferred(struct ph_child *, uint32_t instance, const char *why);
+void ph_kind_crowded(struct ph_child *, uint32_t instance); /* see in_transit.h */
 /* The instance is ready for the move that it has put off. At most once for each refusal. */
 void ph_kind_consents(struct ph_child *, uint32_t instance);
 /* The result of a MERGE. With a `code` other than 0 the instance's state has not changed. */

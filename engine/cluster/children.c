@@ -215,6 +215,7 @@ const struct ph_child_watch ph_cluster_watch = {
     .copied = ph_move_copied,
     .not_saved = ph_move_not_saved,
     .deferred = ph_move_deferred,
+    .crowded = ph_move_crowded,
     .unsaved = child_unsaved,
     .arrives = ph_cluster_child_arrives,
     .has_waited = child_has_waited,

@@ -14,8 +14,7 @@
 enum {
     DONE_MAX = 1000,
     ARRIVALS_MAX = 1024,
-    SAVES_FIRST = 64,             /* concurrent saves, until typical state sizes are known */
-    BYTES_MAX = 64 * 1024 * 1024, /* limit for states copied, or sent and unanswered */
+    SAVES_FIRST = 64, /* concurrent saves, until typical state sizes are known */
 };
 
 static void unlink_move(struct ph_cluster *cluster, struct ph_transfer *move)
@@ -235,7 +234,7 @@ bool ph_moves_may_save(const struct ph_hub *hub)
     uint64_t expected = cluster->moves_bytes + cluster->moves_saving * cluster->state_bytes;
     if (!cluster->moves_saving && !cluster->moves_bytes)
         return true;
-    return cluster->moves_saving < allowed && expected + cluster->state_bytes <= BYTES_MAX;
+    return cluster->moves_saving < allowed && expected + cluster->state_bytes <= PH_IN_TRANSIT_MAX;
 }
 
 void ph_move_note_saved(struct ph_hub *hub, struct ph_transfer *move)
@@ -250,6 +249,17 @@ void ph_move_note_saved(struct ph_hub *hub, struct ph_transfer *move)
     /* The estimate follows growth at once and falls slowly, so that it errs on the safe side. */
     cluster->state_bytes =
         bytes > cluster->state_bytes ? bytes : (cluster->state_bytes * 7 + bytes) / 8;
+}
+
+/* The states that have filled the room may not be reported yet. */
+void ph_move_note_crowded(struct ph_hub *hub, struct ph_transfer *move)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    uint64_t bytes = ph_in_transit_last(&hub->child_host.in_transit);
+    cluster->moves_saving -= move->counted;
+    move->counted = false;
+    if (bytes > cluster->state_bytes)
+        cluster->state_bytes = bytes;
 }
 
 bool ph_move_is_lost(const struct ph_hub *hub, const struct ph_transfer *move)

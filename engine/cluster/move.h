@@ -5,7 +5,7 @@
  *   source                                       target
  *   preparing  the child runs        PREPARE ─▶  preparing  starts an instance
  *              waits for its turn  ◀─ answer     standby    the instance is ready, not active
- *   saving     pauses the child and saves it
+ *   saving     pauses the child and saves it; without room for the state: `preparing` again
  *   copying    a large state: resumes  COPY… ─▶  standby    receives the copy
  *   saving     pauses it and saves it again
  *   sent       the instance has ended   TAKE ─▶  starting   activates one with that state
@@ -137,6 +137,7 @@ bool ph_move_was_ignored(const struct ph_hub *, const struct ph_transfer *);
 /* May another child be paused and saved now? Limits the bytes of states in flight. */
 bool ph_moves_may_save(const struct ph_hub *);
 void ph_move_note_saved(struct ph_hub *, struct ph_transfer *);
+void ph_move_note_crowded(struct ph_hub *, struct ph_transfer *);
 /* Sets how many bytes the move counts against that limit. */
 void ph_move_reserve(struct ph_hub *, struct ph_transfer *, uint64_t bytes);
 

@@ -4,7 +4,7 @@
  * them:
  *
  *   preparing  ph_move_queue (the target is ready), ph_move_cancel
- *   saving     ph_move_saved, ph_move_copied (large state), ph_move_not_saved
+ *   saving     ph_move_saved, ph_move_copied (large state), ph_move_not_saved, ph_move_crowded
  *   copying    copy_answered
  *   sent       handle_answer, then ph_move_look; moves.c if the target is lost or has refused
  *
@@ -138,6 +138,7 @@ static void hold_still(struct ph_hub *hub, struct ph_transfer *move)
     move->waits = ph_super_waits(ph_entry_child(entry));
     move->counted = !move->reserved && ph_move_may_be_large(ph_entry_child(entry));
     hub->cluster->moves_saving += move->counted;
+    ph_in_transit_set(&hub->child_host.in_transit, hub->cluster->moves_bytes);
     ph_mail_look(hub, entry); /* closes the route: messages wait from now on */
     if (move->hot)
         ph_move_arm(hub, move, hub->options.hot_state_timeout_ms, save_late);
@@ -393,22 +394,40 @@ static void copy_answered(struct ph_hub *hub, struct ph_transfer *move, int code
     }
 }
 
+/* The child runs again after a save. Cancels its move for what has happened meanwhile. */
+static bool goes_on(struct ph_hub *hub, struct ph_transfer *move)
+{
+    const struct ph_member *target = hub->cluster->members[move->member];
+    bool gone = ph_move_is_lost(hub, move) || !ph_member_is_linked(target);
+    if (!move->late && !gone)
+        return true;
+    ph_move_cancel(hub, move, move->late ? "it was not saved in time" : "the node is gone");
+    return false;
+}
+
 void ph_move_copied(struct ph_hub *hub, struct ph_child *child, struct ph_text *state)
 {
     struct ph_transfer *move = ph_entry_move(ph_child_entry(child));
-    const struct ph_member *target = hub->cluster->members[move->member];
     move->bytes = state->length;
     ph_move_note_saved(hub, move);
     ph_move_disarm(hub, move);
-    if (move->late)
-        ph_move_cancel(hub, move, "it was not saved in time");
-    else if (ph_move_is_lost(hub, move) || !ph_member_is_linked(target))
-        ph_move_cancel(hub, move, "the node is gone");
-    else {
-        begin_copy(hub, move, state);
-        /* The child runs again and handles what has waited. */
-        ph_mail_look(hub, ph_child_entry(child));
-    }
+    if (!goes_on(hub, move))
+        return;
+    begin_copy(hub, move, state);
+    ph_mail_look(hub, ph_child_entry(child)); /* it handles what has waited */
+}
+
+/* The move waits for its turn, as if it had just been prepared. */
+void ph_move_crowded(struct ph_hub *hub, struct ph_child *child)
+{
+    struct ph_transfer *move = ph_entry_move(ph_child_entry(child));
+    if (!goes_on(hub, move))
+        return;
+    ph_move_note_crowded(hub, move);
+    move->idle = move->unready = false;
+    move->phase = PH_MOVE_PREPARING;
+    ph_move_queue(hub, move);
+    ph_mail_look(hub, ph_child_entry(child));
 }
 
 void ph_move_ending(struct ph_hub *hub, struct ph_child *child, uint64_t within_ms)

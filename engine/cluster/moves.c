@@ -304,7 +304,7 @@ static enum ph_move_phase seen_phase(const struct ph_transfer *move)
 {
     if (move->phase == PH_MOVE_STANDBY && move->copy && move->copy->done < move->copy->length)
         return PH_MOVE_COPYING;
-    return move->ready ? PH_MOVE_STANDBY : move->phase;
+    return move->ready && move->hot ? PH_MOVE_STANDBY : move->phase;
 }
 
 static const char *seen_error(const struct ph_transfer *move)

@@ -65,6 +65,7 @@ struct ph_child_watch {
     void (*copied)(struct ph_hub *, struct ph_child *, struct ph_text *state);
     void (*not_saved)(struct ph_hub *, struct ph_child *, const char *why);
     void (*deferred)(struct ph_hub *, struct ph_child *, const char *why); /* it puts it off */
+    void (*crowded)(struct ph_hub *, struct ph_child *); /* there is no room for its state yet */
     /* Before `saved`: an instance that was asked for its state has ended without an answer. */
     void (*unsaved)(struct ph_hub *, struct ph_child *, bool killed);
 

@@ -348,6 +348,8 @@ static void moving_not_saved(struct ph_hub *hub, struct ph_child *child, struct 
     go_on(hub, child);
     if (call->exit && call->exit->value == PH_SAVE_DEFERRED)
         hub->watch->deferred(hub, child, call->exit->text);
+    else if (call->exit && call->exit->value == PH_SAVE_CROWDED)
+        hub->watch->crowded(hub, child);
     else
         hub->watch->not_saved(hub, child, call->exit ? call->exit->text : "");
 }

@@ -9,7 +9,7 @@
 heartbeat_ms=500 dead_after_ms=10000 lease_ms=8000
 
 under_way_mib=64 # of states, as docs/cluster.md promises
-copies=4         # of each: saved, in a record, in frames, kept afterwards
+copies=3         # of each: saved, kept afterwards, and freed but not given back yet
 
 # start_blobs NODE: small, large and very large ones.
 start_blobs()
@@ -76,7 +76,24 @@ settled n1 n2 n3
 on n1 "migrate s-* to n2 timeout=60s" "migrate s-* to n1 timeout=60s" "migrate s-* to n2 timeout=60s"
 node_leave n1
 mass_move n2 n3
+
+rule "much larger ones after those pause only a few at a time, and break no session"
+on n3 "stop m-* timeout=60s"
+on n3 "migrate s-* to n3 timeout=60s" "drain n2" "start h-[1..$(scaled 24)] module=blob args=32M" "migrate h-* to n3" \
+    "undrain n2" "migrate s-* to n2 mode=cold timeout=60s"
+peak_begins n3
+on n3 "migrate h-* to n2 mode=cold timeout=120s"
+report "blobs of 32 MiB: the source needed $(peak_mib n3) MiB more"
+! is_plain || [ "$(peak_mib n3)" -lt 320 ] || fail "the source needed $(peak_mib n3) MiB more than before"
+[ "$(ask n3 events 'sum(e["type"] == "move_aborted" for e in v)')" = 0 ] || fail "a move was aborted"
 on n3 "stop all timeout=60s"
+
+rule "a state of the largest size moves as a whole"
+on n3 "drain n2" "start largest module=blob args=256M" "migrate largest to n3" "undrain n2"
+checks n3 "$dir/first"
+on n3 "migrate largest to n2 mode=cold timeout=60s"
+as_before n3
+on n3 "stop largest"
 
 rule "states of 1 KiB, 1 MiB and 64 MiB stay as they are over hot moves"
 start_node n1 --hub default:migration=hot

@@ -192,6 +192,37 @@ static int save_too_much(struct probe *probe, struct ph_context *context)
     return 0;
 }
 
+static int save_two_units(struct probe *probe, struct ph_context *context)
+{
+    (void)probe;
+    for (unsigned i = 0; i < 2 * PH_IN_TRANSIT_UNIT; i++)
+        ph_save(context, "x", 1);
+    return 0;
+}
+
+/* A state that is written in small pieces fills the room, too. The next instance then goes on,
+ * unless it is forced. */
+static void save_needs_room_for_its_state(void **state)
+{
+    struct diary *diary = *state;
+    struct contract_stage *stage = diary->stage;
+    diary->probe.save = save_two_units;
+    ph_in_transit_set(&stage->host.in_transit, PH_IN_TRANSIT_MAX - PH_IN_TRANSIT_UNIT);
+    for (unsigned life = 0; life < 2; life++) {
+        contract_start(stage);
+        contract_order(stage, PH_ORDER_SAVE);
+        contract_settle(stage);
+        assert_int_equal(contract_reports(stage).saves, 1);
+        assert_int_equal(contract_reports(stage).not_saved, life);
+    }
+    diary_cast(diary, "more");
+    contract_settle(stage);
+    assert_string_equal(diary->text, "more");
+    ph_child_order(stage->child, (struct ph_order){.type = PH_ORDER_SAVE, .forced = true});
+    contract_wait_downs(stage, 2);
+    assert_int_equal(contract_reports(stage).saves, 2);
+}
+
 /* An instance that cannot be saved goes on as if nothing had been asked; the hub is told why. */
 static void instance_that_cannot_be_saved_goes_on(void **state)
 {
@@ -549,6 +580,7 @@ int main(void)
         MODULE(failed_load_is_a_failed_start),
         cmocka_unit_test(state_comes_back_from_what_cannot_begin),
         MODULE(state_of_a_start_that_never_began_is_dropped),
+        MODULE(save_needs_room_for_its_state),
         MODULE(instance_that_cannot_be_saved_goes_on),
         MODULE(large_state_is_copied_and_its_instance_goes_on),
         MODULE(copy_that_comes_to_nothing_is_forgotten),

@@ -157,6 +157,17 @@ static void stop(const struct fc_node *node, struct ph_child *child)
     report(child, PH_EVENT_CHILD_DOWN);
 }
 
+/* Of the states that fill the room, only the workers know the size. */
+static void crowd(struct fc_node *node, struct ph_child *child)
+{
+    struct ph_exit *exit = ph_alloc(sizeof *exit);
+    exit->value = PH_SAVE_CROWDED;
+    node->crowded = false;
+    node->fake.hub.cluster->moves_bytes += PH_IN_TRANSIT_MAX;
+    ph_in_transit_add(&node->fake.hub.child_host.in_transit, 0, PH_IN_TRANSIT_MAX);
+    report(child, PH_EVENT_CHILD_NOT_SAVED)->child.exit = exit;
+}
+
 static void copy(struct fc_node *node, struct ph_child *child, uint64_t from)
 {
     struct fc_kid *kid = ph_child_tail(child);
@@ -243,6 +254,8 @@ static int kid_order(struct ph_child *child, struct ph_order *order)
     case PH_ORDER_COPY:
         if (node->defers && !order->forced)
             defer(node, child);
+        else if (node->crowded && !order->forced)
+            crowd(node, child);
         else
             copy(node, child, order->type == PH_ORDER_SAVE ? UINT64_MAX : order->copy_from);
         break;

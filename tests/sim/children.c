@@ -27,6 +27,7 @@ struct tail {
     bool loaded, busy;                  /* busy: it handles a message */
     struct ph_text state;               /* what its next instance begins with */
     uint64_t copy_from;                 /* SAVES: from how many bytes on it goes on */
+    bool after_copy;                    /* SAVES: a copy went ahead */
     bool forced;                        /* … and whether it may not put that off */
     struct ph_saved_state *saved_state; /* that its instance is to join */
 };
@@ -312,10 +313,25 @@ static bool puts_off(const struct sim_instance *instance)
            sim_chance(&sim->children, 700);
 }
 
+/* Stands for the saves of other children, which a worker has done meanwhile. */
+static bool is_crowded(const struct sim_instance *instance)
+{
+    struct sim *sim = instance->node->sim;
+    const struct tail *tail = ph_child_tail(instance->child);
+    return sim->config.attached_from && !instance->like_process && !tail->forced &&
+           !tail->after_copy && ph_mix(sim->now_us, instance->id) % 4 == 0;
+}
+
 static void save(struct sim_instance *instance)
 {
     struct sim *sim = instance->node->sim;
     const struct tail *tail = ph_child_tail(instance->child);
+    if (is_crowded(instance)) {
+        instance->saving = false;
+        tell(instance, PH_EVENT_CHILD_NOT_SAVED, make_exit(PH_EXIT_CODE, PH_SAVE_CROWDED, ""),
+             NULL);
+        return;
+    }
     if (puts_off(instance)) {
         instance->saving = false;
         tell(instance, PH_EVENT_CHILD_NOT_SAVED, make_exit(PH_EXIT_CODE, PH_SAVE_DEFERRED, "busy"),
@@ -582,6 +598,7 @@ static void copy_child(struct ph_child *child, const struct ph_order *order)
     struct tail *tail = ph_child_tail(child);
     tail->copy_from = order->type == PH_ORDER_SAVE ? UINT64_MAX : order->copy_from;
     tail->forced = order->forced;
+    tail->after_copy = order->text.data;
     if (!tail->now)
         return; /* it has just ended by itself */
     sim_check_held(tail->now);
