@@ -26,9 +26,10 @@ void ph_text_reserve(struct ph_text *text, size_t more)
     size_t capacity = text->capacity ? text->capacity : 64;
     while (capacity < wanted)
         capacity = capacity > SIZE_MAX / 2 ? wanted : capacity * 2;
-    /* A state mostly comes in one piece, and its NUL must not double the buffer. */
+    /* A state mostly comes in one piece, and its NUL must not double the buffer. But it may have
+     * grown by the next save, when a copy of it would lengthen the pause of its child. */
     if (wanted >= SLICE_BYTES && wanted / 2 > text->capacity)
-        capacity = wanted + (capacity - wanted) % PAGE_BYTES;
+        capacity = (wanted + wanted / 8) / PAGE_BYTES * PAGE_BYTES;
     text->data = text->data ? ph_realloc(text->data, capacity) : ph_pool_take(capacity);
     text->capacity = capacity;
 }

@@ -46,19 +46,21 @@ struct ph_move_place {
 struct ph_member {
     struct ph_member_info info; /* the part that readers see, see members.h */
 
+    /* By cluster.c, attachment.c: what came with the frame being handled; NULL: it is taken. */
+    struct ph_text *attachment;
+
     /* By hello.c, session.c, roster.c, member.c: its identity, and the session with it
      * (session.c). */
     uint16_t slot;
     uint64_t link_peer; /* session of the links, which remains while this node has left the hub */
     uint32_t protocol;  /* highest protocol that both nodes speak, see PH_PROTOCOL_MAX */
-    struct ph_traits traits;    /* as its last hello had them */
-    uint32_t sessions;          /* number of sessions with it so far */
-    uint32_t bye_session;       /* the last of them that it has ended with a goodbye; 0: none */
-    uint64_t greeted_ms;        /* when the first hello was sent on this link */
-    uint64_t connected_ms;      /* begin of this session */
-    uint64_t sender;            /* sender's generation of the frame being handled */
-    struct ph_text *attachment; /* of that frame, by cluster.c and attachment.c */
-    bool hello_due;             /* send a hello that asks for an answer at the end of the step */
+    struct ph_traits traits; /* as its last hello had them */
+    uint32_t sessions;       /* number of sessions with it so far */
+    uint32_t bye_session;    /* the last of them that it has ended with a goodbye; 0: none */
+    uint64_t greeted_ms;     /* when the first hello was sent on this link */
+    uint64_t connected_ms;   /* begin of this session */
+    uint64_t sender;         /* sender's generation of the frame being handled */
+    bool hello_due;          /* send a hello that asks for an answer at the end of the step */
     bool connected; /* it has sent its hello in this session; info.generation is its current run */
     bool comparing; /* a hello asked for its hashes, to send it the intents that it lacks */
     bool left;      /* it said goodbye */

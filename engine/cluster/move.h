@@ -98,6 +98,7 @@ struct ph_transfer {
      * child. So does the move of an `unready` one without a state, which the source records. */
     bool places;
     bool late;           /* canceled during the save: resumed once it is saved */
+    bool too_large;      /* it does not fit a frame */
     bool ready;          /* prepared, waits in cluster->ready */
     bool counted;        /* counted in moves_saving */
     bool confirmed;      /* the target has confirmed that the child ran there */

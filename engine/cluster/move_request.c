@@ -90,8 +90,10 @@ const char *ph_move_why_too_large(const struct ph_hub *hub, const struct ph_tran
                      : is_attachable(hub, move)  ? 0
                                                  : ph_move_sent_bytes(hub, move);
     uint64_t bytes = target->move_requests.records.length + FRAME_REST_BYTES + state;
-    if (bytes > PH_FRAME_BYTES_MAX && target->protocol < PH_PROTOCOL_ATTACHMENTS)
-        return "its state is too large for the version of that node: upgrade it";
+    if (bytes > PH_FRAME_BYTES_MAX)
+        return target->protocol < PH_PROTOCOL_ATTACHMENTS
+                   ? "its state is too large for the version of that node: upgrade it"
+                   : "another large state was sent at the same time";
     for (const struct ph_routed_message *at = move->unread.first; at; at = at->next)
         bytes += at->box->length + MESSAGE_HEAD_BYTES;
     return bytes > PH_FRAME_BYTES_MAX ? "it has more unread messages than a move can carry" : NULL;

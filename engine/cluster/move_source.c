@@ -465,6 +465,8 @@ void ph_move_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *s
     } else if (ph_move_is_lost(hub, move) || !ph_member_is_linked(cluster->members[move->member])) {
         ph_move_bring_back(hub, move, "the node is gone");
     } else if ((why = ph_move_why_too_large(hub, move, hashes))) {
+        move->too_large = true;
+        cancel_standby(hub, move);
         ph_move_bring_back(hub, move, why);
     } else {
         request(hub, move, PH_MOVE_TAKE, hashes);
@@ -484,7 +486,7 @@ static void failed(struct ph_hub *hub, struct ph_transfer *move, const char *why
     uint64_t pause_ms = PH_MOVE_RETRY_MS;
     if (move->unfit)
         pause_ms = ph_fit_told(hub, move->entry, target);
-    else if (move->refused || move->late)
+    else if (move->refused || move->late || move->too_large)
         pause_ms = ph_fit_sent_back(hub, move->entry);
     hub->cluster->move_aborts++;
     ph_hub_record(hub, "move_aborted", move->id, 0, "to %s: %s", target->info.name, why);

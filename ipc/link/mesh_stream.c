@@ -10,6 +10,8 @@
  * The number of bytes in flight is limited by a window. It grows as long as round trips are short,
  * and is halved when frames are lost or wait too long on the way.
  */
+#include "ipc/link/mesh_stream.h"
+
 #include <string.h>
 
 #include "engine/base/alloc.h"

@@ -391,14 +391,11 @@ static void nil_without_an_attachment_is_refused(void **state)
 
 /* ---- More than a frame can carry ------------------------------------------------------------- */
 
-/* The move fails without a request that the links would drop. The child resumes with its state, and
- * has all messages in their order. */
-static void too_many_unread_bytes_fail_the_move(void **state)
+enum { MESSAGES = PH_FRAME_BYTES_MAX / PH_MESSAGE_BYTES_MAX };
+
+static void fill_mailbox(struct fake_cluster *c, const char *id)
 {
-    (void)state;
-    enum { MESSAGES = PH_FRAME_BYTES_MAX / PH_MESSAGE_BYTES_MAX };
-    char id[16], *text = ph_alloc(PH_MESSAGE_BYTES_MAX + 1);
-    struct fake_cluster *c = begin("migration=cold", id);
+    char *text = ph_alloc(PH_MESSAGE_BYTES_MAX + 1);
     c->nodes[0]->mute = true;
     memset(text, 'x', PH_MESSAGE_BYTES_MAX);
     for (unsigned i = 0; i < MESSAGES; i++) {
@@ -407,15 +404,39 @@ static void too_many_unread_bytes_fail_the_move(void **state)
         fc_run(c, 1);
     }
     ph_free(text);
+}
+
+/* The move fails without a request that the links would drop. The child resumes with its state, and
+ * has all messages in their order. Its standby instance does not hinder the next try. */
+static void too_many_unread_bytes_fail_the_move(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = begin("migration=hot", id);
+    fill_mailbox(c, id);
     c->nodes[0]->mute = false; /* it reads what is given back */
-    fc_pin(c, 0, id, "n3");
+    struct ph_op *move = fc_pin(c, 0, id, "n3");
     assert_string_equal(await_abort(c, id, 20),
                         "to n3: it has more unread messages than a move can carry");
-    assert_int_equal(c->sent[PH_FRAME_MOVE_REQUESTS], 0);
+    assert_int_equal(c->attached_bytes, 0);
     assert_string_equal(fc_state(c, id), "born n1 n1");
     assert_int_equal(c->nodes[0]->heard_count, MESSAGES);
     for (unsigned i = 0; i < MESSAGES; i++)
         assert_int_equal(strtoul(c->nodes[0]->heard[i].text, NULL, 10), i);
+    assert_int_equal(fc_wait(c, move, 3000), 0);
+    fc_destroy(c);
+}
+
+/* Each try restarts the child, so they become rare. */
+static void move_that_stays_too_large_backs_off(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = begin("migration=cold", id);
+    fill_mailbox(c, id);
+    fc_pin(c, 0, id, "n3");
+    fc_run(c, 60000);
+    assert_in_range(fake_count_records(fc_hub(c, 0), "move_aborted"), 2, 8);
     fc_destroy(c);
 }
 
@@ -479,6 +500,7 @@ int main(void)
         cmocka_unit_test(loser_resumes_with_its_lent_state),
         cmocka_unit_test(nil_without_an_attachment_is_refused),
         cmocka_unit_test(too_many_unread_bytes_fail_the_move),
+        cmocka_unit_test(move_that_stays_too_large_backs_off),
         cmocka_unit_test(largest_state_needs_a_newer_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -223,7 +223,7 @@ check_layers()
                 if ($1 ~ /^engine\/(hub|cluster)\/|^engine\/node\/(machine|jobs)\./)
                     fault("layer: what decides for a hub knows no sockets and files: " header)
             } else if (!(header in libc) && \
-                     header !~ /^<((linux|sys|asm|sanitizer|urcu)\/|urcu\.h|xxhash\.h)/)
+                     header !~ /^<((linux|sys|asm|sanitizer|urcu)\/|urcu\.h|xxhash\.h|xxh_x86dispatch\.h)/)
                 fault("layer: engine knows libc, pthread, liburcu, xxhash; not " header)
         }
         if (header ~ /^<urcu/ && layer ~ /^(ipc|tui)$/)

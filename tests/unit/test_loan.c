@@ -156,7 +156,7 @@ static void one_large_piece_does_not_double_the_buffer(void **state)
     for (size_t length = 64 * KIB; length <= 16 * MIB; length *= 4) {
         struct ph_text text = PH_TEXT_INIT;
         ph_text_reserve(&text, length);
-        assert_in_range(text.capacity, length + 1, length + length / 4);
+        assert_in_range(text.capacity, length + length / 16, length + length / 4);
         ph_text_fini(&text);
     }
 }
