@@ -119,7 +119,7 @@ int ph_move_take_piece(struct ph_hub *hub, struct ph_transfer *move, const struc
     *why = "a piece of its state does not belong to what came before";
     if (!copy || copy->length != piece->whole || copy->done != piece->at)
         return PH_EREFUSED;
-    ph_text_append(&copy->bytes, piece->bytes, piece->length);
+    ph_text_append_bulk(&copy->bytes, piece->bytes, piece->length);
     ph_block_hashes_read(&copy->hashes, copy->bytes.data, piece->at, piece->length);
     copy->done += piece->length;
     return 0;

@@ -5,7 +5,7 @@
  *
  *   preparing  ph_move_queue (the target is ready), ph_move_cancel
  *   saving     ph_move_saved, ph_move_copied (large state), ph_move_not_saved, ph_move_crowded
- *   copying    copy_answered
+ *   copying    go_on_copying
  *   sent       handle_answer, then ph_move_look; moves.c if the target is lost or has refused
  *
  * A cancel is safe until the state is sent, because the child still has everything. Afterwards the
@@ -30,7 +30,8 @@ enum {
     /* The first piece of a copy is small and each answer doubles the size, so that short copies
      * need no longer pause than necessary. The work for one piece stays below a millisecond. */
     PIECE_FIRST = 4 * PH_BLOCK_BYTES,
-    PIECES_UNDER_WAY = 4,
+    PIECE_LAST = PH_MOVE_PIECE_MAX / 2,
+    PIECES_UNDER_WAY = 8,
 };
 
 /* Delays the next attempt to move this child. A scan of all entries at that time finds it, and
@@ -374,6 +375,32 @@ static void do_without(struct ph_hub *hub, struct ph_transfer *move)
     ph_move_queue(hub, move);
 }
 
+static void copy_later(struct ph_hub *, struct ph_hub_timer *);
+
+/* Sends up to two pieces. Many copies may be answered in one step, so they share a limit, and one
+ * that has no answer to wait for tries again by itself. */
+static void go_on_copying(struct ph_hub *hub, struct ph_transfer *move)
+{
+    struct ph_precopy *copy = move->copy;
+    const struct ph_text *records = &hub->cluster->members[move->member]->move_requests.records;
+    for (unsigned i = 0; i < 2 && copy->done < copy->length; i++)
+        if (copy->unanswered < PIECES_UNDER_WAY && records->length < 2 * (size_t)PIECE_LAST)
+            send_piece(hub, move);
+    if (copy->unanswered) {
+        ph_move_arm(hub, move, hub->options.migrate_timeout_ms, copy_late);
+    } else if (copy->done < copy->length) {
+        ph_move_arm(hub, move, 1, copy_later);
+    } else {
+        ph_text_clear(&copy->bytes);
+        hold_still(hub, move); /* no need to wait for room: its bytes are reserved */
+    }
+}
+
+static void copy_later(struct ph_hub *hub, struct ph_hub_timer *timer)
+{
+    go_on_copying(hub, ph_container_of(timer, struct ph_transfer, deadline));
+}
+
 static void copy_answered(struct ph_hub *hub, struct ph_transfer *move, int code)
 {
     struct ph_precopy *copy = move->copy;
@@ -382,16 +409,8 @@ static void copy_answered(struct ph_hub *hub, struct ph_transfer *move, int code
         return;
     }
     copy->unanswered -= copy->unanswered > 0;
-    copy->piece_bytes *= copy->piece_bytes < PH_MOVE_PIECE_MAX ? 2 : 1;
-    for (unsigned i = 0; i < 2 && copy->done < copy->length; i++)
-        if (copy->unanswered < PIECES_UNDER_WAY)
-            send_piece(hub, move);
-    if (copy->unanswered)
-        ph_move_arm(hub, move, hub->options.migrate_timeout_ms, copy_late);
-    else {
-        ph_text_clear(&copy->bytes);
-        hold_still(hub, move); /* no need to wait for room: its bytes are reserved */
-    }
+    copy->piece_bytes *= copy->piece_bytes < PIECE_LAST ? 2 : 1;
+    go_on_copying(hub, move);
 }
 
 /* The child runs again after a save. Cancels its move for what has happened meanwhile. */

@@ -5,7 +5,9 @@
 #include "engine/cluster/move_batch.h"
 #include "engine/cluster/requests.h"
 
-enum { BATCH_BYTES = 1024 * 1024 }; /* size at which a batch is sent before the end of the steps */
+/* Sizes at which a batch is sent before the end of the steps. States are hashed, and copied to
+ * fresh pages. */
+enum { MAIL_BYTES = 1024 * 1024, STATES_BYTES = 256 * 1024 };
 
 static void flush_member(struct ph_hub *hub, struct ph_member *member)
 {
@@ -51,8 +53,8 @@ void ph_cluster_flush(struct ph_hub *hub)
 static bool is_full(const struct ph_member *member)
 {
     return ph_move_batches_are_full(member) || member->move_requests.attachment ||
-           member->move_requests.records.length >= BATCH_BYTES ||
-           member->mail.records.length >= BATCH_BYTES ||
+           member->move_requests.records.length >= STATES_BYTES ||
+           member->mail.records.length >= MAIL_BYTES ||
            member->move_requests.count >= PH_JOB_SLICE ||
            member->move_replies.count >= PH_JOB_SLICE || member->requests.count >= PH_JOB_SLICE ||
            ph_cluster_has_full_outcomes(member) || member->mail.count >= PH_JOB_SLICE ||

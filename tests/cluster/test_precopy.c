@@ -158,6 +158,26 @@ static void only_changed_blocks_go_in_the_end(void **state)
     }
 }
 
+/* Several copies go at once, and yet no step of the source sends much more than two pieces. */
+static void pieces_of_copies_come_in_small_frames(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "migration=hot hot.precopy=64k");
+    c->ballast = 4 * (size_t)PH_MOVE_PIECE_MAX;
+    fc_start(c, 0, "w-[1..8]");
+    assert_int_equal(fc_wait(c, fc_pin_mode(c, 0, "w-[1..8]", "n1", PH_MOVE_COLD), 1000), 0);
+    c->pipes[0][1].late_ms = 20;
+    struct ph_op *move = fc_pin(c, 0, "w-[1..8]", "n2");
+    for (unsigned ms = 0; ms < 2000 && !ph_op_is_done(move); ms++) {
+        fc_run(c, 1);
+        for (const struct fc_frame *frame = c->pipes[0][1].first; frame; frame = frame->next)
+            assert_in_range(frame->text.length, 0, 2 * PH_MOVE_PIECE_MAX);
+    }
+    assert_int_equal(fc_wait(c, move, 0), 0);
+    assert_int_equal(c->nodes[0]->copies, 8);
+    fc_destroy(c);
+}
+
 /* A small state is its own copy: the child is saved once. Nor is anything copied where that is not
  * wanted, or nothing is handed over. */
 static void what_is_small_or_not_wanted_is_not_copied(void **state)
@@ -428,6 +448,7 @@ int main(void)
         cmocka_unit_test(whole_state_leaves_no_large_buffer),
         cmocka_unit_test(child_works_while_its_copy_goes_ahead),
         cmocka_unit_test(only_changed_blocks_go_in_the_end),
+        cmocka_unit_test(pieces_of_copies_come_in_small_frames),
         cmocka_unit_test(what_is_small_or_not_wanted_is_not_copied),
         cmocka_unit_test(copy_of_an_instance_before_is_not_used),
         cmocka_unit_test(move_can_be_called_off_while_it_copies),
