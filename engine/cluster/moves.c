@@ -204,6 +204,13 @@ static void leave_behind(struct ph_hub *hub, struct ph_transfer *move)
     ph_move_discard(hub, move, why);
 }
 
+/* A fenced node may have given up its titles, and then another side may run the child. */
+static bool lacks_title(struct ph_hub *hub, const struct ph_transfer *move)
+{
+    return move->fences != hub->cluster->fences && ph_entry_spec_rcu(move->entry) &&
+           ph_titles_forbid(hub, move->entry);
+}
+
 static void settle_sent(struct ph_hub *hub, struct ph_transfer *move)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -215,7 +222,7 @@ static void settle_sent(struct ph_hub *hub, struct ph_transfer *move)
         return;
     }
     bool elsewhere = is_elsewhere(cluster, move);
-    if (!elsewhere && ph_cluster_is_on_its_way(hub, move->entry)) {
+    if (!elsewhere && (ph_cluster_is_on_its_way(hub, move->entry) || lacks_title(hub, move))) {
         cluster->review_later = true;
         return;
     }

@@ -4,6 +4,7 @@
 #include "engine/base/extras.h"
 #include "engine/cluster/decide.h"
 #include "engine/cluster/inside.h"
+#include "engine/cluster/moves.h"
 #include "engine/cluster/quorum_inside.h"
 
 /* ---- The list -------------------------------------------------------------------------------- */
@@ -195,14 +196,15 @@ bool ph_titles_has_vote(const struct ph_cluster *cluster, const struct ph_member
            (member->trustee || member->info.self);
 }
 
-/* Titles are given up only after the fence has ended the children. Those in a move outlast it, so
- * it is enough that no other side is left. */
+/* Titles are given up only after the fence has ended the children. Those in a move outlast it. One
+ * whose move is in doubt waits for its title then; for others it is enough that no other side is
+ * left. */
 static bool may_give_up(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
     for (uint16_t slot = 1; slot < cluster->count; slot++)
         if (!cluster->members[slot]->info.in_view && ph_member_may_want(cluster->members[slot]))
-            return !hub->snapshot.children;
+            return hub->snapshot.children == ph_moves_in_doubt(hub);
     return !hub->snapshot.children || (hub->fenced && !cluster->scanning);
 }
 
