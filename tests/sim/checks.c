@@ -376,8 +376,8 @@ uint64_t sim_oracle_mark(const struct sim *sim)
     return sim->oracle->written_count;
 }
 
-/* A stop may wait so long for a move in doubt that another node, which had its tombstone, purges
- * it. That loses nothing if no node and no disk wants the child. */
+/* A stop may wait so long for a move in doubt that another node, which had its tombstone or a later
+ * one, purges it. That loses nothing if no node and no disk wants the child. */
 static bool is_purged(const struct sim_hub *hub, unsigned id, struct ph_version version)
 {
     const struct sim *sim = hub->node->sim;
@@ -390,7 +390,8 @@ static bool is_purged(const struct sim_hub *hub, unsigned id, struct ph_version 
             (void)sim_disk_version(node, id, &on_disk);
         if (on_disk || (entry && ph_entry_spec_rcu(entry)))
             return false;
-        had |= node != hub->node && !ph_version_compare(sim->oracle->seen[i].purged[id], version);
+        had |=
+            node != hub->node && ph_version_compare(sim->oracle->seen[i].purged[id], version) >= 0;
     }
     return had;
 }
