@@ -11,6 +11,7 @@
 
 #include "engine/base/extras.h"
 #include "engine/base/prng.h"
+#include "engine/cluster/move.h"
 
 #define MAJORITY "partition=majority"
 
@@ -170,6 +171,35 @@ static void minority_brings_no_title(void **state)
     assert_false(fc_is_fenced(c, 1));
     assert_int_equal(running(c, ALL), COUNT);
     expect_union(c, 2);
+}
+
+/* The same, when that half has just sent a state to the other one. */
+static void move_in_doubt_waits_for_its_title(void **state)
+{
+    char id[16];
+    (void)state;
+    struct fake_cluster *c = create(true);
+    found(c, 0x03);
+    fc_start_one(c, id);
+    found(c, 0x1c);
+    const struct ph_cluster *source = fc_hub(c, 0)->hub.cluster;
+    (void)fc_pin(c, 0, id, "n2");
+    for (unsigned ms = 0; !source->moves_first || source->moves_first->phase != PH_MOVE_SENT;
+         ms++) {
+        assert_true(ms < 100);
+        run(c, 1);
+    }
+    fc_split(c, 0x02);
+    fc_link_all(c);
+    run(c, LONG_MS);
+    assert_false(fc_is_fenced(c, 0));
+    assert_int_equal(fc_where(c, id), FC_NOWHERE);
+    fc_heal(c);
+    fc_link_all(c);
+    run(c, LONG_MS);
+    assert_int_equal(source->moves_out, 0);
+    assert_int_equal(running(c, ALL), 2 * COUNT + 1);
+    fc_destroy(c);
 }
 
 /* The founder would return from its disk as a hub of one node. */
@@ -365,6 +395,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(quorum_reset_starts_withheld_children),
         cmocka_unit_test(children_of_a_hub_that_has_ended_are_taken_over),
         cmocka_unit_test(minority_brings_no_title),
+        cmocka_unit_test(move_in_doubt_waits_for_its_title),
         cmocka_unit_test(title_is_not_given_before_the_disk_has_the_size),
         cmocka_unit_test(first_children_outlive_their_author),
         cmocka_unit_test(upgraded_hub_holds_its_titles),
