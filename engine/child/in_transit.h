@@ -2,12 +2,11 @@
  * The bytes of a hub's saved states that no target has confirmed yet, as its workers see them.
  *
  * The hub learns the size of a state only from the report, and may have ordered thousands of saves
- * by then. So the workers add to the count as states are written, and begin no save once the limit
- * is passed. They report that (ph_kind_crowded), and the hub orders the save again when there is
- * room.
+ * by then. So the workers count the bytes as they are written, and begin no save once the limit is
+ * passed. They report that (ph_kind_crowded), and the hub orders the save again when there is room.
  *
- * The hub overwrites the count with each order, so an error does not last. That makes it a hint,
- * and all accesses relaxed.
+ * The hub sets the total anew with each order, so an error does not last. That makes it a hint, and
+ * all accesses relaxed.
  */
 #ifndef PH_ENGINE_CHILD_IN_TRANSIT_H
 #define PH_ENGINE_CHILD_IN_TRANSIT_H
@@ -21,16 +20,33 @@ enum {
     PH_IN_TRANSIT_UNIT = 4096, /* less is not worth a write to a shared cache line */
 };
 
+/* In units. */
 struct ph_in_transit {
-    _Atomic uint64_t units;
-    _Atomic uint64_t last_bytes; /* of the state that was last added to, so far */
+    _Atomic uint64_t total;
+    _Atomic uint64_t writing; /* of the saves that have not ended yet */
 };
 
-/* The hub's actor, before it orders a save. */
+/* ---- The hub's actor ------------------------------------------------------------------------- */
+
+static inline uint64_t ph_in_transit_writing(const struct ph_in_transit *transit)
+{
+    return atomic_load_explicit(&transit->writing, memory_order_relaxed) * PH_IN_TRANSIT_UNIT;
+}
+
+/* Before it orders a save: the bytes that were reported, and are still in transit. */
 static inline void ph_in_transit_set(struct ph_in_transit *transit, uint64_t bytes)
 {
-    if (atomic_load_explicit(&transit->units, memory_order_relaxed) != bytes / PH_IN_TRANSIT_UNIT)
-        atomic_store_explicit(&transit->units, bytes / PH_IN_TRANSIT_UNIT, memory_order_relaxed);
+    uint64_t total = (bytes + ph_in_transit_writing(transit)) / PH_IN_TRANSIT_UNIT;
+    if (atomic_load_explicit(&transit->total, memory_order_relaxed) != total)
+        atomic_store_explicit(&transit->total, total, memory_order_relaxed);
+}
+
+/* ---- Workers --------------------------------------------------------------------------------- */
+
+static inline bool ph_in_transit_is_full(const struct ph_in_transit *transit)
+{
+    return atomic_load_explicit(&transit->total, memory_order_relaxed) >
+           PH_IN_TRANSIT_MAX / PH_IN_TRANSIT_UNIT;
 }
 
 /* A state is about to grow from one length to the other. */
@@ -39,19 +55,16 @@ static inline void ph_in_transit_add(struct ph_in_transit *transit, uint64_t fro
     uint64_t units = to / PH_IN_TRANSIT_UNIT - from / PH_IN_TRANSIT_UNIT;
     if (!units)
         return;
-    atomic_store_explicit(&transit->last_bytes, to, memory_order_relaxed);
-    atomic_fetch_add_explicit(&transit->units, units, memory_order_relaxed);
+    atomic_fetch_add_explicit(&transit->writing, units, memory_order_relaxed);
+    atomic_fetch_add_explicit(&transit->total, units, memory_order_relaxed);
 }
 
-static inline uint64_t ph_in_transit_last(struct ph_in_transit *transit)
+/* The save of a state of that length ends. A report has to follow, which wakes the hub. */
+static inline void ph_in_transit_written(struct ph_in_transit *transit, uint64_t length)
 {
-    return atomic_load_explicit(&transit->last_bytes, memory_order_relaxed);
-}
-
-static inline bool ph_in_transit_is_full(struct ph_in_transit *transit)
-{
-    return atomic_load_explicit(&transit->units, memory_order_relaxed) >
-           PH_IN_TRANSIT_MAX / PH_IN_TRANSIT_UNIT;
+    if (length >= PH_IN_TRANSIT_UNIT)
+        atomic_fetch_sub_explicit(&transit->writing, length / PH_IN_TRANSIT_UNIT,
+                                  memory_order_relaxed);
 }
 
 #endif

@@ -271,7 +271,11 @@ static void save(struct ph_module_child *self, struct ph_module_turn *turn, uint
     context.saved = &state;
     context.forced = forced;
     context.departs = !sum;
-    if (write_state(&context, &exit) || context.deferred) {
+    bool saved = write_state(&context, &exit) == 0 && !context.deferred;
+    if (saved && state.length < copy_from)
+        drop_instance(self); /* before the bytes stop counting here, since it may take long */
+    ph_in_transit_written(transit, context.departs ? state.length : 0);
+    if (!saved) {
         ph_text_fini(&state);
         if (context.deferred) {
             ph_module_extras_of(self)->defers = true;
@@ -287,7 +291,6 @@ static void save(struct ph_module_child *self, struct ph_module_turn *turn, uint
     }
     if (sum)
         hashes = ph_block_hashes_of(&state);
-    drop_instance(self);
     forget_live(self);
     if (sum || !gather(self, turn, PH_REPORT_DOWN)) {
         ph_kind_down_saved(ph_module_child_of(self), instance_of(self), &state, &hashes);

@@ -231,16 +231,38 @@ bool ph_moves_may_save(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
     uint64_t allowed = SAVES_FIRST + cluster->moves_saved;
-    uint64_t expected = cluster->moves_bytes + cluster->moves_saving * cluster->state_bytes;
+    uint64_t guessed = cluster->moves_saving * cluster->state_bytes;
+    uint64_t writing = ph_in_transit_writing(&hub->child_host.in_transit);
+    uint64_t expected = cluster->moves_bytes + (guessed > writing ? guessed : writing);
     if (!cluster->moves_saving && !cluster->moves_bytes)
         return true;
     return cluster->moves_saving < allowed && expected + cluster->state_bytes <= PH_IN_TRANSIT_MAX;
+}
+
+/* The estimate also charges saves that are slow, or never end. A child that a worker has turned
+ * away must not wait for those, so such children go one by one as the real bytes allow. */
+static bool may_retry(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    uint64_t bytes = cluster->moves_bytes + ph_in_transit_writing(&hub->child_host.in_transit);
+    return hub->now_ms >= cluster->retry_save_ms &&
+           (!bytes || bytes + cluster->state_bytes <= PH_IN_TRANSIT_MAX);
+}
+
+struct ph_transfer *ph_moves_next_ready(const struct ph_hub *hub)
+{
+    const struct cds_list_head *ready = &hub->cluster->ready;
+    if (ready->next == ready)
+        return NULL;
+    struct ph_transfer *move = cds_list_first_entry(ready, struct ph_transfer, queued);
+    return ph_moves_may_save(hub) || (move->crowded && may_retry(hub)) ? move : NULL;
 }
 
 void ph_move_note_saved(struct ph_hub *hub, struct ph_transfer *move)
 {
     struct ph_cluster *cluster = hub->cluster;
     uint64_t bytes = move->bytes;
+    cluster->retry_save_ms = 0;
     if (!move->counted)
         return;
     move->counted = false;
@@ -249,17 +271,6 @@ void ph_move_note_saved(struct ph_hub *hub, struct ph_transfer *move)
     /* The estimate follows growth at once and falls slowly, so that it errs on the safe side. */
     cluster->state_bytes =
         bytes > cluster->state_bytes ? bytes : (cluster->state_bytes * 7 + bytes) / 8;
-}
-
-/* The states that have filled the room may not be reported yet. */
-void ph_move_note_crowded(struct ph_hub *hub, struct ph_transfer *move)
-{
-    struct ph_cluster *cluster = hub->cluster;
-    uint64_t bytes = ph_in_transit_last(&hub->child_host.in_transit);
-    cluster->moves_saving -= move->counted;
-    move->counted = false;
-    if (bytes > cluster->state_bytes)
-        cluster->state_bytes = bytes;
 }
 
 bool ph_move_is_lost(const struct ph_hub *hub, const struct ph_transfer *move)
@@ -272,7 +283,7 @@ uint64_t ph_moves_in_doubt(const struct ph_hub *hub)
     uint64_t count = 0;
     for (const struct ph_transfer *move = hub->cluster->moves_first; move; move = move->next)
         count += move->phase == PH_MOVE_SENT && move->fences != hub->cluster->fences &&
-                 !ph_cluster_in_view(hub->cluster, move->member);
+                 (move->refused || !ph_cluster_in_view(hub->cluster, move->member));
     return count;
 }
 

@@ -100,6 +100,7 @@ struct ph_transfer {
     bool late;           /* canceled during the save: resumed once it is saved */
     bool too_large;      /* it does not fit a frame */
     bool ready;          /* prepared, waits in cluster->ready */
+    bool crowded;        /* a worker had no room for its state, see in_transit.h */
     bool counted;        /* counted in moves_saving */
     bool confirmed;      /* the target has confirmed that the child ran there */
     bool arrived;        /* the target has the child; its placement is still to come */
@@ -137,8 +138,8 @@ bool ph_move_is_lost(const struct ph_hub *, const struct ph_transfer *);
 bool ph_move_was_ignored(const struct ph_hub *, const struct ph_transfer *);
 /* May another child be paused and saved now? Limits the bytes of states in flight. */
 bool ph_moves_may_save(const struct ph_hub *);
+struct ph_transfer *ph_moves_next_ready(const struct ph_hub *); /* NULL: none may be saved now */
 void ph_move_note_saved(struct ph_hub *, struct ph_transfer *);
-void ph_move_note_crowded(struct ph_hub *, struct ph_transfer *);
 /* Sets how many bytes the move counts against that limit. */
 void ph_move_reserve(struct ph_hub *, struct ph_transfer *, uint64_t bytes);
 

@@ -6,7 +6,7 @@
 
 enum { ROOM_WANTED = 1024 * 1024, HOLD_MS = 5 };
 
-/* Programs that keep no state may take long to end, but send nothing. They are exempt from the
+/* Programs without a socket may take long to end, and few leave a memfd. They are exempt from the
  * limit on bytes in flight, so that they neither wait for it nor use it up. */
 bool ph_move_may_be_large(const struct ph_child *child)
 {

@@ -32,6 +32,7 @@ enum {
     PIECE_FIRST = 4 * PH_BLOCK_BYTES,
     PIECE_LAST = PH_MOVE_PIECE_MAX / 2,
     PIECES_UNDER_WAY = 8,
+    SAVE_AWAITED_MS = 100, /* for a crowded move, before the next one is tried */
 };
 
 /* Delays the next attempt to move this child. A scan of all entries at that time finds it, and
@@ -228,11 +229,11 @@ void ph_move_queue(struct ph_hub *hub, struct ph_transfer *move)
 
 void ph_moves_work_ready(struct ph_hub *hub)
 {
-    struct cds_list_head *ready = &hub->cluster->ready;
-    for (unsigned i = 0; i < PH_RECONCILE_SLICE && !cds_list_empty(ready) && ph_moves_may_save(hub);
-         i++) {
-        struct ph_transfer *move = cds_list_first_entry(ready, struct ph_transfer, queued);
-        ph_entries_prefetch_ready(ready);
+    struct ph_transfer *move;
+    for (unsigned i = 0; i < PH_RECONCILE_SLICE && (move = ph_moves_next_ready(hub)); i++) {
+        ph_entries_prefetch_ready(&hub->cluster->ready);
+        if (move->crowded)
+            hub->cluster->retry_save_ms = hub->now_ms + SAVE_AWAITED_MS;
         cds_list_del_init(&move->queued);
         move->ready = false;
         hold_still(hub, move);
@@ -436,16 +437,18 @@ void ph_move_copied(struct ph_hub *hub, struct ph_child *child, struct ph_text *
     ph_mail_look(hub, ph_child_entry(child)); /* it handles what has waited */
 }
 
-/* The move waits for its turn, as if it had just been prepared. */
+/* The move waits for room, before all that have not had their turn. */
 void ph_move_crowded(struct ph_hub *hub, struct ph_child *child)
 {
     struct ph_transfer *move = ph_entry_move(ph_child_entry(child));
     if (!goes_on(hub, move))
         return;
-    ph_move_note_crowded(hub, move);
-    move->idle = move->unready = false;
+    hub->cluster->moves_saving -= move->counted;
+    move->counted = move->idle = move->unready = false;
+    move->ready = move->crowded = true;
     move->phase = PH_MOVE_PREPARING;
-    ph_move_queue(hub, move);
+    ph_move_disarm(hub, move);
+    cds_list_add(&move->queued, &hub->cluster->ready);
     ph_mail_look(hub, ph_child_entry(child));
 }
 

@@ -58,8 +58,7 @@ static bool may_begin_waiting(const struct ph_hub *hub)
 
 bool ph_moves_waiting(const struct ph_hub *hub)
 {
-    return has_review(hub) || (!cds_list_empty(&hub->cluster->ready) && ph_moves_may_save(hub)) ||
-           may_begin_waiting(hub);
+    return has_review(hub) || ph_moves_next_ready(hub) || may_begin_waiting(hub);
 }
 
 /* ---- `migrations pause`, `resume`, `cancel`, `retry` and `abort` ----------------------------- */

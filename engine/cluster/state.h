@@ -158,14 +158,14 @@ struct ph_cluster {
     /* By move.c, moves.c, move_budget.c, move_source.c, move_target.c: moves, the newest first. The
      * last finished ones are kept for the command `migrations`. */
     struct ph_transfer *moves_first, *done_first, **done_last;
-    uint64_t moves_out, moves_in; /* moves in progress */
-    /* Children being saved; bytes sent or copied, but not acknowledged. */
-    uint64_t moves_saving, moves_bytes;
-    uint64_t copies_bytes;             /* bytes of copies received before their children */
-    uint64_t moves_saved, state_bytes; /* states saved so far; expected size of the next one */
-    uint64_t attached_from;            /* PH_ATTACHED_FROM_BYTES, but for tests */
-    uint64_t done_count;               /* finished moves in the list */
-    uint64_t *arrivals, arrival_count; /* a ring of hashes of the last moves to this node */
+    uint64_t moves_out, moves_in;       /* moves in progress */
+    uint64_t moves_saving, moves_bytes; /* children being saved; bytes not acknowledged */
+    uint64_t retry_save_ms;             /* until then no crowded move passes the estimate */
+    uint64_t copies_bytes;              /* bytes of copies received before their children */
+    uint64_t moves_saved, state_bytes;  /* states saved so far; expected size of the next one */
+    uint64_t attached_from;             /* PH_ATTACHED_FROM_BYTES, but for tests */
+    uint64_t done_count;                /* finished moves in the list */
+    uint64_t *arrivals, arrival_count;  /* a ring of hashes of the last moves to this node */
     struct ph_retention retention;
     struct cds_list_head ready; /* moves whose target is prepared, waiting for their turn */
     /* Moves that the target has refused: the child resumes here or moves on. */

@@ -21,7 +21,7 @@ static struct ph_op *begin_crowded(struct fake_cluster *c, const char *id)
     struct ph_op *move = fc_pin(c, 1, id, "n2");
     fc_run(c, 100);
     assert_false(c->nodes[0]->crowded);
-    assert_int_equal(source(c)->moves_out, 1);
+    assert_false(ph_op_is_done(move));
     return move;
 }
 
@@ -72,6 +72,41 @@ static void waiting_child_outlives_its_target(void **state)
     fc_destroy(c);
 }
 
+/* A save that never ends is charged the size of the last state, but holds up no such child. */
+static void waiting_child_passes_a_stuck_save(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "");
+    fc_start(c, 0, "w-[1..2]");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "w-[1..2]", "n1"), 1000), 0);
+    c->nodes[0]->lazy = "w-1";
+    (void)fc_pin(c, 1, "w-1", "n2");
+    fc_run(c, 100);
+    struct ph_op *move = begin_crowded(c, "w-2");
+    make_room(c);
+    assert_int_equal(source(c)->moves_saving, 1);
+    assert_int_equal(fc_wait(c, move, 100), 0);
+    fc_destroy(c);
+}
+
+/* Bytes that a worker is still writing take room, too. */
+static void waiting_child_awaits_a_large_save(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = fc_create_settled(3, "");
+    struct ph_in_transit *transit = &fc_hub(c, 0)->hub.child_host.in_transit;
+    struct ph_op *move = begin_crowded(c, fc_start_one(c, id));
+    source(c)->moves_saving++;
+    source(c)->state_bytes = 1;
+    ph_in_transit_add(transit, 0, PH_IN_TRANSIT_MAX);
+    make_room(c);
+    assert_int_equal(fc_wait(c, move, 1000), 1);
+    ph_in_transit_written(transit, PH_IN_TRANSIT_MAX);
+    assert_int_equal(fc_wait(c, move, 100), 0);
+    fc_destroy(c);
+}
+
 /* The workers' count starts from what the hub knows with each order. */
 static void order_tells_the_bytes_in_transit(void **state)
 {
@@ -80,6 +115,7 @@ static void order_tells_the_bytes_in_transit(void **state)
     struct fake_cluster *c = fc_create_settled(2, "");
     struct ph_in_transit *transit = &fc_hub(c, 0)->hub.child_host.in_transit;
     ph_in_transit_add(transit, 0, 2 * (uint64_t)PH_IN_TRANSIT_MAX);
+    ph_in_transit_written(transit, 2 * (uint64_t)PH_IN_TRANSIT_MAX);
     assert_int_equal(fc_wait(c, fc_pin(c, 1, fc_start_one(c, id), "n2"), 100), 0);
     assert_false(ph_in_transit_is_full(transit));
     fc_destroy(c);
@@ -90,6 +126,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(child_works_until_there_is_room),
         cmocka_unit_test(waiting_child_outlives_its_target),
+        cmocka_unit_test(waiting_child_passes_a_stuck_save),
+        cmocka_unit_test(waiting_child_awaits_a_large_save),
         cmocka_unit_test(order_tells_the_bytes_in_transit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

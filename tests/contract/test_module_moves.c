@@ -221,6 +221,7 @@ static void save_needs_room_for_its_state(void **state)
     ph_child_order(stage->child, (struct ph_order){.type = PH_ORDER_SAVE, .forced = true});
     contract_wait_downs(stage, 2);
     assert_int_equal(contract_reports(stage).saves, 2);
+    assert_int_equal(ph_in_transit_writing(&stage->host.in_transit), 0);
 }
 
 /* An instance that cannot be saved goes on as if nothing had been asked; the hub is told why. */

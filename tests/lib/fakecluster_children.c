@@ -157,14 +157,14 @@ static void stop(const struct fc_node *node, struct ph_child *child)
     report(child, PH_EVENT_CHILD_DOWN);
 }
 
-/* Of the states that fill the room, only the workers know the size. */
+/* As if another state had been reported just before, which fills the room. */
 static void crowd(struct fc_node *node, struct ph_child *child)
 {
     struct ph_exit *exit = ph_alloc(sizeof *exit);
     exit->value = PH_SAVE_CROWDED;
     node->crowded = false;
     node->fake.hub.cluster->moves_bytes += PH_IN_TRANSIT_MAX;
-    ph_in_transit_add(&node->fake.hub.child_host.in_transit, 0, PH_IN_TRANSIT_MAX);
+    node->fake.hub.cluster->state_bytes = PH_IN_TRANSIT_MAX;
     report(child, PH_EVENT_CHILD_NOT_SAVED)->child.exit = exit;
 }
 
