@@ -278,15 +278,6 @@ bool ph_move_is_lost(const struct ph_hub *hub, const struct ph_transfer *move)
     return move->refused || move->losses != hub->cluster->members[move->member]->losses;
 }
 
-uint64_t ph_moves_in_doubt(const struct ph_hub *hub)
-{
-    uint64_t count = 0;
-    for (const struct ph_transfer *move = hub->cluster->moves_first; move; move = move->next)
-        count += move->phase == PH_MOVE_SENT && move->fences != hub->cluster->fences &&
-                 (move->refused || !ph_cluster_in_view(hub->cluster, move->member));
-    return count;
-}
-
 bool ph_move_was_ignored(const struct ph_hub *hub, const struct ph_transfer *move)
 {
     return move->sent_session == hub->cluster->members[move->member]->bye_session &&

@@ -56,10 +56,6 @@ void ph_move_deferred(struct ph_hub *, struct ph_child *, const char *why);
 void ph_move_crowded(struct ph_hub *, struct ph_child *);
 bool ph_move_stays(struct ph_hub *, const struct ph_child *);
 
-/* How many states were sent before this node was fenced, and refused or lost with their target.
- * Walks all moves. */
-uint64_t ph_moves_in_doubt(const struct ph_hub *);
-
 void ph_moves_hold_no_longer(struct ph_cluster *); /* the reason to delay moves is gone */
 /* Queues the entry, and delays all moves by hold_ms. */
 void ph_move_wait(struct ph_hub *, struct ph_entry *, uint64_t hold_ms);

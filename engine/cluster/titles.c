@@ -4,7 +4,7 @@
 #include "engine/base/extras.h"
 #include "engine/cluster/decide.h"
 #include "engine/cluster/inside.h"
-#include "engine/cluster/moves.h"
+#include "engine/cluster/move.h"
 #include "engine/cluster/quorum_inside.h"
 
 /* ---- The list -------------------------------------------------------------------------------- */
@@ -196,6 +196,16 @@ bool ph_titles_has_vote(const struct ph_cluster *cluster, const struct ph_member
            (member->trustee || member->info.self);
 }
 
+/* States that were sent before this node was fenced, and refused or lost with their target. */
+static uint64_t moves_in_doubt(const struct ph_hub *hub)
+{
+    uint64_t count = 0;
+    for (const struct ph_transfer *move = hub->cluster->moves_first; move; move = move->next)
+        count += move->phase == PH_MOVE_SENT && move->fences != hub->cluster->fences &&
+                 (move->refused || !ph_cluster_in_view(hub->cluster, move->member));
+    return count;
+}
+
 /* Titles are given up only after the fence has ended the children. Those in a move outlast it. One
  * whose move is in doubt waits for its title then; for others it is enough that no other side is
  * left. */
@@ -204,7 +214,7 @@ static bool may_give_up(const struct ph_hub *hub)
     const struct ph_cluster *cluster = hub->cluster;
     for (uint16_t slot = 1; slot < cluster->count; slot++)
         if (!cluster->members[slot]->info.in_view && ph_member_may_want(cluster->members[slot]))
-            return hub->snapshot.children == ph_moves_in_doubt(hub);
+            return hub->snapshot.children == moves_in_doubt(hub);
     return !hub->snapshot.children || (hub->fenced && !cluster->scanning);
 }
 
