@@ -1,8 +1,8 @@
 /*
  * How a saved state gets into a record for another node. A small one is copied into the record. A
  * large one is the *attachment* of the record's frame: the links read it where it lies, and the
- * other hub gets it as a text of its own. So no step of a move takes longer with a larger state,
- * and the state does not count against what a link may queue.
+ * other hub gets it as a text of its own. So a move copies it in no step of a hub, and it does not
+ * count against what a link may queue.
  *
  * A frame has one attachment at most, and nil stands for it in the record. The hub's actor only.
  */

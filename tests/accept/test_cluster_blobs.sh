@@ -84,7 +84,8 @@ on n3 "migrate s-* to n3 timeout=60s" "drain n2" "start h-[1..$(scaled 24)] modu
 peak_begins n3
 on n3 "migrate h-* to n2 mode=cold timeout=120s"
 report "blobs of 32 MiB: the source needed $(peak_mib n3) MiB more"
-! is_plain || [ "$(peak_mib n3)" -lt 320 ] || fail "the source needed $(peak_mib n3) MiB more than before"
+! is_plain || [ "$(peak_mib n3)" -lt $((under_way_mib * copies)) ] ||
+    fail "the source needed $(peak_mib n3) MiB more than before"
 [ "$(ask n3 events 'sum(e["type"] == "move_aborted" for e in v)')" = 0 ] || fail "a move was aborted"
 on n3 "stop all timeout=60s"
 
