@@ -172,13 +172,14 @@ static void copy_entries(struct ph_hub *hub)
     struct ph_journal *journal = journal_of(hub);
     struct ph_entry *entries[PH_INTENTS_MAX];
     struct ph_intents intents = {.count = 0};
-    unsigned got = ph_directory_walk(hub->directory, &journal->walk, entries, PH_INTENTS_MAX);
+    unsigned slice = ph_hub_slice(hub, PH_INTENTS_MAX);
+    unsigned got = ph_directory_walk(hub->directory, &journal->walk, entries, slice);
     for (unsigned i = 0; i < got; i++)
         if (entries[i]->clock || ph_entry_more(entries[i])->pinned.clock)
             ph_intents_add(&intents, entries[i]);
     if (intents.count)
         write_intents(hub, PH_JOURNAL_COPY, &intents);
-    journal->walked = got < PH_INTENTS_MAX;
+    journal->walked = got < slice;
     if (journal->walked)
         write_options(hub, PH_JOURNAL_COPY);
 }

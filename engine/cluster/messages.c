@@ -297,7 +297,7 @@ static bool let_out(struct ph_hub *hub, struct ph_entry *entry)
     struct ph_mail *mail = ph_entry_rare(entry)->mail;
     struct ph_member *to;
     struct ph_routed_message message;
-    for (unsigned i = 0; i < OUT_AT_A_TIME && mail->waiting.first; i++) {
+    for (unsigned left = ph_hub_slice(hub, OUT_AT_A_TIME); left && mail->waiting.first; left--) {
         enum way way = way_of(hub, entry, &to);
         if (way == WAY_NONE)
             return false;

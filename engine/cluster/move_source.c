@@ -230,7 +230,8 @@ void ph_move_queue(struct ph_hub *hub, struct ph_transfer *move)
 void ph_moves_work_ready(struct ph_hub *hub)
 {
     struct ph_transfer *move;
-    for (unsigned i = 0; i < PH_RECONCILE_SLICE && (move = ph_moves_next_ready(hub)); i++) {
+    unsigned left = ph_hub_slice(hub, PH_RECONCILE_SLICE);
+    while (left-- && (move = ph_moves_next_ready(hub))) {
         ph_entries_prefetch_ready(&hub->cluster->ready);
         if (move->crowded)
             hub->cluster->retry_save_ms = hub->now_ms + SAVE_AWAITED_MS;

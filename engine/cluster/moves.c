@@ -26,7 +26,7 @@
 
 enum {
     SLICE = PH_JOB_SLICE,
-    REVIEWED = 8 * SLICE, /* moves looked at per step; most reviews change nothing */
+    REVIEWED = 8, /* moves looked at for each that a step may settle; most reviews change nothing */
     LISTED = 1000,
     JOIN_HEARTBEATS_MAX = 4, /* limit for a delay by joining nodes, in heartbeats */
 };
@@ -269,20 +269,20 @@ static bool review(struct ph_hub *hub, struct ph_transfer *move)
 void ph_moves_work_review(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    unsigned settled = 0;
+    unsigned settled = 0, slice = ph_hub_slice(hub, SLICE);
     if (!has_review(hub))
         return;
     if (!cluster->review_at && cluster->review_lost && may_settle(hub)) {
         cluster->review_lost = false;
         ph_moves_review(hub);
     }
-    for (; settled < SLICE && may_settle(hub) && !cds_list_empty(&cluster->refused); settled++) {
+    for (; settled < slice && may_settle(hub) && !cds_list_empty(&cluster->refused); settled++) {
         struct ph_transfer *move =
             cds_list_first_entry(&cluster->refused, struct ph_transfer, queued);
         cds_list_del_init(&move->queued);
         settle_sent(hub, move);
     }
-    for (unsigned i = 0; i < REVIEWED && settled < SLICE && cluster->review_at; i++) {
+    for (unsigned i = 0; i < REVIEWED * slice && settled < slice && cluster->review_at; i++) {
         struct ph_transfer *move = cluster->review_at;
         cluster->review_at = move->next;
         settled += review(hub, move);
@@ -295,7 +295,8 @@ void ph_moves_work_waiting(struct ph_hub *hub)
     struct ph_cluster *cluster = hub->cluster;
     if (!may_begin_waiting(hub))
         return;
-    for (unsigned i = 0; i < PH_RECONCILE_SLICE && cluster->waiting.count; i++) {
+    for (unsigned left = ph_hub_slice(hub, PH_RECONCILE_SLICE); left && cluster->waiting.count;
+         left--) {
         struct ph_entry *entry = ph_fifo_take(&cluster->waiting);
         entry->waiting = false;
         ph_cluster_touch(hub, entry);

@@ -60,7 +60,7 @@ uint64_t ph_pace_ripe_ms(const struct ph_hub *hub, const struct ph_member *membe
 {
     const uint64_t *counts = hub->snapshot.by_state;
     uint64_t changing = counts[PH_STATE_STARTING] + counts[PH_STATE_MOVING];
-    if (member->snapshot || changing < MASS)
+    if (member->snapshot || changing < ph_hub_slice(hub, MASS))
         return 0;
     const struct ph_placement *next = ph_directory_log_peek(hub->directory, member->slot);
     enum ph_state state = next ? ph_placement_state(next) : PH_STATES;

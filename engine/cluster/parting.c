@@ -68,7 +68,8 @@ bool ph_parting_keep(struct ph_hub *hub, struct ph_entry *entry, struct ph_child
 void ph_parting_work(struct ph_hub *hub)
 {
     struct ph_parting *parting = &hub->cluster->mail.parting;
-    for (unsigned i = 0; i < PH_RECONCILE_SLICE && ph_parting_has_work(parting); i++) {
+    unsigned left = ph_hub_slice(hub, PH_RECONCILE_SLICE);
+    while (left-- && ph_parting_has_work(parting)) {
         struct ph_child *child = parting->present;
         struct ph_entry *entry = ph_child_entry(child); /* it is not purged before this */
         parting->present = child->next_retracted;

@@ -492,12 +492,13 @@ static void work_scan(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     struct ph_entry *entries[SLICE];
-    unsigned count = ph_directory_walk(cluster->directory, &cluster->scan, entries, SLICE);
+    unsigned slice = ph_hub_slice(hub, SLICE);
+    unsigned count = ph_directory_walk(cluster->directory, &cluster->scan, entries, slice);
     for (unsigned i = 0; i < count; i++) {
         ph_entries_prefetch(entries, i, count);
         reconcile(hub, entries[i]);
     }
-    if (count < SLICE && cluster->scanning)
+    if (count < slice && cluster->scanning)
         finish_scan(hub);
 }
 
@@ -505,8 +506,8 @@ static void work_scan(struct ph_hub *hub)
 static void work_dirty(struct ph_hub *hub)
 {
     struct ph_entry *entries[SLICE];
-    for (unsigned i = 0, count = 0; i < SLICE; i++) {
-        while (count < SLICE && hub->cluster->dirty.count)
+    for (unsigned i = 0, count = 0, slice = ph_hub_slice(hub, SLICE); i < slice; i++) {
+        while (count < slice && hub->cluster->dirty.count)
             entries[count++] = ph_fifo_take(&hub->cluster->dirty);
         if (i == count)
             return;

@@ -98,7 +98,8 @@ void ph_cluster_push_work(struct ph_hub *hub)
         return;
     struct ph_intents intents = {.series = all_read_series(cluster)};
     struct ph_text body = PH_TEXT_INIT;
-    while (cluster->push.count && ph_intents_room(&intents)) {
+    unsigned left = ph_hub_slice(hub, PH_SERIES_SENT);
+    while (left-- && cluster->push.count && ph_intents_room(&intents)) {
         struct ph_entry *entry = ph_fifo_take(&cluster->push);
         entry->pushing = false;
         ph_intents_add(&intents, entry);
@@ -166,11 +167,11 @@ static void repair(struct ph_hub *hub, struct ph_member *member, bool many)
     struct ph_entry *entries[PH_INTENTS_MAX];
     struct ph_intents intents = {.series = many && member->protocol >= PH_PROTOCOL_BATCHES};
     struct ph_text body = PH_TEXT_INIT;
-    unsigned got = 0;
-    for (unsigned looked = 0;
-         any_bucket(member) && looked < REPAIR_LOOKS && ph_intents_room(&intents); looked += got) {
-        got =
-            ph_directory_walk(hub->directory, &member->repair, entries, ph_intents_room(&intents));
+    unsigned got = 0, looks = ph_hub_slice(hub, REPAIR_LOOKS);
+    for (unsigned looked = 0; any_bucket(member) && looked < looks && ph_intents_room(&intents);
+         looked += got) {
+        got = ph_directory_walk(hub->directory, &member->repair, entries,
+                                ph_hub_slice(hub, ph_intents_room(&intents)));
         for (unsigned i = 0; i < got; i++) {
             if (member->protocol < PH_PROTOCOL_EXTRAS)
                 ph_cluster_disown(hub, entries[i]);
@@ -394,7 +395,7 @@ static bool pack_rows(const struct ph_hub *hub, const struct ph_member *member,
     }
     struct ph_row_codec codec = {.protocol = protocol_of(member)};
     bool many = codec.protocol >= PH_PROTOCOL_BATCHES && rows->total < ROWS_PER_STEP;
-    uint32_t work = 0, most = many ? PH_SERIES_SENT : BATCH;
+    uint32_t work = 0, most = ph_hub_slice(hub, many ? PH_SERIES_SENT : BATCH);
     ph_text_clear(&rows->bytes);
     rows->member = member;
     rows->first = row.number;
@@ -493,8 +494,8 @@ void ph_cluster_purge(struct ph_hub *hub)
         if (ph_member_may_want(member) && member->equal_ms < before_ms)
             before_ms = member->equal_ms;
     }
-    bool more = ph_directory_log_purge(cluster->directory, REMOVALS_PER_STEP);
-    more |= ph_directory_purge(cluster->directory, before_ms, STONES_PER_STEP);
+    bool more = ph_directory_log_purge(cluster->directory, ph_hub_slice(hub, REMOVALS_PER_STEP));
+    more |= ph_directory_purge(cluster->directory, before_ms, ph_hub_slice(hub, STONES_PER_STEP));
     cluster->purge_ms = more ? hub->now_ms + STONES_GAP_MS : PH_NEVER;
 }
 
@@ -515,7 +516,7 @@ void ph_cluster_sync_work(struct ph_hub *hub)
             rows.total += PH_SERIES_SENT;
             rows.member = NULL; /* it may have changed the log */
         }
-        if (ph_directory_log_find(hub->directory, member->slot, LOG_LOOKS) &&
+        if (ph_directory_log_find(hub->directory, member->slot, ph_hub_slice(hub, LOG_LOOKS)) &&
             (member->snapshot || !ph_directory_log_at_end(hub->directory, member->slot)))
             send_rows_paced(hub, member, &rows);
     }

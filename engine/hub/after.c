@@ -200,7 +200,8 @@ static void look_again(struct ph_hub *hub, struct ph_hub_timer *timer)
     if (!after->soon)
         after->unseen = after->waiting;
     after->soon = true; /* so that changes during this round do not set the timer */
-    for (int i = 0; i < LOOKS_A_STEP && after->unseen && after->first; i++) {
+    unsigned left = ph_hub_slice(hub, LOOKS_A_STEP);
+    while (left-- && after->unseen && after->first) {
         after->unseen--;
         look_at(hub, after->first);
     }

@@ -226,7 +226,7 @@ static size_t do_piece(struct ph_hub *hub, struct ph_job *job, struct ph_sorting
 static void sort_more(struct ph_hub *hub, struct ph_job *job)
 {
     struct ph_sorting *sorting = job->sorting;
-    for (size_t done = 0; done < WORK_PER_STEP && sorting->pass != SORTED;) {
+    for (size_t done = 0; done < ph_hub_slice(hub, WORK_PER_STEP) && sorting->pass != SORTED;) {
         size_t work = do_piece(hub, job, sorting);
         if (!work)
             end_pass(job, sorting);

@@ -93,6 +93,7 @@ struct ph_hub {
     struct ph_hooks hooks;
     struct ph_wheel wheel; /* deadlines of children and hook calls */
     struct ph_jobs jobs;
+    unsigned slice_max;              /* see ph_hub_slice */
     struct ph_past past;             /* children that ended and are remembered */
     struct ph_after after;           /* children that wait for others */
     struct ph_op *done, **done_last; /* ops to complete once the status snapshot is published */
@@ -175,6 +176,13 @@ void ph_hub_end_batch(struct ph_hub *);
  * lags behind the time, so that of two changes on both sides of a partition the later one has the
  * higher number. */
 uint64_t ph_hub_clock(struct ph_hub *);
+
+/* How much of some work one step does: `usual`, unless a test has set `slice_max`. With that a
+ * few children are enough for faults to strike in the middle of a job, a scan or a snapshot. */
+static inline unsigned ph_hub_slice(const struct ph_hub *hub, unsigned usual)
+{
+    return hub->slice_max && hub->slice_max < usual ? hub->slice_max : usual;
+}
 
 /* Completes an op as soon as the next status snapshot is published. NULL is allowed. */
 void ph_hub_finish_op(struct ph_hub *, struct ph_op *, int code, const char *text);

@@ -83,7 +83,7 @@ void ph_job_drop_pasts(struct ph_job *job)
 
 static void restore_some(struct ph_hub *hub, struct ph_job *job)
 {
-    for (unsigned i = 0; i < PH_JOB_STEP && job->pasts; i++) {
+    for (unsigned left = ph_hub_slice(hub, PH_JOB_STEP); left && job->pasts; left--) {
         restore_past(hub, job, job->pasts);
         job->pasts = free_past(job->pasts);
     }

@@ -533,7 +533,8 @@ static void pin_slice(struct ph_hub *hub, struct ph_job *job, bool overtakes)
     const char *id;
     list_slice(job, &ahead.ids);
     ph_directory_find_many(hub->directory, &ahead);
-    for (size_t i = 0; i < PH_JOB_STEP && (id = begin_next(hub, job, NULL)); i++) {
+    for (size_t i = 0, slice = ph_hub_slice(hub, PH_JOB_STEP);
+         i < slice && (id = begin_next(hub, job, NULL)); i++) {
         uint64_t failed = job->failed;
         pin_one(hub, job, target, ph_entries_next(hub->directory, &ahead, i), id);
         if (overtakes && job->failed == failed)
@@ -571,7 +572,8 @@ static void run_slice(struct ph_hub *hub, struct ph_job *job, bool overtakes)
     size_t length;
     list_slice(job, &ahead);
     ph_registry_prefetch(hub->registry, &ahead);
-    for (unsigned i = 0; i < PH_JOB_STEP && (id = begin_next(hub, job, &length)); i++) {
+    for (size_t i = 0, slice = ph_hub_slice(hub, PH_JOB_STEP);
+         i < slice && (id = begin_next(hub, job, &length)); i++) {
         uint64_t failed = job->failed;
         job->hash = ahead.hashes[i];
         run_one(hub, job, id, length);

@@ -272,7 +272,7 @@ static void on_tick(struct ph_hub *hub, struct ph_event *event)
 {
     (void)event;
     ph_hub_expire_locks(hub);
-    for (unsigned i = 0; i < DEADLINES_PER_STEP; i++) {
+    for (unsigned left = ph_hub_slice(hub, DEADLINES_PER_STEP); left; left--) {
         struct ph_wheel_timer *timer = ph_wheel_expire(&hub->wheel, hub->now_ms);
         if (!timer)
             return;
@@ -514,8 +514,9 @@ void ph_hub_work(struct ph_hub *hub, uint64_t now_ms)
         tick->now_ms = now_ms;
         ph_hub_step(hub, tick);
     }
-    for (unsigned i = 0; i < RELEASES_PER_WORK && release_one(hub, now_ms); i++) {
-    }
+    unsigned left = ph_hub_slice(hub, RELEASES_PER_WORK);
+    while (left && release_one(hub, now_ms))
+        left--;
     if (ph_cluster_wants_view(hub))
         ph_hub_submit(hub, ph_cluster_view_event(hub), now_ms);
     if (ph_hub_jobs_runnable(hub) || ph_cluster_has_work(hub)) {
