@@ -9,13 +9,16 @@
 #define PH_ENGINE_CHILD_CHILD_H
 
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "engine/base/base.h"
 #include "engine/base/rcu.h"
 #include "engine/base/ref.h"
 #include "engine/child/in_transit.h"
 #include "engine/child/kind.h"
+#include "engine/child/lease.h"
 #include "engine/child/report.h"
 #include "engine/child/route.h"
 #include "engine/prochub.h"
@@ -44,10 +47,7 @@ struct ph_child_host {
     uint32_t lease_number;                     /* number of the hub's lease at prochub-keeper */
     /* An OS process was started, so the keeper must know the lease; hub's actor only. */
     bool has_processes;
-    /* Until when (ph_now_ms) module children may handle messages; UINT64_MAX: no lease is needed.
-     * The hub writes it, any worker reads it. It stands among constant fields, so that readers
-     * rarely have to fetch the cache line again. */
-    _Atomic uint64_t lease_until_ms;
+    struct ph_lease lease; /* among constant fields, since each run of a module child reads it */
     /* Any thread: reports something about an instance. Takes over what the report owns. */
     void (*report)(struct ph_child *, struct ph_child_report *);
     /* Any thread: sends a message to another child of the hub; see ph_send. */

@@ -156,9 +156,8 @@ struct ph_kind {
      * order. A message that is being sent at the same time may remain. It goes with the next call,
      * or to the next instance. */
     void (*forward)(struct ph_child *, struct ph_queue *into);
-    /* The hub's lease (ph_child_host.lease_until_ms) was renewed or is not needed any more. After
-     * the end of the lease a module child handles neither messages nor timers, but still follows
-     * orders. Now it continues. */
+    /* The hub has a lease again (lease.h). Without one a module child handles neither messages nor
+     * timers, but still follows orders. Now it continues. */
     void (*resume)(struct ph_child *);
     /* Any thread, in a read section: takes the message on success only. */
     int (*deliver)(struct ph_child *, struct ph_message_box *);

@@ -405,11 +405,9 @@ static bool handle(struct ph_context *context, const struct ph_module *module,
     return judge(context, rc);
 }
 
-/* Has the lease ended, so that nothing may be handled? Relaxed: only this value matters. */
 static bool lease_is_over(const struct ph_module_child *self)
 {
-    return ph_now_ms() >= atomic_load_explicit(&ph_module_child_of(self)->host->lease_until_ms,
-                                               memory_order_relaxed);
+    return !ph_lease_holds(&ph_module_child_of(self)->host->lease, ph_now_ms());
 }
 
 static unsigned due_timers(const struct ph_module_child *self)
@@ -502,8 +500,7 @@ static bool run(struct ph_actor *actor)
         return false; /* unread messages wait for the next instance or its activation */
     /* Most hubs have no lease, and then no clock is read. A first lease is respected from the next
      * batch on. */
-    bool leased = atomic_load_explicit(&ph_module_child_of(self)->host->lease_until_ms,
-                                       memory_order_relaxed) != UINT64_MAX;
+    bool leased = ph_lease_end_ms(&ph_module_child_of(self)->host->lease) != UINT64_MAX;
     if (!handle_timers(self, leased))
         return false;
     const struct ph_module *module = module_of(self);

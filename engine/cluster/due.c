@@ -70,9 +70,11 @@ void ph_due_never(struct ph_hub *hub)
     ph_wheel_cancel(&hub->wheel, &hub->cluster->timer.timer);
 }
 
+/* A scan that is under way ends first. In a large hub it takes longer than the pause between two
+ * retries, and would never reach its last entries. */
 void ph_due_scan(struct ph_hub *hub)
 {
-    if (hub->now_ms < hub->cluster->retry_ms)
+    if (hub->now_ms < hub->cluster->retry_ms || hub->cluster->scanning)
         return;
     hub->cluster->retry_ms = PH_NEVER;
     ph_cluster_scan(hub);
@@ -94,7 +96,7 @@ void ph_due_arm(struct ph_hub *hub)
     uint64_t deadline = heartbeat_deadline_ms(hub);
     if (cluster->review_ms < deadline)
         deadline = cluster->review_ms;
-    if (cluster->retry_ms < deadline)
+    if (cluster->retry_ms < deadline && !cluster->scanning)
         deadline = cluster->retry_ms;
     if (cluster->purge_ms < deadline)
         deadline = cluster->purge_ms;

@@ -13,7 +13,9 @@
  *
  *   running  the lease is valid and find_trouble finds no reason to stop
  *   fenced   its children are killed, a lock without a deadline holds the gate, and requests are
- *            refused. This ends as soon as there is no reason left, without waiting for other locks
+ *            refused. This ends as soon as there is no reason left, without waiting for other
+ * locks. But first the scan has to reach all children: one that was left would act again with the
+ * next lease, beside the instance that another node may have started
  *
  * prochub-keeper holds the same lease, and kills the OS processes even if this node hangs.
  */
@@ -128,6 +130,7 @@ static void fence(struct ph_hub *hub, const char *why)
     ph_view_forget_queued(cluster);
     ph_hub_report_level(hub, before, 0);
     fire_partition(hub, PH_HOOK_PARTITIONED);
+    cluster->killing = hub->snapshot.children > 0;
     ph_cluster_scan(hub); /* this stops all children */
     ph_due_at_end(cluster, PH_DUE_HEARTBEAT);
     ph_cluster_publish(hub);
@@ -253,29 +256,31 @@ void ph_cluster_review_fence(struct ph_hub *hub)
     struct ph_cluster *cluster = hub->cluster;
     ph_quorum_learn(hub, false);
     ph_titles_review(hub, ph_quorum_is_there(hub));
-    uint64_t held_ms = atomic_load_explicit(&hub->child_host.lease_until_ms, memory_order_relaxed);
+    uint64_t held_ms = ph_lease_end_ms(&hub->child_host.lease);
     uint64_t lease_ms = lease_of(hub, held_ms);
     const char *why = find_trouble(hub, lease_ms, held_ms);
     if (why && !hub->stepping) {
-        atomic_store_explicit(&hub->child_host.lease_until_ms, 0, memory_order_relaxed);
+        ph_lease_renew(&hub->child_host.lease, 0);
         return;
     }
     if (why && !hub->fenced)
         fence(hub, why);
-    else if (!why && hub->fenced)
+    else if (!why && hub->fenced && !cluster->killing)
         unfence(hub);
     hub->was_whole |= hub->stepping && !hub->fenced && !cluster->journal.restoring;
     lease_ms = hub->fenced ? 0 : lease_ms;
     if (lease_ms == held_ms)
         return;
-    /* Relaxed: a child that still reads the old value stops when that one ends. */
-    atomic_store_explicit(&hub->child_host.lease_until_ms, lease_ms, memory_order_relaxed);
+    if (ph_lease_renew(&hub->child_host.lease, lease_ms)) {
+        cluster->resuming = true;
+        ph_cluster_scan(hub);
+    }
     hub->ports.exec->lease(hub->ports.context, lease_ms);
 }
 
 void ph_cluster_begin_step(struct ph_hub *hub)
 {
-    uint64_t until_ms = atomic_load_explicit(&hub->child_host.lease_until_ms, memory_order_relaxed);
+    uint64_t until_ms = ph_lease_end_ms(&hub->child_host.lease);
     if (until_ms <= hub->now_ms && !hub->fenced)
         ph_cluster_review_fence(hub);
 }

@@ -468,9 +468,19 @@ static void reconcile(struct ph_hub *hub, struct ph_entry *entry)
 
 /* ---- Work in slices -------------------------------------------------------------------------- */
 
+static void resume(const struct ph_entry *entry)
+{
+    struct ph_child *child =
+        entry->has_child ? ph_entry_child(entry) : ph_entry_rare(entry)->replica;
+    if (child)
+        ph_child_kind(child)->resume(child);
+}
+
 static void finish_scan(struct ph_hub *hub)
 {
-    hub->cluster->scanning = false;
+    if (hub->cluster->killing)
+        ph_due_at_end(hub->cluster, PH_DUE_REVIEW); /* the fence may end now */
+    hub->cluster->scanning = hub->cluster->killing = hub->cluster->resuming = false;
     if (hub->cluster->forgetting) {
         ph_cluster_has_left(hub);
         return;
@@ -496,6 +506,8 @@ static void work_scan(struct ph_hub *hub)
     unsigned count = ph_directory_walk(cluster->directory, &cluster->scan, entries, slice);
     for (unsigned i = 0; i < count; i++) {
         ph_entries_prefetch(entries, i, count);
+        if (cluster->resuming)
+            resume(entries[i]);
         reconcile(hub, entries[i]);
     }
     if (count < slice && cluster->scanning)

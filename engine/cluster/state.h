@@ -136,7 +136,7 @@ struct ph_cluster {
     bool mixed; /* a member spoke protocol 1 when the last scan began */
     struct ph_fifo dirty;
     struct ph_cursor scan;
-    bool scanning;
+    bool scanning, killing, resuming; /* the last two: fence.c has asked for that of the scan */
     uint64_t misplaced;
     uint64_t by_state[PH_STATES];
     uint64_t takeovers, duplicates; /* counters for `stats` */

@@ -36,7 +36,7 @@ struct ph_exec_port {
     /* Checks whether this node can run a child with that spec (ph_kind.look). Spec and id are
      * copied. The answer is one LOOKED with that number, or none if the check hangs. */
     void (*look)(void *context, struct ph_spec *, const char *id, uint64_t number);
-    /* Tells that ph_child_host.lease_until_ms has changed. The processes that run now end at that
+    /* Tells that ph_child_host.lease has changed. The processes that run now end at that
      * time, even if the hub does not get to it. Those that start later use the new value. */
     void (*lease)(void *context, uint64_t until_ms);
     void (*hook)(void *context, const struct ph_hook_request *); /* the answer is one HOOK_DONE */

@@ -38,7 +38,7 @@ void ph_hub_init(struct ph_hub *hub, const struct ph_hub_setup *setup)
         .traits = setup->traits ? setup->traits : &plain,
         .strategies = ph_strategies_complete(&setup->strategies),
         .child_host.slabs = ph_registry_slabs(setup->registry),
-        .child_host.lease_until_ms = UINT64_MAX,
+        .child_host.lease.until_ms = UINT64_MAX,
         .options = setup->options,
         .ports = setup->ports,
         .registry = setup->registry,

@@ -291,11 +291,37 @@ static void lease_ends_with_the_quorum(void **state)
     struct fake_cluster *c = *state;
     fc_run(c, 3000);
     uint64_t split_ms = c->now_ms;
-    assert_in_range(fc_hub(c, 2)->hub.child_host.lease_until_ms, split_ms + 1, split_ms + 2500);
+    assert_in_range(fc_hub(c, 2)->hub.child_host.lease.until_ms, split_ms + 1, split_ms + 2500);
     fc_split(c, 4);
     fc_run(c, 2500);
-    assert_true(fc_hub(c, 2)->hub.child_host.lease_until_ms <= c->now_ms);
-    assert_true(fc_hub(c, 0)->hub.child_host.lease_until_ms > c->now_ms);
+    assert_true(fc_hub(c, 2)->hub.child_host.lease.until_ms <= c->now_ms);
+    assert_true(fc_hub(c, 0)->hub.child_host.lease.until_ms > c->now_ms);
+}
+
+static void assert_resumed(struct fake_cluster *c, unsigned times)
+{
+    for (unsigned i = 1; i <= 600; i++) {
+        char id[16];
+        snprintf(id, sizeof id, "a-%u", i);
+        int node = fc_where(c, id);
+        assert_true(node >= 0);
+        const struct fc_kid *kid = ph_child_tail(fake_child(fc_hub(c, (unsigned)node), id));
+        assert_int_equal(kid->resumes, node == 2 ? times : 0);
+    }
+}
+
+/* A worker has read the clock later than the hub, which renewed the lease just in time. */
+static void children_that_held_still_are_resumed_once(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_lease *lease = &fc_hub(c, 2)->hub.child_host.lease;
+    fc_start(c, 0, "a-[1..600]");
+    assert_true(ph_lease_holds(lease, ph_lease_end_ms(lease) - 1));
+    fc_run(c, 2000);
+    assert_resumed(c, 0);
+    assert_false(ph_lease_holds(lease, ph_lease_end_ms(lease)));
+    fc_run(c, 2000);
+    assert_resumed(c, 1);
 }
 
 /* A fenced node refuses starts, with a reason; and takes its place again after the heal. */
@@ -560,6 +586,7 @@ int main(void)
         PARTITION_TEST(short_cut_changes_nothing),
         MAJORITY_TEST(minority_fences_before_the_others_take_over),
         MAJORITY_TEST(lease_ends_with_the_quorum),
+        MAJORITY_TEST(children_that_held_still_are_resumed_once),
         cmocka_unit_test(lost_state_is_not_brought_back_beside_another),
         MAJORITY_TEST(fenced_node_refuses_starts_and_returns),
         MAJORITY_TEST(fenced_node_answers_calls_to_what_was_stopped),

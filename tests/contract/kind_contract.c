@@ -125,7 +125,7 @@ struct contract_stage *contract_open(const struct contract_kind *kind, uint64_t 
     stage->host.report = record;
     stage->host.send = pass_on;
     stage->host.find_rcu = find_none;
-    atomic_store(&stage->host.lease_until_ms, UINT64_MAX);
+    atomic_store(&stage->host.lease.until_ms, UINT64_MAX);
     stage->registry = ph_registry_create(seed);
     stage->host.slabs = ph_registry_slabs(stage->registry);
     ph_registry_open(stage->registry);

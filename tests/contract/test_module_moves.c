@@ -474,7 +474,7 @@ static void prepared_instance_may_fail_or_be_stopped(void **state)
 
 static void grant(struct diary *diary, uint64_t until_ms)
 {
-    atomic_store_explicit(&diary->stage->host.lease_until_ms, until_ms, memory_order_relaxed);
+    atomic_store_explicit(&diary->stage->host.lease.until_ms, until_ms, memory_order_relaxed);
 }
 
 /* When the lease is over, mail waits; a renewed one takes it up where it stopped. */
@@ -491,7 +491,7 @@ static void mail_waits_while_the_lease_is_over(void **state)
     contract_settle(diary->stage);
     assert_string_equal(diary->text, "a");
     assert_int_equal(queued(diary), 2);
-    grant(diary, ph_now_ms() + REAL_SOON_MS);
+    assert_true(ph_lease_renew(&diary->stage->host.lease, ph_now_ms() + REAL_SOON_MS));
     ph_kind_module.resume(diary->stage->child);
     contract_settle(diary->stage);
     assert_string_equal(diary->text, "a b c");

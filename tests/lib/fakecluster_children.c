@@ -346,9 +346,9 @@ static int kid_deliver(struct ph_child *child, struct ph_message_box *box)
     return 0;
 }
 
-static void kid_nothing(struct ph_child *child)
+static void kid_resume(struct ph_child *child)
 {
-    (void)child;
+    ((struct fc_kid *)ph_child_tail(child))->resumes++;
 }
 
 static void kid_inspect(const struct ph_child *child, struct ph_child_info *info)
@@ -370,7 +370,7 @@ static bool kid_may_lack(const struct ph_spec *spec)
 #define KID_KIND                                                                            \
     .name = "kid", .may_lack = kid_may_lack, .child_bytes = sizeof(struct fc_kid),          \
     .init = kid_init, .fini = kid_fini, .order = kid_order, .can_prepare = kid_can_prepare, \
-    .forward = kid_forward, .resume = kid_nothing, .deliver = kid_deliver, .inspect = kid_inspect
+    .forward = kid_forward, .resume = kid_resume, .deliver = kid_deliver, .inspect = kid_inspect
 
 static const struct ph_kind kid_kind = {KID_KIND}, module_kind = {KID_KIND, .counts_work = true};
 

@@ -9,6 +9,7 @@ struct fc_kid {
     bool runs; /* an instance is there, up or not */
     bool standby;
     unsigned renewals; /* how often it was told a higher epoch */
+    unsigned resumes;  /* … and that there is a lease again */
     char state[128];
     uint64_t heard; /* messages, over all its instances: the number of its ballast */
     struct ph_queue unread;

@@ -150,7 +150,7 @@ void sim_check_start(struct sim_instance *instance)
 {
     struct sim *sim = instance->node->sim;
     const struct ph_hub *hub = &instance->hub->hub;
-    uint64_t lease_ms = atomic_load_explicit(&hub->child_host.lease_until_ms, memory_order_relaxed);
+    uint64_t lease_ms = ph_lease_end_ms(&hub->child_host.lease);
     if (hub->fenced)
         sim_fail(sim, "%s is fenced and starts c%u", instance->node->name, instance->id);
     if (lease_ms <= hub->now_ms)
@@ -173,15 +173,19 @@ static void check_lease(struct sim_hub *hub)
 {
     struct sim *sim = hub->node->sim;
     struct sim_seen *seen = &sim->oracle->seen[hub->node->index];
-    uint64_t lease_ms =
-        atomic_load_explicit(&hub->hub.child_host.lease_until_ms, memory_order_relaxed);
+    uint64_t lease_ms = ph_lease_end_ms(&hub->hub.child_host.lease);
     bool leased = sim_local_ms(hub->node) < lease_ms;
     for (unsigned id = 0; leased && !seen->leased && id < sim->config.ids; id++) {
         const struct sim_instance *here = sim->oracle->acting[id][hub->node->index];
-        if (here && here->hub == hub)
-            check_single(sim, here);
+        if (!here || here->hub != hub)
+            continue;
+        check_single(sim, here);
+        if (sim_acts(here) && here->started_us < seen->fenced_us)
+            sim_fail(sim, "c%u has outlived the fence of %s", id, hub->node->name);
     }
     seen->leased = leased;
+    if (hub->hub.fenced)
+        seen->fenced_us = sim->now_us;
 }
 
 /* ---- Intents ------------------------------------------------------------------------------- */

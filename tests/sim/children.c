@@ -81,8 +81,7 @@ bool sim_acts(const struct sim_instance *instance)
     const struct sim_node *node = instance->node;
     if (instance->ended || instance->killed || instance->standby)
         return false;
-    uint64_t lease_ms =
-        atomic_load_explicit(&instance->hub->hub.child_host.lease_until_ms, memory_order_relaxed);
+    uint64_t lease_ms = ph_lease_end_ms(&instance->hub->hub.child_host.lease);
     return sim_local_ms(node) < lease_ms;
 }
 
@@ -251,13 +250,10 @@ static void handle(struct sim_instance *instance)
     struct tail *tail = ph_child_tail(instance->child);
     struct ph_queue_node *node;
     tail->busy = false;
-    if (!instance->killed && !sim_acts(instance)) {
-        tail->busy = true; /* it holds still, and looks again */
-        later(instance, HANDLES, 50000);
-        return;
-    }
     if (instance->killed)
         return;
+    if (!ph_lease_holds(&instance->child->host->lease, sim_local_ms(instance->node)))
+        return; /* until kind_resume */
     if (ph_queue_pop(&tail->unread, &node) != PH_QUEUE_OK)
         return;
     struct ph_message_box *box = ph_container_of(node, struct ph_message_box, link);

@@ -64,7 +64,8 @@ struct sim_seen {
         uint64_t generation, hi;
     } logs[PH_MEMBERS_MAX];
     bool leased, fenced;
-    bool met; /* in this life it has had others in its view */
+    uint64_t fenced_us; /* its last step while it was */
+    bool met;           /* in this life it has had others in its view */
     uint64_t began_us;
     uint64_t epoch, view, basis;
     bool unfit[SIM_IDS_MAX]; /* it has said that it cannot run it */

@@ -84,8 +84,7 @@ static void note_process(struct ph_child_host *host)
         return;
     host->has_processes = true;
     /* Relaxed: only this thread writes it. */
-    ph_monitor_lease_any(host->monitor, host->lease_number,
-                         atomic_load_explicit(&host->lease_until_ms, memory_order_relaxed));
+    ph_monitor_lease_any(host->monitor, host->lease_number, ph_lease_end_ms(&host->lease));
 }
 
 static int kind_order(struct ph_child *child, struct ph_order *order)
