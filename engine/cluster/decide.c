@@ -21,6 +21,10 @@
  *      member, if all sides that it reaches are one, and leave it out.
  *   7. Otherwise decide by the matrix alone, which all nodes have in common.
  *
+ * A node lists another one only when it has all its intents and placements, which in a large hub
+ * takes seconds. While some node says that these are arriving, a missing link proves nothing. Then
+ * nobody is admitted, and only members that no node reaches are removed.
+ *
  * A node that would leave out a member that it reaches waits until those who stay have echoed a
  * heartbeat from after the change: that member may only be the first to know of a death.
  */
@@ -389,6 +393,27 @@ static bool is_premature(const struct ph_cluster *cluster, const struct nodes *n
     return drops && unproven;
 }
 
+static bool anyone_catches_up(const struct ph_cluster *cluster, uint64_t now_ms)
+{
+    for (uint16_t slot = 1; slot < cluster->count; slot++)
+        if (cluster->members[slot]->flags & PH_HEARTBEAT_CATCHES_UP &&
+            ph_member_has_row(cluster, cluster->members[slot], now_ms))
+            return true;
+    return ph_members_catch_up(cluster, now_ms);
+}
+
+/* Keeps the members that any node reaches, and plans the real decision. */
+static void keep_for_now(struct ph_hub *hub, const struct nodes *nodes, bool *keep)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    memset(keep, 0, PH_MEMBERS_MAX * sizeof *keep);
+    keep[0] = true;
+    for (uint16_t slot = 1; slot < cluster->count; slot++)
+        keep[slot] = nodes->places[slot] && is_member(cluster->members[slot]);
+    cluster->undecided = true;
+    ph_view_decide_at(cluster, hub->now_ms + cluster->heartbeat_ms);
+}
+
 /* The steps are listed at the head of this file. */
 bool ph_cluster_decide(struct ph_hub *hub, bool *keep)
 {
@@ -408,6 +433,10 @@ bool ph_cluster_decide(struct ph_hub *hub, bool *keep)
     if (cluster->undecided) {
         ph_view_decide_at(cluster, settled_ms);
         return false;
+    }
+    if (!complete && anyone_catches_up(cluster, hub->now_ms)) {
+        keep_for_now(hub, &nodes, keep);
+        return true;
     }
     bool recent = !complete && prefer(hub, &nodes, &matrix);
     bool excluded = ph_view_compute(&matrix, nodes.self, &view);

@@ -37,6 +37,7 @@ static unsigned common_flags(const struct ph_hub *hub)
            (ph_member_may_own(cluster->members[0]) ? PH_HEARTBEAT_OWNS : 0u) |
            (holds ? PH_HEARTBEAT_HOLDS : 0u) | (asks ? PH_HEARTBEAT_ASKS : 0u) |
            (behind ? PH_HEARTBEAT_BEHIND : 0u) | (ph_journal_stays(hub) ? PH_HEARTBEAT_KEEPS : 0u) |
+           (ph_members_catch_up(cluster, hub->now_ms) ? PH_HEARTBEAT_CATCHES_UP : 0u) |
            ph_quorum_flags(cluster) | cluster->titles.flags;
 }
 
@@ -114,7 +115,8 @@ void ph_cluster_heartbeat(struct ph_hub *hub)
     cluster->period_ms = ph_pace_period_ms(cluster);
     if (early)
         ph_pace_take(hub, &cluster->early, HEARTBEAT_GAP_MS);
-    (void)ph_due_take(cluster, PH_DUE_HEARTBEAT);
+    bool urgent = ph_due_take(cluster, PH_DUE_HEARTBEAT);
+    ph_pace_end_log_by(hub, hub->now_ms + (urgent ? 0 : cluster->heartbeat_ms));
     cluster->told_digest = ph_cluster_digest(cluster);
     cluster->last_heartbeat_ms = hub->now_ms;
     cluster->next_heartbeat_ms = ph_pace_end_ms(hub, cluster->heartbeat_ms);

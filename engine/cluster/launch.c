@@ -188,10 +188,11 @@ static bool outsider_has(const struct ph_hub *hub, const struct ph_entry *entry,
     bool has = false;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
-        /* A node that stays outside the view for 2 x dead-after does not receive this node's
-         * frames, so it will not join. It is ignored then, unless a lock delays its join. */
-        bool fresh =
-            cluster->view_queued || hub->now_ms - member->connected_ms < 2 * cluster->dead_after_ms;
+        /* A node that has sent all, and stays outside the view for 2 x dead-after, does not receive
+         * this node's frames. It will not join, and is ignored unless a lock delays its join. */
+        uint64_t since_ms =
+            member->fed_ms > member->connected_ms ? member->fed_ms : member->connected_ms;
+        bool fresh = cluster->view_queued || hub->now_ms - since_ms < 2 * cluster->dead_after_ms;
         if (member->info.in_view || !fresh || !ph_member_is_reached(cluster, member, hub->now_ms))
             continue;
         *comes |= !ph_member_is_heard(cluster, member, hub->now_ms);

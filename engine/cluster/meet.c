@@ -1,7 +1,8 @@
 /* A starting node waits until it has met the other nodes, because they may already run the
  * children that it wants. The wait ends when another node is in the view, or when none has
  * answered in time. But nodes that begin together may meet each other first, and know nothing: with
- * only such nodes in the view it goes on while others answer, at most until the same deadline. */
+ * only such nodes in the view it goes on while others answer, at most until the same deadline. No
+ * deadline ends it while the intents and placements of a large hub are still arriving. */
 #include "engine/base/base.h"
 #include "engine/cluster/inside.h"
 
@@ -63,7 +64,8 @@ bool ph_cluster_is_to_meet(const struct ph_hub *hub)
     return hub->cluster && !hub->cluster->met;
 }
 
-/* This wait ends at its deadline in any case, because the node may have children to look after. */
+/* This wait ends at its deadline also if others answer, because the node may have children to look
+ * after. */
 void ph_cluster_meet_again(struct ph_hub *hub)
 {
     hub->cluster->met = false;
@@ -83,18 +85,19 @@ void ph_cluster_review_meeting(struct ph_hub *hub)
         return;
     if (until_ms < journal->await_until_ms)
         until_ms = journal->await_until_ms;
-    bool over = hub->now_ms >= until_ms;
+    bool over = hub->now_ms >= until_ms && !ph_members_catch_up(cluster, hub->now_ms);
     if (has_met(hub, over)) {
         cluster->met = true;
         ph_cluster_scan(hub);
         return;
     }
-    ph_cluster_look_again(cluster, over ? hub->now_ms + cluster->heartbeat_ms : until_ms);
+    uint64_t left_ms = hub->now_ms < until_ms ? until_ms - hub->now_ms : 0;
+    ph_cluster_look_again(cluster, hub->now_ms + (left_ms ? left_ms : cluster->heartbeat_ms));
     if (!cluster->meeting_told && hub->stepping) {
         cluster->meeting_told = true;
         ph_hub_record(hub, "waits", "", 0,
                       "other nodes may run what is wanted here: nothing begins before it has met "
                       "them, or for %llu ms",
-                      (unsigned long long)(over ? 0 : until_ms - hub->now_ms));
+                      (unsigned long long)left_ms);
     }
 }

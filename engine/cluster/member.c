@@ -165,14 +165,26 @@ bool ph_member_is_reached(const struct ph_cluster *cluster, const struct ph_memb
            now_ms - member->heard_ms < ph_cluster_suspect_ms(cluster);
 }
 
+bool ph_members_catch_up(const struct ph_cluster *cluster, uint64_t now_ms)
+{
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        if (ph_member_is_linked(member) && !(member->repaired && member->caught_up) &&
+            member->fed_ms >= member->connected_ms &&
+            now_ms - member->fed_ms < cluster->dead_after_ms)
+            return true;
+    }
+    return false;
+}
+
 bool ph_member_has_log_until(const struct ph_member *member, uint64_t ms)
 {
-    return member->echoed_ms > ms && member->log_hi >= member->heartbeat_hi;
+    return member->echoed_ms > ms && member->log_whole >= member->heartbeat_hi;
 }
 
 bool ph_member_has_basis(const struct ph_member *member)
 {
-    return !member->log_round && member->log_hi >= member->basis_hi;
+    return !member->log_round && member->log_whole >= member->basis_hi;
 }
 
 /* ---- Former members ------------------------------------------------------------------------ */

@@ -123,19 +123,21 @@ struct ph_member {
     bool trustee;                /* in whatever generation, see titles.h */
     uint64_t trusted_generation; /* last generation that was in a view with a settled size */
 
-    /* By sync.c, sync_read.c, intents.c, gossip.c, hello.c: exchange of intents and placements. */
+    /* By sync.c, sync_read.c, intents.c, gossip.c, hello.c, pace.c: intents and placements. */
     bool repaired;          /* it has sent all intents that were missing here, in this session */
     bool caught_up;         /* all placements that it had when it said hello have arrived */
     bool was_old;           /* its intents were sent in the form for protocol 1 */
+    uint64_t fed_ms;        /* when a part of either arrived last */
     uint64_t log_hi;        /* last number of its log that has arrived */
+    uint64_t log_whole;     /* the same when a frame last reached its end: see sync.c */
     uint64_t log_greeted;   /* end of its log at its last hello */
     uint64_t log_announced; /* end of its log at its first hello of the session */
     uint32_t log_round; /* round of the incoming snapshot, see ph_directory_next_round; 0: none */
     uint64_t congested_ms; /* nothing more is queued for it until then, because its link is full */
     struct ph_pace pace;   /* limits frames of placements that are not full */
     uint64_t sent_hi;      /* last number of the own log that was sent to it */
-    /* It is sent all placements, not only changes; the first frame has been sent. */
-    bool snapshot, snapshot_begun;
+    uint64_t hold_ms;      /* until then rows may wait for their successors: see pace.h */
+    bool snapshot;         /* it is being sent all placements, not only changes */
     struct ph_cursor repair; /* position of the walk that sends it missing intents */
     uint64_t repair_buckets[PH_BUCKETS / 64];
     bool repairing;

@@ -67,6 +67,16 @@ uint64_t ph_pace_ripe_ms(const struct ph_hub *hub, const struct ph_member *membe
     if (state != PH_STATE_STARTING && (state != PH_STATE_MOVING || !may_hold_moving(hub, member)))
         return 0;
     changing = changing < PH_JOB_MOVES ? changing : PH_JOB_MOVES;
-    return atomic_load_explicit(&next->since_ms, memory_order_relaxed) + UNRIPE_MS +
-           changing / PER_MS;
+    uint64_t ripe_ms =
+        atomic_load_explicit(&next->since_ms, memory_order_relaxed) + UNRIPE_MS + changing / PER_MS;
+    return ripe_ms < member->hold_ms ? ripe_ms : member->hold_ms;
+}
+
+void ph_pace_end_log_by(struct ph_hub *hub, uint64_t when_ms)
+{
+    for (uint16_t slot = 0; slot < hub->cluster->count; slot++) {
+        struct ph_member *member = hub->cluster->members[slot];
+        if (when_ms < member->hold_ms && !ph_directory_log_at_end(hub->directory, slot))
+            member->hold_ms = when_ms;
+    }
 }

@@ -150,7 +150,7 @@ static inline void ph_sync_end(struct ph_member *member)
 static inline void ph_sync_forget(struct ph_member *member)
 {
     member->repaired = member->caught_up = false;
-    member->log_hi = member->log_round = 0;
+    member->log_hi = member->log_whole = member->log_round = 0;
 }
 
 /* An instance of the child has run, on whatever node. */

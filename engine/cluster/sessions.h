@@ -53,6 +53,8 @@ bool ph_member_is_heard(const struct ph_cluster *, const struct ph_member *, uin
 uint64_t ph_cluster_suspect_ms(const struct ph_cluster *);
 /* Do its frames arrive? Unlike ph_member_is_heard this does not require that they are answered. */
 bool ph_member_is_reached(const struct ph_cluster *, const struct ph_member *, uint64_t now_ms);
+/* Are the intents or placements with which a session begins still arriving from some member? */
+bool ph_members_catch_up(const struct ph_cluster *, uint64_t now_ms);
 bool ph_member_has_basis(const struct ph_member *); /* has its log arrived up to basis_hi? */
 /* Has all arrived that it had logged at that time of this node? Only an echo proves that its last
  * heartbeat, which tells the end of the log, was sent later. */

@@ -10,6 +10,10 @@
  * Placements. Each node numbers the changes of its own placements (directory_log.h). A member is
  * sent what follows the number that it has, or a snapshot if that is too old. Numbers must follow
  * on each other; a gap leads to a new hello, which repeats what is missing.
+ *
+ * A row that is replaced goes to the end of the log. So only a frame that reaches the end shows
+ * that a child is *not* there: up to any other number the member may lack children that have
+ * changed again.
  */
 #include <string.h>
 
@@ -206,6 +210,10 @@ void ph_cluster_read_intents(struct ph_hub *hub, struct ph_member *member, struc
     ph_intents_read_from(hub, member->protocol, frame);
     if (number && !frame->broken)
         member->ack_owed = number;
+    if (number || member->repaired)
+        return;
+    member->fed_ms = hub->now_ms;
+    ph_heartbeat_differs_not(member); /* a hello would have the repair sent once more */
 }
 
 void ph_sync_acknowledge(struct ph_hub *hub, struct ph_member *member)
@@ -279,7 +287,8 @@ void ph_cluster_read_acked(struct ph_hub *hub, struct ph_member *member, struct 
 /* ---- Placements ---------------------------------------------------------------------------- */
 
 /* A member has said up to which number it has this node's log. If that is a number of this
- * generation which the log still covers, it is sent what follows; otherwise a snapshot. */
+ * generation which the log still covers, it is sent what follows; otherwise a snapshot. A snapshot
+ * that is being sent goes on: one that began anew with each hello might never end. */
 void ph_sync_connected(struct ph_hub *hub, struct ph_member *member, uint64_t generation,
                        uint64_t hi)
 {
@@ -287,10 +296,12 @@ void ph_sync_connected(struct ph_hub *hub, struct ph_member *member, uint64_t ge
     bool same = generation == cluster->generation &&
                 hi >= ph_directory_log_floor(cluster->directory) &&
                 hi <= ph_directory_log_hi(cluster->directory);
-    member->snapshot = !same;
-    member->sent_hi = same ? hi : 0;
-    ph_directory_log_seek(cluster->directory, member->slot, member->sent_hi);
-    member->caught_up |= !member->log_round && member->log_hi >= member->log_announced;
+    if (!member->snapshot) {
+        member->snapshot = !same;
+        member->sent_hi = same ? hi : 0;
+        ph_directory_log_seek(cluster->directory, member->slot, member->sent_hi);
+    }
+    member->caught_up |= !member->log_round && member->log_whole >= member->log_announced;
 }
 
 /* Prepares a new session. Intents that no other member holds may have been lost with the previous
@@ -299,6 +310,7 @@ void ph_sync_begin(struct ph_hub *hub, struct ph_member *member, uint64_t log_hi
 {
     struct ph_cluster *cluster = hub->cluster;
     member->log_announced = log_hi;
+    member->snapshot = false;
     member->intents_sent = member->intents_had = 0;
     member->taken = 0;
     member->session_push = cluster->push_sent;
@@ -416,14 +428,16 @@ static void send_rows(struct ph_hub *hub, struct ph_member *member, struct packe
 {
     struct ph_cluster *cluster = hub->cluster;
     struct ph_text frame = PH_TEXT_INIT;
-    bool begins = member->snapshot && member->sent_hi == 0 && !member->snapshot_begun;
+    bool begins = member->snapshot && member->sent_hi == 0;
     uint64_t before = member->sent_hi;
     bool any = pack_rows(hub, member, rows);
     if (any)
         member->sent_hi = rows->last;
     bool ends = ph_directory_log_at_end(cluster->directory, member->slot);
-    if (ends)
+    if (ends) {
         member->sent_hi = ph_directory_log_hi(cluster->directory);
+        member->hold_ms = PH_NEVER;
+    }
     if (member->slot)
         ph_frame_start(hub, &frame, PH_FRAME_PLACEMENTS, member->info.generation);
     ph_pack_uint(&frame, member->snapshot ? PH_ROWS_SNAPSHOT : PH_ROWS_DELTA);
@@ -433,7 +447,6 @@ static void send_rows(struct ph_hub *hub, struct ph_member *member, struct packe
     ph_pack_uint(&frame, member->sent_hi);
     ph_pack_array(&frame, any ? rows->count : 0);
     ph_text_append(&frame, ph_text_str(&rows->bytes), any ? rows->bytes.length : 0);
-    member->snapshot_begun = member->snapshot && !ends;
     if (ends)
         member->snapshot = false;
     if (!member->slot)

@@ -179,18 +179,18 @@ static bool is_overtaken(const struct ph_member *member)
 }
 
 /* Do the updates continue what is known of the member's log? Otherwise some are missing, and the
- * hello that follows says from which number on. */
-static bool fits(struct ph_hub *hub, struct ph_member *member, unsigned kind, bool begins,
-                 uint64_t before)
+ * hello that follows says from which number on. A snapshot is the log from its beginning, so
+ * changes continue one that was interrupted. */
+static bool fits(struct ph_hub *hub, struct ph_member *member, unsigned kind, uint64_t before)
 {
-    if (kind == PH_ROWS_SNAPSHOT && begins && !is_overtaken(member)) {
+    if (kind == PH_ROWS_SNAPSHOT && !before && !is_overtaken(member)) {
         member->log_round = ph_directory_next_round(hub->directory, member->slot);
         return true;
     }
-    if ((kind == PH_ROWS_SNAPSHOT) == (member->log_round != 0) && before == member->log_hi)
+    if (kind == PH_ROWS_SNAPSHOT && member->log_round && before == member->log_hi)
         return true;
-    if (kind == PH_ROWS_DELTA && before < member->log_hi)
-        return true; /* sent twice: as new as the known updates, or newer */
+    if (kind == PH_ROWS_DELTA && before <= member->log_hi)
+        return true; /* what is sent twice is as new as the known updates, or newer */
     ph_cluster_count_resync(hub->cluster);
     ph_member_hello_later(member);
     return false;
@@ -200,15 +200,15 @@ void ph_cluster_read_placements(struct ph_hub *hub, struct ph_member *member,
                                 struct ph_unpack *frame)
 {
     unsigned kind = (unsigned)ph_unpack_uint(frame, PH_ROWS_KINDS - 1);
-    bool begins = ph_unpack_bool(frame), ends = ph_unpack_bool(frame);
+    (void)ph_unpack_bool(frame); /* `begins`, which older nodes omit when they begin again */
+    bool ends = ph_unpack_bool(frame);
     uint64_t before = ph_unpack_uint(frame, UINT64_MAX), after = ph_unpack_uint(frame, UINT64_MAX);
     struct ph_row_codec codec = {.protocol = member->protocol};
     size_t left = ph_unpack_array(frame, codec.protocol >= PH_PROTOCOL_BATCHES ? PH_SERIES_MAX
                                                                                : PH_JOB_SLICE);
     if (frame->broken || after < before)
         return;
-    if ((kind == PH_ROWS_DELTA && after <= member->log_hi && !member->log_round) ||
-        !fits(hub, member, kind, begins, before)) {
+    if ((kind == PH_ROWS_DELTA && after <= member->log_hi) || !fits(hub, member, kind, before)) {
         frame->at = frame->end; /* nothing new: skip it */
         return;
     }
@@ -218,14 +218,18 @@ void ph_cluster_read_placements(struct ph_hub *hub, struct ph_member *member,
     if (frame->broken)
         return;
     member->log_hi = after;
+    if (ends)
+        member->log_whole = after;
+    if (!had_caught_up)
+        member->fed_ms = hub->now_ms;
     if (member->repaired && member->wants_hash == ph_directory_hash(hub->directory))
         ph_heartbeat_differs_not(member); /* only placements are late, and they are arriving */
-    if (kind == PH_ROWS_SNAPSHOT && ends) {
+    if (member->log_round && ends) {
         ph_directory_void_before(hub->directory, member->slot, member->log_round);
         member->log_round = 0;
         ph_cluster_scan(hub);
     }
-    member->caught_up |= !member->log_round && member->log_hi >= member->log_announced;
+    member->caught_up |= !member->log_round && member->log_whole >= member->log_announced;
     if (member->caught_up != had_caught_up || ph_member_has_basis(member) != had_basis)
         ph_due_at_end(hub->cluster, PH_DUE_REVIEW); /* do not wait for its next heartbeat */
 }
