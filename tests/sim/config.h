@@ -38,7 +38,9 @@ struct sim;
     X(SIM_ALTER, "alter", 0)           /* alter hooks delay starts */                             \
     X(SIM_BUSY, "busy", 0)     /* hubs get a processor late, and send after a batch of steps */   \
     X(SIM_CLOGS, "clogs", 0)   /* a stream stands still for seconds, while heartbeats pass */     \
-    X(SIM_UNEVEN, "uneven", 0) /* some links are slow; some nodes are not told of an end */
+    X(SIM_UNEVEN, "uneven", 0) /* some links are slow; some nodes are not told of an end */       \
+    X(SIM_SLICES, "slices",                                                                       \
+      0) /* a step deals with one to three children, as if there were thousands */
 
 enum { SIM_LIST_TEXT = 200 }; /* bytes of all their names */
 
@@ -67,6 +69,8 @@ struct sim_config {
     uint64_t hot_precopy, ballast; /* ballast: bytes of each state, see tests/lib/ballast.h */
     bool hot, hot_confirm;
     uint64_t window_bytes, chunk_bytes, queue_bytes;
+    unsigned slice;    /* see ph_hub_slice; 0: as usual */
+    uint64_t slice_us; /* the longest time that one takes then */
     uint64_t steps;
     /* The wire. */
     unsigned loss, twice, late, corrupt;

@@ -246,8 +246,9 @@ void sim_check_elder(const struct sim_instance *loser, const struct sim_instance
 static bool is_steady(const struct sim *sim, const struct sim_node *node)
 {
     const struct sim_oracle *oracle = sim->oracle;
+    uint64_t meeting_us = MEETING_US + sim->config.ids * sim->config.slice_us;
     return node->hub && !node->hub->ending &&
-           (!oracle->crashed_us || sim->now_us - oracle->seen[node->index].began_us >= MEETING_US);
+           (!oracle->crashed_us || sim->now_us - oracle->seen[node->index].began_us >= meeting_us);
 }
 
 static unsigned count_steady(const struct sim *sim)

@@ -84,6 +84,13 @@ static const struct sim_row *row_at(const struct sim_rows *rows, uint64_t number
     return i ? &rows->rows[i - 1] : NULL;
 }
 
+/* A log keeps only the newest row of a child. So frames that stop before its end lack the children
+ * that have changed again. */
+static bool may_be_left_out(const struct sim *sim, const struct sim_rows *rows, uint64_t number)
+{
+    return sim->config.slice && rows->count && rows->rows[rows->count - 1].number > number;
+}
+
 static void check_row(struct sim_hub *hub, const struct ph_member *member,
                       const struct sim_row *row, unsigned id)
 {
@@ -128,7 +135,8 @@ static void check_member(struct sim_hub *hub, const struct ph_member *member)
         return;
     }
     for (unsigned id = 0; is_end(log, hi) && id < sim->config.ids; id++)
-        check_row(hub, member, row_at(&log->rows[id], hi), id);
+        if (!may_be_left_out(sim, &log->rows[id], hi))
+            check_row(hub, member, row_at(&log->rows[id], hi), id);
 }
 
 void sim_logs_check(struct sim_hub *hub)

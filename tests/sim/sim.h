@@ -66,6 +66,7 @@ struct sim_hub {
     struct ph_queue inbox;
     struct ph_event *newest; /* the last event in the inbox, or NULL */
     unsigned batch;          /* events that are taken before deadlines are looked at again */
+    uint64_t slice_us;       /* the world `slices`: when its next one is due */
     _Atomic uint64_t restart_slot_us;
     struct ph_traits traits;
     struct sim_recovery recovery;
