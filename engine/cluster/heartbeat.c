@@ -215,6 +215,8 @@ void ph_cluster_read_heartbeat(struct ph_hub *hub, struct ph_member *member,
     ph_quorum_note_heartbeat(member, quorum, flags);
     if (flags & ~member->flags & PH_HEARTBEAT_FENCED)
         member->fenced_ms = hub->now_ms;
+    if (~flags & member->flags & PH_HEARTBEAT_FENCED)
+        ph_moves_hold_no_longer(cluster);
     unsigned lacks = flags & ~member->flags & (PH_HEARTBEAT_LACKS | PH_HEARTBEAT_LACKS_REACH);
     bool asks = (flags & PH_HEARTBEAT_ASKS) || lacks;
     member->flags = flags;

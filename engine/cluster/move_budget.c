@@ -73,6 +73,14 @@ static bool is_view_known(const struct ph_hub *hub, const struct ph_member *targ
            (!ph_cluster_needs_quorum(hub) || cluster->same_view_ms);
 }
 
+/* A node that returns is still fenced while it kills its children, and would refuse more. Since all
+ * moves wait for that, the wait is bounded. */
+static bool is_returning(const struct ph_hub *hub, const struct ph_member *target)
+{
+    return target->flags & PH_HEARTBEAT_FENCED &&
+           hub->now_ms < hub->cluster->same_view_ms + hub->cluster->dead_after_ms;
+}
+
 /* The target refuses a child that does not belong there by its own data, so the reason for the move
  * has to arrive first: the pin, or the intent of a child that was only created here. What a third
  * node has written is passed on. False: it cannot be sent in this step. */
@@ -109,7 +117,7 @@ bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, struct ph_mem
         return false; /* the end of the pause or lock causes a scan of all entries */
     if (hub->now_ms < cluster->join_hold_ms && !urgent && !cluster->members[0]->info.draining)
         cluster->moves_hold_ms = cluster->join_hold_ms;
-    else if (!is_view_known(hub, target))
+    else if (!is_view_known(hub, target) || is_returning(hub, target))
         cluster->moves_hold_ms = hub->now_ms + cluster->heartbeat_ms;
     else if (has_room(hub, target) && has_slot(hub, ph_entry_child(entry)) &&
              tell_reason(hub, entry, target))

@@ -324,6 +324,33 @@ static void children_that_held_still_are_resumed_once(void **state)
     assert_resumed(c, 1);
 }
 
+/* Its scan takes longer than its return. No child outlives the fence, and none pauses for a node
+ * that would refuse it. */
+static void node_that_was_paused_kills_all_before_it_takes_any(void **state)
+{
+    struct fake_cluster *c = *state;
+    const struct ph_hub *hub = &fc_hub(c, 2)->hub;
+    fc_start(c, 0, "a-[1..1500]");
+    fc_settle(c);
+    fc_hub(c, 2)->hub.slice_max = 1;
+    c->nodes[2]->paused_ms = c->now_ms + 5000;
+    fc_run(c, 5010);
+    bool returned_fenced = false;
+    for (unsigned ms = 0; hub->fenced; ms++) {
+        assert_true(ms < 10000);
+        returned_fenced |= hub->cluster->killing && fc_hub(c, 0)->hub.cluster->in_view == 3;
+        fc_run(c, 1);
+    }
+    assert_true(returned_fenced);
+    fc_hub(c, 2)->hub.slice_max = 0;
+    fc_settle(c);
+    assert_int_equal(hub->cluster->duplicates, 0);
+    for (unsigned node = 0; node < 2; node++) {
+        assert_int_equal(fc_hub(c, node)->hub.cluster->duplicates, 0);
+        assert_int_equal(fc_hub(c, node)->hub.cluster->move_aborts, 0);
+    }
+}
+
 /* A fenced node refuses starts, with a reason; and takes its place again after the heal. */
 static void fenced_node_refuses_starts_and_returns(void **state)
 {
@@ -587,6 +614,7 @@ int main(void)
         MAJORITY_TEST(minority_fences_before_the_others_take_over),
         MAJORITY_TEST(lease_ends_with_the_quorum),
         MAJORITY_TEST(children_that_held_still_are_resumed_once),
+        MAJORITY_TEST(node_that_was_paused_kills_all_before_it_takes_any),
         cmocka_unit_test(lost_state_is_not_brought_back_beside_another),
         MAJORITY_TEST(fenced_node_refuses_starts_and_returns),
         MAJORITY_TEST(fenced_node_answers_calls_to_what_was_stopped),

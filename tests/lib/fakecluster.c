@@ -431,11 +431,16 @@ static bool work_node(struct fake_cluster *cluster, struct fc_node *node)
     }
     if (worked) /* as on a real node, the events that wait together share the outbox */
         ph_hub_end_batch(&node->fake.hub);
-    if (ph_hub_has_work(&node->fake.hub, cluster->now_ms)) {
+    if (!ph_hub_has_work(&node->fake.hub, cluster->now_ms) || node->slice_ms > cluster->now_ms)
+        return worked;
+    if (node->fake.hub.slice_max) { /* each takes a millisecond */
+        node->slice_ms = cluster->now_ms + 1;
+        ph_hub_work(&node->fake.hub, cluster->now_ms);
+        ph_hub_end_batch(&node->fake.hub);
+    } else {
         fake_work(&node->fake);
-        worked = true;
     }
-    return worked;
+    return true;
 }
 
 static void deliver(struct fake_cluster *cluster, unsigned from, unsigned to,
@@ -485,6 +490,8 @@ static uint64_t next_ms(struct fake_cluster *cluster)
         if (cluster->nodes[from]) {
             uint64_t deadline = ph_hub_next_deadline(&cluster->nodes[from]->fake.hub);
             uint64_t paused_ms = cluster->nodes[from]->paused_ms;
+            if (cluster->nodes[from]->slice_ms > cluster->now_ms)
+                deadline = cluster->nodes[from]->slice_ms;
             deadline = deadline < paused_ms ? paused_ms : deadline;
             next = deadline < next ? deadline : next;
         }

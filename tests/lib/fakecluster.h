@@ -47,7 +47,7 @@ struct fc_node {
     bool hangs;                          /* looks and hooks are not answered */
     size_t looks;                        /* how many there were */
     bool mute;                           /* children read no messages */
-    uint64_t paused_ms;                  /* until then it does nothing, as if it were stopped */
+    uint64_t paused_ms, slice_ms; /* until then it is stopped; with slice_max: does no slice */
     bool slow, crowded; /* starts are not answered; other states take all room from the next save */
     bool lingers;       /* children that are to stop or be killed do not end */
     bool busy;          /* children are not saved, … */
