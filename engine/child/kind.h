@@ -51,9 +51,11 @@ struct ph_exit {
 
 /* A message on its way to a child. It belongs to whoever has it. */
 struct ph_message_box {
-    struct ph_queue_node link;
+    union {
+        struct ph_queue_node link;
+        _Atomic(struct ph_message_box *) next; /* in a mailbox */
+    };
     enum ph_message_type type;
-    int timer;
     struct ph_op *op; /* op of a call, referenced; otherwise NULL */
     size_t length;
     char data[]; /* and a NUL */

@@ -1,4 +1,8 @@
-/* A queue and a count. Used by process children; module_child.c has the same for modules. */
+/*
+ * A sender first makes its message the last one, and then links it to the one before (Vyukov's
+ * queue for many producers). An *end* has an address in its upper bits and a count in the others.
+ * The counts wrap around; only their difference matters.
+ */
 #include "engine/child/mailbox.h"
 
 #include <sched.h>
@@ -6,54 +10,103 @@
 #include "engine/base/base.h"
 #include "engine/base/limits.h"
 
-enum { FORWARD_TRIES = 1000 }; /* attempts while a sender has not finished adding its message */
+enum {
+    /* Linux gives a process no address beyond 48 bits unless it asks for one. */
+    ADDRESS_SHIFT = 64 - 48,
+    COUNT_MASK = (_Alignof(struct ph_message_box) << ADDRESS_SHIFT) - 1,
+    FORWARD_TRIES = 1000, /* attempts while a sender has not finished adding its message */
+};
 
-void ph_mailbox_init(struct ph_mailbox *mailbox)
+_Static_assert(2 * (int)PH_MAILBOX_MAX < (int)COUNT_MASK,
+               "a full mailbox differs from an empty one");
+
+static uint64_t end_of(const struct ph_message_box *box, uint64_t count)
 {
-    ph_queue_init(&mailbox->queue);
-    atomic_init(&mailbox->count, 0);
+    return (uint64_t)(uintptr_t)box << ADDRESS_SHIFT | (count & COUNT_MASK);
 }
 
-/* The count is relaxed, because it only limits the mailbox and is shown to operators. The queue
- * provides the order. */
-int ph_mailbox_put(struct ph_mailbox *mailbox, struct ph_message_box *box)
+static struct ph_message_box *box_at(uint64_t end)
 {
-    if (atomic_fetch_add_explicit(&mailbox->count, 1, memory_order_relaxed) >= PH_MAILBOX_MAX) {
-        atomic_fetch_sub_explicit(&mailbox->count, 1, memory_order_relaxed);
-        return PH_ELIMIT;
+    return (struct ph_message_box *)(uintptr_t)((end & ~(uint64_t)COUNT_MASK) >> ADDRESS_SHIFT);
+}
+
+/* Acquire: pairs with the stores of `first`. A later look at `last` finds a count that is at least
+ * as high. */
+static uint64_t first_of(const struct ph_mailbox *mailbox)
+{
+    return atomic_load_explicit(&mailbox->first, memory_order_acquire);
+}
+
+static uint64_t last_of(const struct ph_mailbox *mailbox)
+{
+    return atomic_load_explicit(&mailbox->last, memory_order_relaxed);
+}
+
+/* ---- Senders --------------------------------------------------------------------------------- */
+
+/* If `last` is outdated, the reader may have passed it, and the difference means nothing. */
+static bool is_full(const struct ph_mailbox *mailbox, uint64_t last)
+{
+    return box_at(last) && ((last - first_of(mailbox)) & COUNT_MASK) >= PH_MAILBOX_MAX &&
+           last == last_of(mailbox);
+}
+
+enum ph_mailbox_result ph_mailbox_put(struct ph_mailbox *mailbox, struct ph_message_box *box)
+{
+    uint64_t last = last_of(mailbox);
+    atomic_store_explicit(&box->next, NULL, memory_order_relaxed);
+    /* acq_rel: each thread writes a link after the one that has cleared it. */
+    do {
+        if (is_full(mailbox, last))
+            return PH_MAILBOX_FULL;
+    } while (!atomic_compare_exchange_weak_explicit(&mailbox->last, &last, end_of(box, last + 1),
+                                                    memory_order_acq_rel, memory_order_relaxed));
+    /* Release: both pair with the reader's loads. */
+    if (box_at(last)) {
+        atomic_store_explicit(&box_at(last)->next, box, memory_order_release);
+        return PH_MAILBOX_BEHIND;
     }
-    ph_queue_push(&mailbox->queue, &box->link);
-    return 0;
+    atomic_store_explicit(&mailbox->first, end_of(box, last), memory_order_release);
+    return PH_MAILBOX_FIRST;
 }
 
 unsigned ph_mailbox_count(const struct ph_mailbox *mailbox)
 {
-    return atomic_load_explicit(&mailbox->count, memory_order_relaxed);
+    uint64_t first = first_of(mailbox), count = (last_of(mailbox) - first) & COUNT_MASK;
+    return count < PH_MAILBOX_MAX ? (unsigned)count : PH_MAILBOX_MAX; /* both may have gone on */
 }
 
-static enum ph_queue_result take(struct ph_mailbox *mailbox, struct ph_queue_node **node)
-{
-    enum ph_queue_result result = ph_queue_pop(&mailbox->queue, node);
-    if (result == PH_QUEUE_OK)
-        atomic_fetch_sub_explicit(&mailbox->count, 1, memory_order_relaxed);
-    return result;
-}
+/* ---- The reader ------------------------------------------------------------------------------ */
 
 struct ph_message_box *ph_mailbox_take(struct ph_mailbox *mailbox)
 {
-    struct ph_queue_node *node;
-    return take(mailbox, &node) == PH_QUEUE_OK ? ph_container_of(node, struct ph_message_box, link)
-                                               : NULL;
+    uint64_t first = first_of(mailbox);
+    struct ph_message_box *box = box_at(first);
+    if (!box)
+        return NULL;
+    struct ph_message_box *next = atomic_load_explicit(&box->next, memory_order_acquire);
+    atomic_store_explicit(&mailbox->first, end_of(next, first + 1), memory_order_release);
+    uint64_t only = end_of(box, first + 1);
+    /* Release: pairs with the sender that finds the mailbox empty, and writes `first`. */
+    if (next || atomic_compare_exchange_strong_explicit(&mailbox->last, &only, end_of(NULL, only),
+                                                        memory_order_release, memory_order_relaxed))
+        return box;
+    /* A sender is about to link its message to this one, which has to stay until then. */
+    atomic_store_explicit(&mailbox->first, first, memory_order_release);
+    return NULL;
+}
+
+bool ph_mailbox_has_more(const struct ph_mailbox *mailbox)
+{
+    return box_at(first_of(mailbox));
 }
 
 void ph_mailbox_forward(struct ph_mailbox *mailbox, struct ph_queue *into)
 {
-    struct ph_queue_node *node;
-    enum ph_queue_result result;
-    unsigned tries = 0;
-    while ((result = take(mailbox, &node)) != PH_QUEUE_EMPTY) {
-        if (result == PH_QUEUE_OK)
-            ph_queue_push(into, node);
+    for (unsigned tries = 0; box_at(last_of(mailbox));) {
+        struct ph_message_box *box = ph_mailbox_take(mailbox);
+        if (box)
+            ph_queue_push(into, &box->link);
         else if (++tries == FORWARD_TRIES)
             break; /* the sender has no processor now: do not wait for it */
         else

@@ -2,15 +2,11 @@
  * leaves them for the child's actor (module_run.c). */
 #include "engine/child/module_child.h"
 
-#include <sched.h>
-
 #include "engine/base/pool.h"
 #include "engine/child/module_batch.h"
 #include "engine/child/modules.h"
 #include "engine/child/saved_state.h"
 #include "engine/spec/spec.h"
-
-enum { FORWARD_TRIES = 1000 }; /* attempts while a sender has not finished adding its message */
 
 static int kind_check(const struct ph_child_host *host, const struct ph_spec *spec,
                       struct ph_error *error)
@@ -23,7 +19,6 @@ static void kind_init(struct ph_child *child)
 {
     struct ph_module_child *self = ph_child_tail(child);
     ph_actor_init(&self->actor, &ph_module_actor_class);
-    ph_queue_init(&self->mail);
     self->words = child->tail_words;
 }
 
@@ -129,19 +124,7 @@ static int kind_order(struct ph_child *child, struct ph_order *order)
 static void kind_forward(struct ph_child *child, struct ph_queue *into)
 {
     struct ph_module_child *self = ph_child_tail(child);
-    struct ph_queue_node *node;
-    enum ph_queue_result result;
-    unsigned tries = 0;
-    while ((result = ph_queue_pop(&self->mail, &node)) != PH_QUEUE_EMPTY) {
-        if (result == PH_QUEUE_OK) {
-            atomic_fetch_sub_explicit(&self->queued, 1, memory_order_relaxed);
-            ph_queue_push(into, node);
-        } else if (++tries == FORWARD_TRIES) {
-            break; /* the sender has no processor now: the hub does not wait for it */
-        } else {
-            sched_yield();
-        }
-    }
+    ph_mailbox_forward(&self->mail, into);
 }
 
 static void kind_resume(struct ph_child *child)
@@ -158,7 +141,7 @@ static void kind_inspect(const struct ph_child *child, struct ph_child_info *inf
 {
     struct ph_module_child *self = ph_child_tail(child);
     info->handled = atomic_load_explicit(&self->handled, memory_order_relaxed);
-    info->queue = atomic_load_explicit(&self->queued, memory_order_relaxed);
+    info->queue = ph_mailbox_count(&self->mail);
 }
 
 const struct ph_kind ph_kind_module = {

@@ -10,6 +10,7 @@
 #include "engine/base/sched.h"
 #include "engine/base/timer.h"
 #include "engine/child/child.h"
+#include "engine/child/mailbox.h"
 
 /* The control bits. LIVE is set by the run while there is an instance whose end was not reported.
  * All others are orders of the hub. */
@@ -51,8 +52,7 @@ enum ph_module_life { PH_LIFE_NONE, PH_LIFE_STANDBY, PH_LIFE_ACTIVE };
 struct ph_module_child {
     struct ph_actor actor;
     /* 1. Any thread. */
-    struct ph_queue mail;
-    atomic_uint queued;
+    struct ph_mailbox mail;
     _Atomic uint8_t control;
     uint8_t words;               /* from the start of the child; constant */
     uint8_t life, module_number; /* as group 2: of the instance */
@@ -124,13 +124,10 @@ static inline void ph_module_wake(struct ph_module_child *self)
 static inline int ph_module_deliver(struct ph_sched *sched, struct ph_module_child *self,
                                     struct ph_message_box *box)
 {
-    if (atomic_fetch_add_explicit(&self->queued, 1, memory_order_relaxed) >= PH_MAILBOX_MAX) {
-        atomic_fetch_sub_explicit(&self->queued, 1, memory_order_relaxed);
-        return PH_ELIMIT;
-    }
-    ph_queue_push(&self->mail, &box->link);
-    ph_sched_wake(sched, &self->actor);
-    return 0;
+    enum ph_mailbox_result result = ph_mailbox_put(&self->mail, box);
+    if (result == PH_MAILBOX_FIRST)
+        ph_sched_wake(sched, &self->actor);
+    return result == PH_MAILBOX_FULL ? PH_ELIMIT : 0;
 }
 
 /* In the actor's run: cancels all timers, and frees the extras unless they hold a state. */

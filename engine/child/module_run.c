@@ -483,13 +483,12 @@ bool ph_module_obey(struct ph_module_child *self, struct ph_module_turn *turn)
         if (!demand->saved_state && !demand->snapshot)
             save(self, turn, demand->copy_from, ph_text_take(&demand->room), demand->forced);
     free_demands(demands);
-    return self->life == PH_LIFE_ACTIVE && (!ph_queue_is_empty(&self->mail) || due_timers(self));
+    return self->life == PH_LIFE_ACTIVE && (ph_mailbox_has_more(&self->mail) || due_timers(self));
 }
 
 static bool run(struct ph_actor *actor)
 {
     struct ph_module_child *self = ph_container_of(actor, struct ph_module_child, actor);
-    struct ph_queue_node *node;
     /* Relaxed: the hub wakes the actor after each order. */
     if (atomic_load_explicit(&self->control, memory_order_relaxed) & ~PH_MODULE_LIVE) {
         struct ph_module_turn turn = {0};
@@ -509,24 +508,20 @@ static bool run(struct ph_actor *actor)
     for (unsigned i = 0; i < PH_ACTOR_BATCH; i++) {
         if (leased && lease_is_over(self))
             return false; /* until kind_resume */
-        if (ph_queue_pop(&self->mail, &node) != PH_QUEUE_OK)
-            break;
-        /* A sender counts its message before it adds it, and wakes the actor afterwards. */
-        bool last = atomic_fetch_sub_explicit(&self->queued, 1, memory_order_relaxed) == 1;
-        if (!handle(&context, module, ph_container_of(node, struct ph_message_box, link)) || last)
+        struct ph_message_box *box = ph_mailbox_take(&self->mail);
+        if (!box)
+            return ph_mailbox_has_more(&self->mail);
+        if (!handle(&context, module, box) || !ph_mailbox_has_more(&self->mail))
             return false;
     }
-    return !ph_queue_is_empty(&self->mail);
+    return true;
 }
 
 /* Frees the child, which nobody can find any more. Unread messages are refused. */
 static void dead(struct ph_actor *actor)
 {
     struct ph_module_child *self = ph_container_of(actor, struct ph_module_child, actor);
-    struct ph_queue_node *node;
-    while (ph_queue_pop(&self->mail, &node) == PH_QUEUE_OK)
-        ph_message_box_destroy(ph_container_of(node, struct ph_message_box, link), PH_EGONE,
-                               "the child was stopped before it read the message");
+    ph_mailbox_clear(&self->mail, PH_EGONE, "the child was stopped before it read the message");
     ph_module_drop_load(self);
     ph_module_drop_demands(self);
     ph_child_free(ph_module_child_of(self));

@@ -28,5 +28,5 @@ hold hot 26350 "$hub" fixed_work hot 2000
 hold dispatch 2554 "$hub" fixed_work dispatch 2000
 hold tick 4155 "$hub" fixed_work tick 100
 hold answer 713 ph_cluster_read_answer fixed_work call 100000
-hold message 402 run fixed_messages 50000
+hold message 367 run fixed_messages 50000
 exit $failed

@@ -171,11 +171,12 @@ void ph_process_order_any(struct ph_process *process, struct ph_order *order)
 
 int ph_process_deliver_any(struct ph_process *process, struct ph_message_box *box)
 {
-    int rc = ph_mailbox_put(&process->mail, box);
+    if (ph_mailbox_put(&process->mail, box) == PH_MAILBOX_FULL)
+        return PH_ELIMIT;
     /* Release: pairs with the acquire in do_mail, which then finds the box. */
-    if (rc == 0 && !atomic_exchange_explicit(&process->mail_posted, true, memory_order_acq_rel))
+    if (!atomic_exchange_explicit(&process->mail_posted, true, memory_order_acq_rel))
         post(process->monitor, new_command(do_mail, process));
-    return rc;
+    return 0;
 }
 
 uint64_t ph_process_handled_any(const struct ph_process *process)

@@ -563,7 +563,6 @@ struct ph_process *ph_process_create(struct ph_child *child)
     ph_check_init(&process->check, process->monitor, child, &process->prepared.environ,
                   &process->passive, &ph_process_check_calls);
     ph_child_protocol_init(&process->protocol, &process->monitor->loop, &ph_process_protocol_calls);
-    ph_mailbox_init(&process->mail);
     pthread_mutex_init(&process->lock, NULL);
     ph_waitlist_init(&process->log_waiters);
     atomic_init(&process->refs, 1);
