@@ -11,19 +11,19 @@
  *   3. The matrix has changed within the last heartbeat interval: wait, since other rows may
  *      follow. Wait up to 4 intervals while a member's heartbeat is late here: what looks like one
  *      broken link may be a dead node whose last frame did not reach all others.
- *   4. It has changed within the last 4 intervals: decide, but prefer the members of the present
- *      view, because some nodes may not have noticed yet who is silent, or back.
+ *   4. Some node is catching up: it lists another one only when it has all its intents and
+ *      placements, which in a large hub takes seconds. So a missing link proves nothing. Admit
+ *      nobody, and remove only those that no member reaches. A fenced node has nothing to lose, and
+ *      skips this step.
+ *   5. The matrix has changed within the last 4 intervals: decide, but prefer the members of the
+ *      present view, because some nodes may not have noticed yet who is silent, or back.
  *      A node that would leave itself out waits, unless a member has left it out already: only the
  *      others can see whether the node that it has lost falls silent for them, too.
- *   5. It has been stable for longer, and all members have the same view: go on preferring them, so
+ *   6. It has been stable for longer, and all members have the same view: go on preferring them, so
  *      that a node which comes with a broken link drives no member out.
- *   6. A node that is alone prefers the nodes that have a *side*, a view with others. So does a
+ *   7. A node that is alone prefers the nodes that have a *side*, a view with others. So does a
  *      member, if all sides that it reaches are one, and leave it out.
- *   7. Otherwise decide by the matrix alone, which all nodes have in common.
- *
- * A node lists another one only when it has all its intents and placements, which in a large hub
- * takes seconds. While some node says that these are arriving, a missing link proves nothing. Then
- * nobody is admitted, and only members that no node reaches are removed.
+ *   8. Otherwise decide by the matrix alone, which all nodes have in common.
  *
  * A node that would leave out a member that it reaches waits until those who stay have echoed a
  * heartbeat from after the change: that member may only be the first to know of a death.
@@ -341,7 +341,7 @@ static bool is_member(const struct ph_member *member)
     return member && member->info.in_view && member->view_generation == member->info.generation;
 }
 
-/* Steps 4 to 7 above. Returns whether step 4 applies: a node that is alone has no members to
+/* Steps 5 to 8 above. Returns whether step 5 applies: a node that is alone has no members to
  * prefer. The views of others cause no decision, so it is repeated while links are missing. */
 static bool prefer(struct ph_hub *hub, const struct nodes *nodes, struct ph_view_matrix *matrix)
 {
@@ -402,15 +402,29 @@ static bool anyone_catches_up(const struct ph_cluster *cluster, uint64_t now_ms)
     return ph_members_catch_up(cluster, now_ms);
 }
 
-/* Keeps the members that any node reaches, and plans the real decision. */
-static void keep_for_now(struct ph_hub *hub, const struct nodes *nodes, bool *keep)
+static bool is_reached_by_a_member(const struct ph_cluster *cluster, const struct ph_member *member,
+                                   uint64_t now_ms)
+{
+    bool reached = ph_member_is_heard(cluster, member, now_ms);
+    for (uint16_t slot = 1; !reached && slot < cluster->count; slot++) {
+        const struct ph_member *other = cluster->members[slot];
+        reached = is_member(other) && ph_member_is_heard(cluster, other, now_ms) &&
+                  ph_member_lists(other, member->info.name_hash);
+    }
+    return reached;
+}
+
+/* Step 4 above. Plans the real decision. */
+static void keep_for_now(struct ph_hub *hub, bool *keep)
 {
     struct ph_cluster *cluster = hub->cluster;
     memset(keep, 0, PH_MEMBERS_MAX * sizeof *keep);
     keep[0] = true;
-    for (uint16_t slot = 1; slot < cluster->count; slot++)
-        keep[slot] = nodes->places[slot] && is_member(cluster->members[slot]);
-    cluster->undecided = true;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        keep[slot] = is_member(member) && !member->gone &&
+                     is_reached_by_a_member(cluster, member, hub->now_ms);
+    }
     ph_view_decide_at(cluster, hub->now_ms + cluster->heartbeat_ms);
 }
 
@@ -434,8 +448,8 @@ bool ph_cluster_decide(struct ph_hub *hub, bool *keep)
         ph_view_decide_at(cluster, settled_ms);
         return false;
     }
-    if (!complete && anyone_catches_up(cluster, hub->now_ms)) {
-        keep_for_now(hub, &nodes, keep);
+    if (!complete && !hub->fenced && anyone_catches_up(cluster, hub->now_ms)) {
+        keep_for_now(hub, keep);
         return true;
     }
     bool recent = !complete && prefer(hub, &nodes, &matrix);

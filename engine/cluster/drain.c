@@ -93,6 +93,13 @@ static void give_up(struct ph_hub *hub, struct ph_member *member)
               "no other node can run what is left there: `child ID` says why");
 }
 
+/* Another node knows of the drain, and its log has arrived up to then. */
+static bool has_told_all(const struct ph_member *member)
+{
+    return member->info.self || (member->answered && !(member->flags & PH_HEARTBEAT_OWNS) &&
+                                 ph_member_has_basis(member));
+}
+
 /* Completes the request when the node has no children left, or only those that must stay. */
 void ph_cluster_check_drains(struct ph_hub *hub)
 {
@@ -108,7 +115,8 @@ void ph_cluster_check_drains(struct ph_hub *hub)
             continue;
         }
         count_drained(member, placed);
-        if (placed == 0 && !ph_directory_replicas(cluster->directory, slot) && !cluster->scanning)
+        if (placed == 0 && !ph_directory_replicas(cluster->directory, slot) && !cluster->scanning &&
+            has_told_all(member))
             end_drain(hub, member, 0, NULL);
         else if (!member->info.draining)
             end_drain(hub, member, PH_ESUPERSEDED, "taken back by another request");

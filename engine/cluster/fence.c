@@ -13,9 +13,10 @@
  *
  *   running  the lease is valid and find_trouble finds no reason to stop
  *   fenced   its children are killed, a lock without a deadline holds the gate, and requests are
- *            refused. This ends as soon as there is no reason left, without waiting for other
- * locks. But first the scan has to reach all children: one that was left would act again with the
- * next lease, beside the instance that another node may have started
+ *            refused. This ends when there is no reason left, without waiting for other locks
+ *
+ * No fence ends before its scan has reached all children. One that was left would act again with
+ * the next lease, beside the instance that another node may have started.
  *
  * prochub-keeper holds the same lease, and kills the OS processes even if this node hangs.
  */

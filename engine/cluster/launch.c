@@ -188,7 +188,7 @@ static bool outsider_has(const struct ph_hub *hub, const struct ph_entry *entry,
     bool has = false;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
-        /* A node that has sent all, and stays outside the view for 2 x dead-after, does not receive
+        /* A node that stays outside the view for 2 x dead-after after all its data does not receive
          * this node's frames. It will not join, and is ignored unless a lock delays its join. */
         uint64_t since_ms =
             member->fed_ms > member->connected_ms ? member->fed_ms : member->connected_ms;

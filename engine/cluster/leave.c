@@ -236,7 +236,7 @@ void ph_cluster_review_leave(struct ph_hub *hub)
 void ph_cluster_has_left(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    cluster->forgetting = cluster->leave_asked = cluster->leaving = false;
+    cluster->forgetting = cluster->leave_asked = cluster->leaving = hub->jobs.cut_off = false;
     ph_member_set_leaving(cluster->members[0], false);
     cluster->generation += UINT64_C(1) << 32;
     cluster->members[0]->info.generation = cluster->generation;

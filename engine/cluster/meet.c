@@ -1,8 +1,8 @@
 /* A starting node waits until it has met the other nodes, because they may already run the
  * children that it wants. The wait ends when another node is in the view, or when none has
  * answered in time. But nodes that begin together may meet each other first, and know nothing: with
- * only such nodes in the view it goes on while others answer, at most until the same deadline. No
- * deadline ends it while the intents and placements of a large hub are still arriving. */
+ * only such nodes in the view it goes on while others answer, at most until the same deadline. It
+ * never ends while the intents and placements of a large hub are still arriving. */
 #include "engine/base/base.h"
 #include "engine/cluster/inside.h"
 
@@ -64,7 +64,7 @@ bool ph_cluster_is_to_meet(const struct ph_hub *hub)
     return hub->cluster && !hub->cluster->met;
 }
 
-/* This wait ends at its deadline also if others answer, because the node may have children to look
+/* This wait does not go on for others that only answer, because the node may have children to look
  * after. */
 void ph_cluster_meet_again(struct ph_hub *hub)
 {
@@ -85,8 +85,7 @@ void ph_cluster_review_meeting(struct ph_hub *hub)
         return;
     if (until_ms < journal->await_until_ms)
         until_ms = journal->await_until_ms;
-    bool over = hub->now_ms >= until_ms && !ph_members_catch_up(cluster, hub->now_ms);
-    if (has_met(hub, over)) {
+    if (!ph_members_catch_up(cluster, hub->now_ms) && has_met(hub, hub->now_ms >= until_ms)) {
         cluster->met = true;
         ph_cluster_scan(hub);
         return;

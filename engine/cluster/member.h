@@ -127,7 +127,7 @@ struct ph_member {
     bool repaired;          /* it has sent all intents that were missing here, in this session */
     bool caught_up;         /* all placements that it had when it said hello have arrived */
     bool was_old;           /* its intents were sent in the form for protocol 1 */
-    uint64_t fed_ms;        /* when a part of either arrived last */
+    uint64_t fed_ms;        /* when such intents or placements last arrived */
     uint64_t log_hi;        /* last number of its log that has arrived */
     uint64_t log_whole;     /* the same when a frame last reached its end: see sync.c */
     uint64_t log_greeted;   /* end of its log at its last hello */
@@ -137,7 +137,7 @@ struct ph_member {
     struct ph_pace pace;   /* limits frames of placements that are not full */
     uint64_t sent_hi;      /* last number of the own log that was sent to it */
     uint64_t hold_ms;      /* until then rows may wait for their successors: see pace.h */
-    bool snapshot;         /* it is being sent all placements, not only changes */
+    bool snapshot, amid;   /* it is being sent all placements; the last frame did not end the log */
     struct ph_cursor repair; /* position of the walk that sends it missing intents */
     uint64_t repair_buckets[PH_BUCKETS / 64];
     bool repairing;

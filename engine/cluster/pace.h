@@ -40,9 +40,9 @@ void ph_pace_take(const struct ph_hub *, struct ph_pace *, uint64_t least_ms);
  * done before a member could read that they are starting or moving. So such a row, and with it the
  * rest of the log, waits a moment for the row that replaces it. */
 uint64_t ph_pace_ripe_ms(const struct ph_hub *, const struct ph_member *);
-/* From that time on no row waits, until the log is sent to its end. For a heartbeat: members may
- * need the whole log up to the number that it names (sync.c), and a long mass start never lets the
- * rows reach the end. */
+/* From `when_ms` on no row waits, until the log is sent to its end. Each heartbeat asks for that,
+ * since members may need the whole log up to the number that it names (sync.c). Otherwise they
+ * would wait for as long as a mass start lasts. */
 void ph_pace_end_log_by(struct ph_hub *, uint64_t when_ms);
 
 #endif

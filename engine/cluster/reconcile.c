@@ -529,9 +529,10 @@ static void work_dirty(struct ph_hub *hub)
     }
 }
 
+/* A fence lasts as long as its scan, which therefore does not wait for the changes of others. */
 void ph_cluster_reconcile_work(struct ph_hub *hub)
 {
-    if (!hub->cluster->dirty.count && hub->cluster->scanning)
+    if (hub->cluster->scanning && (!hub->cluster->dirty.count || hub->cluster->killing))
         work_scan(hub);
     else
         work_dirty(hub);

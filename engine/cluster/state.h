@@ -132,11 +132,11 @@ struct ph_cluster {
     struct ph_known_spec specs[PH_SPECS_KNOWN];
     unsigned specs_next;
 
-    /* By reconcile.c, due.c, placement.c: */
+    /* By reconcile.c, due.c, placement.c, fence.c: */
     bool mixed; /* a member spoke protocol 1 when the last scan began */
     struct ph_fifo dirty;
     struct ph_cursor scan;
-    bool scanning, killing, resuming; /* the last two: fence.c has asked for that of the scan */
+    bool scanning, killing, resuming; /* the scan kills for a fence; resumes for a new lease */
     uint64_t misplaced;
     uint64_t by_state[PH_STATES];
     uint64_t takeovers, duplicates; /* counters for `stats` */

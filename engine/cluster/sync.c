@@ -434,6 +434,7 @@ static void send_rows(struct ph_hub *hub, struct ph_member *member, struct packe
     if (any)
         member->sent_hi = rows->last;
     bool ends = ph_directory_log_at_end(cluster->directory, member->slot);
+    member->amid = !ends;
     if (ends) {
         member->sent_hi = ph_directory_log_hi(cluster->directory);
         member->hold_ms = PH_NEVER;
@@ -468,7 +469,7 @@ static bool member_has_work(const struct ph_hub *hub, const struct ph_member *me
                 ph_pace_ripe_ms(hub, member) <= hub->now_ms;
     if (!member->slot)
         return rows;
-    if (rows && hub->cluster->gossip)
+    if (rows && hub->cluster->gossip && !member->amid) /* gossip fits again only at the end */
         rows = !ph_gossip_serves(hub, member);
     return ph_member_is_linked(member) && (member->repairing || member->snapshot || rows);
 }

@@ -218,7 +218,8 @@ void ph_cluster_read_placements(struct ph_hub *hub, struct ph_member *member,
     if (frame->broken)
         return;
     member->log_hi = after;
-    if (ends)
+    /* An older node may not reach the end for as long as it starts children. */
+    if (ends || member->protocol < PH_PROTOCOL_LOG_ENDS)
         member->log_whole = after;
     if (!had_caught_up)
         member->fed_ms = hub->now_ms;

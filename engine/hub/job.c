@@ -71,6 +71,7 @@ struct ph_job *ph_job_create(struct ph_hub *hub, enum ph_event_type verb, struct
 {
     struct ph_job *job = ph_alloc(sizeof *job);
     job->verb = verb;
+    job->cut_off = hub->jobs.cut_off;
     job->ids = *ids;
     *ids = (struct ph_ids){0};
     ph_job_order_enter(&hub->jobs, job);
@@ -104,6 +105,7 @@ void ph_job_end(struct ph_hub *hub, struct ph_job *job)
 
 void ph_jobs_cut_off(struct ph_jobs *jobs)
 {
+    jobs->cut_off = true;
     struct ph_job *lists[] = {jobs->runnable, jobs->parked, jobs->settled};
     for (size_t i = 0; i < PH_COUNT_OF(lists); i++)
         for (struct ph_job *job = lists[i]; job; job = job->next)

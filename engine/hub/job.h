@@ -102,6 +102,7 @@ struct ph_jobs {
     uint64_t created;
     bool durability_changed; /* more has become durable in this step */
     bool quorum_came;        /* the first quorum was reached in this step */
+    bool cut_off;            /* from ph_jobs_cut_off until the node has left: new jobs are, too */
     bool stops_all;          /* the hub ends, and a job was created that stops all children */
     bool in_order; /* they may have an order, so the cluster half leaves them to that job */
 };
