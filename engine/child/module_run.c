@@ -253,52 +253,64 @@ static void snapshot(struct ph_module_child *self)
     ph_text_fini(&state);
 }
 
+static void report_not_saved(const struct ph_context *context, const struct ph_exit *exit)
+{
+    struct ph_module_child *self = context->self;
+    if (context->deferred) {
+        ph_module_extras_of(self)->defers = true;
+        ph_kind_deferred(ph_module_child_of(self), instance_of(self), context->why);
+    } else {
+        ph_kind_not_saved(ph_module_child_of(self), instance_of(self), exit->text);
+    }
+}
+
+/* Reports the end of an instance with its state, which is moved. After a copy the hub needs the
+ * hashes of its blocks. */
+static void report_saved(struct ph_module_child *self, struct ph_module_turn *turn,
+                         struct ph_text *state, bool copied)
+{
+    struct ph_block_hashes hashes =
+        copied ? ph_block_hashes_of(state) : (struct ph_block_hashes){0};
+    forget_live(self);
+    if (copied || !gather(self, turn, PH_REPORT_DOWN)) {
+        ph_kind_down_saved(ph_module_child_of(self), instance_of(self), state, &hashes);
+        return;
+    }
+    if (!state->data) /* an empty state differs from none */
+        ph_text_put(state, "");
+    turn->report->state = *state;
+}
+
 /* Saves the instance's state and ends it. If saving fails, or if the state has `copy_from` bytes or
  * more, the instance continues. `state` may contain memory for the result. */
 static void save(struct ph_module_child *self, struct ph_module_turn *turn, uint64_t copy_from,
                  struct ph_text state, bool forced)
 {
-    struct ph_block_hashes hashes = {0};
     struct ph_in_transit *transit = &ph_module_child_of(self)->host->in_transit;
-    bool sum = state.data; /* a copy went ahead, so the hub has counted its bytes */
+    bool copied = state.data; /* a copy went ahead, so the hub has counted its bytes */
     struct ph_context context;
     struct ph_exit exit;
-    if (ph_in_transit_is_full(transit) && !forced && !sum && module_of(self)->save) {
+    if (ph_in_transit_is_full(transit) && !forced && !copied && module_of(self)->save) {
         ph_kind_crowded(ph_module_child_of(self), instance_of(self));
         return;
     }
     init_context(&context, self, NULL);
     context.saved = &state;
     context.forced = forced;
-    context.departs = !sum;
+    context.departs = !copied;
     bool saved = write_state(&context, &exit) == 0 && !context.deferred;
-    if (saved && state.length < copy_from)
+    bool ends = saved && state.length < copy_from;
+    if (ends)
         drop_instance(self); /* before the bytes stop counting here, since it may take long */
     ph_in_transit_written(transit, context.departs ? state.length : 0);
-    if (!saved) {
-        ph_text_fini(&state);
-        if (context.deferred) {
-            ph_module_extras_of(self)->defers = true;
-            ph_kind_deferred(ph_module_child_of(self), instance_of(self), context.why);
-        } else {
-            ph_kind_not_saved(ph_module_child_of(self), instance_of(self), exit.text);
-        }
-        return;
-    }
-    if (state.length >= copy_from) {
+    if (ends) {
+        report_saved(self, turn, &state, copied);
+    } else if (saved) {
         ph_kind_copied(ph_module_child_of(self), instance_of(self), &state);
-        return;
+    } else {
+        ph_text_fini(&state);
+        report_not_saved(&context, &exit);
     }
-    if (sum)
-        hashes = ph_block_hashes_of(&state);
-    forget_live(self);
-    if (sum || !gather(self, turn, PH_REPORT_DOWN)) {
-        ph_kind_down_saved(ph_module_child_of(self), instance_of(self), &state, &hashes);
-        return;
-    }
-    if (!state.data) /* an empty state differs from none */
-        ph_text_put(&state, "");
-    turn->report->state = state;
 }
 
 static struct ph_module_demand *take_demands(struct ph_module_child *self)
