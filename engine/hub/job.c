@@ -26,9 +26,8 @@ bool ph_job_is_runnable(const struct ph_hub *hub, const struct ph_job *job)
     bool waits = job->verb == PH_EVENT_START && !hub->stopping && hub->fenced && !hub->was_whole;
     bool pauses = job->under_way && job->next_pause < job->pause_count &&
                   job->cursor >= job->pauses[job->next_pause];
-    uint32_t window = job->at_a_time              ? job->at_a_time
-                      : job->verb == PH_EVENT_PIN ? PH_JOB_MOVES
-                                                  : PH_JOB_WINDOW;
+    uint32_t usual = job->verb == PH_EVENT_PIN ? PH_JOB_MOVES : PH_JOB_WINDOW;
+    uint32_t window = job->at_a_time ? job->at_a_time : ph_hub_slice(hub, usual);
     return !job->walked && job->under_way < window && !waits && !pauses;
 }
 
