@@ -21,7 +21,7 @@ set(PH_ONE_THREAD
   unit/gate unit/grid unit/hub_options unit/ids unit/json unit/keys unit/line unit/log_lines
   unit/logring unit/mesh unit/mesh_hostile unit/pack unit/paste unit/prng unit/rendezvous unit/row
   unit/script unit/settings unit/spec unit/spec_pack unit/text unit/view unit/views unit/wheel
-  unit/mesh_attachments contract/child_protocol)
+  unit/mailbox unit/mesh_attachments contract/child_protocol)
 
 # ph_test_command(KIND NAME COMMAND...): the test KIND/NAME, run in a fresh directory of its own with
 # PH_BUILD_DIR (the programs) and PH_SOURCE_DIR (the tree) in its environment.
@@ -144,12 +144,14 @@ ph_test(torture history ph_engine)
 ph_test(torture timer ph_engine)
 ph_test(torture queue ph_engine)
 ph_test(torture pool ph_engine)
+ph_test(torture mailbox_ends ph_engine)
 ph_test(unit line ph_engine)
 ph_test(unit load ph_engine)
 ph_test(unit loan ph_engine)
 ph_test(unit look ph_engine)
 ph_test(unit schedule ph_engine)
 ph_test(unit logring ph_engine)
+ph_test(unit mailbox ph_engine)
 ph_test(contract child_protocol ph_engine)
 ph_test(contract journal ph_engine)
 ph_test(contract state_copy ph_engine)
