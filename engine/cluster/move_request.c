@@ -96,7 +96,8 @@ const char *ph_move_why_too_large(const struct ph_hub *hub, const struct ph_tran
                    : "another large state was sent at the same time";
     for (const struct ph_routed_message *at = move->unread.first; at; at = at->next)
         bytes += at->box->length + MESSAGE_HEAD_BYTES;
-    return bytes > PH_FRAME_BYTES_MAX ? "it has more unread messages than a move can carry" : NULL;
+    bool fit = bytes <= PH_FRAME_BYTES_MAX && move->unread.count <= PH_MAILBOX_MAX;
+    return fit ? NULL : "it has more unread messages than a move can carry";
 }
 
 /* Fields of a TAKE: state and its checksum, or nil for an attachment. */

@@ -427,6 +427,22 @@ static void too_many_unread_bytes_fail_the_move(void **state)
     fc_destroy(c);
 }
 
+/* A process has a full mailbox, and one more message in its hand. The target would refuse the whole
+ * frame. */
+static void too_many_unread_messages_fail_the_move(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = begin("migration=cold", id);
+    c->nodes[0]->mute = true;
+    for (unsigned i = 0; i <= PH_MAILBOX_MAX; i++)
+        fc_send(c, 0, id, "x");
+    fc_pin(c, 0, id, "n3");
+    assert_string_equal(await_abort(c, id, 20),
+                        "to n3: it has more unread messages than a move can carry");
+    fc_destroy(c);
+}
+
 /* Each try restarts the child, so they become rare. */
 static void move_that_stays_too_large_backs_off(void **state)
 {
@@ -500,6 +516,7 @@ int main(void)
         cmocka_unit_test(loser_resumes_with_its_lent_state),
         cmocka_unit_test(nil_without_an_attachment_is_refused),
         cmocka_unit_test(too_many_unread_bytes_fail_the_move),
+        cmocka_unit_test(too_many_unread_messages_fail_the_move),
         cmocka_unit_test(move_that_stays_too_large_backs_off),
         cmocka_unit_test(largest_state_needs_a_newer_node),
     };
