@@ -10,8 +10,8 @@
  * | is_empty    | any thread             | never                                                 |
  *
  * What a producer wrote before its push is visible to the consumer that pops the node. The queue
- * itself has no limit: its owner counts. It needs 16 bytes, and 8 for each node, so that a million
- * children can have a mailbox.
+ * itself has no limit: its owner counts. It needs 16 bytes, and 8 for each node, so that it fits
+ * into small objects.
  */
 #ifndef PH_ENGINE_BASE_QUEUE_H
 #define PH_ENGINE_BASE_QUEUE_H

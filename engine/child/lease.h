@@ -1,6 +1,6 @@
 /*
  * A hub's lease as its module children see it (engine/cluster/fence.c). After its end they handle
- * neither messages nor timers, and nothing wakes them again.
+ * neither messages nor timers: they hold still until they are resumed.
  *
  * Usually the fence then ends them. But a worker may see the end while the hub, which has read the
  * clock earlier, is renewing the lease. So a child that holds still leaves a mark, by which the hub

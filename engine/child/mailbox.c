@@ -13,6 +13,7 @@
 enum {
     /* Linux gives a process no address beyond 48 bits unless it asks for one. */
     ADDRESS_SHIFT = 64 - 48,
+    /* 19 bits: the count also has those that the alignment of a message leaves free. */
     COUNT_MASK = (_Alignof(struct ph_message_box) << ADDRESS_SHIFT) - 1,
     FORWARD_TRIES = 1000, /* attempts while a sender has not finished adding its message */
 };
@@ -30,8 +31,7 @@ static struct ph_message_box *box_at(uint64_t end)
     return (struct ph_message_box *)(uintptr_t)((end & ~(uint64_t)COUNT_MASK) >> ADDRESS_SHIFT);
 }
 
-/* Acquire: pairs with the stores of `first`. A later look at `last` finds a count that is at least
- * as high. */
+/* Acquire, for both ends: a later look at the other one finds nothing that is older. */
 static uint64_t first_of(const struct ph_mailbox *mailbox)
 {
     return atomic_load_explicit(&mailbox->first, memory_order_acquire);
@@ -39,7 +39,7 @@ static uint64_t first_of(const struct ph_mailbox *mailbox)
 
 static uint64_t last_of(const struct ph_mailbox *mailbox)
 {
-    return atomic_load_explicit(&mailbox->last, memory_order_relaxed);
+    return atomic_load_explicit(&mailbox->last, memory_order_acquire);
 }
 
 /* ---- Senders --------------------------------------------------------------------------------- */
@@ -55,12 +55,12 @@ enum ph_mailbox_result ph_mailbox_put(struct ph_mailbox *mailbox, struct ph_mess
 {
     uint64_t last = last_of(mailbox);
     atomic_store_explicit(&box->next, NULL, memory_order_relaxed);
-    /* acq_rel: each thread writes a link after the one that has cleared it. */
+    /* acq_rel: the previous sender has cleared the link before this one writes it. */
     do {
         if (is_full(mailbox, last))
             return PH_MAILBOX_FULL;
     } while (!atomic_compare_exchange_weak_explicit(&mailbox->last, &last, end_of(box, last + 1),
-                                                    memory_order_acq_rel, memory_order_relaxed));
+                                                    memory_order_acq_rel, memory_order_acquire));
     /* Release: both pair with the reader's loads. */
     if (box_at(last)) {
         atomic_store_explicit(&box_at(last)->next, box, memory_order_release);
@@ -72,11 +72,26 @@ enum ph_mailbox_result ph_mailbox_put(struct ph_mailbox *mailbox, struct ph_mess
 
 unsigned ph_mailbox_count(const struct ph_mailbox *mailbox)
 {
-    uint64_t first = first_of(mailbox), count = (last_of(mailbox) - first) & COUNT_MASK;
-    return count < PH_MAILBOX_MAX ? (unsigned)count : PH_MAILBOX_MAX; /* both may have gone on */
+    uint64_t first = first_of(mailbox), last = last_of(mailbox);
+    uint64_t count = box_at(last) ? (last - first) & COUNT_MASK : 0;
+    return count < PH_MAILBOX_MAX ? (unsigned)count : PH_MAILBOX_MAX;
 }
 
 /* ---- The reader ------------------------------------------------------------------------------ */
+
+/* Empties a mailbox whose first message has no successor. False: a sender is about to link one to
+ * it, so it has to stay. */
+static bool take_only(struct ph_mailbox *mailbox, uint64_t first)
+{
+    uint64_t only = end_of(box_at(first), first + 1);
+    /* Before the exchange, since afterwards a sender may write it. That one also sets the count. */
+    atomic_store_explicit(&mailbox->first, end_of(NULL, first), memory_order_release);
+    if (atomic_compare_exchange_strong_explicit(&mailbox->last, &only, end_of(NULL, only),
+                                                memory_order_release, memory_order_relaxed))
+        return true;
+    atomic_store_explicit(&mailbox->first, first, memory_order_release);
+    return false;
+}
 
 struct ph_message_box *ph_mailbox_take(struct ph_mailbox *mailbox)
 {
@@ -85,15 +100,10 @@ struct ph_message_box *ph_mailbox_take(struct ph_mailbox *mailbox)
     if (!box)
         return NULL;
     struct ph_message_box *next = atomic_load_explicit(&box->next, memory_order_acquire);
+    if (!next)
+        return take_only(mailbox, first) ? box : NULL;
     atomic_store_explicit(&mailbox->first, end_of(next, first + 1), memory_order_release);
-    uint64_t only = end_of(box, first + 1);
-    /* Release: pairs with the sender that finds the mailbox empty, and writes `first`. */
-    if (next || atomic_compare_exchange_strong_explicit(&mailbox->last, &only, end_of(NULL, only),
-                                                        memory_order_release, memory_order_relaxed))
-        return box;
-    /* A sender is about to link its message to this one, which has to stay until then. */
-    atomic_store_explicit(&mailbox->first, first, memory_order_release);
-    return NULL;
+    return box;
 }
 
 bool ph_mailbox_has_more(const struct ph_mailbox *mailbox)

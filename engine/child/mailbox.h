@@ -21,7 +21,7 @@ struct ph_mailbox {
 
 enum ph_mailbox_result {
     PH_MAILBOX_FULL,   /* the caller keeps the message */
-    PH_MAILBOX_FIRST,  /* it was empty: the caller has to wake the reader */
+    PH_MAILBOX_FIRST,  /* it was empty: the reader has to be woken */
     PH_MAILBOX_BEHIND, /* the sender of an earlier message does that, or has done so */
 };
 
@@ -29,14 +29,14 @@ enum ph_mailbox_result {
  * before. */
 PH_MUST_CHECK enum ph_mailbox_result ph_mailbox_put(struct ph_mailbox *, struct ph_message_box *);
 
-/* Any thread: the number of unread messages. */
+/* Any thread: the number of unread messages. It may include some that are taken meanwhile. */
 unsigned ph_mailbox_count(const struct ph_mailbox *);
 
 /* Reader: removes the oldest message. NULL if there is none, or if a sender has not finished adding
  * it or the next one. */
 struct ph_message_box *ph_mailbox_take(struct ph_mailbox *);
 
-/* Reader: is there a message for which no sender will wake it any more? */
+/* Reader: must it come back without being woken? May be true while ph_mailbox_take returns NULL. */
 bool ph_mailbox_has_more(const struct ph_mailbox *);
 
 /* Reader: moves all messages to the end of `into`. Some remain if a sender has not finished. */

@@ -529,10 +529,11 @@ static void work_dirty(struct ph_hub *hub)
     }
 }
 
-/* A fence lasts as long as its scan, which therefore does not wait for the changes of others. */
+/* Changed entries come first, unless no child can work before the scan has ended. */
 void ph_cluster_reconcile_work(struct ph_hub *hub)
 {
-    if (hub->cluster->scanning && (!hub->cluster->dirty.count || hub->cluster->killing))
+    const struct ph_cluster *cluster = hub->cluster;
+    if (cluster->scanning && (!cluster->dirty.count || cluster->killing || cluster->resuming))
         work_scan(hub);
     else
         work_dirty(hub);
