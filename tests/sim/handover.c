@@ -30,8 +30,9 @@ static const struct world {
     const char *name;
     bool hot, confirm, strict, copied; /* copied: a copy of its state goes ahead */
     unsigned children;
-    bool batch; /* one request moves all, and only the last one gets messages */
-    bool busy;  /* hubs wake late and send in batches */
+    bool batch;     /* one request moves all, and only the last one gets messages */
+    bool busy;      /* hubs wake late and send in batches */
+    unsigned slice; /* children in a step or frame; 0: as usual */
 } worlds[] = {
     {"cold.diverge", .confirm = true, .children = 1},
     {"cold.strict", .confirm = true, .strict = true, .children = 1},
@@ -48,6 +49,8 @@ static const struct world {
      .batch = true},
     {"cold.diverge.busy", .confirm = true, .children = 1, .busy = true},
     {"hot.strict.busy", .hot = true, .confirm = true, .strict = true, .children = 3, .busy = true},
+    {"cold.strict.slices", .confirm = true, .strict = true, .children = 5, .batch = true,
+     .slice = 2},
 };
 
 /* What a child's state is worth in the end, … */
@@ -126,6 +129,8 @@ static void configure(struct sim_config *config, const struct world *world, stru
         .delay_us = sim_between(prng, 500, 4000),
         .start_us = sim_between(prng, 500, 4000),
         .drifts = true,
+        .slice = world->slice,
+        .slice_us = 2000,
         .ballast = world->copied ? BALLAST_BYTES : 0,
         .hot_precopy = world->copied ? BALLAST_BYTES / 2 : 0,
     };
