@@ -12,9 +12,10 @@
  *      follow. Wait up to 4 intervals while a member's heartbeat is late here: what looks like one
  *      broken link may be a dead node whose last frame did not reach all others.
  *   4. Some node is catching up: it lists another one only when it has all its intents and
- *      placements, which in a large hub takes seconds. So a missing link proves nothing. Admit
- *      nobody, and remove only those that no member reaches. A fenced node has nothing to lose, and
- *      skips this step.
+ *      placements, which in a large hub takes seconds. So a missing link proves nothing. If the
+ *      steps below would leave out this node or a member that another member reaches, or if this
+ *      node is the one that catches up, admit nobody and remove only the unreached members.
+ *      A fenced node skips this step, since it needs a quorum first.
  *   5. The matrix has changed within the last 4 intervals: decide, but prefer the members of the
  *      present view, because some nodes may not have noticed yet who is silent, or back.
  *      A node that would leave itself out waits, unless a member has left it out already: only the
@@ -414,18 +415,27 @@ static bool is_reached_by_a_member(const struct ph_cluster *cluster, const struc
     return reached;
 }
 
-/* Step 4 above. Plans the real decision. */
-static void keep_for_now(struct ph_hub *hub, bool *keep)
+/* Step 4 above. Returns true if `keep` is to be taken in place of `view`, which is NULL if
+ * it would leave this node out. */
+static bool postpone(struct ph_hub *hub, const struct nodes *nodes, const struct ph_view_set *view,
+                     bool *keep)
 {
     struct ph_cluster *cluster = hub->cluster;
+    bool drops = !view;
+    if (hub->fenced || !anyone_catches_up(cluster, hub->now_ms))
+        return false;
     memset(keep, 0, PH_MEMBERS_MAX * sizeof *keep);
     keep[0] = true;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
         keep[slot] = is_member(member) && !member->gone &&
                      is_reached_by_a_member(cluster, member, hub->now_ms);
+        uint16_t place = nodes->places[slot];
+        drops = drops || (keep[slot] && !(place && ph_view_has(view, place - 1u)));
     }
+    cluster->postponed_ms = hub->now_ms;
     ph_view_decide_at(cluster, hub->now_ms + cluster->heartbeat_ms);
+    return drops || ph_members_catch_up(cluster, hub->now_ms);
 }
 
 /* The steps are listed at the head of this file. */
@@ -448,12 +458,10 @@ bool ph_cluster_decide(struct ph_hub *hub, bool *keep)
         ph_view_decide_at(cluster, settled_ms);
         return false;
     }
-    if (!complete && !hub->fenced && anyone_catches_up(cluster, hub->now_ms)) {
-        keep_for_now(hub, keep);
-        return true;
-    }
     bool recent = !complete && prefer(hub, &nodes, &matrix);
     bool excluded = ph_view_compute(&matrix, nodes.self, &view);
+    if (!complete && postpone(hub, &nodes, excluded ? NULL : &view, keep))
+        return true;
     cluster->undecided = excluded && recent && is_kept_by_all(cluster, hub->now_ms);
     if (cluster->undecided)
         return false;

@@ -93,7 +93,7 @@ static void give_up(struct ph_hub *hub, struct ph_member *member)
               "no other node can run what is left there: `child ID` says why");
 }
 
-/* Another node knows of the drain, and its log has arrived up to then. */
+/* Does the drained node know of the drain, and has its log arrived up to then? */
 static bool has_told_all(const struct ph_member *member)
 {
     return member->info.self || (member->answered && !(member->flags & PH_HEARTBEAT_OWNS) &&
@@ -120,7 +120,7 @@ void ph_cluster_check_drains(struct ph_hub *hub)
             end_drain(hub, member, 0, NULL);
         else if (!member->info.draining)
             end_drain(hub, member, PH_ESUPERSEDED, "taken back by another request");
-        else if (is_stuck(hub, member))
+        else if (has_told_all(member) && is_stuck(hub, member))
             give_up(hub, member);
     }
 }

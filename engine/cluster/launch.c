@@ -180,6 +180,19 @@ static bool is_ours(const struct ph_hub *hub, const struct ph_entry *entry)
     return author && author->info.in_view;
 }
 
+/* A node that stays outside the view for 2 x dead-after does not receive this node's frames, so it
+ * will not join. That time does not run while a lock delays the join, or some node catches up. */
+static bool may_yet_join(const struct ph_hub *hub, const struct ph_member *member)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    uint64_t since_ms =
+        member->fed_ms > member->connected_ms ? member->fed_ms : member->connected_ms;
+    if (since_ms < cluster->postponed_ms && ph_member_is_heard(cluster, member, hub->now_ms))
+        since_ms = cluster->postponed_ms;
+    return ph_member_is_reached(cluster, member, hub->now_ms) &&
+           (cluster->view_queued || hub->now_ms - since_ms < 2 * cluster->dead_after_ms);
+}
+
 /* Does a node outside the view, whose frames still arrive, have the child? `*comes` is set if such
  * a node has yet to send all its data, since it may report the child later. */
 static bool outsider_has(const struct ph_hub *hub, const struct ph_entry *entry, bool *comes)
@@ -188,12 +201,7 @@ static bool outsider_has(const struct ph_hub *hub, const struct ph_entry *entry,
     bool has = false;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
-        /* A node that stays outside the view for 2 x dead-after after all its data does not receive
-         * this node's frames. It will not join, and is ignored unless a lock delays its join. */
-        uint64_t since_ms =
-            member->fed_ms > member->connected_ms ? member->fed_ms : member->connected_ms;
-        bool fresh = cluster->view_queued || hub->now_ms - since_ms < 2 * cluster->dead_after_ms;
-        if (member->info.in_view || !fresh || !ph_member_is_reached(cluster, member, hub->now_ms))
+        if (member->info.in_view || !may_yet_join(hub, member))
             continue;
         *comes |= !ph_member_is_heard(cluster, member, hub->now_ms);
         has |= ph_directory_placement(cluster->directory, entry, slot) != NULL;

@@ -127,7 +127,7 @@ struct ph_member {
     bool repaired;          /* it has sent all intents that were missing here, in this session */
     bool caught_up;         /* all placements that it had when it said hello have arrived */
     bool was_old;           /* its intents were sent in the form for protocol 1 */
-    uint64_t fed_ms;        /* when such intents or placements last arrived */
+    uint64_t fed_ms;        /* last intents or rows before all had arrived */
     uint64_t log_hi;        /* last number of its log that has arrived */
     uint64_t log_whole;     /* the same when a frame last reached its end: see sync.c */
     uint64_t log_greeted;   /* end of its log at its last hello */

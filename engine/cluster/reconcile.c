@@ -529,7 +529,7 @@ static void work_dirty(struct ph_hub *hub)
     }
 }
 
-/* Changed entries come first, unless no child can work before the scan has ended. */
+/* Changed entries come first, unless children wait for the scan to kill or resume them. */
 void ph_cluster_reconcile_work(struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;

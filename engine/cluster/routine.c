@@ -76,9 +76,10 @@ static struct ph_survey survey_of(struct whereabouts found)
 /* The end of a move changes the entry, which then need not be queued: a look follows anyway. */
 static void end_move(struct ph_hub *hub, struct ph_entry *entry)
 {
+    bool queued = entry->queued; /* a scan may come before the queue */
     entry->queued = true;
     ph_move_look(hub, entry);
-    entry->queued = false;
+    entry->queued = queued;
 }
 
 /* A child that runs nowhere. True: another node starts it, and nothing here waits for that. */

@@ -63,12 +63,12 @@ struct ph_cluster {
     uint64_t rows_version, rows_seen;
     /* Time of the last review; end of the last suspension of this node. */
     uint64_t reviewed_ms, awake_ms;
-    uint64_t matrix_since_ms; /* time of the last change of the reachability matrix */
-    uint64_t review_ms;       /* next review, even if nothing changes */
-    uint64_t decide_ms;       /* next decision about the view */
-    bool view_wanted;         /* another view is due: a VIEW event is needed */
-    bool view_queued;         /* a VIEW event is waiting at the gate */
-    bool loss_wanted;         /* the view has lost a member: this change waits for no lock */
+    uint64_t matrix_since_ms;         /* time of the last change of the reachability matrix */
+    uint64_t review_ms;               /* next review, even if nothing changes */
+    uint64_t decide_ms, postponed_ms; /* next decision about the view; last one amid a catch-up */
+    bool view_wanted;                 /* another view is due: a VIEW event is needed */
+    bool view_queued;                 /* a VIEW event is waiting at the gate */
+    bool loss_wanted; /* the view has lost a member: this change waits for no lock */
     bool view_shared; /* another member already has the new view: no lock delays it either */
     /* Some pairs do not reach each other, and it is too early to decide who stays. */
     bool undecided;
