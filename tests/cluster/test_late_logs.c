@@ -1,0 +1,197 @@
+/* What becomes of other nodes and requests while the log of one node is late. */
+#include "tests/lib/fakecluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#define MANY "a-[1..32768]"
+
+enum { N1, N2, N3, N4, N5, MANY_COUNT = 32768, LONG_MS = 12000 };
+
+/* ---- A slow link ----------------------------------------------------------------------------- */
+
+static struct {
+    const struct ph_link_port *real;
+    struct ph_link_port port;
+    unsigned to;
+    bool open; /* N1 may send rows and repairs in one more step */
+} narrow;
+
+static uint64_t narrow_room(void *context, uint64_t peer)
+{
+    const struct fc_node *node = context;
+    if (node->cluster->pipes[N1][narrow.to].peer == peer) {
+        if (!narrow.open)
+            return 0;
+        narrow.open = false;
+    }
+    return narrow.real->room(context, peer);
+}
+
+static void make_narrow(struct fake_cluster *c, unsigned to)
+{
+    struct ph_ports *ports = &fc_hub(c, N1)->hub.ports;
+    narrow.real = ports->link;
+    narrow.port = *ports->link;
+    narrow.port.room = narrow_room;
+    narrow.to = to;
+    narrow.open = true;
+    ports->link = &narrow.port;
+}
+
+/* One step a second for the slow link. */
+static void run_slowly(struct fake_cluster *c, uint64_t ms)
+{
+    for (uint64_t end_ms = c->now_ms + ms; c->now_ms < end_ms; fc_run(c, 1000))
+        narrow.open = true;
+}
+
+static struct fake_cluster *create_large(unsigned nodes, const char *options)
+{
+    struct fake_cluster *c = fc_create_settled(nodes, options);
+    fc_start(c, N1, MANY);
+    fc_settle(c);
+    fc_run(c, 7000);
+    return c;
+}
+
+static void begin_slow_newcomer(struct fake_cluster *c, unsigned node, const char *options)
+{
+    c->expects = true;
+    make_narrow(c, node);
+    fc_begin(c, node, options);
+    fc_link_all(c);
+    run_slowly(c, 2000);
+}
+
+/* ---- A node that has caught up, beside one that has not -------------------------------------- */
+
+/* N3 knows where all children run, for however long it has to wait outside of the view. */
+static void node_that_joins_again_doubles_no_child(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_large(3, "");
+    assert_int_equal(fc_wait(c, fc_leave(c, N3), 30000), 0);
+    fc_run(c, 2000);
+    begin_slow_newcomer(c, N4, "");
+    uint64_t doubled = c->doubled;
+    fc_join(c, N3);
+    run_slowly(c, LONG_MS);
+    assert_int_equal(c->doubled - doubled, 0);
+    fc_destroy(c);
+}
+
+/* N3 and N4 have each other in their view, so their wait for a meeting ends at its deadline. */
+static void two_quick_newcomers_double_no_child(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_large(2, "");
+    begin_slow_newcomer(c, N5, "");
+    fc_begin(c, N3, "");
+    fc_begin(c, N4, "");
+    fc_link(c, N3, N4);
+    fc_run(c, 100);
+    fc_link_all(c);
+    run_slowly(c, LONG_MS);
+    assert_int_equal(c->doubled, 0);
+    fc_destroy(c);
+}
+
+/* N3 was told of no other node, and is found by them. */
+static void node_that_is_found_doubles_no_child(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_large(2, "");
+    begin_slow_newcomer(c, N4, "");
+    c->expects = false;
+    fc_begin(c, N3, "");
+    fc_link_all(c);
+    run_slowly(c, LONG_MS);
+    assert_int_equal(c->doubled, 0);
+    fc_destroy(c);
+}
+
+/* N2 soon knows all of N1, but cannot admit it before N3 does. */
+static void side_with_a_slow_member_doubles_no_child(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "");
+    fc_split(c, 1 << N1);
+    fc_run(c, 7000);
+    fc_start(c, N1, MANY);
+    make_narrow(c, N3);
+    fc_heal(c);
+    run_slowly(c, LONG_MS);
+    assert_int_equal(c->doubled, 0);
+    fc_destroy(c);
+}
+
+/* A pause fences N3 for a moment. It must not end up with another view than N1 and N2. */
+static void short_fence_amid_joins_keeps_no_child_down(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_large(3, "partition=majority");
+    begin_slow_newcomer(c, N4, "partition=majority");
+    fc_begin(c, N5, "partition=majority");
+    fc_link_all(c);
+    run_slowly(c, 3000);
+    fc_hub(c, N3)->hub.slice_max = 16; /* its scan takes two seconds */
+    c->nodes[N3]->paused_ms = c->now_ms + 2450;
+    run_slowly(c, 5000);
+    fc_hub(c, N3)->hub.slice_max = fc_hub(c, N1)->hub.slice_max;
+    run_slowly(c, LONG_MS);
+    assert_int_equal(fc_hub(c, N3)->hub.cluster->fences, 1);
+    assert_int_equal(fc_local(c, N1) + fc_local(c, N2) + fc_local(c, N3) + fc_local(c, N5),
+                     MANY_COUNT);
+    fc_destroy(c);
+}
+
+/* N2 has been back for long when N3 dies, so two of three nodes work all the time. */
+static void restarted_member_votes_beside_a_slow_newcomer(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_large(3, "partition=majority");
+    begin_slow_newcomer(c, N4, "partition=majority");
+    fc_kill(c, N2, false);
+    run_slowly(c, 1000);
+    fc_begin(c, N2, "partition=majority");
+    fc_link_all(c);
+    run_slowly(c, LONG_MS);
+    fc_kill(c, N3, false);
+    run_slowly(c, 3000);
+    assert_int_equal(fc_hub(c, N1)->hub.cluster->fences, 0);
+    fc_destroy(c);
+}
+
+/* ---- Drains ---------------------------------------------------------------------------------- */
+
+/* Nothing is left on N1, but its last rows are late. */
+static void drain_of_an_empty_node_blames_no_child(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "");
+    c->pipes[N1][N2].full = true;
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, N1), "a", "on=n1"), 3000), 0);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, N1), "a"), 3000), 0);
+    struct ph_op *drain = fc_drain(c, N2, "n1", true);
+    fc_run(c, 7000);
+    c->pipes[N1][N2].full = false;
+    assert_int_equal(fc_wait(c, drain, 3000), 0);
+    fc_destroy(c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(node_that_joins_again_doubles_no_child),
+        cmocka_unit_test(two_quick_newcomers_double_no_child),
+        cmocka_unit_test(node_that_is_found_doubles_no_child),
+        cmocka_unit_test(side_with_a_slow_member_doubles_no_child),
+        cmocka_unit_test(short_fence_amid_joins_keeps_no_child_down),
+        cmocka_unit_test(restarted_member_votes_beside_a_slow_newcomer),
+        cmocka_unit_test(drain_of_an_empty_node_blames_no_child),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
