@@ -225,7 +225,7 @@ ph_test(torture sched ph_engine)
 add_library(ph_fakedisk STATIC lib/fakedisk.c)
 target_link_libraries(ph_fakedisk PUBLIC ph_engine)
 add_library(ph_fakecluster STATIC lib/ballast.c lib/fakecluster.c lib/fakecluster_look.c
-  lib/fakecluster_children.c lib/fakecluster_many.c lib/fakecluster_quorum.c)
+  lib/fakecluster_children.c lib/fakecluster_many.c lib/fakecluster_quorum.c lib/narrow.c)
 target_compile_definitions(ph_fakecluster PUBLIC FC_NODES_MAX=5)
 target_link_libraries(ph_fakecluster PUBLIC ph_fakehub ph_fakedisk)
 ph_test(cluster alter ph_fakecluster)

@@ -9,39 +9,15 @@
 #include <cmocka.h>
 
 #include "engine/cluster/frames.h"
+#include "tests/lib/narrow.h"
 
 enum { CHILDREN = 4 * PH_SERIES_SENT, SENDER = 0, READER = 1 };
 
 #define ALL "a-[1..1024]"
 
-static struct {
-    const struct ph_link_port *real;
-    struct ph_link_port port;
-    unsigned turns; /* steps in which SENDER may still send rows and repairs */
-} narrow;
-
-static uint64_t narrow_room(void *context, uint64_t peer)
-{
-    if (!narrow.turns)
-        return 0;
-    narrow.turns--;
-    return narrow.real->room(context, peer);
-}
-
-/* From now on the link of SENDER has room only when the test says so. */
-static void make_narrow(struct fake_cluster *c)
-{
-    struct ph_ports *ports = &fc_hub(c, SENDER)->hub.ports;
-    narrow.real = ports->link;
-    narrow.port = *ports->link;
-    narrow.port.room = narrow_room;
-    narrow.turns = 0;
-    ports->link = &narrow.port;
-}
-
 static void let_pass(struct fake_cluster *c, unsigned turns)
 {
-    narrow.turns = turns;
+    c->turns = turns;
     fc_run(c, 20);
 }
 
@@ -75,7 +51,7 @@ static void make_log_forget(struct fake_cluster *c)
 
 static void send_half_a_snapshot(struct fake_cluster *c)
 {
-    make_narrow(c);
+    narrow_begin(c, ~0u);
     fc_link_all(c);
     let_pass(c, 2);
     assert_true(member_at(c, READER)->log_round);
@@ -84,7 +60,7 @@ static void send_half_a_snapshot(struct fake_cluster *c)
 
 static void assert_meet(struct fake_cluster *c)
 {
-    narrow.turns = UINT32_MAX;
+    c->turns = UINT32_MAX;
     fc_settle(c);
     fc_assert_listed_everywhere(c, ALL);
     assert_int_equal(c->doubled, 0);
@@ -134,7 +110,7 @@ static void snapshot_ends_however_often_its_reader_says_hello(void **state)
 static void slow_repair_is_not_asked_for_again(void **state)
 {
     struct fake_cluster *c = *state;
-    make_narrow(c);
+    narrow_begin(c, ~0u);
     fc_link_all(c);
     fc_run(c, 20);
     uint64_t hellos = c->sent[PH_FRAME_HELLO];
@@ -155,7 +131,7 @@ static void child_that_has_changed_again_is_not_missed(void **state)
     struct fake_cluster *c = fc_create_settled(2, "partition=majority");
     assert_int_equal(fc_wait(c, fc_drain(c, SENDER, "n2", true), 1000), 0);
     fc_settle(c);
-    make_narrow(c);
+    narrow_begin(c, ~0u);
     c->nodes[SENDER]->slow = true;
     fake_start(fc_hub(c, SENDER), ALL, "");
     fc_run(c, 100);
@@ -223,7 +199,7 @@ static void two_newcomers_drive_no_member_out(void **state)
     assert_true(fc_settle_some(c, 3, 2, 10000));
     fc_start(c, SENDER, ALL);
     assert_true(fc_settle_some(c, 3, 2, 10000));
-    make_narrow(c);
+    narrow_begin(c, ~0u);
     fc_link_all(c);
     feed_slowly(c, 2);
     assert_meet(c);
@@ -237,7 +213,7 @@ static void newcomers_start_nothing_while_they_catch_up(void **state)
     (void)state;
     struct fake_cluster *c = fc_create(3, "");
     fc_start(c, SENDER, ALL);
-    make_narrow(c);
+    narrow_begin(c, ~0u);
     fc_link_all(c);
     feed_slowly(c, READER);
     assert_meet(c);
@@ -253,7 +229,7 @@ static void node_that_joins_again_waits_for_all_placements(void **state)
     fc_start(c, READER, "a-[1..4096]");
     assert_int_equal(fc_wait(c, fc_leave(c, READER), 30000), 0);
     fc_run(c, 1000);
-    make_narrow(c);
+    narrow_begin(c, ~0u);
     fc_join(c, READER);
     fc_break(c, SENDER, READER);
     fc_run(c, 20);

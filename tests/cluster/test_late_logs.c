@@ -6,47 +6,11 @@
 
 #include <cmocka.h>
 
+#include "tests/lib/narrow.h"
+
 #define MANY "a-[1..32768]"
 
 enum { N1, N2, N3, N4, N5, MANY_COUNT = 32768, LONG_MS = 12000 };
-
-/* ---- A slow link ----------------------------------------------------------------------------- */
-
-static struct {
-    const struct ph_link_port *real;
-    struct ph_link_port port;
-    unsigned to;
-    bool open; /* N1 may send rows and repairs in one more step */
-} narrow;
-
-static uint64_t narrow_room(void *context, uint64_t peer)
-{
-    const struct fc_node *node = context;
-    if (node->cluster->pipes[N1][narrow.to].peer == peer) {
-        if (!narrow.open)
-            return 0;
-        narrow.open = false;
-    }
-    return narrow.real->room(context, peer);
-}
-
-static void make_narrow(struct fake_cluster *c, unsigned to)
-{
-    struct ph_ports *ports = &fc_hub(c, N1)->hub.ports;
-    narrow.real = ports->link;
-    narrow.port = *ports->link;
-    narrow.port.room = narrow_room;
-    narrow.to = to;
-    narrow.open = true;
-    ports->link = &narrow.port;
-}
-
-/* One step a second for the slow link. */
-static void run_slowly(struct fake_cluster *c, uint64_t ms)
-{
-    for (uint64_t end_ms = c->now_ms + ms; c->now_ms < end_ms; fc_run(c, 1000))
-        narrow.open = true;
-}
 
 static struct fake_cluster *create_large(unsigned nodes, const char *options)
 {
@@ -60,10 +24,10 @@ static struct fake_cluster *create_large(unsigned nodes, const char *options)
 static void begin_slow_newcomer(struct fake_cluster *c, unsigned node, const char *options)
 {
     c->expects = true;
-    make_narrow(c, node);
+    narrow_begin(c, 1u << node);
     fc_begin(c, node, options);
     fc_link_all(c);
-    run_slowly(c, 2000);
+    narrow_run(c, 2000);
 }
 
 /* ---- A node that has caught up, beside one that has not -------------------------------------- */
@@ -78,7 +42,7 @@ static void node_that_joins_again_doubles_no_child(void **state)
     begin_slow_newcomer(c, N4, "");
     uint64_t doubled = c->doubled;
     fc_join(c, N3);
-    run_slowly(c, LONG_MS);
+    narrow_run(c, LONG_MS);
     assert_int_equal(c->doubled - doubled, 0);
     fc_destroy(c);
 }
@@ -94,7 +58,7 @@ static void two_quick_newcomers_double_no_child(void **state)
     fc_link(c, N3, N4);
     fc_run(c, 100);
     fc_link_all(c);
-    run_slowly(c, LONG_MS);
+    narrow_run(c, LONG_MS);
     assert_int_equal(c->doubled, 0);
     fc_destroy(c);
 }
@@ -108,7 +72,7 @@ static void node_that_is_found_doubles_no_child(void **state)
     c->expects = false;
     fc_begin(c, N3, "");
     fc_link_all(c);
-    run_slowly(c, LONG_MS);
+    narrow_run(c, LONG_MS);
     assert_int_equal(c->doubled, 0);
     fc_destroy(c);
 }
@@ -121,9 +85,9 @@ static void side_with_a_slow_member_doubles_no_child(void **state)
     fc_split(c, 1 << N1);
     fc_run(c, 7000);
     fc_start(c, N1, MANY);
-    make_narrow(c, N3);
+    narrow_begin(c, 1 << N3);
     fc_heal(c);
-    run_slowly(c, LONG_MS);
+    narrow_run(c, LONG_MS);
     assert_int_equal(c->doubled, 0);
     fc_destroy(c);
 }
@@ -136,12 +100,12 @@ static void short_fence_amid_joins_keeps_no_child_down(void **state)
     begin_slow_newcomer(c, N4, "partition=majority");
     fc_begin(c, N5, "partition=majority");
     fc_link_all(c);
-    run_slowly(c, 3000);
+    narrow_run(c, 3000);
     fc_hub(c, N3)->hub.slice_max = 16; /* its scan takes two seconds */
     c->nodes[N3]->paused_ms = c->now_ms + 2450;
-    run_slowly(c, 5000);
+    narrow_run(c, 5000);
     fc_hub(c, N3)->hub.slice_max = fc_hub(c, N1)->hub.slice_max;
-    run_slowly(c, LONG_MS);
+    narrow_run(c, LONG_MS);
     assert_int_equal(fc_hub(c, N3)->hub.cluster->fences, 1);
     assert_int_equal(fc_local(c, N1) + fc_local(c, N2) + fc_local(c, N3) + fc_local(c, N5),
                      MANY_COUNT);
@@ -155,12 +119,12 @@ static void restarted_member_votes_beside_a_slow_newcomer(void **state)
     struct fake_cluster *c = create_large(3, "partition=majority");
     begin_slow_newcomer(c, N4, "partition=majority");
     fc_kill(c, N2, false);
-    run_slowly(c, 1000);
+    narrow_run(c, 1000);
     fc_begin(c, N2, "partition=majority");
     fc_link_all(c);
-    run_slowly(c, LONG_MS);
+    narrow_run(c, LONG_MS);
     fc_kill(c, N3, false);
-    run_slowly(c, 3000);
+    narrow_run(c, 3000);
     assert_int_equal(fc_hub(c, N1)->hub.cluster->fences, 0);
     fc_destroy(c);
 }

@@ -8,50 +8,11 @@
 #include <cmocka.h>
 
 #include "engine/cluster/frames.h"
+#include "tests/lib/narrow.h"
 
 #define ALL "a-[1..4096]"
 
 enum { N1, N2, N3, N4, FAILOVER_MS = 8000 };
-
-/* ---- A slow link ----------------------------------------------------------------------------- */
-
-static struct {
-    const struct ph_link_port *real;
-    struct ph_link_port port;
-    unsigned to;    /* bit set of nodes */
-    unsigned turns; /* steps in which N1 may still send them rows and repairs */
-} narrow;
-
-static uint64_t narrow_room(void *context, uint64_t peer)
-{
-    const struct fc_node *node = context;
-    for (unsigned to = 0; to < FC_NODES; to++) {
-        if (!(narrow.to >> to & 1) || node->cluster->pipes[N1][to].peer != peer)
-            continue;
-        if (!narrow.turns)
-            return 0;
-        narrow.turns--;
-    }
-    return narrow.real->room(context, peer);
-}
-
-static void make_narrow(struct fake_cluster *c, unsigned to)
-{
-    struct ph_ports *ports = &fc_hub(c, N1)->hub.ports;
-    narrow.real = ports->link;
-    narrow.port = *ports->link;
-    narrow.port.room = narrow_room;
-    narrow.to = to;
-    narrow.turns = 0;
-    ports->link = &narrow.port;
-}
-
-/* One turn a second for each slow link. */
-static void run_slowly(struct fake_cluster *c, uint64_t ms)
-{
-    for (uint64_t end_ms = c->now_ms + ms; c->now_ms < end_ms; fc_run(c, 1000))
-        narrow.turns = (unsigned)__builtin_popcount(narrow.to);
-}
 
 static struct ph_cluster *half_of(struct fake_cluster *c, unsigned node)
 {
@@ -76,10 +37,10 @@ static void two_newcomers_with_requests_wait_for_all_placements(void **state)
     c->expects = true;
     fc_begin(c, N3, "");
     fc_begin(c, N4, "");
-    make_narrow(c, 1 << N3 | 1 << N4);
+    narrow_begin(c, 1 << N3 | 1 << N4);
     fc_link_all(c);
     fake_start(fc_hub(c, N3), "a-[1..8192]", "");
-    run_slowly(c, 10000);
+    narrow_run(c, 10000);
     assert_true(is_learning(c, N3) && is_learning(c, N4));
     assert_int_equal(c->doubled, 0);
     fc_destroy(c);
@@ -93,12 +54,12 @@ static void slow_newcomer_delays_no_takeover(void **state)
     fc_start(c, N3, "a-[1..16384]");
     fc_settle(c);
     fc_run(c, 10000);
-    make_narrow(c, 1 << N4);
+    narrow_begin(c, 1 << N4);
     fc_begin(c, N4, "");
     fc_link_all(c);
-    run_slowly(c, 1000);
+    narrow_run(c, 1000);
     fc_kill(c, N3, false);
-    run_slowly(c, FAILOVER_MS);
+    narrow_run(c, FAILOVER_MS);
     assert_int_equal(fc_local(c, N1) + fc_local(c, N2), 16384);
     fc_destroy(c);
 }
@@ -114,11 +75,11 @@ static void slow_newcomer_delays_no_quorum(void **state)
     fc_kill(c, N3, false);
     fc_run(c, 10000);
     assert_true(fc_members(c, N1)->partitioned);
-    make_narrow(c, 1 << N3);
+    narrow_begin(c, 1 << N3);
     fc_begin(c, N3, "partition=majority");
     fc_heal(c);
     fc_link_all(c);
-    run_slowly(c, 2 * FAILOVER_MS);
+    narrow_run(c, 2 * FAILOVER_MS);
     assert_true(is_learning(c, N3));
     assert_false(fc_members(c, N1)->partitioned);
     fc_destroy(c);
@@ -197,7 +158,7 @@ static void drain_waits_for_the_log_of_its_node(void **state)
 {
     (void)state;
     struct fake_cluster *c = fc_create_settled(2, "");
-    make_narrow(c, 1 << N2);
+    narrow_begin(c, 1 << N2);
     fake_start(fc_hub(c, N1), ALL, "");
     fc_run(c, 1000);
     assert_true(fc_local(c, N1) > 0);

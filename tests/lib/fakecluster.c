@@ -196,7 +196,11 @@ static void port_send_attached(void *context, uint64_t peer, struct ph_text *tex
 static uint64_t port_room(void *context, uint64_t peer)
 {
     const struct fc_pipe *pipe = pipe_to(context, peer);
-    return pipe && !pipe->full ? UINT64_MAX : 0;
+    struct fake_cluster *cluster = ((struct fc_node *)context)->cluster;
+    if (!pipe || pipe->full || (pipe->narrow && !cluster->turns))
+        return 0;
+    cluster->turns -= pipe->narrow;
+    return UINT64_MAX;
 }
 
 /* The own end is gone; the other one hears of it with the next session. */

@@ -79,12 +79,13 @@ struct fc_pipe {
     uint64_t stream_ms; /* … and what streams are late on top of that: heartbeats overtake them */
     bool linked;        /* a new session begins when there is none */
     bool cut;
-    bool full; /* it says that it has no room: rows, moves and merges wait */
+    bool full;   /* it says that it has no room: rows, moves and merges wait */
+    bool narrow; /* the same, except in the cluster's `turns`: see narrow.h */
     struct fc_frame *first, **last;
 };
 
 struct fake_cluster {
-    uint64_t now_ms, numbers, hearings;
+    uint64_t now_ms, numbers, hearings, turns;
     const char *options;
     bool expects;                    /* nodes that begin were told of others */
     bool merges;                     /* children join states; else they refuse */
