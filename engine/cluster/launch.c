@@ -165,6 +165,9 @@ struct ph_child *ph_cluster_launch(struct ph_hub *hub, struct ph_entry *entry,
     ph_cluster_note_own(hub, entry);
     if (!entry->queued)
         ph_cluster_recount(hub, entry);
+    /* It belongs on another node, and has to go there also if it never comes up here. */
+    if (entry->misplaced && !ph_entry_move(entry))
+        ph_cluster_touch(hub, entry);
     return child;
 }
 

@@ -60,13 +60,16 @@ static void cancel_standby(struct ph_hub *hub, struct ph_transfer *move)
 
 /* The answer to the state is late. The target is asked to cancel, and its reply to that says how
  * the move ended. The request is repeated until a reply comes or the target is lost, but not more
- * often than heartbeats: thousands of them would keep a busy target from answering. */
+ * often than heartbeats: thousands of them would keep a busy target from answering. A confirmed
+ * move whose row does not come ends with a reply after `dead-after`, see is_seen. */
 static void cancel_late(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
     struct ph_transfer *move = ph_container_of(timer, struct ph_transfer, deadline);
     if (!ph_fit_lets_start(hub, move))
         (void)ph_move_put(hub, move, PH_MOVE_CANCEL);
     uint64_t pause_ms = hub->options.migrate_timeout_ms, least_ms = hub->cluster->heartbeat_ms;
+    if (move->confirmed && pause_ms > hub->cluster->dead_after_ms)
+        pause_ms = hub->cluster->dead_after_ms;
     ph_move_arm(hub, move, pause_ms > least_ms ? pause_ms : least_ms, cancel_late);
 }
 

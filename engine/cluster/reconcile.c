@@ -195,6 +195,9 @@ static void replace_spec(struct ph_hub *hub, struct ph_entry *entry)
         ph_super_handle(hub, ph_entry_child(entry), &call);
     else
         ph_spec_put(call.spec);
+    /* A job between its runs takes the spec without a change of its state, and may have to move. */
+    if (entry->has_child && entry->misplaced && !ph_cluster_has_other_spec(entry))
+        ph_cluster_touch(hub, entry);
 }
 
 /* This node ends, and hands nothing over any more. A child that comes back from a move is stopped,

@@ -65,7 +65,7 @@ static void assign_all(struct ph_hub *hub, const struct ph_spread *spread)
         uint16_t slot = children[i].slot;
         uint64_t node = slot == PH_NO_MEMBER ? 0 : members->list[slot].name_hash;
         if (node != ph_entry_spread_to(entry) || entry->misplaced ||
-            entry->shown != PH_STATE_RUNNING)
+            entry->shown != PH_STATE_RUNNING || (entry->has_child && !node))
             ph_cluster_touch(hub, entry);
         set_node(entry, node);
     }

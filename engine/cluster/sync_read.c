@@ -69,14 +69,17 @@ static bool place_with_details(struct ph_hub *hub, struct ph_member *member, str
 }
 
 /* A row of the target shows that a move is over. One of a third node may not: the child may have
- * gone on to it, failed to start, and gone back. */
-static void note_arrival(const struct ph_member *member, struct ph_entry *entry, uint64_t epoch)
+ * gone on to it, failed to start, and gone back. Returns whether a move of this node waits for it.
+ */
+static bool note_arrival(const struct ph_member *member, struct ph_entry *entry, uint64_t epoch)
 {
     struct ph_transfer *move = ph_entry_move(entry);
-    if (move && move->member == member->slot && epoch > move->began_clock)
+    bool awaited = move && move->member == member->slot && epoch > move->began_clock;
+    if (awaited)
         move->seen = true;
     if (ph_entry_rare(entry)->moved_to == member->info.name_hash)
         ph_entry_arrived(entry, epoch);
+    return awaited;
 }
 
 /* Is it known what has become of the instance of that epoch, which moved to the node with that
@@ -108,17 +111,19 @@ static void note_departure(struct ph_hub *hub, struct ph_entry *entry, const uin
     rare->moved_ms = hub->now_ms;
 }
 
-/* What a row says about the instances of the child, also if it has gone. */
-static void note_instance(struct ph_hub *hub, const struct ph_member *member,
+/* What a row says about the instances of the child, also if it has gone. Returns whether that needs
+ * a look by itself: a child that has come and gone between two frames changes no placement here. */
+static bool note_instance(struct ph_hub *hub, const struct ph_member *member,
                           struct ph_entry *entry, const uint64_t *numbers,
                           const struct ph_placed *placed)
 {
     ph_entry_saw(entry, placed->epoch);
-    note_arrival(member, entry, placed->epoch);
+    bool awaited = note_arrival(member, entry, placed->epoch);
     if (placed->state == PH_STATES && numbers[PH_ROW_MOVED_TO])
         note_departure(hub, entry, numbers);
     if (placed->state == PH_STATE_RUNNING)
         ph_entry_ran(entry);
+    return awaited;
 }
 
 /* If the row has labels, they are next in the frame. */
@@ -139,10 +144,11 @@ static void take_row(struct ph_hub *hub, struct ph_member *member, struct ph_ent
         ph_labels_read(hub, entry, gone ? 0 : placed.epoch, numbers[PH_ROW_LABELED], frame);
     if (!entry || frame->broken)
         return;
-    note_instance(hub, member, entry, numbers, &placed);
-    if (detailed
-            ? place_with_details(hub, member, entry, row, &placed)
-            : ph_directory_place(hub->directory, entry, member->slot, gone ? NULL : &placed, NULL))
+    bool awaited = note_instance(hub, member, entry, numbers, &placed);
+    bool changed = detailed ? place_with_details(hub, member, entry, row, &placed)
+                            : ph_directory_place(hub->directory, entry, member->slot,
+                                                 gone ? NULL : &placed, NULL);
+    if (changed || awaited)
         ph_routine_touch(hub, entry);
     /* The row may stand for an outcome (implied.h), and the next frame may replace it. */
     if (placed.state == PH_STATE_RUNNING && ph_entry_more(entry)->pending &&

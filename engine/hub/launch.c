@@ -384,11 +384,17 @@ bool ph_super_waits_for_time(const struct ph_child *child)
            ph_child_state(child) == PH_STATE_BACKOFF;
 }
 
-/* It has an epoch also before its first instance. */
-static void wait_idle(struct ph_hub *hub, struct ph_child *child)
+/* A child that has to wait for its first instance has an epoch, too: other nodes order its rows by
+ * that. */
+static void give_epoch(struct ph_hub *hub, struct ph_child *child)
 {
     if (!atomic_load_explicit(&child->epoch, memory_order_relaxed))
         atomic_store_explicit(&child->epoch, ph_hub_clock(hub), memory_order_relaxed);
+}
+
+static void wait_idle(struct ph_hub *hub, struct ph_child *child)
+{
+    give_epoch(hub, child);
     ph_super_set_state(hub, child, PH_STATE_BACKOFF);
 }
 
@@ -522,10 +528,12 @@ void ph_super_launch(struct ph_hub *hub, struct ph_child *child)
         return;
     if (!ph_super_is_tried(child))
         ph_super_set_state(hub, child, PH_STATE_STARTING);
-    if (ph_hooks_alter(hub, child))
-        ph_super_record_of(child)->altering = true;
-    else
+    if (!ph_hooks_alter(hub, child)) {
         ph_super_start_instance(hub, child);
+        return;
+    }
+    ph_super_record_of(child)->altering = true;
+    give_epoch(hub, child);
 }
 
 /* Removes a child because no child may run here. It runs again on its proper node, whatever its
