@@ -606,6 +606,7 @@ void sim_check_step(struct sim_hub *hub)
     check_counters(hub);
     check_gate(hub);
     sim_mail_check_waits(hub);
+    sim_check_looks(hub);
     if (++hub->node->sim->oracle->recount_steps % RECOUNT_STEPS == 0)
         sim_recount(hub);
 }

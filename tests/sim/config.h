@@ -39,8 +39,8 @@ struct sim;
     X(SIM_BUSY, "busy", 0)     /* hubs get a processor late, and send after a batch of steps */   \
     X(SIM_CLOGS, "clogs", 0)   /* a stream stands still for seconds, while heartbeats pass */     \
     X(SIM_UNEVEN, "uneven", 0) /* some links are slow; some nodes are not told of an end */       \
-    X(SIM_SLICES, "slices",                                                                       \
-      0) /* a step deals with one to three children, as if there were thousands */
+    X(SIM_SLICES, "slices", 0) /* a step deals with one to three children */                      \
+    X(SIM_LOOKS, "looks", 0)   /* no child waits for a look that nothing will cause */
 
 enum { SIM_LIST_TEXT = 200 }; /* bytes of all their names */
 

@@ -165,6 +165,8 @@ void sim_check_bounds(struct sim *);
 
 /* recount.c: looks at everything that this hub keeps. */
 void sim_recount(struct sim_hub *);
+/* second_look.c: in the world `looks`, a hub that plans no look has missed none. */
+void sim_check_looks(struct sim_hub *);
 
 /* healthy.c: what a step has changed; an intent that says that the child is stopped. */
 void sim_check_owners(struct sim_hub *);

@@ -1,6 +1,8 @@
 /*
- * Holds the reconciler's short way against the full one: after an entry is done by the short way,
- * the full way must find nothing to do. So a rule that only one of them has is noticed at once.
+ * Looks at entries once more, by the reconciler's full way, which must find nothing to do:
+ *
+ *   after the short way                      so a rule that only one of them has is noticed
+ *   whenever a hub plans no look (`looks`)   so is a change that has not queued its entry
  *
  * The build compiles routine.c with other names for its functions, and the engine calls these.
  */
@@ -8,12 +10,14 @@
 #include "engine/cluster/move.h"
 #include "engine/cluster/requests.h"
 #include "engine/cluster/routine.h"
+#include "tests/sim/oracle.h"
 #include "tests/sim/report.h"
 
 void sim_real_touch(struct ph_hub *, struct ph_entry *);
 bool sim_real_reconcile(struct ph_hub *, struct ph_entry *);
 
-enum { FACTS = 10 };
+/* The first facts are actions. The others are notes, which may wait for the next look. */
+enum { ACTIONS = 5, FACTS = 10 };
 
 /* What a look can change. */
 struct facts {
@@ -49,7 +53,7 @@ static struct facts facts_of(const struct ph_hub *hub, const struct ph_entry *en
     }};
 }
 
-static void look_again(struct ph_hub *hub, struct ph_entry *entry)
+static void look_again(struct ph_hub *hub, struct ph_entry *entry, unsigned facts, const char *what)
 {
     const struct sim_node *node = ((struct sim_hub *)hub)->node;
     if (entry->queued)
@@ -57,24 +61,56 @@ static void look_again(struct ph_hub *hub, struct ph_entry *entry)
     struct facts before = facts_of(hub, entry);
     ph_cluster_reconcile_fully(hub, entry);
     struct facts after = facts_of(hub, entry);
-    for (unsigned i = 0; i < FACTS; i++)
+    for (unsigned i = 0; i < facts; i++)
         if (before.of[i].value != after.of[i].value)
-            sim_fail(node->sim,
-                     "%s took the short way for %s, and the full one changes %s: %llu to %llu",
-                     node->name, entry->id, before.of[i].name,
-                     (unsigned long long)before.of[i].value, (unsigned long long)after.of[i].value);
+            sim_fail(node->sim, "%s %s %s, and a full look changes %s: %llu to %llu", node->name,
+                     what, entry->id, before.of[i].name, (unsigned long long)before.of[i].value,
+                     (unsigned long long)after.of[i].value);
 }
 
 void ph_routine_touch(struct ph_hub *hub, struct ph_entry *entry)
 {
     sim_real_touch(hub, entry);
-    look_again(hub, entry);
+    look_again(hub, entry, FACTS, "took the short way for");
 }
 
 bool ph_routine_reconcile(struct ph_hub *hub, struct ph_entry *entry)
 {
     bool done = sim_real_reconcile(hub, entry);
     if (done)
-        look_again(hub, entry);
+        look_again(hub, entry, FACTS, "took the short way for");
     return done;
+}
+
+static bool plans_look(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    return ph_hub_has_work(hub, hub->now_ms) || cluster->retry_ms != PH_NEVER || cluster->due ||
+           cluster->outcome_is_late;
+}
+
+/* The budget, the timer of a merge and the next step of a move each cause one. And a change of the
+ * loads gives an idle child another owner, but is no reason to move it. */
+static bool may_wait(const struct sim_config *config, const struct ph_entry *entry)
+{
+    const struct ph_transfer *move = ph_entry_move(entry);
+    const struct ph_child *child = ph_entry_child(entry);
+    enum ph_state state = child ? ph_child_state(child) : PH_STATES;
+    return entry->waiting || ph_entry_rare(entry)->merge ||
+           (state == PH_STATE_MOVING && move && !(move->arrived && move->seen)) ||
+           (state == PH_STATE_BACKOFF && sim_has(config, SIM_BALANCER));
+}
+
+void sim_check_looks(struct sim_hub *sim_hub)
+{
+    struct ph_hub *hub = &sim_hub->hub;
+    const struct sim_config *config = &sim_hub->node->sim->config;
+    struct ph_cursor cursor = {0};
+    struct ph_entry *entry;
+    if (!sim_has(config, SIM_LOOKS) || hub->stopped || plans_look(hub))
+        return;
+    while (ph_directory_walk(hub->directory, &cursor, &entry, 1))
+        if (!may_wait(config, entry))
+            look_again(hub, entry, ACTIONS, "is done with");
+    hub->cluster->retry_ms = PH_NEVER; /* a scan that these looks plan would hide a missing one */
 }
