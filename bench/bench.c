@@ -129,6 +129,8 @@ static void name_move(const struct ph_bench_move *move, struct ph_text *name)
         size /= 1024;
     if (move->nodes > 2)
         ph_text_printf(name, ", %u nodes", move->nodes);
+    if (move->each)
+        ph_text_put(name, ", own specs");
     ph_text_printf(name, "%s, %u %s of state", move->load ? ", under load" : "", size, units[unit]);
 }
 
@@ -164,7 +166,8 @@ static void note_progress(void *arg, unsigned round)
 
 static bool shapes_moves(const struct options *options)
 {
-    return options->move.state_bytes || options->move.nodes || options->move.load;
+    const struct ph_bench_move *move = &options->move;
+    return move->state_bytes || move->nodes || move->load || move->each;
 }
 
 static struct ph_bench_setup setup_of(const struct options *options,
@@ -186,6 +189,7 @@ static struct ph_bench_setup setup_of(const struct options *options,
     if (options->move.nodes)
         setup.move.nodes = options->move.nodes;
     setup.move.load |= options->move.load;
+    setup.move.each |= options->move.each;
     if (options->children && which->children && !which->fixed)
         setup.children = options->children;
     if (which->at_most && setup.children > which->children)
@@ -369,6 +373,12 @@ static bool set_load(struct options *options, const char *text)
     return options->move.load = true;
 }
 
+static bool set_each(struct options *options, const char *text)
+{
+    (void)text;
+    return options->move.each = true;
+}
+
 static bool set_quick(struct options *options, const char *text)
 {
     (void)text;
@@ -406,6 +416,7 @@ static const struct option {
     {.name = "--state", .read = read_state, .use = "BYTES  of each child that moves, to 64M (64)"},
     {.name = "--nodes", .read = read_nodes, .use = "N  between which children move, 2 to 5 (2)"},
     {.name = "--load", .read = set_load, .use = " call children while they move", .flag = true},
+    {.name = "--each", .read = set_each, .use = " each of them has its own spec", .flag = true},
     {.name = "--keys",
      .read = read_keys,
      .use = "no|yes|both  links with keys; both: one case after the other (no)"},
@@ -500,7 +511,8 @@ static int read_arguments(struct options *options, int argc, char **argv)
     if (options->mode && suite && !has_modes(suite))
         return refuse(suite->name, "nothing of it has a --mode");
     if (shapes_moves(options) && options->suite && !(suite && suite->cases->move.state_bytes))
-        return refuse(options->suite, "--state, --nodes and --load are for migrate and curve");
+        return refuse(options->suite,
+                      "--state, --nodes, --load and --each are for migrate and curve");
     if (options->keys && suite && !suite->linked)
         return refuse(suite->name, "it has no links, and needs no --keys");
     return 0;

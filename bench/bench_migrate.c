@@ -81,7 +81,10 @@ static void measure(const struct ph_bench_setup *setup, enum ph_move_mode mode, 
     struct ph_peers peers;
     snprintf(size, sizeof size, "%llu", (unsigned long long)setup->move.state_bytes);
     ph_peers_open(&peers, setup, setup->move.nodes - 1, NULL);
-    ph_stage_start_all(&peers.stage, setup->children, keys);
+    if (setup->move.each)
+        ph_stage_start_each(&peers.stage, setup->children, keys);
+    else
+        ph_stage_start_all(&peers.stage, setup->children, keys);
     /* Some start on the others: all of them are here before the clock starts. */
     ph_peers_migrate(&peers, setup->children, "a", mode);
     ph_peers_settle(&peers);

@@ -75,6 +75,26 @@ void ph_stage_start_all(struct ph_stage *stage, uint64_t count, const char *cons
     ph_stage_start(stage, &ids, ph_stage_spec(stage->setup, keys, NULL));
 }
 
+void ph_stage_start_each(struct ph_stage *stage, uint64_t count, const char *const *keys)
+{
+    const struct ph_bench_setup *setup = stage->setup;
+    struct ph_ids ids = ph_stage_ids(setup, count);
+    struct ph_spec **specs = ph_alloc(count * sizeof(struct ph_spec *));
+    struct ph_error error = {0};
+    struct ph_op *op;
+    for (uint64_t i = 0; i < count; i++) {
+        char number[24];
+        snprintf(number, sizeof number, "%llu", (unsigned long long)i + 1);
+        specs[i] = ph_stage_spec(setup, keys, NULL);
+        ph_bench_check(setup, ph_spec_set(specs[i], "meta.number", number, &error), &error);
+    }
+    ph_bench_check(setup, ph_start_each(stage->hub, &ids, specs, NULL, &op, &error), &error);
+    for (uint64_t i = 0; i < count; i++)
+        ph_spec_put(specs[i]);
+    ph_free(specs);
+    ph_stage_wait(stage, op);
+}
+
 void ph_stage_wait_fewer(struct ph_stage *stage, uint64_t children)
 {
     uint64_t deadline_ms = ph_now_ms() + PATIENCE_MS;

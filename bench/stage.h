@@ -31,6 +31,8 @@ extern const char *const ph_stage_counter[]; /* the keys of a module's child tha
 void ph_stage_start(struct ph_stage *, struct ph_ids *ids, struct ph_spec *spec);
 /* The same with so many ids of ph_stage_ids and a spec of these keys. */
 void ph_stage_start_all(struct ph_stage *, uint64_t count, const char *const *keys);
+/* The same with a spec for each child, which has its number as `meta.number`. */
+void ph_stage_start_each(struct ph_stage *, uint64_t count, const char *const *keys);
 
 /* Waits for a request and puts it; its failure is ours. */
 void ph_stage_wait(struct ph_stage *, struct ph_op *op);

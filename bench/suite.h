@@ -21,6 +21,7 @@ struct ph_bench_move {
     uint64_t state_bytes; /* of each child; 0: the case is no such move */
     unsigned nodes;       /* the children leave one of them, and each other one takes a share */
     bool load;            /* they are called all the time */
+    bool each;            /* each has a spec of its own */
 };
 
 /* What a measurement is made with. */
