@@ -12,6 +12,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/limits.h"
+#include "engine/strategy/rendezvous.h"
 
 enum {
     WINDOW_MS = 5000, /* in which like events are one line */
@@ -119,9 +120,17 @@ static const struct row job_done = {
 static const struct row left_out = {
     .type = "", .level = PH_LOG_WARNING, .said = "events that only `events` lists: ", .sum = true};
 
+/* The texts are borrowed: most events of a mass move or restart are only counted. */
+struct event {
+    const struct row *row;
+    const char *hub, *id, *text;
+    uint64_t id_hash;
+};
+
 /* Events of one kind in one window. */
 struct slot {
     const struct row *row; /* NULL: free */
+    uint64_t id_hash;
     char hub[PH_NAME_MAX + 1];
     char id[PH_ID_MAX + 1];    /* "" for the hub */
     char text[TEXT_BYTES + 1]; /* of the last one */
@@ -137,6 +146,7 @@ struct ph_node_log {
     pthread_mutex_t lock; /* guards the slots, and keeps lines apart */
     struct slot slots[SLOTS];
     struct slot left_out; /* events without a slot, and lines that nobody read */
+    uint64_t review_ms;   /* no window ends before */
 };
 
 /* ---- Lines ---------------------------------------------------------------------------------- */
@@ -255,11 +265,14 @@ static uint64_t review(struct ph_node_log *log, struct slot *slot, uint64_t now_
             slot->count = 0;
         slot->until_ms = now_ms + WINDOW_MS;
     }
+    if (slot->row && slot->until_ms < log->review_ms)
+        log->review_ms = slot->until_ms;
     return slot->row && slot->count ? slot->until_ms : UINT64_MAX;
 }
 
 static uint64_t review_locked(struct ph_node_log *log, uint64_t now_ms)
 {
+    log->review_ms = UINT64_MAX;
     uint64_t next_ms = review(log, &log->left_out, now_ms);
     for (size_t i = 0; i < SLOTS; i++) {
         uint64_t due_ms = review(log, &log->slots[i], now_ms);
@@ -284,15 +297,15 @@ static const struct row *row_of(const struct ph_node_log *log, const struct ph_r
 }
 
 /* Events of a hub are like each other if they say the same, those of a child if it is the same. */
-static bool is_like(const struct slot *slot, const struct slot *other)
+static bool is_like(const struct slot *slot, const struct event *event)
 {
-    return slot->row == other->row && strcmp(slot->id, other->id) == 0 &&
-           strcmp(slot->hub, other->hub) == 0 &&
-           (*slot->id || slot->row->sum || strcmp(slot->text, other->text) == 0);
+    return slot->row == event->row && slot->id_hash == event->id_hash &&
+           strncmp(slot->id, event->id, PH_ID_MAX) == 0 && strcmp(slot->hub, event->hub) == 0 &&
+           (*slot->id || slot->row->sum || strncmp(slot->text, event->text, TEXT_BYTES) == 0);
 }
 
 /* The slot of events like this one, else a free one, else that of all others. */
-static struct slot *find_slot(struct ph_node_log *log, const struct slot *event)
+static struct slot *find_slot(struct ph_node_log *log, const struct event *event)
 {
     struct slot *free = &log->left_out;
     size_t most = *event->id ? CHILD_SLOTS : SLOTS;
@@ -305,21 +318,29 @@ static struct slot *find_slot(struct ph_node_log *log, const struct slot *event)
     return free;
 }
 
+static void begin_window(struct slot *slot, const struct event *event, uint64_t now_ms)
+{
+    *slot =
+        (struct slot){.row = event->row, .id_hash = event->id_hash, .until_ms = now_ms + WINDOW_MS};
+    snprintf(slot->hub, sizeof slot->hub, "%s", event->hub);
+    snprintf(slot->id, sizeof slot->id, "%s", event->id);
+}
+
 /* Says an event at once or counts it. True: it is the first one that its slot counts. */
-static bool take_event(struct ph_node_log *log, const struct slot *event, const char *text)
+static bool take_event(struct ph_node_log *log, const struct event *event, uint64_t now_ms)
 {
     struct slot *slot = find_slot(log, event);
-    if (!slot->row) {
-        *slot = *event;
-        /* A text that makes the line too long is cut. */
-        if (!event->row->sum && (say_slot(log, slot, text) || say_slot(log, slot, slot->text)))
-            return false;
-        if (!event->row->sum)
-            slot = &log->left_out;
-    }
-    if (slot != &log->left_out)
-        memcpy(slot->text, event->text, sizeof slot->text);
-    return ++slot->count == 1;
+    bool first = !slot->row;
+    if (first)
+        begin_window(slot, event, now_ms);
+    if (slot->row->sum)
+        return ++slot->count == 1;
+    snprintf(slot->text, sizeof slot->text, "%s", event->text);
+    if (!first)
+        return ++slot->count == 1;
+    /* A text that makes the line too long is cut. */
+    bool said = say_slot(log, slot, event->text) || say_slot(log, slot, slot->text);
+    return !said && ++log->left_out.count == 1;
 }
 
 /* ---- The log -------------------------------------------------------------------------------- */
@@ -371,14 +392,19 @@ void ph_node_log_record(void *arg, const struct ph_hub *hub, const struct ph_rec
     const struct row *row = row_of(log, record);
     if (!row)
         return;
+    const char *id = row->sum ? "" : record->id;
+    const struct event event = {
+        .row = row,
+        .hub = ph_hub_name(hub),
+        .id = id,
+        .text = record->text,
+        .id_hash = ph_name_hash(id, strlen(id)),
+    };
     uint64_t now_ms = ph_now_ms();
-    struct slot event = {.row = row, .until_ms = now_ms + WINDOW_MS};
-    snprintf(event.hub, sizeof event.hub, "%s", ph_hub_name(hub));
-    snprintf(event.id, sizeof event.id, "%s", row->sum ? "" : record->id);
-    snprintf(event.text, sizeof event.text, "%s", record->text);
     pthread_mutex_lock(&log->lock);
-    review_locked(log, now_ms);
-    bool counts = take_event(log, &event, record->text);
+    if (now_ms >= log->review_ms)
+        review_locked(log, now_ms);
+    bool counts = take_event(log, &event, now_ms);
     pthread_mutex_unlock(&log->lock);
     if (counts)
         ph_waiter_wake(log->waiter);
