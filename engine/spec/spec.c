@@ -19,9 +19,7 @@ struct ph_spec *ph_spec_create(void)
 {
     struct ph_spec *spec = ph_alloc(sizeof *spec);
     atomic_init(&spec->refs, 1);
-    for (size_t i = 0; i < ph_spec_key_count(); i++)
-        if (ph_spec_key_at(i)->fallback)
-            ph_spec_store_number(spec, ph_spec_key_at(i), ph_spec_key_at(i)->fallback);
+    ph_spec_set_defaults(spec);
     return spec;
 }
 
@@ -44,17 +42,17 @@ static void free_pairs(struct ph_pair *pairs, size_t count)
 /* A spec that nobody else uses any more may be changed again. */
 static void forget_packed(struct ph_spec *spec)
 {
-    ph_free(atomic_exchange_explicit(&spec->packed, NULL, memory_order_relaxed));
+    ph_free(atomic_load_explicit(&spec->packed, memory_order_relaxed));
+    atomic_store_explicit(&spec->packed, NULL, memory_order_relaxed);
 }
 
 static void destroy(struct ph_spec *spec)
 {
+    uint64_t rows = ph_spec_rows(spec);
     forget_packed(spec);
-    for (size_t i = 0; i < ph_spec_key_count(); i++) {
-        const struct ph_spec_key *row = ph_spec_key_at(i);
+    for (const struct ph_spec_key *row; (row = ph_spec_next_row(&rows));)
         if (row->type == PH_KEY_TEXT)
             ph_free(*ph_spec_field_text(spec, row));
-    }
     free_texts(spec->argv, spec->argc);
     free_texts(spec->tags, spec->tag_count);
     free_pairs(spec->env, spec->env_count);
@@ -108,9 +106,8 @@ struct ph_spec *ph_spec_copy(const struct ph_spec *spec)
     struct ph_spec *copy = ph_spec_create();
     copy->bytes = spec->bytes;
     copy->keys = spec->keys;
-    copy->configured = spec->configured;
-    for (size_t i = 0; i < ph_spec_key_count(); i++) {
-        const struct ph_spec_key *row = ph_spec_key_at(i);
+    uint64_t rows = ph_spec_rows(spec);
+    for (const struct ph_spec_key *row; (row = ph_spec_next_row(&rows));) {
         if (row->type == PH_KEY_TEXT)
             *ph_spec_field_text(copy, row) = copy_of(ph_spec_text_in(spec, row));
         else if (row->type != PH_KEY_TAGS && row->type != PH_KEY_PAIR)
@@ -239,7 +236,8 @@ static int set_tags(struct ph_spec *spec, const struct ph_spec_key *row, const c
     if (rc)
         goto err_free_tags;
     free_texts(spec->tags, spec->tag_count);
-    spec->tags = tags;
+    spec->tags = ph_realloc(tags, (count + 1) * sizeof *tags);
+    spec->tags[count] = NULL;
     spec->tag_count = count;
     return 0;
 err_free_tags:
@@ -374,17 +372,6 @@ int ph_spec_add_arg(struct ph_spec *spec, const char *arg, struct ph_error *erro
 
 /* ---- Checking and comparing ---- */
 
-/* The next row among those of a bit set; NULL: there is none. Only keys that were set can matter,
- * and most lines of a configuration set few. */
-static const struct ph_spec_key *next_key(uint64_t *keys)
-{
-    if (!*keys)
-        return NULL;
-    size_t index = (size_t)__builtin_ctzll(*keys);
-    *keys &= *keys - 1;
-    return ph_spec_key_at(index);
-}
-
 static int check_kind(const struct ph_spec *spec, const struct ph_spec_key *row,
                       struct ph_error *error)
 {
@@ -411,7 +398,7 @@ int ph_spec_check(const struct ph_spec *spec, struct ph_error *error)
                             "module=%s and a program after --: use one of them, not both",
                             spec->module);
     uint64_t keys = spec->keys;
-    for (const struct ph_spec_key *row; (row = next_key(&keys));) {
+    for (const struct ph_spec_key *row; (row = ph_spec_next_row(&keys));) {
         int rc = check_kind(spec, row, error);
         if (rc)
             return rc;
@@ -487,7 +474,7 @@ bool ph_spec_key_is_supervision(const struct ph_spec_key *row)
 static bool is_same(const struct ph_spec *a, const struct ph_spec *b, bool but_supervision)
 {
     uint64_t keys = a->keys | b->keys;
-    for (const struct ph_spec_key *row; (row = next_key(&keys));) {
+    for (const struct ph_spec_key *row; (row = ph_spec_next_row(&keys));) {
         if (!row->aside && !(but_supervision && ph_spec_key_is_supervision(row)) &&
             !same_value(a, b, row))
             return false;

@@ -16,19 +16,6 @@ const char *ph_spec_text_in(const struct ph_spec *spec, const struct ph_spec_key
     return text;
 }
 
-void ph_spec_store_number(void *fields, const struct ph_spec_key *row, uint64_t number)
-{
-    void *field = (char *)fields + row->offset;
-    bool flag = number != 0;
-    uint32_t narrow = (uint32_t)number;
-    if (row->size == sizeof flag)
-        memcpy(field, &flag, sizeof flag);
-    else if (row->size == sizeof narrow)
-        memcpy(field, &narrow, sizeof narrow);
-    else if (row->size == sizeof number)
-        memcpy(field, &number, sizeof number);
-}
-
 uint64_t ph_spec_load_number(const void *fields, const struct ph_spec_key *row)
 {
     const void *field = (const char *)fields + row->offset;
@@ -62,6 +49,19 @@ const struct ph_pair *ph_spec_pairs_in(const struct ph_spec *spec, const struct 
     struct ph_spec_pairs pairs = ph_spec_field_pairs((struct ph_spec *)(uintptr_t)spec, row);
     *count = *pairs.count;
     return *pairs.list;
+}
+
+bool ph_spec_is_default(const struct ph_spec *spec, const struct ph_spec_key *row)
+{
+    size_t count;
+    if (row->type == PH_KEY_TEXT)
+        return !ph_spec_text_in(spec, row);
+    if (row->type == PH_KEY_TAGS)
+        return spec->tag_count == 0;
+    if (row->type != PH_KEY_PAIR)
+        return ph_spec_load_number(spec, row) == row->fallback;
+    (void)ph_spec_pairs_in(spec, row, &count);
+    return count == 0;
 }
 
 size_t ph_spec_pair_place(const struct ph_pair *pairs, size_t count, const char *key, bool *found)

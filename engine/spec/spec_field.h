@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "engine/spec/spec.h"
 #include "engine/spec/spec_keys.h"
@@ -19,8 +20,23 @@ const char *ph_spec_text_in(const struct ph_spec *, const struct ph_spec_key *);
 
 /* The value of a row with a number. `fields` is a spec, or any other struct that the row describes.
  * If the row has no field, the value is its default. */
-void ph_spec_store_number(void *fields, const struct ph_spec_key *, uint64_t number);
 uint64_t ph_spec_load_number(const void *fields, const struct ph_spec_key *);
+
+static inline void ph_spec_store_number(void *fields, const struct ph_spec_key *row,
+                                        uint64_t number)
+{
+    void *field = (char *)fields + row->offset;
+    bool flag = number != 0;
+    uint32_t narrow = (uint32_t)number;
+    if (row->size == sizeof flag)
+        memcpy(field, &flag, sizeof flag);
+    else if (row->size == sizeof narrow)
+        memcpy(field, &narrow, sizeof narrow);
+    else if (row->size == sizeof number)
+        memcpy(field, &number, sizeof number);
+}
+
+bool ph_spec_is_default(const struct ph_spec *, const struct ph_spec_key *);
 
 /* Appends the value of a row of any type but PH_KEY_PAIR. Returns false if the spec has none. */
 bool ph_spec_put_value(const struct ph_spec *, const struct ph_spec_key *, struct ph_text *out);

@@ -13,6 +13,7 @@
 #include "engine/spec/rules.h"
 #include "engine/spec/schedule.h"
 #include "engine/spec/spec.h"
+#include "engine/spec/spec_field.h"
 
 #define TEN_YEARS_MS (UINT64_C(3650) * 24 * 3600 * 1000)
 
@@ -217,6 +218,7 @@ static const struct ph_spec_key keys[] = {
      .use = "node names or labels joined by commas: not_on=n1,label:spot"},
     {KEY("spread", ANY, TEXT, spread), .protocol = PH_PROTOCOL_TRAITS, .valid = ph_spread_is_valid,
      .use = "node, or the key of a label: spread=label:zone"},
+    /* The rows that are `aside` come last. */
     {KEY("configured", ANY, CHOICE, configured), .choices = {"no", "yes"}, .aside = true,
      .protocol = PH_PROTOCOL_EXTRAS},
     {KEY("replaced", ANY, TEXT, replaced), .valid = is_filled, .use = "hashes", .aside = true,
@@ -239,6 +241,29 @@ const struct ph_spec_key *ph_spec_key_at(size_t index)
 size_t ph_spec_key_index(const struct ph_spec_key *row)
 {
     return (size_t)(row - keys);
+}
+
+/* The fields of the two rows that are `aside` are also written directly. */
+uint64_t ph_spec_rows(const struct ph_spec *spec)
+{
+    return spec->keys | UINT64_C(3) << (PH_COUNT_OF(keys) - 2);
+}
+
+const struct ph_spec_key *ph_spec_next_row(uint64_t *rows)
+{
+    if (!*rows)
+        return NULL;
+    const struct ph_spec_key *row = &keys[__builtin_ctzll(*rows)];
+    *rows &= *rows - 1;
+    return row;
+}
+
+void ph_spec_set_defaults(struct ph_spec *spec)
+{
+#pragma GCC unroll 64 /* to a store for each default */
+    for (size_t i = 0; i < PH_COUNT_OF(keys); i++)
+        if (keys[i].fallback)
+            ph_spec_store_number(spec, &keys[i], keys[i].fallback);
 }
 
 uint32_t ph_spec_key_protocol(const struct ph_spec_key *row, const struct ph_spec *spec)

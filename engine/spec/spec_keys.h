@@ -45,6 +45,14 @@ struct ph_spec_key {
 size_t ph_spec_key_count(void);
 const struct ph_spec_key *ph_spec_key_at(size_t index);
 size_t ph_spec_key_index(const struct ph_spec_key *);
+
+/* The rows in which a spec may differ from a new one, as a bit set. Most specs set few keys, and
+ * each of a million children may have its own, so work on a spec goes through these alone. */
+uint64_t ph_spec_rows(const struct ph_spec *);
+/* Takes the next row from such a set; NULL: there is none. */
+const struct ph_spec_key *ph_spec_next_row(uint64_t *rows);
+void ph_spec_set_defaults(struct ph_spec *); /* of a zeroed one */
+
 /* Is the key used only by the supervisor or by readers, so that an instance does not depend on
  * it? */
 bool ph_spec_key_is_supervision(const struct ph_spec_key *);

@@ -119,15 +119,6 @@ static void put_pairs(const struct ph_spec *spec, const struct ph_spec_key *row,
         put_key(row->name, pairs[i].key, shown ? pairs[i].value : "...", out);
 }
 
-static bool is_default(const struct ph_spec *spec, const struct ph_spec_key *row)
-{
-    if (row->type == PH_KEY_TAGS)
-        return spec->tag_count == 0;
-    if (row->type == PH_KEY_TEXT)
-        return !ph_spec_text_in(spec, row);
-    return ph_spec_load_number(spec, row) == row->fallback;
-}
-
 static void put_row(const struct ph_spec *spec, const struct ph_spec_key *row, bool secrets,
                     struct ph_text *out)
 {
@@ -135,7 +126,7 @@ static void put_row(const struct ph_spec *spec, const struct ph_spec_key *row, b
         put_pairs(spec, row, secrets, out);
         return;
     }
-    if (is_default(spec, row))
+    if (ph_spec_is_default(spec, row))
         return;
     struct ph_text value = PH_TEXT_INIT;
     ph_spec_put_value(spec, row, &value);
@@ -146,9 +137,10 @@ static void put_row(const struct ph_spec *spec, const struct ph_spec_key *row, b
 void ph_spec_print(const struct ph_spec *spec, bool secrets, struct ph_text *out)
 {
     struct ph_text line = PH_TEXT_INIT;
-    for (size_t i = 0; i < ph_spec_key_count(); i++)
-        if (!ph_spec_key_at(i)->aside)
-            put_row(spec, ph_spec_key_at(i), secrets, &line);
+    uint64_t rows = ph_spec_rows(spec);
+    for (const struct ph_spec_key *row; (row = ph_spec_next_row(&rows));)
+        if (!row->aside)
+            put_row(spec, row, secrets, &line);
     if (spec->argc)
         ph_text_put(&line, line.length ? " --" : "--");
     for (size_t i = 0; i < spec->argc; i++) {

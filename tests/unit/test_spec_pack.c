@@ -149,6 +149,35 @@ static void every_key_survives(void **state)
     ph_spec_put(module);
 }
 
+/* State directories and other nodes hold hashes of lines, so they never change. */
+static void hashes_keep_their_values(void **state)
+{
+    (void)state;
+    struct ph_spec *spec = full_process();
+    assert_int_equal(ph_spec_hash(spec), UINT64_C(0xedfbb36169c4d485));
+    assert_int_equal(ph_spec_runs_hash(spec), UINT64_C(0x173d14195c230c12));
+    ph_spec_put(spec);
+}
+
+/* Where a spec comes from is written into it without a key, and is copied and sent all the same. */
+static void origin_of_a_spec_survives(void **state)
+{
+    (void)state;
+    struct ph_spec *spec = module_spec(), *before = full_process();
+    struct ph_text bytes = PH_TEXT_INIT;
+    spec->configured = true;
+    ph_spec_note_replaced(spec, before);
+    struct ph_spec *copy = ph_spec_copy(spec);
+    ph_spec_pack(copy, &bytes);
+    struct ph_spec *sent = unpack(bytes.data, bytes.length);
+    assert_true(sent->configured && ph_spec_has_replaced(sent, ph_spec_hash(before)));
+    ph_text_fini(&bytes);
+    ph_spec_put(sent);
+    ph_spec_put(copy);
+    ph_spec_put(before);
+    ph_spec_put(spec);
+}
+
 /* What differs in one key differs in its bytes. */
 static void specs_that_differ_give_other_bytes(void **state)
 {
@@ -466,6 +495,8 @@ int main(void)
         cmocka_unit_test(kept_bytes_follow_the_spec),
         cmocka_unit_test(plain_spec_survives),
         cmocka_unit_test(every_key_survives),
+        cmocka_unit_test(hashes_keep_their_values),
+        cmocka_unit_test(origin_of_a_spec_survives),
         cmocka_unit_test(specs_that_differ_give_other_bytes),
         cmocka_unit_test(equal_specs_give_equal_bytes),
         cmocka_unit_test(spec_with_as_many_pairs_as_fit_survives),
