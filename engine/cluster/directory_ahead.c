@@ -9,6 +9,7 @@
 #include "engine/cluster/directory_inside.h"
 #include "engine/cluster/move.h"
 #include "engine/cluster/requests.h"
+#include "engine/spec/spec.h"
 
 enum {
     RUN_MIN = 8, /* after a shorter run of neighbours the table is asked for all other ids */
@@ -24,12 +25,23 @@ static void prefetch_records(const struct ph_entry *entry)
 {
     ph_prefetch_bytes(ph_placement_next_rcu(&entry->room), sizeof entry->room);
     ph_prefetch_bytes(ph_entry_more(entry), sizeof(struct ph_more));
+    ph_prefetch(ph_rcu_load(&entry->terms));
     if (entry->has_child)
         ph_child_prefetch(ph_entry_child(entry));
 }
 
+/* A spec that many children share is in the cache. */
+static void prefetch_spec(const struct ph_terms *terms)
+{
+    if (terms->users != 1 || !terms->spec)
+        return;
+    ph_prefetch_bytes(terms->spec, PH_SPEC_HEAD_BYTES);
+    ph_prefetch(&terms->spec->refs);
+}
+
 static void prefetch_changes(const struct ph_entry *entry)
 {
+    prefetch_spec(ph_rcu_load(&entry->terms));
     ph_prefetch_bytes(ph_entry_more(entry)->pending, sizeof(struct ph_pending));
     ph_prefetch_bytes(ph_entry_move(entry), sizeof(struct ph_transfer));
     ph_prefetch_bytes(ph_entry_more(entry)->retained, PH_CACHE_LINE);

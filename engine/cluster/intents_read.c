@@ -28,21 +28,19 @@ static struct ph_spec *known_spec(struct ph_cluster *cluster, uint64_t hash, con
     return NULL;
 }
 
-/* Reads a spec, or finds it among those read recently. Borrowed from that list. */
-static struct ph_spec *read_spec(struct ph_cluster *cluster, struct ph_unpack *frame)
+/* Unpacks a spec, or finds it among those read recently. Borrowed from that list. NULL: it is
+ * malformed. */
+static struct ph_spec *unpack_spec(struct ph_cluster *cluster, const void *bytes, size_t length)
 {
-    size_t length;
     struct ph_unpack in;
-    const void *bytes = ph_unpack_bin(frame, PH_SPEC_PACKED_MAX, &length);
     uint64_t hash = XXH3_64bits(bytes, length);
     struct ph_spec *spec = known_spec(cluster, hash, bytes, length);
-    if (spec || frame->broken)
+    if (spec)
         return spec;
     ph_unpack_init(&in, bytes, length);
     spec = ph_spec_unpack(&in);
     if (!spec || ph_unpack_end(&in) < 0) {
         ph_spec_put(spec);
-        ph_unpack_fail(frame);
         return NULL;
     }
     struct ph_known_spec *known = &cluster->specs[cluster->specs_next++ % PH_SPECS_KNOWN];
@@ -62,14 +60,45 @@ static bool is_id(const char *id, size_t length)
            (length == sizeof PH_MOVES_SETTING - 1 && memcmp(id, PH_MOVES_SETTING, length) == 0);
 }
 
+/* A spec of the record. It is unpacked when the first intent needs it. */
+struct listed_spec {
+    const void *bytes;
+    size_t length;
+    struct ph_spec *spec; /* referenced, since the list of known ones may drop it; or NULL */
+};
+
 struct reader {
-    struct ph_spec *specs[PH_INTENTS_MAX];
+    struct listed_spec specs[PH_INTENTS_MAX];
     uint32_t spec_count;
     bool series;
     uint64_t numbers[PH_INTENT_NUMBERS]; /* of the intent that was read last */
 };
 
-/* Reads what follows the id. False: it is malformed. */
+/* A pin or a repair repeats the intent that the entry has, and with it the spec. */
+static struct ph_spec *repeated_spec(const struct listed_spec *listed, const struct ph_entry *entry,
+                                     uint64_t clock)
+{
+    struct ph_spec *spec = entry && entry->clock == clock ? ph_entry_spec_rcu(entry) : NULL;
+    const struct ph_packed_spec *packed = spec ? ph_spec_packed(spec) : NULL;
+    bool same = packed && packed->length == listed->length &&
+                memcmp(packed->bytes, listed->bytes, listed->length) == 0;
+    return same ? spec : NULL;
+}
+
+/* False: it is malformed. */
+static bool find_spec(struct ph_cluster *cluster, struct listed_spec *listed,
+                      const struct ph_entry *entry, struct ph_intent *intent)
+{
+    intent->spec =
+        listed->spec ? listed->spec : repeated_spec(listed, entry, intent->version.clock);
+    if (!intent->spec)
+        intent->spec = unpack_spec(cluster, listed->bytes, listed->length);
+    if (intent->spec && !listed->spec)
+        listed->spec = ph_spec_get(intent->spec);
+    return intent->spec;
+}
+
+/* Reads what follows the id, except for the spec. False: it is malformed. */
 static bool read_intent(struct reader *reader, struct ph_unpack *frame, struct ph_intent *intent)
 {
     uint64_t *numbers = reader->numbers;
@@ -83,7 +112,6 @@ static bool read_intent(struct reader *reader, struct ph_unpack *frame, struct p
         return false;
     *intent = (struct ph_intent){
         .version = {.clock = numbers[PH_INTENT_CLOCK], .author = numbers[PH_INTENT_AUTHOR]},
-        .spec = numbers[PH_INTENT_SPEC] ? reader->specs[numbers[PH_INTENT_SPEC] - 1] : NULL,
         .setting = numbers[PH_INTENT_SETTING],
         .pinned = {.clock = numbers[PH_INTENT_PIN_CLOCK], .author = numbers[PH_INTENT_PIN_AUTHOR]},
         .pin = numbers[PH_INTENT_PIN],
@@ -127,6 +155,7 @@ static size_t take_some(struct ph_hub *hub, struct reader *reader, struct ph_unp
                         size_t left)
 {
     struct ph_intent intents[PH_AHEAD_MAX];
+    uint8_t specs[PH_AHEAD_MAX];
     struct ph_entries_ahead ahead;
     struct ph_ahead *ids = &ahead.ids;
     size_t count = 0;
@@ -137,28 +166,32 @@ static size_t take_some(struct ph_hub *hub, struct reader *reader, struct ph_unp
             ph_unpack_fail(frame);
             break;
         }
+        specs[count] = (uint8_t)reader->numbers[PH_INTENT_SPEC];
     }
     ids->count = count;
     ph_directory_find_many(hub->directory, &ahead);
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = 0; i < count; i++) {
+        if (specs[i] &&
+            !find_spec(hub->cluster, &reader->specs[specs[i] - 1], ahead.entries[i], &intents[i])) {
+            ph_unpack_fail(frame);
+            break;
+        }
         take_intent(hub, ph_entries_make_next(hub->directory, &ahead, i), intents[i]);
+    }
     return count;
 }
 
 void ph_intents_read_from(struct ph_hub *hub, uint32_t protocol, struct ph_unpack *frame)
 {
-    struct reader reader = {.spec_count = 0};
-    uint32_t specs = ph_unpack_array(frame, PH_INTENTS_MAX);
-    struct ph_spec *spec;
-    /* Each is referenced, because reading more specs may drop it from the list of known ones. */
-    while (reader.spec_count < specs && (spec = read_spec(hub->cluster, frame)))
-        reader.specs[reader.spec_count++] = ph_spec_get(spec);
+    struct reader reader = {.spec_count = ph_unpack_array(frame, PH_INTENTS_MAX)};
+    for (uint32_t i = 0; i < reader.spec_count; i++)
+        reader.specs[i].bytes = ph_unpack_bin(frame, PH_SPEC_PACKED_MAX, &reader.specs[i].length);
     reader.series = protocol >= PH_PROTOCOL_BATCHES && ph_unpack_nil(frame);
     size_t left = ph_unpack_array(frame, reader.series ? PH_SERIES_MAX : PH_INTENTS_MAX);
     while (left && !frame->broken)
         left -= take_some(hub, &reader, frame, left);
     for (uint32_t i = 0; i < reader.spec_count; i++)
-        ph_spec_put(reader.specs[i]);
+        ph_spec_put(reader.specs[i].spec);
 }
 
 void ph_intents_read(struct ph_hub *hub, struct ph_unpack *record)

@@ -95,27 +95,36 @@ static bool all_read_series(const struct ph_cluster *cluster)
     return true;
 }
 
-void ph_cluster_push_work(struct ph_hub *hub)
+/* Sends one frame with at most so many intents. Returns how many it has. */
+static unsigned push_some(struct ph_hub *hub, unsigned most)
 {
     struct ph_cluster *cluster = hub->cluster;
-    if (!cluster->push.count)
-        return;
     struct ph_intents intents = {.series = all_read_series(cluster)};
     struct ph_text body = PH_TEXT_INIT;
-    unsigned left = ph_hub_slice(hub, PH_SERIES_SENT);
-    while (left-- && cluster->push.count && ph_intents_room(&intents)) {
+    while (intents.count < most && cluster->push.count && ph_intents_room(&intents)) {
         struct ph_entry *entry = ph_fifo_take(&cluster->push);
         entry->pushing = false;
         ph_intents_add(&intents, entry);
         if (ph_entry_more(entry)->pending && !entry->queued)
             ph_cluster_settle(hub, entry); /* questions follow the intent */
     }
-    cluster->push_sent += intents.count;
+    unsigned count = intents.count;
+    cluster->push_sent += count;
     ph_intents_pack(&intents, &body);
     for (uint16_t slot = 1; slot < cluster->count; slot++)
         if (ph_member_is_linked(cluster->members[slot]))
             send_intents(hub, cluster->members[slot], cluster->push_sent, &body);
     ph_text_fini(&body);
+    return count;
+}
+
+/* Children with specs of their own need several frames. They must keep pace with the reconciler,
+ * which passes an intent on by itself if a move needs one that is still queued here. */
+void ph_cluster_push_work(struct ph_hub *hub)
+{
+    unsigned left = ph_hub_slice(hub, PH_SERIES_SENT);
+    while (left && hub->cluster->push.count)
+        left -= push_some(hub, left);
 }
 
 /* ---- Intents: repair ----------------------------------------------------------------------- */

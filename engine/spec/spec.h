@@ -27,13 +27,20 @@ struct ph_pair {
 };
 
 struct ph_spec {
-    _Atomic(struct ph_packed_spec *) packed; /* see ph_spec_packed; NULL: not made yet */
-    size_t bytes;                            /* size of all texts, at most PH_SPEC_BYTES_MAX */
-    uint64_t keys; /* which keys were set explicitly: a bit for each row of the key table */
-
+    /* What each start, move and look reads comes first, in PH_SPEC_HEAD_BYTES. */
     char *module; /* set if argv is not, and the reverse */
     char *args;
-    char **argv; /* argc words and a NULL */
+    char *on, *not_on, *spread; /* where it may run, see rules.h; or NULL */
+    char *after;                /* ids joined by commas that have to be there first, or NULL */
+    char *every;                /* when the job runs again (schedule.h), or NULL */
+    /* The requested spec, if the alter hooks made this one from it; NULL: this is the requested
+     * one. */
+    struct ph_spec *asked;
+    _Atomic(struct ph_packed_spec *) packed; /* see ph_spec_packed; NULL: not made yet */
+    uint64_t shutdown_ms;
+    uint64_t keys; /* which keys were set explicitly: a bit for each row of the key table */
+    size_t bytes;  /* size of all texts, at most PH_SPEC_BYTES_MAX */
+    char **argv;   /* argc words and a NULL */
     size_t argc;
 
     enum ph_restart restart;
@@ -41,9 +48,7 @@ struct ph_spec {
     uint32_t max_restarts;
     uint64_t max_seconds_ms;
     uint64_t backoff_ms, backoff_max_ms;
-    char *every;       /* when the job runs again (schedule.h), or NULL */
     uint64_t retry_ms; /* after that time one that was given up is tried again; 0: never */
-    uint64_t shutdown_ms;
     int stop_signal;
 
     struct ph_pair *env; /* sorted by key */
@@ -75,8 +80,6 @@ struct ph_spec {
     size_t tag_count;
     struct ph_pair *meta; /* sorted by key */
     size_t meta_count;
-    char *after;                /* ids joined by commas that have to be there first, or NULL */
-    char *on, *not_on, *spread; /* where it may run, see rules.h; or NULL */
 
     /* Where the spec comes from. Specs that differ only in this are equal (ph_spec_equal). */
     bool configured; /* it is a line of a configuration */
@@ -84,11 +87,9 @@ struct ph_spec {
 
     struct ph_pair *foreign; /* keys of later versions, sorted (see ph_spec_keep) */
     size_t foreign_count;
-
-    /* The requested spec, if the alter hooks made this one from it; NULL: this is the requested
-     * one. */
-    struct ph_spec *asked;
 };
+
+enum { PH_SPEC_HEAD_BYTES = 128 };
 
 /* The value of a duration that the spec does not set, and whose default is another one for children
  * of a configuration. */

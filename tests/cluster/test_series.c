@@ -13,6 +13,7 @@
 #include "engine/base/series.h"
 #include "engine/cluster/intents.h"
 #include "engine/cluster/rows.h"
+#include "engine/spec/spec_pack.h"
 #include "tests/lib/fakecluster.h"
 
 enum { MANY = 1000 };
@@ -246,6 +247,46 @@ static void malformed_series_are_refused(void **state)
     fc_destroy(c);
 }
 
+/* Sends n1 an intent for the child `a` with these bytes as its spec. */
+static void tell_spec(struct fake_cluster *c, struct ph_version version, const struct ph_text *spec)
+{
+    struct ph_text frame = PH_TEXT_INIT;
+    const uint64_t numbers[PH_INTENT_NUMBERS] = {version.clock, version.author, 1};
+    ph_frame_start(&fc_hub(c, 1)->hub, &frame, PH_FRAME_INTENTS, half(c, 0)->generation);
+    ph_pack_uint(&frame, 0);
+    ph_pack_array(&frame, 1);
+    ph_pack_bin(&frame, spec->data, spec->length);
+    ph_pack_array(&frame, 1);
+    ph_pack_str(&frame, "a", 1);
+    for (unsigned i = 0; i < PH_INTENT_NUMBERS; i++)
+        ph_pack_uint(&frame, numbers[i]);
+    fc_inject(c, 1, 0, &frame);
+    fc_run(c, 2);
+}
+
+/* Only the very bytes that the node has are not unpacked. Any others are checked, and count. */
+static void repeated_spec_is_not_unpacked_again(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    struct ph_text bytes = PH_TEXT_INIT;
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "a", "meta.k=1"), 100), 0);
+    const struct ph_entry *entry = ph_directory_find_rcu(fc_hub(c, 0)->hub.directory, "a", 1);
+    struct ph_version version = ph_entry_version(entry);
+    ph_spec_pack(ph_entry_spec_rcu(entry), &bytes);
+    tell_spec(c, version, &bytes);
+    assert_int_equal(half(c, 0)->specs_next + half(c, 0)->refused_frames, 0);
+    bytes.data[bytes.length - 2] = '\0';
+    tell_spec(c, version, &bytes);
+    assert_int_equal(half(c, 0)->refused_frames, 1);
+    bytes.data[bytes.length - 2] = '2';
+    version.author += 2; /* another node wrote it in the same millisecond */
+    tell_spec(c, version, &bytes);
+    assert_string_equal(ph_spec_meta(ph_entry_spec_rcu(entry), "k"), "2");
+    ph_text_fini(&bytes);
+    fc_destroy(c);
+}
+
 /* The bytes of a row never change, because nodes of other versions read them. */
 static void rows_keep_their_bytes(void **state)
 {
@@ -282,6 +323,7 @@ int main(void)
         cmocka_unit_test(a_replaced_row_leaves_an_outcome),
         cmocka_unit_test(a_takeover_tells_each_age),
         cmocka_unit_test(malformed_series_are_refused),
+        cmocka_unit_test(repeated_spec_is_not_unpacked_again),
         cmocka_unit_test(rows_keep_their_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

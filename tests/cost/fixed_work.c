@@ -1,4 +1,4 @@
-/* fixed_work start|again|move|hot|dispatch|call|tick COUNT: that work on two hubs with virtual
+/* fixed_work start|again|move|hot|each|dispatch|call|tick COUNT: that work on two hubs with virtual
  * time. callgrind is told where it begins. */
 #include <stdio.h>
 #include <stdlib.h>
@@ -39,6 +39,22 @@ static int again(struct fake_cluster *cluster, unsigned long count)
     return fc_wait(cluster, fake_start(fc_hub(cluster, 0), strchr(ids, 'w'), ""), 60000);
 }
 
+/* Moves of children with specs of their own. */
+static int each(struct fake_cluster *cluster, unsigned long count)
+{
+    char ids[32], keys[32];
+    for (unsigned long i = 1; i <= count; i++) {
+        snprintf(ids, sizeof ids, "w-%lu", i);
+        snprintf(keys, sizeof keys, "meta.number=%lu", i);
+        (void)fake_start(fc_hub(cluster, 0), ids, keys);
+    }
+    fc_settle(cluster);
+    snprintf(ids, sizeof ids, "w-[1..%lu]", count);
+    int failed = move(cluster, ids, "n1", PH_MOVE_COLD);
+    CALLGRIND_START_INSTRUMENTATION;
+    return failed || move(cluster, ids, "n2", PH_MOVE_COLD) || fc_local(cluster, 1) != count;
+}
+
 /* Ticks of a node whose many moves get no answer. */
 static int tick(struct fake_cluster *cluster, unsigned long count)
 {
@@ -63,6 +79,8 @@ static int work(struct fake_cluster *cluster, const char *what, unsigned long co
         return call(cluster, count);
     if (strcmp(what, "again") == 0)
         return again(cluster, count);
+    if (strcmp(what, "each") == 0)
+        return each(cluster, count);
     if (strcmp(what, "tick") == 0)
         return tick(cluster, count);
     snprintf(ids, sizeof ids, "w-[1..%lu]", count);

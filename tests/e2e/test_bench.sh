@@ -3,8 +3,8 @@
 source "$PH_SOURCE_DIR/tests/lib/e2e.sh"
 cd "$DIR" || exit
 
-expect_code 0 "$PROCHUB" bench migrate --quick --mode hot --nodes 3 --state 4k --load --children 50 -o json
-has '^\[\{"t":"bench","suite":"migrate","case":"hot, 3 nodes, under load, 4 KiB of state 50",' out
+expect_code 0 "$PROCHUB" bench migrate --quick --mode hot --nodes 3 --state 4k --load --each --children 50 -o json
+has '^\[\{"t":"bench","suite":"migrate","case":"hot, 3 nodes, own specs, under load, 4 KiB of state 50",' out
 has '"rounds":1,"machine":\{"cpu":"[^"]+",[^}]*"cores":[1-9][^}]*\}\}\]$' out
 mv out real.json
 python3 -m json.tool real.json | sed '1s/^/\xef\xbb\xbf/; s/$/\r/' >edited.json
