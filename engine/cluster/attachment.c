@@ -6,7 +6,7 @@
 bool ph_attachment_fits(const struct ph_hub *hub, const struct ph_member *member,
                         const struct ph_batch *batch, size_t length)
 {
-    return length >= hub->cluster->attached_from && !batch->attachment &&
+    return length >= hub->cluster->moves.attached_from && !batch->attachment &&
            member->protocol >= PH_PROTOCOL_ATTACHMENTS;
 }
 

@@ -47,12 +47,12 @@ void ph_cluster_create(struct ph_hub *hub, const struct ph_cluster_setup *setup)
     cluster->dead_after_ms = setup->dead_after_ms;
     cluster->lease_ms = setup->lease_ms;
     cluster->meets_until_ms = setup->meets_until_ms;
-    cluster->attached_from = PH_ATTACHED_FROM_BYTES;
+    cluster->moves.attached_from = PH_ATTACHED_FROM_BYTES;
     cluster->mail.unread_max = PH_UNREAD_BYTES_MAX;
-    cluster->done_last = &cluster->done_first;
-    CDS_INIT_LIST_HEAD(&cluster->ready);
-    CDS_INIT_LIST_HEAD(&cluster->refused);
-    ph_retention_init(&cluster->retention);
+    cluster->moves.done_last = &cluster->moves.done_first;
+    CDS_INIT_LIST_HEAD(&cluster->moves.ready);
+    CDS_INIT_LIST_HEAD(&cluster->moves.refused);
+    ph_retention_init(&cluster->moves.retention);
     ph_calls_init(&cluster->mail.calls, setup->generation);
     ph_conflicts_init(&cluster->merges.conflicts);
     cluster->timer.fire = timer_fired;
@@ -96,9 +96,9 @@ void ph_cluster_destroy(struct ph_hub *hub)
     }
     ph_text_fini(&cluster->reach.packed);
     ph_intents_fini(cluster);
-    ph_fifo_fini(&cluster->push);
+    ph_fifo_fini(&cluster->push.entries);
     ph_fifo_fini(&cluster->dirty);
-    ph_fifo_fini(&cluster->waiting);
+    ph_fifo_fini(&cluster->moves.waiting);
     ph_rcu_free(atomic_load_explicit(&cluster->published, memory_order_relaxed));
     ph_journal_fini(&cluster->journal);
     hub->cluster = NULL;
@@ -255,9 +255,9 @@ void ph_cluster_inspect(const struct ph_hub *hub, struct ph_text *out)
     } figures[] = {
         {"entries", ph_directory_entries(cluster->directory)},
         {"log", ph_directory_log_hi(cluster->directory)},
-        {"moved_out", cluster->moved_out},
-        {"moved_in", cluster->moved_in},
-        {"move_aborts", cluster->move_aborts},
+        {"moved_out", cluster->moves.moved_out},
+        {"moved_in", cluster->moves.moved_in},
+        {"move_aborts", cluster->moves.aborts},
         {"takeovers", cluster->takeovers},
         {"duplicates", cluster->duplicates},
         {"merged", cluster->merges.joined},
@@ -268,7 +268,7 @@ void ph_cluster_inspect(const struct ph_hub *hub, struct ph_text *out)
         {"mail_dropped", cluster->mail.dropped},
         {"mail_gaps", cluster->mail.gaps},
         {"mail_doubled", cluster->mail.doubled},
-        {"refused_epoch", cluster->refused_epoch},
+        {"refused_epoch", cluster->moves.refused_epoch},
         {"refused_frames", cluster->refused_frames},
         {"generation", cluster->generation},
         {"clock", hub->last_epoch},

@@ -100,9 +100,9 @@ void ph_due_arm(struct ph_hub *hub)
         deadline = cluster->retry_ms;
     if (cluster->purge_ms < deadline)
         deadline = cluster->purge_ms;
-    if (cluster->waiting.count && cluster->moves_hold_ms > hub->now_ms &&
-        cluster->moves_hold_ms < deadline)
-        deadline = cluster->moves_hold_ms;
+    if (cluster->moves.waiting.count && cluster->moves.hold_ms > hub->now_ms &&
+        cluster->moves.hold_ms < deadline)
+        deadline = cluster->moves.hold_ms;
     for (uint16_t slot = !cluster->gossip; slot < cluster->count; slot++) {
         uint64_t resume_ms = ph_sync_resume_ms(cluster->members[slot]);
         if (resume_ms <= hub->now_ms)

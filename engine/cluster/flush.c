@@ -28,7 +28,7 @@ static bool asks_flush(struct ph_hub *hub, struct ph_member *member)
         return true;
     bool asked = member->flush && member->flush_session == ph_member_session(member);
     if (asked ? hub->now_ms < member->flush_ms + hub->cluster->heartbeat_ms
-              : member->sent_hi < ph_directory_log_hi(hub->directory))
+              : member->sync.sent_hi < ph_directory_log_hi(hub->directory))
         return false;
     if (!asked)
         member->flush = ph_cluster_number(hub->cluster);

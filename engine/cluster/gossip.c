@@ -27,7 +27,7 @@ struct ph_gossip {
 /* The member has this node's log up to that number, or needs no more of it. */
 static void skip_to(struct ph_hub *hub, struct ph_member *member, uint64_t number)
 {
-    member->sent_hi = number;
+    member->sync.sent_hi = number;
     ph_directory_log_seek(hub->directory, member->slot, number);
 }
 
@@ -87,7 +87,7 @@ bool ph_gossip_serves(const struct ph_hub *hub, const struct ph_member *member)
 {
     const struct ph_cluster *cluster = hub->cluster;
     const struct owed *owed = &cluster->gossip->owed[member->slot];
-    bool late = member->sent_hi < owed->number &&
+    bool late = member->sync.sent_hi < owed->number &&
                 member->heartbeat_heard_ms >= owed->since_ms + cluster->heartbeat_ms / 2;
     return member->info.in_view && member->view == cluster->view && !late &&
            member->flags & PH_HEARTBEAT_HAS_LOG && !member->outcomes_first;
@@ -96,12 +96,12 @@ bool ph_gossip_serves(const struct ph_hub *hub, const struct ph_member *member)
 void ph_gossip_note_has(struct ph_hub *hub, struct ph_member *member, uint64_t number)
 {
     uint64_t hi = ph_directory_log_hi(hub->directory);
-    if (!hub->cluster->gossip || member->snapshot || number > hi)
+    if (!hub->cluster->gossip || member->sync.snapshot || number > hi)
         return;
     struct owed *owed = &hub->cluster->gossip->owed[member->slot];
-    if (number > member->sent_hi)
+    if (number > member->sync.sent_hi)
         skip_to(hub, member, number);
-    if (member->sent_hi >= owed->number)
+    if (member->sync.sent_hi >= owed->number)
         *owed = (struct owed){hi, hub->now_ms};
 }
 

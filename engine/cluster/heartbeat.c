@@ -28,8 +28,9 @@ static unsigned common_flags(const struct ph_hub *hub)
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         holds |= cluster->members[slot]->dropped;
         asks |= cluster->members[slot]->info.in_view && !cluster->members[slot]->answered;
-        behind |= ph_member_is_linked(cluster->members[slot]) &&
-                  cluster->members[slot]->intents_echoed < cluster->members[slot]->intents_sent;
+        behind |=
+            ph_member_is_linked(cluster->members[slot]) &&
+            cluster->members[slot]->intents_echoed < cluster->members[slot]->sync.intents_sent;
     }
     return (cluster->leaving ? PH_HEARTBEAT_LEAVING : 0u) |
            (ph_cluster_may_stay(hub) ? PH_HEARTBEAT_MAY_STAY : 0u) |
@@ -70,7 +71,7 @@ static void send_heartbeat(struct ph_hub *hub, struct ph_member *member, enum ph
     ph_pack_uint(&frame, member->heartbeat_sent_ms);
     ph_pack_uint(&frame, member->heartbeat_heard_ms ? hub->now_ms - member->heartbeat_heard_ms : 0);
     ph_pack_uint(&frame, ph_directory_log_hi(cluster->directory));
-    ph_pack_uint(&frame, member->intents_had);
+    ph_pack_uint(&frame, member->sync.intents_had);
     ph_pack_uint(&frame, ph_directory_hash(cluster->directory));
     ph_pack_uint(&frame, cluster->told_digest);
     ph_pack_uint(&frame, cluster->view);
@@ -81,7 +82,7 @@ static void send_heartbeat(struct ph_hub *hub, struct ph_member *member, enum ph
     if (flags & PH_HEARTBEAT_ABSENT)
         ph_rule_pack_absent(hub, &frame);
     if (flags & PH_HEARTBEAT_HAS_LOG)
-        ph_pack_uint(&frame, member->log_hi);
+        ph_pack_uint(&frame, member->sync.log_hi);
     ph_titles_give(cluster, member, &frame);
     ph_member_send(hub, member, class, &frame);
 }
@@ -157,14 +158,14 @@ static void compare_intents(struct ph_hub *hub, struct ph_member *member, uint64
                             uint64_t wants)
 {
     bool changed = wants != member->wants_hash;
-    bool equal = wants == ph_directory_hash(hub->directory) && log_hi <= member->log_hi;
+    bool equal = wants == ph_directory_hash(hub->directory) && log_hi <= member->sync.log_hi;
     member->wants_hash = wants;
-    bool has_all = member->intents_echoed == member->intents_sent;
+    bool has_all = member->intents_echoed == member->sync.intents_sent;
     if (equal && has_all && !(member->flags & PH_HEARTBEAT_BEHIND))
         member->equal_ms = hub->now_ms;
     /* Without its REPAIRED the member is not reachable. It was lost if the member had accepted a
      * hello of this node before this node accepted one of the member. */
-    if ((equal && member->repaired) || changed || member->repairing)
+    if ((equal && member->sync.repaired) || changed || member->sync.repairing)
         member->differs_ms = 0;
     else if (!member->differs_ms)
         member->differs_ms = hub->now_ms;

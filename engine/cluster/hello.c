@@ -63,7 +63,7 @@ void ph_member_send_hello(struct ph_hub *hub, struct ph_member *member, bool ask
     ph_pack_bool(&frame, ask);
     ph_pack_uint(&frame, cluster->options_hash);
     ph_pack_uint(&frame, member->info.generation);
-    ph_pack_uint(&frame, member->log_hi);
+    ph_pack_uint(&frame, member->sync.log_hi);
     ph_pack_uint(&frame, ph_directory_log_hi(cluster->directory));
     ph_pack_uint(&frame, hub->now_ms - cluster->members[0]->info.started_ms);
     ph_pack_uint(&frame, ph_directory_hash(cluster->directory));
@@ -117,7 +117,7 @@ void ph_cluster_read_hello(struct ph_hub *hub, struct ph_member *member, struct 
     ph_unpack_uint(frame, UINT64_MAX);
     if (frame->broken)
         return;
-    member->log_greeted = hi;
+    member->sync.log_greeted = hi;
     /* With other options there is no session until the nodes agree (options.c). The rest is
      * skipped. */
     if (options != cluster->options_hash) {

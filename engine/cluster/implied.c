@@ -31,7 +31,7 @@ struct ph_member *ph_implied_review(struct ph_hub *hub, struct ph_entry *entry)
     struct ph_member *author = ph_member_by_hash(hub->cluster, ph_entry_version(entry).author);
     const struct ph_placement *row = ph_directory_placement(hub->directory, entry, 0);
     /* An instance says nothing about an intent that came after it. */
-    if (author && ph_member_is_linked(author) && author->sent_hi < entry->own.number && row &&
+    if (author && ph_member_is_linked(author) && author->sync.sent_hi < entry->own.number && row &&
         ph_placement_epoch(row) > entry->clock)
         return author;
     return NULL;

@@ -125,7 +125,7 @@ void ph_cluster_purge(struct ph_hub *);
 /* Is what this node has of the member's log complete up to `log_hi`, so that rows can follow? */
 static inline bool ph_sync_follows(const struct ph_member *member)
 {
-    return ph_member_is_linked(member) && member->caught_up && !member->log_round &&
+    return ph_member_is_linked(member) && member->sync.caught_up && !member->sync.log_round &&
            member->protocol >= PH_PROTOCOL_STRATEGIES;
 }
 bool ph_cluster_sync_has_work(const struct ph_hub *);

@@ -60,13 +60,13 @@ void ph_intents_pack(struct ph_intents *intents, struct ph_text *body)
 
 bool ph_intents_tell(struct ph_member *member, const struct ph_entry *entry)
 {
-    if (!member->told) {
-        member->told = ph_alloc(sizeof *member->told);
-        member->told->series = member->protocol >= PH_PROTOCOL_BATCHES;
+    if (!member->sync.told) {
+        member->sync.told = ph_alloc(sizeof *member->sync.told);
+        member->sync.told->series = member->protocol >= PH_PROTOCOL_BATCHES;
     }
-    bool fits = ph_intents_room(member->told);
+    bool fits = ph_intents_room(member->sync.told);
     if (fits)
-        ph_intents_add(member->told, entry);
+        ph_intents_add(member->sync.told, entry);
     return fits;
 }
 

@@ -495,7 +495,7 @@ const char *ph_cluster_not_durable(const struct ph_hub *hub, struct ph_commit_po
     const struct ph_cluster *cluster = hub->cluster;
     if (!cluster || cluster->in_view > 1)
         return NULL;
-    if (cluster->leave_asked && !ph_cluster_may_stay(hub) && cluster->push_acked < promise.pushed)
+    if (cluster->leave_asked && !ph_cluster_may_stay(hub) && cluster->push.acked < promise.pushed)
         return "this node leaves, and no other has confirmed it: repeat the request on another";
     if (cluster->journal.persisted >= promise.noted)
         return NULL;
@@ -565,7 +565,7 @@ bool ph_journal_has_ended(struct ph_hub *hub)
     bool heirs = cluster->in_view > 1 && ph_members_rcu(hub)->owners.count > 0;
     if (!journal->on || journal->failed)
         return true;
-    if (heirs && cluster->push_acked < cluster->push_queued)
+    if (heirs && cluster->push.acked < cluster->push.queued)
         return false;
     if (heirs && !journal->emptied) {
         if (!has_heir_answered(cluster))

@@ -189,7 +189,7 @@ static bool may_yet_join(const struct ph_hub *hub, const struct ph_member *membe
 {
     const struct ph_cluster *cluster = hub->cluster;
     uint64_t since_ms =
-        member->fed_ms > member->connected_ms ? member->fed_ms : member->connected_ms;
+        member->sync.fed_ms > member->connected_ms ? member->sync.fed_ms : member->connected_ms;
     if (since_ms < cluster->postponed_ms && ph_member_is_heard(cluster, member, hub->now_ms))
         since_ms = cluster->postponed_ms;
     return ph_member_is_reached(cluster, member, hub->now_ms) &&

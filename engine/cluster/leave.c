@@ -120,7 +120,7 @@ static void finish_leave(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     if (!cluster->leave_asked || cluster->forgetting || hub->snapshot.children ||
-        cluster->scanning || cluster->dirty.count || cluster->moves_out ||
+        cluster->scanning || cluster->dirty.count || cluster->moves.out ||
         !ph_cluster_is_durable(hub, ph_cluster_commit_point(hub)) || !ph_cluster_is_quiet(hub))
         return;
     const char *late = ph_cluster_flush_awaits(hub);
@@ -142,7 +142,7 @@ static void finish_leave(struct ph_hub *hub)
 static bool is_handing_over(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    return cluster->moves_out || cluster->waiting.count || cluster->dirty.count ||
+    return cluster->moves.out || cluster->moves.waiting.count || cluster->dirty.count ||
            cluster->scanning || hub->snapshot.by_state[PH_STATE_STOPPING];
 }
 
@@ -202,7 +202,7 @@ static void abandon(struct ph_hub *hub)
 static void leave_requests_to_others(struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    if (hub->stopping && !hub->snapshot.children && !cluster->moves_out && !cluster->dirty.count &&
+    if (hub->stopping && !hub->snapshot.children && !cluster->moves.out && !cluster->dirty.count &&
         !cluster->scanning && ph_cluster_is_durable(hub, ph_cluster_commit_point(hub)))
         ph_cluster_leave_requests(hub);
 }

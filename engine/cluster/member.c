@@ -151,7 +151,7 @@ uint64_t ph_member_unreachable_ms(const struct ph_cluster *cluster, const struct
 bool ph_member_is_heard(const struct ph_cluster *cluster, const struct ph_member *member,
                         uint64_t now_ms)
 {
-    return member->connected && member->repaired && member->caught_up &&
+    return member->connected && member->sync.repaired && member->sync.caught_up &&
            member->heartbeat_heard_ms && member->echoed_ms &&
            member->echoed_ms > member->dropped_ms && !member->gone &&
            now_ms < ph_member_unreachable_ms(cluster, member) &&
@@ -169,9 +169,9 @@ bool ph_members_catch_up(const struct ph_cluster *cluster, uint64_t now_ms)
 {
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
-        if (ph_member_is_linked(member) && !(member->repaired && member->caught_up) &&
-            member->fed_ms >= member->connected_ms &&
-            now_ms - member->fed_ms < cluster->dead_after_ms)
+        if (ph_member_is_linked(member) && !(member->sync.repaired && member->sync.caught_up) &&
+            member->sync.fed_ms >= member->connected_ms &&
+            now_ms - member->sync.fed_ms < cluster->dead_after_ms)
             return true;
     }
     return false;
@@ -179,12 +179,12 @@ bool ph_members_catch_up(const struct ph_cluster *cluster, uint64_t now_ms)
 
 bool ph_member_has_log_until(const struct ph_member *member, uint64_t ms)
 {
-    return member->echoed_ms > ms && member->log_whole >= member->heartbeat_hi;
+    return member->echoed_ms > ms && member->sync.log_whole >= member->heartbeat_hi;
 }
 
 bool ph_member_has_basis(const struct ph_member *member)
 {
-    return !member->log_round && member->log_whole >= member->basis_hi;
+    return !member->sync.log_round && member->sync.log_whole >= member->basis_hi;
 }
 
 /* ---- Former members ------------------------------------------------------------------------ */

@@ -18,9 +18,9 @@
 #include "engine/cluster/directory.h"
 #include "engine/cluster/members.h"
 #include "engine/cluster/origin.h"
-#include "engine/cluster/pace.h"
 #include "engine/cluster/quorum.h"
 #include "engine/cluster/quorum_rule.h"
+#include "engine/cluster/sync_state.h"
 #include "engine/hub/hooks.h"
 
 enum { PH_BATCH_KEPT_BYTES = 2 * 1024 * 1024 }; /* largest buffer that a batch keeps */
@@ -123,31 +123,8 @@ struct ph_member {
     bool trustee;                /* in whatever generation, see titles.h */
     uint64_t trusted_generation; /* last generation that was in a view with a settled size */
 
-    /* By sync.c, sync_read.c, intents.c, gossip.c, hello.c, pace.c: intents and placements. */
-    bool repaired;          /* it has sent all intents that were missing here, in this session */
-    bool caught_up;         /* all placements that it had when it said hello have arrived */
-    bool was_old;           /* its intents were sent in the form for protocol 1 */
-    uint64_t fed_ms;        /* last intents or rows before all had arrived */
-    uint64_t log_hi;        /* last number of its log that has arrived */
-    uint64_t log_whole;     /* the same when a frame last reached its end: see sync.c */
-    uint64_t log_greeted;   /* end of its log at its last hello */
-    uint64_t log_announced; /* end of its log at its first hello of the session */
-    uint32_t log_round; /* round of the incoming snapshot, see ph_directory_next_round; 0: none */
-    uint64_t congested_ms; /* nothing more is queued for it until then, because its link is full */
-    struct ph_pace pace;   /* limits frames of placements that are not full */
-    uint64_t sent_hi;      /* last number of the own log that was sent to it */
-    uint64_t hold_ms;      /* until then rows may wait for their successors: see pace.h */
-    bool snapshot, amid;   /* it is being sent all placements; the last frame did not end the log */
-    struct ph_cursor repair; /* position of the walk that sends it missing intents */
-    uint64_t repair_buckets[PH_BUCKETS / 64];
-    bool repairing;
-    uint64_t intents_sent, intents_had; /* `intents` frames of this session, to it and from it */
-    /* Last number of the own pushed intents that it has acknowledged, in this session. */
-    uint64_t taken;
-    uint64_t session_push; /* value of push_sent when the session began */
-    uint64_t ack_owed;     /* number of its newest intents that are to be acknowledged; 0: none */
-    /* Intents to send first at the end of this step, see ph_intents_tell; or NULL. */
-    struct ph_intents *told;
+    /* By sync.c, sync_read.c, intents.c, gossip.c, hello.c, pace.c: */
+    struct ph_member_sync sync;
 
     /* By requests.c, move.c, move_batch.c, messages.c, calls.c, flush.c, merge.c: records that
      * outbox.c sends after the step. */

@@ -19,9 +19,9 @@ enum {
 
 static void unlink_move(struct ph_cluster *cluster, struct ph_transfer *move)
 {
-    if (cluster->review_at == move)
-        cluster->review_at = move->next;
-    *(move->before ? &move->before->next : &cluster->moves_first) = move->next;
+    if (cluster->moves.review_at == move)
+        cluster->moves.review_at = move->next;
+    *(move->before ? &move->before->next : &cluster->moves.first) = move->next;
     if (move->next)
         move->next->before = move->before;
 }
@@ -59,12 +59,12 @@ struct ph_transfer *ph_move_add(struct ph_hub *hub, struct ph_entry *entry, uint
     move->phase = phase;
     move->began_ms = hub->now_ms;
     ph_routed_messages_init(&move->unread);
-    move->next = cluster->moves_first;
+    move->next = cluster->moves.first;
     if (move->next)
         move->next->before = move;
-    cluster->moves_first = move;
+    cluster->moves.first = move;
     ph_entry_edit_more(entry)->move = move;
-    *(incoming ? &cluster->moves_in : &cluster->moves_out) += 1;
+    *(incoming ? &cluster->moves.in : &cluster->moves.out) += 1;
     return move;
 }
 
@@ -96,7 +96,7 @@ bool ph_move_is_early(const struct ph_transfer *move)
 void ph_move_reserve(struct ph_hub *hub, struct ph_transfer *move, uint64_t bytes)
 {
     struct ph_cluster *cluster = hub->cluster;
-    uint64_t *sum = move->incoming ? &cluster->copies_bytes : &cluster->moves_bytes;
+    uint64_t *sum = move->incoming ? &cluster->moves.copies_bytes : &cluster->moves.bytes;
     *sum += bytes - move->reserved;
     move->reserved = bytes;
 }
@@ -104,9 +104,9 @@ void ph_move_reserve(struct ph_hub *hub, struct ph_transfer *move, uint64_t byte
 static void evict_oldest(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    struct ph_transfer *oldest = cluster->done_first;
-    cluster->done_first = oldest->next;
-    cluster->done_count--;
+    struct ph_transfer *oldest = cluster->moves.done_first;
+    cluster->moves.done_first = oldest->next;
+    cluster->moves.done_count--;
     ph_prefetch_bytes(oldest->next, sizeof *oldest + PH_CACHE_LINE);
     ph_move_free(oldest);
 }
@@ -127,9 +127,9 @@ static uint64_t arrival_of(uint16_t member, uint64_t number, uint64_t epoch)
 
 static void note_arrival(struct ph_cluster *cluster, const struct ph_transfer *move)
 {
-    if (!cluster->arrivals)
-        cluster->arrivals = ph_alloc(ARRIVALS_MAX * sizeof *cluster->arrivals);
-    cluster->arrivals[cluster->arrival_count++ % ARRIVALS_MAX] =
+    if (!cluster->moves.arrivals)
+        cluster->moves.arrivals = ph_alloc(ARRIVALS_MAX * sizeof *cluster->moves.arrivals);
+    cluster->moves.arrivals[cluster->moves.arrival_count++ % ARRIVALS_MAX] =
         arrival_of(move->member, move->number, move->epoch);
 }
 
@@ -148,8 +148,8 @@ void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_p
 {
     struct ph_cluster *cluster = hub->cluster;
     struct ph_entry *entry = move->entry;
-    *(move->incoming ? &cluster->moves_in : &cluster->moves_out) -= 1;
-    cluster->moves_saving -= move->counted;
+    *(move->incoming ? &cluster->moves.in : &cluster->moves.out) -= 1;
+    cluster->moves.saving -= move->counted;
     ph_move_reserve(hub, move, 0);
     ph_move_copy_drop(move);
     cds_list_del_init(&move->queued);
@@ -160,7 +160,7 @@ void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_p
     move->ended_ms = hub->now_ms;
     bool counts = phase == PH_MOVE_DONE && !move->places;
     if (counts && !move->incoming)
-        ph_histogram_add(&cluster->move_times, move->ended_ms - move->began_ms);
+        ph_histogram_add(&cluster->moves.times, move->ended_ms - move->began_ms);
     if (counts)
         count_flow(cluster->members[move->member], move);
     ph_move_set_error(move, error);
@@ -173,9 +173,9 @@ void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_p
     if (phase != PH_MOVE_DONE) /* otherwise the child comes up or goes, which causes a look */
         ph_cluster_touch(hub, entry);
     move->next = NULL;
-    *cluster->done_last = move;
-    cluster->done_last = &move->next;
-    if (++cluster->done_count > DONE_MAX)
+    *cluster->moves.done_last = move;
+    cluster->moves.done_last = &move->next;
+    if (++cluster->moves.done_count > DONE_MAX)
         evict_oldest(hub);
 }
 
@@ -187,10 +187,10 @@ bool ph_move_has_come(const struct ph_hub *hub, const struct ph_entry *entry, ui
 {
     const struct ph_cluster *cluster = hub->cluster;
     uint64_t sought = arrival_of(member, number, epoch);
-    bool found =
-        cluster->arrival_count > ARRIVALS_MAX && entry && entry->has_child && entry->moved_here;
-    for (size_t i = 0; !found && i < ARRIVALS_MAX && i < cluster->arrival_count; i++)
-        found = cluster->arrivals[i] == sought;
+    bool found = cluster->moves.arrival_count > ARRIVALS_MAX && entry && entry->has_child &&
+                 entry->moved_here;
+    for (size_t i = 0; !found && i < ARRIVALS_MAX && i < cluster->moves.arrival_count; i++)
+        found = cluster->moves.arrivals[i] == sought;
     return found;
 }
 
@@ -230,13 +230,14 @@ bool ph_move_is_standby(const struct ph_entry *entry)
 bool ph_moves_may_save(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    uint64_t allowed = SAVES_FIRST + cluster->moves_saved;
-    uint64_t guessed = cluster->moves_saving * cluster->state_bytes;
+    uint64_t allowed = SAVES_FIRST + cluster->moves.saved;
+    uint64_t guessed = cluster->moves.saving * cluster->moves.state_bytes;
     uint64_t writing = ph_in_transit_writing(&hub->child_host.in_transit);
-    uint64_t expected = cluster->moves_bytes + (guessed > writing ? guessed : writing);
-    if (!cluster->moves_saving && !cluster->moves_bytes)
+    uint64_t expected = cluster->moves.bytes + (guessed > writing ? guessed : writing);
+    if (!cluster->moves.saving && !cluster->moves.bytes)
         return true;
-    return cluster->moves_saving < allowed && expected + cluster->state_bytes <= PH_IN_TRANSIT_MAX;
+    return cluster->moves.saving < allowed &&
+           expected + cluster->moves.state_bytes <= PH_IN_TRANSIT_MAX;
 }
 
 /* The estimate also charges saves that are slow, or never end. A child that a worker has turned
@@ -244,14 +245,14 @@ bool ph_moves_may_save(const struct ph_hub *hub)
 static bool may_retry(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    uint64_t bytes = cluster->moves_bytes + ph_in_transit_writing(&hub->child_host.in_transit);
-    return hub->now_ms >= cluster->retry_save_ms &&
-           (!bytes || bytes + cluster->state_bytes <= PH_IN_TRANSIT_MAX);
+    uint64_t bytes = cluster->moves.bytes + ph_in_transit_writing(&hub->child_host.in_transit);
+    return hub->now_ms >= cluster->moves.retry_save_ms &&
+           (!bytes || bytes + cluster->moves.state_bytes <= PH_IN_TRANSIT_MAX);
 }
 
 struct ph_transfer *ph_moves_next_ready(const struct ph_hub *hub)
 {
-    const struct cds_list_head *ready = &hub->cluster->ready;
+    const struct cds_list_head *ready = &hub->cluster->moves.ready;
     if (ready->next == ready)
         return NULL;
     struct ph_transfer *move = cds_list_first_entry(ready, struct ph_transfer, queued);
@@ -262,15 +263,15 @@ void ph_move_note_saved(struct ph_hub *hub, struct ph_transfer *move)
 {
     struct ph_cluster *cluster = hub->cluster;
     uint64_t bytes = move->bytes;
-    cluster->retry_save_ms = 0;
+    cluster->moves.retry_save_ms = 0;
     if (!move->counted)
         return;
     move->counted = false;
-    cluster->moves_saved++;
-    cluster->moves_saving--;
+    cluster->moves.saved++;
+    cluster->moves.saving--;
     /* The estimate follows growth at once and falls slowly, so that it errs on the safe side. */
-    cluster->state_bytes =
-        bytes > cluster->state_bytes ? bytes : (cluster->state_bytes * 7 + bytes) / 8;
+    cluster->moves.state_bytes =
+        bytes > cluster->moves.state_bytes ? bytes : (cluster->moves.state_bytes * 7 + bytes) / 8;
 }
 
 bool ph_move_is_lost(const struct ph_hub *hub, const struct ph_transfer *move)
@@ -291,17 +292,17 @@ void ph_move_wait_for_budget(struct ph_cluster *cluster, struct ph_entry *entry)
     if (entry->waiting)
         return;
     entry->waiting = true;
-    ph_fifo_put(&cluster->waiting, entry);
+    ph_fifo_put(&cluster->moves.waiting, entry);
 }
 
 void ph_moves_hold_no_longer(struct ph_cluster *cluster)
 {
-    cluster->moves_hold_ms = 0;
+    cluster->moves.hold_ms = 0;
 }
 
 void ph_move_wait(struct ph_hub *hub, struct ph_entry *entry, uint64_t hold_ms)
 {
-    hub->cluster->moves_hold_ms = hub->now_ms + hold_ms;
+    hub->cluster->moves.hold_ms = hub->now_ms + hold_ms;
     ph_move_wait_for_budget(hub->cluster, entry);
 }
 

@@ -63,7 +63,7 @@ enum ph_move_phase {
 struct ph_transfer {
     struct ph_hub_timer deadline; /* deadline of the current phase */
     struct ph_transfer *next, *before;
-    struct cds_list_head queued; /* in cluster->ready or cluster->refused */
+    struct cds_list_head queued; /* in cluster->moves.ready or cluster->moves.refused */
     struct ph_entry *entry;      /* NULL: the move has ended */
     struct ph_move_batch *batch; /* source: the batch that has its last request, or NULL */
     struct ph_move_place place;  /* its place there, or in the batch that the target got */
@@ -74,7 +74,7 @@ struct ph_transfer {
     uint64_t began_ms, ended_ms, bytes;
     uint64_t taken_ms;        /* target: time when the state arrived */
     uint64_t last_bytes;      /* target: bytes sent during the pause */
-    uint64_t reserved;        /* bytes counted in moves_bytes or copies_bytes */
+    uint64_t reserved;        /* counted in moves.bytes or moves.copies_bytes */
     struct ph_precopy *copy;  /* copy of a large state, or NULL */
     uint16_t member;          /* slot of the other side */
     uint32_t losses;          /* its `losses` when the move began, see ph_move_is_lost */
@@ -99,9 +99,9 @@ struct ph_transfer {
     bool places;
     bool late;           /* canceled during the save: resumed once it is saved */
     bool too_large;      /* it does not fit a frame */
-    bool ready;          /* prepared, waits in cluster->ready */
+    bool ready;          /* prepared, waits in cluster->moves.ready */
     bool crowded;        /* a worker had no room for its state, see in_transit.h */
-    bool counted;        /* counted in moves_saving */
+    bool counted;        /* counted in moves.saving */
     bool confirmed;      /* the target has confirmed that the child ran there */
     bool arrived;        /* the target has the child; its placement is still to come */
     bool seen;           /* source: the target has sent a row that is newer than the move */

@@ -29,7 +29,8 @@ static void drop_if_empty(struct ph_hub *hub, struct ph_move_batch *batch)
 {
     if (batch->inside || batch->open)
         return;
-    struct ph_move_batch **link = &hub->cluster->batches[batch->number % PH_MOVE_BATCH_BUCKETS];
+    struct ph_move_batch **link =
+        &hub->cluster->moves.batches[batch->number % PH_MOVE_BATCH_BUCKETS];
     while (*link != batch)
         link = &(*link)->next;
     *link = batch->next;
@@ -52,12 +53,12 @@ static struct ph_move_batch *open_batch(struct ph_hub *hub, struct ph_member *me
 {
     struct ph_cluster *cluster = hub->cluster;
     struct ph_move_batch *batch = ph_alloc(sizeof *batch), **last = &member->open_batches;
-    batch->number = ++cluster->batch_count;
+    batch->number = ++cluster->moves.batch_count;
     batch->verb = verb;
     batch->member = member->slot;
     batch->open = true;
-    batch->next = cluster->batches[batch->number % PH_MOVE_BATCH_BUCKETS];
-    cluster->batches[batch->number % PH_MOVE_BATCH_BUCKETS] = batch;
+    batch->next = cluster->moves.batches[batch->number % PH_MOVE_BATCH_BUCKETS];
+    cluster->moves.batches[batch->number % PH_MOVE_BATCH_BUCKETS] = batch;
     while (*last)
         last = &(*last)->next_open;
     *last = batch;
@@ -147,7 +148,7 @@ bool ph_move_batches_are_full(const struct ph_member *member)
 struct ph_move_batch *ph_move_batch_find(const struct ph_cluster *cluster, uint16_t member,
                                          uint64_t number)
 {
-    struct ph_move_batch *batch = cluster->batches[number % PH_MOVE_BATCH_BUCKETS];
+    struct ph_move_batch *batch = cluster->moves.batches[number % PH_MOVE_BATCH_BUCKETS];
     while (batch && batch->number != number)
         batch = batch->next;
     return batch && batch->member == member && !batch->open ? batch : NULL;
@@ -169,9 +170,9 @@ void ph_move_batch_prefetch(const struct ph_move_batch *batch, uint64_t place)
 void ph_move_batches_fini(struct ph_cluster *cluster)
 {
     for (unsigned i = 0; i < PH_MOVE_BATCH_BUCKETS; i++) {
-        while (cluster->batches[i]) {
-            struct ph_move_batch *batch = cluster->batches[i];
-            cluster->batches[i] = batch->next;
+        while (cluster->moves.batches[i]) {
+            struct ph_move_batch *batch = cluster->moves.batches[i];
+            cluster->moves.batches[i] = batch->next;
             free_batch(batch);
         }
     }

@@ -43,7 +43,7 @@ struct ph_batched {
 
 struct ph_move_batch {
     struct ph_hub_timer deadline;
-    struct ph_move_batch *next;      /* in its bucket of cluster->batches */
+    struct ph_move_batch *next;      /* in its bucket of cluster->moves.batches */
     struct ph_move_batch *next_open; /* in member->open_batches */
     uint64_t number;
     enum ph_move_verb verb;

@@ -25,18 +25,18 @@ static bool has_slot(struct ph_hub *hub, const struct ph_child *child)
 {
     struct ph_cluster *cluster = hub->cluster;
     uint64_t rate = hub->options.move_rate;
-    if (cluster->moves_out >= hub->options.move_in_flight ||
+    if (cluster->moves.out >= hub->options.move_in_flight ||
         (ph_move_may_be_large(child) && !ph_moves_may_save(hub)))
         return false;
     if (!rate || cluster->members[0]->info.overdue || is_down_here(child))
         return true;
     uint64_t now_us = hub->now_ms * 1000;
-    if (cluster->move_slot_us > now_us) {
-        cluster->moves_hold_ms = (cluster->move_slot_us + 999) / 1000;
+    if (cluster->moves.slot_us > now_us) {
+        cluster->moves.hold_ms = (cluster->moves.slot_us + 999) / 1000;
         return false;
     }
-    uint64_t from_us = cluster->move_slot_us + 10000 > now_us ? cluster->move_slot_us : now_us;
-    cluster->move_slot_us = from_us + 1000000 / rate;
+    uint64_t from_us = cluster->moves.slot_us + 10000 > now_us ? cluster->moves.slot_us : now_us;
+    cluster->moves.slot_us = from_us + 1000000 / rate;
     return true;
 }
 
@@ -48,7 +48,7 @@ static bool has_room(struct ph_hub *hub, struct ph_member *target)
         target->roomy_until = hub->snapshot.steps + 1;
         return true;
     }
-    hub->cluster->moves_hold_ms = hub->now_ms + HOLD_MS;
+    hub->cluster->moves.hold_ms = hub->now_ms + HOLD_MS;
     return false;
 }
 
@@ -113,12 +113,12 @@ bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, struct ph_mem
     }
     bool urgent = ph_move_is_urgent(hub, entry, target);
     bool locked = hub->gate.level > 0 && !cluster->members[0]->info.draining;
-    if ((cluster->moves_order != PH_MOVES_RESUME || locked) && !urgent)
+    if ((cluster->moves.order != PH_MOVES_RESUME || locked) && !urgent)
         return false; /* the end of the pause or lock causes a scan of all entries */
-    if (hub->now_ms < cluster->join_hold_ms && !urgent && !cluster->members[0]->info.draining)
-        cluster->moves_hold_ms = cluster->join_hold_ms;
+    if (hub->now_ms < cluster->moves.join_hold_ms && !urgent && !cluster->members[0]->info.draining)
+        cluster->moves.hold_ms = cluster->moves.join_hold_ms;
     else if (!is_view_known(hub, target) || is_returning(hub, target))
-        cluster->moves_hold_ms = hub->now_ms + cluster->heartbeat_ms;
+        cluster->moves.hold_ms = hub->now_ms + cluster->heartbeat_ms;
     else if (has_room(hub, target) && has_slot(hub, ph_entry_child(entry)) &&
              tell_reason(hub, entry, target))
         return true;

@@ -97,7 +97,7 @@ void ph_move_read_patch(struct ph_unpack *frame, struct ph_patch *patch)
 
 static bool has_room(const struct ph_hub *hub, const struct ph_piece *piece)
 {
-    uint64_t bytes = hub->cluster->copies_bytes;
+    uint64_t bytes = hub->cluster->moves.copies_bytes;
     return bytes == 0 || bytes + piece->whole <= COPIES_BYTES_MAX;
 }
 

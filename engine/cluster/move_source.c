@@ -142,8 +142,8 @@ static void hold_still(struct ph_hub *hub, struct ph_transfer *move)
     move->phase = PH_MOVE_SAVING;
     move->waits = ph_super_waits(ph_entry_child(entry));
     move->counted = !move->reserved && ph_move_may_be_large(ph_entry_child(entry));
-    hub->cluster->moves_saving += move->counted;
-    ph_in_transit_set(&hub->child_host.in_transit, hub->cluster->moves_bytes);
+    hub->cluster->moves.saving += move->counted;
+    ph_in_transit_set(&hub->child_host.in_transit, hub->cluster->moves.bytes);
     ph_mail_look(hub, entry); /* closes the route: messages wait from now on */
     if (move->hot)
         ph_move_arm(hub, move, hub->options.hot_state_timeout_ms, save_late);
@@ -227,7 +227,7 @@ void ph_move_queue(struct ph_hub *hub, struct ph_transfer *move)
         return;
     }
     move->ready = true;
-    cds_list_add_tail(&move->queued, &hub->cluster->ready);
+    cds_list_add_tail(&move->queued, &hub->cluster->moves.ready);
 }
 
 void ph_moves_work_ready(struct ph_hub *hub)
@@ -235,9 +235,9 @@ void ph_moves_work_ready(struct ph_hub *hub)
     struct ph_transfer *move;
     unsigned left = ph_hub_slice(hub, PH_RECONCILE_SLICE);
     while (left-- && (move = ph_moves_next_ready(hub))) {
-        ph_entries_prefetch_ready(&hub->cluster->ready);
+        ph_entries_prefetch_ready(&hub->cluster->moves.ready);
         if (move->crowded)
-            hub->cluster->retry_save_ms = hub->now_ms + SAVE_AWAITED_MS;
+            hub->cluster->moves.retry_save_ms = hub->now_ms + SAVE_AWAITED_MS;
         cds_list_del_init(&move->queued);
         move->ready = false;
         hold_still(hub, move);
@@ -297,7 +297,7 @@ static void record_departure(struct ph_hub *hub, const struct ph_entry *entry,
 {
     char to[sizeof "to " + PH_NAME_MAX] = "to ";
     memcpy(to + strlen("to "), member->info.name, PH_NAME_MAX);
-    hub->cluster->moved_out++;
+    hub->cluster->moves.moved_out++;
     ph_hub_record_key(hub, "child_left", entry->id, 0, to);
     ph_hooks_tell(hub, PH_HOOK_CHILDREN_MIGRATED, PH_HOOK_TEXT("id", entry->id),
                   PH_HOOK_TEXT("to", member->info.name));
@@ -447,12 +447,12 @@ void ph_move_crowded(struct ph_hub *hub, struct ph_child *child)
     struct ph_transfer *move = ph_entry_move(ph_child_entry(child));
     if (!goes_on(hub, move))
         return;
-    hub->cluster->moves_saving -= move->counted;
+    hub->cluster->moves.saving -= move->counted;
     move->counted = move->idle = move->unready = false;
     move->ready = move->crowded = true;
     move->phase = PH_MOVE_PREPARING;
     ph_move_disarm(hub, move);
-    cds_list_add(&move->queued, &hub->cluster->ready);
+    cds_list_add(&move->queued, &hub->cluster->moves.ready);
     ph_mail_look(hub, ph_child_entry(child));
 }
 
@@ -514,7 +514,7 @@ static void failed(struct ph_hub *hub, struct ph_transfer *move, const char *why
         pause_ms = ph_fit_told(hub, move->entry, target);
     else if (move->refused || move->late || move->too_large)
         pause_ms = ph_fit_sent_back(hub, move->entry);
-    hub->cluster->move_aborts++;
+    hub->cluster->moves.aborts++;
     ph_hub_record(hub, "move_aborted", move->id, 0, "to %s: %s", target->info.name, why);
     retry_later(hub, move->entry, pause_ms);
 }
@@ -650,7 +650,7 @@ static void handle_refusal(struct ph_hub *hub, struct ph_transfer *move,
         move->entry->copies_not = move->patched;
         move->refused_clock = hub->cluster->members[move->member]->clock;
         if (!move->refused)
-            cds_list_add_tail(&move->queued, &hub->cluster->refused);
+            cds_list_add_tail(&move->queued, &hub->cluster->moves.refused);
         move->refused = true;
     }
 }

@@ -160,7 +160,7 @@ static int refusal(struct ph_hub *hub, struct ph_member *member, const struct of
     if (other) {
         ph_placement_read_rcu(other, &placed);
         if (placed.epoch >= offer->epoch && placed.state != PH_STATE_MOVING) {
-            cluster->refused_epoch++;
+            cluster->moves.refused_epoch++;
             return PH_EREFUSED;
         }
     }
@@ -519,7 +519,7 @@ static bool source_may_not_wait(const struct ph_hub *hub, const struct ph_transf
 static void record_arrival(struct ph_hub *hub, struct ph_member *source,
                            const struct ph_transfer *move)
 {
-    hub->cluster->moved_in++;
+    hub->cluster->moves.moved_in++;
     if (!*source->arrival || source->arrival_bytes != move->bytes)
         snprintf(source->arrival, sizeof source->arrival, "from %s, %llu bytes", source->info.name,
                  (unsigned long long)move->bytes);

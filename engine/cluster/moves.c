@@ -45,15 +45,15 @@ static bool may_settle(const struct ph_hub *hub)
 static bool has_review(const struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    bool unsettled = cluster->review_lost || !cds_list_empty(&cluster->refused);
-    return cluster->review_at || cluster->moves_cancel || (unsettled && may_settle(hub));
+    bool unsettled = cluster->moves.review_lost || !cds_list_empty(&cluster->moves.refused);
+    return cluster->moves.review_at || cluster->moves.cancel || (unsettled && may_settle(hub));
 }
 
 static bool may_begin_waiting(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    return cluster->waiting.count && cluster->moves_hold_ms <= hub->now_ms &&
-           cluster->moves_out < hub->options.move_in_flight && ph_moves_may_save(hub);
+    return cluster->moves.waiting.count && cluster->moves.hold_ms <= hub->now_ms &&
+           cluster->moves.out < hub->options.move_in_flight && ph_moves_may_save(hub);
 }
 
 bool ph_moves_waiting(const struct ph_hub *hub)
@@ -91,14 +91,14 @@ void ph_moves_note_order(struct ph_hub *hub)
         ph_directory_find_rcu(hub->directory, PH_MOVES_SETTING, sizeof PH_MOVES_SETTING - 1);
     uint64_t setting = entry ? ph_entry_setting(entry) : 0;
     enum ph_moves_order order = (enum ph_moves_order)(setting > PH_MOVES_CANCEL ? 0 : setting);
-    if (order == cluster->moves_order)
+    if (order == cluster->moves.order)
         return;
-    cluster->moves_order = order;
-    cluster->moves_cancel = order == PH_MOVES_CANCEL;
-    if (cluster->moves_cancel)
+    cluster->moves.order = order;
+    cluster->moves.cancel = order == PH_MOVES_CANCEL;
+    if (cluster->moves.cancel)
         ph_moves_review(hub);
     ph_hub_record(hub, names[order], "", 0, "%u moves under way",
-                  (unsigned)(cluster->moves_out + cluster->moves_in));
+                  (unsigned)(cluster->moves.out + cluster->moves.in));
 }
 
 /* Serves `migrations retry` and `migrations abort` for a child on this node. After an abort the
@@ -131,11 +131,11 @@ int ph_cluster_retry_or_abort(struct ph_hub *hub, struct ph_child *child, bool a
 void ph_moves_note_join(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    if (hub->now_ms >= cluster->join_hold_ms)
-        cluster->first_join_ms = hub->now_ms;
-    uint64_t last_ms = cluster->first_join_ms + JOIN_HEARTBEATS_MAX * cluster->heartbeat_ms;
+    if (hub->now_ms >= cluster->moves.join_hold_ms)
+        cluster->moves.first_join_ms = hub->now_ms;
+    uint64_t last_ms = cluster->moves.first_join_ms + JOIN_HEARTBEATS_MAX * cluster->heartbeat_ms;
     uint64_t hold_ms = hub->now_ms + cluster->heartbeat_ms;
-    cluster->join_hold_ms = hold_ms < last_ms ? hold_ms : last_ms;
+    cluster->moves.join_hold_ms = hold_ms < last_ms ? hold_ms : last_ms;
 }
 
 /* ---- Review of moves ------------------------------------------------------------------------- */
@@ -148,13 +148,13 @@ void ph_moves_lost(struct ph_hub *hub, uint16_t member)
 
 void ph_moves_review(struct ph_hub *hub)
 {
-    hub->cluster->review_at = hub->cluster->moves_first;
+    hub->cluster->moves.review_at = hub->cluster->moves.first;
 }
 
 void ph_moves_tick(struct ph_cluster *cluster)
 {
-    cluster->review_lost |= cluster->review_later;
-    cluster->review_later = false;
+    cluster->moves.review_lost |= cluster->moves.review_later;
+    cluster->moves.review_later = false;
 }
 
 /* A request of an earlier session may have been lost. Its deadline fires now: the source then asks
@@ -222,7 +222,7 @@ static void settle_sent(struct ph_hub *hub, struct ph_transfer *move)
     }
     bool elsewhere = is_elsewhere(cluster, move);
     if (!elsewhere && (ph_cluster_is_on_its_way(hub, move->entry) || lacks_title(hub, move))) {
-        cluster->review_later = true;
+        cluster->moves.review_later = true;
         return;
     }
     if (!move->refused && !ph_move_was_ignored(hub, move))
@@ -256,8 +256,8 @@ static bool review(struct ph_hub *hub, struct ph_transfer *move)
     bool lost = ph_move_is_lost(hub, move);
     if (lost && may_settle(hub))
         return settle_lost(hub, move);
-    hub->cluster->review_lost |= lost;
-    bool canceled = hub->cluster->moves_cancel && ph_move_is_early(move) &&
+    hub->cluster->moves.review_lost |= lost;
+    bool canceled = hub->cluster->moves.cancel && ph_move_is_early(move) &&
                     !ph_move_is_urgent(hub, move->entry, hub->cluster->members[move->member]);
     if (canceled)
         ph_move_cancel(hub, move, "the redistribution was canceled");
@@ -272,22 +272,23 @@ void ph_moves_work_review(struct ph_hub *hub)
     unsigned settled = 0, slice = ph_hub_slice(hub, SLICE);
     if (!has_review(hub))
         return;
-    if (!cluster->review_at && cluster->review_lost && may_settle(hub)) {
-        cluster->review_lost = false;
+    if (!cluster->moves.review_at && cluster->moves.review_lost && may_settle(hub)) {
+        cluster->moves.review_lost = false;
         ph_moves_review(hub);
     }
-    for (; settled < slice && may_settle(hub) && !cds_list_empty(&cluster->refused); settled++) {
+    for (; settled < slice && may_settle(hub) && !cds_list_empty(&cluster->moves.refused);
+         settled++) {
         struct ph_transfer *move =
-            cds_list_first_entry(&cluster->refused, struct ph_transfer, queued);
+            cds_list_first_entry(&cluster->moves.refused, struct ph_transfer, queued);
         cds_list_del_init(&move->queued);
         settle_sent(hub, move);
     }
-    for (unsigned i = 0; i < REVIEWED * slice && settled < slice && cluster->review_at; i++) {
-        struct ph_transfer *move = cluster->review_at;
-        cluster->review_at = move->next;
+    for (unsigned i = 0; i < REVIEWED * slice && settled < slice && cluster->moves.review_at; i++) {
+        struct ph_transfer *move = cluster->moves.review_at;
+        cluster->moves.review_at = move->next;
         settled += review(hub, move);
     }
-    cluster->moves_cancel &= cluster->review_at != NULL;
+    cluster->moves.cancel &= cluster->moves.review_at != NULL;
 }
 
 void ph_moves_work_waiting(struct ph_hub *hub)
@@ -295,9 +296,9 @@ void ph_moves_work_waiting(struct ph_hub *hub)
     struct ph_cluster *cluster = hub->cluster;
     if (!may_begin_waiting(hub))
         return;
-    for (unsigned left = ph_hub_slice(hub, PH_RECONCILE_SLICE); left && cluster->waiting.count;
-         left--) {
-        struct ph_entry *entry = ph_fifo_take(&cluster->waiting);
+    for (unsigned left = ph_hub_slice(hub, PH_RECONCILE_SLICE);
+         left && cluster->moves.waiting.count; left--) {
+        struct ph_entry *entry = ph_fifo_take(&cluster->moves.waiting);
         entry->waiting = false;
         ph_cluster_touch(hub, entry);
     }
@@ -346,10 +347,10 @@ static void list_moves(const struct ph_hub *hub, put_move_fn *put, struct ph_tex
     unsigned listed = 0;
     if (!cluster)
         return;
-    for (const struct ph_transfer *move = cluster->moves_first; move && listed < LISTED;
+    for (const struct ph_transfer *move = cluster->moves.first; move && listed < LISTED;
          move = move->next, listed++)
         put(hub, move, out);
-    for (const struct ph_transfer *move = cluster->done_first; move; move = move->next)
+    for (const struct ph_transfer *move = cluster->moves.done_first; move; move = move->next)
         put(hub, move, out);
 }
 
@@ -401,20 +402,20 @@ void ph_moves_fini(struct ph_hub *hub)
     struct ph_cluster *cluster = hub->cluster;
     /* The deadlines stay in the wheel, which is freed together with them. */
     ph_move_batches_fini(cluster);
-    ph_retention_fini(&cluster->retention);
-    ph_free(cluster->arrivals);
-    while (cluster->moves_first) {
-        struct ph_transfer *move = cluster->moves_first;
-        cluster->moves_first = move->next;
+    ph_retention_fini(&cluster->moves.retention);
+    ph_free(cluster->moves.arrivals);
+    while (cluster->moves.first) {
+        struct ph_transfer *move = cluster->moves.first;
+        cluster->moves.first = move->next;
         if (move->incoming)
             ph_mail_disown(&move->unread);
         else
             ph_mail_forget_unread(hub, &move->unread);
         ph_move_free(move);
     }
-    while (cluster->done_first) {
-        struct ph_transfer *move = cluster->done_first;
-        cluster->done_first = move->next;
+    while (cluster->moves.done_first) {
+        struct ph_transfer *move = cluster->moves.done_first;
+        cluster->moves.done_first = move->next;
         ph_move_free(move);
     }
 }

@@ -504,7 +504,7 @@ static int check_quorum(const struct ph_hub *hub, const struct ph_hub_options *n
 static bool is_moving(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    return cluster && (cluster->moves_out || cluster->moves_in || cluster->misplaced);
+    return cluster && (cluster->moves.out || cluster->moves.in || cluster->misplaced);
 }
 
 static int check(const struct ph_hub *hub, const struct ph_hub_options *next,

@@ -46,7 +46,7 @@ void ph_cluster_drop_outcomes(struct ph_member *member)
 
 static bool is_ready(const struct ph_member *member, const struct ph_outcomes *outcomes)
 {
-    return member->sent_hi >= outcomes->after;
+    return member->sync.sent_hi >= outcomes->after;
 }
 
 void ph_cluster_flush_outcomes(struct ph_hub *hub, struct ph_member *member)

@@ -60,7 +60,7 @@ uint64_t ph_pace_ripe_ms(const struct ph_hub *hub, const struct ph_member *membe
 {
     const uint64_t *counts = hub->snapshot.by_state;
     uint64_t changing = counts[PH_STATE_STARTING] + counts[PH_STATE_MOVING];
-    if (member->snapshot || changing < ph_hub_slice(hub, MASS))
+    if (member->sync.snapshot || changing < ph_hub_slice(hub, MASS))
         return 0;
     const struct ph_placement *next = ph_directory_log_peek(hub->directory, member->slot);
     enum ph_state state = next ? ph_placement_state(next) : PH_STATES;
@@ -69,14 +69,14 @@ uint64_t ph_pace_ripe_ms(const struct ph_hub *hub, const struct ph_member *membe
     changing = changing < PH_JOB_MOVES ? changing : PH_JOB_MOVES;
     uint64_t ripe_ms =
         atomic_load_explicit(&next->since_ms, memory_order_relaxed) + UNRIPE_MS + changing / PER_MS;
-    return ripe_ms < member->hold_ms ? ripe_ms : member->hold_ms;
+    return ripe_ms < member->sync.hold_ms ? ripe_ms : member->sync.hold_ms;
 }
 
 void ph_pace_end_log_by(struct ph_hub *hub, uint64_t when_ms)
 {
     for (uint16_t slot = 0; slot < hub->cluster->count; slot++) {
         struct ph_member *member = hub->cluster->members[slot];
-        if (when_ms < member->hold_ms && !ph_directory_log_at_end(hub->directory, slot))
-            member->hold_ms = when_ms;
+        if (when_ms < member->sync.hold_ms && !ph_directory_log_at_end(hub->directory, slot))
+            member->sync.hold_ms = when_ms;
     }
 }

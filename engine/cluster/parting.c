@@ -14,7 +14,7 @@ static uint64_t ask_grace(struct ph_parting *parting)
 
 uint64_t ph_parting_prepare(struct ph_hub *hub, struct ph_child *child)
 {
-    if (hub->cluster->moves_out > FEW_MOVES || !ph_route_is_closed(&child->route))
+    if (hub->cluster->moves.out > FEW_MOVES || !ph_route_is_closed(&child->route))
         return 0;
     return ask_grace(&hub->cluster->mail.parting);
 }

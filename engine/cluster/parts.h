@@ -129,28 +129,28 @@ static inline void ph_heartbeat_differs_not(struct ph_member *member)
  */
 static inline uint64_t ph_sync_resume_ms(const struct ph_member *member)
 {
-    uint64_t paced_ms = member->outcomes_first ? 0 : member->pace.next_ms;
-    return paced_ms > member->congested_ms ? paced_ms : member->congested_ms;
+    uint64_t paced_ms = member->outcomes_first ? 0 : member->sync.pace.next_ms;
+    return paced_ms > member->sync.congested_ms ? paced_ms : member->sync.congested_ms;
 }
 
 /* The member takes part in a move, which must not wait for the pace of placements. */
 static inline void ph_sync_hurry(struct ph_member *member)
 {
-    member->pace = (struct ph_pace){0};
+    member->sync.pace = (struct ph_pace){0};
 }
 
 /* The session with the member has ended. */
 static inline void ph_sync_end(struct ph_member *member)
 {
-    member->repaired = member->caught_up = member->repairing = false;
-    member->ack_owed = 0;
+    member->sync.repaired = member->sync.caught_up = member->sync.repairing = false;
+    member->sync.ack_owed = 0;
 }
 
 /* The received part of the member's log is no longer valid. */
 static inline void ph_sync_forget(struct ph_member *member)
 {
-    member->repaired = member->caught_up = false;
-    member->log_hi = member->log_whole = member->log_round = 0;
+    member->sync.repaired = member->sync.caught_up = false;
+    member->sync.log_hi = member->sync.log_whole = member->sync.log_round = 0;
 }
 
 /* An instance of the child has run, on whatever node. */

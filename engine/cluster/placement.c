@@ -143,7 +143,7 @@ uint64_t ph_cluster_digest(const struct ph_cluster *cluster)
     uint64_t digest = ph_mix(cluster->view, ph_directory_hash(cluster->directory));
     for (uint16_t slot = 0; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
-        uint64_t hi = slot ? member->log_hi : ph_directory_log_hi(cluster->directory);
+        uint64_t hi = slot ? member->sync.log_hi : ph_directory_log_hi(cluster->directory);
         if (member->info.in_view)
             digest ^= ph_mix(ph_mix(member->info.name_hash, member->info.generation), hi);
     }

@@ -437,7 +437,7 @@ static bool has_no_seat(const struct ph_cluster *cluster, struct ph_quorum_size 
 /* Has the member had children, and may it go on with them without waiting for another hub? */
 static bool runs_apart(const struct ph_member *member)
 {
-    return !member->info.in_view && member->log_hi && !member->gone &&
+    return !member->info.in_view && member->sync.log_hi && !member->gone &&
            !(member->flags & (PH_HEARTBEAT_HOLDS | PH_HEARTBEAT_FENCED));
 }
 

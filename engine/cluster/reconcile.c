@@ -428,7 +428,7 @@ void ph_cluster_reconcile_fully(struct ph_hub *hub, struct ph_entry *entry)
         ph_rivals_unplace(entry);
         ph_directory_forget(hub->directory, entry);
     }
-    if (cluster->repushing)
+    if (cluster->push.again)
         ph_cluster_push_again(hub, entry);
     if (cluster->mixed)
         ph_cluster_disown(hub, entry);
@@ -488,7 +488,7 @@ static void finish_scan(struct ph_hub *hub)
         ph_cluster_has_left(hub);
         return;
     }
-    if (hub->cluster->repushing)
+    if (hub->cluster->push.again)
         ph_cluster_pushed_again(hub);
     ph_hub_record(hub, "reconciled", "", 0, "%llu children are not where they belong",
                   (unsigned long long)hub->cluster->misplaced);
@@ -570,9 +570,9 @@ void ph_cluster_snapshot(const struct ph_hub *hub, struct ph_status *status)
     memcpy(status->by_state, cluster->by_state, sizeof status->by_state);
     status->migrating = cluster->misplaced + moves_unknown;
     status->partitioned = hub->fenced;
-    status->paused = cluster->moves_order != PH_MOVES_RESUME;
+    status->paused = cluster->moves.order != PH_MOVES_RESUME;
     status->conflicts = cluster->merges.conflicts.count;
     status->settled = status->settled && !busy && status->migrating == 0 &&
-                      status->by_state[PH_STATE_STARTING] == 0 && !cluster->push.count &&
+                      status->by_state[PH_STATE_STARTING] == 0 && !cluster->push.entries.count &&
                       all_agree(hub);
 }

@@ -36,7 +36,7 @@ static struct ph_text release(struct ph_retention *retention, struct ph_retained
 
 static struct ph_text detach(struct ph_hub *hub, struct ph_entry *entry)
 {
-    struct ph_text state = release(&hub->cluster->retention, ph_entry_more(entry)->retained);
+    struct ph_text state = release(&hub->cluster->moves.retention, ph_entry_more(entry)->retained);
     ph_entry_edit_more(entry)->retained = NULL;
     ph_directory_trim(hub->directory, entry);
     return state;
@@ -57,7 +57,7 @@ static uint64_t end_of(const struct ph_hub *hub, const struct ph_retained *retai
 
 static void expire(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
-    struct ph_retention *retention = &hub->cluster->retention;
+    struct ph_retention *retention = &hub->cluster->moves.retention;
     struct ph_retained *next = oldest(retention);
     for (unsigned i = 0; i < DROPPED_AT_ONCE && next && end_of(hub, next) <= hub->now_ms; i++) {
         ph_retention_drop(hub, next->entry);
@@ -71,7 +71,7 @@ static void expire(struct ph_hub *hub, struct ph_hub_timer *timer)
 void ph_retention_keep(struct ph_hub *hub, struct ph_entry *entry, struct ph_version version,
                        struct ph_text *state)
 {
-    struct ph_retention *retention = &hub->cluster->retention;
+    struct ph_retention *retention = &hub->cluster->moves.retention;
     uint64_t bytes = retention->bytes + state->length + PH_RETAINED_OVERHEAD;
     if (!state->length || !hub->options.hot_retention_ms || bytes > PH_RETAINED_BYTES_MAX)
         return;

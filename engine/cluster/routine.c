@@ -16,7 +16,7 @@ static bool is_usual(const struct ph_hub *hub, const struct ph_entry *entry)
     const struct ph_cluster *cluster = hub->cluster;
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
     return spec && spec->module && !ph_entry_has_rare(entry) && !ph_hub_guides(hub, spec) &&
-           !(hub->fenced | cluster->forgetting | cluster->repushing | cluster->mixed |
+           !(hub->fenced | cluster->forgetting | cluster->push.again | cluster->mixed |
              cluster->abandoned) &&
            !cluster->spread;
 }

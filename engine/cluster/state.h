@@ -9,9 +9,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
-#include <urcu/list.h>
 
-#include "engine/base/histogram.h"
 #include "engine/cluster/directory.h"
 #include "engine/cluster/frames.h"
 #include "engine/cluster/journal.h"
@@ -20,17 +18,16 @@
 #include "engine/cluster/members.h"
 #include "engine/cluster/merge.h"
 #include "engine/cluster/messages.h"
+#include "engine/cluster/move_desk.h"
 #include "engine/cluster/quorum.h"
 #include "engine/cluster/reach.h"
-#include "engine/cluster/retention.h"
+#include "engine/cluster/sync_state.h"
 #include "engine/cluster/titles.h"
 #include "engine/cluster/view.h"
 #include "engine/hub/hub.h"
 #include "engine/hub/supervisor.h"
 
 struct ph_pending;
-struct ph_transfer;
-enum { PH_MOVE_BATCH_BUCKETS = 256 };
 
 /* The cluster half of one hub. Each group of fields names the files that write it (parts.h). */
 struct ph_cluster {
@@ -50,25 +47,27 @@ struct ph_cluster {
     uint16_t by_peer[PH_MEMBERS_MAX];
 
     /* By meet.c: */
-    /* It has met the other nodes, or there are none; the wait was reported; it follows a leave. */
-    bool met, meeting_told, meets_again;
+    bool met;                /* it has met the other nodes, or there are none */
+    bool meeting_told;       /* the wait for them was reported */
+    bool meets_again;        /* the wait follows a leave */
     uint64_t meets_until_ms; /* end of the wait for other nodes; 0: it starts alone */
 
     /* By membership.c, decide.c, members.c, due.c: the view. */
     _Atomic(struct ph_members *) published;
-    uint64_t view;     /* hash of the names and generations in the view */
-    uint16_t in_view;  /* number of nodes in the view, this one included */
-    uint64_t row_hash; /* hash of the nodes that this node reaches */
-    /* Counts changes of the reachability matrix; its value at the last review. */
-    uint64_t rows_version, rows_seen;
-    /* Time of the last review; end of the last suspension of this node. */
-    uint64_t reviewed_ms, awake_ms;
-    uint64_t matrix_since_ms;         /* time of the last change of the reachability matrix */
-    uint64_t review_ms;               /* next review, even if nothing changes */
-    uint64_t decide_ms, postponed_ms; /* next decision about the view; last one amid a catch-up */
-    bool view_wanted;                 /* another view is due: a VIEW event is needed */
-    bool view_queued;                 /* a VIEW event is waiting at the gate */
-    bool loss_wanted; /* the view has lost a member: this change waits for no lock */
+    uint64_t view;            /* hash of the names and generations in the view */
+    uint16_t in_view;         /* number of nodes in the view, this one included */
+    uint64_t row_hash;        /* hash of the nodes that this node reaches */
+    uint64_t rows_version;    /* counts changes of the reachability matrix */
+    uint64_t rows_seen;       /* its value at the last review */
+    uint64_t reviewed_ms;     /* time of the last review */
+    uint64_t awake_ms;        /* end of the last suspension of this node */
+    uint64_t matrix_since_ms; /* time of the last change of the reachability matrix */
+    uint64_t review_ms;       /* next review, even if nothing changes */
+    uint64_t decide_ms;       /* next decision about the view */
+    uint64_t postponed_ms;    /* last decision that waited for a node to catch up */
+    bool view_wanted;         /* another view is due: a VIEW event is needed */
+    bool view_queued;         /* a VIEW event is waiting at the gate */
+    bool loss_wanted;         /* the view has lost a member: this change waits for no lock */
     bool view_shared; /* another member already has the new view: no lock delays it either */
     /* Some pairs do not reach each other, and it is too early to decide who stays. */
     bool undecided;
@@ -115,17 +114,8 @@ struct ph_cluster {
     uint64_t period_ms;   /* ph_pace_period_ms at the last heartbeat */
     uint64_t told_digest; /* digest in the last heartbeat */
 
-    /* By sync.c, want.c: intents to be sent to the other members. Each one appended gets the next
-     * number. */
-    struct ph_fifo push;
-    uint64_t push_queued; /* last number appended to the list */
-    uint64_t push_sent;   /* last number sent */
-    uint64_t push_acked;  /* last number that another member of the view is known to have */
-    uint64_t push_full; /* all intents that no other member has were appended after this number … */
-    uint64_t push_whole;  /* … and up to this one, when the last repeated push ended */
-    uint64_t held_clock;  /* another member has this node's intents up to this clock */
-    uint64_t repush_from; /* value of push_queued when the repeated push began */
-    bool repushing;
+    /* By sync.c, want.c: */
+    struct ph_push push;
     uint64_t purge_ms; /* next removal of tombstones; PH_NEVER: none is planned */
 
     /* By intents_read.c: specs received recently, so that equal ones are shared. */
@@ -136,7 +126,9 @@ struct ph_cluster {
     bool mixed; /* a member spoke protocol 1 when the last scan began */
     struct ph_fifo dirty;
     struct ph_cursor scan;
-    bool scanning, killing, resuming; /* the scan kills for a fence; resumes for a new lease */
+    bool scanning;
+    bool killing;  /* the scan kills the children for a fence, which lasts until its end */
+    bool resuming; /* it lets them go on after a lease that had run out */
     uint64_t misplaced;
     uint64_t by_state[PH_STATES];
     uint64_t takeovers, duplicates; /* counters for `stats` */
@@ -155,37 +147,8 @@ struct ph_cluster {
     /* By messages.c, message_order.c, calls.c, parting.c, flush.c, congestion.c: */
     struct ph_mail_desk mail;
 
-    /* By move.c, moves.c, move_budget.c, move_source.c, move_target.c: moves, the newest first. The
-     * last finished ones are kept for the command `migrations`. */
-    struct ph_transfer *moves_first, *done_first, **done_last;
-    uint64_t moves_out, moves_in;       /* moves in progress */
-    uint64_t moves_saving, moves_bytes; /* children being saved; bytes not acknowledged */
-    uint64_t retry_save_ms;             /* until then no crowded move passes the estimate */
-    uint64_t copies_bytes;              /* bytes of copies received before their children */
-    uint64_t moves_saved, state_bytes;  /* states saved so far; expected size of the next one */
-    uint64_t attached_from;             /* PH_ATTACHED_FROM_BYTES, but for tests */
-    uint64_t done_count;                /* finished moves in the list */
-    uint64_t *arrivals, arrival_count;  /* a ring of hashes of the last moves to this node */
-    struct ph_retention retention;
-    struct cds_list_head ready; /* moves whose target is prepared, waiting for their turn */
-    /* Moves that the target has refused: the child resumes here or moves on. */
-    struct cds_list_head refused;
-    struct ph_transfer *review_at;  /* next move in a review of all; NULL: none is in progress */
-    bool review_lost, review_later; /* moves in doubt wait until they may be settled; for a row */
-    /* With move.rate: start of the next move; no move starts before. */
-    uint64_t move_slot_us, moves_hold_ms;
-    /* When the first of several nodes joined; until then moves wait for more of them. */
-    uint64_t first_join_ms, join_hold_ms;
-    enum ph_moves_order moves_order;
-    bool moves_cancel; /* the review cancels moves that are early and not urgent */
-    /* Entries that wait until another move may start. */
-    struct ph_fifo waiting;
-    uint64_t moved_out, moved_in, move_aborts, refused_epoch; /* counters for `stats` */
-    struct ph_histogram move_times;                           /* of moves from here */
-
-    /* By move_batch.c: batches from here by their numbers, and the last number. */
-    struct ph_move_batch *batches[PH_MOVE_BATCH_BUCKETS];
-    uint64_t batch_count;
+    /* By move.c, moves.c, move_batch.c, move_budget.c, move_source.c, move_target.c: */
+    struct ph_move_desk moves;
 
     /* By merge.c, conflict_requests.c: */
     struct ph_merges merges;

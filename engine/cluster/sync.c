@@ -33,7 +33,8 @@ enum {
     BATCH = PH_JOB_SLICE,                 /* records per frame, up to protocol 2 */
     LABELED_ROW = PH_SERIES_SENT / BATCH, /* a row with labels is as much work as so many without */
     ROWS_PER_STEP = 2 * PH_SERIES_SENT,   /* once so many are packed, frames have only BATCH */
-    REPAIR_LOOKS = 512,                   /* entries that a repair looks at per step */
+    PUSH_BYTES = 32 * 1024,   /* of intents in a step, after which no further frame follows */
+    REPAIR_LOOKS = 512,       /* entries that a repair looks at per step */
     LOG_LOOKS = 1024,         /* log entries searched per step for what a member lacks */
     ROOM_WANTED = 512 * 1024, /* below this much room the links are left to drain */
     CONGESTED_MS = 5,
@@ -50,14 +51,14 @@ struct ph_commit_point ph_cluster_commit_point(const struct ph_hub *hub)
     const struct ph_cluster *cluster = hub->cluster;
     if (!cluster)
         return (struct ph_commit_point){0};
-    return (struct ph_commit_point){.pushed = cluster->push_queued,
+    return (struct ph_commit_point){.pushed = cluster->push.queued,
                                     .noted = cluster->journal.noted};
 }
 
 bool ph_cluster_is_durable(const struct ph_hub *hub, struct ph_commit_point promise)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    return !cluster || ((cluster->in_view < 2 || cluster->push_acked >= promise.pushed) &&
+    return !cluster || ((cluster->in_view < 2 || cluster->push.acked >= promise.pushed) &&
                         ph_journal_has(&cluster->journal, promise.noted));
 }
 
@@ -66,7 +67,7 @@ static void send_intents(struct ph_hub *hub, struct ph_member *member, uint64_t 
                          const struct ph_text *record)
 {
     struct ph_text frame = PH_TEXT_INIT;
-    member->intents_sent++;
+    member->sync.intents_sent++;
     ph_frame_start(hub, &frame, PH_FRAME_INTENTS, member->info.generation);
     ph_pack_uint(&frame, number);
     ph_intents_put_for(member->protocol, record, &frame);
@@ -76,14 +77,14 @@ static void send_intents(struct ph_hub *hub, struct ph_member *member, uint64_t 
 void ph_cluster_send_told(struct ph_hub *hub, struct ph_member *member)
 {
     struct ph_text body = PH_TEXT_INIT;
-    if (!member->told)
+    if (!member->sync.told)
         return;
-    ph_intents_pack(member->told, &body);
+    ph_intents_pack(member->sync.told, &body);
     if (ph_member_is_linked(member))
         send_intents(hub, member, 0, &body);
     ph_text_fini(&body);
-    ph_free(member->told);
-    member->told = NULL;
+    ph_free(member->sync.told);
+    member->sync.told = NULL;
 }
 
 static bool all_read_series(const struct ph_cluster *cluster)
@@ -95,27 +96,28 @@ static bool all_read_series(const struct ph_cluster *cluster)
     return true;
 }
 
-/* Sends one frame with at most so many intents. Returns how many it has. */
-static unsigned push_some(struct ph_hub *hub, unsigned most)
+/* Sends one frame with at most `*left` intents, and counts them off. Returns their bytes. */
+static size_t push_some(struct ph_hub *hub, unsigned *left)
 {
     struct ph_cluster *cluster = hub->cluster;
     struct ph_intents intents = {.series = all_read_series(cluster)};
     struct ph_text body = PH_TEXT_INIT;
-    while (intents.count < most && cluster->push.count && ph_intents_room(&intents)) {
-        struct ph_entry *entry = ph_fifo_take(&cluster->push);
+    while (intents.count < *left && cluster->push.entries.count && ph_intents_room(&intents)) {
+        struct ph_entry *entry = ph_fifo_take(&cluster->push.entries);
         entry->pushing = false;
         ph_intents_add(&intents, entry);
         if (ph_entry_more(entry)->pending && !entry->queued)
             ph_cluster_settle(hub, entry); /* questions follow the intent */
     }
-    unsigned count = intents.count;
-    cluster->push_sent += count;
+    *left -= intents.count;
+    cluster->push.sent += intents.count;
     ph_intents_pack(&intents, &body);
     for (uint16_t slot = 1; slot < cluster->count; slot++)
         if (ph_member_is_linked(cluster->members[slot]))
-            send_intents(hub, cluster->members[slot], cluster->push_sent, &body);
+            send_intents(hub, cluster->members[slot], cluster->push.sent, &body);
+    size_t bytes = body.length;
     ph_text_fini(&body);
-    return count;
+    return bytes;
 }
 
 /* Children with specs of their own need several frames. They must keep pace with the reconciler,
@@ -123,8 +125,8 @@ static unsigned push_some(struct ph_hub *hub, unsigned most)
 void ph_cluster_push_work(struct ph_hub *hub)
 {
     unsigned left = ph_hub_slice(hub, PH_SERIES_SENT);
-    while (left && hub->cluster->push.count)
-        left -= push_some(hub, left);
+    for (size_t bytes = 0; left && bytes < PUSH_BYTES && hub->cluster->push.entries.count;)
+        bytes += push_some(hub, &left);
 }
 
 /* ---- Intents: repair ----------------------------------------------------------------------- */
@@ -145,11 +147,11 @@ void ph_sync_compare(struct ph_hub *hub, struct ph_member *member, struct ph_unp
         return;
     if (!any) /* it has no intents, nor the tombstones, which no hash covers */
         memset(differ, 0xff, sizeof differ);
-    member->repairing = true;
-    member->repair = (struct ph_cursor){0};
-    memcpy(member->repair_buckets, differ, sizeof differ);
-    if (member->was_old != (member->protocol < PH_PROTOCOL_EXTRAS))
-        memset(member->repair_buckets, 0xff, sizeof differ); /* other protocol: all differs */
+    member->sync.repairing = true;
+    member->sync.repair = (struct ph_cursor){0};
+    memcpy(member->sync.repair_buckets, differ, sizeof differ);
+    if (member->sync.was_old != (member->protocol < PH_PROTOCOL_EXTRAS))
+        memset(member->sync.repair_buckets, 0xff, sizeof differ); /* other protocol: all differs */
 }
 
 static bool is_in(const uint64_t *buckets, unsigned bucket)
@@ -161,15 +163,15 @@ static bool any_bucket(const struct ph_member *member)
 {
     uint64_t any = 0;
     for (unsigned i = 0; i < PH_BUCKETS / 64; i++)
-        any |= member->repair_buckets[i];
+        any |= member->sync.repair_buckets[i];
     return any != 0;
 }
 
 static void finish_repair(struct ph_hub *hub, struct ph_member *member)
 {
     struct ph_text frame = PH_TEXT_INIT;
-    member->repairing = false;
-    member->was_old = member->protocol < PH_PROTOCOL_EXTRAS;
+    member->sync.repairing = false;
+    member->sync.was_old = member->protocol < PH_PROTOCOL_EXTRAS;
     ph_frame_start(hub, &frame, PH_FRAME_REPAIRED, member->info.generation);
     ph_member_send(hub, member, PH_LINK_STREAM, &frame);
 }
@@ -183,13 +185,13 @@ static void repair(struct ph_hub *hub, struct ph_member *member, bool many)
     unsigned got = 0, looks = ph_hub_slice(hub, REPAIR_LOOKS);
     for (unsigned looked = 0; any_bucket(member) && looked < looks && ph_intents_room(&intents);
          looked += got) {
-        got = ph_directory_walk(hub->directory, &member->repair, entries,
+        got = ph_directory_walk(hub->directory, &member->sync.repair, entries,
                                 ph_hub_slice(hub, ph_intents_room(&intents)));
         for (unsigned i = 0; i < got; i++) {
             if (member->protocol < PH_PROTOCOL_EXTRAS)
                 ph_cluster_disown(hub, entries[i]);
             if (entries[i]->clock &&
-                is_in(member->repair_buckets, ph_hash_bucket(ph_entry_hash(entries[i]))))
+                is_in(member->sync.repair_buckets, ph_hash_bucket(ph_entry_hash(entries[i]))))
                 ph_intents_add(&intents, entries[i]);
         }
         if (!got)
@@ -208,28 +210,28 @@ void ph_cluster_read_repaired(struct ph_hub *hub, struct ph_member *member, stru
 {
     if (ph_unpack_end(frame) < 0)
         return;
-    member->repaired = true;
+    member->sync.repaired = true;
     ph_due_at_end(hub->cluster, PH_DUE_REVIEW);
 }
 
 void ph_cluster_read_intents(struct ph_hub *hub, struct ph_member *member, struct ph_unpack *frame)
 {
     uint64_t number = ph_unpack_uint(frame, UINT64_MAX);
-    member->intents_had++;
+    member->sync.intents_had++;
     ph_intents_read_from(hub, member->protocol, frame);
     if (number && !frame->broken)
-        member->ack_owed = number;
-    if (number || member->repaired)
+        member->sync.ack_owed = number;
+    if (number || member->sync.repaired)
         return;
-    member->fed_ms = hub->now_ms;
+    member->sync.fed_ms = hub->now_ms;
     ph_heartbeat_differs_not(member); /* a hello would have the repair sent once more */
 }
 
 void ph_sync_acknowledge(struct ph_hub *hub, struct ph_member *member)
 {
     struct ph_text frame = PH_TEXT_INIT;
-    uint64_t number = ph_member_is_linked(member) ? member->ack_owed : 0;
-    member->ack_owed = 0;
+    uint64_t number = ph_member_is_linked(member) ? member->sync.ack_owed : 0;
+    member->sync.ack_owed = 0;
     if (!number)
         return;
     ph_frame_start(hub, &frame, PH_FRAME_ACKED, member->info.generation);
@@ -239,24 +241,24 @@ void ph_sync_acknowledge(struct ph_hub *hub, struct ph_member *member)
 
 /* Determines up to which number this node's intents are held by another member. Acknowledged
  * numbers count from the member's session on. So a member holds everything up to its number only if
- * what came before its session is held already, or was pushed again since (push_full,
- * push_whole). */
+ * what came before its session is held already, or was pushed again since (push.full,
+ * push.whole). */
 void ph_sync_count_acked(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    uint64_t before = cluster->push_acked;
+    uint64_t before = cluster->push.acked;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
-        bool has_all =
-            member->session_push <= before ||
-            (member->session_push <= cluster->push_full && member->taken >= cluster->push_whole);
+        bool has_all = member->sync.session_push <= before ||
+                       (member->sync.session_push <= cluster->push.full &&
+                        member->sync.taken >= cluster->push.whole);
         if (member->info.in_view && member->connected && has_all &&
-            member->taken > cluster->push_acked)
-            cluster->push_acked = member->taken;
+            member->sync.taken > cluster->push.acked)
+            cluster->push.acked = member->sync.taken;
     }
-    if (cluster->push_acked == cluster->push_queued)
-        cluster->held_clock = hub->last_epoch;
-    if (cluster->push_acked > before)
+    if (cluster->push.acked == cluster->push.queued)
+        cluster->push.held_clock = hub->last_epoch;
+    if (cluster->push.acked > before)
         hub->jobs.durability_changed = true;
 }
 
@@ -272,12 +274,13 @@ void ph_cluster_push_again(struct ph_hub *hub, struct ph_entry *entry)
  * numbers. */
 void ph_cluster_pushed_again(struct ph_hub *hub)
 {
-    hub->cluster->repushing = false;
-    hub->cluster->push_full = hub->cluster->repush_from;
-    hub->cluster->push_whole = hub->cluster->push_queued;
-    if (hub->cluster->push_queued == hub->cluster->repush_from && !hub->cluster->push.count) {
+    hub->cluster->push.again = false;
+    hub->cluster->push.full = hub->cluster->push.again_from;
+    hub->cluster->push.whole = hub->cluster->push.queued;
+    if (hub->cluster->push.queued == hub->cluster->push.again_from &&
+        !hub->cluster->push.entries.count) {
         /* Newer intents of other nodes have replaced all that was not held. */
-        hub->cluster->push_acked = hub->cluster->push_sent;
+        hub->cluster->push.acked = hub->cluster->push.sent;
         hub->jobs.durability_changed = true;
     }
     ph_sync_count_acked(hub);
@@ -286,10 +289,10 @@ void ph_cluster_pushed_again(struct ph_hub *hub)
 void ph_cluster_read_acked(struct ph_hub *hub, struct ph_member *member, struct ph_unpack *frame)
 {
     uint64_t number = ph_unpack_uint(frame, UINT64_MAX);
-    if (ph_unpack_end(frame) < 0 || number > hub->cluster->push_sent)
+    if (ph_unpack_end(frame) < 0 || number > hub->cluster->push.sent)
         return;
-    if (number > member->taken)
-        member->taken = number;
+    if (number > member->sync.taken)
+        member->sync.taken = number;
     ph_sync_count_acked(hub);
 }
 
@@ -305,12 +308,13 @@ void ph_sync_connected(struct ph_hub *hub, struct ph_member *member, uint64_t ge
     bool same = generation == cluster->generation &&
                 hi >= ph_directory_log_floor(cluster->directory) &&
                 hi <= ph_directory_log_hi(cluster->directory);
-    if (!member->snapshot) {
-        member->snapshot = !same;
-        member->sent_hi = same ? hi : 0;
-        ph_directory_log_seek(cluster->directory, member->slot, member->sent_hi);
+    if (!member->sync.snapshot) {
+        member->sync.snapshot = !same;
+        member->sync.sent_hi = same ? hi : 0;
+        ph_directory_log_seek(cluster->directory, member->slot, member->sync.sent_hi);
     }
-    member->caught_up |= !member->log_round && member->log_whole >= member->log_announced;
+    member->sync.caught_up |=
+        !member->sync.log_round && member->sync.log_whole >= member->sync.log_announced;
 }
 
 /* Prepares a new session. Intents that no other member holds may have been lost with the previous
@@ -318,15 +322,15 @@ void ph_sync_connected(struct ph_hub *hub, struct ph_member *member, uint64_t ge
 void ph_sync_begin(struct ph_hub *hub, struct ph_member *member, uint64_t log_hi)
 {
     struct ph_cluster *cluster = hub->cluster;
-    member->log_announced = log_hi;
-    member->snapshot = false;
-    member->intents_sent = member->intents_had = 0;
-    member->taken = 0;
-    member->session_push = cluster->push_sent;
-    if (cluster->push_acked == cluster->push_sent)
+    member->sync.log_announced = log_hi;
+    member->sync.snapshot = false;
+    member->sync.intents_sent = member->sync.intents_had = 0;
+    member->sync.taken = 0;
+    member->sync.session_push = cluster->push.sent;
+    if (cluster->push.acked == cluster->push.sent)
         return;
-    cluster->repushing = true;
-    cluster->repush_from = cluster->push_queued;
+    cluster->push.again = true;
+    cluster->push.again_from = cluster->push.queued;
     ph_cluster_scan(hub);
 }
 
@@ -437,28 +441,28 @@ static void send_rows(struct ph_hub *hub, struct ph_member *member, struct packe
 {
     struct ph_cluster *cluster = hub->cluster;
     struct ph_text frame = PH_TEXT_INIT;
-    bool begins = member->snapshot && member->sent_hi == 0;
-    uint64_t before = member->sent_hi;
+    bool begins = member->sync.snapshot && member->sync.sent_hi == 0;
+    uint64_t before = member->sync.sent_hi;
     bool any = pack_rows(hub, member, rows);
     if (any)
-        member->sent_hi = rows->last;
+        member->sync.sent_hi = rows->last;
     bool ends = ph_directory_log_at_end(cluster->directory, member->slot);
-    member->amid = !ends;
+    member->sync.amid = !ends;
     if (ends) {
-        member->sent_hi = ph_directory_log_hi(cluster->directory);
-        member->hold_ms = PH_NEVER;
+        member->sync.sent_hi = ph_directory_log_hi(cluster->directory);
+        member->sync.hold_ms = PH_NEVER;
     }
     if (member->slot)
         ph_frame_start(hub, &frame, PH_FRAME_PLACEMENTS, member->info.generation);
-    ph_pack_uint(&frame, member->snapshot ? PH_ROWS_SNAPSHOT : PH_ROWS_DELTA);
+    ph_pack_uint(&frame, member->sync.snapshot ? PH_ROWS_SNAPSHOT : PH_ROWS_DELTA);
     ph_pack_bool(&frame, begins);
     ph_pack_bool(&frame, ends);
     ph_pack_uint(&frame, before);
-    ph_pack_uint(&frame, member->sent_hi);
+    ph_pack_uint(&frame, member->sync.sent_hi);
     ph_pack_array(&frame, any ? rows->count : 0);
     ph_text_append(&frame, ph_text_str(&rows->bytes), any ? rows->bytes.length : 0);
     if (ends)
-        member->snapshot = false;
+        member->sync.snapshot = false;
     if (!member->slot)
         ph_gossip_send(hub, &frame);
     ph_member_send(hub, member, PH_LINK_STREAM, &frame);
@@ -478,9 +482,9 @@ static bool member_has_work(const struct ph_hub *hub, const struct ph_member *me
                 ph_pace_ripe_ms(hub, member) <= hub->now_ms;
     if (!member->slot)
         return rows;
-    if (rows && hub->cluster->gossip && !member->amid) /* gossip fits again only at the end */
+    if (rows && hub->cluster->gossip && !member->sync.amid) /* gossip fits again only at the end */
         rows = !ph_gossip_serves(hub, member);
-    return ph_member_is_linked(member) && (member->repairing || member->snapshot || rows);
+    return ph_member_is_linked(member) && (member->sync.repairing || member->sync.snapshot || rows);
 }
 
 /* Only a frame that ends the log counts for the pace, because a full one gains nothing by waiting.
@@ -488,15 +492,15 @@ static bool member_has_work(const struct ph_hub *hub, const struct ph_member *me
 static void send_rows_paced(struct ph_hub *hub, struct ph_member *member, struct packed_rows *rows)
 {
     send_rows(hub, member, rows);
-    if (member->pace.next_ms <= hub->now_ms &&
+    if (member->sync.pace.next_ms <= hub->now_ms &&
         ph_directory_log_at_end(hub->directory, member->slot))
-        ph_pace_take(hub, &member->pace, 0);
+        ph_pace_take(hub, &member->sync.pace, 0);
 }
 
 bool ph_cluster_sync_has_work(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    if (cluster->push.count)
+    if (cluster->push.entries.count)
         return true;
     for (uint16_t slot = !cluster->gossip; slot < cluster->count; slot++)
         if (member_has_work(hub, cluster->members[slot]) &&
@@ -531,16 +535,16 @@ void ph_cluster_sync_work(struct ph_hub *hub)
         if (!member_has_work(hub, member) || ph_sync_resume_ms(member) > hub->now_ms)
             continue;
         if (!has_room(hub, member)) {
-            member->congested_ms = hub->now_ms + CONGESTED_MS;
+            member->sync.congested_ms = hub->now_ms + CONGESTED_MS;
             continue;
         }
-        if (member->repairing) {
+        if (member->sync.repairing) {
             repair(hub, member, rows.total < ROWS_PER_STEP);
             rows.total += PH_SERIES_SENT;
             rows.member = NULL; /* it may have changed the log */
         }
         if (ph_directory_log_find(hub->directory, member->slot, ph_hub_slice(hub, LOG_LOOKS)) &&
-            (member->snapshot || !ph_directory_log_at_end(hub->directory, member->slot)))
+            (member->sync.snapshot || !ph_directory_log_at_end(hub->directory, member->slot)))
             send_rows_paced(hub, member, &rows);
     }
     ph_text_fini(&rows.bytes);

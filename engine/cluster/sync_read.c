@@ -181,7 +181,7 @@ static size_t take_rows(struct ph_hub *hub, struct ph_member *member, struct ph_
 /* A snapshot follows a hello. Has gossip brought later rows than that hello knew of? */
 static bool is_overtaken(const struct ph_member *member)
 {
-    return !member->log_round && member->log_hi > member->log_greeted;
+    return !member->sync.log_round && member->sync.log_hi > member->sync.log_greeted;
 }
 
 /* Do the updates continue what is known of the member's log? Otherwise some are missing, and the
@@ -190,12 +190,12 @@ static bool is_overtaken(const struct ph_member *member)
 static bool fits(struct ph_hub *hub, struct ph_member *member, unsigned kind, uint64_t before)
 {
     if (kind == PH_ROWS_SNAPSHOT && !before && !is_overtaken(member)) {
-        member->log_round = ph_directory_next_round(hub->directory, member->slot);
+        member->sync.log_round = ph_directory_next_round(hub->directory, member->slot);
         return true;
     }
-    if (kind == PH_ROWS_SNAPSHOT && member->log_round && before == member->log_hi)
+    if (kind == PH_ROWS_SNAPSHOT && member->sync.log_round && before == member->sync.log_hi)
         return true;
-    if (kind == PH_ROWS_DELTA && before <= member->log_hi)
+    if (kind == PH_ROWS_DELTA && before <= member->sync.log_hi)
         return true; /* what is sent twice is as new as the known updates, or newer */
     ph_cluster_count_resync(hub->cluster);
     ph_member_hello_later(member);
@@ -214,30 +214,32 @@ void ph_cluster_read_placements(struct ph_hub *hub, struct ph_member *member,
                                                                                : PH_JOB_SLICE);
     if (frame->broken || after < before)
         return;
-    if ((kind == PH_ROWS_DELTA && after <= member->log_hi) || !fits(hub, member, kind, before)) {
+    if ((kind == PH_ROWS_DELTA && after <= member->sync.log_hi) ||
+        !fits(hub, member, kind, before)) {
         frame->at = frame->end; /* nothing new: skip it */
         return;
     }
-    bool had_caught_up = member->caught_up, had_basis = ph_member_has_basis(member);
+    bool had_caught_up = member->sync.caught_up, had_basis = ph_member_has_basis(member);
     while (left && !frame->broken)
         left -= take_rows(hub, member, &codec, frame, left);
     if (frame->broken)
         return;
-    member->log_hi = after;
+    member->sync.log_hi = after;
     /* An older node may not reach the end for as long as it starts children. */
     if (ends || member->protocol < PH_PROTOCOL_LOG_ENDS)
-        member->log_whole = after;
+        member->sync.log_whole = after;
     if (!had_caught_up)
-        member->fed_ms = hub->now_ms;
-    if (member->repaired && member->wants_hash == ph_directory_hash(hub->directory))
+        member->sync.fed_ms = hub->now_ms;
+    if (member->sync.repaired && member->wants_hash == ph_directory_hash(hub->directory))
         ph_heartbeat_differs_not(member); /* only placements are late, and they are arriving */
-    if (member->log_round && ends) {
-        ph_directory_void_before(hub->directory, member->slot, member->log_round);
-        member->log_round = 0;
+    if (member->sync.log_round && ends) {
+        ph_directory_void_before(hub->directory, member->slot, member->sync.log_round);
+        member->sync.log_round = 0;
         ph_cluster_scan(hub);
     }
-    member->caught_up |= !member->log_round && member->log_whole >= member->log_announced;
-    if (member->caught_up != had_caught_up || ph_member_has_basis(member) != had_basis)
+    member->sync.caught_up |=
+        !member->sync.log_round && member->sync.log_whole >= member->sync.log_announced;
+    if (member->sync.caught_up != had_caught_up || ph_member_has_basis(member) != had_basis)
         ph_due_at_end(hub->cluster, PH_DUE_REVIEW); /* do not wait for its next heartbeat */
 }
 
@@ -252,7 +254,7 @@ void ph_cluster_read_gossip(struct ph_hub *hub, struct ph_member *from, struct p
     uint64_t kind = ph_unpack_uint(&head, PH_ROWS_KINDS - 1);
     (void)ph_unpack_bool(&head);
     (void)ph_unpack_bool(&head);
-    if (kind != PH_ROWS_DELTA || ph_unpack_uint(&head, UINT64_MAX) > origin->log_hi ||
+    if (kind != PH_ROWS_DELTA || ph_unpack_uint(&head, UINT64_MAX) > origin->sync.log_hi ||
         !ph_sync_follows(origin))
         return;
     ph_cluster_read_placements(hub, origin, &frame);

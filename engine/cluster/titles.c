@@ -200,7 +200,7 @@ bool ph_titles_has_vote(const struct ph_cluster *cluster, const struct ph_member
 static uint64_t moves_in_doubt(const struct ph_hub *hub)
 {
     uint64_t count = 0;
-    for (const struct ph_transfer *move = hub->cluster->moves_first; move; move = move->next)
+    for (const struct ph_transfer *move = hub->cluster->moves.first; move; move = move->next)
         count += move->phase == PH_MOVE_SENT && move->fences != hub->cluster->fences &&
                  (move->refused || !ph_cluster_in_view(hub->cluster, move->member));
     return count;

@@ -11,8 +11,8 @@ void ph_cluster_push(struct ph_cluster *cluster, struct ph_entry *entry)
     if (entry->pushing)
         return;
     entry->pushing = true;
-    ph_fifo_put(&cluster->push, entry);
-    cluster->push_queued++;
+    ph_fifo_put(&cluster->push.entries, entry);
+    cluster->push.queued++;
 }
 
 static void write_intent(struct ph_hub *hub, struct ph_entry *entry, const struct ph_intent *intent)
@@ -133,7 +133,7 @@ void ph_cluster_pin(struct ph_hub *hub, struct ph_entry *entry, uint64_t pin)
 bool ph_cluster_is_unheld(const struct ph_cluster *cluster, struct ph_version version)
 {
     return version.author == cluster->members[0]->info.name_hash &&
-           version.clock > cluster->held_clock;
+           version.clock > cluster->push.held_clock;
 }
 
 static bool runs(const struct ph_cluster *cluster, const struct ph_entry *entry)

@@ -413,7 +413,7 @@ static uint64_t replies_due(const struct ph_hub *hub)
 {
     const uint64_t *counts = hub->snapshot.by_state;
     return counts[PH_STATE_STARTING] + counts[PH_STATE_MOVING] +
-           (hub->cluster ? hub->cluster->moves_out : 0);
+           (hub->cluster ? hub->cluster->moves.out : 0);
 }
 
 /* Does a part of the hub's own work: deadlines, events that the gate releases, a slice of a job. It

@@ -167,11 +167,11 @@ static void copy_inside(const struct ph_hub *hub, struct ph_text *reply)
     struct inside inside = {0};
     if (cluster)
         inside = (struct inside){
-            .moved_in = cluster->moved_in,
-            .moved_out = cluster->moved_out,
-            .move_aborts = cluster->move_aborts,
+            .moved_in = cluster->moves.moved_in,
+            .moved_out = cluster->moves.moved_out,
+            .move_aborts = cluster->moves.aborts,
             .takeovers = cluster->takeovers,
-            .move_times = cluster->move_times,
+            .move_times = cluster->moves.times,
             .journal = cluster->journal.on,
             .journal_bytes = cluster->journal.bytes,
             .journal_behind = cluster->journal.noted - cluster->journal.persisted,

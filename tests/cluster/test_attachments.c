@@ -60,7 +60,7 @@ static void end(struct fake_cluster *c, const char *id, const char *state)
     fc_assert_at_rest(c);
     for (unsigned node = 0; node < FC_NODES; node++)
         if (c->nodes[node])
-            assert_int_equal(half(c, node)->copies_bytes, 0);
+            assert_int_equal(half(c, node)->moves.copies_bytes, 0);
     fc_destroy(c);
 }
 
@@ -74,9 +74,9 @@ static void run_until_attached(struct fake_cluster *c)
 /* Runs until n1 has given up a move, and returns the reason. */
 static const char *await_abort(struct fake_cluster *c, const char *id, unsigned within_ms)
 {
-    for (unsigned ms = 0; ms < within_ms && !half(c, 0)->move_aborts; ms++)
+    for (unsigned ms = 0; ms < within_ms && !half(c, 0)->moves.aborts; ms++)
         fc_run(c, 1);
-    assert_int_equal(half(c, 0)->move_aborts, 1);
+    assert_int_equal(half(c, 0)->moves.aborts, 1);
     return fake_last(fc_hub(c, 0), "move_aborted", id)->text;
 }
 
@@ -209,7 +209,7 @@ static void failed_move_resumes_with_its_whole_state(void **state)
         c->pipes[0][2].late_ms = 20;
         fc_pin(c, 0, id, "n3");
         run_until_attached(c);
-        struct ph_loan *held = ph_lend(&half(c, 0)->moves_first->state);
+        struct ph_loan *held = ph_lend(&half(c, 0)->moves.first->state);
         if (how == 0)
             c->nodes[2]->fails = id;
         else if (how == 1)
@@ -261,7 +261,7 @@ static void patch_of_nearly_everything_becomes_a_take(void **state)
         fc_start_one(c, id);
         c->pipes[0][2].late_ms = 20;
         struct ph_op *move = fc_pin(c, 0, id, "n3");
-        for (unsigned ms = 0; ms < 200 && !half(c, 2)->copies_bytes; ms++)
+        for (unsigned ms = 0; ms < 200 && !half(c, 2)->moves.copies_bytes; ms++)
             fc_run(c, 1);
         for (unsigned message = 0; message < cases[i].messages; message++)
             fc_send(c, 0, id, "more");

@@ -57,7 +57,7 @@ static void assert_states(struct fake_cluster *c, unsigned count, const char *st
         assert_string_equal(fc_state(c, id), state);
     }
     for (unsigned i = 0; i < PH_MOVE_BATCH_BUCKETS; i++)
-        assert_null(half(c, 0)->batches[i]);
+        assert_null(half(c, 0)->moves.batches[i]);
 }
 
 /* Less than a byte a child comes back, whoever asks for the moves. */
@@ -109,7 +109,7 @@ static void older_node_gets_no_batch(void **state)
     start_on_first(c, few);
     assert_int_equal(fc_wait(c, fc_pin(c, 0, few, "n2"), 1000), 0);
     assert_states(c, 8, "born n1 n2");
-    assert_int_equal(half(c, 0)->batch_count, 0);
+    assert_int_equal(half(c, 0)->moves.batch_count, 0);
 }
 
 /* One is not saved, one cannot start there, one has an unread message. */
@@ -124,7 +124,7 @@ static void exceptions_do_not_hold_the_others(void **state)
     fc_pin(c, 0, few, "n2");
     fc_run(c, 20);
     assert_int_equal(half(c, 0)->members[1]->sent.moves, 6);
-    assert_int_equal(half(c, 0)->move_aborts, 1);
+    assert_int_equal(half(c, 0)->moves.aborts, 1);
     assert_int_equal(fc_where(c, "w-2"), 0);
     assert_memory_equal(fc_state(c, "w-4"), "born n1", strlen("born n1"));
     assert_int_equal(fc_heard(c, "w-6", "hello"), 1);
@@ -137,7 +137,7 @@ static void lost_batch_returns_each_child(void **state)
     start_on_first(c, few);
     c->drop[PH_FRAME_MOVE_REQUESTS] = 1;
     assert_int_equal(fc_wait(c, fc_pin(c, 0, few, "n2"), 60000), 0);
-    assert_int_equal(half(c, 0)->move_aborts, 8);
+    assert_int_equal(half(c, 0)->moves.aborts, 8);
     assert_states(c, 8, "born n1 n1 n2");
 }
 
@@ -148,7 +148,7 @@ static void lost_answer_returns_nobody(void **state)
     start_on_first(c, few);
     c->drop[PH_FRAME_MOVE_REPLIES] = 1;
     assert_int_equal(fc_wait(c, fc_pin(c, 0, few, "n2"), 60000), 0);
-    assert_int_equal(half(c, 0)->moved_out, 8);
+    assert_int_equal(half(c, 0)->moves.moved_out, 8);
     assert_states(c, 8, "born n1 n2");
 }
 
@@ -176,7 +176,7 @@ static void only_those_that_run_are_confirmed(void **state)
     report_up(c, "w-1");
     report_up(c, "w-3");
     fc_run(c, 10);
-    assert_int_equal(half(c, 0)->moved_out, 2);
+    assert_int_equal(half(c, 0)->moves.moved_out, 2);
     assert_true(ph_move_is_sent(entry_on(c, 0, "w-2")));
     /* The memory of a move that is over will serve another one, which no answer may reach. */
     assert_null(ph_entry_move(entry_on(c, 0, "w-2"))->batch->moves[0]);
@@ -195,7 +195,7 @@ static void cancel_follows_the_open_batch(void **state)
     ph_move_cancel(hub, ph_entry_move(entry), "called off");
     fc_run(c, 20);
     assert_int_equal(c->nodes[1]->prepares, 1);
-    assert_int_equal(half(c, 1)->moves_in, 0);
+    assert_int_equal(half(c, 1)->moves.in, 0);
 }
 
 static void inject(struct fake_cluster *c, unsigned from, enum ph_hub_frame type,
@@ -233,7 +233,7 @@ static void answer_counts_for_its_batch_alone(void **state)
     };
     for (size_t i = 0; i < PH_COUNT_OF(answers); i++) {
         inject(c, answers[i].from, PH_FRAME_MOVE_REPLIES, answers[i].numbers, NULL);
-        assert_int_equal(half(c, 0)->moves_out, answers[i].left);
+        assert_int_equal(half(c, 0)->moves.out, answers[i].left);
     }
     assert_states(c, 8, "born n1 n2");
 }

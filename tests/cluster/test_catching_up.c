@@ -54,8 +54,8 @@ static void send_half_a_snapshot(struct fake_cluster *c)
     narrow_begin(c, ~0u);
     fc_link_all(c);
     let_pass(c, 2);
-    assert_true(member_at(c, READER)->log_round);
-    assert_true(member_at(c, READER)->log_hi > 0);
+    assert_true(member_at(c, READER)->sync.log_round);
+    assert_true(member_at(c, READER)->sync.log_hi > 0);
 }
 
 static void assert_meet(struct fake_cluster *c)
@@ -71,10 +71,10 @@ static void snapshot_goes_on_after_a_broken_session(void **state)
 {
     struct fake_cluster *c = *state;
     send_half_a_snapshot(c);
-    uint32_t round = member_at(c, READER)->log_round;
+    uint32_t round = member_at(c, READER)->sync.log_round;
     fc_break(c, SENDER, READER);
     let_pass(c, 1);
-    assert_int_equal(member_at(c, READER)->log_round, round);
+    assert_int_equal(member_at(c, READER)->sync.log_round, round);
     assert_meet(c);
 }
 
@@ -84,10 +84,10 @@ static void snapshot_begins_anew_if_the_log_has_forgotten(void **state)
     struct fake_cluster *c = *state;
     make_log_forget(c);
     send_half_a_snapshot(c);
-    uint32_t round = member_at(c, READER)->log_round;
+    uint32_t round = member_at(c, READER)->sync.log_round;
     fc_break(c, SENDER, READER);
     let_pass(c, 1);
-    assert_int_not_equal(member_at(c, READER)->log_round, round);
+    assert_int_not_equal(member_at(c, READER)->sync.log_round, round);
     assert_meet(c);
 }
 
@@ -97,7 +97,7 @@ static void snapshot_ends_however_often_its_reader_says_hello(void **state)
     struct fake_cluster *c = *state;
     make_log_forget(c);
     send_half_a_snapshot(c);
-    for (unsigned frames = 2; member_at(c, READER)->log_round; frames++) {
+    for (unsigned frames = 2; member_at(c, READER)->sync.log_round; frames++) {
         assert_true(frames <= CHILDREN / PH_SERIES_SENT);
         ph_member_hello_later(member_at(c, READER));
         fc_run(c, 600);
@@ -114,7 +114,7 @@ static void slow_repair_is_not_asked_for_again(void **state)
     fc_link_all(c);
     fc_run(c, 20);
     uint64_t hellos = c->sent[PH_FRAME_HELLO];
-    for (unsigned turns = 0; !member_at(c, READER)->repaired; turns++) {
+    for (unsigned turns = 0; !member_at(c, READER)->sync.repaired; turns++) {
         assert_true(turns < 10);
         let_pass(c, 1);
         fc_run(c, 1000);
@@ -173,7 +173,7 @@ static void endless_starts_do_not_delay_an_agreement(void **state)
 static bool is_caught_up(struct fake_cluster *c, unsigned node)
 {
     const struct ph_member *sender = ph_member_by_name(fc_hub(c, node)->hub.cluster, "n1");
-    return sender && sender->repaired && sender->caught_up;
+    return sender && sender->sync.repaired && sender->sync.caught_up;
 }
 
 /* One turn a second, until SENDER has sent all to the nodes from `first` on. */

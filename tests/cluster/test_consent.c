@@ -44,7 +44,7 @@ static void child_moves_when_it_agrees(void **state)
         assert_string_equal(fc_state(s.c, s.id), "born n1");
         assert_int_equal(s.c->nodes[0]->asked, 5);
         if (i == 1)
-            assert_string_equal(s.c->nodes[1]->fake.hub.cluster->done_first->error,
+            assert_string_equal(s.c->nodes[1]->fake.hub.cluster->moves.done_first->error,
                                 "called off before its state came");
         s.c->nodes[0]->defers = false;
         assert_int_equal(fc_wait(s.c, move, 1000), 0);

@@ -27,7 +27,7 @@ static struct ph_op *begin_crowded(struct fake_cluster *c, const char *id)
 
 static void make_room(struct fake_cluster *c)
 {
-    source(c)->moves_bytes -= PH_IN_TRANSIT_MAX;
+    source(c)->moves.bytes -= PH_IN_TRANSIT_MAX;
 }
 
 /* Cold or hot: it reads messages meanwhile, and nobody is told of a failure. */
@@ -49,7 +49,7 @@ static void child_works_until_there_is_room(void **state)
         assert_int_equal(fc_wait(c, move, 100), 0);
         assert_string_equal(fc_state(c, id), "born n1 n2");
         assert_int_equal(c->nodes[1]->prepares, i);
-        assert_int_equal(source(c)->move_aborts + source(c)->moves_saving, 0);
+        assert_int_equal(source(c)->moves.aborts + source(c)->moves.saving, 0);
         fc_destroy(c);
     }
 }
@@ -84,7 +84,7 @@ static void waiting_child_passes_a_stuck_save(void **state)
     fc_run(c, 100);
     struct ph_op *move = begin_crowded(c, "w-2");
     make_room(c);
-    assert_int_equal(source(c)->moves_saving, 1);
+    assert_int_equal(source(c)->moves.saving, 1);
     assert_int_equal(fc_wait(c, move, 100), 0);
     fc_destroy(c);
 }
@@ -97,8 +97,8 @@ static void waiting_child_awaits_a_large_save(void **state)
     struct fake_cluster *c = fc_create_settled(3, "");
     struct ph_in_transit *transit = &fc_hub(c, 0)->hub.child_host.in_transit;
     struct ph_op *move = begin_crowded(c, fc_start_one(c, id));
-    source(c)->moves_saving++;
-    source(c)->state_bytes = 1;
+    source(c)->moves.saving++;
+    source(c)->moves.state_bytes = 1;
     ph_in_transit_add(transit, 0, PH_IN_TRANSIT_MAX);
     make_room(c);
     assert_int_equal(fc_wait(c, move, 1000), 1);

@@ -93,7 +93,7 @@ static uint64_t count_moves(struct fake_cluster *c, unsigned nodes)
 {
     uint64_t moves = 0;
     for (unsigned node = 0; node < nodes; node++)
-        moves += fc_hub(c, node)->hub.cluster->moved_in;
+        moves += fc_hub(c, node)->hub.cluster->moves.moved_in;
     return moves;
 }
 

@@ -502,7 +502,7 @@ static void row_of_a_later_target_ends_no_move(void **state)
     fc_run(c, 500);
     assert_int_equal(c->nodes[2]->starts, 1);
     assert_int_equal(fake_state(fc_hub(c, 0), id), PH_STATE_MOVING);
-    assert_int_equal(fc_hub(c, 0)->hub.cluster->done_count, 0);
+    assert_int_equal(fc_hub(c, 0)->hub.cluster->moves.done_count, 0);
 }
 
 /* The child was given up. A node that can run it joins during its next try, which fails too. */

@@ -155,8 +155,8 @@ static void check(struct run *run)
         if (!run->c->nodes[node])
             continue;
         const struct ph_cluster *cluster = fc_hub(run->c, node)->hub.cluster;
-        CHECK(run, cluster->moves_in + cluster->moves_out == 0);
-        CHECK(run, cluster->moves_saving + cluster->moves_bytes + cluster->copies_bytes == 0);
+        CHECK(run, cluster->moves.in + cluster->moves.out == 0);
+        CHECK(run, cluster->moves.saving + cluster->moves.bytes + cluster->moves.copies_bytes == 0);
         for (const struct ph_mail *mail = cluster->mail.mails; mail; mail = mail->next)
             CHECK(run, !mail->waiting.first && !mail->early);
     }

@@ -103,13 +103,13 @@ static void moves_are_shown_with_phase_and_mode(void **state)
     fc_settle(c);
     assert_shown(c, 0, id, "n1 n3 done hot");
     move = fc_pin(c, 1, id, "n1");
-    for (unsigned ms = 0; ms < 1000 && !cluster->moves_out; ms++)
+    for (unsigned ms = 0; ms < 1000 && !cluster->moves.out; ms++)
         fc_run(c, 1);
-    cluster->moves_bytes += others;
+    cluster->moves.bytes += others;
     fc_run(c, 500);
     assert_shown(c, 2, id, "n3 n1 standby hot"); /* it waits for its turn */
     assert_shown(c, 0, id, "n3 n1 standby hot");
-    cluster->moves_bytes -= others;
+    cluster->moves.bytes -= others;
     assert_int_equal(fc_wait(c, move, 5000), 0);
     assert_int_equal(fc_wait(c, fc_pin_mode(c, 1, id, "n2", PH_MOVE_COLD), 5000), 0);
     fc_settle(c);
@@ -315,7 +315,7 @@ static void state_is_kept_for_hot_retention(void **state)
         fc_kill(c, 1, false);
         fc_settle(c);
         assert_string_equal(fc_state(c, id), late ? "born n1" : "born n1 n1");
-        assert_int_equal(fc_hub(c, 0)->hub.cluster->retention.bytes, 0);
+        assert_int_equal(fc_hub(c, 0)->hub.cluster->moves.retention.bytes, 0);
         fc_destroy(c);
     }
 }
@@ -382,7 +382,7 @@ static void confirmation_is_what_the_source_waits_for(void **state)
         c->nodes[1]->slow = true; /* it goes to work, and does not say so */
         fc_run(c, 200);
         assert_int_equal(fc_where(c, id), 1);
-        assert_int_equal(fc_hub(c, 0)->hub.cluster->moves_out, confirm);
+        assert_int_equal(fc_hub(c, 0)->hub.cluster->moves.out, confirm);
         assert_int_equal(c->doubled, 0);
         fc_destroy(c);
     }
@@ -546,7 +546,7 @@ static void unconfirmed_move_waits_for_the_target_to_begin(void **state)
     fc_drain(c, 1, "n2", true); /* everything is looked at again */
     fc_run(c, 4000);
     assert_int_equal(fc_where(c, id), FC_NOWHERE);
-    assert_int_equal(fc_hub(c, 0)->hub.cluster->moves_out, 1);
+    assert_int_equal(fc_hub(c, 0)->hub.cluster->moves.out, 1);
     fc_run(c, 10000); /* migrate.timeout: it is asked for */
     fc_settle(c);
     assert_int_equal(fc_where(c, id), 2);

@@ -81,7 +81,7 @@ static void configuration_undoes_nothing(void **state)
     fc_settle(c);
     assert_int_equal(fc_where(c, "a-1"), FC_NOWHERE);
     assert_int_equal(op->result.changed, 1); /* a-10 is new */
-    assert_int_equal(fc_starts(c), starts + 1 + fc_hub(c, 2)->hub.cluster->moved_in);
+    assert_int_equal(fc_starts(c), starts + 1 + fc_hub(c, 2)->hub.cluster->moves.moved_in);
     assert_int_equal(fake_count_records(fc_hub(c, 2), "config_differs"), 2);
 }
 

@@ -47,12 +47,12 @@ static uint64_t figure(struct fake_cluster *c, uint64_t (*of)(const struct ph_cl
 
 static uint64_t aborts(const struct ph_cluster *cluster)
 {
-    return cluster->move_aborts;
+    return cluster->moves.aborts;
 }
 
 static uint64_t under_way(const struct ph_cluster *cluster)
 {
-    return cluster->moves_in + cluster->moves_out;
+    return cluster->moves.in + cluster->moves.out;
 }
 
 static uint64_t dropped(const struct ph_cluster *cluster)
@@ -310,7 +310,7 @@ static void late_state_of_an_old_epoch_is_refused(void **state)
     uint64_t starts = fc_starts(c);
     fc_inject(c, 0, 1, &late);
     fc_run(c, 100);
-    assert_int_equal(fc_hub(c, 1)->hub.cluster->refused_epoch, 1);
+    assert_int_equal(fc_hub(c, 1)->hub.cluster->moves.refused_epoch, 1);
     fc_settle(c);
     assert_int_equal(fc_starts(c), starts);
     assert_int_equal(fc_where(c, id), 2);
@@ -330,13 +330,13 @@ static void instance_that_began_after_a_refusal_stays(void **state)
     c->drop[PH_FRAME_MOVE_REPLIES] = 1;
     fc_pin(c, 0, id, "n3");
     fc_run(c, 100);
-    struct ph_transfer *move = cluster->moves_first;
+    struct ph_transfer *move = cluster->moves.first;
     ph_placement_read_rcu(ph_cluster_live_placement(cluster, move->entry, 0), &placed);
     move->refused = true; /* as if that had been its answer, before it began */
     move->refused_clock = placed.epoch - 1;
-    cds_list_add_tail(&move->queued, &cluster->refused);
+    cds_list_add_tail(&move->queued, &cluster->moves.refused);
     fc_run(c, 10);
-    assert_int_equal(cluster->moves_out, 0);
+    assert_int_equal(cluster->moves.out, 0);
     assert_int_equal(fc_where(c, id), 2);
     assert_int_equal(cluster->merges.conflicts.count, 1);
     fc_settle(c);
@@ -448,7 +448,7 @@ static void target_is_asked_again_in_each_session(void **state)
     fc_start_one(c, id);
     c->drop[PH_FRAME_MOVE_REQUESTS] = 1;
     fc_pin(c, 0, id, "n3");
-    while (!hub->cluster->moves_first || hub->cluster->moves_first->phase != PH_MOVE_SENT)
+    while (!hub->cluster->moves.first || hub->cluster->moves.first->phase != PH_MOVE_SENT)
         fc_run(c, 1);
     fake_lock(fc_hub(c, 0), "view", PH_PRIORITY_LOCKED, 5000); /* what it sees of that, waits */
     assert_int_equal(fc_wait(c, fc_leave(c, 2), 1000), 0);
@@ -456,7 +456,7 @@ static void target_is_asked_again_in_each_session(void **state)
     fc_run(c, 200);
     fake_unlock(fc_hub(c, 0), "view");
     fc_run(c, 5000);
-    assert_int_equal(hub->cluster->moves_out, 0);
+    assert_int_equal(hub->cluster->moves.out, 0);
     assert_int_equal(fc_where(c, id), 2);
     fc_settle(c);
     fc_destroy(c);
@@ -478,11 +478,11 @@ static void cancel_waits_for_no_view(void **state)
     while (hub->cluster->in_view == 4)
         fc_run(c, 1);
     c->drop[PH_FRAME_HEARTBEAT] = 1000; /* nobody agrees */
-    assert_in_range(hub->cluster->moves_out, 1, 100);
+    assert_in_range(hub->cluster->moves.out, 1, 100);
     fc_moves(c, 0, PH_MOVES_CANCEL);
     fc_run(c, 100);
     assert_false(hub->cluster->released);
-    assert_int_equal(hub->cluster->moves_out, 0);
+    assert_int_equal(hub->cluster->moves.out, 0);
     fc_destroy(c);
 }
 
@@ -525,7 +525,7 @@ static void loss_of_a_target_is_no_long_step(void **state)
     c->drop[PH_FRAME_MOVE_REPLIES] = UINT32_MAX; /* nobody hears how they end */
     fc_drain(c, 0, "n3", true);
     fc_run(c, 1000);
-    assert_int_equal(hub->cluster->moves_out, local);
+    assert_int_equal(hub->cluster->moves.out, local);
     ph_moves_lost(hub, ph_member_by_name(hub->cluster, "n1")->slot);
     for (; ph_moves_waiting(hub); works++)
         ph_moves_work_review(hub);

@@ -76,7 +76,7 @@ static void duplicates_collapse_after_a_heal(void **state)
     uint64_t ended = 0, moved = 0;
     for (unsigned node = 0; node < 3; node++) {
         ended += fc_hub(c, node)->hub.cluster->duplicates;
-        moved += fc_hub(c, node)->hub.cluster->moved_in;
+        moved += fc_hub(c, node)->hub.cluster->moves.moved_in;
     }
     assert_int_equal(ended, 30);
     assert_int_equal(fc_starts(c), before + moved);
@@ -347,7 +347,7 @@ static void node_that_was_paused_kills_all_before_it_takes_any(void **state)
     assert_int_equal(hub->cluster->duplicates, 0);
     for (unsigned node = 0; node < 2; node++) {
         assert_int_equal(fc_hub(c, node)->hub.cluster->duplicates, 0);
-        assert_int_equal(fc_hub(c, node)->hub.cluster->move_aborts, 0);
+        assert_int_equal(fc_hub(c, node)->hub.cluster->moves.aborts, 0);
     }
 }
 

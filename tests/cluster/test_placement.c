@@ -642,7 +642,7 @@ static void slow_link_to_the_owner_aborts_no_move(void **state)
     c->pipes[0][2].stream_ms = 200;
     assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "a[1..20]", "on=n3"), 1000), 0);
     assert_int_equal(fake_count_records(fc_hub(c, 1), "move_aborted"), 0);
-    assert_true(fc_hub(c, 1)->hub.cluster->done_count > 0);
+    assert_true(fc_hub(c, 1)->hub.cluster->moves.done_count > 0);
     fc_destroy(c);
 }
 

@@ -49,9 +49,9 @@ static void end(struct fake_cluster *c, const char *id, unsigned node, uint64_t 
     for (unsigned other = 0; other < FC_NODES; other++) {
         if (!c->nodes[other])
             continue;
-        assert_int_equal(half(c, other)->moves_in + half(c, other)->moves_out, 0);
-        assert_int_equal(half(c, other)->moves_saving + half(c, other)->moves_bytes, 0);
-        assert_int_equal(half(c, other)->copies_bytes, 0);
+        assert_int_equal(half(c, other)->moves.in + half(c, other)->moves.out, 0);
+        assert_int_equal(half(c, other)->moves.saving + half(c, other)->moves.bytes, 0);
+        assert_int_equal(half(c, other)->moves.copies_bytes, 0);
     }
     fc_destroy(c);
 }
@@ -85,9 +85,9 @@ static bool is_shown(struct fake_cluster *c, unsigned node, const char *id, cons
 
 static void await_copy(struct fake_cluster *c)
 {
-    for (unsigned ms = 0; ms < 200 && half(c, 2)->copies_bytes == 0; ms++)
+    for (unsigned ms = 0; ms < 200 && half(c, 2)->moves.copies_bytes == 0; ms++)
         fc_run(c, 1);
-    assert_true(half(c, 2)->copies_bytes >= BALLAST);
+    assert_true(half(c, 2)->moves.copies_bytes >= BALLAST);
 }
 
 /* A move to n3 whose copy is under way, on a slow line. */
@@ -120,7 +120,7 @@ static void child_works_while_its_copy_goes_ahead(void **state)
     struct fake_cluster *c = begin("migration=hot hot.precopy=64k", id);
     struct ph_op *move = begin_copying(c, id);
     assert_true(is_shown(c, 0, id, "copying") && is_shown(c, 2, id, "copying"));
-    assert_true(half(c, 0)->moves_bytes >= BALLAST);
+    assert_true(half(c, 0)->moves.bytes >= BALLAST);
     assert_int_equal(fc_listed(c, 1, id, &shown), 0);
     assert_int_equal(shown, PH_STATE_RUNNING);
     for (unsigned i = 0; i < 20; i++) {
@@ -244,7 +244,7 @@ static void move_can_be_called_off_while_it_copies(void **state)
         }
         fc_run(c, 1000);
         assert_int_equal(fc_where(c, id), 0);
-        assert_int_equal(half(c, 0)->moves_bytes + half(c, 2)->copies_bytes, 0);
+        assert_int_equal(half(c, 0)->moves.bytes + half(c, 2)->moves.copies_bytes, 0);
         assert_null(kid_at(c, 2, id));
         assert_int_equal(fc_wait(c, fc_drain(c, 1, "n1", false), 1000), 0);
         assert_int_equal(fc_wait(c, fc_moves(c, 1, PH_MOVES_RESUME), 1000), 0);
@@ -268,7 +268,7 @@ static void what_crosses_the_copy_leaves_nothing_behind(void **state)
             fc_heal(c);
             fc_settle(c);
             assert_int_equal(fc_where(c, id), FC_NOWHERE);
-            assert_int_equal(half(c, 0)->moves_bytes + half(c, 2)->copies_bytes, 0);
+            assert_int_equal(half(c, 0)->moves.bytes + half(c, 2)->moves.copies_bytes, 0);
             fc_destroy(c);
             continue;
         }
@@ -296,10 +296,10 @@ static void full_target_takes_the_state_as_a_whole(void **state)
     const uint64_t others = UINT64_C(1) << 40;
     char id[16];
     struct fake_cluster *c = begin("migration=hot hot.precopy=64k", id);
-    half(c, 2)->copies_bytes += others;
+    half(c, 2)->moves.copies_bytes += others;
     fc_send(c, 0, id, "one");
     assert_int_equal(fc_wait(c, fc_pin(c, 1, id, "n3"), 5000), 0);
-    half(c, 2)->copies_bytes -= others;
+    half(c, 2)->moves.copies_bytes -= others;
     assert_int_equal(c->nodes[0]->copies, 1);
     assert_int_equal(last_bytes(c, 2, id), -1);
     assert_string_equal(fc_state(c, id), "born n1 n3");
@@ -316,11 +316,11 @@ static void state_with_a_wrong_checksum_is_refused(void **state)
     fc_send(c, 0, id, "one");
     struct ph_op *move = begin_copying(c, id);
     fc_send(c, 0, id, "two");
-    while (half(c, 2)->moves_first->copy->done < BALLAST / 2)
+    while (half(c, 2)->moves.first->copy->done < BALLAST / 2)
         fc_run(c, 1);
     for (unsigned block = 0; block < 20; block++)
-        half(c, 2)->moves_first->copy->hashes.blocks[block].low ^= 1;
-    while (half(c, 0)->moves_out)
+        half(c, 2)->moves.first->copy->hashes.blocks[block].low ^= 1;
+    while (half(c, 0)->moves.out)
         fc_run(c, 1);
     assert_string_equal(fake_last(fc_hub(c, 0), "move_aborted", id)->text,
                         "to n3: its state is not the one that was saved: the checksum differs");
@@ -432,7 +432,7 @@ static void what_makes_no_sense_is_refused(void **state)
         struct ph_op *move = begin_copying(c, id);
         uint64_t refused = half(c, 2)->refused_frames;
         struct lie lie = lies[i];
-        lie.number += half(c, 0)->moves_first->number;
+        lie.number += half(c, 0)->moves.first->number;
         tell(c, id, &lie);
         fc_run(c, 25);
         assert_int_equal(half(c, 2)->refused_frames - refused, lie.refused);

@@ -235,7 +235,7 @@ static void end(struct run *run)
         bool waits = false;
         for (const struct ph_mail *mail = cluster->mail.mails; mail; mail = mail->next)
             waits |= mail->waiting.first || mail->early || ph_entry_more(mail->entry)->parting;
-        if (cluster->moves_in || cluster->moves_out || cluster->pendings || waits)
+        if (cluster->moves.in || cluster->moves.out || cluster->pendings || waits)
             fail_msg("seed %llu: something is pending on n%u", (unsigned long long)run->seed,
                      node + 1);
     }

@@ -70,7 +70,7 @@ static void paused_moves_wait_and_go_on(void **state)
     struct map after = look(c);
     assert_int_equal(differences(&before, &after), 0);
     for (unsigned node = 0; node < 3; node++)
-        assert_true(fc_hub(c, node)->hub.cluster->moves_order == PH_MOVES_PAUSE);
+        assert_true(fc_hub(c, node)->hub.cluster->moves.order == PH_MOVES_PAUSE);
     assert_int_equal(fc_wait(c, fc_pin(c, 0, "c-1", "n3"), 5000), 0);
     fc_start(c, 0, "d-[1..30]");
     assert_true(fc_local(c, 2) > 1);
@@ -90,13 +90,13 @@ static void canceled_moves_leave_everything_where_it_is(void **state)
     join(c, 2);
     c->nodes[2]->slow = true; /* nothing gets beyond being prepared */
     fc_run(c, 5000);
-    assert_true(fc_hub(c, 0)->hub.cluster->moves_out > 0);
+    assert_true(fc_hub(c, 0)->hub.cluster->moves.out > 0);
     assert_int_equal(fc_wait(c, fc_moves(c, 2, PH_MOVES_CANCEL), 1000), 0);
     fc_run(c, 1000);
     struct map after = look(c);
     assert_int_equal(differences(&before, &after), 0);
     for (unsigned node = 0; node < 3; node++)
-        assert_int_equal(fc_hub(c, node)->hub.cluster->moves_out, 0);
+        assert_int_equal(fc_hub(c, node)->hub.cluster->moves.out, 0);
     assert_int_equal(fc_hub(c, 2)->hub.snapshot.children, 0); /* nor does anything stand by */
     c->nodes[2]->slow = false;
     fc_moves(c, 0, PH_MOVES_RESUME);
@@ -191,7 +191,7 @@ static void cancel_spares_a_move_that_was_asked_for(void **state)
     fc_run(c, 100);
     assert_int_equal(fc_wait(c, fc_moves(c, 0, PH_MOVES_CANCEL), 1000), 0);
     fc_run(c, 100);
-    assert_int_equal(fc_hub(c, 0)->hub.cluster->moves_out, 1);
+    assert_int_equal(fc_hub(c, 0)->hub.cluster->moves.out, 1);
     assert_int_equal(fake_count_records(fc_hub(c, 0), "move_aborted"), 0);
     fc_destroy(c);
 }

@@ -284,7 +284,7 @@ static void replicas_follow_the_guided_preference(void **state)
     fc_kill(c, 2, false);
     fc_settle(c);
     assert_int_equal(fc_count_on(c, 20, 0), 20);
-    assert_int_equal(fc_hub(c, 0)->hub.cluster->moved_in, 0);
+    assert_int_equal(fc_hub(c, 0)->hub.cluster->moves.moved_in, 0);
     fc_destroy(c);
 }
 

@@ -84,7 +84,7 @@ static void each_member_gets_its_own_rows(void **state)
     fc_start(c, 0, "a-[201..400]");
     for (unsigned node = 1; node < 4; node++) {
         c->pipes[0][node].full = false;
-        half(c, 0)->members[node]->congested_ms = 0; /* all go on in the same step */
+        half(c, 0)->members[node]->sync.congested_ms = 0; /* all go on in the same step */
     }
     fc_settle(c);
     fc_assert_listed_everywhere(c, "a-[1..400]");
@@ -184,7 +184,7 @@ struct sample {
 static struct ph_text frame_of(struct fake_cluster *c, const struct sample *sample)
 {
     struct ph_text frame = PH_TEXT_INIT;
-    uint64_t before[64] = {0}, numbers[64] = {0}, log_hi = half(c, 0)->members[1]->log_hi;
+    uint64_t before[64] = {0}, numbers[64] = {0}, log_hi = half(c, 0)->members[1]->sync.log_hi;
     numbers[sample->place] = sample->number;
     ph_frame_start(&fc_hub(c, 1)->hub, &frame, sample->type, half(c, 0)->generation);
     ph_pack_uint(&frame, 0);

@@ -139,7 +139,7 @@ static void move_ends_after_a_broken_session(void **state)
         fc_assert_listed_everywhere(c, "a-[1..9]");
         for (unsigned node = 0; node < 3; node++) {
             const struct ph_cluster *cluster = fc_hub(c, node)->hub.cluster;
-            assert_int_equal(cluster->moves_in + cluster->moves_out, 0);
+            assert_int_equal(cluster->moves.in + cluster->moves.out, 0);
         }
     }
 }

@@ -65,7 +65,7 @@ static uint64_t count_moves(struct fake_cluster *c)
 {
     uint64_t moves = 0;
     for (unsigned node = 0; node < NODES; node++)
-        moves += fc_hub(c, node)->hub.cluster->moved_in;
+        moves += fc_hub(c, node)->hub.cluster->moves.moved_in;
     return moves;
 }
 

@@ -184,7 +184,7 @@ static void move_in_doubt_waits_for_its_title(void **state)
     found(c, 0x1c);
     const struct ph_cluster *source = fc_hub(c, 0)->hub.cluster;
     (void)fc_pin(c, 0, id, "n2");
-    for (unsigned ms = 0; !source->moves_first || source->moves_first->phase != PH_MOVE_SENT;
+    for (unsigned ms = 0; !source->moves.first || source->moves.first->phase != PH_MOVE_SENT;
          ms++) {
         assert_true(ms < 100);
         run(c, 1);
@@ -197,7 +197,7 @@ static void move_in_doubt_waits_for_its_title(void **state)
     fc_heal(c);
     fc_link_all(c);
     run(c, LONG_MS);
-    assert_int_equal(source->moves_out, 0);
+    assert_int_equal(source->moves.out, 0);
     assert_int_equal(running(c, ALL), 2 * COUNT + 1);
     fc_destroy(c);
 }

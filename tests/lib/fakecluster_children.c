@@ -163,8 +163,8 @@ static void crowd(struct fc_node *node, struct ph_child *child)
     struct ph_exit *exit = ph_alloc(sizeof *exit);
     exit->value = PH_SAVE_CROWDED;
     node->crowded = false;
-    node->fake.hub.cluster->moves_bytes += PH_IN_TRANSIT_MAX;
-    node->fake.hub.cluster->state_bytes = PH_IN_TRANSIT_MAX;
+    node->fake.hub.cluster->moves.bytes += PH_IN_TRANSIT_MAX;
+    node->fake.hub.cluster->moves.state_bytes = PH_IN_TRANSIT_MAX;
     report(child, PH_EVENT_CHILD_NOT_SAVED)->child.exit = exit;
 }
 

@@ -358,8 +358,8 @@ void fc_assert_at_rest(struct fake_cluster *cluster)
         if (!cluster->nodes[node])
             continue;
         const struct ph_cluster *of = fc_hub(cluster, node)->hub.cluster;
-        assert_int_equal(of->moves_in + of->moves_out, 0);
-        assert_int_equal(of->moves_saving + of->moves_bytes, 0);
+        assert_int_equal(of->moves.in + of->moves.out, 0);
+        assert_int_equal(of->moves.saving + of->moves.bytes, 0);
         assert_int_equal(of->mail.calls.owed, 0);
         ph_rcu_enter();
         ph_directory_each_rcu(of->directory, assert_slim, NULL);

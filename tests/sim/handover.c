@@ -273,7 +273,7 @@ static bool is_over(const struct sim_play *play)
 
 static bool states_share_batch(const struct sim_play *play)
 {
-    const struct ph_transfer *move = hub_of(play, SIM_SOURCE)->hub.cluster->moves_first;
+    const struct ph_transfer *move = hub_of(play, SIM_SOURCE)->hub.cluster->moves.first;
     while (move && !(move->phase == PH_MOVE_SENT && move->batch && move->batch->count > 1))
         move = move->next;
     return move;

@@ -108,7 +108,7 @@ static void check_row(struct sim_hub *hub, const struct ph_member *member,
         return;
     sim_fail(hub->node->sim,
              "%s has of %s's log up to %llu that c%u is %s in epoch %llu; it was %s in epoch %llu",
-             hub->node->name, member->info.name, (unsigned long long)member->log_hi, id,
+             hub->node->name, member->info.name, (unsigned long long)member->sync.log_hi, id,
              have ? ph_state_name(placed.state) : "not there", (unsigned long long)placed.epoch,
              expected ? ph_state_name(row->state) : "not there",
              expected ? (unsigned long long)row->epoch : 0);
@@ -118,10 +118,10 @@ static void check_member(struct sim_hub *hub, const struct ph_member *member)
 {
     struct sim *sim = hub->node->sim;
     struct sim_seen *seen = &sim->oracle->seen[hub->node->index];
-    uint64_t generation = member->info.generation, hi = member->log_hi;
+    uint64_t generation = member->info.generation, hi = member->sync.log_hi;
     bool same = seen->logs[member->slot].generation == generation;
     uint64_t before = same ? seen->logs[member->slot].hi : 0;
-    if ((same && before == hi) || member->log_round)
+    if ((same && before == hi) || member->sync.log_round)
         return;
     if (hi < before)
         sim_fail(sim, "%s had %s's log up to %llu, and now up to %llu", hub->node->name,

@@ -199,7 +199,7 @@ static struct ph_event *undoing(struct sim_hub *hub)
         if (entry && entry->has_child && ph_entry_rare(entry)->retry_ms == PH_NEVER)
             held |= UINT64_C(1) << id;
     }
-    if (hub->hub.cluster->moves_order != PH_MOVES_RESUME)
+    if (hub->hub.cluster->moves.order != PH_MOVES_RESUME)
         return order(hub, PH_MOVES_RESUME);
     if (sim_has(config, SIM_REPLICAS) && hub->hub.options.redundancy != PH_REDUNDANCY_REPLICA)
         return set(hub, "redundancy=replica\n");

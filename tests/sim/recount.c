@@ -169,7 +169,7 @@ static void check_sums(const struct sim_hub *hub, const struct hashes *hashes)
     compare(hub, "entries", ph_directory_entries(directory), hashes->entries);
     compare(hub, "wanted children", ph_directory_wanted_count(directory), hashes->wanted);
     compare(hub, "children that are misplaced", cluster->misplaced, hashes->misplaced);
-    compare(hub, "moves", cluster->moves_in + cluster->moves_out, hashes->moves);
+    compare(hub, "moves", cluster->moves.in + cluster->moves.out, hashes->moves);
     for (uint16_t slot = 0; slot < cluster->count; slot++) {
         compare(hub, "placements of a member", ph_directory_placed(directory, slot),
                 hashes->placed[slot]);
@@ -185,26 +185,26 @@ static void check_bytes(const struct sim_hub *hub)
 {
     const struct ph_cluster *cluster = hub->hub.cluster;
     uint64_t out = 0, in = 0, copies = 0;
-    for (const struct ph_transfer *at = cluster->moves_first; at; at = at->next) {
+    for (const struct ph_transfer *at = cluster->moves.first; at; at = at->next) {
         *(at->incoming ? &in : &out) += at->reserved;
         copies += at->copy && at->reserved < at->copy->length;
     }
-    compare(hub, "bytes that are under way", cluster->moves_bytes, out);
-    compare(hub, "bytes that came ahead", cluster->copies_bytes, in);
+    compare(hub, "bytes that are under way", cluster->moves.bytes, out);
+    compare(hub, "bytes that came ahead", cluster->moves.copies_bytes, in);
     compare(hub, "copies without memory", 0, copies);
 }
 
 static void check_lists(const struct sim_hub *hub, const struct hashes *hashes)
 {
     const struct ph_cluster *cluster = hub->hub.cluster;
-    uint64_t push = cluster->push.count, pendings = 0;
+    uint64_t push = cluster->push.entries.count, pendings = 0;
     for (const struct ph_pending *at = cluster->pendings; at; at = at->after)
         pendings++;
     compare(hub, "entries to look at", cluster->dirty.count, hashes->queued);
     compare(hub, "intents to push", push, hashes->pushing);
-    compare(hub, "intents that were queued and not sent", cluster->push_queued - cluster->push_sent,
+    compare(hub, "intents that were queued and not sent", cluster->push.queued - cluster->push.sent,
             push);
-    compare(hub, "moves that wait", cluster->waiting.count, hashes->waiting);
+    compare(hub, "moves that wait", cluster->moves.waiting.count, hashes->waiting);
     compare(hub, "requests that wait", pendings, hashes->pendings);
     compare(hub, "tombstones", hub->hub.directory->tombstones.count, hashes->tombstones);
 }

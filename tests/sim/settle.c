@@ -83,16 +83,16 @@ static const char *check_idle(const struct sim_node *node)
         return because("the hub of %s still ends", node->name);
     if (cluster->scanning || cluster->dirty.count)
         return because("%s still reconciles", node->name);
-    if (cluster->moves_first)
+    if (cluster->moves.first)
         return because("%s has %llu moves out and %llu in", node->name,
-                       (unsigned long long)cluster->moves_out,
-                       (unsigned long long)cluster->moves_in);
-    if (cluster->waiting.count)
+                       (unsigned long long)cluster->moves.out,
+                       (unsigned long long)cluster->moves.in);
+    if (cluster->moves.waiting.count)
         return because("%s has children that wait to be moved", node->name);
     for (const struct ph_pending *at = cluster->pendings; at; at = at->after)
         if (at->verb != PH_EVENT_PIN || !sim_may_wait(node->hub, sim_id_of(at->entry->id)))
             return because("%s waits for a request for %s", node->name, at->entry->id);
-    if (cluster->push.count || hub->jobs.undurable || hub->jobs.runnable ||
+    if (cluster->push.entries.count || hub->jobs.undurable || hub->jobs.runnable ||
         (hub->jobs.parked && !cluster->pendings))
         return because("%s has requests under way", node->name);
     if (hub->gate.level || hub->gate.held_count)
@@ -323,11 +323,12 @@ static void describe_member(const struct sim_hub *hub, const struct ph_member *m
         "%s %s%s%s%s%s%s%s%s%s flags %u hears %u log %llu of %llu, silent %llu ms, echo %llu ms",
         member->info.name, ph_member_state_name(member->info.state),
         member->info.in_view ? " in_view" : "", member->connected ? " connected" : "",
-        member->repaired ? " repaired" : "", member->caught_up ? " caught_up" : "",
-        member->gone ? " gone" : "", member->repairing ? " repairing" : "",
+        member->sync.repaired ? " repaired" : "", member->sync.caught_up ? " caught_up" : "",
+        member->gone ? " gone" : "", member->sync.repairing ? " repairing" : "",
         member->answered ? " answered" : "", member->dropped ? " dropped" : "", member->flags,
-        member->hears_count, (unsigned long long)member->log_hi,
-        (unsigned long long)member->log_announced, (unsigned long long)(now_ms - member->heard_ms),
+        member->hears_count, (unsigned long long)member->sync.log_hi,
+        (unsigned long long)member->sync.log_announced,
+        (unsigned long long)(now_ms - member->heard_ms),
         (unsigned long long)(now_ms - member->echoed_ms));
 }
 
