@@ -52,10 +52,8 @@ uint64_t fc_end(struct fake_cluster *c, unsigned node)
 
 void fc_run_as_one(struct fake_cluster *c, uint64_t ms)
 {
-    for (uint64_t i = 0; i < ms; i += 5) {
-        fc_run(c, 5);
-        assert_int_equal(c->doubled, 0);
-    }
+    fc_run(c, ms);
+    assert_int_equal(c->doubled, 0);
 }
 
 unsigned fc_sides(const struct fake_cluster *c)
