@@ -14,8 +14,8 @@
  *   4. Some node is catching up: it lists another one only when it has all its intents and
  *      placements, which in a large hub takes seconds. So a missing link proves nothing. If the
  *      steps below would leave out this node or a member that another member reaches, or if this
- *      node is the one that catches up, admit nobody and remove only the unreached members.
- *      A fenced node skips this step, since it needs a quorum first.
+ *      node is the one that catches up, remove only the unreached members, and admit only whom a
+ *      member has admitted. A fenced node skips this step, since it needs a quorum first.
  *   5. The matrix has changed within the last 4 intervals: decide, but prefer the members of the
  *      present view, because some nodes may not have noticed yet who is silent, or back.
  *      A node that would leave itself out waits, unless a member has left it out already: only the
@@ -415,6 +415,23 @@ static bool is_reached_by_a_member(const struct ph_cluster *cluster, const struc
     return reached;
 }
 
+/* Has one of the members that stay the same view as that node? Then nothing starts or moves until
+ * this node has it, too. */
+static bool was_admitted(const struct ph_cluster *cluster, const struct ph_member *node,
+                         const bool *keep)
+{
+    for (uint16_t slot = 1; node->view && slot < cluster->count; slot++)
+        if (keep[slot] && is_member(cluster->members[slot]) &&
+            cluster->members[slot]->view == node->view)
+            return true;
+    return false;
+}
+
+static bool is_in(const struct nodes *nodes, const struct ph_view_set *view, uint16_t slot)
+{
+    return view && nodes->places[slot] && ph_view_has(view, nodes->places[slot] - 1u);
+}
+
 /* Step 4 above. Returns true if `keep` is to be taken in place of `view`, which is NULL if
  * it would leave this node out. */
 static bool postpone(struct ph_hub *hub, const struct nodes *nodes, const struct ph_view_set *view,
@@ -430,9 +447,11 @@ static bool postpone(struct ph_hub *hub, const struct nodes *nodes, const struct
         const struct ph_member *member = cluster->members[slot];
         keep[slot] = is_member(member) && !member->gone &&
                      is_reached_by_a_member(cluster, member, hub->now_ms);
-        uint16_t place = nodes->places[slot];
-        drops = drops || (keep[slot] && !(place && ph_view_has(view, place - 1u)));
+        drops |= keep[slot] && !is_in(nodes, view, slot);
     }
+    for (uint16_t slot = 1; !drops && slot < cluster->count; slot++)
+        keep[slot] |=
+            is_in(nodes, view, slot) && was_admitted(cluster, cluster->members[slot], keep);
     cluster->postponed_ms = hub->now_ms;
     ph_view_decide_at(cluster, hub->now_ms + cluster->heartbeat_ms);
     return drops || ph_members_catch_up(cluster, hub->now_ms);

@@ -197,7 +197,8 @@ static bool may_yet_join(const struct ph_hub *hub, const struct ph_member *membe
 }
 
 /* Does a node outside the view, whose frames still arrive, have the child? `*comes` is set if such
- * a node has yet to send all its data, since it may report the child later. */
+ * a node may report the child later: it has yet to send all its data, or it has just asked for the
+ * child, and its side is starting it. */
 static bool outsider_has(const struct ph_hub *hub, const struct ph_entry *entry, bool *comes)
 {
     const struct ph_cluster *cluster = hub->cluster;
@@ -206,7 +207,8 @@ static bool outsider_has(const struct ph_hub *hub, const struct ph_entry *entry,
         const struct ph_member *member = cluster->members[slot];
         if (member->info.in_view || !may_yet_join(hub, member))
             continue;
-        *comes |= !ph_member_is_heard(cluster, member, hub->now_ms);
+        bool asks = !entry->ran && member->info.name_hash == ph_entry_version(entry).author;
+        *comes |= asks || !ph_member_is_heard(cluster, member, hub->now_ms);
         has |= ph_directory_placement(cluster->directory, entry, slot) != NULL;
     }
     return has;

@@ -129,6 +129,69 @@ static void restarted_member_votes_beside_a_slow_newcomer(void **state)
     fc_destroy(c);
 }
 
+/* ---- A member that catches up itself --------------------------------------------------------- */
+
+/* N2 to N4 are a hub, and N2 learns slowly of the many children of N1. */
+static struct fake_cluster *create_slow_member(const char *options)
+{
+    struct fake_cluster *c = fc_create(4, options);
+    fc_link(c, N2, N3);
+    fc_link(c, N2, N4);
+    fc_link(c, N3, N4);
+    assert_true(fc_settle_some(c, 1 << N2 | 1 << N3 | 1 << N4, 3, 10000));
+    fc_start(c, N1, MANY);
+    fc_run(c, 7000);
+    narrow_begin(c, 1 << N2);
+    fc_link_all(c);
+    narrow_run(c, 2000);
+    return c;
+}
+
+/* N1 waits outside of the view. It gets each intent before the row of the node that starts it. */
+static void side_that_waits_starts_no_child_of_the_other(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_slow_member("");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, N4), "b-[1..16]", ""), 3000), 0);
+    narrow_run(c, 1000);
+    assert_int_equal(c->doubled, 0);
+    fc_destroy(c);
+}
+
+/* The same hub, some time after a restart of N3. */
+static struct fake_cluster *create_restart_beside_a_slow_member(const char *options)
+{
+    struct fake_cluster *c = create_slow_member(options);
+    fc_kill(c, N3, false);
+    narrow_run(c, 1000);
+    fc_begin(c, N3, options);
+    fc_link_all(c);
+    narrow_run(c, LONG_MS);
+    return c;
+}
+
+/* N4 admits N3 again. Unless N2 does so too, their views differ and nothing starts. */
+static void member_that_catches_up_holds_up_no_start(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_restart_beside_a_slow_member("partition=majority");
+    struct ph_op *start = fake_start(fc_hub(c, N4), "c-[1..16]", "");
+    narrow_run(c, LONG_MS);
+    assert_int_equal(fake_code(start), 0);
+    fc_destroy(c);
+}
+
+/* The same without a quorum: the nodes must not disagree on who starts a child. */
+static void member_that_catches_up_shares_the_view(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_restart_beside_a_slow_member("");
+    struct ph_op *start = fake_start(fc_hub(c, N4), "c-[1..16]", "");
+    narrow_run(c, LONG_MS);
+    assert_int_equal(fake_code(start), 0);
+    fc_destroy(c);
+}
+
 /* ---- Drains ---------------------------------------------------------------------------------- */
 
 /* Nothing is left on N1, but its last rows are late. */
@@ -155,6 +218,9 @@ int main(void)
         cmocka_unit_test(side_with_a_slow_member_doubles_no_child),
         cmocka_unit_test(short_fence_amid_joins_keeps_no_child_down),
         cmocka_unit_test(restarted_member_votes_beside_a_slow_newcomer),
+        cmocka_unit_test(side_that_waits_starts_no_child_of_the_other),
+        cmocka_unit_test(member_that_catches_up_holds_up_no_start),
+        cmocka_unit_test(member_that_catches_up_shares_the_view),
         cmocka_unit_test(drain_of_an_empty_node_blames_no_child),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
