@@ -129,7 +129,7 @@ static inline bool ph_sync_follows(const struct ph_member *member)
            member->protocol >= PH_PROTOCOL_STRATEGIES;
 }
 bool ph_cluster_sync_has_work(const struct ph_hub *);
-void ph_cluster_push_work(struct ph_hub *); /* a frame of the intents that wait */
+void ph_cluster_push_work(struct ph_hub *); /* a slice of the intents that wait */
 void ph_cluster_sync_work(struct ph_hub *); /* repairs and placements */
 
 /* ---- move.c ---------------------------------------------------------------------------------- */

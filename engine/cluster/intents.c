@@ -19,6 +19,7 @@ static uint32_t spec_index(struct ph_intents *intents, const struct ph_spec *spe
         if (intents->specs[i - 1] == spec)
             return i;
     intents->specs[intents->spec_count] = spec;
+    intents->spec_bytes += spec->bytes;
     return ++intents->spec_count;
 }
 

@@ -27,8 +27,9 @@ struct ph_intents {
     uint32_t count;
     const struct ph_spec *specs[PH_INTENTS_MAX];
     uint32_t spec_count;
-    bool
-        series; /* set by the caller, if only members of protocol 3 read the record: see series.h */
+    size_t spec_bytes; /* their texts together */
+    /* Set by the caller, if only members of protocol 3 read the record: see series.h. */
+    bool series;
     uint64_t before[PH_INTENT_NUMBERS];
 };
 

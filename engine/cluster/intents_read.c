@@ -79,10 +79,7 @@ static struct ph_spec *repeated_spec(const struct listed_spec *listed, const str
                                      uint64_t clock)
 {
     struct ph_spec *spec = entry && entry->clock == clock ? ph_entry_spec_rcu(entry) : NULL;
-    const struct ph_packed_spec *packed = spec ? ph_spec_packed(spec) : NULL;
-    bool same = packed && packed->length == listed->length &&
-                memcmp(packed->bytes, listed->bytes, listed->length) == 0;
-    return same ? spec : NULL;
+    return spec && ph_spec_packs_to(spec, listed->bytes, listed->length) ? spec : NULL;
 }
 
 /* False: it is malformed. */

@@ -130,6 +130,15 @@ const struct ph_packed_spec *ph_spec_packed(const struct ph_spec *spec_const)
     return known;
 }
 
+bool ph_spec_packs_to(const struct ph_spec *spec, const void *bytes, size_t length)
+{
+    struct ph_text own = PH_TEXT_INIT;
+    ph_spec_pack(spec, &own);
+    bool same = own.length == length && memcmp(own.data, bytes, length) == 0;
+    ph_text_fini(&own);
+    return same;
+}
+
 static uint64_t hash_of(const struct ph_spec *spec, bool but_supervision)
 {
     struct ph_text said = PH_TEXT_INIT;

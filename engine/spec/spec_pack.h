@@ -28,6 +28,8 @@ struct ph_packed_spec {
     char bytes[];
 };
 const struct ph_packed_spec *ph_spec_packed(const struct ph_spec *);
+/* Are these its bytes? Keeps none, since most specs of other nodes are never sent from here. */
+bool ph_spec_packs_to(const struct ph_spec *, const void *bytes, size_t length);
 /* Leaves out what a member with that protocol could not read. */
 void ph_spec_pack_for(uint32_t protocol, const struct ph_spec *, struct ph_text *out);
 
