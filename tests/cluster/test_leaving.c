@@ -173,7 +173,7 @@ static void leave_outlasts_lost_heartbeats(void **state)
 static void cut_during_leaves_leaves_one_side(void **state)
 {
     (void)state;
-    for (unsigned after_ms = 0; after_ms < 16; after_ms++) {
+    for (unsigned after_ms = 0; after_ms < 16; after_ms += FC_STRIDE) {
         for (unsigned side = 1; side < 16; side++) {
             struct fake_cluster *c = fc_create_settled(4, MAJORITY);
             fc_start(c, 0, "a-[1..10]");

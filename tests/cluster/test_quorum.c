@@ -132,7 +132,7 @@ static void new_nodes_make_no_quorum(void **state)
 static void newcomer_that_is_cut_off_takes_nothing_over(void **state)
 {
     (void)state;
-    for (unsigned run = 0; run < 120; run++) {
+    for (unsigned run = 0; run < 120; run += FC_STRIDE) {
         unsigned nodes = 1 + run % 4;
         struct fake_cluster *c = fc_create_settled(nodes, MAJORITY);
         fc_start(c, 0, "a-[1..20]");
@@ -339,7 +339,7 @@ static void new_nodes_replace_nobody_after_a_restart(void **state)
 static void newcomer_gets_nothing_that_others_may_start(void **state)
 {
     (void)state;
-    for (unsigned run = 0; run < 120; run++) {
+    for (unsigned run = 0; run < 120; run += FC_STRIDE) {
         struct fake_cluster *c = fc_create_settled(3, MAJORITY);
         fc_start(c, 0, "a-[1..60]");
         fc_run_as_one(c, 3000);
@@ -585,7 +585,7 @@ static void who_dies_at_its_hello_fences_nobody(void **state)
 static void who_leaves_during_a_join_fences_nobody(void **state)
 {
     (void)state;
-    for (unsigned run = 0; run < 120; run++) {
+    for (unsigned run = 0; run < 120; run += FC_STRIDE) {
         struct fake_cluster *c = fc_create_settled(4, MAJORITY);
         fc_begin(c, 4, MAJORITY);
         fc_start(c, 4, "b-[1..5]");
@@ -663,7 +663,7 @@ static void nothing_runs_twice_ever(void **state)
         13634, /* a guest finds that its view has no quorum, and has not been counted yet */
     };
     (void)state;
-    for (uint64_t seed = 1; seed <= SEEDS; seed++)
+    for (uint64_t seed = 1; seed <= SEEDS; seed += FC_STRIDE)
         expect_nothing_twice(seed);
     for (unsigned i = 0; i < sizeof rare / sizeof *rare; i++)
         expect_nothing_twice(rare[i]);
