@@ -196,9 +196,16 @@ static bool may_yet_join(const struct ph_hub *hub, const struct ph_member *membe
            (cluster->view_queued || hub->now_ms - since_ms < 2 * cluster->dead_after_ms);
 }
 
+/* Has that node asked for a new child, which its own side starts? One that counts this node in its
+ * view starts nothing without it. */
+static bool starts_apart(const struct ph_member *member, const struct ph_entry *entry)
+{
+    return !entry->ran && member->info.name_hash == ph_entry_version(entry).author &&
+           !(member->flags & PH_HEARTBEAT_IN_VIEW);
+}
+
 /* Does a node outside the view, whose frames still arrive, have the child? `*comes` is set if such
- * a node may report the child later: it has yet to send all its data, or it has just asked for the
- * child, and its side is starting it. */
+ * a node may report the child later: it has yet to send all its data, or is starting it. */
 static bool outsider_has(const struct ph_hub *hub, const struct ph_entry *entry, bool *comes)
 {
     const struct ph_cluster *cluster = hub->cluster;
@@ -207,8 +214,7 @@ static bool outsider_has(const struct ph_hub *hub, const struct ph_entry *entry,
         const struct ph_member *member = cluster->members[slot];
         if (member->info.in_view || !may_yet_join(hub, member))
             continue;
-        bool asks = !entry->ran && member->info.name_hash == ph_entry_version(entry).author;
-        *comes |= asks || !ph_member_is_heard(cluster, member, hub->now_ms);
+        *comes |= starts_apart(member, entry) || !ph_member_is_heard(cluster, member, hub->now_ms);
         has |= ph_directory_placement(cluster->directory, entry, slot) != NULL;
     }
     return has;
