@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "engine/base/op.h"
+#include "tests/lib/fakecluster_quorum.h"
 
 enum { ASKED = 2, AT_ONCE_MS = 2000 };
 
@@ -207,6 +208,26 @@ static void start_outlasts_the_node_of_its_child(void **state)
 
 #define ENDING_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* The other node asks to leave at that moment. It will stay, since nobody takes its own children.
+ */
+static void children_wait_for_a_leave_to_be_called_off(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = fc_create_settled(2, "");
+    fc_start_one(c, id);
+    c->nodes[1]->busy = true;
+    fc_start(c, 1, "other");
+    assert_int_equal(fc_wait(c, fc_pin(c, 1, "other", "n2"), 1000), 0);
+    struct ph_op *leave = fc_leave(c, 1);
+    fc_run(c, 10);
+    struct ph_op *end = fc_begin_end(c, 0);
+    assert_int_equal(fc_wait(c, leave, 1000), PH_EREFUSED);
+    assert_int_equal(fc_wait(c, end, 1000), 0);
+    assert_string_equal(fc_state(c, id), "born n1 n2");
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -219,6 +240,7 @@ int main(void)
         ENDING_TEST(start_with_rollback_is_waited_for),
         ENDING_TEST(drain_goes_on),
         cmocka_unit_test(start_outlasts_the_node_of_its_child),
+        cmocka_unit_test(children_wait_for_a_leave_to_be_called_off),
         cmocka_unit_test(last_node_stops_many_together),
         cmocka_unit_test(last_node_keeps_the_order_of_many),
     };
