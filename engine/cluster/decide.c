@@ -12,10 +12,12 @@
  *      follow. Wait up to 4 intervals while a member's heartbeat is late here: what looks like one
  *      broken link may be a dead node whose last frame did not reach all others.
  *   4. Some node is catching up: it lists another one only when it has all its intents and
- *      placements, which in a large hub takes seconds. So a missing link proves nothing. If the
- *      steps below would leave out this node or a member that another member reaches, or if this
- *      node is the one that catches up, remove only the unreached members, and admit only whom a
- *      member has admitted. A fenced node skips this step, since it needs a quorum first.
+ *      placements, which in a large hub takes seconds. So a missing link proves nothing. Remove
+ * only the unreached members, and admit only whom a member has admitted, if
+ *        - the steps below would leave out this node, or a member that another member reaches,
+ *        - they would add a node that catches up to a side, which it would not admit in turn,
+ *        - or this node is the one that catches up.
+ *      A fenced node skips this step, since it needs a quorum first.
  *   5. The matrix has changed within the last 4 intervals: decide, but prefer the members of the
  *      present view, because some nodes may not have noticed yet who is silent, or back.
  *      A node that would leave itself out waits, unless a member has left it out already: only the
@@ -415,12 +417,14 @@ static bool is_reached_by_a_member(const struct ph_cluster *cluster, const struc
     return reached;
 }
 
-/* Has one of the members that stay the same view as that node? Then nothing starts or moves until
- * this node has it, too. */
-static bool was_admitted(const struct ph_cluster *cluster, const struct ph_member *node,
-                         const bool *keep)
+/* Does that node share a view with one of the members that stay, and count this node, too? Then
+ * nothing starts or moves until this node admits it. */
+static bool was_admitted(const struct ph_hub *hub, const struct ph_member *node, const bool *keep)
 {
-    for (uint16_t slot = 1; node->view && slot < cluster->count; slot++)
+    const struct ph_cluster *cluster = hub->cluster;
+    if (!(node->flags & PH_HEARTBEAT_IN_VIEW) || !ph_member_is_heard(cluster, node, hub->now_ms))
+        return false;
+    for (uint16_t slot = 1; slot < cluster->count; slot++)
         if (keep[slot] && is_member(cluster->members[slot]) &&
             cluster->members[slot]->view == node->view)
             return true;
@@ -438,7 +442,7 @@ static bool postpone(struct ph_hub *hub, const struct nodes *nodes, const struct
                      bool *keep)
 {
     struct ph_cluster *cluster = hub->cluster;
-    bool drops = !view;
+    bool drops = !view, hasty = false;
     if (hub->fenced || !anyone_catches_up(cluster, hub->now_ms))
         return false;
     memset(keep, 0, PH_MEMBERS_MAX * sizeof *keep);
@@ -449,12 +453,14 @@ static bool postpone(struct ph_hub *hub, const struct nodes *nodes, const struct
                      is_reached_by_a_member(cluster, member, hub->now_ms);
         drops |= keep[slot] && !is_in(nodes, view, slot);
     }
-    for (uint16_t slot = 1; !drops && slot < cluster->count; slot++)
-        keep[slot] |=
-            is_in(nodes, view, slot) && was_admitted(cluster, cluster->members[slot], keep);
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *node = cluster->members[slot];
+        keep[slot] |= was_admitted(hub, node, keep);
+        hasty |= !keep[slot] && is_in(nodes, view, slot) && node->flags & PH_HEARTBEAT_CATCHES_UP;
+    }
     cluster->postponed_ms = hub->now_ms;
     ph_view_decide_at(cluster, hub->now_ms + cluster->heartbeat_ms);
-    return drops || ph_members_catch_up(cluster, hub->now_ms);
+    return drops || (hasty && cluster->in_view > 1) || ph_members_catch_up(cluster, hub->now_ms);
 }
 
 /* The steps are listed at the head of this file. */

@@ -343,6 +343,8 @@ static void take_want(struct ph_directory *directory, struct ph_entry *entry,
         ph_entry_edit(entry)->replaced = ph_version_origin(ph_entry_version(entry));
     }
     entry->first = !known;
+    /* The next child of that id is a new one, unless its row has overtaken the stop. */
+    entry->ran &= wanted || entry->seen_epoch > intent->version.clock;
     entry->written &= intent->version.clock == entry->clock;
     entry->clock = intent->version.clock;
     const struct ph_terms terms = {

@@ -197,10 +197,11 @@ static bool may_yet_join(const struct ph_hub *hub, const struct ph_member *membe
 }
 
 /* Has that node asked for a new child, which its own side starts? One that counts this node in its
- * view starts nothing without it. */
+ * view starts nothing without it, and one that has restarted since has lost that side. */
 static bool starts_apart(const struct ph_member *member, const struct ph_entry *entry)
 {
     return !entry->ran && member->info.name_hash == ph_entry_version(entry).author &&
+           entry->clock >= ph_incarnation_ms(member->info.generation) &&
            !(member->flags & PH_HEARTBEAT_IN_VIEW);
 }
 

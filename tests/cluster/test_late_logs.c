@@ -3,14 +3,15 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <string.h>
 
 #include <cmocka.h>
 
 #include "tests/lib/narrow.h"
 
-#define MANY "a-[1..32768]"
+#define MANY "a-[1..8192]"
 
-enum { N1, N2, N3, N4, N5, MANY_COUNT = 32768, LONG_MS = 12000 };
+enum { N1, N2, N3, N4, N5, MANY_COUNT = 8192, LONG_MS = 12000 };
 
 static struct fake_cluster *create_large(unsigned nodes, const char *options)
 {
@@ -30,6 +31,15 @@ static void begin_slow_newcomer(struct fake_cluster *c, unsigned node, const cha
     narrow_run(c, 2000);
 }
 
+/* A test proves nothing if its slow nodes have learned all children before its end. */
+static void destroy(struct fake_cluster *c)
+{
+    for (unsigned node = 0; node < FC_NODES; node++)
+        if (c->pipes[N1][node].narrow)
+            assert_true(ph_members_catch_up(fc_hub(c, node)->hub.cluster, c->now_ms));
+    fc_destroy(c);
+}
+
 /* ---- A node that has caught up, beside one that has not -------------------------------------- */
 
 /* N3 knows where all children run, for however long it has to wait outside of the view. */
@@ -44,7 +54,7 @@ static void node_that_joins_again_doubles_no_child(void **state)
     fc_join(c, N3);
     narrow_run(c, LONG_MS);
     assert_int_equal(c->doubled - doubled, 0);
-    fc_destroy(c);
+    destroy(c);
 }
 
 /* N3 and N4 have each other in their view, so their wait for a meeting ends at its deadline. */
@@ -60,7 +70,7 @@ static void two_quick_newcomers_double_no_child(void **state)
     fc_link_all(c);
     narrow_run(c, LONG_MS);
     assert_int_equal(c->doubled, 0);
-    fc_destroy(c);
+    destroy(c);
 }
 
 /* N3 was told of no other node, and is found by them. */
@@ -74,7 +84,7 @@ static void node_that_is_found_doubles_no_child(void **state)
     fc_link_all(c);
     narrow_run(c, LONG_MS);
     assert_int_equal(c->doubled, 0);
-    fc_destroy(c);
+    destroy(c);
 }
 
 /* N2 soon knows all of N1, but cannot admit it before N3 does. */
@@ -89,7 +99,7 @@ static void side_with_a_slow_member_doubles_no_child(void **state)
     fc_heal(c);
     narrow_run(c, LONG_MS);
     assert_int_equal(c->doubled, 0);
-    fc_destroy(c);
+    destroy(c);
 }
 
 /* A pause fences N3 for a moment. It must not end up with another view than N1 and N2. */
@@ -101,7 +111,7 @@ static void short_fence_amid_joins_keeps_no_child_down(void **state)
     fc_begin(c, N5, "partition=majority");
     fc_link_all(c);
     narrow_run(c, 3000);
-    fc_hub(c, N3)->hub.slice_max = 16; /* its scan takes two seconds */
+    fc_hub(c, N3)->hub.slice_max = 4; /* its scan takes two seconds */
     c->nodes[N3]->paused_ms = c->now_ms + 2450;
     narrow_run(c, 5000);
     fc_hub(c, N3)->hub.slice_max = fc_hub(c, N1)->hub.slice_max;
@@ -109,7 +119,7 @@ static void short_fence_amid_joins_keeps_no_child_down(void **state)
     assert_int_equal(fc_hub(c, N3)->hub.cluster->fences, 1);
     assert_int_equal(fc_local(c, N1) + fc_local(c, N2) + fc_local(c, N3) + fc_local(c, N5),
                      MANY_COUNT);
-    fc_destroy(c);
+    destroy(c);
 }
 
 /* N2 has been back for long when N3 dies, so two of three nodes work all the time. */
@@ -126,7 +136,7 @@ static void restarted_member_votes_beside_a_slow_newcomer(void **state)
     fc_kill(c, N3, false);
     narrow_run(c, 3000);
     assert_int_equal(fc_hub(c, N1)->hub.cluster->fences, 0);
-    fc_destroy(c);
+    destroy(c);
 }
 
 /* ---- A member that catches up itself --------------------------------------------------------- */
@@ -155,7 +165,7 @@ static void side_that_waits_starts_no_child_of_the_other(void **state)
     assert_int_equal(fc_wait(c, fake_start(fc_hub(c, N4), "b-[1..16]", ""), 3000), 0);
     narrow_run(c, 1000);
     assert_int_equal(c->doubled, 0);
-    fc_destroy(c);
+    destroy(c);
 }
 
 /* The same hub, some time after a restart of N3. */
@@ -178,7 +188,7 @@ static void member_that_catches_up_holds_up_no_start(void **state)
     struct ph_op *start = fake_start(fc_hub(c, N4), "c-[1..16]", "");
     narrow_run(c, LONG_MS);
     assert_int_equal(fake_code(start), 0);
-    fc_destroy(c);
+    destroy(c);
 }
 
 /* The same without a quorum: the nodes must not disagree on who starts a child. */
@@ -189,7 +199,61 @@ static void member_that_catches_up_shares_the_view(void **state)
     struct ph_op *start = fake_start(fc_hub(c, N4), "c-[1..16]", "");
     narrow_run(c, LONG_MS);
     assert_int_equal(fake_code(start), 0);
-    fc_destroy(c);
+    destroy(c);
+}
+
+/* N1 has seen the first instances run, which says nothing about the new ones. */
+static void side_that_waits_starts_no_id_that_is_used_again(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_slow_member("");
+    for (unsigned round = 0; round < 2; round++) {
+        assert_int_equal(fc_wait(c, fake_start(fc_hub(c, N4), "b-[1..16]", ""), 3000), 0);
+        narrow_run(c, 1000);
+        assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, N4), "b-[1..16]"), 3000), 0);
+        narrow_run(c, 1000);
+    }
+    assert_int_equal(c->doubled, 0);
+    destroy(c);
+}
+
+/* After its restart N3 learns the children of N1 as slowly as N2, and admits nobody meanwhile. */
+static void restarted_member_that_catches_up_holds_up_no_start(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_slow_member("");
+    fc_kill(c, N3, false);
+    narrow_run(c, 1000);
+    fc_begin(c, N3, "");
+    narrow_begin(c, 1 << N2 | 1 << N3);
+    fc_link_all(c);
+    narrow_run(c, 6000);
+    struct ph_op *start = fake_start(fc_hub(c, N4), "c-[1..16]", "");
+    narrow_run(c, LONG_MS);
+    assert_int_equal(fake_code(start), 0);
+    destroy(c);
+}
+
+/* A lock makes N4 admit N3 late, when the matrix is stable and N2 prefers no members any more. */
+static void member_that_catches_up_follows_a_late_admission(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_slow_member("");
+    fc_kill(c, N3, false);
+    narrow_run(c, 1000);
+    struct ph_event *event = ph_event_create(PH_EVENT_LOCK);
+    strcpy(event->lock.name, "work");
+    event->lock.level = PH_PRIORITY_LOCKED;
+    event->lock.for_ms = 5000;
+    fc_post_event(&fc_hub(c, N4)->hub, event);
+    fc_begin(c, N3, "");
+    fc_link_all(c);
+    narrow_run(c, 7000);
+    struct ph_op *start = fake_start(fc_hub(c, N4), "c-[1..16]", "");
+    narrow_run(c, LONG_MS);
+    assert_int_equal(fake_code(start), 0);
+    assert_int_equal(c->doubled, 0);
+    destroy(c);
 }
 
 /* ---- Drains ---------------------------------------------------------------------------------- */
@@ -221,6 +285,9 @@ int main(void)
         cmocka_unit_test(side_that_waits_starts_no_child_of_the_other),
         cmocka_unit_test(member_that_catches_up_holds_up_no_start),
         cmocka_unit_test(member_that_catches_up_shares_the_view),
+        cmocka_unit_test(side_that_waits_starts_no_id_that_is_used_again),
+        cmocka_unit_test(restarted_member_that_catches_up_holds_up_no_start),
+        cmocka_unit_test(member_that_catches_up_follows_a_late_admission),
         cmocka_unit_test(drain_of_an_empty_node_blames_no_child),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -181,6 +181,24 @@ static void lock_of_a_majority_hub_holds_a_join(void **state)
     }
 }
 
+/* The asker restarts before its children are up. The lock keeps it out, so it starts nothing. */
+static void takeover_waits_for_no_restarted_asker(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "partition=majority");
+    c->nodes[2]->slow = true;
+    fake_start(fc_hub(c, 2), "a-[1..16]", "");
+    fc_run(c, 500);
+    lock_all(c, false);
+    fc_kill(c, 2, true);
+    fc_run(c, 500);
+    fc_begin(c, 2, "partition=majority");
+    fc_link_all(c);
+    fc_run(c, 30000);
+    assert_int_equal(fc_local(c, 0) + fc_local(c, 1), 16);
+    fc_destroy(c);
+}
+
 /* Redistribution that has not begun waits; a move that somebody asks for does not. */
 static void lock_holds_redistribution(void **state)
 {
@@ -215,6 +233,7 @@ int main(void)
         cmocka_unit_test(lock_of_a_lone_node_holds_a_join),
         cmocka_unit_test(lock_of_a_newcomer_disturbs_no_hub),
         cmocka_unit_test(lock_of_a_majority_hub_holds_a_join),
+        cmocka_unit_test(takeover_waits_for_no_restarted_asker),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
