@@ -11,13 +11,27 @@
 
 /* ---- Writing --------------------------------------------------------------------------------- */
 
+/* The number of a spec in the record; 0: it has none yet. */
+static uint32_t find_spec(const struct ph_intents *intents, const struct ph_spec *spec)
+{
+    uint32_t number = intents->spec_count;
+    while (number && intents->specs[number - 1] != spec)
+        number--;
+    return number;
+}
+
+bool ph_intents_fit(const struct ph_intents *intents, const struct ph_entry *entry)
+{
+    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
+    return ph_intents_room(intents) &&
+           (intents->spec_bytes < PH_INTENTS_BYTES || !spec || find_spec(intents, spec));
+}
+
 static uint32_t spec_index(struct ph_intents *intents, const struct ph_spec *spec)
 {
-    if (!spec)
-        return 0;
-    for (uint32_t i = intents->spec_count; i > 0; i--)
-        if (intents->specs[i - 1] == spec)
-            return i;
+    uint32_t number = spec ? find_spec(intents, spec) : 0;
+    if (!spec || number)
+        return number;
     intents->specs[intents->spec_count] = spec;
     intents->spec_bytes += spec->bytes;
     return ++intents->spec_count;
@@ -65,7 +79,7 @@ bool ph_intents_tell(struct ph_member *member, const struct ph_entry *entry)
         member->sync.told = ph_alloc(sizeof *member->sync.told);
         member->sync.told->series = member->protocol >= PH_PROTOCOL_BATCHES;
     }
-    bool fits = ph_intents_room(member->sync.told);
+    bool fits = ph_intents_fit(member->sync.told, entry);
     if (fits)
         ph_intents_add(member->sync.told, entry);
     return fits;

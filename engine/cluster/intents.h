@@ -7,7 +7,10 @@
 
 #include "engine/cluster/inside.h"
 
-enum { PH_INTENTS_MAX = PH_JOB_SLICE };
+enum {
+    PH_INTENTS_MAX = PH_JOB_SLICE,
+    PH_INTENTS_BYTES = 64 * 1024, /* about so many are sent to a member in one step */
+};
 
 /* The numbers of an intent, in their order in a record and their places in a series; fixed. */
 enum {
@@ -41,6 +44,8 @@ static inline uint32_t ph_intents_room(const struct ph_intents *intents)
     return entries < specs ? entries : specs;
 }
 
+/* Is there room for that entry? Not for another spec once the specs have PH_INTENTS_BYTES. */
+bool ph_intents_fit(const struct ph_intents *, const struct ph_entry *);
 /* Adds the intent of an entry, for which there must be room. */
 void ph_intents_add(struct ph_intents *, const struct ph_entry *);
 /* Appends the record (specs, then entries), and empties the list. */

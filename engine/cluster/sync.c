@@ -33,7 +33,6 @@ enum {
     BATCH = PH_JOB_SLICE,                 /* records per frame, up to protocol 2 */
     LABELED_ROW = PH_SERIES_SENT / BATCH, /* a row with labels is as much work as so many without */
     ROWS_PER_STEP = 2 * PH_SERIES_SENT,   /* once so many are packed, frames have only BATCH */
-    PUSH_BYTES = 64 * 1024,               /* with so many a frame of intents ends, and their step */
     REPAIR_LOOKS = 512,                   /* entries that a repair looks at per step */
     LOG_LOOKS = 1024,         /* log entries searched per step for what a member lacks */
     ROOM_WANTED = 512 * 1024, /* below this much room the links are left to drain */
@@ -102,8 +101,8 @@ static size_t push_some(struct ph_hub *hub, unsigned *left)
     struct ph_cluster *cluster = hub->cluster;
     struct ph_intents intents = {.series = all_read_series(cluster)};
     struct ph_text body = PH_TEXT_INIT;
-    while (intents.count < *left && cluster->push.entries.count && ph_intents_room(&intents) &&
-           intents.spec_bytes < PUSH_BYTES) {
+    while (intents.count < *left && cluster->push.entries.count &&
+           ph_intents_fit(&intents, ph_fifo_peek(&cluster->push.entries, 0))) {
         struct ph_entry *entry = ph_fifo_take(&cluster->push.entries);
         entry->pushing = false;
         ph_intents_add(&intents, entry);
@@ -126,7 +125,7 @@ static size_t push_some(struct ph_hub *hub, unsigned *left)
 void ph_cluster_push_work(struct ph_hub *hub)
 {
     unsigned left = ph_hub_slice(hub, PH_SERIES_SENT);
-    for (size_t bytes = 0; left && bytes < PUSH_BYTES && hub->cluster->push.entries.count;)
+    for (size_t bytes = 0; left && bytes < PH_INTENTS_BYTES && hub->cluster->push.entries.count;)
         bytes += push_some(hub, &left);
 }
 
