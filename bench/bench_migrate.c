@@ -144,12 +144,11 @@ WHOLE_GAP_OF(mib_64, "64M")
         .ours = (measured), .ceiling = (bare), .children = (times), .at_most = true, .mode = "hot" \
     }
 
-#define MOVE_CASE(how, count, ...)                                                \
-    {                                                                             \
-        .figures = {{.name = #how, .unit = "children/s"}}, .ours = measure_##how, \
-        .ceiling = measure_ceiling, .children = (count), .mode = #how, .move = {  \
-            __VA_ARGS__                                                           \
-        }                                                                         \
+#define MOVE_CASE(how, count, bytes, node_count, called)                           \
+    {                                                                              \
+        .figures = {{.name = #how, .unit = "children/s"}}, .ours = measure_##how,  \
+        .ceiling = measure_ceiling, .children = (count), .mode = #how,             \
+        .move = {.state_bytes = (bytes), .nodes = (node_count), .load = (called)}, \
     }
 /* Children; their state, the nodes, and whether they are called meanwhile. */
 #define BOTH_WAYS(...) MOVE_CASE(cold, __VA_ARGS__), MOVE_CASE(hot, __VA_ARGS__)

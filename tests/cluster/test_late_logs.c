@@ -242,7 +242,7 @@ static void member_that_catches_up_follows_a_late_admission(void **state)
     fc_kill(c, N3, false);
     narrow_run(c, 1000);
     struct ph_event *event = ph_event_create(PH_EVENT_LOCK);
-    strcpy(event->lock.name, "work");
+    memcpy(event->lock.name, "work", sizeof "work");
     event->lock.level = PH_PRIORITY_LOCKED;
     event->lock.for_ms = 5000;
     fc_post_event(&fc_hub(c, N4)->hub, event);

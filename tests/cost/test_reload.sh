@@ -3,7 +3,7 @@
 . "${PH_SOURCE_DIR:?}/tests/lib/e2e.sh"
 
 SOON=240 # callgrind is slow
-services=1000 budget=61000
+services=1000 budget=52000
 for ((i = 1; i <= services; i++)); do
     echo "start s-$i tags=t$((i % 17)) meta.port=$i module=counter"
 done >"$DIR/conf"

@@ -11,8 +11,8 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/base/checksum.h"
 #include "engine/base/limits.h"
-#include "engine/strategy/rendezvous.h"
 
 enum {
     WINDOW_MS = 5000, /* in which like events are one line */
@@ -398,7 +398,7 @@ void ph_node_log_record(void *arg, const struct ph_hub *hub, const struct ph_rec
         .hub = ph_hub_name(hub),
         .id = id,
         .text = record->text,
-        .id_hash = ph_name_hash(id, strlen(id)),
+        .id_hash = XXH3_64bits(id, strlen(id)),
     };
     uint64_t now_ms = ph_now_ms();
     pthread_mutex_lock(&log->lock);
