@@ -12,8 +12,8 @@
  *      follow. Wait up to 4 intervals while a member's heartbeat is late here: what looks like one
  *      broken link may be a dead node whose last frame did not reach all others.
  *   4. Some node is catching up: it lists another one only when it has all its intents and
- *      placements, which in a large hub takes seconds. So a missing link proves nothing. Remove
- * only the unreached members, and admit only whom a member has admitted, if
+ *      placements, which in a large hub takes seconds. So a missing link proves nothing.
+ *      Remove only the unreached members, and admit only whom a member has admitted, if
  *        - the steps below would leave out this node, or a member that another member reaches,
  *        - they would add a node that catches up to a side, which it would not admit in turn,
  *        - or this node is the one that catches up.
