@@ -42,7 +42,10 @@ struct sim;
     X(SIM_SLICES, "slices", 0) /* a step deals with one to three children */                      \
     X(SIM_LOOKS, "looks", 0)   /* no child waits for a look that nothing will cause */
 
-enum { SIM_LIST_TEXT = 200 }; /* bytes of all their names */
+/* Bytes of all their names, with commas. Those of the rules are fewer. */
+#define SIM_WORLD_NAME(name, text, chance) text ","
+enum { SIM_LIST_TEXT = sizeof(SIM_WORLD_MAP(SIM_WORLD_NAME)) };
+#undef SIM_WORLD_NAME
 
 enum sim_world {
 #define SIM_WORLD_ENUM(name, text, chance) name,
