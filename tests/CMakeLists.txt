@@ -26,20 +26,14 @@ set(PH_ONE_THREAD
 # ph_test_command(KIND NAME COMMAND...): the test KIND/NAME, run in a fresh directory of its own with
 # PH_BUILD_DIR (the programs) and PH_SOURCE_DIR (the tree) in its environment.
 function(ph_test_command kind name)
-  # These kinds only compute, while most others wait for real time. Two at a time from the start,
-  # and with the least priority, they use the processors that the others leave.
-  set(lane "")
-  set(nice "")
-  if(kind MATCHES "^(cluster|cost|sim|tidy)$")
-    string(REGEX REPLACE "cluster|cost|tidy" "checks" lane ${kind})
-    set(nice nice -n 19)
-  endif()
-  add_test(NAME ${kind}/${name} COMMAND ${nice}
-    ${PH_TEST_TOOLS}/in_dir.sh ${PROJECT_BINARY_DIR}/tests/run/${kind}-${name} ${ARGN})
+  add_test(NAME ${kind}/${name}
+    COMMAND ${PH_TEST_TOOLS}/in_dir.sh ${PROJECT_BINARY_DIR}/tests/run/${kind}-${name} ${ARGN})
   set_tests_properties(${kind}/${name} PROPERTIES
     LABELS ${kind} TIMEOUT 600 ENVIRONMENT "${PH_TEST_ENVIRONMENT}")
-  if(lane)
-    set_tests_properties(${kind}/${name} PROPERTIES RESOURCE_LOCK ${lane} COST 50)
+  # These kinds only compute, while most others wait for real time. One at a time from the start,
+  # they use the processor that the others leave, and never crowd them out.
+  if(kind MATCHES "^(cluster|cost|sim|tidy)$")
+    set_tests_properties(${kind}/${name} PROPERTIES RESOURCE_LOCK computing COST 50)
   endif()
 endfunction()
 
