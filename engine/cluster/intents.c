@@ -12,7 +12,7 @@
 /* ---- Writing --------------------------------------------------------------------------------- */
 
 /* The number of a spec in the record; 0: it has none yet. */
-static uint32_t find_spec(const struct ph_intents *intents, const struct ph_spec *spec)
+static uint32_t number_of(const struct ph_intents *intents, const struct ph_spec *spec)
 {
     uint32_t number = intents->spec_count;
     while (number && intents->specs[number - 1] != spec)
@@ -24,12 +24,12 @@ bool ph_intents_fit(const struct ph_intents *intents, const struct ph_entry *ent
 {
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
     return ph_intents_room(intents) &&
-           (intents->spec_bytes < PH_INTENTS_BYTES || !spec || find_spec(intents, spec));
+           (intents->spec_bytes < PH_INTENTS_BYTES || !spec || number_of(intents, spec));
 }
 
 static uint32_t spec_index(struct ph_intents *intents, const struct ph_spec *spec)
 {
-    uint32_t number = spec ? find_spec(intents, spec) : 0;
+    uint32_t number = spec ? number_of(intents, spec) : 0;
     if (!spec || number)
         return number;
     intents->specs[intents->spec_count] = spec;

@@ -47,7 +47,8 @@ static void set_node(struct ph_entry *entry, uint64_t name_hash)
     atomic_store_explicit(&ph_entry_edit(entry)->spread_to, name_hash, memory_order_relaxed);
 }
 
-/* Each child gets a look that has a new node, or that has waited for this assignment. */
+/* Each child gets a look that has a new node, or that may have waited for this assignment. So may
+ * one that runs here and is assigned to no node: if this node leaves, another has to keep it. */
 static void assign_all(struct ph_hub *hub, const struct ph_spread *spread)
 {
     const struct ph_members *members = ph_members_rcu(hub);

@@ -218,7 +218,6 @@ static const struct ph_spec_key keys[] = {
      .use = "node names or labels joined by commas: not_on=n1,label:spot"},
     {KEY("spread", ANY, TEXT, spread), .protocol = PH_PROTOCOL_TRAITS, .valid = ph_spread_is_valid,
      .use = "node, or the key of a label: spread=label:zone"},
-    /* The rows that are `aside` come last. */
     {KEY("configured", ANY, CHOICE, configured), .choices = {"no", "yes"}, .aside = true,
      .protocol = PH_PROTOCOL_EXTRAS},
     {KEY("replaced", ANY, TEXT, replaced), .valid = is_filled, .use = "hashes", .aside = true,
@@ -243,10 +242,14 @@ size_t ph_spec_key_index(const struct ph_spec_key *row)
     return (size_t)(row - keys);
 }
 
-/* The fields of the two rows that are `aside` are also written directly. */
+/* The fields of the rows that are `aside` are also written directly. */
 uint64_t ph_spec_rows(const struct ph_spec *spec)
 {
-    return spec->keys | UINT64_C(3) << (PH_COUNT_OF(keys) - 2);
+    uint64_t rows = spec->keys;
+#pragma GCC unroll 64 /* to a constant */
+    for (size_t i = 0; i < PH_COUNT_OF(keys); i++)
+        rows |= (uint64_t)keys[i].aside << i;
+    return rows;
 }
 
 const struct ph_spec_key *ph_spec_next_row(uint64_t *rows)
