@@ -168,38 +168,23 @@ static void side_that_waits_starts_no_child_of_the_other(void **state)
     destroy(c);
 }
 
-/* The same hub, some time after a restart of N3. */
-static struct fake_cluster *create_restart_beside_a_slow_member(const char *options)
-{
-    struct fake_cluster *c = create_slow_member(options);
-    fc_kill(c, N3, false);
-    narrow_run(c, 1000);
-    fc_begin(c, N3, options);
-    fc_link_all(c);
-    narrow_run(c, LONG_MS);
-    return c;
-}
-
-/* N4 admits N3 again. Unless N2 does so too, their views differ and nothing starts. */
+/* N4 admits N3 after its restart. Unless N2 does so too, their views differ and nothing starts. */
 static void member_that_catches_up_holds_up_no_start(void **state)
 {
     (void)state;
-    struct fake_cluster *c = create_restart_beside_a_slow_member("partition=majority");
-    struct ph_op *start = fake_start(fc_hub(c, N4), "c-[1..16]", "");
-    narrow_run(c, LONG_MS);
-    assert_int_equal(fake_code(start), 0);
-    destroy(c);
-}
-
-/* The same without a quorum: the nodes must not disagree on who starts a child. */
-static void member_that_catches_up_shares_the_view(void **state)
-{
-    (void)state;
-    struct fake_cluster *c = create_restart_beside_a_slow_member("");
-    struct ph_op *start = fake_start(fc_hub(c, N4), "c-[1..16]", "");
-    narrow_run(c, LONG_MS);
-    assert_int_equal(fake_code(start), 0);
-    destroy(c);
+    for (unsigned majority = 0; majority < 2; majority++) {
+        const char *options = majority ? "partition=majority" : "";
+        struct fake_cluster *c = create_slow_member(options);
+        fc_kill(c, N3, false);
+        narrow_run(c, 1000);
+        fc_begin(c, N3, options);
+        fc_link_all(c);
+        narrow_run(c, LONG_MS);
+        struct ph_op *start = fake_start(fc_hub(c, N4), "c-[1..16]", "");
+        narrow_run(c, LONG_MS);
+        assert_int_equal(fake_code(start), 0);
+        destroy(c);
+    }
 }
 
 /* N1 has seen the first instances run, which says nothing about the new ones. */
@@ -284,7 +269,6 @@ int main(void)
         cmocka_unit_test(restarted_member_votes_beside_a_slow_newcomer),
         cmocka_unit_test(side_that_waits_starts_no_child_of_the_other),
         cmocka_unit_test(member_that_catches_up_holds_up_no_start),
-        cmocka_unit_test(member_that_catches_up_shares_the_view),
         cmocka_unit_test(side_that_waits_starts_no_id_that_is_used_again),
         cmocka_unit_test(restarted_member_that_catches_up_holds_up_no_start),
         cmocka_unit_test(member_that_catches_up_follows_a_late_admission),

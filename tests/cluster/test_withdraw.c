@@ -186,12 +186,41 @@ static void end_of_a_child_has_a_clock_of_this_generation(void **state)
     assert_int_equal(ph_cluster_end_clock(FC_MS + 500, generation), FC_MS + 501);
 }
 
+/* Its former child has run, which says nothing about the new one, whichever node is asked. */
+static void failed_start_of_a_used_id_is_taken_back(void **state)
+{
+    struct fake_cluster *c = *state;
+    for (unsigned node = 0; node < 3; node++) {
+        start(c, 0);
+        stop(c, 0);
+        start_in_vain(c, node);
+        assert_int_equal(ph_directory_wanted_count(fc_hub(c, node)->hub.directory), 0);
+        assert_int_equal(fc_hub(c, node)->hub.cluster->takeovers, 0);
+    }
+}
+
+/* The row of the new child reaches a node before the stop of the former one. If that node took it
+ * for one that never ran, a failed takeover would stop it. */
+static void child_whose_row_overtakes_a_stop_has_run(void **state)
+{
+    struct fake_cluster *c = *state;
+    unsigned owner = (unsigned)fc_owner(c, 0, "a"), asker = (owner + 1) % 3, late = (owner + 2) % 3;
+    start(c, asker);
+    c->pipes[asker][late].stream_ms = 500;
+    stop(c, asker);
+    start(c, asker);
+    fc_run(c, 1000);
+    assert_true(ph_directory_find_rcu(fc_hub(c, late)->hub.directory, "a", 1)->ran);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(failed_start_stops_no_child_of_the_other_side),
+        TEST(failed_start_of_a_used_id_is_taken_back),
+        TEST(child_whose_row_overtakes_a_stop_has_run),
         TEST(failed_starts_before_and_after_stop_no_child),
         TEST(failed_start_of_a_stopped_child_stops_no_newer_one),
         TEST(end_of_a_child_has_a_clock_of_this_generation),
