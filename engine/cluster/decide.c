@@ -15,7 +15,8 @@
  *      placements, which in a large hub takes seconds. So a missing link proves nothing.
  *      Remove only the unreached members, and admit only whom a member has admitted, if
  *        - the steps below would leave out this node, or a member that another member reaches,
- *        - they would add a node that catches up to a side, which it would not admit in turn,
+ *        - they would add a node to a side that it would not admit in turn, because it catches
+ *          up or has a side of its own,
  *        - or this node is the one that catches up.
  *      A fenced node skips this step, since it needs a quorum first.
  *   5. The matrix has changed within the last 4 intervals: decide, but prefer the members of the
@@ -431,6 +432,13 @@ static bool was_admitted(const struct ph_hub *hub, const struct ph_member *node,
     return false;
 }
 
+/* A node that catches up admits nobody, and the others of its side wait for it. */
+static bool would_not_follow(const struct ph_hub *hub, const struct ph_member *node)
+{
+    return node->flags & PH_HEARTBEAT_CATCHES_UP ||
+           (!(node->flags & PH_HEARTBEAT_IN_VIEW) && has_side(hub->cluster, node, hub->now_ms));
+}
+
 static bool is_in(const struct nodes *nodes, const struct ph_view_set *view, uint16_t slot)
 {
     return view && nodes->places[slot] && ph_view_has(view, nodes->places[slot] - 1u);
@@ -456,7 +464,7 @@ static bool postpone(struct ph_hub *hub, const struct nodes *nodes, const struct
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *node = cluster->members[slot];
         keep[slot] |= was_admitted(hub, node, keep);
-        hasty |= !keep[slot] && is_in(nodes, view, slot) && node->flags & PH_HEARTBEAT_CATCHES_UP;
+        hasty |= !keep[slot] && is_in(nodes, view, slot) && would_not_follow(hub, node);
     }
     cluster->postponed_ms = hub->now_ms;
     ph_view_decide_at(cluster, hub->now_ms + cluster->heartbeat_ms);

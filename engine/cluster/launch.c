@@ -196,11 +196,19 @@ static bool may_yet_join(const struct ph_hub *hub, const struct ph_member *membe
            (cluster->view_queued || hub->now_ms - since_ms < 2 * cluster->dead_after_ms);
 }
 
+/* `ran` may stem from an earlier child with that id. It counts only if an instance is younger than
+ * the intent, and the node was a member once: what ran for a stranger was never this side's. */
+static bool may_be_new(const struct ph_member *member, const struct ph_entry *entry)
+{
+    return !entry->ran || entry->seen_epoch <= entry->clock ||
+           member->known_generation != member->info.generation;
+}
+
 /* Has that node asked for a new child, which its own side starts? One that counts this node in its
  * view starts nothing without it, and one that has restarted since has lost that side. */
 static bool starts_apart(const struct ph_member *member, const struct ph_entry *entry)
 {
-    return !entry->ran && member->info.name_hash == ph_entry_version(entry).author &&
+    return may_be_new(member, entry) && member->info.name_hash == ph_entry_version(entry).author &&
            entry->clock >= ph_incarnation_ms(member->info.generation) &&
            !(member->flags & PH_HEARTBEAT_IN_VIEW);
 }

@@ -3,6 +3,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -157,6 +158,32 @@ static struct fake_cluster *create_slow_member(const char *options)
     return c;
 }
 
+/* Three hubs meet: N1, N2 with N3, and N4 with N5. N2 learns slowly of the children of N1. */
+static struct fake_cluster *create_three_sides(void)
+{
+    struct fake_cluster *c = fc_create(5, "");
+    fc_link(c, N2, N3);
+    fc_link(c, N4, N5);
+    fc_start(c, N1, MANY);
+    fc_run(c, 7000);
+    narrow_begin(c, 1 << N2);
+    c->turns = 1;
+    fc_link_all(c);
+    narrow_run(c, 5000);
+    return c;
+}
+
+/* N3 knows all, but cannot join before N2 does. N4 and N5 do not count on it meanwhile. */
+static void three_sides_double_no_child(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_three_sides();
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, N4), "c-[1..16]", ""), 3000), 0);
+    narrow_run(c, 3000);
+    assert_int_equal(c->doubled, 0);
+    destroy(c);
+}
+
 /* N1 waits outside of the view. It gets each intent before the row of the node that starts it. */
 static void side_that_waits_starts_no_child_of_the_other(void **state)
 {
@@ -241,6 +268,102 @@ static void member_that_catches_up_follows_a_late_admission(void **state)
     destroy(c);
 }
 
+/* ---- Ids that are used again ----------------------------------------------------------------- */
+
+static struct fake_cluster *create_used_ids(const char *spec)
+{
+    struct fake_cluster *c = create_slow_member("");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, N4), "b-[1..16]", spec), 3000), 0);
+    narrow_run(c, 1000);
+    assert_int_equal(c->doubled, 0);
+    return c;
+}
+
+static void start_again_and_destroy(struct fake_cluster *c)
+{
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, N4), "b-[1..16]", ""), 3000), 0);
+    narrow_run(c, 1000);
+    assert_int_equal(c->doubled, 0);
+    destroy(c);
+}
+
+/* N1 sees the instances end before it hears why. */
+static void side_that_waits_revives_no_stopped_child(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_used_ids("");
+    size_t starts = c->nodes[N1]->starts;
+    c->pipes[N4][N1].stream_ms = 20;
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, N4), "b-[1..16]"), 3000), 0);
+    narrow_run(c, 1000);
+    assert_int_equal(c->nodes[N1]->starts - starts, 0);
+    destroy(c);
+}
+
+/* The second start overtakes the stop on its way to N1. */
+static void side_that_waits_and_misses_a_stop_doubles_no_child(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_used_ids("");
+    c->pipes[N3][N1].stream_ms = 200;
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, N3), "b-[1..16]"), 3000), 0);
+    fc_run(c, 100);
+    start_again_and_destroy(c);
+}
+
+/* The tombstone of such a child is older than its instance. */
+static void side_that_waits_doubles_no_child_that_had_ended(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = create_used_ids("restart=temporary");
+    for (unsigned i = 1; i <= 16; i++) {
+        snprintf(id, sizeof id, "b-%u", i);
+        fc_exit(c, (unsigned)fc_where(c, id), id, 0);
+    }
+    narrow_run(c, 1000);
+    start_again_and_destroy(c);
+}
+
+/* N1 hears that the first instances run only after their stop. */
+static void side_that_waits_is_not_misled_by_a_late_row(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_slow_member("");
+    c->pipes[N2][N1].stream_ms = c->pipes[N3][N1].stream_ms = 200;
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, N4), "b-[1..16]", ""), 3000), 0);
+    fc_run(c, 100);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, N4), "b-[1..16]"), 3000), 0);
+    narrow_run(c, 1000);
+    c->pipes[N2][N1].stream_ms = c->pipes[N3][N1].stream_ms = 0;
+    assert_int_equal(c->doubled, 0);
+    start_again_and_destroy(c);
+}
+
+/* N1 has been a member, and returns from a partition with many children. */
+static void former_member_doubles_no_child_that_had_ended(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = fc_create_settled(4, "");
+    fc_split(c, 1 << N1);
+    fc_run(c, 7000);
+    fc_start(c, N1, MANY);
+    narrow_begin(c, 1 << N2);
+    fc_heal(c);
+    narrow_run(c, 3000);
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, N4), "b-[1..16]", "restart=temporary"), 3000),
+                     0);
+    narrow_run(c, 1000);
+    assert_int_equal(c->doubled, 0);
+    for (unsigned i = 1; i <= 16; i++) {
+        snprintf(id, sizeof id, "b-%u", i);
+        fc_exit(c, (unsigned)fc_where(c, id), id, 0);
+    }
+    narrow_run(c, 1000);
+    start_again_and_destroy(c);
+}
+
 /* ---- Drains ---------------------------------------------------------------------------------- */
 
 /* Nothing is left on N1, but its last rows are late. */
@@ -267,11 +390,17 @@ int main(void)
         cmocka_unit_test(side_with_a_slow_member_doubles_no_child),
         cmocka_unit_test(short_fence_amid_joins_keeps_no_child_down),
         cmocka_unit_test(restarted_member_votes_beside_a_slow_newcomer),
+        cmocka_unit_test(three_sides_double_no_child),
         cmocka_unit_test(side_that_waits_starts_no_child_of_the_other),
         cmocka_unit_test(member_that_catches_up_holds_up_no_start),
         cmocka_unit_test(side_that_waits_starts_no_id_that_is_used_again),
         cmocka_unit_test(restarted_member_that_catches_up_holds_up_no_start),
         cmocka_unit_test(member_that_catches_up_follows_a_late_admission),
+        cmocka_unit_test(side_that_waits_revives_no_stopped_child),
+        cmocka_unit_test(side_that_waits_and_misses_a_stop_doubles_no_child),
+        cmocka_unit_test(side_that_waits_doubles_no_child_that_had_ended),
+        cmocka_unit_test(side_that_waits_is_not_misled_by_a_late_row),
+        cmocka_unit_test(former_member_doubles_no_child_that_had_ended),
         cmocka_unit_test(drain_of_an_empty_node_blames_no_child),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
