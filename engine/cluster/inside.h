@@ -115,7 +115,7 @@ void ph_sync_compare(struct ph_hub *, struct ph_member *, struct ph_unpack *fram
 void ph_sync_acknowledge(struct ph_hub *, struct ph_member *);
 /* Counts again which intents of this node another member of the view has. */
 void ph_sync_count_acked(struct ph_hub *);
-/* Sends the intents of ph_intents_tell, at the end of a step. */
+/* Sends the intents of ph_intents_tell: at the end of a step, or to make room for more. */
 void ph_cluster_send_told(struct ph_hub *, struct ph_member *);
 /* Sends it again, unless another member has it. */
 void ph_cluster_push_again(struct ph_hub *, struct ph_entry *);

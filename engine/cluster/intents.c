@@ -23,8 +23,10 @@ static uint32_t number_of(const struct ph_intents *intents, const struct ph_spec
 bool ph_intents_fit(const struct ph_intents *intents, const struct ph_entry *entry)
 {
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
-    return ph_intents_room(intents) &&
-           (intents->spec_bytes < PH_INTENTS_BYTES || !spec || number_of(intents, spec));
+    if (intents->count == (intents->series ? PH_SERIES_SENT : PH_INTENTS_MAX) ||
+        intents->spec_count == PH_INTENTS_MAX)
+        return false;
+    return intents->spec_bytes < PH_INTENTS_BYTES || !spec || number_of(intents, spec);
 }
 
 static uint32_t spec_index(struct ph_intents *intents, const struct ph_spec *spec)

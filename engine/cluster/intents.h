@@ -36,15 +36,8 @@ struct ph_intents {
     uint64_t before[PH_INTENT_NUMBERS];
 };
 
-/* How many more intents fit, whatever their specs. PH_INTENTS_MAX fit an empty list. */
-static inline uint32_t ph_intents_room(const struct ph_intents *intents)
-{
-    uint32_t entries = (intents->series ? PH_SERIES_SENT : PH_INTENTS_MAX) - intents->count;
-    uint32_t specs = PH_INTENTS_MAX - intents->spec_count;
-    return entries < specs ? entries : specs;
-}
-
-/* Is there room for that entry? Not for another spec once the specs have PH_INTENTS_BYTES. */
+/* Is there room for that entry? Not for another spec once the specs have PH_INTENTS_BYTES. An empty
+ * list has room for any. */
 bool ph_intents_fit(const struct ph_intents *, const struct ph_entry *);
 /* Adds the intent of an entry, for which there must be room. */
 void ph_intents_add(struct ph_intents *, const struct ph_entry *);

@@ -131,7 +131,7 @@ static void append_noted(struct ph_hub *hub)
 {
     struct ph_journal *journal = journal_of(hub);
     struct ph_intents intents = {.count = 0};
-    while (journal->changed.count && intents.count < PH_INTENTS_MAX)
+    while (journal->changed.count && ph_intents_fit(&intents, ph_fifo_peek(&journal->changed, 0)))
         ph_intents_add(&intents, take_noted(journal));
     write_intents(hub, PH_JOURNAL_APPEND, &intents);
 }
@@ -170,16 +170,19 @@ static void begin_renewal(struct ph_hub *hub)
 static void copy_entries(struct ph_hub *hub)
 {
     struct ph_journal *journal = journal_of(hub);
-    struct ph_entry *entries[PH_INTENTS_MAX];
     struct ph_intents intents = {.count = 0};
-    unsigned slice = ph_hub_slice(hub, PH_INTENTS_MAX);
-    unsigned got = ph_directory_walk(hub->directory, &journal->walk, entries, slice);
-    for (unsigned i = 0; i < got; i++)
-        if (entries[i]->clock || ph_entry_more(entries[i])->pinned.clock)
-            ph_intents_add(&intents, entries[i]);
+    struct ph_cursor next = journal->walk;
+    struct ph_entry *entry;
+    for (unsigned looks = ph_hub_slice(hub, PH_INTENTS_MAX); looks; looks--) {
+        journal->walked = !ph_directory_walk(hub->directory, &next, &entry, 1);
+        if (journal->walked || !ph_intents_fit(&intents, entry))
+            break;
+        if (entry->clock || ph_entry_more(entry)->pinned.clock)
+            ph_intents_add(&intents, entry);
+        journal->walk = next;
+    }
     if (intents.count)
         write_intents(hub, PH_JOURNAL_COPY, &intents);
-    journal->walked = got < slice;
     if (journal->walked)
         write_options(hub, PH_JOURNAL_COPY);
 }

@@ -176,33 +176,40 @@ static void finish_repair(struct ph_hub *hub, struct ph_member *member)
     ph_member_send(hub, member, PH_LINK_STREAM, &frame);
 }
 
+/* Walks on through the directory, and gathers the intents of the buckets that differ, until they
+ * fill a frame. False: the walk is over. */
+static bool gather_repair(struct ph_hub *hub, struct ph_member *member, struct ph_intents *intents)
+{
+    struct ph_cursor next = member->sync.repair;
+    struct ph_entry *entry;
+    for (unsigned looks = ph_hub_slice(hub, REPAIR_LOOKS); looks; looks--) {
+        if (!ph_directory_walk(hub->directory, &next, &entry, 1))
+            return false;
+        if (member->protocol < PH_PROTOCOL_EXTRAS)
+            ph_cluster_disown(hub, entry);
+        if (entry->clock &&
+            is_in(member->sync.repair_buckets, ph_hash_bucket(ph_entry_hash(entry)))) {
+            if (!ph_intents_fit(intents, entry))
+                break;
+            ph_intents_add(intents, entry);
+        }
+        member->sync.repair = next;
+    }
+    return true;
+}
+
 /* One step of a repair: sends the member all intents of the buckets that differ, then REPAIRED. */
 static void repair(struct ph_hub *hub, struct ph_member *member, bool many)
 {
-    struct ph_entry *entries[PH_INTENTS_MAX];
     struct ph_intents intents = {.series = many && member->protocol >= PH_PROTOCOL_BATCHES};
     struct ph_text body = PH_TEXT_INIT;
-    unsigned got = 0, looks = ph_hub_slice(hub, REPAIR_LOOKS);
-    for (unsigned looked = 0; any_bucket(member) && looked < looks && ph_intents_room(&intents);
-         looked += got) {
-        got = ph_directory_walk(hub->directory, &member->sync.repair, entries,
-                                ph_hub_slice(hub, ph_intents_room(&intents)));
-        for (unsigned i = 0; i < got; i++) {
-            if (member->protocol < PH_PROTOCOL_EXTRAS)
-                ph_cluster_disown(hub, entries[i]);
-            if (entries[i]->clock &&
-                is_in(member->sync.repair_buckets, ph_hash_bucket(ph_entry_hash(entries[i]))))
-                ph_intents_add(&intents, entries[i]);
-        }
-        if (!got)
-            break;
-    }
+    bool more = any_bucket(member) && gather_repair(hub, member, &intents);
     if (intents.count) {
         ph_intents_pack(&intents, &body);
         send_intents(hub, member, 0, &body);
     }
     ph_text_fini(&body);
-    if (!got)
+    if (!more)
         finish_repair(hub, member);
 }
 

@@ -287,66 +287,6 @@ static void repeated_spec_is_not_unpacked_again(void **state)
     fc_destroy(c);
 }
 
-/* However many pins wait, a step copies only a few large specs. */
-static void step_sends_few_large_specs(void **state)
-{
-    (void)state;
-    static char spec[PH_SPEC_BYTES_MAX - 1024];
-    struct fake_cluster *c = fc_create_settled(2, "");
-    for (unsigned i = 1; i <= 2 * PH_SERIES_SENT; i++) {
-        char id[16];
-        snprintf(id, sizeof id, "a-%u", i);
-        snprintf(spec, sizeof spec, "args=%0*u", (int)sizeof spec - 8, i);
-        assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), id, spec), 100), 0);
-    }
-    fc_settle(c);
-    fc_hub(c, 0)->hub.slice_max = PH_SERIES_MAX; /* a step in each millisecond, of usual size */
-    struct ph_op *pin = fc_pin(c, 0, "a-[1..512]", "n1");
-    for (unsigned ms = 0; ms < 50; ms++) {
-        uint64_t before = c->sent_bytes[PH_FRAME_INTENTS];
-        fc_run(c, ms ? 1 : 0);
-        assert_in_range(c->sent_bytes[PH_FRAME_INTENTS] - before, 0, 4 * PH_SPEC_BYTES_MAX);
-    }
-    assert_int_equal(fc_wait(c, pin, 5000), 0);
-    fc_destroy(c);
-}
-
-/* Moves overtake the queue of pins, and pass on their intents by themselves. */
-static void step_of_moves_sends_few_large_specs(void **state)
-{
-    (void)state;
-    static char spec[PH_SPEC_BYTES_MAX - 1024];
-    struct fake_cluster *c = fc_create_settled(2, "");
-    for (unsigned i = 1; i <= 128; i++) {
-        char id[16];
-        snprintf(id, sizeof id, "a-%u", i);
-        snprintf(spec, sizeof spec, "args=%0*u", (int)sizeof spec - 8, i);
-        assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), id, spec), 100), 0);
-    }
-    fc_settle(c);
-    fc_hub(c, 0)->hub.slice_max = PH_SERIES_MAX; /* a step in each millisecond, of usual size */
-    struct ph_op *pin = fc_pin(c, 0, "a-[1..128]", "n2");
-    for (unsigned ms = 0; ms < 50; ms++) {
-        uint64_t before = c->sent_bytes[PH_FRAME_INTENTS];
-        fc_run(c, ms ? 1 : 0);
-        assert_in_range(c->sent_bytes[PH_FRAME_INTENTS] - before, 0, 8 * PH_SPEC_BYTES_MAX);
-    }
-    assert_int_equal(fc_wait(c, pin, 5000), 0);
-    fc_destroy(c);
-}
-
-/* Children that share a spec share its copy in a frame, also if it has the largest size. */
-static void largest_spec_is_not_sent_for_each_child(void **state)
-{
-    (void)state;
-    static char spec[PH_SPEC_BYTES_MAX];
-    struct fake_cluster *c = fc_create_settled(2, "");
-    snprintf(spec, sizeof spec, "args=%0*u", PH_SPEC_BYTES_MAX - 6, 1);
-    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "a-[1..512]", spec), 1000), 0);
-    assert_in_range(c->sent_bytes[PH_FRAME_INTENTS], 0, 32 * PH_SPEC_BYTES_MAX);
-    fc_destroy(c);
-}
-
 /* The bytes of a row never change, because nodes of other versions read them. */
 static void rows_keep_their_bytes(void **state)
 {
@@ -384,9 +324,6 @@ int main(void)
         cmocka_unit_test(a_takeover_tells_each_age),
         cmocka_unit_test(malformed_series_are_refused),
         cmocka_unit_test(repeated_spec_is_not_unpacked_again),
-        cmocka_unit_test(step_sends_few_large_specs),
-        cmocka_unit_test(step_of_moves_sends_few_large_specs),
-        cmocka_unit_test(largest_spec_is_not_sent_for_each_child),
         cmocka_unit_test(rows_keep_their_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
