@@ -48,6 +48,7 @@ void ph_cluster_create(struct ph_hub *hub, const struct ph_cluster_setup *setup)
     cluster->lease_ms = setup->lease_ms;
     cluster->meets_until_ms = setup->meets_until_ms;
     cluster->moves.attached_from = PH_ATTACHED_FROM_BYTES;
+    cluster->moves.window_base = PH_MOVE_WINDOW_BASE;
     cluster->mail.unread_max = PH_UNREAD_BYTES_MAX;
     cluster->moves.done_last = &cluster->moves.done_first;
     CDS_INIT_LIST_HEAD(&cluster->moves.ready);

@@ -60,9 +60,10 @@ struct ph_entry {
     bool goes_on : 1;      /* the next instance continues with the state of this one */
     bool has_state : 1;    /* the instance has, or may have, the state of an earlier one */
 
-    /* By move.c, moves.c, move_source.c, move_target.c: */
+    /* By move.c, moves.c, move_source.c, move_target.c, move_window.c: */
     bool waiting : 1;    /* queued until another move may start */
     bool copies_not : 1; /* the next move sends the whole state, because a copy failed */
+    bool was_late : 1;   /* a target has missed a deadline of its move, see move_window.h */
     bool left_not : 1;   /* this node leaves and no node has taken the child, see ph_move_is_last */
 
     /* By sync.c, want.c, directory.c: */

@@ -74,6 +74,7 @@ enum {
     /* With LEAVING: it stays and takes children again if no other node takes its own. */
     PH_HEARTBEAT_MAY_STAY = 1048576,
     PH_HEARTBEAT_CATCHES_UP = 2097152, /* it reaches more nodes than it lists: see decide.c */
+    PH_HEARTBEAT_ALTERS = 4194304,     /* each start waits for its alter hooks */
     /* The flags that decide which children the sender may start. */
     PH_HEARTBEAT_MINE = PH_HEARTBEAT_IN_VIEW | PH_HEARTBEAT_KNOWS | PH_HEARTBEAT_OWNS,
 };

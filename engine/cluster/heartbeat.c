@@ -39,6 +39,7 @@ static unsigned common_flags(const struct ph_hub *hub)
            (holds ? PH_HEARTBEAT_HOLDS : 0u) | (asks ? PH_HEARTBEAT_ASKS : 0u) |
            (behind ? PH_HEARTBEAT_BEHIND : 0u) | (ph_journal_stays(hub) ? PH_HEARTBEAT_KEEPS : 0u) |
            (ph_members_catch_up(cluster, hub->now_ms) ? PH_HEARTBEAT_CATCHES_UP : 0u) |
+           (ph_hooks_wanted(hub, PH_HOOK_CHILD_DATA_ALTER) ? PH_HEARTBEAT_ALTERS : 0u) |
            ph_quorum_flags(cluster) | cluster->titles.flags;
 }
 

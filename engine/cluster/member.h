@@ -17,6 +17,7 @@
 #include "engine/cluster/congestion.h"
 #include "engine/cluster/directory.h"
 #include "engine/cluster/members.h"
+#include "engine/cluster/move_window.h"
 #include "engine/cluster/origin.h"
 #include "engine/cluster/quorum.h"
 #include "engine/cluster/quorum_rule.h"
@@ -149,8 +150,10 @@ struct ph_member {
     /* By move.c: */
     struct ph_flow sent, received;
 
-    /* By move_budget.c: */
+    /* By move_budget.c, move_window.c: */
     uint64_t roomy_until; /* before that step of the hub its link has room for moves */
+    struct ph_move_window window;
+    struct ph_retry_window retries;
 
     /* By move_batch.c: */
     struct ph_move_batch *open_batches; /* for it, not sent yet */

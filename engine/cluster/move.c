@@ -158,6 +158,8 @@ void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_p
     ph_move_disarm(hub, move);
     move->phase = phase;
     move->ended_ms = hub->now_ms;
+    if (!move->incoming)
+        ph_move_leave_windows(hub, move);
     bool counts = phase == PH_MOVE_DONE && !move->places;
     if (counts && !move->incoming)
         ph_histogram_add(&cluster->moves.times, move->ended_ms - move->began_ms);

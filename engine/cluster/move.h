@@ -28,6 +28,7 @@
  *   moves.c        moves in doubt, queue for the budget, the command `migrations`
  *   move.c         list of moves, records of answers
  *   move_budget.c  when a move may begin
+ *   move_window.c  how many one target gets at a time
  *   move_batch.c   one request for many children, both sides
  *   move_source.c  the source
  *   move_request.c its requests as records
@@ -102,6 +103,8 @@ struct ph_transfer {
     bool ready;          /* prepared, waits in cluster->moves.ready */
     bool crowded;        /* a worker had no room for its state, see in_transit.h */
     bool counted;        /* counted in moves.saving */
+    bool paced, again;   /* counted in the target's `window`, in its `retries` */
+    bool unanswered;     /* the target has missed a deadline */
     bool confirmed;      /* the target has confirmed that the child ran there */
     bool arrived;        /* the target has the child; its placement is still to come */
     bool seen;           /* source: the target has sent a row that is newer than the move */

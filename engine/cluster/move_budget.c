@@ -1,5 +1,5 @@
 /* When a move may begin: the limits on moves and bytes in flight and on their rate, the room in the
- * link, and what holds a redistribution back. See move.h. */
+ * link and in the target's windows, and what holds a redistribution back. See move.h. */
 #include "engine/cluster/fit.h"
 #include "engine/cluster/intents.h"
 #include "engine/cluster/move.h"
@@ -119,6 +119,8 @@ bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, struct ph_mem
         cluster->moves.hold_ms = cluster->moves.join_hold_ms;
     else if (!is_view_known(hub, target) || is_returning(hub, target))
         cluster->moves.hold_ms = hub->now_ms + cluster->heartbeat_ms;
+    else if (!ph_move_fits_windows(hub, entry, target))
+        cluster->moves.hold_ms = hub->now_ms + HOLD_MS;
     else if (has_room(hub, target) && has_slot(hub, ph_entry_child(entry)) &&
              tell_reason(hub, entry, target))
         return true;

@@ -44,6 +44,7 @@ struct ph_move_desk {
 
     /* When the next move may begin. */
     struct ph_fifo waiting; /* entries that wait for that */
+    uint32_t window_base;   /* PH_MOVE_WINDOW_BASE, but for tests */
     uint64_t hold_ms;       /* none of them is looked at before */
     uint64_t slot_us;       /* with move.rate: start of the next move */
     uint64_t first_join_ms; /* when the first of several nodes joined */

@@ -65,6 +65,7 @@ static void cancel_standby(struct ph_hub *hub, struct ph_transfer *move)
 static void cancel_late(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
     struct ph_transfer *move = ph_container_of(timer, struct ph_transfer, deadline);
+    move->unanswered = true;
     if (!ph_fit_lets_start(hub, move))
         (void)ph_move_put(hub, move, PH_MOVE_CANCEL);
     uint64_t pause_ms = hub->options.migrate_timeout_ms, least_ms = hub->cluster->heartbeat_ms;
@@ -75,8 +76,9 @@ static void cancel_late(struct ph_hub *hub, struct ph_hub_timer *timer)
 
 static void prepare_late(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
-    ph_move_cancel(hub, ph_container_of(timer, struct ph_transfer, deadline),
-                   "the target has not prepared it in time, or was cut off");
+    struct ph_transfer *move = ph_container_of(timer, struct ph_transfer, deadline);
+    move->unanswered = true;
+    ph_move_cancel(hub, move, "the target has not prepared it in time, or was cut off");
 }
 
 /* The child is not killed, because its state would be lost: it continues here once it is saved. */
@@ -198,6 +200,7 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
                       PH_HOOK_TEXT("to", cluster->members[target]->info.name),
                       PH_HOOK_TEXT("how", "move"));
     struct ph_transfer *move = ph_move_add(hub, entry, target, false, PH_MOVE_PREPARING);
+    ph_move_enter_windows(hub, move);
     move->number = ph_cluster_number(cluster);
     move->epoch = epoch_of(ph_entry_child(entry));
     move->began_clock = hub->last_epoch;
@@ -512,7 +515,7 @@ static void failed(struct ph_hub *hub, struct ph_transfer *move, const char *why
     uint64_t pause_ms = PH_MOVE_RETRY_MS;
     if (move->unfit)
         pause_ms = ph_fit_told(hub, move->entry, target);
-    else if (move->refused || move->late || move->too_large)
+    else if (move->refused || move->late || move->too_large || move->unanswered)
         pause_ms = ph_fit_sent_back(hub, move->entry);
     hub->cluster->moves.aborts++;
     ph_hub_record(hub, "move_aborted", move->id, 0, "to %s: %s", target->info.name, why);

@@ -207,15 +207,26 @@ static void arm_standby(struct ph_hub *hub, struct ph_transfer *move)
                 stand_down_late);
 }
 
+/* A source has one move of a child at a time. So after any refusal a standby instance for it is
+ * needless, also that of an earlier move whose CANCEL was lost. */
+static void drop_standby(struct ph_hub *hub, const struct ph_member *source,
+                         const struct ph_entry *entry)
+{
+    if (entry && ph_move_is_standby(entry) && ph_entry_move(entry)->member == source->slot)
+        ph_move_stand_down(hub, ph_entry_move(entry));
+}
+
 /* Answers a request that this node has to refuse. */
 static bool refuses(struct ph_hub *hub, struct ph_member *member, const struct offer *offer,
                     const struct ph_entry *entry)
 {
     const char *why;
     int code = refusal(hub, member, offer, entry, &why);
-    if (code)
-        ph_move_answer(member, offer->about, code, why);
-    return code;
+    if (code == 0)
+        return false;
+    drop_standby(hub, member, entry);
+    ph_move_answer(member, offer->about, code, why);
+    return true;
 }
 
 static void ask(struct ph_hub *hub, struct ph_member *member, struct offer *offer,
@@ -327,8 +338,7 @@ static bool accept_state(struct ph_hub *hub, struct ph_member *member, const str
                           state, &why);
     if (code == 0)
         return true;
-    if (is_ours(entry, member, offer) && ph_move_is_standby(entry))
-        ph_move_stand_down(hub, ph_entry_move(entry));
+    drop_standby(hub, member, entry);
     ph_move_answer(member, offer->about, code, why);
     ph_text_fini(state);
     return false;

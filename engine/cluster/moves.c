@@ -109,7 +109,7 @@ int ph_cluster_retry_or_abort(struct ph_hub *hub, struct ph_child *child, bool a
     struct ph_entry *entry = ph_child_entry(child);
     struct ph_transfer *move = ph_entry_move(entry);
     bool saving = move && move->phase == PH_MOVE_SAVING;
-    *why = saving ? "it is being saved: it cannot be called back before it was"
+    *why = saving ? "it is being saved: try again when that is over"
                   : "its state is on its way: it cannot be called back";
     if (abort && move && !ph_move_is_early(move))
         return PH_EREFUSED;

@@ -113,23 +113,33 @@ void ph_hook_drop(struct ph_hub *hub, struct ph_hook_handler *handler, const cha
 
 /* ---- Running --------------------------------------------------------------------------------- */
 
+static int do_nothing(void *arg, const struct ph_hook_call *call)
+{
+    (void)arg;
+    (void)call;
+    return 0;
+}
+
+/* The handler is spared a child that has been stopped meanwhile. The call takes the usual way all
+ * the same, so that many of them do not end in one step. */
 void ph_hook_run_first(struct ph_hub *hub, struct ph_hook_handler *handler)
 {
     struct ph_hook_waiting *call = handler->line.first;
+    bool needless = call->child && ph_child_state(call->child) == PH_STATE_STOPPING;
     struct ph_hook_request request = {
         .handler = handler->number,
         .hook = handler->name,
         .fields = call->news->fields,
         .now_ms = call->news->now_ms,
         .alter = call->child ? ph_spec_copy(call->spec) : NULL,
-        .exec = handler->exec,
-        .function = handler->function,
+        .exec = needless ? NULL : handler->exec,
+        .function = needless ? do_nothing : handler->function,
         .arg = handler->arg,
         .timeout_ms = handler->timeout_ms,
         .task = &handler->task,
     };
     handler->running = true;
-    handler->calls++;
+    handler->calls += !needless;
     ph_wheel_add(&hub->wheel, &handler->deadline.timer,
                  ph_deadline(hub->now_ms, handler->timeout_ms));
     hub->ports.exec->hook(hub->ports.context, &request);

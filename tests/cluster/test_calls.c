@@ -350,6 +350,7 @@ static void many_moves_ask_for_no_early_grace_period(void **state)
     assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "w-[1..100]", "n1"), 5000), 0);
     fc_settle(c);
     c->nodes[SOURCE]->has_reader = true;
+    fc_hub(c, SOURCE)->hub.cluster->moves.window_base = 100;
     c->pipes[TARGET][SOURCE].stream_ms = 100;
     struct ph_op *move = fc_pin_mode(c, SOURCE, "w-[1..100]", "n2", PH_MOVE_COLD);
     fc_run(c, 50);

@@ -523,6 +523,7 @@ static void loss_of_a_target_is_no_long_step(void **state)
     fc_settle(c);
     uint64_t local = fc_local(c, 2);
     c->drop[PH_FRAME_MOVE_REPLIES] = UINT32_MAX; /* nobody hears how they end */
+    hub->cluster->moves.window_base = 3000;
     fc_drain(c, 0, "n3", true);
     fc_run(c, 1000);
     assert_int_equal(hub->cluster->moves.out, local);

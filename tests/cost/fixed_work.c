@@ -60,6 +60,7 @@ static int tick(struct fake_cluster *cluster, unsigned long count)
 {
     struct ph_hub *hub = &fc_hub(cluster, 0)->hub;
     fc_start(cluster, 0, "w-[1..4000]");
+    hub->cluster->moves.window_base = 4000;
     fc_cut(cluster, 1, 0);
     struct ph_op *moves = fc_pin_mode(cluster, 0, "w-[1..4000]", "n2", PH_MOVE_COLD);
     fc_run(cluster, 100);

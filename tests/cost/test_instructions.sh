@@ -24,7 +24,7 @@ hub='ph_hub_submit ph_hub_work ph_hub_end_batch' # of both nodes
 hold start 13538 "$hub" fixed_work start 2000
 hold again 16998 "$hub" fixed_work again 2000
 hold move 23606 "$hub" fixed_work move 2000
-hold hot 26350 "$hub" fixed_work hot 2000
+hold hot 27742 "$hub" fixed_work hot 2000
 hold each 25305 "$hub" fixed_work each 2000
 hold dispatch 2554 "$hub" fixed_work dispatch 2000
 hold tick 4155 "$hub" fixed_work tick 100

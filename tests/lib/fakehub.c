@@ -56,11 +56,19 @@ static void port_lease(void *context, uint64_t until_ms)
     ((struct fake_hub *)context)->lease_until_ms = until_ms;
 }
 
+static int no_function(void *arg, const struct ph_hook_call *call)
+{
+    (void)arg;
+    (void)call;
+    return 0;
+}
+
 static void port_hook(void *context, const struct ph_hook_request *request)
 {
     struct fake_call *call = add_call(context, FAKE_HOOK, request->hook, request->handler);
     snprintf(call->text, sizeof call->text, "%s", request->fields);
     call->alter = request->alter;
+    call->spared = !request->exec && request->function != no_function;
 }
 
 static const struct ph_exec_port exec_port = {
@@ -378,13 +386,6 @@ struct ph_op *fake_dispatch(struct fake_hub *fake, const char *name, uint8_t pri
     event->gated.priority = priority;
     submit_and_work(fake, event);
     return op;
-}
-
-static int no_function(void *arg, const struct ph_hook_call *call)
-{
-    (void)arg;
-    (void)call;
-    return 0;
 }
 
 struct ph_op *fake_hook_add(struct fake_hub *fake, const char *hook, const char *id, int priority,

@@ -39,6 +39,7 @@ struct fake_call {
     uint64_t number;       /* a signal, a handler's number, an amount */
     char text[240];        /* a hook call's fields, a dispatch's payload */
     struct ph_spec *alter; /* of an alter call; owned by the fake */
+    bool spared;           /* of a hook call: it does not run the handler */
 };
 
 struct fake_record {

@@ -606,6 +606,22 @@ static void stuck_alter_handler_holds_up_no_child(void **state)
     assert_called(fake, "stuck");
 }
 
+/* Otherwise a mass stop, or the next try of a mass move, would wait for all their calls. */
+static void alter_handler_is_spared_stopped_children(void **state)
+{
+    struct fake_hub *fake = *state;
+    fake_hook_add(fake, "child_data_alter", "h", 0, 0);
+    fake_start(fake, "a b c", "");
+    struct ph_op *stop = fake_stop(fake, "b");
+    for (int i = 0; i < 3; i++) {
+        const struct fake_call *call = fake_take_verb(fake, FAKE_HOOK);
+        assert_int_equal(call->spared, i == 1);
+        fake_hook_done(fake, call->number, 0, NULL);
+    }
+    assert_int_equal(fake_code(stop), 0);
+    assert_int_equal(handler_of(fake, "h")->calls, 2);
+}
+
 /* Each start begins with the spec that was asked for: alterations do not pile up. */
 static void alterations_do_not_pile_up_over_restarts(void **state)
 {
@@ -746,6 +762,7 @@ int main(void)
         NARRATIVE(bad_alterations_are_refused),
         NARRATIVE(failing_alter_handler_changes_nothing),
         NARRATIVE(stuck_alter_handler_holds_up_no_child),
+        NARRATIVE(alter_handler_is_spared_stopped_children),
         NARRATIVE(alterations_do_not_pile_up_over_restarts),
         NARRATIVE(restart_of_an_altering_child_asks_once_more),
         NARRATIVE(update_of_an_altering_child_asks_once_more),

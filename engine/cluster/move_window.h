@@ -1,0 +1,50 @@
+/*
+ * Windows: how many moves to one target may be under way. The other children go on running on the
+ * source, instead of waiting paused on a busy target. The hub's actor only; constant time.
+ */
+#ifndef PH_ENGINE_CLUSTER_MOVE_WINDOW_H
+#define PH_ENGINE_CLUSTER_MOVE_WINDOW_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct ph_entry;
+struct ph_hub;
+struct ph_member;
+struct ph_transfer;
+
+enum { PH_MOVE_WINDOW_BASE = 64 };
+
+/*
+ * For children that the target starts one after the other: module children on its few workers, and
+ * all that pass an alter hook. The size follows the target's rate, like a congestion window: a
+ * base, and twice as many moves as have succeeded in a period. A period is as long as the fastest
+ * move, so that a slow link is filled. Children that are stuck must not hold up the others, so the
+ * base doubles with each second in which no move succeeds.
+ */
+struct ph_move_window {
+    uint32_t open;              /* moves under way */
+    uint32_t done, done_before; /* successes in this period, and in the one before */
+    uint32_t wake_at;           /* it was full, and is worth a look with fewer open moves; or 0 */
+    uint64_t period_ms;         /* 0: no move has succeeded since the window was idle */
+    uint64_t from_ms;           /* when this period began */
+    uint64_t active_ms;         /* the last success, or when the first of the open moves began */
+};
+
+/*
+ * For further tries of children that a target has not brought up in time. Processes that start
+ * together share the processors, so all of them would be late again. The size begins at one, grows
+ * by one with each try that was not slowed down, and is halved by each move that is late.
+ */
+struct ph_retry_window {
+    uint32_t open, more; /* tries under way; how many may be, beside the first */
+    uint64_t fastest_ms; /* of the successes since the last late move; 0: none */
+};
+
+/* Is there room for a move of the entry's child in those windows that apply to it? */
+bool ph_move_fits_windows(struct ph_hub *, const struct ph_entry *, struct ph_member *target);
+/* Count a move from this node that begins, and one that has ended. */
+void ph_move_enter_windows(struct ph_hub *, struct ph_transfer *);
+void ph_move_leave_windows(struct ph_hub *, const struct ph_transfer *);
+
+#endif

@@ -1,0 +1,232 @@
+/* Mass moves to a target that starts its children one after the other: see move_window.h. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "engine/cluster/move.h"
+#include "tests/lib/fakecluster.h"
+
+enum { SOURCE, TARGET, OTHER };
+
+static const struct ph_move_desk *desk(struct fake_cluster *c, unsigned node)
+{
+    return &fc_hub(c, node)->hub.cluster->moves;
+}
+
+/* The children run on the source, and the target answers no start by itself. */
+static struct fake_cluster *create(unsigned nodes, const char *options, const char *ids)
+{
+    struct fake_cluster *c = fc_create_settled(nodes, options);
+    fc_start(c, SOURCE, ids);
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, ids, "n1"), 1000), 0);
+    fc_settle(c);
+    c->nodes[TARGET]->slow = true;
+    return c;
+}
+
+/* The instance for that move comes up on the target, or stands by. */
+static void finish_start(struct fake_cluster *c, const struct ph_transfer *move)
+{
+    bool prepares = move->phase == PH_MOVE_PREPARING;
+    struct ph_event *event =
+        ph_event_create(prepares ? PH_EVENT_CHILD_PREPARED : PH_EVENT_CHILD_UP);
+    event->child.child = ph_entry_child(move->entry);
+    event->child.instance = atomic_load(&event->child.child->instance);
+    fc_post_event(&fc_hub(c, TARGET)->hub, event);
+}
+
+/* The target works for the move that has waited longest. */
+static void work_one_off(struct fake_cluster *c)
+{
+    const struct ph_transfer *oldest = NULL;
+    for (const struct ph_transfer *move = desk(c, TARGET)->first; move; move = move->next)
+        if (move->phase != PH_MOVE_STANDBY)
+            oldest = move;
+    if (oldest)
+        finish_start(c, oldest);
+}
+
+/* All of them together take longer than any time-out. The target is never idle, though. */
+static void children_run_until_the_target_has_time(void **state)
+{
+    (void)state;
+    enum { COUNT = 1000, START_MS = 20 };
+    for (unsigned hot = 0; hot < 2; hot++) {
+        struct fake_cluster *c = create(2, hot ? "migration=hot" : "", "a-[1..1000]");
+        struct ph_op *pin = fc_pin(c, SOURCE, "a-[1..1000]", "n2");
+        for (unsigned i = 0; i < (1 + hot) * COUNT + 10; i++) {
+            fc_run(c, START_MS);
+            assert_in_range(desk(c, SOURCE)->out, 0, 100);
+            work_one_off(c);
+        }
+        assert_int_equal(fc_wait(c, pin, 100), 0);
+        assert_int_equal(desk(c, SOURCE)->aborts, 0);
+        fc_destroy(c);
+    }
+}
+
+static int alter_nothing(void *arg, const struct ph_hook_call *call)
+{
+    (void)arg;
+    (void)call;
+    return 0;
+}
+
+static void add_alter_hook(struct fake_cluster *c)
+{
+    struct ph_event *event = fake_event(fc_hub(c, TARGET), PH_EVENT_HOOK_ADD, NULL);
+    strncpy(event->hook.hook, "child_data_alter", sizeof event->hook.hook);
+    strncpy(event->hook.id, "slow", sizeof event->hook.id);
+    event->hook.function = alter_nothing;
+    fake_submit(fc_hub(c, TARGET), event);
+    fc_run(c, 1000);
+}
+
+/* Makes the children processes. */
+static void replace_by_programs(struct fake_cluster *c, const char *ids)
+{
+    struct ph_op *op;
+    struct ph_event *event = fake_event(fc_hub(c, SOURCE), PH_EVENT_START, &op);
+    event->start.ids = fake_ids(ids);
+    event->start.spec = ph_spec_create();
+    event->start.options.if_exists = PH_IF_EXISTS_REPLACE;
+    assert_int_equal(ph_spec_add_arg(event->start.spec, "server", NULL), 0);
+    fake_submit(fc_hub(c, SOURCE), event);
+    assert_int_equal(fc_wait(c, op, 1000), 0);
+}
+
+/* Processes come up side by side, however long each one takes. */
+static void only_an_alter_hook_lines_processes_up(void **state)
+{
+    (void)state;
+    for (unsigned hook = 0; hook < 2; hook++) {
+        struct fake_cluster *c = create(2, "", "a-[1..200]");
+        replace_by_programs(c, "a-[1..200]");
+        if (hook)
+            add_alter_hook(c);
+        fc_pin(c, SOURCE, "a-[1..200]", "n2");
+        fc_run(c, 500);
+        assert_int_equal(desk(c, SOURCE)->out, hook ? 16 : 200);
+        fc_destroy(c);
+    }
+}
+
+/* They fill the window, and would do so until their time-out. */
+static void stuck_children_hold_up_others_only_briefly(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "", "a-[1..200] b");
+    fc_pin(c, SOURCE, "a-[1..200]", "n2");
+    fc_run(c, 2100);
+    c->nodes[TARGET]->slow = false;
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "b", "n2"), 100), 0);
+    fc_destroy(c);
+}
+
+/* Each target has a window of its own. */
+static void slow_target_holds_up_no_other(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, "", "a-[1..1000] b-[1..1000]");
+    fc_pin(c, SOURCE, "a-[1..1000]", "n2");
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "b-[1..1000]", "n3"), 300), 0);
+    fc_destroy(c);
+}
+
+/* The target manages 1,000 a second, which needs 400 under way. */
+static void slow_link_is_filled(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "", "a-[1..4000]");
+    c->pipes[SOURCE][TARGET].late_ms = c->pipes[TARGET][SOURCE].late_ms = 200;
+    struct ph_op *pin = fc_pin(c, SOURCE, "a-[1..4000]", "n2");
+    for (unsigned ms = 0; ms < 5500; ms++) {
+        fc_run(c, 1);
+        work_one_off(c);
+    }
+    assert_int_equal(fake_code(pin), 0);
+    fc_destroy(c);
+}
+
+/* What it has not sent when its time is up would be lost. */
+static void node_that_leaves_sends_all_states_at_once(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "", "a-[1..500]");
+    fc_leave(c, SOURCE);
+    fc_run(c, 500);
+    assert_int_equal(desk(c, TARGET)->in, 500);
+    fc_destroy(c);
+}
+
+/* The target shares its processor among all children that are starting. Those that have had
+ * enough of it are up. `used_ms` is by the number in the id. */
+static void share_processor(struct fake_cluster *c, double *used_ms, unsigned slice_ms)
+{
+    enum { START_MS = 500 };
+    unsigned starting = 0;
+    for (const struct ph_transfer *move = desk(c, TARGET)->first; move; move = move->next)
+        starting += move->phase != PH_MOVE_STANDBY;
+    for (const struct ph_transfer *move = desk(c, TARGET)->first; move; move = move->next) {
+        double *used = &used_ms[strtoul(move->id + strlen("a-"), NULL, 10)];
+        if (fc_hub(c, TARGET)->hub.now_ms - move->began_ms < slice_ms)
+            *used = 0;
+        if (move->phase != PH_MOVE_STANDBY && (*used += (double)slice_ms / starting) >= START_MS)
+            finish_start(c, move);
+    }
+}
+
+/* Together they need 40 s, so all are late at first. After that each one moves at its next try. */
+static void processes_that_were_late_try_again_in_turn(void **state)
+{
+    (void)state;
+    for (unsigned hot = 0; hot < 2; hot++) {
+        double used_ms[80 + 1] = {0};
+        struct fake_cluster *c = create(2, hot ? "migration=hot" : "", "a-[1..80]");
+        replace_by_programs(c, "a-[1..80]");
+        fc_pin(c, SOURCE, "a-[1..80]", "n2");
+        for (unsigned ms = 0; ms < 65000; ms += 50) {
+            fc_run(c, 50);
+            share_processor(c, used_ms, 50);
+        }
+        assert_int_equal(desk(c, TARGET)->moved_in, 80);
+        assert_int_equal(desk(c, SOURCE)->aborts, 80);
+        fc_destroy(c);
+    }
+}
+
+/* The CANCEL of the first move is lost. The standby instance would wait for 25 s. */
+static void forgotten_standby_yields_to_the_next_try(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "migration=hot hot.child_timeout=1s", "a");
+    struct ph_op *pin = fc_pin(c, SOURCE, "a", "n2");
+    fc_run(c, 100);
+    c->drop[PH_FRAME_MOVE_REQUESTS] = 1;
+    fc_run(c, 1500);
+    assert_int_equal(desk(c, SOURCE)->out, 0);
+    assert_int_equal(desk(c, TARGET)->in, 1);
+    c->nodes[TARGET]->slow = false;
+    assert_int_equal(fc_wait(c, pin, 2 * PH_MOVE_RETRY_MS), 0);
+    fc_destroy(c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(children_run_until_the_target_has_time),
+        cmocka_unit_test(only_an_alter_hook_lines_processes_up),
+        cmocka_unit_test(stuck_children_hold_up_others_only_briefly),
+        cmocka_unit_test(slow_target_holds_up_no_other),
+        cmocka_unit_test(slow_link_is_filled),
+        cmocka_unit_test(node_that_leaves_sends_all_states_at_once),
+        cmocka_unit_test(processes_that_were_late_try_again_in_turn),
+        cmocka_unit_test(forgotten_standby_yields_to_the_next_try),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
