@@ -30,9 +30,10 @@ enum {
     /* The same for a node that was only named by ph_mesh_meet. */
     PH_MESH_MEET_MS = 30000,
     PH_MESH_LEAVE_MS = 1000,
-    PH_MESH_GAPS = 3,        /* acknowledgements that report a gap until frames are sent again */
-    PH_MESH_DELAY_MS = 100,  /* a round trip with more than twice this delay shrinks the window */
-    PH_MESH_ACK_FRAMES = 64, /* received frames that are acknowledged without delay */
+    PH_MESH_GAPS = 3,         /* acknowledgements that report a gap until frames are sent again */
+    PH_MESH_DELAY_MS = 100,   /* a round trip with more than twice this delay shrinks the window */
+    PH_MESH_UNUSED_MS = 1000, /* a window that is not used for so long begins anew */
+    PH_MESH_ACK_FRAMES = 64,  /* received frames that are acknowledged without delay */
     PH_MESH_SPARES_MAX = 32,
 };
 
@@ -141,5 +142,11 @@ void ph_mesh_transmit(struct ph_mesh *, struct ph_mesh_link *, struct ph_wire_he
 bool ph_mesh_close(struct ph_mesh *, struct ph_mesh_link *);
 /* The same, and reports the peer as down if the session was open. */
 void ph_mesh_down(struct ph_mesh *, struct ph_mesh_link *, enum ph_peer_end);
+
+static inline uint64_t ph_mesh_first_window(const struct ph_mesh *mesh)
+{
+    uint64_t bytes = 4 * mesh->setup.chunk_bytes;
+    return bytes < mesh->setup.window_bytes ? bytes : mesh->setup.window_bytes;
+}
 
 #endif

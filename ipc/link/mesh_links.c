@@ -11,9 +11,8 @@
 
 static void init_streams(struct ph_mesh *mesh, struct ph_mesh_link *link)
 {
-    uint64_t first = 4 * mesh->setup.chunk_bytes;
     link->out = (struct ph_mesh_out){
-        .window = first < mesh->setup.window_bytes ? first : mesh->setup.window_bytes,
+        .window = ph_mesh_first_window(mesh),
         .credit = mesh->setup.window_bytes,
         .rto_ms = 2 * mesh->setup.rto_min_ms,
         .rtt_min_ms = UINT64_MAX,

@@ -8,7 +8,8 @@
  * efficient here, because ZeroMQ rarely loses a frame while it is connected.
  *
  * The number of bytes in flight is limited by a window. It grows as long as round trips are short,
- * and is halved when frames are lost or wait too long on the way.
+ * and is halved when frames are lost or wait too long on the way. One that is not used says nothing
+ * about the line, and begins anew (RFC 7661).
  */
 #include "ipc/link/mesh_stream.h"
 
@@ -180,6 +181,8 @@ static bool may_send(const struct ph_mesh *mesh, const struct ph_mesh_out *out)
 static void pump(struct ph_mesh *mesh, struct ph_mesh_link *link)
 {
     struct ph_mesh_out *out = &link->out;
+    if (mesh->now_ms - out->used_ms > PH_MESH_UNUSED_MS)
+        out->window = least(out->window, ph_mesh_first_window(mesh));
     while (may_send(mesh, out)) {
         struct ph_mesh_sent *sent = out->cursor;
         if (sent) {
@@ -192,6 +195,8 @@ static void pump(struct ph_mesh *mesh, struct ph_mesh_link *link)
         }
         transmit_sent(mesh, link, sent);
     }
+    if (2 * out->wire_bytes >= out->window)
+        out->used_ms = mesh->now_ms;
 }
 
 /* Sends all unacknowledged frames again, as far as the window allows, and halves the window. Gaps

@@ -38,6 +38,7 @@ struct ph_mesh_out {
     uint64_t lent_bytes; /* those of the queued ones that lie in attachments */
     /* Bytes that may be in flight: by the congestion control, and by the peer's own limit. */
     uint64_t window, credit;
+    uint64_t used_ms; /* when half of the window was last in flight */
     /* rto_at UINT64_MAX: the timer is off */
     uint64_t rtt_ms, rtt_min_ms, deviation_ms, rto_ms, rto_at;
     /* The window does not shrink again before this sequence is acknowledged. */

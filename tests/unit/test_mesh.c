@@ -407,6 +407,46 @@ static void heartbeats_pass_a_large_message(void **state)
     sim_destroy(net);
 }
 
+static void assert_heartbeats_pass_a_burst(struct sim_net *net, struct numbered_inbox *inbox,
+                                           uint32_t number)
+{
+    net->bytes_per_ms = 200;
+    numbered_send(net, 0, 1, number, 4 << 20);
+    for (int i = 0; i < 100; i++) {
+        numbered_heartbeat(net, 0, sim_peer(net, 0, "n1"));
+        sim_run(net, 500);
+    }
+    assert_int_equal(inbox->streams, number + 1);
+    assert_in_range(inbox->worst_heartbeat_ms, 0, 2500);
+}
+
+/* Small messages pass a slow line without waiting, which proves nothing about a burst. */
+static void small_messages_do_not_widen_the_window(void **state)
+{
+    (void)state;
+    static struct numbered_inbox inboxes[SIM_NODES_MAX];
+    struct sim_net *net = numbered_cluster(2, 17, inboxes);
+    net->bytes_per_ms = 200;
+    for (uint32_t i = 0; i < 1000; i++) {
+        numbered_send(net, 0, 1, i, 4000);
+        sim_run(net, 100);
+    }
+    assert_heartbeats_pass_a_burst(net, &inboxes[1], 1000);
+    sim_destroy(net);
+}
+
+/* The line may have become slow since the last burst. */
+static void unused_window_begins_anew(void **state)
+{
+    (void)state;
+    static struct numbered_inbox inboxes[SIM_NODES_MAX];
+    struct sim_net *net = numbered_cluster(2, 17, inboxes);
+    numbered_send(net, 0, 1, 0, 16 << 20);
+    sim_run(net, 5000);
+    assert_heartbeats_pass_a_burst(net, &inboxes[1], 1);
+    sim_destroy(net);
+}
+
 /* What is sent in one moment travels in few frames. */
 static void small_messages_share_frames(void **state)
 {
@@ -621,6 +661,8 @@ int main(void)
         cmocka_unit_test(seed_by_another_name_finds_the_node_again),
         cmocka_unit_test(streams_survive_loss_doubles_and_reordering),
         cmocka_unit_test(heartbeats_pass_a_large_message),
+        cmocka_unit_test(small_messages_do_not_widen_the_window),
+        cmocka_unit_test(unused_window_begins_anew),
         cmocka_unit_test(small_messages_share_frames),
         cmocka_unit_test(window_and_room_are_held),
         cmocka_unit_test(full_queue_ends_the_session),
