@@ -17,6 +17,7 @@ enum {
     HEARTBEAT_GAP_MS = 20, /* interval of early heartbeats after a burst, see pace.h */
     DIGEST_GAP_MS = 100,   /* shortest pause before a heartbeat that only announces a new digest */
     PATIENCE_PERIODS = 20, /* a large hub waits so many periods longer before it repairs */
+    PATIENCE_FED = 20,     /* a node that is receiving intents waits so many times as long */
 };
 
 /* The flags that are the same for all members. */
@@ -90,13 +91,16 @@ static void send_heartbeat(struct ph_hub *hub, struct ph_member *member, enum ph
 
 /* If intents or placements differ for several heartbeats although none are in transit, something
  * was lost. Then a new hello compares all hashes. A large hub waits longer: a member that is only
- * late would be sent all intents by every other one, and fall behind for good. */
+ * late would be sent all intents by every other one, and fall behind for good. So does a node that
+ * is still receiving intents, since it may be the late one. */
 static void check_member(struct ph_hub *hub, struct ph_member *member)
 {
     struct ph_cluster *cluster = hub->cluster;
     uint64_t patience_ms = 3 * cluster->heartbeat_ms + PATIENCE_PERIODS * cluster->period_ms;
     if (hub->options.sync_interval_ms && hub->options.sync_interval_ms < patience_ms)
         patience_ms = hub->options.sync_interval_ms;
+    if (hub->now_ms - cluster->fed_ms < patience_ms)
+        patience_ms *= PATIENCE_FED;
     if (member->differs_ms && hub->now_ms - member->differs_ms >= patience_ms) {
         member->differs_ms = hub->now_ms;
         ph_cluster_count_resync(cluster);

@@ -116,6 +116,7 @@ struct ph_cluster {
 
     /* By sync.c, want.c: */
     struct ph_push push;
+    uint64_t fed_ms;   /* when intents last arrived, from whatever member */
     uint64_t purge_ms; /* next removal of tombstones; PH_NEVER: none is planned */
 
     /* By intents_read.c: specs received recently, so that equal ones are shared. */

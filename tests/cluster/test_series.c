@@ -287,6 +287,25 @@ static void repeated_spec_is_not_unpacked_again(void **state)
     fc_destroy(c);
 }
 
+/* N1 and N3 have long had all intents, which N2 gets one frame after the other. A comparison would
+ * have both send them again. */
+static void slow_mass_request_causes_no_repair(void **state)
+{
+    (void)state;
+    char ids[32];
+    struct fake_cluster *c = fc_create_settled(3, "");
+    for (unsigned i = 0; i < 10; i++) {
+        snprintf(ids, sizeof ids, "a%u-[1..250]", i);
+        c->pipes[0][1].stream_ms = 500 * i;
+        fake_start(fc_hub(c, 0), ids, "on=n1");
+        fc_run(c, 1);
+    }
+    fc_run(c, 5000);
+    assert_int_equal(fc_local(c, 0), 2500);
+    assert_none_refused(c, 3);
+    fc_destroy(c);
+}
+
 /* The bytes of a row never change, because nodes of other versions read them. */
 static void rows_keep_their_bytes(void **state)
 {
@@ -324,6 +343,7 @@ int main(void)
         cmocka_unit_test(a_takeover_tells_each_age),
         cmocka_unit_test(malformed_series_are_refused),
         cmocka_unit_test(repeated_spec_is_not_unpacked_again),
+        cmocka_unit_test(slow_mass_request_causes_no_repair),
         cmocka_unit_test(rows_keep_their_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
