@@ -9,9 +9,10 @@
 #include "engine/strategy/rendezvous.h"
 
 enum {
-    LOOK_MS = 1000,    /* interval of checks, in case a change was missed */
-    SOON_MS = 10,      /* delay, so that changes at the same time cause one check */
-    LOOKS_A_STEP = 500 /* children in one step; then other events are handled */
+    LOOK_MS = 1000,      /* interval of checks, in case a change was missed */
+    SOON_MS = 10,        /* delay, so that changes at the same time cause one check */
+    LOOKS_A_STEP = 500,  /* children in one step; then other events are handled */
+    NAMES_A_STEP = 1000, /* the same for their dependencies */
 };
 
 const char *ph_after_next(const char **rest, size_t *length)
@@ -178,19 +179,23 @@ static bool is_told(const struct ph_child *child, const struct ph_text *why)
 }
 
 /* Checks one waiting child. If the reason for waiting has changed, the child is launched again,
- * which reports the new reason. */
-static void look_at(struct ph_hub *hub, struct ph_supervision *supervision)
+ * which reports the new reason. Returns the number of its dependencies. */
+static size_t look_at(struct ph_hub *hub, struct ph_supervision *supervision)
 {
     struct ph_child *child = supervision->child;
     struct ph_text why = PH_TEXT_INIT;
     const struct ph_spec *spec =
         supervision->next_spec ? supervision->next_spec : ph_child_spec_rcu(child);
+    size_t names = 0, length;
+    for (const char *rest = spec->after; ph_after_next(&rest, &length);)
+        names++;
     ph_after_leave(hub, supervision);
     if (ph_after_holds(hub, child, spec, &why) && is_told(child, &why))
         ph_after_join(hub, supervision);
     else
         hub->child_deadline(hub, &supervision->deadline);
     ph_text_fini(&why);
+    return names;
 }
 
 static void look_again(struct ph_hub *hub, struct ph_hub_timer *timer)
@@ -201,9 +206,9 @@ static void look_again(struct ph_hub *hub, struct ph_hub_timer *timer)
         after->unseen = after->waiting;
     after->soon = true; /* so that changes during this round do not set the timer */
     unsigned left = ph_hub_slice(hub, LOOKS_A_STEP);
-    while (left-- && after->unseen && after->first) {
+    for (size_t names = 0; left && names < NAMES_A_STEP && after->unseen && after->first; left--) {
         after->unseen--;
-        look_at(hub, after->first);
+        names += look_at(hub, after->first);
     }
     after->soon = after->unseen && after->first;
     if (after->first)

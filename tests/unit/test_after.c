@@ -168,6 +168,25 @@ static void many_wait_for_one(void **state)
     assert_int_equal(fake->hub.snapshot.by_state[PH_STATE_RUNNING], 3001);
 }
 
+/* A step looks up a bounded number of dependencies, however many each child has. */
+static void long_lists_are_checked_in_slices(void **state)
+{
+    struct fake_hub *fake = *state;
+    struct ph_text spec = PH_TEXT_INIT;
+    ph_text_put(&spec, "after=db");
+    for (unsigned i = 1; i < 100; i++)
+        ph_text_printf(&spec, ",d-%u", i);
+    fake_start(fake, "db", "");
+    fake_start(fake, "app-[1..100]", spec.data);
+    fake_up(fake, "db");
+    for (unsigned ms = 0; ms < 30 && fake_count_calls(fake, FAKE_START, NULL) == 1; ms++)
+        fake_advance(fake, 1);
+    assert_int_equal(fake_count_calls(fake, FAKE_START, NULL), 1 + 10);
+    fake_advance(fake, 10);
+    assert_int_equal(fake_count_calls(fake, FAKE_START, NULL), 1 + 100);
+    ph_text_fini(&spec);
+}
+
 /* ---- Circles --------------------------------------------------------------------------------- */
 
 static void assert_circle(struct ph_op *op, const char *path)
@@ -345,6 +364,7 @@ int main(void)
         AFTER_TEST(accepted_child_is_not_forgotten),
         AFTER_TEST(requests_reach_one_that_waits),
         AFTER_TEST(many_wait_for_one),
+        AFTER_TEST(long_lists_are_checked_in_slices),
         AFTER_TEST(circle_is_refused_with_its_path),
         AFTER_TEST(circle_is_found_among_many),
         AFTER_TEST(who_needs_is_stopped_first),
