@@ -63,7 +63,7 @@ struct ph_entry {
     /* By move.c, moves.c, move_source.c, move_target.c, move_window.c: */
     bool waiting : 1;    /* queued until another move may start */
     bool copies_not : 1; /* the next move sends the whole state, because a copy failed */
-    bool was_late : 1;   /* a target has missed a deadline of its move, see move_window.h */
+    bool was_late : 1;   /* a move of it has failed after its time-out, see move_window.h */
     bool left_not : 1;   /* this node leaves and no node has taken the child, see ph_move_is_last */
 
     /* By sync.c, want.c, directory.c: */

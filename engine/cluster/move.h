@@ -84,6 +84,7 @@ struct ph_transfer {
     uint64_t sent_generation; /* target's generation at that time */
     uint64_t grace;           /* the grace period that began after it, see parting.h */
     uint64_t fences;          /* this node's fence count when the move began */
+    uint64_t serial;          /* source: its number in the target's `window`; 0: not counted */
     bool incoming, hot;
     /* After a change of the nodes the assignments of spread.h often differ for a moment. So even
      * with an embedder's quotas the target trusts the source, but only once for each change. */
@@ -103,8 +104,7 @@ struct ph_transfer {
     bool ready;          /* prepared, waits in cluster->moves.ready */
     bool crowded;        /* a worker had no room for its state, see in_transit.h */
     bool counted;        /* counted in moves.saving */
-    bool paced, again;   /* counted in the target's `window`, in its `retries` */
-    bool unanswered;     /* the target has missed a deadline */
+    bool again;          /* counted in the target's `retries` */
     bool confirmed;      /* the target has confirmed that the child ran there */
     bool arrived;        /* the target has the child; its placement is still to come */
     bool seen;           /* source: the target has sent a row that is newer than the move */

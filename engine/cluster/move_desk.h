@@ -46,6 +46,7 @@ struct ph_move_desk {
     struct ph_fifo waiting; /* entries that wait for that */
     uint32_t window_base;   /* PH_MOVE_WINDOW_BASE, but for tests */
     uint64_t hold_ms;       /* none of them is looked at before */
+    uint64_t hurry_ms;      /* while this node leaves: from then on no window applies */
     uint64_t slot_us;       /* with move.rate: start of the next move */
     uint64_t first_join_ms; /* when the first of several nodes joined */
     uint64_t join_hold_ms;  /* until then moves wait for more of them */

@@ -65,7 +65,6 @@ static void cancel_standby(struct ph_hub *hub, struct ph_transfer *move)
 static void cancel_late(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
     struct ph_transfer *move = ph_container_of(timer, struct ph_transfer, deadline);
-    move->unanswered = true;
     if (!ph_fit_lets_start(hub, move))
         (void)ph_move_put(hub, move, PH_MOVE_CANCEL);
     uint64_t pause_ms = hub->options.migrate_timeout_ms, least_ms = hub->cluster->heartbeat_ms;
@@ -76,9 +75,8 @@ static void cancel_late(struct ph_hub *hub, struct ph_hub_timer *timer)
 
 static void prepare_late(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
-    struct ph_transfer *move = ph_container_of(timer, struct ph_transfer, deadline);
-    move->unanswered = true;
-    ph_move_cancel(hub, move, "the target has not prepared it in time, or was cut off");
+    ph_move_cancel(hub, ph_container_of(timer, struct ph_transfer, deadline),
+                   "the target has not prepared it in time, or was cut off");
 }
 
 /* The child is not killed, because its state would be lost: it continues here once it is saved. */
@@ -515,7 +513,7 @@ static void failed(struct ph_hub *hub, struct ph_transfer *move, const char *why
     uint64_t pause_ms = PH_MOVE_RETRY_MS;
     if (move->unfit)
         pause_ms = ph_fit_told(hub, move->entry, target);
-    else if (move->refused || move->late || move->too_large || move->unanswered)
+    else if (move->refused || move->late || move->too_large)
         pause_ms = ph_fit_sent_back(hub, move->entry);
     hub->cluster->moves.aborts++;
     ph_hub_record(hub, "move_aborted", move->id, 0, "to %s: %s", target->info.name, why);

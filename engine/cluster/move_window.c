@@ -8,7 +8,14 @@ enum {
     PERIOD_MIN_MS = 100,
     SILENCE_MS = 1000,
     DOUBLINGS_MAX = 24,
+    WHOLE = 1000,
+    FORGET_MS = 10 * 60 * 1000,
 };
+
+static uint64_t doubled(uint64_t base, uint64_t times)
+{
+    return base << (times < DOUBLINGS_MAX ? times : DOUBLINGS_MAX);
+}
 
 /* ---- Children that are started one after the other ------------------------------------------- */
 
@@ -24,32 +31,52 @@ static void turn_period(struct ph_move_window *window, uint64_t now_ms)
         window->period_ms = 0;
 }
 
+/* The moves that may be waiting in a queue of the target. */
+static uint64_t queued(const struct ph_move_window *window)
+{
+    uint64_t later = window->begun - window->passed;
+    return later < window->open ? later : window->open;
+}
+
 static bool has_room(struct ph_move_window *window, uint64_t base, uint64_t now_ms)
 {
     turn_period(window, now_ms);
     uint64_t done = window->done > window->done_before ? window->done : window->done_before;
-    uint64_t doublings = (now_ms - window->active_ms) / SILENCE_MS;
-    if (doublings > DOUBLINGS_MAX || window->open < (base << doublings) + 2 * done)
+    if (queued(window) < doubled(base, (now_ms - window->active_ms) / SILENCE_MS) + 2 * done)
         return true;
-    window->wake_at = window->open / 2 + 1;
+    window->wake_at = (uint32_t)queued(window) / 2 + 1;
     return false;
 }
 
-static void count_success(struct ph_move_window *window, uint64_t took_ms, uint64_t now_ms)
+static void enter_window(struct ph_move_window *window, struct ph_transfer *move)
 {
-    turn_period(window, now_ms);
+    if (!window->open) {
+        turn_period(window, move->began_ms);
+        window->active_ms = move->began_ms;
+    }
+    window->open++;
+    move->serial = ++window->begun;
+}
+
+static void count_success(struct ph_move_window *window, const struct ph_transfer *move)
+{
+    uint64_t took_ms = move->ended_ms - move->began_ms;
+    turn_period(window, move->ended_ms);
     if (!window->period_ms || took_ms < window->period_ms)
         window->period_ms = took_ms > PERIOD_MIN_MS ? took_ms : PERIOD_MIN_MS;
+    if (window->passed < move->serial)
+        window->passed = move->serial;
     window->done++;
-    window->active_ms = now_ms;
+    window->active_ms = move->ended_ms;
 }
 
 static void leave_window(struct ph_hub *hub, struct ph_move_window *window,
                          const struct ph_transfer *move)
 {
     if (move->phase == PH_MOVE_DONE)
-        count_success(window, hub->now_ms - move->began_ms, hub->now_ms);
-    if (--window->open < window->wake_at) {
+        count_success(window, move);
+    window->open--;
+    if (queued(window) < window->wake_at) {
         window->wake_at = 0;
         hub->cluster->moves.hold_ms = 0;
     }
@@ -57,30 +84,35 @@ static void leave_window(struct ph_hub *hub, struct ph_move_window *window,
 
 /* ---- Further tries --------------------------------------------------------------------------- */
 
-/* On a busy target a round of twice the size takes twice as long, and must still be in time. */
-static void leave_retries(struct ph_hub *hub, struct ph_retry_window *window,
+static uint64_t time_out_ms(const struct ph_hub *hub, const struct ph_transfer *move)
+{
+    return move->hot ? hub->options.hot_child_timeout_ms : hub->options.migrate_timeout_ms;
+}
+
+static bool may_try_again(const struct ph_hub *hub, const struct ph_retry_window *window)
+{
+    uint64_t silence_ms = hub->options.hot_child_timeout_ms / 3 + 1;
+    return window->open <
+           doubled(1, (hub->now_ms - window->active_ms) / silence_ms) + window->more / WHOLE;
+}
+
+/* On a busy target the time of a try is in proportion to the size. So each success adds what takes
+ * the next round to the aim, but at most doubles it. */
+static void leave_retries(const struct ph_hub *hub, struct ph_retry_window *window,
                           const struct ph_transfer *move)
 {
-    uint64_t took_ms = hub->now_ms - move->began_ms;
-    uint64_t limit_ms =
-        move->hot ? hub->options.hot_child_timeout_ms : hub->options.migrate_timeout_ms;
+    uint64_t took_ms = move->ended_ms - move->began_ms, aim_ms = time_out_ms(hub, move) / 3 * 2;
     window->open--;
     if (move->phase != PH_MOVE_DONE)
         return;
-    if (!window->fastest_ms || took_ms < window->fastest_ms)
-        window->fastest_ms = took_ms;
-    window->more += took_ms <= limit_ms / 3 || took_ms <= window->fastest_ms / 2 * 3;
+    window->active_ms = move->ended_ms;
+    if (2 * took_ms <= aim_ms)
+        window->more += WHOLE;
+    else if (took_ms < aim_ms)
+        window->more += WHOLE * (aim_ms - took_ms) / took_ms;
 }
 
 /* ---- Which window applies -------------------------------------------------------------------- */
-
-/* A node whose time runs out has to get rid of its states. A hot move cannot do that before the
- * target has prepared it, though. */
-static bool is_in_a_hurry(const struct ph_hub *hub)
-{
-    const struct ph_member *self = hub->cluster->members[0];
-    return self->info.overdue || (self->leaving && hub->options.migration != PH_MIGRATION_HOT);
-}
 
 /* A child that does not run loses nothing in the target's queue. */
 static bool is_paced(const struct ph_entry *entry, const struct ph_member *target)
@@ -90,15 +122,38 @@ static bool is_paced(const struct ph_entry *entry, const struct ph_member *targe
            ph_child_state(child) == PH_STATE_RUNNING;
 }
 
+static bool is_retry(const struct ph_hub *hub, const struct ph_entry *entry,
+                     const struct ph_member *target)
+{
+    return entry->was_late && hub->now_ms < target->retries.until_ms &&
+           !ph_super_is_idle(ph_entry_child(entry));
+}
+
+/* A state that is still here when the time of a leave is up would be lost. A process may need all
+ * of that time to end, a module child can wait for half of it. */
+static bool is_in_a_hurry(struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const struct ph_member *self = hub->cluster->members[0];
+    struct ph_move_desk *desk = &hub->cluster->moves;
+    if (!self->leaving) {
+        desk->hurry_ms = 0;
+        return self->info.overdue;
+    }
+    if (!desk->hurry_ms)
+        desk->hurry_ms = ph_deadline(hub->now_ms, hub->options.shutdown_timeout_ms / 2);
+    return self->info.overdue || !ph_child_spec_rcu(ph_entry_child(entry))->module ||
+           hub->now_ms >= desk->hurry_ms;
+}
+
 bool ph_move_fits_windows(struct ph_hub *hub, const struct ph_entry *entry,
                           struct ph_member *target)
 {
     uint32_t base = hub->cluster->moves.window_base;
     if (target->flags & PH_HEARTBEAT_ALTERS && base > BASE_ALTERED)
         base = BASE_ALTERED;
-    if (is_in_a_hurry(hub))
+    if (is_in_a_hurry(hub, entry))
         return true;
-    if (entry->was_late && target->retries.open > target->retries.more)
+    if (is_retry(hub, entry, target) && !may_try_again(hub, &target->retries))
         return false;
     return target->window.open < base || !is_paced(entry, target) ||
            has_room(&target->window, base, hub->now_ms);
@@ -107,29 +162,26 @@ bool ph_move_fits_windows(struct ph_hub *hub, const struct ph_entry *entry,
 void ph_move_enter_windows(struct ph_hub *hub, struct ph_transfer *move)
 {
     struct ph_member *target = hub->cluster->members[move->member];
-    move->again = move->entry->was_late;
-    move->paced = is_paced(move->entry, target);
-    target->retries.open += move->again;
-    if (move->paced && !target->window.open) {
-        turn_period(&target->window, hub->now_ms);
-        target->window.active_ms = hub->now_ms;
-    }
-    target->window.open += move->paced;
+    move->again = is_retry(hub, move->entry, target);
+    if (move->again && !target->retries.open++)
+        target->retries.active_ms = hub->now_ms;
+    if (is_paced(move->entry, target))
+        enter_window(&target->window, move);
 }
 
 void ph_move_leave_windows(struct ph_hub *hub, const struct ph_transfer *move)
 {
     struct ph_member *target = hub->cluster->members[move->member];
     struct ph_entry *entry = move->entry;
-    if (move->paced)
+    if (move->serial)
         leave_window(hub, &target->window, move);
     if (move->again)
         leave_retries(hub, &target->retries, move);
     if (move->phase == PH_MOVE_DONE) {
         entry->was_late = false;
-    } else if (move->unanswered) {
+    } else if (move->ended_ms - move->began_ms >= time_out_ms(hub, move)) {
         entry->was_late = true;
         target->retries.more /= 2;
-        target->retries.fastest_ms = 0;
+        target->retries.until_ms = hub->now_ms + FORGET_MS;
     }
 }

@@ -19,13 +19,16 @@ enum { PH_MOVE_WINDOW_BASE = 64 };
  * For children that the target starts one after the other: module children on its few workers, and
  * all that pass an alter hook. The size follows the target's rate, like a congestion window: a
  * base, and twice as many moves as have succeeded in a period. A period is as long as the fastest
- * move, so that a slow link is filled. Children that are stuck must not hold up the others, so the
- * base doubles with each second in which no move succeeds.
+ * move, so that a slow link is filled.
+ *
+ * Children that are slow by themselves must not hold up the others. So a move counts no more once a
+ * later one has succeeded, and the base doubles with each second in which none does.
  */
 struct ph_move_window {
+    uint64_t begun, passed;     /* serial number of the last move; the highest that has succeeded */
     uint32_t open;              /* moves under way */
     uint32_t done, done_before; /* successes in this period, and in the one before */
-    uint32_t wake_at;           /* it was full, and is worth a look with fewer open moves; or 0 */
+    uint32_t wake_at;           /* it was full, and is worth a look with fewer moves; or 0 */
     uint64_t period_ms;         /* 0: no move has succeeded since the window was idle */
     uint64_t from_ms;           /* when this period began */
     uint64_t active_ms;         /* the last success, or when the first of the open moves began */
@@ -33,12 +36,15 @@ struct ph_move_window {
 
 /*
  * For further tries of children that a target has not brought up in time. Processes that start
- * together share the processors, so all of them would be late again. The size begins at one, grows
- * by one with each try that was not slowed down, and is halved by each move that is late.
+ * together share the processors, so all of them would be late again. The size begins at one, and
+ * grows until a try takes two thirds of its time-out. Each late move halves it. Here, too, the base
+ * doubles while no try succeeds.
  */
 struct ph_retry_window {
-    uint32_t open, more; /* tries under way; how many may be, beside the first */
-    uint64_t fastest_ms; /* of the successes since the last late move; 0: none */
+    uint32_t open;      /* tries under way */
+    uint64_t more;      /* how many may be, beyond the base; in thousandths */
+    uint64_t active_ms; /* the last success, or when the first of the open tries began */
+    uint64_t until_ms;  /* then the target's last late move is forgotten */
 };
 
 /* Is there room for a move of the entry's child in those windows that apply to it? */

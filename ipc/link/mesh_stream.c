@@ -9,7 +9,7 @@
  *
  * The number of bytes in flight is limited by a window. It grows as long as round trips are short,
  * and is halved when frames are lost or wait too long on the way. One that is not used says nothing
- * about the line, and begins anew (RFC 7661).
+ * about the line, and begins anew (RFC 5681).
  */
 #include "ipc/link/mesh_stream.h"
 
@@ -182,7 +182,7 @@ static void pump(struct ph_mesh *mesh, struct ph_mesh_link *link)
 {
     struct ph_mesh_out *out = &link->out;
     if (mesh->now_ms - out->used_ms > PH_MESH_UNUSED_MS)
-        out->window = least(out->window, ph_mesh_first_window(mesh));
+        out->window = least(out->window, most(2 * out->wire_bytes, ph_mesh_first_window(mesh)));
     while (may_send(mesh, out)) {
         struct ph_mesh_sent *sent = out->cursor;
         if (sent) {

@@ -116,18 +116,6 @@ static void only_an_alter_hook_lines_processes_up(void **state)
     }
 }
 
-/* They fill the window, and would do so until their time-out. */
-static void stuck_children_hold_up_others_only_briefly(void **state)
-{
-    (void)state;
-    struct fake_cluster *c = create(2, "", "a-[1..200] b");
-    fc_pin(c, SOURCE, "a-[1..200]", "n2");
-    fc_run(c, 2100);
-    c->nodes[TARGET]->slow = false;
-    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "b", "n2"), 100), 0);
-    fc_destroy(c);
-}
-
 /* Each target has a window of its own. */
 static void slow_target_holds_up_no_other(void **state)
 {
@@ -154,13 +142,28 @@ static void slow_link_is_filled(void **state)
 }
 
 /* What it has not sent when its time is up would be lost. */
-static void node_that_leaves_sends_all_states_at_once(void **state)
+static void node_that_leaves_waits_for_half_of_its_time(void **state)
 {
     (void)state;
-    struct fake_cluster *c = create(2, "", "a-[1..500]");
+    struct fake_cluster *c = create(2, "shutdown.timeout=2s", "a-[1..500]");
+    fc_leave(c, SOURCE);
+    fc_run(c, 900);
+    assert_int_equal(desk(c, TARGET)->in, PH_MOVE_WINDOW_BASE);
+    fc_run(c, 200);
+    assert_int_equal(desk(c, TARGET)->in, 500);
+    fc_destroy(c);
+}
+
+/* They may need all of its time to end. */
+static void node_that_leaves_lines_no_processes_up(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "migration=hot", "a-[1..200]");
+    replace_by_programs(c, "a-[1..200]");
+    add_alter_hook(c);
     fc_leave(c, SOURCE);
     fc_run(c, 500);
-    assert_int_equal(desk(c, TARGET)->in, 500);
+    assert_int_equal(desk(c, SOURCE)->out, 200);
     fc_destroy(c);
 }
 
@@ -216,6 +219,62 @@ static void forgotten_standby_yields_to_the_next_try(void **state)
     fc_destroy(c);
 }
 
+/* The target brings up all children but those named s-…, which are stuck. So many have to arrive
+ * within that time. */
+static void assert_arrive(struct fake_cluster *c, uint64_t count, unsigned within_ms)
+{
+    for (unsigned ms = 0; ms < within_ms && desk(c, TARGET)->moved_in < count; ms += 50) {
+        for (const struct ph_transfer *move = desk(c, TARGET)->first; move; move = move->next)
+            if (move->phase != PH_MOVE_STANDBY && *move->id != 's')
+                finish_start(c, move);
+        fc_run(c, 50);
+    }
+    assert_int_equal(desk(c, TARGET)->moved_in, count);
+}
+
+/* They would fill the window until their time-out. */
+static void stuck_children_hold_up_others_only_briefly(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "", "s-[1..200] a-[1..1000]");
+    fc_pin(c, SOURCE, "s-[1..200]", "n2");
+    fc_run(c, 2100);
+    fc_pin(c, SOURCE, "a-[1..1000]", "n2");
+    assert_arrive(c, 1000, 500);
+    fc_destroy(c);
+}
+
+/* All have been late once. One at a time, each stuck child would take a whole time-out. */
+static void late_children_do_not_wait_for_each_stuck_one(void **state)
+{
+    (void)state;
+    for (unsigned leaves = 0; leaves < 2; leaves++) {
+        struct fake_cluster *c = create(2, "migration=hot", "a-[1..20] s-[1..20]");
+        fc_pin(c, SOURCE, "a-[1..20] s-[1..20]", "n2");
+        fc_run(c, 10500);
+        if (leaves)
+            fc_leave(c, SOURCE);
+        assert_arrive(c, 20, 20000);
+        fc_destroy(c);
+    }
+}
+
+/* Much later they move together again. */
+static void late_moves_are_forgotten(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "migration=hot", "a-[1..20]");
+    fc_pin(c, SOURCE, "a-[1..20]", "n2");
+    fc_run(c, 12500);
+    assert_int_equal(desk(c, SOURCE)->out, 1);
+    fc_pin(c, SOURCE, "a-[1..20]", "n1");
+    fc_run(c, 11 * 60 * 1000);
+    fc_pin(c, SOURCE, "a-[1..20]", "n2");
+    fc_run(c, 100);
+    assert_int_equal(desk(c, SOURCE)->out, 20);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -224,9 +283,12 @@ int main(void)
         cmocka_unit_test(stuck_children_hold_up_others_only_briefly),
         cmocka_unit_test(slow_target_holds_up_no_other),
         cmocka_unit_test(slow_link_is_filled),
-        cmocka_unit_test(node_that_leaves_sends_all_states_at_once),
+        cmocka_unit_test(node_that_leaves_waits_for_half_of_its_time),
+        cmocka_unit_test(node_that_leaves_lines_no_processes_up),
         cmocka_unit_test(processes_that_were_late_try_again_in_turn),
         cmocka_unit_test(forgotten_standby_yields_to_the_next_try),
+        cmocka_unit_test(late_children_do_not_wait_for_each_stuck_one),
+        cmocka_unit_test(late_moves_are_forgotten),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -447,6 +447,26 @@ static void unused_window_begins_anew(void **state)
     sim_destroy(net);
 }
 
+/* A steady flow needs less than half of the window that it has earned. It must keep what it uses.
+ */
+static void steady_flow_keeps_its_window(void **state)
+{
+    (void)state;
+    static struct numbered_inbox inboxes[SIM_NODES_MAX];
+    struct sim_net *net = numbered_cluster(2, 17, inboxes);
+    uint64_t worst_ms = 0;
+    net->delay_ms = 40;
+    for (uint32_t i = 0; i < 1000; i++) {
+        numbered_send(net, 0, 1, i, 150000);
+        sim_run(net, 10);
+        uint64_t lag_ms = (i + 1 - inboxes[1].streams) * 10;
+        if (i > 200 && lag_ms > worst_ms)
+            worst_ms = lag_ms;
+    }
+    sim_destroy(net);
+    assert_in_range(worst_ms, 0, 60);
+}
+
 /* What is sent in one moment travels in few frames. */
 static void small_messages_share_frames(void **state)
 {
@@ -663,6 +683,7 @@ int main(void)
         cmocka_unit_test(heartbeats_pass_a_large_message),
         cmocka_unit_test(small_messages_do_not_widen_the_window),
         cmocka_unit_test(unused_window_begins_anew),
+        cmocka_unit_test(steady_flow_keeps_its_window),
         cmocka_unit_test(small_messages_share_frames),
         cmocka_unit_test(window_and_room_are_held),
         cmocka_unit_test(full_queue_ends_the_session),
