@@ -64,7 +64,7 @@ static void count_success(struct ph_move_window *window, const struct ph_transfe
     turn_period(window, move->ended_ms);
     if (!window->period_ms || took_ms < window->period_ms)
         window->period_ms = took_ms > PERIOD_MIN_MS ? took_ms : PERIOD_MIN_MS;
-    if (window->passed < move->serial)
+    if (move->ended_ms - window->active_ms >= SILENCE_MS && window->passed < move->serial)
         window->passed = move->serial;
     window->done++;
     window->active_ms = move->ended_ms;

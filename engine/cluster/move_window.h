@@ -21,11 +21,12 @@ enum { PH_MOVE_WINDOW_BASE = 64 };
  * base, and twice as many moves as have succeeded in a period. A period is as long as the fastest
  * move, so that a slow link is filled.
  *
- * Children that are slow by themselves must not hold up the others. So a move counts no more once a
- * later one has succeeded, and the base doubles with each second in which none does.
+ * Children that are stuck must not hold up the others. So the base doubles with each second in
+ * which no move succeeds, and those that the next success has overtaken count no more. At other
+ * times overtaking proves nothing, since workers take children in no strict order.
  */
 struct ph_move_window {
-    uint64_t begun, passed;     /* serial number of the last move; the highest that has succeeded */
+    uint64_t begun, passed;     /* serial numbers: the last move, the last that counts no more */
     uint32_t open;              /* moves under way */
     uint32_t done, done_before; /* successes in this period, and in the one before */
     uint32_t wake_at;           /* it was full, and is worth a look with fewer moves; or 0 */

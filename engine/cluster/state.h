@@ -148,7 +148,8 @@ struct ph_cluster {
     /* By messages.c, message_order.c, calls.c, parting.c, flush.c, congestion.c: */
     struct ph_mail_desk mail;
 
-    /* By move.c, moves.c, move_batch.c, move_budget.c, move_source.c, move_target.c: */
+    /* By move.c, moves.c, move_batch.c, move_budget.c, move_source.c, move_target.c, move_window.c:
+     * the moves and their budget. */
     struct ph_move_desk moves;
 
     /* By merge.c, conflict_requests.c: */
