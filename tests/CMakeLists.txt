@@ -46,6 +46,9 @@ function(ph_test kind name)
   add_executable(test_${kind}_${name} ${kind}/test_${name}.c)
   target_link_libraries(test_${kind}_${name} PRIVATE ${ARGN} PkgConfig::CMOCKA)
   target_link_options(test_${kind}_${name} PRIVATE $<$<BOOL:${PH_HAS_GOLD}>:-fuse-ld=gold>)
+  if(NOT PH_SANITIZE STREQUAL "") # optimising a test's own code takes longer than it saves
+    target_compile_options(test_${kind}_${name} PRIVATE -Og)
+  endif()
   set_target_properties(test_${kind}_${name} PROPERTIES
     RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
   if(kind STREQUAL "cluster") # fake clusters have one thread, which needs no grace periods
