@@ -74,6 +74,8 @@ bool ph_cluster_hand_over(struct ph_hub *hub)
         return false;
     if (!cluster)
         return false;
+    if (!cluster->leaving)
+        ph_move_windows_end_soon(hub);
     /* Also if no node can take the children: a node that joins now must not place children here. */
     cluster->leaving = true;
     ph_member_set_leaving(cluster->members[0], true);

@@ -61,10 +61,13 @@ static void enter_window(struct ph_move_window *window, struct ph_transfer *move
 static void count_success(struct ph_move_window *window, const struct ph_transfer *move)
 {
     uint64_t took_ms = move->ended_ms - move->began_ms;
+    uint64_t silence_ms = move->ended_ms - window->active_ms;
     turn_period(window, move->ended_ms);
     if (!window->period_ms || took_ms < window->period_ms)
         window->period_ms = took_ms > PERIOD_MIN_MS ? took_ms : PERIOD_MIN_MS;
-    if (move->ended_ms - window->active_ms >= SILENCE_MS && window->passed < move->serial)
+    if (silence_ms >= SILENCE_MS && window->period_ms < silence_ms)
+        window->period_ms = silence_ms;
+    if (silence_ms >= SILENCE_MS && window->passed < move->serial)
         window->passed = move->serial;
     window->done++;
     window->active_ms = move->ended_ms;
@@ -129,20 +132,21 @@ static bool is_retry(const struct ph_hub *hub, const struct ph_entry *entry,
            !ph_super_is_idle(ph_entry_child(entry));
 }
 
-/* A state that is still here when the time of a leave is up would be lost. A process may need all
- * of that time to end, a module child can wait for half of it. */
-static bool is_in_a_hurry(struct ph_hub *hub, const struct ph_entry *entry)
+/* A child that is asked at last may still put its move off for half of the time (consent.h). */
+void ph_move_windows_end_soon(struct ph_hub *hub)
+{
+    hub->cluster->moves.hurry_ms = ph_deadline(hub->now_ms, hub->options.shutdown_timeout_ms / 4);
+}
+
+/* A state that is still here when the time of a leave is up would be lost, and a process may need
+ * all of that time to end. */
+static bool is_in_a_hurry(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_member *self = hub->cluster->members[0];
-    struct ph_move_desk *desk = &hub->cluster->moves;
-    if (!self->leaving) {
-        desk->hurry_ms = 0;
+    if (!self->leaving)
         return self->info.overdue;
-    }
-    if (!desk->hurry_ms)
-        desk->hurry_ms = ph_deadline(hub->now_ms, hub->options.shutdown_timeout_ms / 2);
     return self->info.overdue || !ph_child_spec_rcu(ph_entry_child(entry))->module ||
-           hub->now_ms >= desk->hurry_ms;
+           hub->now_ms >= hub->cluster->moves.hurry_ms;
 }
 
 bool ph_move_fits_windows(struct ph_hub *hub, const struct ph_entry *entry,

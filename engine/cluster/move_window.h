@@ -19,7 +19,7 @@ enum { PH_MOVE_WINDOW_BASE = 64 };
  * For children that the target starts one after the other: module children on its few workers, and
  * all that pass an alter hook. The size follows the target's rate, like a congestion window: a
  * base, and twice as many moves as have succeeded in a period. A period is as long as the fastest
- * move, so that a slow link is filled.
+ * move, so that a slow link is filled; or as a long silence, which shows that the rest is slower.
  *
  * Children that are stuck must not hold up the others. So the base doubles with each second in
  * which no move succeeds, and those that the next success has overtaken count no more. At other
@@ -53,5 +53,7 @@ bool ph_move_fits_windows(struct ph_hub *, const struct ph_entry *, struct ph_me
 /* Count a move from this node that begins, and one that has ended. */
 void ph_move_enter_windows(struct ph_hub *, struct ph_transfer *);
 void ph_move_leave_windows(struct ph_hub *, const struct ph_transfer *);
+/* This node begins to leave: its windows hold for a quarter of shutdown.timeout more. */
+void ph_move_windows_end_soon(struct ph_hub *);
 
 #endif

@@ -116,6 +116,26 @@ static void only_an_alter_hook_lines_processes_up(void **state)
     }
 }
 
+/* They come up side by side, within 1.5 to 1.8 s. The quick one must not set the period. */
+static void quick_child_does_not_line_up_slow_ones(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "", "quick a-[1..1000]");
+    add_alter_hook(c);
+    fc_pin(c, SOURCE, "quick", "n2");
+    fc_run(c, 5);
+    fc_pin(c, SOURCE, "a-[1..1000]", "n2");
+    for (unsigned ms = 0; ms < 12000; ms += 20) {
+        for (const struct ph_transfer *move = desk(c, TARGET)->first; move; move = move->next)
+            if (*move->id == 'q' ||
+                c->now_ms - move->began_ms >= 1500 + ph_entry_hash(move->entry) % 300)
+                finish_start(c, move);
+        fc_run(c, 20);
+    }
+    assert_int_equal(desk(c, TARGET)->moved_in, 1001);
+    fc_destroy(c);
+}
+
 /* Each target has a window of its own. */
 static void slow_target_holds_up_no_other(void **state)
 {
@@ -142,15 +162,47 @@ static void slow_link_is_filled(void **state)
 }
 
 /* What it has not sent when its time is up would be lost. */
-static void node_that_leaves_waits_for_half_of_its_time(void **state)
+static void node_that_leaves_waits_for_a_quarter_of_its_time(void **state)
 {
     (void)state;
-    struct fake_cluster *c = create(2, "shutdown.timeout=2s", "a-[1..500]");
+    struct fake_cluster *c = create(2, "shutdown.timeout=4s", "a-[1..500]");
     fc_leave(c, SOURCE);
     fc_run(c, 900);
     assert_int_equal(desk(c, TARGET)->in, PH_MOVE_WINDOW_BASE);
     fc_run(c, 200);
     assert_int_equal(desk(c, TARGET)->in, 500);
+    fc_destroy(c);
+}
+
+/* Those named defers-… put their move off until it is forced. The target needs 7 s for all. */
+static void child_that_is_asked_late_is_forced_in_time(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "shutdown.timeout=10s", "defers-[1..40] a-[1..700]");
+    c->nodes[SOURCE]->defers_some = true;
+    fake_shutdown(fc_hub(c, SOURCE));
+    for (unsigned ms = 0; ms < 9990; ms += 10) {
+        fc_run(c, 10);
+        work_one_off(c);
+    }
+    assert_int_equal(desk(c, TARGET)->moved_in, 740);
+    fc_destroy(c);
+}
+
+/* The time of the first leave does not count for the second. */
+static void second_leave_has_windows_again(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "shutdown.timeout=4s", "a");
+    c->nodes[TARGET]->slow = false;
+    assert_int_equal(fc_wait(c, fc_leave(c, SOURCE), 5000), 0);
+    fc_join(c, SOURCE);
+    fc_run(c, 10000);
+    fc_start(c, SOURCE, "b-[1..1000]");
+    c->nodes[TARGET]->slow = true;
+    fc_leave(c, SOURCE);
+    fc_run(c, 500);
+    assert_int_equal(desk(c, TARGET)->in, PH_MOVE_WINDOW_BASE);
     fc_destroy(c);
 }
 
@@ -281,9 +333,12 @@ int main(void)
         cmocka_unit_test(children_run_until_the_target_has_time),
         cmocka_unit_test(only_an_alter_hook_lines_processes_up),
         cmocka_unit_test(stuck_children_hold_up_others_only_briefly),
+        cmocka_unit_test(quick_child_does_not_line_up_slow_ones),
         cmocka_unit_test(slow_target_holds_up_no_other),
         cmocka_unit_test(slow_link_is_filled),
-        cmocka_unit_test(node_that_leaves_waits_for_half_of_its_time),
+        cmocka_unit_test(node_that_leaves_waits_for_a_quarter_of_its_time),
+        cmocka_unit_test(child_that_is_asked_late_is_forced_in_time),
+        cmocka_unit_test(second_leave_has_windows_again),
         cmocka_unit_test(node_that_leaves_lines_no_processes_up),
         cmocka_unit_test(processes_that_were_late_try_again_in_turn),
         cmocka_unit_test(forgotten_standby_yields_to_the_next_try),

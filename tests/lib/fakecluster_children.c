@@ -252,7 +252,7 @@ static int kid_order(struct ph_child *child, struct ph_order *order)
         break;
     case PH_ORDER_SAVE:
     case PH_ORDER_COPY:
-        if (node->defers && !order->forced)
+        if ((node->defers || (node->defers_some && *child->id == 'd')) && !order->forced)
             defer(node, child);
         else if (node->crowded && !order->forced)
             crowd(node, child);
