@@ -99,7 +99,7 @@ static void check_member(struct ph_hub *hub, struct ph_member *member)
     uint64_t patience_ms = 3 * cluster->heartbeat_ms + PATIENCE_PERIODS * cluster->period_ms;
     if (hub->options.sync_interval_ms && hub->options.sync_interval_ms < patience_ms)
         patience_ms = hub->options.sync_interval_ms;
-    if (hub->now_ms - cluster->fed_ms < patience_ms)
+    if (hub->now_ms - cluster->intents_ms < patience_ms)
         patience_ms *= PATIENCE_FED;
     if (member->differs_ms && hub->now_ms - member->differs_ms >= patience_ms) {
         member->differs_ms = hub->now_ms;
@@ -162,7 +162,10 @@ void ph_cluster_tell_leaving(struct ph_hub *hub)
 static void compare_intents(struct ph_hub *hub, struct ph_member *member, uint64_t log_hi,
                             uint64_t wants)
 {
-    bool changed = wants != member->wants_hash;
+    /* A change that both nodes have got is no progress with what they differ by. */
+    uint64_t by = wants ^ ph_directory_hash(hub->directory);
+    bool changed = wants != member->wants_hash && (!by || by != member->differs_by);
+    member->differs_by = by;
     bool equal = wants == ph_directory_hash(hub->directory) && log_hi <= member->sync.log_hi;
     member->wants_hash = wants;
     bool has_all = member->intents_echoed == member->sync.intents_sent;

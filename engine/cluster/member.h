@@ -91,6 +91,7 @@ struct ph_member {
     uint64_t intents_echoed;
     /* Since when its intents differ, or more of its log is missing here; 0: neither. */
     uint64_t differs_ms;
+    uint64_t differs_by; /* XOR of its hash of intents and this node's, at its last heartbeat */
     /* When it last had the same intents as this node, with none in transit or unsaved. */
     uint64_t equal_ms;
 

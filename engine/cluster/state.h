@@ -116,8 +116,8 @@ struct ph_cluster {
 
     /* By sync.c, want.c: */
     struct ph_push push;
-    uint64_t fed_ms;   /* when intents last arrived, from whatever member */
-    uint64_t purge_ms; /* next removal of tombstones; PH_NEVER: none is planned */
+    uint64_t intents_ms; /* when intents last arrived, from whatever member */
+    uint64_t purge_ms;   /* next removal of tombstones; PH_NEVER: none is planned */
 
     /* By intents_read.c: specs received recently, so that equal ones are shared. */
     struct ph_known_spec specs[PH_SPECS_KNOWN];

@@ -225,7 +225,7 @@ void ph_cluster_read_intents(struct ph_hub *hub, struct ph_member *member, struc
 {
     uint64_t number = ph_unpack_uint(frame, UINT64_MAX);
     member->sync.intents_had++;
-    hub->cluster->fed_ms = hub->now_ms;
+    hub->cluster->intents_ms = hub->now_ms;
     ph_intents_read_from(hub, member->protocol, frame);
     if (number && !frame->broken)
         member->sync.ack_owed = number;

@@ -306,6 +306,24 @@ static void slow_mass_request_causes_no_repair(void **state)
     fc_destroy(c);
 }
 
+/* All hashes change between any two heartbeats, but always differ by the same intent. */
+static void lost_intent_is_repaired_amid_others(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = fc_create_settled(3, "");
+    c->drop[PH_FRAME_INTENTS] = 2;
+    fake_start(fc_hub(c, 0), "lost", "on=n1");
+    for (unsigned i = 0; i < 10; i++) {
+        fc_run(c, 500);
+        snprintf(id, sizeof id, "a-%u", i);
+        fake_start(fc_hub(c, 2), id, "");
+    }
+    const struct ph_entry *entry = ph_directory_find_rcu(c->nodes[1]->directory, "lost", 4);
+    assert_true(entry && entry->clock);
+    fc_destroy(c);
+}
+
 /* The bytes of a row never change, because nodes of other versions read them. */
 static void rows_keep_their_bytes(void **state)
 {
@@ -344,6 +362,7 @@ int main(void)
         cmocka_unit_test(malformed_series_are_refused),
         cmocka_unit_test(repeated_spec_is_not_unpacked_again),
         cmocka_unit_test(slow_mass_request_causes_no_repair),
+        cmocka_unit_test(lost_intent_is_repaired_amid_others),
         cmocka_unit_test(rows_keep_their_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
