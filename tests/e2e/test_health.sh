@@ -74,8 +74,17 @@ expect_code 1 attach 'restart v-* at_a_time=1'
 has 'not restarted after that: 2' "$DIR/err"
 expect 2 attach 'count v-* where state = running'
 
+# The second checks of programs that have started together are not due together. Their intervals lie
+# between 0.25 and 2 s, and a busy machine only spreads them further.
+mkdir "$DIR/times"
+expect_code 0 attach "start t-[1..16] check='exec:date +%s%3N >>$DIR/times/\$PROCHUB_ID' check.every=2s -- sleep 1000"
+intervals() { awk 'FNR == 1 { first = $1 } FNR == 2 { print $1 - first }' "$DIR"/times/* | sort -n; }
+all_checked_again() { [ "$(intervals | wc -l)" = 16 ]; }
+eventually all_checked_again
+expect_code 0 test $(($(intervals | tail -n 1) - $(intervals | head -n 1))) -gt 400
+
 # The restart from above.
-expect_code 0 attach 'stop w-* v-*'
+expect_code 0 attach 'stop w-* v-* t-*'
 SOON=$((SOON + 30))
 eventually grep -q 'never is still starting, its check fails: exited with code 1: no queue' "$DIR/never.log"
 eventually grep -q 'timeout: not done after' "$DIR/never.log"

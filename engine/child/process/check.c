@@ -5,6 +5,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/base/prng.h"
 #include "engine/child/child.h"
 #include "engine/child/process/monitor_inside.h"
 #include "engine/spec/spec.h"
@@ -24,15 +25,23 @@ static void ask_later(struct ph_check *check, uint64_t after_ms)
     ph_alarm_set(&check->monitor->loop, &check->next, ph_now_ms() + after_ms);
 }
 
+/* A part of `ms` that differs from child to child. Checks that fall due together share the
+ * processors, and may all be late. */
+static uint64_t some_of(const struct ph_check *check, uint64_t ms)
+{
+    return ph_mix((uintptr_t)check, ph_now_ms()) % (ms + 1);
+}
+
 /* ---- Answers --------------------------------------------------------------------------------- */
 
 static void take_success(struct ph_check *check, const char *why)
 {
+    uint64_t every_ms = check->spec->check_every_ms;
     bool first = !check->well;
     (void)why;
     check->well = true;
     check->failures = 0;
-    ask_later(check, check->spec->check_every_ms);
+    ask_later(check, every_ms - (first ? some_of(check, every_ms / 8 * 7) : 0));
     if (first)
         check->calls->well(check);
 }
@@ -56,8 +65,9 @@ static void take_failure(struct ph_check *check, const char *why)
         return;
     }
     if (++check->failures < check->spec->check_failures) {
+        uint64_t every_ms = check->spec->check_every_ms;
         check->calls->note(check, why);
-        ask_later(check, check->spec->check_every_ms);
+        ask_later(check, every_ms + (check->late ? some_of(check, every_ms / 2) : 0));
         return;
     }
     char text[200];
@@ -113,6 +123,7 @@ static void command_done(void *arg, const struct ph_run_result *result)
     if (!check)
         return;
     check->command = NULL;
+    check->late = result->timed_out;
     if (result->exit.how == PH_EXIT_EXEC)
         answer = PH_PROBE_NOT_ASKED;
     else if (!result->timed_out && result->exit.how == PH_EXIT_CODE && result->exit.value == 0)
@@ -184,7 +195,7 @@ void ph_check_begin(struct ph_check *check, struct ph_spec *spec)
     check->spec = spec;
     check->pause_ms = FIRST_PAUSE_MS;
     check->failures = 0;
-    check->well = false;
+    check->well = check->late = false;
     ask_later(check, 0);
 }
 

@@ -43,6 +43,7 @@ struct ph_check {
     uint64_t pause_ms;
     uint32_t failures; /* in a row */
     bool well;         /* a check has succeeded */
+    bool late;         /* the last command did not end in time */
 };
 
 /* Commands get these `variables`, which may change between two instances, and the present role. */
