@@ -18,6 +18,7 @@
 enum {
     LEASE_WAIT_MS = 100,  /* pause before the next try while no child may run here */
     RETRY_WAIT_MS = 1000, /* pause before the dependencies of a failed child are checked again */
+    BACKLOG_MS = 1000,    /* workers that have ended no child for so long have none left to end */
 };
 
 /* ---- Supervision records ------------------------------------------------------------------- */
@@ -91,8 +92,20 @@ void ph_super_give_grace(struct ph_hub *hub, struct ph_child *child)
     child->supervision->grace_ms = grace_ms;
 }
 
+void ph_super_note_end(struct ph_hub *hub, const struct ph_child *child)
+{
+    uint64_t took_ms = hub->now_ms - atomic_load_explicit(&child->since_ms, memory_order_relaxed);
+    const struct ph_spec *spec = ph_child_spec_rcu(child);
+    if (took_ms >= spec->shutdown_ms / 2 && spec->module)
+        hub->backlog_until_ms = hub->now_ms + (took_ms < BACKLOG_MS ? took_ms : BACKLOG_MS);
+}
+
 void ph_super_kill_late(struct ph_hub *hub, struct ph_child *child)
 {
+    if (hub->now_ms < hub->backlog_until_ms && ph_child_spec_rcu(child)->module) {
+        ph_super_set_deadline(hub, child, hub->backlog_until_ms - hub->now_ms);
+        return;
+    }
     child->supervision->killed = true;
     ph_hub_record(hub, "child_killed", child->id, child->cause, "did not end within %llu ms",
                   (unsigned long long)child->supervision->grace_ms);

@@ -105,6 +105,7 @@ static void moving_down(struct ph_hub *hub, struct ph_child *child, struct ph_su
     struct ph_block_hashes none = {0};
     struct ph_supervision *supervision = ph_super_record_of(child);
     bool by_itself = !call->saved || !call->saved->data;
+    ph_super_note_end(hub, child);
     ph_super_clear_deadline(hub, child);
     if (by_itself && !supervision->unloading && ph_child_takes_calls(child))
         hub->watch->unsaved(hub, child, supervision->killed);
@@ -543,6 +544,7 @@ static void stopped(struct ph_hub *hub, struct ph_child *child, const char *how)
 static void stopping_down(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     const char *how = call->exit ? call->exit->text : "";
+    ph_super_note_end(hub, child);
     if (call->exit && child->supervision->again)
         ph_super_publish_exit(hub, child, exit_of(call));
     stopped(hub, child, how);

@@ -83,7 +83,11 @@ void ph_super_set_deadline(struct ph_hub *, struct ph_child *, uint64_t delay_ms
 void ph_super_clear_deadline(struct ph_hub *, struct ph_child *);
 /* It was told to end: after the time that its spec gives, the deadline fires. */
 void ph_super_give_grace(struct ph_hub *, struct ph_child *);
-/* The deadline has fired: kills it, and says after how long. */
+/* An instance has ended or was saved, as it was told. A module child that took half of its time for
+ * that has probably waited for a worker, behind many others. */
+void ph_super_note_end(struct ph_hub *, const struct ph_child *);
+/* The deadline has fired: kills it, and says after how long. A module child gets more time while
+ * such others are ending: it may not have had its turn, and a kill would cost its state. */
 void ph_super_kill_late(struct ph_hub *, struct ph_child *);
 /* Who asks waits for the outcome / is told it / is refused. */
 void ph_super_await(struct ph_child *, const struct ph_super_call *);

@@ -52,15 +52,14 @@ struct fc_node {
     bool lingers;       /* children that are to stop or be killed do not end */
     bool busy;          /* children are not saved, … */
     const char *lazy;   /* … or the one of that id; NULL: none */
-    bool has_reader, awaits_grace; /* no grace period ends before fc_end_reading */
-    bool deaf, defers,
-        defers_some;         /* no merge is answered; all, or those named d…, put moves off */
-    size_t joins, asked;     /* merges that were asked for; moves that were put off */
-    size_t starts, prepares; /* of instances, ever; how many of them stood by first */
-    size_t copies;           /* that went ahead of a state */
-    size_t snapshots;        /* for replicas, … */
-    const char *save_fails;  /* … and why they fail; NULL: they do not */
-    unsigned load;           /* of its machine, in percent */
+    bool has_reader, awaits_grace;  /* no grace period ends before fc_end_reading */
+    bool deaf, defers, defers_some; /* no merge is answered; all, or d…, put their moves off */
+    size_t joins, asked;            /* merges that were asked for; moves that were put off */
+    size_t starts, prepares;        /* of instances, ever; how many of them stood by first */
+    size_t copies;                  /* that went ahead of a state */
+    size_t snapshots;               /* for replicas, … */
+    const char *save_fails;         /* … and why they fail; NULL: they do not */
+    unsigned load;                  /* of its machine, in percent */
     struct ph_machine_load machine;
     struct fc_message *heard;
     size_t heard_count;

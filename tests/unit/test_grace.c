@@ -45,6 +45,26 @@ static void stop_waits_for_who_asks_for_time(void **state)
     fake_destroy(fake);
 }
 
+/* The workers end one of them each 0.5 s. Only the one that is still there when they are through is
+ * stuck. */
+static void module_children_that_queue_for_a_worker_are_not_killed(void **state)
+{
+    struct fake_hub *fake = fake_create("", 7);
+    (void)state;
+    fake_start(fake, "a b c d e f stuck", "shutdown=2s");
+    fake_up_all(fake);
+    fake_stop(fake, "a b c d e f stuck");
+    for (char id[] = "a"; *id <= 'f'; ++*id) {
+        fake_advance(fake, 500);
+        fake_down(fake, id, PH_EXIT_CODE, 0);
+    }
+    fake_advance(fake, 999);
+    assert_int_equal(fake_count_calls(fake, FAKE_KILL, NULL), 0);
+    fake_advance(fake, 1);
+    assert_int_equal(fake_count_calls(fake, FAKE_KILL, "stuck"), 1);
+    fake_destroy(fake);
+}
+
 /* A child that is slow to stop can be killed by a signal before its deadline. */
 static void signal_reaches_a_child_that_is_stopping(void **state)
 {
@@ -78,6 +98,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(stop_waits_for_who_asks_for_time),
+        cmocka_unit_test(module_children_that_queue_for_a_worker_are_not_killed),
         cmocka_unit_test(signal_reaches_a_child_that_is_stopping),
         cmocka_unit_test(signal_is_refused_before_there_is_an_instance),
     };
