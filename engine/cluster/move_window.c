@@ -7,6 +7,7 @@ enum {
     BASE_ALTERED = 16, /* an alter hook is often a script */
     PERIOD_MIN_MS = 100,
     SILENCE_MS = 1000,
+    SILENT_PERIOD_MS = 2000, /* at most: the silence may have been a stall of a busy target */
     DOUBLINGS_MAX = 24,
     WHOLE = 1000,
     FORGET_MS = 10 * 60 * 1000,
@@ -62,11 +63,12 @@ static void count_success(struct ph_move_window *window, const struct ph_transfe
 {
     uint64_t took_ms = move->ended_ms - move->began_ms;
     uint64_t silence_ms = move->ended_ms - window->active_ms;
+    uint64_t most_ms = silence_ms < SILENT_PERIOD_MS ? silence_ms : SILENT_PERIOD_MS;
     turn_period(window, move->ended_ms);
     if (!window->period_ms || took_ms < window->period_ms)
         window->period_ms = took_ms > PERIOD_MIN_MS ? took_ms : PERIOD_MIN_MS;
-    if (silence_ms >= SILENCE_MS && window->period_ms < silence_ms)
-        window->period_ms = silence_ms;
+    if (silence_ms >= SILENCE_MS && window->period_ms < most_ms)
+        window->period_ms = most_ms;
     if (silence_ms >= SILENCE_MS && window->passed < move->serial)
         window->passed = move->serial;
     window->done++;
@@ -132,7 +134,7 @@ static bool is_retry(const struct ph_hub *hub, const struct ph_entry *entry,
            !ph_super_is_idle(ph_entry_child(entry));
 }
 
-/* A child that is asked at last may still put its move off for half of the time (consent.h). */
+/* A child that is asked last may still put its move off for half of the time (consent.h). */
 void ph_move_windows_end_soon(struct ph_hub *hub)
 {
     hub->cluster->moves.hurry_ms = ph_deadline(hub->now_ms, hub->options.shutdown_timeout_ms / 4);

@@ -95,14 +95,24 @@ void ph_super_give_grace(struct ph_hub *hub, struct ph_child *child)
 void ph_super_note_end(struct ph_hub *hub, const struct ph_child *child)
 {
     uint64_t took_ms = hub->now_ms - atomic_load_explicit(&child->since_ms, memory_order_relaxed);
+    uint64_t until_ms = hub->now_ms + (took_ms < BACKLOG_MS ? took_ms : BACKLOG_MS);
     const struct ph_spec *spec = ph_child_spec_rcu(child);
-    if (took_ms >= spec->shutdown_ms / 2 && spec->module)
-        hub->backlog_until_ms = hub->now_ms + (took_ms < BACKLOG_MS ? took_ms : BACKLOG_MS);
+    if (took_ms >= spec->shutdown_ms / 2 && spec->module && until_ms > hub->backlog_until_ms)
+        hub->backlog_until_ms = until_ms;
+}
+
+static bool may_be_queued(const struct ph_hub *hub, const struct ph_child *child)
+{
+    const struct ph_spec *spec = ph_child_spec_rcu(child);
+    return spec->module && hub->now_ms < hub->backlog_until_ms &&
+           child->supervision->grace_ms <
+               ph_deadline(spec->shutdown_ms, hub->options.shutdown_timeout_ms);
 }
 
 void ph_super_kill_late(struct ph_hub *hub, struct ph_child *child)
 {
-    if (hub->now_ms < hub->backlog_until_ms && ph_child_spec_rcu(child)->module) {
+    if (may_be_queued(hub, child)) {
+        child->supervision->grace_ms += hub->backlog_until_ms - hub->now_ms;
         ph_super_set_deadline(hub, child, hub->backlog_until_ms - hub->now_ms);
         return;
     }

@@ -87,7 +87,8 @@ void ph_super_give_grace(struct ph_hub *, struct ph_child *);
  * that has probably waited for a worker, behind many others. */
 void ph_super_note_end(struct ph_hub *, const struct ph_child *);
 /* The deadline has fired: kills it, and says after how long. A module child gets more time while
- * such others are ending: it may not have had its turn, and a kill would cost its state. */
+ * such others are ending, up to shutdown.timeout: it may not have had its turn, and a kill would
+ * cost its state. */
 void ph_super_kill_late(struct ph_hub *, struct ph_child *);
 /* Who asks waits for the outcome / is told it / is refused. */
 void ph_super_await(struct ph_child *, const struct ph_super_call *);

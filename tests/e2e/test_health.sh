@@ -75,13 +75,13 @@ has 'not restarted after that: 2' "$DIR/err"
 expect 2 attach 'count v-* where state = running'
 
 # The second checks of programs that have started together are not due together. Their intervals lie
-# between 0.25 and 2 s, and a busy machine only spreads them further.
+# between 1 and 8 s.
 mkdir "$DIR/times"
-expect_code 0 attach "start t-[1..16] check='exec:date +%s%3N >>$DIR/times/\$PROCHUB_ID' check.every=2s -- sleep 1000"
+expect_code 0 attach "start t-[1..16] check='exec:date +%s%3N >>$DIR/times/\$PROCHUB_ID' check.every=8s -- sleep 1000"
 intervals() { awk 'FNR == 1 { first = $1 } FNR == 2 { print $1 - first }' "$DIR"/times/* | sort -n; }
 all_checked_again() { [ "$(intervals | wc -l)" = 16 ]; }
 eventually all_checked_again
-expect_code 0 test $(($(intervals | tail -n 1) - $(intervals | head -n 1))) -gt 400
+expect_code 0 test $(($(intervals | tail -n 1) - $(intervals | head -n 1))) -gt 1000
 
 # The restart from above.
 expect_code 0 attach 'stop w-* v-* t-*'

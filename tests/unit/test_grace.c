@@ -65,6 +65,23 @@ static void module_children_that_queue_for_a_worker_are_not_killed(void **state)
     fake_destroy(fake);
 }
 
+/* Others that keep ending slowly do not hide a stuck child for ever. */
+static void time_of_a_module_child_is_prolonged_within_limits(void **state)
+{
+    struct fake_hub *fake = fake_create("shutdown.timeout=1s", 7);
+    (void)state;
+    fake_start(fake, "a b c d e f stuck", "shutdown=1s");
+    fake_up_all(fake);
+    fake_stop(fake, "a b c d e f stuck");
+    for (char id[] = "a"; *id <= 'f'; ++*id) {
+        fake_advance(fake, 400);
+        fake_down(fake, id, PH_EXIT_CODE, 0);
+    }
+    assert_string_equal(fake_last(fake, "child_killed", "stuck")->text,
+                        "did not end within 2200 ms");
+    fake_destroy(fake);
+}
+
 /* A child that is slow to stop can be killed by a signal before its deadline. */
 static void signal_reaches_a_child_that_is_stopping(void **state)
 {
@@ -99,6 +116,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(stop_waits_for_who_asks_for_time),
         cmocka_unit_test(module_children_that_queue_for_a_worker_are_not_killed),
+        cmocka_unit_test(time_of_a_module_child_is_prolonged_within_limits),
         cmocka_unit_test(signal_reaches_a_child_that_is_stopping),
         cmocka_unit_test(signal_is_refused_before_there_is_an_instance),
     };
