@@ -405,6 +405,37 @@ static void renewed_epoch_answers_no_start(void **state)
     assert_int_equal(fc_wait(c, start, 8000), 0);
 }
 
+/* n1 has sent the state to n2, which dies without an answer. The other side of a partition has
+ * taken the child over, and its move from n3 to n4 ends just then. The rows of n4 reach n1 late. */
+static void move_in_doubt_waits_for_a_child_on_its_way(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = fc_create_settled(5, "");
+    fc_start_one(c, id);
+    c->pipes[0][1].stream_ms = 60000;
+    fc_pin(c, 0, id, "n2");
+    fc_run(c, 100);
+    fc_split(c, 0x03);
+    fc_run(c, 7000);
+    assert_int_equal(fc_wait(c, fc_pin(c, 2, id, "n3"), 1000), 0);
+    c->pipes[2][3].stream_ms = 3300;
+    fc_pin(c, 2, id, "n4");
+    fc_run(c, 100);
+    fc_heal(c);
+    fc_run(c, 2900);
+    assert_int_equal(fc_hub(c, 0)->hub.cluster->moves.out, 1);
+    assert_int_equal(fc_where(c, id), FC_NOWHERE);
+    c->pipes[4][0].late_ms = 700;
+    fc_kill(c, 1, false);
+    fc_run(c, 100);
+    c->pipes[3][0].stream_ms = 1000;
+    fc_run(c, 3000);
+    assert_int_equal(fc_where(c, id), 3);
+    assert_int_equal(c->doubled, 0);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -427,6 +458,7 @@ int main(void)
         RIVALS_TEST(higher_epoch_decides_with_protocol_1),
         cmocka_unit_test(child_handed_on_is_as_old_as_its_start),
         RIVALS_TEST(renewed_epoch_answers_no_start),
+        cmocka_unit_test(move_in_doubt_waits_for_a_child_on_its_way),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
