@@ -105,8 +105,8 @@ struct ph_hub {
     bool was_whole; /* `fenced` was false at least once */
     bool gate_fell; /* the gate's level fell in this step */
     _Atomic uint64_t *restart_slot_us; /* time of the next free restart, for the restart rate */
-    uint64_t backlog_until_ms;         /* see ph_super_note_end */
     _Atomic uint64_t own_slot_us;      /* the same, for a hub that shares it with no other */
+    uint64_t backlog_until_ms; /* module children may wait for workers, see ph_super_note_end */
     struct ph_hub_timer shutdown_timer;
     struct ph_op *shutdown; /* op of the request that stops the hub */
     bool stepping, stopping, stopped;
