@@ -136,6 +136,21 @@ static void quick_child_does_not_line_up_slow_ones(void **state)
     fc_destroy(c);
 }
 
+/* The target manages 100 a second, and stands still for 4 s. Twice that time would be 800 moves. */
+static void stall_does_not_widen_the_window_by_its_length(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "migrate.timeout=1m", "a-[1..4000]");
+    fc_pin(c, SOURCE, "a-[1..4000]", "n2");
+    for (unsigned ms = 0; ms < 25000; ms += 10) {
+        fc_run(c, 10);
+        if (ms < 1000 || ms >= 5000)
+            work_one_off(c);
+    }
+    assert_in_range(desk(c, SOURCE)->out, 1, 500);
+    fc_destroy(c);
+}
+
 /* Each target has a window of its own. */
 static void slow_target_holds_up_no_other(void **state)
 {
@@ -334,6 +349,7 @@ int main(void)
         cmocka_unit_test(only_an_alter_hook_lines_processes_up),
         cmocka_unit_test(stuck_children_hold_up_others_only_briefly),
         cmocka_unit_test(quick_child_does_not_line_up_slow_ones),
+        cmocka_unit_test(stall_does_not_widen_the_window_by_its_length),
         cmocka_unit_test(slow_target_holds_up_no_other),
         cmocka_unit_test(slow_link_is_filled),
         cmocka_unit_test(node_that_leaves_waits_for_a_quarter_of_its_time),
