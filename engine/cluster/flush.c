@@ -20,6 +20,13 @@ void ph_mail_pack_flush(struct ph_text *records, uint64_t token)
     ph_pack_nil(records);
 }
 
+/* The row that a child has gone is written some steps after it has. */
+static bool has_all_rows(const struct ph_hub *hub, const struct ph_member *member)
+{
+    return !(ph_directory_placed(hub->directory, 0) && ph_cluster_reconcile_has_work(hub)) &&
+           member->sync.sent_hi >= ph_directory_log_hi(hub->directory);
+}
+
 /* Sends the flush request once the member has all placement updates. It is repeated, since a member
  * ignores frames until it has accepted the hello. Returns true if it has answered. */
 static bool asks_flush(struct ph_hub *hub, struct ph_member *member)
@@ -28,7 +35,7 @@ static bool asks_flush(struct ph_hub *hub, struct ph_member *member)
         return true;
     bool asked = member->flush && member->flush_session == ph_member_session(member);
     if (asked ? hub->now_ms < member->flush_ms + hub->cluster->heartbeat_ms
-              : member->sync.sent_hi < ph_directory_log_hi(hub->directory))
+              : !has_all_rows(hub, member))
         return false;
     if (!asked)
         member->flush = ph_cluster_number(hub->cluster);
