@@ -34,6 +34,8 @@
 
 enum { OUTCOME_WAIT_MS = 30 * 1000 }; /* a log that is always late proves nothing */
 
+static const char target_lost[] = "its target was lost: it moves when that is back";
+
 /* ---- Requests that wait here ----------------------------------------------------------------- */
 
 /* The number that an answer refers to. A start and a stop are identified by the clock of their
@@ -430,7 +432,8 @@ void ph_cluster_requests_lost(struct ph_hub *hub, uint16_t member)
         else if (pending->member == member && pending->verb == PH_EVENT_START)
             pending->member = PH_NO_MEMBER; /* ask again: the answer is lost */
         else if (pending->member == member)
-            settle(hub, pending, PH_OUTCOME_FAILED, PH_ECONNECTION, "its node was lost meanwhile");
+            settle(hub, pending, PH_OUTCOME_FAILED, PH_ECONNECTION,
+                   pending->verb == PH_EVENT_PIN ? target_lost : "its node was lost meanwhile");
     }
 }
 
@@ -686,7 +689,8 @@ void ph_cluster_pin_one(struct ph_hub *hub, struct ph_job *job, const struct ph_
     struct ph_cluster *cluster = hub->cluster;
     struct ph_spec *spec = entry ? ph_entry_spec_rcu(entry) : NULL;
     uint64_t pin = member ? ph_pin(member->info.name_hash, job->mode) : 0;
-    const char *why = member ? why_no_target(member) : NULL;
+    /* Whether a child keeps a pin to a lost target must not depend on its place in the list. */
+    const char *why = member && !job->has_pinned ? why_no_target(member) : NULL;
     if (!why && member && ph_rules_exist(spec) && ph_members_rcu(hub)->has_traits &&
         !ph_member_may_run(&member->info, spec, NULL))
         why = "its on= or not_on= does not allow that node: change them first";
@@ -696,11 +700,14 @@ void ph_cluster_pin_one(struct ph_hub *hub, struct ph_job *job, const struct ph_
         return;
     }
     bool same = ph_entry_pin(entry) == pin;
+    job->has_pinned = true;
     if (!same)
         ph_cluster_pin(hub, entry, pin);
     const struct ph_placement *placement = ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER);
     if (!member || (placement && placement->member == member->slot))
         ph_job_settle(hub, job, id, same ? PH_OUTCOME_SAME : PH_OUTCOME_CHANGED, 0, NULL);
+    else if (!member->info.in_view)
+        ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ECONNECTION, target_lost);
     else
         wait_for(hub, entry, job, PH_EVENT_PIN, member->slot);
     ph_cluster_touch(hub, entry);

@@ -84,6 +84,7 @@ struct ph_job {
     int signal;
     char node[PH_NAME_MAX + 1];          /* pin: the node; "": unpin */
     enum ph_move_mode mode;              /* pin: how to move the child */
+    bool has_pinned;                     /* pin: the node was a valid target for an earlier child */
     struct ph_commit_point commit_point; /* what must be durable before the answer */
     /* Where the child is that reports next, if its reporter knows. Otherwise `locate` finds out. */
     struct ph_op_place place;
