@@ -130,6 +130,7 @@ struct ph_kind {
      * state to lose. */
     bool counts_work;
     bool keeps_state; /* keeps something after the end of an instance (PH_ORDER_UNLOAD) */
+    bool loads_once;  /* a node that has run a child never lacks the module of its spec again */
 
     /* Checks whether this node can start the spec. On the thread of the request. The error says why
      * not. */

@@ -149,6 +149,7 @@ const struct ph_kind ph_kind_module = {
     .name = "module",
     .child_bytes = sizeof(struct ph_module_child),
     .check = kind_check,
+    .loads_once = true,
     .may_lack = ph_module_may_lack,
     .look = ph_module_look,
     .init = kind_init,

@@ -16,6 +16,7 @@
 #include "engine/base/loan.h"
 #include "engine/cluster/congestion.h"
 #include "engine/cluster/directory.h"
+#include "engine/cluster/loaded_modules.h"
 #include "engine/cluster/members.h"
 #include "engine/cluster/move_window.h"
 #include "engine/cluster/origin.h"
@@ -155,6 +156,9 @@ struct ph_member {
     uint64_t roomy_until; /* before that step of the hub its link has room for moves */
     struct ph_move_window window;
     struct ph_retry_window retries;
+
+    /* By move_source.c: */
+    struct ph_loaded_modules modules;
 
     /* By move_batch.c: */
     struct ph_move_batch *open_batches; /* for it, not sent yet */

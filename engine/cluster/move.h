@@ -99,6 +99,7 @@ struct ph_transfer {
      * a start, so no event, hook or count tells of a move. It ends as soon as the target has the
      * child. So does the move of an `unready` one without a state, which the source records. */
     bool places;
+    bool asked;          /* it began with an ASK */
     bool late;           /* canceled during the save: resumed once it is saved */
     bool too_large;      /* it does not fit a frame */
     bool ready;          /* prepared, waits in cluster->moves.ready */

@@ -163,7 +163,23 @@ static bool would_disturb(const struct ph_entry *entry, uint16_t target)
 static bool has_to_ask(const struct ph_hub *hub, const struct ph_entry *entry,
                        const struct ph_member *target)
 {
-    return target->protocol >= PH_PROTOCOL_EXTRAS && ph_fit_needs_look(hub, entry);
+    if (target->protocol < PH_PROTOCOL_EXTRAS || !ph_fit_needs_look(hub, entry))
+        return false;
+    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
+    return !hub->kind_of(spec)->loads_once ||
+           !ph_loaded_modules_have(&target->modules, target->info.generation, spec->module);
+}
+
+/* After a move. An alter hook of the target may have given the child another module. */
+static void note_loaded_module(const struct ph_hub *hub, const struct ph_transfer *move,
+                               struct ph_member *target)
+{
+    const struct ph_spec *spec = ph_entry_spec_rcu(move->entry);
+    bool ran_as_wanted = spec && move->confirmed && !move->idle &&
+                         !(target->flags & PH_HEARTBEAT_ALTERS) &&
+                         ph_version_compare(move->version, ph_entry_version(move->entry)) == 0;
+    if (ran_as_wanted && hub->kind_of(spec)->loads_once)
+        ph_loaded_modules_add(&target->modules, move->sent_generation, spec->module);
 }
 
 bool ph_move_is_last(const struct ph_hub *hub, const struct ph_entry *entry, uint16_t target)
@@ -217,6 +233,7 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
         move->whole = entry->copies_not;
         entry->copies_not = false;
     }
+    move->asked = !move->hot;
     request(hub, move, move->hot ? PH_MOVE_PREPARE : PH_MOVE_ASK, NULL);
 }
 
@@ -313,10 +330,12 @@ static void end_if_seen(struct ph_hub *hub, struct ph_transfer *move)
     struct ph_entry *entry = move->entry;
     struct ph_super_call call = {
         .event = PH_SUPER_MOVED, .kept = move->left, .placed = move->places};
-    const struct ph_member *member = cluster->members[move->member];
+    struct ph_member *member = cluster->members[move->member];
     if (!move->arrived || !(move->confirmed ? is_seen(hub, move) : is_seen_unconfirmed(hub, move)))
         return;
     log_target(hub, move);
+    if (move->asked)
+        note_loaded_module(hub, move, member);
     if (move->sent_session == ph_member_session(member))
         ph_mail_forget_unread(hub, &move->unread);
     else /* a lost session brings no replies to calls */

@@ -6,8 +6,8 @@
  * wait, and heartbeats are lost. A session ends when a hub resets it, or the test kills a node;
  * healed pipes without one begin a new one. Children are recorded: they are up at once, end when
  * they are told to, and their state is a text that grows with each node where it was. Those with
- * the arguments `program` need something that a node may lack, as OS processes do: nodes look
- * before they take them. Those with `module` change only by messages.
+ * the arguments `program` need something that a node may lack, as OS processes do, with `loaded` a
+ * module: nodes look before they take them. Those with `module` change only by messages.
  *
  * Nodes are numbered from 0 and called n1, n2, …. What the helpers return is borrowed.
  */

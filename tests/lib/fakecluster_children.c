@@ -362,9 +362,14 @@ static bool kid_can_prepare(const struct ph_spec *spec)
     return true;
 }
 
+static bool has_args(const struct ph_spec *spec, const char *args)
+{
+    return spec->args && strcmp(spec->args, args) == 0;
+}
+
 static bool kid_may_lack(const struct ph_spec *spec)
 {
-    return spec->args && strcmp(spec->args, "program") == 0;
+    return has_args(spec, "program") || has_args(spec, "loaded");
 }
 
 #define KID_KIND                                                                            \
@@ -372,9 +377,12 @@ static bool kid_may_lack(const struct ph_spec *spec)
     .init = kid_init, .fini = kid_fini, .order = kid_order, .can_prepare = kid_can_prepare, \
     .forward = kid_forward, .resume = kid_resume, .deliver = kid_deliver, .inspect = kid_inspect
 
-static const struct ph_kind kid_kind = {KID_KIND}, module_kind = {KID_KIND, .counts_work = true};
+static const struct ph_kind kid_kind = {KID_KIND}, module_kind = {KID_KIND, .counts_work = true},
+                            loaded_kind = {KID_KIND, .loads_once = true};
 
 const struct ph_kind *fc_kind_of(const struct ph_spec *spec)
 {
-    return spec->args && strcmp(spec->args, "module") == 0 ? &module_kind : &kid_kind;
+    if (has_args(spec, "loaded"))
+        return &loaded_kind;
+    return has_args(spec, "module") ? &module_kind : &kid_kind;
 }
