@@ -13,8 +13,6 @@
 #include "ipc/command/inquiry.h"
 #include "ipc/command/subject.h"
 
-enum { BATCH = 1024 }; /* ids of one question; the longest ones fill a quarter of a frame */
-
 /* ---- The node that remembers ----------------------------------------------------------------- */
 
 /* Packed, in hexadecimal: a row has no room for other bytes. */
@@ -58,9 +56,9 @@ struct recall {
     int errors[PH_MEMBERS_MAX]; /* a node that has one is not asked again */
     size_t node_count;
     uint64_t deadline_ms;
-    struct ph_spec *specs[BATCH]; /* of the present ids */
-    const char *unknown[BATCH];   /* those of them that have none so far, … */
-    size_t places[BATCH];         /* … and their places in `specs` */
+    struct ph_spec *specs[PH_INQUIRY_IDS]; /* of the present ids */
+    const char *unknown[PH_INQUIRY_IDS];   /* those of them that have none so far, … */
+    size_t places[PH_INQUIRY_IDS];         /* … and their places in `specs` */
     size_t unknown_count;
     struct ph_text hex; /* of the spec that was read last, which equal ones share */
     struct ph_spec *last;
@@ -91,20 +89,9 @@ static struct ph_spec *read_spec(struct recall *recall, const char *hex)
     return recall->last ? ph_spec_get(recall->last) : NULL;
 }
 
-/* The spec in the next row, if that is about this id. Rows have the order of the question. */
-static const char *take_row(char **rows, const char *id, struct ph_text *scratch)
-{
-    ph_text_clear(scratch);
-    ph_text_printable(scratch, id, strlen(id));
-    ph_text_put(scratch, "\t");
-    if (!*rows || strncmp(*rows, scratch->data, scratch->length) != 0)
-        return NULL;
-    return strsep(rows, "\n") + scratch->length;
-}
-
 static int ask(struct ph_session *session, struct recall *recall, const char *node)
 {
-    struct ph_text rows = PH_TEXT_INIT, scratch = PH_TEXT_INIT;
+    struct ph_text rows = PH_TEXT_INIT;
     size_t left = 0;
     const struct ph_inquiry inquiry = {
         .hub = session->hub,
@@ -117,14 +104,13 @@ static int ask(struct ph_session *session, struct recall *recall, const char *no
     int rc = ph_session_inquire(session, &inquiry, &rows);
     char *rest = rc == 0 ? rows.data : NULL;
     for (size_t i = 0; i < recall->unknown_count; i++) {
-        const char *hex = take_row(&rest, recall->unknown[i], &scratch);
+        const char *hex = ph_inquiry_take_row(&rest, recall->unknown[i]);
         if (hex && (recall->specs[recall->places[i]] = read_spec(recall, hex)))
             continue;
         recall->unknown[left] = recall->unknown[i];
         recall->places[left++] = recall->places[i];
     }
     recall->unknown_count = left;
-    ph_text_fini(&scratch);
     ph_text_fini(&rows);
     return rc;
 }
@@ -158,7 +144,8 @@ static size_t next_batch(struct ph_hub *hub, struct recall *recall, const struct
     recall->unknown_count = 0;
     ph_rcu_enter();
     ph_subject_open_rcu(&subject, hub);
-    for (const char *id; count < BATCH && (id = ph_ids_next(ids, cursor, &length)); count++) {
+    for (const char *id; count < PH_INQUIRY_IDS && (id = ph_ids_next(ids, cursor, &length));
+         count++) {
         recall->specs[count] = NULL;
         if (ph_subject_find_rcu(&subject, id, length) ||
             ph_registry_find_past_rcu(hub->registry, id, length))

@@ -478,27 +478,44 @@ static void collect_gone(const void *node, VISIT when, void *arg)
 
 /* Adds the child to `ids`, unless the configuration of another node keeps it, or may keep it. */
 static void add_gone(struct ph_configuration *configuration, struct ph_session *session,
-                     struct ph_hub *hub, struct line *line, bool asks, struct ph_ids *ids)
+                     struct ph_hub *hub, struct line *line, const struct ph_gone_child *child,
+                     struct ph_ids *ids)
 {
-    const char *id = strchr(line->key, '/') + 1;
-    char node[PH_NAME_MAX + 1] = "";
-    enum ph_gone gone = asks ? ph_gone_ask(session, hub, id, node) : PH_GONE_CUT_OFF;
+    const char *id = child->id;
+    enum ph_gone gone = child->gone;
     line->compared = true;
     if (configuration->compares)
-        ph_changes_add_gone(&configuration->changes, hub, id, gone != PH_GONE_ENDS,
-                            *node ? node : NULL);
+        ph_changes_add_gone(&configuration->changes, hub, id, gone != PH_GONE_ENDS, child->node);
     if (configuration->is_copy)
         return;
     bool settled = gone == PH_GONE_ENDS || gone == PH_GONE_NAMED;
     if (gone == PH_GONE_ENDS)
         (void)!ph_ids_add(ids, id, strlen(id));
     if (configuration->retries ? settled : gone != PH_GONE_ENDS)
-        ph_gone_say(session, gone, id, node);
+        ph_gone_say(session, child);
     configuration->open |= !settled;
     pthread_mutex_lock(&configuration->lock);
     if (settled)
         line->hash = PH_APPLIED_GONE;
     pthread_mutex_unlock(&configuration->lock);
+}
+
+static void add_all_gone(struct ph_configuration *configuration, struct ph_session *session,
+                         struct ph_hub *hub, struct gone gone, bool asks, struct ph_ids *ids)
+{
+    struct ph_gone_question *question = ph_alloc(sizeof *question);
+    for (size_t done = 0; done < gone.count; done += question->count) {
+        struct line **lines = gone.list + done;
+        question->count = gone.count - done < PH_INQUIRY_IDS ? gone.count - done : PH_INQUIRY_IDS;
+        for (size_t i = 0; i < question->count; i++)
+            question->children[i] =
+                (struct ph_gone_child){strchr(lines[i]->key, '/') + 1, PH_GONE_CUT_OFF, NULL};
+        if (asks)
+            ph_gone_ask(session, hub, question);
+        for (size_t i = 0; i < question->count; i++)
+            add_gone(configuration, session, hub, lines[i], &question->children[i], ids);
+    }
+    ph_free(question);
 }
 
 static bool is_in_hub(const struct line *line, const char *hub)
@@ -518,9 +535,11 @@ static int stop_all_gone(struct ph_configuration *configuration, struct ph_sessi
         struct ph_hub *hub = ph_hub_get(session->node, name);
         struct ph_ids ids = {0};
         rc = hub ? ph_gone_await_others(session, hub, waits) : 0;
+        struct gone of_hub = {.list = gone.list + i};
         for (; i < gone.count && is_in_hub(gone.list[i], name); i++)
-            if (hub && rc != PH_ECANCELED)
-                add_gone(configuration, session, hub, gone.list[i], rc == 0, &ids);
+            of_hub.count++;
+        if (hub && rc != PH_ECANCELED)
+            add_all_gone(configuration, session, hub, of_hub, rc == 0, &ids);
         if (ids.count)
             rc = ph_gone_stop(session, hub, &ids);
         ph_ids_fini(&ids);

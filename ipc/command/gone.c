@@ -1,13 +1,10 @@
 #include "ipc/command/gone.h"
 
-#include <string.h>
-
 #include "engine/base/error.h"
 #include "engine/base/op.h"
 #include "engine/cluster/cluster.h"
 #include "engine/node/node.h"
 #include "ipc/command/command_run.h"
-#include "ipc/command/inquiry.h"
 
 enum { MEETING_LOOK_MS = 20, QUORUM_LOOK_MS = 200 };
 
@@ -42,26 +39,47 @@ int ph_gone_await_others(struct ph_session *session, struct ph_hub *hub, bool wa
     }
 }
 
-enum ph_gone ph_gone_ask(struct ph_session *session, const struct ph_hub *hub, const char *id,
-                         char node[PH_NAME_MAX + 1])
+/* Asks about the children that no earlier node keeps. A row that fits no id might have kept one, so
+ * such an answer counts as none. */
+static void ask_node(struct ph_session *session, const struct ph_hub *hub, const char *node,
+                     struct ph_gone_question *question)
 {
-    char names[PH_MEMBERS_MAX][PH_NAME_MAX + 1];
-    size_t count = ph_session_others(session, hub, names);
-    for (size_t i = 0; i < count; i++) {
-        struct ph_text rows = PH_TEXT_INIT;
-        int rc = ph_session_ask_about(session, hub, names[i], "configured", id, &rows);
-        bool named = rows.length > 0;
-        ph_text_fini(&rows);
-        if (rc == 0 && !named)
+    const char *ids[PH_INQUIRY_IDS];
+    struct ph_gone_child *asked[PH_INQUIRY_IDS];
+    struct ph_inquiry inquiry = {.hub = hub, .node = node, .verb = "configured", .ids = ids};
+    struct ph_text rows = PH_TEXT_INIT;
+    for (size_t i = 0; i < question->count; i++) {
+        if (question->children[i].gone != PH_GONE_ENDS)
             continue;
-        memcpy(node, names[i], PH_NAME_MAX + 1);
-        return rc == 0 ? PH_GONE_NAMED : PH_GONE_SILENT;
+        asked[inquiry.count] = &question->children[i];
+        ids[inquiry.count++] = question->children[i].id;
     }
-    return PH_GONE_ENDS;
+    bool answered = inquiry.count && ph_session_inquire(session, &inquiry, &rows) == 0;
+    char *rest = answered ? rows.data : NULL;
+    for (size_t i = 0; i < inquiry.count; i++)
+        if (ph_inquiry_take_row(&rest, ids[i]))
+            *asked[i] = (struct ph_gone_child){ids[i], PH_GONE_NAMED, node};
+    for (size_t i = 0; i < inquiry.count && (!answered || (rest && *rest)); i++)
+        if (asked[i]->gone == PH_GONE_ENDS)
+            *asked[i] = (struct ph_gone_child){ids[i], PH_GONE_SILENT, node};
+    ph_text_fini(&rows);
 }
 
-void ph_gone_say(struct ph_session *session, enum ph_gone gone, const char *id, const char *node)
+void ph_gone_ask(struct ph_session *session, const struct ph_hub *hub,
+                 struct ph_gone_question *question)
 {
+    size_t nodes = ph_session_others(session, hub, question->nodes);
+    for (size_t i = 0; i < question->count; i++)
+        question->children[i] =
+            (struct ph_gone_child){question->children[i].id, PH_GONE_ENDS, NULL};
+    for (size_t i = 0; i < nodes; i++)
+        ask_node(session, hub, question->nodes[i], question);
+}
+
+void ph_gone_say(struct ph_session *session, const struct ph_gone_child *child)
+{
+    const char *id = child->id, *node = child->node;
+    enum ph_gone gone = child->gone;
     if (gone == PH_GONE_ENDS)
         ph_session_note(session, "%s is gone from all configurations, and is stopped now", id);
     else if (gone == PH_GONE_NAMED)

@@ -6,7 +6,7 @@
 #ifndef PH_IPC_COMMAND_GONE_H
 #define PH_IPC_COMMAND_GONE_H
 
-#include "ipc/command/session.h"
+#include "ipc/command/inquiry.h"
 
 enum ph_gone {
     PH_GONE_ENDS,    /* no other node names the child */
@@ -19,11 +19,22 @@ enum ph_gone {
  * waits for a quorum only at its start, and not for long: the others may be started after it. */
 PH_MUST_CHECK int ph_gone_await_others(struct ph_session *, struct ph_hub *, bool waits);
 
-enum ph_gone ph_gone_ask(struct ph_session *, const struct ph_hub *, const char *id,
-                         char node[PH_NAME_MAX + 1]);
+/* Children that are asked about together. */
+struct ph_gone_question {
+    size_t count;
+    struct ph_gone_child {
+        const char *id;
+        enum ph_gone gone;
+        const char *node; /* one of `nodes`, or NULL */
+    } children[PH_INQUIRY_IDS];
+    char nodes[PH_MEMBERS_MAX][PH_NAME_MAX + 1];
+};
+
+/* Asks each other node once, and fills in `gone` and `node` of the children. */
+void ph_gone_ask(struct ph_session *, const struct ph_hub *, struct ph_gone_question *);
 
 /* Prints what becomes of the child, and why. */
-void ph_gone_say(struct ph_session *, enum ph_gone, const char *id, const char *node);
+void ph_gone_say(struct ph_session *, const struct ph_gone_child *);
 
 /* Stops the children in one request, so that each ends before those that it needs. No node
  * remembers them: `start all` would start them again. Takes over `ids`. */

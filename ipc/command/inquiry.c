@@ -34,6 +34,21 @@ int ph_session_inquire(struct ph_session *session, const struct ph_inquiry *inqu
     return rc;
 }
 
+const char *ph_inquiry_take_row(char **rows, const char *id)
+{
+    struct ph_text column = PH_TEXT_INIT;
+    if (!*rows)
+        return NULL;
+    ph_text_printable(&column, id, strlen(id));
+    size_t length = strcspn(*rows, "\t\n");
+    bool fits = length == column.length && memcmp(*rows, column.data, length) == 0;
+    ph_text_fini(&column);
+    if (!fits)
+        return NULL;
+    const char *rest = strsep(rows, "\n") + length;
+    return rest + (*rest == '\t');
+}
+
 int ph_session_ask_about(struct ph_session *session, const struct ph_hub *hub, const char *node,
                          const char *verb, const char *id, struct ph_text *rows)
 {

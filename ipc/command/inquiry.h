@@ -5,6 +5,8 @@
 
 #include "ipc/command/command_run.h"
 
+enum { PH_INQUIRY_IDS = 1024 }; /* of one question; the longest ones fill a quarter of a frame */
+
 /* The statement `VERB ID…` for another node. */
 struct ph_inquiry {
     const struct ph_hub *hub;
@@ -17,7 +19,10 @@ struct ph_inquiry {
 /* Runs it, and appends the rows, tab-separated. */
 PH_MUST_CHECK int ph_session_inquire(struct ph_session *, const struct ph_inquiry *,
                                      struct ph_text *rows);
-/* The same for one id, without a deadline. */
+/* Rows have the order of the question. If the next one is about this id, takes it off `*rows`,
+ * which may be NULL, and returns its other columns. Else NULL. */
+const char *ph_inquiry_take_row(char **rows, const char *id);
+/* Runs the statement for one id, without a deadline. */
 PH_MUST_CHECK int ph_session_ask_about(struct ph_session *, const struct ph_hub *, const char *node,
                                        const char *verb, const char *id, struct ph_text *rows);
 

@@ -102,3 +102,17 @@ write 3
 start_n3
 has 'y is gone from the configuration, and stays: node n[12] names it' "$DIR/n3.log"
 expect "$y" pid_of y
+
+# Of more lines than one question holds, exactly those stay that another node names.
+echo 'start m-[1..2500] module=counter' >>"$DIR/conf1"
+echo 'start m-1 module=counter' >>"$DIR/conf2"
+printf 'start m-%s module=counter\n' 100 2500 999 >>"$DIR/conf3"
+for n in 1 2 3; do
+    on "n$n" reload >/dev/null 2>&1 || fail "reload"
+done
+eventually on n1 'assert running = 2503'
+sed -i '$d' "$DIR/conf1"
+on n1 reload >/dev/null 2>"$DIR/said" || fail "reload"
+expect 'm-1 m-100 m-2500 m-999' sh -c "'$PROCHUB' attach --name n1 -e 'children m-*' | cut -f1 | LC_ALL=C sort | xargs"
+has 'm-1 is gone .* node n2 names it' "$DIR/said"
+has 'm-999 is gone .* node n3 names it' "$DIR/said"
