@@ -69,7 +69,9 @@ struct reader {
     int64_t from_ms;      /* older lines are skipped */
     struct source *sources, *current;
     size_t count, others; /* children on this node, and on others */
-    bool too_many;
+    uint64_t expected,
+        missed; /* of `current`: seq of its next line, and lines that left the ring unread */
+    bool too_many, said_too_many;
     char nodes[PH_MEMBERS_MAX][PH_NAME_MAX + 1]; /* the names of these other nodes */
     size_t node_count;
     struct search search;      /* with `several` */
@@ -136,8 +138,11 @@ static void take_line(void *arg, const struct ph_log_line *line)
 {
     struct reader *reader = arg;
     const char *id = reader->current->id;
+    uint64_t expected = reader->expected;
+    reader->expected = line->seq + 1;
     if (line->wall_ms < reader->current->from_ms)
         return;
+    reader->missed += line->seq - expected;
     if (reader->packed)
         ph_log_line_pack(&reader->out, id, line);
     else if (reader->several)
@@ -257,12 +262,14 @@ static void leave(struct source *source)
 
 static void read_new(struct reader *reader, struct source *source)
 {
-    uint64_t seen = source->seen;
     reader->current = source;
-    source->seen = ph_process_log_any(source->process, seen, LOG_BATCH, take_line, reader);
-    if (source->seen > seen + LOG_BATCH)
-        ph_session_note(reader->session, "%llu lines were too fast to show",
-                        (unsigned long long)(source->seen - seen - LOG_BATCH));
+    reader->expected = source->seen + 1;
+    reader->missed = 0;
+    source->seen = ph_process_log_any(source->process, source->seen, LOG_BATCH, take_line, reader);
+    if (reader->missed)
+        ph_session_note(reader->session, "%llu lines were too fast to show%s%s",
+                        (unsigned long long)reader->missed, reader->several ? ": " : "",
+                        reader->several ? source->id : "");
 }
 
 /* Shows new lines of the one child. Returns false if it is gone. */
@@ -316,13 +323,15 @@ static bool add_subject(void *arg, struct ph_subject *subject)
     const struct ph_child *child = ph_subject_local_rcu(subject);
     const char *node = child ? NULL : ph_subject_node_rcu(subject);
     struct ph_process *process = child ? ph_child_process_rcu(child) : NULL;
+    if (!process && (!node || ph_subject_spec_rcu(subject)->module))
+        return true;
     reader->too_many = reader->count + reader->others == SOURCES_MAX;
     if (reader->too_many)
         return false;
     if (process) {
         ph_process_hold_rcu(process);
         add_source(reader, id, process, reader->from_ms);
-    } else if (node && !ph_subject_spec_rcu(subject)->module) {
+    } else {
         reader->width = length > reader->width ? length : reader->width;
         add_node(reader, node);
     }
@@ -506,7 +515,14 @@ static uint64_t search_again(struct reader *reader, const struct ph_status *stat
     search->version = status->version;
     search->living = 0;
     search->target.past = PH_PAST_ALL;
+    reader->too_many = false;
     ph_target_each(&search->target, add_new, reader);
+    if (reader->too_many && !reader->said_too_many)
+        ph_session_note(reader->session,
+                        "logs of more than %d children on a node: further ones are left out; "
+                        "follow fewer at a time",
+                        SOURCES_MAX);
+    reader->said_too_many = reader->too_many;
     uint64_t cost_ms = ph_now_ms() - now_ms;
     search->last_ms = now_ms;
     search->next_ms = now_ms + SEARCH_MS + SEARCH_FACTOR * cost_ms;

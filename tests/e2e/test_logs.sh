@@ -112,3 +112,29 @@ kill -HUP "$n1"
 eventually test -e "$DIR/q.txt"
 echo second >"$DIR/a"
 eventually grep -qx second "$DIR/q.txt"
+
+# Each line is shown or counted, also if the ring holds far fewer than a burst has.
+mkfifo "$DIR/go"
+seq -f %0200g 900 >"$DIR/burst"
+on n1 "start burst on=n1 log_bytes=4k -- sh -c 'echo begun; cat $DIR/go $DIR/burst; exec sleep 1000'" >/dev/null
+background burst "$PROCHUB" attach --name n1 -e 'logs burst follow'
+eventually grep -qx begun "$DIR/burst.out"
+: >"$DIR/go"
+adds_up()
+{
+    local missed
+    missed=$(awk '/lines were too fast/ { sum += $1 } END { print sum + 0 }' "$DIR/burst.log")
+    (($(wc -l <"$DIR/burst.out") + missed == 901))
+}
+eventually adds_up
+
+# A reader is told when more children come than it can follow. Module children do not count.
+on n1 "start many-0 on=n1 -- sh -c 'echo begun; exec sleep 1000'" >/dev/null
+on n1 'start many-[1..999] on=n1 after=never wait=no -- sleep 1000' >/dev/null
+on n1 'start many-m-[1..20] on=n1 module=counter' >/dev/null
+eventually on n1 'assert count >= 1020' 2>/dev/null
+background many "$PROCHUB" attach --name n1 -e 'logs many-* scope=local follow'
+eventually grep -q begun "$DIR/many.out"
+[ ! -s "$DIR/many.log" ] || fail "1000 children are refused"
+on n1 'start many-1000 on=n1 -- sleep 1000' >/dev/null
+eventually grep -q 'more than 1000 children on a node' "$DIR/many.log"
