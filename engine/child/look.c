@@ -8,23 +8,37 @@
 #include "engine/base/alloc.h"
 #include "engine/base/error.h"
 #include "engine/base/thread.h"
+#include "engine/base/waiter.h"
 #include "engine/spec/spec.h"
 
-enum { LOOKS_MAX = 64 };
+enum {
+    LOOKS_MAX = 64,
+    HANGS_MS = 1000, /* a check that has taken so long is joined by no more children */
+};
 
+/* A child that waits for the result of a check. */
+struct asker {
+    struct asker *next;
+    uint64_t number;
+    char id[];
+};
+
+/* The checks of one spec, one after the other. Each answers all who have asked before it began. */
 struct look {
     struct look *next;
     const struct ph_kind *kind;
     struct ph_spec *spec;
-    char *modules_dir, *id;
-    uint64_t number;
+    char *modules_dir;
+    struct asker *askers, **last;
+    uint64_t began_ms; /* of the present check; 0: none has begun */
 };
 
 struct ph_looks {
-    pthread_mutex_t lock; /* protects everything below */
+    pthread_mutex_t lock; /* protects everything below, and the askers and the time of each look */
     ph_looked_fn tell;    /* NULL: closed */
     void *arg;
     struct look *first, **last; /* checks that wait for a thread */
+    struct look *newest;        /* NULL: it has ended */
     unsigned threads;
 };
 
@@ -40,9 +54,12 @@ struct ph_looks *ph_looks_create(ph_looked_fn tell, void *arg)
 
 static void free_look(struct look *look)
 {
+    for (struct asker *next; look->askers; look->askers = next) {
+        next = look->askers->next;
+        ph_free(look->askers);
+    }
     ph_spec_put(look->spec);
     ph_free(look->modules_dir);
-    ph_free(look->id);
     ph_free(look);
 }
 
@@ -68,22 +85,44 @@ static struct look *take_locked(struct ph_looks *looks)
     return look;
 }
 
-/* The thread of a check. It holds the lock while it reports, because the receiver exists only until
- * the looks are closed. */
+/* Holds the lock while it reports, because the receiver exists only until the looks are closed. */
+static void check(struct ph_looks *looks, const struct look *look, struct asker *askers)
+{
+    struct ph_error error = {0};
+    int rc = look->kind->look(look->spec, look->modules_dir, &error);
+    for (struct asker *next; askers; askers = next) {
+        next = askers->next;
+        pthread_mutex_lock(&looks->lock);
+        if (looks->tell)
+            looks->tell(looks->arg, askers->id, askers->number, rc ? error.text : NULL);
+        pthread_mutex_unlock(&looks->lock);
+        ph_free(askers);
+    }
+}
+
+static void serve_locked(struct ph_looks *looks, struct look *look)
+{
+    while (look->askers && looks->tell) {
+        struct asker *askers = look->askers;
+        look->askers = NULL;
+        look->last = &look->askers;
+        look->began_ms = ph_now_ms();
+        pthread_mutex_unlock(&looks->lock);
+        check(looks, look, askers);
+        pthread_mutex_lock(&looks->lock);
+    }
+    if (looks->newest == look)
+        looks->newest = NULL;
+    free_look(look);
+}
+
 static void *run(void *arg)
 {
     struct ph_looks *looks = arg;
     struct look *look;
     pthread_mutex_lock(&looks->lock);
-    while ((look = take_locked(looks))) {
-        struct ph_error error = {0};
-        pthread_mutex_unlock(&looks->lock);
-        int rc = look->kind->look(look->spec, look->modules_dir, &error);
-        pthread_mutex_lock(&looks->lock);
-        if (looks->tell)
-            looks->tell(looks->arg, look->id, look->number, rc ? error.text : NULL);
-        free_look(look);
-    }
+    while ((look = take_locked(looks)))
+        serve_locked(looks, look);
     looks->threads--;
     leave_locked(looks);
     ph_thread_leave();
@@ -99,20 +138,39 @@ static bool start_thread(struct ph_looks *looks)
     return true;
 }
 
-void ph_looks_begin(struct ph_looks *looks, const struct ph_kind *kind, struct ph_spec *spec,
-                    const char *modules_dir, const char *id, uint64_t number)
+static void add_look_locked(struct ph_looks *looks, const struct ph_kind *kind,
+                            struct ph_spec *spec, const char *modules_dir)
 {
     struct look *look = ph_alloc(sizeof *look);
     look->kind = kind;
     look->spec = ph_spec_get(spec);
     look->modules_dir = modules_dir ? ph_copy_text(modules_dir, strlen(modules_dir)) : NULL;
-    look->id = ph_copy_text(id, strlen(id));
-    look->number = number;
-    pthread_mutex_lock(&looks->lock);
-    *looks->last = look;
+    look->last = &look->askers;
+    looks->newest = *looks->last = look;
     looks->last = &look->next;
+}
+
+static bool may_join(const struct look *look, const struct ph_spec *spec)
+{
+    return look && look->spec == spec &&
+           (!look->began_ms || ph_now_ms() < look->began_ms + HANGS_MS);
+}
+
+void ph_looks_begin(struct ph_looks *looks, const struct ph_kind *kind, struct ph_spec *spec,
+                    const char *modules_dir, const char *id, uint64_t number)
+{
+    size_t id_bytes = strlen(id) + 1;
+    struct asker *asker = ph_alloc(sizeof *asker + id_bytes);
+    asker->number = number;
+    memcpy(asker->id, id, id_bytes);
+    pthread_mutex_lock(&looks->lock);
+    bool joins = may_join(looks->newest, spec);
+    if (!joins)
+        add_look_locked(looks, kind, spec, modules_dir);
+    *looks->newest->last = asker;
+    looks->newest->last = &asker->next;
     /* If no thread can be started the check waits for the next one. Its caller has a deadline. */
-    if (looks->threads < LOOKS_MAX)
+    if ((!joins || !looks->threads) && looks->threads < LOOKS_MAX)
         looks->threads += start_thread(looks);
     pthread_mutex_unlock(&looks->lock);
 }

@@ -5,6 +5,9 @@
  * Such a check may hang for ever, for example on a file server that is gone. So each one has its
  * own thread, up to 64 at a time, and the others wait. A thread that hangs only occupies itself:
  * its caller has a deadline, and closes the looks without waiting for them.
+ *
+ * Children that ask in a row with the same spec share their checks. None gets the result of a check
+ * that began before it asked.
  */
 #ifndef PH_ENGINE_CHILD_LOOK_H
 #define PH_ENGINE_CHILD_LOOK_H
@@ -22,7 +25,7 @@ typedef void (*ph_looked_fn)(void *arg, const char *id, uint64_t number, const c
 
 struct ph_looks *ph_looks_create(ph_looked_fn, void *arg);
 /* Starts a check. Takes a reference to the spec, and copies the texts. `modules_dir` may be
- * NULL. */
+ * NULL, and is the same in all calls. */
 void ph_looks_begin(struct ph_looks *, const struct ph_kind *, struct ph_spec *,
                     const char *modules_dir, const char *id, uint64_t number);
 /* Ends the looks: no result is reported any more. NULL is allowed. */

@@ -87,13 +87,14 @@ static struct {
     pthread_mutex_t lock;
     pthread_cond_t changed;
     bool open;
-    unsigned inside, told, told_why;
+    unsigned entered, inside, told, told_why;
 } gate = {.lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
 
 static int look(const struct ph_spec *spec, const char *modules_dir, struct ph_error *error)
 {
     assert_string_equal(modules_dir, "/modules");
     pthread_mutex_lock(&gate.lock);
+    gate.entered++;
     gate.inside++;
     pthread_cond_broadcast(&gate.changed);
     while (strcmp(spec->argv[0], "/hangs") == 0 && !gate.open)
@@ -120,10 +121,19 @@ static void looked(void *arg, const char *id, uint64_t number, const char *why)
 
 static void begin(struct ph_looks *looks, const char *program, unsigned count)
 {
-    struct ph_spec *spec = spec_of(program, NULL, NULL);
-    for (unsigned i = 1; i <= count; i++)
+    for (unsigned i = 1; i <= count; i++) {
+        struct ph_spec *spec = spec_of(program, NULL, NULL);
         ph_looks_begin(looks, &kind, spec, "/modules", "a", i);
-    ph_spec_put(spec);
+        ph_spec_put(spec);
+    }
+}
+
+static void set_gate(bool open)
+{
+    pthread_mutex_lock(&gate.lock);
+    gate.open = open;
+    pthread_cond_broadcast(&gate.changed);
+    pthread_mutex_unlock(&gate.lock);
 }
 
 static void wait_until(const unsigned *figure, unsigned value)
@@ -146,13 +156,30 @@ static void look_that_hangs_holds_up_no_other(void **state)
     wait_until(&gate.told, 2 * LOOKS);
     wait_until(&gate.told_why, LOOKS);
     ph_looks_close(looks);
-    pthread_mutex_lock(&gate.lock);
-    gate.open = true;
-    pthread_cond_broadcast(&gate.changed);
-    pthread_mutex_unlock(&gate.lock);
+    set_gate(true);
     wait_until(&gate.inside, 0);
     assert_int_equal(gate.told, 2 * LOOKS);
     ph_looks_close(NULL);
+}
+
+/* Those that ask while a check runs get the next one: the file may have come meanwhile. After a
+ * stall of the machine that check counts as hung, and one more begins. */
+static void children_of_one_spec_share_a_look(void **state)
+{
+    (void)state;
+    set_gate(false);
+    gate.entered = gate.told = 0;
+    struct ph_looks *looks = ph_looks_create(looked, &gate);
+    struct ph_spec *spec = spec_of("/hangs", NULL, NULL);
+    ph_looks_begin(looks, &kind, spec, "/modules", "a", 1);
+    wait_until(&gate.inside, 1);
+    for (unsigned i = 2; i <= LOOKS; i++)
+        ph_looks_begin(looks, &kind, spec, "/modules", "a", i);
+    ph_spec_put(spec);
+    set_gate(true);
+    wait_until(&gate.told, LOOKS);
+    assert_in_range(gate.entered, 2, 4);
+    ph_looks_close(looks);
 }
 
 int main(void)
@@ -161,6 +188,7 @@ int main(void)
         cmocka_unit_test(look_says_what_a_start_would),
         cmocka_unit_test(module_is_looked_for_in_its_directory),
         cmocka_unit_test(look_that_hangs_holds_up_no_other),
+        cmocka_unit_test(children_of_one_spec_share_a_look),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
