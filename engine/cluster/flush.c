@@ -23,8 +23,8 @@ void ph_mail_pack_flush(struct ph_text *records, uint64_t token)
 /* The row that a child has gone is written some steps after it has. */
 static bool has_all_rows(const struct ph_hub *hub, const struct ph_member *member)
 {
-    return !(ph_directory_placed(hub->directory, 0) && ph_cluster_reconcile_has_work(hub)) &&
-           member->sync.sent_hi >= ph_directory_log_hi(hub->directory);
+    bool rows_to_come = ph_directory_placed(hub->directory, 0) && hub->cluster->dirty.count;
+    return !rows_to_come && member->sync.sent_hi >= ph_directory_log_hi(hub->directory);
 }
 
 /* Sends the flush request once the member has all placement updates. It is repeated, since a member

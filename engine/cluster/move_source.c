@@ -171,9 +171,9 @@ static bool has_to_ask(const struct ph_hub *hub, const struct ph_entry *entry,
 }
 
 /* After a move. An alter hook of the target may have given the child another module. */
-static void note_loaded_module(const struct ph_hub *hub, const struct ph_transfer *move,
-                               struct ph_member *target)
+static void note_loaded_module(const struct ph_hub *hub, const struct ph_transfer *move)
 {
+    struct ph_member *target = hub->cluster->members[move->member];
     const struct ph_spec *spec = ph_entry_spec_rcu(move->entry);
     bool ran_as_wanted = spec && move->confirmed && !move->idle &&
                          !(target->flags & PH_HEARTBEAT_ALTERS) &&
@@ -330,18 +330,18 @@ static void end_if_seen(struct ph_hub *hub, struct ph_transfer *move)
     struct ph_entry *entry = move->entry;
     struct ph_super_call call = {
         .event = PH_SUPER_MOVED, .kept = move->left, .placed = move->places};
-    struct ph_member *member = cluster->members[move->member];
+    const struct ph_member *member = cluster->members[move->member];
     if (!move->arrived || !(move->confirmed ? is_seen(hub, move) : is_seen_unconfirmed(hub, move)))
         return;
     log_target(hub, move);
-    if (move->asked)
-        note_loaded_module(hub, move, member);
     if (move->sent_session == ph_member_session(member))
         ph_mail_forget_unread(hub, &move->unread);
     else /* a lost session brings no replies to calls */
         ph_mail_lose_unread(hub, &move->unread);
     if (!move->places || move->unready)
         record_departure(hub, entry, member);
+    if (move->asked)
+        note_loaded_module(hub, move);
     ph_parting_drain(hub, ph_entry_child(entry), move->grace);
     ph_move_finish(hub, move, PH_MOVE_DONE, "");
     ph_super_handle(hub, ph_entry_child(entry), &call);
