@@ -6,6 +6,20 @@
 
 n=$(scaled 20000)
 
+# call_all NODE: the statements of $dir/calls.*, the files side by side, since each call waits for its answer.
+call_all()
+{
+    local part callers=()
+    for part in "$dir"/calls.*; do
+        at "$1" -o tsv "$part" >"$dir/replies.${part##*.}" &
+        callers+=($!)
+    done
+    for part in "${callers[@]}"; do
+        wait "$part" || fail "a call has failed: $(cat "$dir/err")"
+    done
+    cat "$dir"/replies.* >"$dir/out"
+}
+
 # counts_are NODE FILE: every counter named in the file ("ID COUNT") answers with that count, asked there.
 # Messages may still be under way.
 counts_are()
@@ -13,10 +27,11 @@ counts_are()
     local end=$((SECONDS + patience))
     cut -d' ' -f1 "$2" | sed 's/.*/call & get timeout=30s/' >"$dir/calls"
     cut -d' ' -f2 "$2" >"$dir/wanted"
-    exits 0 at "$1" -o tsv "$dir/calls"
+    split -n l/16 "$dir/calls" "$dir/calls."
+    call_all "$1"
     until cmp -s "$dir/wanted" "$dir/out"; do
         [ $SECONDS -lt $end ] || fail "counts differ: $(diff "$dir/wanted" "$dir/out" | head -n 6)"
-        exits 0 at "$1" -o tsv "$dir/calls"
+        call_all "$1"
     done
 }
 
