@@ -13,7 +13,7 @@
 
 enum {
     LOOKS_MAX = 64,
-    HANGS_MS = 1000, /* a check that has taken so long is joined by no more children */
+    FRESH_MS = 50, /* a check that began earlier is joined by no more children: it may hang */
 };
 
 /* A child that waits for the result of a check. */
@@ -23,14 +23,13 @@ struct asker {
     char id[];
 };
 
-/* The checks of one spec, one after the other. Each answers all who have asked before it began. */
 struct look {
     struct look *next;
     const struct ph_kind *kind;
     struct ph_spec *spec;
     char *modules_dir;
     struct asker *askers, **last;
-    uint64_t began_ms; /* of the present check; 0: none has begun */
+    uint64_t began_ms; /* 0: it waits for a thread */
 };
 
 struct ph_looks {
@@ -86,31 +85,27 @@ static struct look *take_locked(struct ph_looks *looks)
 }
 
 /* Holds the lock while it reports, because the receiver exists only until the looks are closed. */
-static void check(struct ph_looks *looks, const struct look *look, struct asker *askers)
+static void tell_next_locked(struct ph_looks *looks, struct look *look, const char *why)
 {
-    struct ph_error error = {0};
-    int rc = look->kind->look(look->spec, look->modules_dir, &error);
-    for (struct asker *next; askers; askers = next) {
-        next = askers->next;
-        pthread_mutex_lock(&looks->lock);
-        if (looks->tell)
-            looks->tell(looks->arg, askers->id, askers->number, rc ? error.text : NULL);
-        pthread_mutex_unlock(&looks->lock);
-        ph_free(askers);
-    }
+    struct asker *asker = look->askers;
+    look->askers = asker->next;
+    if (!look->askers)
+        look->last = &look->askers;
+    looks->tell(looks->arg, asker->id, asker->number, why);
+    pthread_mutex_unlock(&looks->lock); /* the hub must not wait for a long list */
+    ph_free(asker);
+    pthread_mutex_lock(&looks->lock);
 }
 
-static void serve_locked(struct ph_looks *looks, struct look *look)
+static void check_locked(struct ph_looks *looks, struct look *look)
 {
-    while (look->askers && looks->tell) {
-        struct asker *askers = look->askers;
-        look->askers = NULL;
-        look->last = &look->askers;
-        look->began_ms = ph_now_ms();
-        pthread_mutex_unlock(&looks->lock);
-        check(looks, look, askers);
-        pthread_mutex_lock(&looks->lock);
-    }
+    struct ph_error error = {0};
+    look->began_ms = ph_now_ms();
+    pthread_mutex_unlock(&looks->lock);
+    int rc = look->kind->look(look->spec, look->modules_dir, &error);
+    pthread_mutex_lock(&looks->lock);
+    while (look->askers && looks->tell)
+        tell_next_locked(looks, look, rc ? error.text : NULL);
     if (looks->newest == look)
         looks->newest = NULL;
     free_look(look);
@@ -122,7 +117,7 @@ static void *run(void *arg)
     struct look *look;
     pthread_mutex_lock(&looks->lock);
     while ((look = take_locked(looks)))
-        serve_locked(looks, look);
+        check_locked(looks, look);
     looks->threads--;
     leave_locked(looks);
     ph_thread_leave();
@@ -153,7 +148,7 @@ static void add_look_locked(struct ph_looks *looks, const struct ph_kind *kind,
 static bool may_join(const struct look *look, const struct ph_spec *spec)
 {
     return look && look->spec == spec &&
-           (!look->began_ms || ph_now_ms() < look->began_ms + HANGS_MS);
+           (!look->began_ms || ph_now_ms() < look->began_ms + FRESH_MS);
 }
 
 void ph_looks_begin(struct ph_looks *looks, const struct ph_kind *kind, struct ph_spec *spec,

@@ -6,8 +6,7 @@
  * own thread, up to 64 at a time, and the others wait. A thread that hangs only occupies itself:
  * its caller has a deadline, and closes the looks without waiting for them.
  *
- * Children that ask in a row with the same spec share their checks. None gets the result of a check
- * that began before it asked.
+ * Children that ask in a row with the same spec share a check, if it began at most 50 ms before.
  */
 #ifndef PH_ENGINE_CHILD_LOOK_H
 #define PH_ENGINE_CHILD_LOOK_H

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "engine/base/error.h"
+#include "engine/base/waiter.h"
 #include "engine/spec/spec.h"
 
 /* ---- What a look says ------------------------------------------------------------------------ */
@@ -162,23 +163,44 @@ static void look_that_hangs_holds_up_no_other(void **state)
     ph_looks_close(NULL);
 }
 
-/* Those that ask while a check runs get the next one: the file may have come meanwhile. After a
- * stall of the machine that check counts as hung, and one more begins. */
+/* The checks that are inside, after the next change or a millisecond. */
+static unsigned inside_soon(void)
+{
+    uint64_t until_ns = ph_now_ns() + 1000000;
+    const struct timespec until = {(time_t)(until_ns / 1000000000), (long)(until_ns % 1000000000)};
+    pthread_mutex_lock(&gate.lock);
+    pthread_cond_clockwait(&gate.changed, &gate.lock, CLOCK_MONOTONIC, &until);
+    unsigned inside = gate.inside;
+    pthread_mutex_unlock(&gate.lock);
+    return inside;
+}
+
+/* Asks with one spec until a second check is inside, and returns how often. */
+static unsigned ask_until_second_look(struct ph_looks *looks)
+{
+    struct ph_spec *spec = spec_of("/hangs", NULL, NULL);
+    unsigned asked = 0;
+    for (unsigned inside = 0; inside < 2;) {
+        for (unsigned i = 1; i <= LOOKS; i++, asked++)
+            ph_looks_begin(looks, &kind, spec, "/modules", "a", i);
+        assert_in_range(asked, 1, 20000 * LOOKS);
+        inside = inside_soon();
+    }
+    ph_spec_put(spec);
+    return asked;
+}
+
+/* A check that hangs is shared only for a moment. Later children get another one. */
 static void children_of_one_spec_share_a_look(void **state)
 {
     (void)state;
     set_gate(false);
     gate.entered = gate.told = 0;
     struct ph_looks *looks = ph_looks_create(looked, &gate);
-    struct ph_spec *spec = spec_of("/hangs", NULL, NULL);
-    ph_looks_begin(looks, &kind, spec, "/modules", "a", 1);
-    wait_until(&gate.inside, 1);
-    for (unsigned i = 2; i <= LOOKS; i++)
-        ph_looks_begin(looks, &kind, spec, "/modules", "a", i);
-    ph_spec_put(spec);
+    unsigned asked = ask_until_second_look(looks);
     set_gate(true);
-    wait_until(&gate.told, LOOKS);
-    assert_in_range(gate.entered, 2, 4);
+    wait_until(&gate.told, asked);
+    assert_in_range(gate.entered, 2, asked / 4);
     ph_looks_close(looks);
 }
 
