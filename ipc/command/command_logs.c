@@ -190,10 +190,10 @@ static void read_kept(struct reader *reader, uint64_t limit)
         struct source *source = &reader->sources[i];
         struct ph_process_info info;
         ph_process_inspect_any(source->process, &info);
-        source->seen = info.log_seq;
         reader->current = source;
-        if (limit)
-            source->seen = ph_process_log_any(source->process, 0, (size_t)limit, take_line, reader);
+        uint64_t last =
+            limit ? ph_process_log_any(source->process, 0, (size_t)limit, take_line, reader) : 0;
+        source->seen = last > info.log_seq ? last : info.log_seq;
     }
 }
 

@@ -71,6 +71,7 @@ static int take_notes(struct ph_sink *sink, const char *bytes, size_t length)
     if (feed->notes.length + length < PH_LOG_FEED_MAX)
         ph_text_append(&feed->notes, bytes, length);
     pthread_mutex_unlock(&feed->lock);
+    ph_waiter_wake(&feed->session->waiter);
     return 0;
 }
 

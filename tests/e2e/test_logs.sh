@@ -131,8 +131,8 @@ eventually adds_up
 # A reader is told when more children come than it can follow. Module children do not count.
 on n1 "start many-0 on=n1 -- sh -c 'echo begun; exec sleep 1000'" >/dev/null
 on n1 'start many-[1..999] on=n1 after=never wait=no -- sleep 1000' >/dev/null
-on n1 'start many-m-[1..20] on=n1 module=counter' >/dev/null
-eventually on n1 'assert count >= 1020' 2>/dev/null
+on n1 'start many-m-[1..9000] on=n1 module=counter' >/dev/null
+eventually on n1 'assert count >= 10000' 2>/dev/null
 background many "$PROCHUB" attach --name n1 -e 'logs many-* scope=local follow'
 eventually grep -q begun "$DIR/many.out"
 [ ! -s "$DIR/many.log" ] || fail "1000 children are refused"
