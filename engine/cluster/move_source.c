@@ -175,7 +175,7 @@ static void note_loaded_module(const struct ph_hub *hub, const struct ph_transfe
 {
     struct ph_member *target = hub->cluster->members[move->member];
     const struct ph_spec *spec = ph_entry_spec_rcu(move->entry);
-    bool ran_as_wanted = spec && move->confirmed && !move->idle &&
+    bool ran_as_wanted = spec && move->confirmed && !move->idle && !move->waits &&
                          !(target->flags & PH_HEARTBEAT_ALTERS) &&
                          ph_version_compare(move->version, ph_entry_version(move->entry)) == 0;
     if (ran_as_wanted && hub->kind_of(spec)->loads_once)
@@ -530,6 +530,8 @@ static void failed(struct ph_hub *hub, struct ph_transfer *move, const char *why
 {
     struct ph_member *target = hub->cluster->members[move->member];
     uint64_t pause_ms = PH_MOVE_RETRY_MS;
+    if (move->unfit) /* whatever it lacks, the next children are not stopped unasked */
+        target->modules = (struct ph_loaded_modules){0};
     if (move->unfit)
         pause_ms = ph_fit_told(hub, move->entry, target);
     else if (move->refused || move->late || move->too_large)
