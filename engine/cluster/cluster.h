@@ -157,8 +157,8 @@ void ph_cluster_start_one(struct ph_hub *, struct ph_job *, struct ph_table_plac
 void ph_cluster_stop_one(struct ph_hub *, struct ph_job *, const char *id, size_t length);
 void ph_cluster_forward_one(struct ph_hub *, struct ph_job *, enum ph_event_type verb, int signal,
                             const char *id, size_t length);
-/* Without a member it unpins. The entry is NULL if the id has none. */
-void ph_cluster_pin_one(struct ph_hub *, struct ph_job *, const struct ph_member *,
+/* Without a member it unpins. The entry is NULL if the id has none. False: it was refused. */
+bool ph_cluster_pin_one(struct ph_hub *, struct ph_job *, const struct ph_member *,
                         struct ph_entry *, const char *id);
 /* The child here is about to be restarted by a request. When two instances meet, the one that
  * follows the latest restart wins. */

@@ -683,7 +683,7 @@ void ph_cluster_forward_one(struct ph_hub *hub, struct ph_job *job, enum ph_even
             wait_for(hub, entry, job, verb, placement->member));
 }
 
-void ph_cluster_pin_one(struct ph_hub *hub, struct ph_job *job, const struct ph_member *member,
+bool ph_cluster_pin_one(struct ph_hub *hub, struct ph_job *job, const struct ph_member *member,
                         struct ph_entry *entry, const char *id)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -697,7 +697,7 @@ void ph_cluster_pin_one(struct ph_hub *hub, struct ph_job *job, const struct ph_
     if (!spec || why) {
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, spec ? PH_EREFUSED : PH_ENOTFOUND,
                       spec ? why : "no such child");
-        return;
+        return false;
     }
     bool same = ph_entry_pin(entry) == pin;
     job->has_pinned = true;
@@ -711,6 +711,7 @@ void ph_cluster_pin_one(struct ph_hub *hub, struct ph_job *job, const struct ph_
     else
         wait_for(hub, entry, job, PH_EVENT_PIN, member->slot);
     ph_cluster_touch(hub, entry);
+    return true;
 }
 
 /* ---- Outcomes from other nodes --------------------------------------------------------------- */

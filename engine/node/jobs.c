@@ -518,13 +518,23 @@ static bool is_pinned_since(struct ph_hub *hub, const struct ph_job *job,
     return target ? !ph_pin_is_to(pin, target->info.name_hash) : pin != 0;
 }
 
-static void pin_one(struct ph_hub *hub, struct ph_job *job, const struct ph_member *target,
+static void refuse_cut_off(struct ph_hub *hub, struct ph_job *job, const char *id)
+{
+    ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ESTOPPING,
+                  "this node has left before its turn: ask another one");
+}
+
+/* True: the pin stands, whatever the outcome. */
+static bool pin_one(struct ph_hub *hub, struct ph_job *job, const struct ph_member *target,
                     struct ph_entry *entry, const char *id)
 {
-    if (is_pinned_since(hub, job, target, entry))
+    if (job->cut_off)
+        refuse_cut_off(hub, job, id);
+    else if (is_pinned_since(hub, job, target, entry))
         ph_job_pass_over(hub, job, id, "another request moved it, or called it off");
     else
-        ph_cluster_pin_one(hub, job, target, entry, id);
+        return ph_cluster_pin_one(hub, job, target, entry, id);
+    return false;
 }
 
 static void pin_slice(struct ph_hub *hub, struct ph_job *job, bool overtakes)
@@ -536,9 +546,7 @@ static void pin_slice(struct ph_hub *hub, struct ph_job *job, bool overtakes)
     ph_directory_find_many(hub->directory, &ahead);
     for (size_t i = 0, slice = ph_hub_slice(hub, PH_JOB_STEP);
          i < slice && (id = begin_next(hub, job, NULL)); i++) {
-        uint64_t failed = job->failed;
-        pin_one(hub, job, target, ph_entries_next(hub->directory, &ahead, i), id);
-        if (overtakes && job->failed == failed)
+        if (pin_one(hub, job, target, ph_entries_next(hub->directory, &ahead, i), id) && overtakes)
             ph_job_note_overtaking(hub, job, id);
     }
 }
@@ -550,8 +558,7 @@ static void run_one(struct ph_hub *hub, struct ph_job *job, const char *id, size
     if (job->aborted)
         ph_job_skip(hub, job, id);
     else if (job->cut_off)
-        ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ESTOPPING,
-                      "this node has left before its turn: ask another one");
+        refuse_cut_off(hub, job, id);
     else if (job->verb == PH_EVENT_START && job->known)
         start_known(hub, job, id, length);
     else if (job->verb == PH_EVENT_START && job->specs)

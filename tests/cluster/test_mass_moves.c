@@ -10,7 +10,7 @@
 #include "engine/base/op.h"
 #include "tests/lib/fakecluster_many.h"
 
-enum { N1, N2 };
+enum { N1, N2, N3 };
 
 static int set_up(void **state)
 {
@@ -117,6 +117,47 @@ static void all_move_when_a_lost_target_returns(void **state)
     assert_int_equal(fc_local(c, N2), CHILDREN);
 }
 
+/* The earlier request reaches the last child after the later one, which has lost its target. */
+static void pin_to_a_lost_target_has_the_last_word(void **state)
+{
+    struct fake_cluster *c = *state;
+    start_on_n1(c, "c-[1..17384]", "");
+    start_on_n1(c, "d-[1..17384]", "");
+    start_on_n1(c, "last", "");
+    fc_add(c, N3);
+    c->nodes[N2]->slow = c->nodes[N3]->slow = true;
+    struct ph_op *earlier = fc_pin(c, N1, "c-[1..17384] last", "n3");
+    (void)fc_pin(c, N1, "d-[1..17384] last", "n2");
+    fc_run(c, 20);
+    fc_kill(c, N2, false);
+    fc_run(c, 500);
+    fc_kill(c, N3, false);
+    assert_int_not_equal(fc_wait(c, earlier, 5000), 1);
+    fc_add(c, N2);
+    assert_int_equal(fc_where(c, "last"), N2);
+}
+
+static bool assert_cut_off(void *arg, const struct ph_op_outcome *outcome)
+{
+    (void)arg;
+    assert_int_equal(outcome->code, PH_ESTOPPING);
+    return true;
+}
+
+/* No other node would learn of its pins, so it promises no move. */
+static void node_that_has_left_pins_no_more(void **state)
+{
+    struct fake_cluster *c = *state;
+    start_on_n1(c, "c-[1..17384]", "");
+    fc_add(c, N3);
+    c->nodes[N2]->slow = true;
+    struct ph_op *op = fc_pin(c, N3, "c-[1..17384]", "n2");
+    fc_run(c, 20);
+    assert_int_equal(fc_wait(c, fc_leave(c, N3), 5000), 0);
+    assert_int_equal(fc_wait(c, op, 5000), PH_ESTOPPING);
+    ph_op_each(op, assert_cut_off, NULL);
+}
+
 #define MASS_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -127,6 +168,8 @@ int main(void)
         MASS_TEST(restarted_target_is_asked_again),
         MASS_TEST(target_that_refuses_is_asked_again),
         MASS_TEST(all_move_when_a_lost_target_returns),
+        MASS_TEST(pin_to_a_lost_target_has_the_last_word),
+        MASS_TEST(node_that_has_left_pins_no_more),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
