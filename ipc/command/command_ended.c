@@ -75,35 +75,78 @@ int ph_command_ended(struct ph_session *session, const struct ph_args *args)
 
 /* ---- On any node ----------------------------------------------------------------------------- */
 
-static bool find_there(struct ph_session *session, const char *id, const char *node,
-                       struct end *end)
+/* A child whose end is waited for. */
+struct job {
+    const char *id;
+    uint64_t since;   /* instances of earlier epochs do not count */
+    uint64_t lost_ms; /* it is over, and given up for lost then; 0: it is not over */
+    bool known;       /* it needs no further look */
+    bool lost;        /* no node remembers its end */
+    char *failure;    /* how it has ended, unless well */
+};
+
+/* Jobs that are over, and whose end this node does not know. */
+struct question {
+    struct job *jobs[PH_INQUIRY_IDS];
+    size_t count;
+};
+
+static void take_end(struct job *job, const struct end *end)
 {
-    struct ph_text rows = PH_TEXT_INIT;
-    char *fields[4] = {0}, *cursor;
-    int rc = ph_session_ask_about(session, session->hub, node, "ended", id, &rows);
-    cursor = rc == 0 ? rows.data : NULL;
-    for (size_t i = 0; i < PH_COUNT_OF(fields) && cursor; i++)
-        fields[i] = strsep(&cursor, "\t\n");
-    bool found = fields[3] != NULL;
-    if (found) {
-        end->epoch = strtoull(fields[1], NULL, 10);
-        end->well = strcmp(fields[2], "true") == 0;
-        snprintf(end->how, sizeof end->how, "%s", fields[3]);
-    }
-    ph_text_fini(&rows);
-    return found;
+    job->known = true;
+    job->failure = end->well ? NULL : ph_copy_text(end->how, strlen(end->how));
 }
 
-static bool find_end(struct ph_session *session, const char *id, uint64_t since, struct end *end)
+/* `row`: the columns of `ended` after the id. */
+static bool read_end(const char *row, struct end *end)
+{
+    char *well;
+    end->epoch = strtoull(row, &well, 10);
+    const char *how = *well == '\t' ? strchr(well + 1, '\t') : NULL;
+    if (!how)
+        return false;
+    end->well = strncmp(well, "\ttrue\t", strlen("\ttrue\t")) == 0;
+    snprintf(end->how, sizeof end->how, "%s", how + 1);
+    return true;
+}
+
+/* Takes the jobs that the node knows out of the question. */
+static void ask_node(struct ph_session *session, const char *node, struct question *question)
+{
+    const char *ids[PH_INQUIRY_IDS];
+    struct ph_text rows = PH_TEXT_INIT;
+    const struct ph_inquiry inquiry = {
+        .hub = session->hub, .node = node, .verb = "ended", .ids = ids, .count = question->count};
+    for (size_t i = 0; i < inquiry.count; i++)
+        ids[i] = question->jobs[i]->id;
+    char *rest = ph_session_inquire(session, &inquiry, &rows) == 0 ? rows.data : NULL;
+    question->count = 0;
+    for (size_t i = 0; i < inquiry.count; i++) {
+        struct job *job = question->jobs[i];
+        struct end end;
+        const char *row = ph_inquiry_take_row(&rest, job->id);
+        if (row && read_end(row, &end) && end.epoch >= job->since)
+            take_end(job, &end);
+        else
+            question->jobs[question->count++] = job;
+    }
+    ph_text_fini(&rows);
+}
+
+static void ask_others(struct ph_session *session, struct question *question)
 {
     char names[PH_MEMBERS_MAX][PH_NAME_MAX + 1];
-    if (find_here(session->hub, id, end) && end->epoch >= since)
-        return true;
+    uint64_t now_ms = ph_now_ms();
     size_t count = ph_session_others(session, session->hub, names);
-    for (size_t i = 0; i < count; i++)
-        if (find_there(session, id, names[i], end) && end->epoch >= since)
-            return true;
-    return false;
+    for (size_t i = 0; i < count && question->count; i++)
+        ask_node(session, names[i], question);
+    while (question->count) {
+        struct job *job = question->jobs[--question->count];
+        if (!job->lost_ms)
+            job->lost_ms = ph_now_ms() + LOST_MS;
+        else if (now_ms >= job->lost_ms)
+            job->known = job->lost = true;
+    }
 }
 
 /* ---- Waiting --------------------------------------------------------------------------------- */
@@ -187,54 +230,81 @@ static bool is_over(struct ph_hub *hub, const char *id, struct end *end)
     return over;
 }
 
-/* Sleeps until the hub has changed. 0, or why the wait is over. */
-static int pause_look(struct ph_session *session, uint64_t version, uint64_t deadline_ms)
+/* Sleeps until the hub has changed, and at least as long as the last look took. 0, or why the wait
+ * was ended. */
+static int pause_look(struct ph_session *session, uint64_t version, uint64_t looked_ms,
+                      uint64_t deadline_ms)
 {
     uint64_t now_ms = ph_now_ms();
     if (now_ms >= deadline_ms)
-        return PH_ETIMEOUT;
+        return 0;
     uint64_t left_ms = deadline_ms - now_ms < LOOK_MS ? deadline_ms - now_ms : LOOK_MS;
-    int rc = ph_waiter_sleep(&session->waiter, now_ms + LEAST_PAUSE_MS);
+    uint64_t took_ms = now_ms - looked_ms < left_ms ? now_ms - looked_ms : left_ms;
+    int rc = ph_waiter_sleep(&session->waiter, now_ms + LEAST_PAUSE_MS + took_ms);
     if (rc == 0 || rc == PH_ETIMEOUT)
         rc = ph_wait_change(session->hub, version, left_ms, &session->waiter);
     return rc == PH_ETIMEOUT ? 0 : rc;
 }
 
-static int await_one(struct ph_session *session, const char *id, uint64_t since,
-                     uint64_t deadline_ms, struct end *end)
+/* Looks at all jobs each time, since a node remembers only the last ends. */
+static void look_at(struct ph_session *session, struct job *jobs, size_t count)
 {
-    uint64_t lost_ms = UINT64_MAX;
-    for (;;) {
-        struct ph_status status;
-        *end = (struct end){0};
-        ph_status(session->hub, &status);
-        bool over = is_over(session->hub, id, end);
-        if (over && (end->how[0] || find_end(session, id, since, end)))
-            return 0;
-        if (!over)
-            lost_ms = UINT64_MAX;
-        else if (lost_ms == UINT64_MAX)
-            lost_ms = ph_now_ms() + LOST_MS;
-        else if (ph_now_ms() >= lost_ms)
-            return PH_EGONE;
-        int rc = pause_look(session, status.version, deadline_ms);
-        if (rc < 0)
-            return rc;
+    struct question question = {0};
+    for (struct job *job = jobs; job < jobs + count; job++) {
+        struct end end = {0};
+        if (job->known)
+            continue;
+        if (!is_over(session->hub, job->id, &end))
+            job->lost_ms = 0;
+        else if (end.how[0] || (find_here(session->hub, job->id, &end) && end.epoch >= job->since))
+            take_end(job, &end);
+        else
+            question.jobs[question.count++] = job;
+        if (question.count == PH_INQUIRY_IDS)
+            ask_others(session, &question);
     }
+    if (question.count)
+        ask_others(session, &question);
 }
 
-static int say_end(struct ph_session *session, const char *id, int rc, const struct end *end)
+static int say_end(struct ph_session *session, const struct job *job)
 {
-    if (rc == PH_ETIMEOUT)
-        return ph_session_error(session, NULL, rc, "%s has not ended yet, and goes on", id);
-    if (rc == PH_EGONE)
+    if (!job->known)
+        return ph_session_error(session, NULL, PH_ETIMEOUT,
+                                job->lost_ms ? "%s has ended, and no node has said how yet"
+                                             : "%s has not ended yet, and goes on",
+                                job->id);
+    if (job->lost)
         return ph_session_error(session, NULL, PH_EFAILED,
                                 "%s has ended, and no node knows how: its own is gone, or has "
-                                "forgotten it",
-                                id);
+                                "forgotten it (hub option remember=)",
+                                job->id);
+    return job->failure
+               ? ph_session_error(session, NULL, PH_EFAILED, "%s: %s", job->id, job->failure)
+               : 0;
+}
+
+/* Reports the jobs in their order, and returns the first error. */
+static int await_all(struct ph_session *session, struct job *jobs, size_t count,
+                     uint64_t deadline_ms)
+{
+    int rc = 0, first = 0;
+    for (size_t said = 0; said < count && rc == 0;) {
+        struct ph_status status;
+        uint64_t looked_ms = ph_now_ms();
+        ph_status(session->hub, &status);
+        look_at(session, jobs + said, count - said);
+        bool late = ph_now_ms() >= deadline_ms;
+        for (; said < count && (jobs[said].known || late); said++) {
+            int code = say_end(session, &jobs[said]);
+            first = first ? first : code;
+        }
+        if (said < count)
+            rc = pause_look(session, status.version, looked_ms, deadline_ms);
+    }
     if (rc < 0)
-        return ph_session_refuse(session, NULL, rc, NULL);
-    return end->well ? 0 : ph_session_error(session, NULL, PH_EFAILED, "%s: %s", id, end->how);
+        rc = ph_session_refuse(session, NULL, rc, NULL);
+    return first ? first : rc;
 }
 
 int ph_session_await_end(struct ph_session *session, struct ph_awaited *awaited,
@@ -242,17 +312,15 @@ int ph_session_await_end(struct ph_session *session, struct ph_awaited *awaited,
 {
     uint64_t now_ms = ph_now_ms();
     uint64_t deadline_ms = timeout_ms > UINT64_MAX - now_ms ? UINT64_MAX : now_ms + timeout_ms;
-    size_t cursor = 0;
-    const char *id;
-    int first = 0;
-    for (size_t i = 0; (id = ph_ids_next(&awaited->ids, &cursor, NULL)); i++) {
-        struct end end;
-        int rc = await_one(session, id, awaited->since[i], deadline_ms, &end);
-        rc = say_end(session, id, rc, &end);
-        first = first ? first : rc;
-        if (rc == PH_ECANCELED)
-            break;
-    }
+    size_t cursor = 0, count = awaited->ids.count;
+    struct job *jobs = ph_alloc((count + 1) * sizeof *jobs);
+    for (size_t i = 0; i < count; i++)
+        jobs[i] = (struct job){.id = ph_ids_next(&awaited->ids, &cursor, NULL),
+                               .since = awaited->since[i]};
+    int rc = await_all(session, jobs, count, deadline_ms);
+    for (size_t i = 0; i < count; i++)
+        ph_free(jobs[i].failure);
+    ph_free(jobs);
     ph_awaited_fini(awaited);
-    return first;
+    return rc;
 }

@@ -49,14 +49,6 @@ const char *ph_inquiry_take_row(char **rows, const char *id)
     return rest + (*rest == '\t');
 }
 
-int ph_session_ask_about(struct ph_session *session, const struct ph_hub *hub, const char *node,
-                         const char *verb, const char *id, struct ph_text *rows)
-{
-    const struct ph_inquiry inquiry = {
-        .hub = hub, .node = node, .verb = verb, .ids = &id, .count = 1};
-    return ph_session_inquire(session, &inquiry, rows);
-}
-
 size_t ph_session_others(struct ph_session *session, const struct ph_hub *hub,
                          char names[][PH_NAME_MAX + 1])
 {

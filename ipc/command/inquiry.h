@@ -22,9 +22,6 @@ PH_MUST_CHECK int ph_session_inquire(struct ph_session *, const struct ph_inquir
 /* Rows have the order of the question. If the next one is about this id, takes it off `*rows`,
  * which may be NULL, and returns its other columns. Else NULL. */
 const char *ph_inquiry_take_row(char **rows, const char *id);
-/* Runs the statement for one id, without a deadline. */
-PH_MUST_CHECK int ph_session_ask_about(struct ph_session *, const struct ph_hub *, const char *node,
-                                       const char *verb, const char *id, struct ph_text *rows);
 
 /* The names of the other nodes in the view. `names` has room for PH_MEMBERS_MAX. */
 size_t ph_session_others(struct ph_session *, const struct ph_hub *, char names[][PH_NAME_MAX + 1]);

@@ -46,6 +46,13 @@ expect_code 2 on 'start job wait=exit restart=permanent -- true'
 expect_code 5 on 'start late wait=exit timeout=300ms -- sleep 1000'
 on 'stop late' >/dev/null
 
+# Ends that are forgotten share one wait, and are not said to go on. None is taken for a success.
+on 'hub set remember=5' >/dev/null
+expect_code 1 on "start brief-[1..60] wait=exit timeout=${SOON}s -- false"
+[ "$(grep -cE 'no node knows how.*remember=|exited with code 1' "$DIR/err")" = 60 ] || fail "$(head -n 5 "$DIR/err")"
+has 'no node knows how' "$DIR/err"
+on 'hub set remember=1000' >/dev/null
+
 # A program is found by the node's PATH, however long that is.
 mkdir "$DIR/bin"
 printf '#!/bin/sh\necho "found in $PATH"\n' >"$DIR/bin/own-program"
