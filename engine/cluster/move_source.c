@@ -27,6 +27,7 @@
 #include "engine/spec/spec.h"
 
 enum {
+    TRUSTED_MS = 250, /* so long after a move its target is taken to answer */
     /* The first piece of a copy is small and each answer doubles the size, so that short copies
      * need no longer pause than necessary. The work for one piece stays below a millisecond. */
     PIECE_FIRST = 4 * PH_BLOCK_BYTES,
@@ -159,14 +160,15 @@ static bool would_disturb(const struct ph_entry *entry, uint16_t target)
            atomic_load_explicit(&ph_entry_rare(entry)->deferred_ms, memory_order_relaxed);
 }
 
-/* Without this check a child might be stopped for a target that cannot run it. */
+/* Without this check a child might be stopped for a target that cannot run it, or does not answer.
+ * A mass move of modules needs it only until the first child has arrived. */
 static bool has_to_ask(const struct ph_hub *hub, const struct ph_entry *entry,
                        const struct ph_member *target)
 {
     if (target->protocol < PH_PROTOCOL_EXTRAS || !ph_fit_needs_look(hub, entry))
         return false;
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
-    return !hub->kind_of(spec)->loads_once ||
+    return !hub->kind_of(spec)->loads_once || hub->now_ms >= target->took_ms + TRUSTED_MS ||
            !ph_loaded_modules_have(&target->modules, target->info.generation, spec->module);
 }
 
@@ -340,6 +342,7 @@ static void end_if_seen(struct ph_hub *hub, struct ph_transfer *move)
         ph_mail_lose_unread(hub, &move->unread);
     if (!move->places || move->unready)
         record_departure(hub, entry, member);
+    cluster->members[move->member]->took_ms = hub->now_ms;
     if (move->asked)
         note_loaded_module(hub, move);
     ph_parting_drain(hub, ph_entry_child(entry), move->grace);

@@ -27,7 +27,6 @@ static int tear_down(void **state)
 static void move_to(struct fake_cluster *c, const char *ids, const char *node)
 {
     assert_int_equal(fc_wait(c, fc_pin(c, N1, ids, node), 5000), 0);
-    fc_settle(c);
 }
 
 static void start_on_n1(struct fake_cluster *c, const char *ids, const char *spec)
@@ -58,6 +57,21 @@ static void target_is_asked_until_it_has_the_module(void **state)
     assert_int_equal(c->nodes[N2]->looks, 2);
     move_to(c, "c-[2..100]", "n2");
     assert_int_equal(c->nodes[N2]->looks, 2);
+}
+
+/* Earlier moves do not show that it answers now. */
+static void no_child_is_stopped_for_a_silent_target(void **state)
+{
+    struct fake_cluster *c = *state;
+    enum ph_state listed;
+    start_on_n1(c, "c-[1..2]", "args=loaded");
+    move_to(c, "c-1", "n2");
+    fc_run(c, 300);
+    fc_cut(c, N2, N1);
+    (void)fc_pin(c, N1, "c-2", "n2");
+    fc_run(c, 100);
+    assert_int_equal(fc_listed(c, N1, "c-2", &listed), N1);
+    assert_int_equal(listed, PH_STATE_RUNNING);
 }
 
 /* A program may be removed at any time. */
@@ -164,6 +178,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         MASS_TEST(target_is_asked_until_it_has_the_module),
+        MASS_TEST(no_child_is_stopped_for_a_silent_target),
         MASS_TEST(target_is_asked_for_each_program),
         MASS_TEST(restarted_target_is_asked_again),
         MASS_TEST(target_that_refuses_is_asked_again),
