@@ -230,19 +230,21 @@ static bool is_over(struct ph_hub *hub, const char *id, struct end *end)
     return over;
 }
 
-/* Sleeps until the hub has changed, and at least as long as the last look took. 0, or why the wait
- * was ended. */
+/* Sleeps until the hub has changed. On a busy hub the pause grows with the time of the last look.
+ * 0, or why the wait was ended. */
 static int pause_look(struct ph_session *session, uint64_t version, uint64_t looked_ms,
                       uint64_t deadline_ms)
 {
     uint64_t now_ms = ph_now_ms();
-    if (now_ms >= deadline_ms)
-        return 0;
-    uint64_t left_ms = deadline_ms - now_ms < LOOK_MS ? deadline_ms - now_ms : LOOK_MS;
-    uint64_t took_ms = now_ms - looked_ms < left_ms ? now_ms - looked_ms : left_ms;
-    int rc = ph_waiter_sleep(&session->waiter, now_ms + LEAST_PAUSE_MS + took_ms);
-    if (rc == 0 || rc == PH_ETIMEOUT)
-        rc = ph_wait_change(session->hub, version, left_ms, &session->waiter);
+    uint64_t latest_ms = deadline_ms < now_ms + LOOK_MS ? deadline_ms : now_ms + LOOK_MS;
+    uint64_t rested_ms = now_ms + LEAST_PAUSE_MS + (now_ms - looked_ms);
+    int rc = 0;
+    while (rc == 0 &&
+           ph_now_ms() < rested_ms) /* an answer of another node may have left a wake-up */
+        rc = ph_waiter_sleep(&session->waiter, rested_ms < latest_ms ? rested_ms : latest_ms);
+    now_ms = ph_now_ms();
+    if (rc != PH_ECANCELED && now_ms < latest_ms)
+        rc = ph_wait_change(session->hub, version, latest_ms - now_ms, &session->waiter);
     return rc == PH_ETIMEOUT ? 0 : rc;
 }
 
