@@ -342,7 +342,6 @@ static void end_if_seen(struct ph_hub *hub, struct ph_transfer *move)
         ph_mail_lose_unread(hub, &move->unread);
     if (!move->places || move->unready)
         record_departure(hub, entry, member);
-    cluster->members[move->member]->took_ms = hub->now_ms;
     if (move->asked)
         note_loaded_module(hub, move);
     ph_parting_drain(hub, ph_entry_child(entry), move->grace);
@@ -705,6 +704,7 @@ static void handle_answer(struct ph_hub *hub, struct ph_transfer *move, const st
         if (!move->confirmed)
             move->confirmed_ms = hub->now_ms;
         move->confirmed = move->arrived = true;
+        hub->cluster->members[move->member]->took_ms = hub->now_ms;
         end_if_seen(hub, move); /* the target runs the child: waits for its placement */
     }
 }

@@ -91,7 +91,9 @@ static void restarted_target_is_asked_again(void **state)
     start_on_n1(c, "c-1", "args=loaded");
     move_to(c, "c-1", "n2");
     move_to(c, "c-1", "n1");
+    start_on_n1(c, "plain", "");
     restart_n2(c);
+    move_to(c, "plain", "n2");
     c->nodes[N2]->fails_all = true;
     size_t starts = c->nodes[N1]->starts;
     assert_int_not_equal(fc_wait(c, fc_pin(c, N1, "c-1", "n2"), 5000), 0);
@@ -99,16 +101,20 @@ static void restarted_target_is_asked_again(void **state)
     assert_int_equal(c->nodes[N1]->starts, starts);
 }
 
-/* A refusal does not show that the target has the module. */
+/* Only the first child is stopped for a target that cannot run the module any more. */
 static void target_that_refuses_is_asked_again(void **state)
 {
     struct fake_cluster *c = *state;
-    start_on_n1(c, "c-[1..2]", "args=loaded");
+    start_on_n1(c, "c-[1..3]", "args=loaded");
+    move_to(c, "c-1", "n2");
     c->nodes[N2]->fails_all = true;
     size_t starts = c->nodes[N1]->starts;
-    assert_int_not_equal(fc_wait(c, fc_pin(c, N1, "c-1", "n2"), 5000), 0);
-    assert_int_not_equal(fc_wait(c, fc_pin(c, N1, "c-2", "n2"), 5000), 0);
-    assert_int_equal(c->nodes[N1]->starts, starts);
+    (void)fc_pin(c, N1, "c-2", "n2");
+    fc_run(c, 50);
+    assert_int_equal(c->nodes[N1]->starts, starts + 1);
+    (void)fc_pin(c, N1, "c-3", "n2");
+    fc_run(c, 50);
+    assert_int_equal(c->nodes[N1]->starts, starts + 1);
 }
 
 /* The request has not reached its last children yet when the target is lost. They are pinned like
