@@ -159,7 +159,7 @@ struct ph_member {
 
     /* By move_source.c: */
     struct ph_loaded_modules modules;
-    uint64_t took_ms; /* when it last confirmed a move */
+    uint64_t move_confirmed_ms; /* the last time */
 
     /* By move_batch.c: */
     struct ph_move_batch *open_batches; /* for it, not sent yet */

@@ -27,7 +27,7 @@
 #include "engine/spec/spec.h"
 
 enum {
-    TRUSTED_MS = 250, /* so long after a move its target is taken to answer */
+    TRUSTED_MS = 250, /* a target that has confirmed a move counts as alive for so long */
     /* The first piece of a copy is small and each answer doubles the size, so that short copies
      * need no longer pause than necessary. The work for one piece stays below a millisecond. */
     PIECE_FIRST = 4 * PH_BLOCK_BYTES,
@@ -168,7 +168,8 @@ static bool has_to_ask(const struct ph_hub *hub, const struct ph_entry *entry,
     if (target->protocol < PH_PROTOCOL_EXTRAS || !ph_fit_needs_look(hub, entry))
         return false;
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
-    return !hub->kind_of(spec)->loads_once || hub->now_ms >= target->took_ms + TRUSTED_MS ||
+    return !hub->kind_of(spec)->loads_once ||
+           hub->now_ms >= target->move_confirmed_ms + TRUSTED_MS ||
            !ph_loaded_modules_have(&target->modules, target->info.generation, spec->module);
 }
 
@@ -532,12 +533,13 @@ static void failed(struct ph_hub *hub, struct ph_transfer *move, const char *why
 {
     struct ph_member *target = hub->cluster->members[move->member];
     uint64_t pause_ms = PH_MOVE_RETRY_MS;
-    if (move->unfit) /* whatever it lacks, the next children are not stopped unasked */
+    if (move->unfit) {
+        /* Whatever it lacks, the next children are not stopped unasked. */
         target->modules = (struct ph_loaded_modules){0};
-    if (move->unfit)
         pause_ms = ph_fit_told(hub, move->entry, target);
-    else if (move->refused || move->late || move->too_large)
+    } else if (move->refused || move->late || move->too_large) {
         pause_ms = ph_fit_sent_back(hub, move->entry);
+    }
     hub->cluster->moves.aborts++;
     ph_hub_record(hub, "move_aborted", move->id, 0, "to %s: %s", target->info.name, why);
     retry_later(hub, move->entry, pause_ms);
@@ -704,7 +706,7 @@ static void handle_answer(struct ph_hub *hub, struct ph_transfer *move, const st
         if (!move->confirmed)
             move->confirmed_ms = hub->now_ms;
         move->confirmed = move->arrived = true;
-        hub->cluster->members[move->member]->took_ms = hub->now_ms;
+        hub->cluster->members[move->member]->move_confirmed_ms = hub->now_ms;
         end_if_seen(hub, move); /* the target runs the child: waits for its placement */
     }
 }

@@ -239,8 +239,8 @@ static int pause_look(struct ph_session *session, uint64_t version, uint64_t loo
     uint64_t latest_ms = deadline_ms < now_ms + LOOK_MS ? deadline_ms : now_ms + LOOK_MS;
     uint64_t rested_ms = now_ms + LEAST_PAUSE_MS + (now_ms - looked_ms);
     int rc = 0;
-    while (rc == 0 &&
-           ph_now_ms() < rested_ms) /* an answer of another node may have left a wake-up */
+    /* An answer of another node may have left a wake-up. */
+    while (rc == 0 && ph_now_ms() < rested_ms)
         rc = ph_waiter_sleep(&session->waiter, rested_ms < latest_ms ? rested_ms : latest_ms);
     now_ms = ph_now_ms();
     if (rc != PH_ECANCELED && now_ms < latest_ms)

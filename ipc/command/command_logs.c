@@ -69,8 +69,8 @@ struct reader {
     int64_t from_ms;      /* older lines are skipped */
     struct source *sources, *current;
     size_t count, others; /* children on this node, and on others */
-    uint64_t expected,
-        missed; /* of `current`: seq of its next line, and lines that left the ring unread */
+    uint64_t expected;    /* seq of the next line of `current` */
+    uint64_t missed;      /* its lines that this look has skipped */
     bool too_many, said_too_many;
     char nodes[PH_MEMBERS_MAX][PH_NAME_MAX + 1]; /* the names of these other nodes */
     size_t node_count;
