@@ -161,7 +161,7 @@ static int copy_ids(const struct ph_ids *ids, struct ph_ids *copy)
 }
 
 static int report_start(struct ph_session *session, const struct ph_args *args,
-                        const struct ph_ids *asked, struct ph_op *op)
+                        const struct ph_ids *asked, struct ph_awaited *awaited, struct ph_op *op)
 {
     uint64_t timeout_ms =
         ph_args_timeout(args, waits_for_end(args) ? UINT64_MAX : PH_START_TIMEOUT_MS);
@@ -176,9 +176,12 @@ static int report_start(struct ph_session *session, const struct ph_args *args,
                                  "what it is to start begins then");
         return ph_session_under_way(session, "started", true);
     }
-    return timeout_ms == UINT64_MAX
-               ? ph_session_report(session, op, "started", true, timeout_ms)
-               : ph_session_await_up(session, op, asked, "started", timeout_ms);
+    uint64_t waited_ms = ph_session_watch_ends(session, awaited, op, timeout_ms);
+    if (timeout_ms == UINT64_MAX)
+        return ph_session_report(session, op, "started", true, timeout_ms);
+    return waited_ms ? ph_session_report_rest(session, op, "started", true, waited_ms,
+                                              timeout_ms - waited_ms)
+                     : ph_session_await_up(session, op, asked, "started", timeout_ms);
 }
 
 /* Names the first child whose rules leave too few nodes for its replicas. It is started all the
@@ -203,7 +206,8 @@ static void find_lack(struct ph_hub *hub, const struct ph_args *args, const stru
     ph_text_fini(&lack);
 }
 
-static int start_new(struct ph_session *session, const struct ph_args *args, struct ph_ids *ids)
+static int start_new(struct ph_session *session, const struct ph_args *args, struct ph_ids *ids,
+                     struct ph_awaited *awaited)
 {
     struct ph_start_options options = start_options(session, args);
     struct ph_op *op = NULL, **result = ph_args_op(args, &op);
@@ -216,7 +220,7 @@ static int start_new(struct ph_session *session, const struct ph_args *args, str
         rc = args->specs ? ph_start_each(session->hub, ids, args->specs, &options, result, &error)
                          : ph_start(session->hub, ids, args->spec, &options, result, &error);
     rc = rc < 0 ? ph_session_refuse(session, NULL, rc, &error)
-                : report_start(session, args, &asked, op);
+                : report_start(session, args, &asked, awaited, op);
     if (rc == 0 && lack.length)
         ph_session_note(session, "%s: add or undrain a node that matches, or lower replica.factor",
                         lack.data);
@@ -266,7 +270,7 @@ static int start(struct ph_session *session, const struct ph_args *args, struct 
     if (rc == 0 && until_end)
         rc = ph_session_prepare_end(session, ids, !args->spec, &awaited);
     if (rc == 0)
-        rc = args->spec ? start_new(session, args, ids)
+        rc = args->spec ? start_new(session, args, ids, &awaited)
                         : request_up(session, args, ids, PH_EVENT_START, 0);
     uint64_t took_ms = ph_now_ms() - before_ms;
     if (rc == 0 && until_end)

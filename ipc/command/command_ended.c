@@ -15,7 +15,8 @@
 
 enum {
     LEAST_PAUSE_MS = 5, /* between two looks on a busy hub */
-    LOOK_MS = 1000,     /* the longest pause */
+    START_LOOK_MS = 20, /* the same while the start goes on */
+    LOOK_MS = 1000,     /* the longest pause, and the least time for other nodes to answer */
     LOST_MS = 3000,     /* time for the node where it has ended to remember it */
 };
 
@@ -76,7 +77,7 @@ int ph_command_ended(struct ph_session *session, const struct ph_args *args)
 /* ---- On any node ----------------------------------------------------------------------------- */
 
 /* A child whose end is waited for. */
-struct job {
+struct ph_awaited_job {
     const char *id;
     uint64_t since;   /* instances of earlier epochs do not count */
     uint64_t lost_ms; /* it is over, and given up for lost then; 0: it is not over */
@@ -87,11 +88,13 @@ struct job {
 
 /* Jobs that are over, and whose end this node does not know. */
 struct question {
-    struct job *jobs[PH_INQUIRY_IDS];
+    struct ph_awaited_job *jobs[PH_INQUIRY_IDS];
     size_t count;
+    uint64_t deadline_ms;
+    bool starts; /* the start goes on, so a job that seems to be over may not have begun */
 };
 
-static void take_end(struct job *job, const struct end *end)
+static void take_end(struct ph_awaited_job *job, const struct end *end)
 {
     job->known = true;
     job->failure = end->well ? NULL : ph_copy_text(end->how, strlen(end->how));
@@ -110,19 +113,27 @@ static bool read_end(const char *row, struct end *end)
     return true;
 }
 
-/* Takes the jobs that the node knows out of the question. */
-static void ask_node(struct ph_session *session, const char *node, struct question *question)
+/* Takes the jobs that the node knows out of the question. False: it has not answered in time. */
+static bool ask_node(struct ph_session *session, const char *node, struct question *question)
 {
     const char *ids[PH_INQUIRY_IDS];
     struct ph_text rows = PH_TEXT_INIT;
+    uint64_t least_ms = ph_now_ms() + LOOK_MS;
     const struct ph_inquiry inquiry = {
-        .hub = session->hub, .node = node, .verb = "ended", .ids = ids, .count = question->count};
+        .hub = session->hub,
+        .node = node,
+        .verb = "ended",
+        .ids = ids,
+        .count = question->count,
+        .deadline_ms = question->deadline_ms > least_ms ? question->deadline_ms : least_ms,
+    };
     for (size_t i = 0; i < inquiry.count; i++)
         ids[i] = question->jobs[i]->id;
-    char *rest = ph_session_inquire(session, &inquiry, &rows) == 0 ? rows.data : NULL;
+    int rc = ph_session_inquire(session, &inquiry, &rows);
+    char *rest = rc == 0 ? rows.data : NULL;
     question->count = 0;
     for (size_t i = 0; i < inquiry.count; i++) {
-        struct job *job = question->jobs[i];
+        struct ph_awaited_job *job = question->jobs[i];
         struct end end;
         const char *row = ph_inquiry_take_row(&rest, job->id);
         if (row && read_end(row, &end) && end.epoch >= job->since)
@@ -131,6 +142,7 @@ static void ask_node(struct ph_session *session, const char *node, struct questi
             question->jobs[question->count++] = job;
     }
     ph_text_fini(&rows);
+    return rc != PH_ETIMEOUT;
 }
 
 static void ask_others(struct ph_session *session, struct question *question)
@@ -138,13 +150,16 @@ static void ask_others(struct ph_session *session, struct question *question)
     char names[PH_MEMBERS_MAX][PH_NAME_MAX + 1];
     uint64_t now_ms = ph_now_ms();
     size_t count = ph_session_others(session, session->hub, names);
+    bool answered = true;
     for (size_t i = 0; i < count && question->count; i++)
-        ask_node(session, names[i], question);
+        answered &= ask_node(session, names[i], question);
+    if (question->starts)
+        question->count = 0;
     while (question->count) {
-        struct job *job = question->jobs[--question->count];
+        struct ph_awaited_job *job = question->jobs[--question->count];
         if (!job->lost_ms)
             job->lost_ms = ph_now_ms() + LOST_MS;
-        else if (now_ms >= job->lost_ms)
+        else if (answered && now_ms >= job->lost_ms)
             job->known = job->lost = true;
     }
 }
@@ -186,7 +201,7 @@ int ph_session_prepare_end(struct ph_session *session, const struct ph_ids *ids,
     size_t cursor = 0, length;
     const char *id;
     int rc = ph_session_inspect(session, session->hub, read_clock, &clock);
-    awaited->since = ph_alloc((ids->count + 1) * sizeof *awaited->since);
+    awaited->jobs = ph_alloc((ids->count + 1) * sizeof *awaited->jobs);
     while (rc == 0 && (id = ph_ids_next(ids, &cursor, &length))) {
         if (again && repeats(session->hub, id, length)) {
             rc =
@@ -194,10 +209,13 @@ int ph_session_prepare_end(struct ph_session *session, const struct ph_ids *ids,
                                  "%s: with every= it never ends for good: leave out wait=exit", id);
             break;
         }
-        awaited->since[awaited->ids.count] =
+        awaited->jobs[awaited->ids.count].since =
             count_from(&row, session->hub, id, length, strtoull(clock.data, NULL, 10));
         rc = ph_ids_add(&awaited->ids, id, length);
     }
+    cursor = 0;
+    for (size_t i = 0; i < awaited->ids.count; i++)
+        awaited->jobs[i].id = ph_ids_next(&awaited->ids, &cursor, NULL);
     ph_child_row_fini(&row);
     ph_text_fini(&clock);
     return rc;
@@ -205,9 +223,11 @@ int ph_session_prepare_end(struct ph_session *session, const struct ph_ids *ids,
 
 void ph_awaited_fini(struct ph_awaited *awaited)
 {
+    for (size_t i = 0; i < awaited->ids.count; i++)
+        ph_free(awaited->jobs[i].failure);
     ph_ids_fini(&awaited->ids);
-    ph_free(awaited->since);
-    awaited->since = NULL;
+    ph_free(awaited->jobs);
+    awaited->jobs = NULL;
 }
 
 /* Has it ended for good? One that was given up has, unless it is tried again; `end` says why. */
@@ -249,16 +269,18 @@ static int pause_look(struct ph_session *session, uint64_t version, uint64_t loo
 }
 
 /* Looks at all jobs each time, since a node remembers only the last ends. */
-static void look_at(struct ph_session *session, struct job *jobs, size_t count)
+static void look_at(struct ph_session *session, struct ph_awaited_job *jobs, size_t count,
+                    uint64_t deadline_ms, bool starts)
 {
-    struct question question = {0};
-    for (struct job *job = jobs; job < jobs + count; job++) {
+    struct question question = {.deadline_ms = deadline_ms, .starts = starts};
+    for (struct ph_awaited_job *job = jobs; job < jobs + count; job++) {
         struct end end = {0};
         if (job->known)
             continue;
         if (!is_over(session->hub, job->id, &end))
             job->lost_ms = 0;
-        else if (end.how[0] || (find_here(session->hub, job->id, &end) && end.epoch >= job->since))
+        else if (end.how[0] ? !starts
+                            : (find_here(session->hub, job->id, &end) && end.epoch >= job->since))
             take_end(job, &end);
         else
             question.jobs[question.count++] = job;
@@ -269,7 +291,32 @@ static void look_at(struct ph_session *session, struct job *jobs, size_t count)
         ask_others(session, &question);
 }
 
-static int say_end(struct ph_session *session, const struct job *job)
+static uint64_t deadline_of(uint64_t now_ms, uint64_t timeout_ms)
+{
+    return timeout_ms > UINT64_MAX - now_ms ? UINT64_MAX : now_ms + timeout_ms;
+}
+
+uint64_t ph_session_watch_ends(struct ph_session *session, struct ph_awaited *awaited,
+                               struct ph_op *start, uint64_t timeout_ms)
+{
+    struct ph_hub_options options;
+    ph_hub_options_now(session->hub, &options, NULL);
+    if (awaited->ids.count <= options.remember)
+        return 0;
+    uint64_t begun_ms = ph_now_ms(), deadline_ms = deadline_of(begun_ms, timeout_ms);
+    uint64_t pause_ms = START_LOOK_MS;
+    while (ph_now_ms() + pause_ms < deadline_ms &&
+           ph_op_wait(start, pause_ms, &session->waiter) == PH_ETIMEOUT) {
+        uint64_t looked_ms = ph_now_ms();
+        look_at(session, awaited->jobs, awaited->ids.count, deadline_ms, true);
+        pause_ms = ph_now_ms() - looked_ms;
+        pause_ms = START_LOOK_MS + (pause_ms < LOOK_MS ? pause_ms : LOOK_MS);
+    }
+    uint64_t took_ms = ph_now_ms() - begun_ms;
+    return took_ms < timeout_ms ? took_ms : timeout_ms;
+}
+
+static int say_end(struct ph_session *session, const struct ph_awaited_job *job)
 {
     if (!job->known)
         return ph_session_error(session, NULL, PH_ETIMEOUT,
@@ -286,16 +333,18 @@ static int say_end(struct ph_session *session, const struct job *job)
                : 0;
 }
 
-/* Reports the jobs in their order, and returns the first error. */
-static int await_all(struct ph_session *session, struct job *jobs, size_t count,
-                     uint64_t deadline_ms)
+int ph_session_await_end(struct ph_session *session, struct ph_awaited *awaited,
+                         uint64_t timeout_ms)
 {
+    struct ph_awaited_job *jobs = awaited->jobs;
+    size_t count = awaited->ids.count;
+    uint64_t deadline_ms = deadline_of(ph_now_ms(), timeout_ms);
     int rc = 0, first = 0;
     for (size_t said = 0; said < count && rc == 0;) {
         struct ph_status status;
         uint64_t looked_ms = ph_now_ms();
         ph_status(session->hub, &status);
-        look_at(session, jobs + said, count - said);
+        look_at(session, jobs + said, count - said, deadline_ms, false);
         bool late = ph_now_ms() >= deadline_ms;
         for (; said < count && (jobs[said].known || late); said++) {
             int code = say_end(session, &jobs[said]);
@@ -307,22 +356,4 @@ static int await_all(struct ph_session *session, struct job *jobs, size_t count,
     if (rc < 0)
         rc = ph_session_refuse(session, NULL, rc, NULL);
     return first ? first : rc;
-}
-
-int ph_session_await_end(struct ph_session *session, struct ph_awaited *awaited,
-                         uint64_t timeout_ms)
-{
-    uint64_t now_ms = ph_now_ms();
-    uint64_t deadline_ms = timeout_ms > UINT64_MAX - now_ms ? UINT64_MAX : now_ms + timeout_ms;
-    size_t cursor = 0, count = awaited->ids.count;
-    struct job *jobs = ph_alloc((count + 1) * sizeof *jobs);
-    for (size_t i = 0; i < count; i++)
-        jobs[i] = (struct job){.id = ph_ids_next(&awaited->ids, &cursor, NULL),
-                               .since = awaited->since[i]};
-    int rc = await_all(session, jobs, count, deadline_ms);
-    for (size_t i = 0; i < count; i++)
-        ph_free(jobs[i].failure);
-    ph_free(jobs);
-    ph_awaited_fini(awaited);
-    return rc;
 }

@@ -121,14 +121,18 @@ PH_MUST_CHECK int ph_session_child(struct ph_session *, const struct ph_word *wo
 /* command_ended.c */
 ph_command_fn ph_command_ended, ph_command_recall;
 /* For `start … wait=exit`: the ids whose end is waited for. Prepare it before the start, so that an
- * earlier run does not count (`again`: without a new spec). ph_session_await_end prints what did
- * not end well, and releases it. */
+ * earlier run does not count (`again`: without a new spec). */
 struct ph_awaited {
     struct ph_ids ids;
-    uint64_t *since; /* for each id: the epoch from which an instance counts */
+    struct ph_awaited_job *jobs; /* one for each id */
 };
 PH_MUST_CHECK int ph_session_prepare_end(struct ph_session *, const struct ph_ids *, bool again,
                                          struct ph_awaited *);
+/* If the jobs are more than a node remembers, notes their ends until the start is done. Returns how
+ * much of the time-out that has taken. */
+uint64_t ph_session_watch_ends(struct ph_session *, struct ph_awaited *, struct ph_op *start,
+                               uint64_t timeout_ms);
+/* Prints what did not end well, in the order of the ids, and returns the first error. */
 PH_MUST_CHECK int ph_session_await_end(struct ph_session *, struct ph_awaited *,
                                        uint64_t timeout_ms);
 void ph_awaited_fini(struct ph_awaited *);

@@ -30,6 +30,7 @@ eventually grep -q "^PORT=2414$" "$DIR/app-4"
 node n1 --listen 'tcp://127.0.0.1:*'
 seed=$(sed -n 's/.*listen \(tcp[^,]*\),.*/\1/p' "$DIR/n1.log")
 node n2 --listen 'tcp://127.0.0.1:*' --join "$seed"
+n2=$LAST
 on() { "$PROCHUB" attach --name n1 -e "$1"; }
 eventually on 'assert nodes = 2'
 eventually on 'assert settled = true'
@@ -47,10 +48,19 @@ expect_code 5 on 'start late wait=exit timeout=300ms -- sleep 1000'
 on 'stop late' >/dev/null
 
 # Ends that are forgotten share one wait, and are not said to go on. None is taken for a success.
-on 'hub set remember=5' >/dev/null
+on 'hub set remember=0' >/dev/null
 expect_code 1 on "start brief-[1..60] wait=exit timeout=${SOON}s -- false"
-[ "$(grep -cE 'no node knows how.*remember=|exited with code 1' "$DIR/err")" = 60 ] || fail "$(head -n 5 "$DIR/err")"
-has 'no node knows how' "$DIR/err"
+[ "$(grep -c 'no node knows how.*remember=' "$DIR/err")" = 60 ] || fail "$(head -n 5 "$DIR/err")"
+
+# A node that does not answer holds up the wait no longer than its time-out.
+on 'hub set dead_after=10m' >/dev/null
+expect_code 5 on "start asked on=n1 wait=exit timeout=1s -- sh -c 'kill -STOP $n2'"
+on 'assert nodes = 2'
+kill -CONT "$n2"
+
+# Ends are noted while the start goes on, before they are forgotten.
+on 'hub set remember=400' >/dev/null
+expect_code 0 on 'start many-[1..600] on=n1 wait=exit -- true'
 on 'hub set remember=1000' >/dev/null
 
 # A program is found by the node's PATH, however long that is.
