@@ -115,6 +115,14 @@ static int check_module(const struct ph_module *module, const char *path, struct
     return 0;
 }
 
+static int check_room_locked(const struct ph_modules *modules, const char *what,
+                             struct ph_error *error)
+{
+    if (modules->count < MODULES_MAX)
+        return 0;
+    return ph_error_set(error, PH_ELIMIT, "%s: %d modules are loaded already", what, MODULES_MAX);
+}
+
 static int add_locked(struct ph_modules *modules, const struct ph_module *module, const char *path,
                       struct ph_error *error)
 {
@@ -122,9 +130,9 @@ static int add_locked(struct ph_modules *modules, const struct ph_module *module
     if (find_locked(modules, module->name))
         return ph_error_set(error, PH_EEXISTS, "%s: a module named %s is known already", what,
                             module->name);
-    if (modules->count == MODULES_MAX)
-        return ph_error_set(error, PH_ELIMIT, "%s: %d modules are loaded already", what,
-                            MODULES_MAX);
+    int rc = check_room_locked(modules, what, error);
+    if (rc)
+        return rc;
     modules->entries[modules->count++] = (struct entry){
         .module = module,
         .path = ph_copy_text(path, strlen(path)),
@@ -288,12 +296,12 @@ int ph_modules_find(struct ph_modules *modules, const char *name, const struct p
     return 0;
 }
 
-bool ph_modules_has(struct ph_modules *modules, const char *name)
+int ph_modules_have(struct ph_modules *modules, const char *name, struct ph_error *error)
 {
     pthread_mutex_lock(&modules->lock);
-    bool has = find_locked(modules, name);
+    int rc = find_locked(modules, name) ? 1 : check_room_locked(modules, name, error);
     pthread_mutex_unlock(&modules->lock);
-    return has;
+    return rc;
 }
 
 const char *ph_modules_directory(const struct ph_modules *modules)

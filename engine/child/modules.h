@@ -30,8 +30,8 @@ PH_MUST_CHECK int ph_modules_add(struct ph_modules *, const struct ph_module *,
 uint8_t ph_modules_number(const struct ph_modules *, const struct ph_module *);
 const struct ph_module *ph_modules_at(const struct ph_modules *, uint8_t number);
 
-/* Is the module known, without loading it? */
-bool ph_modules_has(struct ph_modules *, const char *name);
+/* Loads nothing. 1: the module is known; 0: it is not; PH_ELIMIT: nor is there room for it. */
+PH_MUST_CHECK int ph_modules_have(struct ph_modules *, const char *name, struct ph_error *);
 const char *ph_modules_directory(const struct ph_modules *); /* or NULL */
 
 /* `may_lack` and `look` of struct ph_kind. Every node has the built-in modules. For others the

@@ -103,8 +103,10 @@ static void exec_look(void *context, struct ph_spec *spec, const char *id, uint6
 {
     struct ph_host *host = context;
     struct ph_modules *modules = host->hub.child_host.modules;
-    if (spec->module && ph_modules_has(modules, spec->module)) {
-        looked(host, id, number, NULL);
+    struct ph_error error = {0};
+    int has = spec->module ? ph_modules_have(modules, spec->module, &error) : 0;
+    if (has) {
+        looked(host, id, number, has < 0 ? error.text : NULL);
         return;
     }
     if (!host->looks)

@@ -86,6 +86,29 @@ static void taken_names_are_refused(void **state)
     ph_node_destroy(node);
 }
 
+/* A node that cannot load one more module says so before a child is stopped to move there. */
+static void full_table_is_found_without_loading(void **state)
+{
+    (void)state;
+    static struct ph_module copies[256];
+    static char names[256][8];
+    struct ph_modules *modules = ph_modules_create(NULL);
+    struct ph_error error = {0};
+    assert_int_equal(ph_modules_have(modules, "good", &error), 0);
+    int rc = 0;
+    for (size_t i = 0; i < PH_COUNT_OF(copies) && rc == 0; i++) {
+        snprintf(names[i], sizeof names[i], "m%zu", i);
+        copies[i] = ph_module_echo;
+        copies[i].name = names[i];
+        rc = ph_modules_add(modules, &copies[i], NULL);
+    }
+    assert_int_equal(rc, PH_ELIMIT);
+    assert_int_equal(ph_modules_have(modules, "m0", &error), 1);
+    assert_int_equal(ph_modules_have(modules, "good", &error), PH_ELIMIT);
+    assert_string_equal(error.text, "good: 256 modules are loaded already");
+    ph_modules_destroy(modules);
+}
+
 struct fault {
     const char *file;
     int code;
@@ -176,6 +199,7 @@ int main(void)
         cmocka_unit_test(loaded_module_makes_children),
         cmocka_unit_test(module_of_the_directory_is_found_by_name),
         cmocka_unit_test(taken_names_are_refused),
+        cmocka_unit_test(full_table_is_found_without_loading),
         cmocka_unit_test(faulty_modules_are_refused),
         cmocka_unit_test(files_that_are_no_objects_are_refused),
         cmocka_unit_test(start_tells_why_a_module_is_refused),
