@@ -157,9 +157,9 @@ static void note_progress(void *arg, unsigned round)
 {
     const struct progress *at = arg;
     bool table = at->options->form == PH_FORM_TABLE || at->options->form == PH_FORM_WIDE;
-    if (isatty(STDERR_FILENO))
-        fprintf(stderr, "\r\033[K%s: %s, round %u of %u", at->suite, at->name, round + 1,
-                at->options->rounds);
+    if (isatty(STDERR_FILENO)) /* without wrapping, since only the last row could be erased */
+        fprintf(stderr, "\r\033[K\033[?7lround %u of %u, %s: %s\033[?7h", round + 1,
+                at->options->rounds, at->suite, at->name);
     else if (table && round == 0)
         fprintf(stderr, "measuring %s: %s\n", at->suite, at->name);
 }
@@ -413,7 +413,9 @@ static const struct option {
     {.name = "--children", .read = read_children, .use = "N  children instead of a case's own"},
     {.name = "--seconds", .read = read_seconds, .use = "S  length of a measurement, to 60 (0.5)"},
     {.name = "--mode", .read = read_mode, .use = "cold|hot  how children move, in migrate (cold)"},
-    {.name = "--state", .read = read_state, .use = "BYTES  of each child that moves, to 64M (64)"},
+    {.name = "--state",
+     .read = read_state,
+     .use = "BYTES  of each child that moves, 1 to 64M (64)"},
     {.name = "--nodes", .read = read_nodes, .use = "N  between which children move, 2 to 5 (2)"},
     {.name = "--load", .read = set_load, .use = " call children while they move", .flag = true},
     {.name = "--each", .read = set_each, .use = " each of them has its own spec", .flag = true},

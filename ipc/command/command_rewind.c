@@ -91,7 +91,7 @@ static int say_status(struct ph_session *session, const struct ph_args *args,
     (void)args;
     struct ph_rewind then;
     struct replay *replay = replay_until(session->hub, gather->at_ms);
-    ph_rewind_init(&then, gather);
+    ph_rewind_init(&then, session, gather);
 #define STATE(name) PH_NUMBER(name, UINT, count_state(then.children, then.child_count, name))
     const struct ph_object_value values[] = {
         PH_STR("node", session->node->name),
@@ -147,7 +147,7 @@ static int say_nodes(struct ph_session *session, const struct ph_args *args,
     (void)args;
     struct ph_rewind then;
     struct ph_rows *rows = ph_session_rows(session, "node", columns, PH_COUNT_OF(columns), false);
-    ph_rewind_init(&then, gather);
+    ph_rewind_init(&then, session, gather);
     for (size_t i = 0; i < then.node_count; i++)
         put_node(rows, &then, &then.nodes[i], session->node->name);
     ph_rewind_fini(&then);

@@ -244,7 +244,7 @@ static int say_top(struct ph_session *session, const struct ph_args *args, struc
                                       .zero_ms = ph_wall_of(0)};
     read_options(&top, args);
     if (top.past) {
-        ph_rewind_init(&top.then, gather);
+        ph_rewind_init(&top.then, session, gather);
         offer_past(&top);
     }
     int rc = top.past ? 0 : offer_present(&top);

@@ -274,8 +274,17 @@ static void add(struct ph_rewind *rewind, const struct ph_gather_row *clue, stru
         *node = was;
 }
 
+static void note_short_history(struct ph_session *session, int64_t since_ms)
+{
+    struct ph_text since = PH_TEXT_INIT;
+    ph_text_time(&since, since_ms);
+    ph_session_note(session, "the history is whole only since %s: children may be missing or wrong",
+                    since.data);
+    ph_text_fini(&since);
+}
+
 /* The start of the oldest node, or the latest time before which one has dropped records. */
-static int64_t find_reach(const struct ph_gather *gather)
+static int64_t find_reach(struct ph_session *session, const struct ph_gather *gather)
 {
     int64_t began_ms = INT64_MAX, dropped_ms = 0;
     for (size_t i = 0; i < gather->count && says(&gather->rows[i], ABOUT, "reach"); i++) {
@@ -284,17 +293,19 @@ static int64_t find_reach(const struct ph_gather *gather)
         if (says(&gather->rows[i], STATE, "dropped") && ms > dropped_ms)
             dropped_ms = ms;
     }
+    if (gather->at_ms < dropped_ms)
+        note_short_history(session, dropped_ms);
     return dropped_ms || began_ms == INT64_MAX ? dropped_ms : began_ms;
 }
 
-void ph_rewind_init(struct ph_rewind *rewind, struct ph_gather *gather)
+void ph_rewind_init(struct ph_rewind *rewind, struct ph_session *session, struct ph_gather *gather)
 {
     struct ph_gather_row *clues = gather->rows;
     qsort(clues, gather->count, sizeof *clues, compare_clues);
     *rewind = (struct ph_rewind){
         .children = ph_alloc(gather->count * sizeof *rewind->children),
         .nodes = ph_alloc(PH_MEMBERS_MAX * sizeof *rewind->nodes),
-        .reach_ms = find_reach(gather),
+        .reach_ms = find_reach(session, gather),
     };
     for (size_t first = 0, end = 0; first < gather->count; first = end) {
         while (end < gather->count && compare_subjects(&clues[first], &clues[end]) == 0)

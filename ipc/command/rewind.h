@@ -29,8 +29,9 @@ struct ph_rewind {
 /* Writes the clues of this node. */
 ph_part_fn ph_rewind_part;
 
-/* Draws the conclusions from the clues of all nodes, which it sorts. */
-void ph_rewind_init(struct ph_rewind *, struct ph_gather *);
+/* Draws the conclusions from the clues of all nodes, which it sorts. Prints a note if a node has
+ * dropped records of the time after the moment. */
+void ph_rewind_init(struct ph_rewind *, struct ph_session *, struct ph_gather *);
 void ph_rewind_fini(struct ph_rewind *);
 
 #endif

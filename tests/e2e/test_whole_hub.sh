@@ -83,3 +83,16 @@ for wrong in 'top at=yesterday' 'top sort=size' 'top by=size' 'top w-1 at=-1s' '
     expect_code 2 on n1 "$wrong"
 done
 expect_code 3 on n1 'causes 99999999'
+
+# A moment whose events a mass operation has pushed out is answered with a warning.
+node full
+long=$(printf 'x%.0s' {1..200})
+on full "start $long-[1..12000] module=echo" >/dev/null
+before_stop=$(moment)
+expect_code 0 on full "nodes at=$before_stop"
+[ ! -s "$DIR/err" ] || fail "$(cat "$DIR/err")"
+on full "stop all ; start $long-[1..12000] module=echo" >/dev/null
+for verb in 'top by=node' nodes status; do
+    expect_code 0 on full "$verb at=$before_stop"
+    has 'history is whole only since' "$DIR/err"
+done

@@ -5,6 +5,7 @@
 #include <string.h>
 
 enum { LEFT = 80, RIGHT = 520, TOP = 50, BOTTOM = 290, LINES_MAX = 4, POINTS_MAX = 32 };
+enum { LEGEND = RIGHT + 36, LETTER = 7, LEAST_WIDTH = 760 };
 
 struct line {
     const char *name;
@@ -147,9 +148,19 @@ static void draw_line(const struct plot *plot, size_t number, struct ph_text *ou
     for (const struct point *at = line->points; at < line->points + line->count; at++)
         put_number(out, (struct point){x_of(plot, at->x), y_of(plot, at->y) + beside}, "middle",
                    at->y);
-    ph_text_printf(out, "<text x='%d' y='%zu'>", RIGHT + 36, TOP + 10 + 20 * number);
+    ph_text_printf(out, "<text x='%d' y='%zu'>", LEGEND, TOP + 10 + 20 * number);
     end_text(out, line->name, line->name_length);
     ph_text_put(out, "</g>\n");
+}
+
+/* The picture grows with its legend. */
+static size_t width_of(const struct plot *plot)
+{
+    size_t width = LEAST_WIDTH;
+    for (size_t i = 0; i < plot->count; i++)
+        if (width < LEGEND + LETTER * plot->lines[i].name_length)
+            width = LEGEND + LETTER * plot->lines[i].name_length;
+    return width;
 }
 
 bool ph_bench_plot(const struct ph_saved_figure *figures, size_t count, struct ph_text *out)
@@ -158,10 +169,13 @@ bool ph_bench_plot(const struct ph_saved_figure *figures, size_t count, struct p
     choose_lines(&plot, figures, count);
     if (plot.count == 0)
         return false;
-    ph_text_put(out, "<svg xmlns='http://www.w3.org/2000/svg' width='760' height='340' "
-                     "font-family='sans-serif' font-size='13'>\n"
-                     "<rect width='760' height='340' fill='#fff'/>\n"
-                     "<text x='16' y='24'>Children a second on ");
+    size_t width = width_of(&plot);
+    ph_text_printf(out,
+                   "<svg xmlns='http://www.w3.org/2000/svg' width='%zu' height='340' "
+                   "font-family='sans-serif' font-size='13'>\n"
+                   "<rect width='%zu' height='340' fill='#fff'/>\n"
+                   "<text x='16' y='24'>Children a second on ",
+                   width, width);
     end_text(out, figures->machine, strlen(figures->machine));
     draw_axes(&plot, out);
     for (size_t i = 0; i < plot.count; i++)

@@ -83,7 +83,7 @@ static int read_all(int fd, const char *name, struct ph_text *text, struct ph_er
             return 0;
         ph_text_append(text, piece, (size_t)got);
         if (text->length > PH_SCRIPT_BYTES_MAX)
-            return ph_error_set(error, PH_EUSAGE, "%s: a script takes at most %d MiB", name,
+            return ph_error_set(error, PH_EUSAGE, "%s: longer than the limit of %d MiB", name,
                                 PH_SCRIPT_BYTES_MAX / 1024 / 1024);
     }
 }
