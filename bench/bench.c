@@ -21,9 +21,9 @@ enum { EXIT_FAILED = 1, EXIT_USAGE = 2, ROUNDS = 5, SECONDS_MAX = 60 };
 enum { STATES_USUAL = 256 << 20, STATES_MAX = 1 << 30 }; /* bytes of all children together */
 
 static const struct ph_bench_suite *const suites[] = {
-    &ph_bench_migrate, &ph_bench_curve,    &ph_bench_start,   &ph_bench_memory, &ph_bench_registry,
-    &ph_bench_gate,    &ph_bench_messages, &ph_bench_owners,  &ph_bench_spawn,  &ph_bench_recover,
-    &ph_bench_sync,    &ph_bench_steps,    &ph_bench_console,
+    &ph_bench_migrate, &ph_bench_curve, &ph_bench_start,    &ph_bench_memory,  &ph_bench_registry,
+    &ph_bench_gate,    &ph_bench_hooks, &ph_bench_messages, &ph_bench_owners,  &ph_bench_spawn,
+    &ph_bench_recover, &ph_bench_sync,  &ph_bench_steps,    &ph_bench_console,
 #ifdef PH_BENCH_LINK
     &ph_bench_link,
 #endif

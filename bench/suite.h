@@ -84,8 +84,8 @@ extern const struct ph_bench_suite ph_bench_curve;
 /* Not under ThreadSanitizer: PH_BENCH_LINK tells. */
 extern const struct ph_bench_suite ph_bench_link;
 
-extern const struct ph_bench_suite ph_bench_start, ph_bench_memory, ph_bench_registry,
-    ph_bench_gate, ph_bench_messages, ph_bench_owners, ph_bench_spawn, ph_bench_migrate,
-    ph_bench_recover, ph_bench_sync, ph_bench_steps, ph_bench_console;
+extern const struct ph_bench_suite ph_bench_start, ph_bench_memory, ph_bench_hooks,
+    ph_bench_registry, ph_bench_gate, ph_bench_messages, ph_bench_owners, ph_bench_spawn,
+    ph_bench_migrate, ph_bench_recover, ph_bench_sync, ph_bench_steps, ph_bench_console;
 
 #endif

@@ -221,6 +221,7 @@ ph_test(unit hub ph_fakehub)
 ph_test(unit hub_random ph_fakehub)
 ph_test(unit past ph_fakehub)
 ph_test(unit hooks ph_fakehub)
+ph_test(unit hook_batches ph_fakehub)
 ph_test(torture registry ph_engine)
 ph_test(torture sched ph_engine)
 
@@ -359,6 +360,7 @@ add_dependencies(test_contract_kind_protocol counter_child)
 ph_test(contract lease ph_test_place ph_realnode)
 target_sources(test_contract_kind_process PRIVATE contract/kind_contract.c)
 ph_test(contract modules ph_realnode)
+ph_test(contract hook_runner ph_realnode)
 set_target_properties(test_contract_modules PROPERTIES ENABLE_EXPORTS ON)
 
 # Every suite of `prochub bench`, as small as it gets. Nothing is held against its figures.

@@ -97,6 +97,9 @@ static void release_hook_done(struct ph_event *event)
 {
     ph_free(event->hook_done.text);
     ph_spec_put(event->hook_done.spec);
+    for (uint32_t i = 0; event->hook_done.earlier_specs && i < event->hook_done.earlier; i++)
+        ph_spec_put(event->hook_done.earlier_specs[i]);
+    ph_free(event->hook_done.earlier_specs);
 }
 
 static void release_linked(struct ph_event *event)

@@ -72,6 +72,9 @@ struct ph_event {
             int code;
             char *text;           /* reason of a failure, or NULL */
             struct ph_spec *spec; /* altered spec of an alter call, or NULL */
+            /* The three above are about the last call. So many before it have succeeded: */
+            uint32_t earlier;
+            struct ph_spec **earlier_specs; /* one like `spec` for each of them, or NULL */
         } hook_done;
         struct {
             struct ph_child *child;     /* borrowed: it exists until its `down` was handled */

@@ -64,6 +64,7 @@ void ph_hook_alter_next(struct ph_hub *hub, struct ph_hook_handler *handler, str
 void ph_hook_alter_skip(struct ph_hub *hub, struct ph_hook_handler *handler)
 {
     struct ph_hook_waiting *call = handler->line.first->next;
+    handler->offered = 1;
     handler->line.first->next = NULL;
     handler->line.last = &handler->line.first->next;
     while (call) {

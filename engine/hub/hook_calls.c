@@ -13,6 +13,9 @@
 enum {
     BURST_GAP_MS = 1000,      /* a burst ends when no call was dropped for this time … */
     BURST_MAX_MS = 60 * 1000, /* … and is recorded after this time at the latest */
+    /* In a batch a slow call holds back the results of earlier ones. So batches are only for a
+     * backlog of this many calls. */
+    BACKLOG = 16,
 };
 
 /* ---- Calls and lines ------------------------------------------------------------------------ */
@@ -122,24 +125,39 @@ static int do_nothing(void *arg, const struct ph_hook_call *call)
 
 /* The handler is spared a child that has been stopped meanwhile. The call takes the usual way all
  * the same, so that many of them do not end in one step. */
+static bool is_needless(const struct ph_hook_waiting *call)
+{
+    return call->child && ph_child_state(call->child) == PH_STATE_STOPPING;
+}
+
+static uint32_t fill_batch(const struct ph_hook_handler *handler, struct ph_hook_item *items)
+{
+    bool many = handler->waiting >= BACKLOG && (handler->function || handler->spared);
+    uint32_t count = 0, most = many ? PH_HOOK_BATCH_MAX : 1;
+    for (const struct ph_hook_waiting *call = handler->line.first;
+         call && count < most && is_needless(call) == handler->spared; call = call->next)
+        items[count++] = (struct ph_hook_item){
+            .fields = call->news->fields, .alter = call->spec, .now_ms = call->news->now_ms};
+    return count;
+}
+
 void ph_hook_run_first(struct ph_hub *hub, struct ph_hook_handler *handler)
 {
-    struct ph_hook_waiting *call = handler->line.first;
-    bool needless = call->child && ph_child_state(call->child) == PH_STATE_STOPPING;
+    struct ph_hook_item items[PH_HOOK_BATCH_MAX];
+    handler->spared = is_needless(handler->line.first);
+    handler->offered = fill_batch(handler, items);
     struct ph_hook_request request = {
         .handler = handler->number,
         .hook = handler->name,
-        .fields = call->news->fields,
-        .now_ms = call->news->now_ms,
-        .alter = call->child ? ph_spec_copy(call->spec) : NULL,
-        .exec = needless ? NULL : handler->exec,
-        .function = needless ? do_nothing : handler->function,
+        .items = items,
+        .count = handler->offered,
+        .exec = handler->spared ? NULL : handler->exec,
+        .function = handler->spared ? do_nothing : handler->function,
         .arg = handler->arg,
         .timeout_ms = handler->timeout_ms,
         .task = &handler->task,
     };
-    handler->running = true;
-    handler->calls += !needless;
+    handler->calls += !handler->spared;
     ph_wheel_add(&hub->wheel, &handler->deadline.timer,
                  ph_deadline(hub->now_ms, handler->timeout_ms));
     hub->ports.exec->hook(hub->ports.context, &request);
@@ -203,7 +221,7 @@ void ph_hook_enqueue(struct ph_hub *hub, struct ph_hook_handler *handler,
     append(&handler->line, call);
     handler->waiting++;
     hub->hooks.busy++;
-    if (!handler->running)
+    if (!handler->offered)
         ph_hook_run_first(hub, handler);
 }
 
@@ -320,9 +338,9 @@ static void give_up(struct ph_hub *hub, struct ph_hook_handler *handler)
     ph_hook_let_go(hub, handler);
     ph_hook_go_on_with_lost(hub, handler);
     while ((call = ph_hook_line_take(&handler->line))) {
-        if (!handler->running)
+        if (!handler->offered)
             ph_hook_drop(hub, handler, "the hub ended");
-        handler->running = false; /* only the first call was running */
+        handler->offered = 0; /* only the first call is sure to have been made */
         if (!call->child)
             ph_hook_go_on(hub, handler, call);
         hub->hooks.busy--;

@@ -116,28 +116,37 @@ static void end_removal(struct ph_hub *hub, struct ph_hook_handler *handler)
     destroy_handler(handler);
 }
 
-/* Ends the running call: tells whoever waited for it, and starts the handler's next one. */
+/* Ends the first call, and tells whoever waited for it. `altered` is borrowed, or NULL. */
 static void end_call(struct ph_hub *hub, struct ph_hook_handler *handler, struct ph_spec *altered)
 {
     struct ph_hook_waiting *call = ph_hook_line_take(&handler->line);
     handler->waiting--;
     hub->hooks.busy--;
-    handler->running = false;
-    ph_wheel_cancel(&hub->wheel, &handler->deadline.timer);
-    ph_hook_let_go(hub, handler);
-    if (!call->child)
+    if (!call->child) {
         ph_hook_go_on(hub, handler, call);
-    else if (!handler->late)
-        ph_hook_alter_next(hub, handler, call->child, ph_spec_get(altered ? altered : call->spec));
-    handler->late = false;
-    ph_hook_go_on_with_lost(hub, handler);
+    } else if (!handler->late) {
+        if (altered && ph_hook_alter_check(hub, handler, altered, call->child))
+            altered->asked = ph_spec_get(ph_spec_asked(call->spec));
+        else
+            altered = call->spec;
+        ph_hook_alter_next(hub, handler, call->child, ph_spec_get(altered));
+    }
     ph_hook_call_destroy(call);
-    if (handler->running)
-        return; /* the child was started again, and has called this handler */
-    if (handler->line.first)
-        ph_hook_run_first(hub, handler);
-    else if (handler->removing)
-        end_removal(hub, handler);
+}
+
+/* Ends the calls that were made, except those that have left the line (ph_hook_alter_skip). */
+static void end_calls(struct ph_hub *hub, struct ph_hook_handler *handler,
+                      const struct ph_event *answer)
+{
+    struct ph_spec **specs = answer->hook_done.earlier_specs;
+    uint32_t earlier = answer->hook_done.earlier;
+    for (uint32_t i = 0; i < earlier && i < handler->offered; i++)
+        end_call(hub, handler, specs ? specs[i] : NULL);
+    if (answer->hook_done.code && !handler->late)
+        ph_hook_note_failure(hub, handler,
+                             answer->hook_done.text ? answer->hook_done.text : "failed");
+    if (earlier < handler->offered)
+        end_call(hub, handler, answer->hook_done.code ? NULL : answer->hook_done.spec);
 }
 
 void ph_hooks_on_done(struct ph_hub *hub, struct ph_event *event)
@@ -145,19 +154,20 @@ void ph_hooks_on_done(struct ph_hub *hub, struct ph_event *event)
     struct ph_hook_handler *handler = hub->hooks.handlers;
     while (handler && handler->number != event->hook_done.handler)
         handler = handler->next;
-    if (!handler || !handler->running)
+    if (!handler || !handler->offered)
         return;
-    const struct ph_child *child = handler->line.first->child;
     handler->elapsed_ms += event->hook_done.elapsed_ms;
-    if (event->hook_done.code && !handler->late)
-        ph_hook_note_failure(hub, handler,
-                             event->hook_done.text ? event->hook_done.text : "failed");
-    struct ph_spec *altered = event->hook_done.code ? NULL : event->hook_done.spec;
-    if (altered && !handler->late && child && !ph_hook_alter_check(hub, handler, altered, child))
-        altered = NULL;
-    if (altered && child)
-        altered->asked = ph_spec_get(ph_spec_asked(handler->line.first->spec));
-    end_call(hub, handler, altered);
+    handler->calls += handler->spared ? 0 : event->hook_done.earlier;
+    ph_wheel_cancel(&hub->wheel, &handler->deadline.timer);
+    ph_hook_let_go(hub, handler);
+    end_calls(hub, handler, event); /* a child that starts again meanwhile joins the line */
+    handler->offered = 0;
+    handler->late = false;
+    ph_hook_go_on_with_lost(hub, handler);
+    if (handler->line.first)
+        ph_hook_run_first(hub, handler);
+    else if (handler->removing)
+        end_removal(hub, handler);
 }
 
 /* The running call has timed out. The next handlers, or the children that wait for an alter hook,
@@ -239,7 +249,7 @@ void ph_hooks_on_remove(struct ph_hub *hub, struct ph_event *event)
     count_interest(&hub->hooks, handler, -1);
     handler->removal = event->op;
     event->op = NULL;
-    if (!handler->running)
+    if (!handler->offered)
         end_removal(hub, handler);
     else if (handler->hook == PH_HOOK_CHILD_DATA_ALTER)
         ph_hook_alter_skip(hub, handler);

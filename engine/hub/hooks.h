@@ -8,7 +8,8 @@
  * failure or a timeout is counted and recorded as `hook_failed`, and has no other effect. A hook
  * without handlers costs one comparison.
  *
- * A C function is called for every event, however many calls wait. For an executable at most
+ * A C function is called for every event, however many calls wait. If many do, the port gets a
+ * batch of them, with one answer and one deadline. For an executable at most
  * PH_HOOK_BACKLOG_MAX calls wait; then the oldest one is dropped. Dropped calls are counted, and
  * recorded as `hook_dropped`, once for a burst. At its end a hub waits for its last calls,
  * PH_HOOKS_END_MS at most.
@@ -115,7 +116,9 @@ struct ph_hook_handler {
     struct ph_hook_line lost;
     struct ph_hook_task *task; /* what the exec port knows the running call by */
     uint32_t waiting;          /* number of calls in `line` */
-    bool running, removing;
+    uint32_t offered;          /* so many of its first calls are with the exec port; 0: idle */
+    bool spared;               /* … which calls a stand-in for them */
+    bool removing;
     bool late;             /* the running call has timed out, but has not answered yet */
     struct ph_op *removal; /* op of the request that removes this handler */
     uint64_t calls, failures, dropped, elapsed_ms;

@@ -5,6 +5,7 @@
  *
  *   waiting   behind the running call, in the order of the events
  *   running   the first one: the exec port has it; the handler's deadline is set
+ *   offered   in a batch with the running one: it ends with that, or waits again
  *   late      it has timed out: the next handlers are told without it, but its own handler gets no
  *             other call before it has answered
  *   ended     it has answered: the next handlers are told, and the next call of this one runs
@@ -51,7 +52,7 @@ void ph_hook_drop(struct ph_hub *, struct ph_hook_handler *, const char *why);
 void ph_hook_lose_waiting(struct ph_hub *, struct ph_hook_handler *, const char *why);
 /* Records the dropped calls that have not been recorded yet. */
 void ph_hook_tell_dropped(struct ph_hub *, struct ph_hook_handler *);
-/* Runs the first call of the handler's line. */
+/* Runs the first call of the handler's line, or a batch. */
 void ph_hook_run_first(struct ph_hub *, struct ph_hook_handler *);
 /* Tells the next handlers of the event of a call, or of all events whose calls this handler has
  * lost. */

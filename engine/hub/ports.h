@@ -17,17 +17,26 @@
 
 struct ph_hook_task;
 
-/* One call of a hook handler. */
+enum { PH_HOOK_BATCH_MAX = 64 };
+
+/* The event of one call of a hook handler. All is borrowed. */
+struct ph_hook_item {
+    const char *fields;    /* JSON members, without braces */
+    struct ph_spec *alter; /* alter hook: the handler changes a copy of this spec */
+    uint64_t now_ms;       /* time of the event */
+};
+
+/* Calls of a hook handler. The port makes the first one, and as many of the next ones as it likes,
+ * but none after a failure. An executable gets only one. */
 struct ph_hook_request {
     uint64_t handler; /* number of the handler, for PH_EVENT_HOOK_DONE */
     const char *hook;
-    const char *fields;    /* JSON members of the event, without braces; borrowed */
-    struct ph_spec *alter; /* alter hook: a spec that the handler may change; moved */
-    const char *exec;      /* executable, borrowed; NULL: call `function` */
+    const struct ph_hook_item *items;
+    uint32_t count;   /* 1 to PH_HOOK_BATCH_MAX */
+    const char *exec; /* executable, borrowed; NULL: call `function` */
     ph_hook_fn function;
     void *arg;
     uint64_t timeout_ms;
-    uint64_t now_ms;            /* time of the event */
     struct ph_hook_task **task; /* the port may store here what `unhook` will get */
 };
 

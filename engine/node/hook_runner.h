@@ -7,7 +7,7 @@
 
 #include "engine/hub/ports.h"
 
-/* Runs a call. `context` is the struct ph_host, which gets one PH_EVENT_HOOK_DONE as the answer. */
+/* Runs calls. `context` is the struct ph_host, which gets one PH_EVENT_HOOK_DONE as the answer. */
 void ph_hookrun(void *context, const struct ph_hook_request *);
 
 /* Tells that the hub does not wait for an executable any more, so that the hub can be freed. The

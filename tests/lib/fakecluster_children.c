@@ -302,16 +302,16 @@ static void port_lease(void *context, uint64_t until_ms)
 
 static void port_hook(void *context, const struct ph_hook_request *request)
 {
-    if (((struct fc_node *)context)->hangs) {
-        ph_spec_put(request->alter);
+    if (((struct fc_node *)context)->hangs)
         return;
-    }
-    const struct ph_hook_call call = {
-        .hook = request->hook, .json = request->fields, .alter = request->alter};
+    const struct ph_hook_item *item = request->items;
+    const struct ph_hook_call call = {.hook = request->hook,
+                                      .json = item->fields,
+                                      .alter = item->alter ? ph_spec_copy(item->alter) : NULL};
     struct ph_event *event = ph_event_create(PH_EVENT_HOOK_DONE);
     event->hook_done.handler = request->handler;
     event->hook_done.code = request->function(request->arg, &call);
-    event->hook_done.spec = request->alter;
+    event->hook_done.spec = call.alter;
     fc_post_event(&((struct fc_node *)context)->fake.hub, event);
 }
 

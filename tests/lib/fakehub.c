@@ -66,8 +66,9 @@ static int no_function(void *arg, const struct ph_hook_call *call)
 static void port_hook(void *context, const struct ph_hook_request *request)
 {
     struct fake_call *call = add_call(context, FAKE_HOOK, request->hook, request->handler);
-    snprintf(call->text, sizeof call->text, "%s", request->fields);
-    call->alter = request->alter;
+    snprintf(call->text, sizeof call->text, "%s", request->items->fields);
+    call->alter = request->items->alter ? ph_spec_copy(request->items->alter) : NULL;
+    call->offered = request->count;
     call->spared = !request->exec && request->function != no_function;
 }
 

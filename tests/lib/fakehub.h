@@ -40,6 +40,7 @@ struct fake_call {
     char text[240];        /* a hook call's fields, a dispatch's payload */
     struct ph_spec *alter; /* of an alter call; owned by the fake */
     bool spared;           /* of a hook call: it does not run the handler */
+    uint32_t offered;      /* of a hook call: the size of its batch */
 };
 
 struct fake_record {

@@ -50,7 +50,7 @@ void sim_alter_ask(struct sim_hub *hub, const struct ph_hook_request *request)
     *late = (struct answer){
         .item.act = answer, .node = hub->node, .life = hub->life, .handler = request->handler};
     ph_spec_put(hub->altered);
-    hub->altered = request->alter;
+    hub->altered = ph_spec_copy(request->items->alter);
     sim_at(sim, sim->now_us + sim_exponential(&sim->hooks, slow ? TIMEOUT_MS * 500 : 10000),
            &late->item);
 }

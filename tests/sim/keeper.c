@@ -53,7 +53,7 @@ static void exec_lease(void *context, uint64_t until_ms)
 
 static void exec_hook(void *hub, const struct ph_hook_request *request)
 {
-    if (request->alter)
+    if (request->items->alter)
         sim_alter_ask(hub, request);
     else
         sim_recovery_ask(hub, request);

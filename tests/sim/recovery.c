@@ -92,7 +92,7 @@ void sim_recovery_ask(void *context, const struct ph_hook_request *request)
     struct sim_hub *hub = context;
     struct sim *sim = hub->node->sim;
     struct sim_recovery *recovery = &hub->recovery;
-    uint64_t round = strtoull(strchr(request->fields, ':') + 1, NULL, 10); /* "attempt":N */
+    uint64_t round = strtoull(strchr(request->items->fields, ':') + 1, NULL, 10); /* "attempt":N */
     if (round != recovery->round) {
         if (has_passed(recovery))
             sim_fail(sim, "%s asks pre_recovery again, which has succeeded", hub->node->name);

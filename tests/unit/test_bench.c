@@ -169,6 +169,13 @@ static void owners_prints_its_figures(void **state)
     check_suite("owners", 7);
 }
 
+/* Every figure of the suite hooks is a row with its ceiling. */
+static void hooks_prints_its_figures(void **state)
+{
+    (void)state;
+    check_suite("hooks", 2);
+}
+
 /* Every figure of the suite spawn is a row with its ceiling. */
 static void spawn_prints_its_figures(void **state)
 {
@@ -306,6 +313,7 @@ int main(void)
         cmocka_unit_test(messages_prints_its_figures),
         cmocka_unit_test(equal_cases_are_measured_once),
         cmocka_unit_test(owners_prints_its_figures),
+        cmocka_unit_test(hooks_prints_its_figures),
         cmocka_unit_test(spawn_prints_its_figures),
 #ifndef PH_TSAN
         cmocka_unit_test(memory_prints_its_figures),

@@ -1,0 +1,151 @@
+/* What a hub does with the answer to a batch of hook calls. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "engine/base/alloc.h"
+#include "engine/spec/spec.h"
+#include "tests/lib/fakehub.h"
+
+enum { MANY = 100, TIMEOUT_MS = 1000 };
+
+/* The next request is a batch of that size that begins with this child; the handler's number. */
+static uint64_t assert_offered(struct fake_hub *fake, int first, uint32_t count)
+{
+    char id[32];
+    const struct fake_call *call = fake_take_verb(fake, FAKE_HOOK);
+    assert_non_null(call);
+    snprintf(id, sizeof id, "\"id\":\"c-%d\",", first);
+    assert_int_equal(strncmp(call->text, id, strlen(id)), 0);
+    assert_int_equal(call->offered, count);
+    return call->number;
+}
+
+/* c-1 has had its call alone, and the others wait. */
+static uint64_t make_backlog(struct fake_hub *fake, const char *hook)
+{
+    fake_hook_add(fake, hook, "h", 0, TIMEOUT_MS);
+    fake_start(fake, "c-[1..100]", "");
+    fake_up_all(fake);
+    fake_hook_done(fake, assert_offered(fake, 1, 1), 0, NULL);
+    return assert_offered(fake, 2, PH_HOOK_BATCH_MAX);
+}
+
+/* `made` calls were made. If they alter, the first one has set args=0, the next one args=1, … */
+static void answer(struct fake_hub *fake, uint64_t handler, uint32_t made, int code, bool alters)
+{
+    struct ph_event *event = ph_event_create(PH_EVENT_HOOK_DONE);
+    event->hook_done.handler = handler;
+    event->hook_done.code = code;
+    event->hook_done.earlier = made - 1;
+    if (alters)
+        event->hook_done.earlier_specs = ph_alloc(made * sizeof(struct ph_spec *));
+    for (uint32_t i = 0; alters && i < made; i++) {
+        char words[32];
+        snprintf(words, sizeof words, "args=%u", i);
+        *(i + 1 < made ? &event->hook_done.earlier_specs[i] : &event->hook_done.spec) =
+            fake_spec(words);
+    }
+    fake_submit(fake, event);
+}
+
+static const char *args_of(struct fake_hub *fake, const char *id)
+{
+    const char *args = ph_child_spec_rcu(fake_child(fake, id))->args;
+    return args ? args : "";
+}
+
+/* Calls that the port has not made are offered again. A short line goes one by one. */
+static void rest_of_a_batch_waits_again(void **state)
+{
+    struct fake_hub *fake = *state;
+    uint64_t handler = make_backlog(fake, "process_startups");
+    answer(fake, handler, 30, PH_EFAILED, false);
+    answer(fake, assert_offered(fake, 32, PH_HOOK_BATCH_MAX), PH_HOOK_BATCH_MAX, 0, false);
+    for (int i = 96; i <= MANY; i++)
+        answer(fake, assert_offered(fake, i, 1), 1, 0, false);
+    assert_int_equal(fake->hub.hooks.handlers->calls, MANY);
+    assert_int_equal(fake->hub.hooks.handlers->failures, 1);
+    assert_int_equal(fake->hub.hooks.busy, 0);
+}
+
+/* The next handler is told of the events whose calls were made, and of no other. */
+static void next_handler_follows_a_batch(void **state)
+{
+    struct fake_hub *fake = *state;
+    fake_hook_add(fake, "process_startups", "first", 1, 0);
+    fake_hook_add(fake, "process_startups", "second", 0, 0);
+    fake_start(fake, "c-[1..100]", "");
+    fake_up_all(fake);
+    uint64_t first = assert_offered(fake, 1, 1);
+    answer(fake, first, 1, 0, false);
+    answer(fake, first, 30, 0, false);
+    assert_int_equal(fake->hub.hooks.handlers->next->waiting, 31);
+}
+
+/* Each child gets the result of its own call. That of a failed call is ignored. */
+static void batch_alters_each_child_by_itself(void **state)
+{
+    struct fake_hub *fake = *state;
+    answer(fake, make_backlog(fake, "child_data_alter"), 3, PH_EFAILED, true);
+    assert_int_equal(fake_count_calls(fake, FAKE_START, NULL), 4);
+    assert_string_equal(args_of(fake, "c-2"), "0");
+    assert_string_equal(args_of(fake, "c-3"), "1");
+    assert_string_equal(args_of(fake, "c-4"), "");
+    assert_offered(fake, 5, PH_HOOK_BATCH_MAX);
+}
+
+/* A batch ends before a child that was stopped. */
+static void batch_spares_stopped_children(void **state)
+{
+    struct fake_hub *fake = *state;
+    uint64_t handler = make_backlog(fake, "child_data_alter");
+    struct ph_op *stop = fake_stop(fake, "c-[10..19]");
+    answer(fake, handler, 1, 0, false);
+    answer(fake, assert_offered(fake, 3, 7), 7, 0, false);
+    answer(fake, assert_offered(fake, 10, 10), 10, 0, false);
+    assert_int_equal(fake_code(stop), 0);
+    assert_offered(fake, 20, PH_HOOK_BATCH_MAX);
+    assert_int_equal(fake->hub.hooks.handlers->calls, 10);
+}
+
+/* The children have gone on without the handler, so its late answer concerns none of them. */
+static void late_batch_alters_no_child(void **state)
+{
+    struct fake_hub *fake = *state;
+    uint64_t handler = make_backlog(fake, "child_data_alter");
+    fake_advance(fake, TIMEOUT_MS);
+    answer(fake, handler, 5, 0, true);
+    assert_int_equal(fake_count_calls(fake, FAKE_START, NULL), MANY);
+    assert_string_equal(args_of(fake, "c-2"), "");
+    assert_int_equal(fake->hub.hooks.busy, 0);
+}
+
+/* Only the first child has waited for the handler that is removed. */
+static void removal_waits_for_the_batch(void **state)
+{
+    struct fake_hub *fake = *state;
+    uint64_t handler = make_backlog(fake, "child_data_alter");
+    struct ph_op *removal = fake_hook_remove(fake, "h");
+    assert_false(ph_op_is_done(removal));
+    answer(fake, handler, 5, 0, true);
+    assert_int_equal(fake_code(removal), 0);
+    assert_int_equal(fake_count_calls(fake, FAKE_START, NULL), MANY);
+    assert_string_equal(args_of(fake, "c-2"), "0");
+    assert_string_equal(args_of(fake, "c-3"), "");
+}
+
+#define NARRATIVE(name) cmocka_unit_test_setup_teardown(name, fake_set_up, fake_tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        NARRATIVE(rest_of_a_batch_waits_again),       NARRATIVE(next_handler_follows_a_batch),
+        NARRATIVE(batch_alters_each_child_by_itself), NARRATIVE(batch_spares_stopped_children),
+        NARRATIVE(late_batch_alters_no_child),        NARRATIVE(removal_waits_for_the_batch),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
