@@ -150,7 +150,7 @@ uint64_t ph_events(struct ph_hub *, uint64_t *seq, bool (*fn)(void *arg, const s
 struct ph_watch;
 PH_MUST_CHECK int ph_watch_create(struct ph_hub *, struct ph_watch **watch);
 int ph_watch_fd(const struct ph_watch *);
-void ph_watch_op(struct ph_watch *, struct ph_op *); /* referenced until it is done */
+void ph_watch_op(struct ph_watch *, struct ph_op *); /* referenced until a clear finds it done */
 void ph_watch_clear(struct ph_watch *);
 void ph_watch_destroy(struct ph_watch *); /* NULL is fine */
 

@@ -11,7 +11,10 @@
 #include "engine/node/host.h"
 #include "ipc/prochub.h"
 
-enum { EVENT_BATCH = 256 }; /* records that are copied in one read section */
+enum {
+    EVENT_BATCH = 256, /* records that are copied in one read section */
+    OPS_PASSED = 64,   /* unfinished ops that a clear looks at, besides one for each new op */
+};
 
 struct watched_op {
     struct watched_op *next;
@@ -23,8 +26,9 @@ struct ph_watch {
     struct ph_waiter waiter;
     int fd;
     struct ph_host *host;
-    struct ph_wait_entry entry; /* in the host's list of changes */
-    struct watched_op *ops;
+    struct ph_wait_entry entry;       /* in the host's list of changes */
+    struct watched_op *first, **last; /* in the order in which they are looked at */
+    size_t count, added;              /* ops in all, and since the last clear */
 };
 
 static void make_readable(struct ph_waiter *waiter)
@@ -41,6 +45,7 @@ int ph_watch_create(struct ph_hub *hub, struct ph_watch **result)
     ph_waiter_init(&watch->waiter);
     watch->waiter.roused = make_readable;
     watch->fd = fd;
+    watch->last = &watch->first;
     watch->host = ph_host_of(hub);
     ph_host_get(watch->host);
     ph_waitlist_join(&watch->host->changes, &watch->entry, &watch->waiter);
@@ -53,23 +58,55 @@ int ph_watch_fd(const struct ph_watch *watch)
     return watch->fd;
 }
 
+static void append(struct ph_watch *watch, struct watched_op *watched)
+{
+    watched->next = NULL;
+    *watch->last = watched;
+    watch->last = &watched->next;
+    watch->count++;
+}
+
+static struct watched_op *take_first(struct ph_watch *watch)
+{
+    struct watched_op *first = watch->first;
+    watch->first = first->next;
+    if (--watch->count == 0)
+        watch->last = &watch->first;
+    return first;
+}
+
 void ph_watch_op(struct ph_watch *watch, struct ph_op *op)
 {
     struct watched_op *watched = ph_alloc(sizeof *watched);
-    *watched = (struct watched_op){.next = watch->ops, .op = ph_op_get(op)};
-    watch->ops = watched;
+    watched->op = ph_op_get(op);
+    append(watch, watched);
+    watch->added++;
     ph_waitlist_join(&op->waiters, &watched->entry, &watch->waiter);
     if (ph_op_is_done(op))
         ph_waiter_wake(&watch->waiter);
 }
 
-static void drop_op(struct watched_op **link)
+static void drop_op(struct watched_op *watched)
 {
-    struct watched_op *watched = *link;
-    *link = watched->next;
     ph_waitlist_leave(&watched->op->waiters, &watched->entry);
     ph_op_put(watched->op);
     ph_free(watched);
+}
+
+/* Takes the ops in turn, so that a wake-up costs the same however many are under way. */
+static void drop_done(struct ph_watch *watch)
+{
+    size_t passes = OPS_PASSED + watch->added;
+    watch->added = 0;
+    for (size_t left = watch->count; left && passes; left--) {
+        struct watched_op *watched = take_first(watch);
+        if (ph_op_is_done(watched->op)) {
+            drop_op(watched);
+        } else {
+            append(watch, watched);
+            passes--;
+        }
+    }
 }
 
 /* The descriptor is read before the waiter is reset. In the other order a wake between the two
@@ -79,20 +116,15 @@ void ph_watch_clear(struct ph_watch *watch)
     eventfd_t count;
     eventfd_read(watch->fd, &count);
     ph_waiter_reset(&watch->waiter);
-    for (struct watched_op **link = &watch->ops; *link;) {
-        if (ph_op_is_done((*link)->op))
-            drop_op(link);
-        else
-            link = &(*link)->next;
-    }
+    drop_done(watch);
 }
 
 void ph_watch_destroy(struct ph_watch *watch)
 {
     if (!watch)
         return;
-    while (watch->ops)
-        drop_op(&watch->ops);
+    while (watch->count)
+        drop_op(take_first(watch));
     ph_waitlist_leave(&watch->host->changes, &watch->entry);
     ph_host_put(watch->host);
     close(watch->fd);
