@@ -127,3 +127,9 @@ bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, struct ph_mem
     ph_move_wait_for_budget(cluster, entry);
     return false;
 }
+
+void ph_move_forget_pause(struct ph_entry *entry)
+{
+    if (ph_entry_rare(entry)->retry_ms)
+        ph_entry_edit(entry)->retry_ms = 0;
+}

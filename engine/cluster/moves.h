@@ -24,6 +24,8 @@ void ph_moves_review(struct ph_hub *);
 void ph_moves_tick(struct ph_cluster *); /* at least with each heartbeat */
 /* The state was sent: only the target's answer decides what happens to the child. */
 bool ph_move_is_sent(const struct ph_entry *);
+/* The child was stopped: what held up its moves does not concern a later one with that id. */
+void ph_move_forget_pause(struct ph_entry *);
 /* Does the child here accept messages? Not while it is paused for a move, or before its move here
  * is complete. Is it only a standby instance, while the child runs on another node? */
 bool ph_move_takes_mail(const struct ph_entry *);

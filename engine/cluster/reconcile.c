@@ -402,8 +402,10 @@ static void correct(struct ph_hub *hub, struct ph_entry *entry)
     } else {
         ph_move_look(hub, entry);
     }
-    if (!ph_entry_spec_rcu(entry))
+    if (!ph_entry_spec_rcu(entry)) {
         ph_mail_drop(hub, entry, PH_ENOTFOUND, "no such child");
+        ph_move_forget_pause(entry);
+    }
     if (ph_entry_rare(entry)->mail)
         ph_mail_look(hub, entry);
 }

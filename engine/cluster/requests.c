@@ -535,6 +535,8 @@ static void start_new(struct ph_hub *hub, struct ph_job *job, struct ph_entry *e
     bool blank = !entry->clock && !entry->queued && !ph_entry_first_rcu(entry) &&
                  ph_entry_more(entry) == &ph_nothing_more;
     ph_entry_never_ran(entry);
+    if (!blank)
+        ph_move_forget_pause(entry);
     entry->queued |= blank;
     ph_cluster_want(hub, entry, spec, 0);
     entry->queued &= !blank;
@@ -632,8 +634,6 @@ void ph_cluster_start_one(struct ph_hub *hub, struct ph_job *job, struct ph_tabl
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ELIMIT, "the directory is full");
     else if (ph_entry_spec_rcu(entry))
         start_existing(hub, job, &job->options, job->spec, entry);
-    else if (entry->has_child && !ph_super_ends(ph_entry_child(entry)))
-        ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ESTOPPING, "is being stopped");
     else
         start_new(hub, job, entry, job->spec);
 }
