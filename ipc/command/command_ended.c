@@ -81,6 +81,7 @@ struct ph_awaited_job {
     const char *id;
     uint64_t since;   /* instances of earlier epochs do not count */
     uint64_t lost_ms; /* it is over, and given up for lost then; 0: it is not over */
+    bool ran_before;  /* the start may yet replace the instance of `since` */
     bool known;       /* it needs no further look */
     bool lost;        /* no node remembers its end */
     char *failure;    /* how it has ended, unless well */
@@ -90,8 +91,11 @@ struct ph_awaited_job {
 struct question {
     struct ph_awaited_job *jobs[PH_INQUIRY_IDS];
     size_t count;
+    char nodes[PH_MEMBERS_MAX][PH_NAME_MAX + 1]; /* "": it has not answered */
+    size_t node_count;
     uint64_t deadline_ms;
-    bool starts; /* the start goes on, so a job that seems to be over may not have begun */
+    bool silence; /* of any node */
+    bool starts;  /* the start goes on, so a job that seems to be over may not have begun */
 };
 
 static void take_end(struct ph_awaited_job *job, const struct end *end)
@@ -145,21 +149,24 @@ static bool ask_node(struct ph_session *session, const char *node, struct questi
     return rc != PH_ETIMEOUT;
 }
 
+/* A node that is silent once is not asked again in this look. */
 static void ask_others(struct ph_session *session, struct question *question)
 {
-    char names[PH_MEMBERS_MAX][PH_NAME_MAX + 1];
     uint64_t now_ms = ph_now_ms();
-    size_t count = ph_session_others(session, session->hub, names);
-    bool answered = true;
-    for (size_t i = 0; i < count && question->count; i++)
-        answered &= ask_node(session, names[i], question);
+    for (size_t i = 0; i < question->node_count && question->count; i++) {
+        char *node = question->nodes[i];
+        if (*node && !ask_node(session, node, question)) {
+            *node = '\0';
+            question->silence = true;
+        }
+    }
     if (question->starts)
         question->count = 0;
     while (question->count) {
         struct ph_awaited_job *job = question->jobs[--question->count];
         if (!job->lost_ms)
             job->lost_ms = ph_now_ms() + LOST_MS;
-        else if (answered && now_ms >= job->lost_ms)
+        else if (!question->silence && now_ms >= job->lost_ms)
             job->known = job->lost = true;
     }
 }
@@ -172,11 +179,12 @@ static void read_clock(const struct ph_hub *hub, struct ph_text *out)
 }
 
 /* An instance that runs already counts, and otherwise the next one. */
-static uint64_t count_from(struct ph_child_row *row, struct ph_hub *hub, const char *id,
-                           size_t length, uint64_t clock)
+static struct ph_awaited_job plan_job(struct ph_child_row *row, struct ph_hub *hub, const char *id,
+                                      size_t length, uint64_t clock)
 {
-    bool runs = ph_child_row_find(row, hub, id, length) && row->info.state < PH_STATES;
-    return runs && row->info.epoch ? row->info.epoch : clock + 1;
+    bool runs =
+        ph_child_row_find(row, hub, id, length) && row->info.state < PH_STATES && row->info.epoch;
+    return (struct ph_awaited_job){.since = runs ? row->info.epoch : clock + 1, .ran_before = runs};
 }
 
 /* Is it a job that runs again and again, running or remembered? */
@@ -209,8 +217,8 @@ int ph_session_prepare_end(struct ph_session *session, const struct ph_ids *ids,
                                  "%s: with every= it never ends for good: leave out wait=exit", id);
             break;
         }
-        awaited->jobs[awaited->ids.count].since =
-            count_from(&row, session->hub, id, length, strtoull(clock.data, NULL, 10));
+        awaited->jobs[awaited->ids.count] =
+            plan_job(&row, session->hub, id, length, strtoull(clock.data, NULL, 10));
         rc = ph_ids_add(&awaited->ids, id, length);
     }
     cursor = 0;
@@ -273,9 +281,10 @@ static void look_at(struct ph_session *session, struct ph_awaited_job *jobs, siz
                     uint64_t deadline_ms, bool starts)
 {
     struct question question = {.deadline_ms = deadline_ms, .starts = starts};
+    question.node_count = ph_session_others(session, session->hub, question.nodes);
     for (struct ph_awaited_job *job = jobs; job < jobs + count; job++) {
         struct end end = {0};
-        if (job->known)
+        if (job->known || (starts && job->ran_before))
             continue;
         if (!is_over(session->hub, job->id, &end))
             job->lost_ms = 0;
@@ -308,7 +317,7 @@ uint64_t ph_session_watch_ends(struct ph_session *session, struct ph_awaited *aw
     while (ph_now_ms() + pause_ms < deadline_ms &&
            ph_op_wait(start, pause_ms, &session->waiter) == PH_ETIMEOUT) {
         uint64_t looked_ms = ph_now_ms();
-        look_at(session, awaited->jobs, awaited->ids.count, deadline_ms, true);
+        look_at(session, awaited->jobs, awaited->ids.count, looked_ms, true);
         pause_ms = ph_now_ms() - looked_ms;
         pause_ms = START_LOOK_MS + (pause_ms < LOOK_MS ? pause_ms : LOOK_MS);
     }

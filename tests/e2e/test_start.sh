@@ -27,9 +27,9 @@ expect $'new\tapp-4\tdefault\t' attach reload
 eventually grep -q "^PORT=2414$" "$DIR/app-4"
 
 # wait=exit returns with the end of the program: its code decides, wherever it runs.
-node n1 --listen 'tcp://127.0.0.1:*'
+node n1 --listen 'tcp://127.0.0.1:*' --dead-after 10m
 seed=$(sed -n 's/.*listen \(tcp[^,]*\),.*/\1/p' "$DIR/n1.log")
-node n2 --listen 'tcp://127.0.0.1:*' --join "$seed"
+node n2 --listen 'tcp://127.0.0.1:*' --join "$seed" --dead-after 10m
 n2=$LAST
 on() { "$PROCHUB" attach --name n1 -e "$1"; }
 eventually on 'assert nodes = 2'
@@ -53,9 +53,8 @@ expect_code 1 on "start brief-[1..60] wait=exit timeout=${SOON}s -- false"
 [ "$(grep -c 'no node knows how.*remember=' "$DIR/err")" = 60 ] || fail "$(head -n 5 "$DIR/err")"
 
 # A node that does not answer holds up the wait no longer than its time-out.
-on 'hub set dead_after=10m' >/dev/null
-expect_code 5 on "start asked on=n1 wait=exit timeout=1s -- sh -c 'kill -STOP $n2'"
-on 'assert nodes = 2'
+kill -STOP "$n2"
+expect_code 5 timeout "$SOON" "$PROCHUB" attach --name n1 -e 'start asked on=n1 wait=exit timeout=1s -- true'
 kill -CONT "$n2"
 
 # Ends are noted while the start goes on, before they are forgotten.
