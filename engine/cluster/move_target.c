@@ -22,6 +22,7 @@
 #include "engine/cluster/fit.h"
 #include "engine/cluster/move_batch.h"
 #include "engine/cluster/move_copy.h"
+#include "engine/cluster/replicas.h"
 #include "engine/cluster/rivals.h"
 #include "engine/hub/role.h"
 
@@ -149,6 +150,9 @@ static int refusal(struct ph_hub *hub, struct ph_member *member, const struct of
     bool awaited = is_awaited(entry, member, offer);
     *why = "what was prepared for an earlier move is still there";
     if (entry->has_child && ph_move_is_standby(entry) && !awaited)
+        return PH_EREFUSED;
+    *why = "a replica of an earlier child with that id is still there";
+    if (ph_replicas_block(hub, entry))
         return PH_EREFUSED;
     *why = "runs there already";
     if (entry->has_child && !awaited)

@@ -164,3 +164,9 @@ bool ph_cluster_is_to_be_replaced(const struct ph_entry *entry)
     return ph_cluster_has_other_spec(entry) &&
            !(wanted->configured && ph_spec_runs_same(asked, wanted));
 }
+
+bool ph_cluster_is_other_kind(const struct ph_hub *hub, const struct ph_entry *entry,
+                              const struct ph_child *child)
+{
+    return ph_child_kind(child) != hub->kind_of(ph_entry_spec_rcu(entry));
+}

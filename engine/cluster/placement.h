@@ -57,5 +57,9 @@ const struct ph_placement *ph_cluster_live_placement(const struct ph_cluster *,
 bool ph_cluster_has_other_spec(const struct ph_entry *);
 /* … and needs a new instance for that? Not if a configuration changes only how it is kept. */
 bool ph_cluster_is_to_be_replaced(const struct ph_entry *);
+/* A child keeps its kind for life. It differs from the wanted one if this node has not seen the
+ * stop between the two intents, or the child has not ended yet. */
+bool ph_cluster_is_other_kind(const struct ph_hub *, const struct ph_entry *,
+                              const struct ph_child *);
 
 #endif

@@ -61,7 +61,8 @@ static void drop_void(struct ph_hub *hub, struct ph_entry *entry)
 /* Starts a child that no member of the view runs and that this node has to start. */
 static void take_over(struct ph_hub *hub, struct ph_entry *entry)
 {
-    if (ph_journal_holds(hub, entry) || ph_cluster_is_too_early(hub, entry))
+    if (ph_journal_holds(hub, entry) || ph_cluster_is_too_early(hub, entry) ||
+        ph_replicas_block(hub, entry))
         return;
     if (entry->ran)
         hub->cluster->takeovers++;
@@ -182,6 +183,13 @@ static void replace_spec(struct ph_hub *hub, struct ph_entry *entry)
 {
     if (update_spec(hub, entry))
         return;
+    if (ph_cluster_is_other_kind(hub, entry, ph_entry_child(entry))) {
+        /* When it is gone, the child starts like one that runs nowhere. */
+        if (!ph_super_ends(ph_entry_child(entry)))
+            ph_super_handle(hub, ph_entry_child(entry),
+                            &(struct ph_super_call){.event = PH_SUPER_STOP});
+        return;
+    }
     const struct ph_member *author =
         ph_member_by_hash(hub->cluster, ph_entry_version(entry).author);
     struct ph_super_call call = {

@@ -146,6 +146,12 @@ void ph_replicas_child_changed(struct ph_hub *hub, struct ph_child *child, bool 
     ph_cluster_touch(hub, entry);
 }
 
+bool ph_replicas_block(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const struct ph_child *child = ph_entry_rare(entry)->replica;
+    return child && ph_cluster_is_other_kind(hub, entry, child);
+}
+
 struct ph_child *ph_replicas_take(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_child *child = ph_entry_rare(entry)->replica;

@@ -547,7 +547,7 @@ static void start_new(struct ph_hub *hub, struct ph_job *job, struct ph_entry *e
      * request waits for whoever starts it. */
     if (!entry->has_child && !hub->stopping && !ph_entry_rare(entry)->moved_to && cluster->agreed &&
         !hub->fenced && !ph_hub_guides(hub, spec) && ph_cluster_owner(cluster, entry) == 0 &&
-        !ph_cluster_live_placement(cluster, entry, 0)) {
+        !ph_cluster_live_placement(cluster, entry, 0) && !ph_replicas_block(hub, entry)) {
         ph_cluster_launch(hub, entry, &(struct ph_launch){.job = job});
     } else {
         wait_for(hub, entry, job, PH_EVENT_START, PH_NO_MEMBER)->spec = ph_spec_get(spec);
@@ -581,7 +581,8 @@ static void replace(struct ph_hub *hub, struct ph_job *job, struct ph_entry *ent
         ph_marks_forget(hub, entry, ph_entry_spec_rcu(entry));
     ph_cluster_want(hub, entry, spec, 0);
     bool here = entry->has_child && ph_child_state(ph_entry_child(entry)) != PH_STATE_MOVING &&
-                !ph_super_ends(ph_entry_child(entry));
+                !ph_super_ends(ph_entry_child(entry)) &&
+                !ph_cluster_is_other_kind(hub, entry, ph_entry_child(entry));
     /* A child that is still arriving by a move may continue on its source, so the request does not
      * depend on it. */
     bool stays = here && !ph_cluster_child_arrives(ph_entry_child(entry));
@@ -634,6 +635,9 @@ void ph_cluster_start_one(struct ph_hub *hub, struct ph_job *job, struct ph_tabl
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ELIMIT, "the directory is full");
     else if (ph_entry_spec_rcu(entry))
         start_existing(hub, job, &job->options, job->spec, entry);
+    else if (entry->has_child && !ph_super_ends(ph_entry_child(entry)))
+        /* The new intent could overtake the stop, and the old instance would go on unnoticed. */
+        ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ESTOPPING, "is being stopped");
     else
         start_new(hub, job, entry, job->spec);
 }

@@ -182,25 +182,6 @@ static void abort_does_not_hold_a_later_child(void **state)
     }
 }
 
-/* The stop waits for the answer of the target. The later request counts, as on any other node. */
-static void start_follows_the_stop_of_a_moving_child(void **state)
-{
-    (void)state;
-    struct fake_cluster *c = fc_create_settled(2, "");
-    char id[16];
-    fc_start_one(c, id);
-    c->pipes[1][0].late_ms = 100;
-    fc_pin(c, 0, id, "n2");
-    fc_run(c, 20);
-    assert_int_equal(fc_where(c, id), 1);
-    (void)fake_stop(fc_hub(c, 0), id);
-    fc_start(c, 0, id);
-    fc_settle(c);
-    assert_int_equal(fc_where(c, id), 0);
-    assert_int_equal(c->doubled, 0);
-    fc_destroy(c);
-}
-
 /* The abort has removed the pin, so the child is where it belongs. It may move again all the same.
  */
 static void retry_frees_an_aborted_child_at_rest(void **state)
@@ -397,7 +378,6 @@ int main(void)
         cmocka_unit_test(canceled_moves_leave_everything_where_it_is),
         cmocka_unit_test(aborted_move_stays_until_it_is_retried),
         cmocka_unit_test(abort_does_not_hold_a_later_child),
-        cmocka_unit_test(start_follows_the_stop_of_a_moving_child),
         cmocka_unit_test(retry_frees_an_aborted_child_at_rest),
         cmocka_unit_test(cancel_spares_a_move_that_was_asked_for),
         cmocka_unit_test(aborted_move_keeps_no_child_on_a_node_that_must_be_empty),

@@ -105,6 +105,7 @@ static void run(struct fc_node *node, struct ph_child *child)
 static void start(struct fc_node *node, struct ph_child *child)
 {
     assert_false(((struct fc_kid *)ph_child_tail(child))->runs);
+    assert_ptr_equal(ph_child_kind(child), fc_kind_of(ph_child_spec_rcu(child)));
     node->starts++;
     if (!fails(node, child))
         run(node, child);
