@@ -121,7 +121,7 @@ void ph_cluster_count(struct ph_hub *hub, struct ph_entry *entry, enum ph_state 
         cluster->by_state[entry->shown]--;
     if (shown != PH_STATES)
         cluster->by_state[shown]++;
-    ph_after_changed(hub);
+    ph_after_changed(hub, entry->id, entry->id_length);
     entry->shown = shown & 15u;
 }
 

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/hub/hub.h"
 #include "engine/hub/supervisor_inside.h"
@@ -13,6 +14,14 @@ enum {
     SOON_MS = 10,        /* delay, so that changes at the same time cause one check */
     LOOKS_A_STEP = 500,  /* children in one step; then other events are handled */
     NAMES_A_STEP = 1000, /* the same for their dependencies */
+    FEW = 100,           /* so many children are checked at any change */
+    LOOKS_A_MS = 10,     /* the rounds check no more on average */
+    BUCKETS = 4096,
+};
+
+struct ph_after_bucket {
+    struct cds_list_head children;
+    uint64_t hash; /* of the id that they wait for; 0: there are several */
 };
 
 const char *ph_after_next(const char **rest, size_t *length)
@@ -128,48 +137,115 @@ bool ph_after_holds(struct ph_hub *hub, const struct ph_child *child, const stru
 
 /* ---- Waiting children ------------------------------------------------------------------------ */
 
+void ph_after_init(struct ph_after *after)
+{
+    CDS_INIT_LIST_HEAD(&after->due);
+    CDS_INIT_LIST_HEAD(&after->any);
+}
+
+void ph_after_fini(struct ph_after *after)
+{
+    ph_free(after->buckets);
+}
+
 static void look_again(struct ph_hub *, struct ph_hub_timer *);
 
-static void arm(struct ph_hub *hub, uint64_t after_ms)
+static void arm(struct ph_hub *hub, uint64_t at_ms)
 {
     hub->after.timer.fire = look_again;
-    ph_wheel_add(&hub->wheel, &hub->after.timer.timer, hub->now_ms + after_ms);
+    ph_wheel_add(&hub->wheel, &hub->after.timer.timer, at_ms);
+}
+
+static void plan_round(struct ph_hub *hub)
+{
+    uint64_t pause_ms = hub->after.waiting / LOOKS_A_MS;
+    hub->after.round_ms = hub->now_ms + (pause_ms > LOOK_MS ? pause_ms : LOOK_MS);
+}
+
+static const struct ph_spec *next_spec_of(const struct ph_supervision *supervision)
+{
+    return supervision->next_spec ? supervision->next_spec : ph_child_spec_rcu(supervision->child);
+}
+
+/* The list of those that wait for this id. */
+static struct cds_list_head *open_bucket(struct ph_after *after, uint64_t hash)
+{
+    if (!after->buckets) {
+        after->buckets = ph_alloc(BUCKETS * sizeof *after->buckets);
+        for (size_t i = 0; i < BUCKETS; i++)
+            CDS_INIT_LIST_HEAD(&after->buckets[i].children);
+    }
+    struct ph_after_bucket *bucket = &after->buckets[hash % BUCKETS];
+    bucket->hash = cds_list_empty(&bucket->children) || bucket->hash == hash ? hash : 0;
+    return &bucket->children;
+}
+
+/* A child cannot start before its first obstacle is gone, so it is enough to watch that one. */
+static struct cds_list_head *list_for(struct ph_hub *hub, const struct ph_supervision *supervision)
+{
+    const char *rest = next_spec_of(supervision)->after, *name;
+    size_t length;
+    while (hub->after.waiting >= FEW && (name = ph_after_next(&rest, &length)))
+        if (obstacle(hub, name, length))
+            return open_bucket(&hub->after, ph_name_hash(name, length));
+    return &hub->after.any;
 }
 
 void ph_after_join(struct ph_hub *hub, struct ph_supervision *supervision)
 {
     struct ph_after *after = &hub->after;
     supervision->after_waits = true;
-    supervision->after_before = after->last;
-    supervision->after_next = NULL;
-    *(after->last ? &after->last->after_next : &after->first) = supervision;
-    after->last = supervision;
+    cds_list_add_tail(&supervision->after_link, list_for(hub, supervision));
     after->waiting++;
-    if (!ph_wheel_is_armed(&after->timer.timer))
-        arm(hub, LOOK_MS);
+    if (after->soon || ph_wheel_is_armed(&after->timer.timer))
+        return;
+    plan_round(hub);
+    arm(hub, after->round_ms);
 }
 
 void ph_after_leave(struct ph_hub *hub, struct ph_supervision *supervision)
 {
-    struct ph_after *after = &hub->after;
-    struct ph_supervision *before = supervision->after_before, *next = supervision->after_next;
     if (!supervision->after_waits)
         return;
     supervision->after_waits = false;
-    *(before ? &before->after_next : &after->first) = next;
-    *(next ? &next->after_before : &after->last) = before;
-    after->waiting--;
+    cds_list_del(&supervision->after_link);
+    hub->after.waiting--;
 }
 
-void ph_after_changed(struct ph_hub *hub)
+static void make_due(struct ph_after *after, struct cds_list_head *list)
+{
+    cds_list_splice(list, after->due.prev);
+    CDS_INIT_LIST_HEAD(list);
+}
+
+static void make_all_due(struct ph_after *after)
+{
+    make_due(after, &after->any);
+    for (size_t i = 0; after->buckets && i < BUCKETS; i++)
+        make_due(after, &after->buckets[i].children);
+}
+
+static void make_bucket_due(struct ph_after *after, uint64_t hash)
+{
+    struct ph_after_bucket *bucket = &after->buckets[hash % BUCKETS];
+    if (bucket->hash == hash || !bucket->hash)
+        make_due(after, &bucket->children);
+}
+
+void ph_after_changed(struct ph_hub *hub, const char *id, size_t length)
 {
     struct ph_after *after = &hub->after;
-    if (!after->first)
+    if (!after->waiting)
         return;
-    after->unseen = after->waiting;
-    if (!after->soon)
-        arm(hub, SOON_MS);
+    make_due(after, &after->any);
+    if (!id)
+        make_all_due(after);
+    else if (after->buckets)
+        make_bucket_due(after, ph_name_hash(id, length));
+    if (after->soon || cds_list_empty(&after->due))
+        return;
     after->soon = true;
+    arm(hub, hub->now_ms + (after->waiting > FEW ? 1 : SOON_MS));
 }
 
 static bool is_told(const struct ph_child *child, const struct ph_text *why)
@@ -184,8 +260,7 @@ static size_t look_at(struct ph_hub *hub, struct ph_supervision *supervision)
 {
     struct ph_child *child = supervision->child;
     struct ph_text why = PH_TEXT_INIT;
-    const struct ph_spec *spec =
-        supervision->next_spec ? supervision->next_spec : ph_child_spec_rcu(child);
+    const struct ph_spec *spec = next_spec_of(supervision);
     size_t names = 0, length;
     for (const char *rest = spec->after; ph_after_next(&rest, &length);)
         names++;
@@ -202,15 +277,16 @@ static void look_again(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
     struct ph_after *after = &hub->after;
     (void)timer;
-    if (!after->soon)
-        after->unseen = after->waiting;
-    after->soon = true; /* so that changes during this round do not set the timer */
+    bool round = !after->soon || hub->now_ms >= after->round_ms;
+    if (round)
+        make_all_due(after);
+    after->soon = true; /* so that changes during this step do not set the timer */
     unsigned left = ph_hub_slice(hub, LOOKS_A_STEP);
-    for (size_t names = 0; left && names < NAMES_A_STEP && after->unseen && after->first; left--) {
-        after->unseen--;
-        names += look_at(hub, after->first);
-    }
-    after->soon = after->unseen && after->first;
-    if (after->first)
-        arm(hub, after->soon ? 1 : LOOK_MS);
+    for (size_t names = 0; left && names < NAMES_A_STEP && !cds_list_empty(&after->due); left--)
+        names += look_at(hub, cds_list_first_entry(&after->due, struct ph_supervision, after_link));
+    after->soon = !cds_list_empty(&after->due);
+    if (round || !after->buckets) /* without buckets each change has made all of them due */
+        plan_round(hub);
+    if (after->waiting)
+        arm(hub, after->soon ? hub->now_ms + 1 : after->round_ms);
 }

@@ -2,8 +2,9 @@
  * The order of children: `after=ID,…` names the children that must run before this one starts.
  *
  * A child that may not start yet is in state `backoff`, with the reason "waits for db", and in a
- * list of its hub. The hub checks the list when a child runs or is removed, and at least once a
- * second, and starts the children that need not wait any more. A dependency may run on any node of
+ * list of its hub. The hub checks it when a child runs or is removed, and in rounds a second apart,
+ * and starts it if it need not wait any more. If many wait, only a change of the first id in its
+ * reason counts, and the rounds are further apart. A dependency may run on any node of
  * the cluster. An id that is not wanted does not block, unless it was a job that has failed. A
  * hub without a cluster remembers the latest PH_FAILED_JOBS of these, and one with a cluster has
  * engine/cluster/failed_jobs.h. Running children are never stopped by this.
@@ -16,6 +17,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+#include <urcu/list.h>
 
 #include "engine/base/text.h"
 #include "engine/hub/hooks.h"
@@ -31,8 +34,12 @@ enum { PH_FAILED_JOBS = 100 };
 #define PH_WAITS_FOR "waits for " /* the reason begins so; fixed, since other nodes read it */
 
 struct ph_after {
-    struct ph_supervision *first, *last; /* children that wait */
-    uint32_t waiting, unseen;        /* their number, and how many are still to be checked now */
+    /* A child that waits is in one of these lists: */
+    struct cds_list_head due;        /* to be checked now */
+    struct cds_list_head any;        /* at any change */
+    struct ph_after_bucket *buckets; /* at a change of one id, by its hash; NULL: not needed yet */
+    uint32_t waiting;
+    uint64_t round_ms;               /* time of the next round over all of them */
     struct ph_hub_timer timer;       /* for the next check */
     bool soon;                       /* the next check follows at once */
     bool used;                       /* a request had a spec with `after=` */
@@ -43,6 +50,8 @@ struct ph_after {
 
 /* ---- Waiting (after.c) ----------------------------------------------------------------------- */
 
+void ph_after_init(struct ph_after *);
+void ph_after_fini(struct ph_after *);
 /* Is a dependency of that spec not ready? Then `why` gets a text such as "waits for db, cache
  * (failed)". */
 bool ph_after_lacks(struct ph_hub *, const struct ph_spec *, struct ph_text *why);
@@ -52,8 +61,8 @@ bool ph_after_holds(struct ph_hub *, const struct ph_child *, const struct ph_sp
 /* Adds a child that must wait to the list, or removes it. A change of its state also removes it. */
 void ph_after_join(struct ph_hub *, struct ph_supervision *);
 void ph_after_leave(struct ph_hub *, struct ph_supervision *);
-/* Checks the waiting children soon, because a child runs or was removed. */
-void ph_after_changed(struct ph_hub *);
+/* Checks soon those that may wait for this child, which runs or was removed. NULL: all. */
+void ph_after_changed(struct ph_hub *, const char *id, size_t length);
 /* Call before a child is not wanted any more: it has ended by itself, or is stopped or forgotten.
  * Only the latest end of an id counts. `failed`: it is a job, and was not successful. */
 void ph_after_ended(struct ph_hub *, const char *id, size_t length, bool failed);

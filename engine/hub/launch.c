@@ -225,7 +225,7 @@ void ph_super_set_state(struct ph_hub *hub, struct ph_child *child, enum ph_stat
         child->supervision->retrying &= state != PH_STATE_BACKOFF; /* it has no instance then */
     }
     if (state == PH_STATE_RUNNING || state == PH_STATE_FAILED)
-        ph_after_changed(hub);
+        ph_after_changed(hub, child->id, child->id_length);
     hub->watch->changed(hub, child);
 }
 
@@ -274,7 +274,7 @@ static bool part(struct ph_hub *hub, struct ph_child *child)
         ph_after_leave(hub, child->supervision);
         drop_supervision(child);
     }
-    ph_after_changed(hub);
+    ph_after_changed(hub, child->id, child->id_length);
     return hub->watch->gone(hub, child);
 }
 

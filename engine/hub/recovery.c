@@ -36,7 +36,7 @@ static void release(struct ph_hub *hub, bool forced)
                       (unsigned long long)waited_ms);
     ph_hooks_tell(hub, PH_HOOK_POST_RECOVERY, PH_HOOK_NUMBER("waited_ms", waited_ms),
                   PH_HOOK_TEXT("reason", forced ? "timeout" : "hook"));
-    ph_after_changed(hub);
+    ph_after_changed(hub, NULL, 0);
 }
 
 static void begin_round(struct ph_hub *hub, struct tally before)

@@ -29,11 +29,11 @@ struct ph_supervision {
     struct ph_text unused; /* state that the last instance could not load, for the next one */
     uint64_t *restarts;    /* times of the restarts that count, oldest first */
     uint32_t restart_count, restart_capacity;
-    uint32_t failures; /* in a row, for the back-off */
-    uint32_t retries;  /* tries since the child was given up, for `retry=` */
-    struct ph_supervision *after_before, *after_next; /* neighbours in the list of after.h */
-    uint64_t mark;                                    /* of a job with `every=`: see repeat.h */
-    int64_t next_ms;      /* it waits for that time of day; 0: it does not */
+    uint32_t failures;               /* in a row, for the back-off */
+    uint32_t retries;                /* tries since the child was given up, for `retry=` */
+    struct cds_list_head after_link; /* in a list of after.h */
+    uint64_t mark;                   /* of a job with `every=`: see repeat.h */
+    int64_t next_ms;                 /* it waits for that time of day; 0: it does not */
     bool retrying;        /* it has an instance although it is `failed`: see ph_super_is_tried */
     bool after_waits;     /* the child is in the list of after.h */
     bool barred;          /* backoff: see ph_super_is_barred */

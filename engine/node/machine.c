@@ -54,6 +54,7 @@ void ph_hub_init(struct ph_hub *hub, const struct ph_hub_setup *setup)
     hub->restart_slot_us = setup->restart_slot_us ? setup->restart_slot_us : &hub->own_slot_us;
     ph_prng_init(&hub->prng, setup->seed);
     ph_gate_init(&hub->gate);
+    ph_after_init(&hub->after);
     ph_hooks_init(&hub->hooks, ph_super_altered);
     ph_wheel_init(&hub->wheel, setup->now_ms);
     ph_jobs_init(&hub->jobs);
@@ -106,6 +107,7 @@ void ph_hub_fini(struct ph_hub *hub)
     for (struct ph_hook_handler *handler = hub->hooks.handlers; handler; handler = handler->next)
         ph_hub_finish_op(hub, handler->removal, PH_ESTOPPING, "the hub is ending");
     ph_hooks_fini(hub);
+    ph_after_fini(&hub->after);
     ph_options_end(hub);
     ph_cluster_destroy(hub);
     ph_hub_finish_op(hub, hub->shutdown, PH_ESTOPPING, "the node is ending");

@@ -168,6 +168,39 @@ static void many_wait_for_one(void **state)
     assert_int_equal(fake->hub.snapshot.by_state[PH_STATE_RUNNING], 3001);
 }
 
+/* Among many that wait, a change concerns only those that wait for that child. */
+static void other_changes_check_no_waiting_child(void **state)
+{
+    struct fake_hub *fake = *state;
+    fake_start(fake, "db cache", "");
+    fake_start(fake, "app-[1..3000]", "after=db,cache");
+    fake_advance(fake, 1500);
+    run_child(fake, "other", "");
+    assert_true(cds_list_empty(&fake->hub.after.due));
+    fake_up(fake, "db");
+    fake_advance(fake, 30);
+    assert_waits(fake, "app-3000", "waits for cache");
+    fake_up(fake, "cache");
+    fake_advance(fake, 30);
+    assert_int_equal(fake->hub.after.waiting, 0);
+}
+
+/* The rounds go on while other children change all the time. */
+static void reasons_of_many_follow_in_a_round(void **state)
+{
+    struct fake_hub *fake = *state;
+    fake_start(fake, "db cache", "");
+    fake_start(fake, "app-[1..3000]", "after=db,cache");
+    fake_up(fake, "cache");
+    for (unsigned i = 0; i < 11; i++) {
+        char id[16];
+        snprintf(id, sizeof id, "other-%u", i);
+        run_child(fake, id, "");
+        fake_advance(fake, 100);
+    }
+    assert_waits(fake, "app-3000", "waits for db");
+}
+
 /* A step looks up a bounded number of dependencies, however many each child has. */
 static void long_lists_are_checked_in_slices(void **state)
 {
@@ -364,6 +397,8 @@ int main(void)
         AFTER_TEST(accepted_child_is_not_forgotten),
         AFTER_TEST(requests_reach_one_that_waits),
         AFTER_TEST(many_wait_for_one),
+        AFTER_TEST(other_changes_check_no_waiting_child),
+        AFTER_TEST(reasons_of_many_follow_in_a_round),
         AFTER_TEST(long_lists_are_checked_in_slices),
         AFTER_TEST(circle_is_refused_with_its_path),
         AFTER_TEST(circle_is_found_among_many),
