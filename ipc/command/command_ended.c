@@ -98,6 +98,12 @@ struct question {
     bool starts;  /* the start goes on, so a job that seems to be over may not have begun */
 };
 
+static bool counts(const struct question *question, const struct ph_awaited_job *job,
+                   const struct end *end)
+{
+    return end->epoch >= job->since + (question->starts && job->ran_before);
+}
+
 static void take_end(struct ph_awaited_job *job, const struct end *end)
 {
     job->known = true;
@@ -140,7 +146,7 @@ static bool ask_node(struct ph_session *session, const char *node, struct questi
         struct ph_awaited_job *job = question->jobs[i];
         struct end end;
         const char *row = ph_inquiry_take_row(&rest, job->id);
-        if (row && read_end(row, &end) && end.epoch >= job->since)
+        if (row && read_end(row, &end) && counts(question, job, &end))
             take_end(job, &end);
         else
             question->jobs[question->count++] = job;
@@ -284,12 +290,13 @@ static void look_at(struct ph_session *session, struct ph_awaited_job *jobs, siz
     question.node_count = ph_session_others(session, session->hub, question.nodes);
     for (struct ph_awaited_job *job = jobs; job < jobs + count; job++) {
         struct end end = {0};
-        if (job->known || (starts && job->ran_before))
+        if (job->known)
             continue;
         if (!is_over(session->hub, job->id, &end))
             job->lost_ms = 0;
-        else if (end.how[0] ? !starts
-                            : (find_here(session->hub, job->id, &end) && end.epoch >= job->since))
+        else if (end.how[0]
+                     ? !starts
+                     : (find_here(session->hub, job->id, &end) && counts(&question, job, &end)))
             take_end(job, &end);
         else
             question.jobs[question.count++] = job;
