@@ -25,19 +25,39 @@ static void assert_runs_anew(struct fake_cluster *c, struct ph_op *start, const 
 }
 
 /* Its node gets only the second intent. */
-static void child_is_replaced_without_its_stop(void **state)
+static struct ph_op *replace_unseen(struct fake_cluster *c, const char *id)
 {
-    (void)state;
-    struct fake_cluster *c = fc_create_settled(2, "");
-    char id[16];
-    fc_start_one(c, id);
     c->nodes[N1]->paused_ms = c->now_ms + 100;
     c->pipes[N2][N1].full = true;
     (void)fake_stop(fc_hub(c, N2), id);
     struct ph_op *start = fake_start(fc_hub(c, N2), id, other_kind);
     fc_run(c, 50);
     c->pipes[N2][N1].full = false;
-    assert_runs_anew(c, start, id);
+    return start;
+}
+
+/* The old child ends first. */
+static void child_is_replaced_without_its_stop(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    char id[16];
+    fc_start_one(c, id);
+    assert_runs_anew(c, replace_unseen(c, id), id);
+    fc_destroy(c);
+}
+
+/* It is a first start, although a child with that id has run. */
+static void failure_of_the_new_child_is_reported(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    char id[16];
+    fc_start_one(c, id);
+    c->nodes[N1]->fails = c->nodes[N2]->fails = id;
+    assert_int_equal(fc_wait(c, replace_unseen(c, id), 1000), PH_EFAILED);
+    fc_settle(c);
+    assert_null(fake_child(fc_hub(c, N1), id));
     fc_destroy(c);
 }
 
@@ -74,6 +94,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(child_is_replaced_without_its_stop),
+        cmocka_unit_test(failure_of_the_new_child_is_reported),
         cmocka_unit_test(old_replica_is_not_promoted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
