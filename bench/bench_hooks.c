@@ -6,6 +6,7 @@
 #include <stdatomic.h>
 
 #include "bench/stage.h"
+#include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/waiter.h"
 
@@ -29,12 +30,12 @@ static int count_call(void *arg, const struct ph_hook_call *call)
 /* Children a second, until all run and the handler of `hook`, if any, has had all calls. */
 static double start_rate(const struct ph_bench_setup *setup, const char *hook)
 {
-    static struct tally tally; /* the stage stays open */
-    const struct ph_hook_options handler = {.hook = hook, .function = count_call, .arg = &tally};
+    struct tally *tally = ph_alloc(sizeof *tally); /* not freed: the stage stays open */
+    const struct ph_hook_options handler = {.hook = hook, .function = count_call, .arg = tally};
     struct ph_stage stage;
     struct ph_op *op;
-    atomic_init(&tally.left, setup->children);
-    ph_waiter_init(&tally.done);
+    atomic_init(&tally->left, setup->children);
+    ph_waiter_init(&tally->done);
     ph_stage_open(&stage, setup, 0, NULL);
     if (hook) {
         ph_bench_check(setup, ph_hook_add(stage.hub, &handler, &op, NULL), NULL);
@@ -45,7 +46,7 @@ static double start_rate(const struct ph_bench_setup *setup, const char *hook)
     uint64_t start_ns = ph_now_ns();
     ph_stage_start(&stage, &ids, spec);
     if (hook)
-        ph_bench_check(setup, ph_waiter_sleep(&tally.done, ph_now_ms() + WAIT_MS), NULL);
+        ph_bench_check(setup, ph_waiter_sleep(&tally->done, ph_now_ms() + WAIT_MS), NULL);
     return (double)setup->children / ph_stage_since(start_ns);
 }
 

@@ -585,8 +585,7 @@ void ph_reply_error(struct ph_context *, const char *format, ...)
 void ph_fail(struct ph_context *, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* As ph_send, to another child of the same hub. */
 PH_MUST_CHECK int ph_cast(struct ph_context *, const char *id, const void *data, size_t length);
-/* (Re)arms the instance's timer `number` (0..15) for one shot; UINT64_MAX disarms it. Timers do not
- * move with the child. */
+/* (Re)arms timer `number` (0..15) for one shot; UINT64_MAX disarms it, and so does a move. */
 PH_MUST_CHECK int ph_timer(struct ph_context *, int number, uint64_t delay_ms);
 /* In `save`: appends to the saved state; copied. Beyond 256 MiB the save fails. */
 void ph_save(struct ph_context *, const void *data, size_t length);

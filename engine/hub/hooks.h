@@ -117,10 +117,9 @@ struct ph_hook_handler {
     struct ph_hook_task *task; /* what the exec port knows the running call by */
     uint32_t waiting;          /* number of calls in `line` */
     uint32_t offered;          /* so many of its first calls are with the exec port; 0: idle */
-    bool spared;               /* … which calls a stand-in for them */
-    bool removing;
-    bool late;             /* the running call has timed out, but has not answered yet */
-    struct ph_op *removal; /* op of the request that removes this handler */
+    bool spared, removing;     /* a stand-in gets the offered calls; it gets no new ones */
+    bool late;                 /* the running call has timed out, but has not answered yet */
+    struct ph_op *removal;     /* op of the request that removes this handler */
     uint64_t calls, failures, dropped, elapsed_ms;
     char last_error[128];
 
