@@ -146,6 +146,7 @@ void ph_after_init(struct ph_after *after)
 void ph_after_fini(struct ph_after *after)
 {
     ph_free(after->buckets);
+    after->waiting = 0;
 }
 
 static void look_again(struct ph_hub *, struct ph_hub_timer *);
@@ -248,6 +249,14 @@ void ph_after_changed(struct ph_hub *hub, const char *id, size_t length)
     arm(hub, hub->now_ms + (after->waiting > FEW ? 1 : SOON_MS));
 }
 
+void ph_after_review(struct ph_hub *hub, struct ph_supervision *supervision)
+{
+    if (!supervision->after_waits)
+        return;
+    cds_list_move(&supervision->after_link, &hub->after.any);
+    ph_after_changed(hub, supervision->child->id, supervision->child->id_length);
+}
+
 static bool is_told(const struct ph_child *child, const struct ph_text *why)
 {
     const struct ph_exit *exit = ph_child_exit_rcu(child);
@@ -277,15 +286,17 @@ static void look_again(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
     struct ph_after *after = &hub->after;
     (void)timer;
-    bool round = !after->soon || hub->now_ms >= after->round_ms;
-    if (round)
+    if (!after->soon || hub->now_ms >= after->round_ms) {
         make_all_due(after);
+        after->round_ms = PH_NEVER;
+    }
     after->soon = true; /* so that changes during this step do not set the timer */
     unsigned left = ph_hub_slice(hub, LOOKS_A_STEP);
     for (size_t names = 0; left && names < NAMES_A_STEP && !cds_list_empty(&after->due); left--)
         names += look_at(hub, cds_list_first_entry(&after->due, struct ph_supervision, after_link));
     after->soon = !cds_list_empty(&after->due);
-    if (round || !after->buckets) /* without buckets each change has made all of them due */
+    /* Without buckets each change causes a round. */
+    if (!after->soon && (after->round_ms == PH_NEVER || !after->buckets))
         plan_round(hub);
     if (after->waiting)
         arm(hub, after->soon ? hub->now_ms + 1 : after->round_ms);

@@ -39,10 +39,10 @@ struct ph_after {
     struct cds_list_head any;        /* at any change */
     struct ph_after_bucket *buckets; /* at a change of one id, by its hash; NULL: not needed yet */
     uint32_t waiting;
-    uint64_t round_ms;               /* time of the next round over all of them */
-    struct ph_hub_timer timer;       /* for the next check */
-    bool soon;                       /* the next check follows at once */
-    bool used;                       /* a request had a spec with `after=` */
+    uint64_t round_ms;         /* time of the next round over all of them; PH_NEVER: one goes on */
+    struct ph_hub_timer timer; /* for the next check */
+    bool soon;                 /* the next check follows at once */
+    bool used;                 /* a request had a spec with `after=` */
     uint64_t failed[PH_FAILED_JOBS]; /* hashes of the ids of failed jobs, a ring */
     uint64_t next_failed;
     struct ph_recovery recovery; /* while it holds, every child waits */
@@ -63,6 +63,8 @@ void ph_after_join(struct ph_hub *, struct ph_supervision *);
 void ph_after_leave(struct ph_hub *, struct ph_supervision *);
 /* Checks soon those that may wait for this child, which runs or was removed. NULL: all. */
 void ph_after_changed(struct ph_hub *, const char *id, size_t length);
+/* The child has another spec: if it waits, it is checked soon. */
+void ph_after_review(struct ph_hub *, struct ph_supervision *);
 /* Call before a child is not wanted any more: it has ended by itself, or is stopped or forgotten.
  * Only the latest end of an id counts. `failed`: it is a job, and was not successful. */
 void ph_after_ended(struct ph_hub *, const char *id, size_t length, bool failed);

@@ -739,8 +739,10 @@ void ph_super_deadline(struct ph_hub *hub, struct ph_hub_timer *timer)
 void ph_super_update(struct ph_hub *hub, struct ph_child *child, struct ph_spec *spec)
 {
     ph_child_update_spec(child, spec);
-    if (child->supervision)
+    if (child->supervision) {
         child->supervision->updated = true;
+        ph_after_review(hub, child->supervision);
+    }
     /* It may wait for another time or place now. */
     if ((child->supervision && child->supervision->next_ms) || ph_super_is_barred(child))
         ph_super_deadline(hub, &child->supervision->deadline);

@@ -391,6 +391,8 @@ static void forget_one(struct ph_hub *hub, struct ph_job *job, const char *id, s
     }
     bool had_failed = ph_after_has_failed(hub, id, length);
     ph_after_ended(hub, id, length, false);
+    if (had_failed)
+        ph_after_changed(hub, id, length);
     if (ph_past_forget(hub, id, length) || had_line || had_failed)
         ph_job_settle(hub, job, id, PH_OUTCOME_CHANGED, 0, NULL);
     else
