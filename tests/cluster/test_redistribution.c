@@ -160,19 +160,26 @@ static void aborted_move_stays_until_it_is_retried(void **state)
     fc_destroy(c);
 }
 
+/* One child on n1, whose move to n2 was called off. */
+static struct fake_cluster *begin_with_aborted_move(char id[16])
+{
+    struct fake_cluster *c = fc_create_settled(2, "migration=hot");
+    fc_start_one(c, id);
+    c->nodes[1]->slow = true;
+    fc_pin(c, 0, id, "n2");
+    fc_run(c, 100);
+    assert_int_equal(fc_wait(c, retry_or_abort(c, 0, id, true), 1000), 0);
+    c->nodes[1]->slow = false;
+    return c;
+}
+
 /* The hold was for the child that is stopped, whichever node stops it and starts the next one. */
 static void abort_does_not_hold_a_later_child(void **state)
 {
     (void)state;
     for (unsigned asked = 0; asked < 2; asked++) {
-        struct fake_cluster *c = fc_create_settled(2, "migration=hot");
         char id[16];
-        fc_start_one(c, id);
-        c->nodes[1]->slow = true;
-        fc_pin(c, 0, id, "n2");
-        fc_run(c, 100);
-        assert_int_equal(fc_wait(c, retry_or_abort(c, 0, id, true), 1000), 0);
-        c->nodes[1]->slow = false;
+        struct fake_cluster *c = begin_with_aborted_move(id);
         struct ph_op *stop = fake_stop(fc_hub(c, asked), id);
         if (asked)
             assert_int_equal(fc_wait(c, stop, 1000), 0);
@@ -187,14 +194,8 @@ static void abort_does_not_hold_a_later_child(void **state)
 static void retry_frees_an_aborted_child_at_rest(void **state)
 {
     (void)state;
-    struct fake_cluster *c = fc_create_settled(2, "migration=hot");
     char id[16];
-    fc_start_one(c, id);
-    c->nodes[1]->slow = true;
-    fc_pin(c, 0, id, "n2");
-    fc_run(c, 100);
-    assert_int_equal(fc_wait(c, retry_or_abort(c, 0, id, true), 1000), 0);
-    c->nodes[1]->slow = false;
+    struct fake_cluster *c = begin_with_aborted_move(id);
     fc_settle(c);
     assert_int_equal(fc_wait(c, retry_or_abort(c, 0, id, false), 1000), 0);
     assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n2"), 1000), 0);
@@ -234,14 +235,8 @@ static void aborted_move_keeps_no_child_on_a_node_that_must_be_empty(void **stat
 {
     (void)state;
     for (unsigned ends = 0; ends < 2; ends++) {
-        struct fake_cluster *c = fc_create_settled(2, "migration=hot");
         char id[16];
-        fc_start_one(c, id);
-        c->nodes[1]->slow = true;
-        fc_pin(c, 0, id, "n2");
-        fc_run(c, 100);
-        assert_int_equal(fc_wait(c, retry_or_abort(c, 0, id, true), 1000), 0);
-        c->nodes[1]->slow = false;
+        struct fake_cluster *c = begin_with_aborted_move(id);
         struct ph_op *op = ends ? fake_shutdown(fc_hub(c, 0)) : drain_within(c, "n1", 3000);
         assert_int_equal(fc_wait(c, op, 2900), ends ? 0 : 1);
         if (!ends)

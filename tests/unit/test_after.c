@@ -201,6 +201,24 @@ static void reasons_of_many_follow_in_a_round(void **state)
     assert_waits(fake, "app-3000", "waits for db");
 }
 
+/* They do not have to wait for the next round. */
+static void forgotten_job_frees_many_at_once(void **state)
+{
+    struct fake_hub *fake = *state;
+    struct ph_op *op;
+    run_child(fake, "job", "restart=temporary");
+    fake_down(fake, "job", PH_EXIT_CODE, 1);
+    fake_start(fake, "app-[1..300]", "after=job");
+    assert_int_equal(fake->hub.after.waiting, 300);
+    struct ph_event *event = fake_event(fake, PH_EVENT_FORGET, &op);
+    event->target.ids = fake_ids("job");
+    fake_submit(fake, event);
+    fake_work(fake);
+    fake_advance(fake, 30);
+    assert_int_equal(fake_code(op), 0);
+    assert_int_equal(fake->hub.after.waiting, 0);
+}
+
 /* A step looks up a bounded number of dependencies, however many each child has. */
 static void long_lists_are_checked_in_slices(void **state)
 {
@@ -399,6 +417,7 @@ int main(void)
         AFTER_TEST(many_wait_for_one),
         AFTER_TEST(other_changes_check_no_waiting_child),
         AFTER_TEST(reasons_of_many_follow_in_a_round),
+        AFTER_TEST(forgotten_job_frees_many_at_once),
         AFTER_TEST(long_lists_are_checked_in_slices),
         AFTER_TEST(circle_is_refused_with_its_path),
         AFTER_TEST(circle_is_found_among_many),
