@@ -124,6 +124,9 @@ static void condition_value(void *subject, const char *field, struct ph_value *v
     condition->timed |= strncmp(field, "quorum_", 7) == 0;
 }
 
+/* Fields of a child that change without a step of the hub. */
+static const char *const silent_fields[] = {"queue", "uptime", "pid"};
+
 struct tally {
     uint64_t count;
     bool replicas; /* some are left for a while when the hub wants none any more */
@@ -152,12 +155,9 @@ static uint64_t condition_count(void *subject, const struct ph_expr *where)
     }
     condition->timed |=
         !ph_expr_is_target(where) && (tally.replicas || ph_subjects_have_replicas(condition->hub));
+    for (size_t i = 0; i < PH_COUNT_OF(silent_fields); i++)
+        condition->timed |= ph_expr_reads(where, silent_fields[i]);
     return tally.count;
-}
-
-static bool changes_silently(const char *field)
-{
-    return strcmp(field, "queue") == 0 || strcmp(field, "uptime") == 0 || strcmp(field, "pid") == 0;
 }
 
 static void condition_child(void *subject, const char *id, const char *field,
@@ -165,7 +165,8 @@ static void condition_child(void *subject, const char *id, const char *field,
 {
     struct ph_condition *condition = subject;
     *value = (struct ph_value){.type = PH_VALUE_NONE};
-    condition->timed |= changes_silently(field);
+    for (size_t i = 0; i < PH_COUNT_OF(silent_fields); i++)
+        condition->timed |= strcmp(field, silent_fields[i]) == 0;
     ph_rcu_enter();
     ph_subject_open_rcu(&condition->child, condition->hub);
     if (ph_subject_find_rcu(&condition->child, id, strlen(id)) ||

@@ -288,13 +288,30 @@ static void walk_named(struct walk *walk)
     }
 }
 
+/* If the condition names a few ids, they are looked up, and the other children are not visited. */
+static bool walk_listed(struct walk *walk)
+{
+    const struct ph_expr *where = walk->target->where;
+    struct ph_ids ids = {0};
+    bool listed = where && ph_expr_list_ids(where, SECTION_IDS, &ids);
+    size_t count = 0;
+    const char **sorted = listed ? sort_ids(&ids, &count) : NULL;
+    for (size_t i = 0; i < count && !walk->stopped; i++)
+        if (find_named(walk, sorted[i]))
+            visit_matching(walk, &walk->subject);
+    ph_free(sorted);
+    ph_ids_fini(&ids);
+    return listed;
+}
+
 void ph_target_each(const struct ph_target *target, ph_subject_fn fn, void *arg)
 {
     struct walk walk = {.target = target, .fn = fn, .arg = arg, .subject.now_ms = ph_now_ms()};
     ph_rcu_enter();
     walk_named(&walk);
     ph_subject_open_rcu(&walk.subject, target->hub);
-    if (!walk.stopped && target->matcher_count && target->past != PH_PAST_ONLY)
+    if (!walk.stopped && target->matcher_count && target->past != PH_PAST_ONLY &&
+        !walk_listed(&walk))
         ph_subject_each_rcu(&walk.subject, target->local, visit_matching, &walk);
     if (!walk.stopped && target->matcher_count && target->past)
         ph_subject_each_past_rcu(&walk.subject, visit_past, &walk);

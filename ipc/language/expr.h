@@ -75,6 +75,10 @@ bool ph_expr_reads(const struct ph_expr *, const char *field);
 /* Was it made from the words of `count(TARGET…)`? */
 bool ph_expr_is_target(const struct ph_expr *);
 
+/* Can it hold only for the ids that it names, as `id = a and state = running` or `w-[1..9]`? Then
+ * they are added to `ids`. False: it can hold for others, or `ids` would get more than `most`. */
+bool ph_expr_list_ids(const struct ph_expr *, size_t most, struct ph_ids *ids);
+
 /* Explains the result with the values of all comparisons, for the messages of `assert` and `wait`:
  * "count = 1000 is false: count is 998". */
 void ph_expr_explain(const struct ph_expr *, const struct ph_resolver *, void *subject,

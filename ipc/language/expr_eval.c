@@ -368,3 +368,27 @@ bool ph_expr_is_target(const struct ph_expr *expr)
 {
     return expr->first && expr->first->kind == PH_EXPR_TARGET;
 }
+
+static bool list_leaf(const struct ph_expr *leaf, size_t most, struct ph_ids *ids)
+{
+    const struct ph_target_word *target = &leaf->target;
+    if (leaf->kind == PH_EXPR_TARGET && target->form == PH_TARGET_RANGE)
+        return target->last - target->first < most - ids->count &&
+               ph_ids_add_range(ids, leaf->text, &(struct ph_error){0}) == 0;
+    bool is_id = leaf->kind == PH_EXPR_TARGET
+                     ? target->form == PH_TARGET_ID
+                     : leaf->kind == PH_EXPR_COMPARE && leaf->source == PH_SOURCE_FIELD &&
+                           leaf->op == PH_OP_EQ && strcmp(leaf->field, "id") == 0;
+    return is_id && ids->count < most && ph_ids_add(ids, leaf->text, leaf->length) == 0;
+}
+
+/* A part that fails may have added ids. They do no harm, since the expression still decides. */
+bool ph_expr_list_ids(const struct ph_expr *expr, size_t most, struct ph_ids *ids)
+{
+    if (expr->kind != PH_EXPR_AND && expr->kind != PH_EXPR_OR)
+        return list_leaf(expr, most, ids);
+    for (const struct ph_expr *part = expr->first; part; part = part->next)
+        if (ph_expr_list_ids(part, most, ids) == (expr->kind == PH_EXPR_AND))
+            return expr->kind == PH_EXPR_AND;
+    return expr->kind == PH_EXPR_OR;
+}

@@ -43,6 +43,8 @@ has 'three heartbeats must be shorter than dead-after' "$DIR/err"
 expect_code 0 "$PROCHUB" keygen "$DIR/keys"
 expect_code 4 "$PROCHUB" keygen "$DIR/keys"
 expect_code 5 "$PROCHUB" -e 'wait count = 1 timeout=50ms'
+expect_code 0 timeout 30 "$PROCHUB" -e 'start a module=echo' \
+    -e 'wait count(where uptime > 300ms) = 1 timeout=1h' # no step of the hub tells of that
 expect_code 6 "$PROCHUB" attach ipc://$DIR/nobody.sock -e status
 expect_code 7 "$PROCHUB" -e 'start a module=echo' -e 'stop a nobody'
 expect_code 9 "$PROCHUB" -e 'exit 9' -e 'assert count = 5'

@@ -144,6 +144,46 @@ static void nodes_are_known_or_refused(void **state)
     ph_text_fini(&out);
 }
 
+static bool note_id(void *arg, struct ph_subject *subject)
+{
+    size_t length;
+    ph_text_printf(arg, "%s ", ph_subject_id(subject, &length));
+    return true;
+}
+
+static void expect_where(void **state, const char *text, const char *ids)
+{
+    struct ph_script *script;
+    struct ph_script_error error = {0};
+    struct ph_expr *where;
+    struct ph_target target;
+    struct ph_text out = PH_TEXT_INIT;
+    assert_int_equal(ph_script_parse("test", text, strlen(text), &script, &error), 0);
+    const struct ph_statement *statement = ph_script_at(script, 0);
+    assert_int_equal(
+        ph_expr_parse(statement->words, statement->count, &ph_child_resolver, &where, &error), 0);
+    struct ph_hub *hub = ((struct fixture *)*state)->hub;
+    assert_int_equal(ph_target_init(&target, hub, NULL, 0, where, &error), 0);
+    ph_target_each(&target, note_id, &out);
+    assert_string_equal(ph_text_str(&out), ids);
+    ph_text_fini(&out);
+    ph_target_fini(&target);
+    ph_expr_destroy(where);
+    ph_script_destroy(script);
+}
+
+/* Ids that a condition names are looked up, so they come in order, and not in that of the table. */
+static void named_ids_of_a_condition_are_looked_up(void **state)
+{
+    expect_where(state, "id = w-9 or id = x or id = w-2 or id = w-11 or id = w-5 or id = w-7",
+                 "w-2 w-5 w-7 w-9 w-11 x ");
+    expect_where(state, "id = w-2 or id = nobody or id = w-2", "w-2 ");
+    expect_where(state, "tag = work and (id = x or id = w-3)", "w-3 ");
+    expect_where(state, "id = nobody or tag = other", "x ");
+    expect_where(state, "not id = w-1 and tag = other", "x ");
+    expect_where(state, "id != w-1 and id > w-9", "x ");
+}
+
 static void expect_pick(struct ph_hub *hub, const char *field, bool descending, uint64_t offset,
                         uint64_t limit, const char *ids)
 {
@@ -184,6 +224,7 @@ int main(void)
         cmocka_unit_test(named_ids_stay_when_they_do_not_exist),
         cmocka_unit_test(quoted_words_are_ids),
         cmocka_unit_test(nodes_are_known_or_refused),
+        cmocka_unit_test(named_ids_of_a_condition_are_looked_up),
         cmocka_unit_test(page_is_a_part_of_the_whole_order),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
