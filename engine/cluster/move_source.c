@@ -38,8 +38,11 @@ enum {
 
 /* Delays the next attempt to move this child. A scan of all entries at that time finds it, and
  * others that are due by then. */
-static void retry_later(struct ph_hub *hub, struct ph_entry *entry, uint64_t after_ms)
+/* A last move that the child puts off or is not saved for would else be repeated without end. */
+static void retry_later(struct ph_hub *hub, const struct ph_transfer *move, uint64_t after_ms)
 {
+    struct ph_entry *entry = move->entry;
+    ph_entry_edit(entry)->holds_last = move->left && !move->refused && !move->late;
     ph_entry_edit(entry)->retry_ms = hub->now_ms + after_ms;
     ph_due_scan_at(hub->cluster, ph_entry_rare(entry)->retry_ms);
 }
@@ -204,9 +207,9 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
 {
     struct ph_cluster *cluster = hub->cluster;
     bool last = ph_move_is_last(hub, entry, target);
-    if (last) /* the target only keeps the child, so there is no reason to wait */
+    if (last && !ph_entry_rare(entry)->holds_last) /* the target only keeps the child */
         ph_entry_edit(entry)->retry_ms = 0;
-    else if (ph_entry_unfit_rcu(entry, target))
+    if (!last && ph_entry_unfit_rcu(entry, target))
         return; /* it would refuse; the row that takes its report back causes the next look */
     if (!ph_move_may_begin(hub, entry, cluster->members[target]))
         return;
@@ -539,10 +542,12 @@ static void failed(struct ph_hub *hub, struct ph_transfer *move, const char *why
         pause_ms = ph_fit_told(hub, move->entry, target);
     } else if (move->refused || move->late || move->too_large) {
         pause_ms = ph_fit_sent_back(hub, move->entry);
+    } else if (move->phase == PH_MOVE_PREPARING && ph_entry_rare(move->entry)->deferred_ms) {
+        pause_ms = ph_consent_standby_pause_ms(hub, move->entry);
     }
     hub->cluster->moves.aborts++;
     ph_hub_record(hub, "move_aborted", move->id, 0, "to %s: %s", target->info.name, why);
-    retry_later(hub, move->entry, pause_ms);
+    retry_later(hub, move, pause_ms);
 }
 
 void ph_move_not_saved(struct ph_hub *hub, struct ph_child *child, const char *why)
@@ -554,7 +559,7 @@ void ph_move_not_saved(struct ph_hub *hub, struct ph_child *child, const char *w
 void ph_move_deferred(struct ph_hub *hub, struct ph_child *child, const char *why)
 {
     struct ph_entry *entry = ph_child_entry(child);
-    retry_later(hub, entry, ph_consent_defer(hub, entry, why));
+    retry_later(hub, ph_entry_move(entry), ph_consent_defer(hub, entry, why));
     cancel_standby(hub, ph_entry_move(entry));
     ph_move_finish(hub, ph_entry_move(entry), PH_MOVE_DEFERRED, why);
     ph_mail_look(hub, entry);

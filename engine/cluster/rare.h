@@ -52,6 +52,7 @@ struct ph_rare {
 
     /* By move_budget.c, move_source.c: */
     _Atomic uint64_t retry_ms; /* earliest time of the next move; PH_NEVER: a user aborted it */
+    bool holds_last;           /* `retry_ms` stems from a last move that ended on this node */
 
     /* By replicas.c, replica_stream.c: */
     struct ph_child *replica; /* on this node, or NULL */
@@ -62,7 +63,8 @@ struct ph_rare {
 
     /* By consent.c: */
     _Atomic uint64_t deferred_ms; /* when it first put its move off; 0: it has not */
-    uint64_t refused_until_ms;    /* end of the pause after its last refusal */
+    uint64_t refused_ms;          /* its last refusal, … */
+    uint64_t refused_until_ms;    /* … and the end of the pause after that */
     uint64_t asks_ms; /* with `deferred_ms`: the retry_ms that its consent may cut short, or 0 */
     bool consented;   /* with `deferred_ms`: it was asked last because of its consent */
 

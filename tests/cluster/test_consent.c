@@ -195,6 +195,38 @@ static void deadline_of_a_drain_ends_the_interval(void **state)
     fc_destroy(s.c);
 }
 
+/* No other node may run the child, so the target only keeps it. It is asked and forced as for any
+ * other move. */
+static void last_move_keeps_the_interval(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "shutdown.timeout=8s");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "a", "on=n1"), 1000), 0);
+    c->nodes[0]->defers = true;
+    (void)fake_shutdown(fc_hub(c, 0));
+    fc_run(c, 3500);
+    assert_int_equal(c->nodes[0]->asked, 4);
+    fc_run(c, 1000);
+    assert_null(fake_child(fc_hub(c, 0), "a"));
+    fc_destroy(c);
+}
+
+/* The standby instance of the last question is still ending when the limit comes. */
+static void ending_standby_delays_little(void **state)
+{
+    (void)state;
+    struct scene s;
+    begin(&s, "migration=hot consent.limit=100ms");
+    s.c->nodes[1]->lingers = true;
+    struct ph_op *move = fc_pin(s.c, 0, s.id, "n2");
+    fc_run(s.c, 200);
+    assert_in_range(records(&s, "move_aborted"), 1, 2);
+    s.c->nodes[1]->lingers = false;
+    fc_exit(s.c, 1, s.id, 0);
+    assert_int_equal(fc_wait(s.c, move, 400), 0);
+    fc_destroy(s.c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -207,6 +239,8 @@ int main(void)
         cmocka_unit_test(node_that_only_asked_ends_at_once),
         cmocka_unit_test(loser_of_two_instances_is_not_asked),
         cmocka_unit_test(deadline_of_a_drain_ends_the_interval),
+        cmocka_unit_test(last_move_keeps_the_interval),
+        cmocka_unit_test(ending_standby_delays_little),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
