@@ -18,6 +18,7 @@
  *
  *   a node was lost, or is back with another instance   it follows
  *   the child began anew for a new intent               it follows
+ *   the child began anew, and its last node is leaving  it follows
  *   30 s without messages                               it does not follow
  *   a session was lost                                  it does not: messages were probably lost
  *   the child began anew, and a hub is new              it does not: that hub may wait in vain
@@ -140,6 +141,14 @@ static bool has_begun_anew(const struct ph_mail *mail, uint64_t born)
     return mail->born > BORN_LATER && born != BORN_UNKNOWN && born != mail->born;
 }
 
+/* May an instance that began anew lack the receive sequences? A node that leaves may have stopped
+ * the child instead of moving it, and is lost only when it has stopped all. */
+static bool may_lack_sequences(const struct ph_cluster *cluster, const struct ph_mail *mail)
+{
+    return mail->born < mail->entry->clock ||
+           (mail->sent_to && cluster->members[mail->sent_to]->leaving);
+}
+
 /* The head of this file lists the cases. Another instance alone is none: after a restart the child
  * still has its receive sequences, and only the same sequence is sure to keep the order. */
 static void renew_stream(struct ph_hub *hub, struct ph_mail *mail)
@@ -150,7 +159,7 @@ static void renew_stream(struct ph_hub *hub, struct ph_mail *mail)
     if (!mail->stream || mail->sent_ms + RENEW_MS < hub->now_ms ||
         (anew && mail->arrivals != cluster->mail.arrivals))
         begin_stream(cluster, mail, false);
-    else if (has_broken(cluster, mail) || (anew && mail->born < mail->entry->clock))
+    else if (has_broken(cluster, mail) || (anew && may_lack_sequences(cluster, mail)))
         begin_stream(cluster, mail, !has_lost_session(cluster, mail));
     mail->born = born;
     mail->arrivals = cluster->mail.arrivals;
@@ -406,10 +415,10 @@ void ph_order_receive(struct ph_hub *hub, struct ph_mail *mail,
     }
 }
 
-/* Did this node's messages go to an instance of an earlier intent, which may have handled them? */
+/* Did this node's messages go to another instance, which may have handled them? */
 static bool went_to_another(const struct ph_cluster *cluster, const struct ph_mail *mail)
 {
-    return !mail->entry->sole && mail->born < mail->entry->clock &&
+    return !mail->entry->sole && may_lack_sequences(cluster, mail) &&
            has_begun_anew(mail, receiver_born(cluster, mail));
 }
 

@@ -228,6 +228,36 @@ static void children_wait_for_a_leave_to_be_called_off(void **state)
     fc_destroy(c);
 }
 
+/* A child is restarted before it is moved, begins anew elsewhere and moves on, while its first node
+ * is still ending. What was handled there is not waited for, on the sender's node or another one.
+ */
+static void messages_do_not_wait_for_an_ending_node(void **state)
+{
+    (void)state;
+    for (unsigned sender = 2; sender <= 3; sender++) {
+        struct fake_cluster *c = fc_create_settled(4, "");
+        char id[16];
+        start_with(c, "last", "on=n1");
+        fc_start_one(c, id);
+        assert_int_equal(fc_wait(c, fc_drain(c, 1, "n3", true), 1000), 0);
+        assert_int_equal(fc_wait(c, fc_drain(c, 1, "n4", true), 1000), 0);
+        fc_send(c, sender, id, "before");
+        fc_run(c, 20);
+        c->nodes[0]->defers = true;
+        (void)fake_shutdown(fc_hub(c, 0));
+        fc_run(c, 100);
+        (void)fake_restart(fc_hub(c, 1), id);
+        fc_run_until_at(c, id, 1);
+        assert_string_equal(fc_state(c, id), "born n2");
+        (void)fc_drain(c, 1, "n4", false);
+        assert_int_equal(fc_wait(c, fc_pin(c, 1, id, "n4"), 1000), 0);
+        fc_send(c, sender, id, "after");
+        fc_run(c, 20);
+        assert_int_equal(fc_heard(c, id, "after"), 1);
+        fc_destroy(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -241,6 +271,7 @@ int main(void)
         ENDING_TEST(drain_goes_on),
         cmocka_unit_test(start_outlasts_the_node_of_its_child),
         cmocka_unit_test(children_wait_for_a_leave_to_be_called_off),
+        cmocka_unit_test(messages_do_not_wait_for_an_ending_node),
         cmocka_unit_test(last_node_stops_many_together),
         cmocka_unit_test(last_node_keeps_the_order_of_many),
     };
