@@ -93,11 +93,21 @@ void ph_retention_keep(struct ph_hub *hub, struct ph_entry *entry, struct ph_ver
     ph_entry_edit_more(entry)->retained = retained;
 }
 
-/* A newer intent that stopped or replaced the child makes the state void. */
+/* The placements of a lost node stay, and say which restart its instance has followed. */
+static bool was_restarted(const struct ph_retained *retained)
+{
+    for (const struct ph_placement *at = ph_entry_first_rcu(retained->entry); at;
+         at = ph_placement_next_rcu(at))
+        if (ph_placement_claim(at).obeys > retained->claim.obeys)
+            return true;
+    return false;
+}
+
+/* The state is void if the child was stopped, replaced or restarted by a request since. */
 static bool is_valid(const struct ph_hub *hub, const struct ph_retained *retained)
 {
     struct ph_version now = ph_entry_version(retained->entry);
-    return hub->now_ms < end_of(hub, retained) &&
+    return hub->now_ms < end_of(hub, retained) && !was_restarted(retained) &&
            ph_version_origin(retained->version) == ph_version_origin(now) &&
            (retained->version.author == now.author || ph_version_is_lifted(now));
 }

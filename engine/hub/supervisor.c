@@ -754,23 +754,28 @@ void ph_super_altered(struct ph_hub *hub, struct ph_child *child, struct ph_spec
     ph_super_handle(hub, child, &call);
 }
 
-/* A child that is being stopped takes signals, too: SIGKILL ends it before `shutdown=` does. If it
- * was stopped while an alter hook ran, it has no instance. */
+/* A child that is being stopped or saved takes signals, too: SIGKILL ends it before `shutdown=`
+ * does. If it was stopped while an alter hook ran, it has no instance. */
 static bool takes_signals(const struct ph_child *child)
 {
     enum ph_state state = ph_child_state(child);
+    const struct ph_supervision *supervision = child->supervision;
+    if (state == PH_STATE_MOVING)
+        return supervision && supervision->saving && !supervision->unloading;
     return state == PH_STATE_RUNNING || state == PH_STATE_STARTING ||
-           (state == PH_STATE_STOPPING && !child->supervision->altering);
+           (state == PH_STATE_STOPPING && !supervision->altering);
 }
 
 int ph_super_signal(struct ph_child *child, int signal, const char **why)
 {
+    bool moves = ph_child_state(child) == PH_STATE_MOVING;
     int rc = PH_EREFUSED;
     if (takes_signals(child))
         rc = ph_child_order(child,
                             (struct ph_order){.type = PH_ORDER_SIGNAL, .signal_number = signal});
     *why = rc == 0                 ? ""
            : rc == PH_EUNSUPPORTED ? "a module child takes no signals"
+           : moves                 ? "is being moved: try again"
                                    : "does not run";
     return rc;
 }

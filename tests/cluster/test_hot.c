@@ -343,6 +343,47 @@ static void outdated_state_is_not_restored(void **state)
     }
 }
 
+/* A signal reaches the instance that is being saved. Once that has ended, the refusal says why. */
+static void moving_child_takes_signals(void **state)
+{
+    (void)state;
+    for (unsigned saved = 0; saved < 2; saved++) {
+        struct fake_cluster *c = fc_create_settled(2, "");
+        char id[16];
+        fc_start_one(c, id);
+        c->nodes[0]->busy = !saved;
+        c->nodes[1]->slow = true;
+        (void)fc_pin(c, 0, id, "n2");
+        fc_run(c, 100);
+        fake_assert_state(fc_hub(c, 0), id, PH_STATE_MOVING);
+        struct ph_op *signal = fake_signal(fc_hub(c, 0), id, 1);
+        assert_int_equal(fc_wait(c, signal, 100), saved ? PH_EREFUSED : 0);
+        assert_string_equal(fc_failure(signal), saved ? "is being moved: try again" : "");
+        fc_destroy(c);
+    }
+}
+
+/* A restart on the target throws the state away for good. A crash there does not. */
+static void restart_voids_the_kept_state(void **state)
+{
+    (void)state;
+    for (unsigned crash = 0; crash < 2; crash++) {
+        struct fake_cluster *c = fc_create_settled(2, "migration=hot hot.retention=1h");
+        char id[16];
+        fc_start_one(c, id);
+        assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n2"), 1000), 0);
+        if (crash)
+            fc_crash(c, 1, id);
+        else
+            assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, 0), id), 1000), 0);
+        fc_run(c, 1000);
+        fc_kill(c, 1, false);
+        fc_settle(c);
+        assert_string_equal(fc_state(c, id), crash ? "born n1 n1" : "born n1");
+        fc_destroy(c);
+    }
+}
+
 /* Also those whose moves `migrations` does not list any more. */
 static void states_of_a_mass_move_are_all_kept(void **state)
 {
@@ -592,6 +633,8 @@ int main(void)
         HOT_TEST(restart_calls_the_move_off),
         HOT_TEST(standby_of_a_dead_source_does_not_run_beside_the_takeover),
         cmocka_unit_test(state_is_kept_for_hot_retention),
+        cmocka_unit_test(moving_child_takes_signals),
+        cmocka_unit_test(restart_voids_the_kept_state),
         cmocka_unit_test(outdated_state_is_not_restored),
         cmocka_unit_test(states_of_a_mass_move_are_all_kept),
         cmocka_unit_test(confirmation_is_what_the_source_waits_for),
