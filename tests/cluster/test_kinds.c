@@ -27,13 +27,11 @@ static void assert_runs_anew(struct fake_cluster *c, struct ph_op *start, const 
 /* Its node gets only the second intent. */
 static struct ph_op *replace_unseen(struct fake_cluster *c, const char *id)
 {
-    c->nodes[N1]->paused_ms = c->now_ms + 100;
-    c->pipes[N2][N1].full = true;
+    c->drop[PH_FRAME_INTENTS] = 1;
     (void)fake_stop(fc_hub(c, N2), id);
-    struct ph_op *start = fake_start(fc_hub(c, N2), id, other_kind);
-    fc_run(c, 50);
-    c->pipes[N2][N1].full = false;
-    return start;
+    fc_run(c, 2);
+    assert_int_equal(c->drop[PH_FRAME_INTENTS], 0);
+    return fake_start(fc_hub(c, N2), id, other_kind);
 }
 
 /* The old child ends first. */
@@ -44,6 +42,7 @@ static void child_is_replaced_without_its_stop(void **state)
     char id[16];
     fc_start_one(c, id);
     assert_runs_anew(c, replace_unseen(c, id), id);
+    assert_int_equal(fc_hub(c, N1)->hub.cluster->takeovers, 0);
     fc_destroy(c);
 }
 
