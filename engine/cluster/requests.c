@@ -179,7 +179,9 @@ static bool has_ended_unheard(struct ph_cluster *cluster, const struct ph_pendin
         return false;
     uint64_t generation = author->info.generation;
     bool returned =
-        version.clock == pending->token + 1 && version.clock <= ph_incarnation_ms(generation);
+        version.clock <= ph_incarnation_ms(generation) &&
+        (version.clock == pending->token + 1 ||
+         version.clock == ph_cluster_end_clock(pending->token, author->known_generation));
     return returned || (!ph_member_is_linked(author) &&
                         version.clock == ph_cluster_end_clock(pending->token, generation));
 }

@@ -438,6 +438,36 @@ static void outcome_that_a_restart_lost_blames_no_request(void **state)
     fc_destroy(c);
 }
 
+/* The same for a node that began after the request, and so dates the tombstone by its own begin. */
+static void outcome_that_a_late_node_lost_blames_no_request(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create(0, "");
+    c->keeps = true;
+    fc_begin(c, 0, "");
+    fc_begin(c, 1, "");
+    fc_link_all(c);
+    fc_settle(c);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n1", true), 1000), 0);
+    fc_kill(c, 1, true);
+    struct ph_op *op = fake_start(fc_hub(c, 0), "job", "restart=temporary");
+    fc_run(c, 100);
+    fc_begin(c, 1, "");
+    c->nodes[1]->slow = true;
+    fc_link_all(c);
+    fc_run(c, 2000);
+    fc_cut(c, 1, 0);
+    fake_up(fc_hub(c, 1), "job");
+    fc_exit(c, 1, "job", 0);
+    fc_run(c, 50);
+    fc_kill(c, 1, true);
+    fc_begin(c, 1, "");
+    fc_heal(c);
+    fc_link_all(c);
+    assert_int_equal(fc_wait(c, op, 10000), PH_ECONNECTION);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -461,6 +491,7 @@ int main(void)
         cmocka_unit_test(end_of_a_job_undoes_no_start_on_its_way),
         CHILDREN_TEST(lost_outcome_of_a_job_blames_no_request),
         cmocka_unit_test(outcome_that_a_restart_lost_blames_no_request),
+        cmocka_unit_test(outcome_that_a_late_node_lost_blames_no_request),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
