@@ -13,7 +13,7 @@
 bool ph_consent_forces(struct ph_hub *, struct ph_entry *);
 /* The child has put its move off. Returns the time until it is asked again. */
 uint64_t ph_consent_defer(struct ph_hub *, struct ph_entry *, const char *why);
-/* The child has put its move off, and the target does not prepare the next try, probably because
+/* The child has put its move off, and the next try has failed before it was asked, probably because
  * the last standby instance is still ending. Returns the time until it is tried again. */
 uint64_t ph_consent_standby_pause_ms(const struct ph_hub *, const struct ph_entry *);
 /* The child is ready, and is asked at once. If it refuses then, it waits the whole interval, so

@@ -140,7 +140,7 @@ static void remember(struct ph_hub *hub, struct ph_transfer *move)
     if (move->incoming)
         note_arrival(hub->cluster, move);
     else if (move->hot)
-        ph_retention_keep(hub, move->entry, move->version, ph_lendable_own(&move->state));
+        ph_retention_keep(hub, move, ph_lendable_own(&move->state));
 }
 
 void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_phase phase,

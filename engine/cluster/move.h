@@ -101,6 +101,7 @@ struct ph_transfer {
     bool places;
     bool asked;          /* it began with an ASK */
     bool late;           /* canceled during the save: resumed once it is saved */
+    bool unsaved;        /* the child has failed to save */
     bool too_large;      /* it does not fit a frame */
     bool ready;          /* prepared, waits in cluster->moves.ready */
     bool crowded;        /* a worker had no room for its state, see in_transit.h */

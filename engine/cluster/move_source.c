@@ -38,11 +38,9 @@ enum {
 
 /* Delays the next attempt to move this child. A scan of all entries at that time finds it, and
  * others that are due by then. */
-/* A last move that the child puts off or is not saved for would else be repeated without end. */
-static void retry_later(struct ph_hub *hub, const struct ph_transfer *move, uint64_t after_ms)
+static void retry_later(struct ph_hub *hub, struct ph_entry *entry, uint64_t after_ms)
 {
-    struct ph_entry *entry = move->entry;
-    ph_entry_edit(entry)->holds_last = move->left && !move->refused && !move->late;
+    ph_entry_edit(entry)->pauses_last = false;
     ph_entry_edit(entry)->retry_ms = hub->now_ms + after_ms;
     ph_due_scan_at(hub->cluster, ph_entry_rare(entry)->retry_ms);
 }
@@ -207,7 +205,7 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
 {
     struct ph_cluster *cluster = hub->cluster;
     bool last = ph_move_is_last(hub, entry, target);
-    if (last && !ph_entry_rare(entry)->holds_last) /* the target only keeps the child */
+    if (last && !ph_entry_rare(entry)->pauses_last) /* the target only keeps the child */
         ph_entry_edit(entry)->retry_ms = 0;
     if (!last && ph_entry_unfit_rcu(entry, target))
         return; /* it would refuse; the row that takes its report back causes the next look */
@@ -532,6 +530,13 @@ void ph_move_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *s
     }
 }
 
+/* A last move waits for no pause, except one that the child itself has caused in such a move: no
+ * other keeper would help, and the child would be asked without end. */
+static void pause_last(const struct ph_transfer *move)
+{
+    ph_entry_edit(move->entry)->pauses_last = move->left;
+}
+
 static void failed(struct ph_hub *hub, struct ph_transfer *move, const char *why)
 {
     struct ph_member *target = hub->cluster->members[move->member];
@@ -547,19 +552,25 @@ static void failed(struct ph_hub *hub, struct ph_transfer *move, const char *why
     }
     hub->cluster->moves.aborts++;
     ph_hub_record(hub, "move_aborted", move->id, 0, "to %s: %s", target->info.name, why);
-    retry_later(hub, move, pause_ms);
+    retry_later(hub, move->entry, pause_ms);
+    if (move->too_large || move->unsaved)
+        pause_last(move);
 }
 
 void ph_move_not_saved(struct ph_hub *hub, struct ph_child *child, const char *why)
 {
-    if (!ph_merge_not_saved(hub, child, why))
-        ph_move_cancel(hub, ph_entry_move(ph_child_entry(child)), why);
+    if (ph_merge_not_saved(hub, child, why))
+        return;
+    struct ph_transfer *move = ph_entry_move(ph_child_entry(child));
+    move->unsaved = true;
+    ph_move_cancel(hub, move, why);
 }
 
 void ph_move_deferred(struct ph_hub *hub, struct ph_child *child, const char *why)
 {
     struct ph_entry *entry = ph_child_entry(child);
-    retry_later(hub, ph_entry_move(entry), ph_consent_defer(hub, entry, why));
+    retry_later(hub, entry, ph_consent_defer(hub, entry, why));
+    pause_last(ph_entry_move(entry));
     cancel_standby(hub, ph_entry_move(entry));
     ph_move_finish(hub, ph_entry_move(entry), PH_MOVE_DEFERRED, why);
     ph_mail_look(hub, entry);

@@ -380,7 +380,8 @@ static void correct(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_cluster *cluster = hub->cluster;
     ph_merge_check(hub, entry);
-    if (!entry->misplaced && !cluster->leaving) /* then a child without an owner has to go, too */
+    /* On a node that leaves, a child without an owner is not misplaced, but has to go. */
+    if (!entry->misplaced && !cluster->leaving)
         ph_consent_forget(entry);
     const struct ph_placement *other = ph_cluster_live_placement(cluster, entry, 0);
     if (other) {

@@ -3,7 +3,7 @@
 
 #include "engine/base/base.h"
 #include "engine/base/pool.h"
-#include "engine/cluster/inside.h"
+#include "engine/cluster/move.h"
 #include "engine/cluster/rivals.h"
 
 enum { DROPPED_AT_ONCE = 256 }; /* so that the end of a mass move makes no long step */
@@ -13,6 +13,7 @@ struct ph_retained {
     struct ph_entry *entry;
     uint64_t since_ms;
     struct ph_version version;
+    uint64_t began_clock;  /* of the move */
     struct ph_claim claim; /* of an instance that begins with the state */
     struct ph_text state;
 };
@@ -68,9 +69,9 @@ static void expire(struct ph_hub *hub, struct ph_hub_timer *timer)
                      end_of(hub, next) > hub->now_ms ? end_of(hub, next) : hub->now_ms + 1);
 }
 
-void ph_retention_keep(struct ph_hub *hub, struct ph_entry *entry, struct ph_version version,
-                       struct ph_text *state)
+void ph_retention_keep(struct ph_hub *hub, const struct ph_transfer *move, struct ph_text *state)
 {
+    struct ph_entry *entry = move->entry;
     struct ph_retention *retention = &hub->cluster->moves.retention;
     uint64_t bytes = retention->bytes + state->length + PH_RETAINED_OVERHEAD;
     if (!state->length || !hub->options.hot_retention_ms || bytes > PH_RETAINED_BYTES_MAX)
@@ -79,7 +80,8 @@ void ph_retention_keep(struct ph_hub *hub, struct ph_entry *entry, struct ph_ver
     *retained = (struct ph_retained){
         .entry = entry,
         .since_ms = hub->now_ms,
-        .version = version,
+        .version = move->version,
+        .began_clock = move->began_clock,
         .claim = ph_rivals_claim(entry),
         .state = ph_text_take(state),
     };
@@ -93,12 +95,13 @@ void ph_retention_keep(struct ph_hub *hub, struct ph_entry *entry, struct ph_ver
     ph_entry_edit_more(entry)->retained = retained;
 }
 
-/* The placements of a lost node stay, and say which restart its instance has followed. */
+/* The placements of a lost node stay, and say which restart its instance has followed. That
+ * of a node which was lost earlier may tell of a restart before the move. */
 static bool was_restarted(const struct ph_retained *retained)
 {
     for (const struct ph_placement *at = ph_entry_first_rcu(retained->entry); at;
          at = ph_placement_next_rcu(at))
-        if (ph_placement_claim(at).obeys > retained->claim.obeys)
+        if (ph_placement_claim(at).obeys > retained->began_clock)
             return true;
     return false;
 }

@@ -10,11 +10,11 @@
 
 #include <urcu/list.h>
 
-#include "engine/cluster/intent_version.h"
 #include "engine/hub/hub.h"
 
 struct ph_claim;
 struct ph_entry;
+struct ph_transfer;
 
 enum {
     PH_RETAINED_BYTES_MAX = 64 * 1024 * 1024,
@@ -32,10 +32,8 @@ void ph_retention_fini(struct ph_retention *);
 
 /* The child has moved again, so a state that is kept of it is outdated. */
 void ph_retention_drop(struct ph_hub *, struct ph_entry *);
-/* After that: it has left with that state, which it saved under that version of its intent. Takes
- * the state over if it is kept. */
-void ph_retention_keep(struct ph_hub *, struct ph_entry *, struct ph_version,
-                       struct ph_text *state);
+/* After that: it has left by that move, with that state. Takes the state over if it is kept. */
+void ph_retention_keep(struct ph_hub *, const struct ph_transfer *, struct ph_text *state);
 /* For a child that starts here again: moves its state out, and gives its claim. False: there is
  * none. */
 bool ph_retention_take(struct ph_hub *, struct ph_entry *, struct ph_text *state,

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "engine/base/op.h"
+#include "engine/cluster/move.h"
 #include "tests/lib/fakecluster_quorum.h"
 
 enum { ASKED = 2, AT_ONCE_MS = 2000 };
@@ -258,6 +259,31 @@ static void messages_do_not_wait_for_an_ending_node(void **state)
     }
 }
 
+/* No other node may run the child. When its keeper dies, it goes to the next one without a pause.
+ */
+static void lost_keeper_causes_no_pause(void **state)
+{
+    struct fake_cluster *c = *state;
+    start_with(c, "a", "on=n1");
+    c->drop[PH_FRAME_MOVE_REQUESTS] = 1;
+    (void)fake_shutdown(fc_hub(c, 0));
+    fc_run(c, 100);
+    fc_kill(c, fc_hub(c, 0)->hub.cluster->moves.first->member, false);
+    fc_run(c, 1000);
+    assert_null(fake_child(fc_hub(c, 0), "a"));
+}
+
+/* A save that fails is tried again after the usual pause. */
+static void failed_last_save_causes_a_pause(void **state)
+{
+    struct fake_cluster *c = *state;
+    start_with(c, "a", "on=n1");
+    c->nodes[0]->save_fails = "the disk is full";
+    (void)fake_shutdown(fc_hub(c, 0));
+    fc_run(c, 3000);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "move_aborted"), 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -272,6 +298,8 @@ int main(void)
         cmocka_unit_test(start_outlasts_the_node_of_its_child),
         cmocka_unit_test(children_wait_for_a_leave_to_be_called_off),
         cmocka_unit_test(messages_do_not_wait_for_an_ending_node),
+        ENDING_TEST(lost_keeper_causes_no_pause),
+        ENDING_TEST(failed_last_save_causes_a_pause),
         cmocka_unit_test(last_node_stops_many_together),
         cmocka_unit_test(last_node_keeps_the_order_of_many),
     };

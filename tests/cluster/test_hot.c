@@ -384,6 +384,24 @@ static void restart_voids_the_kept_state(void **state)
     }
 }
 
+/* The placement of a lost node still tells of a restart from before the move. */
+static void earlier_restart_voids_no_state(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "migration=hot hot.retention=1h");
+    char id[16];
+    fc_start_one(c, id);
+    assert_int_equal(fc_wait(c, fc_pin_mode(c, 0, id, "n3", PH_MOVE_COLD), 1000), 0);
+    assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, 0), id), 1000), 0);
+    fc_kill(c, 2, false);
+    fc_settle(c);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n2"), 1000), 0);
+    fc_kill(c, 1, false);
+    fc_settle(c);
+    assert_string_equal(fc_state(c, id), "born n1 n1");
+    fc_destroy(c);
+}
+
 /* Also those whose moves `migrations` does not list any more. */
 static void states_of_a_mass_move_are_all_kept(void **state)
 {
@@ -634,6 +652,7 @@ int main(void)
         HOT_TEST(standby_of_a_dead_source_does_not_run_beside_the_takeover),
         cmocka_unit_test(state_is_kept_for_hot_retention),
         cmocka_unit_test(moving_child_takes_signals),
+        cmocka_unit_test(earlier_restart_voids_no_state),
         cmocka_unit_test(restart_voids_the_kept_state),
         cmocka_unit_test(outdated_state_is_not_restored),
         cmocka_unit_test(states_of_a_mass_move_are_all_kept),

@@ -57,8 +57,8 @@ struct fc_node {
     size_t joins, asked;            /* merges that were asked for; moves that were put off */
     size_t starts, prepares;        /* of instances, ever; how many of them stood by first */
     size_t copies;                  /* that went ahead of a state */
-    size_t snapshots;               /* for replicas, … */
-    const char *save_fails;         /* … and why they fail; NULL: they do not */
+    size_t snapshots;               /* for replicas */
+    const char *save_fails;         /* why those and saves fail; NULL: they do not */
     unsigned load;                  /* of its machine, in percent */
     struct ph_machine_load machine;
     struct fc_message *heard;

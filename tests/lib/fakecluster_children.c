@@ -200,6 +200,13 @@ static void snapshot(struct fc_node *node, struct ph_child *child)
     }
 }
 
+static void fail_to_save(const struct fc_node *node, struct ph_child *child)
+{
+    struct ph_exit *exit = ph_alloc(sizeof *exit);
+    snprintf(exit->text, sizeof exit->text, "%s", node->save_fails);
+    report(child, PH_EVENT_CHILD_NOT_SAVED)->child.exit = exit;
+}
+
 static void defer(struct fc_node *node, struct ph_child *child)
 {
     struct ph_exit *exit = ph_alloc(sizeof *exit);
@@ -257,6 +264,8 @@ static int kid_order(struct ph_child *child, struct ph_order *order)
             defer(node, child);
         else if (node->crowded && !order->forced)
             crowd(node, child);
+        else if (node->save_fails)
+            fail_to_save(node, child);
         else
             copy(node, child, order->type == PH_ORDER_SAVE ? UINT64_MAX : order->copy_from);
         break;
