@@ -16,6 +16,7 @@
 #include "engine/base/op.h"
 #include "engine/cluster/decide.h"
 #include "engine/cluster/inside.h"
+#include "engine/cluster/move.h"
 #include "engine/cluster/requests.h"
 
 /* Begins a session with each node that is linked. These may run what is asked for here next. */
@@ -140,12 +141,23 @@ static void finish_leave(struct ph_hub *hub)
     ph_cluster_scan(hub);
 }
 
+/* A child that does not answer when it is to be saved may never go. */
+static bool has_live_move(const struct ph_cluster *cluster)
+{
+    for (const struct ph_transfer *move = cluster->moves.first; move; move = move->next)
+        if (!move->incoming &&
+            (move->phase != PH_MOVE_SAVING ||
+             !(move->late || ph_super_outlives_kill(ph_entry_child(move->entry)))))
+            return true;
+    return false;
+}
+
 /* Is a child on its way out, or will it be once it has stopped? */
 static bool is_handing_over(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    return cluster->moves.out || cluster->moves.waiting.count || cluster->dirty.count ||
-           cluster->scanning || hub->snapshot.by_state[PH_STATE_STOPPING];
+    return cluster->moves.waiting.count || cluster->dirty.count || cluster->scanning ||
+           hub->snapshot.by_state[PH_STATE_STOPPING] || has_live_move(cluster);
 }
 
 /* All other nodes are drained, lost or leaving, too; or the children that are left keep coming
@@ -156,8 +168,8 @@ static bool is_stuck(const struct ph_hub *hub)
     if (!ph_cluster_may_stay(hub))
         return false;
     return !ph_members_rcu(hub)->owners.count ||
-           (!is_handing_over(hub) &&
-            hub->now_ms >= cluster->leave_ms + hub->options.shutdown_timeout_ms);
+           (hub->now_ms >= cluster->leave_ms + hub->options.shutdown_timeout_ms &&
+            !is_handing_over(hub));
 }
 
 static void call_off(struct ph_hub *hub)

@@ -28,7 +28,9 @@ static bool has_slot(struct ph_hub *hub, const struct ph_child *child)
     if (cluster->moves.out >= hub->options.move_in_flight ||
         (ph_move_may_be_large(child) && !ph_moves_may_save(hub)))
         return false;
-    if (!rate || cluster->members[0]->info.overdue || is_down_here(child))
+    /* What is still here when the time of an ending node is up loses its state. */
+    bool hurries = hub->stopping && hub->now_ms >= cluster->moves.hurry_ms;
+    if (!rate || cluster->members[0]->info.overdue || hurries || is_down_here(child))
         return true;
     uint64_t now_us = hub->now_ms * 1000;
     if (cluster->moves.slot_us > now_us) {

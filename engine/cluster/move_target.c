@@ -400,6 +400,21 @@ static bool is_too_slow(const struct ph_hub *hub, const struct ph_transfer *move
     return is_coming_up(hub, move) && hub->now_ms >= move->taken_ms + enough_ms;
 }
 
+static bool is_left_here(const struct ph_child *child)
+{
+    const struct ph_entry *entry = ph_child_entry(child);
+    return ph_cluster_child_arrives(child) && ph_entry_move(entry)->left &&
+           ph_entry_spec_rcu(entry);
+}
+
+/* The source has left and no node can run the child. So the move is complete although the start has
+ * failed or takes too long, and the state waits here for an instance that comes up. */
+static void keep(struct ph_hub *hub, struct ph_entry *entry)
+{
+    ph_entry_ran(entry);
+    ph_move_arrived(hub, entry, 0, "");
+}
+
 /* An instance that has not had its time goes on, until the source asks again: on a slow link the
  * CANCEL comes right behind the state, at each try. And a source that leaves, and has no other node
  * for the child, would only drop its state. */
@@ -408,7 +423,9 @@ static void stand_down_or_keep(struct ph_hub *hub, struct ph_entry *entry)
     struct ph_transfer *move = ph_entry_move(entry);
     if (is_coming_up(hub, move) && !is_too_slow(hub, move))
         return;
-    if (!is_too_slow(hub, move) || !entry->has_child || !ph_move_stays(hub, ph_entry_child(entry)))
+    if (is_too_slow(hub, move) && entry->has_child && is_left_here(ph_entry_child(entry)))
+        keep(hub, entry);
+    else
         ph_move_stand_down(hub, move);
 }
 
@@ -574,16 +591,24 @@ void ph_move_arrived(struct ph_hub *hub, struct ph_entry *entry, int code, const
     ph_mail_look(hub, entry);
 }
 
-/* The source has left and no node can run the child. So the move is complete although the start has
- * failed or takes too long, and the state waits here for an instance that comes up. */
-bool ph_move_stays(struct ph_hub *hub, const struct ph_child *child)
+/* If the state or the child would be lost here, a source that may call its leave off gets it back.
+ */
+bool ph_move_stays(struct ph_hub *hub, const struct ph_child *child, bool unused)
 {
-    struct ph_entry *entry = ph_child_entry(child);
-    if (!ph_cluster_child_arrives(child) || !ph_entry_move(entry)->left ||
-        !ph_entry_spec_rcu(entry))
+    if (!is_left_here(child))
         return false;
-    ph_entry_ran(entry);
-    ph_move_arrived(hub, entry, 0, "");
+    struct ph_entry *entry = ph_child_entry(child);
+    const struct ph_transfer *move = ph_entry_move(entry);
+    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
+    bool ends = spec->restart == PH_RESTART_TEMPORARY && !spec->every;
+    bool intact = unused || !ph_child_takes_calls(child); /* a memfd outlives its instance */
+    bool loses = move->bytes && (!intact || ends);
+    if ((loses || ends) && hub->cluster->members[move->member]->flags & PH_HEARTBEAT_MAY_STAY)
+        return false;
+    if (loses)
+        ph_hub_record(hub, "state_lost", entry->id, child->cause,
+                      "it could not start with it, and its former node ends");
+    keep(hub, entry);
     return true;
 }
 

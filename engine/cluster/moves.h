@@ -56,7 +56,7 @@ void ph_move_copied(struct ph_hub *, struct ph_child *, struct ph_text *state);
 void ph_move_not_saved(struct ph_hub *, struct ph_child *, const char *why);
 void ph_move_deferred(struct ph_hub *, struct ph_child *, const char *why);
 void ph_move_crowded(struct ph_hub *, struct ph_child *);
-bool ph_move_stays(struct ph_hub *, const struct ph_child *);
+bool ph_move_stays(struct ph_hub *, const struct ph_child *, bool unused);
 
 void ph_moves_hold_no_longer(struct ph_cluster *); /* the reason to delay moves is gone */
 /* Queues the entry, and delays all moves by hold_ms. */

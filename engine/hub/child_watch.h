@@ -77,8 +77,8 @@ struct ph_child_watch {
     bool (*is_placed)(const struct ph_child *);
     /* A child that was moved here could not start. Usually it goes back (false). But if its source
      * has left and no other node has its state, the move ends here, and the state waits for the
-     * next instance (true). */
-    bool (*stays)(struct ph_hub *, const struct ph_child *);
+     * next instance (true). `unused`: the instance has given its state back. */
+    bool (*stays)(struct ph_hub *, const struct ph_child *, bool unused);
     /* An instance could not start. Was it the first one of the child on any node? */
     bool (*never_ran)(struct ph_hub *, const struct ph_child *);
     /* An instance has ended in this way after this time. Returns true if this node cannot run the

@@ -123,6 +123,12 @@ void ph_super_kill_late(struct ph_hub *hub, struct ph_child *child)
     ph_super_set_deadline(hub, child, PH_KILL_WAIT_MS);
 }
 
+bool ph_super_outlives_kill(const struct ph_child *child)
+{
+    const struct ph_supervision *supervision = child->supervision;
+    return supervision && supervision->killed && !ph_wheel_is_armed(&supervision->deadline.timer);
+}
+
 /* ---- Requests that wait for a child ---------------------------------------------------------- */
 
 static struct ph_super_waiting *add_waiting(struct ph_child *child)

@@ -346,6 +346,8 @@ static void go_on(struct ph_hub *hub, struct ph_child *child)
 
 static void moving_not_saved(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
+    if (ph_super_record_of(child)->killed)
+        return; /* it cannot go on: its end follows, and it moves without its state */
     go_on(hub, child);
     if (call->exit && call->exit->value == PH_SAVE_DEFERRED)
         hub->watch->deferred(hub, child, call->exit->text);
@@ -381,7 +383,7 @@ static int code_of(const struct ph_exit *exit)
 static void starting_down(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     struct ph_exit *exit = exit_of(call);
-    bool left = hub->watch->stays(hub, child);
+    bool left = hub->watch->stays(hub, child, call->saved && call->saved->data);
     const struct ph_spec *spec = ph_child_spec_rcu(child);
     bool accepted = child->supervision && child->supervision->accepted;
     /* Otherwise it stays wanted. */
