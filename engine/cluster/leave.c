@@ -141,23 +141,23 @@ static void finish_leave(struct ph_hub *hub)
     ph_cluster_scan(hub);
 }
 
-/* A child that does not answer when it is to be saved may never go. */
-static bool has_live_move(const struct ph_cluster *cluster)
+/* The child has not answered in time when it was to be saved, and may never do so. */
+static bool hangs(const struct ph_transfer *move)
 {
-    for (const struct ph_transfer *move = cluster->moves.first; move; move = move->next)
-        if (!move->incoming &&
-            (move->phase != PH_MOVE_SAVING ||
-             !(move->late || ph_super_outlives_kill(ph_entry_child(move->entry)))))
-            return true;
-    return false;
+    return move->phase == PH_MOVE_SAVING &&
+           (move->late || ph_super_outlives_kill(ph_entry_child(move->entry)));
 }
 
-/* Is a child on its way out, or will it be once it has stopped? */
+/* Is a child on its way out, or will it be once it has stopped? Those that wait for their turn may
+ * wait behind moves that hang. */
 static bool is_handing_over(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    return cluster->moves.waiting.count || cluster->dirty.count || cluster->scanning ||
-           hub->snapshot.by_state[PH_STATE_STOPPING] || has_live_move(cluster);
+    for (const struct ph_transfer *move = cluster->moves.first; move; move = move->next)
+        if (!move->incoming && !hangs(move))
+            return true;
+    return (cluster->moves.waiting.count && !cluster->moves.out) || cluster->dirty.count ||
+           cluster->scanning || hub->snapshot.by_state[PH_STATE_STOPPING];
 }
 
 /* All other nodes are drained, lost or leaving, too; or the children that are left keep coming

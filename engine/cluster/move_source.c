@@ -678,6 +678,8 @@ static void handle_refusal(struct ph_hub *hub, struct ph_transfer *move,
                            const struct answer *answer)
 {
     move->entry->left_not |= move->left && answer->code != PH_ECANCELED; /* that was only late */
+    if (move->left)
+        ph_entry_edit(move->entry)->left_in_leave = !hub->stopping;
     if (answer->code == PH_EGONE ||
         was_with_earlier_generation(hub, move)) /* the target may have handled them */
         ph_mail_lose_unread(hub, &move->unread);

@@ -408,7 +408,7 @@ static bool is_left_here(const struct ph_child *child)
 }
 
 /* The source has left and no node can run the child. So the move is complete although the start has
- * failed or takes too long, and the state waits here for an instance that comes up. */
+ * failed or takes too long, and the child waits here for an instance that comes up. */
 static void keep(struct ph_hub *hub, struct ph_entry *entry)
 {
     ph_entry_ran(entry);
@@ -591,8 +591,7 @@ void ph_move_arrived(struct ph_hub *hub, struct ph_entry *entry, int code, const
     ph_mail_look(hub, entry);
 }
 
-/* If the state or the child would be lost here, a source that may call its leave off gets it back.
- */
+/* See `stays` in child_watch.h. */
 bool ph_move_stays(struct ph_hub *hub, const struct ph_child *child, bool unused)
 {
     if (!is_left_here(child))

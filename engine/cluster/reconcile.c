@@ -257,6 +257,12 @@ static bool may_move(struct ph_hub *hub, const struct ph_entry *entry, uint16_t 
             (ph_fit_refusal(entry) || ph_super_keeps_state(ph_entry_child(entry))));
 }
 
+/* A keeper may have refused only because this node could stay, so it is asked again at the end. */
+static bool was_not_kept(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    return entry->left_not && !(hub->stopping && ph_entry_rare(entry)->left_in_leave);
+}
+
 /* Removes a child that has nothing to be moved, so that its owner starts it: one that has failed
  * for good if this node is being emptied, and one that waits for others. If this node would start
  * it again, since the owner is not the starter, it stays here until it runs. Returns false if the
@@ -272,7 +278,7 @@ static bool leaves_nothing(struct ph_hub *hub, struct ph_entry *entry, uint16_t 
     if ((leaves || ph_super_waits(ph_entry_child(entry))) &&
         !ph_super_keeps_state(ph_entry_child(entry)))
         ph_super_handle(hub, ph_entry_child(entry), &call);
-    else if (!entry->left_not || !ph_move_is_last(hub, entry, owner))
+    else if (!was_not_kept(hub, entry) || !ph_move_is_last(hub, entry, owner))
         return false;
     else if (hub->stopping) /* no node keeps it: it ends with this node, or holds a `leave` up */
         stop_abandoned(hub, entry);

@@ -76,8 +76,9 @@ struct ph_child_watch {
     /* Does it arrive for its first instance, from a node that has only created it? */
     bool (*is_placed)(const struct ph_child *);
     /* A child that was moved here could not start. Usually it goes back (false). But if its source
-     * has left and no other node has its state, the move ends here, and the state waits for the
-     * next instance (true). `unused`: the instance has given its state back. */
+     * leaves and no node can run it, the move ends here, and the state waits for the next instance
+     * (true). If the state or the child would be lost so, it goes back to a source that may call
+     * its leave off. `unused`: the instance has given its state back. */
     bool (*stays)(struct ph_hub *, const struct ph_child *, bool unused);
     /* An instance could not start. Was it the first one of the child on any node? */
     bool (*never_ran)(struct ph_hub *, const struct ph_child *);

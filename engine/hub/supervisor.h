@@ -121,7 +121,7 @@ void ph_super_await_remote(struct ph_child *, uint16_t member, uint64_t token);
 bool ph_super_ends(const struct ph_child *);
 bool ph_super_has_next_spec(const struct ph_child *, const struct ph_spec *);
 
-/* For a child that is being stopped or saved: was it killed in vain, as a module that hangs? */
+/* For a child that is being saved: was it killed in vain, as a module that hangs? */
 bool ph_super_outlives_kill(const struct ph_child *);
 /* The child was given up and is tried once more (`retry=`): it has an instance, and stays `failed`
  * until that runs. */

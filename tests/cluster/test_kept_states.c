@@ -59,6 +59,21 @@ static void loss_at_the_keeper_is_told(void **state)
     fc_destroy(c);
 }
 
+/* The keeper has refused only because the node could stay. */
+static void keeper_is_asked_again_at_the_end(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("", "args=program");
+    (void)fc_leave(c, SOURCE);
+    fail_to_load(c);
+    fc_run(c, 100);
+    c->nodes[TARGET]->slow = false;
+    (void)fake_shutdown(fc_hub(c, SOURCE));
+    fc_run(c, 500);
+    assert_string_equal(fc_state(c, "a"), "born n1 n1 n1 n2");
+    fc_destroy(c);
+}
+
 /* A failed start on the keeper would be the end of it. */
 static void leave_is_refused_for_a_temporary_child(void **state)
 {
@@ -70,14 +85,15 @@ static void leave_is_refused_for_a_temporary_child(void **state)
     fc_destroy(c);
 }
 
-/* Hot it is not killed, and cold it does not end when it is killed. */
+/* Hot it is not killed, and cold it does not end when it is killed. Others wait behind it. */
 static void leave_is_refused_if_a_save_hangs(void **state)
 {
     (void)state;
-    static const char *const options[] = {"shutdown.timeout=20s migration=hot",
-                                          "shutdown.timeout=20s"};
+    static const char *const options[] = {"shutdown.timeout=20s move.in_flight=1 migration=hot",
+                                          "shutdown.timeout=20s move.in_flight=1"};
     for (unsigned i = 0; i < 2; i++) {
         struct fake_cluster *c = create(options[i], "");
+        fc_start(c, SOURCE, "b-[1..10]");
         c->nodes[SOURCE]->busy = c->nodes[SOURCE]->lingers = true;
         assert_int_equal(fc_wait(c, fc_leave(c, SOURCE), 21000), PH_EREFUSED);
         fc_destroy(c);
@@ -126,6 +142,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(leave_is_refused_if_the_state_would_be_lost),
         cmocka_unit_test(loss_at_the_keeper_is_told),
+        cmocka_unit_test(keeper_is_asked_again_at_the_end),
         cmocka_unit_test(leave_is_refused_for_a_temporary_child),
         cmocka_unit_test(leave_is_refused_if_a_save_hangs),
         cmocka_unit_test(answer_after_the_kill_is_too_late),
