@@ -141,12 +141,13 @@ void ph_move_windows_end_soon(struct ph_hub *hub)
 }
 
 /* A state that is still here when the time of a leave is up would be lost, and a process may need
- * all of that time to end. */
-static bool is_in_a_hurry(const struct ph_hub *hub, const struct ph_entry *entry)
+ * all of that time to end. After the deadline of a drain, children that were late together would be
+ * stopped and late again and again. */
+static bool is_in_a_hurry(const struct ph_hub *hub, const struct ph_entry *entry, bool again)
 {
     const struct ph_member *self = hub->cluster->members[0];
     if (!self->leaving)
-        return self->info.overdue;
+        return self->info.overdue && !again;
     return self->info.overdue || !ph_child_spec_rcu(ph_entry_child(entry))->module ||
            hub->now_ms >= hub->cluster->moves.hurry_ms;
 }
@@ -157,9 +158,10 @@ bool ph_move_fits_windows(struct ph_hub *hub, const struct ph_entry *entry,
     uint32_t base = hub->cluster->moves.window_base;
     if (target->flags & PH_HEARTBEAT_ALTERS && base > BASE_ALTERED)
         base = BASE_ALTERED;
-    if (is_in_a_hurry(hub, entry))
+    bool again = is_retry(hub, entry, target);
+    if (is_in_a_hurry(hub, entry, again))
         return true;
-    if (is_retry(hub, entry, target) && !may_try_again(hub, &target->retries))
+    if (again && !may_try_again(hub, &target->retries))
         return false;
     return target->window.open < base || !is_paced(entry, target) ||
            has_room(&target->window, base, hub->now_ms);

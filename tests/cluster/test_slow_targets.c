@@ -270,6 +270,22 @@ static void processes_that_were_late_try_again_in_turn(void **state)
     }
 }
 
+/* The deadline of a drain makes all go at once, but only once. */
+static void late_children_go_in_turn_after_a_deadline(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, "", "a-[1..200]");
+    (void)fc_drain(c, SOURCE, "n1", true);
+    struct fc_post *last = ph_container_of(c->nodes[SOURCE]->posts_last, struct fc_post, next);
+    last->event->place.deadline_ms = 100;
+    fc_run(c, 300);
+    assert_int_equal(desk(c, SOURCE)->out, 200);
+    fc_run(c, 18000);
+    assert_int_equal(desk(c, SOURCE)->aborts, 200);
+    assert_in_range(desk(c, SOURCE)->out, 1, 2);
+    fc_destroy(c);
+}
+
 /* The CANCEL of the first move is lost. The standby instance would wait for 25 s. */
 static void forgotten_standby_yields_to_the_next_try(void **state)
 {
@@ -357,6 +373,7 @@ int main(void)
         cmocka_unit_test(second_leave_has_windows_again),
         cmocka_unit_test(node_that_leaves_lines_no_processes_up),
         cmocka_unit_test(processes_that_were_late_try_again_in_turn),
+        cmocka_unit_test(late_children_go_in_turn_after_a_deadline),
         cmocka_unit_test(forgotten_standby_yields_to_the_next_try),
         cmocka_unit_test(late_children_do_not_wait_for_each_stuck_one),
         cmocka_unit_test(late_moves_are_forgotten),
