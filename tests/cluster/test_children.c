@@ -413,28 +413,40 @@ static void lost_outcome_of_a_job_blames_no_request(void **state)
     assert_non_null(strstr(fc_failure(op), "its node was lost before it said how"));
 }
 
-/* The same, but the node is back before it is missed, with the tombstone in its journal. */
-static void outcome_that_a_restart_lost_blames_no_request(void **state)
+static struct fake_cluster *create_with_journals(void)
 {
-    (void)state;
     struct fake_cluster *c = fc_create(0, "");
     c->keeps = true;
     fc_begin(c, 0, "");
     fc_begin(c, 1, "");
     fc_link_all(c);
     fc_settle(c);
+    return c;
+}
+
+/* The job ends on a node that is cut off, and the node restarts before it is missed. */
+static void assert_outcome_is_lost(struct fake_cluster *c, unsigned node, struct ph_op *start)
+{
+    fc_exit(c, node, "job", 0);
+    fc_run(c, 50);
+    fc_kill(c, node, true);
+    fc_begin(c, node, "");
+    fc_heal(c);
+    fc_link_all(c);
+    assert_int_equal(fc_wait(c, start, 10000), PH_ECONNECTION);
+    assert_non_null(strstr(fc_failure(start), "its node was lost before it said how"));
+}
+
+/* The tombstone comes from the node's journal. */
+static void outcome_that_a_restart_lost_blames_no_request(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_journals();
     unsigned owner = (unsigned)fc_owner(c, 0, "job"), asker = 1 - owner;
     fc_cut(c, owner, asker);
     struct ph_op *op = fake_start(fc_hub(c, asker), "job", "restart=temporary");
     fc_run_until_at(c, "job", (int)owner);
-    fc_exit(c, owner, "job", 0);
-    fc_run(c, 50);
-    fc_kill(c, owner, true);
-    fc_begin(c, owner, "");
-    fc_heal(c);
-    fc_link_all(c);
-    assert_int_equal(fc_wait(c, op, 10000), PH_ECONNECTION);
-    assert_non_null(strstr(fc_failure(op), "its node was lost before it said how"));
+    assert_outcome_is_lost(c, owner, op);
     fc_destroy(c);
 }
 
@@ -442,12 +454,7 @@ static void outcome_that_a_restart_lost_blames_no_request(void **state)
 static void outcome_that_a_late_node_lost_blames_no_request(void **state)
 {
     (void)state;
-    struct fake_cluster *c = fc_create(0, "");
-    c->keeps = true;
-    fc_begin(c, 0, "");
-    fc_begin(c, 1, "");
-    fc_link_all(c);
-    fc_settle(c);
+    struct fake_cluster *c = create_with_journals();
     assert_int_equal(fc_wait(c, fc_drain(c, 0, "n1", true), 1000), 0);
     fc_kill(c, 1, true);
     struct ph_op *op = fake_start(fc_hub(c, 0), "job", "restart=temporary");
@@ -458,13 +465,7 @@ static void outcome_that_a_late_node_lost_blames_no_request(void **state)
     fc_run(c, 2000);
     fc_cut(c, 1, 0);
     fake_up(fc_hub(c, 1), "job");
-    fc_exit(c, 1, "job", 0);
-    fc_run(c, 50);
-    fc_kill(c, 1, true);
-    fc_begin(c, 1, "");
-    fc_heal(c);
-    fc_link_all(c);
-    assert_int_equal(fc_wait(c, op, 10000), PH_ECONNECTION);
+    assert_outcome_is_lost(c, 1, op);
     fc_destroy(c);
 }
 
