@@ -102,6 +102,11 @@ static void child_unsaved(struct ph_hub *hub, struct ph_child *child, bool kille
         move->idle = true; /* so a replica there begins with the streamed state */
 }
 
+static bool child_saves_in_vain(const struct ph_child *child)
+{
+    return ph_move_is_overdue(ph_child_entry(child));
+}
+
 static const struct ph_spec *wanted(struct ph_hub *hub, const char *id, size_t length,
                                     enum ph_state *state)
 {
@@ -216,6 +221,7 @@ const struct ph_child_watch ph_cluster_watch = {
     .not_saved = ph_move_not_saved,
     .deferred = ph_move_deferred,
     .crowded = ph_move_crowded,
+    .saves_in_vain = child_saves_in_vain,
     .unsaved = child_unsaved,
     .arrives = ph_cluster_child_arrives,
     .has_waited = child_has_waited,

@@ -51,9 +51,8 @@ struct ph_entry {
 
     /* By messages.c: */
     bool moved_here : 1; /* the child came by a move, with the receive sequences of its messages */
-    bool sole : 1; /* no other instance was seen than those that this one came from by moves */
-    bool
-        returned : 1; /* the child has come back from a move that failed after its state was sent */
+    bool sole : 1;     /* no other instance was seen than those that this one came from by moves */
+    bool returned : 1; /* it has come back from a move that failed after its state was sent */
 
     /* By claim.c: */
     bool claim_placed : 1; /* this node's placement has the claim of the instance here */
@@ -65,6 +64,7 @@ struct ph_entry {
     bool copies_not : 1; /* the next move sends the whole state, because a copy failed */
     bool was_late : 1;   /* a move of it has failed after its time-out, see move_window.h */
     bool left_not : 1;   /* this node leaves and no node has taken the child, see ph_move_is_last */
+    bool may_stay : 1;   /* with `left_not`: it was refused while this node could still stay */
 
     /* By sync.c, want.c, directory.c: */
     bool written : 1; /* this run of the node wrote the present intent */

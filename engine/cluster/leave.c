@@ -157,7 +157,7 @@ static bool is_handing_over(const struct ph_hub *hub)
         if (!move->incoming && !hangs(move))
             return true;
     return (cluster->moves.waiting.count && !cluster->moves.out) || cluster->dirty.count ||
-           cluster->scanning || hub->snapshot.by_state[PH_STATE_STOPPING];
+           cluster->scanning || hub->snapshot.by_state[PH_STATE_STOPPING] > hub->hanging;
 }
 
 /* All other nodes are drained, lost or leaving, too; or the children that are left keep coming
@@ -175,16 +175,21 @@ static bool is_stuck(const struct ph_hub *hub)
 static void call_off(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
+    bool hang = ph_members_rcu(hub)->owners.count && (hub->hanging || cluster->moves.out);
     cluster->leave_asked = cluster->leaving = false;
     ph_mail_forget_flush(cluster);
     ph_member_set_leaving(cluster->members[0], false);
     ph_cluster_tell_leaving(hub);
     ph_cluster_ask_again(cluster);
-    ph_hub_record(hub, "leave_aborted", "", 0, "no other node takes its %llu children",
+    ph_hub_record(hub, "leave_aborted", "", 0,
+                  hang ? "%llu children are left, and some hang"
+                       : "no other node takes its %llu children",
                   (unsigned long long)hub->snapshot.children);
     ph_cluster_owners_changed(hub);
     ph_hub_finish_op(hub, cluster->leave_op, PH_EREFUSED,
-                     "no other node takes its children, so it stays: see `nodes` and `migrations`");
+                     hang ? "children hang, so it stays: see `migrations` and `children`"
+                          : "no other node takes its children, so it stays: see `nodes` and "
+                            "`migrations`");
     cluster->leave_op = NULL;
 }
 

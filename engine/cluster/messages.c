@@ -10,7 +10,6 @@
 #include "engine/base/error.h"
 #include "engine/base/op.h"
 #include "engine/cluster/inside.h"
-#include "engine/hub/role.h"
 
 enum {
     HOPS_MAX = 64,       /* then the nodes disagree on where the child is, and the message waits */
@@ -125,7 +124,7 @@ static enum way way_of(struct ph_hub *hub, const struct ph_entry *entry, struct 
     if (ph_entry_more(entry)->parting)
         return WAY_NONE;
     if (entry->has_child && ph_move_takes_mail(entry))
-        return ph_super_ends_replica(ph_entry_child(entry)) ? WAY_NONE : WAY_HERE;
+        return ph_super_holds_mail(ph_entry_child(entry)) ? WAY_NONE : WAY_HERE;
     if (entry->has_child && !ph_move_is_standby(entry))
         return WAY_NONE;
     *to = route_of(hub, entry);

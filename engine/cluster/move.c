@@ -202,6 +202,12 @@ bool ph_move_is_sent(const struct ph_entry *entry)
            ph_entry_move(entry)->phase == PH_MOVE_SENT;
 }
 
+bool ph_move_is_overdue(const struct ph_entry *entry)
+{
+    const struct ph_transfer *move = ph_entry_move(entry);
+    return move && move->late && move->phase == PH_MOVE_SAVING;
+}
+
 bool ph_cluster_child_arrives(const struct ph_child *child)
 {
     return ph_child_entry(child) && ph_entry_move(ph_child_entry(child)) &&

@@ -174,6 +174,7 @@ void ph_move_arm(struct ph_hub *, struct ph_transfer *, uint64_t after_ms,
                  void (*fire)(struct ph_hub *, struct ph_hub_timer *));
 /* The child still runs here and its state was not sent, so the move can be canceled. */
 bool ph_move_is_early(const struct ph_transfer *);
+bool ph_move_is_overdue(const struct ph_entry *); /* called off, and its save is still awaited */
 /* Pauses the child once there is room for its state; cancels if it was restarted since. */
 void ph_move_queue(struct ph_hub *, struct ph_transfer *);
 /* Has the child been here, in its present state, since before the nodes last changed? */

@@ -88,6 +88,7 @@ static void save_late(struct ph_hub *hub, struct ph_hub_timer *timer)
     move->late = true;
     (void)ph_move_put(hub, move, PH_MOVE_CANCEL);
     ph_hub_record(hub, "move_late", move->id, 0, "it was not saved within hot.state_timeout");
+    ph_cluster_touch(hub, move->entry); /* a replacement may have waited for the save */
 }
 
 /* Sends an ASK, a PREPARE, or a TAKE with the hashes of its state, and sets its deadline. */
@@ -487,6 +488,14 @@ void ph_move_ending(struct ph_hub *hub, struct ph_child *child, uint64_t within_
         ph_move_arm(hub, move, within_ms, save_late);
 }
 
+/* A replacement begins empty, as it does without a move. Stored descriptors outlive it, and so does
+ * a state that no instance has loaded yet. */
+static bool is_state_void(const struct ph_transfer *move)
+{
+    return ph_entry_spec_rcu(move->entry) && ph_cluster_is_to_be_replaced(move->entry) &&
+           !move->idle && !ph_child_spec_rcu(ph_entry_child(move->entry))->fdstore;
+}
+
 void ph_move_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *state,
                    struct ph_block_hashes *hashes)
 {
@@ -495,7 +504,10 @@ void ph_move_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *s
     const char *why;
     if (ph_merge_saved(hub, child, state) || !move)
         return;
-    move->state.text = ph_text_take(state);
+    if (is_state_void(move))
+        ph_move_copy_drop(move);
+    else
+        move->state.text = ph_text_take(state);
     if (move->unready) /* to call it back would gain nothing */
         move->places = !move->state.text.length && !move->left;
     move->version = ph_entry_version(ph_child_entry(child));
@@ -679,7 +691,7 @@ static void handle_refusal(struct ph_hub *hub, struct ph_transfer *move,
 {
     move->entry->left_not |= move->left && answer->code != PH_ECANCELED; /* that was only late */
     if (move->left)
-        ph_entry_edit(move->entry)->left_in_leave = !hub->stopping;
+        move->entry->may_stay = !hub->stopping;
     if (answer->code == PH_EGONE ||
         was_with_earlier_generation(hub, move)) /* the target may have handled them */
         ph_mail_lose_unread(hub, &move->unread);

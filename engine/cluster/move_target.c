@@ -128,6 +128,14 @@ static bool belongs_here(const struct ph_cluster *cluster, const struct ph_entry
     return offer->handed_on && ph_member_may_own(self) && (offer->left || !barred);
 }
 
+/* The source has not heard yet that a request has replaced the child, whose state is void then. */
+static bool is_replaced(const struct ph_entry *entry, const struct offer *offer)
+{
+    return (offer->state_length || offer->attached) && !offer->left &&
+           entry->clock > offer->version.clock && ph_entry_rare(entry)->anew == entry->clock &&
+           !ph_entry_spec_rcu(entry)->configured;
+}
+
 /* The reason to refuse the offer, or 0. The order matters where several apply: the source merges
  * its state for PH_EEXISTS, tries again later for PH_EREFUSED, and moves the child elsewhere for
  * PH_EFAILED. */
@@ -159,6 +167,9 @@ static int refusal(struct ph_hub *hub, struct ph_member *member, const struct of
         return PH_EEXISTS;
     *why = "the target knows an older version of it";
     if (ph_version_compare(ph_entry_version(entry), offer->version) < 0)
+        return PH_EREFUSED;
+    *why = "it was replaced meanwhile";
+    if (is_replaced(entry, offer))
         return PH_EREFUSED;
     *why = "a younger instance of it is known";
     if (other) {

@@ -52,8 +52,7 @@ struct ph_rare {
 
     /* By move_budget.c, move_source.c: */
     _Atomic uint64_t retry_ms; /* earliest time of the next move; PH_NEVER: a user aborted it */
-    bool left_in_leave; /* with `left_not`: it was refused while this node could still stay */
-    bool pauses_last;   /* a last move waits for `retry_ms`, too */
+    bool pauses_last;          /* a last move waits for `retry_ms`, too */
 
     /* By replicas.c, replica_stream.c: */
     struct ph_child *replica; /* on this node, or NULL */

@@ -260,7 +260,7 @@ static bool may_move(struct ph_hub *hub, const struct ph_entry *entry, uint16_t 
 /* A keeper may have refused only because this node could stay, so it is asked again at the end. */
 static bool was_not_kept(const struct ph_hub *hub, const struct ph_entry *entry)
 {
-    return entry->left_not && !(hub->stopping && ph_entry_rare(entry)->left_in_leave);
+    return entry->left_not && !(hub->stopping && entry->may_stay);
 }
 
 /* Removes a child that has nothing to be moved, so that its owner starts it: one that has failed
@@ -414,6 +414,8 @@ static void correct(struct ph_hub *hub, struct ph_entry *entry)
             reconcile_local(hub, entry, ph_cluster_owner(cluster, entry), other);
         else if (!other && ph_cluster_starter(cluster, entry) == 0)
             take_over(hub, entry);
+    } else if (ph_move_is_overdue(entry) && ph_cluster_is_to_be_replaced(entry)) {
+        replace_spec(hub, entry);
     } else {
         ph_move_look(hub, entry);
     }

@@ -94,11 +94,11 @@ void ph_cluster_review_leave(struct ph_hub *); /* at the end of a step: has the 
 void ph_cluster_has_left(struct ph_hub *);     /* all intents of the hub are deleted */
 
 /* Will this node call its `leave` off if no other one takes the children? Those that stop need no
- * other node. */
+ * other node, but it stays for one that hangs. */
 static inline bool ph_cluster_may_stay(const struct ph_hub *hub)
 {
     return hub->cluster->leave_asked && !hub->stopping && !hub->fenced &&
-           hub->snapshot.children != hub->snapshot.by_state[PH_STATE_STOPPING];
+           (hub->hanging || hub->snapshot.children != hub->snapshot.by_state[PH_STATE_STOPPING]);
 }
 
 /* ---- hello.c --------------------------------------------------------------------------------- */

@@ -66,6 +66,8 @@ struct ph_child_watch {
     void (*not_saved)(struct ph_hub *, struct ph_child *, const char *why);
     void (*deferred)(struct ph_hub *, struct ph_child *, const char *why); /* it puts it off */
     void (*crowded)(struct ph_hub *, struct ph_child *); /* there is no room for its state yet */
+    /* Has its move been called off, and waits only for the answer of the instance? */
+    bool (*saves_in_vain)(const struct ph_child *);
     /* Before `saved`: an instance that was asked for its state has ended without an answer. */
     void (*unsaved)(struct ph_hub *, struct ph_child *, bool killed);
 

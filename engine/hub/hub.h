@@ -107,6 +107,7 @@ struct ph_hub {
     _Atomic uint64_t *restart_slot_us; /* time of the next free restart, for the restart rate */
     _Atomic uint64_t own_slot_us;      /* the same, for a hub that shares it with no other */
     uint64_t backlog_until_ms; /* module children may wait for workers, see ph_super_note_end */
+    uint64_t hanging;          /* children that are stopping, and have outlived their kill */
     struct ph_hub_timer shutdown_timer;
     struct ph_op *shutdown; /* op of the request that stops the hub */
     bool stepping, stopping, stopped;

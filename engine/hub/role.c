@@ -65,9 +65,3 @@ bool ph_super_is_promoted(const struct ph_child *child)
     return ph_child_state(child) == PH_STATE_STARTING && child->supervision &&
            child->supervision->promoted && !child->supervision->altering;
 }
-
-bool ph_super_ends_replica(const struct ph_child *child)
-{
-    return ph_child_state(child) == PH_STATE_STOPPING && child->supervision->promoted &&
-           child->supervision->again;
-}

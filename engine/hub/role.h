@@ -33,7 +33,5 @@ void ph_super_demote(struct ph_hub *, struct ph_child *);
 
 /* Does the instance go on from a replica, and is not up as the primary yet? */
 bool ph_super_is_promoted(const struct ph_child *);
-/* Does the instance of a replica end, for the primary to begin after it? */
-bool ph_super_ends_replica(const struct ph_child *);
 
 #endif

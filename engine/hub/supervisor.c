@@ -1,5 +1,5 @@
 /* The states of a child, as a table of functions for each state and event. See supervisor.h for the
- * states. launch.c has the actions that these functions consist of. */
+ * states. moving.c has most functions for moves, launch.c the actions that all consist of. */
 #include "engine/hub/supervisor.h"
 
 #include <signal.h>
@@ -9,202 +9,10 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
+#include "engine/hub/moving.h"
 #include "engine/hub/role.h"
 #include "engine/hub/supervisor_inside.h"
 #include "engine/spec/spec.h"
-
-/* ---- Moves to and from other nodes ----------------------------------------------------------- */
-
-void ph_super_stand_by(struct ph_child *child)
-{
-    ph_super_record_of(child)->standby = true;
-}
-
-static void starting_activate(struct ph_hub *hub, struct ph_child *child,
-                              struct ph_super_call *call)
-{
-    child->supervision->standby = false;
-    atomic_store_explicit(&child->epoch, ++hub->last_epoch, memory_order_relaxed);
-    ph_child_order(child,
-                   (struct ph_order){.type = PH_ORDER_ACTIVATE, .text = ph_text_take(call->saved)});
-}
-
-static void running_move(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
-{
-    struct ph_supervision *supervision = ph_super_record_of(child);
-    child->cause = call->cause;
-    supervision->saving = true;
-    supervision->killed = supervision->unloading = false;
-    supervision->hot = call->hot;
-    supervision->running_since_ms = atomic_load_explicit(&child->since_ms, memory_order_relaxed);
-    ph_super_set_state(hub, child, PH_STATE_MOVING);
-    if (call->copy_from)
-        ph_child_order(child, (struct ph_order){.type = PH_ORDER_COPY,
-                                                .forced = call->forced,
-                                                .copy_from = call->copy_from,
-                                                .text = ph_text_take(call->room)});
-    else
-        ph_child_order(child, (struct ph_order){.type = PH_ORDER_SAVE, .forced = call->forced});
-    if (!call->hot)
-        ph_super_give_grace(hub, child);
-}
-
-static void starting_move(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
-{
-    if (call->yields)
-        ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_ESUPERSEDED,
-                        "it gives way to an instance on another node");
-    ph_super_record_of(child)->unready = true;
-    child->supervision->came_up = false;
-    if (child->supervision->retrying)
-        ph_super_count_anew(child->supervision);
-    running_move(hub, child, call);
-}
-
-static void moving_up(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
-{
-    (void)hub;
-    (void)call;
-    ph_super_record_of(child)->came_up = true;
-}
-
-/* Has the instance of a child that is being moved not ended yet? */
-static bool is_saving(const struct ph_child *child)
-{
-    return child->supervision && child->supervision->saving;
-}
-
-static void unload(struct ph_child *child)
-{
-    child->supervision->saving = child->supervision->unloading = true;
-    ph_child_order(child, (struct ph_order){.type = PH_ORDER_UNLOAD});
-}
-
-/* Moves a child without an instance, with the state that its next instance would have loaded. */
-static void backoff_move(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
-{
-    struct ph_text state = ph_text_take(&ph_super_record_of(child)->unused);
-    struct ph_block_hashes none = {0};
-    child->supervision->saving = child->supervision->unloading = false;
-    child->supervision->waits_again = true;
-    child->cause = call->cause;
-    ph_super_clear_deadline(hub, child);
-    ph_super_set_state(hub, child, PH_STATE_MOVING);
-    if (!state.data && ph_child_kind(child)->keeps_state) {
-        unload(child);
-        return;
-    }
-    hub->watch->saved(hub, child, &state, &none);
-    ph_block_hashes_fini(&none);
-    ph_text_fini(&state);
-}
-
-static void moving_down(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
-{
-    struct ph_text nothing = PH_TEXT_INIT;
-    struct ph_block_hashes none = {0};
-    struct ph_supervision *supervision = ph_super_record_of(child);
-    bool by_itself = !call->saved || !call->saved->data;
-    ph_super_note_end(hub, child);
-    ph_super_clear_deadline(hub, child);
-    if (by_itself && !supervision->unloading && ph_child_takes_calls(child))
-        hub->watch->unsaved(hub, child, supervision->killed);
-    if (by_itself && ph_child_kind(child)->keeps_state && !supervision->unloading) {
-        unload(child); /* the instance had ended before it could be saved */
-        return;
-    }
-    supervision->saving = supervision->unloading = false;
-    if (ph_super_is_blank(supervision)) /* the next child gets it while it is in the cache */
-        ph_super_maybe_forget(child);
-    hub->watch->saved(hub, child, call->saved ? call->saved : &nothing,
-                      call->hashes ? call->hashes : &none);
-    ph_block_hashes_fini(&none); /* a patch makes the hashes that the report lacks */
-}
-
-/* The state is saved, and the instance was told to end. It gets as much time for that as in any
- * other stop. */
-static void moving_ending(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
-{
-    (void)call;
-    if (!is_saving(child) || !child->supervision->hot)
-        return;
-    ph_super_give_grace(hub, child);
-    hub->watch->ending(hub, child, child->supervision->grace_ms + PH_KILL_WAIT_MS);
-}
-
-/* It never gets less time than it had, and none after the kill. */
-static void ending_asks_time(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
-{
-    struct ph_supervision *supervision = child->supervision;
-    uint64_t until_ms = hub->now_ms + call->more_ms;
-    if (!supervision || supervision->killed || !ph_wheel_is_armed(&supervision->deadline.timer) ||
-        until_ms <= supervision->deadline.timer.deadline_ms)
-        return;
-    supervision->grace_ms += until_ms - supervision->deadline.timer.deadline_ms;
-    ph_super_set_deadline(hub, child, call->more_ms);
-    if (ph_child_state(child) == PH_STATE_MOVING && supervision->hot)
-        hub->watch->ending(hub, child, call->more_ms + PH_KILL_WAIT_MS);
-}
-
-static void moving_deadline(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
-{
-    (void)call;
-    if (!is_saving(child) || child->supervision->killed)
-        return;
-    ph_super_kill_late(hub, child);
-}
-
-/* Fails the starts that came along with a child that has no instance yet. Only once, since later
- * it is stops that wait. */
-static void fail_starts_once(struct ph_hub *hub, struct ph_child *child)
-{
-    struct ph_supervision *supervision = ph_super_record_of(child);
-    if (!supervision->stop_waits)
-        ph_super_fail_starts(hub, child);
-    supervision->stop_waits = true;
-}
-
-static void moving_moved(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
-{
-    if (call->unwanted)
-        fail_starts_once(hub, child);
-    else if (call->placed && !ph_super_record_of(child)->stop_waits) /* the asker waits on */
-        ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_ESTOPPING, "it begins on another node");
-    else if (call->kept && !ph_super_record_of(child)->stop_waits &&
-             !ph_spec_is_patient(ph_child_spec_rcu(child)))
-        ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_ESTOPPING,
-                        "its node is being emptied, and no other one can run it");
-    ph_super_settle(hub, child, PH_OUTCOME_CHANGED, 0, NULL);
-    ph_super_retire(hub, child);
-}
-
-/* Stops a child that is being moved. After its state was sent, the other node decides about it, and
- * also gets the stop. */
-static void moving_stop(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
-{
-    if (is_saving(child)) {
-        ph_super_begin_stop(hub, child, call, false);
-    } else {
-        fail_starts_once(hub, child);
-        ph_super_await(child, call);
-    }
-    if (ph_child_state(child) == PH_STATE_MOVING && hub->stopping && hub->fenced)
-        moving_moved(hub, child, call); /* the other node will not answer any more */
-}
-
-static void moving_refuse(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
-{
-    ph_super_refuse(hub, child, call, "is being moved: try again");
-}
-
-static void moving_return(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
-{
-    (void)call;
-    struct ph_supervision *supervision = ph_super_record_of(child);
-    supervision->stop_waits = supervision->unready = false;
-    supervision->resumes = !supervision->restarting && !supervision->next_ms;
-    ph_super_relaunch(hub, child);
-}
 
 /* ---- The fence: a node without a quorum may not run any child -------------------------------- */
 
@@ -228,7 +36,7 @@ static void idle_fence(struct ph_hub *hub, struct ph_child *child, struct ph_sup
  * node, and nothing of it runs here. So it remains until that node answers or has left the view. */
 static void moving_fence(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
-    if (is_saving(child))
+    if (ph_moving_is_saving(child))
         active_fence(hub, child, call);
     else if (hub->stopping)
         idle_fence(hub, child, call);
@@ -462,7 +270,7 @@ static bool is_homeless(struct ph_hub *hub, const struct ph_child *child)
 static void active_restart(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     if (hub->watch->arrives(child)) /* the other node still has the state */
-        moving_refuse(hub, child, call);
+        ph_moving_refuse(hub, child, call);
     else if (is_homeless(hub, child))
         ph_super_refuse(hub, child, call,
                         "no node could start it again: change its on= or not_on=");
@@ -476,6 +284,19 @@ static void active_start(struct ph_hub *hub, struct ph_child *child, struct ph_s
     ph_super_begin_stop(hub, child, call, true);
     child->supervision->next_spec = call->spec;
     call->spec = NULL;
+}
+
+/* A child that hangs in its save can be restarted and replaced, once its move is called off. */
+static void moving_anew(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
+{
+    if (!ph_moving_is_saving(child) || child->supervision->unloading ||
+        !hub->watch->saves_in_vain(child)) {
+        ph_moving_refuse(hub, child, call);
+        return;
+    }
+    (call->event == PH_SUPER_START ? active_start : active_restart)(hub, child, call);
+    if (ph_child_state(child) != PH_STATE_MOVING) /* or it was refused */
+        hub->watch->not_saved(hub, child, "it was not saved in time, and begins anew");
 }
 
 static void removed(struct ph_hub *hub, struct ph_child *child, const char *how)
@@ -546,6 +367,8 @@ static void stopped(struct ph_hub *hub, struct ph_child *child, const char *how)
 static void stopping_down(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     const char *how = call->exit ? call->exit->text : "";
+    hub->hanging -= child->supervision->hangs;
+    child->supervision->hangs = child->supervision->saving = false;
     ph_super_note_end(hub, child);
     if (call->exit && child->supervision->again)
         ph_super_publish_exit(hub, child, exit_of(call));
@@ -564,6 +387,8 @@ static void stopping_deadline(struct ph_hub *hub, struct ph_child *child,
 {
     (void)call;
     if (child->supervision->killed) {
+        hub->hanging += !child->supervision->hangs;
+        child->supervision->hangs = true;
         ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_ETIMEOUT,
                         ph_child_kind(child) == &ph_kind_process
                             ? "does not end although it was killed"
@@ -598,7 +423,7 @@ static void stopping_restart(struct ph_hub *hub, struct ph_child *child, struct 
     if (!child->supervision->again)
         ph_super_refuse(hub, child, call, "is being stopped");
     else if (hub->watch->arrives(child)) /* its move may yet be called off */
-        moving_refuse(hub, child, call);
+        ph_moving_refuse(hub, child, call);
     else
         await_end(hub, child, call);
 }
@@ -624,6 +449,12 @@ bool ph_super_ends(const struct ph_child *child)
     return ph_child_state(child) == PH_STATE_STOPPING && !child->supervision->again;
 }
 
+bool ph_super_holds_mail(const struct ph_child *child)
+{
+    return ph_child_state(child) == PH_STATE_STOPPING && child->supervision->again &&
+           (child->supervision->promoted || child->supervision->saving);
+}
+
 bool ph_super_has_next_spec(const struct ph_child *child, const struct ph_spec *spec)
 {
     const struct ph_supervision *supervision = child->supervision;
@@ -646,8 +477,8 @@ static const ph_super_transition table[PH_STATES][PH_SUPER_EVENTS] = {
             [PH_SUPER_STOP] = active_stop,
             [PH_SUPER_RESTART] = active_restart,
             [PH_SUPER_ALTERED] = starting_altered,
-            [PH_SUPER_ACTIVATE] = starting_activate,
-            [PH_SUPER_MOVE] = starting_move,
+            [PH_SUPER_ACTIVATE] = ph_moving_activate,
+            [PH_SUPER_MOVE] = ph_moving_from_starting,
             [PH_SUPER_FENCE] = active_fence,
         },
     [PH_STATE_RUNNING] =
@@ -656,7 +487,7 @@ static const ph_super_transition table[PH_STATES][PH_SUPER_EVENTS] = {
             [PH_SUPER_DOWN] = running_down,
             [PH_SUPER_STOP] = active_stop,
             [PH_SUPER_RESTART] = active_restart,
-            [PH_SUPER_MOVE] = running_move,
+            [PH_SUPER_MOVE] = ph_moving_from_running,
             [PH_SUPER_FENCE] = active_fence,
         },
     [PH_STATE_BACKOFF] =
@@ -665,7 +496,7 @@ static const ph_super_transition table[PH_STATES][PH_SUPER_EVENTS] = {
             [PH_SUPER_STOP] = idle_stop,
             [PH_SUPER_RESTART] = idle_launch,
             [PH_SUPER_DEADLINE] = backoff_deadline,
-            [PH_SUPER_MOVE] = backoff_move,
+            [PH_SUPER_MOVE] = ph_moving_from_idle,
             [PH_SUPER_FENCE] = idle_fence,
         },
     [PH_STATE_STOPPING] =
@@ -676,23 +507,23 @@ static const ph_super_transition table[PH_STATES][PH_SUPER_EVENTS] = {
             [PH_SUPER_RESTART] = stopping_restart,
             [PH_SUPER_DEADLINE] = stopping_deadline,
             [PH_SUPER_ALTERED] = stopping_altered,
-            [PH_SUPER_ASKS_TIME] = ending_asks_time,
+            [PH_SUPER_ASKS_TIME] = ph_moving_asks_time,
             [PH_SUPER_FENCE] = stopping_fence,
         },
     [PH_STATE_MOVING] =
         {
-            [PH_SUPER_START] = moving_refuse,
-            [PH_SUPER_UP] = moving_up,
-            [PH_SUPER_DOWN] = moving_down,
-            [PH_SUPER_STOP] = moving_stop,
-            [PH_SUPER_RESTART] = moving_refuse,
-            [PH_SUPER_DEADLINE] = moving_deadline,
-            [PH_SUPER_ENDING] = moving_ending,
-            [PH_SUPER_ASKS_TIME] = ending_asks_time,
+            [PH_SUPER_START] = moving_anew,
+            [PH_SUPER_UP] = ph_moving_up,
+            [PH_SUPER_DOWN] = ph_moving_down,
+            [PH_SUPER_STOP] = ph_moving_stop,
+            [PH_SUPER_RESTART] = moving_anew,
+            [PH_SUPER_DEADLINE] = ph_moving_deadline,
+            [PH_SUPER_ENDING] = ph_moving_ending,
+            [PH_SUPER_ASKS_TIME] = ph_moving_asks_time,
             [PH_SUPER_NOT_SAVED] = moving_not_saved,
             [PH_SUPER_COPIED] = moving_copied,
-            [PH_SUPER_MOVED] = moving_moved,
-            [PH_SUPER_RETURN] = moving_return,
+            [PH_SUPER_MOVED] = ph_moving_moved,
+            [PH_SUPER_RETURN] = ph_moving_return,
             [PH_SUPER_FENCE] = moving_fence,
         },
     [PH_STATE_FAILED] =
@@ -701,7 +532,7 @@ static const ph_super_transition table[PH_STATES][PH_SUPER_EVENTS] = {
             [PH_SUPER_STOP] = idle_stop,
             [PH_SUPER_RESTART] = idle_launch,
             [PH_SUPER_DEADLINE] = failed_deadline,
-            [PH_SUPER_MOVE] = backoff_move,
+            [PH_SUPER_MOVE] = ph_moving_from_idle,
             [PH_SUPER_FENCE] = idle_fence,
         },
 };

@@ -1,5 +1,6 @@
 /*
- * Declarations that only the files of the supervisor use: supervisor.c, launch.c and restart.c.
+ * Declarations that only the files of the supervisor use: supervisor.c, moving.c, launch.c and
+ * restart.c.
  */
 #ifndef PH_ENGINE_HUB_SUPERVISOR_INSIDE_H
 #define PH_ENGINE_HUB_SUPERVISOR_INSIDE_H
@@ -43,6 +44,7 @@ struct ph_supervision {
     bool updated;         /* … and it has got other options since */
     bool again;           /* stopping: launch it again afterwards */
     bool killed;          /* stopping: the kill was sent */
+    bool hangs;           /* stopping: it has outlived that, and counts in the hub's `hanging` */
     bool restarting;      /* this launch is a restart by the supervisor */
     bool waits_again;     /* after a failed move: it had no instance, or a fence came since */
     bool resumes;         /* this launch only follows a move or merge that has failed */

@@ -100,6 +100,23 @@ static void leave_is_refused_if_a_save_hangs(void **state)
     }
 }
 
+/* The node waits for a child that is stopping, but not for one that has outlived its kill. */
+static void leave_is_refused_if_a_stop_hangs(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("shutdown.timeout=2s", "shutdown=3s");
+    c->nodes[SOURCE]->lingers = true;
+    (void)fake_stop(fc_hub(c, SOURCE), "a");
+    fc_run(c, 10);
+    struct ph_op *leave = fc_leave(c, SOURCE);
+    assert_int_equal(fc_wait(c, leave, 7900), 1);
+    assert_int_equal(fc_wait(c, leave, 1000), PH_EREFUSED);
+    fc_exit(c, SOURCE, "a", 0);
+    fc_run(c, 10);
+    assert_int_equal(fc_hub(c, SOURCE)->hub.hanging, 0);
+    fc_destroy(c);
+}
+
 /* A module answers when it has been told to end. That is no crash, and it moves. */
 static void answer_after_the_kill_is_too_late(void **state)
 {
@@ -145,6 +162,7 @@ int main(void)
         cmocka_unit_test(keeper_is_asked_again_at_the_end),
         cmocka_unit_test(leave_is_refused_for_a_temporary_child),
         cmocka_unit_test(leave_is_refused_if_a_save_hangs),
+        cmocka_unit_test(leave_is_refused_if_a_stop_hangs),
         cmocka_unit_test(answer_after_the_kill_is_too_late),
         cmocka_unit_test(rate_gives_way_on_an_ending_node),
     };
