@@ -34,6 +34,8 @@ enum {
     PH_MESH_DELAY_MS = 100,   /* a round trip with more than twice this delay shrinks the window */
     PH_MESH_UNUSED_MS = 1000, /* a window that is not used for so long begins anew */
     PH_MESH_ACK_FRAMES = 64,  /* received frames that are acknowledged without delay */
+    PH_MESH_FIRST_WINDOW = 32 * 1024, /* takes a second at 256 kbit/s */
+    PH_MESH_FRAME_LEAST = 4 * 1024,   /* frames of the smallest window, which has two */
     PH_MESH_SPARES_MAX = 32,
 };
 
@@ -145,7 +147,8 @@ void ph_mesh_down(struct ph_mesh *, struct ph_mesh_link *, enum ph_peer_end);
 
 static inline uint64_t ph_mesh_first_window(const struct ph_mesh *mesh)
 {
-    uint64_t bytes = 4 * mesh->setup.chunk_bytes;
+    uint64_t chunks = 4 * mesh->setup.chunk_bytes;
+    uint64_t bytes = chunks < PH_MESH_FIRST_WINDOW ? chunks : PH_MESH_FIRST_WINDOW;
     return bytes < mesh->setup.window_bytes ? bytes : mesh->setup.window_bytes;
 }
 

@@ -9,7 +9,8 @@
  *
  * The number of bytes in flight is limited by a window. It grows as long as round trips are short,
  * and is halved when frames are lost or wait too long on the way. One that is not used says nothing
- * about the line, and begins anew (RFC 5681).
+ * about the line, and begins anew (RFC 5681). Heartbeats wait behind what is in flight, so the
+ * window begins small, and its frames are small with it.
  */
 #include "ipc/link/mesh_stream.h"
 
@@ -31,7 +32,19 @@ static uint64_t most(uint64_t a, uint64_t b)
 
 static uint64_t window_min(const struct ph_mesh *mesh)
 {
-    return least(mesh->setup.window_bytes, 2 * mesh->setup.chunk_bytes);
+    return least(mesh->setup.window_bytes, 2 * least(PH_MESH_FRAME_LEAST, mesh->setup.chunk_bytes));
+}
+
+/* The largest body of the next frame. */
+static uint64_t frame_bytes(const struct ph_mesh *mesh, const struct ph_mesh_out *out)
+{
+    return least(most(out->window / 4, PH_MESH_FRAME_LEAST), mesh->setup.chunk_bytes);
+}
+
+/* The bytes after which a receiver acknowledges without being asked to. */
+static uint64_t ack_bytes(const struct ph_mesh *mesh)
+{
+    return least(mesh->setup.window_bytes / 4, 2 * mesh->setup.chunk_bytes);
 }
 
 /* ---- Out ------------------------------------------------------------------------------------ */
@@ -102,6 +115,8 @@ static void transmit_sent(struct ph_mesh *mesh, struct ph_mesh_link *link,
     sent->sent_ms = mesh->now_ms;
     sent->on_wire = true;
     link->out.wire_bytes += sent->frame.length;
+    if (link->out.window < 2 * ack_bytes(mesh) && 2 * link->out.wire_bytes >= link->out.window)
+        header.flags |= PH_WIRE_ACK_NOW;
     if (link->out.rto_at == UINT64_MAX)
         link->out.rto_at = mesh->now_ms + link->out.rto_ms;
     ph_mesh_transmit(mesh, link, header, sent->frame.data, sent->frame.length);
@@ -114,9 +129,9 @@ static bool append_piece(const struct ph_mesh *mesh, struct ph_mesh_out *out, st
     size_t taken = frame->length - PH_WIRE_HEADER + PH_WIRE_RECORD_OVERHEAD;
     const struct ph_text *bytes = bytes_of(message);
     size_t left = bytes->length - message->at;
-    if (taken >= mesh->setup.chunk_bytes)
+    if (taken >= frame_bytes(mesh, out))
         return false;
-    size_t room = mesh->setup.chunk_bytes - taken;
+    size_t room = frame_bytes(mesh, out) - taken;
     size_t length = left < room ? left : room;
     struct ph_wire_record record = {
         .flags = message->flags | (message->at ? 0 : PH_WIRE_FIRST) |
@@ -175,7 +190,7 @@ static bool may_send(const struct ph_mesh *mesh, const struct ph_mesh_out *out)
     if (out->cursor)
         return window_left(out) >= out->cursor->frame.length;
     return out->queue && out->frames < PH_MESH_FRAMES_MAX &&
-           window_left(out) >= least(out->queued_bytes, mesh->setup.chunk_bytes) + PH_WIRE_HEADER;
+           window_left(out) >= least(out->queued_bytes, frame_bytes(mesh, out)) + PH_WIRE_HEADER;
 }
 
 static void pump(struct ph_mesh *mesh, struct ph_mesh_link *link)
@@ -233,6 +248,8 @@ static void measure(const struct ph_mesh *mesh, struct ph_mesh_out *out, uint64_
     if (waited <= PH_MESH_DELAY_MS) {
         out->window = least(out->window + acked_bytes, mesh->setup.window_bytes);
     } else if (waited > 2 * PH_MESH_DELAY_MS && out->acked > out->shrink_after) {
+        if (out->window == window_min(mesh)) /* so little makes no queue: the way is longer now */
+            out->rtt_min_ms = rtt_ms;
         out->window = most(out->window / 2, window_min(mesh));
         out->shrink_after = out->sequence;
     }
@@ -401,8 +418,8 @@ void ph_mesh_take_stream(struct ph_mesh *mesh, struct ph_mesh_link *link,
     in->unacked_frames++;
     in->unacked_bytes += header->body_length;
     in->ack_at = least(in->ack_at, mesh->now_ms + mesh->setup.ack_delay_ms);
-    uint64_t enough = least(mesh->setup.window_bytes / 4, 2 * mesh->setup.chunk_bytes);
-    if (in->unacked_frames >= PH_MESH_ACK_FRAMES || in->unacked_bytes >= enough)
+    if (in->unacked_frames >= PH_MESH_ACK_FRAMES || in->unacked_bytes >= ack_bytes(mesh) ||
+        header->flags & PH_WIRE_ACK_NOW)
         in->ack_at = mesh->now_ms;
     take_records(mesh, link, body, header->body_length);
 }

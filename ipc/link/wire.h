@@ -41,8 +41,9 @@ enum ph_wire_class {
     PH_WIRE_GOODBYE = 6,
 };
 
-/* Flag of an acknowledgement: a later frame has arrived, but the next one is missing. */
-enum { PH_WIRE_GAP = 1 };
+/* Flags of a header: a later frame has arrived, but the next one is missing; the sender waits for
+ * the acknowledgement of this frame. */
+enum { PH_WIRE_GAP = 1, PH_WIRE_ACK_NOW = 2 };
 
 struct ph_wire_header {
     uint8_t class, flags;

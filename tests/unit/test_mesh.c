@@ -447,6 +447,52 @@ static void unused_window_begins_anew(void **state)
     sim_destroy(net);
 }
 
+/* From 256 kbit/s on. A time-out that comes too early must not fill the line with copies. */
+static void heartbeats_pass_on_slow_lines(void **state)
+{
+    (void)state;
+    static struct numbered_inbox inboxes[SIM_NODES_MAX];
+    for (unsigned bytes_per_ms = 32; bytes_per_ms < 2000; bytes_per_ms += bytes_per_ms / 2) {
+        struct sim_net *net = numbered_cluster(2, 17, inboxes);
+        net->bytes_per_ms = bytes_per_ms;
+        numbered_send(net, 0, 1, 0, (size_t)bytes_per_ms * 20000);
+        for (int i = 0; i < 250; i++) {
+            numbered_heartbeat(net, 0, sim_peer(net, 0, "n1"));
+            sim_run(net, 100);
+        }
+        assert_int_equal(inboxes[1].streams, 1);
+        assert_in_range(inboxes[1].worst_heartbeat_ms, 0, 1500);
+        sim_destroy(net);
+    }
+}
+
+/* The rounds in which a window grows do not wait for delayed acknowledgements. */
+static void small_window_opens_quickly(void **state)
+{
+    (void)state;
+    static struct numbered_inbox inboxes[SIM_NODES_MAX];
+    struct sim_net *net = numbered_cluster(2, 17, inboxes);
+    numbered_send(net, 0, 1, 0, 1 << 20);
+    sim_run(net, 19);
+    assert_int_equal(inboxes[1].streams, 1);
+    sim_destroy(net);
+}
+
+/* The delay of another route looks like a queue at first. */
+static void window_grows_again_on_a_longer_way(void **state)
+{
+    (void)state;
+    static struct numbered_inbox inboxes[SIM_NODES_MAX];
+    struct sim_net *net = numbered_cluster(2, 17, inboxes);
+    numbered_send(net, 0, 1, 0, 1 << 20);
+    sim_run(net, 1000);
+    net->delay_ms = 200;
+    numbered_send(net, 0, 1, 1, 16 << 20);
+    sim_run(net, 10000);
+    assert_int_equal(inboxes[1].streams, 2);
+    sim_destroy(net);
+}
+
 /* A steady flow needs less than half of the window that it has earned. It must keep what it uses.
  */
 static void steady_flow_keeps_its_window(void **state)
@@ -481,7 +527,7 @@ static void small_messages_share_frames(void **state)
     sim_run(net, 1000);
     ph_mesh_stats(net->nodes[0].mesh, 0, &after);
     assert_int_equal(inboxes[1].streams, 1000);
-    assert_in_range(after.frames_out - before.frames_out, 1, 3);
+    assert_in_range(after.frames_out - before.frames_out, 1, 5); /* of 8 KiB at first */
     assert_int_equal(after.messages_out - before.messages_out, 1000);
     sim_destroy(net);
 }
@@ -683,6 +729,9 @@ int main(void)
         cmocka_unit_test(heartbeats_pass_a_large_message),
         cmocka_unit_test(small_messages_do_not_widen_the_window),
         cmocka_unit_test(unused_window_begins_anew),
+        cmocka_unit_test(heartbeats_pass_on_slow_lines),
+        cmocka_unit_test(small_window_opens_quickly),
+        cmocka_unit_test(window_grows_again_on_a_longer_way),
         cmocka_unit_test(steady_flow_keeps_its_window),
         cmocka_unit_test(small_messages_share_frames),
         cmocka_unit_test(window_and_room_are_held),
