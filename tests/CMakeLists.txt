@@ -21,7 +21,7 @@ set(PH_ONE_THREAD
   unit/gate unit/grid unit/hub_options unit/ids unit/json unit/keys unit/line unit/log_lines
   unit/logring unit/mesh unit/mesh_hostile unit/pack unit/paste unit/prng unit/rendezvous unit/row
   unit/script unit/settings unit/spec unit/spec_pack unit/text unit/view unit/views unit/wheel
-  unit/mailbox unit/mesh_attachments contract/child_protocol)
+  unit/loop unit/mailbox unit/mesh_attachments contract/child_protocol)
 
 # ph_test_command(KIND NAME COMMAND...): the test KIND/NAME, run in a fresh directory of its own with
 # PH_BUILD_DIR (the programs) and PH_SOURCE_DIR (the tree) in its environment.
@@ -155,6 +155,7 @@ ph_test(unit look ph_engine)
 ph_test(unit schedule ph_engine)
 ph_test(unit logring ph_engine)
 ph_test(unit mailbox ph_engine)
+ph_test(unit loop ph_engine)
 ph_test(contract child_protocol ph_engine)
 ph_test(contract journal ph_engine)
 ph_test(contract state_copy ph_engine)
@@ -198,6 +199,7 @@ ph_e2e(node_log)
 ph_e2e(processes)
 ph_e2e(readers)
 ph_e2e(repeat)
+ph_e2e(stalls)
 ph_e2e(runtime_dir)
 ph_e2e(script)
 ph_e2e(verbs)

@@ -74,6 +74,8 @@ enum {
     PH_HEARTBEAT_MS = 500,    /* default of a node's `heartbeat` */
     PH_DEAD_AFTER_MS = 3000,  /* default of `dead-after` */
     PH_LEASE_MS = 2500,       /* default of `lease` */
+    PH_STALL_MS = 250,        /* a timer that is so late shows that the node has stood still */
+    PH_STALLS_MAX = 4,        /* so often a time limit begins again after that */
     PH_HEARTBEAT_MIN_MS = 10, /* the shortest that the timers can keep */
     PH_DEAD_AFTER_MAX_MS = 3600 * 1000,
 

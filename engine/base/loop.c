@@ -6,7 +6,9 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
+#include "engine/base/limits.h"
 #include "engine/base/waiter.h"
+#include "engine/base/wheel.h"
 
 int ph_loop_init(struct ph_loop *loop)
 {
@@ -77,6 +79,14 @@ void ph_alarm_set(struct ph_loop *loop, struct ph_alarm *alarm, uint64_t deadlin
     loop->alarms = alarm;
 }
 
+void ph_alarm_limit(struct ph_loop *loop, struct ph_alarm *alarm, uint64_t after_ms,
+                    uint64_t grace_ms)
+{
+    alarm->grace_ms = grace_ms;
+    alarm->stalls = PH_STALLS_MAX;
+    ph_alarm_set(loop, alarm, ph_deadline(ph_now_ms(), after_ms));
+}
+
 void ph_alarm_cancel(struct ph_alarm *alarm)
 {
     if (!alarm->link)
@@ -104,9 +114,24 @@ static struct ph_alarm *take_due(struct ph_loop *loop, uint64_t now_ms)
     return NULL;
 }
 
-static void ring_alarms(struct ph_loop *loop)
+static void allow_for_stall(struct ph_loop *loop, uint64_t now_ms)
+{
+    for (struct ph_alarm *alarm = loop->alarms; alarm; alarm = alarm->next) {
+        uint64_t least_ms = ph_deadline(now_ms, alarm->grace_ms);
+        if (alarm->stalls && alarm->deadline_ms < least_ms) {
+            alarm->stalls--;
+            alarm->deadline_ms = least_ms;
+        }
+    }
+}
+
+/* The thread blocks signals, so only a stop of the process interrupts its wait. Other stalls show
+ * by an alarm that is late. */
+static void ring_alarms(struct ph_loop *loop, bool interrupted)
 {
     uint64_t now_ms = ph_now_ms();
+    if (interrupted || now_ms >= ph_deadline(loop->next_ms, PH_STALL_MS))
+        allow_for_stall(loop, now_ms);
     if (now_ms < loop->next_ms)
         return;
     struct ph_alarm *alarm;
@@ -130,10 +155,11 @@ void ph_loop_turn(struct ph_loop *loop, int timeout_ms)
 {
     struct epoll_event events[PH_LOOP_BATCH];
     int count = epoll_wait(loop->epoll, events, PH_LOOP_BATCH, wait_time(loop, timeout_ms));
+    bool interrupted = count < 0 && errno == EINTR;
     for (int i = 0; i < count; i++) {
         struct ph_source *source = events[i].data.ptr;
         if (source->fd >= 0)
             source->ready(source, events[i].events);
     }
-    ring_alarms(loop);
+    ring_alarms(loop, interrupted);
 }

@@ -9,6 +9,9 @@
  *
  * Alarms are few, and most are postponed again and again (watchdogs). So they are an unsorted list,
  * which is searched only when the earliest known deadline has passed.
+ *
+ * While the node stands still (SIGSTOP, swapping, a paused machine), answers of programs lie unread
+ * and their full pipes block them. So their time limits begin again after such a stall.
  */
 #ifndef PH_ENGINE_BASE_LOOP_H
 #define PH_ENGINE_BASE_LOOP_H
@@ -28,6 +31,8 @@ struct ph_source {
 struct ph_alarm {
     struct ph_alarm *next, **link; /* link is NULL while the alarm is not set */
     uint64_t deadline_ms;
+    uint64_t grace_ms; /* of a limit: least time after a stall */
+    unsigned stalls;   /* how many more of them it allows for */
     void (*ring)(struct ph_alarm *);
 };
 
@@ -50,6 +55,9 @@ void ph_loop_pause(struct ph_loop *, struct ph_source *source);
 void ph_loop_resume(struct ph_loop *, struct ph_source *source, uint32_t events);
 
 void ph_alarm_set(struct ph_loop *, struct ph_alarm *alarm, uint64_t deadline_ms);
+/* Sets a time limit for another process. After a stall, PH_STALLS_MAX at most, it rings no sooner
+ * than `grace_ms` later. That stays so if ph_alarm_set moves it. */
+void ph_alarm_limit(struct ph_loop *, struct ph_alarm *alarm, uint64_t after_ms, uint64_t grace_ms);
 void ph_alarm_cancel(struct ph_alarm *alarm);
 
 /* Waits until a descriptor is ready, an alarm is due or `timeout_ms` has passed (-1: no limit), and

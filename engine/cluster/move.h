@@ -111,6 +111,7 @@ struct ph_transfer {
     bool arrived;        /* the target has the child; its placement is still to come */
     bool seen;           /* source: the target has sent a row that is newer than the move */
     bool whole, patched; /* send the whole state, no copy; a PATCH was sent */
+    uint8_t stalls;      /* of this node, that the save was given more time for */
     uint32_t prepared;   /* number of the standby instance; 0: none yet */
     uint64_t confirmed_ms;
     uint64_t refused_clock; /* target's hub clock when it refused */
@@ -189,6 +190,7 @@ bool ph_move_is_last(const struct ph_hub *, const struct ph_entry *, uint16_t ta
 /* The source is lost, or has canceled: stops the standby instance. A promoted passive replica is
  * demoted instead, which ends the move at once. */
 void ph_move_stand_down(struct ph_hub *, struct ph_transfer *);
+void ph_move_look_incoming(struct ph_hub *, struct ph_transfer *); /* see ph_move_look */
 
 void ph_move_free(struct ph_transfer *);
 /* Queues the entry until the budget (`move.in_flight`, `move.rate`, bytes) allows its move. */

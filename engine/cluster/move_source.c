@@ -85,6 +85,8 @@ static void prepare_late(struct ph_hub *hub, struct ph_hub_timer *timer)
 static void save_late(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
     struct ph_transfer *move = ph_container_of(timer, struct ph_transfer, deadline);
+    if (ph_hub_allows_for_stall(hub, timer, hub->options.hot_state_timeout_ms, &move->stalls))
+        return;
     move->late = true;
     (void)ph_move_put(hub, move, PH_MOVE_CANCEL);
     ph_hub_record(hub, "move_late", move->id, 0, "it was not saved within hot.state_timeout");
@@ -354,7 +356,11 @@ static void end_if_seen(struct ph_hub *hub, struct ph_transfer *move)
 
 void ph_move_look(struct ph_hub *hub, struct ph_entry *entry)
 {
-    end_if_seen(hub, ph_entry_move(entry));
+    struct ph_transfer *move = ph_entry_move(entry);
+    if (move->incoming)
+        ph_move_look_incoming(hub, move);
+    else
+        end_if_seen(hub, move);
 }
 
 /* ---- Copy of a large state ------------------------------------------------------------------- */
@@ -484,7 +490,7 @@ void ph_move_crowded(struct ph_hub *hub, struct ph_child *child)
 void ph_move_ending(struct ph_hub *hub, struct ph_child *child, uint64_t within_ms)
 {
     struct ph_transfer *move = ph_entry_move(ph_child_entry(child));
-    if (!move->late)
+    if (!move->late && hub->now_ms + within_ms > move->deadline.timer.deadline_ms)
         ph_move_arm(hub, move, within_ms, save_late);
 }
 

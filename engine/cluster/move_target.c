@@ -426,15 +426,45 @@ static void keep(struct ph_hub *hub, struct ph_entry *entry)
     ph_move_arrived(hub, entry, 0, "");
 }
 
+/* The instance here hangs beyond its kill, and the source must not wait for its end. From now on it
+ * counts as a standby instance, which has no placement and gets no messages. */
+static void refuse_hanging(struct ph_hub *hub, struct ph_transfer *move)
+{
+    static const char why[] = "it hangs in its start, and has outlived its kill";
+    if (move->phase == PH_MOVE_STARTING) {
+        move->phase = PH_MOVE_PREPARING;
+        ph_mail_disown(&move->unread);
+        if (ph_entry_spec_rcu(move->entry))
+            ph_fit_refuse(hub, move->entry, why);
+        ph_cluster_note_own(hub, move->entry);
+        ph_cluster_touch(hub, move->entry);
+    }
+    answer(hub, move, PH_MOVE_TAKE, PH_EFAILED, why);
+}
+
+static bool hangs(const struct ph_entry *entry)
+{
+    const struct ph_child *child = ph_entry_child(entry);
+    return child && ph_super_ends(child) && ph_super_outlives_kill(child);
+}
+
+void ph_move_look_incoming(struct ph_hub *hub, struct ph_transfer *move)
+{
+    if (move->phase == PH_MOVE_STARTING && hangs(move->entry))
+        refuse_hanging(hub, move);
+}
+
 /* An instance that has not had its time goes on, until the source asks again: on a slow link the
  * CANCEL comes right behind the state, at each try. And a source that leaves, and has no other node
  * for the child, would only drop its state. */
 static void stand_down_or_keep(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_transfer *move = ph_entry_move(entry);
-    if (is_coming_up(hub, move) && !is_too_slow(hub, move))
+    if (hangs(entry))
+        refuse_hanging(hub, move);
+    else if (is_coming_up(hub, move) && !is_too_slow(hub, move))
         return;
-    if (is_too_slow(hub, move) && entry->has_child && is_left_here(ph_entry_child(entry)))
+    else if (is_too_slow(hub, move) && entry->has_child && is_left_here(ph_entry_child(entry)))
         keep(hub, entry);
     else
         ph_move_stand_down(hub, move);

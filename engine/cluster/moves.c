@@ -101,6 +101,17 @@ void ph_moves_note_order(struct ph_hub *hub)
                   (unsigned)(cluster->moves.out + cluster->moves.in));
 }
 
+/* The node that it is pinned to cannot run it at present, and will be tried again. */
+static bool is_pin_refused(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    for (const struct ph_unfit *unfit = ph_entry_first_unfit_rcu(entry); unfit;
+         unfit = ph_unfit_next_rcu(unfit))
+        if (unfit->member &&
+            ph_pin_is_to(ph_entry_pin(entry), hub->cluster->members[unfit->member]->info.name_hash))
+            return true;
+    return false;
+}
+
 /* Serves `migrations retry` and `migrations abort` for a child on this node. After an abort the
  * child stays until it is retried. */
 int ph_cluster_retry_or_abort(struct ph_hub *hub, struct ph_child *child, bool abort,
@@ -115,8 +126,11 @@ int ph_cluster_retry_or_abort(struct ph_hub *hub, struct ph_child *child, bool a
         return PH_EREFUSED;
     *why = "it does not move, and is where it belongs";
     bool held = ph_entry_rare(entry)->retry_ms == PH_NEVER;
-    if (!move && !entry->misplaced && (abort || !held))
+    bool refused = !move && is_pin_refused(hub, entry);
+    if (!move && !entry->misplaced && !refused && (abort || !held))
         return PH_EREFUSED;
+    if (refused && !abort) /* a new version of the pin voids the refusal */
+        ph_cluster_pin(hub, entry, ph_entry_pin(entry));
     if (abort && move)
         ph_move_cancel(hub, move, "called off by a request");
     if (abort && ph_entry_pin(entry))

@@ -56,7 +56,7 @@ struct ph_child_watch {
     /* It is being removed. Returns true if the cluster half releases it later. */
     bool (*gone)(struct ph_hub *, struct ph_child *);
 
-    /* For a child that is being moved: it was saved and ends within that time; it has ended, with
+    /* For a child that is being moved: its save, or its end, may take that long; it has ended, with
      * that state; it continues, and that is a copy of its state; it could not be saved and
      * continues. */
     void (*ending)(struct ph_hub *, struct ph_child *, uint64_t within_ms);

@@ -39,6 +39,7 @@ static void hold(struct ph_gate *gate, struct ph_gated *event, uint64_t now_ms)
         gate->cursor = gate->held_last; /* the new event is below the level, too */
     gate->held_count++;
     gate->held_total++;
+    gate->refused_in_a_row = 0;
 }
 
 /* Removes the held event that `link` points to. */
@@ -78,6 +79,7 @@ enum ph_gate_verdict ph_gate_admit(struct ph_gate *gate, struct ph_gated *event,
     }
     if (!event->required && gate->held_count >= PH_GATE_HELD_MAX) {
         gate->refused++;
+        gate->refused_in_a_row++;
         return PH_GATE_REFUSED;
     }
     hold(gate, event, now_ms);

@@ -66,6 +66,7 @@ struct ph_gate {
     struct ph_gated **cursor; /* where ph_gate_next continues; all before it are below the level */
     uint32_t held_count;
     uint64_t held_total, discarded, refused, expired;
+    uint64_t refused_in_a_row; /* since an event was last held */
 };
 
 void ph_gate_init(struct ph_gate *);

@@ -158,6 +158,7 @@ void ph_hook_run_first(struct ph_hub *hub, struct ph_hook_handler *handler)
         .task = &handler->task,
     };
     handler->calls += !handler->spared;
+    handler->stalls = 0;
     ph_wheel_add(&hub->wheel, &handler->deadline.timer,
                  ph_deadline(hub->now_ms, handler->timeout_ms));
     hub->ports.exec->hook(hub->ports.context, &request);

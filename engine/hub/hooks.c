@@ -176,6 +176,8 @@ static void late(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
     struct ph_hook_handler *handler = ph_container_of(timer, struct ph_hook_handler, deadline);
     struct ph_hook_waiting *call = handler->line.first;
+    if (ph_hub_allows_for_stall(hub, timer, handler->timeout_ms, &handler->stalls))
+        return;
     char why[64];
     snprintf(why, sizeof why, "no answer within %llu ms", (unsigned long long)handler->timeout_ms);
     ph_hook_note_failure(hub, handler, why);

@@ -110,9 +110,9 @@ struct ph_hook_handler {
     ph_hook_fn function;
     void *arg;
     struct ph_hub_timer deadline; /* time limit of the running call */
+    uint8_t stalls;               /* of the node, that it was prolonged for */
     struct ph_hook_line line;     /* the first call runs, the others wait */
-    /* Dropped calls, older than the waiting ones. The next handlers have yet to be told of their
-     * events. */
+    /* Dropped calls, older than the waiting ones. The next handlers have yet to get them. */
     struct ph_hook_line lost;
     struct ph_hook_task *task; /* what the exec port knows the running call by */
     uint32_t waiting;          /* number of calls in `line` */

@@ -62,6 +62,17 @@ void ph_hub_answer(struct ph_hub *hub, struct ph_event *event, int code, const c
     event->op = NULL;
 }
 
+bool ph_hub_allows_for_stall(struct ph_hub *hub, struct ph_hub_timer *timer, uint64_t limit_ms,
+                             uint8_t *stalls)
+{
+    uint64_t until_ms = ph_deadline(hub->woke_ms, limit_ms);
+    if (!hub->woke_ms || until_ms <= hub->now_ms || *stalls >= PH_STALLS_MAX)
+        return false;
+    ++*stalls;
+    ph_wheel_add(&hub->wheel, &timer->timer, until_ms);
+    return true;
+}
+
 uint64_t ph_hub_clock(struct ph_hub *hub)
 {
     uint64_t time = hub->keeps_time ? hub->epoch_offset_ms + hub->now_ms : 0;

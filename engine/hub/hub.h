@@ -107,6 +107,7 @@ struct ph_hub {
     _Atomic uint64_t *restart_slot_us; /* time of the next free restart, for the restart rate */
     _Atomic uint64_t own_slot_us;      /* the same, for a hub that shares it with no other */
     uint64_t backlog_until_ms; /* module children may wait for workers, see ph_super_note_end */
+    uint64_t woke_ms;          /* end of the node's last stall, see ph_hub_allows_for_stall */
     uint64_t hanging;          /* children that are stopping, and have outlived their kill */
     struct ph_hub_timer shutdown_timer;
     struct ph_op *shutdown; /* op of the request that stops the hub */
@@ -178,6 +179,11 @@ void ph_hub_end_batch(struct ph_hub *);
  * lags behind the time, so that of two changes on both sides of a partition the later one has the
  * higher number. */
 uint64_t ph_hub_clock(struct ph_hub *);
+
+/* A child's or hook's time of `limit_ms` is up. If the node has stood still within it, sets the
+ * timer again for that long after the stall, PH_STALLS_MAX times at most, and returns true. */
+bool ph_hub_allows_for_stall(struct ph_hub *, struct ph_hub_timer *, uint64_t limit_ms,
+                             uint8_t *stalls);
 
 /* How much of some work one step does: `usual`, unless a test has set `slice_max`. With that a
  * few children are enough for faults to strike in the middle of a job, a scan or a snapshot. */

@@ -90,6 +90,7 @@ void ph_super_give_grace(struct ph_hub *hub, struct ph_child *child)
     uint64_t grace_ms = ph_child_spec_rcu(child)->shutdown_ms;
     ph_super_set_deadline(hub, child, grace_ms);
     child->supervision->grace_ms = grace_ms;
+    child->supervision->stalls = 0;
 }
 
 void ph_super_note_end(struct ph_hub *hub, const struct ph_child *child)
@@ -111,6 +112,9 @@ static bool may_be_queued(const struct ph_hub *hub, const struct ph_child *child
 
 void ph_super_kill_late(struct ph_hub *hub, struct ph_child *child)
 {
+    if (ph_hub_allows_for_stall(hub, &child->supervision->deadline,
+                                ph_child_spec_rcu(child)->shutdown_ms, &child->supervision->stalls))
+        return;
     if (may_be_queued(hub, child)) {
         child->supervision->grace_ms += hub->backlog_until_ms - hub->now_ms;
         ph_super_set_deadline(hub, child, hub->backlog_until_ms - hub->now_ms);

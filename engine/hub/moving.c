@@ -121,13 +121,15 @@ void ph_moving_asks_time(struct ph_hub *hub, struct ph_child *child, struct ph_s
 {
     struct ph_supervision *supervision = child->supervision;
     uint64_t until_ms = hub->now_ms + call->more_ms;
-    if (!supervision || supervision->killed || !ph_wheel_is_armed(&supervision->deadline.timer) ||
-        until_ms <= supervision->deadline.timer.deadline_ms)
+    if (!supervision || supervision->killed)
         return;
-    supervision->grace_ms += until_ms - supervision->deadline.timer.deadline_ms;
-    ph_super_set_deadline(hub, child, call->more_ms);
-    if (ph_child_state(child) == PH_STATE_MOVING && supervision->hot)
-        hub->watch->ending(hub, child, call->more_ms + PH_KILL_WAIT_MS);
+    bool ends = ph_wheel_is_armed(&supervision->deadline.timer); /* a hot save is never killed */
+    if (ends && until_ms > supervision->deadline.timer.deadline_ms) {
+        supervision->grace_ms += until_ms - supervision->deadline.timer.deadline_ms;
+        ph_super_set_deadline(hub, child, call->more_ms);
+    }
+    if (ph_child_state(child) == PH_STATE_MOVING && supervision->hot && supervision->saving)
+        hub->watch->ending(hub, child, call->more_ms + (ends ? PH_KILL_WAIT_MS : 0));
 }
 
 void ph_moving_deadline(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)

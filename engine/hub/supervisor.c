@@ -393,6 +393,7 @@ static void stopping_deadline(struct ph_hub *hub, struct ph_child *child,
                         ph_child_kind(child) == &ph_kind_process
                             ? "does not end although it was killed"
                             : "does not end: its handler is still running");
+        hub->watch->changed(hub, child); /* the source of a move may wait for its end */
         return;
     }
     ph_super_kill_late(hub, child);

@@ -124,7 +124,7 @@ bool ph_super_has_next_spec(const struct ph_child *, const struct ph_spec *);
  */
 bool ph_super_holds_mail(const struct ph_child *);
 
-/* For a child that is being saved: was it killed in vain, as a module that hangs? */
+/* For a child that is being saved or stopped: was it killed in vain, as a module that hangs? */
 bool ph_super_outlives_kill(const struct ph_child *);
 /* The child was given up and is tried once more (`retry=`): it has an instance, and stays `failed`
  * until that runs. */

@@ -56,6 +56,7 @@ struct ph_supervision {
     bool standby;         /* starting: as a standby instance */
     bool promoted;        /* starting, stopping: the instance has run as a replica */
     bool unloading;       /* moving: PH_ORDER_UNLOAD was given */
+    uint8_t stalls;       /* of the node, that its end was given more time for */
     uint64_t grace_ms;    /* time that the end may take, with all that the child has asked for */
     uint64_t launched_ms; /* when the last instance was started, if the record existed then */
     uint64_t running_since_ms; /* moving: for an instance that goes on */

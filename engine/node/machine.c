@@ -273,6 +273,8 @@ static void on_inspect(struct ph_hub *hub, struct ph_event *event)
 static void on_tick(struct ph_hub *hub, struct ph_event *event)
 {
     (void)event;
+    if (hub->now_ms >= ph_deadline(ph_hub_next_deadline(hub), PH_STALL_MS))
+        hub->woke_ms = hub->now_ms;
     ph_hub_expire_locks(hub);
     for (unsigned left = ph_hub_slice(hub, DEADLINES_PER_STEP); left; left--) {
         struct ph_wheel_timer *timer = ph_wheel_expire(&hub->wheel, hub->now_ms);
@@ -399,6 +401,9 @@ static void check_stopped(struct ph_hub *hub)
         !ph_cluster_is_quiet(hub) || !ph_hooks_have_ended(hub))
         return;
     hub->stopped = true;
+    if (hub->gate.held_count)
+        ph_hub_record(hub, "gate_dropped", "", 0, "%u events that a lock has held",
+                      hub->gate.held_count);
     if (hub->cluster)
         ph_cluster_goodbye(hub);
     ph_wheel_cancel(&hub->wheel, &hub->shutdown_timer.timer);
@@ -489,6 +494,9 @@ static __attribute__((noinline)) void ask_gate(struct ph_hub *hub, struct ph_eve
         snprintf(full, sizeof full, "%d events wait behind the gate already: release its locks",
                  PH_GATE_HELD_MAX);
         answer_verdict(hub, event, "refused", PH_ELIMIT, full);
+        hub->now_ms = now_ms;
+        if (hub->gate.refused_in_a_row == 1) /* nobody may wait for the answer */
+            ph_hub_record_text(hub, "gate_full", "", 0, full);
         break;
     }
     ph_event_destroy(event);

@@ -106,9 +106,10 @@ static void put_why(struct ph_hub *hub, const struct ph_child_row *row, struct p
         ph_text_printf(out, "the distribution gives it to %s", owner->name);
     if (owner && strcmp(owner->name, row->node) != 0)
         put_delay(ph_entry_rare(entry), out);
-    else if (owner && pin && !ph_pin_is_to(pin, owner->name_hash) &&
-             !ph_entry_first_unfit_rcu(entry))
-        ph_text_put(out, ", for the node that it is pinned to may have none");
+    else if (owner && pin && !ph_pin_is_to(pin, owner->name_hash))
+        ph_text_put(out, ph_entry_first_unfit_rcu(entry)
+                             ? ", until the node that it is pinned to takes it"
+                             : ", for the node that it is pinned to may have none");
     put_rules(members, ph_entry_spec_rcu(entry), out);
     struct ph_text lack = PH_TEXT_INIT;
     if (ph_replica_lacks_nodes_rcu(members, entry->id, entry, ph_entry_spec_rcu(entry), &lack))

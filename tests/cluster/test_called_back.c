@@ -253,6 +253,49 @@ static void start_asks_again_about_a_child_that_came_back(void **state)
     }
 }
 
+/* The instance on the target outlives its kill. The source goes on, also if the first word of that
+ * is lost, and the messages of all nodes reach it. It moves once that instance has ended. */
+static void child_comes_back_from_a_start_that_hangs(void **state)
+{
+    static const char *const options[] = {"migrate.timeout=2s", "migrate.timeout=2s migration=hot"};
+    (void)state;
+    for (unsigned i = 0; i < 4; i++) {
+        char id[16];
+        struct fake_cluster *c = create(options[i % 2], id);
+        hand_over(c, id);
+        c->nodes[TARGET]->slow = c->nodes[TARGET]->lingers = true;
+        fc_run(c, 11000);
+        c->drop[PH_FRAME_MOVE_REPLIES] = i / 2;
+        fc_run(c, 1100 + i / 2 * 2000);
+        for (unsigned node = 0; node < 3; node++)
+            fc_send(c, node, id, "back");
+        fc_run(c, 10);
+        assert_int_equal(c->nodes[SOURCE]->heard_count, 3);
+        c->nodes[TARGET]->slow = c->nodes[TARGET]->lingers = false;
+        fc_exit(c, TARGET, id, 0);
+        fc_run(c, 10000);
+        assert_string_equal(fc_state(c, id), "born n1 n1 n3");
+        fc_destroy(c);
+    }
+}
+
+/* A stall of the source does not count against hot.state_timeout. */
+static void stall_makes_no_save_late(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = create("migration=hot hot.state_timeout=1s", id);
+    c->nodes[SOURCE]->busy = true;
+    fc_pin(c, SOURCE, id, "n3");
+    fc_run(c, 100);
+    c->nodes[SOURCE]->paused_ms = c->now_ms + 1500;
+    fc_run(c, 2400);
+    assert_false(move_of(c, id)->late);
+    fc_run(c, 200);
+    assert_true(move_of(c, id)->late);
+    fc_destroy(c);
+}
+
 /* The spec is replaced and put back while the child is being saved. Then it goes on as it is. */
 static void start_is_answered_by_the_instance_that_goes_on(void **state)
 {
@@ -295,6 +338,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(child_that_is_called_back_has_read_nothing),
+        cmocka_unit_test(child_comes_back_from_a_start_that_hangs),
+        cmocka_unit_test(stall_makes_no_save_late),
         cmocka_unit_test(late_answer_is_asked_for_once_a_heartbeat),
         cmocka_unit_test(call_that_went_with_its_child_ends_when_the_answer_is_lost),
         cmocka_unit_test(state_is_merged_with_an_instance_that_was_started_anew),

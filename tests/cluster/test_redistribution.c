@@ -116,6 +116,25 @@ static struct ph_op *retry_or_abort(struct fake_cluster *c, unsigned node, const
     return op;
 }
 
+/* Between its tries the child belongs where it is, since the node of its pin cannot run it. */
+static void refused_pin_can_be_retried_and_aborted(void **state)
+{
+    (void)state;
+    for (unsigned abort = 0; abort < 2; abort++) {
+        struct fake_cluster *c = fc_create_settled(2, "");
+        char id[16];
+        fc_start_one(c, id);
+        c->nodes[1]->fails_all = true;
+        assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n2"), 1000), PH_EFAILED);
+        fc_run(c, 100);
+        c->nodes[1]->fails_all = false;
+        assert_int_equal(fc_wait(c, retry_or_abort(c, 0, id, abort), 1000), 0);
+        fc_run(c, abort ? 10000 : 100);
+        assert_int_equal(fc_where(c, id), !abort);
+        fc_destroy(c);
+    }
+}
+
 /* The request is lost with the session. */
 static void retry_on_another_node_fails_with_its_link(void **state)
 {
@@ -380,6 +399,7 @@ int main(void)
         cmocka_unit_test(paused_moves_do_not_keep_a_node_from_leaving),
         cmocka_unit_test(joins_in_a_row_move_each_child_once),
         cmocka_unit_test(what_happens_is_what_was_planned),
+        cmocka_unit_test(refused_pin_can_be_retried_and_aborted),
         cmocka_unit_test(retry_on_another_node_fails_with_its_link),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

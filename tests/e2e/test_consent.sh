@@ -51,3 +51,12 @@ on n2 'send m commit' 'send p commit'
 settled n1 n2
 same 'n1 n1' "$(ask n2 children '" ".join(c["nodes"][0] for c in v)')"
 same '2 2' "$(at n2 -e 'call m x' -e 'call p x' | xargs)"
+
+rule "a program that is forced has its time anew for 'save now'"
+sed 's/save\*) printf/save*) sleep 3; printf/' "$dir/stubborn.sh" >"$dir/slow.sh"
+on n1 'stop all' 'hub set migration=hot hot.state_timeout=2s'
+on n1 "start q socket=yes shutdown=1m -- sh $dir/slow.sh"
+from=$(ask n1 'children q' 'v[0]["nodes"][0]')
+on n1 "drain $from deadline=1ms"
+same 1 "$(at n1 -e 'call q x')"
+same 0 "$(ask "$from" 'events where type = move_late' 'len(v)')"

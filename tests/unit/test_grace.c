@@ -45,6 +45,27 @@ static void stop_waits_for_who_asks_for_time(void **state)
     fake_destroy(fake);
 }
 
+/* The time begins again after a stall of the node, but not for ever. */
+static void stall_of_the_node_is_not_blamed_on_the_child(void **state)
+{
+    (void)state;
+    for (unsigned stalls = 1; stalls <= PH_STALLS_MAX + 1; stalls++) {
+        struct fake_hub *fake = fake_create("", 7);
+        fake_start(fake, "c", "shutdown=2s");
+        fake_up(fake, "c");
+        fake_stop(fake, "c");
+        for (unsigned i = 0; i < stalls; i++) {
+            fake->now_ms += 2000 + PH_STALL_MS;
+            fake_work(fake);
+        }
+        fake_advance(fake, 1999);
+        assert_int_equal(fake_count_calls(fake, FAKE_KILL, "c"), stalls > PH_STALLS_MAX);
+        fake_advance(fake, 1);
+        assert_int_equal(fake_count_calls(fake, FAKE_KILL, "c"), 1);
+        fake_destroy(fake);
+    }
+}
+
 /* The workers end one of them each 0.5 s. Only the one that is still there when they are through is
  * stuck. */
 static void module_children_that_queue_for_a_worker_are_not_killed(void **state)
@@ -115,6 +136,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(stop_waits_for_who_asks_for_time),
+        cmocka_unit_test(stall_of_the_node_is_not_blamed_on_the_child),
         cmocka_unit_test(module_children_that_queue_for_a_worker_are_not_killed),
         cmocka_unit_test(time_of_a_module_child_is_prolonged_within_limits),
         cmocka_unit_test(signal_reaches_a_child_that_is_stopping),

@@ -235,10 +235,22 @@ static void full_gate_refuses(void **state)
         fake_submit(fake, event);
     }
     assert_int_equal(fake_code(fake_dispatch(fake, "e", 0)), PH_ELIMIT);
-    assert_int_equal(status_of(fake).refused, 1);
+    assert_int_equal(fake_code(fake_dispatch(fake, "e", 0)), PH_ELIMIT);
+    assert_int_equal(status_of(fake).refused, 2);
+    assert_int_equal(fake_count_records(fake, "gate_full"), 1);
     fake->quiet = true;
     fake_unlock(fake, "l");
     assert_int_equal(status_of(fake).held, 0);
+}
+
+/* Their senders were told `held`, and wait no longer. */
+static void end_tells_of_held_events(void **state)
+{
+    struct fake_hub *fake = *state;
+    fake_lock(fake, "l", 10, 0);
+    fake_dispatch(fake, "e", 0);
+    assert_int_equal(fake_code(fake_shutdown(fake)), 0);
+    assert_int_equal(fake_count_records(fake, "gate_dropped"), 1);
 }
 
 /* ---- Requests for many --------------------------------------------------------------------- */
@@ -498,6 +510,7 @@ int main(void)
         NARRATIVE(unlock_tells_what_it_released),
         NARRATIVE(lock_without_a_time_ends_by_the_default),
         NARRATIVE(full_gate_refuses),
+        NARRATIVE(end_tells_of_held_events),
         NARRATIVE(jobs_work_in_slices),
         NARRATIVE(jobs_keep_to_their_window),
         NARRATIVE(jobs_take_turns),

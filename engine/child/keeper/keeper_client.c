@@ -166,7 +166,7 @@ static bool start_keeper(struct ph_keeper_client *client)
         return false;
     }
     count_up(&client->starts, 1);
-    ph_alarm_set(client->loop, &client->hello, ph_now_ms() + HELLO_MS);
+    ph_alarm_limit(client->loop, &client->hello, HELLO_MS, HELLO_MS);
     return true;
 }
 

@@ -53,7 +53,7 @@ static void lose(struct ph_child_protocol *protocol)
 {
     ph_loop_remove(protocol->loop, &protocol->source);
     if (!protocol->ending)
-        ph_alarm_set(protocol->loop, &protocol->hung, ph_now_ms() + HUNG_MS);
+        ph_alarm_limit(protocol->loop, &protocol->hung, HUNG_MS, HUNG_MS);
 }
 
 /* ---- Sending --------------------------------------------------------------------------------- */
@@ -337,6 +337,7 @@ static void puts_off(struct ph_child_protocol *protocol, const struct ph_line *l
         fail_invalid(protocol, "it answers `save now` with `later`");
     } else if (protocol->forced) {
         protocol->insists = true;
+        protocol->calls->insists(protocol);
         ask(protocol, PH_CHILD_PROTOCOL_SAVE_ASKED, "save", now, sizeof now - 1);
     } else {
         protocol->state = PH_CHILD_PROTOCOL_WORKS;

@@ -48,6 +48,7 @@ struct ph_child_protocol_calls {
     void (*not_saved)(struct ph_child_protocol *, const char *why);
     void (*deferred)(struct ph_child_protocol *, const char *why);
     void (*consents)(struct ph_child_protocol *); /* at most once for each `deferred` */
+    void (*insists)(struct ph_child_protocol *);  /* `later` is not granted: it is asked again */
     /* The program continues. Its state is in ph_child_protocol.saved, unless `why` is set. */
     void (*copied)(struct ph_child_protocol *, const char *why);
     /* The program has merged the state (code 0), or continues unchanged. */

@@ -146,7 +146,7 @@ void ph_probe_ask(struct ph_probe *probe, const char *target, uint64_t timeout_m
     probe->got = 0;
     memset(probe->head, 0, sizeof probe->head);
     probe->source.ready = connected;
-    ph_alarm_set(probe->loop, &probe->late, ph_now_ms() + timeout_ms);
+    ph_alarm_limit(probe->loop, &probe->late, timeout_ms, timeout_ms);
     int rc = begin(probe);
     if (rc < 0)
         fail(probe, -rc);

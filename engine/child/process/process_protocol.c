@@ -72,6 +72,16 @@ static void protocol_deferred(struct ph_child_protocol *protocol, const char *wh
         ph_kind_deferred(process->child, process->instance, why);
 }
 
+/* The time for the save may have gone into the first answer. */
+static void protocol_insists(struct ph_child_protocol *protocol)
+{
+    struct ph_process *process = of_protocol(protocol);
+    uint64_t more_ms = process->spec->shutdown_ms;
+    if (process->saving)
+        ph_kind_asks_time(process->child, process->instance,
+                          more_ms < UINT32_MAX ? (uint32_t)more_ms : UINT32_MAX);
+}
+
 static void protocol_consents(struct ph_child_protocol *protocol)
 {
     struct ph_process *process = of_protocol(protocol);
@@ -116,6 +126,7 @@ const struct ph_child_protocol_calls ph_process_protocol_calls = {
     .not_saved = protocol_not_saved,
     .deferred = protocol_deferred,
     .consents = protocol_consents,
+    .insists = protocol_insists,
     .copied = protocol_copied,
     .merged = protocol_merged,
     .failed = protocol_failed,

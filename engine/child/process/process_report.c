@@ -65,7 +65,7 @@ void ph_process_watchdog_arm(struct ph_process *process)
     if (!silence_ms)
         ph_alarm_cancel(&process->watchdog);
     else if (process->up && !*process->failed)
-        ph_alarm_set(&process->monitor->loop, &process->watchdog, ph_now_ms() + silence_ms);
+        ph_alarm_limit(&process->monitor->loop, &process->watchdog, silence_ms, silence_ms);
 }
 
 void ph_process_watchdog_ease(struct ph_process *process, enum ph_process_ending ending)
@@ -162,7 +162,8 @@ static void is_unwell(struct ph_check *check, const char *why)
     process->failed_how = PH_EXIT_FAILED;
     ph_spawn_stop(&process->monitor->keeper, &process->spawn, process->spec->stop_signal,
                   process->spec->stop_main);
-    ph_alarm_set(&process->monitor->loop, &process->kill, ph_now_ms() + process->spec->shutdown_ms);
+    ph_alarm_limit(&process->monitor->loop, &process->kill, process->spec->shutdown_ms,
+                   process->spec->shutdown_ms);
 }
 
 static void note_check(struct ph_check *check, const char *why)
@@ -193,9 +194,10 @@ void ph_process_check_end(struct ph_process *process)
 
 void ph_process_alive_begin(struct ph_process *process)
 {
+    enum { READ_MS = 100 }; /* after a stall the notice of its end may lie unread */
     uint64_t alive_ms = ph_spec_alive_ms(process->spec);
     if (alive_ms)
-        ph_alarm_set(&process->monitor->loop, &process->alive, ph_now_ms() + alive_ms);
+        ph_alarm_limit(&process->monitor->loop, &process->alive, alive_ms, READ_MS);
 }
 
 void ph_process_alive_ring(struct ph_alarm *alarm)

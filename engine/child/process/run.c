@@ -232,7 +232,8 @@ void ph_run_start(struct ph_run *run)
 {
     run->began_ms = ph_now_ms();
     if (run->request.timeout_ms < UINT64_MAX - run->began_ms)
-        ph_alarm_set(&run->monitor->loop, &run->timeout, run->began_ms + run->request.timeout_ms);
+        ph_alarm_limit(&run->monitor->loop, &run->timeout, run->request.timeout_ms,
+                       run->request.timeout_ms);
     ph_spawn_start(&run->monitor->keeper, &run->spawn);
 }
 

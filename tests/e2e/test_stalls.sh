@@ -1,0 +1,60 @@
+#!/usr/bin/env bash
+# A node stands still for longer than the time limits of its children and hooks. None is blamed.
+. "${PH_SOURCE_DIR:?}/tests/lib/accept.sh"
+
+cat >"$dir/pinger.py" <<'END'
+import os, socket, sys, time
+notify = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+notify.setblocking(False)
+while True:
+    try:
+        notify.sendto(b'WATCHDOG=1', os.environ['NOTIFY_SOCKET'].replace('@', '\0', 1))
+    except BlockingIOError:
+        pass
+    with open(sys.argv[1], 'a') as beats:
+        print(os.getpid(), file=beats)
+    time.sleep(0.1)
+END
+
+has_beats()
+{
+    [ "$(wc -l <"$dir/beats")" -ge "$1" ]
+}
+
+# The node has been stopped by a program of its own, at the moment that matters. 3 s later it goes on.
+resume()
+{
+    eventually 30 grep -q '^State:.*stopped' "/proc/$pid/status"
+    eventually 30 has_beats $(($(wc -l <"$dir/beats") + 30))
+    kill -CONT "$pid"
+}
+
+node n1
+pid=${node_pid[n1]}
+at n1 -e "start pinger watchdog=2s -- python3 $dir/pinger.py $dir/beats" >/dev/null || fail "no pinger"
+eventually 30 has_beats 1
+
+rule "a program that is stopping, and blocks on its output meanwhile, is not killed"
+cat >"$dir/loud.sh" <<END
+trap 'kill -STOP $pid; seq 40000; touch $dir/clean; exit' TERM
+touch $dir/armed
+while :; do sleep 0.1; done
+END
+at n1 -e "start loud shutdown=2s -- sh $dir/loud.sh" >/dev/null || fail "loud does not start"
+eventually 30 test -e "$dir/armed"
+at n1 -e 'stop loud' >/dev/null &
+resume
+wait $! || fail "the stop has failed"
+[ -e "$dir/clean" ] || fail "it was killed before its clean-up"
+
+rule "the answer of a hook counts"
+printf '#!/bin/sh\nkill -STOP %s\ncat >/dev/null\nseq 40000 >&2\n' "$pid" >"$dir/hook"
+chmod +x "$dir/hook"
+at n1 -e "hook add child_data_alter exec=$dir/hook timeout=2s" -e 'start late module=counter' >/dev/null &
+resume
+wait $! || fail "the start has failed"
+
+rule "nothing was blamed, and the watchdog has let its program live"
+same '' "$(at n1 -e 'events where type = child_killed or type = hook_failed or type = child_exited')"
+same 1 "$(sort -u "$dir/beats" | wc -l)"
+node_end n1
