@@ -36,6 +36,12 @@ const char *ph_fit_refusal(const struct ph_entry *entry)
     return word ? word->why : NULL;
 }
 
+bool ph_fit_hangs(const struct ph_entry *entry)
+{
+    const struct ph_child *child = ph_entry_child(entry);
+    return child && ph_super_ends(child) && ph_super_outlives_kill(child);
+}
+
 static void say(struct ph_hub *hub, struct ph_entry *entry, const char *why)
 {
     const struct ph_member_info *self = &hub->cluster->members[0]->info;
@@ -210,6 +216,8 @@ static void time_has_come(struct ph_hub *hub, struct ph_hub_timer *timer)
         find_wrong(hub, fit, "it takes too long to look for what it needs"); /* it may still end */
     } else if (!own_word(fit->entry)) {
         forget(hub, fit);
+    } else if (ph_fit_hangs(fit->entry)) {
+        arm(hub, fit, PAUSE_MS);
     } else if (ph_fit_needs_look(hub, fit->entry)) {
         begin_look(hub, fit);
     } else {

@@ -64,6 +64,9 @@ bool ph_fit_is_stranded(const struct ph_entry *);
 void ph_fit_review(struct ph_hub *, struct ph_entry *);
 /* The reason why this node has announced that it cannot run the child, or NULL. */
 const char *ph_fit_refusal(const struct ph_entry *);
+/* An instance here has outlived its kill. No other can start, so an announcement stands until it
+ * has ended. */
+bool ph_fit_hangs(const struct ph_entry *);
 /* A check has ended. */
 void ph_fit_looked(struct ph_hub *, struct ph_event *);
 

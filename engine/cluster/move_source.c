@@ -494,12 +494,13 @@ void ph_move_ending(struct ph_hub *hub, struct ph_child *child, uint64_t within_
         ph_move_arm(hub, move, within_ms, save_late);
 }
 
-/* A replacement begins empty, as it does without a move. Stored descriptors outlive it, and so does
- * a state that no instance has loaded yet. */
-static bool is_state_void(const struct ph_transfer *move)
+/* The target would start the new spec with the state of the old one. So the child comes back, and
+ * is replaced here. Stored descriptors outlive that anyway, as does a state that was not loaded
+ * yet. */
+static bool is_replaced(const struct ph_transfer *move)
 {
-    return ph_entry_spec_rcu(move->entry) && ph_cluster_is_to_be_replaced(move->entry) &&
-           !move->idle && !ph_child_spec_rcu(ph_entry_child(move->entry))->fdstore;
+    return ph_cluster_is_to_be_replaced(move->entry) && move->state.text.length && !move->idle &&
+           !ph_child_spec_rcu(ph_entry_child(move->entry))->fdstore;
 }
 
 void ph_move_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *state,
@@ -510,10 +511,7 @@ void ph_move_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *s
     const char *why;
     if (ph_merge_saved(hub, child, state) || !move)
         return;
-    if (is_state_void(move))
-        ph_move_copy_drop(move);
-    else
-        move->state.text = ph_text_take(state);
+    move->state.text = ph_text_take(state);
     if (move->unready) /* to call it back would gain nothing */
         move->places = !move->state.text.length && !move->left;
     move->version = ph_entry_version(ph_child_entry(child));
@@ -532,6 +530,9 @@ void ph_move_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *s
         ph_move_bring_back(hub, move, "it was not saved in time");
     } else if (ph_move_is_lost(hub, move) || !ph_member_is_linked(cluster->members[move->member])) {
         ph_move_bring_back(hub, move, "the node is gone");
+    } else if (is_replaced(move)) {
+        cancel_standby(hub, move);
+        ph_move_bring_back(hub, move, "it was replaced meanwhile");
     } else if ((why = ph_move_why_too_large(hub, move, hashes))) {
         move->too_large = true;
         cancel_standby(hub, move);

@@ -426,6 +426,17 @@ static void keep(struct ph_hub *hub, struct ph_entry *entry)
     ph_move_arrived(hub, entry, 0, "");
 }
 
+/* The move has failed. With hot.confirm=false the source has removed the child without waiting for
+ * an answer, so callers have to be told that their messages are lost. */
+static void drop_unread(struct ph_hub *hub, struct ph_transfer *move)
+{
+    bool hot = move->hot || hub->options.migration == PH_MIGRATION_HOT; /* or it was */
+    if (hot && !hub->options.hot_confirm)
+        ph_mail_lose_unread(hub, &move->unread);
+    else
+        ph_mail_disown(&move->unread);
+}
+
 /* The instance here hangs beyond its kill, and the source must not wait for its end. From now on it
  * counts as a standby instance, which has no placement and gets no messages. */
 static void refuse_hanging(struct ph_hub *hub, struct ph_transfer *move)
@@ -433,24 +444,21 @@ static void refuse_hanging(struct ph_hub *hub, struct ph_transfer *move)
     static const char why[] = "it hangs in its start, and has outlived its kill";
     if (move->phase == PH_MOVE_STARTING) {
         move->phase = PH_MOVE_PREPARING;
-        ph_mail_disown(&move->unread);
-        if (ph_entry_spec_rcu(move->entry))
-            ph_fit_refuse(hub, move->entry, why);
+        drop_unread(hub, move);
         ph_cluster_note_own(hub, move->entry);
         ph_cluster_touch(hub, move->entry);
     }
+    if (ph_entry_spec_rcu(move->entry) && !ph_fit_refusal(move->entry))
+        ph_fit_refuse(hub, move->entry, why);
     answer(hub, move, PH_MOVE_TAKE, PH_EFAILED, why);
-}
-
-static bool hangs(const struct ph_entry *entry)
-{
-    const struct ph_child *child = ph_entry_child(entry);
-    return child && ph_super_ends(child) && ph_super_outlives_kill(child);
 }
 
 void ph_move_look_incoming(struct ph_hub *hub, struct ph_transfer *move)
 {
-    if (move->phase == PH_MOVE_STARTING && hangs(move->entry))
+    if (!ph_fit_hangs(move->entry))
+        return;
+    if (move->phase == PH_MOVE_STARTING ||
+        (ph_entry_spec_rcu(move->entry) && !ph_fit_refusal(move->entry)))
         refuse_hanging(hub, move);
 }
 
@@ -460,7 +468,7 @@ void ph_move_look_incoming(struct ph_hub *hub, struct ph_transfer *move)
 static void stand_down_or_keep(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_transfer *move = ph_entry_move(entry);
-    if (hangs(entry))
+    if (ph_fit_hangs(entry))
         refuse_hanging(hub, move);
     else if (is_coming_up(hub, move) && !is_too_slow(hub, move))
         return;
@@ -579,14 +587,6 @@ void ph_cluster_read_move_requests(struct ph_hub *hub, struct ph_member *member,
 
 /* ---- The end of a move ----------------------------------------------------------------------- */
 
-/* With hot.confirm=false the source has removed the child without waiting for an answer. So a
- * failure here is final, and callers have to be told that their messages are lost. */
-static bool source_may_not_wait(const struct ph_hub *hub, const struct ph_transfer *move)
-{
-    bool hot = move->hot || hub->options.migration == PH_MIGRATION_HOT; /* or it was */
-    return hot && !hub->options.hot_confirm;
-}
-
 /* Children with states of one size share the text. */
 static void record_arrival(struct ph_hub *hub, struct ph_member *source,
                            const struct ph_transfer *move)
@@ -614,10 +614,7 @@ void ph_move_arrived(struct ph_hub *hub, struct ph_entry *entry, int code, const
     enum ph_move_verb verb = ph_move_is_standby(entry) ? PH_MOVE_PREPARE : PH_MOVE_TAKE;
     answer(hub, move, verb, code, why);
     if (code) {
-        if (source_may_not_wait(hub, move))
-            ph_mail_lose_unread(hub, &move->unread);
-        else
-            ph_mail_disown(&move->unread);
+        drop_unread(hub, move);
         ph_move_finish(hub, move, PH_MOVE_FAILED, why);
         return;
     }

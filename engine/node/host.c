@@ -347,11 +347,22 @@ static void timed_work(struct ph_host *host, struct step_clock *clock)
     end_step(host, clock, job ? PH_EVENT_JOB : PH_EVENT_TICK, true);
 }
 
+/* Does a time limit run that begins again after a stall? See ph_hub_allows_for_stall. */
+static bool has_limits(const struct ph_hub *hub)
+{
+    const uint64_t *counts = hub->snapshot.by_state;
+    return counts[PH_STATE_STOPPING] > hub->hanging || hub->hooks.busy;
+}
+
 /* Sets the alarm to the hub's next deadline. One that is not needed any more is left, and only
- * wakes the actor once for nothing. */
-static void set_alarm(struct ph_host *host)
+ * wakes the actor once for nothing. Only an alarm that is late shows a stall, so there are some
+ * more while one would matter. Moves need none: their nodes have heartbeats. */
+static void set_alarm(struct ph_host *host, uint64_t now_ms)
 {
     uint64_t deadline = ph_hub_next_deadline(&host->hub);
+    uint64_t pulse_ms = (now_ms / PH_STALL_MS + 1) * PH_STALL_MS;
+    if (deadline > pulse_ms && has_limits(&host->hub))
+        deadline = pulse_ms;
     if (host->held.count && deadline > host->hub.now_ms + PH_LINGER_MS)
         deadline = host->hub.now_ms + PH_LINGER_MS;
     if (deadline == host->alarm_ms)
@@ -452,6 +463,8 @@ static bool run_host(struct ph_actor *actor)
     uint64_t starting = host->hub.snapshot.by_state[PH_STATE_STARTING];
     host->hub.wall_offset_ms = ph_wall_of(0);
     host->peers_orders = 0;
+    if (clock.now_ns / 1000000 >= ph_deadline(host->alarm_ms, PH_STALL_MS))
+        host->hub.woke_ms = clock.now_ns / 1000000;
     bool changed = read_heartbeats(host, &clock);
     unsigned done = changed;
     while (ph_hub_has_work(&host->hub, clock.now_ns / 1000000) && done < PH_HUB_BATCH) {
@@ -491,7 +504,7 @@ static bool run_host(struct ph_actor *actor)
     /* An alarm that has fired is not set any more, so the same deadline must be set again. */
     if (host->alarm_ms <= clock.now_ns / 1000000)
         host->alarm_ms = PH_NEVER;
-    set_alarm(host);
+    set_alarm(host, clock.now_ns / 1000000);
     return ph_host_end_run(host, clock.now_ns / 1000000) ||
            ph_hub_has_work(&host->hub, clock.now_ns / 1000000);
 }

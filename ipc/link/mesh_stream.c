@@ -32,7 +32,8 @@ static uint64_t most(uint64_t a, uint64_t b)
 
 static uint64_t window_min(const struct ph_mesh *mesh)
 {
-    return least(mesh->setup.window_bytes, 2 * least(PH_MESH_FRAME_LEAST, mesh->setup.chunk_bytes));
+    uint64_t frame = least(PH_MESH_FRAME_LEAST, mesh->setup.chunk_bytes) + PH_WIRE_HEADER;
+    return least(mesh->setup.window_bytes, 2 * frame);
 }
 
 /* The largest body of the next frame. */
@@ -247,7 +248,10 @@ static void measure(const struct ph_mesh *mesh, struct ph_mesh_out *out, uint64_
     uint64_t waited = rtt_ms - out->rtt_min_ms;
     if (waited <= PH_MESH_DELAY_MS) {
         out->window = least(out->window + acked_bytes, mesh->setup.window_bytes);
-    } else if (waited > 2 * PH_MESH_DELAY_MS && out->acked > out->shrink_after) {
+    } else if (waited <= 2 * (uint64_t)PH_MESH_DELAY_MS) {
+        if (out->window <= ph_mesh_first_window(mesh)) /* or it would never leave that size */
+            out->rtt_min_ms = rtt_ms;
+    } else if (out->acked > out->shrink_after) {
         if (out->window == window_min(mesh)) /* so little makes no queue: the way is longer now */
             out->rtt_min_ms = rtt_ms;
         out->window = most(out->window / 2, window_min(mesh));

@@ -271,6 +271,9 @@ static void child_comes_back_from_a_start_that_hangs(void **state)
             fc_send(c, node, id, "back");
         fc_run(c, 10);
         assert_int_equal(c->nodes[SOURCE]->heard_count, 3);
+        fc_run(c, 10000);
+        assert_int_equal(fc_owner(c, SOURCE, id), SOURCE);
+        assert_int_equal(fake_count_records(fc_hub(c, SOURCE), "move_aborted"), 1);
         c->nodes[TARGET]->slow = c->nodes[TARGET]->lingers = false;
         fc_exit(c, TARGET, id, 0);
         fc_run(c, 10000);

@@ -3,6 +3,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 
 #include <cmocka.h>
 
@@ -20,6 +21,8 @@ static struct fake_cluster *create_saving(const char *options, const char *spec,
 {
     struct fake_cluster *c = fc_create_settled(2, options);
     assert_int_equal(fc_wait(c, replace(c, SOURCE, fc_start_one(c, id), spec), 1000), 0);
+    struct fc_kid *kid = ph_child_tail(fake_child(fc_hub(c, SOURCE), id));
+    snprintf(kid->state, sizeof kid->state, "old");
     c->nodes[SOURCE]->busy = true;
     (void)fc_pin(c, SOURCE, id, "n2");
     fc_run(c, 100);
@@ -40,16 +43,17 @@ static void replacement_gets_no_saved_state(void **state)
 {
     (void)state;
     static const struct {
-        const char *before, *after, *state;
+        const char *options, *before, *after, *state;
         bool stores;
     } cases[] = {
-        {"", "args=new", "born n2", false},
-        {"", "args=new", "born n1 n2", true},
-        {"configured=yes", "configured=yes tags=a", "born n1 n2", false},
+        {"", "", "args=new", "born n1 n2", false},
+        {"migration=hot", "", "args=new", "born n1 n2", false},
+        {"", "", "args=new", "old n2", true},
+        {"", "configured=yes", "configured=yes tags=a", "old n2", false},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char id[16];
-        struct fake_cluster *c = create_saving("", cases[i].before, id);
+        struct fake_cluster *c = create_saving(cases[i].options, cases[i].before, id);
         ph_child_spec_rcu(fake_child(fc_hub(c, SOURCE), id))->fdstore = cases[i].stores;
         struct ph_op *start = replace(c, SOURCE, id, cases[i].after);
         fc_run(c, 100);
@@ -75,7 +79,7 @@ static void target_refuses_a_replaced_state(void **state)
     assert_int_equal(c->nodes[TARGET]->starts, 0);
     assert_int_equal(fc_wait(c, start, 1000), 0);
     fc_settle(c);
-    assert_int_equal(fc_where(c, id), TARGET);
+    assert_string_equal(fc_state(c, id), "born n1 n2");
     fc_destroy(c);
 }
 
@@ -105,7 +109,7 @@ static void hanging_save_can_be_replaced(void **state)
     struct fake_cluster *c = create_saving("migration=hot", "", id);
     assert_int_equal(fc_wait(c, replace(c, TARGET, id, "args=new"), 3100), 0);
     fc_settle(c);
-    assert_int_equal(fc_where(c, id), TARGET);
+    assert_string_equal(fc_state(c, id), "born n1 n2");
     fc_assert_at_rest(c);
     fc_destroy(c);
 }

@@ -47,6 +47,16 @@ resume
 wait $! || fail "the stop has failed"
 [ -e "$dir/clean" ] || fail "it was killed before its clean-up"
 
+rule "also if the stall is over before the time of the program"
+rm "$dir/armed" "$dir/clean"
+sed -i 's/seq 40000;/seq 40000; sleep 2;/' "$dir/loud.sh"
+at n1 -e "start slow shutdown=4500ms -- sh $dir/loud.sh" >/dev/null || fail "slow does not start"
+eventually 30 test -e "$dir/armed"
+at n1 -e 'stop slow' >/dev/null &
+resume
+wait $! || fail "the stop has failed"
+[ -e "$dir/clean" ] || fail "it was killed before its clean-up"
+
 rule "the answer of a hook counts"
 printf '#!/bin/sh\nkill -STOP %s\ncat >/dev/null\nseq 40000 >&2\n' "$pid" >"$dir/hook"
 chmod +x "$dir/hook"

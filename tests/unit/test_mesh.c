@@ -483,14 +483,16 @@ static void window_grows_again_on_a_longer_way(void **state)
 {
     (void)state;
     static struct numbered_inbox inboxes[SIM_NODES_MAX];
-    struct sim_net *net = numbered_cluster(2, 17, inboxes);
-    numbered_send(net, 0, 1, 0, 1 << 20);
-    sim_run(net, 1000);
-    net->delay_ms = 200;
-    numbered_send(net, 0, 1, 1, 16 << 20);
-    sim_run(net, 10000);
-    assert_int_equal(inboxes[1].streams, 2);
-    sim_destroy(net);
+    for (unsigned delay_ms = 40; delay_ms <= 200; delay_ms += 40) {
+        struct sim_net *net = numbered_cluster(2, 17, inboxes);
+        numbered_send(net, 0, 1, 0, 1 << 20);
+        sim_run(net, 2000);
+        net->delay_ms = delay_ms;
+        numbered_send(net, 0, 1, 1, 16 << 20);
+        sim_run(net, 60 * delay_ms);
+        assert_int_equal(inboxes[1].streams, 2);
+        sim_destroy(net);
+    }
 }
 
 /* A steady flow needs less than half of the window that it has earned. It must keep what it uses.
