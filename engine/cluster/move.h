@@ -190,7 +190,7 @@ bool ph_move_is_last(const struct ph_hub *, const struct ph_entry *, uint16_t ta
 /* The source is lost, or has canceled: stops the standby instance. A promoted passive replica is
  * demoted instead, which ends the move at once. */
 void ph_move_stand_down(struct ph_hub *, struct ph_transfer *);
-void ph_move_look_incoming(struct ph_hub *, struct ph_transfer *); /* see ph_move_look */
+void ph_move_look_incoming(struct ph_hub *, struct ph_transfer *); /* does its instance hang? */
 
 void ph_move_free(struct ph_transfer *);
 /* Queues the entry until the budget (`move.in_flight`, `move.rate`, bytes) allows its move. */

@@ -356,11 +356,7 @@ static void end_if_seen(struct ph_hub *hub, struct ph_transfer *move)
 
 void ph_move_look(struct ph_hub *hub, struct ph_entry *entry)
 {
-    struct ph_transfer *move = ph_entry_move(entry);
-    if (move->incoming)
-        ph_move_look_incoming(hub, move);
-    else
-        end_if_seen(hub, move);
+    end_if_seen(hub, ph_entry_move(entry));
 }
 
 /* ---- Copy of a large state ------------------------------------------------------------------- */

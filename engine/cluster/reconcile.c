@@ -398,6 +398,8 @@ static void correct(struct ph_hub *hub, struct ph_entry *entry)
         ph_move_stand_down(hub, ph_entry_move(entry));
     if (ph_entry_move(entry) && ph_move_is_early(ph_entry_move(entry)))
         call_off_early(hub, entry);
+    if (ph_entry_move(entry) && ph_entry_move(entry)->incoming)
+        ph_move_look_incoming(hub, ph_entry_move(entry));
     if (hub->fenced) {
         stop_fenced(hub, entry);
     } else if (ph_merge_is_loser(entry)) {

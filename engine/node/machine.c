@@ -273,14 +273,14 @@ static void on_inspect(struct ph_hub *hub, struct ph_event *event)
 static void on_tick(struct ph_hub *hub, struct ph_event *event)
 {
     (void)event;
-    if (hub->now_ms >= ph_deadline(ph_hub_next_deadline(hub), PH_STALL_MS))
-        hub->woke_ms = hub->now_ms;
     ph_hub_expire_locks(hub);
     for (unsigned left = ph_hub_slice(hub, DEADLINES_PER_STEP); left; left--) {
         struct ph_wheel_timer *timer = ph_wheel_expire(&hub->wheel, hub->now_ms);
         if (!timer)
             return;
         struct ph_hub_timer *deadline = ph_container_of(timer, struct ph_hub_timer, timer);
+        if (hub->now_ms >= timer->deadline_ms + PH_STALL_MS)
+            hub->woke_ms = hub->now_ms;
         deadline->fire(hub, deadline);
     }
 }

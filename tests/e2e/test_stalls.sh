@@ -21,11 +21,16 @@ has_beats()
     [ "$(wc -l <"$dir/beats")" -ge "$1" ]
 }
 
+await_beats()
+{
+    eventually 30 has_beats $(($(wc -l <"$dir/beats") + $1))
+}
+
 # The node has been stopped by a program of its own, at the moment that matters. 3 s later it goes on.
 resume()
 {
     eventually 30 grep -q '^State:.*stopped' "/proc/$pid/status"
-    eventually 30 has_beats $(($(wc -l <"$dir/beats") + 30))
+    await_beats 30
     kill -CONT "$pid"
 }
 
@@ -38,7 +43,7 @@ rule "a program that is stopping, and blocks on its output meanwhile, is not kil
 cat >"$dir/loud.sh" <<END
 trap 'kill -STOP $pid; seq 40000; touch $dir/clean; exit' TERM
 touch $dir/armed
-while :; do sleep 0.1; done
+tail -f /dev/null & wait
 END
 at n1 -e "start loud shutdown=2s -- sh $dir/loud.sh" >/dev/null || fail "loud does not start"
 eventually 30 test -e "$dir/armed"
@@ -49,11 +54,15 @@ wait $! || fail "the stop has failed"
 
 rule "also if the stall is over before the time of the program"
 rm "$dir/armed" "$dir/clean"
-sed -i 's/seq 40000;/seq 40000; sleep 2;/' "$dir/loud.sh"
-at n1 -e "start slow shutdown=4500ms -- sh $dir/loud.sh" >/dev/null || fail "slow does not start"
+mkfifo "$dir/go"
+exec 7<>"$dir/go"
+sed -i "s|seq 40000;|seq 40000; read _ <$dir/go;|" "$dir/loud.sh"
+at n1 -e "start slow shutdown=5s -- sh $dir/loud.sh" >/dev/null || fail "slow does not start"
 eventually 30 test -e "$dir/armed"
 at n1 -e 'stop slow' >/dev/null &
 resume
+await_beats 22
+echo >&7
 wait $! || fail "the stop has failed"
 [ -e "$dir/clean" ] || fail "it was killed before its clean-up"
 
