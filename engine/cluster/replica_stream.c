@@ -17,7 +17,7 @@
 #include "engine/cluster/stream.h"
 #include "engine/hub/role.h"
 
-enum { RESEND_MS = 100, REPEAT_INTERVALS_MAX = 32 };
+enum { RESEND_MS = 100, REPEAT_INTERVALS_MAX = 32, SMALL_BYTES = 4096 };
 
 bool ph_stream_applies(const struct ph_hub *hub, const struct ph_entry *entry)
 {
@@ -120,7 +120,10 @@ static bool send_state(struct ph_hub *hub, struct ph_member *to, const struct ph
     struct ph_text frame = PH_TEXT_INIT;
     if (!ph_member_is_linked(to) || to->protocol < PH_PROTOCOL_STRATEGIES)
         return true;
-    if (hub->ports.link->room(hub->ports.context, to->info.peer) < 2 * PH_STREAM_BYTES_MAX)
+    /* Small states need less room, or large ones would keep them off a slow line. */
+    uint64_t wanted =
+        stream->state.length <= SMALL_BYTES ? PH_STREAM_BYTES_MAX / 2 : 2 * PH_STREAM_BYTES_MAX;
+    if (hub->ports.link->room(hub->ports.context, to->info.peer) < wanted)
         return false;
     ph_frame_start(hub, &frame, PH_FRAME_STATE, to->info.generation);
     ph_pack_str(&frame, stream->entry->id, stream->entry->id_length);

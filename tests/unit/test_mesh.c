@@ -466,6 +466,24 @@ static void heartbeats_pass_on_slow_lines(void **state)
     }
 }
 
+/* So a sender that heeds the room keeps the queue short in time, and the line busy. */
+static void slow_line_has_little_room(void **state)
+{
+    (void)state;
+    static struct numbered_inbox inboxes[SIM_NODES_MAX];
+    struct sim_net *net = numbered_cluster(2, 17, inboxes);
+    uint32_t sent = 0;
+    net->bytes_per_ms = 100;
+    for (int i = 0; i < 2000; i++) {
+        if (ph_mesh_room(net->nodes[0].mesh, sim_peer(net, 0, "n1")) >= 1 << 20)
+            numbered_send(net, 0, 1, sent++, 10000);
+        sim_run(net, 10);
+    }
+    assert_in_range(inboxes[1].streams, 170, 200);
+    assert_in_range(sent - inboxes[1].streams, 1, 40);
+    sim_destroy(net);
+}
+
 /* The rounds in which a window grows do not wait for delayed acknowledgements. */
 static void small_window_opens_quickly(void **state)
 {
@@ -732,6 +750,7 @@ int main(void)
         cmocka_unit_test(small_messages_do_not_widen_the_window),
         cmocka_unit_test(unused_window_begins_anew),
         cmocka_unit_test(heartbeats_pass_on_slow_lines),
+        cmocka_unit_test(slow_line_has_little_room),
         cmocka_unit_test(small_window_opens_quickly),
         cmocka_unit_test(window_grows_again_on_a_longer_way),
         cmocka_unit_test(steady_flow_keeps_its_window),
