@@ -113,6 +113,14 @@ eventually test -e "$DIR/q.txt"
 echo second >"$DIR/a"
 eventually grep -qx second "$DIR/q.txt"
 
+# The reader of a named pipe begins only when the pipe is full, and gets everything.
+mkfifo "$DIR/pipe"
+exec {pipe}<>"$DIR/pipe"
+on n1 "start piped on=n1 log=$DIR/pipe -- sh -c 'seq 40000; exec sleep 1000'" >/dev/null
+eventually sh -c "'$PROCHUB' attach --name n1 -e 'logs piped n=1' | grep -qx 40000"
+timeout "$SOON" head -n 40000 <&"$pipe" >"$DIR/read"
+seq 40000 | cmp - "$DIR/read" >&2 || fail "the pipe has lost output"
+
 # Each line is shown or counted, also if the ring holds far fewer than a burst has.
 mkfifo "$DIR/go"
 seq -f %0200g 900 >"$DIR/burst"

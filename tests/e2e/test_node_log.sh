@@ -93,4 +93,6 @@ done
 head -c 65536 /dev/zero | timeout 1 dd of="$DIR/full" oflag=nonblock bs=4096 2>/dev/null
 expect_code 0 attach 'start s-[1..100] -- sleep 1000'
 expect 100 attach count
+# Nor does the answer to a reload, which the thread writes that hears the signals.
+expect_code 4 attach reload
 ends "$n4"

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,7 +13,7 @@
 #include "engine/base/error.h"
 #include "ipc/language/script.h"
 
-enum { READ_BYTES = 64 * 1024 };
+enum { READ_BYTES = 64 * 1024, PATIENCE_MS = 1000 };
 
 /* Writes all of it, also to a descriptor that somebody made non-blocking. */
 static int write_all(int fd, const char *bytes, size_t length)
@@ -36,8 +37,19 @@ static int write_all(int fd, const char *bytes, size_t length)
 
 static int output_note(struct ph_sink *sink, const char *bytes, size_t length)
 {
-    (void)sink;
-    return write_all(STDERR_FILENO, bytes, length);
+    struct ph_output_sink *output = ph_container_of(sink, struct ph_output_sink, sink);
+    struct pollfd ready = {.fd = STDERR_FILENO, .events = POLLOUT};
+    int rc = 0;
+    if (!output->serves)
+        return write_all(STDERR_FILENO, bytes, length);
+    /* A pipe that is ready takes PIPE_BUF bytes without waiting. */
+    for (size_t at = 0; at < length && rc == 0; at += PIPE_BUF) {
+        output->unread = poll(&ready, 1, output->unread ? 0 : PATIENCE_MS) == 0;
+        if (output->unread)
+            break;
+        rc = write_all(STDERR_FILENO, bytes + at, length - at < PIPE_BUF ? length - at : PIPE_BUF);
+    }
+    return rc;
 }
 
 static void say_broken(struct ph_output_sink *output, int rc)

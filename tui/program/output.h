@@ -14,6 +14,9 @@
 struct ph_output_sink {
     struct ph_sink sink;
     bool broken; /* it was said */
+    bool
+        serves; /* set by a node, which has to hear its signals: it drops notes that nobody reads */
+    bool unread; /* the last one was dropped, so the next one does not wait */
 };
 
 void ph_output_init(struct ph_output_sink *);

@@ -369,6 +369,7 @@ static void serve(struct ph_program *program)
 {
     program->served = true;
     say_ready(program);
+    program->output.serves = true;
     program->service = ph_service_start(program->node);
     /* Acquire: pairs with whoever set the flag and woke us. */
     while (!atomic_load_explicit(&program->signal, memory_order_acquire) &&

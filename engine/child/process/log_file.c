@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -56,14 +57,24 @@ void ph_log_file_look(struct ph_log_file *log)
         fail(log, "open", -rc);
 }
 
+/* The reader of a pipe may pause. Once it has been given up, no more is waited for until it reads
+ * again. */
+static bool awaits_reader(const struct ph_log_file *log)
+{
+    enum { PATIENCE_MS = 5000 };
+    struct pollfd ready = {.fd = log->fd, .events = POLLOUT};
+    return !log->broken && poll(&ready, 1, PATIENCE_MS) != 0;
+}
+
 static void write_all(struct ph_log_file *log, const char *bytes, size_t length)
 {
     while (length > 0) {
         ssize_t written = write(log->fd, bytes, length);
-        if (written < 0 && errno == EINTR)
+        int error = written < 0 ? errno : 0;
+        if (error == EINTR || (error == EAGAIN && awaits_reader(log)))
             continue;
         if (written < 0) {
-            fail(log, "write", errno);
+            fail(log, "write", error);
             return;
         }
         log->broken = false;
