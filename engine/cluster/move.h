@@ -111,7 +111,7 @@ struct ph_transfer {
     bool arrived;        /* the target has the child; its placement is still to come */
     bool seen;           /* source: the target has sent a row that is newer than the move */
     bool whole, patched; /* send the whole state, no copy; a PATCH was sent */
-    uint8_t stalls;      /* of this node, that the save was given more time for */
+    uint8_t stalls;      /* of this node, that the child was given more time for */
     uint32_t prepared;   /* number of the standby instance; 0: none yet */
     uint64_t confirmed_ms;
     uint64_t refused_clock; /* target's hub clock when it refused */

@@ -468,6 +468,10 @@ void ph_move_look_incoming(struct ph_hub *hub, struct ph_transfer *move)
 static void stand_down_or_keep(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_transfer *move = ph_entry_move(entry);
+    if (hub->woke_ms > move->taken_ms && move->stalls < PH_STALLS_MAX) {
+        move->stalls++; /* its time begins again after a stall of this node */
+        move->taken_ms = hub->woke_ms;
+    }
     if (ph_fit_hangs(entry))
         refuse_hanging(hub, move);
     else if (is_coming_up(hub, move) && !is_too_slow(hub, move))

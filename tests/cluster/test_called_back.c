@@ -299,6 +299,24 @@ static void stall_makes_no_save_late(void **state)
     fc_destroy(c);
 }
 
+/* All nodes stand still, as on a paused machine, while the child loads its state. */
+static void stall_makes_no_arrival_late(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = create("migrate.timeout=2s", id);
+    c->nodes[TARGET]->slow = true;
+    hand_over(c, id);
+    fc_run(c, 100);
+    for (unsigned node = 0; node < 3; node++)
+        c->nodes[node]->paused_ms = c->now_ms + 2000;
+    fc_run(c, 3900);
+    assert_int_equal(fc_where(c, id), TARGET);
+    fc_run(c, 300);
+    assert_int_equal(fc_where(c, id), SOURCE);
+    fc_destroy(c);
+}
+
 /* The spec is replaced and put back while the child is being saved. Then it goes on as it is. */
 static void start_is_answered_by_the_instance_that_goes_on(void **state)
 {
@@ -343,6 +361,7 @@ int main(void)
         cmocka_unit_test(child_that_is_called_back_has_read_nothing),
         cmocka_unit_test(child_comes_back_from_a_start_that_hangs),
         cmocka_unit_test(stall_makes_no_save_late),
+        cmocka_unit_test(stall_makes_no_arrival_late),
         cmocka_unit_test(late_answer_is_asked_for_once_a_heartbeat),
         cmocka_unit_test(call_that_went_with_its_child_ends_when_the_answer_is_lost),
         cmocka_unit_test(state_is_merged_with_an_instance_that_was_started_anew),
