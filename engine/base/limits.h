@@ -86,6 +86,12 @@ enum {
     PH_HISTORY_CHUNK_BYTES = 64 * 1024,
     PH_HISTORY_CHUNKS = 64, /* 4 MiB of event records for each hub */
 
+    /* The room of a link that is only behind in time. What can wait asks for more. Rows and merges
+     * ask for less, and so does work that would starve behind a flood of messages. */
+    PH_ROOM_BEHIND = 768 * 1024,
+    PH_ROOM_STARVING = 640 * 1024,
+    PH_ROOM_URGENT = 512 * 1024,
+
     PH_CONFLICT_BYTES_MAX = 256 * 1024 * 1024, /* all states in one hub's conflict store together */
 
     /* Event priorities. Operators choose from 0 to PH_PRIORITY_USER_MAX. Events of the system

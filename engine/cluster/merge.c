@@ -41,7 +41,7 @@ enum {
     RETRY_MS = 500,
     ROOM_MS = 20,
     HOLD_MS = 5,
-    ROOM_WANTED = 1024 * 1024,
+    ROOM_WANTED = PH_ROOM_URGENT,
     RECORDS_MAX = 65536,
     TEXT_MAX = 200,
 };

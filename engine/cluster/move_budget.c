@@ -4,7 +4,11 @@
 #include "engine/cluster/intents.h"
 #include "engine/cluster/move.h"
 
-enum { ROOM_WANTED = 1024 * 1024, HOLD_MS = 5 };
+enum {
+    ROOM_WANTED = 1024 * 1024,
+    MOVES_BEHIND = 32, /* so many may be under way on a link that is behind */
+    HOLD_MS = 5,
+};
 
 /* Programs without a socket may take long to end, and few leave a memfd. They are exempt from the
  * limit on bytes in flight, so that they neither wait for it nor use it up. */
@@ -45,11 +49,13 @@ static bool has_slot(struct ph_hub *hub, const struct ph_child *child)
 /* The link is asked once in a step, since frames leave only at its end. */
 static bool has_room(struct ph_hub *hub, struct ph_member *target)
 {
-    if (target->roomy_until > hub->snapshot.steps ||
-        hub->ports.link->room(hub->ports.context, target->info.peer) >= ROOM_WANTED) {
-        target->roomy_until = hub->snapshot.steps + 1;
+    if (target->roomy_until > hub->snapshot.steps)
         return true;
-    }
+    uint64_t room = hub->ports.link->room(hub->ports.context, target->info.peer);
+    if (room >= ROOM_WANTED)
+        target->roomy_until = hub->snapshot.steps + 1;
+    if (room >= (hub->cluster->moves.out < MOVES_BEHIND ? PH_ROOM_STARVING : ROOM_WANTED))
+        return true;
     hub->cluster->moves.hold_ms = hub->now_ms + HOLD_MS;
     return false;
 }

@@ -4,7 +4,8 @@
  * They only keep it, too: it is loaded once, by the promotion. A new replica gets it at once.
  *
  * A state that is lost with a session is sent again the next time. One that finds no room in a link
- * tries again after a random pause, so that the same children do not always come too late.
+ * tries again after a random pause, so that the same children do not always come too late. After
+ * PATIENCE_MS it also joins the queue of a link that is behind.
  */
 #include "engine/cluster/replicas.h"
 
@@ -17,7 +18,7 @@
 #include "engine/cluster/stream.h"
 #include "engine/hub/role.h"
 
-enum { RESEND_MS = 100, REPEAT_INTERVALS_MAX = 32, SMALL_BYTES = 4096 };
+enum { RESEND_MS = 100, REPEAT_INTERVALS_MAX = 32, PATIENCE_MS = 10000 };
 
 bool ph_stream_applies(const struct ph_hub *hub, const struct ph_entry *entry)
 {
@@ -120,9 +121,8 @@ static bool send_state(struct ph_hub *hub, struct ph_member *to, const struct ph
     struct ph_text frame = PH_TEXT_INIT;
     if (!ph_member_is_linked(to) || to->protocol < PH_PROTOCOL_STRATEGIES)
         return true;
-    /* Small states need less room, or large ones would keep them off a slow line. */
-    uint64_t wanted =
-        stream->state.length <= SMALL_BYTES ? PH_STREAM_BYTES_MAX / 2 : 2 * PH_STREAM_BYTES_MAX;
+    bool starves = stream->full_ms && hub->now_ms >= stream->full_ms + PATIENCE_MS;
+    uint64_t wanted = starves ? PH_ROOM_STARVING : 2 * PH_STREAM_BYTES_MAX;
     if (hub->ports.link->room(hub->ports.context, to->info.peer) < wanted)
         return false;
     ph_frame_start(hub, &frame, PH_FRAME_STATE, to->info.generation);
@@ -138,14 +138,20 @@ static void send_owed(struct ph_hub *hub, struct ph_stream *stream)
 {
     struct ph_view_set full = {{0}};
     uint64_t next_ms = stream->due_ms, soon_ms = hub->now_ms + 1;
+    bool waits = false;
     for (const struct ph_replica *at = ph_entry_first_replica_rcu(stream->entry); at;
          at = ph_replica_next_rcu(at)) {
         if (!receives(hub, at) || !ph_view_has(&stream->owed, at->member) ||
             send_state(hub, hub->cluster->members[at->member], stream))
             continue;
         ph_view_add(&full, at->member);
+        waits = true;
         next_ms = soon_ms + ph_prng_below(&hub->prng, RESEND_MS);
     }
+    if (!waits)
+        stream->full_ms = 0;
+    else if (!stream->full_ms)
+        stream->full_ms = hub->now_ms;
     stream->owed = full;
     ph_wheel_add(&hub->wheel, &stream->timer.timer,
                  next_ms < stream->due_ms ? next_ms : stream->due_ms);

@@ -21,6 +21,7 @@ struct ph_stream {
     uint64_t cold;           /* hash of those that lacked a state then */
     uint64_t served;         /* hash of those that the last one is for */
     struct ph_view_set owed; /* slots of those that it was not sent to yet */
+    uint64_t full_ms;        /* since when one of them has had no room; 0: all had */
     uint64_t due_ms;         /* of the next save */
     uint32_t cold_for;       /* intervals for which a replica has lacked it */
     bool failing;

@@ -34,8 +34,8 @@ enum {
     LABELED_ROW = PH_SERIES_SENT / BATCH, /* a row with labels is as much work as so many without */
     ROWS_PER_STEP = 2 * PH_SERIES_SENT,   /* once so many are packed, frames have only BATCH */
     REPAIR_LOOKS = 512,                   /* entries that a repair looks at per step */
-    LOG_LOOKS = 1024,         /* log entries searched per step for what a member lacks */
-    ROOM_WANTED = 512 * 1024, /* below this much room the links are left to drain */
+    LOG_LOOKS = 1024,             /* log entries searched per step for what a member lacks */
+    ROOM_WANTED = PH_ROOM_URGENT, /* with less the links are left to drain */
     CONGESTED_MS = 5,
     STONE_MIN_MS = 60000, /* more than any frame stays in a link */
     REMOVALS_PER_STEP = 512,

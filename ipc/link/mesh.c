@@ -140,13 +140,12 @@ uint64_t ph_mesh_room(const struct ph_mesh *mesh, uint64_t peer)
     uint64_t most = 4 * mesh->setup.window_bytes;
     if (most > mesh->setup.queue_bytes_max / 2)
         most = mesh->setup.queue_bytes_max / 2;
-    /* A slow line is full when it needs PH_MESH_BACKLOG_MS for its queue, and its bytes count for
-     * that much more. */
-    uint64_t queued = link->out.queued_bytes;
+    uint64_t queued = link->out.queued_bytes, room = most > queued ? most - queued : 0;
     uint64_t carried = link->out.window * PH_MESH_BACKLOG_MS / (link->out.rtt_ms + 1) + 1;
-    if (carried < most && queued < most)
-        queued = queued * most / carried;
-    return most > queued ? most - queued : 0;
+    if (carried >= most || room <= PH_ROOM_BEHIND)
+        return room;
+    room = carried > queued ? (carried - queued) * most / carried : 0; /* a slow line */
+    return room > PH_ROOM_BEHIND ? room : PH_ROOM_BEHIND;
 }
 
 /* ---- The end of sessions -------------------------------------------------------------------- */

@@ -125,7 +125,8 @@ void ph_mesh_send(struct ph_mesh *, uint64_t peer, const char *hub, enum ph_link
                   struct ph_text *frame, uint64_t now_ms);
 void ph_mesh_send_attached(struct ph_mesh *, uint64_t peer, const char *hub, struct ph_text *frame,
                            struct ph_loan *, uint64_t now_ms);
-/* Falls to 0 as the queue grows to four windows, or to what the line carries in about 2 s. */
+/* Falls to 0 as the queue grows to four times `window_bytes`. On a slow line it falls faster, to
+ * PH_ROOM_BEHIND when about 2 s of work are queued. */
 uint64_t ph_mesh_room(const struct ph_mesh *, uint64_t peer);
 void ph_mesh_reset(struct ph_mesh *, uint64_t peer, uint64_t now_ms);
 

@@ -618,6 +618,20 @@ static void messages_wait_for_a_promotion_that_restarts(void **state)
     fc_destroy(c);
 }
 
+/* It could wait for ever behind messages, or behind the states of others. */
+static void state_joins_a_link_that_stays_behind(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(2, WARM, 1);
+    c->pipes[primary_of(c)][replica_of(c)].behind = true;
+    uint64_t before = c->sent[PH_FRAME_STATE];
+    fc_run(c, 9900);
+    assert_int_equal(c->sent[PH_FRAME_STATE], before);
+    fc_run(c, 10000);
+    assert_int_equal(c->sent[PH_FRAME_STATE], before + 1);
+    fc_destroy(c);
+}
+
 /* An idle primary repeats its state after 1, 2, 4, 8 and 16 intervals, not after each. */
 static void state_for_a_cold_replica_is_repeated_ever_more_seldom(void **state)
 {
@@ -737,6 +751,7 @@ int main(void)
         cmocka_unit_test(standby_without_an_instance_becomes_no_replica),
         cmocka_unit_test(move_waits_for_a_missing_replica_only_so_long),
         cmocka_unit_test(state_waits_for_a_full_link),
+        cmocka_unit_test(state_joins_a_link_that_stays_behind),
         cmocka_unit_test(two_losses_at_once_leave_enough_replicas),
         cmocka_unit_test(failed_stream_leaves_the_last_good_state),
         cmocka_unit_test(stream_goes_on_after_a_failure),

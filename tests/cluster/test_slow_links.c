@@ -341,6 +341,22 @@ static void move_in_doubt_waits_for_a_child_on_its_way(void **state)
 
 #define SLOW_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* Messages may keep a slow line behind for ever. Starts and moves go on, moves a few at a time. */
+static void link_that_is_behind_starves_nothing(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    c->pipes[0][1].behind = true;
+    fc_start(c, 0, "a-[1..200]");
+    fc_settle(c);
+    c->pipes[1][0].stream_ms = 100;
+    struct ph_op *drain = fc_drain(c, 0, "n1", true);
+    fc_run(c, 50);
+    assert_int_equal(fc_hub(c, 0)->hub.cluster->moves.out, 32);
+    assert_int_equal(fc_wait(c, drain, 2000), 0);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -351,6 +367,7 @@ int main(void)
         SLOW_TEST(stop_counts_for_a_start_that_is_on_its_way),
         SLOW_TEST(early_stop_outlasts_the_node_of_its_child),
         SLOW_TEST(early_stop_outlasts_the_end_of_its_own_node),
+        cmocka_unit_test(link_that_is_behind_starves_nothing),
         cmocka_unit_test(slow_state_completes_its_move),
         cmocka_unit_test(node_that_leaves_alone_promises_nothing),
         SLOW_TEST(own_message_that_was_given_up_is_handled_when_it_comes),

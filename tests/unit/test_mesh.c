@@ -481,6 +481,8 @@ static void slow_line_has_little_room(void **state)
     }
     assert_in_range(inboxes[1].streams, 170, 200);
     assert_in_range(sent - inboxes[1].streams, 1, 40);
+    numbered_send(net, 0, 1, sent, 1 << 20);
+    assert_int_equal(ph_mesh_room(net->nodes[0].mesh, sim_peer(net, 0, "n1")), PH_ROOM_BEHIND);
     sim_destroy(net);
 }
 
