@@ -84,7 +84,8 @@ has 'text, json or journal' "$DIR/err"
 # A hub does not wait for a reader: its children run while standard error is full.
 mkfifo "$DIR/full"
 exec {full}<>"$DIR/full"
-"$PROCHUB" node --name n4 --log-level info </dev/null >/dev/null 2>"$DIR/full" {TICK}>&- {full}>&- &
+echo 'hub set remember=5' >"$DIR/n4.conf"
+"$PROCHUB" node --name n4 -c "$DIR/n4.conf" --log-level info </dev/null >/dev/null 2>"$DIR/full" {TICK}>&- {full}>&- &
 n4=$!
 PIDS+=("$n4")
 until [[ ${line:-} = *"n4 has started"* ]]; do
@@ -94,5 +95,5 @@ head -c 65536 /dev/zero | timeout 1 dd of="$DIR/full" oflag=nonblock bs=4096 2>/
 expect_code 0 attach 'start s-[1..100] -- sleep 1000'
 expect 100 attach count
 # Nor does the answer to a reload, which the thread writes that hears the signals.
-expect_code 4 attach reload
+expect_code 0 timeout -s KILL "$SOON" "$PROCHUB" attach --name n4 -e reload
 ends "$n4"

@@ -14,8 +14,7 @@
 struct ph_output_sink {
     struct ph_sink sink;
     bool broken; /* it was said */
-    bool
-        serves; /* set by a node, which has to hear its signals: it drops notes that nobody reads */
+    bool serves; /* a node has to hear its signals, so it drops notes that nobody reads */
     bool unread; /* the last one was dropped, so the next one does not wait */
 };
 
