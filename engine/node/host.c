@@ -347,11 +347,12 @@ static void timed_work(struct ph_host *host, struct step_clock *clock)
     end_step(host, clock, job ? PH_EVENT_JOB : PH_EVENT_TICK, true);
 }
 
-/* Does a time limit run that begins again after a stall? See ph_hub_allows_for_stall. */
+/* Does a time limit run that begins again after a stall? See ph_hub_allows_for_stall. A hub of
+ * module children has none to kill, and the order of its runs must not depend on the clock. */
 static bool has_limits(const struct ph_hub *hub)
 {
-    const uint64_t *counts = hub->snapshot.by_state;
-    return counts[PH_STATE_STOPPING] > hub->hanging || hub->hooks.busy;
+    bool stops = hub->snapshot.by_state[PH_STATE_STOPPING] > hub->hanging;
+    return (stops && hub->child_host.has_processes) || hub->hooks.busy;
 }
 
 /* Sets the alarm to the hub's next deadline. One that is not needed any more is left, and only
