@@ -12,6 +12,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/child/keeper/keeper_wire.h"
+#include "engine/child/keeper/proctree.h"
 #include "engine/node/host.h"
 #include "tests/lib/eventually.h"
 #include "tests/lib/place.h"
@@ -294,10 +295,18 @@ static bool has_ended(int pidfd, uint64_t deadline_ms)
     return rc > 0;
 }
 
-/* kill -STOP of the node: what runs there ends with its lease all the same, and not before. */
-static void a_stopped_nodes_processes_end_with_its_lease(void **state)
+static pid_t only_child_of(pid_t parent)
 {
-    struct fixture *fixture = *state;
+    struct ph_pids children = {0};
+    ph_proctree_children(parent, &children);
+    assert_int_equal(children.count, 1);
+    pid_t child = children.pid[0];
+    ph_pids_fini(&children);
+    return child;
+}
+
+static void stop_node_and_await_ends(struct fixture *fixture, bool with_keeper)
+{
     int pids[2], pidfds[2], status = 0;
     pid_t node = fork();
     if (node == 0) {
@@ -310,6 +319,8 @@ static void a_stopped_nodes_processes_end_with_its_lease(void **state)
         assert_true(pidfds[i] >= 0);
         assert_false(has_ended(pidfds[i], ph_now_ms() + 2 * LEASE_MS));
     }
+    if (with_keeper)
+        kill(only_child_of(node), SIGSTOP);
     kill(node, SIGSTOP);
     assert_int_equal(waitpid(node, &status, WUNTRACED), node);
     assert_true(WIFSTOPPED(status));
@@ -327,6 +338,32 @@ static void a_stopped_nodes_processes_end_with_its_lease(void **state)
     }
 }
 
+/* kill -STOP of the node: what runs there ends with its lease all the same, and not before. */
+static void a_stopped_nodes_processes_end_with_its_lease(void **state)
+{
+    stop_node_and_await_ends(*state, false);
+}
+
+/* The same if the keeper is stopped with it, as a stop by name does. */
+static void a_stopped_keeper_ends_the_lease(void **state)
+{
+    stop_node_and_await_ends(*state, true);
+}
+
+/* Without any lease, and each time: the end of a process is reported, and the next one starts. */
+static void a_stopped_keeper_goes_on(void **state)
+{
+    struct place place;
+    place_init(&place, *state);
+    for (int i = 0; i < 2; i++) {
+        launch_sleeper(&place);
+        kill(keeper_pid(), SIGSTOP);
+        place_signal(&place, SIGUSR1);
+        assert_int_equal(place_await_down(&place).exit.value, SIGUSR1);
+    }
+    ph_process_destroy_any(place.process);
+}
+
 int main(int argc, char **argv)
 {
     victim_main(argc, argv);
@@ -342,6 +379,8 @@ int main(int argc, char **argv)
         TEST(many_end_with_their_lease_in_time),
         cmocka_unit_test(hubs_have_leases_of_their_own),
         TEST(a_stopped_nodes_processes_end_with_its_lease),
+        TEST(a_stopped_keeper_ends_the_lease),
+        TEST(a_stopped_keeper_goes_on),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
 . "${BASH_SOURCE[0]%/*}/../lib/e2e.sh"
 
 COUNT=30
+ulimit -i 0 # so a keeper gets no timer, and stays stopped for as long as the test wants
 
 # The endpoint in a node's ready line.
 endpoint_of()

@@ -174,6 +174,7 @@ static void run(struct ph_keeper *keeper)
     for (;;) {
         size_t launched = fill_polled(keeper);
         const struct pollfd *polled = keeper->polled;
+        ph_keeper_alarm_set(keeper, ph_keeper_leases_wait_ms(keeper));
         int ready = poll(keeper->polled, 2 + launched, wait_ms(keeper));
         if (ready > 0)
             ph_launches_look(keeper, polled + 2, launched);
@@ -242,6 +243,7 @@ static int prepare(struct ph_keeper *keeper, pid_t node)
     keeper->signals = open_signals();
     if (keeper->signals < 0)
         return -1;
+    ph_keeper_alarm_init(keeper);
     /* A second way to notice the end of the node, in case another process has a copy of the
      * socket. */
     prctl(PR_SET_PDEATHSIG, SIGTERM);

@@ -17,7 +17,8 @@
  * group: while its leader is). So no signal ever reaches another process that got the same pid.
  *
  * Trees under a lease (keeper_wire.h) are killed when the lease ends, even if the node is stopped
- * or hangs, because other nodes may then start the same children.
+ * or hangs, because other nodes may then start the same children. A keeper that is stopped itself
+ * goes on by then, and within a second in any case.
  *
  * A new process changes its directory and executes its program while the keeper goes on. Both may
  * wait for a mount that does not answer, and then only that process hangs. It holds the end of a
@@ -33,6 +34,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
+#include <time.h>
 
 #include "engine/child/keeper/keeper_wire.h"
 #include "engine/child/keeper/proctree.h"
@@ -89,6 +91,8 @@ struct ph_keeper {
     struct ph_tree *ending;
     bool sweep_due, collect_due;
     struct ph_lease leases[PH_KEEPER_LEASES];
+    timer_t alarm;
+    bool has_alarm;          /* false: the user may have no more timers (RLIMIT_SIGPENDING) */
     int held[PH_HOLDS];      /* descriptors of the node (keeper_wire.h); -1: none */
     struct ph_pids children; /* memory for the sweep */
     uint64_t reaped, strays_killed;
@@ -135,5 +139,10 @@ bool ph_keeper_lease_is_over(const struct ph_keeper *, uint32_t lease);
 void ph_keeper_leases_enforce(struct ph_keeper *);
 /* Timeout for poll: the time until the next lease ends; -1: none does. */
 int ph_keeper_leases_wait_ms(const struct ph_keeper *);
+
+/* keeper_alarm.c: if the keeper is stopped, it goes on after that time (-1: none), or after a
+ * second if that is earlier. The alarm interrupts poll. */
+void ph_keeper_alarm_init(struct ph_keeper *);
+void ph_keeper_alarm_set(const struct ph_keeper *, int within_ms);
 
 #endif
