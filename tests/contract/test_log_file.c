@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -161,6 +162,41 @@ static void old_file_goes_on_while_there_is_no_new_one(void **state)
     end(&logged);
 }
 
+/* A rotation that finds the directory gone does not hold the output up, however often it is due. */
+static void rotation_without_a_directory_goes_on(void **state)
+{
+    struct logged logged;
+    struct fixture *fixture = *state;
+    char away[96];
+    snprintf(away, sizeof away, "%s-away", fixture->dir);
+    begin(&logged, fixture, 4, 5);
+    assert_int_equal(rename(fixture->dir, away), 0);
+    put(&logged, "one\ntwo\n");
+    put(&logged, "six\nten\n");
+    assert_int_equal(rename(away, fixture->dir), 0);
+    assert_int_equal(logged.failures, 1);
+    assert_int_equal(logged.error, ENOENT);
+    assert_string_equal(take(&logged, 0), "one\ntwo\nsix\nten\n");
+    end(&logged);
+}
+
+/* Output that follows a gap does not continue the line before the gap. */
+static void line_that_a_full_disk_cut_is_ended(void **state)
+{
+    struct logged logged;
+    struct rlimit before;
+    begin(&logged, *state, 0, 5);
+    assert_int_equal(getrlimit(RLIMIT_FSIZE, &before), 0);
+    setrlimit(RLIMIT_FSIZE, &(struct rlimit){6, before.rlim_max});
+    put(&logged, "one\ntwo\n");
+    put(&logged, "lost\n");
+    setrlimit(RLIMIT_FSIZE, &before);
+    put(&logged, "four\n");
+    assert_int_equal(logged.failures, 1);
+    assert_string_equal(take(&logged, 0), "one\ntw\nfour\n");
+    end(&logged);
+}
+
 /* No file is larger than the limit, no line is split, and `keep` old files remain. */
 static void files_are_rotated_between_lines(void **state)
 {
@@ -212,6 +248,8 @@ int main(void)
         TEST(moved_files_are_made_again),
         TEST(removed_files_come_back_by_themselves),
         TEST(old_file_goes_on_while_there_is_no_new_one),
+        TEST(rotation_without_a_directory_goes_on),
+        TEST(line_that_a_full_disk_cut_is_ended),
         TEST(files_are_rotated_between_lines),
         TEST(endless_lines_are_cut),
         TEST(links_are_not_rotated),

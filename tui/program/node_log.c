@@ -84,7 +84,7 @@ static const struct row rows[] = {
     {.type = "leave_aborted", .level = PH_LOG_WARNING, .said = " does not leave: "},
     {.type = "leave_late", .level = PH_LOG_WARNING, .said = " leaves, but "},
     {.type = "leaving", .level = PH_LOG_NOTICE, .said = " leaves the others: "},
-    {.type = "log_failed", .level = PH_LOG_WARNING, .said = "has no log: "},
+    {.type = "log_failed", .level = PH_LOG_WARNING, .said = "has trouble with its log: "},
     {.type = "member_refused", .level = PH_LOG_ERROR, .said = " refuses a node: "},
     {.type = "move_aborted", .level = PH_LOG_WARNING, .said = "was not moved "},
     {.type = "node_down", .level = PH_LOG_WARNING, .said = " has lost node "},

@@ -11,13 +11,13 @@
 
 /* ---- One file -------------------------------------------------------------------------------- */
 
-static void fail(struct ph_log_file *log, const char *what, int error)
+static void fail(struct ph_log_file *log, bool *noted, const char *what, int error)
 {
-    if (!log->broken) {
+    if (!*noted) {
         log->failed = what;
         log->error = error;
     }
-    log->broken = true;
+    *noted = true;
 }
 
 /* Opens the path. The old file is only closed if this succeeds. */
@@ -35,7 +35,7 @@ static int open_again(struct ph_log_file *log)
     /* Only regular files are rotated, not devices and links such as /dev/stdout. */
     log->rotates = log->max && lstat(log->path, &status) == 0 && S_ISREG(status.st_mode);
     log->size = log->rotates ? (uint64_t)status.st_size : 0;
-    log->in_line = false;
+    log->in_line = log->broken = log->stale = false;
     return 0;
 }
 
@@ -51,10 +51,8 @@ void ph_log_file_look(struct ph_log_file *log)
     if (is_in_place(log))
         return;
     int rc = open_again(log);
-    if (rc == 0)
-        log->broken = false;
-    else if (rc != -ENXIO)
-        fail(log, "open", -rc);
+    if (rc < 0 && rc != -ENXIO)
+        fail(log, &log->stale, "open", -rc);
 }
 
 /* The reader of a pipe may pause. Once it has been given up, no more is waited for until it reads
@@ -74,7 +72,7 @@ static void write_all(struct ph_log_file *log, const char *bytes, size_t length)
         if (error == EINTR || (error == EAGAIN && awaits_reader(log)))
             continue;
         if (written < 0) {
-            fail(log, "write", error);
+            fail(log, &log->broken, "write", error);
             return;
         }
         log->broken = false;
@@ -99,6 +97,7 @@ static void rotate(struct ph_log_file *log)
 {
     char from[PATH_MAX], to[PATH_MAX];
     int rc = 0;
+    log->size = 0; /* without a new file this one goes on, until the next try after `max` bytes */
     if (!is_in_place(log)) { /* somebody else has moved it */
         ph_log_file_look(log);
         return;
@@ -112,10 +111,8 @@ static void rotate(struct ph_log_file *log)
         rc = unlink(log->path) < 0 && errno != ENOENT ? -errno : 0;
     if (rc == 0)
         rc = open_again(log);
-    if (rc < 0) {
-        fail(log, "rotate", -rc);
-        log->size = 0; /* continue with this file, and try again after `max` more bytes */
-    }
+    if (rc < 0)
+        fail(log, &log->stale, "rotate", -rc);
 }
 
 /* Returns how many bytes go into the present file: whole lines, unless one is too long. */
@@ -137,6 +134,8 @@ static size_t fitting(const struct ph_log_file *log, const char *bytes, size_t l
 
 void ph_log_file_write(struct ph_log_file *log, const char *bytes, size_t length)
 {
+    if (length > 0 && log->broken && log->in_line)
+        write_all(log, "\n", 1); /* the rest of that line was lost */
     while (length > 0 && log->fd >= 0) {
         size_t now = fitting(log, bytes, length);
         write_all(log, bytes, now);
@@ -152,7 +151,6 @@ void ph_log_file_write(struct ph_log_file *log, const char *bytes, size_t length
 int ph_log_file_open(struct ph_log_file *log)
 {
     log->fd = -1;
-    log->broken = false;
     int rc = open_again(log);
     return rc == -ENXIO ? 0 : rc;
 }

@@ -25,7 +25,8 @@ struct ph_log_file {
     bool rotates;
     uint64_t size;
     bool in_line; /* the last line has no line feed yet */
-    bool broken;  /* a failure was noted; the next one is not, until it is over */
+    /* The last write has failed; no new file could be made. Each is noted once while it lasts. */
+    bool broken, stale;
     /* The last noted failure, for the caller to report and to clear. */
     const char *failed; /* what failed: "open", "write", "rotate"; or NULL */
     int error;
@@ -36,7 +37,8 @@ struct ph_log_file {
 PH_MUST_CHECK int ph_log_file_open(struct ph_log_file *);
 /* Reopens the file if it was moved or removed. */
 void ph_log_file_look(struct ph_log_file *);
-/* Output that cannot be written is lost. */
+/* Output that cannot be written is lost. A line that this has cut is ended before the next output.
+ */
 void ph_log_file_write(struct ph_log_file *, const char *bytes, size_t length);
 void ph_log_file_close(struct ph_log_file *);
 
