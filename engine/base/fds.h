@@ -23,12 +23,19 @@ enum ph_fds_user { PH_FDS_CHILDREN, PH_FDS_CLIENTS, PH_FDS_LINKS, PH_FDS_ALL, PH
 bool ph_fds_fit(int fd, enum ph_fds_user);
 /* Would the next descriptor that is opened be below the user's border? */
 bool ph_fds_have_room(enum ph_fds_user);
+/* Are so many numbers below it unused? Opens none. Takes a system call for each used one that it
+ * passes, so it is not for a thread that others wait for. */
+bool ph_fds_are_free(enum ph_fds_user, size_t count);
 
 /* RLIMIT_NOFILE of this process. */
 size_t ph_fds_limit(void);
 
 /* The advice for operators in messages about this limit. */
 #define PH_FDS_CURE "raise LimitNOFILE= of its service, or `ulimit -n`"
+/* Why a child cannot start: a format that takes ph_fds_limit(). */
+#define PH_FDS_NONE_FOR_CHILD                                                                \
+    "no descriptor is left for it: of the %zu that the node may have, a quarter is not for " \
+    "children; " PH_FDS_CURE
 
 /* Opens a descriptor only to hold it in reserve. When no other is left, a server closes it, accepts
  * one waiting client and refuses it. Otherwise that client would wait for ever, and poll would

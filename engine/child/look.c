@@ -97,6 +97,15 @@ static void tell_next_locked(struct ph_looks *looks, struct look *look, const ch
     pthread_mutex_lock(&looks->lock);
 }
 
+static void end_locked(struct ph_looks *looks, struct look *look, const char *why)
+{
+    while (look->askers && looks->tell)
+        tell_next_locked(looks, look, why);
+    if (looks->newest == look)
+        looks->newest = NULL;
+    free_look(look);
+}
+
 static void check_locked(struct ph_looks *looks, struct look *look)
 {
     struct ph_error error = {0};
@@ -104,11 +113,7 @@ static void check_locked(struct ph_looks *looks, struct look *look)
     pthread_mutex_unlock(&looks->lock);
     int rc = look->kind->look(look->spec, look->modules_dir, &error);
     pthread_mutex_lock(&looks->lock);
-    while (look->askers && looks->tell)
-        tell_next_locked(looks, look, rc ? error.text : NULL);
-    if (looks->newest == look)
-        looks->newest = NULL;
-    free_look(look);
+    end_locked(looks, look, rc ? error.text : NULL);
 }
 
 static void *run(void *arg)
@@ -164,9 +169,11 @@ void ph_looks_begin(struct ph_looks *looks, const struct ph_kind *kind, struct p
         add_look_locked(looks, kind, spec, modules_dir);
     *looks->newest->last = asker;
     looks->newest->last = &asker->next;
-    /* If no thread can be started the check waits for the next one. Its caller has a deadline. */
-    if ((!joins || !looks->threads) && looks->threads < LOOKS_MAX)
+    if (!joins && looks->threads < LOOKS_MAX)
         looks->threads += start_thread(looks);
+    if (!looks->threads) /* else one of them takes the check when it is free */
+        end_locked(looks, take_locked(looks),
+                   "the node can start no thread: raise TasksMax= of its service, or `ulimit -u`");
     pthread_mutex_unlock(&looks->lock);
 }
 

@@ -19,7 +19,7 @@
 struct ph_looks;
 
 /* Gets the result of a check; `why` NULL: nothing is missing. Called on the thread of the check,
- * and must not wait. */
+ * or in ph_looks_begin if there can be none. It must not wait. */
 typedef void (*ph_looked_fn)(void *arg, const char *id, uint64_t number, const char *why);
 
 struct ph_looks *ph_looks_create(ph_looked_fn, void *arg);

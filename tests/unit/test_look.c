@@ -6,11 +6,13 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
 #include "engine/base/error.h"
+#include "engine/base/fds.h"
 #include "engine/base/waiter.h"
 #include "engine/spec/spec.h"
 
@@ -56,6 +58,21 @@ static void look_says_what_a_start_would(void **state)
     assert_look("sh", "user", "nobody-of-that-name", "no user 'nobody-of-that-name'");
 }
 
+/* A program is not stopped on its node for one that has no descriptors for it. */
+static void look_needs_free_descriptors(void **state)
+{
+    struct rlimit before;
+    (void)state;
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
+    setrlimit(RLIMIT_NOFILE, &(struct rlimit){8, before.rlim_max});
+    assert_look("/bin/sh", NULL, NULL,
+                "no descriptor is left for it: of the 8 that the node may have, a quarter is not "
+                "for children; " PH_FDS_CURE);
+    setrlimit(RLIMIT_NOFILE, &(struct rlimit){32, before.rlim_max});
+    assert_look("/bin/sh", NULL, NULL, NULL);
+    setrlimit(RLIMIT_NOFILE, &before);
+}
+
 static void assert_module(const char *module, const char *directory, const char *says)
 {
     struct ph_error error = {0};
@@ -88,7 +105,7 @@ static struct {
     pthread_mutex_t lock;
     pthread_cond_t changed;
     bool open;
-    unsigned entered, inside, told, told_why;
+    unsigned entered, inside, told, told_why, no_thread;
 } gate = {.lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
 
 static int look(const struct ph_spec *spec, const char *modules_dir, struct ph_error *error)
@@ -115,6 +132,7 @@ static void looked(void *arg, const char *id, uint64_t number, const char *why)
     assert_in_range(number, 1, LOOKS);
     pthread_mutex_lock(&gate.lock);
     gate.told++;
+    gate.no_thread += why && strstr(why, "no thread");
     gate.told_why += why && strcmp(why, "lacking") == 0;
     pthread_cond_broadcast(&gate.changed);
     pthread_mutex_unlock(&gate.lock);
@@ -204,13 +222,37 @@ static void children_of_one_spec_share_a_look(void **state)
     ph_looks_close(looks);
 }
 
+/* It would wait for a thread until another child asks. */
+static void look_without_a_thread_fails_at_once(void **state)
+{
+    pthread_attr_t usual, huge;
+    (void)state;
+    struct ph_looks *looks = ph_looks_create(looked, &gate);
+    unsigned told = gate.told, refused = gate.no_thread;
+    pthread_getattr_default_np(&usual);
+    pthread_attr_init(&huge);
+    pthread_attr_setstacksize(&huge, (size_t)1 << 60);
+    pthread_setattr_default_np(&huge);
+    begin(looks, "/fine", 2);
+    pthread_setattr_default_np(&usual);
+    assert_int_equal(gate.no_thread, refused + 2);
+    begin(looks, "/fine", 1);
+    wait_until(&gate.told, told + 3);
+    assert_int_equal(gate.no_thread, refused + 2);
+    pthread_attr_destroy(&huge);
+    pthread_attr_destroy(&usual);
+    ph_looks_close(looks);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(look_says_what_a_start_would),
+        cmocka_unit_test(look_needs_free_descriptors),
         cmocka_unit_test(module_is_looked_for_in_its_directory),
         cmocka_unit_test(look_that_hangs_holds_up_no_other),
         cmocka_unit_test(children_of_one_spec_share_a_look),
+        cmocka_unit_test(look_without_a_thread_fails_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

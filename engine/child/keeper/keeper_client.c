@@ -260,10 +260,7 @@ static bool pack_next(struct ph_keeper_client *client)
     if (rc == 0 && fits(spawn))
         return true;
     if (rc == 0 || failure.value == EMFILE)
-        ph_exec_failure(&failure, EMFILE,
-                        "no descriptor is left for it: of the %zu that the node may have, a "
-                        "quarter is not for children; " PH_FDS_CURE,
-                        ph_fds_limit());
+        ph_exec_failure(&failure, EMFILE, PH_FDS_NONE_FOR_CHILD, ph_fds_limit());
     end_spawn(client, spawn, &failure);
     return false;
 }

@@ -1,11 +1,14 @@
 /* The kind of children that are OS processes: connects a child to its process record. */
 #include "engine/base/error.h"
+#include "engine/base/fds.h"
 #include "engine/child/child.h"
 #include "engine/child/keeper/bounds.h"
 #include "engine/child/keeper/program.h"
 #include "engine/child/process/memory_group.h"
 #include "engine/child/process/monitor.h"
 #include "engine/spec/spec.h"
+
+enum { START_FDS = 8 }; /* enough for the pipes, sockets and log file of one start */
 
 struct process_child {
     struct ph_process *process;
@@ -40,6 +43,8 @@ static int kind_look(const struct ph_spec *spec, const char *modules_dir, struct
     struct ph_environ base;
     struct ph_exit failure;
     (void)modules_dir;
+    if (!ph_fds_are_free(PH_FDS_CHILDREN, START_FDS))
+        return ph_error_set(error, PH_EFAILED, PH_FDS_NONE_FOR_CHILD, ph_fds_limit());
     ph_environ_init(&base);
     const struct ph_program program = {
         .argv = spec->argv,
