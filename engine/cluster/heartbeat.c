@@ -41,7 +41,8 @@ static unsigned common_flags(const struct ph_hub *hub)
            (behind ? PH_HEARTBEAT_BEHIND : 0u) | (ph_journal_stays(hub) ? PH_HEARTBEAT_KEEPS : 0u) |
            (ph_members_catch_up(cluster, hub->now_ms) ? PH_HEARTBEAT_CATCHES_UP : 0u) |
            (ph_hooks_wanted(hub, PH_HOOK_CHILD_DATA_ALTER) ? PH_HEARTBEAT_ALTERS : 0u) |
-           ph_quorum_flags(cluster) | cluster->titles.flags;
+           ph_quorum_flags(cluster) | cluster->titles.flags |
+           (cluster->journal.failed ? PH_HEARTBEAT_DISK_FAILS : 0u);
 }
 
 static unsigned member_flags(const struct ph_hub *hub, const struct ph_member *member)

@@ -551,14 +551,23 @@ static void empty(struct ph_hub *hub)
         append_past(hub);
 }
 
+enum heir { HEIR_NONE, HEIR_SILENT, HEIR_ANSWERED };
+
 /* Has a member said that it stays, knowing that this node leaves? Otherwise two nodes that end
- * without hearing each other would both empty their journals. */
-static bool has_heir_answered(const struct ph_cluster *cluster)
+ * without hearing each other would both empty their journals. One whose disk fails is no heir of a
+ * node that ends, whose journal may be the last good one. After `leave` it is needed for what the
+ * node does next. */
+static enum heir best_heir(const struct ph_hub *hub)
 {
-    for (uint16_t slot = 1; slot < cluster->count; slot++)
-        if (ph_member_may_own(cluster->members[slot]) && cluster->members[slot]->answered)
-            return true;
-    return false;
+    const struct ph_cluster *cluster = hub->cluster;
+    enum heir best = HEIR_NONE;
+    for (uint16_t slot = 1; slot < cluster->count && best != HEIR_ANSWERED; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        bool fails = !cluster->leave_asked && (member->flags & PH_HEARTBEAT_DISK_FAILS);
+        if (ph_member_may_own(member) && !fails)
+            best = member->answered ? HEIR_ANSWERED : HEIR_SILENT;
+    }
+    return best;
 }
 
 bool ph_journal_has_ended(struct ph_hub *hub)
@@ -570,9 +579,10 @@ bool ph_journal_has_ended(struct ph_hub *hub)
         return true;
     if (heirs && cluster->push.acked < cluster->push.queued)
         return false;
-    if (heirs && !journal->emptied) {
-        if (!has_heir_answered(cluster))
-            return false;
+    enum heir heir = heirs && !journal->emptied ? best_heir(hub) : HEIR_NONE;
+    if (heir == HEIR_SILENT)
+        return false;
+    if (heir == HEIR_ANSWERED) {
         journal->emptied = true;
         journal->renewing = false;
         empty(hub);

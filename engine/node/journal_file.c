@@ -90,6 +90,12 @@ int ph_journal_sync_directory(const char *path)
     return rc;
 }
 
+bool ph_journal_is_removed(int fd)
+{
+    struct stat status;
+    return fstat(fd, &status) == 0 && status.st_nlink == 0;
+}
+
 /* ---- Reading --------------------------------------------------------------------------------- */
 
 static void tell(const struct ph_journal_reader *reader, enum ph_journal_flaw flaw,
@@ -413,5 +419,11 @@ int ph_journal_file_sync(struct ph_journal_file *file)
     if (!file->unsynced)
         return 0;
     file->unsynced = false;
-    return !file->fault && fdatasync(file->fd) < 0 ? -errno : 0;
+    if (file->fault)
+        return 0;
+    if (fdatasync(file->fd) < 0)
+        return -errno;
+    if (ph_journal_is_removed(file->fd))
+        file->fault = -ENOENT;
+    return file->fault;
 }

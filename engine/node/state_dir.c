@@ -75,6 +75,15 @@ struct ph_state_dir {
 
 /* ---- The thread ------------------------------------------------------------------------------ */
 
+static int reclaim(struct ph_state_dir *dir);
+static int write_node(const struct ph_state_dir *dir);
+
+static int call_file(struct ph_journal_writer *writer, const struct call *call)
+{
+    int rc = call->verb == PH_JOURNAL_RENEW ? reclaim(writer->dir) : 0;
+    return rc ? rc : ph_journal_file_call(&writer->file, call->verb, &call->record);
+}
+
 static void do_call(struct call *call, struct ph_journal_writer **touched)
 {
     struct ph_journal_writer *writer = call->writer;
@@ -93,11 +102,9 @@ static void do_call(struct call *call, struct ph_journal_writer **touched)
     writer->answer.renewed |= call->verb == PH_JOURNAL_REPLACE;
     writer->answer.code = writer->storage
                               ? ph_journal_storage_call(writer->storage, call->verb, &call->record)
-                              : ph_journal_file_call(&writer->file, call->verb, &call->record);
+                              : call_file(writer, call);
     writer->failed = writer->answer.code != 0;
 }
-
-static int write_node(const struct ph_state_dir *dir);
 
 static void answer(struct ph_journal_writer *writer)
 {
@@ -359,6 +366,28 @@ static int identify(struct ph_state_dir *dir, const char *node, uint64_t incarna
     rc = write_node(dir);
     dir->unwritten = is_full(rc) || (known && is_read_only(rc));
     return rc && !dir->unwritten ? fault(dir, rc, error) : 0;
+}
+
+/* The directory was emptied or removed while the node ran. It is used again once it exists, unless
+ * another node has used it since. It is not created, because a mount may be missing. */
+static int reclaim(struct ph_state_dir *dir)
+{
+    struct identity found = {0};
+    if (!ph_journal_is_removed(dir->lock_fd))
+        return 0;
+    int fd = open_lock(dir);
+    if (fd < 0)
+        return fd;
+    int rc = read_node(dir, &found, NULL);
+    if (rc == 0 && *found.name && found.incarnation != dir->identity.incarnation)
+        rc = -EBUSY;
+    if (rc == 0)
+        rc = ph_holder_take(fd, "a node");
+    if (rc == 0 && dup3(fd, dir->lock_fd, O_CLOEXEC) < 0) /* other threads read the number */
+        rc = -errno;
+    close(fd);
+    dir->unwritten = rc == 0;
+    return rc;
 }
 
 int ph_state_dir_lock(const struct ph_state_dir *dir)

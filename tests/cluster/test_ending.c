@@ -143,6 +143,30 @@ static void start_with_rollback_is_waited_for(void **state)
                         "requests for children on other nodes have not ended in time");
 }
 
+/* The heir knows the children only until it ends, too. */
+static void journal_is_kept_if_the_heirs_disk_fails(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create(0, "");
+    c->keeps = true;
+    for (unsigned round = 0; round < 2; round++) {
+        fc_begin(c, 0, c->options);
+        fc_begin(c, 1, c->options);
+        fc_link_all(c);
+        fc_settle(c);
+        assert_int_equal(fc_local(c, 0) + fc_local(c, 1), round ? 20 : 0);
+        c->disks[1].fails = true;
+        fc_start(c, 0, round ? "b" : "a-[1..20]");
+        for (unsigned node = 0; node < 2; node++) {
+            assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, node)), 10000), 0);
+            fc_run(c, 100);
+            fc_kill(c, node, false);
+        }
+        c->disks[1].fails = false;
+    }
+    fc_destroy(c);
+}
+
 /* A drain of another node delays no end. */
 static void drain_goes_on(void **state)
 {
@@ -294,6 +318,7 @@ int main(void)
         ENDING_TEST(stop_in_order_is_waited_for),
         ENDING_TEST(rolling_restart_is_waited_for),
         ENDING_TEST(start_with_rollback_is_waited_for),
+        cmocka_unit_test(journal_is_kept_if_the_heirs_disk_fails),
         ENDING_TEST(drain_goes_on),
         cmocka_unit_test(start_outlasts_the_node_of_its_child),
         cmocka_unit_test(children_wait_for_a_leave_to_be_called_off),
