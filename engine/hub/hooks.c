@@ -42,6 +42,7 @@ static void destroy_handler(struct ph_hook_handler *handler)
 {
     destroy_line(&handler->line);
     destroy_line(&handler->lost);
+    destroy_line(&handler->passing);
     ph_free(handler->exec);
     ph_free(handler);
 }
@@ -109,6 +110,7 @@ static void take_out(struct ph_hooks *hooks, struct ph_hook_handler *handler)
 
 static void end_removal(struct ph_hub *hub, struct ph_hook_handler *handler)
 {
+    ph_hook_pass_on(hub, handler, &handler->passing);
     ph_hook_tell_dropped(hub, handler);
     take_out(&hub->hooks, handler);
     ph_hub_record(hub, "hook_removed", "", 0, "%s on %s", handler->id, handler->name);
@@ -163,7 +165,7 @@ void ph_hooks_on_done(struct ph_hub *hub, struct ph_event *event)
     end_calls(hub, handler, event); /* a child that starts again meanwhile joins the line */
     handler->offered = 0;
     handler->late = false;
-    ph_hook_go_on_with_lost(hub, handler);
+    ph_hook_pass_on(hub, handler, &handler->lost);
     if (handler->line.first)
         ph_hook_run_first(hub, handler);
     else if (handler->removing)
@@ -188,9 +190,10 @@ static void late(struct ph_hub *hub, struct ph_hub_timer *timer)
         return;
     }
     ph_hook_go_on(hub, handler, call);
-    ph_hook_go_on_with_lost(hub, handler);
+    ph_hook_pass_on(hub, handler, &handler->lost);
     for (call = call->next; call; call = call->next)
         ph_hook_go_on(hub, handler, call);
+    ph_hook_pass_on(hub, handler, &handler->passing);
 }
 
 /* ---- Requests ------------------------------------------------------------------------------ */
@@ -228,6 +231,7 @@ void ph_hooks_on_add(struct ph_hub *hub, struct ph_event *event)
     handler->arg = event->hook.arg;
     ph_hook_line_init(&handler->line);
     ph_hook_line_init(&handler->lost);
+    ph_hook_line_init(&handler->passing);
     handler->deadline.fire = late;
     memcpy(handler->name, event->hook.hook, sizeof handler->name);
     memcpy(handler->id, event->hook.id, sizeof handler->id);

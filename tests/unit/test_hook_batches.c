@@ -1,4 +1,4 @@
-/* What a hub does with the answer to a batch of hook calls. */
+/* What a hub does with a backlog of hook calls: batches, and the removal of their handler. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -138,14 +138,68 @@ static void removal_waits_for_the_batch(void **state)
     assert_string_equal(args_of(fake, "c-3"), "");
 }
 
+/* The next request is for the note of that priority; the handler's number. */
+static uint64_t assert_note(struct fake_hub *fake, int priority)
+{
+    char wanted[32];
+    const struct fake_call *call = fake_take_verb(fake, FAKE_HOOK);
+    assert_non_null(call);
+    snprintf(wanted, sizeof wanted, "\"priority\":%d,", priority);
+    assert_non_null(strstr(call->text, wanted));
+    return call->number;
+}
+
+/* The next handler gets the events in order, whether the removed one answers or is late. */
+static void removal_lets_no_event_overtake(void **state)
+{
+    struct fake_hub *fake = *state;
+    fake_hook_add(fake, "note", "last", 0, 0);
+    for (unsigned late = 0; late < 2; late++) {
+        fake_hook_add(fake, "note", "first", 1, TIMEOUT_MS);
+        fake_dispatch(fake, "note", 1);
+        uint64_t first = assert_note(fake, 1);
+        struct ph_op *removal = fake_hook_remove(fake, "first");
+        fake_dispatch(fake, "note", 2);
+        assert_null(fake_take_verb(fake, FAKE_HOOK));
+        if (late)
+            fake_advance(fake, TIMEOUT_MS);
+        else
+            fake_hook_done(fake, first, 0, NULL);
+        fake_dispatch(fake, "note", 3);
+        for (int note = 1; note <= 3; note++)
+            fake_hook_done(fake, assert_note(fake, note), 0, NULL);
+        fake_hook_done(fake, first, 0, NULL);
+        assert_int_equal(fake_code(removal), 0);
+        assert_int_equal(fake->hub.hooks.busy, 0);
+    }
+}
+
+/* The hub does not learn when the call ends. */
+static void removal_fails_if_the_hub_ends_first(void **state)
+{
+    struct fake_hub *fake = *state;
+    fake_hook_add(fake, "note", "h", 0, 60000);
+    fake_dispatch(fake, "note", 1);
+    struct ph_op *removal = fake_hook_remove(fake, "h"), *end = fake_shutdown(fake);
+    fake_dispatch(fake, "note", 2);
+    fake_advance(fake, PH_HOOKS_END_MS);
+    assert_int_equal(fake_code(end), 0);
+    assert_int_equal(fake_code(removal), PH_ETIMEOUT);
+}
+
 #define NARRATIVE(name) cmocka_unit_test_setup_teardown(name, fake_set_up, fake_tear_down)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        NARRATIVE(rest_of_a_batch_waits_again),       NARRATIVE(next_handler_follows_a_batch),
-        NARRATIVE(batch_alters_each_child_by_itself), NARRATIVE(batch_spares_stopped_children),
-        NARRATIVE(late_batch_alters_no_child),        NARRATIVE(removal_waits_for_the_batch),
+        NARRATIVE(rest_of_a_batch_waits_again),
+        NARRATIVE(next_handler_follows_a_batch),
+        NARRATIVE(batch_alters_each_child_by_itself),
+        NARRATIVE(batch_spares_stopped_children),
+        NARRATIVE(late_batch_alters_no_child),
+        NARRATIVE(removal_waits_for_the_batch),
+        NARRATIVE(removal_lets_no_event_overtake),
+        NARRATIVE(removal_fails_if_the_hub_ends_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
