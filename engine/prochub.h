@@ -348,7 +348,7 @@ enum ph_moves_order { PH_MOVES_RESUME, PH_MOVES_PAUSE, PH_MOVES_CANCEL };
 PH_MUST_CHECK int ph_moves(struct ph_hub *, enum ph_moves_order, struct ph_op **op);
 
 /* Tries moves that wait after a failure again now / calls moves off whose state has not been sent,
- * with their pins: those children stay where they are until they are retried. `ids` is moved. */
+ * with their pins: those children stay, and a ph_migrate waits, until retried. `ids` is moved. */
 PH_MUST_CHECK int ph_moves_retry(struct ph_hub *, struct ph_ids *ids, struct ph_op **op);
 PH_MUST_CHECK int ph_moves_abort(struct ph_hub *, struct ph_ids *ids, struct ph_op **op);
 
@@ -438,7 +438,7 @@ struct ph_hook_options {
 PH_MUST_CHECK int ph_hook_add(struct ph_hub *, const struct ph_hook_options *, struct ph_op **op,
                               struct ph_error *error);
 
-/* Removes a handler; when the op is done, it does not run and never will. */
+/* Removes a handler. Once the op has succeeded it never runs; it fails if the hub ends first. */
 PH_MUST_CHECK int ph_hook_remove(struct ph_hub *, const char *id, struct ph_op **op);
 
 /* ---- Reading ------------------------------------------------------------------------------- */
@@ -583,7 +583,7 @@ void ph_reply_error(struct ph_context *, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Says why the handler is about to fail; shown to people as the child's last exit. */
 void ph_fail(struct ph_context *, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* As ph_send, to another child of the same hub. */
+/* As ph_send, to another child of the same hub. The order holds while the sender does not move. */
 PH_MUST_CHECK int ph_cast(struct ph_context *, const char *id, const void *data, size_t length);
 /* (Re)arms timer `number` (0..15) for one shot; UINT64_MAX disarms it, and so does a move. */
 PH_MUST_CHECK int ph_timer(struct ph_context *, int number, uint64_t delay_ms);

@@ -3,10 +3,10 @@
  * through the hub. After a move some messages still have to go through the hub. New ones must then
  * do the same, or they would overtake the older ones.
  *
- * The lower half counts the messages that go through the hub and have not arrived. Its two highest
- * bits are flags, which send all new messages through the hub. The upper half is a key that is
- * never used again. By it a message for this child is not taken for one of a later child with the
- * same id.
+ * The lower half counts the messages that go through the hub and have not arrived. Its three
+ * highest bits are flags, which send all new messages through the hub. The upper half is a key that
+ * is never used again. By it a message for this child is not taken for one of a later child with
+ * the same id.
  */
 #ifndef PH_ENGINE_CHILD_ROUTE_H
 #define PH_ENGINE_CHILD_ROUTE_H
@@ -17,6 +17,9 @@
 
 #define PH_ROUTE_CLOSED UINT64_C(0x80000000)
 #define PH_ROUTE_DRAINED UINT64_C(0x40000000) /* closed for good, and the mailbox stays empty */
+#define PH_ROUTE_ENDING                                                      \
+    UINT64_C(0x20000000) /* the child is being stopped, and does not restart \
+                          */
 
 static inline uint32_t ph_route_key(_Atomic uint64_t *route)
 {
@@ -32,6 +35,13 @@ static inline bool ph_route_is_open(_Atomic uint64_t *route)
 static inline bool ph_route_is_closed(_Atomic uint64_t *route)
 {
     return atomic_load_explicit(route, memory_order_relaxed) & PH_ROUTE_CLOSED;
+}
+
+/* Does the child take no more messages? Behind a closed route that is for the hub to decide. */
+static inline bool ph_route_refuses(_Atomic uint64_t *route)
+{
+    return (atomic_load_explicit(route, memory_order_relaxed) &
+            (PH_ROUTE_ENDING | PH_ROUTE_CLOSED)) == PH_ROUTE_ENDING;
 }
 
 /* Any thread: returns 0 if a message may go straight into the mailbox. Otherwise the message is

@@ -119,7 +119,6 @@ void ph_calls_init(struct ph_calls *calls, uint64_t secret)
 
 void ph_calls_fini(struct ph_hub *hub)
 {
-    ph_calls_fail(hub, PH_NO_MEMBER, PH_ESTOPPING, "the hub is ending");
     ph_table_fini(&hub->cluster->mail.calls.by_token);
 }
 

@@ -29,8 +29,7 @@ struct ph_calls {
 };
 
 void ph_calls_init(struct ph_calls *, uint64_t secret);
-/* Fails those that still wait. */
-void ph_calls_fini(struct ph_hub *);
+void ph_calls_fini(struct ph_hub *); /* none may wait any more */
 
 /* Keeps the op until the member answers or is lost, and returns its token. `with_move`: the call
  * moves with its child, and until ph_calls_stay only the result of that move decides about it. */

@@ -118,13 +118,13 @@ static struct ph_member *route_of(struct ph_hub *hub, const struct ph_entry *ent
 }
 
 /* Messages wait (WAY_NONE) while the last messages of an ended instance are being collected, since
- * those come first, while a child is paused for a move, and while a promotion restarts it. */
+ * those come first, and while a child is paused for a move. */
 static enum way way_of(struct ph_hub *hub, const struct ph_entry *entry, struct ph_member **to)
 {
     if (ph_entry_more(entry)->parting)
         return WAY_NONE;
     if (entry->has_child && ph_move_takes_mail(entry))
-        return ph_super_holds_mail(ph_entry_child(entry)) ? WAY_NONE : WAY_HERE;
+        return WAY_HERE;
     if (entry->has_child && !ph_move_is_standby(entry))
         return WAY_NONE;
     *to = route_of(hub, entry);
@@ -138,7 +138,7 @@ static void deliver(struct ph_hub *hub, struct ph_child *child, struct ph_routed
         return;
     if (ph_child_state(child) == PH_STATE_FAILED)
         rc = PH_EGAVEUP;
-    else if (ph_child_state(child) == PH_STATE_STOPPING)
+    else if (ph_super_ends(child))
         rc = PH_ESTOPPING;
     if (rc == 0)
         rc = ph_child_kind(child)->deliver(child, message->box);
@@ -442,17 +442,22 @@ void ph_mail_refuse_unread(struct ph_hub *hub, struct ph_child *child)
     drop_all(hub, &unread, PH_EGONE, PH_MAIL_UNREAD);
 }
 
-void ph_mail_fini(struct ph_hub *hub)
+void ph_mail_end(struct ph_hub *hub)
 {
-    struct ph_cluster *cluster = hub->cluster;
-    while (cluster->mail.mails) {
-        struct ph_mail *mail = cluster->mail.mails;
+    for (struct ph_mail *mail = hub->cluster->mail.mails; mail; mail = mail->next) {
         ph_order_take_early(hub, mail, &mail->waiting);
         for (struct ph_routed_message *at = mail->waiting.first; at; at = at->next)
             silence(at); /* nobody is left to send the answers */
         drop_all(hub, &mail->waiting, PH_ESTOPPING, "the hub is ending");
-        free_mail(mail);
     }
+    ph_calls_fail(hub, PH_NO_MEMBER, PH_ESTOPPING, "the hub is ending");
+}
+
+void ph_mail_fini(struct ph_hub *hub)
+{
+    ph_mail_end(hub);
+    while (hub->cluster->mail.mails)
+        free_mail(hub->cluster->mail.mails);
     ph_calls_fini(hub);
 }
 

@@ -135,8 +135,7 @@ void ph_mail_refuse_unread(struct ph_hub *, struct ph_child *);
 bool ph_mail_has_ended(struct ph_hub *);
 void ph_mail_forget_flush(struct ph_cluster *);
 void ph_mail_pack_flush(struct ph_text *records, uint64_t token);
-/* Answers the flush of another node: everything that this node has sent to it comes before the
- * answer. */
+/* Answers the flush of another node, behind everything that this node has sent to it. */
 void ph_mail_answer_flush(struct ph_member *, uint64_t token);
 
 /* Takes the unread messages of a paused child, so that they move with it. Calls among them stay
@@ -166,6 +165,7 @@ void ph_mail_disown(struct ph_routed_messages *);
 void ph_mail_linked(struct ph_hub *); /* a member is linked: sends what waits */
 void ph_mail_drop(struct ph_hub *, struct ph_entry *, int code, const char *why); /* all of them */
 void ph_mail_lost(struct ph_hub *, uint16_t member);
+void ph_mail_end(struct ph_hub *); /* of the hub: messages and calls that wait fail */
 void ph_mail_fini(struct ph_hub *);
 
 /* ---- message_order.c ------------------------------------------------------------------------- */

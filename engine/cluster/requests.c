@@ -487,11 +487,13 @@ static bool acts_on_outcomes(const struct ph_job *job)
 }
 
 /* What is said of a request that other nodes complete by themselves. NULL: it is waited for, since
- * its job needs the outcome, no other node knows of it, or the answer comes at once. */
-static const char *parting_words(const struct ph_pending *pending)
+ * its job needs the outcome, no other node knows of it, or the answer comes at once. If all nodes
+ * end, no start has an outcome. */
+static const char *parting_words(const struct ph_hub *hub, const struct ph_pending *pending)
 {
     enum ph_event_type verb = pending->job->verb;
-    if (acts_on_outcomes(pending->job) || is_early_stop(pending))
+    bool in_vain = hub->cluster->abandoned && pending->verb == PH_EVENT_START;
+    if ((acts_on_outcomes(pending->job) && !in_vain) || is_early_stop(pending))
         return NULL;
     return verb == PH_EVENT_START     ? "the hub is ending on this node; the start goes on"
            : verb == PH_EVENT_STOP    ? "the hub is ending on this node; the stop goes on"
@@ -504,7 +506,7 @@ void ph_cluster_leave_requests(struct ph_hub *hub)
 {
     struct ph_pending *after;
     for (struct ph_pending *pending = hub->cluster->pendings; pending; pending = after) {
-        const char *words = parting_words(pending);
+        const char *words = parting_words(hub, pending);
         after = pending->after;
         if (words)
             settle(hub, pending, PH_OUTCOME_FAILED, PH_ESTOPPING,

@@ -607,6 +607,15 @@ void ph_super_fail_starts(struct ph_hub *hub, struct ph_child *child)
                         hub->stopping ? "stopped with the hub" : "stopped by another request");
 }
 
+void ph_super_set_again(struct ph_child *child, bool again)
+{
+    child->supervision->again = again;
+    if (again)
+        atomic_fetch_and_explicit(&child->route, ~PH_ROUTE_ENDING, memory_order_relaxed);
+    else
+        atomic_fetch_or_explicit(&child->route, PH_ROUTE_ENDING, memory_order_relaxed);
+}
+
 void ph_super_begin_stop(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call,
                          bool again)
 {
@@ -617,7 +626,7 @@ void ph_super_begin_stop(struct ph_hub *hub, struct ph_child *child, struct ph_s
     child->cause = call->cause;
     if (supervision->retrying)
         ph_super_count_anew(supervision);
-    supervision->again = again;
+    ph_super_set_again(child, again);
     supervision->killed = false;
     supervision->restarting = supervision->resumes = false;
     if (supervision->altering)

@@ -38,7 +38,8 @@ void ph_super_promote(struct ph_hub *hub, struct ph_child *child, bool standby,
     atomic_store_explicit(&child->epoch, ph_hub_clock(hub), memory_order_relaxed);
     ph_child_set_role(child, PH_ROLE_PRIMARY);
     if (!goes_on) {
-        supervision->again |= ph_child_state(child) == PH_STATE_STOPPING;
+        if (ph_child_state(child) == PH_STATE_STOPPING)
+            ph_super_set_again(child, true);
         ph_super_handle(hub, child, start);
         supervision->promoted = ph_child_state(child) == PH_STATE_STOPPING;
         return;

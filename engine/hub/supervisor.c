@@ -49,7 +49,7 @@ static void stopping_fence(struct ph_hub *hub, struct ph_child *child, struct ph
     (void)call;
     if (child->supervision->again) /* requests that wait for its next start get an error */
         ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_EREFUSED, "this node is partitioned");
-    child->supervision->again = false;
+    ph_super_set_again(child, false);
     if (child->supervision->killed || child->supervision->altering)
         return;
     child->supervision->killed = true;
@@ -415,7 +415,7 @@ static void stopping_stop(struct ph_hub *hub, struct ph_child *child, struct ph_
 {
     if (child->supervision->again)
         ph_super_fail_starts(hub, child);
-    child->supervision->again = false;
+    ph_super_set_again(child, false);
     await_end(hub, child, call);
 }
 
@@ -448,12 +448,6 @@ static void stopping_start(struct ph_hub *hub, struct ph_child *child, struct ph
 bool ph_super_ends(const struct ph_child *child)
 {
     return ph_child_state(child) == PH_STATE_STOPPING && !child->supervision->again;
-}
-
-bool ph_super_holds_mail(const struct ph_child *child)
-{
-    return ph_child_state(child) == PH_STATE_STOPPING && child->supervision->again &&
-           (child->supervision->promoted || child->supervision->saving);
 }
 
 bool ph_super_has_next_spec(const struct ph_child *child, const struct ph_spec *spec)

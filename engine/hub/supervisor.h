@@ -120,8 +120,6 @@ void ph_super_await_remote(struct ph_child *, uint16_t member, uint64_t token);
 /* Is the child being stopped, without a restart? Will it start with that spec next? */
 bool ph_super_ends(const struct ph_child *);
 bool ph_super_has_next_spec(const struct ph_child *, const struct ph_spec *);
-/* Do its messages wait for the next instance? This one is a replica, or hangs in a save. */
-bool ph_super_holds_mail(const struct ph_child *);
 
 /* For a child that is being saved or stopped: was it killed in vain, as a module that hangs? */
 bool ph_super_outlives_kill(const struct ph_child *);

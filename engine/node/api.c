@@ -3,6 +3,7 @@
  * hub. Any thread.
  */
 #include <errno.h>
+#include <signal.h>
 #include <string.h>
 
 #include "engine/base/alloc.h"
@@ -178,6 +179,8 @@ int ph_restart_in_turn(struct ph_hub *hub, struct ph_ids *ids, uint32_t at_a_tim
 
 int ph_signal(struct ph_hub *hub, struct ph_ids *ids, int signal_number, struct ph_op **op)
 {
+    if (signal_number < 0 || signal_number >= NSIG)
+        return PH_EUSAGE;
     return target(hub, PH_EVENT_SIGNAL, ids, signal_number, op);
 }
 
@@ -199,8 +202,8 @@ static int refusal(struct ph_child *child)
     switch (ph_child_state(child)) {
     case PH_STATE_FAILED:
         return PH_EGAVEUP;
-    case PH_STATE_STOPPING: /* behind a closed route the hub decides: a promotion may restart it */
-        return ph_route_is_closed(&child->route) ? 0 : PH_ESTOPPING;
+    case PH_STATE_STOPPING:
+        return ph_route_refuses(&child->route) ? PH_ESTOPPING : 0;
     case PH_STATE_STARTING:
     case PH_STATE_RUNNING:
     case PH_STATE_BACKOFF:
@@ -270,6 +273,8 @@ static int send_on(struct ph_hub *hub, const char *id, struct ph_message_box *bo
     ph_rcu_exit();
     if (rc)
         return rc;
+    if (atomic_load_explicit(&ph_host_of(hub)->gone, memory_order_relaxed))
+        return PH_ESTOPPING;
     struct ph_event *event = ph_event_create(PH_EVENT_SEND);
     event->send.id = ph_copy_text(id, strlen(id));
     event->send.box = box;
@@ -602,7 +607,7 @@ int ph_hook_add(struct ph_hub *hub, const struct ph_hook_options *options, struc
 
 int ph_hook_remove(struct ph_hub *hub, const char *id, struct ph_op **op)
 {
-    if (!ph_name_is_valid(id))
+    if (!id || !ph_name_is_valid(id))
         return PH_EUSAGE;
     struct ph_event *event = ph_event_create(PH_EVENT_HOOK_REMOVE);
     copy_name(event->hook.id, id);

@@ -444,7 +444,7 @@ static bool expects_report(struct ph_host *host, uint64_t starting_before)
 {
     bool ordered = host->batch.orders;
     host->batch.orders = 0;
-    return !host->gone &&
+    return !host->hub.stopped &&
            (ordered || host->hub.snapshot.by_state[PH_STATE_STARTING] > starting_before);
 }
 
@@ -492,15 +492,14 @@ static bool run_host(struct ph_actor *actor)
             break;
         }
     }
-    if (host->hub.stopped && !host->gone) {
-        host->gone = true;
+    if (host->hub.stopped && !atomic_exchange_explicit(&host->gone, true, memory_order_relaxed)) {
         ph_host_close_looks(host);
         host->ended(host); /* before the stop is answered, so that the name is free then */
     }
     if (done || host->held.count)
         end_batch(host, changed, expects_report(host, starting));
     ph_module_batch_flush(&host->hub.child_host);
-    if (!host->gone && ph_supply_claim_refill())
+    if (!host->hub.stopped && ph_supply_claim_refill())
         begin_bulk(host, refill_supply, NULL);
     /* An alarm that has fired is not set any more, so the same deadline must be set again. */
     if (host->alarm_ms <= clock.now_ns / 1000000)

@@ -75,7 +75,7 @@ struct ph_host {
     struct ph_journal_writer *journal; /* NULL: the node keeps nothing on disk */
     atomic_bool reading;               /* the hub has not handled all records of its journal yet */
     struct ph_looks *looks;            /* checks in progress (child/look.h); NULL: there was none */
-    bool gone;            /* the hub has ended, and the host has left the node's list */
+    atomic_bool gone;     /* the hub has ended and left the node's list; any thread may read */
     struct ph_host *next; /* next host in the node's list */
     /* Set by the node. Called when the hub has ended, and before the host is freed. */
     void (*ended)(struct ph_host *);

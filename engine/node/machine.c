@@ -296,10 +296,15 @@ static void on_job(struct ph_hub *hub, struct ph_event *event)
 static void shutdown_late(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
     (void)timer;
-    char text[PH_NAME_MAX + 64] = "requests for children on other nodes have not ended in time";
+    char text[PH_NAME_MAX + 128] = "requests for children on other nodes have not ended in time";
     const char *late = ph_cluster_flush_awaits(hub);
     if (late && !hub->snapshot.children)
         snprintf(text, sizeof text, "%s has not answered in time: messages may be lost", late);
+    else if (hub->snapshot.children && hub->cluster && !ph_cluster_is_abandoned(hub))
+        snprintf(text, sizeof text,
+                 "%llu children were not handed over within shutdown.timeout: they are stopped, "
+                 "and their states may be lost",
+                 (unsigned long long)hub->snapshot.children);
     else if (hub->snapshot.children || !ph_hub_jobs_active(hub))
         snprintf(text, sizeof text, "%llu children have not ended in time",
                  (unsigned long long)hub->snapshot.children);
@@ -404,18 +409,30 @@ static void check_stopped(struct ph_hub *hub)
     if (hub->gate.held_count)
         ph_hub_record(hub, "gate_dropped", "", 0, "%u events that a lock has held",
                       hub->gate.held_count);
-    if (hub->cluster)
+    if (hub->cluster) {
         ph_cluster_goodbye(hub);
+        ph_mail_end(hub);
+    }
     ph_wheel_cancel(&hub->wheel, &hub->shutdown_timer.timer);
     ph_hub_finish_op(hub, hub->shutdown, 0, NULL);
     hub->shutdown = NULL;
+}
+
+/* A hub that has ended still lists the children of other nodes, but reaches none of them. The
+ * request fails when its event is destroyed. */
+static bool comes_too_late(const struct ph_hub *hub, enum ph_event_type type)
+{
+    return hub->stopped && hub->cluster &&
+           (type == PH_EVENT_SEND || type == PH_EVENT_STOP || type == PH_EVENT_RESTART ||
+            type == PH_EVENT_SIGNAL || type == PH_EVENT_PIN || type == PH_EVENT_DRAIN);
 }
 
 static __attribute__((noinline)) void handle_and_review(struct ph_hub *hub, struct ph_event *event)
 {
     ph_registry_open(hub->registry);
     ph_cluster_begin_step(hub);
-    handlers[event->type](hub, event);
+    if (!comes_too_late(hub, event->type))
+        handlers[event->type](hub, event);
     ph_cluster_end_step(hub);
     stop_in_order(hub);
     ph_hub_jobs_end(hub);

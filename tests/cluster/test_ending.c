@@ -143,6 +143,29 @@ static void start_with_rollback_is_waited_for(void **state)
                         "requests for children on other nodes have not ended in time");
 }
 
+/* No node is left that would start the child. */
+static void rollback_is_not_waited_for_if_all_end(void **state)
+{
+    struct fake_cluster *c = *state;
+    c->nodes[0]->slow = true;
+    fake_start_with(fc_hub(c, ASKED), "a", "on=n1", (struct ph_start_options){.rollback = true});
+    fc_run(c, 100);
+    (void)fake_shutdown(fc_hub(c, 0));
+    (void)fake_shutdown(fc_hub(c, 1));
+    assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, ASKED)), 10000), 0);
+}
+
+/* The caller may hold the hub for long after its end. */
+static void calls_fail_with_the_end_of_their_hub(void **state)
+{
+    struct fake_cluster *c = *state;
+    start_with(c, "a", "on=n1");
+    c->nodes[0]->mute = true;
+    struct ph_op *call = fc_call(c, ASKED, "a", "hello");
+    assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, ASKED)), 10000), 0);
+    assert_int_equal(fc_wait(c, call, 10), PH_ESTOPPING);
+}
+
 /* The heir knows the children only until it ends, too. */
 static void journal_is_kept_if_the_heirs_disk_fails(void **state)
 {
@@ -318,6 +341,8 @@ int main(void)
         ENDING_TEST(stop_in_order_is_waited_for),
         ENDING_TEST(rolling_restart_is_waited_for),
         ENDING_TEST(start_with_rollback_is_waited_for),
+        ENDING_TEST(rollback_is_not_waited_for_if_all_end),
+        ENDING_TEST(calls_fail_with_the_end_of_their_hub),
         cmocka_unit_test(journal_is_kept_if_the_heirs_disk_fails),
         ENDING_TEST(drain_goes_on),
         cmocka_unit_test(start_outlasts_the_node_of_its_child),

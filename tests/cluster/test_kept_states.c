@@ -100,6 +100,20 @@ static void leave_is_refused_if_a_save_hangs(void **state)
     }
 }
 
+/* A node that ends cannot stay, and names the option. */
+static void late_handover_is_told(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("shutdown.timeout=2s", "shutdown=1m");
+    c->nodes[SOURCE]->busy = true;
+    struct ph_op *end = fake_shutdown(fc_hub(c, SOURCE));
+    assert_int_equal(fc_wait(c, end, 3000), PH_ETIMEOUT);
+    assert_string_equal(ph_op_result(end)->text,
+                        "1 children were not handed over within shutdown.timeout: they are "
+                        "stopped, and their states may be lost");
+    fc_destroy(c);
+}
+
 /* The node waits for a child that is stopping, but not for one that has outlived its kill. */
 static void leave_is_refused_if_a_stop_hangs(void **state)
 {
@@ -162,6 +176,7 @@ int main(void)
         cmocka_unit_test(keeper_is_asked_again_at_the_end),
         cmocka_unit_test(leave_is_refused_for_a_temporary_child),
         cmocka_unit_test(leave_is_refused_if_a_save_hangs),
+        cmocka_unit_test(late_handover_is_told),
         cmocka_unit_test(leave_is_refused_if_a_stop_hangs),
         cmocka_unit_test(answer_after_the_kill_is_too_late),
         cmocka_unit_test(rate_gives_way_on_an_ending_node),

@@ -114,6 +114,24 @@ static void hanging_save_can_be_replaced(void **state)
     fc_destroy(c);
 }
 
+/* They come from another node while the old instance ends. */
+static void messages_reach_the_instance_after_a_restart(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = fc_create_settled(2, "");
+    fc_start_one(c, id);
+    c->nodes[SOURCE]->lingers = true;
+    struct ph_op *restart = fake_restart(fc_hub(c, SOURCE), id);
+    fc_run(c, 10);
+    fc_send(c, TARGET, id, "meanwhile");
+    fc_run(c, 10);
+    fc_exit(c, SOURCE, id, 0);
+    assert_int_equal(fc_wait(c, restart, 1000), 0);
+    assert_int_equal(fc_heard(c, id, "meanwhile"), 1);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -121,6 +139,7 @@ int main(void)
         cmocka_unit_test(target_refuses_a_replaced_state),
         cmocka_unit_test(hanging_save_can_be_restarted),
         cmocka_unit_test(hanging_save_can_be_replaced),
+        cmocka_unit_test(messages_reach_the_instance_after_a_restart),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 /* The shared library with linked nodes. */
 #include "tests/contract/results.h"
 
+#include <semaphore.h>
 #include <stdatomic.h>
 
 static bool see_node(void *seen, const struct ph_node_item *node)
@@ -208,6 +209,86 @@ static void child_tells_of_its_aborted_move(void **state)
     end(&one);
 }
 
+/* A module that answers calls with all casts that its instance has got, and ends when it may. */
+static sem_t may_end;
+static char told[SEEN_BYTES];
+
+static int begin_listening(struct ph_context *context, const char *args, void **state)
+{
+    (void)context, (void)args, (void)state;
+    *told = '\0';
+    return 0;
+}
+
+static int listen_and_tell(struct ph_context *context, void *state, const struct ph_message *got)
+{
+    (void)state;
+    if (got->type == PH_MESSAGE_CALL)
+        ph_reply(context, told, strlen(told));
+    else
+        SEE(told, "%s", got->data);
+    return 0;
+}
+
+static void end_slowly(struct ph_context *context, void *state)
+{
+    (void)context, (void)state;
+    sem_wait(&may_end);
+}
+
+static const struct ph_module listener = {.abi = PH_MODULE_ABI,
+                                          .size = sizeof listener,
+                                          .name = "listener",
+                                          .init = begin_listening,
+                                          .handle = listen_and_tell,
+                                          .terminate = end_slowly};
+
+/* On its own node, with and without links. A child that does not start again takes none. */
+static void messages_outlast_a_restart(void **state)
+{
+    (void)state;
+    for (unsigned linked = 0; linked < 2; linked++) {
+        struct embedded one = embed("n1", linked ? &(struct ph_listen_options){0} : NULL);
+        sem_init(&may_end, 0, 0);
+        assert_int_equal(ph_module_add(one.node, &listener, NULL), 0);
+        run(one.shell, "start x module=listener shutdown=1m ; restart x wait=no", NULL);
+        run(one.shell, "wait child x state = stopping ; send x a ; send x b", NULL);
+        sem_post(&may_end);
+        run(one.shell, "call x get", "ab\n");
+        run(one.shell, "stop x wait=no ; wait count(where state = running) = 0", NULL);
+        int rc = ph_send(one.hub, "x", "c", 1);
+        sem_post(&may_end);
+        assert_int_equal(rc, PH_ESTOPPING);
+        end(&one);
+        sem_destroy(&may_end);
+    }
+}
+
+/* It still knows of the children of the other node. */
+static void ended_hub_refuses_requests(void **state)
+{
+    (void)state;
+    struct embedded one = embed("n1", &(struct ph_listen_options){0});
+    const char *endpoint = ph_node_endpoint(one.node, PH_PORT_LINKS);
+    struct embedded two = embed("n2", &(struct ph_listen_options){.join = endpoint});
+    struct ph_ids ids = ids_of("c");
+    struct ph_op *op;
+    run(one.shell, "wait nodes = 2 ; wait settled = true ; start c module=counter on=n2", NULL);
+    assert_int_equal(ph_signal(one.hub, &ids, 9999, NULL), PH_EUSAGE);
+    assert_int_equal(ph_hook_remove(one.hub, NULL, NULL), PH_EUSAGE);
+    assert_int_equal(ph_hub_stop(one.hub, &op, NULL), 0);
+    assert_int_equal(ph_op_wait(op, SOON_MS, NULL), 0);
+    ph_op_put(op);
+    assert_int_equal(ph_send(one.hub, "c", "inc", 3), PH_ESTOPPING);
+    assert_int_equal(ph_stop(one.hub, &ids, &op), 0);
+    assert_int_equal(ph_op_wait(op, SOON_MS, NULL), 0);
+    assert_int_equal(ph_op_result(op)->code, PH_ESTOPPING);
+    ph_op_put(op);
+    run(two.shell, "call c get", "0\n");
+    end(&one);
+    end(&two);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -217,6 +298,8 @@ int main(void)
         cmocka_unit_test(own_strategies_decide),
         cmocka_unit_test(fenced_node_says_why_nothing_starts),
         cmocka_unit_test(child_tells_of_its_aborted_move),
+        cmocka_unit_test(messages_outlast_a_restart),
+        cmocka_unit_test(ended_hub_refuses_requests),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
