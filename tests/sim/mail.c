@@ -275,6 +275,8 @@ void sim_check_answered(struct sim_hub *hub, uint64_t number, int code)
     }
     if (code == PH_ECONNECTION && hub->hub.cluster->away) /* `leave` does not wait for replies */
         return;
+    if (code == PH_ESTOPPING && hub->hub.stopped) /* nor does the end of the caller's hub */
+        return;
     if (code == PH_ESTOPPING && sim_has(&sim->config, SIM_ALTER)) /* stopped without an instance */
         return;
     /* What this very step has written counts, too. */
