@@ -18,7 +18,7 @@
  *
  * Trees under a lease (keeper_wire.h) are killed when the lease ends, even if the node is stopped
  * or hangs, because other nodes may then start the same children. A keeper that is stopped itself
- * goes on by then, and within a second in any case.
+ * goes on by then, or after a second if that is earlier.
  *
  * A new process changes its directory and executes its program while the keeper goes on. Both may
  * wait for a mount that does not answer, and then only that process hangs. It holds the end of a
@@ -41,6 +41,7 @@
 
 enum {
     PH_KEEPER_PID_BUCKETS = 4096,
+    PH_KEEPER_ALARMS = 2,
 };
 
 struct ph_tree;
@@ -91,8 +92,8 @@ struct ph_keeper {
     struct ph_tree *ending;
     bool sweep_due, collect_due;
     struct ph_lease leases[PH_KEEPER_LEASES];
-    timer_t alarm;
-    bool has_alarm;          /* false: the user may have no more timers (RLIMIT_SIGPENDING) */
+    timer_t alarms[PH_KEEPER_ALARMS];
+    size_t alarm_count;      /* fewer if the user may have no more timers (RLIMIT_SIGPENDING) */
     int held[PH_HOLDS];      /* descriptors of the node (keeper_wire.h); -1: none */
     struct ph_pids children; /* memory for the sweep */
     uint64_t reaped, strays_killed;

@@ -21,14 +21,18 @@ void ph_keeper_alarm_init(struct ph_keeper *keeper)
     sigaddset(&wanted, SIGCONT);
     sigaction(SIGCONT, &action, NULL);
     sigprocmask(SIG_UNBLOCK, &wanted, NULL);
-    keeper->has_alarm = timer_create(CLOCK_MONOTONIC, &event, &keeper->alarm) == 0;
+    while (keeper->alarm_count < PH_KEEPER_ALARMS &&
+           timer_create(CLOCK_MONOTONIC, &event, &keeper->alarms[keeper->alarm_count]) == 0)
+        keeper->alarm_count++;
 }
 
+/* A stop discards a SIGCONT that is pending, and its timer then stands still. So another one
+ * follows. */
 void ph_keeper_alarm_set(const struct ph_keeper *keeper, int within_ms)
 {
     struct itimerspec times = {.it_value.tv_sec = PERIOD_S, .it_interval.tv_sec = PERIOD_S};
     if (within_ms >= 0 && within_ms < PERIOD_S * 1000) /* not 0, which would turn it off */
         times.it_value = (struct timespec){.tv_nsec = (long)within_ms * NS_PER_MS + 1};
-    if (keeper->has_alarm)
-        timer_settime(keeper->alarm, 0, &times, NULL);
+    for (size_t i = 0; i < keeper->alarm_count; i++, times.it_value.tv_sec += PERIOD_S)
+        timer_settime(keeper->alarms[i], 0, &times, NULL);
 }
