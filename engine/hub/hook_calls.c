@@ -173,11 +173,11 @@ void ph_hook_let_go(struct ph_hub *hub, struct ph_hook_handler *handler)
 
 /* ---- The next handler ------------------------------------------------------------------------ */
 
-/* The first handler from `at` on that is to be told of the event, or to pass it on. */
+/* The first handler from `at` on that is to be told of the event. */
 static struct ph_hook_handler *find(struct ph_hook_handler *at, int hook, const char *name,
                                     const struct ph_hook_news *news)
 {
-    while (at && (at->hook != hook || at->number >= news->before ||
+    while (at && (at->hook != hook || at->removing || at->number >= news->before ||
                   (hook < 0 && strcmp(at->name, name) != 0)))
         at = at->next;
     return at;
@@ -226,14 +226,6 @@ void ph_hook_enqueue(struct ph_hub *hub, struct ph_hook_handler *handler,
         ph_hook_run_first(hub, handler);
 }
 
-/* The event must not overtake those that the handler still has. */
-static void let_pass(struct ph_hub *hub, struct ph_hook_handler *handler,
-                     struct ph_hook_waiting *call)
-{
-    append(&handler->passing, call);
-    hub->hooks.busy++;
-}
-
 /* Tells the handler of an event. If it is late, the next one is told at once, because nobody waits
  * for a late handler. */
 static void tell(struct ph_hub *hub, struct ph_hook_handler *handler, struct ph_hook_news *news)
@@ -241,20 +233,14 @@ static void tell(struct ph_hub *hub, struct ph_hook_handler *handler, struct ph_
     bool goes_on = true;
     for (; handler && goes_on; handler = behind(handler, news)) {
         if (hub->hooks.over) {
-            if (!handler->removing)
-                ph_hook_drop(hub, handler, "the hub ended");
+            ph_hook_drop(hub, handler, "the hub ended");
             continue;
         }
-        if (handler->removing && handler->late)
-            continue;
         struct ph_hook_waiting *call = ph_alloc(sizeof *call);
         call->news = news;
         news->refs++;
         call->went_on = goes_on = handler->late;
-        if (handler->removing)
-            let_pass(hub, handler, call);
-        else
-            ph_hook_enqueue(hub, handler, call);
+        ph_hook_enqueue(hub, handler, call);
     }
 }
 
@@ -266,10 +252,10 @@ void ph_hook_go_on(struct ph_hub *hub, struct ph_hook_handler *handler,
     call->went_on = true;
 }
 
-void ph_hook_pass_on(struct ph_hub *hub, struct ph_hook_handler *handler, struct ph_hook_line *line)
+void ph_hook_go_on_with_lost(struct ph_hub *hub, struct ph_hook_handler *handler)
 {
     struct ph_hook_waiting *call;
-    while ((call = ph_hook_line_take(line))) {
+    while ((call = ph_hook_line_take(&handler->lost))) {
         ph_hook_go_on(hub, handler, call);
         hub->hooks.busy--;
         ph_hook_call_destroy(call);
@@ -344,14 +330,23 @@ void ph_hook_note_failure(struct ph_hub *hub, struct ph_hook_handler *handler, c
 
 /* ---- The end of the hub ---------------------------------------------------------------------- */
 
+void ph_hook_fail_removal(struct ph_hub *hub, struct ph_hook_handler *handler)
+{
+    ph_hub_finish_op(hub, handler->removal, PH_ETIMEOUT,
+                     "the hub has ended, and the handler may still run");
+    handler->removal = NULL;
+}
+
 /* Drops all calls of a handler at the end of the hub. Called for each handler in order. The next
  * ones are told as usual, which counts the event as dropped for them too. */
 static void give_up(struct ph_hub *hub, struct ph_hook_handler *handler)
 {
     struct ph_hook_waiting *call;
     ph_wheel_cancel(&hub->wheel, &handler->deadline.timer);
+    handler->late = handler->offered > 0;
+    ph_hook_fail_removal(hub, handler);
     ph_hook_let_go(hub, handler);
-    ph_hook_pass_on(hub, handler, &handler->lost);
+    ph_hook_go_on_with_lost(hub, handler);
     while ((call = ph_hook_line_take(&handler->line))) {
         if (!handler->offered)
             ph_hook_drop(hub, handler, "the hub ended");
@@ -362,9 +357,6 @@ static void give_up(struct ph_hub *hub, struct ph_hook_handler *handler)
         ph_hook_call_destroy(call);
     }
     handler->waiting = 0;
-    ph_hook_pass_on(hub, handler, &handler->passing);
-    ph_hub_finish_op(hub, handler->removal, PH_ETIMEOUT, "the hub has ended, and its call goes on");
-    handler->removal = NULL;
 }
 
 static void end_late(struct ph_hub *hub, struct ph_hub_timer *timer)

@@ -42,7 +42,6 @@ static void destroy_handler(struct ph_hook_handler *handler)
 {
     destroy_line(&handler->line);
     destroy_line(&handler->lost);
-    destroy_line(&handler->passing);
     ph_free(handler->exec);
     ph_free(handler);
 }
@@ -110,7 +109,6 @@ static void take_out(struct ph_hooks *hooks, struct ph_hook_handler *handler)
 
 static void end_removal(struct ph_hub *hub, struct ph_hook_handler *handler)
 {
-    ph_hook_pass_on(hub, handler, &handler->passing);
     ph_hook_tell_dropped(hub, handler);
     take_out(&hub->hooks, handler);
     ph_hub_record(hub, "hook_removed", "", 0, "%s on %s", handler->id, handler->name);
@@ -165,11 +163,22 @@ void ph_hooks_on_done(struct ph_hub *hub, struct ph_event *event)
     end_calls(hub, handler, event); /* a child that starts again meanwhile joins the line */
     handler->offered = 0;
     handler->late = false;
-    ph_hook_pass_on(hub, handler, &handler->lost);
+    ph_hook_go_on_with_lost(hub, handler);
     if (handler->line.first)
         ph_hook_run_first(hub, handler);
     else if (handler->removing)
         end_removal(hub, handler);
+}
+
+/* Tells the next handlers of all events that this one has yet to finish, so that later events can
+ * pass it without overtaking those. */
+static void give_way(struct ph_hub *hub, struct ph_hook_handler *handler)
+{
+    struct ph_hook_waiting *call = handler->line.first;
+    ph_hook_go_on(hub, handler, call);
+    ph_hook_go_on_with_lost(hub, handler);
+    for (call = call->next; call; call = call->next)
+        ph_hook_go_on(hub, handler, call);
 }
 
 /* The running call has timed out. The next handlers, or the children that wait for an alter hook,
@@ -189,11 +198,7 @@ static void late(struct ph_hub *hub, struct ph_hub_timer *timer)
         ph_hook_alter_skip(hub, handler);
         return;
     }
-    ph_hook_go_on(hub, handler, call);
-    ph_hook_pass_on(hub, handler, &handler->lost);
-    for (call = call->next; call; call = call->next)
-        ph_hook_go_on(hub, handler, call);
-    ph_hook_pass_on(hub, handler, &handler->passing);
+    give_way(hub, handler);
 }
 
 /* ---- Requests ------------------------------------------------------------------------------ */
@@ -231,7 +236,6 @@ void ph_hooks_on_add(struct ph_hub *hub, struct ph_event *event)
     handler->arg = event->hook.arg;
     ph_hook_line_init(&handler->line);
     ph_hook_line_init(&handler->lost);
-    ph_hook_line_init(&handler->passing);
     handler->deadline.fire = late;
     memcpy(handler->name, event->hook.hook, sizeof handler->name);
     memcpy(handler->id, event->hook.id, sizeof handler->id);
@@ -255,10 +259,15 @@ void ph_hooks_on_remove(struct ph_hub *hub, struct ph_event *event)
     count_interest(&hub->hooks, handler, -1);
     handler->removal = event->op;
     event->op = NULL;
-    if (!handler->offered)
+    if (hub->hooks.over && handler->late) {
+        ph_hook_fail_removal(hub, handler);
+    } else if (!handler->offered) {
         end_removal(hub, handler);
-    else if (handler->hook == PH_HOOK_CHILD_DATA_ALTER)
+    } else if (handler->hook == PH_HOOK_CHILD_DATA_ALTER) {
         ph_hook_alter_skip(hub, handler);
-    else if (handler->exec) /* a C function first gets all events that wait for it */
-        ph_hook_lose_waiting(hub, handler, "it was removed");
+    } else {
+        give_way(hub, handler);
+        if (handler->exec) /* a C function first gets all events that wait for it */
+            ph_hook_lose_waiting(hub, handler, "it was removed");
+    }
 }

@@ -112,8 +112,8 @@ struct ph_hook_handler {
     struct ph_hub_timer deadline; /* time limit of the running call */
     uint8_t stalls;               /* of the node, that it was prolonged for */
     struct ph_hook_line line;     /* the first call runs, the others wait */
-    /* For the next handlers only: dropped calls, older than `line`; events since its removal. */
-    struct ph_hook_line lost, passing;
+    /* Dropped calls, older than the waiting ones. The next handlers have yet to get them. */
+    struct ph_hook_line lost;
     struct ph_hook_task *task; /* what the exec port knows the running call by */
     uint32_t waiting;          /* number of calls in `line` */
     uint32_t offered;          /* so many of its first calls are with the exec port; 0: idle */

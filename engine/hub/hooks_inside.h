@@ -11,7 +11,6 @@
  *   ended     it has answered: the next handlers are told, and the next call of this one runs
  *   lost      it was dropped while it waited: its event is passed on when the running call has
  *             ended, so that the next handlers also get all events in order
- *   passing   it came while the handler is being removed: its event is passed on after all others
  */
 #ifndef PH_ENGINE_HUB_HOOKS_INSIDE_H
 #define PH_ENGINE_HUB_HOOKS_INSIDE_H
@@ -55,9 +54,12 @@ void ph_hook_lose_waiting(struct ph_hub *, struct ph_hook_handler *, const char 
 void ph_hook_tell_dropped(struct ph_hub *, struct ph_hook_handler *);
 /* Runs the first call of the handler's line, or a batch. */
 void ph_hook_run_first(struct ph_hub *, struct ph_hook_handler *);
-/* Tells the next handlers of the event of a call, or of all in the line `lost` or `passing`. */
+/* Tells the next handlers of the event of a call, or of all events whose calls this handler has
+ * lost. */
 void ph_hook_go_on(struct ph_hub *, struct ph_hook_handler *, struct ph_hook_waiting *);
-void ph_hook_pass_on(struct ph_hub *, struct ph_hook_handler *, struct ph_hook_line *);
+void ph_hook_go_on_with_lost(struct ph_hub *, struct ph_hook_handler *);
+/* The hub has ended while a call ran, and will not learn of its end. */
+void ph_hook_fail_removal(struct ph_hub *, struct ph_hook_handler *);
 /* Tells the exec port that the hub does not wait for the running call any more, if there is one. */
 void ph_hook_let_go(struct ph_hub *, struct ph_hook_handler *);
 

@@ -149,29 +149,23 @@ static uint64_t assert_note(struct fake_hub *fake, int priority)
     return call->number;
 }
 
-/* The next handler gets the events in order, whether the removed one answers or is late. */
+/* Later events skip the handler, so the next one gets the earlier ones first. */
 static void removal_lets_no_event_overtake(void **state)
 {
     struct fake_hub *fake = *state;
     fake_hook_add(fake, "note", "last", 0, 0);
-    for (unsigned late = 0; late < 2; late++) {
-        fake_hook_add(fake, "note", "first", 1, TIMEOUT_MS);
-        fake_dispatch(fake, "note", 1);
-        uint64_t first = assert_note(fake, 1);
-        struct ph_op *removal = fake_hook_remove(fake, "first");
-        fake_dispatch(fake, "note", 2);
-        assert_null(fake_take_verb(fake, FAKE_HOOK));
-        if (late)
-            fake_advance(fake, TIMEOUT_MS);
-        else
-            fake_hook_done(fake, first, 0, NULL);
-        fake_dispatch(fake, "note", 3);
-        for (int note = 1; note <= 3; note++)
-            fake_hook_done(fake, assert_note(fake, note), 0, NULL);
-        fake_hook_done(fake, first, 0, NULL);
-        assert_int_equal(fake_code(removal), 0);
-        assert_int_equal(fake->hub.hooks.busy, 0);
-    }
+    fake_hook_add(fake, "note", "first", 1, 0);
+    fake_dispatch(fake, "note", 1);
+    fake_dispatch(fake, "note", 2);
+    uint64_t first = assert_note(fake, 1);
+    struct ph_op *removal = fake_hook_remove(fake, "first");
+    fake_dispatch(fake, "note", 3);
+    for (int note = 1; note <= 3; note++)
+        fake_hook_done(fake, assert_note(fake, note), 0, NULL);
+    fake_hook_done(fake, first, 0, NULL);
+    fake_hook_done(fake, assert_note(fake, 2), 0, NULL);
+    assert_int_equal(fake_code(removal), 0);
+    assert_null(fake_take_verb(fake, FAKE_HOOK));
 }
 
 /* The hub does not learn when the call ends. */
@@ -179,12 +173,16 @@ static void removal_fails_if_the_hub_ends_first(void **state)
 {
     struct fake_hub *fake = *state;
     fake_hook_add(fake, "note", "h", 0, 60000);
+    fake_hook_add(fake, "other", "later", 0, 60000);
+    fake_hook_add(fake, "none", "idle", 0, 60000);
     fake_dispatch(fake, "note", 1);
+    fake_dispatch(fake, "other", 1);
     struct ph_op *removal = fake_hook_remove(fake, "h"), *end = fake_shutdown(fake);
-    fake_dispatch(fake, "note", 2);
     fake_advance(fake, PH_HOOKS_END_MS);
     assert_int_equal(fake_code(end), 0);
     assert_int_equal(fake_code(removal), PH_ETIMEOUT);
+    assert_int_equal(fake_code(fake_hook_remove(fake, "later")), PH_ETIMEOUT);
+    assert_int_equal(fake_code(fake_hook_remove(fake, "idle")), 0);
 }
 
 #define NARRATIVE(name) cmocka_unit_test_setup_teardown(name, fake_set_up, fake_tear_down)
