@@ -553,17 +553,23 @@ static void empty(struct ph_hub *hub)
 
 enum heir { HEIR_NONE, HEIR_SILENT, HEIR_ANSWERED };
 
+/* May the journal stay although other nodes go on? Not after `leave`, when the node goes on by
+ * itself. Nor under a quorum: the node would return with a vote that the others count no more. */
+static bool may_be_kept(const struct ph_hub *hub)
+{
+    return !hub->cluster->leave_asked && !ph_cluster_needs_quorum(hub);
+}
+
 /* Has a member said that it stays, knowing that this node leaves? Otherwise two nodes that end
- * without hearing each other would both empty their journals. One whose disk fails is no heir of a
- * node that ends, whose journal may be the last good one. After `leave` it is needed for what the
- * node does next. */
+ * without hearing each other would both empty their journals. If the disk of a member fails, this
+ * journal may be the last good one. */
 static enum heir best_heir(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
     enum heir best = HEIR_NONE;
     for (uint16_t slot = 1; slot < cluster->count && best != HEIR_ANSWERED; slot++) {
         const struct ph_member *member = cluster->members[slot];
-        bool fails = !cluster->leave_asked && (member->flags & PH_HEARTBEAT_DISK_FAILS);
+        bool fails = (member->flags & PH_HEARTBEAT_DISK_FAILS) && may_be_kept(hub);
         if (ph_member_may_own(member) && !fails)
             best = member->answered ? HEIR_ANSWERED : HEIR_SILENT;
     }

@@ -27,8 +27,8 @@
  *
  * Tombstones are removed when no member can still want the child. A member with a journal counts as
  * confirmed only while its disk has all that it knows. A node that leaves empties its journal,
- * after its children were handed over; without a node to take them it keeps the journal, and its
- * goodbye says so.
+ * after its children were handed over; without a node to take them, or to store them, it keeps the
+ * journal, and its goodbye says so.
  */
 #ifndef PH_ENGINE_CLUSTER_JOURNAL_H
 #define PH_ENGINE_CLUSTER_JOURNAL_H

@@ -34,7 +34,6 @@ struct ph_copied_journal {
 struct ph_state_copy {
     char *from, *to;
     uint64_t token, patience_ms;
-    char origin[ORIGIN_BYTES]; /* that of the last copy; only for the thread */
     pthread_t thread, watchdog;
     pthread_mutex_t lock; /* protects what follows and the journals; never held over a file call */
     pthread_cond_t changed;
@@ -114,7 +113,7 @@ static bool has_file(const char *dir, const char *name)
 
 /* Before each copy, because another file system may have been mounted since the last. The parent of
  * the node's folder is not made, since it may be a mount that is missing. */
-static int claim_folder(struct ph_state_copy *copy, struct ph_error *error)
+static int claim_folder(const struct ph_state_copy *copy, struct ph_error *error)
 {
     char here[ORIGIN_BYTES], there[ORIGIN_BYTES];
     if (mkdir(copy->to, 0700) < 0 && errno != EEXIST)
@@ -125,19 +124,15 @@ static int claim_folder(struct ph_state_copy *copy, struct ph_error *error)
     int rc = read_origin(copy->from, here, error);
     if (rc || (rc = read_origin(copy->to, there, error)))
         return rc;
-    bool lacking = !*here; /* it is new, or was emptied while the node ran */
-    if (lacking)
-        memcpy(here, copy->origin, sizeof here);
     if (*there && strcmp(here, there) != 0)
         return ph_error_set(error, PH_EREFUSED,
                             "%s is the copy of another state directory, and stays as it is: remove "
                             "it, or end the node and copy its files into %s",
                             copy->to, copy->from);
-    if (!*here)
+    if (!*here) {
         snprintf(here, sizeof here, "prochub origin %016" PRIx64 "\n", copy->token);
-    if (lacking)
         rc = put_file(copy->from, "origin", here, -1, error);
-    memcpy(copy->origin, here, sizeof here);
+    }
     return rc || *there ? rc : put_file(copy->to, "origin", here, -1, error);
 }
 

@@ -58,20 +58,17 @@ node old --state "$DIR/state" --hub default --hub aux
 expect 42 attach count
 expect "" events journal_damaged
 
-# A removed journal is reported, and written again. So are a removed directory and its copy, once it exists.
-mkdir "$DIR/copy"
-node gone --state "$DIR/gone" --state-copy "$DIR/copy"
+# A removed journal is reported, and written again. So is a removed directory, once it exists.
+node gone --state "$DIR/gone"
 is_kept() { [ "$(on gone 'events where type = journal_kept' | grep -c journal_kept)" = "$1" ]; }
 expect_code 0 on gone 'start one module=counter'
 rm "$DIR/gone/hub-default.journal"
 expect_code 1 on gone 'start two module=counter'
 eventually is_kept 1
-eventually grep -q two "$DIR/copy/gone/hub-default.journal"
 mv "$DIR/gone" "$DIR/going" && rm -r "$DIR/going"
 expect_code 1 on gone 'start three module=counter'
 mkdir "$DIR/gone"
 eventually is_kept 2
-eventually grep -q three "$DIR/copy/gone/hub-default.journal"
 expect_code 4 "$PROCHUB" --name other --state "$DIR/gone" -e count
 has 'another node uses it' "$DIR/err"
 kill_node
