@@ -9,6 +9,7 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/op.h"
+#include "engine/cluster/fit.h"
 #include "engine/cluster/inside.h"
 
 enum {
@@ -117,14 +118,21 @@ static struct ph_member *route_of(struct ph_hub *hub, const struct ph_entry *ent
     return cluster->members[placement->member];
 }
 
+/* Does the instance here end, and is another one to come? That may have another spec or node. */
+static bool has_successor(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    return ph_child_state(ph_entry_child(entry)) == PH_STATE_STOPPING && ph_entry_spec_rcu(entry) &&
+           !hub->fenced && !hub->cluster->abandoned && !ph_fit_hangs(entry);
+}
+
 /* Messages wait (WAY_NONE) while the last messages of an ended instance are being collected, since
- * those come first, and while a child is paused for a move. */
+ * those come first, while a child is paused for a move, and for the successor of an instance. */
 static enum way way_of(struct ph_hub *hub, const struct ph_entry *entry, struct ph_member **to)
 {
     if (ph_entry_more(entry)->parting)
         return WAY_NONE;
     if (entry->has_child && ph_move_takes_mail(entry))
-        return WAY_HERE;
+        return has_successor(hub, entry) ? WAY_NONE : WAY_HERE;
     if (entry->has_child && !ph_move_is_standby(entry))
         return WAY_NONE;
     *to = route_of(hub, entry);
@@ -136,7 +144,7 @@ static void deliver(struct ph_hub *hub, struct ph_child *child, struct ph_routed
     int rc = 0;
     if (!message->box)
         return;
-    if (ph_child_state(child) == PH_STATE_FAILED)
+    if (ph_child_state(child) == PH_STATE_FAILED && message->box->op) /* casts wait for a start */
         rc = PH_EGAVEUP;
     else if (ph_super_ends(child))
         rc = PH_ESTOPPING;

@@ -302,8 +302,8 @@ static void shutdown_late(struct ph_hub *hub, struct ph_hub_timer *timer)
         snprintf(text, sizeof text, "%s has not answered in time: messages may be lost", late);
     else if (hub->snapshot.children && hub->cluster && !ph_cluster_is_abandoned(hub))
         snprintf(text, sizeof text,
-                 "%llu children were not handed over within shutdown.timeout: they are stopped, "
-                 "and their states may be lost",
+                 "children not handed over within shutdown.timeout: %llu; they are stopped, and "
+                 "their states may be lost",
                  (unsigned long long)hub->snapshot.children);
     else if (hub->snapshot.children || !ph_hub_jobs_active(hub))
         snprintf(text, sizeof text, "%llu children have not ended in time",
@@ -424,7 +424,8 @@ static bool comes_too_late(const struct ph_hub *hub, enum ph_event_type type)
 {
     return hub->stopped && hub->cluster &&
            (type == PH_EVENT_SEND || type == PH_EVENT_STOP || type == PH_EVENT_RESTART ||
-            type == PH_EVENT_SIGNAL || type == PH_EVENT_PIN || type == PH_EVENT_DRAIN);
+            type == PH_EVENT_SIGNAL || type == PH_EVENT_PIN || type == PH_EVENT_DRAIN ||
+            type == PH_EVENT_MOVES || type == PH_EVENT_QUORUM);
 }
 
 static __attribute__((noinline)) void handle_and_review(struct ph_hub *hub, struct ph_event *event)

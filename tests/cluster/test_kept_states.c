@@ -109,7 +109,7 @@ static void late_handover_is_told(void **state)
     struct ph_op *end = fake_shutdown(fc_hub(c, SOURCE));
     assert_int_equal(fc_wait(c, end, 3000), PH_ETIMEOUT);
     assert_string_equal(ph_op_result(end)->text,
-                        "1 children were not handed over within shutdown.timeout: they are "
+                        "children not handed over within shutdown.timeout: 1; they are "
                         "stopped, and their states may be lost");
     fc_destroy(c);
 }

@@ -114,21 +114,60 @@ static void hanging_save_can_be_replaced(void **state)
     fc_destroy(c);
 }
 
-/* They come from another node while the old instance ends. */
-static void messages_reach_the_instance_after_a_restart(void **state)
+/* They come from another node while the old instance ends: for a restart, for a stop that a start
+ * follows, and for a restart on a node that ends then. */
+static void messages_reach_the_next_instance(void **state)
+{
+    (void)state;
+    enum { RESTART, STOP_AND_START, NODE_ENDS, WAYS };
+    for (unsigned way = 0; way < WAYS; way++) {
+        char id[16];
+        struct fake_cluster *c = fc_create_settled(2, "");
+        fc_start_one(c, id);
+        c->nodes[SOURCE]->lingers = true;
+        (void)(way == STOP_AND_START ? fake_stop : fake_restart)(fc_hub(c, SOURCE), id);
+        fc_run(c, 10);
+        if (way == STOP_AND_START)
+            (void)fake_start(fc_hub(c, TARGET), id, "");
+        fc_run(c, 10);
+        fc_send(c, TARGET, id, "meanwhile");
+        fc_run(c, 10);
+        if (way == NODE_ENDS)
+            (void)fake_shutdown(fc_hub(c, SOURCE));
+        fc_run(c, 10);
+        fc_exit(c, SOURCE, id, 0);
+        fc_run(c, 3000);
+        assert_int_equal(fc_heard(c, id, "meanwhile"), 1);
+        fc_destroy(c);
+    }
+}
+
+/* The sender did not know yet that it was given up. */
+static void casts_wait_for_a_retry(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    struct ph_op *start = fake_start(fc_hub(c, SOURCE), "a", "on=n1 max_restarts=0 retry=1s");
+    assert_int_equal(fc_wait(c, start, 1000), 0);
+    fc_settle(c);
+    fc_crash(c, SOURCE, "a");
+    fc_send(c, TARGET, "a", "late");
+    fc_run(c, 3000);
+    assert_int_equal(fc_heard(c, "a", "late"), 1);
+    fc_destroy(c);
+}
+
+/* The new spec bars its node, so the child would be down during a pause. */
+static void replacement_moves_without_a_pause(void **state)
 {
     (void)state;
     char id[16];
-    struct fake_cluster *c = fc_create_settled(2, "");
-    fc_start_one(c, id);
-    c->nodes[SOURCE]->lingers = true;
-    struct ph_op *restart = fake_restart(fc_hub(c, SOURCE), id);
+    struct fake_cluster *c = create_saving("", "args=1", id);
+    struct ph_op *op = replace(c, SOURCE, id, "args=2 on=n2");
     fc_run(c, 10);
-    fc_send(c, TARGET, id, "meanwhile");
-    fc_run(c, 10);
-    fc_exit(c, SOURCE, id, 0);
-    assert_int_equal(fc_wait(c, restart, 1000), 0);
-    assert_int_equal(fc_heard(c, id, "meanwhile"), 1);
+    answer(c, id);
+    assert_int_equal(fc_wait(c, op, 1000), 0);
+    assert_int_equal(fc_where(c, id), TARGET);
     fc_destroy(c);
 }
 
@@ -139,7 +178,9 @@ int main(void)
         cmocka_unit_test(target_refuses_a_replaced_state),
         cmocka_unit_test(hanging_save_can_be_restarted),
         cmocka_unit_test(hanging_save_can_be_replaced),
-        cmocka_unit_test(messages_reach_the_instance_after_a_restart),
+        cmocka_unit_test(messages_reach_the_next_instance),
+        cmocka_unit_test(casts_wait_for_a_retry),
+        cmocka_unit_test(replacement_moves_without_a_pause),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -264,6 +264,28 @@ static void messages_outlast_a_restart(void **state)
     }
 }
 
+/* The program answers with its pid, and goes on after its stop signal. */
+static void program_that_ends_gets_no_messages(void **state)
+{
+    (void)state;
+    struct embedded one = embed("n1", NULL);
+    struct ph_op *call;
+    char pid[32];
+    run(one.shell,
+        "start p socket=yes shutdown=1s -- bash -c 'trap \"\" TERM; "
+        "while read -r _ <&$PROCHUB_SOCKET; do echo ok $$ >&$PROCHUB_SOCKET; done; sleep 99'\n"
+        "restart p wait=no ; wait count(where state = running) = 0",
+        NULL);
+    assert_int_equal(ph_call(one.hub, "p", "who", 3, &call), 0);
+    assert_int_equal(ph_op_wait(call, SOON_MS, NULL), 0);
+    run(one.shell, "wait child p state = running", NULL);
+    snprintf(pid, sizeof pid, "%llu", pid_of(one.hub, "p"));
+    assert_int_equal(ph_op_result(call)->code, 0);
+    assert_string_equal(ph_op_result(call)->reply, pid);
+    ph_op_put(call);
+    end(&one);
+}
+
 /* It still knows of the children of the other node. */
 static void ended_hub_refuses_requests(void **state)
 {
@@ -299,6 +321,7 @@ int main(void)
         cmocka_unit_test(fenced_node_says_why_nothing_starts),
         cmocka_unit_test(child_tells_of_its_aborted_move),
         cmocka_unit_test(messages_outlast_a_restart),
+        cmocka_unit_test(program_that_ends_gets_no_messages),
         cmocka_unit_test(ended_hub_refuses_requests),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
