@@ -17,7 +17,7 @@
 
 #define PH_ROUTE_CLOSED UINT64_C(0x80000000)
 #define PH_ROUTE_DRAINED UINT64_C(0x40000000) /* closed for good, and the mailbox stays empty */
-/* The child is being stopped, and does not restart. */
+/* The child is being stopped, and does not restart, or hangs. */
 #define PH_ROUTE_ENDING UINT64_C(0x20000000)
 
 static inline uint32_t ph_route_key(_Atomic uint64_t *route)

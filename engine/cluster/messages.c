@@ -9,7 +9,6 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/op.h"
-#include "engine/cluster/fit.h"
 #include "engine/cluster/inside.h"
 
 enum {
@@ -118,11 +117,13 @@ static struct ph_member *route_of(struct ph_hub *hub, const struct ph_entry *ent
     return cluster->members[placement->member];
 }
 
-/* Does the instance here end, and is another one to come? That may have another spec or node. */
+/* Does the instance here end while the child is wanted? The next one may have another spec or node.
+ * Nothing waits for an instance that hangs. */
 static bool has_successor(const struct ph_hub *hub, const struct ph_entry *entry)
 {
-    return ph_child_state(ph_entry_child(entry)) == PH_STATE_STOPPING && ph_entry_spec_rcu(entry) &&
-           !hub->fenced && !hub->cluster->abandoned && !ph_fit_hangs(entry);
+    const struct ph_child *child = ph_entry_child(entry);
+    return ph_child_state(child) == PH_STATE_STOPPING && ph_entry_spec_rcu(entry) && !hub->fenced &&
+           !hub->cluster->abandoned && !ph_super_outlives_kill(child);
 }
 
 /* Messages wait (WAY_NONE) while the last messages of an ended instance are being collected, since
@@ -144,9 +145,12 @@ static void deliver(struct ph_hub *hub, struct ph_child *child, struct ph_routed
     int rc = 0;
     if (!message->box)
         return;
-    if (ph_child_state(child) == PH_STATE_FAILED && message->box->op) /* casts wait for a start */
+    enum ph_state state = ph_child_state(child);
+    bool call = message->box->op; /* a cast can wait for the next start, however late that is */
+    if (call && state == PH_STATE_FAILED)
         rc = PH_EGAVEUP;
-    else if (ph_super_ends(child))
+    else if (ph_super_ends(child) ||
+             (call && state == PH_STATE_STOPPING && ph_super_outlives_kill(child)))
         rc = PH_ESTOPPING;
     if (rc == 0)
         rc = ph_child_kind(child)->deliver(child, message->box);

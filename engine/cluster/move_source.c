@@ -562,8 +562,8 @@ static void failed(struct ph_hub *hub, struct ph_transfer *move, const char *why
         pause_ms = ph_fit_told(hub, move->entry, target);
     } else if (move->refused || move->late || move->too_large) {
         pause_ms = ph_fit_sent_back(hub, move->entry);
-    } else if (ph_entry_spec_rcu(move->entry) && is_replaced(move)) {
-        pause_ms = 0; /* the new spec may not run here, and has not failed to move */
+    } else if (move->entry->clock > move->began_clock) {
+        pause_ms = 0; /* its new spec has not failed to move, and perhaps cannot run here */
     } else if (move->phase == PH_MOVE_PREPARING && ph_entry_rare(move->entry)->deferred_ms) {
         pause_ms = ph_consent_standby_pause_ms(hub, move->entry);
     }

@@ -216,7 +216,7 @@ void ph_hook_lose_waiting(struct ph_hub *hub, struct ph_hook_handler *handler, c
 void ph_hook_enqueue(struct ph_hub *hub, struct ph_hook_handler *handler,
                      struct ph_hook_waiting *call)
 {
-    bool bounded = !handler->function && !call->child;
+    bool bounded = !handler->function && !call->child && !call->news->exempt;
     if (bounded && handler->waiting >= PH_HOOK_BACKLOG_MAX)
         lose_oldest(hub, handler, "more waited than its queue holds");
     append(&handler->line, call);

@@ -266,6 +266,8 @@ void ph_hooks_on_remove(struct ph_hub *hub, struct ph_event *event)
     } else if (handler->hook == PH_HOOK_CHILD_DATA_ALTER) {
         ph_hook_alter_skip(hub, handler);
     } else {
+        for (struct ph_hook_waiting *call = handler->line.first; call; call = call->next)
+            call->news->exempt = true;
         give_way(hub, handler);
         if (handler->exec) /* a C function first gets all events that wait for it */
             ph_hook_lose_waiting(hub, handler, "it was removed");

@@ -610,7 +610,7 @@ void ph_super_fail_starts(struct ph_hub *hub, struct ph_child *child)
 void ph_super_set_again(struct ph_child *child, bool again)
 {
     child->supervision->again = again;
-    if (again)
+    if (again && !child->supervision->hangs)
         atomic_fetch_and_explicit(&child->route, ~PH_ROUTE_ENDING, memory_order_relaxed);
     else
         atomic_fetch_or_explicit(&child->route, PH_ROUTE_ENDING, memory_order_relaxed);

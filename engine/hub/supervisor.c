@@ -360,6 +360,7 @@ static void stopped(struct ph_hub *hub, struct ph_child *child, const char *how)
         removed(hub, child, how);
         return;
     }
+    ph_super_set_again(child, true); /* it may have hung */
     child->supervision->again = false;
     ph_super_relaunch(hub, child);
 }
@@ -389,6 +390,7 @@ static void stopping_deadline(struct ph_hub *hub, struct ph_child *child,
     if (child->supervision->killed) {
         hub->hanging += !child->supervision->hangs;
         child->supervision->hangs = true;
+        ph_super_set_again(child, child->supervision->again);
         ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_ETIMEOUT,
                         ph_child_kind(child) == &ph_kind_process
                             ? "does not end although it was killed"

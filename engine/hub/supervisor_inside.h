@@ -106,7 +106,8 @@ void ph_super_count_anew(struct ph_supervision *);
 /* The child is being stopped: tells those who wait for its start why. */
 void ph_super_fail_starts(struct ph_hub *, struct ph_child *);
 void ph_super_begin_stop(struct ph_hub *, struct ph_child *, struct ph_super_call *, bool again);
-/* For a child that is stopping: does it start again then? If so, its mailbox stays open. */
+/* For a child that is stopping: does it start again then? If so, its mailbox stays open,
+ * unless it hangs. */
 void ph_super_set_again(struct ph_child *, bool again);
 void ph_super_retire(struct ph_hub *, struct ph_child *);
 /* The same, and the child is remembered (past.h). */

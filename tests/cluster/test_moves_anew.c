@@ -124,7 +124,9 @@ static void messages_reach_the_next_instance(void **state)
         char id[16];
         struct fake_cluster *c = fc_create_settled(2, "");
         fc_start_one(c, id);
-        c->nodes[SOURCE]->lingers = true;
+        c->nodes[SOURCE]->lingers = c->nodes[SOURCE]->mute = true;
+        fc_send(c, TARGET, id, "unread");
+        fc_run(c, 10);
         (void)(way == STOP_AND_START ? fake_stop : fake_restart)(fc_hub(c, SOURCE), id);
         fc_run(c, 10);
         if (way == STOP_AND_START)
@@ -135,11 +137,34 @@ static void messages_reach_the_next_instance(void **state)
         if (way == NODE_ENDS)
             (void)fake_shutdown(fc_hub(c, SOURCE));
         fc_run(c, 10);
+        c->nodes[SOURCE]->mute = false;
         fc_exit(c, SOURCE, id, 0);
         fc_run(c, 3000);
+        if (way != RESTART) /* the mailbox of a fake child is read only when it is handed on */
+            assert_int_equal(fc_heard(c, id, "unread"), 1);
         assert_int_equal(fc_heard(c, id, "meanwhile"), 1);
         fc_destroy(c);
     }
+}
+
+/* Casts still reach the next instance, whose route is open again. */
+static void calls_do_not_wait_for_a_restart_that_hangs(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = fc_create_settled(2, "");
+    struct ph_child *child = fake_child(fc_hub(c, SOURCE), fc_start_one(c, id));
+    c->nodes[SOURCE]->lingers = true;
+    (void)fake_restart(fc_hub(c, SOURCE), id);
+    fc_run(c, 10);
+    fc_send(c, TARGET, id, "cast");
+    assert_int_equal(fc_wait(c, fc_call(c, TARGET, id, "call"), 15000), PH_ESTOPPING);
+    assert_true(ph_route_refuses(&child->route));
+    fc_exit(c, SOURCE, id, 0);
+    fc_run(c, 100);
+    assert_int_equal(fc_heard(c, id, "cast"), 1);
+    assert_true(ph_route_is_open(&child->route));
+    fc_destroy(c);
 }
 
 /* The sender did not know yet that it was given up. */
@@ -179,6 +204,7 @@ int main(void)
         cmocka_unit_test(hanging_save_can_be_restarted),
         cmocka_unit_test(hanging_save_can_be_replaced),
         cmocka_unit_test(messages_reach_the_next_instance),
+        cmocka_unit_test(calls_do_not_wait_for_a_restart_that_hangs),
         cmocka_unit_test(casts_wait_for_a_retry),
         cmocka_unit_test(replacement_moves_without_a_pause),
     };

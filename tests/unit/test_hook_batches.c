@@ -168,6 +168,21 @@ static void removal_lets_no_event_overtake(void **state)
     assert_null(fake_take_verb(fake, FAKE_HOOK));
 }
 
+/* The queue of an executable takes the whole backlog that the removed function passes on. */
+static void removal_overflows_no_queue(void **state)
+{
+    struct fake_hub *fake = *state;
+    struct ph_event *event = fake_event(fake, PH_EVENT_HOOK_ADD, NULL);
+    snprintf(event->hook.hook, sizeof event->hook.hook, "note");
+    event->hook.exec = ph_copy_text("/bin/true", 9);
+    fake_submit(fake, event);
+    fake_hook_add(fake, "note", "first", 1, 0);
+    for (unsigned i = 0; i < 2 * PH_HOOK_BACKLOG_MAX; i++)
+        fake_dispatch(fake, "note", 1);
+    fake_hook_remove(fake, "first");
+    assert_int_equal(fake->hub.hooks.handlers->next->waiting, 2 * PH_HOOK_BACKLOG_MAX);
+}
+
 /* The hub does not learn when the call ends. */
 static void removal_fails_if_the_hub_ends_first(void **state)
 {
@@ -190,13 +205,10 @@ static void removal_fails_if_the_hub_ends_first(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        NARRATIVE(rest_of_a_batch_waits_again),
-        NARRATIVE(next_handler_follows_a_batch),
-        NARRATIVE(batch_alters_each_child_by_itself),
-        NARRATIVE(batch_spares_stopped_children),
-        NARRATIVE(late_batch_alters_no_child),
-        NARRATIVE(removal_waits_for_the_batch),
-        NARRATIVE(removal_lets_no_event_overtake),
+        NARRATIVE(rest_of_a_batch_waits_again),         NARRATIVE(next_handler_follows_a_batch),
+        NARRATIVE(batch_alters_each_child_by_itself),   NARRATIVE(batch_spares_stopped_children),
+        NARRATIVE(late_batch_alters_no_child),          NARRATIVE(removal_waits_for_the_batch),
+        NARRATIVE(removal_lets_no_event_overtake),      NARRATIVE(removal_overflows_no_queue),
         NARRATIVE(removal_fails_if_the_hub_ends_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

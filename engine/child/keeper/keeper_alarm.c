@@ -4,7 +4,7 @@
 
 #include "engine/child/keeper/keeper.h"
 
-enum { PERIOD_S = 1, NS_PER_MS = 1000000 };
+enum { PERIOD_MS = 1000, APART_MS = 100 };
 
 /* The kernel repeats a timer only if its signal is delivered. */
 static void take_signal(int number)
@@ -30,9 +30,12 @@ void ph_keeper_alarm_init(struct ph_keeper *keeper)
  * follows. */
 void ph_keeper_alarm_set(const struct ph_keeper *keeper, int within_ms)
 {
-    struct itimerspec times = {.it_value.tv_sec = PERIOD_S, .it_interval.tv_sec = PERIOD_S};
-    if (within_ms >= 0 && within_ms < PERIOD_S * 1000) /* not 0, which would turn it off */
-        times.it_value = (struct timespec){.tv_nsec = (long)within_ms * NS_PER_MS + 1};
-    for (size_t i = 0; i < keeper->alarm_count; i++, times.it_value.tv_sec += PERIOD_S)
+    int ms = within_ms >= 0 && within_ms < PERIOD_MS ? within_ms : PERIOD_MS;
+    for (size_t i = 0; i < keeper->alarm_count; i++, ms += APART_MS) {
+        const struct itimerspec times = {
+            .it_value = {ms / 1000, ms % 1000 * 1000000L + 1}, /* 0 would turn it off */
+            .it_interval = {.tv_sec = PERIOD_MS / 1000},
+        };
         timer_settime(keeper->alarms[i], 0, &times, NULL);
+    }
 }

@@ -31,7 +31,7 @@ static struct ph_message_box *protocol_next(struct ph_child_protocol *protocol)
 {
     struct ph_process *process = of_protocol(protocol);
     struct ph_message_box *box = process->unsent;
-    if (!process->up || process->dismissed) /* the messages are for the next instance */
+    if (!process->up || process->dismissed || *process->failed) /* it was told to end */
         return NULL;
     process->unsent = NULL;
     if (!box)
