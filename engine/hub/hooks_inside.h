@@ -22,7 +22,7 @@ struct ph_hook_news {
     uint32_t refs;
     uint64_t now_ms; /* time of the event */
     uint64_t before; /* handlers from this number on were added later, and do not get the event */
-    bool exempt;     /* from the limit of queues: a removed handler has passed it on in a heap */
+    bool exempt;     /* from the limit of queues: it was in the backlog of a removed handler */
     char fields[];   /* JSON members, as text */
 };
 

@@ -71,6 +71,13 @@ static uint64_t mark_of(struct ph_hub *hub, struct ph_child *child)
 
 /* ---- Waiting --------------------------------------------------------------------------------- */
 
+/* Is the last run so far ahead that a clock was wrong? A fixed time need not be waited twice. */
+static bool is_ahead(const struct ph_schedule *schedule, int64_t by_ms)
+{
+    return by_ms > CORRECTION_MS ||
+           (schedule->interval_ms && by_ms > (int64_t)schedule->interval_ms);
+}
+
 int64_t ph_repeat_next(struct ph_hub *hub, struct ph_child *child)
 {
     const struct ph_supervision *supervision = child->supervision;
@@ -79,7 +86,7 @@ int64_t ph_repeat_next(struct ph_hub *hub, struct ph_child *child)
     int64_t now_ms = time_of_day(hub);
     if (supervision->runs_now || how(mark) == RUN_UNDER_WAY || (!mark && schedule.interval_ms))
         return 0;
-    if (!mark || since(mark) > now_ms + CORRECTION_MS)
+    if (!mark || is_ahead(&schedule, since(mark) - now_ms))
         set_mark(hub, child, now_ms, how(mark), (int)(mark & 0xff));
     int64_t next_ms = ph_schedule_next(&schedule, since(supervision->mark),
                                        hub->utc_offset ? hub->utc_offset : utc);

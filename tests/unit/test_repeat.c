@@ -107,6 +107,19 @@ static void clock_of_the_node_counts(void **state)
     assert_int_equal(runs(fake), 1);
 }
 
+/* The last run lies in the future then, and counts as just now. */
+static void interval_outlasts_a_clock_that_is_set_back(void **state)
+{
+    struct fake_hub *fake = *state;
+    fake->hub.wall_offset_ms = HOUR;
+    fake_start(fake, "job", "every=10s");
+    run_for(fake, SECOND, 0);
+    fake->hub.wall_offset_ms = 0;
+    fake_advance(fake, 10 * SECOND);
+    fake_advance(fake, 10 * SECOND);
+    assert_int_equal(runs(fake), 2);
+}
+
 /* A restart runs it now, and changes no later time. A stop ends the schedule. */
 static void requests_reach_a_waiting_job(void **state)
 {
@@ -173,6 +186,7 @@ int main(void)
         REPEAT_TEST(long_run_delays_the_next_one),
         REPEAT_TEST(crontab_waits_for_its_time),
         REPEAT_TEST(clock_of_the_node_counts),
+        REPEAT_TEST(interval_outlasts_a_clock_that_is_set_back),
         REPEAT_TEST(requests_reach_a_waiting_job),
         REPEAT_TEST(failed_run_waits_for_the_next_time),
         REPEAT_TEST(edit_changes_only_the_next_time),

@@ -37,8 +37,7 @@ struct ph_log_file {
 PH_MUST_CHECK int ph_log_file_open(struct ph_log_file *);
 /* Reopens the file if it was moved or removed. */
 void ph_log_file_look(struct ph_log_file *);
-/* Output that cannot be written is lost. A line that this has cut is ended before the next output.
- */
+/* Output that cannot be written is lost. What follows it begins on a new line. */
 void ph_log_file_write(struct ph_log_file *, const char *bytes, size_t length);
 void ph_log_file_close(struct ph_log_file *);
 
