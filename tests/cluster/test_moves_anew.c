@@ -167,6 +167,21 @@ static void calls_do_not_wait_for_a_restart_that_hangs(void **state)
     fc_destroy(c);
 }
 
+/* The state of a configured child is not void, but no instance waits for it any more. */
+static void replaced_standby_takes_no_state(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = create_saving("migration=hot", "configured=yes", id);
+    c->nodes[TARGET]->lingers = true;
+    (void)replace(c, TARGET, id, "configured=yes args=new");
+    answer(c, id);
+    fc_run(c, 100);
+    assert_true(fake_count_records(fc_hub(c, SOURCE), "move_aborted") > 0);
+    assert_int_equal(fc_where(c, id), SOURCE);
+    fc_destroy(c);
+}
+
 /* The sender did not know yet that it was given up. */
 static void casts_wait_for_a_retry(void **state)
 {
@@ -205,6 +220,7 @@ int main(void)
         cmocka_unit_test(hanging_save_can_be_replaced),
         cmocka_unit_test(messages_reach_the_next_instance),
         cmocka_unit_test(calls_do_not_wait_for_a_restart_that_hangs),
+        cmocka_unit_test(replaced_standby_takes_no_state),
         cmocka_unit_test(casts_wait_for_a_retry),
         cmocka_unit_test(replacement_moves_without_a_pause),
     };
