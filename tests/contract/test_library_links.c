@@ -210,7 +210,7 @@ static void child_tells_of_its_aborted_move(void **state)
 }
 
 /* A module that answers calls with all casts that its instance has got, and ends when it may. */
-static sem_t may_end;
+static sem_t is_ending, may_end;
 static char told[SEEN_BYTES];
 
 static int begin_listening(struct ph_context *context, const char *args, void **state)
@@ -233,6 +233,7 @@ static int listen_and_tell(struct ph_context *context, void *state, const struct
 static void end_slowly(struct ph_context *context, void *state)
 {
     (void)context, (void)state;
+    sem_post(&is_ending);
     sem_wait(&may_end);
 }
 
@@ -249,17 +250,21 @@ static void messages_outlast_a_restart(void **state)
     (void)state;
     for (unsigned linked = 0; linked < 2; linked++) {
         struct embedded one = embed("n1", linked ? &(struct ph_listen_options){0} : NULL);
+        sem_init(&is_ending, 0, 0);
         sem_init(&may_end, 0, 0);
         assert_int_equal(ph_module_add(one.node, &listener, NULL), 0);
         run(one.shell, "start x module=listener shutdown=1m ; restart x wait=no", NULL);
-        run(one.shell, "wait child x state = stopping ; send x a ; send x b", NULL);
+        sem_wait(&is_ending);
+        run(one.shell, "send x a ; send x b", NULL);
         sem_post(&may_end);
         run(one.shell, "call x get", "ab\n");
-        run(one.shell, "stop x wait=no ; wait count(where state = running) = 0", NULL);
+        run(one.shell, "stop x wait=no", NULL);
+        sem_wait(&is_ending);
         int rc = ph_send(one.hub, "x", "c", 1);
         sem_post(&may_end);
         assert_int_equal(rc, PH_ESTOPPING);
         end(&one);
+        sem_destroy(&is_ending);
         sem_destroy(&may_end);
     }
 }
@@ -272,17 +277,20 @@ static void program_that_ends_gets_no_messages(void **state)
     struct ph_op *call;
     char pid[32];
     run(one.shell,
-        "start p socket=yes shutdown=1s -- bash -c 'trap \"\" TERM; "
+        "start p socket=yes shutdown=1m -- bash -c 'trap \"\" TERM; "
         "while read -r _ <&$PROCHUB_SOCKET; do echo ok $$ >&$PROCHUB_SOCKET; done; sleep 99'\n"
-        "restart p wait=no ; wait count(where state = running) = 0",
-        NULL);
+        "restart p wait=no ; wait child p state = stopping ; signal p CONT",
+        NULL); /* the signal is sent after the order to stop */
     assert_int_equal(ph_call(one.hub, "p", "who", 3, &call), 0);
+    assert_int_equal(ph_op_wait(call, 200, NULL), PH_ETIMEOUT);
+    run(one.shell, "signal p KILL", NULL);
     assert_int_equal(ph_op_wait(call, SOON_MS, NULL), 0);
     run(one.shell, "wait child p state = running", NULL);
     snprintf(pid, sizeof pid, "%llu", pid_of(one.hub, "p"));
     assert_int_equal(ph_op_result(call)->code, 0);
     assert_string_equal(ph_op_result(call)->reply, pid);
     ph_op_put(call);
+    run(one.shell, "stop p wait=no ; wait child p state = stopping ; signal p KILL", NULL);
     end(&one);
 }
 
