@@ -334,6 +334,8 @@ void ph_mesh_connected(struct ph_mesh *mesh, uint32_t channel, uint64_t now_ms)
     } else {
         ph_mesh_say_hello(mesh, link, true);
     }
+    if (link->state == PH_MESH_UP)
+        ph_mesh_stream_reconnected(mesh, link);
 }
 
 /* ---- Leaving and time ----------------------------------------------------------------------- */

@@ -115,8 +115,8 @@ void ph_mesh_refused(struct ph_mesh *, uint32_t channel, uint64_t now_ms);
 /* Tells the operator why the transport cannot reach the channel's endpoint. */
 void ph_mesh_explain(struct ph_mesh *, uint32_t channel, const char *text);
 
-/* The transport has connected the channel, for the first time or again. Sends a hello at once
- * instead of at the next retry. */
+/* The transport has connected the channel, for the first time or again. Sends a hello, and what is
+ * not acknowledged, at once instead of at the next retry. */
 void ph_mesh_connected(struct ph_mesh *, uint32_t channel, uint64_t now_ms);
 
 /* The same as the functions of ph_links_port. A heartbeat is sent at once, a stream message with

@@ -229,6 +229,13 @@ static void go_back(struct ph_mesh *mesh, struct ph_mesh_out *out)
     out->rto_at = UINT64_MAX;
 }
 
+void ph_mesh_stream_reconnected(struct ph_mesh *mesh, struct ph_mesh_link *link)
+{
+    if (link->out.wire_bytes)
+        go_back(mesh, &link->out);
+    link->in.ack_at = mesh->now_ms;
+}
+
 /* Updates the times with a measured round trip (RFC 6298). The window grows if the frame hardly
  * waited on the way. */
 static void measure(const struct ph_mesh *mesh, struct ph_mesh_out *out, uint64_t rtt_ms,

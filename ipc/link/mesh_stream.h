@@ -63,6 +63,9 @@ void ph_mesh_stream_queue(struct ph_mesh *, struct ph_mesh_link *, const char *h
                           struct ph_text *bytes);
 void ph_mesh_stream_queue_attached(struct ph_mesh *, struct ph_mesh_link *, const char *hub,
                                    struct ph_text *bytes, struct ph_loan *);
+/* Frames and acknowledgements were lost with the last connection. The next tick sends them again,
+ * since the time-out may have grown to seconds meanwhile. */
+void ph_mesh_stream_reconnected(struct ph_mesh *, struct ph_mesh_link *);
 void ph_mesh_stream_tick(struct ph_mesh *, struct ph_mesh_link *);
 uint64_t ph_mesh_stream_deadline(const struct ph_mesh *, const struct ph_mesh_link *);
 void ph_mesh_take_ack(struct ph_mesh *, struct ph_mesh_link *, const struct ph_wire_header *);

@@ -515,6 +515,29 @@ static void window_grows_again_on_a_longer_way(void **state)
     }
 }
 
+/* What was lost with a connection comes at once over the next one, and so does an acknowledgement.
+ */
+static void new_connection_ends_the_time_out(void **state)
+{
+    (void)state;
+    static struct numbered_inbox inboxes[SIM_NODES_MAX];
+    struct ph_mesh_stats stats;
+    struct sim_net *net = numbered_cluster(2, 17, inboxes);
+    for (unsigned from = 0; from < 2; from++) {
+        net->cut[0][1] = true;
+        numbered_send(net, from, 1 - from, 0, 100);
+        sim_run(net, 3500);
+        net->cut[0][1] = false;
+        for (uint32_t channel = 1; channel < SIM_CHANNELS_MAX; channel++)
+            ph_mesh_connected(net->nodes[0].mesh, channel, net->now_ms);
+        sim_run(net, 50);
+        assert_int_equal(inboxes[1 - from].streams, 1);
+        ph_mesh_stats(net->nodes[from].mesh, 0, &stats);
+        assert_int_equal(stats.queued_bytes, 0);
+    }
+    sim_destroy(net);
+}
+
 /* A steady flow needs less than half of the window that it has earned. It must keep what it uses.
  */
 static void steady_flow_keeps_its_window(void **state)
@@ -755,6 +778,7 @@ int main(void)
         cmocka_unit_test(slow_line_has_little_room),
         cmocka_unit_test(small_window_opens_quickly),
         cmocka_unit_test(window_grows_again_on_a_longer_way),
+        cmocka_unit_test(new_connection_ends_the_time_out),
         cmocka_unit_test(steady_flow_keeps_its_window),
         cmocka_unit_test(small_messages_share_frames),
         cmocka_unit_test(window_and_room_are_held),
