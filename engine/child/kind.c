@@ -72,7 +72,8 @@ void ph_kind_asks_time(struct ph_child *child, uint32_t instance, uint32_t more_
 void ph_kind_down(struct ph_child *child, uint32_t instance, const struct ph_exit *exit,
                   struct ph_text *unused)
 {
-    bool plain = !exit || (exit->how == PH_EXIT_CODE && exit->value == 0 && !exit->text[0]);
+    bool plain = !exit || (exit->how == PH_EXIT_CODE && exit->value == 0 && !exit->text[0] &&
+                           !exit->unasked);
     report(child, &(struct ph_child_report){
                       .type = PH_REPORT_DOWN,
                       .instance = instance,

@@ -42,6 +42,7 @@ struct ph_exit {
     enum ph_exit_how how;
     int value;
     bool core;
+    bool unasked;      /* a process that had no order to stop or save */
     int64_t next_ms;   /* of a job with `every=`: time of day of its next run; 0: none is planned */
     bool waits;        /* no end: `text` is what the child waits for before it starts */
     uint32_t restarts; /* set by the hub: the number of allowed restarts … */

@@ -18,7 +18,7 @@ enum {
     HAND_ON_MS = 15000,       /* time for another node to take over a child that cannot run here */
 };
 
-static bool wants_restart(const struct ph_spec *spec, const struct ph_exit *exit)
+bool ph_restart_is_wanted(const struct ph_spec *spec, const struct ph_exit *exit)
 {
     switch (spec->restart) {
     case PH_RESTART_PERMANENT:
@@ -260,7 +260,7 @@ void ph_restart_recover(struct ph_hub *hub, struct ph_child *child, struct ph_ex
     }
     struct ph_supervision *supervision = ph_super_record_of(child);
     forget_old(hub, supervision, spec->max_seconds_ms);
-    if (!wants_restart(spec, exit) ||
+    if (!ph_restart_is_wanted(spec, exit) ||
         (spec->every && supervision->restart_count >= spec->max_restarts)) {
         end_job(hub, child, exit, ph_text_str(&why));
         ph_text_fini(&why);

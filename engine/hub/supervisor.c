@@ -171,6 +171,25 @@ static void moving_copied(struct ph_hub *hub, struct ph_child *child, struct ph_
     hub->watch->copied(hub, child, call->saved);
 }
 
+/* A job that has ended just before the order to save is done, and must not begin again elsewhere.
+ */
+static void moving_down(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
+{
+    struct ph_exit *exit = call->exit;
+    if (!exit || !exit->unasked || !ph_moving_is_saving(child) || child->supervision->unloading ||
+        ph_restart_is_wanted(ph_child_spec_rcu(child), exit)) {
+        ph_moving_down(hub, child, call);
+        return;
+    }
+    exit->unasked = false;
+    call->exit = NULL;
+    go_on(hub, child);
+    hub->watch->not_saved(hub, child, "it has ended by itself");
+    ph_super_handle(
+        hub, child,
+        &(struct ph_super_call){.event = PH_SUPER_DOWN, .exit = exit, .saved = call->saved});
+}
+
 /* Keeps a state that the instance could not load, for the next one, here or on another node. */
 static void keep_unused(struct ph_child *child, struct ph_text *state)
 {
@@ -511,7 +530,7 @@ static const ph_super_transition table[PH_STATES][PH_SUPER_EVENTS] = {
         {
             [PH_SUPER_START] = moving_anew,
             [PH_SUPER_UP] = ph_moving_up,
-            [PH_SUPER_DOWN] = ph_moving_down,
+            [PH_SUPER_DOWN] = moving_down,
             [PH_SUPER_STOP] = ph_moving_stop,
             [PH_SUPER_RESTART] = moving_anew,
             [PH_SUPER_DEADLINE] = ph_moving_deadline,

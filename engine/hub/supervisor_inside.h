@@ -117,6 +117,8 @@ void ph_super_lose_place(struct ph_hub *, struct ph_child *);
 
 /* ---- restart.c ------------------------------------------------------------------------------- */
 
+/* Does the restart policy want another instance after that end? */
+bool ph_restart_is_wanted(const struct ph_spec *, const struct ph_exit *);
 /* An instance has ended by itself after that time: restarts the child, gives it up, removes it or
  * leaves it to another node. `exit` is moved. */
 void ph_restart_recover(struct ph_hub *, struct ph_child *, struct ph_exit *, uint64_t life_ms);

@@ -36,6 +36,17 @@ static void watchdog_rests_while_a_program_stops(void **state)
     assert_int_equal(now.more_ms, MORE_MS);
     assert_int_equal(now.exit.how, PH_EXIT_CODE);
     assert_int_equal(now.exit.value, 7);
+    assert_false(now.exit.unasked);
+    place_destroy(&place);
+}
+
+/* The hub can tell the end of a job from one that its order to save has caused. */
+static void end_without_an_order_says_so(void **state)
+{
+    struct place place;
+    place_init(&place, *state);
+    LAUNCH(&place, "--", "true");
+    assert_true(place_await_down(&place).exit.unasked);
     place_destroy(&place);
 }
 
@@ -238,6 +249,7 @@ int main(int argc, char **argv)
     daemon_victim_main(argc, argv);
     const struct CMUnitTest tests[] = {
         TEST(watchdog_rests_while_a_program_stops),
+        TEST(end_without_an_order_says_so),
         TEST(watchdog_is_patient_with_who_is_stopping),
         TEST(watchdog_is_patient_with_who_saves),
         TEST(trigger_needs_no_watchdog),

@@ -280,6 +280,7 @@ static void ended(struct ph_spawn *spawn, const struct ph_exit *exit)
         process->exit = (struct ph_exit){.how = process->failed_how, .value = PH_EFAILED};
         memcpy(process->exit.text, process->failed, sizeof process->failed);
     }
+    process->exit.unasked = !process->dismissed && !process->saving;
     release(process);
     if (too_early)
         ph_process_last_words(process, &process->exit);
