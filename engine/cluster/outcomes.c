@@ -165,6 +165,14 @@ static void obey(struct ph_hub *hub, struct ph_member *member, struct ph_child *
     ph_super_handle(hub, child, &call);
 }
 
+static void answer_failed(struct ph_hub *hub, struct ph_asker asker, const struct ph_child *child)
+{
+    struct ph_text why = PH_TEXT_INIT;
+    int code = ph_cluster_tell_failure(child, &why);
+    ph_cluster_outcome(hub, asker, child, PH_OUTCOME_FAILED, code, ph_text_str(&why));
+    ph_text_fini(&why);
+}
+
 /* Another node has requested a start, and the child exists here already: is the request satisfied?
  * No answer is needed if the child is about to be replaced, because the new instance will be seen.
  * A move may end without one, so then the asker is told to ask again when it sees the child run.
@@ -188,7 +196,9 @@ static void answer_whether_up(struct ph_hub *hub, struct ph_member *member, stru
         ph_cluster_outcome(hub, asker, child, PH_OUTCOME_SAME, 0, NULL);
     else if (ph_super_waits(child) || ph_super_waits_for_time(child))
         ph_cluster_outcome(hub, asker, child, PH_OUTCOME_CHANGED, 0, NULL);
-    else if (state == PH_STATE_STARTING)
+    else if (state != PH_STATE_FAILED && ph_cluster_keeps_crashing(child))
+        answer_failed(hub, asker, child);
+    else if (state == PH_STATE_STARTING && !ph_cluster_child_arrives(child))
         ph_super_await_remote(child, member->slot, token);
     else if (state == PH_STATE_FAILED)
         ph_super_handle(hub, child, &call);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "engine/base/base.h"
+#include "engine/base/error.h"
 #include "engine/base/extras.h"
 #include "engine/base/prng.h"
 #include "engine/cluster/inside.h"
@@ -169,4 +170,17 @@ bool ph_cluster_is_other_kind(const struct ph_hub *hub, const struct ph_entry *e
                               const struct ph_child *child)
 {
     return ph_child_kind(child) != hub->kind_of(ph_entry_spec_rcu(entry));
+}
+
+bool ph_cluster_keeps_crashing(const struct ph_child *child)
+{
+    return ph_super_restarts(child) && !ph_entry_move(ph_child_entry(child)) &&
+           !ph_cluster_is_to_be_replaced(ph_child_entry(child));
+}
+
+int ph_cluster_tell_failure(const struct ph_child *child, struct ph_text *why)
+{
+    bool given_up = ph_child_state(child) == PH_STATE_FAILED;
+    ph_exit_reason(ph_child_exit_rcu(child), given_up, why);
+    return given_up ? PH_EGAVEUP : PH_EFAILED;
 }

@@ -111,15 +111,6 @@ static void settle(struct ph_hub *hub, struct ph_pending *pending, enum ph_outco
     ph_job_settle(hub, job, entry->id, outcome, code, text);
 }
 
-static void settle_failed(struct ph_hub *hub, struct ph_pending *pending,
-                          const struct ph_exit *exit)
-{
-    struct ph_text why = PH_TEXT_INIT;
-    ph_exit_reason(exit, true, &why);
-    settle(hub, pending, PH_OUTCOME_FAILED, PH_EGAVEUP, ph_text_str(&why));
-    ph_text_fini(&why);
-}
-
 /* Has another request replaced the spec that this start asked for? */
 static bool is_overtaken(const struct ph_pending *pending)
 {
@@ -156,15 +147,22 @@ static bool has_arrived(const struct ph_pending *pending, struct ph_survey found
            (state == PH_STATE_BACKOFF && ph_entry_spec_rcu(pending->entry)->every);
 }
 
-/* The exit of the child here, if it was started for this request and has failed for good. A failure
- * on another node is reported by that node. */
-static const struct ph_exit *failure_here(const struct ph_pending *pending)
+/* Has the child here been started for this request, and crashed? That on another node is reported
+ * by that node. */
+static bool has_failed_here(const struct ph_pending *pending)
 {
-    struct ph_child *child = ph_entry_child(pending->entry);
-    bool failed = pending->verb == PH_EVENT_START && child &&
-                  ph_child_state(child) == PH_STATE_FAILED &&
-                  atomic_load_explicit(&child->epoch, memory_order_relaxed) > pending->token;
-    return failed ? ph_child_exit_rcu(child) : NULL;
+    const struct ph_child *child = ph_entry_child(pending->entry);
+    return pending->verb == PH_EVENT_START && child && ph_child_exit_rcu(child) &&
+           (ph_child_state(child) == PH_STATE_FAILED || ph_cluster_keeps_crashing(child)) &&
+           atomic_load_explicit(&child->epoch, memory_order_relaxed) > pending->token;
+}
+
+static void settle_failed(struct ph_hub *hub, struct ph_pending *pending)
+{
+    struct ph_text why = PH_TEXT_INIT;
+    int code = ph_cluster_tell_failure(ph_entry_child(pending->entry), &why);
+    settle(hub, pending, PH_OUTCOME_FAILED, code, ph_text_str(&why));
+    ph_text_fini(&why);
 }
 
 /* Has the child ended by itself on a node that was lost? Its tombstone came by way of others then,
@@ -211,11 +209,14 @@ static bool outcome_may_follow(const struct ph_hub *hub, const struct ph_pending
     return false;
 }
 
-/* The child of a start is not wanted any more. */
+/* The child of a start is not wanted any more. The job of a line may have run for another node. */
 static void settle_unwanted(struct ph_hub *hub, struct ph_pending *pending)
 {
     if (outcome_may_follow(hub, pending))
         hub->cluster->outcome_is_late = true;
+    else if (pending->job->options.if_exists == PH_IF_EXISTS_KEEP && pending->spec &&
+             ph_spec_is_job(pending->spec))
+        settle(hub, pending, PH_OUTCOME_SAME, 0, NULL);
     else if (has_ended_unheard(hub->cluster, pending))
         settle(hub, pending, PH_OUTCOME_FAILED, PH_ECONNECTION,
                "it has ended, and its node was lost before it said how");
@@ -321,7 +322,8 @@ static void ask(struct ph_member *member, enum ph_event_type verb, int signal,
 /* The child existed before the start was requested. Whether it satisfies the request is known only
  * to its node, which is asked after it was sent the intent: once per session, and again for each
  * newer instance, since a child that is being restarted gives no answer. So is the node of a child
- * in `backoff`: no row shows that it waits as it should, and that outcome may be lost. */
+ * in `backoff`, or one that starts again: no row shows whether it waits or crashes, and the outcome
+ * may be lost, also with the node that had the child first. */
 static void ask_whether_up(struct ph_hub *hub, struct ph_pending *pending)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -332,13 +334,15 @@ static void ask_whether_up(struct ph_hub *hub, struct ph_pending *pending)
         return;
     struct ph_member *member = cluster->members[placement->member];
     enum ph_state state = ph_placement_state(placement);
-    uint64_t backoff_ms = state == PH_STATE_BACKOFF
-                              ? atomic_load_explicit(&placement->since_ms, memory_order_relaxed)
-                              : 0;
+    bool again = state == PH_STATE_BACKOFF ||
+                 (state == PH_STATE_STARTING &&
+                  atomic_load_explicit(&placement->instance, memory_order_relaxed) > 1);
+    uint64_t backoff_ms =
+        again ? atomic_load_explicit(&placement->since_ms, memory_order_relaxed) : 0;
     bool newer = backoff_ms != pending->backoff_ms ||
                  (state == PH_STATE_RUNNING && ph_placement_epoch(placement) > pending->epoch);
     if ((placement->member == pending->member && !newer) || !ph_member_is_linked(member) ||
-        (state != PH_STATE_RUNNING && state != PH_STATE_FAILED && state != PH_STATE_BACKOFF))
+        (state != PH_STATE_RUNNING && state != PH_STATE_FAILED && !again))
         return;
     pending->backoff_ms = backoff_ms;
     pending->member = placement->member;
@@ -368,8 +372,8 @@ static __attribute__((noinline)) bool try_settle(struct ph_hub *hub, struct ph_p
         settle(hub, pending, PH_OUTCOME_CHANGED, 0, NULL);
     else if (is_overtaken(pending))
         settle(hub, pending, PH_OUTCOME_FAILED, PH_ESUPERSEDED, "another request changed its spec");
-    else if (failure_here(pending))
-        settle_failed(hub, pending, failure_here(pending));
+    else if (has_failed_here(pending))
+        settle_failed(hub, pending);
     else
         return false;
     return true;

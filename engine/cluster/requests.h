@@ -32,7 +32,7 @@ struct ph_pending {
     struct ph_spec *spec; /* start: the spec that was asked for; referenced */
     /* Of an instance. start: the one that its node was last asked about; stop: the one it saw. */
     uint64_t epoch;
-    uint64_t backoff_ms; /* start: since when that one was `backoff` then, or 0 */
+    uint64_t backoff_ms; /* start: since when that one was `backoff` or `starting`, or 0 */
     uint16_t member;     /* node that was asked, or target of a pin; PH_NO_MEMBER: none */
 };
 

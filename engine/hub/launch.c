@@ -373,6 +373,12 @@ bool ph_super_is_tried(const struct ph_child *child)
     return child->supervision && child->supervision->retrying;
 }
 
+bool ph_super_restarts(const struct ph_child *child)
+{
+    const struct ph_exit *exit = ph_child_exit_rcu(child);
+    return child->supervision && child->supervision->restarting && exit && !exit->waits;
+}
+
 bool ph_super_is_coming_up(const struct ph_child *child)
 {
     return ph_child_state(child) == PH_STATE_STARTING &&
@@ -490,8 +496,10 @@ static bool has_to_wait_for_time(struct ph_hub *hub, struct ph_child *child)
     if (!next_ms)
         return false;
     ph_super_set_deadline(hub, child, ph_repeat_left(hub, next_ms));
-    if (supervision->next_ms == next_ms && ph_child_state(child) == PH_STATE_BACKOFF)
-        return true; /* only another look at the clock, and no return from a move */
+    if (supervision->next_ms == next_ms && ph_child_state(child) == PH_STATE_BACKOFF) {
+        ph_super_settle(hub, child, PH_OUTCOME_CHANGED, 0, NULL); /* a new spec, if anything */
+        return true;
+    }
     supervision->next_ms = next_ms;
     supervision->accepted = true;
     ph_child_set_exit(child, ph_repeat_exit(hub, child, next_ms));

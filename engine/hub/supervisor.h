@@ -126,6 +126,9 @@ bool ph_super_outlives_kill(const struct ph_child *);
 /* The child was given up and is tried once more (`retry=`): it has an instance, and stays `failed`
  * until that runs. */
 bool ph_super_is_tried(const struct ph_child *);
+/* Has its last instance crashed, and the next one not come up yet? Not while it waits for others.
+ */
+bool ph_super_restarts(const struct ph_child *);
 
 /* Does it wait for others before it starts (after.h)? */
 bool ph_super_waits(const struct ph_child *);

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "engine/base/base.h"
 #include "engine/base/op.h"
 
 enum { MINUTE = 60000, HOUR = 60 * MINUTE };
@@ -107,6 +108,39 @@ static void waiting_job_can_be_moved(void **state)
     assert_int_equal(fc_wait(c, fc_pin(c, 0, "job", name), 5000), 0);
     assert_waits_until(c, begun_ms + HOUR);
     assert_int_equal(fc_where(c, "job"), to);
+}
+
+/* Another program for a waiting job is answered at once on every node, and changes no time. */
+static void waiting_job_can_be_replaced(void **state)
+{
+    struct fake_cluster *c = *state;
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    const char *const specs[] = {"every=1h args=1", "every=1h args=2", "every=1h args=3"};
+    start_job(c, 0);
+    end_run(c);
+    for (unsigned node = 0; node < 3; node++)
+        assert_int_equal(
+            fc_wait(c, fake_start_with(fc_hub(c, node), "job", specs[node], replace), 100), 0);
+    fc_settle(c);
+    assert_int_equal(fc_starts(c), 1);
+}
+
+/* The run has ended when the order to save it arrives. The next node must not repeat it. */
+static void run_that_ends_as_its_move_begins_counts(void **state)
+{
+    struct fake_cluster *c = *state;
+    unsigned node = (unsigned)start_job(c, 0), next = (node + 1) % 3;
+    c->nodes[node]->busy = true;
+    struct ph_op *pin = fc_pin(c, node, "job", (const char *[]){"n1", "n2", "n3"}[next]);
+    fc_run(c, 100);
+    fake_assert_state(fc_hub(c, node), "job", PH_STATE_MOVING);
+    c->nodes[node]->busy = false;
+    fc_exit(c, node, "job", 0);
+    ph_container_of(c->nodes[node]->posts_last, struct fc_post, next)->event->child.exit->unasked =
+        true;
+    assert_int_equal(fc_wait(c, pin, 5000), 0);
+    fc_run(c, MINUTE);
+    assert_int_equal(fc_starts(c), 1);
 }
 
 /* The target refuses it, since it is drained at that moment. */
@@ -237,6 +271,8 @@ int main(void)
         REPEATS_TEST(next_node_keeps_the_time),
         REPEATS_TEST(run_that_was_cut_off_begins_again),
         REPEATS_TEST(waiting_job_can_be_moved),
+        REPEATS_TEST(waiting_job_can_be_replaced),
+        REPEATS_TEST(run_that_ends_as_its_move_begins_counts),
         REPEATS_TEST(waiting_job_keeps_its_time_after_a_failed_move),
         cmocka_unit_test_setup_teardown(job_keeps_its_time_when_its_program_is_back, set_up_disk,
                                         tear_down),

@@ -66,6 +66,30 @@ static struct ph_op *start_slowly(struct fake_cluster *c, char id[16])
     return start;
 }
 
+/* Its node dies, and it crashes on the next one: the asker, or a third node. It crashes too rarely
+ * to be given up, or to be delayed. */
+static void crash_after_a_takeover_fails_the_start(void **state)
+{
+    (void)state;
+    for (unsigned asker = 1; asker < 3; asker++) {
+        struct fake_cluster *c = fc_create_settled(3, "");
+        char id[16];
+        unsigned i = 0;
+        while (fc_owner(c, 0, fc_put_id(id, i)) != 0)
+            i++;
+        for (unsigned node = 0; node < 3; node++)
+            c->nodes[node]->slow = true;
+        struct ph_op *start = fake_start(fc_hub(c, asker), id, "");
+        fc_run(c, 100);
+        fc_kill(c, 0, false);
+        assert_int_equal(fc_wait(c, start, 10000), 1);
+        fc_crash(c, (unsigned)fc_where(c, id), id);
+        assert_int_equal(fc_wait(c, start, 100), PH_EFAILED);
+        assert_string_equal(fc_failure(start), "exited with code 1");
+        fc_destroy(c);
+    }
+}
+
 static struct ph_op *drain_within(struct fake_cluster *c, uint64_t deadline_ms)
 {
     struct ph_op *op = fc_drain(c, 1, "n1", true);
@@ -402,6 +426,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(starting_child_moves_after_the_timeout),
+        cmocka_unit_test(crash_after_a_takeover_fails_the_start),
         cmocka_unit_test(deadline_moves_a_child_that_is_ready_nowhere),
         cmocka_unit_test(child_that_stays_is_not_counted_as_forced),
         cmocka_unit_test(join_leaves_a_starting_child_alone),
