@@ -16,8 +16,10 @@ static int check_drain(struct ph_hub *hub, const struct ph_event *event, struct 
     struct ph_cluster *cluster = hub->cluster;
     *member = cluster ? ph_member_by_name(cluster, event->place.node) : NULL;
     *why = "no node of that name is known; `nodes` lists them";
-    if (!*member)
-        return PH_ENOTFOUND;
+    if (!*member) /* a drain outlives the memory of its node */
+        return cluster && !event->place.on && ph_drain_holds_rcu(hub->directory, event->place.node)
+                   ? 0
+                   : PH_ENOTFOUND;
     *why = "that node is not up, or does not run the hub: it has no children to give away";
     if (event->place.on && !(*member)->info.in_view)
         return PH_EREFUSED;
@@ -126,17 +128,17 @@ void ph_cluster_check_drains(struct ph_hub *hub)
 }
 
 /* NULL: the directory is full. */
-static struct ph_entry *setting_of(struct ph_hub *hub, const struct ph_member *member)
+static struct ph_entry *setting_of(struct ph_hub *hub, const char *node)
 {
     char id[PH_DRAIN_ID_BYTES];
-    return ph_directory_make(hub->directory, id, ph_drain_id(id, member->info.name));
+    return ph_directory_make(hub->directory, id, ph_drain_id(id, node));
 }
 
 /* The request that waits goes on, and counts what is left as forced. */
 static void force(struct ph_hub *hub, struct ph_hub_timer *deadline)
 {
     struct ph_member *member = ph_container_of(deadline, struct ph_member, drain_deadline);
-    struct ph_entry *entry = setting_of(hub, member);
+    struct ph_entry *entry = setting_of(hub, member->info.name);
     uint64_t left = ph_directory_placed(hub->directory, member->slot);
     if (!entry || ph_entry_setting(entry) != PH_DRAIN_ON)
         return;
@@ -156,18 +158,19 @@ void ph_cluster_on_drain(struct ph_hub *hub, struct ph_event *event)
     int rc = check_drain(hub, event, &member, &why);
     struct ph_op *op = event->op;
     event->op = NULL;
-    struct ph_entry *entry = rc ? NULL : setting_of(hub, member);
+    struct ph_entry *entry = rc ? NULL : setting_of(hub, event->place.node);
     if (!entry) {
         ph_hub_finish_op(hub, op, rc ? rc : PH_ELIMIT, rc ? why : "the directory is full");
         return;
     }
     ph_cluster_want(hub, entry, NULL, event->place.on ? PH_DRAIN_ON : PH_DRAIN_OFF);
-    ph_hub_record(hub, event->place.on ? "drain" : "undrain", "", 0, "%s", member->info.name);
+    ph_hub_record(hub, event->place.on ? "drain" : "undrain", "", 0, "%s", event->place.node);
     ph_due_at_end(hub->cluster, PH_DUE_OWNERS);
-    answer(hub, member, PH_ESUPERSEDED, "another request took its place");
-    if (!op || !event->place.on || event->place.deadline_ms)
+    if (member)
+        answer(hub, member, PH_ESUPERSEDED, "another request took its place");
+    if (member && (!op || !event->place.on || event->place.deadline_ms))
         ph_wheel_cancel(&hub->wheel, &member->drain_deadline.timer);
-    if (op && event->place.on) {
+    if (member && op && event->place.on) {
         member->drain = op;
         member->undrained = ph_directory_placed(hub->directory, member->slot);
         member->undrained_ms = 0;

@@ -19,6 +19,13 @@ size_t ph_drain_id(char id[PH_DRAIN_ID_BYTES], const char *node)
     return (size_t)snprintf(id, PH_DRAIN_ID_BYTES, "drain %.*s", PH_NAME_MAX, node);
 }
 
+bool ph_drain_holds_rcu(const struct ph_directory *directory, const char *node)
+{
+    char id[PH_DRAIN_ID_BYTES];
+    const struct ph_entry *entry = ph_directory_find_rcu(directory, id, ph_drain_id(id, node));
+    return entry && ph_entry_setting(entry) != PH_DRAIN_OFF;
+}
+
 const char *ph_member_state_name(enum ph_member_state state)
 {
     static const char *const names[] = {

@@ -44,6 +44,8 @@ enum { PH_DRAIN_OFF, PH_DRAIN_ON, PH_DRAIN_OVERDUE };
 enum { PH_DRAIN_ID_BYTES = sizeof "drain " + PH_NAME_MAX };
 /* Writes the id of that setting, and returns its length. */
 size_t ph_drain_id(char id[PH_DRAIN_ID_BYTES], const char *node);
+/* Is that node drained? It need not be a member any more. */
+bool ph_drain_holds_rcu(const struct ph_directory *, const char *node);
 
 enum { PH_LOAD_FULL = 1000 };
 

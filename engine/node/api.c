@@ -383,10 +383,18 @@ int ph_unpin(struct ph_hub *hub, struct ph_ids *ids, struct ph_op **op)
     return pin(hub, ids, NULL, PH_MOVE_ANY, op);
 }
 
+static bool is_drained(struct ph_hub *hub, const char *node)
+{
+    ph_rcu_enter();
+    bool drained = ph_hub_directory(hub) && ph_drain_holds_rcu(ph_hub_directory(hub), node);
+    ph_rcu_exit();
+    return drained;
+}
+
 static int drain(struct ph_hub *hub, const char *node, bool on, uint64_t deadline_ms,
                  struct ph_op **op, struct ph_error *error)
 {
-    if (!ph_name_is_valid(node) || !is_member(hub, node))
+    if (!ph_name_is_valid(node) || !(is_member(hub, node) || (!on && is_drained(hub, node))))
         return refuse_node(node, error);
     struct ph_event *event = ph_event_create(PH_EVENT_DRAIN);
     copy_name(event->place.node, node);
