@@ -61,6 +61,7 @@ add_library(ph_ipc STATIC
   command/include.c
   command/instance_list.c
   command/key_list.c
+  command/line_starts.c
   command/log_colours.c
   command/log_feeds.c
   command/log_lines.c
@@ -109,6 +110,7 @@ add_library(ph_ipc STATIC
   link/link_listen.c
   link/link_socket.c
   link/link_zmq.c
+  link/link_errors.c
   link/links.c
   link/lookups.c
   output/form_json.c

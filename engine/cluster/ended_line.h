@@ -8,7 +8,7 @@
  * nothing while the child is wanted, and stay until it is forgotten, as it is when the last file
  * drops its line. So the configurations bound their number.
  *
- * The hub's actor only, inside a step.
+ * The hub's actor only, inside a step; ph_ended_line_find also for any reader of RCU.
  */
 #ifndef PH_ENGINE_CLUSTER_ENDED_LINE_H
 #define PH_ENGINE_CLUSTER_ENDED_LINE_H
@@ -40,6 +40,9 @@ void ph_ended_line_review(struct ph_hub *, const struct ph_entry *);
 /* The line with which the child has ended last. A hub without a cluster half has none. */
 struct ph_ended_line ph_ended_line_find(const struct ph_hub *, const char *id, size_t length);
 
+/* Writes it for all nodes, unless the hub has one (want.c). */
+void ph_cluster_restore_line(struct ph_hub *, const char *id, size_t length,
+                             const struct ph_spec *);
 /* Drops it on all nodes (want.c). False: there was none. */
 bool ph_cluster_forget_line(struct ph_hub *, const char *id, size_t length);
 

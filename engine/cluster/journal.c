@@ -12,6 +12,7 @@
 
 #include "engine/base/base.h"
 #include "engine/base/prng.h"
+#include "engine/cluster/heirs.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/intents.h"
 #include "engine/cluster/options.h"
@@ -38,8 +39,8 @@ enum {
     CLOCK_STEP = 1000,
 };
 
-/* Kinds of records. */
-enum { RECORD_INTENTS = 0, RECORD_HUB = 1, RECORD_OPTIONS = 2, RECORD_PAST = 3 }; /* fixed */
+/* Kinds of records. The numbers are fixed. */
+enum { RECORD_INTENTS = 0, RECORD_HUB = 1, RECORD_OPTIONS = 2, RECORD_PAST = 3, RECORD_HEIRS = 4 };
 
 /* ---- Calls of the port ----------------------------------------------------------------------- */
 
@@ -102,6 +103,14 @@ static void append_past(struct ph_hub *hub)
     struct ph_text record = PH_TEXT_INIT;
     ph_pack_uint(&record, RECORD_PAST);
     ph_journal_past_pack(hub, &record);
+    call(hub, PH_JOURNAL_APPEND, &record);
+}
+
+static void append_heirs(struct ph_hub *hub)
+{
+    struct ph_text record = PH_TEXT_INIT;
+    ph_pack_uint(&record, RECORD_HEIRS);
+    ph_heirs_pack(hub->cluster, &record);
     call(hub, PH_JOURNAL_APPEND, &record);
 }
 
@@ -371,6 +380,8 @@ static void read_record(struct ph_hub *hub, const struct ph_text *bytes)
         ph_intents_read(hub, &record);
     else if (kind == RECORD_PAST)
         ph_journal_past_read(hub, &record);
+    else if (kind == RECORD_HEIRS)
+        ph_heirs_read(hub->cluster, &record);
     if (ph_unpack_end(&record) < 0)
         keep_unread(hub, bytes, kind == RECORD_INTENTS);
 }
@@ -391,6 +402,20 @@ static void read_flaw(struct ph_hub *hub, const struct ph_event *event)
     ph_hub_record(hub, "journal_damaged", "", 0, "%s%s%s", event->journal.text,
                   who.length ? ": what was wanted of " : "", ph_text_str(&who));
     ph_text_fini(&who);
+}
+
+/* A node that is meant to join others calls those that its journal names, too: its seeds may have
+ * been retired. */
+static void call_members(struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    if (!cluster->meets_until_ms || !hub->ports.link->call)
+        return;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        if (ph_member_may_want(member))
+            hub->ports.link->call(hub->ports.context, member->info.name, member->info.endpoint);
+    }
 }
 
 /* Sets how long starts wait for the nodes that the journal names, because these may run its
@@ -424,7 +449,10 @@ static void read_all(struct ph_hub *hub, const struct ph_event *event)
                       (unsigned long long)ph_directory_wanted_count(hub->directory));
     if (event->journal.code)
         fail(hub, event->journal.text);
+    call_members(hub);
     await_others(hub);
+    if (journal->heirs.count)
+        ph_cluster_meet_heirs(hub);
     ph_due_at_end(hub->cluster, PH_DUE_OWNERS | PH_DUE_REVIEW);
 }
 
@@ -485,6 +513,7 @@ void ph_journal_fini(struct ph_journal *journal)
 {
     ph_salvage_fini(&journal->salvage);
     ph_text_fini(&journal->hub_rest);
+    ph_ids_fini(&journal->heirs);
     ph_fifo_fini(&journal->changed);
 }
 
@@ -543,6 +572,8 @@ static void empty(struct ph_hub *hub)
 {
     const struct ph_salvage *salvage = &journal_of(hub)->salvage;
     call(hub, PH_JOURNAL_EMPTY, NULL);
+    if (!hub->cluster->leave_asked)
+        append_heirs(hub);
     for (size_t i = 0; i < salvage->count; i++)
         if (!salvage->list[i].clock)
             write_salvaged(hub, PH_JOURNAL_APPEND, &salvage->list[i]);

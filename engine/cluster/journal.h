@@ -27,8 +27,8 @@
  *
  * Tombstones are removed when no member can still want the child. A member with a journal counts as
  * confirmed only while its disk has all that it knows. A node that leaves empties its journal,
- * after its children were handed over; without a node to take them, or to store them, it keeps the
- * journal, and its goodbye says so.
+ * after its children were handed over (heirs.h); without a node to take them, or to store them, it
+ * keeps the journal, and its goodbye says so.
  */
 #ifndef PH_ENGINE_CLUSTER_JOURNAL_H
 #define PH_ENGINE_CLUSTER_JOURNAL_H
@@ -53,7 +53,7 @@ struct ph_journal {
     bool renewing;
     bool walked;  /* renewal: all entries were copied */
     bool emptied; /* the hub leaves and has emptied it */
-    bool flawed;  /* damage was found: renew it */
+    bool flawed;  /* it has damage, or an outdated record: renew it */
     bool lost;    /* some records could not be read */
     struct ph_cursor walk;
     struct ph_fifo changed;             /* entries with changed intents */
@@ -72,6 +72,8 @@ struct ph_journal {
     uint64_t told;                 /* digest of the last HUB record */
     uint64_t size_told, size_call; /* digest of the quorum in it; the call that first wrote that */
     uint64_t await_nodes, await_until_ms;
+    struct ph_ids heirs; /* names: see heirs.h */
+    bool heirs_missed;
     struct ph_salvage salvage; /* records that this version cannot read */
     size_t salvage_at;         /* renewal: how many of them were copied */
     struct ph_text hub_rest;   /* unknown fields at the end of the HUB record */

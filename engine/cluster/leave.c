@@ -205,13 +205,27 @@ static bool has_heir_to_come(const struct ph_cluster *cluster)
     return false;
 }
 
-/* All other nodes end as well, so no node can take the children: the scan stops them here. */
+static bool does_anyone_stay(const struct ph_cluster *cluster)
+{
+    for (uint16_t slot = 1; slot < cluster->count; slot++)
+        if (cluster->members[slot]->info.in_view && !cluster->members[slot]->leaving)
+            return true;
+    return false;
+}
+
+/* All other nodes are drained or end as well, so no node can take the children: the scan stops them
+ * here. */
 static void abandon(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     if (!hub->stopping || !cluster->leaving || cluster->abandoned ||
         ph_members_rcu(hub)->owners.count || has_heir_to_come(cluster))
         return;
+    if (hub->snapshot.children && does_anyone_stay(cluster))
+        ph_hub_record(
+            hub, "no_taker", "", 0,
+            "all nodes that stay are drained, so %llu children are stopped and lose their states",
+            (unsigned long long)hub->snapshot.children);
     cluster->abandoned = true;
     ph_cluster_scan(hub);
 }

@@ -1,9 +1,11 @@
 /* A starting node waits until it has met the other nodes, because they may already run the
  * children that it wants. The wait ends when another node is in the view, or when none has
  * answered in time. But nodes that begin together may meet each other first, and know nothing: with
- * only such nodes in the view it goes on while others answer, at most until the same deadline. It
- * never ends while the intents and placements of a large hub are still arriving. */
+ * only such nodes in the view it goes on while others answer or heirs are missing, at most until
+ * the same deadline. It never ends while the intents and placements of a large hub are still
+ * arriving. */
 #include "engine/base/base.h"
+#include "engine/cluster/heirs.h"
 #include "engine/cluster/inside.h"
 
 /* Does a node answer that is not in the view yet? A lock may delay its joining for long, so the
@@ -56,7 +58,7 @@ static bool has_met(struct ph_hub *hub, bool over)
     uint64_t due_ms = hellos_due_ms(hub);
     if (due_ms)
         ph_cluster_look_again(hub->cluster, due_ms);
-    return !due_ms && !anyone_answers(hub);
+    return !due_ms && !anyone_answers(hub) && !ph_heirs_are_missing(hub->cluster);
 }
 
 bool ph_cluster_is_to_meet(const struct ph_hub *hub)
@@ -74,6 +76,14 @@ void ph_cluster_meet_again(struct ph_hub *hub)
     ph_due_at_end(hub->cluster, PH_DUE_REVIEW);
 }
 
+void ph_cluster_meet_heirs(struct ph_hub *hub)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    cluster->met = false;
+    if (cluster->members[0]->info.endpoint[0])
+        cluster->meets_until_ms = hub->now_ms + PH_JOURNAL_AWAIT * cluster->dead_after_ms;
+}
+
 void ph_cluster_review_meeting(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -87,6 +97,7 @@ void ph_cluster_review_meeting(struct ph_hub *hub)
         until_ms = journal->await_until_ms;
     if (!ph_members_catch_up(cluster, hub->now_ms) && has_met(hub, hub->now_ms >= until_ms)) {
         cluster->met = true;
+        ph_heirs_forget(hub, anyone_is_established(hub));
         ph_cluster_scan(hub);
         return;
     }

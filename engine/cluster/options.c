@@ -678,11 +678,12 @@ static void take_stored(struct ph_hub *hub)
         shared->agreed = shared->stored;
         set(hub, &next, ph_text_str(&changes));
     } else if (strcmp(next.said, shared->agreed.said) != 0) {
-        ph_hub_options_differ(&next, &shared->agreed, &changes);
+        bool differ = ph_hub_options_differ(&next, &shared->agreed, &changes);
         shared->agreed = next;
         take_effect(hub);
-        ph_hub_record(hub, "options_taken", "", 0, "%s, as the hub had it last",
-                      ph_text_str(&changes));
+        if (differ)
+            ph_hub_record(hub, "options_taken", "", 0, "%s, as the hub had it last",
+                          ph_text_str(&changes));
         review(hub);
     }
     ph_text_fini(&news);

@@ -78,6 +78,9 @@ void ph_member_restore_own(struct ph_hub *hub, const char *name, const char *end
 {
     ph_member_restore(hub, name, endpoint, generation);
     struct ph_member *member = ph_member_by_name(hub->cluster, name);
-    if (member && !member->info.self && member->info.generation == generation)
-        member->left = !may_want;
+    if (!member || member->info.self || member->info.generation != generation)
+        return;
+    member->left = !may_want;
+    if (!member->link_peer) /* an earlier record may have named another one */
+        ph_member_set_endpoint(member, endpoint);
 }

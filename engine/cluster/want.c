@@ -49,12 +49,21 @@ static bool write_line(struct ph_hub *hub, const char *id, size_t length,
     return number > 0;
 }
 
-/* Before the tombstone of the entry is written. */
+/* Before the tombstone of the entry is written, or a command replaces its line. The spec of that
+ * command stands for the line from then on. */
 static void keep_line(struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
-    if (spec && spec->configured)
+    if (spec && (spec->configured ||
+                 (spec->replaced && ph_ended_line_find(hub, entry->id, entry->id_length).runs)))
         (void)write_line(hub, entry->id, entry->id_length, spec);
+}
+
+void ph_cluster_restore_line(struct ph_hub *hub, const char *id, size_t length,
+                             const struct ph_spec *line)
+{
+    if (hub->cluster && !ph_ended_line_find(hub, id, length).runs)
+        (void)write_line(hub, id, length, line);
 }
 
 bool ph_cluster_forget_line(struct ph_hub *hub, const char *id, size_t length)
@@ -65,7 +74,8 @@ bool ph_cluster_forget_line(struct ph_hub *hub, const char *id, size_t length)
 void ph_cluster_want(struct ph_hub *hub, struct ph_entry *entry, struct ph_spec *spec,
                      uint64_t setting)
 {
-    if (!spec)
+    const struct ph_spec *before = ph_entry_spec_rcu(entry);
+    if (!spec || (before && before->configured && !spec->configured))
         keep_line(hub, entry);
     const struct ph_intent intent = {
         .version = next_version(hub),

@@ -6,6 +6,7 @@
 #include "engine/base/rcu.h"
 #include "engine/cluster/cluster.h"
 #include "engine/cluster/ended_line.h"
+#include "engine/cluster/heirs.h"
 #include "engine/hub/hub.h"
 #include "engine/spec/spec.h"
 
@@ -26,6 +27,15 @@ bool ph_line_holds(const struct ph_hub *hub, const char *id, size_t length,
     bool same = holds && ph_spec_equal(holds, line);
     ph_rcu_exit();
     return same;
+}
+
+bool ph_line_has_ended(const struct ph_hub *hub, const char *id, size_t length, bool before)
+{
+    ph_rcu_enter();
+    bool ended = !ph_cluster_wanted_spec(hub, id, length) &&
+                 (before || ph_ended_line_find(hub, id, length).runs);
+    ph_rcu_exit();
+    return ended;
 }
 
 /* Judges a line that differs from the current spec. */
@@ -61,9 +71,12 @@ static enum ph_line judge_by_hashes(const struct ph_ended_line *ended, const str
 }
 
 enum ph_line ph_line_judge(const struct ph_hub *hub, const char *id, size_t length,
-                           const struct ph_spec *line, const struct ph_start_options *options)
+                           const struct ph_spec *line, const struct ph_start_options *asked)
 {
-    uint64_t applied = options->applied;
+    bool had_ended = asked->applied == PH_APPLIED_ENDED;
+    uint64_t applied = had_ended ? ph_spec_hash(line) : asked->applied;
+    const struct ph_start_options *options =
+        &(struct ph_start_options){.applied = applied, .force = asked->force};
     const struct ph_spec *holds = ph_known_spec(hub, id, length);
     bool runs = ph_cluster_wanted_spec(hub, id, length) ||
                 (!hub->cluster && ph_registry_find_rcu(hub->registry, id, length));
@@ -74,7 +87,7 @@ enum ph_line ph_line_judge(const struct ph_hub *hub, const char *id, size_t leng
     if (!holds && ph_cluster_was_stopped(hub, id, length))
         return applied && applied != ph_spec_hash(line) ? PH_LINE_START : PH_LINE_ENDED;
     if (!holds)
-        return PH_LINE_START;
+        return had_ended && ph_heirs_were_missed(hub) ? PH_LINE_ENDED : PH_LINE_START;
     if (ph_spec_equal(holds, line))
         return PH_LINE_SAME;
     enum ph_line judged = judge_other(holds, line, options);

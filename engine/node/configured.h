@@ -31,6 +31,9 @@ enum ph_line {
 /* In place of the hash in `applied`: the line was applied, and then removed from the file. One that
  * comes back is new, although its child has a tombstone. */
 enum { PH_APPLIED_GONE = 1 };
+/* Likewise: this very line was applied, and its child had been stopped or had ended when the node
+ * ended. That counts if the hub has begun without those who know better (cluster/heirs.h). */
+enum { PH_APPLIED_ENDED = 2 };
 
 /* The options are those of the request, with PH_IF_EXISTS_KEEP. */
 enum ph_line ph_line_judge(const struct ph_hub *, const char *id, size_t length,
@@ -44,6 +47,10 @@ void ph_hub_on_judge(struct ph_hub *, struct ph_event *);
  */
 bool ph_line_holds(const struct ph_hub *, const char *id, size_t length,
                    const struct ph_spec *line);
+
+/* Has the child of a line been stopped, or has it ended? `before` is the answer if the hub knows
+ * nothing of it. For any thread. */
+bool ph_line_has_ended(const struct ph_hub *, const char *id, size_t length, bool before);
 
 /* The current spec of the child, whether it runs or not; NULL: none is known. */
 struct ph_spec *ph_known_spec(const struct ph_hub *, const char *id, size_t length);

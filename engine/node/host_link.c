@@ -59,9 +59,17 @@ static void link_reset(void *context, uint64_t peer)
     links->port->reset(links->context, peer);
 }
 
+static void link_call(void *context, const char *name, const char *endpoint)
+{
+    const struct ph_host *host = context;
+    const struct ph_links_port_binding *links = &host->node->links;
+    links->port->call(links->context, name, endpoint);
+}
+
 const struct ph_link_port ph_host_link_port = {
     .send = link_send,
     .room = link_room,
     .reset = link_reset,
     .send_attached = link_send_attached,
+    .call = link_call,
 };

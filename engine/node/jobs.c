@@ -293,6 +293,8 @@ static void remember_line(struct ph_hub *hub, struct ph_job *job, const char *id
 {
     const struct ph_spec *holds = ph_known_spec(hub, id, length);
     bool done = ph_spec_is_job(job->spec) && !job->spec->every;
+    if (job->options.applied == PH_APPLIED_ENDED)
+        ph_cluster_restore_line(hub, id, length, job->spec);
     if (holds && holds->configured)
         (void)ph_past_forget(hub, id, length);
     ph_past_add(hub, done ? PH_CHILD_DONE : PH_CHILD_STOPPED, id, length, job->spec, NULL);

@@ -6,6 +6,7 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "ipc/command/command.h"
+#include "ipc/command/command_run.h"
 #include "ipc/command/configuration.h"
 #include "ipc/command/log_colours.h"
 #include "ipc/command/session.h"
@@ -36,6 +37,8 @@ static int run_command(struct ph_session *session, const struct ph_args *args)
         ph_configuration_see_command(session->place.lines, session);
         return 0;
     }
+    if (session->place.configuration && args->command->run != ph_command_start)
+        ph_configuration_release(session->place.lines);
     ph_short_times_warn(session, args);
     return args->command->run(session, args);
 }

@@ -13,18 +13,16 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
-#include "engine/base/op.h"
+#include "engine/hub/after.h"
 #include "engine/node/configured.h"
 #include "engine/spec/spec.h"
 #include "ipc/command/changes.h"
 #include "ipc/command/command_run.h"
 #include "ipc/command/gone.h"
+#include "ipc/command/line_starts.h"
 #include "ipc/command/settings.h"
 
-enum {
-    SETTLE_MS = 3000,   /* longest wait for the start of the children */
-    STOPPED_SHOWN = 20, /* ids in the remark about stopped children */
-};
+enum { STOPPED_SHOWN = 20 }; /* ids in the remark about stopped children */
 
 /* A child that the configuration names. */
 struct line {
@@ -34,15 +32,7 @@ struct line {
     bool compared; /* it is among the changes of this run, if it changes */
     bool started;  /* a line of this run has requested it */
     bool dropped;  /* the file does not name it any more; `hash` stays until that is settled */
-};
-
-/* A request of this run whose result is not known yet. */
-struct pending {
-    struct pending *next;
-    struct ph_op *op;
-    char *script;
-    uint32_t line, column;
-    bool tolerated; /* by `try` */
+    bool ended;    /* its child had been stopped, or had ended, when the node ended last */
 };
 
 struct ph_configuration {
@@ -58,7 +48,7 @@ struct ph_configuration {
     struct ph_ids hubs;          /* that the file creates */
     struct ph_settings settings; /* of its `node` lines */
     struct ph_changes changes;
-    struct pending *pending, **last;
+    struct ph_line_starts starts;
 };
 
 /* ---- The list -------------------------------------------------------------------------------- */
@@ -101,6 +91,7 @@ static void note(struct ph_configuration *configuration, struct line *line, cons
     if (!line)
         line = add(configuration, key_of(hub, id));
     pthread_mutex_lock(&configuration->lock);
+    line->ended &= line->hash == hash;
     line->hash = hash;
     line->seen = line->started = true;
     line->dropped = false;
@@ -127,8 +118,19 @@ static void free_line(void *line)
     ph_free(line);
 }
 
-/* ---- On the disk: a line HASH HUB/ID for each child --------------------------------------------
+/* ---- On the disk: a line HASH HUB/ID for each child -------------------------------------------
  */
+
+/* After those, one for each child that has `ended`. Earlier versions stop reading there. */
+static const char ended_word[] = "ended-with-node:";
+
+static void load_ended(struct ph_configuration *configuration, char *key)
+{
+    struct line wanted = {.key = key};
+    struct line **found = tfind(&wanted, &configuration->lines, compare);
+    if (found)
+        (*found)->ended = true;
+}
 
 static void load(struct ph_configuration *configuration)
 {
@@ -140,6 +142,10 @@ static void load(struct ph_configuration *configuration)
         char *end, *slash;
         uint64_t hash = strtoull(text, &end, 16);
         text[length - 1] = '\0';
+        if (strncmp(text, ended_word, strlen(ended_word)) == 0) {
+            load_ended(configuration, text + sizeof ended_word);
+            continue;
+        }
         slash = end == text + 16 && *end == ' ' ? strchr(end + 1, '/') : NULL;
         if (!slash)
             break; /* not a valid line: the remaining children count as new */
@@ -158,6 +164,13 @@ static void save_line(const void *node, VISIT when, void *file)
         fprintf(file, "%016llx %s\n", (unsigned long long)line->hash, line->key);
 }
 
+static void save_ended(const void *node, VISIT when, void *file)
+{
+    const struct line *line = *(struct line *const *)node;
+    if ((when == postorder || when == leaf) && line->ended)
+        fprintf(file, "%s %s\n", ended_word, line->key);
+}
+
 /* 0 or -errno. */
 static int save(struct ph_configuration *configuration)
 {
@@ -167,6 +180,7 @@ static int save(struct ph_configuration *configuration)
     int rc = file ? 0 : -errno;
     if (file) {
         twalk_r(configuration->lines, save_line, file);
+        twalk_r(configuration->lines, save_ended, file);
         bool written = fflush(file) == 0 && !ferror(file) && fsync(fileno(file)) == 0;
         rc = written ? 0 : -errno;
         if (fclose(file) != 0 && rc == 0)
@@ -183,7 +197,6 @@ struct ph_configuration *ph_configuration_create(const char *state_dir)
     struct ph_configuration *configuration = ph_alloc(sizeof *configuration);
     struct ph_text path = PH_TEXT_INIT;
     pthread_mutex_init(&configuration->lock, NULL);
-    configuration->last = &configuration->pending;
     if (!state_dir)
         return configuration;
     ph_text_printf(&path, "%s/configuration", state_dir);
@@ -334,10 +347,9 @@ int ph_configuration_see(struct ph_configuration *configuration, struct ph_sessi
     int rc = 0;
     while (*hub && rc == 0 && (id = ph_ids_next(ids, &cursor, &length))) {
         struct line *line = find(configuration, hub, id);
-        if (!line && configuration->compares)
+        if (!line)
             line = add(configuration, key_of(hub, id));
-        if (line)
-            line->seen = true;
+        line->seen = true;
         if (!configuration->compares || !spec || line->compared) {
             same = false;
             continue;
@@ -363,18 +375,20 @@ int ph_configuration_see(struct ph_configuration *configuration, struct ph_sessi
     return rc;
 }
 
-static void expect(struct ph_configuration *configuration, const struct ph_session *session,
-                   struct ph_op *op)
+/* Does its `after=` name a line that is still to come? */
+static bool is_early(struct ph_configuration *configuration, const char *hub,
+                     const struct ph_spec *spec)
 {
-    struct pending *pending = ph_alloc(sizeof *pending);
-    const struct ph_word *word = &session->statement->words[0];
-    pending->op = op;
-    pending->script = ph_copy_text(session->script, strlen(session->script));
-    pending->line = word->line;
-    pending->column = word->column;
-    pending->tolerated = session->statement->tolerated;
-    *configuration->last = pending;
-    configuration->last = &pending->next;
+    const char *rest = spec->after, *name;
+    size_t length;
+    bool early = false;
+    while (!early && (name = ph_after_next(&rest, &length))) {
+        char *id = ph_copy_text(name, length);
+        const struct line *line = find(configuration, hub, id);
+        early = line && line->seen && !line->started;
+        ph_free(id);
+    }
+    return early;
 }
 
 /* Requests the children that had the same spec in the last run. */
@@ -383,16 +397,15 @@ static int start_group(struct ph_configuration *configuration, struct ph_session
 {
     const struct ph_start_options options = {
         .if_exists = PH_IF_EXISTS_KEEP, .applied = applied, .force = session->place.force};
-    struct ph_error error = {0};
-    struct ph_op *op;
     if (ids->count == 0)
         return 0;
-    int rc = ph_start(session->hub, ids, spec, &options, &op, &error);
-    ph_ids_fini(ids);
-    if (rc < 0)
-        return ph_session_refuse(session, NULL, rc, &error);
-    expect(configuration, session, op);
-    return 0;
+    return ph_line_starts_add(&configuration->starts, session, ids, spec, &options,
+                              is_early(configuration, ph_hub_name(session->hub), spec));
+}
+
+void ph_configuration_release(struct ph_configuration *configuration)
+{
+    ph_line_starts_release(&configuration->starts);
 }
 
 /* Two lines for one child: only the first one counts. */
@@ -428,6 +441,8 @@ int ph_configuration_start(struct ph_configuration *configuration, struct ph_ses
              hash); /* a child that was refused is still in the file */
         if (rc != 0 || ph_line_holds(session->hub, id, length, spec))
             continue;
+        if (line && line->ended && !session->place.again)
+            before = PH_APPLIED_ENDED;
         if (before != applied)
             rc = start_group(configuration, session, &group, spec, applied);
         applied = before;
@@ -567,55 +582,6 @@ int ph_configuration_stop_gone(struct ph_configuration *configuration, struct ph
 /* ---- Its end -----------------------------------------------------------------------------------
  */
 
-static void say_failures(struct ph_session *session, const struct pending *pending)
-{
-    const struct ph_op_result *result = ph_op_result(pending->op);
-    struct ph_position at = {pending->script, pending->line, pending->column};
-    if (result->code < 0 && !result->failure_count) /* the whole request was refused */
-        ph_say_error(session->sink, session->form, at, result->code, result->text);
-    for (size_t i = 0; i < result->failure_count; i++) {
-        const struct ph_op_failure *failure = &result->failures[i];
-        struct ph_text text = PH_TEXT_INIT;
-        ph_text_printf(&text, "%s: %s", failure->id, failure->text);
-        ph_say_error(session->sink, session->form, at, failure->code, ph_text_str(&text));
-        ph_text_fini(&text);
-    }
-}
-
-/* Why the hub has not taken the line, or 0. It has taken one whose program cannot be started: that
- * is tried again. */
-static int refusal_of(const struct ph_op_result *result)
-{
-    for (size_t i = 0; i < result->failure_count; i++)
-        if (ph_error_class(result->failures[i].code) == PH_CLASS_REFUSED)
-            return result->failures[i].code;
-    return result->failure_count ? 0 : result->code;
-}
-
-/* Waits for the children to start, prints failures, and returns the first refusal. Requests that
- * take longer continue, and events report their result. */
-static int settle(struct ph_configuration *configuration, struct ph_session *session)
-{
-    int refusal = 0;
-    uint64_t until_ms = ph_now_ms() + SETTLE_MS;
-    while (configuration->pending) {
-        struct pending *pending = configuration->pending;
-        uint64_t now_ms = ph_now_ms();
-        uint64_t left_ms = now_ms < until_ms ? until_ms - now_ms : 0;
-        configuration->pending = pending->next;
-        if (ph_op_wait(pending->op, left_ms, &session->waiter) == 0) {
-            say_failures(session, pending);
-            if (!refusal && !pending->tolerated)
-                refusal = refusal_of(ph_op_result(pending->op));
-        }
-        ph_op_put(pending->op);
-        ph_free(pending->script);
-        ph_free(pending);
-    }
-    configuration->last = &configuration->pending;
-    return refusal;
-}
-
 struct stopped {
     const struct ph_hub *hub;
     struct ph_text ids;
@@ -667,11 +633,41 @@ int ph_configuration_end(struct ph_configuration *configuration, struct ph_sessi
     /* Those of a hub that the file has created now: its journal starts them. */
     if (configuration->complete)
         (void)!stop_all_gone(configuration, session);
-    int refusal = settle(configuration, session);
+    int refusal = ph_line_starts_end(&configuration->starts, session);
     if (!session->place.again)
         say_stopped(configuration, session);
     save_or_say(configuration, session);
     return refusal;
+}
+
+struct ending {
+    struct ph_node *node;
+    bool changed;
+};
+
+static void note_ended(const void *node, VISIT when, void *arg)
+{
+    struct ending *ending = arg;
+    struct line *line = *(struct line *const *)node;
+    if (when != postorder && when != leaf)
+        return;
+    const char *id = strchr(line->key, '/') + 1;
+    char *name = ph_copy_text(line->key, (size_t)(id - 1 - line->key));
+    struct ph_hub *hub = ph_hub_get(ending->node, name);
+    bool ended =
+        is_named(line) && (hub ? ph_line_has_ended(hub, id, strlen(id), line->ended) : line->ended);
+    ending->changed |= ended != line->ended;
+    line->ended = ended;
+    ph_hub_put(hub);
+    ph_free(name);
+}
+
+int ph_configuration_save_ended(struct ph_configuration *configuration, struct ph_node *node)
+{
+    struct ending ending = {.node = node};
+    if (configuration->path)
+        twalk_r(configuration->lines, note_ended, &ending);
+    return ending.changed ? save(configuration) : 0;
 }
 
 bool ph_configuration_is_open(const struct ph_configuration *configuration)

@@ -60,9 +60,14 @@ PH_MUST_CHECK int ph_configuration_stop_gone(struct ph_configuration *, struct p
 /* Second pass: handles a `start` statement with all its ids and their spec. Takes over `ids`. */
 PH_MUST_CHECK int ph_configuration_start(struct ph_configuration *, struct ph_session *,
                                          struct ph_ids *ids, struct ph_spec *);
+/* Second pass: another command follows, which may need the children of the lines before it. */
+void ph_configuration_release(struct ph_configuration *);
 /* Ends the run: prints which children could not start so far, and saves the list. Returns 0, or
  * the error of the first line that a hub has refused. */
 PH_MUST_CHECK int ph_configuration_end(struct ph_configuration *, struct ph_session *);
+/* The node is about to end, and may empty its journals: saves which children of the list were
+ * stopped or have ended. 0 or -errno. */
+PH_MUST_CHECK int ph_configuration_save_ended(struct ph_configuration *, struct ph_node *);
 /* Between runs: may a dropped line be left whose child could not be asked about? / Asks again. */
 bool ph_configuration_is_open(const struct ph_configuration *);
 void ph_configuration_retry(struct ph_configuration *, struct ph_session *);

@@ -24,6 +24,7 @@ enum {
     EARLY_MS = 1000,
     LATER_MS = 10000,
     SHORTEST_MS = 100,
+    MEET_MS = 30000, /* for so long the sender of a beacon is called */
     DATAGRAMS_PER_TURN = 64,
 };
 
@@ -263,7 +264,7 @@ static void call_node(struct ph_discovery *discovery, struct ph_mesh *mesh,
     }
     discovery->calls++;
     discovery->stats.called++;
-    ph_mesh_meet(mesh, beacon->name, beacon->endpoint, now_ms);
+    ph_mesh_meet(mesh, beacon->name, beacon->endpoint, MEET_MS, now_ms);
 }
 
 static void hear(struct ph_discovery *discovery, struct ph_mesh *mesh, uint64_t now_ms)

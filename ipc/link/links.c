@@ -20,6 +20,7 @@
 #include "engine/node/node.h"
 #include "ipc/link/discovery.h"
 #include "ipc/link/keys_share.h"
+#include "ipc/link/link_errors.h"
 #include "ipc/link/link_zmq.h"
 #include "ipc/link/transport.h"
 
@@ -35,6 +36,7 @@ enum command_type {
     COMMAND_SEND,
     COMMAND_RESET,
     COMMAND_JOIN,
+    COMMAND_CALL, /* `frame` is the name */
     COMMAND_KEYS, /* the list of keys has changed */
     COMMAND_LEAVE,
     COMMAND_QUIT,
@@ -47,7 +49,7 @@ struct command {
     uint64_t peer;
     struct ph_text frame;
     struct ph_loan *attachment;     /* NULL: none */
-    char text[PH_ENDPOINT_MAX + 1]; /* name of the hub, or the endpoint to join */
+    char text[PH_ENDPOINT_MAX + 1]; /* name of the hub, or an endpoint */
 };
 
 /* What other threads can read about a peer. */
@@ -55,11 +57,6 @@ struct known_peer {
     struct ph_peer peer;
     uint64_t room, pending_bytes; /* pending: in the queue of commands, not in the mesh yet */
     struct ph_mesh_stats stats;
-};
-
-struct link_error {
-    char endpoint[PH_ENDPOINT_MAX + 1];
-    char text[2 * PH_ENDPOINT_MAX];
 };
 
 struct ph_links {
@@ -87,8 +84,7 @@ struct ph_links {
     size_t peer_count, peer_room;
     struct ph_mesh_stats totals;
     struct ph_discovery_stats beacons;
-    struct link_error errors[PH_LINKS_ERRORS_MAX];
-    size_t error_count;
+    struct ph_link_errors errors;
     ph_links_service service;
     void *service_arg;
 
@@ -207,12 +203,21 @@ static void port_reset(void *context, uint64_t peer)
     push_command(context, command);
 }
 
+static void port_call(void *context, const char *name, const char *endpoint)
+{
+    struct command *command = new_command(COMMAND_CALL);
+    ph_text_put(&command->frame, name);
+    snprintf(command->text, sizeof command->text, "%s", endpoint);
+    push_command(context, command);
+}
+
 static const struct ph_links_port links_port = {
     .send = port_send,
     .room = port_room,
     .reset = port_reset,
     .queue = port_queue,
     .send_attached = port_send_attached,
+    .call = port_call,
 };
 
 /* ---- Keys, on the links' thread ---------------------------------------------------------------
@@ -327,24 +332,7 @@ static void mesh_error(void *context, const char *endpoint, const char *text)
 {
     struct ph_links *links = context;
     pthread_mutex_lock(&links->lock);
-    size_t at = 0;
-    while (at < links->error_count && strcmp(links->errors[at].endpoint, endpoint) != 0)
-        at++;
-    if (at < links->error_count) { /* remove the old text; the new one, if any, becomes the last */
-        memmove(&links->errors[at], &links->errors[at + 1],
-                (links->error_count - at - 1) * sizeof *links->errors);
-        links->error_count--;
-    }
-    if (text[0] && links->error_count == PH_LINKS_ERRORS_MAX) {
-        memmove(links->errors, links->errors + 1,
-                (PH_LINKS_ERRORS_MAX - 1) * sizeof *links->errors);
-        links->error_count--;
-    }
-    if (text[0]) {
-        struct link_error *error = &links->errors[links->error_count++];
-        snprintf(error->endpoint, sizeof error->endpoint, "%s", endpoint);
-        snprintf(error->text, sizeof error->text, "%s", text);
-    }
+    ph_link_errors_set(&links->errors, endpoint, text);
     pthread_mutex_unlock(&links->lock);
 }
 
@@ -404,6 +392,10 @@ static void do_command(struct ph_links *links, struct command *command, uint64_t
     case COMMAND_JOIN:
         if (ph_mesh_join(links->mesh, command->text, now_ms) != 0)
             mesh_error(links, command->text, "too many nodes");
+        break;
+    case COMMAND_CALL:
+        ph_mesh_meet(links->mesh, ph_text_str(&command->frame), command->text, PH_MESH_FORGET_MS,
+                     now_ms);
         break;
     case COMMAND_KEYS:
         send_keys_to_all(links);
@@ -774,14 +766,13 @@ bool ph_links_beacon_stats(struct ph_links *links, struct ph_discovery_stats *st
 void ph_links_each_error(struct ph_links *links,
                          bool (*fn)(void *arg, const char *endpoint, const char *text), void *arg)
 {
-    struct link_error *copies = ph_alloc(sizeof links->errors);
+    struct ph_link_errors *copy = ph_alloc(sizeof *copy);
     pthread_mutex_lock(&links->lock);
-    size_t count = links->error_count;
-    memcpy(copies, links->errors, count * sizeof *copies);
+    *copy = links->errors;
     pthread_mutex_unlock(&links->lock);
-    for (size_t i = 0; i < count && fn(arg, copies[i].endpoint, copies[i].text); i++)
+    for (size_t i = 0; i < copy->count && fn(arg, copy->list[i].endpoint, copy->list[i].text); i++)
         continue;
-    ph_free(copies);
+    ph_free(copy);
 }
 
 void ph_links_on_service(struct ph_links *links, ph_links_service fn, void *arg)

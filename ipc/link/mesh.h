@@ -36,7 +36,8 @@ enum {
     PH_MESH_UNVERIFIED_MAX = 64,
     PH_MESH_FRAMES_MAX = 1024, /* in flight to one peer */
     PH_MESH_LOOSE_BYTES = 64 * 1024 * 1024,
-    PH_MESH_LOOSE_LEAST = 4096, /* what a shorter one counts: 16,384 a second */
+    PH_MESH_LOOSE_LEAST = 4096,           /* what a shorter one counts: 16,384 a second */
+    PH_MESH_FORGET_MS = 24 * 3600 * 1000, /* time for a known node that is no seed to answer */
 };
 
 struct ph_mesh_port {
@@ -95,8 +96,9 @@ void ph_mesh_destroy(struct ph_mesh *);
  * PH_EUSAGE, PH_ELIMIT. */
 int ph_mesh_join(struct ph_mesh *, const char *endpoint, uint64_t now_ms);
 
-/* Another source has named a node. It is called for PH_MESH_MEET_MS, unless it is known. */
-void ph_mesh_meet(struct ph_mesh *, const char *name, const char *endpoint, uint64_t now_ms);
+/* Another source has named a node. It is called for `ms`, unless it is known. */
+void ph_mesh_meet(struct ph_mesh *, const char *name, const char *endpoint, uint64_t ms,
+                  uint64_t now_ms);
 
 /* Handles a frame that has arrived. Returns true if it belongs to an open session. */
 bool ph_mesh_receive(struct ph_mesh *, const void *bytes, size_t length, uint64_t now_ms);
@@ -111,7 +113,6 @@ void ph_mesh_refuse_key(struct ph_mesh *, const char *address, const char *key);
 
 /* The transport has found that nothing listens at the channel's endpoint. */
 void ph_mesh_refused(struct ph_mesh *, uint32_t channel, uint64_t now_ms);
-
 /* Tells the operator why the transport cannot reach the channel's endpoint. */
 void ph_mesh_explain(struct ph_mesh *, uint32_t channel, const char *text);
 
@@ -137,7 +138,6 @@ bool ph_mesh_has_left(const struct ph_mesh *);
 
 /* Does everything that is due. */
 void ph_mesh_tick(struct ph_mesh *, uint64_t now_ms);
-
 /* Time of the next tick; UINT64_MAX: none is due until something happens. */
 uint64_t ph_mesh_next_deadline(const struct ph_mesh *);
 

@@ -393,11 +393,12 @@ static void learn_node(struct ph_mesh *mesh, const char *name, const char *endpo
     link->expires_at = mesh->now_ms + ms;
 }
 
-void ph_mesh_meet(struct ph_mesh *mesh, const char *name, const char *endpoint, uint64_t now_ms)
+void ph_mesh_meet(struct ph_mesh *mesh, const char *name, const char *endpoint, uint64_t ms,
+                  uint64_t now_ms)
 {
     mesh->now_ms = now_ms;
     if (ph_name_is_valid(name) && ph_wire_endpoint_is_valid(endpoint))
-        learn_node(mesh, name, endpoint, PH_MESH_MEET_MS);
+        learn_node(mesh, name, endpoint, ms);
 }
 
 void ph_mesh_take_nodes(struct ph_mesh *mesh, struct ph_mesh_link *from, const void *bytes,

@@ -25,10 +25,7 @@ enum {
     PH_MESH_RTO_MAX_MS = 2000,
     /* A peer that is silent for so long after a frame to it is sent a hello. */
     PH_MESH_PROBE_MS = 1000,
-    PH_MESH_UNVERIFIED_MS = 10000,        /* time for an unverified peer to answer */
-    PH_MESH_FORGET_MS = 24 * 3600 * 1000, /* time for a known node that is no seed to answer */
-    /* The same for a node that was only named by ph_mesh_meet. */
-    PH_MESH_MEET_MS = 30000,
+    PH_MESH_UNVERIFIED_MS = 10000, /* time for an unverified peer to answer */
     PH_MESH_LEAVE_MS = 1000,
     PH_MESH_GAPS = 3,          /* acknowledgements that report a gap until frames are sent again */
     PH_MESH_DELAY_MS = 100,    /* a round trip with more than twice this delay shrinks the window */

@@ -106,6 +106,39 @@ static void stop_outlives_its_tombstone(void **state)
     assert_string_equal(running_args(c), "1");
 }
 
+/* The spec of a command stands for the line that it has replaced. */
+static void replaced_child_stays_stopped(void **state)
+{
+    struct fake_cluster *c = *state;
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    apply(c, 0, LINE("args=1"), 0);
+    assert_int_equal(
+        fc_wait(c, fake_start_with(fc_hub(c, 2), "x", "on=n1 args=hot", replace), 5000), 0);
+    stop(c);
+    outlive_tombstone(c);
+    apply(c, 2, LINE("args=1"), hash_of(LINE("args=1")));
+    assert_int_equal(fc_where(c, "x"), FC_NOWHERE);
+    assert_null(ph_past_find(&fc_hub(c, 2)->hub, "x", 1)); /* `start x` asks the first node */
+    apply(c, 2, LINE("args=2"), hash_of(LINE("args=1")));
+    assert_string_equal(running_args(c), "2");
+}
+
+/* Two nodes read the line at once, and only one is told how the job has ended. */
+static void job_of_two_reloads_refuses_neither(void **state)
+{
+    struct fake_cluster *c = *state;
+    const struct ph_start_options keep = {.if_exists = PH_IF_EXISTS_KEEP};
+    struct ph_op *lines[2];
+    c->nodes[0]->slow = true;
+    for (unsigned i = 0; i < 2; i++)
+        lines[i] = fake_start_with(fc_hub(c, i + 1), "x", LINE("restart=temporary"), keep);
+    fc_run(c, 100);
+    fc_exit(c, 0, "x", 3);
+    for (unsigned i = 0; i < 2; i++)
+        assert_int_not_equal(fc_wait(c, lines[i], 5000), 1);
+    assert_int_equal(lines[0]->result.same + lines[1]->result.same, 1);
+}
+
 /* A job runs once for each version of its line, however late the other nodes get it. */
 static void job_runs_once_for_each_line(void **state)
 {
@@ -187,9 +220,14 @@ static void dropped_line_leaves_nothing(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        LINES_TEST(stop_outlives_its_tombstone),          LINES_TEST(job_runs_once_for_each_line),
-        LINES_TEST(only_an_edit_of_what_runs_starts_it),  LINES_TEST(old_file_starts_nothing),
-        LINES_TEST(newer_line_ends_the_memory_of_others), LINES_TEST(dropped_line_leaves_nothing),
+        LINES_TEST(stop_outlives_its_tombstone),
+        LINES_TEST(job_runs_once_for_each_line),
+        LINES_TEST(replaced_child_stays_stopped),
+        LINES_TEST(job_of_two_reloads_refuses_neither),
+        LINES_TEST(only_an_edit_of_what_runs_starts_it),
+        LINES_TEST(old_file_starts_nothing),
+        LINES_TEST(newer_line_ends_the_memory_of_others),
+        LINES_TEST(dropped_line_leaves_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -655,7 +655,7 @@ static void node_that_handed_over_begins_with_nothing(void **state)
     fc_start(c, 0, "a-[1..20]");
     fc_settle(c);
     assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, 1)), 10000), 0);
-    assert_int_equal(records(c, 1), 1); /* the hub's options */
+    assert_int_equal(records(c, 1), 2); /* its heirs, and the hub's options */
     fc_run(c, 100);
     fc_kill(c, 1, false);
     fc_settle(c);

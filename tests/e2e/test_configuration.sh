@@ -196,3 +196,23 @@ expect_code 1 attach reload
 printf 'node label=ssd\n' >"$conf"
 expect $'node\tlabel=ssd\t\tn\nnode\tweight=\t\tn' attach reload
 has 'label changes only with a restart of the node: until then it is ssd,zone=a' "$DIR/err"
+kill "$LAST"
+eventually is_gone "$LAST"
+
+# `after=` holds whatever the order of the lines, at a start and at a reload.
+chain()
+{
+    local id
+    for id in "app$1 after=db$1" "db$1 after=disk$1"; do
+        echo "start $id -- sleep 1000"
+        printf "start ${id%% *}-%s module=counter\n" {1..100}
+    done
+    echo "start disk$1 ready=notify -- sleep 1000"
+}
+waits() { [ "$(attach "children where state = backoff" | cut -f1 | LC_ALL=C sort | xargs)" = "$1" ]; }
+chain 1 >"$conf"
+node n -c "$conf"
+eventually waits 'app1 db1'
+chain 2 >>"$conf"
+expect_code 0 attach reload
+eventually waits 'app1 app2 db1 db2'

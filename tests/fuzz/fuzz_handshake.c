@@ -181,7 +181,8 @@ static void take_step(struct end *end, const uint8_t *step)
         rc = ph_mesh_join(end->mesh, endpoint, end->now_ms);
         break;
     case 1:
-        ph_mesh_meet(end->mesh, pick(names, PH_COUNT_OF(names), step[1]), endpoint, end->now_ms);
+        ph_mesh_meet(end->mesh, pick(names, PH_COUNT_OF(names), step[1]), endpoint, 30000,
+                     end->now_ms);
         break;
     case 2:
         ph_mesh_connected(end->mesh, channel, end->now_ms);

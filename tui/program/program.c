@@ -1,5 +1,6 @@
 #include "tui/program/program.h"
 
+#include <dirent.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -325,6 +326,12 @@ static void stop_node(struct ph_program *program)
     struct ph_error uncopied = {0};
     ph_reloads_end(&program->reloads);
     ph_demo_stop(program);
+    int rc = program->node && program->lines
+                 ? ph_configuration_save_ended(program->lines, program->node)
+                 : 0;
+    if (rc < 0 && program->log)
+        ph_node_log_say(program->log, PH_LOG_WARNING,
+                        "the list of stopped children cannot be saved: %s", ph_error_text(rc));
     ph_node_end(program->node, &uncopied);
     program->node = NULL;
     if (!uncopied.code)
@@ -365,9 +372,34 @@ static void say_ready(struct ph_program *program)
                     config ? config : "");
 }
 
+/* A hub that a command has created does not return by itself, although its journal is there. */
+static void say_missing_hubs(struct ph_program *program)
+{
+    const char *state = ph_settings_get(&program->options->settings, PH_SETTING_STATE);
+    DIR *directory = state ? opendir(state) : NULL;
+    for (struct dirent *file; directory && (file = readdir(directory));) {
+        const char *ending = strrchr(file->d_name, '.'), *name = file->d_name + strlen("hub-");
+        if (strncmp(file->d_name, "hub-", strlen("hub-")) != 0 || !ending ||
+            strcmp(ending, ".journal") != 0)
+            continue;
+        char *missing = ph_copy_text(name, (size_t)(ending - name));
+        struct ph_hub *hub = ph_hub_get(program->node, missing);
+        if (!hub)
+            ph_node_log_say(program->log, PH_LOG_WARNING,
+                            "hub %s does not run here: add `hub create %s` to the configuration, "
+                            "or remove %s/%s",
+                            missing, missing, state, file->d_name);
+        ph_hub_put(hub);
+        ph_free(missing);
+    }
+    if (directory)
+        closedir(directory);
+}
+
 static void serve(struct ph_program *program)
 {
     program->served = true;
+    say_missing_hubs(program);
     say_ready(program);
     program->output.serves = true;
     program->service = ph_service_start(program->node);

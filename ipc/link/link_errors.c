@@ -1,0 +1,26 @@
+#include "ipc/link/link_errors.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static void remove_at(struct ph_link_errors *errors, size_t at)
+{
+    errors->count--;
+    memmove(errors->list + at, errors->list + at + 1, (errors->count - at) * sizeof *errors->list);
+}
+
+void ph_link_errors_set(struct ph_link_errors *errors, const char *endpoint, const char *text)
+{
+    size_t at = 0;
+    while (at < errors->count && strcmp(errors->list[at].endpoint, endpoint) != 0)
+        at++;
+    if (at < errors->count)
+        remove_at(errors, at);
+    if (!text[0])
+        return;
+    if (errors->count == PH_LINKS_ERRORS_MAX)
+        remove_at(errors, 0);
+    struct ph_link_error *error = &errors->list[errors->count++];
+    snprintf(error->endpoint, sizeof error->endpoint, "%s", endpoint);
+    snprintf(error->text, sizeof error->text, "%s", text);
+}
