@@ -66,20 +66,19 @@ static struct ph_op *start_slowly(struct fake_cluster *c, char id[16])
     return start;
 }
 
-/* Its node dies, and it crashes on the next one: the asker, or a third node. It crashes too rarely
- * to be given up, or to be delayed. */
+/* Its node dies amid a replacement, and it crashes on the next one: the asker, or a third node. It
+ * crashes too rarely to be given up, or to be delayed. */
 static void crash_after_a_takeover_fails_the_start(void **state)
 {
     (void)state;
     for (unsigned asker = 1; asker < 3; asker++) {
         struct fake_cluster *c = fc_create_settled(3, "");
+        const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
         char id[16];
-        unsigned i = 0;
-        while (fc_owner(c, 0, fc_put_id(id, i)) != 0)
-            i++;
+        fc_start_one(c, id);
         for (unsigned node = 0; node < 3; node++)
             c->nodes[node]->slow = true;
-        struct ph_op *start = fake_start(fc_hub(c, asker), id, "");
+        struct ph_op *start = fake_start_with(fc_hub(c, asker), id, "args=bad", replace);
         fc_run(c, 100);
         fc_kill(c, 0, false);
         assert_int_equal(fc_wait(c, start, 10000), 1);
