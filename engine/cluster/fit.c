@@ -242,14 +242,15 @@ void ph_fit_refuse(struct ph_hub *hub, struct ph_entry *entry, const char *why)
         arm(hub, fit, pause_ms);
 }
 
-/* Did a shell end because it did not find its program? Not assumed for restart=temporary, because
- * such an instance counts as having run. */
+/* Did a shell end because it did not find its program? Not assumed if the policy never
+ * restarts it, because such an instance counts as having run. */
 static bool found_nothing(const struct ph_hub *hub, const struct ph_entry *entry,
                           const struct ph_exit *exit, uint64_t generation_ms)
 {
+    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
     return exit->how == PH_EXIT_CODE && generation_ms < EARLY_LIFE_MS &&
            (exit->value == NOT_EXECUTABLE || exit->value == NOT_FOUND) &&
-           ph_entry_spec_rcu(entry)->restart != PH_RESTART_TEMPORARY &&
+           (spec->restart == PH_RESTART_TRANSIENT || !ph_spec_is_job(spec)) &&
            ph_fit_needs_look(hub, entry);
 }
 

@@ -136,15 +136,17 @@ static bool has_started(const struct ph_cluster *cluster, const struct ph_pendin
     return younger && (!claim.born || claim.born > pending->token || claim.obeys >= pending->token);
 }
 
-/* Is the child on the target of the pin and nowhere else? */
+/* Is the child on the target of the pin and nowhere else? It may have crashed there already. */
 static bool has_arrived(const struct ph_pending *pending, struct ph_survey found)
 {
     const struct ph_placement *placement = found.live;
     if (found.count != 1 || placement->member != pending->member)
         return false;
     enum ph_state state = ph_placement_state(placement);
+    bool ran = atomic_load_explicit(&placement->instance, memory_order_relaxed) > 0 &&
+               !ph_entry_unfit_rcu(pending->entry, pending->member);
     return state == PH_STATE_RUNNING || state == PH_STATE_FAILED ||
-           (state == PH_STATE_BACKOFF && ph_entry_spec_rcu(pending->entry)->every);
+           (state == PH_STATE_BACKOFF && (ran || ph_entry_spec_rcu(pending->entry)->every));
 }
 
 /* Has the child here been started for this request, and crashed? That on another node is reported
@@ -684,7 +686,8 @@ void ph_cluster_forward_one(struct ph_hub *hub, struct ph_job *job, enum ph_even
     struct ph_entry *entry = ph_directory_find_rcu(cluster->directory, id, length);
     const struct ph_placement *placement =
         entry ? ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER) : NULL;
-    if (!entry || !ph_entry_spec_rcu(entry))
+    /* A signal also reaches a child that is slow to stop. */
+    if (!entry || !(ph_entry_spec_rcu(entry) || (placement && verb == PH_EVENT_SIGNAL)))
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ENOTFOUND, "no such child");
     else if (!placement || placement->member == 0)
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_EREFUSED, "runs nowhere at the moment");

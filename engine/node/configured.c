@@ -91,8 +91,8 @@ enum ph_line ph_line_judge(const struct ph_hub *hub, const char *id, size_t leng
     if (ph_spec_equal(holds, line))
         return PH_LINE_SAME;
     enum ph_line judged = judge_other(holds, line, options);
-    if (judged == PH_LINE_UPDATE && ph_past_find(hub, id, length))
-        return judged; /* a child that was stopped stays so */
+    if (judged == PH_LINE_UPDATE)
+        return judged; /* a child that was stopped, or is being stopped, stays so */
     return runs || judged == PH_LINE_OLD ? judged : PH_LINE_START;
 }
 
