@@ -10,27 +10,41 @@ static bool is_heir(const struct ph_member *member)
     return member->info.in_view && !member->leaving;
 }
 
-void ph_heirs_pack(const struct ph_cluster *cluster, struct ph_text *record)
+static uint64_t seeds_of(const struct ph_hub *hub)
 {
+    return hub->ports.link->seeds ? hub->ports.link->seeds(hub->ports.context) : 0;
+}
+
+void ph_heirs_pack(const struct ph_hub *hub, struct ph_text *record)
+{
+    const struct ph_cluster *cluster = hub->cluster;
     uint32_t count = 0;
     for (uint16_t slot = 1; slot < cluster->count; slot++)
         count += is_heir(cluster->members[slot]);
+    ph_pack_uint(record, seeds_of(hub));
     ph_pack_array(record, count);
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
-        if (is_heir(member))
-            ph_pack_str(record, member->info.name, strlen(member->info.name));
+        if (!is_heir(member))
+            continue;
+        ph_pack_str(record, member->info.name, strlen(member->info.name));
+        ph_pack_str(record, member->info.endpoint, strlen(member->info.endpoint));
     }
 }
 
-void ph_heirs_read(struct ph_cluster *cluster, struct ph_unpack *record)
+void ph_heirs_read(struct ph_hub *hub, struct ph_unpack *record)
 {
-    ph_ids_fini(&cluster->journal.heirs);
+    struct ph_ids *heirs = &hub->cluster->journal.heirs;
+    uint64_t seeds = ph_unpack_uint(record, UINT64_MAX);
+    ph_ids_fini(heirs);
     for (uint32_t left = ph_unpack_array(record, PH_MEMBERS_MAX); left; left--) {
-        char name[PH_NAME_MAX + 1];
+        char name[PH_NAME_MAX + 1], endpoint[PH_ENDPOINT_MAX + 1];
         ph_unpack_name(record, name, sizeof name);
-        if (record->broken || ph_ids_add(&cluster->journal.heirs, name, strlen(name)) < 0)
+        ph_unpack_name(record, endpoint, sizeof endpoint);
+        if (record->broken || ph_ids_add(heirs, name, strlen(name)) < 0)
             ph_unpack_fail(record);
+        else if (seeds && seeds == seeds_of(hub))
+            hub->ports.link->call(hub->ports.context, name, endpoint);
     }
 }
 

@@ -2,8 +2,8 @@
  * The heirs of a node: the members that stayed when it ended and emptied its journal. They know
  * what it has forgotten, such as that a service of its configuration was stopped. So the emptied
  * journal names them, and at its next start the node waits for them (meet.c), also if it has no
- * seed: it may be theirs. It does not call them, since it may be meant for another cluster now.
- * They are forgotten when that wait is over.
+ * seed. It calls them, too, unless its seeds have changed: then it may be meant for another
+ * cluster. They are forgotten when the wait is over.
  *
  * At most PH_MEMBERS_MAX. The hub's actor only.
  */
@@ -18,9 +18,9 @@
 struct ph_cluster;
 struct ph_hub;
 
-/* The body of the record: an array of names. */
-void ph_heirs_pack(const struct ph_cluster *, struct ph_text *record);
-void ph_heirs_read(struct ph_cluster *, struct ph_unpack *record);
+/* The body of the record: the hash of the seeds, and an array of names and endpoints. */
+void ph_heirs_pack(const struct ph_hub *, struct ph_text *record);
+void ph_heirs_read(struct ph_hub *, struct ph_unpack *record);
 
 /* Is one of them not in the view? */
 bool ph_heirs_are_missing(struct ph_cluster *);

@@ -110,7 +110,7 @@ static void append_heirs(struct ph_hub *hub)
 {
     struct ph_text record = PH_TEXT_INIT;
     ph_pack_uint(&record, RECORD_HEIRS);
-    ph_heirs_pack(hub->cluster, &record);
+    ph_heirs_pack(hub, &record);
     call(hub, PH_JOURNAL_APPEND, &record);
 }
 
@@ -372,6 +372,7 @@ static void read_record(struct ph_hub *hub, const struct ph_text *bytes)
     struct ph_unpack record;
     ph_unpack_init(&record, bytes->data, bytes->length);
     uint64_t kind = ph_unpack_uint(&record, UINT64_MAX);
+    journal_of(hub)->has_records = true;
     if (kind == RECORD_HUB)
         read_hub(hub, &record);
     else if (kind == RECORD_OPTIONS)
@@ -381,7 +382,7 @@ static void read_record(struct ph_hub *hub, const struct ph_text *bytes)
     else if (kind == RECORD_PAST)
         ph_journal_past_read(hub, &record);
     else if (kind == RECORD_HEIRS)
-        ph_heirs_read(hub->cluster, &record);
+        ph_heirs_read(hub, &record);
     if (ph_unpack_end(&record) < 0)
         keep_unread(hub, bytes, kind == RECORD_INTENTS);
 }
@@ -451,7 +452,8 @@ static void read_all(struct ph_hub *hub, const struct ph_event *event)
         fail(hub, event->journal.text);
     call_members(hub);
     await_others(hub);
-    if (journal->heirs.count)
+    /* An earlier version names no heirs. But only an emptied journal has no HUB record. */
+    if (journal->heirs.count || (journal->has_records && !journal->await_nodes))
         ph_cluster_meet_heirs(hub);
     ph_due_at_end(hub->cluster, PH_DUE_OWNERS | PH_DUE_REVIEW);
 }

@@ -51,10 +51,11 @@ struct ph_journal {
     bool idle;        /* failed: writes wait for the renewal */
     bool copy_failed; /* the copy outside of the state directory is behind */
     bool renewing;
-    bool walked;  /* renewal: all entries were copied */
-    bool emptied; /* the hub leaves and has emptied it */
-    bool flawed;  /* it has damage, or an outdated record: renew it */
-    bool lost;    /* some records could not be read */
+    bool walked;      /* renewal: all entries were copied */
+    bool emptied;     /* the hub leaves and has emptied it */
+    bool flawed;      /* it has damage, or an outdated record: renew it */
+    bool has_records; /* some were read */
+    bool lost;        /* some records could not be read */
     struct ph_cursor walk;
     struct ph_fifo changed;             /* entries with changed intents */
     uint64_t noted, written, persisted; /* changes noted, written, persisted */

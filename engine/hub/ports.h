@@ -76,7 +76,9 @@ struct ph_link_port {
     uint64_t (*room)(void *context, uint64_t peer);
     void (*reset)(void *context, uint64_t peer);
     void (*send_attached)(void *context, uint64_t peer, struct ph_text *frame, struct ph_loan *);
-    void (*call)(void *context, const char *name, const char *endpoint); /* may be NULL */
+    /* See link_port.h. Both may be NULL. */
+    void (*call)(void *context, const char *name, const char *endpoint);
+    uint64_t (*seeds)(void *context);
 };
 
 /* Calls to the journal; see journal_file.h. */

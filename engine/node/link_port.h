@@ -44,6 +44,7 @@ struct ph_links_port_binding {
     void *context;
     /* There are or may be other nodes, which may run the children that this one would start. */
     bool expects;
+    uint64_t seeds; /* hash of where it was told to look for them; not 0 */
 };
 
 /* ---- Called by the links, on their thread

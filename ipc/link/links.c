@@ -18,6 +18,7 @@
 #include "engine/base/thread.h"
 #include "engine/base/waiter.h"
 #include "engine/node/node.h"
+#include "engine/strategy/rendezvous.h"
 #include "ipc/link/discovery.h"
 #include "ipc/link/keys_share.h"
 #include "ipc/link/link_errors.h"
@@ -532,6 +533,15 @@ static bool expects_others(const struct ph_links *links, const struct ph_links_c
     return others;
 }
 
+/* The order of the seeds does not count. */
+static uint64_t hash_seeds(const struct ph_links_config *config)
+{
+    uint64_t hash = config->beacon ? ph_name_hash(config->beacon, strlen(config->beacon)) : 0;
+    for (size_t i = 0; i < config->join_count; i++)
+        hash += ph_name_hash(config->joins[i], strlen(config->joins[i]));
+    return hash | 1;
+}
+
 static uint64_t incarnation_of(const struct ph_links *links, const struct ph_links_config *config)
 {
     return config->incarnation ? config->incarnation : ph_node_incarnation(links->node);
@@ -614,6 +624,7 @@ static int start_thread(struct ph_links *links, const struct ph_links_config *co
         .port = &links_port,
         .context = links,
         .expects = expects_others(links, config),
+        .seeds = hash_seeds(config),
     };
     uint64_t incarnation = incarnation_of(links, config);
     ph_node_bind_links(links->node, binding, links->endpoint, incarnation);

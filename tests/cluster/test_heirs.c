@@ -145,6 +145,19 @@ static void node_waits_only_once(void **state)
     assert_begins_at_once(c, 0);
 }
 
+/* An earlier version leaves only the hub's options in an emptied journal. */
+static void journal_without_heirs_waits_for_any_node(void **state)
+{
+    struct fake_cluster *c = *state;
+    end_node(c, 2);
+    struct fakedisk_list *records = &c->disks[2].persisted;
+    assert_int_equal(records->count, 2);
+    ph_text_clear(&records->records[0]);
+    ph_text_append(&records->records[0], records->records[1].data, records->records[1].length);
+    begin(c, 2);
+    assert_int_equal(fc_wait(c, apply(c, 2, 0), wait_ms(c) / 2), 1);
+}
+
 /* After `leave` it is a hub of its own. */
 static void node_that_has_left_has_no_heirs(void **state)
 {
@@ -170,9 +183,13 @@ static void drained_nodes_are_no_heirs(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        HEIRS_TEST(node_waits_for_its_heirs),      HEIRS_TEST(cold_start_waits_for_the_last_node),
-        HEIRS_TEST(node_begins_without_its_heirs), HEIRS_TEST(heirs_overrule_what_the_node_knew),
-        HEIRS_TEST(node_waits_only_once),          HEIRS_TEST(node_that_has_left_has_no_heirs),
+        HEIRS_TEST(node_waits_for_its_heirs),
+        HEIRS_TEST(cold_start_waits_for_the_last_node),
+        HEIRS_TEST(node_begins_without_its_heirs),
+        HEIRS_TEST(heirs_overrule_what_the_node_knew),
+        HEIRS_TEST(node_waits_only_once),
+        HEIRS_TEST(journal_without_heirs_waits_for_any_node),
+        HEIRS_TEST(node_that_has_left_has_no_heirs),
         HEIRS_TEST(drained_nodes_are_no_heirs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Nodes with one configuration and a state directory end and return.
+# Nodes with one configuration and a state directory end and return, each time at a new port. So the
+# seed of the second one works only once.
 . "$PH_SOURCE_DIR/tests/lib/e2e.sh"
 
 cat >"$DIR/conf" <<END
@@ -9,7 +10,7 @@ END
 declare -A pid
 up()
 {
-    node "$1" --listen "${LISTEN:-tcp://127.0.0.1:*}" --state "$DIR/$1" -c "$DIR/conf" "${@:2}"
+    node "$1" --listen 'tcp://127.0.0.1:*' --state "$DIR/$1" -c "$DIR/conf" "${@:2}"
     pid[$1]=$LAST
 }
 down()
@@ -33,21 +34,27 @@ on n1 'stop off' 'migrate web to n2' >/dev/null || fail "stop and migrate"
 eventually on n1 'assert count = 1'
 web=$(on n1 'pids web')
 
-# The first node has no seed. It starts nothing before the others have called it.
+# The first node has no seed. It calls those to which it has handed over, and starts nothing before.
 down n1
-LISTEN=$seed up n1
+up n1
 meet n1 2
 nothing_came_back n1
 expect "$web" on n1 'pids web'
 
-# After a crash a node calls the members that its journal names: its seed is retired, and nobody
-# knows its new port.
-down n1
-up n1 --join "$(endpoint_of n2)"
-meet n1 2
+# After a crash a node calls the members that its journal names.
 down n2 KILL
 up n2 --join "$seed"
 meet n2 2
+
+# A node with other seeds is meant for another cluster: it calls none of its former one.
+node other --listen 'tcp://127.0.0.1:*'
+up mover --join "$(endpoint_of n1)"
+meet mover 3
+down mover
+: >"$DIR/empty"
+node mover --listen 'tcp://127.0.0.1:*' --state "$DIR/mover" --join "$(endpoint_of other)" -c "$DIR/empty"
+meet mover 2
+on n1 'assert nodes = 2' || fail "the two clusters have met"
 
 # A hub that only a command has created is missed.
 on n1 'hub create extra' >/dev/null || fail "hub create"
