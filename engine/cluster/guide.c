@@ -62,32 +62,13 @@ static void say_no_owner(const struct ph_hub *hub, const struct ph_entry *entry,
     say_no_match(spec, why);
 }
 
-/* Another spec may have another owner, also without rules: nodes may be able to run it again. */
-static bool is_new_job_of_another(const struct ph_hub *hub, const struct ph_child *child)
-{
-    if (!ph_super_is_new_job(child) || !ph_child_entry(child) || ph_cluster_child_arrives(child))
-        return false;
-    uint16_t owner = ph_cluster_owner(hub->cluster, ph_child_entry(child));
-    return owner != 0 && owner != PH_NO_MEMBER;
-}
-
-static enum ph_fitting fits_elsewhere(struct ph_text *why)
-{
-    ph_text_put(why, "waits to be moved to its node");
-    return PH_FITS_ELSEWHERE;
-}
-
 /* A child that has had an instance here, or was sent here, starts again if the rules allow it: a
- * better node is reached by a move, with the state. Not so a job with another spec. */
+ * better node is reached by a move, with the state. */
 enum ph_fitting ph_guide_fitting(struct ph_hub *hub, const struct ph_child *child,
                                  struct ph_text *why)
 {
     const struct ph_spec *spec = ph_child_spec_rcu(child);
     struct ph_entry *entry = ph_child_entry(child);
-    if (is_new_job_of_another(hub, child))
-        return fits_elsewhere(why);
-    if (!ph_hub_guides(hub, spec))
-        return PH_FITS_HERE;
     if (!entry)
         return has_match(hub, spec, why) ? PH_FITS_HERE : PH_FITS_NOWHERE;
     const struct ph_members *members = ph_members_rcu(hub);
@@ -105,7 +86,8 @@ enum ph_fitting ph_guide_fitting(struct ph_hub *hub, const struct ph_child *chil
         say_no_owner(hub, entry, spec, why);
         return PH_FITS_NOWHERE;
     }
-    return fits_elsewhere(why);
+    ph_text_put(why, "waits to be moved to its node");
+    return PH_FITS_ELSEWHERE;
 }
 
 bool ph_guide_has_news(struct ph_hub *hub, const struct ph_entry *entry)

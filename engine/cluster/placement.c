@@ -10,6 +10,7 @@
 #include "engine/base/prng.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/replicas.h"
+#include "engine/hub/role.h"
 #include "engine/spec/spec.h"
 
 uint16_t ph_cluster_owner(const struct ph_cluster *cluster, const struct ph_entry *entry)
@@ -170,6 +171,19 @@ bool ph_cluster_is_other_kind(const struct ph_hub *hub, const struct ph_entry *e
                               const struct ph_child *child)
 {
     return ph_child_kind(child) != hub->kind_of(ph_entry_spec_rcu(entry));
+}
+
+bool ph_cluster_begins_anew(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const struct ph_spec *wanted = ph_entry_spec_rcu(entry);
+    const struct ph_child *child = ph_entry_child(entry);
+    if (ph_cluster_is_other_kind(hub, entry, child))
+        return true;
+    if (!ph_spec_is_job(wanted) || wanted->every || ph_hub_guides(hub, wanted) ||
+        ph_child_takes_calls(child) || ph_entry_move(entry))
+        return false;
+    uint16_t starter = ph_cluster_starter(hub->cluster, entry);
+    return starter != 0 && starter != PH_NO_MEMBER;
 }
 
 bool ph_cluster_keeps_crashing(const struct ph_child *child)

@@ -59,12 +59,14 @@ bool ph_cluster_has_other_spec(const struct ph_entry *);
 bool ph_cluster_is_to_be_replaced(const struct ph_entry *);
 /* Has the child crashed with the wanted spec, and not come up since? */
 bool ph_cluster_keeps_crashing(const struct ph_child *);
-/* Appends why such a child, or one that was given up, has failed. Returns the code for its start.
- */
+/* Appends why it has failed, or was given up. Returns the error code for its start. */
 int ph_cluster_tell_failure(const struct ph_child *, struct ph_text *why);
 /* A child keeps its kind for life. It differs from the wanted one if this node has not seen the
  * stop between the two intents, or the child has not ended yet. */
 bool ph_cluster_is_other_kind(const struct ph_hub *, const struct ph_entry *,
                               const struct ph_child *);
+/* Is it replaced by a stop here and a start as of a new child? One of another kind is. So is a
+ * plain program by a job that belongs elsewhere, since the move would make that run twice. */
+bool ph_cluster_begins_anew(const struct ph_hub *, const struct ph_entry *);
 
 #endif

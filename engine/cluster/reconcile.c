@@ -183,7 +183,7 @@ static void replace_spec(struct ph_hub *hub, struct ph_entry *entry)
 {
     if (update_spec(hub, entry))
         return;
-    if (ph_cluster_is_other_kind(hub, entry, ph_entry_child(entry))) {
+    if (ph_cluster_begins_anew(hub, entry)) {
         ph_entry_never_ran(entry); /* when the old child is gone, the new one begins as usual */
         if (!ph_super_ends(ph_entry_child(entry)))
             ph_super_handle(hub, ph_entry_child(entry),

@@ -591,8 +591,7 @@ static void replace(struct ph_hub *hub, struct ph_job *job, struct ph_entry *ent
         ph_marks_forget(hub, entry, ph_entry_spec_rcu(entry));
     ph_cluster_want(hub, entry, spec, 0);
     bool here = entry->has_child && ph_child_state(ph_entry_child(entry)) != PH_STATE_MOVING &&
-                !ph_super_ends(ph_entry_child(entry)) &&
-                !ph_cluster_is_other_kind(hub, entry, ph_entry_child(entry));
+                !ph_super_ends(ph_entry_child(entry)) && !ph_cluster_begins_anew(hub, entry);
     /* A child that is still arriving by a move may continue on its source, so the request does not
      * depend on it. */
     bool stays = here && !ph_cluster_child_arrives(ph_entry_child(entry));

@@ -520,11 +520,6 @@ bool ph_super_is_barred(const struct ph_child *child)
            ph_child_state(child) == PH_STATE_BACKOFF;
 }
 
-bool ph_super_is_new_job(const struct ph_child *child)
-{
-    return child->supervision && child->supervision->new_job;
-}
-
 void ph_super_keep_state(struct ph_child *child, struct ph_text *state)
 {
     struct ph_supervision *supervision = ph_super_record_of(child);
@@ -565,19 +560,13 @@ static bool has_to_wait_for_place(struct ph_hub *hub, struct ph_child *child)
 /* The place comes last, since a child that has waited on its source does not wait again. */
 void ph_super_launch(struct ph_hub *hub, struct ph_child *child)
 {
-    struct ph_supervision *supervision = child->supervision;
     ph_super_clear_deadline(hub, child);
-    if (supervision) {
-        supervision->new_job = supervision->next_spec && ph_spec_is_job(supervision->next_spec);
-        supervision->barred = supervision->updated = false;
-    }
     use_next_spec(child);
-    bool placed = ph_hub_guides(hub, ph_child_spec_rcu(child)) || ph_super_is_new_job(child);
+    if (child->supervision)
+        child->supervision->barred = child->supervision->updated = false;
     if (has_to_wait_for_time(hub, child) || has_to_wait(hub, child) ||
-        (placed && has_to_wait_for_place(hub, child)))
+        (ph_hub_guides(hub, ph_child_spec_rcu(child)) && has_to_wait_for_place(hub, child)))
         return;
-    if (supervision)
-        supervision->new_job = false;
     if (!ph_super_is_tried(child))
         ph_super_set_state(hub, child, PH_STATE_STARTING);
     if (!ph_hooks_alter(hub, child)) {

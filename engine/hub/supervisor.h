@@ -91,8 +91,6 @@ static inline bool ph_hub_guides(const struct ph_hub *hub, const struct ph_spec 
 
 /* Does the child wait, without an instance, for a node that its rules allow? */
 bool ph_super_is_barred(const struct ph_child *);
-/* Is it a job that is about to begin with another spec? A move would make it begin again. */
-bool ph_super_is_new_job(const struct ph_child *);
 /* Does a job of this node wait for the child? */
 bool ph_super_has_job(const struct ph_child *);
 /* Takes one of the jobs away that wait for its start, for the caller to answer. NULL: none. */

@@ -38,7 +38,6 @@ struct ph_supervision {
     bool retrying;        /* it has an instance although it is `failed`: see ph_super_is_tried */
     bool after_waits;     /* the child is in the list of after.h */
     bool barred;          /* backoff: see ph_super_is_barred */
-    bool new_job;         /* see ph_super_is_new_job */
     bool runs_now;        /* a request runs it before its time */
     bool accepted;        /* the start was answered with success, and no instance has run since */
     bool altering;        /* the alter hooks have its spec … */

@@ -41,8 +41,9 @@ static void replaced_job_begins_on_its_owner(void **state)
     for (unsigned asked = 0; asked < 3; asked++) {
         struct fake_cluster *c = fc_create_settled(3, "");
         char id[16];
-        start_first(c, id, "on=n2");
-        struct ph_op *op = fake_start_with(fc_hub(c, asked), id, "restart=temporary", replace);
+        start_first(c, id, "on=n2 args=plain");
+        struct ph_op *op =
+            fake_start_with(fc_hub(c, asked), id, "restart=temporary args=plain", replace);
         assert_int_equal(fc_wait(c, op, 1000), 0);
         fc_settle(c);
         assert_int_equal(fc_where(c, id), 0);

@@ -366,15 +366,15 @@ static void kid_inspect(const struct ph_child *child, struct ph_child_info *info
     info->queue = !ph_queue_is_empty(&((struct fc_kid *)ph_child_tail(child))->unread);
 }
 
-static bool kid_can_prepare(const struct ph_spec *spec)
-{
-    (void)spec;
-    return true;
-}
-
 static bool has_args(const struct ph_spec *spec, const char *args)
 {
     return spec->args && strcmp(spec->args, args) == 0;
+}
+
+/* With the arguments `plain` it is an ordinary program, without a standby instance. */
+static bool kid_can_prepare(const struct ph_spec *spec)
+{
+    return !has_args(spec, "plain");
 }
 
 static bool kid_may_lack(const struct ph_spec *spec)
