@@ -75,10 +75,9 @@ void ph_heirs_forget(struct ph_hub *hub, bool informed)
         return;
     journal->heirs_missed = ph_heirs_are_missing(hub->cluster);
     while (!informed && (name = next_missing(hub->cluster, &cursor)))
-        ph_hub_record(hub, "heir_missing", "", 0,
-                      "%s, which ran on when this one ended, and may know of "
-                      "later starts and stops",
-                      name);
+        ph_hub_record(
+            hub, "heir_missing", "", 0,
+            "%s, which ran on when this one ended, and may know of later starts and stops", name);
     ph_ids_fini(&journal->heirs);
     journal->flawed = true; /* the renewal drops the record */
 }

@@ -35,7 +35,7 @@ struct ph_links_port {
      * the frame as its attachment. The links return the loan, whatever happens. */
     void (*send_attached)(void *context, uint64_t peer, const char *hub, struct ph_text *frame,
                           struct ph_loan *);
-    /* Calls a node that was linked before this one started, as long as one that is lost. */
+    /* Calls a node that was linked before this one started. It has a day to answer. */
     void (*call)(void *context, const char *name, const char *endpoint);
 };
 

@@ -118,8 +118,7 @@ static void free_line(void *line)
     ph_free(line);
 }
 
-/* ---- On the disk: a line HASH HUB/ID for each child -------------------------------------------
- */
+/* ---- On the disk: a line HASH HUB/ID for each child ------------------------------------------ */
 
 /* After those, one for each child that has `ended`. Earlier versions stop reading there. */
 static const char ended_word[] = "ended-with-node:";
