@@ -1,6 +1,7 @@
 /* Looks at usual children. See routine.h. */
 #include "engine/cluster/routine.h"
 
+#include "engine/cluster/fit.h"
 #include "engine/cluster/move.h"
 #include "engine/cluster/requests.h"
 #include "engine/cluster/rivals.h"
@@ -49,7 +50,7 @@ static bool note_own(struct ph_hub *hub, struct ph_entry *entry, struct whereabo
         if (found->own)
             ph_directory_place(hub->directory, entry, 0, NULL, NULL);
         found->own = NULL;
-        return true;
+        return !entry->has_child || !ph_fit_hangs(entry); /* a standby instance */
     }
     enum ph_state state = ph_child_state(child);
     if (!found->own || !ph_cluster_restate_own(hub, entry, found->own))
