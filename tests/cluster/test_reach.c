@@ -29,6 +29,20 @@ static uint64_t idle_bytes(unsigned nodes, uint32_t protocol)
     return bytes;
 }
 
+/* A member whose frames come, but which has echoed no heartbeat for long, does not hear this node.
+ */
+static void deaf_member_is_not_reached(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    const struct ph_cluster *cluster = fc_hub(c, 0)->hub.cluster;
+    struct ph_member *member = member_at(c, 0, "n2");
+    assert_true(ph_member_is_heard(cluster, member, c->now_ms));
+    member->heard_ms = c->now_ms + 10 * cluster->dead_after_ms;
+    assert_false(ph_member_is_heard(cluster, member, member->heard_ms));
+    fc_destroy(c);
+}
+
 /* Otherwise the traffic of a node would grow with the square of the hub. */
 static void idle_heartbeat_does_not_grow_with_the_hub(void **state)
 {
@@ -95,6 +109,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(idle_heartbeat_does_not_grow_with_the_hub),
+        cmocka_unit_test(deaf_member_is_not_reached),
         cmocka_unit_test(older_member_gets_every_list),
         cmocka_unit_test(new_list_is_repeated_until_it_is_echoed),
         cmocka_unit_test(lost_or_old_list_is_sent_again),
