@@ -613,6 +613,30 @@ static void unconfirmed_move_waits_for_the_target_to_begin(void **state)
     fc_destroy(c);
 }
 
+/* The state is lost on its way, and a node that was cut off has started the child anew. That is no
+ * sign of the move: the source keeps the only state. */
+static void instance_on_a_third_node_confirms_no_move(void **state)
+{
+    (void)state;
+    struct fake_cluster *c =
+        fc_create_settled(3, "migration=hot hot.confirm=false migrate.timeout=30s");
+    char id[16];
+    fc_start_one(c, id);
+    fc_pin(c, 0, id, "n3");
+    while (!kid_of(c, 2, id) || !kid_of(c, 2, id)->standby)
+        fc_run(c, 1);
+    c->drop[PH_FRAME_MOVE_REQUESTS] = 1;
+    fc_run(c, 100);
+    fc_split(c, 1 << 1);
+    fc_run(c, 10000);
+    assert_int_equal(fc_where(c, id), 1);
+    fc_heal(c);
+    fc_run(c, 40000);
+    fc_settle(c);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "child_conflict"), 1);
+    fc_destroy(c);
+}
+
 #define HOT_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 /* Unread calls go with the child and are answered there; those of a move that fails are handled
@@ -659,6 +683,7 @@ int main(void)
         cmocka_unit_test(confirmation_is_what_the_source_waits_for),
         HOT_TEST(replaced_standby_takes_no_state),
         cmocka_unit_test(unconfirmed_move_waits_for_the_target_to_begin),
+        cmocka_unit_test(instance_on_a_third_node_confirms_no_move),
         HOT_TEST(slow_child_holds_up_no_other),
         cmocka_unit_test(kept_state_survives_what_others_do),
         cmocka_unit_test(kept_state_ends_with_a_stop),
