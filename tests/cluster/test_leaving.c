@@ -35,6 +35,24 @@ static void hub_shrinks_to_one_node(void **state)
     fc_destroy(c);
 }
 
+/* A child that is listed here and waits for a look may have gone. Its row comes before the flush,
+ * or the member would go on sending messages for it. */
+static void flush_waits_for_the_last_row(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    struct ph_hub *hub = &fc_hub(c, 0)->hub;
+    char id[16];
+    fc_start_one(c, id);
+    ph_cluster_touch(hub, ph_child_entry(fake_child(fc_hub(c, 0), id)));
+    assert_false(ph_mail_has_ended(hub));
+    assert_int_equal(hub->cluster->members[1]->flush, 0);
+    fc_run(c, 10);
+    assert_false(ph_mail_has_ended(hub));
+    assert_int_not_equal(hub->cluster->members[1]->flush, 0);
+    fc_destroy(c);
+}
+
 /* The last node restarts from its disk, at any moment after the others have left. */
 static void last_node_returns_alone(void **state)
 {
@@ -657,6 +675,7 @@ int main(void)
         cmocka_unit_test(node_that_ends_sees_its_last_moves_arrive),
         cmocka_unit_test(node_that_ends_waits_for_no_other_leave),
         cmocka_unit_test(node_that_has_left_rolls_nothing_back),
+        cmocka_unit_test(flush_waits_for_the_last_row),
         cmocka_unit_test(node_that_has_left_starts_no_rest),
         cmocka_unit_test(start_right_after_a_join_finds_its_child),
         cmocka_unit_test(node_that_cannot_join_again_answers_requests),
