@@ -157,7 +157,7 @@ json 'len(v[1]) == 10 and v[2]["held"] == 0 and v[2]["locks"] == 0'
 rule "the queue behind the gate has a bound; what is beyond it is refused and counted"
 limit=65536
 {
-    echo 'lock name=full'
+    echo 'lock name=full for=10m' # with a sanitizer on a busy machine the flood outlasts a minute
     "$python" -c "print('dispatch x\n' * $limit)"
     printf 'status\ndispatch beyond\ndispatch high priority=10\nstatus\nunlock name=full\n'
     printf 'wait held = 0 timeout=60s\nstatus\nevents n=2\n'
