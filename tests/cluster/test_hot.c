@@ -589,6 +589,16 @@ static void replaced_standby_takes_no_state(void **state)
     fc_assert_at_rest(c);
 }
 
+/* A child of n1 begins a hot move, and the frame with its state will be lost. */
+static void lose_state_for_n3(struct fake_cluster *c, char id[16])
+{
+    fc_start_one(c, id);
+    fc_pin(c, 0, id, "n3");
+    while (!kid_of(c, 2, id) || !kid_of(c, 2, id)->standby)
+        fc_run(c, 1);
+    c->drop[PH_FRAME_MOVE_REQUESTS] = 1;
+}
+
 /* Without a confirmation the source is through when the target has begun, not when time is up: the
  * state may still be on its way, and somebody else begin without it. */
 static void unconfirmed_move_waits_for_the_target_to_begin(void **state)
@@ -596,11 +606,7 @@ static void unconfirmed_move_waits_for_the_target_to_begin(void **state)
     (void)state;
     struct fake_cluster *c = fc_create_settled(3, "migration=hot hot.confirm=false");
     char id[16];
-    fc_start_one(c, id);
-    fc_pin(c, 0, id, "n3");
-    while (!kid_of(c, 2, id) || !kid_of(c, 2, id)->standby)
-        fc_run(c, 1);
-    c->drop[PH_FRAME_MOVE_REQUESTS] = 1;
+    lose_state_for_n3(c, id);
     fc_run(c, 4000);
     fc_drain(c, 1, "n2", true); /* everything is looked at again */
     fc_run(c, 4000);
@@ -621,11 +627,7 @@ static void instance_on_a_third_node_confirms_no_move(void **state)
     struct fake_cluster *c =
         fc_create_settled(3, "migration=hot hot.confirm=false migrate.timeout=30s");
     char id[16];
-    fc_start_one(c, id);
-    fc_pin(c, 0, id, "n3");
-    while (!kid_of(c, 2, id) || !kid_of(c, 2, id)->standby)
-        fc_run(c, 1);
-    c->drop[PH_FRAME_MOVE_REQUESTS] = 1;
+    lose_state_for_n3(c, id);
     fc_run(c, 100);
     fc_split(c, 1 << 1);
     fc_run(c, 10000);
