@@ -23,6 +23,8 @@ enum {
     TWICE_ONE_IN = 50,    /* so many cases are run twice */
     QUICK_START_US = 200, /* so quick that children are saved together */
     LINES_SHOWN = 100,
+    DRAWS = 16,            /* of a world, until its states share a batch */
+    DRAW_STEP = 1000000,   /* between the seeds of these */
     BALLAST_BYTES = 40000, /* of a state that is copied ahead: it has some blocks, in some pieces */
 };
 
@@ -57,6 +59,8 @@ static const struct world {
 enum worth { ANEW, /* it began anew, and nobody keeps what was */ OLD, ALL, WORTHS };
 /* … and where it was when the fault struck. */
 enum stage { RUNS, SAVING, SENT, TAKEN, ANSWERED, ACKNOWLEDGED, STAGES };
+
+static const char no_batch[] = "no two states have shared a batch";
 
 static const char *const worths[] = {[ANEW] = "anew", [OLD] = "old", [ALL] = "all"};
 static const char *const stages[] = {
@@ -298,7 +302,7 @@ static bool count_points(struct sim_play *play, struct points *points)
     }
     points->before[points->count] = play->sim->planted;
     if (play->batch && !shared)
-        sim_fail(play->sim, "no two states have shared a batch");
+        sim_fail(play->sim, "%s", no_batch);
     if (sim_has(&play->sim->config, SIM_BUSY) && !batched)
         sim_fail(play->sim, "no two steps of a hub have shared its outbox");
     if (points->count == POINTS_MAX)
@@ -683,11 +687,28 @@ static bool is_asked_for(const struct sim_handovers *options, const struct act *
            (!options->fault || strcmp(options->fault, name) == 0);
 }
 
+/* Whether two saves end closely enough to share a batch is chance. A seed without that would strike
+ * no batch, so another one stands in for it. Any other failure is left to the run that follows. */
+static uint64_t seed_with_batch(const struct world *world, uint64_t seed)
+{
+    struct act act = {.world = world, .seed = seed};
+    for (unsigned draw = 0; world->batch && draw < DRAWS; draw++, act.seed += DRAW_STEP) {
+        struct sim_report *report = sim_report_create(false, false);
+        struct outcome outcome;
+        run_act(&act, false, NULL, report, &outcome);
+        bool missed = outcome.failed && strcmp(outcome.reason, no_batch) == 0;
+        sim_report_destroy(report);
+        if (!missed)
+            return act.seed;
+    }
+    return seed;
+}
+
 static void try_world(const struct sim_handovers *options, const struct world *world, uint64_t seed,
                       struct totals *totals)
 {
     struct points *points = ph_alloc(sizeof *points);
-    struct act act = {.world = world, .seed = seed};
+    struct act act = {.world = world, .seed = seed_with_batch(world, seed)};
     try_act(options, &act, points, totals);
     totals->points += points->count;
     for (unsigned i = 0; i < sim_fault_count && !stops(options, totals); i++) {

@@ -75,6 +75,8 @@ tail -n 1 handovers | grep -qE '^[0-9]+ cases at [0-9]+ points of 15 worlds, 0 f
     fail "the handovers' last line is '$(tail -n 1 handovers)'"
 grep -qE '^source +anew ' handovers || fail "no table of what is owed"
 "$sim" --handovers --share 5000 | cmp - handovers || fail "two runs of the handovers differ"
+# About every sixth seed has a world whose states share no batch by themselves.
+"$sim" --handovers --seed 2 --seeds 12 --share 100000 >handovers || fail "$(grep FAIL handovers)"
 
 # A case alone: it strikes where its name says, and is a whole history.
 first=$("$sim" --handovers --case hot.strict/target.crash/40)
