@@ -6,6 +6,7 @@
 #include "engine/cluster/labels.h"
 #include "engine/cluster/quorum.h"
 #include "engine/cluster/replicas.h"
+#include "engine/cluster/requests.h"
 #include "engine/cluster/rivals.h"
 #include "engine/hub/role.h"
 #include "engine/spec/spec.h"
@@ -90,6 +91,15 @@ static uint16_t asker_of(struct ph_hub *hub, const struct ph_entry *entry,
     return author ? author->slot : 0;
 }
 
+/* The record of the request that this node was asked, if the child starts for one. */
+static uint64_t cause_of(const struct ph_entry *entry, const struct ph_launch *launch)
+{
+    if (launch->job)
+        return launch->job->cause;
+    const struct ph_pending *pending = ph_entry_more(entry)->pending;
+    return pending && pending->job && pending->verb != PH_EVENT_STOP ? pending->job->cause : 0;
+}
+
 static struct ph_child *begin_new(struct ph_hub *hub, struct ph_entry *entry,
                                   const struct ph_launch *launch)
 {
@@ -111,7 +121,7 @@ static struct ph_child *begin_new(struct ph_hub *hub, struct ph_entry *entry,
         ph_mail_child_here(hub, entry, launch->moved);
     if (launch->state && launch->state->length)
         ph_rivals_load(hub, entry, launch->state);
-    ph_super_begin(hub, child, launch->job, 0);
+    ph_super_begin(hub, child, launch->job, cause_of(entry, launch));
     return child;
 }
 

@@ -107,6 +107,7 @@ struct ph_member {
     uint64_t told_peer;        /* session shown in the published list */
     bool dropped; /* removed from the view, but it may not know that yet and still run children */
     uint64_t dropped_ms;
+    uint64_t change_seq; /* of the record that it has joined or left the view */
 
     /* By quorum.c, quorum_record.c: its part in the quorum, see quorum.h. */
     struct ph_quorum_size quorum; /* the quorum size that it announces */

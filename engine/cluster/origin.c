@@ -49,5 +49,5 @@ void ph_origin_record(struct ph_hub *hub, const struct ph_entry *entry)
     if (last->for_ms != for_ms)
         say(last, last->time_at, "%llu ms", (unsigned long long)for_ms);
     last->for_ms = for_ms;
-    ph_hub_record_key(hub, "child_taken_over", entry->id, 0, last->text);
+    ph_hub_record_key(hub, "child_taken_over", entry->id, member->change_seq, last->text);
 }

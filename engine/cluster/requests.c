@@ -569,7 +569,7 @@ static void start_new(struct ph_hub *hub, struct ph_job *job, struct ph_entry *e
 static void start_failed(struct ph_hub *hub, struct ph_job *job, struct ph_entry *entry,
                          const struct ph_placement *placement)
 {
-    struct ph_super_call call = {.event = PH_SUPER_START, .job = job};
+    struct ph_super_call call = {.event = PH_SUPER_START, .job = job, .cause = job->cause};
     if (!ph_job_note_begun(hub, job, entry->id, entry->id_length, NULL))
         return;
     if (entry->has_child)
@@ -597,7 +597,8 @@ static void replace(struct ph_hub *hub, struct ph_job *job, struct ph_entry *ent
     bool stays = here && !ph_cluster_child_arrives(ph_entry_child(entry));
     if (!stays)
         wait_for(hub, entry, job, PH_EVENT_START, PH_NO_MEMBER)->spec = ph_spec_get(spec);
-    struct ph_super_call call = {.event = PH_SUPER_START, .job = stays ? job : NULL};
+    struct ph_super_call call = {
+        .event = PH_SUPER_START, .job = stays ? job : NULL, .cause = job->cause};
     if (!here)
         return; /* the next node with the child applies it */
     call.spec = ph_spec_get(spec);
@@ -668,7 +669,8 @@ void ph_cluster_stop_one(struct ph_hub *hub, struct ph_job *job, const char *id,
     bool here = entry->has_child && !ph_move_is_sent(entry);
     bool replicas = ph_replicas_remain(hub, entry);
     bool only_here = here && !replicas && !ph_cluster_live_placement(cluster, entry, 0);
-    struct ph_super_call call = {.event = PH_SUPER_STOP, .job = only_here ? job : NULL};
+    struct ph_super_call call = {
+        .event = PH_SUPER_STOP, .job = only_here ? job : NULL, .cause = job->cause};
     if (!only_here && (ph_entry_child(entry) || placement || replicas))
         wait_for(hub, entry, job, PH_EVENT_STOP, placement ? placement->member : 0)->epoch =
             placement ? ph_placement_epoch(placement) : 0;

@@ -5,6 +5,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -124,6 +125,48 @@ static void restarted_node_takes_over_at_once(void **state)
     fc_destroy(c);
 }
 
+struct causes {
+    uint64_t start, stop, down;            /* numbers of these records */
+    unsigned started, stopped, taken_over; /* records that name them */
+};
+
+static bool note_cause(void *arg, const struct ph_record *record)
+{
+    struct causes *causes = arg;
+    const char *type = record->type;
+    causes->start = strcmp(type, "start") == 0 ? record->seq : causes->start;
+    causes->stop = strcmp(type, "stop") == 0 ? record->seq : causes->stop;
+    causes->down = strcmp(type, "node_down") == 0 ? record->seq : causes->down;
+    if (!record->cause)
+        return true;
+    causes->started += strcmp(type, "child_started") == 0 && record->cause == causes->start;
+    causes->stopped += strcmp(type, "child_stopped") == 0 && record->cause == causes->stop;
+    causes->taken_over += strcmp(type, "child_taken_over") == 0 && record->cause == causes->down;
+    return true;
+}
+
+/* On a linked node, too, the events of a child lead back to the request, or to the loss. */
+static void events_name_their_causes(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "");
+    struct causes causes = {0};
+    fc_start(c, 0, "c-[1..30]");
+    fc_settle(c);
+    uint64_t first = fc_local(c, 0);
+    fc_kill(c, DEAD, false);
+    fc_settle(c);
+    uint64_t all = fc_local(c, 0);
+    fc_stop_many(c, 30);
+    fc_settle(c);
+    ph_history_each_rcu(fc_hub(c, 0)->hub.history, 0, note_cause, &causes);
+    assert_true(first > 0 && all > first);
+    assert_int_equal(causes.started, first);
+    assert_int_equal(causes.taken_over, all - first);
+    assert_int_equal(causes.stopped, all);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -132,6 +175,7 @@ int main(void)
         cmocka_unit_test(children_on_their_way_from_a_dead_node_begin_once),
         cmocka_unit_test(rumour_of_a_restart_ends_no_wait_for_a_lease),
         cmocka_unit_test(restarted_node_takes_over_at_once),
+        cmocka_unit_test(events_name_their_causes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
