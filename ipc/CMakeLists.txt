@@ -57,10 +57,12 @@ add_library(ph_ipc STATIC
   command/each.c
   command/gather.c
   command/gone.c
+  command/handlers.c
   command/inquiry.c
   command/include.c
   command/instance_list.c
   command/key_list.c
+  command/line_hooks.c
   command/line_starts.c
   command/log_colours.c
   command/log_feeds.c

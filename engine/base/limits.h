@@ -69,14 +69,15 @@ enum {
     PH_ORDER_BATCH_BYTES = 256 * 1024, /* it ends with the saved state that reaches this sum */
 
     /* Times, in milliseconds. */
-    PH_HANDLER_SLOW_MS = 10,  /* after this time another thread takes over the worker's queue */
-    PH_HOOKS_END_MS = 5000,   /* the longest that a hub waits at its end for calls of its hooks */
-    PH_HEARTBEAT_MS = 500,    /* default of a node's `heartbeat` */
-    PH_DEAD_AFTER_MS = 3000,  /* default of `dead-after` */
-    PH_LEASE_MS = 2500,       /* default of `lease` */
-    PH_STALL_MS = 250,        /* a timer that is so late shows that the node has stood still */
-    PH_STALLS_MAX = 4,        /* so often a time limit begins again after that */
-    PH_HEARTBEAT_MIN_MS = 10, /* the shortest that the timers can keep */
+    PH_HANDLER_SLOW_MS = 10,   /* after this time another thread takes over the worker's queue */
+    PH_HOOK_TIMEOUT_MS = 5000, /* of a call of a hook, unless its handler has another */
+    PH_HOOKS_END_MS = 5000,    /* the longest that a hub waits at its end for calls of its hooks */
+    PH_HEARTBEAT_MS = 500,     /* default of a node's `heartbeat` */
+    PH_DEAD_AFTER_MS = 3000,   /* default of `dead-after` */
+    PH_LEASE_MS = 2500,        /* default of `lease` */
+    PH_STALL_MS = 250,         /* a timer that is so late shows that the node has stood still */
+    PH_STALLS_MAX = 4,         /* so often a time limit begins again after that */
+    PH_HEARTBEAT_MIN_MS = 10,  /* the shortest that the timers can keep */
     PH_DEAD_AFTER_MAX_MS = 3600 * 1000,
 
     PH_MEMBERS_MAX = PH_LARGE ? 1024 : 256, /* nodes of a cluster, including former ones */

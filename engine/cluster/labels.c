@@ -15,9 +15,7 @@
 
 static bool same_labels(const struct ph_spec *a, const struct ph_spec *b)
 {
-    bool same = a->tag_count == b->tag_count && a->meta_count == b->meta_count;
-    for (size_t i = 0; same && i < a->tag_count; i++)
-        same = strcmp(a->tags[i], b->tags[i]) == 0;
+    bool same = a->meta_count == b->meta_count && ph_spec_same_tags(a, b);
     for (size_t i = 0; same && i < a->meta_count; i++)
         same = strcmp(a->meta[i].key, b->meta[i].key) == 0 &&
                strcmp(a->meta[i].value, b->meta[i].value) == 0;

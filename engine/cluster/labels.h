@@ -4,9 +4,9 @@
  * An intent contains the spec as it was requested. Alter hooks change the spec only for the
  * instance on their own node, with one exception: labels must be the same everywhere, because the
  * whole hub selects children by them. So the child's node sends the labels with its placement, and
- * all nodes show them instead of the requested ones. A node without alter hooks starts a child with
- * these labels, after a move or a takeover. Hooks always begin with the requested spec, so that
- * nothing is altered twice.
+ * all nodes show them instead of the requested ones. A node starts a child with these labels after
+ * a move or a takeover, but for those that its hooks change. Hooks always begin with the requested
+ * spec, so that nothing is altered twice.
  *
  * Labels end with a new spec or a stop. If two instances have different ones, those of the higher
  * epoch count. Members with protocol 1 neither send nor receive labels.

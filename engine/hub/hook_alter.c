@@ -8,13 +8,14 @@
 #include "engine/hub/hooks_inside.h"
 #include "engine/spec/spec.h"
 
-/* The next alter handler after `handler` (NULL: the first one). A handler that is late is skipped
+/* The next alter handler after `handler` (NULL: the first one). A handler that is stuck is skipped
  * until it has answered, so that it delays no other child. A hub that is stopping calls none. */
 static struct ph_hook_handler *next_alter(const struct ph_hub *hub,
                                           const struct ph_hook_handler *handler)
 {
     struct ph_hook_handler *next = handler ? handler->next : hub->hooks.handlers;
-    while (next && (next->hook != PH_HOOK_CHILD_DATA_ALTER || next->removing || next->late))
+    while (next &&
+           (next->hook != PH_HOOK_CHILD_DATA_ALTER || next->removing || ph_hook_is_stuck(next)))
         next = next->next;
     return hub->stopping ? NULL : next;
 }
@@ -47,6 +48,50 @@ bool ph_hooks_alter(struct ph_hub *hub, struct ph_child *child)
     return true;
 }
 
+static bool same_meta(const struct ph_spec *a, const struct ph_spec *b, const char *key)
+{
+    const char *one = ph_spec_meta(a, key), *other = ph_spec_meta(b, key);
+    return one && other ? strcmp(one, other) == 0 : one == other;
+}
+
+/* `*kept` is made at the first change. */
+static int keep(struct ph_spec **kept, const struct ph_spec *spec, const char *key,
+                const char *value)
+{
+    if (!*kept)
+        *kept = ph_spec_copy(spec);
+    return ph_spec_set(*kept, key, value, NULL);
+}
+
+/* Tags and metadata belong to the child, so those that no handler has changed this time stay as it
+ * has them, perhaps from another node. Takes over `spec`. */
+static struct ph_spec *keep_labels(struct ph_spec *spec, struct ph_spec *has)
+{
+    struct ph_spec *asked = ph_spec_asked(has), *kept = NULL;
+    struct ph_text text = PH_TEXT_INIT;
+    int rc = 0;
+    if (ph_spec_same_tags(spec, asked) && !ph_spec_same_tags(has, asked)) {
+        ph_spec_text(has, "tags", &text);
+        rc = keep(&kept, spec, "tags", ph_text_str(&text));
+    }
+    for (size_t i = 0; rc == 0 && has != asked && i < has->meta_count; i++) {
+        const char *key = has->meta[i].key;
+        if (!same_meta(spec, asked, key) || same_meta(has, asked, key))
+            continue;
+        ph_text_clear(&text);
+        ph_text_printf(&text, "meta.%s", key);
+        rc = keep(&kept, spec, text.data, has->meta[i].value);
+    }
+    ph_text_fini(&text);
+    if (!kept || rc) { /* they may make it too long */
+        ph_spec_put(kept);
+        return spec;
+    }
+    kept->asked = ph_spec_get(asked);
+    ph_spec_put(spec);
+    return kept;
+}
+
 void ph_hook_alter_next(struct ph_hub *hub, struct ph_hook_handler *handler, struct ph_child *child,
                         struct ph_spec *spec)
 {
@@ -55,6 +100,7 @@ void ph_hook_alter_next(struct ph_hub *hub, struct ph_hook_handler *handler, str
         alter_with(hub, next, child, spec);
         return;
     }
+    spec = keep_labels(spec, ph_child_spec_rcu(child));
     bool unchanged = ph_spec_equal(spec, ph_child_spec_rcu(child));
     if (unchanged)
         ph_spec_put(spec);

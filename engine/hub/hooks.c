@@ -12,7 +12,7 @@
 #include "engine/hub/hooks_inside.h"
 #include "engine/spec/spec.h"
 
-enum { DEFAULT_TIMEOUT_MS = 5000 };
+enum { KILL_MS = 1000 }; /* for the end of an executable, beyond another timeout */
 
 static const char *const names[] = {
 #define PH_HOOK_ROW(name, text) [name] = text,
@@ -162,6 +162,7 @@ void ph_hooks_on_done(struct ph_hub *hub, struct ph_event *event)
     ph_hook_let_go(hub, handler);
     end_calls(hub, handler, event); /* a child that starts again meanwhile joins the line */
     handler->offered = 0;
+    handler->misses = handler->late ? handler->misses : 0;
     handler->late = false;
     ph_hook_go_on_with_lost(hub, handler);
     if (handler->line.first)
@@ -181,7 +182,18 @@ static void give_way(struct ph_hub *hub, struct ph_hook_handler *handler)
         ph_hook_go_on(hub, handler, call);
 }
 
-/* The running call has timed out. The next handlers, or the children that wait for an alter hook,
+/* An executable is killed at its timeout, so the children behind a late call can have theirs,
+ * unless it is late again and again, or does not end in another timeout. */
+static void alter_late(struct ph_hub *hub, struct ph_hook_handler *handler)
+{
+    if (ph_hook_is_stuck(handler) || handler->removing)
+        ph_hook_alter_skip(hub, handler);
+    else
+        ph_wheel_add(&hub->wheel, &handler->deadline.timer,
+                     ph_deadline(hub->now_ms, handler->timeout_ms + KILL_MS));
+}
+
+/* The running call has timed out. The next handlers, or the child that waits for an alter hook,
  * continue without it. The handler itself gets no other call before this one has answered. */
 static void late(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
@@ -189,13 +201,20 @@ static void late(struct ph_hub *hub, struct ph_hub_timer *timer)
     struct ph_hook_waiting *call = handler->line.first;
     if (ph_hub_allows_for_stall(hub, timer, handler->timeout_ms, &handler->stalls))
         return;
+    if (handler->late) {
+        handler->misses = PH_HOOK_MISSES_MAX;
+        alter_late(hub, handler);
+        return;
+    }
     char why[64];
     snprintf(why, sizeof why, "no answer within %llu ms", (unsigned long long)handler->timeout_ms);
     ph_hook_note_failure(hub, handler, why);
     handler->late = true;
+    if (handler->misses < PH_HOOK_MISSES_MAX)
+        handler->misses++;
     if (call->child) {
         ph_hook_alter_next(hub, handler, call->child, ph_spec_get(call->spec));
-        ph_hook_alter_skip(hub, handler);
+        alter_late(hub, handler);
         return;
     }
     give_way(hub, handler);
@@ -229,7 +248,7 @@ void ph_hooks_on_add(struct ph_hub *hub, struct ph_event *event)
     handler->number = hooks->next_number++;
     handler->hook = hook_by_name(event->hook.hook);
     handler->priority = event->hook.priority;
-    handler->timeout_ms = event->hook.timeout_ms ? event->hook.timeout_ms : DEFAULT_TIMEOUT_MS;
+    handler->timeout_ms = event->hook.timeout_ms ? event->hook.timeout_ms : PH_HOOK_TIMEOUT_MS;
     handler->exec = event->hook.exec;
     event->hook.exec = NULL;
     handler->function = event->hook.function;

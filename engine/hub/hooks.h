@@ -110,7 +110,7 @@ struct ph_hook_handler {
     ph_hook_fn function;
     void *arg;
     struct ph_hub_timer deadline; /* time limit of the running call */
-    uint8_t stalls;               /* of the node, that it was prolonged for */
+    uint8_t stalls, misses;       /* of the node, that it was prolonged for; late calls in a row */
     struct ph_hook_line line;     /* the first call runs, the others wait */
     /* Dropped calls, older than the waiting ones. The next handlers have yet to get them. */
     struct ph_hook_line lost;

@@ -66,6 +66,15 @@ void ph_hook_let_go(struct ph_hub *, struct ph_hook_handler *);
 
 /* ---- hook_alter.c --------------------------------------------------------------------------- */
 
+enum { PH_HOOK_MISSES_MAX = 3 };
+
+/* No child waits for such a handler: a late function, which nothing can end, or an executable that
+ * was late PH_HOOK_MISSES_MAX times in a row. */
+static inline bool ph_hook_is_stuck(const struct ph_hook_handler *handler)
+{
+    return handler->late && (!handler->exec || handler->misses >= PH_HOOK_MISSES_MAX);
+}
+
 /* Gives the spec, which is moved, to the next alter handler. If there is none, the child can
  * start. */
 void ph_hook_alter_next(struct ph_hub *, struct ph_hook_handler *, struct ph_child *,

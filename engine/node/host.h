@@ -97,6 +97,8 @@ void ph_host_link(struct ph_host *);
 /* Reads the hub's journal, if the node keeps one, and posts its records. Must come before all other
  * events. The error says why the journal cannot be read. */
 PH_MUST_CHECK int ph_host_read_journal(struct ph_host *, struct ph_error *error);
+/* Tells the hub that these were all records. Only then does it start their children. */
+void ph_host_end_journal(struct ph_host *);
 /* Waits until the hub has handled all records of its journal, and the snapshot shows the result.
  * Returns 0 or PH_ECANCELED. */
 PH_MUST_CHECK int ph_host_await_journal(struct ph_host *, struct ph_waiter *);

@@ -78,8 +78,13 @@ int ph_host_read_journal(struct ph_host *host, struct ph_error *error)
     atomic_fetch_add_explicit(&host->node->reading, 1, memory_order_relaxed);
     int rc = ph_journal_open(host->node->state, host->hub.name, &owner, &host->journal, error);
     tell_read(host, &reading); /* also after an error: the events are freed with the host */
-    if (rc)
-        return rc;
+    return rc;
+}
+
+void ph_host_end_journal(struct ph_host *host)
+{
+    if (!host->node->state)
+        return;
     struct ph_text why = PH_TEXT_INIT;
     struct ph_event *event = ph_event_create(PH_EVENT_JOURNAL);
     event->journal.last = true;
@@ -88,5 +93,4 @@ int ph_host_read_journal(struct ph_host *host, struct ph_error *error)
     event->journal.bytes = ph_journal_bytes(host->journal);
     ph_journal_begin_copies(host->journal, host->hub.name);
     ph_host_post_system(host, event);
-    return 0;
 }

@@ -439,7 +439,8 @@ static int create_host(struct ph_node *node, const char *name, const struct ph_h
 }
 
 static int create_hub(struct ph_node *node, const char *name, const struct ph_hub_options *options,
-                      struct ph_host **host, struct ph_error *error)
+                      const struct ph_preparation *preparation, struct ph_host **host,
+                      struct ph_error *error)
 {
     int rc = create_host(node, name, options, host, error);
     if (rc)
@@ -449,6 +450,9 @@ static int create_hub(struct ph_node *node, const char *name, const struct ph_hu
         ph_host_put(*host);
         return rc;
     }
+    if (preparation)
+        preparation->run(preparation->arg, &(*host)->hub);
+    ph_host_end_journal(*host);
     pthread_mutex_lock(&node->lock);
     list_locked(node, *host);
     ph_sched_wake(node->sched, &(*host)->actor); /* the hub handles the records that were read */
@@ -458,6 +462,13 @@ static int create_hub(struct ph_node *node, const char *name, const struct ph_hu
 
 int ph_hub_create(struct ph_node *node, const char *name, const char *const *texts, size_t count,
                   struct ph_hub **hub, struct ph_error *error)
+{
+    return ph_hub_create_prepared(node, name, texts, count, NULL, hub, error);
+}
+
+int ph_hub_create_prepared(struct ph_node *node, const char *name, const char *const *texts,
+                           size_t count, const struct ph_preparation *preparation,
+                           struct ph_hub **hub, struct ph_error *error)
 {
     struct ph_hub_options options;
     struct ph_host *host;
@@ -470,7 +481,7 @@ int ph_hub_create(struct ph_node *node, const char *name, const char *const *tex
     if (rc)
         return rc;
     pthread_mutex_lock(&node->creating);
-    rc = create_hub(node, name, &options, &host, error);
+    rc = create_hub(node, name, &options, preparation, &host, error);
     pthread_mutex_unlock(&node->creating);
     if (rc == 0)
         *hub = &host->hub;

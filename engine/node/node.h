@@ -65,6 +65,19 @@ struct ph_node {
     atomic_uint waits;
 };
 
+/* Posts requests to a new hub, which handles them before it starts a child or meets a node. It must
+ * not wait for them. */
+struct ph_preparation {
+    void (*run)(void *arg, struct ph_hub *);
+    void *arg;
+};
+
+/* ph_hub_create with a preparation, which may be NULL. */
+PH_MUST_CHECK int ph_hub_create_prepared(struct ph_node *, const char *name,
+                                         const char *const *options, size_t count,
+                                         const struct ph_preparation *, struct ph_hub **,
+                                         struct ph_error *);
+
 /* Waits until all hubs have handled their journals. Returns 0 or PH_ECANCELED. Any thread but that
  * of a hub. */
 PH_MUST_CHECK int ph_node_await_journals(struct ph_node *, struct ph_waiter *);

@@ -528,3 +528,11 @@ bool ph_spec_has_tag(const struct ph_spec *spec, const char *tag)
     }
     return false;
 }
+
+bool ph_spec_same_tags(const struct ph_spec *a, const struct ph_spec *b)
+{
+    bool same = a->tag_count == b->tag_count;
+    for (size_t i = 0; same && i < a->tag_count; i++)
+        same = strcmp(a->tags[i], b->tags[i]) == 0;
+    return same;
+}

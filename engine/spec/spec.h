@@ -177,6 +177,7 @@ PH_MUST_CHECK int ph_spec_keep(struct ph_spec *, const char *key, const char *va
 /* NULL: the spec has no such key. */
 const char *ph_spec_meta(const struct ph_spec *, const char *key);
 bool ph_spec_has_tag(const struct ph_spec *, const char *tag);
+bool ph_spec_same_tags(const struct ph_spec *, const struct ph_spec *);
 
 /* Is it a valid name of a node, a hub or a lock: [A-Za-z0-9._-]{1,64}? */
 bool ph_name_is_valid(const char *name);

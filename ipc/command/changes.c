@@ -98,6 +98,15 @@ void ph_changes_add_command(struct ph_changes *changes, const char *hub,
     ph_text_fini(&line);
 }
 
+void ph_changes_add_removal(struct ph_changes *changes, const struct ph_hub *hub,
+                            const char *handler)
+{
+    struct ph_text line = PH_TEXT_INIT;
+    ph_text_printf(&line, "hook remove %s", handler);
+    add(changes, "runs", ph_hub_name(hub), ph_text_str(&line), NULL);
+    ph_text_fini(&line);
+}
+
 static void add_kept(struct ph_changes *changes, const char *id)
 {
     if (++changes->kept_count > KEPT_SHOWN)

@@ -50,6 +50,8 @@ void ph_changes_add_settings(struct ph_changes *, struct ph_session *,
                              const struct ph_settings *file);
 /* Adds a command as it stands in the file. */
 void ph_changes_add_command(struct ph_changes *, const char *hub, const struct ph_statement *);
+/* Adds the command that removes a handler whose line is gone. */
+void ph_changes_add_removal(struct ph_changes *, const struct ph_hub *, const char *handler);
 
 /* Prints a remark about the children whose line is older than what the hub has. */
 void ph_changes_say_kept(const struct ph_changes *, struct ph_session *);

@@ -2,6 +2,8 @@
  * same ph_session_run. */
 #include "ipc/command/client.h"
 
+#include <stdio.h>
+
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
@@ -35,7 +37,7 @@ static int run_command(struct ph_session *session, const struct ph_args *args)
         return rc;
     if (session->place.looks && args->command->flags & PH_COMMAND_ACTS) {
         ph_configuration_see_command(session->place.lines, session);
-        return 0;
+        return args->command->run == ph_command_hook_add ? ph_command_hook_add(session, args) : 0;
     }
     if (session->place.configuration && args->command->run != ph_command_start)
         ph_configuration_release(session->place.lines);
@@ -123,10 +125,22 @@ static struct ph_session *session_for(struct ph_client *client, enum ph_form for
     return session;
 }
 
+void ph_client_expect_hubs(struct ph_client *client, const struct ph_ids *names)
+{
+    struct ph_session *session = &ph_container_of(client, struct local_client, client)->session;
+    const char *name;
+    for (size_t cursor = 0; (name = ph_ids_next(names, &cursor, NULL));) {
+        ph_configuration_see_hub(session->place.lines, name);
+        if (!session->coming[0])
+            snprintf(session->coming, sizeof session->coming, "%s", name);
+    }
+}
+
 int ph_client_stop_gone(struct ph_client *client, enum ph_form form, struct ph_sink *sink)
 {
     struct ph_session *session = session_for(client, form, sink);
-    return ph_configuration_stop_gone(session->place.lines, session);
+    int rc = ph_node_await_journals(session->node, &session->waiter);
+    return rc ? rc : ph_configuration_stop_gone(session->place.lines, session);
 }
 
 void ph_client_retry_gone(struct ph_client *client, enum ph_form form, struct ph_sink *sink)

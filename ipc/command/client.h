@@ -38,6 +38,8 @@ PH_MUST_CHECK int ph_session_run(struct ph_session *, const char *script,
 PH_MUST_CHECK int ph_client_local(struct ph_node *, const char *hub, struct ph_client **);
 /* Sets what the session knows about the program. Before the first statement. */
 void ph_client_set_place(struct ph_client *, const struct ph_session_place *);
+/* First pass at the start of a node: these hubs will exist, and the first one is in use. */
+void ph_client_expect_hubs(struct ph_client *, const struct ph_ids *names);
 /* Steps of a run of the node's configuration in this client's session: see configuration.h. */
 PH_MUST_CHECK int ph_client_stop_gone(struct ph_client *, enum ph_form, struct ph_sink *);
 void ph_client_retry_gone(struct ph_client *, enum ph_form, struct ph_sink *);

@@ -1,7 +1,6 @@
 /* The commands hooks, hook add and hook remove. */
 #include "ipc/command/command_watch.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,45 +8,9 @@
 #include "engine/base/error.h"
 #include "engine/base/nearest.h"
 #include "engine/base/op.h"
-#include "engine/node/host.h"
-
-enum { HOOK_TIMEOUT_MS = 30000 };
-
-/* The columns of `hooks`. */
-enum hook_field {
-    HOOK_ID,
-    HOOK_NAME,
-    HOOK_PRIORITY,
-    HOOK_TIMEOUT,
-    HOOK_EXEC,
-    HOOK_CALLS,
-    HOOK_FAILURES,
-    HOOK_DROPPED,
-    HOOK_WAITING,
-    HOOK_ELAPSED,
-    HOOK_ERROR,
-    HOOK_FIELDS
-};
-
-static void inspect_hooks(const struct ph_hub *hub, struct ph_text *out)
-{
-    for (const struct ph_hook_handler *handler = hub->hooks.handlers; handler;
-         handler = handler->next) {
-        ph_field_put(out, handler->id);
-        ph_field_put(out,
-                     handler->hook < 0 ? handler->name : ph_hook_name((enum ph_hook)handler->hook));
-        ph_text_printf(out, "%d%c", handler->priority, PH_FIELD_END);
-        ph_field_uint(out, handler->timeout_ms);
-        ph_field_put(out, handler->exec ? handler->exec : "");
-        ph_field_uint(out, handler->calls);
-        ph_field_uint(out, handler->failures);
-        ph_field_uint(out, handler->dropped);
-        ph_field_uint(out, handler->waiting);
-        ph_field_uint(out, handler->elapsed_ms);
-        ph_field_put(out, handler->last_error);
-        ph_field_row(out);
-    }
-}
+#include "engine/hub/hooks.h"
+#include "ipc/command/configuration.h"
+#include "ipc/command/handlers.h"
 
 int ph_command_hooks(struct ph_session *session, const struct ph_args *args)
 {
@@ -66,7 +29,7 @@ int ph_command_hooks(struct ph_session *session, const struct ph_args *args)
     };
     if (ph_args_value(args, "at"))
         return ph_command_hooks_at(session, args);
-    return ph_session_table(session, "hook", columns, PH_COUNT_OF(columns), inspect_hooks);
+    return ph_session_table(session, "hook", columns, PH_COUNT_OF(columns), ph_handlers_inspect);
 }
 
 static int say_hook(struct ph_session *session, const char *id, const char *hook, uint64_t changed)
@@ -106,27 +69,6 @@ static int parse_priority(struct ph_session *session, const struct ph_args *args
     return 0;
 }
 
-/* Finds an equal handler, which exists if a configuration runs again. Copies its id to `id`. */
-static int find_same(struct ph_session *session, struct ph_hub *hub,
-                     const struct ph_hook_options *wanted, char *id, size_t size)
-{
-    struct ph_text text = PH_TEXT_INIT;
-    const char *fields[HOOK_FIELDS];
-    uint64_t timeout_ms = wanted->timeout_ms ? wanted->timeout_ms : 5000;
-    int rc = ph_session_inspect(session, hub, inspect_hooks, &text);
-    char *cursor = text.data;
-    id[0] = '\0';
-    while (rc == 0 && ph_field_next(&cursor, fields, HOOK_FIELDS))
-        if (strcmp(fields[HOOK_NAME], wanted->hook) == 0 &&
-            strcmp(fields[HOOK_EXEC], wanted->exec) == 0 &&
-            atoi(fields[HOOK_PRIORITY]) == wanted->priority &&
-            strtoull(fields[HOOK_TIMEOUT], NULL, 10) == timeout_ms &&
-            (!wanted->id || strcmp(fields[HOOK_ID], wanted->id) == 0))
-            snprintf(id, size, "%s", fields[HOOK_ID]);
-    ph_text_fini(&text);
-    return rc;
-}
-
 static int add_hook(struct ph_session *session, struct ph_hub *hub,
                     const struct ph_hook_options *options)
 {
@@ -135,7 +77,7 @@ static int add_hook(struct ph_session *session, struct ph_hub *hub,
     int rc = ph_hook_add(hub, options, &op, &error);
     if (rc < 0)
         return ph_session_refuse(session, NULL, rc, &error);
-    rc = ph_session_wait(session, op, HOOK_TIMEOUT_MS);
+    rc = ph_session_wait(session, op, PH_HANDLER_WAIT_MS);
     if (rc == 0)
         rc = say_hook(session, ph_op_result(op)->reply, options->hook, 1);
     ph_op_put(op);
@@ -156,25 +98,22 @@ int ph_command_hook_add(struct ph_session *session, const struct ph_args *args)
                                 options.hook);
     int rc = parse_priority(session, args, &options.priority);
     ph_args_number(args, "timeout", &options.timeout_ms);
+    if (rc == 0 && session->place.looks) {
+        ph_configuration_see_hook(session->place.lines, session, &options);
+        return 0;
+    }
     if (rc == 0)
-        rc = find_same(session, hub, &options, same, sizeof same);
+        rc = ph_handler_find(session, hub, &options, same);
     if (rc < 0)
         return rc;
-    if (same[0])
-        return say_hook(session, same, options.hook, 0);
-    note_near_hook(session, options.hook);
-    return add_hook(session, hub, &options);
+    if (!same[0] || session->place.configuration) /* which has added its handlers before */
+        note_near_hook(session, options.hook);
+    return same[0] ? say_hook(session, same, options.hook, 0) : add_hook(session, hub, &options);
 }
 
 int ph_command_hook_remove(struct ph_session *session, const struct ph_args *args)
 {
-    struct ph_hub *hub = session->hub;
-    struct ph_op *op;
-    int rc = ph_hook_remove(hub, args->words[0]->text, &op);
-    if (rc < 0)
-        return ph_session_refuse(session, args->words[0], rc, NULL);
-    rc = ph_session_wait(session, op, HOOK_TIMEOUT_MS);
-    ph_op_put(op);
+    int rc = ph_handler_remove(session, session->hub, args->words[0]->text, args->words[0]);
     return rc < 0 ? rc
                   : ph_session_answer(session, NULL, "hook_removed",
                                       PH_VALUES(PH_STR("id", args->words[0]->text)));

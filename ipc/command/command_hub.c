@@ -235,7 +235,9 @@ int ph_command_hub_create(struct ph_session *session, const struct ph_args *args
         ph_hub_put(hub);
         return same;
     }
-    int rc = ph_hub_create(session->node, name, args->keys, args->key_count, &hub, &error);
+    struct ph_configuration *lines = session->place.configuration ? session->place.lines : NULL;
+    int rc = ph_configuration_create_hub(lines, session->node, name, args->keys, args->key_count,
+                                         &hub, &error);
     if (rc < 0)
         return ph_session_refuse(session, args->words[0], rc, &error);
     if (!session->hub)

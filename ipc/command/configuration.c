@@ -15,10 +15,12 @@
 #include "engine/base/error.h"
 #include "engine/hub/after.h"
 #include "engine/node/configured.h"
+#include "engine/node/node.h"
 #include "engine/spec/spec.h"
 #include "ipc/command/changes.h"
 #include "ipc/command/command_run.h"
 #include "ipc/command/gone.h"
+#include "ipc/command/line_hooks.h"
 #include "ipc/command/line_starts.h"
 #include "ipc/command/settings.h"
 
@@ -49,6 +51,8 @@ struct ph_configuration {
     struct ph_settings settings; /* of its `node` lines */
     struct ph_changes changes;
     struct ph_line_starts starts;
+    struct ph_line_hooks hooks;      /* of the last run; `lock` guards it as it does `lines` */
+    struct ph_line_hooks seen_hooks; /* of this one */
 };
 
 /* ---- The list -------------------------------------------------------------------------------- */
@@ -238,6 +242,7 @@ struct ph_configuration *ph_configuration_copy(struct ph_configuration *configur
     pthread_mutex_lock(&configuration->lock);
     if (configuration->file)
         twalk_r(configuration->lines, copy_line, copy);
+    ph_line_hooks_add_all(&copy->hooks, &configuration->hooks);
     pthread_mutex_unlock(&configuration->lock);
     return copy;
 }
@@ -251,6 +256,8 @@ void ph_configuration_destroy(struct ph_configuration *configuration)
     ph_changes_fini(&configuration->changes);
     ph_ids_fini(&configuration->hubs);
     ph_settings_fini(&configuration->settings);
+    ph_line_hooks_fini(&configuration->hooks);
+    ph_line_hooks_fini(&configuration->seen_hooks);
     ph_free(configuration->file);
     ph_free(configuration->path);
     ph_free(configuration);
@@ -275,6 +282,7 @@ void ph_configuration_begin(struct ph_configuration *configuration, bool compare
     ph_ids_fini(&configuration->hubs);
     ph_settings_fini(&configuration->settings);
     configuration->settings = (struct ph_settings){0};
+    ph_line_hooks_fini(&configuration->seen_hooks);
     configuration->compares = compares;
     configuration->complete = configuration->retries = false;
 }
@@ -314,6 +322,24 @@ void ph_configuration_see_command(struct ph_configuration *configuration,
         ph_changes_add_command(&configuration->changes,
                                session->hub ? ph_hub_name(session->hub) : session->coming,
                                session->statement);
+}
+
+void ph_configuration_see_hook(struct ph_configuration *configuration,
+                               const struct ph_session *session,
+                               const struct ph_hook_options *options)
+{
+    ph_line_hooks_add(&configuration->seen_hooks,
+                      session->hub ? ph_hub_name(session->hub) : session->coming, options);
+}
+
+int ph_configuration_create_hub(struct ph_configuration *configuration, struct ph_node *node,
+                                const char *name, const char *const *options, size_t count,
+                                struct ph_hub **hub, struct ph_error *error)
+{
+    if (!configuration)
+        return ph_hub_create(node, name, options, count, hub, error);
+    const struct ph_preparation hooks = {ph_line_hooks_prepare, &configuration->seen_hooks};
+    return ph_hub_create_prepared(node, name, options, count, &hooks, hub, error);
 }
 
 void ph_configuration_see_setting(struct ph_configuration *configuration, const char *key,
@@ -564,6 +590,15 @@ static int stop_all_gone(struct ph_configuration *configuration, struct ph_sessi
     return rc == PH_ECANCELED ? rc : 0;
 }
 
+static int change_hooks(struct ph_configuration *configuration, struct ph_session *session)
+{
+    const struct ph_line_hooks *before = &configuration->hooks, *now = &configuration->seen_hooks;
+    if (!configuration->compares)
+        return 0; /* the hubs have begun with them */
+    ph_line_hooks_compare(before, now, session, &configuration->changes);
+    return configuration->is_copy ? 0 : ph_line_hooks_apply(before, now, session);
+}
+
 /* All lines are dropped before the first question. So of nodes that reload at the same time, at
  * least the last one finds that no other names the child. */
 int ph_configuration_stop_gone(struct ph_configuration *configuration, struct ph_session *session)
@@ -575,7 +610,8 @@ int ph_configuration_stop_gone(struct ph_configuration *configuration, struct ph
     if (configuration->compares)
         ph_changes_add_settings(&configuration->changes, session, &configuration->settings);
     ph_changes_say_kept(&configuration->changes, session);
-    return stop_all_gone(configuration, session);
+    int rc = change_hooks(configuration, session);
+    return rc ? rc : stop_all_gone(configuration, session);
 }
 
 /* ---- Its end -----------------------------------------------------------------------------------
@@ -632,6 +668,10 @@ int ph_configuration_end(struct ph_configuration *configuration, struct ph_sessi
     /* Those of a hub that the file has created now: its journal starts them. */
     if (configuration->complete)
         (void)!stop_all_gone(configuration, session);
+    pthread_mutex_lock(&configuration->lock);
+    ph_line_hooks_fini(&configuration->hooks);
+    ph_line_hooks_add_all(&configuration->hooks, &configuration->seen_hooks);
+    pthread_mutex_unlock(&configuration->lock);
     int refusal = ph_line_starts_end(&configuration->starts, session);
     if (!session->place.again)
         say_stopped(configuration, session);

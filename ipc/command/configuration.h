@@ -48,14 +48,22 @@ void ph_configuration_see_options(struct ph_configuration *, const char *hub,
                                   const struct ph_hub_options *,
                                   const struct ph_hub_options *before);
 void ph_configuration_see_command(struct ph_configuration *, const struct ph_session *);
+/* First pass: the file adds that handler (line_hooks.h). */
+void ph_configuration_see_hook(struct ph_configuration *, const struct ph_session *,
+                               const struct ph_hook_options *);
+/* After the first pass: ph_hub_create, for a hub that begins with the handlers of the file.
+ * The configuration may be NULL. */
+PH_MUST_CHECK int ph_configuration_create_hub(struct ph_configuration *, struct ph_node *,
+                                              const char *name, const char *const *options,
+                                              size_t count, struct ph_hub **, struct ph_error *);
 /* First pass: a `node` line has that setting. If it is invalid, the second pass says so. */
 void ph_configuration_see_setting(struct ph_configuration *, const char *key, const char *value);
 /* First pass: the file names these children. `line` is their spec, or NULL if the statement is not
  * applied by difference. Takes over `ids`. */
 PH_MUST_CHECK int ph_configuration_see(struct ph_configuration *, struct ph_session *,
                                        struct ph_ids *, struct ph_spec *line);
-/* After the first pass: stops the children that were not seen, and waits for their end.
- * PH_ECANCELED if the session was cancelled. */
+/* After the first pass: changes the handlers, stops the children that were not seen, and waits for
+ * their end. PH_ECANCELED if the session was cancelled. */
 PH_MUST_CHECK int ph_configuration_stop_gone(struct ph_configuration *, struct ph_session *);
 /* Second pass: handles a `start` statement with all its ids and their spec. Takes over `ids`. */
 PH_MUST_CHECK int ph_configuration_start(struct ph_configuration *, struct ph_session *,

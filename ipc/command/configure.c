@@ -47,49 +47,77 @@ static int read_file(struct ph_configure *configure, const char *path, struct ph
     return code;
 }
 
-/* A pass over the file. Each has its own variables and begins with the first hub in use. A line
- * that fails does not affect the others. */
-static int pass(struct ph_configure *configure, const struct ph_script *script)
-{
-    struct ph_sink *sink = &configure->sink.sink;
+/* Each pass has its own variables and begins with the first hub in use. A line that fails does not
+ * affect the others. */
+struct pass {
     struct ph_client *client;
     struct ph_run run;
-    int rc = ph_client_local(configure->node, NULL, &client);
+};
+
+static int begin_pass(struct ph_configure *configure, struct pass *pass)
+{
+    int rc = ph_client_local(configure->node, NULL, &pass->client);
     if (rc < 0)
         return ph_run_exit_code(rc);
-    ph_client_set_place(client, &configure->place);
-    begin(configure, &run, client);
-    int code = configure->place.looks ? ph_run_look(&run, script) : ph_run_script(&run, script);
-    configure->sink.quiet = false;
-    if (configure->place.looks && code == 0)
-        code = ph_run_exit_code(ph_client_stop_gone(client, configure->form, sink));
-    if (!configure->place.looks) {
-        int refusal = ph_client_end_configuration(client, configure->form, sink);
-        code = code ? code : ph_run_exit_code(refusal);
-    }
-    end(configure, &run);
-    client->close(client);
-    return code;
+    ph_client_set_place(pass->client, &configure->place);
+    begin(configure, &pass->run, pass->client);
+    return 0;
 }
 
-/* Finds which children the file names, and stops those that are gone unless there was an error.
- * `again`: errors are printed; otherwise the second pass prints them. */
-static int look(struct ph_configure *configure, const struct ph_script *script, bool again)
+static void end_pass(struct ph_configure *configure, struct pass *pass)
 {
+    end(configure, &pass->run);
+    pass->client->close(pass->client);
+}
+
+/* The first pass finds what the file names, and stops the children that are gone unless there was
+ * an error. With `hubs` it is the node's first run: errors are left to the second pass, and the
+ * result is that of ph_configure_first. */
+static int look(struct ph_configure *configure, const struct ph_script *script,
+                const struct ph_first_hubs *hubs)
+{
+    const int canceled = ph_run_exit_code(PH_ECANCELED);
+    struct pass pass;
     configure->place.configuration = configure->place.looks = configure->sink.looks = true;
-    configure->place.again = again;
-    configure->sink.quiet = !again;
-    ph_configuration_begin(configure->place.lines, again);
-    int code = pass(configure, script);
+    configure->place.again = !hubs;
+    configure->sink.quiet = hubs != NULL;
+    ph_configuration_begin(configure->place.lines, !hubs);
+    int code = begin_pass(configure, &pass), fatal = code;
+    if (code == 0) {
+        if (hubs)
+            ph_client_expect_hubs(pass.client, &hubs->names);
+        code = ph_run_look(&pass.run, script);
+        configure->sink.quiet = false;
+        if (hubs && code != canceled)
+            fatal = hubs->create(hubs->arg);
+        if (code == 0 && !fatal)
+            code = ph_run_exit_code(
+                ph_client_stop_gone(pass.client, configure->form, &configure->sink.sink));
+        end_pass(configure, &pass);
+    }
     configure->place.looks = configure->sink.looks = false;
-    return code;
+    return hubs && code != canceled ? fatal : code;
 }
 
-int ph_configure_first(struct ph_configure *configure, const struct ph_script *script)
+/* The second pass runs the statements. */
+static int apply(struct ph_configure *configure, const struct ph_script *script)
 {
-    int code = look(configure, script, false);
-    if (code != ph_run_exit_code(PH_ECANCELED))
-        code = pass(configure, script);
+    struct pass pass;
+    int code = begin_pass(configure, &pass);
+    if (code)
+        return code;
+    code = ph_run_script(&pass.run, script);
+    int refusal = ph_client_end_configuration(pass.client, configure->form, &configure->sink.sink);
+    end_pass(configure, &pass);
+    return code ? code : ph_run_exit_code(refusal);
+}
+
+int ph_configure_first(struct ph_configure *configure, const struct ph_script *script,
+                       const struct ph_first_hubs *hubs)
+{
+    int code = look(configure, script, hubs);
+    if (code == 0 && apply(configure, script) == ph_run_exit_code(PH_ECANCELED))
+        code = ph_run_exit_code(PH_ECANCELED);
     ph_unchanged_fini(&configure->unchanged);
     return code;
 }
@@ -117,13 +145,13 @@ void ph_configure_again(struct ph_configure *configure, const char *path, struct
     reload->code = read_file(configure, path, &script);
     if (reload->code == 0 && reload->file)
         ph_configuration_set_file(lines, path);
-    if (reload->code == 0 && (reload->code = look(configure, script, true)) && reload->file)
+    if (reload->code == 0 && (reload->code = look(configure, script, NULL)) && reload->file)
         ph_configuration_set_file(lines, NULL);
     reload->refused = reload->code != 0;
     if (reload->refused) {
         ph_node_each_hub(configure->node, note_refusal, &reload->notes);
     } else {
-        reload->code = pass(configure, script);
+        reload->code = apply(configure, script);
         take_changes(lines, reload);
     }
     ph_unchanged_fini(&configure->unchanged);
@@ -132,16 +160,12 @@ void ph_configure_again(struct ph_configure *configure, const char *path, struct
 
 void ph_configure_retry(struct ph_configure *configure)
 {
-    struct ph_client *client;
-    struct ph_run run;
-    if (ph_client_local(configure->node, NULL, &client) < 0)
-        return;
+    struct pass pass;
     configure->place.configuration = configure->place.again = true;
-    ph_client_set_place(client, &configure->place);
-    begin(configure, &run, client);
-    ph_client_retry_gone(client, configure->form, &configure->sink.sink);
-    end(configure, &run);
-    client->close(client);
+    if (begin_pass(configure, &pass))
+        return;
+    ph_client_retry_gone(pass.client, configure->form, &configure->sink.sink);
+    end_pass(configure, &pass);
 }
 
 void ph_configure_compare(struct ph_configure *configure, const char *path,
@@ -152,7 +176,7 @@ void ph_configure_compare(struct ph_configure *configure, const char *path,
     configure->place.lines = copy;
     reload->code = read_file(configure, path, &script);
     if (reload->code == 0)
-        reload->code = look(configure, script, true);
+        reload->code = look(configure, script, NULL);
     take_changes(copy, reload);
     ph_unchanged_fini(&configure->unchanged);
     ph_script_destroy(script);

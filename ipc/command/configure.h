@@ -24,9 +24,19 @@ struct ph_configure {
     void *arg;
 };
 
-/* At the start of the node, with a file that was read. A line that makes no sense only fails
- * itself. Returns an exit code. */
-int ph_configure_first(struct ph_configure *, const struct ph_script *);
+/* The hubs that the program creates, and not the file. */
+struct ph_first_hubs {
+    struct ph_ids names;
+    /* Creates them by ph_configuration_create_hub. Returns an exit code. */
+    int (*create)(void *arg);
+    void *arg;
+};
+
+/* At the start of a node that has no hub yet, with a file that was read. The hubs are created
+ * after the first pass, which finds their handlers. A line that makes no sense only fails itself.
+ * Returns an exit code if the node cannot go on: that of `create`, or of a cancellation. */
+int ph_configure_first(struct ph_configure *, const struct ph_script *,
+                       const struct ph_first_hubs *);
 
 /* Applies a file again, or for the first time (`reload->file`). Fills in the result. */
 void ph_configure_again(struct ph_configure *, const char *path, struct ph_reload *);

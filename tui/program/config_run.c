@@ -4,7 +4,6 @@
 #include "engine/base/text.h"
 #include "ipc/api/frontend.h"
 #include "ipc/command/configuration.h"
-#include "ipc/command/configure.h"
 #include "tui/program/service.h"
 
 enum { RETRY_MS = 500 };
@@ -27,10 +26,10 @@ static struct ph_configure configure_of(struct ph_program *program, struct ph_te
     };
 }
 
-int ph_config_first(struct ph_program *program, const struct ph_script *script)
+int ph_config_first(struct ph_program *program, const struct ph_first_hubs *hubs)
 {
     struct ph_configure configure = configure_of(program, NULL);
-    return ph_configure_first(&configure, script);
+    return ph_configure_first(&configure, program->config, hubs);
 }
 
 static void note_result(struct ph_program *program, const struct ph_reload *reload)

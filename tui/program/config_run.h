@@ -5,10 +5,11 @@
 #ifndef PH_TUI_PROGRAM_CONFIG_RUN_H
 #define PH_TUI_PROGRAM_CONFIG_RUN_H
 
+#include "ipc/command/configure.h"
 #include "tui/program/state.h"
 
-/* Runs the configuration of a node that starts. Returns an exit code. */
-int ph_config_first(struct ph_program *, const struct ph_script *);
+/* Runs the configuration of a node that starts. Returns an exit code if it cannot go on. */
+int ph_config_first(struct ph_program *, const struct ph_first_hubs *);
 
 /* Main: applies the configuration again for each request since the last call, and for SIGHUP.
  * Returns whether there was any. */

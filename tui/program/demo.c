@@ -101,7 +101,7 @@ static int start_other(struct ph_program *program, struct ph_node **other, const
         .listen = "tcp://127.0.0.1:*", .join = program->node->listen, .cluster = "demo"};
     int rc = ph_node_create(&config, other, error);
     rc = rc ? rc : ph_node_listen(*other, &links, error);
-    return rc ? rc : ph_setup_hub(*other, HUB, error);
+    return rc ? rc : ph_setup_hub(*other, NULL, HUB, error);
 }
 
 static int start_play(struct ph_program *program, struct ph_demo *demo, struct ph_error *error)

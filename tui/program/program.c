@@ -218,15 +218,13 @@ static int create_node(struct ph_program *program, struct ph_error *error)
     return ph_node_create(&config, &program->node, error);
 }
 
-static int create_hubs(struct ph_program *program, struct ph_error *error)
+/* The hubs that no configuration creates, as --hub describes them; NULL after the last one. */
+static const char *first_hub(const struct ph_program *program, size_t index)
 {
     const struct ph_options *options = program->options;
-    int rc = 0;
-    for (size_t i = 0; i < options->hub_count && rc == 0; i++)
-        rc = ph_setup_hub(program->node, options->hubs[i], error);
-    if (options->hub_count == 0 && !program->config_creates_hubs)
-        rc = ph_setup_hub(program->node, "default", error);
-    return rc;
+    if (index < options->hub_count)
+        return options->hubs[index];
+    return index == 0 && !program->config_creates_hubs ? "default" : NULL;
 }
 
 /* The runtime directory of a login session goes with its last process. */
@@ -285,21 +283,41 @@ static int start_control(struct ph_program *program, struct ph_error *error)
 }
 
 /* The port of the metrics comes first: if it is taken, no other node has seen this one yet. */
-static int open_node(struct ph_program *program, struct ph_error *error)
+static int open_ports(struct ph_program *program, struct ph_error *error)
 {
     const char *metrics = ph_settings_get(&program->options->settings, PH_SETTING_METRICS);
     share_configuration(program);
     int rc = metrics ? ph_node_metrics(program->node, metrics, error) : 0;
-    if (rc == 0)
-        rc = start_links(program, error);
-    if (rc == 0)
-        rc = create_hubs(program, error);
+    return rc ? rc : start_links(program, error);
+}
+
+/* The control socket comes last, so that its clients find the hubs. Returns an exit code. */
+static int open_hubs(void *arg)
+{
+    struct ph_program *program = arg;
+    struct ph_error error = {0};
+    const char *hub;
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && (hub = first_hub(program, i)); i++)
+        rc = ph_setup_hub(program->node, program->lines, hub, &error);
     if (rc == 0 && program->options->demo)
-        rc = ph_demo_start(program, error);
-    if (rc < 0)
-        return rc;
-    ph_setup_defaults(&program->options->settings, program->node);
-    return start_control(program, error);
+        rc = ph_demo_start(program, &error);
+    if (rc == 0) {
+        ph_setup_defaults(&program->options->settings, program->node);
+        rc = start_control(program, &error);
+    }
+    return rc < 0 ? ph_program_fail(program, &error) : 0;
+}
+
+static int open_configured(struct ph_program *program)
+{
+    struct ph_first_hubs hubs = {.create = open_hubs, .arg = program};
+    const char *hub;
+    for (size_t i = 0; (hub = first_hub(program, i)); i++)
+        (void)!ph_ids_add(&hubs.names, hub, strcspn(hub, ":")); /* open_hubs refuses a bad name */
+    int code = ph_config_first(program, &hubs);
+    ph_ids_fini(&hubs.names);
+    return code;
 }
 
 static int start_node(struct ph_program *program)
@@ -312,13 +330,10 @@ static int start_node(struct ph_program *program)
     int rc = create_node(program, &error);
     raise_descriptors(); /* not before: children of a configuration get the limit of before */
     if (rc == 0)
-        rc = open_node(program, &error);
+        rc = open_ports(program, &error);
     if (rc < 0)
         return ph_program_fail(program, &error);
-    if (!program->config)
-        return 0;
-    code = ph_config_first(program, program->config);
-    return code == ph_run_exit_code(PH_ECANCELED) ? code : 0;
+    return program->config ? open_configured(program) : open_hubs(program);
 }
 
 static void stop_node(struct ph_program *program)

@@ -69,7 +69,8 @@ int ph_setup_read(const struct ph_script *script, struct ph_settings *settings, 
     return 0;
 }
 
-int ph_setup_hub(struct ph_node *node, const char *text, struct ph_error *error)
+int ph_setup_hub(struct ph_node *node, struct ph_configuration *lines, const char *text,
+                 struct ph_error *error)
 {
     const char *options[HUB_OPTIONS_MAX];
     size_t count = 0;
@@ -81,7 +82,7 @@ int ph_setup_hub(struct ph_node *node, const char *text, struct ph_error *error)
     for (char *option = colon ? strtok_r(colon, ",", &state) : NULL;
          option && count < HUB_OPTIONS_MAX; option = strtok_r(NULL, ",", &state))
         options[count++] = option;
-    int rc = ph_hub_create(node, copy, options, count, &hub, error);
+    int rc = ph_configuration_create_hub(lines, node, copy, options, count, &hub, error);
     if (rc == 0)
         ph_hub_put(hub);
     else if (!error->text[0])

@@ -7,6 +7,7 @@
 #ifndef PH_TUI_PROGRAM_SETUP_H
 #define PH_TUI_PROGRAM_SETUP_H
 
+#include "ipc/command/configuration.h"
 #include "ipc/command/settings.h"
 #include "ipc/language/script.h"
 
@@ -14,8 +15,10 @@
 PH_MUST_CHECK int ph_setup_read(const struct ph_script *, struct ph_settings *, bool *creates_hubs,
                                 struct ph_script_error *);
 
-/* Creates the hub that --hub NAME[:KEY=VALUE,…] describes. */
-PH_MUST_CHECK int ph_setup_hub(struct ph_node *, const char *text, struct ph_error *);
+/* Creates the hub that --hub NAME[:KEY=VALUE,…] describes, with the handlers that a configuration
+ * has for it. That may be NULL. */
+PH_MUST_CHECK int ph_setup_hub(struct ph_node *, struct ph_configuration *, const char *text,
+                               struct ph_error *);
 
 /* Fills in what was neither an option nor configured, but for `control`: see ph_frontend_place. */
 void ph_setup_defaults(struct ph_settings *, struct ph_node *);

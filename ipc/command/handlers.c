@@ -1,0 +1,92 @@
+#include "ipc/command/handlers.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "engine/base/op.h"
+#include "engine/node/host.h"
+#include "ipc/command/command_run.h"
+
+/* The columns of `hooks`. */
+enum hook_field {
+    HOOK_ID,
+    HOOK_NAME,
+    HOOK_PRIORITY,
+    HOOK_TIMEOUT,
+    HOOK_EXEC,
+    HOOK_CALLS,
+    HOOK_FAILURES,
+    HOOK_DROPPED,
+    HOOK_WAITING,
+    HOOK_ELAPSED,
+    HOOK_ERROR,
+    HOOK_FIELDS
+};
+
+void ph_handlers_inspect(const struct ph_hub *hub, struct ph_text *out)
+{
+    for (const struct ph_hook_handler *handler = hub->hooks.handlers; handler;
+         handler = handler->next) {
+        ph_field_put(out, handler->id);
+        ph_field_put(out,
+                     handler->hook < 0 ? handler->name : ph_hook_name((enum ph_hook)handler->hook));
+        ph_text_printf(out, "%d%c", handler->priority, PH_FIELD_END);
+        ph_field_uint(out, handler->timeout_ms);
+        ph_field_put(out, handler->exec ? handler->exec : "");
+        ph_field_uint(out, handler->calls);
+        ph_field_uint(out, handler->failures);
+        ph_field_uint(out, handler->dropped);
+        ph_field_uint(out, handler->waiting);
+        ph_field_uint(out, handler->elapsed_ms);
+        ph_field_put(out, handler->last_error);
+        ph_field_row(out);
+    }
+}
+
+static uint64_t timeout_of(const struct ph_hook_options *options)
+{
+    return options->timeout_ms ? options->timeout_ms : PH_HOOK_TIMEOUT_MS;
+}
+
+bool ph_handler_satisfies(const struct ph_hook_options *has, const struct ph_hook_options *wanted)
+{
+    return strcmp(has->hook, wanted->hook) == 0 && strcmp(has->exec, wanted->exec) == 0 &&
+           has->priority == wanted->priority && timeout_of(has) == timeout_of(wanted) &&
+           (!wanted->id || (has->id && strcmp(has->id, wanted->id) == 0));
+}
+
+int ph_handler_find(struct ph_session *session, struct ph_hub *hub,
+                    const struct ph_hook_options *wanted, char id[PH_NAME_MAX + 1])
+{
+    struct ph_text text = PH_TEXT_INIT;
+    const char *fields[HOOK_FIELDS];
+    int rc = ph_session_inspect(session, hub, ph_handlers_inspect, &text);
+    char *cursor = text.data;
+    id[0] = '\0';
+    while (rc == 0 && ph_field_next(&cursor, fields, HOOK_FIELDS)) {
+        const struct ph_hook_options has = {
+            .hook = fields[HOOK_NAME],
+            .id = fields[HOOK_ID],
+            .priority = atoi(fields[HOOK_PRIORITY]),
+            .timeout_ms = strtoull(fields[HOOK_TIMEOUT], NULL, 10),
+            .exec = fields[HOOK_EXEC],
+        };
+        if (ph_handler_satisfies(&has, wanted))
+            snprintf(id, PH_NAME_MAX + 1, "%s", has.id);
+    }
+    ph_text_fini(&text);
+    return rc;
+}
+
+int ph_handler_remove(struct ph_session *session, struct ph_hub *hub, const char *id,
+                      const struct ph_word *word)
+{
+    struct ph_op *op;
+    int rc = ph_hook_remove(hub, id, &op);
+    if (rc < 0)
+        return ph_session_refuse(session, word, rc, NULL);
+    rc = ph_session_wait(session, op, PH_HANDLER_WAIT_MS);
+    ph_op_put(op);
+    return rc;
+}

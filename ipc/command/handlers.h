@@ -1,0 +1,26 @@
+/*
+ * The hook handlers of a hub, as commands and configurations find and remove them. Any thread but
+ * that of a hub. Errors are printed to the session.
+ */
+#ifndef PH_IPC_COMMAND_HANDLERS_H
+#define PH_IPC_COMMAND_HANDLERS_H
+
+#include <stdbool.h>
+
+#include "ipc/command/session.h"
+
+enum { PH_HANDLER_WAIT_MS = 30000 }; /* for the hub to add or remove one */
+
+/* For ph_session_inspect: a row for each handler, with the columns of `hooks`. */
+void ph_handlers_inspect(const struct ph_hub *, struct ph_text *out);
+
+/* Is the executable handler `has` what `wanted` asks for? Without an id, that fits any. */
+bool ph_handler_satisfies(const struct ph_hook_options *has, const struct ph_hook_options *wanted);
+/* Copies the id of such a handler of the hub; "": it has none. */
+PH_MUST_CHECK int ph_handler_find(struct ph_session *, struct ph_hub *,
+                                  const struct ph_hook_options *wanted, char id[PH_NAME_MAX + 1]);
+/* Removes a handler, and waits for its last call. `word`, or NULL, is the place of an error. */
+PH_MUST_CHECK int ph_handler_remove(struct ph_session *, struct ph_hub *, const char *id,
+                                    const struct ph_word *word);
+
+#endif

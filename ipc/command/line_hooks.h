@@ -1,0 +1,43 @@
+/*
+ * The handlers that the `hook add` lines of a configuration describe.
+ *
+ * The first pass collects them, so they are in place before anything that they should hear of: a
+ * hub begins with its handlers, ahead of the children of its journal and of other nodes, and a
+ * reload changes them before it stops or starts a child. The second pass then finds each handler
+ * there, or prints why its line is wrong.
+ *
+ * Only the thread that runs the configuration changes the lists. At most PH_HOOKS_MAX for each of
+ * PH_HUBS_MAX hubs are kept; the second pass refuses the rest.
+ */
+#ifndef PH_IPC_COMMAND_LINE_HOOKS_H
+#define PH_IPC_COMMAND_LINE_HOOKS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "ipc/command/session.h"
+
+struct ph_changes;
+
+/* Begins with all zero. */
+struct ph_line_hooks {
+    struct ph_line_hook *list;
+    size_t count;
+};
+
+void ph_line_hooks_fini(struct ph_line_hooks *);
+/* The options are copied. */
+void ph_line_hooks_add(struct ph_line_hooks *, const char *hub, const struct ph_hook_options *);
+void ph_line_hooks_add_all(struct ph_line_hooks *, const struct ph_line_hooks *from);
+
+/* Gives a new hub its handlers. For ph_hub_create_prepared. */
+void ph_line_hooks_prepare(void *line_hooks, struct ph_hub *);
+
+/* Adds a row for each handler that `before` has and `now` lacks. */
+void ph_line_hooks_compare(const struct ph_line_hooks *before, const struct ph_line_hooks *now,
+                           struct ph_session *, struct ph_changes *);
+/* Removes these handlers, and adds those that the hubs lack. Returns 0 or PH_ECANCELED. */
+PH_MUST_CHECK int ph_line_hooks_apply(const struct ph_line_hooks *before,
+                                      const struct ph_line_hooks *now, struct ph_session *);
+
+#endif

@@ -1,0 +1,86 @@
+#!/usr/bin/env bash
+# The `hook add` lines of a configuration: their handlers are there before any child or node, and
+# follow edits. And what an alter hook that is late, or is another one, leaves of a child.
+. "$PH_SOURCE_DIR/tests/lib/e2e.sh"
+
+# program NAME LINE...: an executable script.
+program()
+{
+    local name=$1
+    shift
+    printf '%s\n' '#!/bin/sh' "$@" >"$DIR/$name"
+    chmod +x "$DIR/$name"
+}
+
+end_node()
+{
+    kill -TERM "$1"
+    eventually is_gone "$1"
+}
+
+handlers()
+{
+    on n1 hooks | cut -f1,5 | sed "s|\t$DIR/|=|" | sort | xargs
+}
+
+program old 'cat >/dev/null' 'echo tags=old' 'echo meta.by=old'
+program new 'cat >/dev/null' 'echo tags=new'
+program other 'cat >/dev/null' 'echo args=merge=sum'
+
+# Children of the journal, and those of earlier lines, are altered: in a hub of the command line, and
+# in one that the file creates. Other lines keep the second pass busy until the children have begun.
+{
+    echo 'start a-[1..9] module=counter'
+    echo 'hub create shop ; use shop ; start b-[1..9] module=counter'
+    echo 'sleep 200ms'
+    echo "let dir $DIR"
+    echo 'hook add child_data_alter exec=$dir/old'
+    echo 'use default ; hook add child_data_alter exec=$dir/old id=alter'
+} >"$DIR/conf"
+for _ in first again; do
+    node n1 -c "$DIR/conf" --state "$DIR/state"
+    on n1 'wait running = 9' 'use shop' 'wait running = 9' >/dev/null || fail "children"
+    expect $'9\n9' sh -c "'$PROCHUB' attach --name n1 -e 'count tag:old' -e 'use shop' -e 'count tag:old' | grep -x 9"
+    end_node "$LAST"
+done
+
+# A reload replaces the handlers of edited lines, and removes those of deleted ones. It leaves alone
+# the others, and those of commands.
+printf '%s\n' "hook add ping exec=$DIR/old id=named" "hook add pong exec=$DIR/old" \
+    "hook add stay exec=$DIR/old id=stays" >"$DIR/conf"
+node n1 -c "$DIR/conf" --listen 'tcp://127.0.0.1:*'
+seed=$(sed -n 's/.* is ready, listen \([^,]*\), control .*/\1/p' "$DIR/n1.log")
+on n1 "hook add mine exec=$DIR/old id=mine" >/dev/null
+sed -i '/p[io]ng/s|/old|/new|' "$DIR/conf"
+expect_code 0 on n1 diff
+has 'hook remove named' "$DIR/out"
+expect 'hook-2=old mine=old named=old stays=old' handlers
+expect_code 0 on n1 reload
+[[ $(handlers) =~ ^hook-[0-9]+=new\ mine=old\ named=new\ stays=old$ ]] || fail "edited: $(handlers)"
+echo 'no such command' >"$DIR/conf"
+expect_code 1 on n1 reload
+echo "hook add stay exec=$DIR/old id=stays" >"$DIR/conf"
+expect_code 0 on n1 reload
+expect 'mine=old stays=old' handlers
+expect '' on n1 'events where type = hook_removed and text =~ stays'
+
+# A node hears of its own join, wherever the line stands.
+program joined "cat >>$DIR/joins"
+printf '%s\n' 'sleep 1s' "hook add post_cluster_join exec=$DIR/joined" >"$DIR/conf2"
+node n2 -c "$DIR/conf2" --listen 'tcp://127.0.0.1:*' --join "$seed"
+eventually grep -q '"member":"n1"' "$DIR/joins"
+
+# Tags and metadata stay with a child that moves to other handlers, unless these change them.
+on n1 'wait nodes = 2 and settled = true' 'drain n2' "hook add child_data_alter exec=$DIR/old id=alter" \
+    'start m-[1..3] module=counter' 'undrain n2' 'wait settled = true' 'migrate m-* to n1' >/dev/null ||
+    fail "start"
+on n2 "hook add child_data_alter exec=$DIR/other id=alter" 'migrate m-1 to n2' 'hook remove alter' \
+    "hook add child_data_alter exec=$DIR/new" 'migrate m-2 to n2' >/dev/null || fail "moves"
+expect_code 0 on n2 'assert child m-1 tag = old and child m-1 meta.by = old' \
+    'assert child m-2 tag = new and child m-2 meta.by = old'
+
+# One late call costs only its own child the hook. One that hangs each time is not waited for.
+program slow "! grep -q '\"id\":\"\\(s-2\\|h-[0-9]*\\)\"' || exec sleep 1000" 'echo tags=altered'
+on n1 'hook remove alter' "hook add child_data_alter exec=$DIR/slow timeout=1s" 'drain n2' >/dev/null
+expect_code 0 on n1 'start s-[1..5] module=counter' 'assert count(where tag = altered and id =~ ^s) = 4'
+expect_code 0 on n1 'start h-[1..500] module=counter timeout=60s'
