@@ -242,6 +242,22 @@ static void links_are_not_rotated(void **state)
     end(&logged);
 }
 
+/* Each of two writers counts the lines of the other, and goes on in the file that it has begun. */
+static void writers_share_a_rotated_file(void **state)
+{
+    struct logged loud, quiet;
+    begin(&loud, *state, 12, 1);
+    begin(&quiet, *state, 12, 1);
+    put(&quiet, "q1\n");
+    put(&loud, "loud1\n");
+    put(&loud, "loud2\n");
+    put(&quiet, "q2\n");
+    assert_string_equal(take(&loud, 1), "q1\nloud1\n");
+    assert_string_equal(take(&loud, 0), "loud2\nq2\n");
+    end(&quiet);
+    end(&loud);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -251,6 +267,7 @@ int main(void)
         TEST(rotation_without_a_directory_goes_on),
         TEST(line_that_a_full_disk_cut_is_ended),
         TEST(files_are_rotated_between_lines),
+        TEST(writers_share_a_rotated_file),
         TEST(endless_lines_are_cut),
         TEST(links_are_not_rotated),
     };

@@ -190,6 +190,24 @@ static void memory_is_taken_as_lines_come(void **state)
     ph_logring_fini(&ring);
 }
 
+/* A long line is cut before the character that does not fit, wherever its bytes end a piece. */
+static void cuts_split_no_character(void **state)
+{
+    (void)state;
+    for (size_t room = 0; room < 4; room++) {
+        struct ph_logring ring = {0};
+        ph_logring_set_capacity(&ring, BUFFER_BYTES);
+        for (size_t i = 0; i < PH_LOG_LINE_MAX - room; i++)
+            put(&ring, false, "x");
+        put(&ring, false, "\xf0");
+        put(&ring, false, "\x9f\x98\x80!");
+        assert_int_equal(look(&ring, 0, 0).length, PH_LOG_LINE_MAX - room);
+        put(&ring, false, "\n");
+        assert_string_equal(look(&ring, 0, 0).text, "\xf0\x9f\x98\x80!");
+        ph_logring_fini(&ring);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -197,6 +215,7 @@ int main(void)
         cmocka_unit_test(streams_do_not_mix),
         cmocka_unit_test(oldest_lines_are_dropped_and_counted),
         cmocka_unit_test(long_lines_are_cut),
+        cmocka_unit_test(cuts_split_no_character),
         cmocka_unit_test(tiny_rings_count),
         cmocka_unit_test(capacity_may_shrink_and_grow),
         cmocka_unit_test(memory_is_taken_as_lines_come),

@@ -132,8 +132,19 @@ static size_t fitting(const struct ph_log_file *log, const char *bytes, size_t l
     return line < most ? line : (size_t)most;
 }
 
+/* Other children may write to the same file, and rotate it. */
+static void catch_up(struct ph_log_file *log)
+{
+    struct stat status;
+    ph_log_file_look(log);
+    if (!log->stale && fstat(log->fd, &status) == 0)
+        log->size = (uint64_t)status.st_size;
+}
+
 void ph_log_file_write(struct ph_log_file *log, const char *bytes, size_t length)
 {
+    if (length > 0 && log->rotates && !log->stale)
+        catch_up(log);
     if (length > 0 && log->broken && log->in_line)
         write_all(log, "\n", 1); /* the rest of that line was lost */
     while (length > 0 && log->fd >= 0) {

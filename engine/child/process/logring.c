@@ -125,6 +125,18 @@ static void keep_tail(struct ph_logtail *tail, const char *bytes, size_t length)
     tail->length += length;
 }
 
+/* The number of bytes at the end of a full tail that begin a character of UTF-8 which `next`
+ * continues. A cut must not split it, since each part is shown by itself. */
+static size_t begun_character(const struct ph_logtail *tail, char next)
+{
+    for (size_t held = 1; held <= 3 && (next & 0xc0) == 0x80; held++) {
+        next = tail->bytes[tail->length - held];
+        if ((next & 0xc0) == 0xc0)
+            return held;
+    }
+    return 0;
+}
+
 /* Takes bytes from the front up to the end of one line. Returns their number. */
 static size_t take_piece(struct ph_logring *ring, bool error, const char *bytes, size_t length,
                          int64_t wall_ms)
@@ -138,13 +150,15 @@ static size_t take_piece(struct ph_logring *ring, bool error, const char *bytes,
         return window;
     }
     size_t piece = newline ? (size_t)(newline - bytes) : room;
-    if (tail->length == 0) {
-        add_line(ring, error, !newline, bytes, piece, wall_ms);
-    } else {
-        keep_tail(tail, bytes, piece);
-        add_line(ring, error, !newline, tail->bytes, tail->length, wall_ms);
-        tail->length = 0;
+    if (newline && tail->length == 0) {
+        add_line(ring, error, false, bytes, piece, wall_ms);
+        return piece + 1;
     }
+    keep_tail(tail, bytes, piece);
+    size_t held = newline ? 0 : begun_character(tail, bytes[piece]);
+    add_line(ring, error, !newline, tail->bytes, tail->length - held, wall_ms);
+    memmove(tail->bytes, tail->bytes + tail->length - held, held);
+    tail->length = held;
     return newline ? piece + 1 : piece;
 }
 

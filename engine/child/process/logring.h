@@ -2,9 +2,10 @@
  * The latest output of an OS process: lines in a ring buffer of limited size.
  *
  * The output comes in pieces from two streams. The unfinished line of a stream is stored separately
- * until its line feed comes, it has PH_LOG_LINE_MAX bytes (then it is cut and marked partial) or
- * the stream is flushed. If there is no room the oldest lines are dropped and counted. Memory is
- * allocated as needed, up to the capacity. Without a lock: that is the owner's task.
+ * until its line feed comes, it has PH_LOG_LINE_MAX bytes (then it is cut between two
+ * characters and marked partial) or the stream is flushed. If there is no room the oldest lines are
+ * dropped and counted. Memory is allocated as needed, up to the capacity. Without a lock: that is
+ * the owner's task.
  */
 #ifndef PH_ENGINE_CHILD_PROCESS_LOGRING_H
 #define PH_ENGINE_CHILD_PROCESS_LOGRING_H
