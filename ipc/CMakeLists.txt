@@ -67,6 +67,8 @@ add_library(ph_ipc STATIC
   command/log_colours.c
   command/log_feeds.c
   command/log_lines.c
+  command/log_marks.c
+  command/log_trail.c
   command/new_ids.c
   command/node_list.c
   command/path_word.c
@@ -76,7 +78,7 @@ add_library(ph_ipc STATIC
   command/run.c
   command/session.c
   command/settings.c
-  command/short_times.c
+  command/slips.c
   command/starting.c
   command/subject.c
   command/subject_fields.c
@@ -117,6 +119,7 @@ add_library(ph_ipc STATIC
   link/lookups.c
   output/form_json.c
   output/form_table.c
+  output/json_list.c
   output/row.c
 )
 target_link_libraries(ph_ipc PUBLIC ph_mesh ph_engine

@@ -12,12 +12,32 @@
 #include "ipc/command/configuration.h"
 #include "ipc/command/log_colours.h"
 #include "ipc/command/session.h"
-#include "ipc/command/short_times.h"
+#include "ipc/command/slips.h"
+#include "ipc/output/json_list.h"
 
 static bool only_reads(const struct ph_args *args)
 {
     return args->command->flags & PH_COMMAND_READS ||
            (args->command->flags & PH_COMMAND_READS_BARE && !args->word_count);
+}
+
+static bool follows(const struct ph_args *args)
+{
+    return (args->command->run == ph_command_logs || args->command->run == ph_command_events) &&
+           ph_args_flag(args, "follow");
+}
+
+static int run_as_lines(struct ph_session *session, const struct ph_args *args)
+{
+    struct ph_json_list list;
+    ph_json_list_begin(&list, session->sink);
+    session->sink = &list.sink;
+    session->form = PH_FORM_JSONL;
+    int rc = args->command->run(session, args);
+    session->form = PH_FORM_JSON;
+    session->sink = list.outer;
+    int ended = ph_json_list_end(&list, rc == 0 || rc == PH_ECANCELED);
+    return rc ? rc : ended;
 }
 
 /* Waits until the node has read its journals. Before that, its hubs would look empty. */
@@ -32,6 +52,7 @@ static int run_command(struct ph_session *session, const struct ph_args *args)
     int rc = ph_node_await_journals(session->node, &session->waiter);
     if (rc)
         return ph_session_refuse(session, NULL, rc, NULL);
+    ph_session_renew_hub(session);
     if (args->command->flags & PH_COMMAND_HUB && !session->place.looks &&
         (rc = ph_session_hub(session, &hub)))
         return rc;
@@ -41,8 +62,10 @@ static int run_command(struct ph_session *session, const struct ph_args *args)
     }
     if (session->place.configuration && args->command->run != ph_command_start)
         ph_configuration_release(session->place.lines);
-    ph_short_times_warn(session, args);
-    return args->command->run(session, args);
+    ph_slips_warn(session, args);
+    bool relays = session->form == PH_FORM_JSON && !session->served && !session->items &&
+                  ph_session_remote(session) && follows(args);
+    return relays ? run_as_lines(session, args) : args->command->run(session, args);
 }
 
 int ph_session_run(struct ph_session *session, const char *script,

@@ -190,18 +190,39 @@ static int follow(struct ph_session *session, struct ph_rows *rows, struct batch
     return rc == PH_ESTOPPING ? 0 : ph_session_refuse(session, NULL, rc, NULL);
 }
 
+/* The number of the record after which the newest `count` wanted ones come. */
+static uint64_t before_newest(struct batch *batch, const struct ph_hub *hub, uint64_t count)
+{
+    struct ph_text seqs = PH_TEXT_INIT; /* of all wanted records, which the history bounds */
+    uint64_t after = 0, seq;
+    do {
+        read_batch(batch, hub, after);
+        after = batch->seen;
+        for (size_t i = 0; i < batch->count; i++)
+            ph_text_append(&seqs, &batch->records[i].seq, sizeof seq);
+    } while (batch->count == EVENT_BATCH);
+    size_t found = seqs.length / sizeof seq;
+    if (found && count) {
+        memcpy(&seq, seqs.data + (found > count ? found - count : 0) * sizeof seq, sizeof seq);
+        after = seq - 1;
+    }
+    ph_text_fini(&seqs);
+    return after;
+}
+
 /* Reads since=SEQ or since=-5m. Without it, all records are printed, or only the last few for
  * `follow`. */
-static int read_since(struct ph_session *session, const struct ph_args *args, uint64_t *after,
-                      uint64_t *from_ms)
+static int read_since(struct ph_session *session, const struct ph_args *args, struct batch *batch,
+                      uint64_t *after)
 {
     const struct ph_word *word = ph_args_value(args, "since");
     uint64_t last = ph_history_last(session->hub->history), newest = EVENTS_FOLLOWED;
     bool limited = ph_args_number(args, "n", &newest);
     *after = 0;
-    *from_ms = 0;
     if (!word) {
-        if (limited || ph_args_flag(args, "follow"))
+        if (limited && batch->where)
+            *after = before_newest(batch, session->hub, newest);
+        else if (limited || ph_args_flag(args, "follow"))
             *after = last > newest ? last - newest : 0;
         return 0;
     }
@@ -211,7 +232,7 @@ static int read_since(struct ph_session *session, const struct ph_args *args, ui
     uint64_t ago_ms;
     if (since[0] == '-' && ph_parse_duration(since + 1, &ago_ms)) {
         uint64_t now_ms = ph_now_ms();
-        *from_ms = ago_ms < now_ms ? now_ms - ago_ms : 0;
+        batch->from_ms = ago_ms < now_ms ? now_ms - ago_ms : 0;
         return 0;
     }
     if (ph_parse_uint(since, UINT64_MAX - 1, after))
@@ -232,7 +253,7 @@ int ph_command_events(struct ph_session *session, const struct ph_args *args)
         return rc;
     struct batch *batch = ph_alloc(sizeof *batch);
     batch->where = args->expr;
-    rc = read_since(session, args, &after, &batch->from_ms);
+    rc = read_since(session, args, batch, &after);
     if (rc == 0) {
         struct ph_rows *rows =
             ph_session_rows(session, "event", event_columns, PH_COUNT_OF(event_columns), false);

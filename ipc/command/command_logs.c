@@ -14,16 +14,17 @@
 #include "ipc/command/inquiry.h"
 #include "ipc/command/log_feeds.h"
 #include "ipc/command/log_lines.h"
+#include "ipc/command/log_trail.h"
 #include "ipc/command/target.h"
 
 enum {
     LOG_LINES = 100,
-    LOG_BATCH = 1000,        /* new lines of one child that are shown at once */
     LINES_BYTES = 32 * 1024, /* buffered output that is sent at once */
     SOURCES_MAX = 1000,      /* limit of children for one command */
     /* While other nodes are followed, a line is shown after that time, so that earlier ones of
      * other nodes can come before it. */
     HOLD_MS = 200,
+    RETRY_MS = 500,     /* between two attempts to follow a node that was lost */
     SEARCH_MS = 100,    /* shortest time between two searches for new children … */
     SEARCH_FACTOR = 10, /* … which take a tenth of the time at most */
 };
@@ -42,7 +43,7 @@ struct source {
     int64_t from_ms;            /* older lines are skipped */
     struct ph_wait_entry entry; /* while it is followed */
     bool followed;
-    bool gone; /* at the last search its child was not there any more */
+    uint64_t gone_ms; /* when a search found that its child was not there any more; 0: it is */
 };
 
 /* The search for children that start later. */
@@ -50,11 +51,12 @@ struct search {
     struct ph_target target;
     struct ph_log_feeds *feeds; /* NULL: only children on this node count */
     int64_t began_wall_ms;
-    uint64_t version; /* of the hub's snapshot at the last search */
-    uint64_t last_ms; /* time of the last search */
-    uint64_t next_ms; /* time of the next one, if the hub has changed */
-    size_t living;    /* children that the target selects now */
-    uint64_t over_ms; /* since when there is none; 0: there are */
+    uint64_t version;  /* of the hub's snapshot at the last search */
+    uint64_t last_ms;  /* time of the last search */
+    uint64_t next_ms;  /* time of the next one, if the hub has changed */
+    size_t living;     /* children that the target selects now */
+    uint64_t over_ms;  /* since when there is none, and no line has come; 0: there are */
+    uint64_t retry_ms; /* when to ask lost nodes again */
 };
 
 struct reader {
@@ -265,19 +267,21 @@ static void read_new(struct reader *reader, struct source *source)
     reader->current = source;
     reader->expected = source->seen + 1;
     reader->missed = 0;
-    source->seen = ph_process_log_any(source->process, source->seen, LOG_BATCH, take_line, reader);
+    source->seen = ph_process_log_any(source->process, source->seen, 0, take_line, reader);
     if (reader->missed)
         ph_session_note(reader->session, "%llu lines were too fast to show%s%s",
                         (unsigned long long)reader->missed, reader->several ? ": " : "",
                         reader->several ? source->id : "");
 }
 
-/* Shows new lines of the one child. Returns false if it is gone. */
+/* Shows new lines of the one child. Returns false if it was gone before, so that these were its
+ * last ones. */
 static bool look(struct reader *reader)
 {
+    bool current = is_current(reader->hub, &reader->sources[0]);
     read_new(reader, &reader->sources[0]);
     show(reader);
-    return is_current(reader->hub, &reader->sources[0]);
+    return current;
 }
 
 /* Shows new lines until the child is gone, the session is cancelled or its output is closed. */
@@ -356,7 +360,8 @@ static int check_named(struct reader *reader, const struct ph_args *args)
             continue;
         ph_rcu_enter();
         ph_subject_open_rcu(&subject, reader->hub);
-        bool found = ph_subject_find_rcu(&subject, word->text, word->length);
+        bool found = ph_subject_find_rcu(&subject, word->text, word->length) ||
+                     ph_subject_find_past_rcu(&subject, word->text, word->length);
         ph_rcu_exit();
         if (!found)
             rc = ph_session_error(reader->session, word, PH_ENOTFOUND, "there is no child %s",
@@ -390,6 +395,7 @@ static int find_several(struct reader *reader, const struct ph_args *args)
     }
     search->target.local = reader->packed || reader->local;
     search->target.primaries = reader->packed;
+    search->target.past = ph_where_asks_past(args->expr) ? PH_PAST_ALL : PH_PAST_NAMED;
     ph_target_each(&search->target, add_subject, reader);
     if (reader->too_many)
         return ph_session_error(session, NULL, PH_ELIMIT, "logs of more than %d children at a time",
@@ -407,6 +413,11 @@ static int no_process(const struct reader *reader, const struct ph_word *word, i
         return ph_session_error(
             session, word, PH_EREFUSED,
             reader->local ? "%s has no instance on this node" : "%s runs nowhere yet", word->text);
+    if (rc == PH_ENOTFOUND && ph_session_remote(session) && !reader->local)
+        return ph_session_error(session, word, rc,
+                                "there is no child %s; `tail` finds the output of one that has "
+                                "ended on another node",
+                                word->text);
     return ph_session_error(session, word, rc,
                             rc == PH_ENOTFOUND
                                 ? "there is no child %s"
@@ -474,8 +485,8 @@ static bool add_new(void *arg, struct ph_subject *subject)
     return true;
 }
 
-/* Makes room. Children that were gone at the last search already were read to their end, and are
- * not taken for new ones. */
+/* Makes room. Children that were gone before the last search were read to their end, and are not
+ * taken for new ones. */
 static void drop_gone(struct reader *reader)
 {
     size_t kept = 0;
@@ -484,12 +495,13 @@ static void drop_gone(struct reader *reader)
     for (size_t i = 0; i < reader->count; i++) {
         struct source *source = &reader->sources[i];
         bool gone = !is_current(reader->hub, source);
-        if (gone && source->gone) {
+        if (gone && source->gone_ms && source->gone_ms < reader->search.last_ms) {
             ph_process_release_any(source->process);
             ph_free(source->id);
             continue;
         }
-        source->gone = gone;
+        if (!gone || !source->gone_ms)
+            source->gone_ms = gone ? ph_now_ms() : 0;
         reader->sources[kept++] = *source;
     }
     reader->count = kept;
@@ -531,6 +543,21 @@ static uint64_t search_again(struct reader *reader, const struct ph_status *stat
     return UINT64_MAX;
 }
 
+/* Takes the lines of other nodes. A link may come back without any change of the hub, so lost nodes
+ * are asked again from time to time. Returns when. */
+static uint64_t take_feeds(struct reader *reader)
+{
+    struct search *search = &reader->search;
+    (void)ph_log_feeds_take(search->feeds, &reader->lines);
+    if (!ph_log_feeds_have_lost(search->feeds))
+        return UINT64_MAX;
+    if (ph_now_ms() >= search->retry_ms) {
+        add_feeds(reader);
+        search->retry_ms = ph_now_ms() + RETRY_MS;
+    }
+    return search->retry_ms;
+}
+
 /* Shows lines that are old enough. Returns when to look again. */
 static uint64_t put_due(struct reader *reader)
 {
@@ -568,13 +595,15 @@ static uint64_t look_at_all(struct reader *reader)
         begin_to_follow(&reader->sources[i], reader->session);
         read_new(reader, &reader->sources[i]);
     }
-    if (search->feeds)
-        (void)ph_log_feeds_take(search->feeds, &reader->lines);
+    uint64_t retry_ms = search->feeds ? take_feeds(reader) : UINT64_MAX;
+    if (reader->lines.count) /* more may wait behind them */
+        search->over_ms = 0;
     uint64_t due_ms = put_due(reader);
     if (search_ms == UINT64_MAX && due_ms == UINT64_MAX && is_over(reader, &status))
         return 0;
     if (search->over_ms && search->over_ms + HOLD_MS < due_ms)
         due_ms = search->over_ms + HOLD_MS;
+    due_ms = retry_ms < due_ms ? retry_ms : due_ms;
     return search_ms < due_ms ? search_ms : due_ms;
 }
 
@@ -625,19 +654,20 @@ bool ph_logs_name_one(const struct ph_args *args)
     return args->target_count == 1 && !args->expr && is_id(args->words[0]);
 }
 
-/* Reads since=5m (or, as in `events`, since=-5m) and n=. Without n= all lines since then count. */
-static int read_range(struct reader *reader, const struct ph_args *args, uint64_t *limit)
+/* Reads since=5m (or, as in `events`, since=-5m) and n=, unless `ago_ms` replaces both. Without n=
+ * all lines since then count. */
+static int read_range(struct reader *reader, const struct ph_args *args, uint64_t ago_ms,
+                      uint64_t *limit)
 {
-    const char *since = ph_args_text(args, "since");
-    uint64_t ago_ms;
-    *limit = since ? SIZE_MAX : LOG_LINES;
-    ph_args_number(args, "n", limit);
-    if (!since)
-        return 0;
-    if (!ph_parse_duration(since + (*since == '-'), &ago_ms))
+    const char *since = ago_ms ? NULL : ph_args_text(args, "since");
+    *limit = since || ago_ms ? SIZE_MAX : LOG_LINES;
+    if (!ago_ms)
+        ph_args_number(args, "n", limit);
+    if (since && !ph_parse_duration(since + (*since == '-'), &ago_ms))
         return ph_session_error(reader->session, ph_args_value(args, "since"), PH_EUSAGE,
                                 "since=%s: how long ago, such as since=5m", since);
-    reader->from_ms = ph_wall_ms() - (int64_t)ago_ms;
+    if (since || ago_ms)
+        reader->from_ms = ph_wall_ms() - (int64_t)ago_ms;
     return 0;
 }
 
@@ -681,30 +711,43 @@ static void fini(struct reader *reader)
     ph_free(reader);
 }
 
-int ph_command_logs(struct ph_session *session, const struct ph_args *args)
+static bool is_local(const struct ph_args *args)
 {
-    struct ph_hub *hub;
-    bool one = ph_logs_name_one(args), here = true;
     const char *scope = ph_args_text(args, "scope");
-    bool local = scope && strcmp(scope, "local") == 0;
+    return scope && strcmp(scope, "local") == 0;
+}
+
+static int show_logs(struct ph_session *session, const struct ph_args *args, uint64_t ago_ms)
+{
+    bool one = ph_logs_name_one(args), local = is_local(args), here = true;
     uint64_t limit;
-    int rc = ph_session_hub(session, &hub);
-    if (rc == 0 && one && !local)
-        rc = ph_session_elsewhere(session, args->words[0], &here);
+    int rc = one && !local ? ph_session_elsewhere(session, args->words[0], &here) : 0;
     if (rc < 0 || !here)
         return rc;
     struct reader *reader = ph_alloc(sizeof *reader);
     reader->session = session;
-    reader->hub = hub;
+    reader->hub = session->hub;
     reader->several = !one;
     reader->local = local;
     reader->packed = !one && session->served;
     reader->sources = ph_alloc(SOURCES_MAX * sizeof *reader->sources);
-    rc = read_range(reader, args, &limit);
+    rc = read_range(reader, args, ago_ms, &limit);
     if (rc == 0)
         rc = one ? find_one(reader, args->words[0]) : find_several(reader, args);
     if (rc == 0)
         rc = read_all(reader, args, limit);
     fini(reader);
     return rc;
+}
+
+int ph_command_logs(struct ph_session *session, const struct ph_args *args)
+{
+    struct ph_hub *hub;
+    int rc = ph_session_hub(session, &hub);
+    if (rc < 0)
+        return rc;
+    if (ph_logs_name_one(args) && ph_args_flag(args, "follow") && !is_local(args) &&
+        ph_session_remote(session) && !session->served)
+        return ph_log_trail_follow(session, args, show_logs);
+    return show_logs(session, args, 0);
 }

@@ -176,6 +176,9 @@ int ph_session_report_rest(struct ph_session *session, struct ph_op *op, const c
                          "not done after %llu ms: %llu changed so far, the rest goes on%s",
                          (unsigned long long)(waited_ms + left_ms),
                          (unsigned long long)result->changed, what_is_missing(session));
+    else if (rc == PH_ECANCELED && !ph_session_node_ends(session))
+        ph_session_error(session, NULL, rc, "interrupted: %llu changed so far, the rest goes on",
+                         (unsigned long long)result->changed);
     else if (rc < 0)
         ph_session_refuse(session, NULL, rc, NULL);
     else if ((rc = result->code) < 0 && failures.count)

@@ -9,6 +9,8 @@
 #include "engine/base/thread.h"
 #include "engine/base/waiter.h"
 #include "ipc/command/command_run.h"
+#include "ipc/command/log_marks.h"
+#include "ipc/command/log_trail.h"
 
 enum { STACK_BYTES = 256 * 1024 };
 
@@ -16,8 +18,9 @@ struct feed {
     struct feed *next;
     struct ph_session *session;
     char node[PH_NAME_MAX + 1];
-    struct ph_statement statement;
-    char since[40]; /* a word of the statement, or "" */
+    struct ph_log_statement asked;
+    struct ph_log_marks marks; /* of the lines that were taken */
+    bool repeats;              /* it sends its stored lines again */
     struct ph_waiter waiter;
     struct ph_sink sink;
     pthread_t thread;
@@ -29,7 +32,6 @@ struct feed {
     bool complete; /* the stored lines have come */
     bool ended;
     int rc;
-    uint64_t heard_ms; /* time of the last lines, or of the beginning */
 };
 
 struct ph_log_feeds {
@@ -58,7 +60,6 @@ static int take_lines(struct ph_sink *sink, const char *bytes, size_t length)
         feed->complete = true;
     else
         ph_text_append(&feed->lines, bytes, length);
-    feed->heard_ms = ph_now_ms();
     pthread_mutex_unlock(&feed->lock);
     ph_waiter_wake(&feed->session->waiter);
     return rc;
@@ -83,7 +84,7 @@ static void *run(void *arg)
         .node = feed->node,
         .hub = ph_hub_name(session->hub),
         .script = session->script,
-        .statement = &feed->statement,
+        .statement = &feed->asked.statement,
         .form = session->form,
         .sink = &feed->sink,
         .waiter = &feed->waiter,
@@ -99,30 +100,6 @@ static void *run(void *arg)
 }
 
 /* ---- The session's thread -------------------------------------------------------------------- */
-
-/* Copies the statement. With `ago_ms`, the stored lines since then are wanted, not those that the
- * original asks for. */
-static void write_statement(struct feed *feed, const struct ph_args *args, uint64_t ago_ms)
-{
-    const struct ph_statement *asked = args->statement;
-    const struct ph_word *n = ph_args_value(args, "n"), *since = ph_args_value(args, "since");
-    struct ph_word *words = ph_alloc((asked->count + 1) * sizeof *words);
-    size_t count = 0;
-    for (size_t i = 0; i < asked->count; i++) {
-        const struct ph_word *word = &asked->words[i];
-        if (!ago_ms || (word != n && word != since))
-            words[count++] = *word;
-        if (i > 0 || !ago_ms)
-            continue;
-        int length =
-            snprintf(feed->since, sizeof feed->since, "since=%llums", (unsigned long long)ago_ms);
-        words[count] = *word;
-        words[count].text = feed->since;
-        words[count++].length = (size_t)length;
-    }
-    ph_free(feed->statement.words);
-    feed->statement = (struct ph_statement){.words = words, .count = count, .argv = count};
-}
 
 static void start(struct feed *feed)
 {
@@ -140,12 +117,20 @@ static void join(struct feed *feed)
     feed->runs = false;
 }
 
-/* Follows a node again that was lost; not one that has refused. */
+/* Its link has broken, or its hub has ended. One that has refused is not asked again. */
+static bool is_lost(const struct feed *feed)
+{
+    return !feed->runs && (feed->rc == PH_ECONNECTION || feed->rc == PH_ENOTFOUND || feed->rc == 0);
+}
+
+/* Clocks and delays hide which lines were on their way, so it is asked for all that it has since
+ * the beginning, and the marks tell which are new. */
 static void start_again(struct ph_log_feeds *feeds, struct feed *feed)
 {
-    if (feed->runs || feed->rc != PH_ECONNECTION)
+    if (!is_lost(feed))
         return;
-    write_statement(feed, feeds->args, ph_now_ms() - feed->heard_ms + 1);
+    ph_log_statement_write(&feed->asked, feeds->args, ph_now_ms() - feeds->created_ms + 1);
+    feed->repeats = true;
     start(feed);
 }
 
@@ -164,8 +149,8 @@ void ph_log_feeds_add(struct ph_log_feeds *feeds, const char *node)
     snprintf(feed->node, sizeof feed->node, "%s", node);
     ph_waiter_init(&feed->waiter);
     pthread_mutex_init(&feed->lock, NULL);
-    write_statement(feed, feeds->args, feeds->begun ? ph_now_ms() - feeds->created_ms + 1 : 0);
-    feed->heard_ms = feeds->created_ms;
+    ph_log_statement_write(&feed->asked, feeds->args,
+                           feeds->begun ? ph_now_ms() - feeds->created_ms + 1 : 0);
     feed->next = feeds->first;
     feeds->first = feed;
     feeds->count++;
@@ -174,7 +159,7 @@ void ph_log_feeds_add(struct ph_log_feeds *feeds, const char *node)
 
 static void tell_end(struct ph_log_feeds *feeds, struct feed *feed)
 {
-    if (feed->rc == PH_ECONNECTION && !feed->told)
+    if (is_lost(feed) && !feed->told)
         ph_session_note(feeds->session,
                         "no connection to node %s: its lines are missing until it is back",
                         feed->node);
@@ -186,6 +171,23 @@ static void tell_end(struct ph_log_feeds *feeds, struct feed *feed)
     feed->told = true;
 }
 
+static void take_new(struct feed *feed, const struct ph_text *text, bool repeats,
+                     struct ph_log_lines *lines)
+{
+    struct ph_log_lines came = {0};
+    ph_log_lines_unpack(&came, ph_text_str(text), text->length);
+    for (size_t i = 0; i < came.count; i++) {
+        struct ph_log_line line;
+        size_t length;
+        const char *id = ph_log_lines_at(&came, i, &length, &line);
+        if (repeats && ph_log_marks_cover(&feed->marks, id, length, &line))
+            continue;
+        ph_log_marks_set(&feed->marks, id, length, &line);
+        ph_log_lines_add(lines, id, length, &line);
+    }
+    ph_log_lines_fini(&came);
+}
+
 bool ph_log_feeds_take(struct ph_log_feeds *feeds, struct ph_log_lines *lines)
 {
     struct ph_sink *sink = feeds->session->sink;
@@ -193,14 +195,16 @@ bool ph_log_feeds_take(struct ph_log_feeds *feeds, struct ph_log_lines *lines)
     for (struct feed *feed = feeds->first; feed; feed = feed->next) {
         pthread_mutex_lock(&feed->lock);
         struct ph_text text = ph_text_take(&feed->lines), notes = ph_text_take(&feed->notes);
-        bool ended = feed->ended && feed->runs;
+        bool ended = feed->ended && feed->runs, repeats = feed->repeats;
         complete &= feed->complete;
+        feed->repeats &= !feed->complete;
         pthread_mutex_unlock(&feed->lock);
         ph_waiter_wake(&feed->waiter);
-        ph_log_lines_unpack(lines, ph_text_str(&text), text.length);
+        size_t before = lines->count;
+        take_new(feed, &text, repeats, lines);
         if (notes.length)
             sink->note(sink, notes.data, notes.length);
-        feed->told &= !text.length;
+        feed->told &= lines->count == before;
         ph_text_fini(&text);
         ph_text_fini(&notes);
         if (ended) {
@@ -210,6 +214,14 @@ bool ph_log_feeds_take(struct ph_log_feeds *feeds, struct ph_log_lines *lines)
     }
     feeds->begun = true;
     return complete;
+}
+
+bool ph_log_feeds_have_lost(const struct ph_log_feeds *feeds)
+{
+    const struct feed *feed = feeds->first;
+    while (feed && !is_lost(feed))
+        feed = feed->next;
+    return feed != NULL;
 }
 
 size_t ph_log_feeds_count(const struct ph_log_feeds *feeds)
@@ -239,7 +251,8 @@ void ph_log_feeds_destroy(struct ph_log_feeds *feeds)
         pthread_mutex_destroy(&feed->lock);
         ph_text_fini(&feed->lines);
         ph_text_fini(&feed->notes);
-        ph_free(feed->statement.words);
+        ph_log_statement_fini(&feed->asked);
+        ph_log_marks_fini(&feed->marks);
         ph_free(feed);
     }
     ph_free(feeds);

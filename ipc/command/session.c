@@ -49,6 +49,16 @@ struct ph_remote *ph_session_remote(const struct ph_session *session)
     return linking ? atomic_load_explicit(&linking->remote, memory_order_acquire) : NULL;
 }
 
+void ph_session_renew_hub(struct ph_session *session)
+{
+    struct ph_hub *now = session->hub ? ph_hub_get(session->node, ph_hub_name(session->hub)) : NULL;
+    session->hub_stopped = session->hub && !now;
+    if (!now)
+        return;
+    ph_hub_put(session->hub);
+    session->hub = now;
+}
+
 int ph_session_hub(struct ph_session *session, struct ph_hub **hub)
 {
     if (!session->hub)
@@ -56,6 +66,10 @@ int ph_session_hub(struct ph_session *session, struct ph_hub **hub)
     if (!session->hub)
         return ph_session_error(session, NULL, PH_ENOTFOUND,
                                 "no hub is in use: make one with `hub create NAME`");
+    if (session->hub_stopped)
+        return ph_session_error(session, NULL, PH_ENOTFOUND,
+                                "the hub %s has been stopped; `hubs` lists the others",
+                                ph_hub_name(session->hub));
     *hub = session->hub;
     return 0;
 }
@@ -80,6 +94,11 @@ int ph_session_error(struct ph_session *session, const struct ph_word *word, int
 int ph_session_refuse(struct ph_session *session, const struct ph_word *word, int code,
                       const struct ph_error *error)
 {
+    if (code == PH_ECANCELED && session->served)
+        return code; /* whoever asked has gone, or takes it for a lost connection */
+    if (code == PH_ECANCELED && ph_session_node_ends(session))
+        return ph_session_error(session, word, PH_ECONNECTION, "node %s is ending",
+                                ph_node_name(session->node));
     return ph_session_error(session, word, code, "%s",
                             error && error->text[0] ? error->text : ph_error_text(code));
 }

@@ -79,6 +79,7 @@ struct ph_session_items {
 struct ph_session {
     struct ph_node *node;
     struct ph_hub *hub;      /* in use, with a reference; NULL: the node has none */
+    bool hub_stopped;        /* before this statement, so ph_session_hub fails */
     struct ph_waiter waiter; /* cancelled by the client's `cancel` */
     enum ph_form form;
     struct ph_sink *sink;
@@ -94,11 +95,21 @@ struct ph_session {
     struct ph_session_items *items; /* NULL: they are printed */
     /* Runs for another node: what is not here is PH_EGONE, and no further node is asked. */
     bool served;
+    atomic_bool node_ends; /* set before the waiter is cancelled for that reason */
 };
+
+/* After a cancellation, which orders the flag: is the end of the node its reason? */
+static inline bool ph_session_node_ends(struct ph_session *session)
+{
+    return atomic_load_explicit(&session->node_ends, memory_order_relaxed);
+}
 
 /* The links of the node, and its way to run statements on others. NULL: it has none. */
 struct ph_links *ph_session_links(const struct ph_session *);
 struct ph_remote *ph_session_remote(const struct ph_session *);
+
+/* Before a statement: another session may have stopped the hub in use, or created it again. */
+void ph_session_renew_hub(struct ph_session *);
 
 /* `hub` NULL: the first one of the node. */
 void ph_session_init(struct ph_session *, struct ph_node *, const char *hub);

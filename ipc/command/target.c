@@ -253,9 +253,19 @@ static bool visit_matching(void *arg, struct ph_subject *subject)
     return !matches_any(walk->target, subject) || visit(walk);
 }
 
+static bool is_in_range(const struct ph_target *target, const struct ph_subject *subject)
+{
+    for (size_t i = 0; i < target->matcher_count; i++)
+        if (target->matchers[i].form == PH_TARGET_RANGE && matches(&target->matchers[i], subject))
+            return true;
+    return false;
+}
+
 static bool visit_past(void *arg, struct ph_subject *subject)
 {
     const struct walk *walk = arg;
+    if (walk->target->past == PH_PAST_NAMED && !is_in_range(walk->target, subject))
+        return true;
     bool meant = walk->target->past != PH_PAST_STOPPED || subject->state == (int)PH_CHILD_STOPPED;
     return !meant || visit_matching(arg, subject);
 }
@@ -273,6 +283,13 @@ static bool find_named(struct walk *walk, const char *id)
     return child != NULL;
 }
 
+static bool find_ended(struct walk *walk, const char *id)
+{
+    return walk->target->past == PH_PAST_NAMED &&
+           ph_subject_find_past_rcu(&walk->subject, id, strlen(id)) &&
+           !is_in_range(walk->target, &walk->subject);
+}
+
 /* Visits the named children, except those that a glob or range also selects. */
 static void walk_named(struct walk *walk)
 {
@@ -283,7 +300,8 @@ static void walk_named(struct walk *walk)
             ph_rcu_enter();
             ph_subject_open_rcu(&walk->subject, target->hub);
         }
-        if (find_named(walk, target->sorted[i]) && !matches_any(target, &walk->subject))
+        const char *id = target->sorted[i];
+        if (find_named(walk, id) ? !matches_any(target, &walk->subject) : find_ended(walk, id))
             visit(walk);
     }
 }

@@ -17,8 +17,8 @@
 #include "ipc/language/target_word.h"
 
 /* Which of the children that have ended, and are remembered on this node, does the target
- * include? */
-enum ph_target_past { PH_PAST_NONE, PH_PAST_STOPPED, PH_PAST_ALL, PH_PAST_ONLY };
+ * include? NAMED: those that an id or a range names. */
+enum ph_target_past { PH_PAST_NONE, PH_PAST_NAMED, PH_PAST_STOPPED, PH_PAST_ALL, PH_PAST_ONLY };
 
 struct ph_target {
     struct ph_hub *hub;

@@ -129,6 +129,8 @@ static void run_statement(struct client *client)
     int rc = ph_session_run(&client->session, client->run.script, &client->run.statement,
                             client->run.form, &client->sink);
     unsigned char code[PH_FRAME_EXIT_BYTES];
+    if (rc == PH_ECANCELED && ph_session_node_ends(&client->session))
+        rc = PH_ECONNECTION;
     ph_frame_put_exit(code, rc);
     /* The accepting thread notices if the client is gone. */
     rc = send_frame(client, PH_FRAME_EXIT, (const char *)code, sizeof code);
@@ -670,8 +672,10 @@ static void end_clients(struct ph_control *control)
     deadline.tv_nsec += (long)STOP_MS * 1000000;
     deadline.tv_sec += deadline.tv_nsec / 1000000000;
     deadline.tv_nsec %= 1000000000;
-    for (struct client *client = control->clients; client; client = client->next)
+    for (struct client *client = control->clients; client; client = client->next) {
+        atomic_store_explicit(&client->session.node_ends, true, memory_order_relaxed);
         close_client(client, NULL);
+    }
     while (control->clients) {
         struct client *client = control->clients;
         control->clients = client->next;

@@ -112,7 +112,8 @@ static bool handle(const struct ph_remote_question *question, const char *frame,
     size_t body_length = length - PH_FRAME_HEADER;
     *rc = 0;
     if (frame[4] == PH_FRAME_EXIT) {
-        if (ph_frame_read_exit(body, body_length, rc) < 0)
+        /* This side has not cancelled it, so that node ends, or has lost its session. */
+        if (ph_frame_read_exit(body, body_length, rc) < 0 || *rc == PH_ECANCELED)
             *rc = PH_ECONNECTION;
         return true;
     }

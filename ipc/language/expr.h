@@ -69,6 +69,11 @@ bool ph_expr_holds(const struct ph_expr *, const struct ph_resolver *, void *sub
 /* Does the expression compare this field with this text anywhere? */
 bool ph_expr_compares(const struct ph_expr *, const char *field, const char *text);
 
+/* A text that is none of `words`, nor empty, and that the field is compared with by = or !=, also
+ * inside count(); or NULL. */
+const char *ph_expr_other_value(const struct ph_expr *, const char *field, const char *const *words,
+                                size_t count);
+
 /* Does it read this field anywhere? */
 bool ph_expr_reads(const struct ph_expr *, const char *field);
 

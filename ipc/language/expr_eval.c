@@ -355,6 +355,21 @@ bool ph_expr_compares(const struct ph_expr *expr, const char *field, const char 
     return found;
 }
 
+const char *ph_expr_other_value(const struct ph_expr *expr, const char *field,
+                                const char *const *words, size_t count)
+{
+    bool other = expr->kind == PH_EXPR_COMPARE && (expr->op == PH_OP_EQ || expr->op == PH_OP_NE) &&
+                 expr->field && strcmp(expr->field, field) == 0 && expr->length;
+    for (size_t i = 0; other && i < count; i++)
+        other = strcmp(expr->text, words[i]) != 0;
+    const char *found = other ? expr->text : NULL;
+    if (!found && expr->where)
+        found = ph_expr_other_value(expr->where, field, words, count);
+    for (const struct ph_expr *at = expr->first; at && !found; at = at->next)
+        found = ph_expr_other_value(at, field, words, count);
+    return found;
+}
+
 bool ph_expr_reads(const struct ph_expr *expr, const char *field)
 {
     bool found = (expr->field && strcmp(expr->field, field) == 0) ||

@@ -19,6 +19,24 @@ expect $'x\ny' sh -c "\"$PROCHUB\" attach -e 'events since=$last' | cut -f3"
 expect_code 0 attach 'events since=-5m'
 expect_code 2 attach 'events since=yesterday'
 
+# n= counts the events that the condition selects.
+expect $'1\n2' sh -c "\"$PROCHUB\" attach -e 'events n=3 where type = mark' | cut -f7"
+expect 2 sh -c "\"$PROCHUB\" attach -e 'events n=1 where type = mark' | cut -f7"
+
+# A word that a state or kind never is gets a warning, since the check would always hold.
+expect_code 0 attach 'assert count(where state = faild) = 0' 'count where kind != proces'
+has 'state is never faild' "$DIR/err"
+has 'kind is never proces' "$DIR/err"
+expect_code 0 attach 'count where state = done or state =~ fail or kind = module'
+[ ! -s "$DIR/err" ] || fail "a warning: $(cat "$DIR/err")"
+
+# A session whose hub another one stops is told so.
+attach 'hub create z' >/dev/null
+background stale "$PROCHUB" attach -e 'use z' -e 'watch count'
+eventually grep -qx 0 "$DIR/stale.out"
+attach 'hub stop z' >/dev/null
+eventually grep -q 'hub z has been stopped' "$DIR/stale.log"
+
 # status after=VERSION waits for a newer picture.
 version=$("$PROCHUB" attach -o json -e status | sed 's/.*"version":\([0-9]*\).*/\1/')
 expect_code 5 attach "status after=$version timeout=50ms"
@@ -63,5 +81,5 @@ eventually sh -c "ls -l /proc/$waiting/fd | grep -q socket"
 kill -TERM "$node"
 wait "$waiting"
 code=$?
-[ $code != 0 ] || fail "a wait that was not met says so"
+[ $code = 6 ] || fail "a wait that the end of its node cuts short gives $code"
 eventually is_gone "$node" # a second signal would end it without care

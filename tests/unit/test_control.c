@@ -464,7 +464,7 @@ static void stop_ends_open_waits(void **state)
     fixture->control = NULL;
     for (size_t i = 0; i < WAITS; i++) {
         end_wait(&waits[i]);
-        assert_int_equal(atomic_load(&waits[i].rc), PH_ECANCELED);
+        assert_int_equal(atomic_load(&waits[i].rc), PH_ECONNECTION);
     }
 }
 

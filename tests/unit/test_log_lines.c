@@ -1,4 +1,5 @@
 #include "ipc/command/log_lines.h"
+#include "ipc/command/log_marks.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -113,11 +114,36 @@ static void ids_are_coloured_on_terminals(void **state)
     assert_shown("count", true, "x | a\n", "x | a\n");
 }
 
+static bool covers(const struct ph_log_marks *marks, const char *id, int64_t wall_ms, uint64_t seq)
+{
+    return ph_log_marks_cover(marks, id, strlen(id),
+                              &(struct ph_log_line){.wall_ms = wall_ms, .seq = seq});
+}
+
+/* A line is new if it is later than its child's last one. Of too many children the silent go. */
+static void marks_tell_new_lines(void **state)
+{
+    struct ph_log_marks marks = {0};
+    (void)state;
+    for (int i = 1; i <= PH_LOG_MARKS_MAX + 2; i++) {
+        char id[16];
+        size_t length = (size_t)snprintf(id, sizeof id, "c-%d", i);
+        ph_log_marks_set(&marks, id, length, &(struct ph_log_line){.wall_ms = i, .seq = 7});
+    }
+    assert_int_equal(marks.count, PH_LOG_MARKS_MAX);
+    assert_true(covers(&marks, "c-9", 9, 7) && covers(&marks, "c-9", 8, 99));
+    assert_false(covers(&marks, "c-9", 9, 8) || covers(&marks, "c-9", 10, 1));
+    assert_true(covers(&marks, "c-2", 2, 7));
+    assert_false(covers(&marks, "c-2", 3, 8) || covers(&marks, "other", 3, 1));
+    ph_log_marks_fini(&marks);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(lines_are_in_order_of_time),
         cmocka_unit_test(lines_survive_the_way_to_another_node),
+        cmocka_unit_test(marks_tell_new_lines),
         cmocka_unit_test(ids_are_coloured_on_terminals),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

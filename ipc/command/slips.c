@@ -1,10 +1,11 @@
-/* Finds options whose duration has no unit and is suspiciously short (short_times.h). */
-#include "ipc/command/short_times.h"
+#include "ipc/command/slips.h"
 
 #include <string.h>
 
 #include "engine/base/base.h"
+#include "engine/child/child.h"
 #include "ipc/command/command_run.h"
+#include "ipc/command/subject.h"
 
 enum { SUSPICIOUS_MS = 100 };
 
@@ -42,7 +43,7 @@ static bool is_key(const struct ph_args *args, const struct ph_word *word)
     return false;
 }
 
-void ph_short_times_warn(struct ph_session *session, const struct ph_args *args)
+static void warn_of_times(struct ph_session *session, const struct ph_args *args)
 {
     const struct ph_statement *statement = args->statement;
     for (size_t i = 1; i < statement->argv; i++) {
@@ -58,4 +59,43 @@ void ph_short_times_warn(struct ph_session *session, const struct ph_args *args)
                         session->script, (unsigned)word->line, (unsigned)word->column, word->text,
                         (unsigned long long)ms, word->text, word->text);
     }
+}
+
+/* Warns if the condition compares that field of a child with none of these words. */
+static void warn_of_word(struct ph_session *session, const struct ph_expr *expr, const char *field,
+                         const char *const *words, size_t count)
+{
+    const char *odd = ph_expr_other_value(expr, field, words, count);
+    const struct ph_word *first = &session->statement->words[0];
+    struct ph_text list = PH_TEXT_INIT;
+    for (size_t i = 0; odd && i < count; i++)
+        ph_text_printf(&list, "%s%s", i ? ", " : "", words[i]);
+    if (odd)
+        ph_session_note(session, "%s:%u:%u: warning: %s is never %s, but one of %s",
+                        session->script, (unsigned)first->line, (unsigned)first->column, field,
+                        ph_shown(odd, strlen(odd)).text, list.data);
+    ph_text_fini(&list);
+}
+
+static void warn_of_words(struct ph_session *session, const struct ph_expr *expr)
+{
+    static const char *const kinds[] = {"process", "module"};
+    static const char *const modes[] = {"active", "passive"};
+    const char *states[PH_STATES + 2] = {
+        [PH_STATES] = ph_state_name((enum ph_state)PH_CHILD_STOPPED),
+        ph_state_name((enum ph_state)PH_CHILD_DONE),
+    };
+    for (int state = 0; state < PH_STATES; state++)
+        states[state] = ph_state_name((enum ph_state)state);
+    warn_of_word(session, expr, "state", states, PH_COUNT_OF(states));
+    warn_of_word(session, expr, "kind", kinds, PH_COUNT_OF(kinds));
+    warn_of_word(session, expr, "mode", modes, PH_COUNT_OF(modes));
+}
+
+void ph_slips_warn(struct ph_session *session, const struct ph_args *args)
+{
+    const struct ph_resolver *resolver = ph_command_resolver(args->command);
+    warn_of_times(session, args);
+    if (args->expr && !session->served && (resolver == &ph_child_resolver || resolver->children))
+        warn_of_words(session, args->expr);
 }
