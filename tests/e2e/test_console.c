@@ -601,10 +601,11 @@ static void a_node_that_hung_is_looked_at_again(void **state)
     vt_send(vt, "7");
     vt_await(vt, "RTT    UPTIME");
     assert_int_equal(kill(far->pid, SIGSTOP), 0);
-    while (changes_within(vt, 3000)) { /* now a question is under way */
-    }
+    vt_await(vt, "NO ANSWER"); /* so a question is under way */
     assert_int_equal(kill(far->pid, SIGCONT), 0);
-    assert_true(changes_within(vt, 20000)); /* its answer, … */
+    vt_await(vt, "LIVE"); /* its answer, … */
+    while (changes_within(vt, 200)) {
+    }
     assert_true(changes_within(vt, 15000)); /* … and that of the next one */
 }
 

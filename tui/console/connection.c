@@ -22,6 +22,24 @@ void ph_connection_fini(struct ph_connection *connection)
     pthread_mutex_destroy(&connection->lock);
 }
 
+static int use_hub(struct ph_client *client, const char *hub, struct ph_error *error)
+{
+    struct ph_word words[] = {
+        {.text = "use", .length = 3, .line = 1, .column = 1},
+        {.text = hub, .length = strlen(hub), .line = 1, .column = 5, .quoted = true},
+    };
+    const struct ph_statement statement = {.words = words, .count = 2, .argv = 2};
+    struct ph_data *data = ph_data_create(0);
+    struct ph_collector collector;
+    ph_collector_init(&collector, data);
+    int rc = client->run(client, "console", &statement, PH_FORM_JSONL, &collector.sink);
+    ph_collector_finish(&collector, rc);
+    if (rc < 0)
+        ph_error_set(error, rc, "%s", ph_text_str(&data->error));
+    ph_data_destroy(data);
+    return rc;
+}
+
 int ph_connection_open(struct ph_connection *connection, struct ph_error *error)
 {
     if (connection->client)
@@ -33,7 +51,10 @@ int ph_connection_open(struct ph_connection *connection, struct ph_error *error)
     pthread_mutex_lock(&connection->lock);
     connection->client = client;
     pthread_mutex_unlock(&connection->lock);
-    return 0;
+    rc = connection->hub[0] ? use_hub(client, connection->hub, error) : 0;
+    if (rc < 0)
+        ph_connection_close(connection);
+    return rc;
 }
 
 void ph_connection_close(struct ph_connection *connection)

@@ -1,10 +1,10 @@
 /*
  * A client that belongs to one of the console's threads.
  *
- * The thread opens the client when it needs it, and again after the connection was lost. Any other
- * thread may cancel the current command. The mutex ensures that the client still exists at that
- * moment. To end the thread, the caller cancels repeatedly until the thread has ended, because a
- * single cancellation could arrive between two commands.
+ * The thread opens the client when it needs it, and again after the connection was lost, each time
+ * in the same hub. Any other thread may cancel the current command. The mutex ensures that the
+ * client still exists at that moment. To end the thread, the caller cancels repeatedly until the
+ * thread has ended, because a single cancellation could arrive between two commands.
  */
 #ifndef PH_TUI_CONSOLE_CONNECTION_H
 #define PH_TUI_CONSOLE_CONNECTION_H
@@ -12,14 +12,16 @@
 #include <pthread.h>
 #include <stdbool.h>
 
+#include "engine/base/limits.h"
 #include "tui/console/console.h"
 #include "tui/view/data.h"
 
 struct ph_connection {
     ph_console_open open;
     void *arg;
-    pthread_mutex_t lock;     /* guards `client` */
-    struct ph_client *client; /* NULL: not open */
+    char hub[PH_NAME_MAX + 1]; /* that a new client uses; "": as `open` leaves it */
+    pthread_mutex_t lock;      /* guards `client` */
+    struct ph_client *client;  /* NULL: not open */
 };
 
 void ph_connection_init(struct ph_connection *, ph_console_open open, void *arg);

@@ -15,6 +15,7 @@ static const struct rule {
     const char *inverse;
 } rules[] = {
     {"stop", PH_HARM_CHILDREN, .many = true, .interrupts = true, .inverse = "start"},
+    {"start", PH_HARM_CHILDREN, .many = true, .interrupts = true}, /* see find_rule */
     {"restart", PH_HARM_CHILDREN, .many = true, .interrupts = true},
     {"signal", PH_HARM_CHILDREN, .many = true, .interrupts = true},
     {"migrate", PH_HARM_CHILDREN, .many = true, .inverse = "unpin"},
@@ -27,8 +28,23 @@ static const struct rule {
     {"exit", .harm = PH_HARM_EXIT},
 };
 
-static const struct rule *find_rule(const char *command)
+static bool replaces(const struct ph_statement *statement)
 {
+    bool found = false;
+    for (size_t i = 1; i < statement->argv; i++) {
+        const struct ph_word *word = &statement->words[i];
+        found |= strncmp(word->text, "if_exists=", 10) == 0 &&
+                 (word->variable || strcmp(word->text + 10, "replace") == 0);
+    }
+    return found;
+}
+
+/* A `start` harms only if it replaces. */
+static const struct rule *find_rule(const struct ph_args *args)
+{
+    const char *command = args->command->name;
+    if (strcmp(command, "start") == 0 && !replaces(args->statement))
+        return NULL;
     for (size_t i = 0; i < PH_COUNT_OF(rules); i++) {
         if (strcmp(rules[i].command, command) == 0)
             return &rules[i];
@@ -47,7 +63,7 @@ static bool is_named(const struct ph_word *word)
 
 static bool is_about_many(const struct ph_args *args)
 {
-    for (size_t i = 0; i < args->target_count; i++) {
+    for (size_t i = 0; i < (args->spec ? args->word_count : args->target_count); i++) {
         if (!is_named(args->words[i]))
             return true;
     }
@@ -117,7 +133,7 @@ static void describe(const struct ph_args *args, const struct rule *rule, struct
     deed->inverse = rule ? rule->inverse : NULL;
     if (has_variables(args->statement))
         return;
-    if (rule && rule->many) {
+    if (rule && rule->many && !args->spec) {
         read_target(args, deed);
     } else if (deed->inverse) {
         put_source(&deed->target, args->words[0]);
@@ -125,7 +141,7 @@ static void describe(const struct ph_args *args, const struct rule *rule, struct
     } else if (ph_deed_is(deed, "migrations") && ph_word_is(args->words[0], "pause")) {
         ph_text_put(&deed->undo, "migrations resume");
     } else if (ph_deed_is(deed, "migrations") ||
-               (ph_deed_is(deed, "start") && args->spec && args->word_count == 1)) {
+               (ph_deed_is(deed, "start") && args->spec && (rule || args->word_count == 1))) {
         for (size_t i = ph_deed_is(deed, "migrations"); i < args->word_count; i++)
             put_source(&deed->target, args->words[i]);
     }
@@ -146,14 +162,16 @@ static void judge(struct ph_statement statement, struct ph_deed *deed)
     struct ph_script_error ignored = {0};
     if (ph_command_read(&statement, true, &args, &ignored) < 0)
         return;
-    const struct rule *rule = args.command ? find_rule(args.command->name) : NULL;
+    const struct rule *rule = args.command ? find_rule(&args) : NULL;
     if (rule && (!rule->many || is_about_many(&args)) && rule->harm > deed->harm)
         deed->harm = rule->harm;
+    deed->elsewhere |= args.command && strcmp(args.command->name, "use") == 0;
     if (changes(&args)) {
-        struct ph_deed so_far = {.harm = deed->harm, .changes = deed->changes + 1};
+        struct ph_deed so_far = {
+            .harm = deed->harm, .changes = deed->changes + 1, .elsewhere = deed->elsewhere};
         ph_deed_fini(deed);
         *deed = so_far;
-        if (deed->changes == 1 && args.command)
+        if (deed->changes == 1 && args.command && !deed->elsewhere)
             describe(&args, rule, deed);
     }
     ph_args_fini(&args);

@@ -1,10 +1,9 @@
 /*
  * Reads what a line of commands would do, to decide whether it needs the consent of the operator.
  *
- * The console asks before a typed command that ends or moves children which were not named one by
- * one (`stop all`, a glob, `where`), and before `drain`, `shutdown`, `hub stop` and `leave`.
- * Scripts
- * (-e, a file, standard input) are never asked about. No state; for any thread.
+ * The console asks before a typed command that ends, replaces or moves children which were not
+ * named one by one (`stop all`, a glob, `where`), and before `drain`, `shutdown`, `hub stop` and
+ * `leave`. Scripts (-e, a file, standard input) are never asked about. No state; for any thread.
  */
 #ifndef PH_TUI_CONSOLE_CONSENT_H
 #define PH_TUI_CONSOLE_CONSENT_H
@@ -25,7 +24,9 @@ enum ph_harm {
 struct ph_deed {
     enum ph_harm harm; /* the greatest of its commands */
     size_t changes;    /* number of its commands that change something */
-    /* The rest describes the only such command. The figures of one of several would mislead. */
+    bool elsewhere;    /* it has a `use` */
+    /* The rest describes the only such command. The figures of one of several would mislead, and
+     * so would those of this hub for another. */
     const char *verb;      /* its name in the table of commands, or NULL */
     struct ph_text target; /* " TARGET", or " NODE" of a drain; "": none, or it has variables */
     bool interrupts;       /* the instances of the target may end */

@@ -46,6 +46,7 @@ enum {
     GATHER_MS = 50, /* rows that arrive together become one frame */
     TICK_MS = 1000,
     QUIT_TWICE_MS = 1000,
+    SILENT_MS = 5000, /* without an answer, until the title says so */
 };
 
 /* The eventfd of the running console + 1; 0: no console runs. Only for ph_console_interrupt. */
@@ -56,6 +57,10 @@ static atomic_int interrupt_signal;
 struct console {
     struct ph_screen screen;
     struct ph_term *term;
+    ph_console_open open_client;
+    void *arg;
+    unsigned period_ms;
+    char hub[PH_NAME_MAX + 1]; /* that is shown, and that commands act on; "": not known yet */
     struct ph_source *source;
     struct ph_runner *runner;
     struct ph_grid grid;
@@ -124,6 +129,29 @@ static void draw(struct console *console)
     console->repaint = false;
 }
 
+static void open_source(struct console *console)
+{
+    console->source = ph_source_create(console->open_client, console->arg, console->hub,
+                                       console->event_fd, console->period_ms);
+}
+
+/* All clients use one hub, so that a key acts on the row that it is pressed on. The source begins
+ * anew, since what it is fetching belongs to the former one. */
+static void follow_hub(struct console *console, const char *hub)
+{
+    bool first = !console->hub[0];
+    if (!*hub || strcmp(hub, console->hub) == 0)
+        return;
+    snprintf(console->hub, sizeof console->hub, "%s", hub);
+    ph_runner_use(console->runner, console->hub);
+    ph_runner_use(console->errands.runner, console->hub);
+    if (first && strcmp(hub, ph_model_hub(&console->screen.model)) == 0)
+        return;
+    ph_source_destroy(console->source);
+    open_source(console);
+    ph_screen_forget_hub(&console->screen);
+}
+
 static void take_data(struct console *console)
 {
     struct ph_model *model = &console->screen.model;
@@ -131,6 +159,9 @@ static void take_data(struct console *console)
     bool news = taken & 1u << PH_SLOT_STATUS;
     if (!taken)
         return;
+    model->silent = false;
+    if (news && model->link == PH_LINK_LIVE)
+        follow_hub(console, ph_model_hub(model));
     if (news && model->link == PH_LINK_LOST) {
         ph_runner_reopen(console->runner);
         ph_runner_reopen(console->errands.runner);
@@ -149,10 +180,12 @@ static void on_cancel(struct console *console)
     console->canceled_ms = again ? 0 : now;
     if (again)
         console->ended |= ph_screen_quit(&console->screen) & PH_EFFECT_QUIT;
-    else if (console->screen.running)
-        ph_runner_cancel(console->runner);
-    else
+    else if (!console->screen.running)
         ph_screen_say(&console->screen, false, "Ctrl-C once more quits");
+    if (again || !console->screen.running)
+        return;
+    ph_screen_drop_waiting(&console->screen);
+    ph_runner_cancel(console->runner);
 }
 
 static void suspend(struct console *console)
@@ -204,6 +237,7 @@ static void take_output(struct console *console)
         console->code = result.code;
     } else if (result.done) {
         ph_errands_record(&console->errands, result.code);
+        follow_hub(console, result.hub);
         carry_out(console, ph_screen_done(screen, result.code, result.took_ms));
     } else {
         /* The page of the moves shows the progress of a drain better than its output does. */
@@ -278,6 +312,9 @@ static void on_tick(struct console *console)
     model->zero_ms = ph_wall_of(0);
     if (model->paused || model->link != PH_LINK_LIVE)
         return;
+    uint64_t asked_ms = ph_source_asked_ms(console->source);
+    uint64_t since_ms = asked_ms > model->status_ms ? asked_ms : model->status_ms;
+    model->silent = since_ms < model->now_ms && model->now_ms - since_ms >= SILENT_MS;
     update(console, PH_POLLED | PH_FOLLOWED);
     draw_within(console, GATHER_MS);
 }
@@ -401,8 +438,7 @@ static unsigned period_of(const struct ph_console_options *options)
     return 1000 / (fps > FPS_MAX ? FPS_MAX : fps);
 }
 
-static void run_screen(struct console *console, ph_console_open open_client, void *arg,
-                       const struct ph_console_options *options)
+static void run_screen(struct console *console, const struct ph_console_options *options)
 {
     ph_screen_init(&console->screen);
     console->screen.model.ascii = ph_term_ascii(console->term);
@@ -410,11 +446,11 @@ static void run_screen(struct console *console, ph_console_open open_client, voi
     console->screen.model.now_ms = ph_now_ms();
     console->screen.yes = options->yes;
     console->screen.own_children = options->own_children;
-    console->screen.own_arg = arg;
-    console->errands =
-        (struct ph_errands){.screen = &console->screen,
-                            .term = console->term,
-                            .runner = ph_runner_create(open_client, arg, console->event_fd)};
+    console->screen.own_arg = console->arg;
+    console->errands = (struct ph_errands){
+        .screen = &console->screen,
+        .term = console->term,
+        .runner = ph_runner_create(console->open_client, console->arg, console->event_fd)};
     resize(console);
     read_settings(console);
     loop(console);
@@ -448,7 +484,8 @@ static int complain(int code, const struct ph_error *error)
 
 int ph_console_run(ph_console_open open_client, void *arg, const struct ph_console_options *options)
 {
-    struct console console = {0};
+    struct console console = {
+        .open_client = open_client, .arg = arg, .period_ms = period_of(options)};
     struct ph_error error = {0};
     struct ph_term_options look = {.monochrome = options->monochrome, .ascii = options->ascii};
     sigset_t before;
@@ -458,12 +495,12 @@ int ph_console_run(ph_console_open open_client, void *arg, const struct ph_conso
     console.signal_fd = open_signals(&before);
     console.event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     console.runner = ph_runner_create(open_client, arg, console.event_fd);
-    console.source = ph_source_create(open_client, arg, console.event_fd, period_of(options));
+    open_source(&console);
     rc = wants_plain(options) ? PH_EUNSUPPORTED : ph_term_open(&look, &console.term, &error);
     /* Release: pairs with the acquire in ph_console_interrupt. */
     atomic_store_explicit(&interrupt_fd, console.event_fd + 1, memory_order_release);
     if (rc == 0)
-        run_screen(&console, open_client, arg, options);
+        run_screen(&console, options);
     else if (rc == PH_EUNSUPPORTED)
         console.code = ph_plain_run(console.runner, console.source, console.event_fd,
                                     console.signal_fd, options, arg);

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -28,7 +29,8 @@ struct ph_runner {
     int fd;     /* where its rows go, or -1; like `form`, constant while it runs */
     enum ph_form form;
     bool stopping, stale;
-    struct ph_run *run; /* the current run, or NULL */
+    char hub[PH_NAME_MAX + 1]; /* for the next client */
+    struct ph_run *run;        /* the current run, or NULL */
     struct ph_text output;
     struct ph_runner_result result;
 };
@@ -73,24 +75,51 @@ static int write_rows(struct ph_sink *sink, const char *bytes, size_t length)
     return 0;
 }
 
+/* Could the line put another hub in use? A false alarm costs one question. */
+static bool may_change_hub(const char *text)
+{
+    return strstr(text, "use ") || strstr(text, "hub ") || strstr(text, "source ");
+}
+
+static void ask_for_hub(struct ph_runner *runner, char hub[PH_NAME_MAX + 1])
+{
+    struct ph_data *data = ph_data_create(0);
+    ph_connection_run(&runner->connection, "status", data);
+    snprintf(hub, PH_NAME_MAX + 1, "%s", ph_json_str(ph_data_row(data, 0), "hub"));
+    ph_data_destroy(data);
+}
+
+/* The commands that lead away from a hub that has been stopped, and do nothing in it. */
+static bool needs_no_hub(const char *text)
+{
+    bool alone = !text[strcspn(text, ";\n")];
+    return alone && (strncmp(text, "use ", 4) == 0 || strncmp(text, "hub create ", 11) == 0 ||
+                     strcmp(text, "hubs") == 0);
+}
+
 /* Opens the client and prepares the run, unless both exist. */
-static int prepare(struct ph_runner *runner, struct ph_run *run)
+static int prepare(struct ph_runner *runner, struct ph_run *run, const char *text)
 {
     struct ph_error error = {0};
     pthread_mutex_lock(&runner->lock);
     bool stale = runner->stale;
     runner->stale = false;
+    memcpy(runner->connection.hub, runner->hub, sizeof runner->hub);
     pthread_mutex_unlock(&runner->lock);
     if (stale)
         ph_connection_close(&runner->connection);
     if (runner->connection.client)
         return 0;
     int rc = ph_connection_open(&runner->connection, &error);
+    if (rc == PH_ENOTFOUND && needs_no_hub(text)) {
+        runner->connection.hub[0] = '\0';
+        rc = ph_connection_open(&runner->connection, &error);
+    }
     if (rc < 0) {
-        struct ph_text text = PH_TEXT_INIT;
-        ph_text_printf(&text, "%s\n", error.text[0] ? error.text : ph_error_text(rc));
-        collect(&runner->sink, text.data, text.length);
-        ph_text_fini(&text);
+        struct ph_text why = PH_TEXT_INIT;
+        ph_text_printf(&why, "%s\n", error.text[0] ? error.text : ph_error_text(rc));
+        collect(&runner->sink, why.data, why.length);
+        ph_text_fini(&why);
         return rc;
     }
     run->client = runner->connection.client;
@@ -101,7 +130,7 @@ static void run_one(struct ph_runner *runner, struct ph_run *run, char *text)
 {
     struct ph_runner_result result = {.done = true};
     uint64_t began = ph_now_ms();
-    int rc = prepare(runner, run);
+    int rc = prepare(runner, run, text);
     result.code = rc < 0 ? (int)ph_error_class(rc) : 0;
     if (!rc) {
         run->exit_code = 0;
@@ -119,7 +148,11 @@ static void run_one(struct ph_runner *runner, struct ph_run *run, char *text)
         ph_connection_close(&runner->connection);
     result.took_ms = ph_now_ms() - began;
     result.exited = run->exited;
+    if (runner->connection.client && (may_change_hub(text) || needs_no_hub(text)))
+        ask_for_hub(runner, result.hub);
     pthread_mutex_lock(&runner->lock);
+    if (result.hub[0])
+        memcpy(runner->hub, result.hub, sizeof runner->hub);
     runner->result = result;
     pthread_mutex_unlock(&runner->lock);
     wake_ui(runner);
@@ -174,6 +207,14 @@ void ph_runner_reopen(struct ph_runner *runner)
 {
     pthread_mutex_lock(&runner->lock);
     runner->stale = true;
+    pthread_mutex_unlock(&runner->lock);
+}
+
+void ph_runner_use(struct ph_runner *runner, const char *hub)
+{
+    pthread_mutex_lock(&runner->lock);
+    runner->stale |= runner->hub[0] && strcmp(runner->hub, hub) != 0;
+    snprintf(runner->hub, sizeof runner->hub, "%s", hub);
     pthread_mutex_unlock(&runner->lock);
 }
 

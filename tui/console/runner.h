@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "engine/base/limits.h"
 #include "engine/base/text.h"
 #include "tui/console/console.h"
 
@@ -27,14 +28,17 @@ void ph_runner_start(struct ph_runner *, const char *text);
 /* The same, but its rows are written to `fd` in that form. `fd` is borrowed until it has ended. */
 void ph_runner_start_into(struct ph_runner *, const char *text, int fd, enum ph_form);
 void ph_runner_cancel(struct ph_runner *);
-/* The connection was lost: the next command opens a new client. */
+/* The next command opens a new client, because the connection was lost. */
 void ph_runner_reopen(struct ph_runner *);
+/* New clients use that hub, until a command chooses another. */
+void ph_runner_use(struct ph_runner *, const char *hub);
 
 struct ph_runner_result {
     bool done; /* the command has ended; reported once */
     int code;  /* its exit code */
     uint64_t took_ms;
-    bool exited; /* the command was `exit`: the console ends with `code` */
+    bool exited;               /* the command was `exit`: the console ends with `code` */
+    char hub[PH_NAME_MAX + 1]; /* in use now, if the command may have changed that; or "" */
 };
 
 /* Appends new output. True: there was some, or the command has ended. */

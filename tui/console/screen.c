@@ -36,13 +36,47 @@ void ph_screen_fini(struct ph_screen *screen)
         ph_text_fini(&screen->waiting[i]);
     ph_text_fini(&screen->errand_argument);
     ph_text_fini(&screen->undo);
+    ph_text_fini(&screen->undo_of);
+    ph_text_fini(&screen->undo_before);
     ph_text_fini(&screen->command);
     ph_text_fini(&screen->output);
     ph_text_fini(&screen->message);
 }
 
+void ph_screen_forget_hub(struct ph_screen *screen)
+{
+    struct ph_model *model = &screen->model, was = *model;
+    ph_model_fini(model);
+    ph_model_init(model);
+    model->ascii = was.ascii;
+    model->now_ms = was.now_ms;
+    model->zero_ms = was.zero_ms;
+    for (unsigned i = 0; i < PH_PAGES; i++)
+        memset(screen->states[i], 0, ph_page_at(i)->state_bytes);
+    screen->overlay = PH_OVERLAY_NONE;
+    ph_text_clear(&screen->undo);
+    ph_text_clear(&screen->undo_before);
+    ph_screen_update(screen, screen->rows, screen->cols);
+}
+
+/* An overlay is for the first row that it has shown. When that has gone the cursor is on a
+ * neighbour, which no action is meant for. */
+static void keep_row(struct ph_screen *screen)
+{
+    struct ph_wants *wants = &screen->wants;
+    if (!screen->overlay_row && wants->row) {
+        screen->overlay_row = ph_list_mark(wants->row);
+        if (wants->list)
+            ph_list_choose(wants->list, wants->row);
+    }
+    if (ph_list_mark(wants->row) != screen->overlay_row)
+        wants->row = NULL;
+}
+
 static void want_overlay(struct ph_screen *screen)
 {
+    if (screen->overlay == PH_OVERLAY_DETAIL || screen->overlay == PH_OVERLAY_MENU)
+        keep_row(screen);
     if (screen->overlay == PH_OVERLAY_DETAIL) {
         struct ph_text word = PH_TEXT_INIT;
         ph_put_word(&word, screen->detail_id);

@@ -56,9 +56,12 @@ struct ph_screen {
     enum ph_overlay overlay;
     uint64_t scroll; /* first visible line of the overlay, or the choice in the menu */
     char detail_id[PH_ID_MAX + 1];
+    uint64_t overlay_row; /* ph_list_mark of the row of the details or the menu; 0: none yet */
     struct ph_question question;
     struct ph_text undo; /* takes the last change back; "": nothing does */
-    bool yes;            /* ask for nothing (--yes) */
+    /* The command of that change, and the undo that holds again if it does nothing. */
+    struct ph_text undo_of, undo_before;
+    bool yes; /* ask for nothing (--yes) */
     /* The number of children that end with this console, because their node is in this process.
      * NULL: the node is another process. Called when the operator wants to leave. */
     uint64_t (*own_children)(void *arg);
@@ -88,6 +91,9 @@ struct ph_cursor {
 void ph_screen_init(struct ph_screen *);
 void ph_screen_fini(struct ph_screen *);
 
+/* Another hub is shown from now on: drops the data, and all that was chosen among it. */
+void ph_screen_forget_hub(struct ph_screen *);
+
 /* Updates the pages for this size, and sets screen->wants. */
 void ph_screen_update(struct ph_screen *, int rows, int cols);
 unsigned ph_screen_key(struct ph_screen *, int key);
@@ -109,6 +115,8 @@ unsigned ph_screen_answer(struct ph_screen *, int key);
 /* A command has ended with the exit code `code`; its output is in screen->output. Returns effects,
  * because the next command in the queue may start. */
 unsigned ph_screen_done(struct ph_screen *, int code, uint64_t took_ms);
+/* Drops the commands that wait for the current one. */
+void ph_screen_drop_waiting(struct ph_screen *);
 /* The operator wants to leave. Returns PH_EFFECT_QUIT, or asks for consent first. */
 unsigned ph_screen_quit(struct ph_screen *);
 void ph_screen_say(struct ph_screen *, bool bad, const char *text);

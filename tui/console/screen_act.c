@@ -90,6 +90,7 @@ static unsigned open_overlay(struct ph_screen *screen, enum ph_action action, co
                       : action == PH_ACTION_MENU ? PH_OVERLAY_MENU
                                                  : PH_OVERLAY_DETAIL;
     screen->scroll = 0;
+    screen->overlay_row = 0;
     return PH_EFFECT_UPDATE;
 }
 

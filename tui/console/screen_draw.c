@@ -20,6 +20,8 @@ static const char *link_word(const struct ph_model *model, uint16_t *style)
     *style = PH_STYLE_ALARM;
     if (model->link == PH_LINK_LOST)
         return model->data[PH_SLOT_STATUS] ? "DISCONNECTED" : "NO CONNECTION";
+    if (model->silent && !model->paused)
+        return "NO ANSWER";
     if (!model->at_ms && !model->paused && ph_model_flag(model, "partitioned"))
         return "PARTITION";
     *style = model->at_ms || model->paused ? PH_STYLE_PAUSED : PH_STYLE_TITLE;
@@ -164,7 +166,11 @@ static void draw_prompt(const struct ph_screen *screen, struct ph_grid *grid, in
     cursor->shown = true;
     cursor->row = row;
     cursor->col = 1 + ph_grid_width(grid, visible);
-    if (line->hint.length)
+    if (line->cut) /* over the text, which fills the row */
+        ph_grid_printf(grid, row, 1, grid->cols - 1, PH_STYLE_BAD,
+                       "more than %d bytes, so it does not run: Esc, then source FILE  ",
+                       PH_LINE_MAX);
+    else if (line->hint.length)
         ph_grid_put(grid, row, used + 4, grid->cols - used - 4, PH_STYLE_DIM,
                     ph_text_str(&line->hint));
     ph_text_fini(&before);

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "engine/base/error.h"
 #include "tui/console/screen.h"
 
 enum { BRIEF_MAX = 60 };
@@ -20,6 +21,34 @@ static void set_text(struct ph_text *text, const char *value)
 {
     ph_text_clear(text);
     ph_text_put(text, value);
+}
+
+static void set_undo(struct ph_screen *screen, const char *command, const char *undo)
+{
+    set_text(&screen->undo_before, ph_text_str(&screen->undo));
+    set_text(&screen->undo, undo);
+    set_text(&screen->undo_of, command);
+}
+
+/* That command has done nothing, so there is nothing of it to take back. */
+static void withdraw_undo(struct ph_screen *screen, const struct ph_text *command)
+{
+    if (strcmp(ph_text_str(command), ph_text_str(&screen->undo_of)) != 0)
+        return;
+    set_text(&screen->undo, ph_text_str(&screen->undo_before));
+    ph_text_clear(&screen->undo_of);
+}
+
+/* Of several changes only the undo of the last two is known, so then none is offered. */
+void ph_screen_drop_waiting(struct ph_screen *screen)
+{
+    if (screen->waiting_count > 1)
+        ph_text_clear(&screen->undo_before);
+    while (screen->waiting_count) {
+        struct ph_text *command = &screen->waiting[--screen->waiting_count];
+        ph_text_printf(&screen->output, "dropped: %s\n", ph_text_str(command));
+        withdraw_undo(screen, command);
+    }
 }
 
 /* Queues a command while another one runs, and says so. */
@@ -90,6 +119,8 @@ unsigned ph_screen_done(struct ph_screen *screen, int code, uint64_t took_ms)
 {
     struct ph_text text = PH_TEXT_INIT;
     screen->running = false;
+    if (code == PH_CLASS_USAGE || code == PH_CLASS_NOT_FOUND || code == PH_CLASS_REFUSED)
+        withdraw_undo(screen, &screen->command);
     if (code)
         ph_text_printf(&text, "failed (%d)  ", code);
     else
@@ -113,7 +144,7 @@ static unsigned consent(struct ph_screen *screen)
     if (strcmp(question->command.data, "quit") == 0)
         return PH_EFFECT_QUIT;
     if (question->deed.changes && screen->waiting_count < PH_WAITING_MAX)
-        set_text(&screen->undo, ph_text_str(&question->deed.undo));
+        set_undo(screen, question->command.data, ph_text_str(&question->deed.undo));
     if (ph_deed_is(&question->deed, "drain") && screen->page != PH_PAGE_MOVES) {
         screen->page_before = screen->page;
         screen->page = PH_PAGE_MOVES;

@@ -44,6 +44,7 @@ struct ph_source {
     pthread_mutex_t lock; /* guards the rest */
     pthread_cond_t changed;
     struct slot slots[PH_SLOTS];
+    uint64_t asked_ms; /* begin of the running fetch; UINT64_MAX: there is none */
     bool stopping, held;
 };
 
@@ -199,12 +200,14 @@ static void fetch_locked(struct ph_source *source, enum ph_slot index)
     slot->command = NULL;
     slot->urgent = false;
     slot->running = true;
+    source->asked_ms = ph_now_ms();
     pthread_mutex_unlock(&source->lock);
     uint64_t began_ns = ph_now_ns();
     struct ph_data *data = run_or_older(&source->fetch, command, tag);
     ph_free(command);
     pthread_mutex_lock(&source->lock);
     slot->running = false;
+    source->asked_ms = UINT64_MAX;
     note_time(slot, (ph_now_ns() - began_ns) / 1000, data->code != 0);
     publish_locked(source, index, data);
 }
@@ -229,8 +232,8 @@ static void *fetch(void *arg)
 
 /* ---- The UI thread's side ------------------------------------------------------------------- */
 
-struct ph_source *ph_source_create(ph_console_open open_client, void *arg, int event_fd,
-                                   unsigned period_ms)
+struct ph_source *ph_source_create(ph_console_open open_client, void *arg, const char *hub,
+                                   int event_fd, unsigned period_ms)
 {
     struct ph_source *source = ph_alloc(sizeof *source);
     pthread_condattr_t attr;
@@ -238,6 +241,9 @@ struct ph_source *ph_source_create(ph_console_open open_client, void *arg, int e
     source->period_ms = period_ms;
     ph_connection_init(&source->watch, open_client, arg);
     ph_connection_init(&source->fetch, open_client, arg);
+    snprintf(source->watch.hub, sizeof source->watch.hub, "%s", hub);
+    snprintf(source->fetch.hub, sizeof source->fetch.hub, "%s", hub);
+    source->asked_ms = UINT64_MAX;
     pthread_mutex_init(&source->lock, NULL);
     pthread_condattr_init(&attr);
     pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
@@ -342,6 +348,14 @@ bool ph_source_busy(struct ph_source *source)
     }
     pthread_mutex_unlock(&source->lock);
     return busy;
+}
+
+uint64_t ph_source_asked_ms(struct ph_source *source)
+{
+    pthread_mutex_lock(&source->lock);
+    uint64_t asked_ms = source->asked_ms;
+    pthread_mutex_unlock(&source->lock);
+    return asked_ms;
 }
 
 void ph_source_hold(struct ph_source *source, bool hold)

@@ -22,9 +22,10 @@
 
 struct ph_source;
 
-/* `event_fd` is written when there is new data. The source keeps a duplicate. */
-struct ph_source *ph_source_create(ph_console_open open_client, void *arg, int event_fd,
-                                   unsigned period_ms);
+/* `event_fd` is written when there is new data. The source keeps a duplicate. `hub` may be
+ * "", for the one that a new client uses. */
+struct ph_source *ph_source_create(ph_console_open open_client, void *arg, const char *hub,
+                                   int event_fd, unsigned period_ms);
 /* Ends both threads. A thread whose client does not return within a second is abandoned, together
  * with its memory. */
 void ph_source_destroy(struct ph_source *);
@@ -35,6 +36,8 @@ void ph_source_ask(struct ph_source *, const struct ph_wants *, unsigned due);
 uint32_t ph_source_take(struct ph_source *, const struct ph_wants *, struct ph_model *);
 /* Is a request running or about to run? */
 bool ph_source_busy(struct ph_source *);
+/* When the request that is running began; UINT64_MAX: none is. */
+uint64_t ph_source_asked_ms(struct ph_source *);
 /* Pauses (true) or continues (false) the snapshots. */
 void ph_source_hold(struct ph_source *, bool hold);
 

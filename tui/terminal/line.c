@@ -36,7 +36,7 @@ void ph_line_open(struct ph_line *line, const char *text)
     ph_text_clear(&line->hint);
     ph_text_clear(&line->draft);
     line->history_at = line->history_count;
-    line->pasting = line->line_ended = false;
+    line->pasting = line->line_ended = line->cut = false;
 }
 
 static void erase(struct ph_line *line, size_t from, size_t to)
@@ -52,6 +52,7 @@ static void erase(struct ph_line *line, size_t from, size_t to)
 static void insert(struct ph_line *line, const char *bytes, size_t length)
 {
     struct ph_text *text = &line->text;
+    line->cut |= text->length + length > PH_LINE_MAX;
     if (text->length + length > PH_LINE_MAX)
         return;
     ph_text_append(text, bytes, length);
@@ -171,7 +172,7 @@ static enum ph_line_result paste_key(struct ph_line *line, int key)
     return PH_LINE_EDITED;
 }
 
-enum ph_line_result ph_line_key(struct ph_line *line, int key)
+static enum ph_line_result take_key(struct ph_line *line, int key)
 {
     if (line->pasting)
         return paste_key(line, key);
@@ -179,7 +180,7 @@ enum ph_line_result ph_line_key(struct ph_line *line, int key)
     if (key == PH_KEY_PASTE_BEGIN)
         line->pasting = true;
     else if (key == PH_KEY_ENTER || key == '\n')
-        return PH_LINE_ACCEPTED;
+        return line->cut ? PH_LINE_EDITED : PH_LINE_ACCEPTED;
     else if (key == PH_KEY_ESCAPE || (key == PH_KEY_BACKSPACE && !line->text.length))
         return PH_LINE_CANCELED;
     else if (key == PH_KEY_TAB)
@@ -195,6 +196,14 @@ enum ph_line_result ph_line_key(struct ph_line *line, int key)
     else
         return PH_LINE_IGNORED;
     return PH_LINE_EDITED;
+}
+
+/* What is left of a text that was too long may mean something else, so it is not accepted. */
+enum ph_line_result ph_line_key(struct ph_line *line, int key)
+{
+    enum ph_line_result result = take_key(line, key);
+    line->cut &= line->text.length > 0;
+    return result;
 }
 
 void ph_line_remember(struct ph_line *line)

@@ -26,6 +26,7 @@ struct ph_line {
     struct ph_text hint;  /* possible completions, shown after Tab */
     bool lines;           /* the text may have several lines */
     bool pasting;
+    bool cut;        /* something did not fit: Enter does nothing until the line is empty again */
     bool line_ended; /* a line end was pasted; it is inserted only if more text follows */
 };
 

@@ -69,6 +69,12 @@ uint64_t ph_list_mark(const struct ph_json *row)
     return hash;
 }
 
+void ph_list_choose(struct ph_list *list, const struct ph_json *row)
+{
+    list->chosen = true;
+    list->mark = ph_list_mark(row);
+}
+
 void ph_list_shift(struct ph_list *list, uint64_t cursor)
 {
     uint64_t line = list->cursor - list->top;

@@ -30,6 +30,8 @@ void ph_list_reset(struct ph_list *);
 
 /* What tells a row from others: the hash of its id, name, time and the like. */
 uint64_t ph_list_mark(const struct ph_json *row);
+/* The cursor, which is on that row, stays with it from now on. */
+void ph_list_choose(struct ph_list *, const struct ph_json *row);
 /* Moves the cursor, and keeps it on the same line of the screen. */
 void ph_list_shift(struct ph_list *, uint64_t cursor);
 /* Keeps the cursor inside the list and visible. */

@@ -46,6 +46,11 @@ bool ph_model_flag(const struct ph_model *model, const char *key)
     return ph_json_bool(ph_model_status(model), key);
 }
 
+const char *ph_model_hub(const struct ph_model *model)
+{
+    return ph_json_str(ph_data_row(model->data[PH_SLOT_STATUS], 0), "hub");
+}
+
 int64_t ph_model_wall_ms(const struct ph_model *model)
 {
     return model->at_ms ? model->at_ms : model->zero_ms + (int64_t)model->now_ms;

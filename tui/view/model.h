@@ -54,6 +54,7 @@ struct ph_model {
     uint64_t now_ms;    /* monotonic clock, set before drawing */
     int64_t zero_ms;    /* the wall clock at the start of the monotonic one */
     uint64_t status_ms; /* time of the latest snapshot */
+    bool silent;        /* an answer of the node is overdue */
     /* Longest remaining time seen for the lock that holds the gate; the whole of its bar. */
     uint64_t lock_whole_ms;
     char lock_holder[PH_NAME_MAX + 1];
@@ -79,6 +80,9 @@ const struct ph_json *ph_model_status(const struct ph_model *);
 uint64_t ph_model_uint(const struct ph_model *, const char *key);
 const char *ph_model_text(const struct ph_model *, const char *key);
 bool ph_model_flag(const struct ph_model *, const char *key);
+
+/* The name of the hub; "": not known yet. */
+const char *ph_model_hub(const struct ph_model *);
 
 /* The moment that is shown, on the wall clock. */
 int64_t ph_model_wall_ms(const struct ph_model *);

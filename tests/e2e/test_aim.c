@@ -1,0 +1,129 @@
+/* What the console does is what the operator has seen and meant: the hub, the row, the whole line.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+#include "tests/lib/vt.h"
+#include "tui/terminal/line.h"
+
+static int set_up(void **state)
+{
+    static const char *const usual[] = {"TERM=xterm-256color", "LANG=C.UTF-8", "HOME=/nonexistent",
+                                        NULL};
+    static const char *const embedded[] = {"--name", "n1", "--hub", "a", "--hub", "b", NULL};
+    struct vt *vt = malloc(sizeof *vt);
+    vt_start(vt, 24, 80, usual, embedded);
+    vt_await(vt, "LIVE");
+    vt_send(vt, ":start w-[1..3] module=counter\r2");
+    vt_await(vt, "3 of 3");
+    *state = vt;
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    vt_stop(*state);
+    free(*state);
+    return 0;
+}
+
+/* Rows, questions and commands are all of the hub in use, and tags and the undo stay behind. */
+static void views_follow_the_hub_in_use(void **state)
+{
+    struct vt *vt = *state;
+    vt_send(vt, " :stop w-3\r");
+    vt_await(vt, "2 of 2");
+    vt_send(vt, ":use b\r");
+    vt_await(vt, "n1/b ");
+    vt_await(vt, "0 of 0");
+    vt_send(vt, "B");
+    vt_await(vt, "nothing to take back");
+    vt_send(vt, ":start x-[1..150] module=counter\r");
+    vt_await(vt, "150 of 150");
+    vt_send(vt, "K");
+    vt_await(vt, "stop 'x-1'");
+    vt_send(vt, "\r:stop all\r");
+    vt_await(vt, "Type 150 and Enter");
+    vt_send(vt, "n:use a ; stop all\r");
+    vt_await(vt, "any number of children");
+}
+
+/* The menu stays with its child when rows move, and no key is for its neighbour. */
+static void menu_keeps_its_child(void **state)
+{
+    struct vt *vt = *state;
+    vt_send(vt, "a:start a module=counter\r");
+    vt_await(vt, "4 of 4");
+    vt_await(vt, "stop and remove");
+    vt_send(vt, "K");
+    vt_await(vt, "stop 'w-1'");
+    vt_send(vt, "\ra:stop w-1\r");
+    vt_await(vt, "3 of 3");
+    vt_await(vt, "stop and remove");
+    vt_send(vt, "K");
+    vt_await(vt, "no child under the cursor");
+}
+
+/* The beginning of a line that is too long is a valid command, which must not run. */
+static void cut_line_does_not_run(void **state)
+{
+    struct vt *vt = *state;
+    vt_send(vt, ":\x1b[200~stop w-1");
+    for (int i = 0; i < PH_LINE_MAX / 8; i++)
+        vt_send(vt, "        ");
+    vt_send(vt, "w-2\x1b[201~\r");
+    vt_await(vt, "does not run");
+    vt_send(vt, "\x03:start x module=counter\r");
+    vt_await(vt, "4 of 4");
+}
+
+/* Ctrl-C also drops what was typed ahead. */
+static void control_c_drops_the_queue(void **state)
+{
+    struct vt *vt = *state;
+    vt_send(vt, ":wait count = 9 timeout=1h\r:stop w-1\r");
+    vt_await(vt, "next: stop w-1");
+    vt_send(vt, "\x03");
+    vt_await(vt, "failed (130)");
+    vt_send(vt, "B");
+    vt_await(vt, "nothing to take back");
+    vt_send(vt, ":start x module=counter\r");
+    vt_await(vt, "4 of 4");
+}
+
+/* A command that does nothing leaves the undo of the last one. */
+static void failure_keeps_the_undo(void **state)
+{
+    struct vt *vt = *state;
+    vt_send(vt, ":stop w-2\r:stop nobody\r");
+    vt_await(vt, "failed (3)");
+    vt_send(vt, "B");
+    vt_await(vt, "start 'w-2'");
+}
+
+/* A `start` that replaces many children is asked about as a `restart` of them is. */
+static void replacing_many_needs_consent(void **state)
+{
+    struct vt *vt = *state;
+    vt_send(vt, ":start w-[1..150] module=counter\r");
+    vt_await(vt, "150 of 150");
+    vt_send(vt, ":start w-[1..200] if_exists=replace module=echo\r");
+    vt_await(vt, "Type 150 and Enter");
+}
+
+#define IN_CONSOLE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        IN_CONSOLE(views_follow_the_hub_in_use), IN_CONSOLE(menu_keeps_its_child),
+        IN_CONSOLE(cut_line_does_not_run),       IN_CONSOLE(control_c_drops_the_queue),
+        IN_CONSOLE(failure_keeps_the_undo),      IN_CONSOLE(replacing_many_needs_consent),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
