@@ -20,6 +20,8 @@
 enum { EXIT_FAILED = 1, EXIT_USAGE = 2, ROUNDS = 5, SECONDS_MAX = 60 };
 enum { STATES_USUAL = 256 << 20, STATES_MAX = 1 << 30 }; /* bytes of all children together */
 
+static const double SECONDS_MIN = 0.001; /* a shorter measurement may count nothing */
+
 static const struct ph_bench_suite *const suites[] = {
     &ph_bench_migrate, &ph_bench_curve, &ph_bench_start,    &ph_bench_memory,  &ph_bench_registry,
     &ph_bench_gate,    &ph_bench_hooks, &ph_bench_messages, &ph_bench_owners,  &ph_bench_spawn,
@@ -85,6 +87,11 @@ static const struct ph_column row_columns[] = {
 static bool is_json(const struct options *options)
 {
     return options->form == PH_FORM_JSON || options->form == PH_FORM_JSONL;
+}
+
+static bool is_table(const struct options *options)
+{
+    return options->form == PH_FORM_TABLE || options->form == PH_FORM_WIDE;
 }
 
 static void put_number(struct ph_rows *rows, double number)
@@ -156,11 +163,10 @@ struct progress {
 static void note_progress(void *arg, unsigned round)
 {
     const struct progress *at = arg;
-    bool table = at->options->form == PH_FORM_TABLE || at->options->form == PH_FORM_WIDE;
     if (isatty(STDERR_FILENO)) /* without wrapping, since only the last row could be erased */
         fprintf(stderr, "\r\033[K\033[?7lround %u of %u, %s: %s\033[?7h", round + 1,
                 at->options->rounds, at->suite, at->name);
-    else if (table && round == 0)
+    else if (is_table(at->options) && round == 0)
         fprintf(stderr, "measuring %s: %s\n", at->suite, at->name);
 }
 
@@ -207,6 +213,9 @@ static int run_case(const struct options *options, const struct ph_bench_suite *
     struct ph_error error = {0};
     struct ph_text name = PH_TEXT_INIT;
     name_case(&which->figures[0], &setup, &name);
+    if (options->children && (!which->children || which->fixed) && is_table(options))
+        fprintf(stderr, "prochub bench: %s, %s: --children does not apply\n", suite->name,
+                ph_text_str(&name));
     setup.files = keys || suite->files;
     setup.progress = note_progress;
     setup.progress_arg = &(struct progress){options, suite->name, ph_text_str(&name)};
@@ -338,7 +347,8 @@ static bool read_seconds(struct options *options, const char *text)
 {
     char *end;
     options->seconds = strtod(text, &end);
-    return end != text && !*end && options->seconds > 0 && options->seconds <= SECONDS_MAX;
+    return end != text && !*end && options->seconds >= SECONDS_MIN &&
+           options->seconds <= SECONDS_MAX;
 }
 
 static bool read_mode(struct options *options, const char *text)
@@ -410,8 +420,12 @@ static const struct option {
 } option_table[] = {
     {.name = "--quick", .read = set_quick, .use = " one round of the first case", .flag = true},
     {.name = "--rounds", .read = read_rounds, .use = "N  rounds of every case, 1 to 100 (5)"},
-    {.name = "--children", .read = read_children, .use = "N  children instead of a case's own"},
-    {.name = "--seconds", .read = read_seconds, .use = "S  length of a measurement, to 60 (0.5)"},
+    {.name = "--children",
+     .read = read_children,
+     .use = "N  children instead of a case's own, 1 to 4000000"},
+    {.name = "--seconds",
+     .read = read_seconds,
+     .use = "S  length of a measurement, 0.001 to 60 (0.5)"},
     {.name = "--mode", .read = read_mode, .use = "cold|hot  how children move, in migrate (cold)"},
     {.name = "--state",
      .read = read_state,
