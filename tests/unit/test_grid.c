@@ -64,6 +64,22 @@ static void wide_characters_are_never_halved(void **state)
     ph_grid_fini(&grid);
 }
 
+/* Accents and vowel signs share the cell of their letter, and go with it. What is invisible, or has
+ * no letter, stays visible. */
+static void marks_stay_with_their_letter(void **state)
+{
+    (void)state;
+    struct ph_grid grid;
+    ph_grid_init(&grid, 3, 8, false);
+    assert_int_equal(ph_grid_put(&grid, 0, 0, 8, 0, "e\u0301 \u0e17\u0e35\u0e48 \u26a0\ufe0f"), 5);
+    assert_int_equal(ph_grid_fit(&grid, "e\u0301x", 1), 3);
+    ph_grid_put(&grid, 1, 0, 8, 0, "e\u0301e\u0301");
+    ph_grid_put(&grid, 1, 0, 1, 0, "x");
+    ph_grid_put(&grid, 2, 0, 8, 0, "\u0301a\u034fb\ufe0fc\u2060");
+    expect(&grid, "e\u0301 \u0e17\u0e35\u0e48 \u26a0\nxe\u0301\n?a?b?c?\n");
+    ph_grid_fini(&grid);
+}
+
 /* In ASCII mode nothing else is put. */
 static void ascii_grids_hold_ascii_only(void **state)
 {
@@ -124,6 +140,7 @@ int main(void)
         cmocka_unit_test(long_text_is_cut_with_a_mark),
         cmocka_unit_test(control_bytes_come_out_as_escapes),
         cmocka_unit_test(wide_characters_are_never_halved),
+        cmocka_unit_test(marks_stay_with_their_letter),
         cmocka_unit_test(ascii_grids_hold_ascii_only),
         cmocka_unit_test(a_part_clips_at_its_own_edges),
         cmocka_unit_test(drawing_anywhere_is_safe),

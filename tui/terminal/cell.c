@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <wchar.h>
+#include <wctype.h>
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
@@ -64,7 +65,7 @@ static void break_wide(struct ph_grid *grid, int row, int col)
     struct ph_cell *left = cell_at(grid, row, col - 1);
     struct ph_cell *right = cell_at(grid, row, col + 1);
     if (cell && cell->rune == 0 && left)
-        left->rune = ' ';
+        *left = (struct ph_cell){.rune = ' ', .style = left->style};
     if (cell && right && right->rune == 0)
         right->rune = ' ';
 }
@@ -75,8 +76,7 @@ static void set_cell(struct ph_grid *grid, int row, int col, uint16_t style, uin
     if (!cell)
         return;
     break_wide(grid, row, col);
-    cell->rune = rune;
-    cell->style = style;
+    *cell = (struct ph_cell){.rune = rune, .style = style};
 }
 
 /* Does the character change the text around it, or show nothing? */
@@ -91,8 +91,37 @@ static bool is_sly(uint32_t rune)
 struct piece {
     uint32_t rune; /* 0: draw `escape` instead */
     int width;
+    uint16_t marks[PH_CELL_MARKS];
     char escape[ESCAPE_MAX];
 };
+
+/* Does it draw something onto the character before it? What is invisible could make two ids look
+ * alike. */
+static bool is_mark(uint32_t rune)
+{
+    bool selector = (rune >= 0xfe00 && rune <= 0xfe0f) || (rune >= 0x180b && rune <= 0x180f);
+    return rune >= 0x300 && rune <= UINT16_MAX && rune != 0x034f && !selector &&
+           wcwidth((wchar_t)rune) == 0 && iswctype(rune, wctype("combining"));
+}
+
+/* Adds the marks at the front of the text to a piece. Returns their bytes. The request for a
+ * symbol's emoji is dropped, since terminals disagree about the width of that. */
+static size_t take_marks(const char *text, size_t length, struct piece *piece)
+{
+    enum { AS_EMOJI = 0xfe0f, FIRST_SYMBOL = 0x2000 };
+    size_t at = 0;
+    for (int count = 0; count < PH_CELL_MARKS && at < length && text[at] & 0x80; count++) {
+        uint32_t rune = 0;
+        size_t bytes = ph_utf8_next(text + at, length - at, &rune);
+        if (bytes && rune == AS_EMOJI && !count && piece->rune >= FIRST_SYMBOL)
+            return bytes;
+        if (!bytes || !is_mark(rune))
+            break;
+        piece->marks[count] = (uint16_t)rune;
+        at += bytes;
+    }
+    return at;
+}
 
 static size_t next_piece(const struct ph_grid *grid, const char *text, size_t length,
                          struct piece *piece)
@@ -112,7 +141,9 @@ static size_t next_piece(const struct ph_grid *grid, const char *text, size_t le
     int width = rune < 0x80 ? 1 : grid->ascii ? -1 : wcwidth((wchar_t)rune);
     piece->rune = width > 0 ? rune : '?';
     piece->width = width > 0 ? width : 1;
-    return bytes;
+    memset(piece->marks, 0, sizeof piece->marks);
+    bool bears = width > 0 && rune != ' ' && !grid->ascii;
+    return bytes + (bears ? take_marks(text + bytes, length - bytes, piece) : 0);
 }
 
 static void set_piece(struct ph_grid *grid, int row, int col, uint16_t style,
@@ -130,6 +161,8 @@ static void set_piece(struct ph_grid *grid, int row, int col, uint16_t style,
     set_cell(grid, row, col, style, piece->rune);
     if (piece->width == 2)
         set_cell(grid, row, col + 1, style, ' ');
+    if (cell_at(grid, row, col))
+        memcpy(cell_at(grid, row, col)->marks, piece->marks, sizeof piece->marks);
     if (piece->width == 2 && cell_at(grid, row, col))
         cell_at(grid, row, col + 1)->rune = 0;
 }
@@ -175,7 +208,8 @@ size_t ph_grid_fit(const struct ph_grid *grid, const char *text, int width)
     size_t at = 0;
     while (text[at]) {
         struct piece piece;
-        size_t bytes = next_piece(grid, text + at, strnlen(text + at, 4), &piece);
+        size_t bytes =
+            next_piece(grid, text + at, strnlen(text + at, 4 + 4 * PH_CELL_MARKS), &piece);
         if ((width -= piece.width) < 0)
             break;
         at += bytes;
@@ -341,9 +375,11 @@ void ph_grid_dump(const struct ph_grid *grid, struct ph_text *out)
         while (end > 0 && cell_at(grid, y, end - 1)->rune == ' ')
             end--;
         for (int x = 0; x < end; x++) {
-            uint32_t rune = cell_at(grid, y, x)->rune;
-            if (rune)
-                dump_rune(rune, out);
+            const struct ph_cell *cell = cell_at(grid, y, x);
+            if (cell->rune)
+                dump_rune(cell->rune, out);
+            for (int i = 0; i < PH_CELL_MARKS && cell->marks[i]; i++)
+                dump_rune(cell->marks[i], out);
         }
         ph_text_put(out, "\n");
     }

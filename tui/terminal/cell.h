@@ -16,10 +16,13 @@
 
 #include "engine/base/text.h"
 
+enum { PH_CELL_MARKS = 3 };
+
 struct ph_cell {
-    uint32_t rune;   /* 0: the right half of a wide character */
-    uint16_t style;  /* enum ph_style and flags of theme.h, which the grid does not interpret */
-    uint16_t unused; /* instead of padding, because rows are compared as bytes */
+    uint32_t rune;  /* 0: the right half of a wide character */
+    uint16_t style; /* enum ph_style and flags of theme.h, which the grid does not interpret */
+    /* Combining characters, then 0. They leave no padding, because rows are compared as bytes. */
+    uint16_t marks[PH_CELL_MARKS];
 };
 
 /* A part of a grid is also a grid. It shares the cells, and `stride` is the distance from one row

@@ -302,7 +302,9 @@ static void put_row(struct ph_term *term, const struct ph_grid *grid, int row)
     const struct ph_cell *cells = grid->cells + (ptrdiff_t)row * grid->stride;
     int count = 0;
     for (int col = 0; col < grid->cols; col++) {
-        wchar_t text[2] = {rune_at(cells, col, grid->cols), 0};
+        wchar_t text[PH_CELL_MARKS + 2] = {rune_at(cells, col, grid->cols)};
+        for (int i = 0; i < PH_CELL_MARKS && text[0] != L' '; i++)
+            text[i + 1] = cells[col].marks[i];
         struct ph_look look = ph_theme_look(cells[col].style, term->options.monochrome);
         short pair = look.foreground > 0 ? look.foreground : 0;
         if (text[0])
