@@ -91,6 +91,7 @@ static void release_place(struct ph_event *event)
 static void release_hook(struct ph_event *event)
 {
     ph_free(event->hook.exec);
+    ph_free(event->hook.edits);
 }
 
 static void release_hook_done(struct ph_event *event)

@@ -64,6 +64,7 @@ struct ph_event {
             int priority;
             uint64_t timeout_ms;
             char *exec;
+            char *edits; /* id of the handler that gets these options; NULL: a new one does */
             ph_hook_fn function;
             void *arg;
         } hook; /* add, remove */

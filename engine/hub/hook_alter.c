@@ -63,20 +63,22 @@ static int keep(struct ph_spec **kept, const struct ph_spec *spec, const char *k
     return ph_spec_set(*kept, key, value, NULL);
 }
 
-/* Tags and metadata belong to the child, so those that no handler has changed this time stay as it
- * has them, perhaps from another node. Takes over `spec`. */
+/* Tags and metadata belong to the child, so those that no handler has set this time stay as it has
+ * them, perhaps from another node. If any metadata were set, all in `spec` count. Takes over
+ * `spec`. */
 static struct ph_spec *keep_labels(struct ph_spec *spec, struct ph_spec *has)
 {
     struct ph_spec *asked = ph_spec_asked(has), *kept = NULL;
     struct ph_text text = PH_TEXT_INIT;
     int rc = 0;
-    if (ph_spec_same_tags(spec, asked) && !ph_spec_same_tags(has, asked)) {
+    unsigned set = spec->asked ? spec->labels_set : 0;
+    if (!(set & PH_SET_TAGS) && !ph_spec_same_tags(has, asked)) {
         ph_spec_text(has, "tags", &text);
         rc = keep(&kept, spec, "tags", ph_text_str(&text));
     }
     for (size_t i = 0; rc == 0 && has != asked && i < has->meta_count; i++) {
         const char *key = has->meta[i].key;
-        if (!same_meta(spec, asked, key) || same_meta(has, asked, key))
+        if ((set & PH_SET_META && ph_spec_meta(spec, key)) || same_meta(has, asked, key))
             continue;
         ph_text_clear(&text);
         ph_text_printf(&text, "meta.%s", key);

@@ -130,6 +130,21 @@ static bool is_needless(const struct ph_hook_waiting *call)
     return call->child && ph_child_state(call->child) == PH_STATE_STOPPING;
 }
 
+void ph_hook_hasten_needless(struct ph_hook_handler *handler)
+{
+    struct ph_hook_waiting *call = handler->line.first, *next;
+    struct ph_hook_line rest;
+    ph_hook_line_init(&rest);
+    ph_hook_line_init(&handler->line);
+    for (; call; call = next) {
+        next = call->next;
+        append(is_needless(call) ? &handler->line : &rest, call);
+    }
+    *handler->line.last = rest.first;
+    if (rest.first)
+        handler->line.last = rest.last;
+}
+
 static uint32_t fill_batch(const struct ph_hook_handler *handler, struct ph_hook_item *items)
 {
     bool many = handler->waiting >= BACKLOG && (handler->function || handler->spared);

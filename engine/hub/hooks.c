@@ -125,10 +125,12 @@ static void end_call(struct ph_hub *hub, struct ph_hook_handler *handler, struct
     if (!call->child) {
         ph_hook_go_on(hub, handler, call);
     } else if (!handler->late) {
-        if (altered && ph_hook_alter_check(hub, handler, altered, call->child))
+        if (altered && ph_hook_alter_check(hub, handler, altered, call->child)) {
             altered->asked = ph_spec_get(ph_spec_asked(call->spec));
-        else
+            altered->labels_set |= call->spec->asked ? call->spec->labels_set : 0;
+        } else {
             altered = call->spec;
+        }
         ph_hook_alter_next(hub, handler, call->child, ph_spec_get(altered));
     }
     ph_hook_call_destroy(call);
@@ -165,6 +167,9 @@ void ph_hooks_on_done(struct ph_hub *hub, struct ph_event *event)
     handler->misses = handler->late ? handler->misses : 0;
     handler->late = false;
     ph_hook_go_on_with_lost(hub, handler);
+    if (handler->hook == PH_HOOK_CHILD_DATA_ALTER && handler->exec && !handler->spared &&
+        hub->snapshot.by_state[PH_STATE_STOPPING])
+        ph_hook_hasten_needless(handler);
     if (handler->line.first)
         ph_hook_run_first(hub, handler);
     else if (handler->removing)
@@ -235,10 +240,43 @@ static int check_add(const struct ph_hooks *hooks, const struct ph_event *event,
     return 0;
 }
 
+static void take_options(struct ph_hook_handler *handler, struct ph_event *event)
+{
+    handler->priority = event->hook.priority;
+    handler->timeout_ms = event->hook.timeout_ms ? event->hook.timeout_ms : PH_HOOK_TIMEOUT_MS;
+    ph_free(handler->exec);
+    handler->exec = event->hook.exec;
+    event->hook.exec = NULL;
+    if (event->hook.id[0])
+        memcpy(handler->id, event->hook.id, sizeof handler->id);
+}
+
+static void edit(struct ph_hub *hub, struct ph_event *event)
+{
+    struct ph_hooks *hooks = &hub->hooks;
+    struct ph_hook_handler *handler = find_id(hooks, event->hook.edits);
+    const struct ph_hook_handler *namesake = find_id(hooks, event->hook.id);
+    if (!handler || handler->removing || !handler->exec || (namesake && namesake != handler))
+        return;
+    bool moves = handler->priority != event->hook.priority;
+    ph_hub_record(hub, "hook_removed", "", 0, "%s on %s", handler->id, handler->name);
+    take_options(handler, event);
+    if (moves) {
+        take_out(hooks, handler);
+        count_interest(hooks, handler, -1);
+        insert(hooks, handler);
+    }
+    ph_hub_record(hub, "hook_added", "", 0, "%s on %s", handler->id, handler->name);
+}
+
 void ph_hooks_on_add(struct ph_hub *hub, struct ph_event *event)
 {
     struct ph_hooks *hooks = &hub->hooks;
     const char *why = NULL;
+    if (event->hook.edits) {
+        edit(hub, event);
+        return;
+    }
     int rc = check_add(hooks, event, &why);
     if (rc) {
         ph_hub_answer(hub, event, rc, why);
@@ -247,17 +285,13 @@ void ph_hooks_on_add(struct ph_hub *hub, struct ph_event *event)
     struct ph_hook_handler *handler = ph_alloc(sizeof *handler);
     handler->number = hooks->next_number++;
     handler->hook = hook_by_name(event->hook.hook);
-    handler->priority = event->hook.priority;
-    handler->timeout_ms = event->hook.timeout_ms ? event->hook.timeout_ms : PH_HOOK_TIMEOUT_MS;
-    handler->exec = event->hook.exec;
-    event->hook.exec = NULL;
+    take_options(handler, event);
     handler->function = event->hook.function;
     handler->arg = event->hook.arg;
     ph_hook_line_init(&handler->line);
     ph_hook_line_init(&handler->lost);
     handler->deadline.fire = late;
     memcpy(handler->name, event->hook.hook, sizeof handler->name);
-    memcpy(handler->id, event->hook.id, sizeof handler->id);
     while (!handler->id[0] || find_id(hooks, handler->id))
         snprintf(handler->id, sizeof handler->id, "hook-%llu",
                  (unsigned long long)(handler->id[0] ? ++hooks->next_number : handler->number));

@@ -53,6 +53,9 @@ void ph_hook_drop(struct ph_hub *, struct ph_hook_handler *, const char *why);
 void ph_hook_lose_waiting(struct ph_hub *, struct ph_hook_handler *, const char *why);
 /* Records the dropped calls that have not been recorded yet. */
 void ph_hook_tell_dropped(struct ph_hub *, struct ph_hook_handler *);
+/* Moves the calls of stopped children to the front of an idle handler's line, so that their stops
+ * do not wait for the calls of others. */
+void ph_hook_hasten_needless(struct ph_hook_handler *);
 /* Runs the first call of the handler's line, or a batch. */
 void ph_hook_run_first(struct ph_hub *, struct ph_hook_handler *);
 /* Tells the next handlers of the event of a call, or of all events whose calls this handler has

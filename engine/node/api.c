@@ -587,8 +587,7 @@ int ph_dispatch(struct ph_hub *hub, const char *name, const char *payload,
 
 /* ---- Hooks --------------------------------------------------------------------------------- */
 
-int ph_hook_add(struct ph_hub *hub, const struct ph_hook_options *options, struct ph_op **op,
-                struct ph_error *error)
+int ph_hook_check(const struct ph_hook_options *options, struct ph_error *error)
 {
     if (!options || !options->hook || !ph_name_is_valid(options->hook))
         return ph_error_set(error, PH_EUSAGE, "hook '%s': use the name of a hook or of an event",
@@ -601,6 +600,11 @@ int ph_hook_add(struct ph_hub *hub, const struct ph_hook_options *options, struc
         return ph_error_set(error, PH_EUSAGE, "a hook needs an executable or a function");
     if (options->exec && options->exec[0] != '/')
         return ph_error_set(error, PH_EUSAGE, "exec=%s: use an absolute path", options->exec);
+    return 0;
+}
+
+static struct ph_event *hook_event(const struct ph_hook_options *options)
+{
     struct ph_event *event = ph_event_create(PH_EVENT_HOOK_ADD);
     copy_name(event->hook.hook, options->hook);
     copy_name(event->hook.id, options->id);
@@ -609,8 +613,24 @@ int ph_hook_add(struct ph_hub *hub, const struct ph_hook_options *options, struc
     event->hook.exec = options->exec ? ph_copy_text(options->exec, strlen(options->exec)) : NULL;
     event->hook.function = options->function;
     event->hook.arg = options->arg;
-    int rc = post(hub, event, op);
+    return event;
+}
+
+int ph_hook_add(struct ph_hub *hub, const struct ph_hook_options *options, struct ph_op **op,
+                struct ph_error *error)
+{
+    int rc = ph_hook_check(options, error);
+    if (rc)
+        return rc;
+    rc = post(hub, hook_event(options), op);
     return rc ? ph_error_set(error, rc, "the hub does not take the request") : 0;
+}
+
+int ph_hook_edit(struct ph_hub *hub, const char *id, const struct ph_hook_options *options)
+{
+    struct ph_event *event = hook_event(options);
+    event->hook.edits = ph_copy_text(id, strlen(id));
+    return post(hub, event, NULL);
 }
 
 int ph_hook_remove(struct ph_hub *hub, const char *id, struct ph_op **op)

@@ -78,6 +78,13 @@ PH_MUST_CHECK int ph_hub_create_prepared(struct ph_node *, const char *name,
                                          const struct ph_preparation *, struct ph_hub **,
                                          struct ph_error *);
 
+/* The checks of ph_hook_add that need no hub. */
+PH_MUST_CHECK int ph_hook_check(const struct ph_hook_options *, struct ph_error *);
+/* Gives an executable handler other options, which are checked and name the same hook. It keeps its
+ * waiting calls and its place among those of its priority, and without a new id the old one.
+ * Nothing happens if it is gone, or the new id is taken. */
+PH_MUST_CHECK int ph_hook_edit(struct ph_hub *, const char *id, const struct ph_hook_options *);
+
 /* Waits until all hubs have handled their journals. Returns 0 or PH_ECANCELED. Any thread but that
  * of a hub. */
 PH_MUST_CHECK int ph_node_await_journals(struct ph_node *, struct ph_waiter *);

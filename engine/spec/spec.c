@@ -334,6 +334,8 @@ int ph_spec_set(struct ph_spec *spec, const char *key, const char *value, struct
     int rc = set_value(spec, row, key, value, error);
     if (rc == 0) {
         spec->keys |= UINT64_C(1) << ph_spec_key_index(row);
+        spec->labels_set |= row->type == PH_KEY_TAGS ? PH_SET_TAGS : 0;
+        spec->labels_set |= strncmp(key, "meta.", 5) == 0 ? PH_SET_META : 0;
         drop_foreign(spec, key);
     }
     return rc;

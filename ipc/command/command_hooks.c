@@ -9,6 +9,7 @@
 #include "engine/base/nearest.h"
 #include "engine/base/op.h"
 #include "engine/hub/hooks.h"
+#include "engine/node/node.h"
 #include "ipc/command/configuration.h"
 #include "ipc/command/handlers.h"
 
@@ -84,31 +85,45 @@ static int add_hook(struct ph_session *session, struct ph_hub *hub,
     return rc;
 }
 
-int ph_command_hook_add(struct ph_session *session, const struct ph_args *args)
+static int read_options(struct ph_session *session, const struct ph_args *args,
+                        struct ph_hook_options *options)
 {
-    char same[PH_NAME_MAX + 1];
-    struct ph_hub *hub = session->hub;
-    struct ph_hook_options options = {
+    struct ph_error error = {0};
+    *options = (struct ph_hook_options){
         .hook = args->words[0]->text,
         .id = ph_args_text(args, "id"),
         .exec = ph_args_text(args, "exec"),
     };
-    if (!options.exec)
+    if (!options->exec)
         return ph_session_error(session, NULL, PH_EUSAGE, "what to run? hook add %s exec=PATH",
-                                options.hook);
-    int rc = parse_priority(session, args, &options.priority);
-    ph_args_number(args, "timeout", &options.timeout_ms);
-    if (rc == 0 && session->place.looks) {
-        ph_configuration_see_hook(session->place.lines, session, &options);
-        return 0;
+                                options->hook);
+    ph_args_number(args, "timeout", &options->timeout_ms);
+    int rc = parse_priority(session, args, &options->priority);
+    if (rc == 0 && (rc = ph_hook_check(options, &error)) < 0)
+        return ph_session_refuse(session, NULL, rc, &error);
+    return rc;
+}
+
+int ph_command_hook_add(struct ph_session *session, const struct ph_args *args)
+{
+    struct ph_hook_options options;
+    struct ph_handlers handlers = {0};
+    int rc = read_options(session, args, &options);
+    if (session->place.looks) {
+        if (rc == 0)
+            ph_configuration_see_hook(session->place.lines, session, &options);
+        return session->place.again ? rc : 0; /* at the start a bad line only fails itself */
     }
     if (rc == 0)
-        rc = ph_handler_find(session, hub, &options, same);
-    if (rc < 0)
-        return rc;
-    if (!same[0] || session->place.configuration) /* which has added its handlers before */
+        rc = ph_handlers_read(&handlers, session, session->hub);
+    const struct ph_hook_options *same = rc ? NULL : ph_handlers_find(&handlers, &options, NULL);
+    if (rc == 0 && (!same || session->place.configuration)) /* which has added it before */
         note_near_hook(session, options.hook);
-    return same[0] ? say_hook(session, same, options.hook, 0) : add_hook(session, hub, &options);
+    if (rc == 0)
+        rc = same ? say_hook(session, same->id, options.hook, 0)
+                  : add_hook(session, session->hub, &options);
+    ph_handlers_fini(&handlers);
+    return rc;
 }
 
 int ph_command_hook_remove(struct ph_session *session, const struct ph_args *args)

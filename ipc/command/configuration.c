@@ -590,15 +590,6 @@ static int stop_all_gone(struct ph_configuration *configuration, struct ph_sessi
     return rc == PH_ECANCELED ? rc : 0;
 }
 
-static int change_hooks(struct ph_configuration *configuration, struct ph_session *session)
-{
-    const struct ph_line_hooks *before = &configuration->hooks, *now = &configuration->seen_hooks;
-    if (!configuration->compares)
-        return 0; /* the hubs have begun with them */
-    ph_line_hooks_compare(before, now, session, &configuration->changes);
-    return configuration->is_copy ? 0 : ph_line_hooks_apply(before, now, session);
-}
-
 /* All lines are dropped before the first question. So of nodes that reload at the same time, at
  * least the last one finds that no other names the child. */
 int ph_configuration_stop_gone(struct ph_configuration *configuration, struct ph_session *session)
@@ -610,7 +601,10 @@ int ph_configuration_stop_gone(struct ph_configuration *configuration, struct ph
     if (configuration->compares)
         ph_changes_add_settings(&configuration->changes, session, &configuration->settings);
     ph_changes_say_kept(&configuration->changes, session);
-    int rc = change_hooks(configuration, session);
+    int rc = 0;
+    if (configuration->compares) /* at the start the hubs have begun with them */
+        rc = ph_line_hooks_change(&configuration->hooks, &configuration->seen_hooks, session,
+                                  &configuration->changes, configuration->is_copy);
     return rc ? rc : stop_all_gone(configuration, session);
 }
 

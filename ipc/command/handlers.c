@@ -1,9 +1,9 @@
 #include "ipc/command/handlers.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "engine/base/alloc.h"
 #include "engine/base/op.h"
 #include "engine/node/host.h"
 #include "ipc/command/command_run.h"
@@ -56,27 +56,37 @@ bool ph_handler_satisfies(const struct ph_hook_options *has, const struct ph_hoo
            (!wanted->id || (has->id && strcmp(has->id, wanted->id) == 0));
 }
 
-int ph_handler_find(struct ph_session *session, struct ph_hub *hub,
-                    const struct ph_hook_options *wanted, char id[PH_NAME_MAX + 1])
+int ph_handlers_read(struct ph_handlers *handlers, struct ph_session *session, struct ph_hub *hub)
 {
-    struct ph_text text = PH_TEXT_INIT;
     const char *fields[HOOK_FIELDS];
-    int rc = ph_session_inspect(session, hub, ph_handlers_inspect, &text);
-    char *cursor = text.data;
-    id[0] = '\0';
-    while (rc == 0 && ph_field_next(&cursor, fields, HOOK_FIELDS)) {
-        const struct ph_hook_options has = {
+    int rc = ph_session_inspect(session, hub, ph_handlers_inspect, &handlers->texts);
+    char *cursor = handlers->texts.data;
+    handlers->list = ph_alloc(PH_HOOKS_MAX * sizeof *handlers->list);
+    while (rc == 0 && handlers->count < PH_HOOKS_MAX && ph_field_next(&cursor, fields, HOOK_FIELDS))
+        handlers->list[handlers->count++] = (struct ph_hook_options){
             .hook = fields[HOOK_NAME],
             .id = fields[HOOK_ID],
             .priority = atoi(fields[HOOK_PRIORITY]),
             .timeout_ms = strtoull(fields[HOOK_TIMEOUT], NULL, 10),
             .exec = fields[HOOK_EXEC],
         };
-        if (ph_handler_satisfies(&has, wanted))
-            snprintf(id, PH_NAME_MAX + 1, "%s", has.id);
-    }
-    ph_text_fini(&text);
     return rc;
+}
+
+void ph_handlers_fini(struct ph_handlers *handlers)
+{
+    ph_free(handlers->list);
+    ph_text_fini(&handlers->texts);
+}
+
+const struct ph_hook_options *ph_handlers_find(const struct ph_handlers *handlers,
+                                               const struct ph_hook_options *wanted,
+                                               const bool *but)
+{
+    for (size_t i = 0; i < handlers->count; i++)
+        if (!(but && but[i]) && ph_handler_satisfies(&handlers->list[i], wanted))
+            return &handlers->list[i];
+    return NULL;
 }
 
 int ph_handler_remove(struct ph_session *session, struct ph_hub *hub, const char *id,

@@ -16,9 +16,21 @@ void ph_handlers_inspect(const struct ph_hub *, struct ph_text *out);
 
 /* Is the executable handler `has` what `wanted` asks for? Without an id, that fits any. */
 bool ph_handler_satisfies(const struct ph_hook_options *has, const struct ph_hook_options *wanted);
-/* Copies the id of such a handler of the hub; "": it has none. */
-PH_MUST_CHECK int ph_handler_find(struct ph_session *, struct ph_hub *,
-                                  const struct ph_hook_options *wanted, char id[PH_NAME_MAX + 1]);
+
+/* A copy of the table of a hub, in the order of calls. Begins with all zero. */
+struct ph_handlers {
+    struct ph_hook_options *list; /* C functions have the exec "" */
+    size_t count;
+    struct ph_text texts;
+};
+
+PH_MUST_CHECK int ph_handlers_read(struct ph_handlers *, struct ph_session *, struct ph_hub *);
+void ph_handlers_fini(struct ph_handlers *);
+/* The first one that satisfies `wanted`, or NULL. `but`, by index, says which to pass over; it may
+ * be NULL. */
+const struct ph_hook_options *
+ph_handlers_find(const struct ph_handlers *, const struct ph_hook_options *wanted, const bool *but);
+
 /* Removes a handler, and waits for its last call. `word`, or NULL, is the place of an error. */
 PH_MUST_CHECK int ph_handler_remove(struct ph_session *, struct ph_hub *, const char *id,
                                     const struct ph_word *word);

@@ -53,16 +53,35 @@ seed=$(sed -n 's/.* is ready, listen \([^,]*\), control .*/\1/p' "$DIR/n1.log")
 on n1 "hook add mine exec=$DIR/old id=mine" >/dev/null
 sed -i '/p[io]ng/s|/old|/new|' "$DIR/conf"
 expect_code 0 on n1 diff
-has 'hook remove named' "$DIR/out"
 expect 'hook-2=old mine=old named=old stays=old' handlers
 expect_code 0 on n1 reload
-[[ $(handlers) =~ ^hook-[0-9]+=new\ mine=old\ named=new\ stays=old$ ]] || fail "edited: $(handlers)"
-echo 'no such command' >"$DIR/conf"
+expect 'hook-2=new mine=old named=new stays=old' handlers
+on n1 "hook add pong exec=$DIR/new id=twin" >/dev/null
+echo 'hook add ping exec=relative id=named' >"$DIR/conf"
 expect_code 1 on n1 reload
+expect 'hook-2=new mine=old named=new stays=old twin=new' handlers
 echo "hook add stay exec=$DIR/old id=stays" >"$DIR/conf"
+expect_code 0 on n1 diff
+has 'hook remove named' "$DIR/out"
 expect_code 0 on n1 reload
-expect 'mine=old stays=old' handlers
+expect 'mine=old stays=old twin=new' handlers
 expect '' on n1 'events where type = hook_removed and text =~ stays'
+
+# Children that wait for an alter hook get it as it is edited. The stop of one does not wait for the
+# calls of the others.
+mkfifo "$DIR/go"
+program held 'cat >/dev/null' "cat $DIR/go" 'echo tags=new'
+echo "hook add child_data_alter exec=$DIR/held id=alter timeout=1h" >"$DIR/conf"
+on n1 reload 'start q-[1..9] module=counter wait=no' 'wait starting = 9' >/dev/null || fail "queue"
+background stopper on n1 'stop q-9'
+on n1 'wait count = 8' || fail "no stop"
+stopper=$LAST
+: >"$DIR/go"
+wait "$stopper" || fail "the stop waits"
+sed -i 's|/held|/new|' "$DIR/conf"
+expect_code 0 on n1 reload
+: >"$DIR/go"
+expect_code 0 on n1 'wait count(tag:new) = 8' 'stop all' 'hook remove alter'
 
 # A node hears of its own join, wherever the line stands.
 program joined "cat >>$DIR/joins"
@@ -72,12 +91,15 @@ eventually grep -q '"member":"n1"' "$DIR/joins"
 
 # Tags and metadata stay with a child that moves to other handlers, unless these change them.
 on n1 'wait nodes = 2 and settled = true' 'drain n2' "hook add child_data_alter exec=$DIR/old id=alter" \
-    'start m-[1..3] module=counter' 'undrain n2' 'wait settled = true' 'migrate m-* to n1' >/dev/null ||
+    'start m-[1..3] module=counter tags=asked meta.by=asked' 'undrain n2' 'wait settled = true' 'migrate m-* to n1' >/dev/null ||
     fail "start"
 on n2 "hook add child_data_alter exec=$DIR/other id=alter" 'migrate m-1 to n2' 'hook remove alter' \
     "hook add child_data_alter exec=$DIR/new" 'migrate m-2 to n2' >/dev/null || fail "moves"
 expect_code 0 on n2 'assert child m-1 tag = old and child m-1 meta.by = old' \
     'assert child m-2 tag = new and child m-2 meta.by = old'
+program back 'cat >/dev/null' 'echo tags=asked' 'echo meta.by=asked'
+expect_code 0 on n1 'restart m-3' "hook add child_data_alter exec=$DIR/back id=back" 'restart m-3' \
+    'assert child m-3 tag = asked and child m-3 meta.by = asked' 'hook remove back'
 
 # One late call costs only its own child the hook. One that hangs each time is not waited for.
 program slow "! grep -q '\"id\":\"\\(s-2\\|h-[0-9]*\\)\"' || exec sleep 1000" 'echo tags=altered'
