@@ -20,6 +20,7 @@
 enum {
     LOG_LINES = 100,
     LINES_BYTES = 32 * 1024, /* buffered output that is sent at once */
+    SORTED_MAX = 64 * 1024,  /* new lines that are held back to be sorted */
     SOURCES_MAX = 1000,      /* limit of children for one command */
     /* While other nodes are followed, a line is shown after that time, so that earlier ones of
      * other nodes can come before it. */
@@ -135,26 +136,6 @@ static void put_line(struct reader *reader, const char *id, size_t id_length,
     reader->rc = ph_rows_end_row(reader->rows);
 }
 
-/* Shows a line of a single child at once, and collects those of several children for sorting. */
-static void take_line(void *arg, const struct ph_log_line *line)
-{
-    struct reader *reader = arg;
-    const char *id = reader->current->id;
-    uint64_t expected = reader->expected;
-    reader->expected = line->seq + 1;
-    if (line->wall_ms < reader->current->from_ms)
-        return;
-    reader->missed += line->seq - expected;
-    if (reader->packed)
-        ph_log_line_pack(&reader->out, id, line);
-    else if (reader->several)
-        ph_log_lines_add(&reader->lines, id, strlen(id), line);
-    else
-        put_line(reader, id, strlen(id), line);
-    if (reader->packed && reader->out.length >= LINES_BYTES)
-        show(reader);
-}
-
 /* Shows the collected lines until that time of the wall clock, and later ones if `now_ms` says that
  * their node's clock is ahead. */
 static void put_until(struct reader *reader, int64_t until_ms, int64_t now_ms)
@@ -182,6 +163,28 @@ static void put_until(struct reader *reader, int64_t until_ms, int64_t now_ms)
 static void put_sorted(struct reader *reader)
 {
     put_until(reader, INT64_MAX, INT64_MAX);
+}
+
+/* Shows a line of a single child at once, and collects those of several children for sorting. */
+static void take_line(void *arg, const struct ph_log_line *line)
+{
+    struct reader *reader = arg;
+    const char *id = reader->current->id;
+    uint64_t expected = reader->expected;
+    reader->expected = line->seq + 1;
+    if (line->wall_ms < reader->current->from_ms)
+        return;
+    reader->missed += line->seq - expected;
+    if (reader->packed)
+        ph_log_line_pack(&reader->out, id, line);
+    else if (reader->several)
+        ph_log_lines_add(&reader->lines, id, strlen(id), line);
+    else
+        put_line(reader, id, strlen(id), line);
+    if (reader->packed && reader->out.length >= LINES_BYTES)
+        show(reader);
+    if (reader->current->followed && reader->lines.count >= SORTED_MAX)
+        put_sorted(reader);
 }
 
 /* ---- Stored lines --------------------------------------------------------------------------- */
@@ -342,6 +345,11 @@ static bool add_subject(void *arg, struct ph_subject *subject)
     return true;
 }
 
+static bool add_ended(void *arg, struct ph_subject *subject)
+{
+    return (int)subject->state < (int)PH_STATES || add_subject(arg, subject);
+}
+
 static bool is_id(const struct ph_word *word)
 {
     struct ph_target_word read;
@@ -395,11 +403,15 @@ static int find_several(struct reader *reader, const struct ph_args *args)
     }
     search->target.local = reader->packed || reader->local;
     search->target.primaries = reader->packed;
-    search->target.past = ph_where_asks_past(args->expr) ? PH_PAST_ALL : PH_PAST_NAMED;
     ph_target_each(&search->target, add_subject, reader);
     if (reader->too_many)
         return ph_session_error(session, NULL, PH_ELIMIT, "logs of more than %d children at a time",
                                 SOURCES_MAX);
+    search->target.past = ph_where_asks_past(args->expr) ? PH_PAST_ALL : PH_PAST_NAMED;
+    ph_target_each(&search->target, add_ended, reader);
+    if (reader->too_many)
+        ph_session_note(session, "logs of more than %d children: some ended ones are left out",
+                        SOURCES_MAX);
     return 0;
 }
 
@@ -571,12 +583,12 @@ static uint64_t put_due(struct reader *reader)
 }
 
 /* Have all children been gone for so long that nothing more comes from other nodes? */
-static bool is_over(struct reader *reader, const struct ph_status *status)
+static bool is_over(struct reader *reader)
 {
     struct search *search = &reader->search;
-    if (status->stopping || reader->packed || search->living) {
+    if (reader->packed || search->living) {
         search->over_ms = 0;
-        return status->stopping;
+        return false;
     }
     if (!search->over_ms)
         search->over_ms = ph_now_ms();
@@ -598,8 +610,13 @@ static uint64_t look_at_all(struct reader *reader)
     uint64_t retry_ms = search->feeds ? take_feeds(reader) : UINT64_MAX;
     if (reader->lines.count) /* more may wait behind them */
         search->over_ms = 0;
+    if (status.stopping) {
+        put_sorted(reader);
+        show(reader);
+        return 0;
+    }
     uint64_t due_ms = put_due(reader);
-    if (search_ms == UINT64_MAX && due_ms == UINT64_MAX && is_over(reader, &status))
+    if (search_ms == UINT64_MAX && due_ms == UINT64_MAX && is_over(reader))
         return 0;
     if (search->over_ms && search->over_ms + HOLD_MS < due_ms)
         due_ms = search->over_ms + HOLD_MS;

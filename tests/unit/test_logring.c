@@ -18,7 +18,7 @@ struct seen {
 
 static _Alignas(8) char buffer[BUFFER_BYTES];
 
-static struct seen look(const struct ph_logring *ring, uint64_t after, size_t limit)
+static struct seen look(struct ph_logring *ring, uint64_t after, size_t limit)
 {
     struct seen seen = {0};
     bool more = true;

@@ -51,6 +51,7 @@ static void drop_oldest(struct ph_logring *ring)
     ph_assert(bytes <= ring->used);
     ring->first = (ring->first + bytes) % ring->size;
     ring->used -= bytes;
+    ring->dropped_bytes += bytes;
     ring->lines--;
 }
 
@@ -207,17 +208,19 @@ static size_t find_first(const struct ph_logring *ring, uint64_t after, size_t l
         count = ring->lines;
     if (limit && count > limit)
         count = limit;
+    *seq = last - count + 1;
+    if (*seq == ring->resume_seq)
+        return (size_t)(ring->resume_at - ring->dropped_bytes);
     size_t offset = ring->used;
     for (uint64_t i = 0; i < count; i++) {
         uint32_t word;
         peek(ring, offset - sizeof word, &word, sizeof word);
         offset -= length_of(word) + EXTRA;
     }
-    *seq = last - count + 1;
     return offset;
 }
 
-size_t ph_logring_copy(const struct ph_logring *ring, uint64_t after, size_t limit, char *out,
+size_t ph_logring_copy(struct ph_logring *ring, uint64_t after, size_t limit, char *out,
                        size_t bytes, bool *more)
 {
     uint64_t seq;
@@ -239,6 +242,8 @@ size_t ph_logring_copy(const struct ph_logring *ring, uint64_t after, size_t lim
         offset += length + EXTRA;
         used += ph_logcopy_bytes(length);
     }
+    ring->resume_seq = seq;
+    ring->resume_at = ring->dropped_bytes + offset;
     *more = offset < ring->used;
     return used;
 }

@@ -25,6 +25,9 @@ struct ph_logring {
     size_t first, used;
     uint64_t next_seq; /* of the next line; 0 stands for 1 */
     uint64_t lines;    /* in the ring */
+    /* The line behind the last copy, so that the next piece needs no search. Its place counts the
+     * dropped bytes, too. */
+    uint64_t resume_seq, resume_at, dropped_bytes;
     struct ph_logtail {
         char *bytes; /* the unfinished line, PH_LOG_LINE_MAX */
         size_t length;
@@ -56,8 +59,8 @@ struct ph_logcopy {
 };
 enum { PH_LOGCOPY_MIN = sizeof(struct ph_logcopy) + PH_LOG_LINE_MAX + 8 };
 
-size_t ph_logring_copy(const struct ph_logring *, uint64_t after, size_t limit, char *out,
-                       size_t bytes, bool *more);
+size_t ph_logring_copy(struct ph_logring *, uint64_t after, size_t limit, char *out, size_t bytes,
+                       bool *more);
 /* The size of a copied line with a text of that length. */
 size_t ph_logcopy_bytes(size_t length);
 
