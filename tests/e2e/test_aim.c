@@ -53,6 +53,25 @@ static void views_follow_the_hub_in_use(void **state)
     vt_await(vt, "any number of children");
 }
 
+/* Ctrl-C ends a line after its `use`. What a key has chosen in the former hub does not run. */
+static void interrupted_use_is_followed(void **state)
+{
+    struct vt *vt = *state;
+    vt_send(vt, ":use b ; echo there ; sleep 1h\r");
+    vt_await(vt, "there");
+    vt_await(vt, "OUTPUT");
+    vt_send(vt, "\x03");
+    vt_await(vt, "n1/b ");
+    vt_send(vt, ":start w-1 module=counter\r");
+    vt_await(vt, "1 of 1");
+    vt_send(vt, ":use a ; try wait count = 9 timeout=3s\rK");
+    vt_await(vt, "It works on 1 child");
+    vt_send(vt, "\t\r");
+    vt_await(vt, "n1/a ");
+    vt_send(vt, ":start x module=counter\r");
+    vt_await(vt, "4 of 4");
+}
+
 /* The menu stays with its child when rows move, and no key is for its neighbour. */
 static void menu_keeps_its_child(void **state)
 {
@@ -104,6 +123,11 @@ static void failure_keeps_the_undo(void **state)
     vt_await(vt, "failed (3)");
     vt_send(vt, "B");
     vt_await(vt, "start 'w-2'");
+    vt_send(vt, "n:stop w-3 ; stop nobody\r");
+    vt_await(vt, "1 of 1");
+    vt_await_gone(vt, "running  (");
+    vt_send(vt, "B");
+    vt_await(vt, "nothing to take back");
 }
 
 /* A `start` that replaces many children is asked about as a `restart` of them is. */
@@ -121,9 +145,10 @@ static void replacing_many_needs_consent(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        IN_CONSOLE(views_follow_the_hub_in_use), IN_CONSOLE(menu_keeps_its_child),
-        IN_CONSOLE(cut_line_does_not_run),       IN_CONSOLE(control_c_drops_the_queue),
-        IN_CONSOLE(failure_keeps_the_undo),      IN_CONSOLE(replacing_many_needs_consent),
+        IN_CONSOLE(views_follow_the_hub_in_use),  IN_CONSOLE(menu_keeps_its_child),
+        IN_CONSOLE(interrupted_use_is_followed),  IN_CONSOLE(cut_line_does_not_run),
+        IN_CONSOLE(control_c_drops_the_queue),    IN_CONSOLE(failure_keeps_the_undo),
+        IN_CONSOLE(replacing_many_needs_consent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

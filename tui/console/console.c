@@ -32,6 +32,7 @@
 #include "engine/base/thread.h"
 #include "engine/base/waiter.h"
 #include "ipc/language/home.h"
+#include "tui/console/connection.h"
 #include "tui/console/errands.h"
 #include "tui/console/plain.h"
 #include "tui/console/runner.h"
@@ -451,6 +452,7 @@ static void run_screen(struct console *console, const struct ph_console_options 
         .screen = &console->screen,
         .term = console->term,
         .runner = ph_runner_create(console->open_client, console->arg, console->event_fd)};
+    ph_runner_use(console->errands.runner, console->hub);
     resize(console);
     read_settings(console);
     loop(console);
@@ -463,12 +465,13 @@ static void run_screen(struct console *console, const struct ph_console_options 
 
 /* Opens a first client, so that an error is printed before the terminal is switched to the full
  * screen. */
-static int try_client(ph_console_open open_client, void *arg, struct ph_error *error)
+static int try_client(const struct console *console, struct ph_error *error)
 {
-    struct ph_client *client;
-    int rc = open_client(arg, &client, error);
-    if (rc == 0)
-        client->close(client);
+    struct ph_connection connection;
+    ph_connection_init(&connection, console->open_client, console->arg);
+    memcpy(connection.hub, console->hub, sizeof connection.hub);
+    int rc = ph_connection_open(&connection, error);
+    ph_connection_fini(&connection);
     return rc;
 }
 
@@ -489,12 +492,14 @@ int ph_console_run(ph_console_open open_client, void *arg, const struct ph_conso
     struct ph_error error = {0};
     struct ph_term_options look = {.monochrome = options->monochrome, .ascii = options->ascii};
     sigset_t before;
-    int rc = try_client(open_client, arg, &error);
+    snprintf(console.hub, sizeof console.hub, "%s", options->hub ? options->hub : "");
+    int rc = try_client(&console, &error);
     if (rc < 0)
         return complain(rc, &error);
     console.signal_fd = open_signals(&before);
     console.event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     console.runner = ph_runner_create(open_client, arg, console.event_fd);
+    ph_runner_use(console.runner, console.hub);
     open_source(&console);
     rc = wants_plain(options) ? PH_EUNSUPPORTED : ph_term_open(&look, &console.term, &error);
     /* Release: pairs with the acquire in ph_console_interrupt. */

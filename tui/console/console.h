@@ -24,6 +24,7 @@ struct ph_console_options {
     bool monochrome; /* also if NO_COLOR is set and not empty, or the terminal has no colours */
     bool ascii;      /* also if the locale is not UTF-8 */
     bool plain;      /* line by line, for screen readers; also with ACCESSIBLE=1 */
+    const char *hub; /* that is shown first; NULL: the one that a new client uses */
     unsigned fps;    /* frames per second while data changes: 1..30; 0: the default of 2 */
     bool yes;        /* do not ask before harmful commands, or before leaving */
     /* The number of children that end with this process, because their node is part of it. NULL:

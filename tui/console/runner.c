@@ -21,7 +21,9 @@ struct ph_runner {
     pthread_t thread;
     struct ph_connection connection;
 
-    struct ph_sink sink; /* only for the thread */
+    /* Only for the thread. */
+    struct ph_sink sink;
+    bool strays; /* its client is in another hub than the one that is shown */
 
     pthread_mutex_t lock; /* guards the rest */
     pthread_cond_t changed;
@@ -81,20 +83,35 @@ static bool may_change_hub(const char *text)
     return strstr(text, "use ") || strstr(text, "hub ") || strstr(text, "source ");
 }
 
+/* The first question may be taken by a Ctrl-C that came between two statements. A client whose hub
+ * is not known is closed, so that the next one uses the hub that is shown. */
 static void ask_for_hub(struct ph_runner *runner, char hub[PH_NAME_MAX + 1])
 {
-    struct ph_data *data = ph_data_create(0);
-    ph_connection_run(&runner->connection, "status", data);
-    snprintf(hub, PH_NAME_MAX + 1, "%s", ph_json_str(ph_data_row(data, 0), "hub"));
-    ph_data_destroy(data);
+    for (int tries = 0; tries < 2 && !hub[0] && runner->connection.client; tries++) {
+        struct ph_data *data = ph_data_create(0);
+        ph_connection_run(&runner->connection, "status", data);
+        snprintf(hub, PH_NAME_MAX + 1, "%s", ph_json_str(ph_data_row(data, 0), "hub"));
+        ph_data_destroy(data);
+    }
+    if (!hub[0] && runner->connection.hub[0])
+        ph_connection_close(&runner->connection);
 }
 
-/* The commands that lead away from a hub that has been stopped, and do nothing in it. */
+static bool begins_with(const char *text, const char *command)
+{
+    size_t length = strlen(command);
+    return strncmp(text, command, length) == 0 && (!text[length] || text[length] == ' ');
+}
+
+/* Is it one command that can run although the hub that is shown has been stopped? */
 static bool needs_no_hub(const char *text)
 {
-    bool alone = !text[strcspn(text, ";\n")];
-    return alone && (strncmp(text, "use ", 4) == 0 || strncmp(text, "hub create ", 11) == 0 ||
-                     strcmp(text, "hubs") == 0);
+    static const char *const commands[] = {"use",  "hubs", "hub create", "hub stop",
+                                           "help", "exit", "shutdown",   "reload"};
+    bool found = false;
+    for (size_t i = 0; i < PH_COUNT_OF(commands); i++)
+        found |= begins_with(text, commands[i]);
+    return found && !text[strcspn(text, ";\n")];
 }
 
 /* Opens the client and prepares the run, unless both exist. */
@@ -113,6 +130,7 @@ static int prepare(struct ph_runner *runner, struct ph_run *run, const char *tex
     int rc = ph_connection_open(&runner->connection, &error);
     if (rc == PH_ENOTFOUND && needs_no_hub(text)) {
         runner->connection.hub[0] = '\0';
+        runner->strays = true;
         rc = ph_connection_open(&runner->connection, &error);
     }
     if (rc < 0) {
@@ -148,8 +166,12 @@ static void run_one(struct ph_runner *runner, struct ph_run *run, char *text)
         ph_connection_close(&runner->connection);
     result.took_ms = ph_now_ms() - began;
     result.exited = run->exited;
-    if (runner->connection.client && (may_change_hub(text) || needs_no_hub(text)))
+    bool chosen = result.code == 0 && begins_with(text, "use");
+    if (runner->strays ? chosen : may_change_hub(text))
         ask_for_hub(runner, result.hub);
+    if (runner->strays && !result.hub[0])
+        ph_connection_close(&runner->connection);
+    runner->strays = false;
     pthread_mutex_lock(&runner->lock);
     if (result.hub[0])
         memcpy(runner->hub, result.hub, sizeof runner->hub);

@@ -38,6 +38,7 @@ void ph_screen_fini(struct ph_screen *screen)
     ph_text_fini(&screen->undo);
     ph_text_fini(&screen->undo_of);
     ph_text_fini(&screen->undo_before);
+    ph_text_fini(&screen->undo_before_of);
     ph_text_fini(&screen->command);
     ph_text_fini(&screen->output);
     ph_text_fini(&screen->message);
@@ -54,6 +55,10 @@ void ph_screen_forget_hub(struct ph_screen *screen)
     for (unsigned i = 0; i < PH_PAGES; i++)
         memset(screen->states[i], 0, ph_page_at(i)->state_bytes);
     screen->overlay = PH_OVERLAY_NONE;
+    if (screen->prompt == PH_PROMPT_CONFIRM) /* a key has filled it */
+        screen->prompt = PH_PROMPT_NONE;
+    if (screen->waits_with_rows)
+        ph_screen_drop_waiting(screen);
     ph_text_clear(&screen->undo);
     ph_text_clear(&screen->undo_before);
     ph_screen_update(screen, screen->rows, screen->cols);

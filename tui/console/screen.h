@@ -59,8 +59,8 @@ struct ph_screen {
     uint64_t overlay_row; /* ph_list_mark of the row of the details or the menu; 0: none yet */
     struct ph_question question;
     struct ph_text undo; /* takes the last change back; "": nothing does */
-    /* The command of that change, and the undo that holds again if it does nothing. */
-    struct ph_text undo_of, undo_before;
+    /* The command of that change. If it does nothing, the undo of the one before holds again. */
+    struct ph_text undo_of, undo_before, undo_before_of;
     bool yes; /* ask for nothing (--yes) */
     /* The number of children that end with this console, because their node is in this process.
      * NULL: the node is another process. Called when the operator wants to leave. */
@@ -75,6 +75,7 @@ struct ph_screen {
     bool running;
     struct ph_text waiting[PH_WAITING_MAX]; /* commands that wait for it, in order */
     size_t waiting_count;
+    bool waits_with_rows;  /* one of them was chosen or confirmed by what this hub shows */
     struct ph_text output; /* of the command, and of those before it in the queue */
     bool output_open;
     uint64_t output_scroll; /* in lines from the end */

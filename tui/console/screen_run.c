@@ -23,27 +23,31 @@ static void set_text(struct ph_text *text, const char *value)
     ph_text_put(text, value);
 }
 
-static void set_undo(struct ph_screen *screen, const char *command, const char *undo)
+/* A line with several changes may fail after some of them, so its undo is never withdrawn. */
+static void set_undo(struct ph_screen *screen, const struct ph_question *question)
 {
     set_text(&screen->undo_before, ph_text_str(&screen->undo));
-    set_text(&screen->undo, undo);
-    set_text(&screen->undo_of, command);
+    set_text(&screen->undo_before_of, ph_text_str(&screen->undo_of));
+    set_text(&screen->undo, ph_text_str(&question->deed.undo));
+    set_text(&screen->undo_of, question->deed.changes == 1 ? question->command.data : "");
 }
 
 /* That command has done nothing, so there is nothing of it to take back. */
 static void withdraw_undo(struct ph_screen *screen, const struct ph_text *command)
 {
-    if (strcmp(ph_text_str(command), ph_text_str(&screen->undo_of)) != 0)
-        return;
-    set_text(&screen->undo, ph_text_str(&screen->undo_before));
-    ph_text_clear(&screen->undo_of);
+    bool last = strcmp(ph_text_str(command), ph_text_str(&screen->undo_of)) == 0;
+    if (last) {
+        set_text(&screen->undo, ph_text_str(&screen->undo_before));
+        set_text(&screen->undo_of, ph_text_str(&screen->undo_before_of));
+    }
+    if (last || strcmp(ph_text_str(command), ph_text_str(&screen->undo_before_of)) == 0) {
+        ph_text_clear(&screen->undo_before);
+        ph_text_clear(&screen->undo_before_of);
+    }
 }
 
-/* Of several changes only the undo of the last two is known, so then none is offered. */
 void ph_screen_drop_waiting(struct ph_screen *screen)
 {
-    if (screen->waiting_count > 1)
-        ph_text_clear(&screen->undo_before);
     while (screen->waiting_count) {
         struct ph_text *command = &screen->waiting[--screen->waiting_count];
         ph_text_printf(&screen->output, "dropped: %s\n", ph_text_str(command));
@@ -138,13 +142,15 @@ static uint64_t own_children(const struct ph_screen *screen)
 }
 
 /* Runs the command of the question. A drain is something to watch, so its page opens. */
-static unsigned consent(struct ph_screen *screen)
+static unsigned consent(struct ph_screen *screen, bool with_rows)
 {
     const struct ph_question *question = &screen->question;
+    screen->waits_with_rows =
+        screen->running && (with_rows || (screen->waiting_count && screen->waits_with_rows));
     if (strcmp(question->command.data, "quit") == 0)
         return PH_EFFECT_QUIT;
     if (question->deed.changes && screen->waiting_count < PH_WAITING_MAX)
-        set_undo(screen, question->command.data, ph_text_str(&question->deed.undo));
+        set_undo(screen, question);
     if (ph_deed_is(&question->deed, "drain") && screen->page != PH_PAGE_MOVES) {
         screen->page_before = screen->page;
         screen->page = PH_PAGE_MOVES;
@@ -169,7 +175,7 @@ unsigned ph_screen_submit(struct ph_screen *screen, const char *text, bool by_ke
         return PH_EFFECT_DRAW;
     }
     if (screen->yes || !(harms || (by_key && question->deed.changes)))
-        return consent(screen);
+        return consent(screen, by_key);
     screen->overlay = PH_OVERLAY_CONFIRM;
     return PH_EFFECT_UPDATE;
 }
@@ -181,7 +187,7 @@ unsigned ph_screen_answer(struct ph_screen *screen, int key)
         return PH_EFFECT_DRAW;
     screen->overlay = PH_OVERLAY_NONE;
     if (answer == PH_ANSWER_RUN)
-        return consent(screen);
+        return consent(screen, true);
     ph_screen_say(screen, false, "canceled: nothing was done");
     return PH_EFFECT_UPDATE;
 }

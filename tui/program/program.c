@@ -459,16 +459,7 @@ static int run_scripts(struct ph_program *program)
 
 static int open_for_console(void *arg, struct ph_client **client, struct ph_error *error)
 {
-    struct ph_program *program = arg;
-    int rc = ph_program_open_client(program, client, error);
-    if (rc < 0)
-        return rc;
-    rc = use_hub(program, *client);
-    if (rc < 0) {
-        (*client)->close(*client);
-        ph_error_set(error, rc, "--hub: %s", ph_error_text(rc));
-    }
-    return rc;
+    return ph_program_open_client(arg, client, error);
 }
 
 static bool add_children(void *arg, struct ph_hub *hub)
@@ -494,6 +485,8 @@ static int run_console(struct ph_program *program)
     struct ph_console_options options = program->options->console;
     if (program->options->mode == PH_MODE_EMBEDDED && !program->demo)
         options.own_children = own_children;
+    if (program->options->mode == PH_MODE_ATTACH && program->options->hub_count)
+        options.hub = program->options->hubs[0];
     int code = ph_console_run(open_for_console, program, &options);
     /* Acquire: pairs with the release in ph_program_on_shutdown. */
     return atomic_load_explicit(&program->shutdown, memory_order_acquire) ? 0 : code;
