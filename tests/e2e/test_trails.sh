@@ -66,15 +66,17 @@ on n1 'stop w' >/dev/null
 
 # What a node writes while the link is down comes afterwards, and nothing twice.
 on n1 'start stay on=n1 -- sleep 1000' \
-    "start far on=n2 -- sh -c 'sh $DIR/job 3; exec sleep 1000'" >/dev/null
+    "start far on=n2 -- sh -c 'sh $DIR/job 1; cat $DIR/go; echo away; exec sleep 1000'" >/dev/null
 follow away 'logs stay far follow'
+: >"$DIR/go"
+eventually grep -q '01$' "$DIR/away.out"
 kill -STOP "$n1"
 on n2 'wait nodes = 1' || fail "n1 stays"
 : >"$DIR/go"
-eventually sh -c "'$PROCHUB' attach --name n2 -e 'logs far' | grep -q 03$"
+eventually sh -c "'$PROCHUB' attach --name n2 -e 'logs far' | grep -q away"
 kill -CONT "$n1"
-eventually grep -q '03$' "$DIR/away.out"
-expect 4 grep -c . "$DIR/away.out"
+eventually grep -q away "$DIR/away.out"
+expect 3 grep -c . "$DIR/away.out"
 
 # The end of a node is no interruption, and it is followed again when it is back.
 on n1 'wait nodes = 2 and settled = true' || fail "two nodes"
