@@ -54,6 +54,14 @@ static bool same_meta(const struct ph_spec *a, const struct ph_spec *b, const ch
     return one && other ? strcmp(one, other) == 0 : one == other;
 }
 
+static bool handlers_have_set(const struct ph_spec *spec, const char *meta_key)
+{
+    bool set = false;
+    for (size_t i = 0; spec->asked && i < spec->meta_count; i++)
+        set |= spec->meta[i].set && strcmp(spec->meta[i].key, meta_key) == 0;
+    return set;
+}
+
 /* `*kept` is made at the first change. */
 static int keep(struct ph_spec **kept, const struct ph_spec *spec, const char *key,
                 const char *value)
@@ -64,21 +72,19 @@ static int keep(struct ph_spec **kept, const struct ph_spec *spec, const char *k
 }
 
 /* Tags and metadata belong to the child, so those that no handler has set this time stay as it has
- * them, perhaps from another node. If any metadata were set, all in `spec` count. Takes over
- * `spec`. */
+ * them, perhaps from another node. Takes over `spec`. */
 static struct ph_spec *keep_labels(struct ph_spec *spec, struct ph_spec *has)
 {
     struct ph_spec *asked = ph_spec_asked(has), *kept = NULL;
     struct ph_text text = PH_TEXT_INIT;
     int rc = 0;
-    unsigned set = spec->asked ? spec->labels_set : 0;
-    if (!(set & PH_SET_TAGS) && !ph_spec_same_tags(has, asked)) {
+    if (!(spec->asked && spec->tags_set) && !ph_spec_same_tags(has, asked)) {
         ph_spec_text(has, "tags", &text);
         rc = keep(&kept, spec, "tags", ph_text_str(&text));
     }
     for (size_t i = 0; rc == 0 && has != asked && i < has->meta_count; i++) {
         const char *key = has->meta[i].key;
-        if ((set & PH_SET_META && ph_spec_meta(spec, key)) || same_meta(has, asked, key))
+        if (handlers_have_set(spec, key) || same_meta(has, asked, key))
             continue;
         ph_text_clear(&text);
         ph_text_printf(&text, "meta.%s", key);

@@ -125,12 +125,10 @@ static void end_call(struct ph_hub *hub, struct ph_hook_handler *handler, struct
     if (!call->child) {
         ph_hook_go_on(hub, handler, call);
     } else if (!handler->late) {
-        if (altered && ph_hook_alter_check(hub, handler, altered, call->child)) {
+        if (altered && ph_hook_alter_check(hub, handler, altered, call->child))
             altered->asked = ph_spec_get(ph_spec_asked(call->spec));
-            altered->labels_set |= call->spec->asked ? call->spec->labels_set : 0;
-        } else {
+        else
             altered = call->spec;
-        }
         ph_hook_alter_next(hub, handler, call->child, ph_spec_get(altered));
     }
     ph_hook_call_destroy(call);
@@ -242,7 +240,6 @@ static int check_add(const struct ph_hooks *hooks, const struct ph_event *event,
 
 static void take_options(struct ph_hook_handler *handler, struct ph_event *event)
 {
-    handler->priority = event->hook.priority;
     handler->timeout_ms = event->hook.timeout_ms ? event->hook.timeout_ms : PH_HOOK_TIMEOUT_MS;
     ph_free(handler->exec);
     handler->exec = event->hook.exec;
@@ -258,14 +255,8 @@ static void edit(struct ph_hub *hub, struct ph_event *event)
     const struct ph_hook_handler *namesake = find_id(hooks, event->hook.id);
     if (!handler || handler->removing || !handler->exec || (namesake && namesake != handler))
         return;
-    bool moves = handler->priority != event->hook.priority;
     ph_hub_record(hub, "hook_removed", "", 0, "%s on %s", handler->id, handler->name);
     take_options(handler, event);
-    if (moves) {
-        take_out(hooks, handler);
-        count_interest(hooks, handler, -1);
-        insert(hooks, handler);
-    }
     ph_hub_record(hub, "hook_added", "", 0, "%s on %s", handler->id, handler->name);
 }
 
@@ -285,6 +276,7 @@ void ph_hooks_on_add(struct ph_hub *hub, struct ph_event *event)
     struct ph_hook_handler *handler = ph_alloc(sizeof *handler);
     handler->number = hooks->next_number++;
     handler->hook = hook_by_name(event->hook.hook);
+    handler->priority = event->hook.priority;
     take_options(handler, event);
     handler->function = event->hook.function;
     handler->arg = event->hook.arg;

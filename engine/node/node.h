@@ -80,9 +80,9 @@ PH_MUST_CHECK int ph_hub_create_prepared(struct ph_node *, const char *name,
 
 /* The checks of ph_hook_add that need no hub. */
 PH_MUST_CHECK int ph_hook_check(const struct ph_hook_options *, struct ph_error *);
-/* Gives an executable handler other options, which are checked and name the same hook. It keeps its
- * waiting calls and its place among those of its priority, and without a new id the old one.
- * Nothing happens if it is gone, or the new id is taken. */
+/* Gives an executable handler another program, timeout or id; `options` are checked. It keeps its
+ * hook, its waiting calls and its place, and without a new id the old one. Nothing happens if it is
+ * gone, or the new id is taken. */
 PH_MUST_CHECK int ph_hook_edit(struct ph_hub *, const char *id, const struct ph_hook_options *);
 
 /* Waits until all hubs have handled their journals. Returns 0 or PH_ECANCELED. Any thread but that

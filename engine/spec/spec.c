@@ -123,6 +123,9 @@ struct ph_spec *ph_spec_copy(const struct ph_spec *spec)
     copy->limit_count = spec->limit_count;
     copy->meta = copy_pairs(spec->meta, spec->meta_count);
     copy->meta_count = spec->meta_count;
+    for (size_t i = 0; spec->asked && i < spec->meta_count; i++)
+        copy->meta[i].set = spec->meta[i].set;
+    copy->tags_set = spec->asked && spec->tags_set;
     copy->foreign = copy_pairs(spec->foreign, spec->foreign_count);
     copy->foreign_count = spec->foreign_count;
     return copy;
@@ -258,11 +261,12 @@ static int put_pair(struct ph_spec *spec, struct ph_spec_pairs pairs, const char
     if (found) {
         ph_free((*pairs.list)[place].value);
         (*pairs.list)[place].value = copy_of(value);
+        (*pairs.list)[place].set = true;
         return 0;
     }
     struct ph_pair *list = ph_realloc(*pairs.list, (*pairs.count + 1) * sizeof *list);
     memmove(&list[place + 1], &list[place], (*pairs.count - place) * sizeof *list);
-    list[place] = (struct ph_pair){.key = copy_of(name), .value = copy_of(value)};
+    list[place] = (struct ph_pair){.key = copy_of(name), .value = copy_of(value), .set = true};
     *pairs.list = list;
     *pairs.count += 1;
     return 0;
@@ -334,8 +338,7 @@ int ph_spec_set(struct ph_spec *spec, const char *key, const char *value, struct
     int rc = set_value(spec, row, key, value, error);
     if (rc == 0) {
         spec->keys |= UINT64_C(1) << ph_spec_key_index(row);
-        spec->labels_set |= row->type == PH_KEY_TAGS ? PH_SET_TAGS : 0;
-        spec->labels_set |= strncmp(key, "meta.", 5) == 0 ? PH_SET_META : 0;
+        spec->tags_set |= row->type == PH_KEY_TAGS;
         drop_foreign(spec, key);
     }
     return rc;

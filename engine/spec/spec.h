@@ -24,9 +24,8 @@ enum ph_sigpipe { PH_SIGPIPE_AUTO, PH_SIGPIPE_IGNORE, PH_SIGPIPE_DEFAULT };
 
 struct ph_pair {
     char *key, *value;
+    bool set; /* as `tags_set` of its spec */
 };
-
-enum { PH_SET_TAGS = 1, PH_SET_META = 2 };
 
 struct ph_spec {
     /* What each start, move and look reads comes first, in PH_SPEC_HEAD_BYTES. */
@@ -38,7 +37,7 @@ struct ph_spec {
     /* The requested spec, if the alter hooks made this one from it; NULL: this is the requested
      * one. */
     struct ph_spec *asked;
-    uint8_t labels_set; /* PH_SET_…: by ph_spec_set since the spec was made or copied */
+    bool tags_set; /* by ph_spec_set, since it was made or copied from a requested spec */
     _Atomic(struct ph_packed_spec *) packed; /* see ph_spec_packed; NULL: not made yet */
     uint64_t shutdown_ms;
     uint64_t keys; /* which keys were set explicitly: a bit for each row of the key table */

@@ -103,52 +103,56 @@ struct change {
     int rc;
 };
 
-/* What a reload does to one hub. The flags are by the index in `has`. */
-struct plan {
-    struct ph_handlers has;
-    bool old[PH_HOOKS_MAX], kept[PH_HOOKS_MAX]; /* an earlier line has it; a present one has */
-    const struct ph_line_hook *edit[PH_HOOKS_MAX];
-    const struct ph_line_hook *lacking[PH_HOOKS_MAX]; /* present lines without a handler, or NULL */
-    size_t lacking_count;
+/* The lines of one file for one hub, and the handlers that they stand for. */
+struct claims {
+    const struct ph_line_hook *lines[PH_HOOKS_MAX];
+    size_t count;
+    bool met[PH_HOOKS_MAX];   /* by line: it has a handler, or gets one by an edit */
+    bool taken[PH_HOOKS_MAX]; /* by handler */
+    size_t line_of[PH_HOOKS_MAX];
 };
 
-/* Gives each line of that hub a handler of its own, those with an id first. */
-static void claim(struct plan *plan, const struct ph_line_hooks *lines, const char *hub,
-                  bool *taken)
+/* What a reload does to one hub. */
+struct plan {
+    struct ph_handlers has;
+    struct claims before, now;
+    const struct ph_line_hook *edit[PH_HOOKS_MAX]; /* by handler */
+};
+
+static bool names_id(const struct claims *claims, const char *id)
 {
-    bool found[PH_HOOKS_MAX] = {false};
-    const struct ph_line_hook *own[PH_HOOKS_MAX];
-    size_t count = 0;
-    for (size_t i = 0; i < lines->count && count < PH_HOOKS_MAX; i++)
-        if (strcmp(lines->list[i].hub, hub) == 0)
-            own[count++] = &lines->list[i];
-    for (size_t turn = 0; turn < 2 * count; turn++) {
-        size_t i = turn % count;
-        struct ph_hook_options wanted = options_of(own[i]);
-        if (!wanted.id != (turn >= count))
+    for (size_t i = 0; i < claims->count; i++)
+        if (claims->lines[i]->id && strcmp(claims->lines[i]->id, id) == 0)
+            return true;
+    return false;
+}
+
+/* Gives each line of that hub a handler of its own. One without an id gets none that another line
+ * names. */
+static void claim(struct claims *claims, const struct ph_line_hooks *file, const char *hub,
+                  const struct ph_handlers *has)
+{
+    bool barred[PH_HOOKS_MAX];
+    for (size_t i = 0; i < file->count && claims->count < PH_HOOKS_MAX; i++)
+        if (strcmp(file->list[i].hub, hub) == 0)
+            claims->lines[claims->count++] = &file->list[i];
+    for (size_t at = 0; at < has->count; at++)
+        barred[at] = names_id(claims, has->list[at].id);
+    for (size_t i = 0; i < claims->count; i++) {
+        struct ph_hook_options wanted = options_of(claims->lines[i]);
+        const struct ph_hook_options *found =
+            ph_handlers_find(has, &wanted, wanted.id ? NULL : barred);
+        if (!found)
             continue;
-        const struct ph_hook_options *handler = ph_handlers_find(&plan->has, &wanted, taken);
-        found[i] = handler != NULL;
-        if (handler)
-            taken[handler - plan->has.list] = true;
+        size_t at = (size_t)(found - has->list);
+        claims->met[i] = claims->taken[at] = barred[at] = true;
+        claims->line_of[at] = i;
     }
-    plan->lacking_count = 0;
-    for (size_t i = 0; i < count; i++)
-        if (!found[i])
-            plan->lacking[plan->lacking_count++] = own[i];
 }
 
 static bool goes(const struct plan *plan, size_t at)
 {
-    return plan->old[at] && !plan->kept[at] && !plan->edit[at];
-}
-
-static bool is_asked_for(const struct plan *plan, const char *id)
-{
-    for (size_t i = 0; i < plan->lacking_count; i++)
-        if (plan->lacking[i] && plan->lacking[i]->id && strcmp(plan->lacking[i]->id, id) == 0)
-            return true;
-    return false;
+    return plan->before.taken[at] && !plan->now.taken[at] && !plan->edit[at];
 }
 
 static bool is_taken(const struct plan *plan, const char *id)
@@ -159,30 +163,53 @@ static bool is_taken(const struct plan *plan, const char *id)
     return false;
 }
 
-/* Pairs new lines with handlers of the same hook that would go. Either by their ids, or in their
- * order where no id is in the way. */
-static void pair(struct plan *plan, bool by_id)
+static bool same_rank(const struct ph_line_hook *a, const struct ph_line_hook *b)
 {
-    for (size_t i = 0; i < plan->lacking_count; i++) {
-        const struct ph_line_hook *line = plan->lacking[i];
-        if (!line || is_taken(plan, line->id) != by_id)
-            continue;
-        for (size_t at = 0; plan->lacking[i] && at < plan->has.count; at++) {
-            const struct ph_hook_options *has = &plan->has.list[at];
-            if (!goes(plan, at) || strcmp(has->hook, line->hook) != 0 ||
-                (by_id ? strcmp(has->id, line->id) != 0 : is_asked_for(plan, has->id)))
+    return a->priority == b->priority && strcmp(a->hook, b->hook) == 0;
+}
+
+/* So many handlers of its hook and priority are called before that of the line. */
+static size_t place_of(const struct claims *claims, size_t line)
+{
+    size_t place = 0;
+    for (size_t i = 0; i < line; i++)
+        place += same_rank(claims->lines[i], claims->lines[line]);
+    return place;
+}
+
+/* Is the present line an edit of that of a handler which would go? It has the same id, or else the
+ * same place and nothing that says it is another one. A handler with calls under way cannot change
+ * its place: the others would miss or repeat them. */
+static bool is_edit(const struct plan *plan, size_t line, size_t at)
+{
+    size_t old_line = plan->before.line_of[at];
+    const struct ph_line_hook *old = plan->before.lines[old_line], *now = plan->now.lines[line];
+    const char *id = plan->has.list[at].id;
+    if (!same_rank(old, now))
+        return false;
+    if (is_taken(plan, now->id) || names_id(&plan->now, id))
+        return now->id && strcmp(now->id, id) == 0;
+    return (strcmp(old->exec, now->exec) == 0 || (!old->id && !now->id)) &&
+           place_of(&plan->before, old_line) == place_of(&plan->now, line);
+}
+
+static void find_edits(struct plan *plan)
+{
+    for (size_t line = 0; line < plan->now.count; line++) {
+        for (size_t at = 0; !plan->now.met[line] && at < plan->has.count; at++) {
+            if (!goes(plan, at) || !is_edit(plan, line, at))
                 continue;
-            plan->edit[at] = line;
-            plan->lacking[i] = NULL;
+            plan->edit[at] = plan->now.lines[line];
+            plan->now.met[line] = true;
         }
     }
 }
 
 static void add_lacking(const struct plan *plan, struct ph_hub *hub, bool with_taken_id)
 {
-    for (size_t i = 0; i < plan->lacking_count; i++)
-        if (plan->lacking[i] && is_taken(plan, plan->lacking[i]->id) == with_taken_id)
-            post(hub, plan->lacking[i]);
+    for (size_t i = 0; i < plan->now.count; i++)
+        if (!plan->now.met[i] && is_taken(plan, plan->now.lines[i]->id) == with_taken_id)
+            post(hub, plan->now.lines[i]);
 }
 
 /* New handlers come first, but for those that need the id of one that goes. */
@@ -208,10 +235,9 @@ static bool change_hub(void *arg, struct ph_hub *hub)
     struct change *change = arg;
     struct plan *plan = ph_alloc(sizeof *plan);
     int rc = ph_handlers_read(&plan->has, change->session, hub);
-    claim(plan, change->before, ph_hub_name(hub), plan->old);
-    claim(plan, change->now, ph_hub_name(hub), plan->kept);
-    pair(plan, true);
-    pair(plan, false);
+    claim(&plan->before, change->before, ph_hub_name(hub), &plan->has);
+    claim(&plan->now, change->now, ph_hub_name(hub), &plan->has);
+    find_edits(plan);
     for (size_t at = 0; at < plan->has.count; at++)
         if (goes(plan, at))
             ph_changes_add_removal(change->rows, hub, plan->has.list[at].id);

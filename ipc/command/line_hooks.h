@@ -33,9 +33,9 @@ void ph_line_hooks_add_all(struct ph_line_hooks *, const struct ph_line_hooks *f
 /* Gives a new hub its handlers. For ph_hub_create_prepared. */
 void ph_line_hooks_prepare(void *line_hooks, struct ph_hub *);
 
-/* A reload: the handlers of the lines `before` become those of the lines `now`. One whose line is
- * gone is edited for a new line of the same hook, so that it keeps its waiting calls, or else
- * removed, which adds a row. `only_rows` changes nothing. Returns 0 or PH_ECANCELED. */
+/* A reload: the handlers of the lines `before` become those of the lines `now`. That of an edited
+ * line is edited, so that it keeps its waiting calls. That of a deleted one is removed, which adds
+ * a row. `only_rows` changes nothing. Returns 0 or PH_ECANCELED. */
 PH_MUST_CHECK int ph_line_hooks_change(const struct ph_line_hooks *before,
                                        const struct ph_line_hooks *now, struct ph_session *,
                                        struct ph_changes *, bool only_rows);

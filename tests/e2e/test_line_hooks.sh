@@ -25,7 +25,7 @@ handlers()
 
 program old 'cat >/dev/null' 'echo tags=old' 'echo meta.by=old'
 program new 'cat >/dev/null' 'echo tags=new'
-program other 'cat >/dev/null' 'echo args=merge=sum'
+program other 'cat >/dev/null' 'echo meta.zone=2'
 
 # Children of the journal, and those of earlier lines, are altered: in a hub of the command line, and
 # in one that the file creates. Other lines keep the second pass busy until the children have begun.
@@ -66,6 +66,15 @@ has 'hook remove named' "$DIR/out"
 expect_code 0 on n1 reload
 expect 'mine=old stays=old twin=new' handlers
 expect '' on n1 'events where type = hook_removed and text =~ stays'
+
+# An id may go to another line, and a new line does not take the place of a deleted one.
+printf '%s\n' "hook add ping exec=$DIR/old id=a" "hook add ping exec=$DIR/new id=b" >"$DIR/conf"
+expect_code 0 on n1 reload
+printf '%s\n' "hook add ping exec=$DIR/new" "hook add ping exec=$DIR/other id=c" \
+    "hook add pong exec=$DIR/old id=b" >"$DIR/conf"
+expect_code 0 on n1 reload
+expect 'ping new ping other pong old' sh -c "'$PROCHUB' attach --name n1 -e hooks |
+    grep -v 'mine\|twin' | cut -f2,5 | sed 's|$DIR/||' | xargs"
 
 # Children that wait for an alter hook get it as it is edited. The stop of one does not wait for the
 # calls of the others.
