@@ -405,8 +405,10 @@ static void a_dumb_terminal_gets_lines(void **state)
     vt_await(vt, "Type yes to run it:");
     vt_send(vt, "no\n");
     vt_await(vt, "canceled: nothing was done\nprochub>");
+    vt_send(vt, "hub create b ; use b ; start y restart=permanent max_restarts=0 -- false\n");
+    vt_await(vt, "alert: 1 failed");
     vt_send(vt, "exit 3\n");
-    vt_await(vt, "This ends the node and its 1 child.");
+    vt_await(vt, "This ends the node and its 2 children.");
     vt_send(vt, "yes\n");
     int status = vt_await_end(vt);
     assert_true(WIFEXITED(status) && WEXITSTATUS(status) == 3);

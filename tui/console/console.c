@@ -60,7 +60,6 @@ struct console {
     struct ph_term *term;
     ph_console_open open_client;
     void *arg;
-    unsigned period_ms;
     char hub[PH_NAME_MAX + 1]; /* that is shown, and that commands act on; "": not known yet */
     struct ph_source *source;
     struct ph_runner *runner;
@@ -130,12 +129,6 @@ static void draw(struct console *console)
     console->repaint = false;
 }
 
-static void open_source(struct console *console)
-{
-    console->source = ph_source_create(console->open_client, console->arg, console->hub,
-                                       console->event_fd, console->period_ms);
-}
-
 /* All clients use one hub, so that a key acts on the row that it is pressed on. The source begins
  * anew, since what it is fetching belongs to the former one. */
 static void follow_hub(struct console *console, const char *hub)
@@ -148,8 +141,7 @@ static void follow_hub(struct console *console, const char *hub)
     ph_runner_use(console->errands.runner, console->hub);
     if (first && strcmp(hub, ph_model_hub(&console->screen.model)) == 0)
         return;
-    ph_source_destroy(console->source);
-    open_source(console);
+    console->source = ph_source_switch(console->source, console->hub);
     ph_screen_forget_hub(&console->screen);
 }
 
@@ -487,8 +479,7 @@ static int complain(int code, const struct ph_error *error)
 
 int ph_console_run(ph_console_open open_client, void *arg, const struct ph_console_options *options)
 {
-    struct console console = {
-        .open_client = open_client, .arg = arg, .period_ms = period_of(options)};
+    struct console console = {.open_client = open_client, .arg = arg};
     struct ph_error error = {0};
     struct ph_term_options look = {.monochrome = options->monochrome, .ascii = options->ascii};
     sigset_t before;
@@ -500,14 +491,15 @@ int ph_console_run(ph_console_open open_client, void *arg, const struct ph_conso
     console.event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     console.runner = ph_runner_create(open_client, arg, console.event_fd);
     ph_runner_use(console.runner, console.hub);
-    open_source(&console);
+    console.source =
+        ph_source_create(open_client, arg, console.hub, console.event_fd, period_of(options));
     rc = wants_plain(options) ? PH_EUNSUPPORTED : ph_term_open(&look, &console.term, &error);
     /* Release: pairs with the acquire in ph_console_interrupt. */
     atomic_store_explicit(&interrupt_fd, console.event_fd + 1, memory_order_release);
     if (rc == 0)
         run_screen(&console, options);
     else if (rc == PH_EUNSUPPORTED)
-        console.code = ph_plain_run(console.runner, console.source, console.event_fd,
+        console.code = ph_plain_run(console.runner, &console.source, console.event_fd,
                                     console.signal_fd, options, arg);
     else
         console.code = complain(rc, &error);

@@ -105,6 +105,12 @@ static void on_event(struct plain *plain, int event_fd)
     ph_text_clear(&plain->output);
     if (!result.done)
         return;
+    if (result.hub[0] && strcmp(result.hub, ph_model_hub(&plain->model)) != 0) {
+        plain->source = ph_source_switch(plain->source, result.hub);
+        ph_model_fini(&plain->model);
+        ph_model_init(&plain->model);
+        plain->said.count = 0;
+    }
     plain->running = false;
     plain->ended = result.exited;
     plain->code = result.exited ? result.code : plain->code;
@@ -202,10 +208,10 @@ static void on_input(struct plain *plain)
     run_line(plain);
 }
 
-int ph_plain_run(struct ph_runner *runner, struct ph_source *source, int event_fd, int signal_fd,
+int ph_plain_run(struct ph_runner *runner, struct ph_source **source, int event_fd, int signal_fd,
                  const struct ph_console_options *options, void *arg)
 {
-    struct plain plain = {.runner = runner, .source = source, .options = options, .arg = arg};
+    struct plain plain = {.runner = runner, .source = *source, .options = options, .arg = arg};
     prompt();
     while (!plain.ended) {
         struct pollfd fds[] = {
@@ -223,6 +229,7 @@ int ph_plain_run(struct ph_runner *runner, struct ph_source *source, int event_f
             on_input(&plain);
         announce(&plain);
     }
+    *source = plain.source;
     ph_model_fini(&plain.model);
     ph_wants_fini(&plain.wants);
     ph_text_fini(&plain.line);

@@ -11,8 +11,9 @@
 #include "tui/console/source.h"
 
 /* `event_fd` is that of the runner. `signal_fd` receives SIGINT, SIGTERM, SIGHUP and SIGQUIT. `arg`
- * is for own_children of the options. Returns the exit code. */
-int ph_plain_run(struct ph_runner *, struct ph_source *, int event_fd, int signal_fd,
+ * is for own_children of the options. The source is replaced at a change of the hub. Returns the
+ * exit code. */
+int ph_plain_run(struct ph_runner *, struct ph_source **, int event_fd, int signal_fd,
                  const struct ph_console_options *, void *arg);
 
 #endif

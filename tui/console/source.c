@@ -277,6 +277,14 @@ void ph_source_destroy(struct ph_source *source)
     ph_free(source);
 }
 
+struct ph_source *ph_source_switch(struct ph_source *old, const char *hub)
+{
+    struct ph_source *source =
+        ph_source_create(old->watch.open, old->watch.arg, hub, old->event_fd, old->period_ms);
+    ph_source_destroy(old);
+    return source;
+}
+
 static void ask_locked(struct ph_source *source, enum ph_slot index, const struct ph_want *want,
                        unsigned due)
 {

@@ -26,6 +26,8 @@ struct ph_source;
  * "", for the one that a new client uses. */
 struct ph_source *ph_source_create(ph_console_open open_client, void *arg, const char *hub,
                                    int event_fd, unsigned period_ms);
+/* Destroys the source, and returns one like it for another hub. */
+struct ph_source *ph_source_switch(struct ph_source *, const char *hub);
 /* Ends both threads. A thread whose client does not return within a second is abandoned, together
  * with its memory. */
 void ph_source_destroy(struct ph_source *);
