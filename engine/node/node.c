@@ -438,11 +438,11 @@ static int create_host(struct ph_node *node, const char *name, const struct ph_h
     return 0;
 }
 
-static int create_hub(struct ph_node *node, const char *name, const struct ph_hub_options *options,
-                      const struct ph_preparation *preparation, struct ph_host **host,
+static int create_hub(struct ph_node *node, const struct ph_new_hub *wanted,
+                      const struct ph_hub_options *options, struct ph_host **host,
                       struct ph_error *error)
 {
-    int rc = create_host(node, name, options, host, error);
+    int rc = create_host(node, wanted->name, options, host, error);
     if (rc)
         return rc;
     rc = ph_host_read_journal(*host, error);
@@ -450,8 +450,8 @@ static int create_hub(struct ph_node *node, const char *name, const struct ph_hu
         ph_host_put(*host);
         return rc;
     }
-    if (preparation)
-        preparation->run(preparation->arg, &(*host)->hub);
+    if (wanted->prepare)
+        wanted->prepare(wanted->arg, &(*host)->hub);
     ph_host_end_journal(*host);
     pthread_mutex_lock(&node->lock);
     list_locked(node, *host);
@@ -463,25 +463,26 @@ static int create_hub(struct ph_node *node, const char *name, const struct ph_hu
 int ph_hub_create(struct ph_node *node, const char *name, const char *const *texts, size_t count,
                   struct ph_hub **hub, struct ph_error *error)
 {
-    return ph_hub_create_prepared(node, name, texts, count, NULL, hub, error);
+    const struct ph_new_hub wanted = {.name = name, .options = texts, .option_count = count};
+    return ph_hub_create_from(node, &wanted, hub, error);
 }
 
-int ph_hub_create_prepared(struct ph_node *node, const char *name, const char *const *texts,
-                           size_t count, const struct ph_preparation *preparation,
-                           struct ph_hub **hub, struct ph_error *error)
+int ph_hub_create_from(struct ph_node *node, const struct ph_new_hub *wanted, struct ph_hub **hub,
+                       struct ph_error *error)
 {
+    const char *name = wanted->name;
     struct ph_hub_options options;
     struct ph_host *host;
     if (!ph_name_is_valid(name))
         return ph_error_set(error, PH_EUSAGE,
                             "hub name '%s': use 1 to 64 characters of A-Z a-z 0-9 . _ -", name);
-    int rc = ph_hub_options_parse(&options, texts, count, error);
+    int rc = ph_hub_options_parse(&options, wanted->options, wanted->option_count, error);
     if (rc == 0)
         rc = ph_hub_options_check(&options, error);
     if (rc)
         return rc;
     pthread_mutex_lock(&node->creating);
-    rc = create_hub(node, name, &options, preparation, &host, error);
+    rc = create_hub(node, wanted, &options, &host, error);
     pthread_mutex_unlock(&node->creating);
     if (rc == 0)
         *hub = &host->hub;

@@ -65,18 +65,18 @@ struct ph_node {
     atomic_uint waits;
 };
 
-/* Posts requests to a new hub, which handles them before it starts a child or meets a node. It must
- * not wait for them. */
-struct ph_preparation {
-    void (*run)(void *arg, struct ph_hub *);
+/* The arguments of ph_hub_create, and what comes before the hub starts a child or meets a node. */
+struct ph_new_hub {
+    const char *name;
+    const char *const *options;
+    size_t option_count;
+    /* Posts requests, and must not wait for them. May be NULL. */
+    void (*prepare)(void *arg, struct ph_hub *);
     void *arg;
 };
 
-/* ph_hub_create with a preparation, which may be NULL. */
-PH_MUST_CHECK int ph_hub_create_prepared(struct ph_node *, const char *name,
-                                         const char *const *options, size_t count,
-                                         const struct ph_preparation *, struct ph_hub **,
-                                         struct ph_error *);
+PH_MUST_CHECK int ph_hub_create_from(struct ph_node *, const struct ph_new_hub *, struct ph_hub **,
+                                     struct ph_error *);
 
 /* The checks of ph_hook_add that need no hub. */
 PH_MUST_CHECK int ph_hook_check(const struct ph_hook_options *, struct ph_error *);

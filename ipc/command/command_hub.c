@@ -235,9 +235,11 @@ int ph_command_hub_create(struct ph_session *session, const struct ph_args *args
         ph_hub_put(hub);
         return same;
     }
-    struct ph_configuration *lines = session->place.configuration ? session->place.lines : NULL;
-    int rc = ph_configuration_create_hub(lines, session->node, name, args->keys, args->key_count,
-                                         &hub, &error);
+    struct ph_new_hub wanted = {
+        .name = name, .options = args->keys, .option_count = args->key_count};
+    if (session->place.configuration)
+        ph_configuration_prepare_hub(session->place.lines, &wanted);
+    int rc = ph_hub_create_from(session->node, &wanted, &hub, &error);
     if (rc < 0)
         return ph_session_refuse(session, args->words[0], rc, &error);
     if (!session->hub)

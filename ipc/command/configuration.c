@@ -332,14 +332,24 @@ void ph_configuration_see_hook(struct ph_configuration *configuration,
                       session->hub ? ph_hub_name(session->hub) : session->coming, options);
 }
 
+void ph_configuration_prepare_hub(struct ph_configuration *configuration, struct ph_new_hub *hub)
+{
+    hub->prepare = ph_line_hooks_prepare;
+    hub->arg = &configuration->seen_hooks;
+}
+
 int ph_configuration_create_hub(struct ph_configuration *configuration, struct ph_node *node,
                                 const char *name, const char *const *options, size_t count,
-                                struct ph_hub **hub, struct ph_error *error)
+                                struct ph_error *error)
 {
-    if (!configuration)
-        return ph_hub_create(node, name, options, count, hub, error);
-    const struct ph_preparation hooks = {ph_line_hooks_prepare, &configuration->seen_hooks};
-    return ph_hub_create_prepared(node, name, options, count, &hooks, hub, error);
+    struct ph_new_hub wanted = {.name = name, .options = options, .option_count = count};
+    struct ph_hub *hub;
+    if (configuration)
+        ph_configuration_prepare_hub(configuration, &wanted);
+    int rc = ph_hub_create_from(node, &wanted, &hub, error);
+    if (rc == 0)
+        ph_hub_put(hub);
+    return rc;
 }
 
 void ph_configuration_see_setting(struct ph_configuration *configuration, const char *key,

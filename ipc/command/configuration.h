@@ -21,6 +21,7 @@
 
 struct ph_changes;
 struct ph_configuration;
+struct ph_new_hub;
 
 /* A node without a configuration file. `state_dir` has the saved list; it may be NULL. */
 struct ph_configuration *ph_configuration_create(const char *state_dir);
@@ -51,11 +52,12 @@ void ph_configuration_see_command(struct ph_configuration *, const struct ph_ses
 /* First pass: the file adds that handler (line_hooks.h). */
 void ph_configuration_see_hook(struct ph_configuration *, const struct ph_session *,
                                const struct ph_hook_options *);
-/* After the first pass: ph_hub_create, for a hub that begins with the handlers of the file.
- * The configuration may be NULL. */
+/* After the first pass: lets the hub begin with the handlers of the file. */
+void ph_configuration_prepare_hub(struct ph_configuration *, struct ph_new_hub *);
+/* Creates such a hub for the program. The configuration may be NULL. */
 PH_MUST_CHECK int ph_configuration_create_hub(struct ph_configuration *, struct ph_node *,
                                               const char *name, const char *const *options,
-                                              size_t count, struct ph_hub **, struct ph_error *);
+                                              size_t count, struct ph_error *);
 /* First pass: a `node` line has that setting. If it is invalid, the second pass says so. */
 void ph_configuration_see_setting(struct ph_configuration *, const char *key, const char *value);
 /* First pass: the file names these children. `line` is their spec, or NULL if the statement is not

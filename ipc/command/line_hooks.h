@@ -30,7 +30,7 @@ void ph_line_hooks_fini(struct ph_line_hooks *);
 void ph_line_hooks_add(struct ph_line_hooks *, const char *hub, const struct ph_hook_options *);
 void ph_line_hooks_add_all(struct ph_line_hooks *, const struct ph_line_hooks *from);
 
-/* Gives a new hub its handlers. For ph_hub_create_prepared. */
+/* Gives a new hub its handlers. For `prepare` of struct ph_new_hub. */
 void ph_line_hooks_prepare(void *line_hooks, struct ph_hub *);
 
 /* A reload: the handlers of the lines `before` become those of the lines `now`. That of an edited

@@ -76,16 +76,13 @@ int ph_setup_hub(struct ph_node *node, struct ph_configuration *lines, const cha
     size_t count = 0;
     char *copy = ph_copy_text(text, strlen(text)), *state = NULL;
     char *colon = strchr(copy, ':');
-    struct ph_hub *hub;
     if (colon)
         *colon++ = '\0';
     for (char *option = colon ? strtok_r(colon, ",", &state) : NULL;
          option && count < HUB_OPTIONS_MAX; option = strtok_r(NULL, ",", &state))
         options[count++] = option;
-    int rc = ph_configuration_create_hub(lines, node, copy, options, count, &hub, error);
-    if (rc == 0)
-        ph_hub_put(hub);
-    else if (!error->text[0])
+    int rc = ph_configuration_create_hub(lines, node, copy, options, count, error);
+    if (rc && !error->text[0])
         ph_error_set(error, rc, "--hub %s: %s", copy, ph_error_text(rc));
     ph_free(copy);
     return rc;
