@@ -105,9 +105,10 @@ static void start(struct feed *feed)
 {
     feed->complete = feed->ended = false;
     feed->runs = ph_thread_start(&feed->thread, "ph-logs", run, feed, STACK_BYTES) == 0;
-    feed->complete |= !feed->runs;
-    feed->ended |= !feed->runs;
-    feed->rc = feed->runs ? 0 : PH_ECONNECTION;
+    if (feed->runs)
+        return; /* the thread has the rest now */
+    feed->complete = feed->ended = true;
+    feed->rc = PH_ECONNECTION;
 }
 
 static void join(struct feed *feed)
