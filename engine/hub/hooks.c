@@ -149,6 +149,14 @@ static void end_calls(struct ph_hub *hub, struct ph_hook_handler *handler,
         end_call(hub, handler, answer->hook_done.code ? NULL : answer->hook_done.spec);
 }
 
+/* The search takes time with the length of the line. So it follows only the slow call of an
+ * executable, and only while a child stops that can end. */
+static bool may_delay_stops(const struct ph_hub *hub, const struct ph_hook_handler *handler)
+{
+    return handler->hook == PH_HOOK_CHILD_DATA_ALTER && handler->exec && !handler->spared &&
+           hub->snapshot.by_state[PH_STATE_STOPPING] > hub->hanging;
+}
+
 void ph_hooks_on_done(struct ph_hub *hub, struct ph_event *event)
 {
     struct ph_hook_handler *handler = hub->hooks.handlers;
@@ -165,8 +173,7 @@ void ph_hooks_on_done(struct ph_hub *hub, struct ph_event *event)
     handler->misses = handler->late ? handler->misses : 0;
     handler->late = false;
     ph_hook_go_on_with_lost(hub, handler);
-    if (handler->hook == PH_HOOK_CHILD_DATA_ALTER && handler->exec && !handler->spared &&
-        hub->snapshot.by_state[PH_STATE_STOPPING])
+    if (may_delay_stops(hub, handler))
         ph_hook_hasten_needless(handler);
     if (handler->line.first)
         ph_hook_run_first(hub, handler);
