@@ -1,10 +1,13 @@
 /* What the console does is what the operator has seen and meant: the hub, the row, the whole line.
  */
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -57,17 +60,21 @@ static void views_follow_the_hub_in_use(void **state)
 static void interrupted_use_is_followed(void **state)
 {
     struct vt *vt = *state;
-    vt_send(vt, ":use b ; echo there ; sleep 1h\r");
+    vt_send(vt, ":use b ; let x re ; echo the$x ; sleep 1h\r");
     vt_await(vt, "there");
-    vt_await(vt, "OUTPUT");
     vt_send(vt, "\x03");
     vt_await(vt, "n1/b ");
     vt_send(vt, ":start w-1 module=counter\r");
     vt_await(vt, "1 of 1");
-    vt_send(vt, ":use a ; try wait count = 9 timeout=3s\rK");
+    unlink("go");
+    assert_int_equal(mkfifo("go", 0600), 0);
+    vt_send(vt, ":use a ; start held wait=exit timeout=1h -- cat go\rK");
     vt_await(vt, "It works on 1 child");
     vt_send(vt, "\t\r");
+    vt_await(vt, "next: stop 'w-1'");
+    assert_int_equal(close(open("go", O_WRONLY | O_CLOEXEC)), 0);
     vt_await(vt, "n1/a ");
+    assert_int_equal(unlink("go"), 0);
     vt_send(vt, ":start x module=counter\r");
     vt_await(vt, "4 of 4");
 }

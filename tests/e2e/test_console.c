@@ -611,6 +611,23 @@ static void a_node_that_hung_is_looked_at_again(void **state)
     assert_true(changes_within(vt, 15000)); /* … and that of the next one */
 }
 
+/* An attached client keeps a Ctrl-C that came between two statements for its next one, which is the
+ * console's question for the hub in use. */
+static void control_c_hides_no_use(void **state)
+{
+    struct far *far = *state;
+    struct vt *vt = &far->vt;
+    const char *const arguments[] = {"attach", far->endpoint, NULL};
+    start_node(far);
+    assert_true(eventually(answers, far, 20000));
+    vt_start(vt, 24, 80, usual, arguments);
+    vt_await(vt, "far/default");
+    vt_send(vt, ":hub create b ; use b ; let x re ; echo the$x ; sleep 1h\r");
+    vt_await(vt, "there");
+    vt_send(vt, "\x03");
+    vt_await(vt, "far/b ");
+}
+
 #define IN_TERMINAL(test) cmocka_unit_test_setup_teardown(test, set_up_closed, tear_down)
 #define IN_CONSOLE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
@@ -638,6 +655,7 @@ int main(void)
         IN_TERMINAL(ignored_hangup_does_not_end_it),
         IN_CONSOLE(suspending_comes_back_whole),
         IN_CONSOLE(control_c_ends_what_runs),
+        cmocka_unit_test_setup_teardown(control_c_hides_no_use, set_up_far, tear_down_far),
         cmocka_unit_test_setup_teardown(a_lost_node_is_found_again, set_up_far, tear_down_far),
         cmocka_unit_test_setup_teardown(a_node_that_hung_is_looked_at_again, set_up_far,
                                         tear_down_far),

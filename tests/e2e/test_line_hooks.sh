@@ -28,11 +28,10 @@ program new 'cat >/dev/null' 'echo tags=new'
 program other 'cat >/dev/null' 'echo meta.zone=2'
 
 # Children of the journal, and those of earlier lines, are altered: in a hub of the command line, and
-# in one that the file creates. Other lines keep the second pass busy until the children have begun.
+# in one that the file creates. The second pass reaches the hook lines only when the children run.
 {
-    echo 'start a-[1..9] module=counter'
-    echo 'hub create shop ; use shop ; start b-[1..9] module=counter'
-    echo 'sleep 200ms'
+    echo 'start a-[1..9] module=counter ; wait running = 9'
+    echo 'hub create shop ; use shop ; start b-[1..9] module=counter ; wait running = 9'
     echo "let dir $DIR"
     echo 'hook add child_data_alter exec=$dir/old'
     echo 'use default ; hook add child_data_alter exec=$dir/old id=alter'
@@ -82,11 +81,12 @@ mkfifo "$DIR/go"
 program held 'cat >/dev/null' "cat $DIR/go" 'echo tags=new'
 echo "hook add child_data_alter exec=$DIR/held id=alter timeout=1h" >"$DIR/conf"
 on n1 reload 'start q-[1..9] module=counter wait=no' 'wait starting = 9' >/dev/null || fail "queue"
-background stopper on n1 'stop q-9'
+background stopper "$PROCHUB" attach --name n1 -e 'stop q-9'
 on n1 'wait count = 8' || fail "no stop"
 stopper=$LAST
 : >"$DIR/go"
-wait "$stopper" || fail "the stop waits"
+eventually is_gone "$stopper"
+wait "$stopper" || fail "the stop has failed"
 sed -i 's|/held|/new|' "$DIR/conf"
 expect_code 0 on n1 reload
 : >"$DIR/go"
@@ -94,7 +94,7 @@ expect_code 0 on n1 'wait count(tag:new) = 8' 'stop all' 'hook remove alter'
 
 # A node hears of its own join, wherever the line stands.
 program joined "cat >>$DIR/joins"
-printf '%s\n' 'sleep 1s' "hook add post_cluster_join exec=$DIR/joined" >"$DIR/conf2"
+printf '%s\n' 'wait nodes = 2' "hook add post_cluster_join exec=$DIR/joined" >"$DIR/conf2"
 node n2 -c "$DIR/conf2" --listen 'tcp://127.0.0.1:*' --join "$seed"
 eventually grep -q '"member":"n1"' "$DIR/joins"
 

@@ -87,6 +87,7 @@ waiter=$LAST
 eventually grep -q node_up "$DIR/waiter.out"
 kill -TERM "$n2"
 for pid in "$follower" "$waiter"; do
+    eventually is_gone "$pid"
     wait "$pid"
     [ $? = 6 ] || fail "the end of n2 is not a lost connection"
 done

@@ -271,6 +271,7 @@ static void wrong_arguments_are_refused(void **state)
         {.words = {"--round", "1"}, .said = "'--round': no such option"},
         {.words = {"start", "--rounds"}, .said = "'--rounds': needs a value"},
         {.words = {"start", "--rounds", "0"}, .said = "--rounds '0': N  rounds"},
+        {.words = {"owners", "--seconds", "1e-9"}, .said = "--seconds '1e-9': S  length"},
         {.words = {"start", "--seconds", "-1"}, .said = "--seconds '-1': S  length"},
         {.words = {"start", "--children", "9999999"}, .said = "--children '9999999': N  children"},
         {.words = {"migrate", "--mode", "warm"}, .said = "--mode 'warm': cold|hot  how children"},
