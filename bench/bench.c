@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "bench/ending.h"
 #include "bench/machine.h"
 #include "bench/measure.h"
 #include "bench/peers.h"
@@ -42,6 +43,7 @@ struct options {
     const char *keeper_path;
     struct ph_bench_move move; /* 0: as in the case */
     bool quick, help;
+    const struct ph_ending *ending; /* while the suites run */
 };
 
 /* ---- Output -------------------------------------------------------------------------------- */
@@ -186,6 +188,7 @@ static struct ph_bench_setup setup_of(const struct options *options,
         .keeper_path = options->keeper_path,
         .keys = keys,
         .move = which->move,
+        .ending = options->ending,
     };
     if (options->move.state_bytes) {
         setup.move.state_bytes = options->move.state_bytes;
@@ -208,6 +211,8 @@ static struct ph_bench_setup setup_of(const struct options *options,
 static int run_case(const struct options *options, const struct ph_bench_suite *suite,
                     const struct ph_bench_case *which, bool keys, struct ph_rows *rows)
 {
+    if (ph_ending_has_come(options->ending))
+        return PH_ECANCELED;
     struct ph_bench_setup setup = setup_of(options, which, keys);
     struct ph_bench_result results[PH_BENCH_FIGURES_MAX];
     struct ph_error error = {0};
@@ -222,7 +227,7 @@ static int run_case(const struct options *options, const struct ph_bench_suite *
     int rc = ph_bench_measure(which, &setup, options->rounds, results, &error);
     if (isatty(STDERR_FILENO))
         fputs("\r\033[K", stderr);
-    if (rc)
+    if (rc && !ph_ending_has_come(options->ending))
         fprintf(stderr, "prochub bench: %s, %s: %s\n", suite->name, ph_text_str(&name),
                 error.text[0] ? error.text : ph_error_text(rc));
     for (size_t i = 0; rc == 0 && i < PH_BENCH_FIGURES_MAX && which->figures[i].name; i++) {
@@ -549,5 +554,12 @@ int ph_bench_main(int argc, char **argv)
         return write_usage(write_data, NULL) ? EXIT_FAILED : 0;
     if (!options.rounds)
         options.rounds = options.quick ? 1 : ROUNDS;
-    return options.suite ? run_suites(&options) : list_suites(&options);
+    if (!options.suite)
+        return list_suites(&options);
+    struct ph_ending ending;
+    options.ending = &ending;
+    ph_ending_hold(&ending);
+    rc = run_suites(&options);
+    ph_ending_release(&ending);
+    return rc;
 }

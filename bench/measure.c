@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "bench/ending.h"
 #include "bench/scratch.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
@@ -64,14 +65,14 @@ void ph_bench_check(const struct ph_bench_setup *setup, int rc, const struct ph_
 }
 
 static _Noreturn void measure_and_exit(ph_bench_fn fn, const struct ph_bench_setup *setup,
-                                       const struct ph_scratch *scratch, int fd)
+                                       const char *directory, int fd)
 {
     struct ph_bench_setup here = *setup;
     struct answer answer = {0};
     here.answer_fd = fd;
-    here.directory = scratch->path;
+    here.directory = directory;
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    ph_scratch_release(scratch);
+    ph_ending_release(setup->ending);
     fn(&here, answer.values);
     answer_and_exit(&here, &answer);
 }
@@ -113,8 +114,8 @@ static void read_answer(int fd, int signal_fd, pid_t pid, struct answer *answer)
                      WEXITSTATUS(status));
 }
 
-static int run_forked(ph_bench_fn fn, const struct ph_bench_setup *setup,
-                      const struct ph_scratch *scratch, double *values, struct ph_error *error)
+static int run_forked(ph_bench_fn fn, const struct ph_bench_setup *setup, const char *directory,
+                      double *values, struct ph_error *error)
 {
     int fds[2];
     struct answer answer = {0};
@@ -124,12 +125,12 @@ static int run_forked(ph_bench_fn fn, const struct ph_bench_setup *setup,
     pid_t pid = ph_bench_fork();
     if (pid == 0) {
         close(fds[0]);
-        measure_and_exit(fn, setup, scratch, fds[1]);
+        measure_and_exit(fn, setup, directory, fds[1]);
     }
     int code = -errno;
     close(fds[1]);
     if (pid > 0)
-        read_answer(fds[0], scratch->signal_fd, pid, &answer);
+        read_answer(fds[0], setup->ending->fd, pid, &answer);
     close(fds[0]);
     if (pid < 0)
         return ph_error_set(error, code, "cannot make a process: %s", ph_error_text(code));
@@ -142,12 +143,13 @@ static int run_forked(ph_bench_fn fn, const struct ph_bench_setup *setup,
 static int run_apart(ph_bench_fn fn, const struct ph_bench_setup *setup, double *values,
                      struct ph_error *error)
 {
-    struct ph_scratch scratch = {.signal_fd = -1};
-    int rc = setup->files ? ph_scratch_init(&scratch, error) : 0;
+    char directory[PH_SCRATCH_PATH_BYTES] = "";
+    int rc = setup->files ? ph_scratch_make(directory, error) : 0;
     if (rc)
         return rc;
-    rc = run_forked(fn, setup, &scratch, values, error);
-    ph_scratch_fini(&scratch);
+    rc = run_forked(fn, setup, directory, values, error);
+    if (setup->files)
+        ph_scratch_remove(directory);
     return rc;
 }
 

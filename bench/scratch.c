@@ -5,29 +5,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/signalfd.h>
-#include <unistd.h>
 
-#include "engine/base/base.h"
 #include "engine/base/error.h"
-#include "engine/base/thread.h"
 
 enum { DESCRIPTORS = 8 };
-
-/* A signal that is ignored, as under nohup, would be kept while it is blocked: it is left alone. */
-static int hold_signals(sigset_t *before)
-{
-    static const int ending[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM};
-    sigset_t held;
-    sigemptyset(&held);
-    for (size_t i = 0; i < PH_COUNT_OF(ending); i++)
-        if (!ph_signal_is_ignored(ending[i]))
-            sigaddset(&held, ending[i]);
-    int fd = signalfd(-1, &held, SFD_CLOEXEC);
-    if (fd >= 0)
-        pthread_sigmask(SIG_BLOCK, &held, before);
-    return fd;
-}
 
 static int remove_one(const char *path, const struct stat *status, int type, struct FTW *place)
 {
@@ -37,34 +18,17 @@ static int remove_one(const char *path, const struct stat *status, int type, str
     return remove(path);
 }
 
-int ph_scratch_init(struct ph_scratch *scratch, struct ph_error *error)
+int ph_scratch_make(char path[PH_SCRATCH_PATH_BYTES], struct ph_error *error)
 {
     static const char name[] = "/prochub-bench.XXXXXX";
     const char *above = getenv("TMPDIR");
-    if (!above || above[0] != '/' || strlen(above) + sizeof name > sizeof scratch->path)
+    if (!above || above[0] != '/' || strlen(above) + sizeof name > PH_SCRATCH_PATH_BYTES)
         above = "/tmp";
-    snprintf(scratch->path, sizeof scratch->path, "%s%s", above, name);
-    scratch->signal_fd = hold_signals(&scratch->before);
-    if (scratch->signal_fd >= 0 && mkdtemp(scratch->path))
+    snprintf(path, PH_SCRATCH_PATH_BYTES, "%s%s", above, name);
+    if (mkdtemp(path))
         return 0;
     int rc = -errno;
-    ph_scratch_release(scratch);
     return ph_error_set(error, rc, "cannot make a directory in %s: %s", above, ph_error_text(rc));
-}
-
-void ph_scratch_fini(const struct ph_scratch *scratch)
-{
-    if (scratch->signal_fd >= 0)
-        ph_scratch_remove(scratch->path);
-    ph_scratch_release(scratch);
-}
-
-void ph_scratch_release(const struct ph_scratch *scratch)
-{
-    if (scratch->signal_fd < 0)
-        return;
-    close(scratch->signal_fd);
-    pthread_sigmask(SIG_SETMASK, &scratch->before, NULL);
 }
 
 void ph_scratch_remove(const char *path)

@@ -25,6 +25,8 @@ struct ph_bench_move {
 };
 
 /* What a measurement is made with. */
+struct ph_ending;
+
 struct ph_bench_setup {
     uint64_t children;
     unsigned threads;        /* of the case: readers, or workers of the node */
@@ -35,6 +37,7 @@ struct ph_bench_setup {
     bool files;              /* it needs a directory */
     const char *directory;   /* of a measuring process with `files`: it is removed afterwards */
     int answer_fd;           /* of a measuring process: where its values or its failure go */
+    const struct ph_ending *ending;
     struct ph_bench_move move;
     void (*progress)(void *arg, unsigned round); /* before each round, from 0; or NULL */
     void *progress_arg;

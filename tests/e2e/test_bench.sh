@@ -65,6 +65,14 @@ TERM prochub-bench.*/node console --children 20
 TERM prochub-bench.* link --keys yes
 END
 
+# The rows of complete cases are printed before such an end.
+background cut env --default-signal=INT "$PROCHUB" bench gate --rounds 1 --seconds 1
+eventually sh -c '[ "$(grep -c ^measuring cut.log)" -ge 2 ]'
+kill -INT "$LAST"
+expect_code 130 wait "$LAST"
+has '^gate .* events/s' cut.out
+expect '' sed /^measuring/d cut.log
+
 # A signal that is ignored disturbs no measurement.
 trap '' HUP
 background deaf env TMPDIR="$DIR/tmp" "$PROCHUB" bench link --quick --keys yes
