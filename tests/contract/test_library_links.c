@@ -4,6 +4,8 @@
 #include <semaphore.h>
 #include <stdatomic.h>
 
+#include "tests/lib/eventually.h"
+
 static bool see_node(void *seen, const struct ph_node_item *node)
 {
     SEE(seen, "%s %s %d;", node->name, node->state, (int)node->children);
@@ -279,8 +281,11 @@ static void program_that_ends_gets_no_messages(void **state)
     run(one.shell,
         "start p socket=yes shutdown=1m -- bash -c 'trap \"\" TERM; "
         "while read -r _ <&$PROCHUB_SOCKET; do echo ok $$ >&$PROCHUB_SOCKET; done; sleep 99'\n"
-        "restart p wait=no ; wait child p state = stopping ; signal p CONT",
-        NULL); /* the signal is sent after the order to stop */
+        "restart p wait=no ; wait child p state = stopping ; signal p STOP",
+        NULL);
+    /* The signal comes after the order to stop, so its effect shows that this was obeyed. */
+    assert_true(eventually(is_stopped, &(int){(int)pid_of(one.hub, "p")}, SOON_MS));
+    run(one.shell, "signal p CONT", NULL);
     assert_int_equal(ph_call(one.hub, "p", "who", 3, &call), 0);
     assert_int_equal(ph_op_wait(call, 200, NULL), PH_ETIMEOUT);
     run(one.shell, "signal p KILL", NULL);

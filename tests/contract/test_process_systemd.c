@@ -176,18 +176,6 @@ static void watchdog_can_be_switched_off(void **state)
 
 /* ---- Signals --------------------------------------------------------------------------------- */
 
-static bool is_stopped(void *arg)
-{
-    char path[64], text[256] = "";
-    snprintf(path, sizeof path, "/proc/%d/stat", *(int *)arg);
-    FILE *file = fopen(path, "re");
-    size_t got = file ? fread(text, 1, sizeof text - 1, file) : 0;
-    if (file)
-        fclose(file);
-    const char *name_end = strrchr(text, ')');
-    return got && name_end && name_end[2] == 'T';
-}
-
 /* A program that was halted by SIGSTOP continues for the stop signal, and can exit normally. */
 static void halted_programs_go_on_to_end(void **state)
 {
