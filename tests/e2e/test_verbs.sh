@@ -22,6 +22,30 @@ expect_code 0 "$PROCHUB" wait 'count = 1' timeout=1s
 expect '{"t":"count","count":1}' "$PROCHUB" -o json count
 expect '{"t":"count","count":1}' "$PROCHUB" count -o json
 expect 1 "$PROCHUB" count --name n1
+expect 1 "$PROCHUB" count where 'id=none or id=web'
+expect 1 "$PROCHUB" count where 'id!=none and id!=other'
+expect 1 "$PROCHUB" count where 'meta.x=a  $HOME'
+expect 0 "$PROCHUB" count where meta.x = 'a = b'
+expect_code 0 "$PROCHUB" assert 'child web restarts<3'
+
+# A message is text, also if it looks like commands, an expression, a quotation or an option.
+expect_code 0 "$PROCHUB" start e module=echo
+expect 'hello ; stop web' "$PROCHUB" call e hello ';' stop web
+expect 'select where n = 1 ; stop web' "$PROCHUB" call e 'select where' 'n = 1 ; stop web'
+expect 'where n = $HOME' "$PROCHUB" call e where 'n = $HOME'
+expect '"$HOME"' "$PROCHUB" call e '"$HOME"'
+expect '-x timeout=1s' "$PROCHUB" call e -- -x timeout=1s
+expect_code 0 "$PROCHUB" stop e
+expect 1 "$PROCHUB" count 'w*'
+
+# Neither a directory nor the file of the output is a script; -n is not that of tail.
+mkdir logs
+has it <("$PROCHUB" logs web)
+"$PROCHUB" count >count
+expect 1 cat count
+rm count
+expect_code 2 "$PROCHUB" logs web -n 20
+has 'write n=20' "$DIR/err"
 
 # Errors are those of -e; a word that is no verb may be a slip; a file of that name is a script.
 expect_code 3 "$PROCHUB" stop nobody

@@ -15,7 +15,7 @@ struct reader {
     struct ph_options *options;
     char **argv;
     int argc, at;
-    struct ph_text verb; /* the command of `prochub VERB …` */
+    struct ph_verb verb; /* the command of `prochub VERB …` */
     struct ph_error *error;
 };
 
@@ -63,9 +63,17 @@ static int set_keep_going(struct reader *reader, const char *value)
     return 0;
 }
 
+/* With a verb, `-n 20` is meant as with tail(1), and would only check the command. */
 static int set_check(struct reader *reader, const char *value)
 {
+    uint64_t count;
+    const char *next = reader->at + 1 < reader->argc ? reader->argv[reader->at + 1] : "";
     (void)value;
+    if (reader->verb.line.length && strcmp(reader->argv[reader->at], "-n") == 0 &&
+        ph_parse_uint(next, UINT64_MAX, &count))
+        return ph_error_set(reader->error, PH_EUSAGE,
+                            "-n %s: -n is --check, which runs nothing; for a count write n=%s",
+                            next, next);
     reader->options->check = true;
     return 0;
 }
@@ -281,9 +289,9 @@ static int refuse_verb(const struct reader *reader, const char *word)
 static int take_word(struct reader *reader, const char *word)
 {
     struct ph_options *options = reader->options;
-    if (reader->verb.length || begins_verb(reader, word)) {
+    if (reader->verb.line.length || begins_verb(reader, word)) {
         options->mode = PH_MODE_ATTACH;
-        ph_verb_put(&reader->verb, word, false);
+        ph_verb_put(&reader->verb, word);
         return 0;
     }
     if (options->mode == PH_MODE_EMBEDDED && !options->script && ph_verb_is_meant(word))
@@ -302,19 +310,18 @@ static int take_word(struct reader *reader, const char *word)
     return 0;
 }
 
-/* What stands behind the `--` of a verb is a program and its arguments. */
-static void take_program(struct reader *reader)
+static void take_rest(struct reader *reader)
 {
-    ph_text_put(&reader->verb, " --");
+    ph_verb_put_dashes(&reader->verb);
     while (++reader->at < reader->argc)
-        ph_verb_put(&reader->verb, reader->argv[reader->at], true);
+        ph_verb_put(&reader->verb, reader->argv[reader->at]);
 }
 
 /* -5 is no option, but may be a word of a verb. */
 static bool is_option(const struct reader *reader, const char *word)
 {
     bool number = word[0] == '-' && word[1] >= '0' && word[1] <= '9';
-    return word[0] == '-' && word[1] && !(number && reader->verb.length);
+    return word[0] == '-' && word[1] && !(number && reader->verb.line.length);
 }
 
 static int read_words(struct reader *reader)
@@ -325,8 +332,8 @@ static int read_words(struct reader *reader)
         int rc;
         if (only_words || !is_option(reader, word))
             rc = take_word(reader, word);
-        else if (strcmp(word, "--") == 0 && reader->verb.length)
-            rc = 0, take_program(reader);
+        else if (strcmp(word, "--") == 0 && reader->verb.line.length)
+            rc = 0, take_rest(reader);
         else if (strcmp(word, "--") == 0)
             rc = 0, only_words = true;
         else if (word[1] == '-')
@@ -388,10 +395,10 @@ int ph_options_read(struct ph_options *options, int argc, char **argv, struct ph
         return 0;
     }
     int rc = read_words(&reader);
-    if (rc == 0 && reader.verb.length && options->command_count)
+    if (rc == 0 && reader.verb.line.length && options->command_count)
         rc = ph_error_set(error, PH_EUSAGE, "-e and a command (%.60s): one of the two",
-                          reader.verb.data);
-    options->verb = reader.verb.data;
+                          reader.verb.line.data);
+    options->verb = reader.verb.line.data;
     if (options->verb)
         options->commands[options->command_count++] = options->verb;
     return rc < 0 ? rc : check(options, error);

@@ -2,24 +2,45 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "engine/base/nearest.h"
 #include "ipc/command/command.h"
+
+#define OPERATORS "=<>!"
 
 static size_t verb_length(const struct ph_command *row)
 {
     return strcspn(row->name, " ");
 }
 
+/* The first row of the commands that begin with that word, or NULL. */
+static const struct ph_command *find_row(const char *word)
+{
+    for (const struct ph_command *row = ph_commands; row < ph_commands + ph_command_count; row++)
+        if (strlen(word) == verb_length(row) && strncmp(word, row->name, strlen(word)) == 0)
+            return row;
+    return NULL;
+}
+
+static bool is_open_as(const struct stat *file, int fd)
+{
+    struct stat open;
+    return fstat(fd, &open) == 0 && open.st_dev == file->st_dev && open.st_ino == file->st_ino;
+}
+
+/* The shell makes the file of `prochub status >status` before prochub runs. */
+static bool is_script(const char *path)
+{
+    struct stat file;
+    return stat(path, &file) == 0 && !S_ISDIR(file.st_mode) && !is_open_as(&file, STDOUT_FILENO) &&
+           !is_open_as(&file, STDERR_FILENO);
+}
+
 bool ph_verb_is(const char *word)
 {
-    for (size_t i = 0; i < ph_command_count; i++) {
-        if (strlen(word) == verb_length(&ph_commands[i]) &&
-            strncmp(word, ph_commands[i].name, strlen(word)) == 0)
-            return access(word, F_OK) != 0;
-    }
-    return false;
+    return find_row(word) && !is_script(word);
 }
 
 bool ph_verb_is_meant(const char *word)
@@ -54,16 +75,18 @@ static void put_quoted(struct ph_text *line, const char *text)
     ph_text_put(line, "\"");
 }
 
-/* An expression in one word of the shell: 'state = failed', "id = 'a b'". */
-static bool is_expression(const struct ph_text *line, const char *word)
+/* An expression in one word of the shell: 'state = failed', "id = 'a b'", 'id=a or id=b'. But
+ * 'meta.x=a b' compares with a value that has a blank. */
+static bool is_expression(const char *word)
 {
-    static const char *const before[] = {"wait", "assert"};
-    const char *begun = ph_text_str(line), *sign = strpbrk(word, "=<>!");
-    bool expected = strstr(begun, " where") != NULL;
-    for (size_t i = 0; i < sizeof before / sizeof *before; i++)
-        expected |= strcspn(begun, " ") == strlen(before[i]) &&
-                    strncmp(begun, before[i], strlen(before[i])) == 0;
-    return expected && sign && sign > word && sign[-1] == ' ';
+    const char *sign = strpbrk(word, OPERATORS), *last = sign;
+    if (!sign)
+        return false;
+    while (strpbrk(last + 1, OPERATORS))
+        last = strpbrk(last + 1, OPERATORS);
+    const char *both = strstr(sign, " and "), *either = strstr(sign, " or ");
+    return memchr(word, ' ', (size_t)(sign - word)) || (both && both < last) ||
+           (either && either < last);
 }
 
 static bool is_in_quotes(const char *word)
@@ -87,14 +110,53 @@ static size_t key_length(const char *word)
     return length && word[length] == '=' ? length + 1 : 0;
 }
 
-void ph_verb_put(struct ph_text *line, const char *word, bool argv)
+static unsigned flags_of(const struct ph_verb *verb)
 {
-    size_t key = argv ? 0 : key_length(word);
-    if (!argv && (is_plain(word) || is_in_quotes(word) || is_expression(line, word))) {
-        ph_text_printf(line, "%s%s", line->length ? " " : "", word);
-        return;
+    return verb->command ? verb->command->flags : 0;
+}
+
+/* May the word go into the line as it is? A message stays text, whatever it looks like. */
+static bool needs_no_quotes(const struct ph_verb *verb, const char *word)
+{
+    if (flags_of(verb) & PH_COMMAND_TEXT)
+        return is_plain(word) && strcmp(word, ";") != 0;
+    return is_plain(word) || is_in_quotes(word) ||
+           (verb->compares && !verb->after_operator && is_expression(word));
+}
+
+/* Notes what the word means for those behind it. */
+static void follow(struct ph_verb *verb, const char *word)
+{
+    bool is_text = flags_of(verb) & PH_COMMAND_TEXT;
+    if (!verb->command || flags_of(verb) & PH_COMMAND_NESTED) {
+        verb->command = find_row(word);
+        verb->compares = flags_of(verb) & PH_COMMAND_EXPR;
+    } else if (!is_text && strcmp(word, ";") == 0) {
+        verb->command = NULL;
+        verb->compares = false;
+    } else if (strcmp(word, "where") == 0) {
+        verb->compares = true;
     }
+    verb->after_operator = *word && !word[strspn(word, OPERATORS "~")];
+}
+
+void ph_verb_put(struct ph_verb *verb, const char *word)
+{
+    struct ph_text *line = &verb->line;
+    size_t key = verb->literal ? 0 : key_length(word);
     ph_text_put(line, line->length ? " " : "");
-    ph_text_append(line, word, key);
-    put_quoted(line, word + key);
+    if (!verb->literal && needs_no_quotes(verb, word)) {
+        ph_text_put(line, word);
+    } else {
+        ph_text_append(line, word, key);
+        put_quoted(line, word + key);
+    }
+    follow(verb, word);
+}
+
+void ph_verb_put_dashes(struct ph_verb *verb)
+{
+    if (!(flags_of(verb) & PH_COMMAND_TEXT))
+        ph_text_put(&verb->line, " --");
+    verb->literal = true;
 }

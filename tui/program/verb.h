@@ -12,6 +12,17 @@
 
 #include "engine/base/text.h"
 
+struct ph_command;
+
+/* The command so far. Begins zeroed; the caller frees the line. */
+struct ph_verb {
+    struct ph_text line;
+    const struct ph_command *command; /* behind `watch` or `try` the inner one; NULL: none yet */
+    bool compares;                    /* an expression has begun */
+    bool after_operator;              /* the next word is a value */
+    bool literal;                     /* the next word stands behind `--` */
+};
+
 /* Does a command begin with that word, and no script have that name? */
 bool ph_verb_is(const char *word);
 
@@ -21,7 +32,9 @@ bool ph_verb_is_meant(const char *word);
 /* The verb that such a word may have been meant for, or NULL. */
 const char *ph_verb_nearest(const char *word);
 
-/* Appends the next word of the command to its line; `argv`: it stands behind `--`. */
-void ph_verb_put(struct ph_text *line, const char *word, bool argv);
+/* Appends the next word of the command to its line. */
+void ph_verb_put(struct ph_verb *, const char *word);
+/* The same for `--`. A program and its arguments follow, or the rest of a message. */
+void ph_verb_put_dashes(struct ph_verb *);
 
 #endif
