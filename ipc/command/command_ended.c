@@ -341,8 +341,8 @@ static int say_end(struct ph_session *session, const struct ph_awaited_job *job)
                                 job->id);
     if (job->lost)
         return ph_session_error(session, NULL, PH_EFAILED,
-                                "%s has ended, and no node knows how: its own is gone, or has "
-                                "forgotten it (hub option remember=)",
+                                "%s has ended, and no node knows how: its own is gone, is of "
+                                "the first version, or has forgotten it (hub option remember=)",
                                 job->id);
     return job->failure
                ? ph_session_error(session, NULL, PH_EFAILED, "%s: %s", job->id, job->failure)

@@ -230,7 +230,10 @@ static int read_others(struct reader *reader)
     for (size_t i = 0; i < reader->node_count; i++) {
         struct answer answer = {.sink = {.data = answer_data, .note = answer_note},
                                 .notes = reader->session->sink};
-        int rc = ph_session_ask(reader->session, reader->nodes[i], &answer.sink);
+        const char *node = reader->nodes[i];
+        int rc = ph_session_node_is_old(reader->hub, node)
+                     ? ph_session_error(reader->session, NULL, PH_EREFUSED, PH_LOG_OLD_NODE, node)
+                     : ph_session_ask(reader->session, node, &answer.sink);
         ph_log_lines_unpack(&reader->lines, ph_text_str(&answer.text), answer.text.length);
         ph_text_fini(&answer.text);
         result = rc < 0 ? rc : result;

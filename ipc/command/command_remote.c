@@ -70,8 +70,8 @@ static int explain(struct ph_session *session, const struct ph_word *word, const
         return ph_session_error(session, word, rc,
                                 "node %s runs as many statements for others as it takes", node);
     case PH_EGONE:
-        return ph_session_error(session, word, rc, "%s is on its way: it was on %s", word->text,
-                                node);
+        return ph_session_error(session, word, rc, "%s is on its way: it was on %s",
+                                word ? word->text : "a child", node);
     default:
         return rc;
     }

@@ -62,3 +62,13 @@ size_t ph_session_others(struct ph_session *session, const struct ph_hub *hub,
     ph_rcu_exit();
     return count;
 }
+
+bool ph_session_node_is_old(const struct ph_hub *hub, const char *node)
+{
+    ph_rcu_enter();
+    const struct ph_members *members = ph_members_rcu(hub);
+    uint16_t slot = members ? ph_members_find(members, node, strlen(node)) : PH_NO_MEMBER;
+    bool old = slot != PH_NO_MEMBER && members->list[slot].old;
+    ph_rcu_exit();
+    return old;
+}

@@ -26,6 +26,9 @@ const char *ph_inquiry_take_row(char **rows, const char *id);
 /* The names of the other nodes in the view. `names` has room for PH_MEMBERS_MAX. */
 size_t ph_session_others(struct ph_session *, const struct ph_hub *, char names[][PH_NAME_MAX + 1]);
 
+/* Is it a node of the first version? Its `logs` takes one id, and it lacks `ended`. */
+bool ph_session_node_is_old(const struct ph_hub *, const char *node);
+
 /* Asks the other nodes for the ids that this one does not know (command_recall.c). `*recalled` is
  * for ph_hub_bring_back: NULL without other nodes, else for each id its spec or NULL. A node that
  * gives no answer is named in a note. The only error is PH_ECANCELED. */

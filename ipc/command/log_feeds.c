@@ -9,6 +9,7 @@
 #include "engine/base/thread.h"
 #include "engine/base/waiter.h"
 #include "ipc/command/command_run.h"
+#include "ipc/command/inquiry.h"
 #include "ipc/command/log_marks.h"
 #include "ipc/command/log_trail.h"
 
@@ -101,10 +102,21 @@ static void *run(void *arg)
 
 /* ---- The session's thread -------------------------------------------------------------------- */
 
+/* An old node counts as lost, so that it is followed once it has been upgraded. */
+static bool is_too_old(struct feed *feed)
+{
+    bool old = ph_session_node_is_old(feed->session->hub, feed->node);
+    if (old && !feed->told)
+        ph_session_note(feed->session, PH_LOG_OLD_NODE, feed->node);
+    feed->told |= old;
+    return old;
+}
+
 static void start(struct feed *feed)
 {
     feed->complete = feed->ended = false;
-    feed->runs = ph_thread_start(&feed->thread, "ph-logs", run, feed, STACK_BYTES) == 0;
+    feed->runs =
+        !is_too_old(feed) && ph_thread_start(&feed->thread, "ph-logs", run, feed, STACK_BYTES) == 0;
     if (feed->runs)
         return; /* the thread has the rest now */
     feed->complete = feed->ended = true;

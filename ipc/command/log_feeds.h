@@ -29,4 +29,8 @@ size_t ph_log_feeds_count(const struct ph_log_feeds *);
 /* Ends all feeds and waits for their threads. NULL is allowed. */
 void ph_log_feeds_destroy(struct ph_log_feeds *);
 
+/* What people are told about a node of the first version; takes its name. */
+#define PH_LOG_OLD_NODE \
+    "node %s is too old for the logs of several children: ask for each of its own by `logs ID`"
+
 #endif

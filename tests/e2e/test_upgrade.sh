@@ -140,6 +140,27 @@ for step in new old new; do
     same "$wanted" "$(seen s)"
 done
 
+rule "the logs of several children leave a node of the old version out, and say so"
+node_order=()
+version new start_node l1
+version old start_node l2
+settled l1 l2
+on l1 "start say-[1..2] -- sh -c 'echo hello; exec $dir/bin/keepsleep 1000'" 'migrate say-1 to l1' \
+    'migrate say-2 to l2'
+has_said()
+{
+    exits_on 4 l1 'logs all'
+    grep -q hello "$dir/out"
+}
+eventually "$patience" has_said
+says 'node l2 is too old for the logs of several children'
+"$prochub" attach "ipc://$dir/l1.d/c.sock" -e 'logs all follow' >"$dir/follow" 2>&1 &
+own $!
+eventually "$patience" grep -q 'node l2 is too old' "$dir/follow"
+on l1 'stop all'
+node_leave l2
+node_leave l1
+
 rule "a repeated job goes on after a node of the old version, which runs it once"
 node_order=()
 version new start_node j1
