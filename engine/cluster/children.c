@@ -9,6 +9,7 @@
 #include "engine/cluster/journal.h"
 #include "engine/cluster/merge.h"
 #include "engine/cluster/move.h"
+#include "engine/cluster/move_time.h"
 #include "engine/cluster/replicas.h"
 #include "engine/cluster/requests.h"
 #include "engine/cluster/rivals.h"
@@ -55,6 +56,8 @@ static void child_up(struct ph_hub *hub, struct ph_child *child)
         return;
     ph_entry_ran(entry);
     ph_fit_runs(hub, entry);
+    if (ph_entry_rare(entry)->resumed_ms)
+        ph_move_time_resumed(hub, entry);
     if (ph_entry_move(entry))
         ph_move_arrived(hub, entry, 0, "");
     ph_routine_touch(hub, entry);
@@ -184,6 +187,7 @@ static bool child_gone(struct ph_hub *hub, struct ph_child *child)
         return false;
     }
     ph_move_child_gone(hub, entry);
+    ph_move_time_forget(entry);
     ph_merge_child_gone(hub, entry);
     bool kept = ph_parting_keep(hub, entry, child);
     child->entry = kept ? child->entry : 0; /* its last messages are fetched for that entry */

@@ -29,6 +29,7 @@
  *   move.c         list of moves, records of answers
  *   move_budget.c  when a move may begin
  *   move_window.c  how many one target gets at a time
+ *   move_time.c    longer time-outs for a child that needs them
  *   move_batch.c   one request for many children, both sides
  *   move_source.c  the source
  *   move_request.c its requests as records

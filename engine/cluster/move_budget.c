@@ -2,7 +2,7 @@
  * link and in the target's windows, and what holds a redistribution back. See move.h. */
 #include "engine/cluster/fit.h"
 #include "engine/cluster/intents.h"
-#include "engine/cluster/move.h"
+#include "engine/cluster/move_time.h"
 
 enum {
     ROOM_WANTED = 1024 * 1024,
@@ -140,4 +140,5 @@ void ph_move_forget_pause(struct ph_entry *entry)
 {
     if (ph_entry_rare(entry)->retry_ms)
         ph_entry_edit(entry)->retry_ms = 0;
+    ph_move_time_forget(entry);
 }

@@ -23,6 +23,7 @@
 #include "engine/cluster/move_batch.h"
 #include "engine/cluster/move_copy.h"
 #include "engine/cluster/move_request.h"
+#include "engine/cluster/move_time.h"
 #include "engine/cluster/rivals.h"
 #include "engine/spec/spec.h"
 
@@ -98,7 +99,8 @@ static void request(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_v
                     struct ph_block_hashes *hashes)
 {
     bool takes = verb == PH_MOVE_TAKE;
-    uint64_t after_ms = takes ? hub->options.migrate_timeout_ms : hub->options.hot_child_timeout_ms;
+    uint64_t after_ms =
+        takes ? ph_move_time_to_start_ms(hub, move->entry) : hub->options.hot_child_timeout_ms;
     move->deadline.fire = takes ? cancel_late : prepare_late;
     ph_move_request(hub, move, verb, hashes, after_ms);
 }
@@ -151,7 +153,7 @@ static void hold_still(struct ph_hub *hub, struct ph_transfer *move)
     ph_in_transit_set(&hub->child_host.in_transit, hub->cluster->moves.bytes);
     ph_mail_look(hub, entry); /* closes the route: messages wait from now on */
     if (move->hot)
-        ph_move_arm(hub, move, hub->options.hot_state_timeout_ms, save_late);
+        ph_move_arm(hub, move, ph_move_time_to_save_ms(hub, entry), save_late);
     ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
@@ -220,6 +222,8 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
                       PH_HOOK_TEXT("from", cluster->members[0]->info.name),
                       PH_HOOK_TEXT("to", cluster->members[target]->info.name),
                       PH_HOOK_TEXT("how", "move"));
+    if (ph_entry_rare(entry)->resumed_ms)
+        ph_move_time_resumed(hub, entry);
     struct ph_transfer *move = ph_move_add(hub, entry, target, false, PH_MOVE_PREPARING);
     ph_move_enter_windows(hub, move);
     move->number = ph_cluster_number(cluster);
@@ -567,6 +571,7 @@ static void failed(struct ph_hub *hub, struct ph_transfer *move, const char *why
     } else if (move->phase == PH_MOVE_PREPARING && ph_entry_rare(move->entry)->deferred_ms) {
         pause_ms = ph_consent_standby_pause_ms(hub, move->entry);
     }
+    ph_move_time_failed(hub, move);
     hub->cluster->moves.aborts++;
     ph_hub_record(hub, "move_aborted", move->id, 0, "to %s: %s", target->info.name, why);
     retry_later(hub, move->entry, pause_ms);

@@ -54,6 +54,10 @@ struct ph_rare {
     _Atomic uint64_t retry_ms; /* earliest time of the next move; PH_NEVER: a user aborted it */
     bool pauses_last;          /* a last move waits for `retry_ms`, too */
 
+    /* By move_time.c, after a move that has missed a time-out: */
+    uint64_t save_ms, start_ms; /* what the child has needed here; 0: not known */
+    uint64_t resumed_ms;        /* when it came back, until it is up */
+
     /* By replicas.c, replica_stream.c: */
     struct ph_child *replica; /* on this node, or NULL */
     struct ph_stream *stream; /* or NULL */

@@ -27,7 +27,7 @@
 #include "engine/cluster/guide.h"
 #include "engine/cluster/journal.h"
 #include "engine/cluster/labels.h"
-#include "engine/cluster/move.h"
+#include "engine/cluster/move_time.h"
 #include "engine/cluster/replicas.h"
 #include "engine/cluster/requests.h"
 #include "engine/cluster/rivals.h"
@@ -92,14 +92,15 @@ static void stop_unwanted(struct ph_hub *hub, struct ph_entry *entry)
 }
 
 /* Has a child that is starting still time to come up? An instance may begin with a state, which a
- * process can save only when it runs. It has migrate.timeout, until `latest_ms` at most, and the
- * next look is planned for then. Alter hooks are waited for: their end causes the next look. */
+ * process can save only when it runs. It has the time of move_time.h, until `latest_ms` at most,
+ * and the next look is planned for then. Alter hooks are waited for: their end causes the next
+ * look. */
 static bool may_come_up(struct ph_hub *hub, const struct ph_child *child, uint64_t latest_ms)
 {
     uint64_t launched_ms = ph_super_launched_ms(child);
     if (launched_ms == PH_NEVER)
         return true;
-    uint64_t until_ms = launched_ms + hub->options.migrate_timeout_ms;
+    uint64_t until_ms = launched_ms + ph_move_time_to_start_ms(hub, ph_child_entry(child));
     until_ms = until_ms < latest_ms ? until_ms : latest_ms;
     if (hub->now_ms < until_ms)
         ph_due_scan_at(hub->cluster, until_ms);

@@ -1,0 +1,29 @@
+/*
+ * The time-outs of a child's next move. A try that fails for its time-out has stopped the child in
+ * vain, and one that always needs longer would be stopped again and again. So the next try gets
+ * twice the time that the child was seen to need on this node, the source. What happens on the
+ * target does not count: an instance that hangs there would only lengthen each pause.
+ * Part of a hub's cluster half (cluster.h); the hub's actor only.
+ *
+ * Limit: PH_MOVE_TIME_FACTOR_MAX times the option.
+ */
+#ifndef PH_ENGINE_CLUSTER_MOVE_TIME_H
+#define PH_ENGINE_CLUSTER_MOVE_TIME_H
+
+#include "engine/cluster/move.h"
+
+enum { PH_MOVE_TIME_FACTOR_MAX = 8 };
+
+/* For the save of a hot move: at least hot.state_timeout. */
+uint64_t ph_move_time_to_save_ms(const struct ph_hub *, const struct ph_entry *);
+/* For an instance to come up: at least migrate.timeout. */
+uint64_t ph_move_time_to_start_ms(const struct ph_hub *, const struct ph_entry *);
+
+/* The move has failed, and the child is about to be resumed. */
+void ph_move_time_failed(const struct ph_hub *, const struct ph_transfer *);
+/* The instance that resumes is up, or is moved before that. Only with `resumed_ms`. */
+void ph_move_time_resumed(const struct ph_hub *, struct ph_entry *);
+/* The child is gone from this node, or is started anew. */
+void ph_move_time_forget(struct ph_entry *);
+
+#endif

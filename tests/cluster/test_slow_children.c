@@ -1,0 +1,149 @@
+/*
+ * Children that need longer to save or to come up than a move allows: their next try gets that
+ * time, so they are not stopped in vain again and again.
+ */
+#include "tests/lib/fakecluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "engine/cluster/move_time.h"
+
+enum { SOURCE = 0, TARGET = 1, STEP_MS = 100, TIMEOUT_MS = 2000 };
+
+/* What an instance on one node is busy with. */
+struct work {
+    uint32_t instance;
+    uint64_t since_ms;
+};
+
+static struct ph_child *child_on(struct fake_cluster *c, unsigned node, const char *id)
+{
+    return ph_registry_find_rcu(fc_hub(c, node)->hub.registry, id, strlen(id));
+}
+
+/* Has the instance been in that state for so long? */
+static bool has_worked(const struct fake_cluster *c, struct work *work, struct ph_child *child,
+                       enum ph_state state, uint64_t needs_ms)
+{
+    uint32_t instance = child && ph_child_state(child) == state ? atomic_load(&child->instance) : 0;
+    if (instance != work->instance)
+        *work = (struct work){instance, c->now_ms};
+    return instance && c->now_ms - work->since_ms >= needs_ms;
+}
+
+/* Each instance needs that time to come up on its node. */
+static void run_slow_starts(struct fake_cluster *c, const char *id, const uint64_t needs_ms[2],
+                            uint64_t for_ms)
+{
+    struct work work[2] = {0};
+    c->nodes[SOURCE]->slow = c->nodes[TARGET]->slow = true;
+    for (uint64_t end_ms = c->now_ms + for_ms; c->now_ms < end_ms; fc_run(c, STEP_MS)) {
+        for (unsigned node = 0; node < 2; node++) {
+            struct ph_child *child = child_on(c, node, id);
+            if (!has_worked(c, &work[node], child, PH_STATE_STARTING, needs_ms[node]))
+                continue;
+            struct ph_event *event = ph_event_create(PH_EVENT_CHILD_UP);
+            event->child.child = child;
+            event->child.instance = work[node].instance;
+            fc_post_event(&fc_hub(c, node)->hub, event);
+        }
+    }
+}
+
+static size_t aborts(struct fake_cluster *c)
+{
+    return fake_count_records(fc_hub(c, SOURCE), "move_aborted");
+}
+
+/* The time doubles until it is enough, and the state arrives. */
+static void slow_start_gets_its_time(void **state)
+{
+    static const struct {
+        uint64_t needs_ms;
+        size_t aborts;
+    } cases[] = {{TIMEOUT_MS * 3 / 2, 1}, {TIMEOUT_MS * 5, 2}};
+    (void)state;
+    for (size_t i = 0; i < PH_COUNT_OF(cases); i++) {
+        char id[16];
+        struct fake_cluster *c = fc_create_settled(2, "migrate.timeout=2s");
+        fc_start_one(c, id);
+        fc_pin(c, SOURCE, id, "n2");
+        run_slow_starts(c, id, (uint64_t[]){cases[i].needs_ms, cases[i].needs_ms}, 60000);
+        assert_int_equal(fc_where(c, id), TARGET);
+        assert_int_equal(ph_child_state(child_on(c, TARGET, id)), PH_STATE_RUNNING);
+        assert_int_equal(aborts(c), cases[i].aborts);
+        assert_non_null(strstr(fc_state(c, id), "born n1 n1"));
+        fc_assert_at_rest(c);
+        fc_destroy(c);
+    }
+}
+
+/* The child comes up quickly on the source, so the target is at fault, and no pause grows. */
+static void start_that_hangs_on_the_target_gets_no_more(void **state)
+{
+    char id[16];
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "migrate.timeout=2s");
+    fc_start_one(c, id);
+    fc_pin(c, SOURCE, id, "n2");
+    /* Three tries, and the pauses of 2 and 8 s between them. */
+    run_slow_starts(c, id, (uint64_t[]){STEP_MS, PH_NEVER}, 3 * TIMEOUT_MS + 10000 + 1000);
+    assert_int_equal(aborts(c), 3);
+    assert_int_equal(ph_child_state(child_on(c, SOURCE, id)), PH_STATE_RUNNING);
+    fc_destroy(c);
+}
+
+/* Also one that comes up nowhere gets no more than the limit. */
+static void time_for_a_start_is_limited(void **state)
+{
+    char id[16];
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "migrate.timeout=2s");
+    const struct ph_hub *hub = &fc_hub(c, SOURCE)->hub;
+    fc_start_one(c, id);
+    fc_pin(c, SOURCE, id, "n2");
+    run_slow_starts(c, id, (uint64_t[]){PH_NEVER, PH_NEVER}, 200000);
+    assert_int_equal(
+        ph_move_time_to_start_ms(hub, ph_directory_find_rcu(hub->directory, id, strlen(id))),
+        PH_MOVE_TIME_FACTOR_MAX * TIMEOUT_MS);
+    fc_destroy(c);
+}
+
+/* Without the longer time the node would end with the state. */
+static void slow_save_leaves_with_its_node(void **state)
+{
+    char id[16];
+    struct work work = {0};
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "migration=hot hot.state_timeout=2s");
+    fc_start_one(c, id);
+    c->nodes[SOURCE]->busy = true;
+    struct ph_op *leave = fc_leave(c, SOURCE);
+    for (unsigned step = 0; step < 150; step++, fc_run(c, STEP_MS)) {
+        struct ph_child *child = child_on(c, SOURCE, id);
+        if (!has_worked(c, &work, child, PH_STATE_MOVING, TIMEOUT_MS * 3 / 2))
+            continue;
+        c->nodes[SOURCE]->busy = false;
+        ph_child_order(child, (struct ph_order){.type = PH_ORDER_SAVE});
+        c->nodes[SOURCE]->busy = true;
+    }
+    assert_int_equal(fc_wait(c, leave, STEP_MS), 0);
+    assert_int_equal(aborts(c), 1);
+    assert_string_equal(fc_state(c, id), "born n1 n1 n2");
+    fc_destroy(c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(slow_start_gets_its_time),
+        cmocka_unit_test(start_that_hangs_on_the_target_gets_no_more),
+        cmocka_unit_test(time_for_a_start_is_limited),
+        cmocka_unit_test(slow_save_leaves_with_its_node),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
