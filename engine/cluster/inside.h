@@ -156,6 +156,7 @@ struct ph_launch {
     bool placed;           /* with `moved`: that node has only created it */
     bool standby;          /* only a standby instance, which is not announced to other nodes */
     struct ph_claim claim; /* of a child that was moved, or begins with a retained state */
+    uint64_t cause;        /* record of the takeover, or 0 */
 };
 
 /* Starts the child here, in this step. */

@@ -91,13 +91,15 @@ static uint16_t asker_of(struct ph_hub *hub, const struct ph_entry *entry,
     return author ? author->slot : 0;
 }
 
-/* The record of the request that this node was asked, if the child starts for one. */
+/* The record of the request that this node was asked, if the child starts for one; else that of
+ * its takeover. */
 static uint64_t cause_of(const struct ph_entry *entry, const struct ph_launch *launch)
 {
     if (launch->job)
         return launch->job->cause;
     const struct ph_pending *pending = ph_entry_more(entry)->pending;
-    return pending && pending->job && pending->verb != PH_EVENT_STOP ? pending->job->cause : 0;
+    return pending && pending->job && pending->verb != PH_EVENT_STOP ? pending->job->cause
+                                                                     : launch->cause;
 }
 
 static struct ph_child *begin_new(struct ph_hub *hub, struct ph_entry *entry,

@@ -25,12 +25,12 @@ static const struct ph_placement *newest_placement(const struct ph_entry *entry)
     return newest;
 }
 
-void ph_origin_record(struct ph_hub *hub, const struct ph_entry *entry)
+uint64_t ph_origin_record(struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_placement *at = newest_placement(entry);
     struct ph_placed placed;
     if (!at || ph_cluster_in_view(hub->cluster, at->member))
-        return;
+        return 0;
     ph_placement_read_rcu(at, &placed);
     struct ph_member *member = hub->cluster->members[at->member];
     ph_hooks_tell(hub, PH_HOOK_PRE_CHILDREN_REDISTRIBUTION, PH_HOOK_TEXT("id", entry->id),
@@ -49,5 +49,5 @@ void ph_origin_record(struct ph_hub *hub, const struct ph_entry *entry)
     if (last->for_ms != for_ms)
         say(last, last->time_at, "%llu ms", (unsigned long long)for_ms);
     last->for_ms = for_ms;
-    ph_hub_record_key(hub, "child_taken_over", entry->id, member->change_seq, last->text);
+    return ph_hub_record_key(hub, "child_taken_over", entry->id, member->change_seq, last->text);
 }

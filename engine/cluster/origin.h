@@ -19,7 +19,8 @@ struct ph_origin {
     char text[PH_NAME_MAX + 96];
 };
 
-/* Writes the record, if the child was on a node outside of the view. */
-void ph_origin_record(struct ph_hub *, const struct ph_entry *);
+/* Writes the record, if the child was on a node outside of the view. Returns the number of the
+ * record, or 0. */
+uint64_t ph_origin_record(struct ph_hub *, const struct ph_entry *);
 
 #endif

@@ -69,8 +69,7 @@ static void take_over(struct ph_hub *hub, struct ph_entry *entry)
     if (hub->stopping || hub->snapshot.children >= PH_CHILDREN_MAX)
         return;
     struct ph_text state = PH_TEXT_INIT;
-    struct ph_launch launch = {.state = &state};
-    ph_origin_record(hub, entry);
+    struct ph_launch launch = {.state = &state, .cause = ph_origin_record(hub, entry)};
     if (!ph_stream_is_warm(entry) && ph_retention_take(hub, entry, &state, &launch.claim))
         ph_hub_record(hub, "child_restored", entry->id, 0,
                       "with what it had when it left this node, %zu bytes", state.length);

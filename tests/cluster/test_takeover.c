@@ -128,6 +128,8 @@ static void restarted_node_takes_over_at_once(void **state)
 struct causes {
     uint64_t start, stop, down;            /* numbers of these records */
     unsigned started, stopped, taken_over; /* records that name them */
+    uint64_t first_taken;                  /* number of the first `child_taken_over` */
+    unsigned started_again;                /* starts that name one */
 };
 
 static bool note_cause(void *arg, const struct ph_record *record)
@@ -141,6 +143,10 @@ static bool note_cause(void *arg, const struct ph_record *record)
         return true;
     causes->started += strcmp(type, "child_started") == 0 && record->cause == causes->start;
     causes->stopped += strcmp(type, "child_stopped") == 0 && record->cause == causes->stop;
+    if (!causes->first_taken && strcmp(type, "child_taken_over") == 0)
+        causes->first_taken = record->seq;
+    causes->started_again += strcmp(type, "child_started") == 0 && causes->first_taken &&
+                             record->cause >= causes->first_taken;
     causes->taken_over += strcmp(type, "child_taken_over") == 0 && record->cause == causes->down;
     return true;
 }
@@ -163,6 +169,7 @@ static void events_name_their_causes(void **state)
     assert_true(first > 0 && all > first);
     assert_int_equal(causes.started, first);
     assert_int_equal(causes.taken_over, all - first);
+    assert_int_equal(causes.started_again, all - first);
     assert_int_equal(causes.stopped, all);
     fc_destroy(c);
 }
