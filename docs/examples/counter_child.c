@@ -7,11 +7,13 @@ static int cast(void *self, const char *text, size_t length, struct prochub_out 
 {
     long *count = self;
     (void)length;
-    if (strncmp(text, "inc", 3)) {
+    char *end = NULL;
+    long step = strncmp(text, "inc ", 4) ? 1 : strtol(text + 4, &end, 10);
+    if (end ? *end : strcmp(text, "inc")) {
         prochub_say(out, "use: inc [N]");
         return 1;
     }
-    *count += text[3] ? atol(text + 3) : 1;
+    *count += step;
     return 0;
 }
 

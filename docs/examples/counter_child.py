@@ -19,7 +19,7 @@ class Child:
         raise NotImplementedError
 
     def save(self):
-        raise NotImplementedError
+        return b""  # no state
 
     def load(self, state):
         raise NotImplementedError
@@ -32,7 +32,7 @@ class Child:
 
     def run(self):
         with os.fdopen(int(os.environ["PROCHUB_SOCKET"]), "r+b", buffering=0) as raw:
-            state = b""
+            state = bytearray()
             for line in raw_lines(raw):
                 verb, _, text = line.partition(b" ")
                 text = unescape(text)
@@ -42,9 +42,9 @@ class Child:
                 try:
                     reply = self.answer(verb.decode(), text, state)
                 except Exception as error:
-                    reply = b"error " + escape(str(error).encode()) + b"\n"
+                    reply = b"error " + escape((str(error) or repr(error)).encode()) + b"\n"
                 if verb in (b"load", b"merge"):
-                    state = b""
+                    state = bytearray()
                 write_all(raw, reply)
 
     def answer(self, verb, text, state):
@@ -56,7 +56,7 @@ class Child:
             pieces = [saved[at : at + 32768] for at in range(0, len(saved), 32768)]
             return b"".join(b"state " + escape(piece) + b"\n" for piece in pieces) + b"ok\n"
         elif verb in ("load", "merge"):
-            getattr(self, verb)(state)
+            getattr(self, verb)(bytes(state))
         elif verb == "cast":
             self.cast(text)
         elif verb == "call":
@@ -79,21 +79,13 @@ def write_all(raw, data):
 
 
 def unescape(text):
-    return re.sub(
-        rb"\\(\\|0[0-7]{3})",
-        lambda found: b"\\" if found[1] == b"\\" else bytes([int(found[1], 8)]),
-        text,
-    )
+    # The node writes \\ and \0OOO; without its zero that is an escape of Python.
+    parts = [part.replace(b"\\0", b"\\") for part in text.split(b"\\\\")]
+    return b"\\\\".join(parts).decode("unicode_escape").encode("latin-1")
 
 
 def escape(data):
-    last = len(data) - 1
-    return b"".join(
-        b"\\\\" if byte == 92
-        else b"\\0%03o" % byte if not 32 <= byte < 127 or (byte == 32 and at in (0, last))
-        else bytes([byte])
-        for at, byte in enumerate(data)
-    )
+    return data.replace(b"\\", b"\\\\").replace(b"\n", b"\\n").replace(b"\0", b"\\0000")
 
 
 class Counter(Child):

@@ -5,6 +5,13 @@
 count=0
 state=
 
+# Other texts, such as 08 or 1-, would end the shell when it calculates.
+is_number() {
+    case ${1#-} in
+    '' | *[!0-9]* | 0?*) return 1 ;;
+    esac
+}
+
 eval "exec <&$PROCHUB_SOCKET >&$PROCHUB_SOCKET"
 while read -r verb text; do
     answer=ok
@@ -15,10 +22,11 @@ while read -r verb text; do
         continue
         ;;
     "load "* | "merge "*)
-        case $state in
-        '' | *[!0-9-]*) answer='error that is no count' ;;
-        *) [ "$verb" = merge ] && count=$((count + state)) || count=$state ;;
-        esac
+        if is_number "$state"; then
+            [ "$verb" = merge ] && count=$((count + state)) || count=$state
+        else
+            answer='error that is no count'
+        fi
         state=
         ;;
     "save "* | "copy "*)
@@ -26,8 +34,9 @@ while read -r verb text; do
         ;;
     "call get") answer="ok $count" ;;
     "cast inc" | "call inc") count=$((count + 1)) ;;
-    "cast inc "*[!0-9-]* | "call inc "*[!0-9-]*) answer='error use: inc [N]' ;;
-    "cast inc "* | "call inc "*) count=$((count + ${text#inc })) ;;
+    "cast inc "* | "call inc "*)
+        is_number "${text#inc }" && count=$((count + ${text#inc })) || answer='error use: inc [N]'
+        ;;
     *) answer='error use: inc [N], get' ;;
     esac
     case "$verb $answer" in

@@ -112,7 +112,7 @@ static inline int prochub_do(const struct prochub_child *child, void *self, cons
     if (!strcmp(verb, "call"))
         return child->call ? child->call(self, text, length, out) : prochub_cannot(out);
     if (!strcmp(verb, "save") || !strcmp(verb, "copy"))
-        return child->save ? child->save(self, out) : prochub_cannot(out);
+        return child->save ? child->save(self, out) : 0; /* it has no state */
     if (!strcmp(verb, "role")) {
         int active = !strncmp(text, "active", 6);
         if (child->role)

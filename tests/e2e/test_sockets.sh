@@ -17,6 +17,7 @@ for SAMPLE in "sh $EXAMPLES/counter_child.sh" "python3 $EXAMPLES/counter_child.p
     expect 10 on n1 'call c inc 4'
     expect_code 1 on n1 'call c nonsense'
     has 'use: inc \[N\]' "$DIR/err"
+    expect_code 1 on n1 'call c inc 1-'
     expect_code 0 on n1 'send c nonsense'
     eventually sh -c "\"$PROCHUB\" attach --name n1 -e 'history c' | grep -q message_refused"
     expect_code 0 on n1 'signal c KILL' 'wait child c restarts = 1'
