@@ -70,13 +70,34 @@ static void put_rules(const struct ph_members *members, const struct ph_spec *sp
 }
 
 /* Only the child's own node knows what holds it there. */
-static void put_delay(const struct ph_rare *rare, struct ph_text *out)
+static void put_delay(struct ph_hub *hub, const struct ph_rare *rare, struct ph_text *out)
 {
+    struct ph_status status;
+    ph_status(hub, &status);
     ph_text_put(out, ", where it is not yet");
     if (rare->retry_ms == PH_NEVER)
         ph_text_put(out, ": its move was aborted, and waits for `migrations retry`");
     else if (rare->deferred_ms)
         ph_text_put(out, ": it puts its move off");
+    else if (status.paused)
+        ph_text_put(out, "; moves are paused until `migrations resume`");
+}
+
+/* The child is pinned to a node that does not own it. */
+static void put_pin(const struct ph_members *members, const struct ph_entry *entry,
+                    struct ph_text *out)
+{
+    const struct ph_member_info *to = members->list, *end = to + members->count;
+    while (to < end && !ph_pin_is_to(ph_entry_pin(entry), to->name_hash))
+        to++;
+    if (to == end || !to->in_view)
+        ph_text_printf(out, ", since it is pinned to %s, which is not in the hub",
+                       to == end ? "another node" : to->name);
+    else if (to->draining || to->leaving)
+        ph_text_printf(out, ", since it is pinned to %s, which is %s", to->name,
+                       to->leaving ? "leaving" : "drained");
+    else
+        ph_text_printf(out, ", until %s, to which it is pinned, takes it", to->name);
 }
 
 /* Why it is where it is. */
@@ -105,11 +126,9 @@ static void put_why(struct ph_hub *hub, const struct ph_child_row *row, struct p
     else
         ph_text_printf(out, "the distribution gives it to %s", owner->name);
     if (owner && strcmp(owner->name, row->node) != 0)
-        put_delay(ph_entry_rare(entry), out);
+        put_delay(hub, ph_entry_rare(entry), out);
     else if (owner && pin && !ph_pin_is_to(pin, owner->name_hash))
-        ph_text_put(out, ph_entry_first_unfit_rcu(entry)
-                             ? ", until the node that it is pinned to takes it"
-                             : ", for the node that it is pinned to may have none");
+        put_pin(members, entry, out);
     put_rules(members, ph_entry_spec_rcu(entry), out);
     struct ph_text lack = PH_TEXT_INIT;
     if (ph_replica_lacks_nodes_rcu(members, entry->id, entry, ph_entry_spec_rcu(entry), &lack))

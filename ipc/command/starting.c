@@ -78,6 +78,8 @@ static void put_what_is_missing_rcu(const struct ph_child *child, const struct p
         ph_text_printf(out, ", its check fails: %s", info.unwell);
     else if (process && spec->ready_notify && !info.ready)
         ph_text_put(out, ", and has not sent READY=1");
+    else if (process && spec->socket && !info.ready && !ph_spec_alive_ms(spec))
+        ph_text_put(out, ", and has not answered on PROCHUB_SOCKET");
 }
 
 static bool say_one(void *arg, struct ph_subject *subject, const struct ph_child_info *info)

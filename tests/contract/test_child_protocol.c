@@ -346,7 +346,7 @@ static void higher_epoch_disturbs_nothing(void **state)
     assert_string_equal(stage->heard, "");
 }
 
-/* A message of which nothing went out is given back; one that did is failed, and not repeated. */
+/* A message of which nothing went out is given back; one that was read is failed. */
 static void only_unwritten_messages_are_given_back(void **state)
 {
     struct stage *stage = *state;
@@ -365,6 +365,40 @@ static void only_unwritten_messages_are_given_back(void **state)
     assert_non_null(back);
     assert_string_equal(back->data, "two");
     ph_message_box_destroy(back, 0, NULL);
+}
+
+/* The program ends without reading, and the next one begins. Returns the message for that one. */
+static struct ph_message_box *end_unread(struct stage *stage)
+{
+    close(stage->program);
+    ph_child_protocol_hear_out(&stage->protocol);
+    struct ph_message_box *back = ph_child_protocol_close(&stage->protocol);
+    open_protocol(stage);
+    work(stage);
+    return back;
+}
+
+/* So a worker that ends between two messages loses none, and a message that ends its reader does
+ * not end all instances. */
+static void unread_message_is_given_back_once(void **state)
+{
+    struct stage *stage = *state;
+    work(stage);
+    for (unsigned round = 0; round < 2; round++) {
+        struct ph_op *call = send_message(stage, PH_MESSAGE_CALL, "one");
+        struct ph_message_box *back = end_unread(stage);
+        assert_non_null(back);
+        ph_queue_push(&stage->mail, &back->link);
+        ph_child_protocol_pump(&stage->protocol);
+        if (round == 0) {
+            assert_asked(stage, "call one\n");
+            say_text(stage, "ok done\n");
+            assert_answer(call, 0, "done");
+        } else {
+            assert_null(end_unread(stage));
+            assert_answer(call, PH_EFAILED, "the child ended before it answered");
+        }
+    }
 }
 
 /* The last words of one that ended count, and nothing is asked of it any more. */
@@ -449,31 +483,33 @@ static void ask(struct stage *stage, enum asked asked)
     turn(stage);
 }
 
+#define UNASKED(line) "failed:PROCHUB_SOCKET: it answers what it was not asked: '" line "'"
+
 /* What answers nothing, or is no answer, fails the program with the reason, and nothing of it is
  * heard any more. */
 static void nonsense_fails_the_program(void **state)
 {
-    static const char unasked[] = "failed:PROCHUB_SOCKET: it answers what it was not asked";
     static const struct {
         enum asked asked;
         const char *said, *heard;
         enum ph_exit_how how;
     } cases[] = {
-        {ASKED_NOTHING, "ok\n", unasked, PH_EXIT_FAILED},
-        {ASKED_NOTHING, "state x\n", unasked, PH_EXIT_FAILED},
-        {ASKED_NOTHING, "error\n", unasked, PH_EXIT_FAILED},
-        {ASKED_CAST, "state x\n", unasked, PH_EXIT_FAILED},
-        {ASKED_CAST, "ok\nok\n", unasked, PH_EXIT_FAILED},
-        {ASKED_CAST, "hello\n",
-         "failed:PROCHUB_SOCKET: a line begins with none of ok, error, later, state, consent",
+        {ASKED_NOTHING, "ok\n", UNASKED("ok"), PH_EXIT_FAILED},
+        {ASKED_NOTHING, "state x\n", UNASKED("state x"), PH_EXIT_FAILED},
+        {ASKED_NOTHING, "error\n", UNASKED("error"), PH_EXIT_FAILED},
+        {ASKED_CAST, "state x\n", UNASKED("state x"), PH_EXIT_FAILED},
+        {ASKED_CAST, "ok\nok\n", UNASKED("ok"), PH_EXIT_FAILED},
+        {ASKED_CAST, "ok\r\n",
+         "failed:PROCHUB_SOCKET: a line begins with none of ok, error, later, state, consent: "
+         "'ok\\x0d'",
          PH_EXIT_FAILED},
         {ASKED_CAST, "ok \\q\n",
          "failed:PROCHUB_SOCKET: a backslash is not followed by \\, n, t, r or 0 and three octal "
-         "digits",
+         "digits: 'ok \\\\q'",
          PH_EXIT_FAILED},
         {ASKED_TO_STAND_BY, "error never\n", "failed:it refused its role: never", PH_EXIT_FAILED},
         {ASKED_TO_WORK, "error never\n", "failed:it refused its role: never", PH_EXIT_FAILED},
-        {ASKED_TO_WORK, "state x\n", unasked, PH_EXIT_FAILED},
+        {ASKED_TO_WORK, "state x\n", UNASKED("state x"), PH_EXIT_FAILED},
         {ASKED_TO_LOAD, "error bad\n", "failed:it cannot load its state: bad", PH_EXIT_EXEC},
         {ASKED_SAVE, "state x\nok\nok\n", "saved", PH_EXIT_CODE}, /* the last one is not heard */
     };
@@ -540,6 +576,7 @@ int main(void)
         PROTOCOL(flood_of_consent_is_read_slowly),
         PROTOCOL(higher_epoch_disturbs_nothing),
         PROTOCOL(only_unwritten_messages_are_given_back),
+        PROTOCOL(unread_message_is_given_back_once),
         PROTOCOL(last_words_count),
         PROTOCOL(large_states_are_cut),
         PROTOCOL(nonsense_fails_the_program),

@@ -552,7 +552,7 @@ static void nonsense_is_an_end_with_its_reason(void **state)
     assert_int_equal(reports.exit.how, PH_EXIT_FAILED);
     assert_string_equal(
         reports.exit.text,
-        "PROCHUB_SOCKET: a line begins with none of ok, error, later, state, consent");
+        "PROCHUB_SOCKET: a line begins with none of ok, error, later, state, consent: 'hello'");
     assert_int_equal(reports.notes, 1);
     contract_free_child(stage);
 }

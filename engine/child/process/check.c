@@ -64,6 +64,10 @@ static void take_failure(struct ph_check *check, const char *why)
         wait_for_the_first(check, why);
         return;
     }
+    if (ph_now_ms() < check->spared_until_ms) {
+        ask_later(check, check->spec->check_every_ms);
+        return;
+    }
     if (++check->failures < check->spec->check_failures) {
         uint64_t every_ms = check->spec->check_every_ms;
         check->calls->note(check, why);
@@ -197,6 +201,11 @@ void ph_check_begin(struct ph_check *check, struct ph_spec *spec)
     check->failures = 0;
     check->well = check->late = false;
     ask_later(check, 0);
+}
+
+void ph_check_spare(struct ph_check *check, uint64_t until_ms)
+{
+    check->spared_until_ms = until_ms;
 }
 
 void ph_check_end(struct ph_check *check)

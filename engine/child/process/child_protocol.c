@@ -19,6 +19,7 @@ enum {
     LAST_READS = 64,
     KEPT_BYTES = 64 * 1024, /* memory that an empty buffer may keep */
     WHY_BYTES = 200,
+    SHOWN_BYTES = 40, /* of an invalid line */
     HUNG_MS = 1000,   /* time for the exit after the socket was closed */
     UNASKED_MAX = 64, /* after so many `consent` lines in a row … */
     PAUSE_MS = 20,    /* … the socket is not read for this time */
@@ -40,6 +41,18 @@ static void fail_invalid(struct ph_child_protocol *protocol, const char *why)
     char text[160];
     snprintf(text, sizeof text, "PROCHUB_SOCKET: %s", why);
     fail(protocol, PH_EXIT_FAILED, text);
+}
+
+static void fail_line(struct ph_child_protocol *protocol, const char *why, const char *line,
+                      size_t length)
+{
+    struct ph_text text = PH_TEXT_INIT;
+    size_t shown = strnlen(line, length < SHOWN_BYTES ? length : SHOWN_BYTES);
+    ph_text_printf(&text, "%s: '", why);
+    ph_text_printable(&text, line, shown);
+    ph_text_put(&text, "'");
+    fail_invalid(protocol, text.data);
+    ph_text_fini(&text);
 }
 
 static void hung(struct ph_alarm *alarm)
@@ -174,7 +187,7 @@ static void ask_message(struct ph_child_protocol *protocol)
     if (!box)
         return;
     protocol->box = box;
-    protocol->box_begun = false;
+    protocol->box_begun = protocol->box_unread = false;
     ask(protocol, PH_CHILD_PROTOCOL_MESSAGE_ASKED, box->op ? "call" : "cast", box->data,
         box->length);
 }
@@ -283,6 +296,7 @@ static void answered(struct ph_child_protocol *protocol, int code, const char *w
 {
     struct ph_message_box *box = protocol->box;
     protocol->box = NULL;
+    protocol->box_returned = false;
     if (box->op)
         ph_op_set_reply(box->op, reply, length);
     ph_message_box_destroy(box, code, why);
@@ -324,7 +338,8 @@ static void not_saved(struct ph_child_protocol *protocol, const struct ph_line *
 {
     ph_text_fini(&protocol->saved);
     protocol->state = PH_CHILD_PROTOCOL_WORKS;
-    protocol->calls->not_saved(protocol, line->length ? line->text : "it gave no reason");
+    protocol->calls->not_saved(protocol,
+                               line->length ? line->text : "it answers `save` with `error`");
     ph_child_protocol_pump(protocol);
 }
 
@@ -414,7 +429,7 @@ static void take_line(struct ph_child_protocol *protocol, char *bytes, size_t le
     else if (act && !has_more(protocol)) /* an answer must follow the whole request */
         act(protocol, &line);
     else
-        fail_invalid(protocol, why ? why : "it answers what it was not asked");
+        fail_line(protocol, why ? why : "it answers what it was not asked", bytes, length);
 }
 
 /* ---- Receiving: bytes ------------------------------------------------------------------------ */
@@ -451,6 +466,8 @@ static bool hear(struct ph_child_protocol *protocol)
         take_lines(protocol);
         return true;
     }
+    /* The kernel says so if the program has left bytes unread, and with them the line's end. */
+    protocol->box_unread |= got < 0 && errno == ECONNRESET;
     if (got == 0 || (errno != EAGAIN && errno != EINTR))
         lose(protocol);
     return false;
@@ -513,13 +530,20 @@ void ph_child_protocol_hear_out(struct ph_child_protocol *protocol)
     }
 }
 
+/* Only once, because reading that very message may be what ends the program. */
+static bool may_repeat(struct ph_child_protocol *protocol)
+{
+    protocol->box_returned = protocol->box_unread && !protocol->box_returned;
+    return protocol->box_returned;
+}
+
 struct ph_message_box *ph_child_protocol_close(struct ph_child_protocol *protocol)
 {
     struct ph_message_box *back = protocol->box;
     ph_loop_remove(protocol->loop, &protocol->source);
     ph_alarm_cancel(&protocol->hung);
     ph_alarm_cancel(&protocol->pause);
-    if (back && protocol->box_begun) {
+    if (back && protocol->box_begun && !may_repeat(protocol)) {
         ph_message_box_destroy(back, PH_EFAILED, "the child ended before it answered");
         back = NULL;
     }

@@ -77,6 +77,8 @@ struct ph_child_protocol {
 
     struct ph_message_box *box; /* the message that was not answered yet */
     bool box_begun;             /* a part of it was sent */
+    bool box_unread;            /* the program has ended without reading all of it */
+    bool box_returned;          /* so has the instance before */
     struct ph_text out;         /* lines to send, from out_at on */
     size_t out_at;
     bool blocked;         /* the socket is full: wait for EPOLLOUT */
@@ -115,8 +117,8 @@ void ph_child_protocol_copy(struct ph_child_protocol *);
 void ph_child_protocol_merge(struct ph_child_protocol *, const void *state, size_t length);
 /* The program has ended: reads its last answers, and sends no more requests. */
 void ph_child_protocol_hear_out(struct ph_child_protocol *);
-/* Closes the connection. An open message is returned if nothing of it was sent, and otherwise
- * failed. NULL: there is none to return. `saved` stays. */
+/* Closes the connection. An open message is returned if the program has not read it, and
+ * otherwise failed. NULL: there is none to return. `saved` stays. */
 struct ph_message_box *ph_child_protocol_close(struct ph_child_protocol *);
 
 #endif

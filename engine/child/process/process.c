@@ -10,6 +10,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/base/wheel.h"
 #include "engine/child/keeper/bounds.h"
 #include "engine/child/process/monitor_inside.h"
 #include "engine/child/process/process_output.h"
@@ -242,6 +243,10 @@ static void tell_end(struct ph_process *process)
 {
     struct ph_text state;
     if (process->saves && process->speaks && ph_process_protocol_take_saved(process, &state)) {
+        if (!state.length && ph_fdstore_find(&process->store, PH_FD_STATE) >= 0)
+            ph_process_note(process, "state_lost",
+                            "the descriptor 'state' does not move: with socket=yes a program "
+                            "answers `save` with its state");
         ph_process_fds_drop(process);
         told_saved(process, &state);
     } else if (process->saves && !process->speaks) {
@@ -267,13 +272,19 @@ static void closes_too_long(struct ph_alarm *alarm)
     tell_end(process);
 }
 
+static bool takes_time_to_start(const struct ph_spec *spec)
+{
+    return ph_spec_alive_ms(spec) || spec->check || spec->ready_notify || spec->socket;
+}
+
 static void ended(struct ph_spawn *spawn, const struct ph_exit *exit)
 {
     struct ph_process *process = of_spawn(spawn);
-    process->saves = process->saving && !*process->failed && !process->monitor->keeper.closed;
+    /* A state that the program has given in full stays good, however it ends after that. */
+    bool whole = !*process->failed || process->protocol.state == PH_CHILD_PROTOCOL_SAVED;
+    process->saves = process->saving && whole && !process->monitor->keeper.closed;
     ph_process_alive_end(process, exit);
-    bool too_early = (ph_spec_alive_ms(process->spec) || process->spec->check) && !process->up &&
-                     !process->dismissed;
+    bool too_early = takes_time_to_start(process->spec) && !process->up && !process->dismissed;
     process->exit = *exit;
     leave_group(process, &process->exit);
     if (*process->failed) {
@@ -366,6 +377,7 @@ static void start(struct ph_process *process, const struct ph_order *order, stru
     process->ending = PH_PROCESS_STAYS;
     process->failed[0] = '\0';
     process->saving = false;
+    ph_check_spare(&process->check, 0);
     process->passive = order->type == PH_ORDER_PREPARE;
     process->speaks = spec->socket;
     process->stood_by = process->works = false;
@@ -428,6 +440,7 @@ static void save(struct ph_process *process, bool forced)
     if (runs && process->spec->socket && ph_child_protocol_save(&process->protocol, forced)) {
         process->saving = true;
         ph_process_watchdog_ease(process, PH_PROCESS_WINDS_UP);
+        ph_check_spare(&process->check, ph_deadline(ph_now_ms(), process->spec->shutdown_ms));
         return;
     }
     if (runs && !ph_process_state_can_save(process, why, sizeof why)) {

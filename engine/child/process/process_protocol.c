@@ -44,6 +44,7 @@ static struct ph_message_box *protocol_next(struct ph_child_protocol *protocol)
 static void protocol_saved(struct ph_child_protocol *protocol)
 {
     struct ph_process *process = of_protocol(protocol);
+    ph_check_end(&process->check);
     ph_process_tell_to_end(process);
     ph_kind_ending(process->child, process->instance);
 }
@@ -55,6 +56,7 @@ static bool end_saving(struct ph_process *process)
         return false;
     process->saving = false;
     ph_process_watchdog_ease(process, PH_PROCESS_STAYS);
+    ph_check_spare(&process->check, 0);
     return true;
 }
 

@@ -127,7 +127,7 @@ void ph_process_check_ready(struct ph_process *process)
     }
     if (!is_ready(process))
         return;
-    if (!*process->failed && !process->dismissed)
+    if (!*process->failed && !process->dismissed && process->ending != PH_PROCESS_TOLD)
         ph_check_begin(&process->check, process->spec);
     if (is_well_enough(process) && !process->alive.link)
         tell_up(process);

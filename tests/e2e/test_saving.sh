@@ -1,0 +1,100 @@
+#!/usr/bin/env bash
+# Programs that are saved for a move: a state that was given arrives, and one that cannot move is
+# reported. They are built on the class of the Python example.
+. "${PH_SOURCE_DIR:?}/tests/lib/accept.sh"
+. "$PH_SOURCE_DIR/tests/lib/cluster.sh"
+
+cp "$PH_SOURCE_DIR/docs/examples/counter_child.py" "$dir"
+cat >"$dir/kinds.py" <<'END'
+import os, signal, socket, sys
+from counter_child import Child, Counter
+
+FIFO = os.path.dirname(__file__) + "/unwell"
+
+def notify(text, *fds):
+    sender = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+    sender.connect(os.environ["NOTIFY_SOCKET"].replace("@", "\0", 1))
+    socket.send_fds(sender, [text], fds)
+
+class Unwell(Counter):
+    """Saves until its check has failed three times."""
+    def save(self):
+        os.mkfifo(FIFO)
+        fifo = os.open(FIFO, os.O_RDWR)
+        for _ in range(3):
+            os.read(fifo, 1)
+        os.remove(FIFO)
+        return super().save()
+
+class Failing(Counter):
+    """Fails after its answer."""
+    def save(self):
+        signal.signal(signal.SIGTERM, signal.SIG_IGN)
+        return super().save()
+    def run(self):
+        super().run()
+        notify(b"WATCHDOG=trigger")
+        signal.pause()
+
+class Storing(Child):
+    """Has no `save`."""
+    def call(self, text):
+        notify(b"FDSTORE=1\nFDNAME=state", os.memfd_create("state"))
+        return b""
+
+class Binary(Child):
+    WANTED = (bytes(range(256)) + b" \\0101\\\\0 \\n ") * 4000
+    state = b""
+    def call(self, text):
+        was, self.state = self.state, self.WANTED
+        return str(was == self.WANTED).encode()
+    def save(self):
+        return self.state
+    def load(self, state):
+        self.state = state
+
+globals()[sys.argv[1]]().run()
+END
+
+# moves KIND [KEY…]: such a child gets a call on one node, and another one on the other; prints the reply.
+moves()
+{
+    local kind=$1 from
+    shift
+    on n1 "start $kind socket=yes shutdown=1m $* -- python3 $dir/kinds.py $kind" "call $kind inc 5"
+    from=$(ask n1 "children $kind" 'v[0]["nodes"][0]')
+    on n1 "migrate $kind to n$((3 - ${from#n})) timeout=${patience}s"
+    at n1 -e "call $kind get"
+}
+
+start_nodes n1 n2
+settled n1 n2
+
+rule "a check that fails during the save costs no state"
+same 5 "$(moves Unwell check.every=50ms check.failures=1 \
+    "check='exec:! test -p $dir/unwell || ! printf x 1<>$dir/unwell'")"
+
+rule "nor does a failure after the answer"
+same 5 "$(moves Failing watchdog=1h)"
+
+rule "any bytes arrive"
+same True "$(moves Binary)"
+same 0 "$(ask n1 timeline 'sum(e["type"] == "state_lost" for e in v)')"
+
+rule "a child without 'save' moves, and a stored state that stays behind is reported"
+same '' "$(moves Storing fdstore=1)"
+on n1 timeline
+json "[e['id'] for e in v[0] if e['type'] == 'state_lost'] == ['Storing']"
+
+rule "a child says why it is not on the node of its pin"
+on n1 'migrate Binary to n2' 'drain n2'
+same 'the distribution gives it to n1, since it is pinned to n2, which is drained' \
+    "$(ask n1 'child Binary' 'v["why"]')"
+
+rule "a program that ends before its first answer is quoted"
+exits_on 1 n1 "start early socket=yes max_restarts=0 -- sh -c 'echo no such module; exit 1'"
+says 'no such module'
+
+rule "one that does not answer is named"
+exits 5 at n1 -e 'start mute-[1..20] socket=yes timeout=1s -- sleep 1000'
+says 'is still starting, and has not answered on PROCHUB_SOCKET'
