@@ -20,6 +20,7 @@ struct planner {
     struct ph_members *before, *after;
     uint64_t arrivals[PH_MEMBERS_MAX];
     uint64_t children;
+    uint16_t emptied; /* slot of the node that leaves or is drained, or PH_NO_MEMBER */
     struct ph_spread_child spread[PH_SPREAD_MAX]; /* these are planned together, at the end */
     size_t spread_count;
 };
@@ -161,6 +162,18 @@ static uint16_t owner_of(const struct ph_members *members, const char *id, uint6
     return ph_members_owner(members, id_hash, entry);
 }
 
+/* A drained node owns nothing, but the children that still run there have to move. */
+static uint16_t origin_of(const struct planner *planner, const struct ph_entry *entry,
+                          uint16_t owner)
+{
+    enum ph_state state;
+    const struct ph_placement *at =
+        entry ? ph_entry_shown_rcu(planner->before, entry, &state) : NULL;
+    bool remains =
+        at && at->member == planner->emptied && planner->before->list[at->member].draining;
+    return remains ? at->member : owner;
+}
+
 static bool look(void *arg, struct ph_subject *subject)
 {
     struct planner *planner = arg;
@@ -174,7 +187,8 @@ static bool look(void *arg, struct ph_subject *subject)
         planner->spread[planner->spread_count++] =
             (struct ph_spread_child){.entry = entry, .spec = spec};
     else
-        note_move(planner, id, entry, owner_of(planner->before, id, hash, entry, spec),
+        note_move(planner, id, entry,
+                  origin_of(planner, entry, owner_of(planner->before, id, hash, entry, spec)),
                   owner_of(planner->after, id, hash, entry, spec));
     return true;
 }
@@ -193,8 +207,9 @@ static void look_at_all_rcu(struct planner *planner, struct ph_hub *hub)
         uint16_t to = child->slot;
         if (planner->after->steered)
             to = ph_members_steered_owner(planner->after, child->entry, child->spec, to);
-        note_move(planner, child->entry->id, child->entry,
-                  ph_members_owner(planner->before, child->hash, child->entry), to);
+        uint16_t owner = ph_members_owner(planner->before, child->hash, child->entry);
+        note_move(planner, child->entry->id, child->entry, origin_of(planner, child->entry, owner),
+                  to);
     }
 }
 
@@ -226,6 +241,9 @@ int ph_plan_make(struct ph_hub *hub, struct ph_plan_change change, struct ph_pla
     if (rc == 0) {
         *plan = (struct ph_plan){.rows = ph_alloc(PH_PLAN_ROWS_MAX * sizeof *plan->rows)};
         planner->plan = plan;
+        planner->emptied = change.kind == PH_PLAN_JOIN
+                               ? PH_NO_MEMBER
+                               : ph_members_find(planner->before, change.node, strlen(change.node));
         if (change.kind == PH_PLAN_LEAVE)
             count_quorum(hub, plan);
         look_at_all_rcu(planner, hub);

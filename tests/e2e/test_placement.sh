@@ -42,6 +42,23 @@ same 3 "$(ask n1 'plan leave n2' 'v["homeless"]')"
 same 0 "$(ask n1 'plan join n4 label=zone=a' 'v["moves"]')"
 same 1 "$(ask n1 'plan join n4 label=zone=d' 'v["moves"]')"
 
+rule "plan counts what is still on a drained node, and a child says why"
+on n1 'migrations pause'
+at n1 -e 'drain n3' >/dev/null 2>&1 &
+drain=$!
+own $drain
+is_draining()
+{
+    at n1 -e nodes | grep -q draining
+}
+eventually "$patience" is_draining
+same 2 "$(ask n1 'plan leave n3' 'v["moves"]')"
+ask n1 "child $(ask n1 'children node:n3' 'v[0]["id"]')" 'v["why"]' >"$dir/why"
+says 'moves are paused' "$dir/why"
+on n1 'undrain n3' 'migrations resume'
+eventually "$patience" gone $drain
+settled n1 n2 n3
+
 rule "children wait for their node, say so, and return with it"
 node_leave n2
 settled n1 n3
