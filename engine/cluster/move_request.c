@@ -169,8 +169,7 @@ static void put_in_batch(struct ph_hub *hub, struct ph_transfer *move, enum ph_m
 void ph_move_request(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_verb verb,
                      struct ph_block_hashes *hashes, uint64_t after_ms)
 {
-    bool longer = verb == PH_MOVE_TAKE && after_ms > hub->options.migrate_timeout_ms;
-    if (!longer && fits_batch(hub, move, verb)) { /* a batch has one deadline */
+    if (fits_batch(hub, move, verb)) {
         put_in_batch(hub, move, verb, after_ms);
         return;
     }

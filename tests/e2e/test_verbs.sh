@@ -35,7 +35,10 @@ expect 'select where n = 1 ; stop web' "$PROCHUB" call e 'select where' 'n = 1 ;
 expect 'where n = $HOME' "$PROCHUB" call e where 'n = $HOME'
 expect '"$HOME"' "$PROCHUB" call e '"$HOME"'
 expect '-x timeout=1s' "$PROCHUB" call e -- -x timeout=1s
-expect_code 0 "$PROCHUB" stop e
+expect 'timeout=5 is short' "$PROCHUB" call e 'timeout=5 is short'
+expect_code 2 "$PROCHUB" send e grep -n x
+expect_code 0 "$PROCHUB" echo elsewhere it separates ';' stop e
+expect 0 "$PROCHUB" count 'e*'
 expect 1 "$PROCHUB" count 'w*'
 
 # Neither a directory nor the file of the output is a script; -n is not that of tail.

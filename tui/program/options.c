@@ -63,14 +63,17 @@ static int set_keep_going(struct reader *reader, const char *value)
     return 0;
 }
 
-/* With a verb, `-n 20` is meant as with tail(1), and would only check the command. */
+/* Behind a verb, -n may be meant as in `tail -n 20`, or be part of a message. */
 static int set_check(struct reader *reader, const char *value)
 {
     uint64_t count;
     const char *next = reader->at + 1 < reader->argc ? reader->argv[reader->at + 1] : "";
+    bool is_letter = strcmp(reader->argv[reader->at], "-n") == 0;
     (void)value;
-    if (reader->verb.line.length && strcmp(reader->argv[reader->at], "-n") == 0 &&
-        ph_parse_uint(next, UINT64_MAX, &count))
+    if (is_letter && ph_verb_is_message(&reader->verb))
+        return ph_error_set(reader->error, PH_EUSAGE,
+                            "-n is --check, which sends nothing; put -- before the text");
+    if (is_letter && reader->verb.line.length && ph_parse_uint(next, UINT64_MAX, &count))
         return ph_error_set(reader->error, PH_EUSAGE,
                             "-n %s: -n is --check, which runs nothing; for a count write n=%s",
                             next, next);

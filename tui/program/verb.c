@@ -115,10 +115,15 @@ static unsigned flags_of(const struct ph_verb *verb)
     return verb->command ? verb->command->flags : 0;
 }
 
+bool ph_verb_is_message(const struct ph_verb *verb)
+{
+    return flags_of(verb) & PH_COMMAND_TEXT && flags_of(verb) & PH_COMMAND_HUB;
+}
+
 /* May the word go into the line as it is? A message stays text, whatever it looks like. */
 static bool needs_no_quotes(const struct ph_verb *verb, const char *word)
 {
-    if (flags_of(verb) & PH_COMMAND_TEXT)
+    if (ph_verb_is_message(verb))
         return is_plain(word) && strcmp(word, ";") != 0;
     return is_plain(word) || is_in_quotes(word) ||
            (verb->compares && !verb->after_operator && is_expression(word));
@@ -127,23 +132,22 @@ static bool needs_no_quotes(const struct ph_verb *verb, const char *word)
 /* Notes what the word means for those behind it. */
 static void follow(struct ph_verb *verb, const char *word)
 {
-    bool is_text = flags_of(verb) & PH_COMMAND_TEXT;
     if (!verb->command || flags_of(verb) & PH_COMMAND_NESTED) {
         verb->command = find_row(word);
         verb->compares = flags_of(verb) & PH_COMMAND_EXPR;
-    } else if (!is_text && strcmp(word, ";") == 0) {
+    } else if (!ph_verb_is_message(verb) && strcmp(word, ";") == 0) {
         verb->command = NULL;
         verb->compares = false;
     } else if (strcmp(word, "where") == 0) {
         verb->compares = true;
     }
-    verb->after_operator = *word && !word[strspn(word, OPERATORS "~")];
+    verb->after_operator = *word && strchr(OPERATORS "~", word[strlen(word) - 1]);
 }
 
 void ph_verb_put(struct ph_verb *verb, const char *word)
 {
     struct ph_text *line = &verb->line;
-    size_t key = verb->literal ? 0 : key_length(word);
+    size_t key = verb->literal || ph_verb_is_message(verb) ? 0 : key_length(word);
     ph_text_put(line, line->length ? " " : "");
     if (!verb->literal && needs_no_quotes(verb, word)) {
         ph_text_put(line, word);
@@ -156,7 +160,7 @@ void ph_verb_put(struct ph_verb *verb, const char *word)
 
 void ph_verb_put_dashes(struct ph_verb *verb)
 {
-    if (!(flags_of(verb) & PH_COMMAND_TEXT))
+    if (!ph_verb_is_message(verb))
         ph_text_put(&verb->line, " --");
     verb->literal = true;
 }

@@ -32,6 +32,8 @@ bool ph_verb_is_meant(const char *word);
 /* The verb that such a word may have been meant for, or NULL. */
 const char *ph_verb_nearest(const char *word);
 
+/* Is it `send` or `call`? */
+bool ph_verb_is_message(const struct ph_verb *);
 /* Appends the next word of the command to its line. */
 void ph_verb_put(struct ph_verb *, const char *word);
 /* The same for `--`. A program and its arguments follow, or the rest of a message. */
