@@ -56,8 +56,7 @@ static void child_up(struct ph_hub *hub, struct ph_child *child)
         return;
     ph_entry_ran(entry);
     ph_fit_runs(hub, entry);
-    if (ph_entry_rare(entry)->resumed_ms)
-        ph_move_time_resumed(hub, entry);
+    ph_move_time_up(hub, entry);
     if (ph_entry_move(entry))
         ph_move_arrived(hub, entry, 0, "");
     ph_routine_touch(hub, entry);

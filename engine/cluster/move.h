@@ -74,7 +74,7 @@ struct ph_transfer {
     uint64_t began_clock;        /* source: at least the epoch of any instance before the move */
     struct ph_version version;   /* version of the intent when the child was saved */
     uint64_t began_ms, ended_ms, bytes;
-    uint64_t taken_ms;        /* target: time when the state arrived */
+    uint64_t taken_ms;        /* when the state arrived; source: its last request */
     uint64_t last_bytes;      /* target: bytes sent during the pause */
     uint64_t reserved;        /* counted in moves.bytes or moves.copies_bytes */
     struct ph_precopy *copy;  /* copy of a large state, or NULL */

@@ -68,7 +68,7 @@ static void cancel_standby(struct ph_hub *hub, struct ph_transfer *move)
 static void cancel_late(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
     struct ph_transfer *move = ph_container_of(timer, struct ph_transfer, deadline);
-    if (!ph_fit_lets_start(hub, move))
+    if (!ph_fit_lets_start(hub, move) && !ph_move_time_remains(hub, move))
         (void)ph_move_put(hub, move, PH_MOVE_CANCEL);
     uint64_t pause_ms = hub->options.migrate_timeout_ms, least_ms = hub->cluster->heartbeat_ms;
     if (move->confirmed && pause_ms > hub->cluster->dead_after_ms)
@@ -99,8 +99,8 @@ static void request(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_v
                     struct ph_block_hashes *hashes)
 {
     bool takes = verb == PH_MOVE_TAKE;
-    uint64_t after_ms =
-        takes ? ph_move_time_to_start_ms(hub, move->entry) : hub->options.hot_child_timeout_ms;
+    uint64_t after_ms = takes ? hub->options.migrate_timeout_ms : hub->options.hot_child_timeout_ms;
+    move->taken_ms = hub->now_ms;
     move->deadline.fire = takes ? cancel_late : prepare_late;
     ph_move_request(hub, move, verb, hashes, after_ms);
 }
@@ -222,8 +222,7 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
                       PH_HOOK_TEXT("from", cluster->members[0]->info.name),
                       PH_HOOK_TEXT("to", cluster->members[target]->info.name),
                       PH_HOOK_TEXT("how", "move"));
-    if (ph_entry_rare(entry)->resumed_ms)
-        ph_move_time_resumed(hub, entry);
+    ph_move_time_begin(hub, entry);
     struct ph_transfer *move = ph_move_add(hub, entry, target, false, PH_MOVE_PREPARING);
     ph_move_enter_windows(hub, move);
     move->number = ph_cluster_number(cluster);

@@ -16,7 +16,15 @@ uint64_t ph_move_time_to_save_ms(const struct ph_hub *hub, const struct ph_entry
 
 uint64_t ph_move_time_to_start_ms(const struct ph_hub *hub, const struct ph_entry *entry)
 {
-    return allow_for(ph_entry_rare(entry)->start_ms, hub->options.migrate_timeout_ms);
+    uint64_t needed_ms = hub->cluster->leaving ? 0 : ph_entry_rare(entry)->start_ms;
+    return allow_for(needed_ms, hub->options.migrate_timeout_ms);
+}
+
+bool ph_move_time_remains(const struct ph_hub *hub, const struct ph_transfer *move)
+{
+    uint64_t time_ms = ph_move_time_to_start_ms(hub, move->entry);
+    return !move->confirmed && time_ms > hub->options.migrate_timeout_ms &&
+           hub->now_ms - move->taken_ms < time_ms;
 }
 
 /* The time of a save includes the wait for the standby instance, which errs on the safe side. */
@@ -29,11 +37,19 @@ void ph_move_time_failed(const struct ph_hub *hub, const struct ph_transfer *mov
         ph_entry_edit(move->entry)->resumed_ms = hub->now_ms;
 }
 
-void ph_move_time_resumed(const struct ph_hub *hub, struct ph_entry *entry)
+void ph_move_time_up(const struct ph_hub *hub, struct ph_entry *entry)
 {
+    if (!ph_entry_has_rare(entry))
+        return;
     struct ph_rare *rare = ph_entry_edit(entry);
-    rare->start_ms = hub->now_ms - rare->resumed_ms;
+    rare->start_ms = rare->resumed_ms ? hub->now_ms - rare->resumed_ms : 0;
     rare->resumed_ms = 0;
+}
+
+void ph_move_time_begin(const struct ph_hub *hub, struct ph_entry *entry)
+{
+    if (ph_entry_rare(entry)->resumed_ms)
+        ph_move_time_up(hub, entry);
 }
 
 void ph_move_time_forget(struct ph_entry *entry)

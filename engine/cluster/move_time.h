@@ -16,13 +16,17 @@ enum { PH_MOVE_TIME_FACTOR_MAX = 8 };
 
 /* For the save of a hot move: at least hot.state_timeout. */
 uint64_t ph_move_time_to_save_ms(const struct ph_hub *, const struct ph_entry *);
-/* For an instance to come up: at least migrate.timeout. */
+/* For an instance to come up: at least migrate.timeout. A node that leaves has no more to give. */
 uint64_t ph_move_time_to_start_ms(const struct ph_hub *, const struct ph_entry *);
+/* The state was sent, and migrate.timeout has passed once more. Has the target still time? */
+bool ph_move_time_remains(const struct ph_hub *, const struct ph_transfer *);
 
 /* The move has failed, and the child is about to be resumed. */
 void ph_move_time_failed(const struct ph_hub *, const struct ph_transfer *);
-/* The instance that resumes is up, or is moved before that. Only with `resumed_ms`. */
-void ph_move_time_resumed(const struct ph_hub *, struct ph_entry *);
+/* An instance here is up. Only one that resumes is timed; any other makes that time void. */
+void ph_move_time_up(const struct ph_hub *, struct ph_entry *);
+/* A move begins, perhaps before the instance that resumes is up. */
+void ph_move_time_begin(const struct ph_hub *, struct ph_entry *);
 /* The child is gone from this node, or is started anew. */
 void ph_move_time_forget(struct ph_entry *);
 

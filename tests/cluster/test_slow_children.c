@@ -97,6 +97,43 @@ static void start_that_hangs_on_the_target_gets_no_more(void **state)
     fc_destroy(c);
 }
 
+/* It has come up slowly once, and its next try has just begun, on a target where it hangs. */
+static struct fake_cluster *create_after_slow_start(char id[16], bool restarts)
+{
+    struct fake_cluster *c = fc_create_settled(2, "migrate.timeout=2s");
+    fc_start_one(c, id);
+    fc_pin(c, SOURCE, id, "n2");
+    run_slow_starts(c, id, (uint64_t[]){PH_NEVER, PH_NEVER}, TIMEOUT_MS + STEP_MS);
+    fc_pin(c, SOURCE, id, "n1");
+    run_slow_starts(c, id, (uint64_t[]){4 * (uint64_t)TIMEOUT_MS, PH_NEVER},
+                    5 * (uint64_t)TIMEOUT_MS);
+    assert_int_equal(aborts(c), 1);
+    c->nodes[SOURCE]->slow = false;
+    if (restarts)
+        fc_crash(c, SOURCE, id);
+    fc_run(c, TIMEOUT_MS);
+    fc_pin(c, SOURCE, id, "n2");
+    fc_run(c, STEP_MS);
+    assert_int_equal(ph_child_state(child_on(c, SOURCE, id)), PH_STATE_MOVING);
+    return c;
+}
+
+/* The longer time is about one instance, and a node that leaves cannot afford it. */
+static void longer_time_ends_with_a_restart_or_a_leave(void **state)
+{
+    enum { NOTHING, RESTART, LEAVE };
+    (void)state;
+    for (unsigned event = NOTHING; event <= LEAVE; event++) {
+        char id[16];
+        struct fake_cluster *c = create_after_slow_start(id, event == RESTART);
+        if (event == LEAVE)
+            fc_leave(c, SOURCE);
+        fc_run(c, TIMEOUT_MS + STEP_MS);
+        assert_int_equal(aborts(c), event == NOTHING ? 1 : 2);
+        fc_destroy(c);
+    }
+}
+
 /* Also one that comes up nowhere gets no more than the limit. */
 static void time_for_a_start_is_limited(void **state)
 {
@@ -142,6 +179,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(slow_start_gets_its_time),
         cmocka_unit_test(start_that_hangs_on_the_target_gets_no_more),
+        cmocka_unit_test(longer_time_ends_with_a_restart_or_a_leave),
         cmocka_unit_test(time_for_a_start_is_limited),
         cmocka_unit_test(slow_save_leaves_with_its_node),
     };
