@@ -223,11 +223,14 @@ static void arm_standby(struct ph_hub *hub, struct ph_transfer *move)
 }
 
 /* A source has one move of a child at a time. So after any refusal a standby instance for it is
- * needless, also that of an earlier move whose CANCEL was lost. */
+ * needless, also that of an earlier move whose CANCEL was lost. So is one for an older instance
+ * than the offered one: the child has gone another way since. */
 static void drop_standby(struct ph_hub *hub, const struct ph_member *source,
-                         const struct ph_entry *entry)
+                         const struct offer *offer, const struct ph_entry *entry)
 {
-    if (entry && ph_move_is_standby(entry) && ph_entry_move(entry)->member == source->slot)
+    if (entry && ph_move_is_standby(entry) &&
+        (ph_entry_move(entry)->member == source->slot ||
+         ph_entry_move(entry)->epoch < offer->epoch))
         ph_move_stand_down(hub, ph_entry_move(entry));
 }
 
@@ -239,7 +242,7 @@ static bool refuses(struct ph_hub *hub, struct ph_member *member, const struct o
     int code = refusal(hub, member, offer, entry, &why);
     if (code == 0)
         return false;
-    drop_standby(hub, member, entry);
+    drop_standby(hub, member, offer, entry);
     ph_move_answer(member, offer->about, code, why);
     return true;
 }
@@ -353,7 +356,7 @@ static bool accept_state(struct ph_hub *hub, struct ph_member *member, const str
                           state, &why);
     if (code == 0)
         return true;
-    drop_standby(hub, member, entry);
+    drop_standby(hub, member, offer, entry);
     ph_move_answer(member, offer->about, code, why);
     ph_text_fini(state);
     return false;

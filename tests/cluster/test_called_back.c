@@ -355,11 +355,32 @@ static void start_of_a_line_is_answered_by_an_update(void **state)
     fc_destroy(c);
 }
 
+/* The target has missed the CANCEL, and the child comes by way of another node. */
+static void forgotten_standby_gives_way_to_a_newer_instance(void **state)
+{
+    char id[16];
+    (void)state;
+    struct fake_cluster *c = create("migration=hot hot.child_timeout=1s", id);
+    c->nodes[TARGET]->slow = true;
+    fc_pin(c, SOURCE, id, "n3");
+    fc_run(c, 10);
+    c->nodes[TARGET]->slow = false;
+    c->drop[PH_FRAME_MOVE_REQUESTS] = 1;
+    fc_run(c, 1100);
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, id, "n2"), 2 * (uint64_t)PH_MOVE_RETRY_MS), 0);
+    assert_int_equal(fc_hub(c, TARGET)->hub.cluster->moves.in, 1);
+    fc_pin(c, SOURCE, id, "n3");
+    fc_run(c, 2 * (uint64_t)PH_MOVE_RETRY_MS);
+    assert_string_equal(fc_state(c, id), "born n1 n2 n3");
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(child_that_is_called_back_has_read_nothing),
         cmocka_unit_test(child_comes_back_from_a_start_that_hangs),
+        cmocka_unit_test(forgotten_standby_gives_way_to_a_newer_instance),
         cmocka_unit_test(stall_makes_no_save_late),
         cmocka_unit_test(stall_makes_no_arrival_late),
         cmocka_unit_test(late_answer_is_asked_for_once_a_heartbeat),
