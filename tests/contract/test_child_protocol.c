@@ -368,10 +368,11 @@ static void only_unwritten_messages_are_given_back(void **state)
 }
 
 /* The program ends without reading, and the next one begins. Returns the message for that one. */
-static struct ph_message_box *end_unread(struct stage *stage)
+static struct ph_message_box *end_unread(struct stage *stage, bool heard_out)
 {
     close(stage->program);
-    ph_child_protocol_hear_out(&stage->protocol);
+    if (heard_out) /* one that was killed for a failure is not */
+        ph_child_protocol_hear_out(&stage->protocol);
     struct ph_message_box *back = ph_child_protocol_close(&stage->protocol);
     open_protocol(stage);
     work(stage);
@@ -386,7 +387,7 @@ static void unread_message_is_given_back_once(void **state)
     work(stage);
     for (unsigned round = 0; round < 2; round++) {
         struct ph_op *call = send_message(stage, PH_MESSAGE_CALL, "one");
-        struct ph_message_box *back = end_unread(stage);
+        struct ph_message_box *back = end_unread(stage, round == 0);
         assert_non_null(back);
         ph_queue_push(&stage->mail, &back->link);
         ph_child_protocol_pump(&stage->protocol);
@@ -395,7 +396,7 @@ static void unread_message_is_given_back_once(void **state)
             say_text(stage, "ok done\n");
             assert_answer(call, 0, "done");
         } else {
-            assert_null(end_unread(stage));
+            assert_null(end_unread(stage, true));
             assert_answer(call, PH_EFAILED, "the child ended before it answered");
         }
     }
@@ -503,9 +504,9 @@ static void nonsense_fails_the_program(void **state)
          "failed:PROCHUB_SOCKET: a line begins with none of ok, error, later, state, consent: "
          "'ok\\x0d'",
          PH_EXIT_FAILED},
-        {ASKED_CAST, "ok \\q\n",
+        {ASKED_CAST, "ok \\t\\q\n",
          "failed:PROCHUB_SOCKET: a backslash is not followed by \\, n, t, r or 0 and three octal "
-         "digits: 'ok \\\\q'",
+         "digits: 'ok \\\\t\\\\q'",
          PH_EXIT_FAILED},
         {ASKED_TO_STAND_BY, "error never\n", "failed:it refused its role: never", PH_EXIT_FAILED},
         {ASKED_TO_WORK, "error never\n", "failed:it refused its role: never", PH_EXIT_FAILED},

@@ -199,7 +199,7 @@ static void child_tells_of_its_aborted_move(void **state)
     const char *endpoint = ph_node_endpoint(one.node, PH_PORT_LINKS);
     struct embedded two = embed("n2", &(struct ph_listen_options){.join = endpoint});
     run(one.shell, "wait nodes = 2 ; wait settled = true ; unpin c-1 ; wait migrating = 1", NULL);
-    prints(one.shell, "json", "child c-1", "gives it to n2, where it is not yet\"");
+    prints(one.shell, "json", "child c-1", "gives it to n2, where it is not yet; moves are paused");
     run(one.shell, "migrations abort c-1 ; migrations resume", NULL);
     const char *held = "gives it to n2, where it is not yet: its move was aborted, and waits for "
                        "`migrations retry`\"";

@@ -47,9 +47,8 @@ static void fail_line(struct ph_child_protocol *protocol, const char *why, const
                       size_t length)
 {
     struct ph_text text = PH_TEXT_INIT;
-    size_t shown = strnlen(line, length < SHOWN_BYTES ? length : SHOWN_BYTES);
     ph_text_printf(&text, "%s: '", why);
-    ph_text_printable(&text, line, shown);
+    ph_text_printable(&text, line, length);
     ph_text_put(&text, "'");
     fail_invalid(protocol, text.data);
     ph_text_fini(&text);
@@ -420,6 +419,9 @@ static void consents(struct ph_child_protocol *protocol)
 static void take_line(struct ph_child_protocol *protocol, char *bytes, size_t length)
 {
     struct ph_line line;
+    char begin[SHOWN_BYTES]; /* as it was written: the line is decoded in place */
+    size_t shown = length < sizeof begin ? length : sizeof begin;
+    memcpy(begin, bytes, shown);
     const char *why = ph_line_parse(bytes, length, &line);
     answer act = why ? NULL : table[protocol->state][line.verb];
     bool unasked = !why && line.verb == PH_LINE_CONSENT;
@@ -429,7 +431,7 @@ static void take_line(struct ph_child_protocol *protocol, char *bytes, size_t le
     else if (act && !has_more(protocol)) /* an answer must follow the whole request */
         act(protocol, &line);
     else
-        fail_line(protocol, why ? why : "it answers what it was not asked", bytes, length);
+        fail_line(protocol, why ? why : "it answers what it was not asked", begin, shown);
 }
 
 /* ---- Receiving: bytes ------------------------------------------------------------------------ */
@@ -466,8 +468,7 @@ static bool hear(struct ph_child_protocol *protocol)
         take_lines(protocol);
         return true;
     }
-    /* The kernel says so if the program has left bytes unread, and with them the line's end. */
-    protocol->box_unread |= got < 0 && errno == ECONNRESET;
+    protocol->box_unread |= got < 0 && errno == ECONNRESET; /* see note_unread */
     if (got == 0 || (errno != EAGAIN && errno != EINTR))
         lose(protocol);
     return false;
@@ -530,6 +531,17 @@ void ph_child_protocol_hear_out(struct ph_child_protocol *protocol)
     }
 }
 
+/* The kernel reports ECONNRESET, once, if the program has left bytes unread, and with them the end
+ * of the line. */
+static void note_unread(struct ph_child_protocol *protocol)
+{
+    int error = 0;
+    if (protocol->box && protocol->source.fd >= 0 &&
+        getsockopt(protocol->source.fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof error}) ==
+            0)
+        protocol->box_unread |= error == ECONNRESET;
+}
+
 /* Only once, because reading that very message may be what ends the program. */
 static bool may_repeat(struct ph_child_protocol *protocol)
 {
@@ -540,6 +552,7 @@ static bool may_repeat(struct ph_child_protocol *protocol)
 struct ph_message_box *ph_child_protocol_close(struct ph_child_protocol *protocol)
 {
     struct ph_message_box *back = protocol->box;
+    note_unread(protocol);
     ph_loop_remove(protocol->loop, &protocol->source);
     ph_alarm_cancel(&protocol->hung);
     ph_alarm_cancel(&protocol->pause);

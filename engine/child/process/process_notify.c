@@ -57,11 +57,8 @@ static void take_watchdog(struct ph_process *process, const struct ph_notify *no
 static void take_more_time(struct ph_process *process, uint64_t more_ms)
 {
     ph_process_watchdog_extend(process, more_ms);
-    if (process->saving && process->check.spared_until_ms < ph_now_ms() + more_ms)
-        ph_check_spare(&process->check, ph_now_ms() + more_ms);
     if (process->ending != PH_PROCESS_STAYS)
-        ph_kind_asks_time(process->child, process->instance,
-                          more_ms < UINT32_MAX ? (uint32_t)more_ms : UINT32_MAX);
+        ph_process_ask_time(process, more_ms);
 }
 
 static void take_datagram(struct ph_process *process, const struct ph_notify *notify,

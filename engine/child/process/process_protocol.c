@@ -80,8 +80,7 @@ static void protocol_insists(struct ph_child_protocol *protocol)
     struct ph_process *process = of_protocol(protocol);
     uint64_t more_ms = process->spec->shutdown_ms;
     if (process->saving)
-        ph_kind_asks_time(process->child, process->instance,
-                          more_ms < UINT32_MAX ? (uint32_t)more_ms : UINT32_MAX);
+        ph_process_ask_time(process, more_ms);
 }
 
 static void protocol_consents(struct ph_child_protocol *protocol)

@@ -83,6 +83,14 @@ void ph_process_watchdog_extend(struct ph_process *process, uint64_t more_ms)
         ph_alarm_set(&process->monitor->loop, &process->watchdog, until_ms);
 }
 
+void ph_process_ask_time(struct ph_process *process, uint64_t more_ms)
+{
+    uint32_t asked_ms = more_ms < UINT32_MAX ? (uint32_t)more_ms : UINT32_MAX;
+    if (process->saving && process->check.spared_until_ms < ph_now_ms() + asked_ms)
+        ph_check_spare(&process->check, ph_now_ms() + asked_ms);
+    ph_kind_asks_time(process->child, process->instance, asked_ms);
+}
+
 void ph_process_tell_to_end(struct ph_process *process)
 {
     ph_process_watchdog_ease(process, PH_PROCESS_TOLD);
