@@ -43,6 +43,7 @@ struct ph_exit {
     int value;
     bool core;
     bool unasked;      /* a process that had no order to stop or save */
+    bool unloadable;   /* it has refused the state that it was given, which is gone */
     int64_t next_ms;   /* of a job with `every=`: time of day of its next run; 0: none is planned */
     bool waits;        /* no end: `text` is what the child waits for before it starts */
     uint32_t restarts; /* set by the hub: the number of allowed restarts … */

@@ -46,12 +46,20 @@ void ph_replyf(struct ph_context *context, const char *format, ...)
 {
     if (!wants_answer(context))
         return; /* most messages are casts, so save the formatting */
-    char text[1024];
+    char room[1024], *text = room;
     va_list args;
     va_start(args, format);
-    vsnprintf(text, sizeof text, format, args);
+    int length = vsnprintf(room, sizeof room, format, args);
     va_end(args);
-    answer(context, 0, NULL, text, strlen(text));
+    if (length >= (int)sizeof room) {
+        text = ph_alloc((size_t)length + 1);
+        va_start(args, format);
+        vsnprintf(text, (size_t)length + 1, format, args);
+        va_end(args);
+    }
+    answer(context, 0, NULL, text, length > 0 ? (size_t)length : 0);
+    if (text != room)
+        ph_free(text);
 }
 
 void ph_reply_error(struct ph_context *context, const char *format, ...)

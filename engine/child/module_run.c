@@ -91,8 +91,13 @@ static int explain(struct ph_exit *exit, const struct ph_context *context,
                    const struct ph_module *module, const char *function, int rc)
 {
     *exit = (struct ph_exit){.how = PH_EXIT_EXEC, .value = rc < 0 ? rc : PH_EFAILED};
-    snprintf(exit->text, sizeof exit->text, "module %.64s: %s failed: %.110s", module->name,
-             function, context->why[0] ? context->why : ph_error_text(exit->value));
+    if (rc > 0 && !context->why[0])
+        snprintf(exit->text, sizeof exit->text,
+                 "module %.64s: %s failed: it returned %d, and success is 0", module->name,
+                 function, rc);
+    else
+        snprintf(exit->text, sizeof exit->text, "module %.64s: %s failed: %.110s", module->name,
+                 function, context->why[0] ? context->why : ph_error_text(exit->value));
     return exit->value;
 }
 
@@ -120,7 +125,11 @@ static int load(struct ph_module_child *self, const struct ph_module *module, st
         rc = module->load(&context, self->state, ph_text_str(state), state->length);
     else
         ph_fail(&context, "it cannot load the %zu bytes that it comes with", state->length);
-    return rc ? explain(exit, &context, module, "load", rc) : 0;
+    if (rc == 0)
+        return 0;
+    rc = explain(exit, &context, module, "load", rc);
+    exit->unloadable = true;
+    return rc;
 }
 
 static int make_state(struct ph_module_child *self, const struct ph_module *module,

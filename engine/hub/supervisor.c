@@ -219,6 +219,9 @@ static void starting_down(struct ph_hub *hub, struct ph_child *child, struct ph_
         asked && !left && exit->how == PH_EXIT_EXEC && hub->watch->never_ran(hub, child);
     if (child->supervision)
         child->supervision->resumes = false;
+    /* The source of a child that arrives still has the state, and so has a replica's primary. */
+    if (exit->unloadable && !left && !hub->watch->arrives(child) && !ph_child_is_replica(child))
+        ph_hub_record(hub, "state_lost", child->id, child->cause, "%s", exit->text);
     if (!never_ran && !hub->watch->arrives(child)) {
         keep_unused(child, call->saved);
         ph_restart_recover(hub, child, exit, 0);

@@ -135,6 +135,8 @@ int diary_message(struct probe *probe, struct ph_context *context, const struct 
     if (strcmp(message->data, "answer") == 0) {
         ph_replyf(context, "first");
         ph_replyf(context, "second");
+    } else if (strcmp(message->data, "ramble") == 0) {
+        ph_replyf(context, "%01024d", 0);
     } else if (strcmp(message->data, "refuse") == 0) {
         ph_reply_error(context, "not %s", "today");
     }

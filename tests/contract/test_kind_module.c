@@ -52,6 +52,18 @@ static void every_call_is_answered(void **state)
     diary_assert_answer(failed, PH_EFAILED, "the child failed while it handled the call", "");
 }
 
+/* A formatted answer is not cut. */
+static void long_answer_arrives_whole(void **state)
+{
+    struct diary *diary = *state;
+    char wanted[1025] = "";
+    memset(wanted, '0', sizeof wanted - 1);
+    contract_start(diary->stage);
+    struct ph_op *op = diary_deliver(diary, PH_MESSAGE_CALL, "ramble");
+    contract_settle(diary->stage);
+    diary_assert_answer(op, 0, "", wanted);
+}
+
 /* An answer that was given before the handler failed is kept. */
 static void answer_before_a_failure_counts(void **state)
 {
@@ -129,7 +141,7 @@ static void odd_code_of_init_is_a_failure(void **state)
     assert_int_equal(contract_reports(diary->stage).ups, 0);
     assert_int_equal(contract_reports(diary->stage).exit.how, PH_EXIT_EXEC);
     assert_string_equal(contract_reports(diary->stage).exit.text,
-                        "module probe: init failed: failed");
+                        "module probe: init failed: it returned 5, and success is 0");
     assert_string_equal(diary->text, "");
 }
 
@@ -317,6 +329,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         MODULE(unread_mail_waits_for_the_next_instance),
         MODULE(every_call_is_answered),
+        MODULE(long_answer_arrives_whole),
         MODULE(answer_before_a_failure_counts),
         MODULE(unread_calls_fail_when_the_child_goes),
         MODULE(odd_codes_of_a_handler_fail_the_child),

@@ -195,7 +195,7 @@ static void instance_that_cannot_merge_goes_on(void **state)
         const char *why;
     } cases[] = {
         {fail_to_merge, -EDOM, "module probe: merge failed: 5 bytes do not fit"},
-        {merge_odd, PH_EFAILED, "module probe: merge failed: failed"},
+        {merge_odd, PH_EFAILED, "module probe: merge failed: it returned 3, and success is 0"},
         {NULL, PH_EUNSUPPORTED, "module probe does not merge states"},
     };
     struct diary *diary = *state;

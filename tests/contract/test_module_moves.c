@@ -232,7 +232,7 @@ static void instance_that_cannot_be_saved_goes_on(void **state)
         const char *why;
     } cases[] = {
         {cannot_save, "module probe: save failed: the other half is missing"},
-        {save_odd, "module probe: save failed: failed"},
+        {save_odd, "module probe: save failed: it returned 3, and success is 0"},
         {save_too_much, "module probe: save failed: the state is larger than 268435456 bytes"},
     };
     struct diary *diary = *state;

@@ -42,6 +42,10 @@ class Storing(Child):
         notify(b"FDSTORE=1\nFDNAME=state", os.memfd_create("state"))
         return b""
 
+class Unloadable(Counter):
+    def load(self, state):
+        raise ValueError("a bug in load")
+
 class Binary(Child):
     WANTED = (bytes(range(256)) + b" \\0101\\\\0 \\n ") * 4000
     state = b""
@@ -85,6 +89,18 @@ rule "a child without 'save' moves, and a stored state that stays behind is repo
 same '' "$(moves Storing fdstore=1)"
 on n1 timeline
 json "[e['id'] for e in v[0] if e['type'] == 'state_lost'] == ['Storing']"
+
+rule "a state that neither node can load is reported by its source"
+on n1 "start u socket=yes -- python3 $dir/kinds.py Unloadable" 'call u inc'
+from=$(ask n1 'children u' 'v[0]["nodes"][0]')
+exits_on 1 n1 "migrate u to n$((3 - ${from#n}))"
+has_lost()
+{
+    at "$1" -e 'events where type = state_lost and id = u' | grep -q 'a bug in load'
+}
+eventually "$patience" has_lost "$from"
+has_lost "n$((3 - ${from#n}))" && fail "the target has reported a loss, too"
+on n1 'stop u'
 
 rule "a child says why it is not on the node of its pin"
 on n1 'migrate Binary to n2' 'drain n2'

@@ -290,6 +290,8 @@ static void ended(struct ph_spawn *spawn, const struct ph_exit *exit)
     if (*process->failed) {
         process->exit = (struct ph_exit){.how = process->failed_how, .value = PH_EFAILED};
         memcpy(process->exit.text, process->failed, sizeof process->failed);
+        process->exit.unloadable = process->failed_how == PH_EXIT_EXEC &&
+                                   process->protocol.state == PH_CHILD_PROTOCOL_FAILED;
     }
     process->exit.unasked = !process->dismissed && !process->saving;
     release(process);
