@@ -9,6 +9,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/child/process/check.h"
 #include "tests/lib/eventually.h"
 #include "tests/lib/place.h"
 
@@ -64,6 +65,19 @@ static void await_note(struct place *place, const char *text)
 {
     struct heard heard = {.place = place, .text = text};
     assert_true(eventually(has_heard, &heard, SOON_MS));
+}
+
+/* A program that serves is seen within an eighth of its start and a second, with few checks. */
+static void first_success_is_seen_soon(void **state)
+{
+    uint64_t pause_ms = 0;
+    unsigned checks = 0;
+    (void)state;
+    for (uint64_t at_ms = 0; at_ms < 60000; at_ms += pause_ms, checks++) {
+        pause_ms = ph_check_next_pause_ms(pause_ms);
+        assert_in_range(pause_ms, 100, at_ms / 8 + 1000);
+    }
+    assert_in_range(checks, 1, 30);
 }
 
 /* A program is up when its port accepts connections, however late. When the port is closed, the
@@ -204,6 +218,7 @@ static void command_that_hangs_is_ended(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(first_success_is_seen_soon),
         TEST(port_that_is_closed_ends_the_program),
         TEST(http_status_decides),
         TEST(silence_holds_up_nobody),

@@ -10,7 +10,10 @@
 #include "engine/child/process/monitor_inside.h"
 #include "engine/spec/spec.h"
 
-enum { FIRST_PAUSE_MS = 100 /* pause before the first success; doubled each time */ };
+enum {
+    FIRST_PAUSE_MS = 100,   /* before the first success; doubled … */
+    DOUBLED_UNTIL_MS = 800, /* … up to this, and then it grows by an eighth */
+};
 
 static const char exec[] = "exec:";
 
@@ -46,16 +49,27 @@ static void take_success(struct ph_check *check, const char *why)
         check->calls->well(check);
 }
 
-/* A failure before the first success. It is reported once the pause has grown to `check.every`. */
+uint64_t ph_check_next_pause_ms(uint64_t pause_ms)
+{
+    if (!pause_ms)
+        return FIRST_PAUSE_MS;
+    return pause_ms + (pause_ms < DOUBLED_UNTIL_MS ? pause_ms : pause_ms / 8);
+}
+
+/* A failure before the first success. The pause grows slowly, since a program that serves counts as
+ * starting until the next check, and a move may call it back. One is reported each `check.every`.
+ */
 static void wait_for_the_first(struct ph_check *check, const char *why)
 {
     uint64_t every_ms = check->spec->check_every_ms;
+    uint64_t pause_ms = check->pause_ms < every_ms ? check->pause_ms : every_ms;
     check->calls->yet(check, why);
-    if (check->pause_ms >= every_ms)
+    if (pause_ms == every_ms || ph_now_ms() - check->noted_ms >= every_ms) {
+        check->noted_ms = ph_now_ms();
         check->calls->note(check, why);
-    ask_later(check, check->pause_ms < every_ms ? check->pause_ms : every_ms);
-    if (check->pause_ms < every_ms)
-        check->pause_ms *= 2;
+    }
+    ask_later(check, pause_ms);
+    check->pause_ms = ph_check_next_pause_ms(pause_ms);
 }
 
 static void take_failure(struct ph_check *check, const char *why)
@@ -197,7 +211,8 @@ void ph_check_begin(struct ph_check *check, struct ph_spec *spec)
     if (check->spec || !spec->check)
         return;
     check->spec = spec;
-    check->pause_ms = FIRST_PAUSE_MS;
+    check->pause_ms = ph_check_next_pause_ms(0);
+    check->noted_ms = ph_now_ms();
     check->failures = 0;
     check->well = check->late = false;
     ask_later(check, 0);

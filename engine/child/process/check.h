@@ -40,11 +40,11 @@ struct ph_check {
     struct ph_probe probe;
     struct ph_check_command *command; /* the running command, or NULL */
     struct ph_alarm next;
-    uint64_t pause_ms;
-    uint64_t spared_until_ms; /* earlier failures do not count */
-    uint32_t failures;        /* in a row */
-    bool well;                /* a check has succeeded */
-    bool late;                /* the last command did not end in time */
+    uint64_t pause_ms, noted_ms; /* before the first success */
+    uint64_t spared_until_ms;    /* earlier failures do not count */
+    uint32_t failures;           /* in a row */
+    bool well;                   /* a check has succeeded */
+    bool late;                   /* the last command did not end in time */
 };
 
 /* Commands get these `variables`, which may change between two instances, and the present role. */
@@ -53,6 +53,8 @@ void ph_check_init(struct ph_check *, struct ph_monitor *, const struct ph_child
                    const struct ph_check_calls *);
 /* Begins the checks of an instance, unless its spec has no check or they have begun. */
 void ph_check_begin(struct ph_check *, struct ph_spec *);
+/* Before the first success: the pause that follows that one, or the first after 0. */
+uint64_t ph_check_next_pause_ms(uint64_t pause_ms);
 /* Failures do not count until then; 0: they count from now on. */
 void ph_check_spare(struct ph_check *, uint64_t until_ms);
 /* Ends the checks and cancels a running one. May also be called when none has begun. */
