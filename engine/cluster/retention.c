@@ -115,13 +115,24 @@ static bool is_valid(const struct ph_hub *hub, const struct ph_retained *retaine
            (retained->version.author == now.author || ph_version_is_lifted(now));
 }
 
+/* The instance on the lost node may have crashed and begun anew. It is still further on. */
+static struct ph_claim younger_claim(const struct ph_retained *retained)
+{
+    struct ph_claim claim = retained->claim;
+    for (const struct ph_placement *at = ph_entry_first_rcu(retained->entry); at;
+         at = ph_placement_next_rcu(at))
+        if (ph_placement_claim(at).born >= claim.born)
+            claim.born = ph_placement_claim(at).born + 1;
+    return claim;
+}
+
 bool ph_retention_take(struct ph_hub *hub, struct ph_entry *entry, struct ph_text *state,
                        struct ph_claim *claim)
 {
     const struct ph_retained *retained = ph_entry_more(entry)->retained;
     bool valid = retained && is_valid(hub, retained);
     if (valid) {
-        *claim = retained->claim;
+        *claim = younger_claim(retained);
         *state = detach(hub, entry);
     }
     ph_retention_drop(hub, entry);

@@ -639,6 +639,26 @@ static void instance_on_a_third_node_confirms_no_move(void **state)
     fc_destroy(c);
 }
 
+/* The instance on the target has crashed and begun anew before that node is cut off. */
+static void retained_state_gives_way_to_a_restarted_instance(void **state)
+{
+    struct fake_cluster *c = fc_create_settled(2, "migration=hot hot.retention=1m");
+    char id[16];
+    (void)state;
+    fc_start_one(c, id);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n2"), 1000), 0);
+    fc_run(c, 100);
+    fc_crash(c, 1, id);
+    fc_run(c, 1000);
+    fc_split(c, 1);
+    fc_run(c, 10000);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "child_restored"), 1);
+    fc_heal(c);
+    fc_settle(c);
+    assert_string_equal(fc_state(c, id), "born n2");
+    fc_destroy(c);
+}
+
 #define HOT_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 /* Unread calls go with the child and are answered there; those of a move that fails are handled
@@ -685,6 +705,7 @@ int main(void)
         cmocka_unit_test(confirmation_is_what_the_source_waits_for),
         HOT_TEST(replaced_standby_takes_no_state),
         cmocka_unit_test(unconfirmed_move_waits_for_the_target_to_begin),
+        cmocka_unit_test(retained_state_gives_way_to_a_restarted_instance),
         cmocka_unit_test(instance_on_a_third_node_confirms_no_move),
         HOT_TEST(slow_child_holds_up_no_other),
         cmocka_unit_test(kept_state_survives_what_others_do),
