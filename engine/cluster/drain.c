@@ -92,7 +92,8 @@ static void give_up(struct ph_hub *hub, struct ph_member *member)
     forced -= forced < member->undrained ? forced : member->undrained;
     atomic_store_explicit(&member->drain->forced, forced, memory_order_relaxed);
     end_drain(hub, member, PH_EFAILED,
-              "no other node can run what is left there: `child ID` says why");
+              "no other node can run what is left there: `children node:NAME` lists it, and `child "
+              "ID` says why");
 }
 
 /* Does the drained node know of the drain, and has its log arrived up to then? */
