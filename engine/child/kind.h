@@ -43,7 +43,7 @@ struct ph_exit {
     int value;
     bool core;
     bool unasked;      /* a process that had no order to stop or save */
-    bool unloadable;   /* it has refused the state that it was given, which is gone */
+    bool unloadable;   /* it has failed to load the state that it was given, which is gone */
     int64_t next_ms;   /* of a job with `every=`: time of day of its next run; 0: none is planned */
     bool waits;        /* no end: `text` is what the child waits for before it starts */
     uint32_t restarts; /* set by the hub: the number of allowed restarts … */
@@ -157,6 +157,8 @@ struct ph_kind {
     /* Hub's actor: would the instance act on that signal, and neither die of it nor ignore it?
      * NULL: it would. */
     bool (*handles_signal)(const struct ph_child *, int signal_number);
+    /* Any thread: how long the last instance that came up has needed. NULL: that is not timed. */
+    uint64_t (*start_ms)(const struct ph_child *);
     /* Hub's actor, when no instance exists: moves the unread messages to the end of `into`, in
      * order. A message that is being sent at the same time may remain. It goes with the next call,
      * or to the next instance. */

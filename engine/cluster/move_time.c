@@ -14,26 +14,37 @@ uint64_t ph_move_time_to_save_ms(const struct ph_hub *hub, const struct ph_entry
     return allow_for(ph_entry_rare(entry)->save_ms, hub->options.hot_state_timeout_ms);
 }
 
+/* A node that leaves keeps half of its time for another target. */
 uint64_t ph_move_time_to_start_ms(const struct ph_hub *hub, const struct ph_entry *entry)
 {
-    uint64_t needed_ms = hub->cluster->leaving ? 0 : ph_entry_rare(entry)->start_ms;
+    const struct ph_child *child = ph_entry_child(entry);
+    const struct ph_kind *kind = ph_child_kind(child);
+    uint64_t needed_ms = kind->start_ms ? kind->start_ms(child) : 0;
+    if (needed_ms < ph_entry_rare(entry)->start_ms)
+        needed_ms = ph_entry_rare(entry)->start_ms;
+    if (hub->cluster->leaving && needed_ms > hub->options.shutdown_timeout_ms / 4)
+        needed_ms = hub->options.shutdown_timeout_ms / 4;
     return allow_for(needed_ms, hub->options.migrate_timeout_ms);
 }
 
+/* In a new session the state or its answer may be lost, and only a CANCEL tells. */
 bool ph_move_time_remains(const struct ph_hub *hub, const struct ph_transfer *move)
 {
+    if (move->confirmed ||
+        move->sent_session != ph_member_session(hub->cluster->members[move->member]))
+        return false;
     uint64_t time_ms = ph_move_time_to_start_ms(hub, move->entry);
-    return !move->confirmed && time_ms > hub->options.migrate_timeout_ms &&
-           hub->now_ms - move->taken_ms < time_ms;
+    return time_ms > hub->options.migrate_timeout_ms && hub->now_ms - move->taken_ms < time_ms;
 }
 
 /* The time of a save includes the wait for the standby instance, which errs on the safe side. */
 void ph_move_time_failed(const struct ph_hub *hub, const struct ph_transfer *move)
 {
     uint64_t took_ms = hub->now_ms - move->began_ms;
+    bool too_slow = move->refused && took_ms >= hub->options.migrate_timeout_ms;
     if (move->late)
         ph_entry_edit(move->entry)->save_ms = took_ms;
-    else if (move->refused && took_ms >= hub->options.migrate_timeout_ms)
+    if (move->phase == PH_MOVE_SENT && (too_slow || ph_entry_rare(move->entry)->start_ms))
         ph_entry_edit(move->entry)->resumed_ms = hub->now_ms;
 }
 
@@ -48,8 +59,9 @@ void ph_move_time_up(const struct ph_hub *hub, struct ph_entry *entry)
 
 void ph_move_time_begin(const struct ph_hub *hub, struct ph_entry *entry)
 {
-    if (ph_entry_rare(entry)->resumed_ms)
-        ph_move_time_up(hub, entry);
+    const struct ph_rare *rare = ph_entry_rare(entry);
+    if (rare->resumed_ms && hub->now_ms - rare->resumed_ms > rare->start_ms)
+        ph_entry_edit(entry)->start_ms = hub->now_ms - rare->resumed_ms;
 }
 
 void ph_move_time_forget(struct ph_entry *entry)

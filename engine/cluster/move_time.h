@@ -1,8 +1,8 @@
 /*
  * The time-outs of a child's next move. A try that fails for its time-out has stopped the child in
- * vain, and one that always needs longer would be stopped again and again. So the next try gets
- * twice the time that the child was seen to need on this node, the source. What happens on the
- * target does not count: an instance that hangs there would only lengthen each pause.
+ * vain, and one that always needs longer would be stopped again and again. So it gets twice the
+ * time that it was seen to need on this node, the source. What happens on the target does not
+ * count: an instance that hangs there would only lengthen each pause.
  * Part of a hub's cluster half (cluster.h); the hub's actor only.
  *
  * Limit: PH_MOVE_TIME_FACTOR_MAX times the option.
@@ -16,7 +16,7 @@ enum { PH_MOVE_TIME_FACTOR_MAX = 8 };
 
 /* For the save of a hot move: at least hot.state_timeout. */
 uint64_t ph_move_time_to_save_ms(const struct ph_hub *, const struct ph_entry *);
-/* For an instance to come up: at least migrate.timeout. A node that leaves has no more to give. */
+/* For an instance to come up: at least migrate.timeout. The child is on this node. */
 uint64_t ph_move_time_to_start_ms(const struct ph_hub *, const struct ph_entry *);
 /* The state was sent, and migrate.timeout has passed once more. Has the target still time? */
 bool ph_move_time_remains(const struct ph_hub *, const struct ph_transfer *);

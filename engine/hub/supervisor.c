@@ -204,6 +204,19 @@ static int code_of(const struct ph_exit *exit)
     return exit->how == PH_EXIT_EXEC && exit->value == PH_ENOTFOUND ? PH_ENOTFOUND : PH_EFAILED;
 }
 
+/* The source of a child that arrives still has the state, and so has a replica's primary. */
+static void record_unloadable(struct ph_hub *hub, const struct ph_child *child,
+                              const struct ph_exit *exit)
+{
+    struct ph_text why = PH_TEXT_INIT;
+    if (hub->watch->arrives(child) || ph_child_is_replica(child))
+        return;
+    ph_exit_describe(exit, &why);
+    ph_hub_record(hub, "state_lost", child->id, child->cause, "it could not start with it: %s",
+                  ph_text_str(&why));
+    ph_text_fini(&why);
+}
+
 /* A first instance that never ran leaves nothing behind, but for one that is to be tried again
  * (`retry=`), or whose start was answered before (`after=`); nor does one whose move fails by that:
  * it goes on where it was. Any other is a failure like all others. */
@@ -219,9 +232,8 @@ static void starting_down(struct ph_hub *hub, struct ph_child *child, struct ph_
         asked && !left && exit->how == PH_EXIT_EXEC && hub->watch->never_ran(hub, child);
     if (child->supervision)
         child->supervision->resumes = false;
-    /* The source of a child that arrives still has the state, and so has a replica's primary. */
-    if (exit->unloadable && !left && !hub->watch->arrives(child) && !ph_child_is_replica(child))
-        ph_hub_record(hub, "state_lost", child->id, child->cause, "%s", exit->text);
+    if (exit->unloadable && !left)
+        record_unloadable(hub, child, exit);
     if (!never_ran && !hub->watch->arrives(child)) {
         keep_unused(child, call->saved);
         ph_restart_recover(hub, child, exit, 0);

@@ -12,7 +12,7 @@
 
 #include "engine/cluster/move_time.h"
 
-enum { SOURCE = 0, TARGET = 1, STEP_MS = 100, TIMEOUT_MS = 2000 };
+enum { SOURCE = 0, TARGET = 1, NODES_MAX = 3, STEP_MS = 100, TIMEOUT_MS = 2000, SLOW_MS = 3000 };
 
 /* What an instance on one node is busy with. */
 struct work {
@@ -35,16 +35,17 @@ static bool has_worked(const struct fake_cluster *c, struct work *work, struct p
     return instance && c->now_ms - work->since_ms >= needs_ms;
 }
 
-/* Each instance needs that time to come up on its node. */
+/* Each instance needs that time to come up: on the source, and on any other node. */
 static void run_slow_starts(struct fake_cluster *c, const char *id, const uint64_t needs_ms[2],
                             uint64_t for_ms)
 {
-    struct work work[2] = {0};
-    c->nodes[SOURCE]->slow = c->nodes[TARGET]->slow = true;
+    struct work work[NODES_MAX] = {0};
+    for (unsigned node = 0; node < NODES_MAX && c->nodes[node]; node++)
+        c->nodes[node]->slow = true;
     for (uint64_t end_ms = c->now_ms + for_ms; c->now_ms < end_ms; fc_run(c, STEP_MS)) {
-        for (unsigned node = 0; node < 2; node++) {
+        for (unsigned node = 0; node < NODES_MAX && c->nodes[node]; node++) {
             struct ph_child *child = child_on(c, node, id);
-            if (!has_worked(c, &work[node], child, PH_STATE_STARTING, needs_ms[node]))
+            if (!has_worked(c, &work[node], child, PH_STATE_STARTING, needs_ms[node != SOURCE]))
                 continue;
             struct ph_event *event = ph_event_create(PH_EVENT_CHILD_UP);
             event->child.child = child;
@@ -65,7 +66,7 @@ static void slow_start_gets_its_time(void **state)
     static const struct {
         uint64_t needs_ms;
         size_t aborts;
-    } cases[] = {{TIMEOUT_MS * 3 / 2, 1}, {TIMEOUT_MS * 5, 2}};
+    } cases[] = {{SLOW_MS, 1}, {TIMEOUT_MS * 5, 2}};
     (void)state;
     for (size_t i = 0; i < PH_COUNT_OF(cases); i++) {
         char id[16];
@@ -100,7 +101,7 @@ static void start_that_hangs_on_the_target_gets_no_more(void **state)
 /* It has come up slowly once, and its next try has just begun, on a target where it hangs. */
 static struct fake_cluster *create_after_slow_start(char id[16], bool restarts)
 {
-    struct fake_cluster *c = fc_create_settled(2, "migrate.timeout=2s");
+    struct fake_cluster *c = fc_create_settled(2, "migrate.timeout=2s shutdown.timeout=8s");
     fc_start_one(c, id);
     fc_pin(c, SOURCE, id, "n2");
     run_slow_starts(c, id, (uint64_t[]){PH_NEVER, PH_NEVER}, TIMEOUT_MS + STEP_MS);
@@ -118,20 +119,41 @@ static struct fake_cluster *create_after_slow_start(char id[16], bool restarts)
     return c;
 }
 
-/* The longer time is about one instance, and a node that leaves cannot afford it. */
-static void longer_time_ends_with_a_restart_or_a_leave(void **state)
+/* The longer time is about one instance and one session, and a node that leaves has less of it. */
+static void longer_time_ends_early(void **state)
 {
-    enum { NOTHING, RESTART, LEAVE };
+    enum { NOTHING, RESTART, LEAVE, NEW_SESSION };
+    static const unsigned timeouts[] = {
+        [NOTHING] = PH_MOVE_TIME_FACTOR_MAX, [RESTART] = 1, [LEAVE] = 2, [NEW_SESSION] = 1};
     (void)state;
-    for (unsigned event = NOTHING; event <= LEAVE; event++) {
+    for (unsigned event = 0; event < PH_COUNT_OF(timeouts); event++) {
         char id[16];
         struct fake_cluster *c = create_after_slow_start(id, event == RESTART);
         if (event == LEAVE)
             fc_leave(c, SOURCE);
-        fc_run(c, TIMEOUT_MS + STEP_MS);
-        assert_int_equal(aborts(c), event == NOTHING ? 1 : 2);
+        if (event == NEW_SESSION)
+            fc_break(c, SOURCE, TARGET);
+        fc_run(c, timeouts[event] * (uint64_t)TIMEOUT_MS - 2 * (uint64_t)STEP_MS);
+        assert_int_equal(aborts(c), 1);
+        fc_run(c, 4 * (uint64_t)STEP_MS);
+        assert_int_equal(aborts(c), 2);
         fc_destroy(c);
     }
+}
+
+/* With three nodes no target keeps a child that is late, so the time has to grow. */
+static void slow_start_leaves_with_its_node(void **state)
+{
+    char id[16];
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "migrate.timeout=2s shutdown.timeout=10s");
+    fc_start_one(c, id);
+    struct ph_op *leave = fc_leave(c, SOURCE);
+    run_slow_starts(c, id, (uint64_t[]){SLOW_MS, SLOW_MS}, 9000);
+    assert_int_equal(fc_wait(c, leave, STEP_MS), 0);
+    assert_int_equal(aborts(c), 1);
+    assert_int_equal(ph_child_state(child_on(c, (unsigned)fc_where(c, id), id)), PH_STATE_RUNNING);
+    fc_destroy(c);
 }
 
 /* Also one that comes up nowhere gets no more than the limit. */
@@ -162,7 +184,7 @@ static void slow_save_leaves_with_its_node(void **state)
     struct ph_op *leave = fc_leave(c, SOURCE);
     for (unsigned step = 0; step < 150; step++, fc_run(c, STEP_MS)) {
         struct ph_child *child = child_on(c, SOURCE, id);
-        if (!has_worked(c, &work, child, PH_STATE_MOVING, TIMEOUT_MS * 3 / 2))
+        if (!has_worked(c, &work, child, PH_STATE_MOVING, SLOW_MS))
             continue;
         c->nodes[SOURCE]->busy = false;
         ph_child_order(child, (struct ph_order){.type = PH_ORDER_SAVE});
@@ -179,7 +201,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(slow_start_gets_its_time),
         cmocka_unit_test(start_that_hangs_on_the_target_gets_no_more),
-        cmocka_unit_test(longer_time_ends_with_a_restart_or_a_leave),
+        cmocka_unit_test(longer_time_ends_early),
+        cmocka_unit_test(slow_start_leaves_with_its_node),
         cmocka_unit_test(time_for_a_start_is_limited),
         cmocka_unit_test(slow_save_leaves_with_its_node),
     };

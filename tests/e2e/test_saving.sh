@@ -46,6 +46,10 @@ class Unloadable(Counter):
     def load(self, state):
         raise ValueError("a bug in load")
 
+class Dying(Counter):
+    def load(self, state):
+        sys.exit("a bug in load")
+
 class Binary(Child):
     WANTED = (bytes(range(256)) + b" \\0101\\\\0 \\n ") * 4000
     state = b""
@@ -91,16 +95,24 @@ on n1 timeline
 json "[e['id'] for e in v[0] if e['type'] == 'state_lost'] == ['Storing']"
 
 rule "a state that neither node can load is reported by its source"
-on n1 "start u socket=yes -- python3 $dir/kinds.py Unloadable" 'call u inc'
-from=$(ask n1 'children u' 'v[0]["nodes"][0]')
-exits_on 1 n1 "migrate u to n$((3 - ${from#n}))"
 has_lost()
 {
-    at "$1" -e 'events where type = state_lost and id = u' | grep -q 'a bug in load'
+    at "$1" -e "events where type = state_lost and id = $kind" | grep -q 'a bug in load'
 }
-eventually "$patience" has_lost "$from"
-has_lost "n$((3 - ${from#n}))" && fail "the target has reported a loss, too"
-on n1 'stop u'
+for kind in Unloadable Dying; do
+    on n1 "start $kind socket=yes -- python3 $dir/kinds.py $kind" "call $kind inc"
+    from=$(ask n1 "children $kind" 'v[0]["nodes"][0]')
+    on n1 "migrate $kind to n$((3 - ${from#n})) wait=no"
+    eventually "$patience" has_lost "$from"
+    has_lost "n$((3 - ${from#n}))" && fail "the target has reported a loss, too"
+    on n1 "stop $kind"
+done
+
+rule "a program that is known to start slowly moves at its first try"
+on n1 'hub set migrate.timeout=1s' 'start slow alive=2s -- sleep 1000'
+from=$(ask n1 'children slow' 'v[0]["nodes"][0]')
+on n1 "migrate slow to n$((3 - ${from#n}))" 'stop slow' 'hub set migrate.timeout=15s'
+same 0 "$(ask "$from" 'events where type = move_aborted and id = slow' 'len(v)')"
 
 rule "a child says why it is not on the node of its pin"
 on n1 'migrate Binary to n2' 'drain n2'

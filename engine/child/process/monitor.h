@@ -89,6 +89,8 @@ struct ph_process_info {
     char unwell[160];     /* how its `check=` fails; "" once one has succeeded */
 };
 void ph_process_inspect_any(const struct ph_process *, struct ph_process_info *);
+/* Time from the start, or the activation, of the last instance that came up until it did. */
+uint64_t ph_process_start_ms_any(const struct ph_process *);
 /* Only the process id (0: none). Costs one load. */
 uint64_t ph_process_pid_any(const struct ph_process *);
 /* Does the main process catch that signal, block it or wait for signals? Reads /proc. */

@@ -277,6 +277,15 @@ static bool takes_time_to_start(const struct ph_spec *spec)
     return ph_spec_alive_ms(spec) || spec->check || spec->ready_notify || spec->socket;
 }
 
+/* It has refused its state, or ends without an answer to it. One that was never executed returns
+ * the state, see keep_load. */
+static bool fails_to_load(const struct ph_process *process)
+{
+    if (process->exit.how == PH_EXIT_EXEC)
+        return process->protocol.state == PH_CHILD_PROTOCOL_FAILED;
+    return process->protocol.state != PH_CHILD_PROTOCOL_CLOSED && process->protocol.load.length;
+}
+
 static void ended(struct ph_spawn *spawn, const struct ph_exit *exit)
 {
     struct ph_process *process = of_spawn(spawn);
@@ -290,10 +299,9 @@ static void ended(struct ph_spawn *spawn, const struct ph_exit *exit)
     if (*process->failed) {
         process->exit = (struct ph_exit){.how = process->failed_how, .value = PH_EFAILED};
         memcpy(process->exit.text, process->failed, sizeof process->failed);
-        process->exit.unloadable = process->failed_how == PH_EXIT_EXEC &&
-                                   process->protocol.state == PH_CHILD_PROTOCOL_FAILED;
     }
     process->exit.unasked = !process->dismissed && !process->saving;
+    process->exit.unloadable = process->exit.unasked && fails_to_load(process);
     release(process);
     if (too_early)
         ph_process_last_words(process, &process->exit);
@@ -372,6 +380,7 @@ static void start(struct ph_process *process, const struct ph_order *order, stru
     process->spec = spec;
     process->instance = order->instance;
     process->epoch = epoch;
+    process->begun_ms = ph_now_ms();
     process->said_ready = false;
     process->up = process->dismissed = process->well = false;
     process->log_before = ph_logring_last(&process->ring);
@@ -487,6 +496,7 @@ static void activate(struct ph_process *process, struct ph_text *state, uint64_t
         return;
     }
     process->passive = false;
+    process->begun_ms = ph_now_ms();
     if (ph_process_listen(process, &failure) < 0)
         ph_process_fail(process, failure.how, "%s", failure.text);
     else
@@ -659,6 +669,11 @@ uint64_t ph_process_pid_any(const struct ph_process *process_const)
 {
     struct ph_process *process = (struct ph_process *)(uintptr_t)process_const;
     return (uint64_t)atomic_load_explicit(&process->pid, memory_order_relaxed);
+}
+
+uint64_t ph_process_start_ms_any(const struct ph_process *process)
+{
+    return atomic_load_explicit(&process->start_ms, memory_order_relaxed);
 }
 
 /* Is the signal in a mask of /proc/PID/status? `line` is how that begins. */

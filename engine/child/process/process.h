@@ -110,8 +110,8 @@ struct ph_process {
     bool saves;  /* it has ended, and the state is to be taken */
     struct ph_memcopy copy;
     struct ph_alarm copying;
-    struct ph_exit exit; /* how it ended */
-    uint64_t notes_since_ms;
+    struct ph_exit exit;               /* how it ended */
+    uint64_t begun_ms, notes_since_ms; /* of its start or activation; of the count of `notes` */
     uint32_t notes, notes_suppressed;
 
     /* Monitor's thread from a start to its `down`, otherwise the owner's. */
@@ -121,6 +121,7 @@ struct ph_process {
     struct ph_mailbox mail;
     atomic_bool ready, mail_posted; /* a command to read `mail` is queued */
     atomic_ullong handled;          /* messages that the present or last instance was given */
+    atomic_ullong start_ms;         /* see ph_process_start_ms_any */
     atomic_int pid;
     pthread_mutex_t lock; /* guards ring, status and unwell */
     struct ph_logring ring;
@@ -154,8 +155,7 @@ void ph_process_fail(struct ph_process *, enum ph_exit_how how, const char *form
     __attribute__((format(printf, 3, 4)));
 void ph_process_note(struct ph_process *, const char *type, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Restarts the watchdog timer after a sign of life. */
-void ph_process_watchdog_arm(struct ph_process *);
+void ph_process_watchdog_arm(struct ph_process *); /* anew, after a sign of life */
 /* Sets the watchdog for that stage of the end, or extends its present deadline. */
 void ph_process_watchdog_ease(struct ph_process *, enum ph_process_ending);
 void ph_process_watchdog_extend(struct ph_process *, uint64_t more_ms);

@@ -110,6 +110,11 @@ static bool kind_handles_signal(const struct ph_child *child, int signal_number)
     return ph_process_handles_signal_any(process_of(child), signal_number);
 }
 
+static uint64_t kind_start_ms(const struct ph_child *child)
+{
+    return ph_process_start_ms_any(process_of(child));
+}
+
 static void kind_forward(struct ph_child *child, struct ph_queue *into)
 {
     ph_process_forward(process_of(child), into);
@@ -147,6 +152,7 @@ const struct ph_kind ph_kind_process = {
     .takes_messages = takes_messages,
     .can_prepare = takes_messages,
     .handles_signal = kind_handles_signal,
+    .start_ms = kind_start_ms,
     .forward = kind_forward,
     .resume = kind_resume,
     .deliver = kind_deliver,

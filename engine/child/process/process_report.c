@@ -105,6 +105,9 @@ static void tell_up(struct ph_process *process)
     process->up = true;
     /* Relaxed: only shown to operators. */
     atomic_store_explicit(&process->ready, true, memory_order_relaxed);
+    /* Relaxed: the report below orders it. */
+    atomic_store_explicit(&process->start_ms, ph_now_ms() - process->begun_ms,
+                          memory_order_relaxed);
     ph_process_watchdog_arm(process);
     if (process->passive) /* it has no socket to be asked by */
         ph_kind_prepared(process->child, process->instance);
