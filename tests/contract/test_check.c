@@ -67,7 +67,7 @@ static void await_note(struct place *place, const char *text)
     assert_true(eventually(has_heard, &heard, SOON_MS));
 }
 
-/* A program that serves is seen within an eighth of its start and a second, with few checks. */
+/* A program that serves is seen within about a second, with less than one check a second. */
 static void first_success_is_seen_soon(void **state)
 {
     uint64_t pause_ms = 0;
@@ -75,9 +75,9 @@ static void first_success_is_seen_soon(void **state)
     (void)state;
     for (uint64_t at_ms = 0; at_ms < 60000; at_ms += pause_ms, checks++) {
         pause_ms = ph_check_next_pause_ms(pause_ms);
-        assert_in_range(pause_ms, 100, at_ms / 8 + 1000);
+        assert_in_range(pause_ms, 100, at_ms / 32 + 850);
     }
-    assert_in_range(checks, 1, 30);
+    assert_in_range(checks, 1, 45);
 }
 
 /* A program is up when its port accepts connections, however late. When the port is closed, the

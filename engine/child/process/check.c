@@ -12,7 +12,8 @@
 
 enum {
     FIRST_PAUSE_MS = 100,   /* before the first success; doubled … */
-    DOUBLED_UNTIL_MS = 800, /* … up to this, and then it grows by an eighth */
+    DOUBLED_UNTIL_MS = 800, /* … up to this, … */
+    GROWTH = 32,            /* … and then it grows by that part of itself */
 };
 
 static const char exec[] = "exec:";
@@ -53,7 +54,7 @@ uint64_t ph_check_next_pause_ms(uint64_t pause_ms)
 {
     if (!pause_ms)
         return FIRST_PAUSE_MS;
-    return pause_ms + (pause_ms < DOUBLED_UNTIL_MS ? pause_ms : pause_ms / 8);
+    return pause_ms + (pause_ms < DOUBLED_UNTIL_MS ? pause_ms : pause_ms / GROWTH);
 }
 
 /* A failure before the first success. The pause grows slowly, since a program that serves counts as
