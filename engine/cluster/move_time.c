@@ -1,9 +1,10 @@
 /* See move_time.h. */
 #include "engine/cluster/move_time.h"
 
+/* A child that fits the option with room to spare gets no more. */
 static uint64_t allow_for(uint64_t needed_ms, uint64_t option_ms)
 {
-    if (2 * needed_ms <= option_ms)
+    if (needed_ms <= option_ms - option_ms / 4)
         return option_ms;
     uint64_t most_ms = PH_MOVE_TIME_FACTOR_MAX * option_ms;
     return 2 * needed_ms < most_ms ? 2 * needed_ms : most_ms;
@@ -14,17 +15,31 @@ uint64_t ph_move_time_to_save_ms(const struct ph_hub *hub, const struct ph_entry
     return allow_for(ph_entry_rare(entry)->save_ms, hub->options.hot_state_timeout_ms);
 }
 
-/* A node that leaves keeps half of its time for another target. */
+/* A node that leaves keeps half of its time for the child's return and another try. The source
+ * looks once in each migrate.timeout, so that half is rounded down. */
+static uint64_t time_to_start_ms(const struct ph_hub *hub, uint64_t needed_ms)
+{
+    uint64_t option_ms = hub->options.migrate_timeout_ms, time_ms = allow_for(needed_ms, option_ms);
+    if (!hub->cluster->leaving || time_ms == option_ms)
+        return time_ms;
+    uint64_t most_ms = hub->options.shutdown_timeout_ms / 2 / option_ms * option_ms;
+    most_ms = most_ms > option_ms ? most_ms : option_ms;
+    return time_ms < most_ms ? time_ms : most_ms;
+}
+
 uint64_t ph_move_time_to_start_ms(const struct ph_hub *hub, const struct ph_entry *entry)
 {
-    const struct ph_child *child = ph_entry_child(entry);
+    return time_to_start_ms(hub, ph_entry_rare(entry)->start_ms);
+}
+
+/* A standby instance has done the slow part of its start before the pause. */
+static uint64_t needed_on_target_ms(const struct ph_transfer *move)
+{
+    const struct ph_child *child = ph_entry_child(move->entry);
     const struct ph_kind *kind = ph_child_kind(child);
-    uint64_t needed_ms = kind->start_ms ? kind->start_ms(child) : 0;
-    if (needed_ms < ph_entry_rare(entry)->start_ms)
-        needed_ms = ph_entry_rare(entry)->start_ms;
-    if (hub->cluster->leaving && needed_ms > hub->options.shutdown_timeout_ms / 4)
-        needed_ms = hub->options.shutdown_timeout_ms / 4;
-    return allow_for(needed_ms, hub->options.migrate_timeout_ms);
+    uint64_t last_ms = kind->start_ms && !move->hot ? kind->start_ms(child) : 0;
+    uint64_t resumed_ms = ph_entry_rare(move->entry)->start_ms;
+    return last_ms > resumed_ms ? last_ms : resumed_ms;
 }
 
 /* In a new session the state or its answer may be lost, and only a CANCEL tells. */
@@ -33,7 +48,7 @@ bool ph_move_time_remains(const struct ph_hub *hub, const struct ph_transfer *mo
     if (move->confirmed ||
         move->sent_session != ph_member_session(hub->cluster->members[move->member]))
         return false;
-    uint64_t time_ms = ph_move_time_to_start_ms(hub, move->entry);
+    uint64_t time_ms = time_to_start_ms(hub, needed_on_target_ms(move));
     return time_ms > hub->options.migrate_timeout_ms && hub->now_ms - move->taken_ms < time_ms;
 }
 

@@ -16,7 +16,7 @@ enum { PH_MOVE_TIME_FACTOR_MAX = 8 };
 
 /* For the save of a hot move: at least hot.state_timeout. */
 uint64_t ph_move_time_to_save_ms(const struct ph_hub *, const struct ph_entry *);
-/* For an instance to come up: at least migrate.timeout. The child is on this node. */
+/* For an instance here to come up, before it is moved again: at least migrate.timeout. */
 uint64_t ph_move_time_to_start_ms(const struct ph_hub *, const struct ph_entry *);
 /* The state was sent, and migrate.timeout has passed once more. Has the target still time? */
 bool ph_move_time_remains(const struct ph_hub *, const struct ph_transfer *);

@@ -101,7 +101,7 @@ static void start_that_hangs_on_the_target_gets_no_more(void **state)
 /* It has come up slowly once, and its next try has just begun, on a target where it hangs. */
 static struct fake_cluster *create_after_slow_start(char id[16], bool restarts)
 {
-    struct fake_cluster *c = fc_create_settled(2, "migrate.timeout=2s shutdown.timeout=8s");
+    struct fake_cluster *c = fc_create_settled(2, "migrate.timeout=2s shutdown.timeout=11s");
     fc_start_one(c, id);
     fc_pin(c, SOURCE, id, "n2");
     run_slow_starts(c, id, (uint64_t[]){PH_NEVER, PH_NEVER}, TIMEOUT_MS + STEP_MS);

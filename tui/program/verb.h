@@ -17,7 +17,7 @@ struct ph_command;
 /* The command so far. Begins zeroed; the caller frees the line. */
 struct ph_verb {
     struct ph_text line;
-    const struct ph_command *command; /* behind `watch` or `try` the inner one; NULL: none yet */
+    const struct ph_command *command; /* behind `watch` the inner one; NULL: none yet */
     bool compares;                    /* an expression has begun */
     bool after_operator;              /* the next word is a value */
     bool literal;                     /* the next word stands behind `--` */
