@@ -14,7 +14,7 @@ struct ph_retained {
     uint64_t since_ms;
     struct ph_version version;
     uint64_t began_clock;  /* of the move */
-    struct ph_claim claim; /* of an instance that begins with the state */
+    struct ph_claim claim; /* of the instance that has left */
     struct ph_text state;
 };
 
@@ -85,8 +85,6 @@ void ph_retention_keep(struct ph_hub *hub, const struct ph_transfer *move, struc
         .claim = ph_rivals_claim(entry),
         .state = ph_text_take(state),
     };
-    /* The target may only be cut off. Its instance is further on, so it has to stay the elder. */
-    retained->claim.born++;
     struct ph_wheel_timer *timer = &retention->timer.timer;
     if (!ph_wheel_is_armed(timer) || timer->deadline_ms > end_of(hub, retained))
         ph_wheel_add(&hub->wheel, timer, end_of(hub, retained)); /* the option may have fallen */
@@ -115,10 +113,12 @@ static bool is_valid(const struct ph_hub *hub, const struct ph_retained *retaine
            (retained->version.author == now.author || ph_version_is_lifted(now));
 }
 
-/* The instance on the lost node may have crashed and begun anew. It is still further on. */
+/* The target may only be cut off. Its instance is further on, so it has to stay the elder, also if
+ * it has crashed and begun anew. */
 static struct ph_claim younger_claim(const struct ph_retained *retained)
 {
     struct ph_claim claim = retained->claim;
+    claim.born++;
     for (const struct ph_placement *at = ph_entry_first_rcu(retained->entry); at;
          at = ph_placement_next_rcu(at))
         if (ph_placement_claim(at).born >= claim.born)

@@ -146,7 +146,8 @@ static void late_state_stays_where_it_is(void **state)
     fc_assert_at_rest(c);
 }
 
-/* Each such attempt restarts the child, so the pauses grow: 2, 8 and 32 s. */
+/* Each such attempt restarts the child, so the pauses grow: 2, 8 and 32 s. The attempts get longer,
+ * too; with pauses of 2 s a fourth one would still end within that time. */
 static void move_that_is_always_late_backs_off(void **state)
 {
     struct fake_cluster *c = *state;
@@ -154,7 +155,7 @@ static void move_that_is_always_late_backs_off(void **state)
     char id[16];
     fc_start_one(c, id);
     fc_pin(c, 1, id, "n3");
-    for (unsigned second = 0; second < 50; second++) {
+    for (unsigned second = 0; second < 80; second++) {
         c->nodes[0]->busy = true;
         fc_run(c, 1000);
         c->nodes[0]->busy = false;
