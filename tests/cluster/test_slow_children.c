@@ -83,6 +83,38 @@ static void slow_start_gets_its_time(void **state)
     }
 }
 
+/* On the target it hangs, so the call back shows how much time it had. */
+static void last_start_counts_at_the_first_try(void **state)
+{
+    static const struct {
+        const char *options;
+        uint64_t time_ms;
+    } cases[] = {
+        {"migrate.timeout=2s", 2 * (uint64_t)FC_TIMED_START_MS},
+        {"migrate.timeout=4s", 4000},               /* it fits with room to spare */
+        {"migrate.timeout=2s migration=hot", 2000}, /* the standby instance has started */
+    };
+    (void)state;
+    for (size_t i = 0; i < PH_COUNT_OF(cases); i++) {
+        struct fake_cluster *c = fc_create_settled(2, cases[i].options);
+        assert_int_equal(fc_wait(c, fake_start(fc_hub(c, SOURCE), "c", "args=timed"), 1000), 0);
+        assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "c", "n1"), 1000), 0);
+        fc_settle(c);
+        c->nodes[TARGET]->slow = fc_hub(c, SOURCE)->hub.options.migration != PH_MIGRATION_HOT;
+        fc_pin(c, SOURCE, "c", "n2");
+        for (unsigned ms = 0; ph_child_state(child_on(c, SOURCE, "c")) != PH_STATE_MOVING; ms++) {
+            assert_in_range(ms, 0, STEP_MS);
+            fc_run(c, 1);
+        }
+        c->nodes[TARGET]->slow = true;
+        fc_run(c, cases[i].time_ms - STEP_MS);
+        assert_int_equal(aborts(c), 0);
+        fc_run(c, 2 * (uint64_t)STEP_MS);
+        assert_int_equal(aborts(c), 1);
+        fc_destroy(c);
+    }
+}
+
 /* The child comes up quickly on the source, so the target is at fault, and no pause grows. */
 static void start_that_hangs_on_the_target_gets_no_more(void **state)
 {
@@ -200,6 +232,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(slow_start_gets_its_time),
+        cmocka_unit_test(last_start_counts_at_the_first_try),
         cmocka_unit_test(start_that_hangs_on_the_target_gets_no_more),
         cmocka_unit_test(longer_time_ends_early),
         cmocka_unit_test(slow_start_leaves_with_its_node),

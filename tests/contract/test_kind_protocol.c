@@ -540,6 +540,22 @@ static void stop_wins_over_a_save(void **state)
     contract_free_child(stage);
 }
 
+/* A move allows for that time on its target. */
+static void time_of_the_last_start_is_known(void **state)
+{
+    struct contract_stage *stage = *state;
+    contract_make_child(
+        stage, real_shell_spec("echo ok >&3; exec cat <&3 >/dev/null", "socket=yes alive=20ms"));
+    assert_int_equal(ph_kind_process.start_ms(stage->child), 0);
+    uint64_t began_ms = ph_now_ms();
+    contract_start(stage);
+    contract_wait_ups(stage, 1);
+    assert_in_range(ph_kind_process.start_ms(stage->child), 20, ph_now_ms() - began_ms);
+    contract_order(stage, PH_ORDER_KILL);
+    contract_wait_downs(stage, 1);
+    contract_free_child(stage);
+}
+
 /* Nonsense is an end with its reason. */
 static void nonsense_is_an_end_with_its_reason(void **state)
 {
@@ -638,6 +654,7 @@ int main(void)
         KIND(half_a_state_is_none),
         KIND(state_that_was_not_loaded_comes_back),
         KIND(stop_wins_over_a_save),
+        KIND(time_of_the_last_start_is_known),
         KIND(nonsense_is_an_end_with_its_reason),
         KIND(refused_cast_is_noted),
         KIND(standing_by_is_not_listening),

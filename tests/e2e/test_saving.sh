@@ -108,12 +108,6 @@ for kind in Unloadable Dying; do
     on n1 "stop $kind"
 done
 
-rule "a program that is known to start slowly moves at its first try"
-on n1 'hub set migrate.timeout=1s' 'start slow alive=2s -- sleep 1000'
-from=$(ask n1 'children slow' 'v[0]["nodes"][0]')
-on n1 "migrate slow to n$((3 - ${from#n}))" 'stop slow' 'hub set migrate.timeout=15s'
-same 0 "$(ask "$from" 'events where type = move_aborted and id = slow' 'len(v)')"
-
 rule "a child says why it is not on the node of its pin"
 on n1 'migrate Binary to n2' 'drain n2'
 same 'the distribution gives it to n1, since it is pinned to n2, which is drained' \

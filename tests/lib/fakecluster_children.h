@@ -4,6 +4,9 @@
 
 #include "engine/hub/hub.h"
 
+/* What a child with the arguments `timed` says of its last start, as OS processes do. */
+enum { FC_TIMED_START_MS = 3000 };
+
 /* The tail of a child. */
 struct fc_kid {
     bool runs; /* an instance is there, up or not */
