@@ -266,7 +266,7 @@ static int not_found(struct ph_modules *modules, const char *name, struct ph_err
         ph_text_printf(&known, "%s%s", i ? ", " : "", modules->entries[i].module->name);
     pthread_mutex_unlock(&modules->lock);
     if (modules->directory)
-        ph_text_printf(&known, "; %s has no such file", modules->directory);
+        ph_text_printf(&known, "; no %s.so with that module in %s", name, modules->directory);
     int rc = ph_error_set(error, PH_ENOTFOUND, "no module named '%s': there are %s", name,
                           ph_text_str(&known));
     ph_text_fini(&known);

@@ -190,6 +190,8 @@ static void file_with_a_module_of_another_name_is_not_found(void **state)
     struct ph_error error = {0};
     assert_int_equal(try_start(hub, "other_name", &error), PH_ENOTFOUND);
     assert_non_null(strstr(error.text, "no module named 'other_name'"));
+    assert_int_equal(try_start(hub, "absent", &error), PH_ENOTFOUND);
+    assert_non_null(strstr(error.text, "no absent.so with that module in "));
     real_end(hub, node);
 }
 
