@@ -324,6 +324,29 @@ static void check_home(const struct sim_instance *instance)
                instance->id, instance->node->name, home->node->name, (double)home->since_us / 1e6);
 }
 
+/* When this node heard of its move. A hook may delay the instance for seconds after that. */
+static uint64_t move_began_us(const struct sim_instance *instance)
+{
+    const struct ph_entry *entry = ph_child_entry(instance->child);
+    const struct ph_transfer *move = entry ? ph_entry_move(entry) : NULL;
+    uint64_t ago_us = move ? (instance->hub->hub.now_ms - move->began_ms) * 1000 : 0;
+    uint64_t now_us = instance->node->sim->now_us;
+    return now_us > ago_us ? now_us - ago_us : 0;
+}
+
+/* The latest time at which its move was decided. 0 for a replica that takes the child off a drained
+ * node: that is the best running one, and the child may belong to another node. */
+static uint64_t decided_us(const struct sim_instance *instance, const struct sim_instance *from)
+{
+    const struct sim_hub *source = from->node->hub;
+    uint64_t began_us = move_began_us(instance);
+    if (began_us <= instance->started_us)
+        return began_us;
+    bool stopover = ph_hub_replicates(&instance->hub->hub, instance->spec) && source &&
+                    source->hub.cluster->members[0]->info.draining;
+    return stopover ? 0 : instance->started_us;
+}
+
 /* It has come from another node: there was a reason since it came to that one, or shortly before,
  * since not all hear of that at once. Later instances may begin with what had come, too. */
 void sim_check_moved(const struct sim_instance *instance, const struct sim_instance *from)
@@ -339,7 +362,7 @@ void sim_check_moved(const struct sim_instance *instance, const struct sim_insta
         BROKEN(sim, SIM_STAYS,
                "c%u moves from %s to %s, and nothing has changed since it moved there",
                instance->id, from->node->name, instance->node->name);
-    *came_us = moved ? instance->started_us : 0; /* a hot move was decided by then */
+    *came_us = moved ? decided_us(instance, from) : 0;
 }
 
 /* ---- Children that nobody runs --------------------------------------------------------------- */
