@@ -83,8 +83,8 @@ const struct ph_spec *ph_after_find(struct ph_hub *, const char *id, size_t leng
 enum { PH_AFTER_CHAIN = 1000 };
 PH_MUST_CHECK int ph_after_check(struct ph_hub *, const struct ph_ids *, const struct ph_spec *,
                                  struct ph_error *);
-/* Sorts the ids of a job that stops children: a child is stopped before its dependencies. With many
- * ids that goes on as the job's chore. */
+/* Sorts the ids of a job, with their specs: a child is stopped before its dependencies, and started
+ * or restarted after them. With many ids that goes on as the job's chore. */
 void ph_after_sort(struct ph_hub *, struct ph_job *);
 /* Gives that up, if it is under way. */
 void ph_after_end_sort(struct ph_job *);

@@ -1,15 +1,17 @@
 /*
- * The order in which a job stops children: each one before those that it needs (`after=`).
+ * The order in which a job comes to its children. It stops each one before those that it needs
+ * (`after=`). It starts each one after them, because an id that is not wanted yet holds nobody up.
  *
  * A child that no other one of the job needs has rank 0, and every other has a higher rank than all
- * that need it. The job's ids are sorted by rank, with a pause after each rank. That takes five
- * passes of linear cost, which can be interrupted after any id:
+ * that need it. A stop goes up the ranks, and the others go down. A stop and a rolling restart
+ * pause after each. Sorting takes five passes of linear cost, which can be interrupted after any
+ * id:
  *
  *   read    builds the graph of the dependencies
  *   search  puts it into topological order, by a depth-first search
  *   rank    gives out the ranks in that order
- *   count   adds up the bytes of the ids of each rank
- *   place   copies each id to its new place
+ *   count   adds up the ids of each rank, and their bytes
+ *   place   copies each id, and its spec, to its new place
  *
  * Two nodes may have accepted one half of a circle each. The search then disregards one edge of the
  * circle, and no other.
@@ -23,7 +25,7 @@
 #include "engine/hub/after.h"
 #include "engine/hub/child_watch.h"
 #include "engine/hub/hub.h"
-#include "engine/spec/spec.h"
+#include "engine/spec/specs.h"
 
 enum {
     WORK_PER_STEP = 512, /* ids, vertices and edges that are looked at */
@@ -51,15 +53,28 @@ enum pass { READ, SEARCH, RANK, COUNT, PLACE, SORTED };
 
 struct ph_sorting {
     enum pass pass;
-    size_t cursor; /* in the job's ids */
+    size_t cursor, index; /* in the job's ids; in its specs */
     struct ph_arena memory;
     struct ph_table vertices;
     struct vertex *unsearched, *searching; /* the rest of those that were read; the present one */
     struct vertex *unranked;               /* in topological order */
     uint32_t top_rank;
-    size_t *places; /* for each rank: its bytes, then where its next id goes */
-    char *bytes;    /* of the sorted ids */
+    size_t *places;         /* for each rank: its bytes, then where its next id goes */
+    size_t *indexes;        /* the same for its specs */
+    char *bytes;            /* of the sorted ids */
+    struct ph_specs *specs; /* the job's, sorted; without references of their own */
 };
+
+static bool stops(const struct ph_job *job)
+{
+    return job->verb == PH_EVENT_STOP || job->verb == PH_EVENT_SHUTDOWN;
+}
+
+/* The list with a spec for each id, or NULL. A rollback stops other ids than the list is for. */
+static struct ph_specs *specs_of(const struct ph_job *job)
+{
+    return stops(job) ? NULL : job->specs;
+}
 
 /* ---- The graph ------------------------------------------------------------------------------- */
 
@@ -97,16 +112,30 @@ static uint32_t rank_of(const struct ph_sorting *sorting, const char *id, size_t
 
 /* ---- The passes ------------------------------------------------------------------------------ */
 
+/* The spec that the child has, or will get from the job; NULL: none. */
+static const struct ph_spec *spec_of(struct ph_hub *hub, const struct ph_job *job, size_t index,
+                                     const char *id, size_t length)
+{
+    enum ph_state state;
+    const struct ph_spec *listed = specs_of(job) ? job->specs->list[index] : NULL;
+    if (job->verb == PH_EVENT_START && !job->known)
+        return listed;
+    const struct ph_spec *wanted = ph_after_find(hub, id, length, &state);
+    if (wanted || stops(job))
+        return wanted;
+    const struct ph_child *past = ph_past_find(hub, id, length);
+    return past ? ph_spec_asked(ph_child_spec_rcu(past)) : listed;
+}
+
 /* Each function does one piece, and returns its work, or 0 at the end of its pass. */
 
 static size_t read_one(struct ph_hub *hub, struct ph_job *job, struct ph_sorting *sorting)
 {
     size_t length, work = WORK_TO_ADD;
-    enum ph_state state;
     const char *id = ph_ids_next(&job->ids, &sorting->cursor, &length);
     if (!id)
         return 0;
-    const struct ph_spec *spec = ph_after_find(hub, id, length, &state);
+    const struct ph_spec *spec = spec_of(hub, job, sorting->index++, id, length);
     if (!spec || !spec->after)
         return 1;
     struct vertex *vertex = make_vertex(sorting, id, length);
@@ -160,58 +189,88 @@ static size_t rank_one(struct ph_sorting *sorting)
     return work;
 }
 
-/* Counts the bytes of an id, and copies them if they have a place already. */
+/* Counts an id, and copies it if it has a place already. */
 static size_t deal_one(const struct ph_job *job, struct ph_sorting *sorting)
 {
     size_t from = sorting->cursor, length;
     const char *id = ph_ids_next(&job->ids, &sorting->cursor, &length);
     if (!id)
         return 0;
-    size_t *place = &sorting->places[rank_of(sorting, id, length)];
+    uint32_t rank = rank_of(sorting, id, length);
     if (sorting->bytes)
-        memcpy(sorting->bytes + *place, job->ids.bytes + from, sorting->cursor - from);
-    *place += sorting->cursor - from;
+        memcpy(sorting->bytes + sorting->places[rank], job->ids.bytes + from,
+               sorting->cursor - from);
+    if (sorting->specs)
+        sorting->specs->list[sorting->indexes[rank]] = job->specs->list[sorting->index++];
+    sorting->places[rank] += sorting->cursor - from;
+    sorting->indexes[rank]++;
     return 1;
 }
 
 /* ---- Between the passes ---------------------------------------------------------------------- */
+
+static size_t rank_at(const struct ph_job *job, const struct ph_sorting *sorting, size_t turn)
+{
+    return stops(job) ? turn : sorting->top_rank - turn;
+}
 
 /* Ids outside of the job have ranks too, so the highest ones may have no id. */
 static void begin_places(const struct ph_job *job, struct ph_sorting *sorting)
 {
     while (sorting->top_rank && !sorting->places[sorting->top_rank])
         sorting->top_rank--;
-    for (size_t rank = 0, place = 0; rank <= sorting->top_rank; rank++) {
-        size_t bytes = sorting->places[rank];
+    for (size_t turn = 0, place = 0, index = 0; turn <= sorting->top_rank; turn++) {
+        size_t rank = rank_at(job, sorting, turn);
+        size_t bytes = sorting->places[rank], count = sorting->indexes[rank];
         sorting->places[rank] = place;
+        sorting->indexes[rank] = index;
         place += bytes;
+        index += count;
     }
     sorting->bytes = ph_alloc_raw(job->ids.length);
+    if (!specs_of(job))
+        return;
+    sorting->specs = ph_alloc_raw(sizeof *job->specs + job->ids.count * sizeof(struct ph_spec *));
+    *sorting->specs = *job->specs;
 }
 
 /* Each place has arrived at the end of its rank. */
+static void set_pauses(struct ph_job *job, const struct ph_sorting *sorting)
+{
+    job->pause_count = (size_t)sorting->top_rank + 1;
+    job->pauses = ph_alloc(job->pause_count * sizeof *job->pauses);
+    for (size_t turn = 0; turn < job->pause_count; turn++)
+        job->pauses[turn] = sorting->places[rank_at(job, sorting, turn)];
+}
+
 static void hand_over(struct ph_job *job, struct ph_sorting *sorting)
 {
     ph_free(job->ids.bytes);
     job->ids.bytes = sorting->bytes;
     job->ids.capacity = job->ids.length;
-    job->pauses = sorting->places;
-    job->pause_count = (size_t)sorting->top_rank + 1;
     sorting->bytes = NULL;
-    sorting->places = NULL;
+    if (sorting->specs) {
+        ph_free(job->specs);
+        job->specs = sorting->specs;
+        sorting->specs = NULL;
+    }
+    if (stops(job) || job->at_a_time)
+        set_pauses(job, sorting);
 }
 
 static void end_pass(struct ph_job *job, struct ph_sorting *sorting)
 {
-    if (sorting->pass == RANK)
+    if (sorting->pass == RANK) {
         sorting->places = ph_alloc(((size_t)sorting->top_rank + 1) * sizeof *sorting->places);
-    else if (sorting->pass == COUNT)
+        sorting->indexes = ph_alloc(((size_t)sorting->top_rank + 1) * sizeof *sorting->indexes);
+    } else if (sorting->pass == COUNT) {
         begin_places(job, sorting);
-    else if (sorting->pass == PLACE)
+    } else if (sorting->pass == PLACE) {
         hand_over(job, sorting);
+    }
     bool all_alike = sorting->pass >= RANK && sorting->top_rank == 0;
     sorting->pass = all_alike ? SORTED : sorting->pass + 1;
-    sorting->cursor = 0;
+    sorting->cursor = sorting->index = 0;
 }
 
 static size_t do_piece(struct ph_hub *hub, struct ph_job *job, struct ph_sorting *sorting)
@@ -236,9 +295,17 @@ static void sort_more(struct ph_hub *hub, struct ph_job *job)
         ph_after_end_sort(job);
 }
 
+/* Children that get one spec cannot need each other. */
+static bool may_have_order(struct ph_hub *hub, const struct ph_job *job)
+{
+    bool begins = job->verb == PH_EVENT_RESTART || job->known;
+    return specs_of(job) ||
+           ((stops(job) || begins) && (hub->after.used || hub->watch->orders(hub)));
+}
+
 void ph_after_sort(struct ph_hub *hub, struct ph_job *job)
 {
-    if (job->ids.count < 2 || !(hub->after.used || hub->watch->orders(hub)))
+    if (job->ids.count < 2 || !may_have_order(hub, job))
         return;
     job->sorting = ph_alloc(sizeof *job->sorting);
     ph_table_init(&job->sorting->vertices, ph_registry_table(hub->registry)->secret);
@@ -254,7 +321,9 @@ void ph_after_end_sort(struct ph_job *job)
     ph_table_fini(&sorting->vertices);
     ph_arena_fini(&sorting->memory);
     ph_free(sorting->places);
+    ph_free(sorting->indexes);
     ph_free(sorting->bytes);
+    ph_free(sorting->specs);
     ph_free(sorting);
     job->sorting = NULL;
     job->chore = NULL;

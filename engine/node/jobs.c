@@ -227,7 +227,8 @@ static void start_plain(struct ph_hub *hub, struct ph_job *job, const char *id, 
 {
     struct ph_table_place place = place_of(hub, job, id, length);
     struct ph_child *child = hub->cluster ? NULL : ph_registry_find_at(place);
-    if (hub->stopping)
+    bool restores = job->rolling_back && hub->cluster; /* the former spec outlives this node */
+    if (hub->stopping && !restores)
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ESTOPPING, "the hub is stopping");
     else if (hub->cluster)
         ph_cluster_start_one(hub, job, place, id, length);
@@ -639,8 +640,7 @@ static void locate(struct ph_hub *hub, struct ph_job *job, const char *id)
 static void begin_job(struct ph_hub *hub, struct ph_job *job)
 {
     job->locate = locate;
-    if (job->verb == PH_EVENT_STOP || job->verb == PH_EVENT_SHUTDOWN)
-        ph_after_sort(hub, job);
+    ph_after_sort(hub, job);
     job->walked = job->ids.count == 0;
     if (job->walked)
         ph_job_end(hub, job);

@@ -143,6 +143,27 @@ static void start_with_rollback_is_waited_for(void **state)
                         "requests for children on other nodes have not ended in time");
 }
 
+/* The replacement fails while the node ends. The others learn the former spec before it goes. */
+static void ending_node_restores_replaced_children(void **state)
+{
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE, .rollback = true};
+    struct fake_cluster *c = *state;
+    start_with(c, "a b", "on=n1 args=old");
+    c->nodes[0]->slow = true;
+    fake_start_with(fc_hub(c, ASKED), "a b", "on=n1 args=new max_restarts=0", replace);
+    fc_run(c, 100);
+    struct ph_op *end = fake_shutdown(fc_hub(c, ASKED));
+    fc_run(c, 100);
+    c->nodes[0]->slow = false;
+    fake_up(fc_hub(c, 0), "a");
+    fc_crash(c, 0, "b");
+    assert_int_equal(fc_wait(c, end, AT_ONCE_MS), 0);
+    fc_kill(c, ASKED, false);
+    fc_settle(c);
+    assert_string_equal(ph_child_spec_rcu(fake_child(fc_hub(c, 0), "a"))->args, "old");
+    assert_string_equal(ph_child_spec_rcu(fake_child(fc_hub(c, 0), "b"))->args, "old");
+}
+
 /* No node is left that would start the child. */
 static void rollback_is_not_waited_for_if_all_end(void **state)
 {
@@ -341,6 +362,7 @@ int main(void)
         ENDING_TEST(stop_in_order_is_waited_for),
         ENDING_TEST(rolling_restart_is_waited_for),
         ENDING_TEST(start_with_rollback_is_waited_for),
+        ENDING_TEST(ending_node_restores_replaced_children),
         ENDING_TEST(rollback_is_not_waited_for_if_all_end),
         ENDING_TEST(calls_fail_with_the_end_of_their_hub),
         cmocka_unit_test(journal_is_kept_if_the_heirs_disk_fails),

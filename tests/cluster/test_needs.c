@@ -11,6 +11,7 @@
 #include "engine/base/op.h"
 #include "engine/base/prng.h"
 #include "engine/cluster/failed_jobs.h"
+#include "engine/spec/specs.h"
 
 static int set_up(void **state)
 {
@@ -342,6 +343,61 @@ static void rolling_restart_ends_no_child_that_would_have_to_wait(void **state)
     assert_int_equal(fake_state(fc_hub(c, 1), app), PH_STATE_RUNNING);
 }
 
+/* The job restarts `db` first, and goes on when that is back. */
+static void rolling_restart_waits_for_what_it_restarts_itself(void **state)
+{
+    (void)state;
+    for (unsigned asked = 0; asked < 3; asked++) {
+        struct fake_cluster *c = fc_create_settled(3, "");
+        struct ph_op *op;
+        fc_start(c, 0, "db");
+        assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "a-[1..6]", "after=db"), 1000), 0);
+        fc_settle(c);
+        struct fc_node *node = c->nodes[fc_where(c, "db")];
+        uint64_t starts = fc_starts(c);
+        node->lingers = true;
+        struct ph_event *event = fake_event(fc_hub(c, asked), PH_EVENT_RESTART, &op);
+        event->target.ids = fake_ids("a-[1..3] db a-[4..6]");
+        event->target.at_a_time = 3;
+        fake_submit(fc_hub(c, asked), event);
+        assert_int_equal(fc_wait(c, op, 1000), 1);
+        assert_int_equal(fc_starts(c), starts);
+        node->lingers = false;
+        fc_exit(c, node->index, "db", 0);
+        assert_int_equal(fc_wait(c, op, 5000), 0);
+        assert_int_equal(fc_starts(c), starts + 7);
+        fc_destroy(c);
+    }
+}
+
+/* Each child needs the next one, which the request names after it. Sorting takes several steps. */
+static void one_start_keeps_the_order_of_its_children(void **state)
+{
+    enum { COUNT = 300 };
+    struct fake_cluster *c = *state;
+    struct ph_spec *specs[COUNT];
+    struct ph_op *op;
+    char words[32];
+    for (unsigned i = 0; i < COUNT; i++) {
+        snprintf(words, sizeof words, "after=a-%u", i + 2);
+        specs[i] = fake_spec(words);
+    }
+    fc_run(c, 2000); /* the nodes agree, so a child starts in the step that comes to it */
+    struct ph_event *event = fake_event(fc_hub(c, 0), PH_EVENT_START, &op);
+    event->start.ids = fake_ids("a-[1..300]");
+    event->start.specs = ph_specs_create(specs, COUNT);
+    event->start.spec = ph_spec_get(specs[0]);
+    for (unsigned i = 0; i < COUNT; i++)
+        ph_spec_put(specs[i]);
+    for (unsigned node = 0; node < 3; node++)
+        c->nodes[node]->slow = true;
+    fake_submit(fc_hub(c, 0), event);
+    fc_run(c, 2000);
+    assert_int_equal(fc_starts(c), 1);
+    assert_int_equal(state_at(c, 0, "a-300"), PH_STATE_STARTING);
+    assert_string_equal(ph_cluster_wanted_spec(&fc_hub(c, 1)->hub, "a-7", 3)->after, "a-8");
+}
+
 /* No move begins, since the link has no room. */
 static void order_holds_when_the_handover_is_given_up(void **state)
 {
@@ -524,6 +580,8 @@ int main(void)
         cmocka_unit_test(settled_does_not_wait_for_a_waiting_child),
         NEEDS_TEST(settled_does_not_wait_for_a_restarted_child),
         NEEDS_TEST(rolling_restart_ends_no_child_that_would_have_to_wait),
+        cmocka_unit_test(rolling_restart_waits_for_what_it_restarts_itself),
+        NEEDS_TEST(one_start_keeps_the_order_of_its_children),
         NEEDS_TEST(replaced_child_may_have_to_wait),
         NEEDS_TEST(waiting_child_waits_at_its_owner),
         NEEDS_TEST(pinned_child_waits_where_it_is),
