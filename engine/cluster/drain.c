@@ -128,6 +128,16 @@ void ph_cluster_check_drains(struct ph_hub *hub)
     }
 }
 
+void ph_cluster_leave_drains(struct ph_hub *hub)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    for (uint16_t slot = 1; slot < cluster->count; slot++)
+        if (cluster->members[slot]->drain)
+            end_drain(hub, cluster->members[slot], PH_ESTOPPING,
+                      "this node has left; the drain goes on, but a deadline that is still to come "
+                      "has to be set on another node");
+}
+
 /* NULL: the directory is full. */
 static struct ph_entry *setting_of(struct ph_hub *hub, const char *node)
 {
@@ -151,7 +161,7 @@ static void force(struct ph_hub *hub, struct ph_hub_timer *deadline)
 }
 
 /* The event is for both commands: `drain` (place.on) and `undrain`. A new request replaces one that
- * waits, and keeps its deadline unless it has one itself. */
+ * waits, and keeps its deadline, also one that has passed, unless it has one itself. */
 void ph_cluster_on_drain(struct ph_hub *hub, struct ph_event *event)
 {
     struct ph_member *member;
@@ -164,7 +174,10 @@ void ph_cluster_on_drain(struct ph_hub *hub, struct ph_event *event)
         ph_hub_finish_op(hub, op, rc ? rc : PH_ELIMIT, rc ? why : "the directory is full");
         return;
     }
-    ph_cluster_want(hub, entry, NULL, event->place.on ? PH_DRAIN_ON : PH_DRAIN_OFF);
+    bool overdue =
+        event->place.on && !event->place.deadline_ms && ph_entry_setting(entry) == PH_DRAIN_OVERDUE;
+    if (!overdue)
+        ph_cluster_want(hub, entry, NULL, event->place.on ? PH_DRAIN_ON : PH_DRAIN_OFF);
     ph_hub_record(hub, event->place.on ? "drain" : "undrain", "", 0, "%s", event->place.node);
     ph_due_at_end(hub->cluster, PH_DUE_OWNERS);
     if (member)
@@ -175,6 +188,7 @@ void ph_cluster_on_drain(struct ph_hub *hub, struct ph_event *event)
         member->drain = op;
         member->undrained = ph_directory_placed(hub->directory, member->slot);
         member->undrained_ms = 0;
+        atomic_store_explicit(&op->forced, overdue ? member->undrained : 0, memory_order_relaxed);
         member->drain_deadline.fire = force;
         if (event->place.deadline_ms)
             ph_wheel_add(&hub->wheel, &member->drain_deadline.timer,

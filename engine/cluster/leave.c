@@ -133,6 +133,7 @@ static void finish_leave(struct ph_hub *hub)
     ph_mail_forget_flush(cluster);
     ph_jobs_cut_off(&hub->jobs);
     ph_cluster_requests_end(hub);
+    ph_cluster_leave_drains(hub);
     ph_cluster_goodbye(hub);
     ph_calls_fail(hub, PH_NO_MEMBER, PH_ECONNECTION, "this node left before the child answered");
     cluster->away = true;

@@ -82,7 +82,7 @@ struct ph_transfer {
     uint32_t losses;          /* its `losses` when the move began, see ph_move_is_lost */
     uint32_t asked_session;   /* session of the last request; 0: none */
     uint32_t sent_session;    /* session in which the state was sent */
-    uint64_t sent_generation; /* target's generation at that time */
+    uint64_t sent_generation; /* the other side's generation at that time */
     uint64_t grace;           /* the grace period that began after it, see parting.h */
     uint64_t fences;          /* this node's fence count when the move began */
     uint64_t serial;          /* source: its number in the target's `window`; 0: not counted */
@@ -147,8 +147,7 @@ bool ph_move_was_ignored(const struct ph_hub *, const struct ph_transfer *);
 bool ph_moves_may_save(const struct ph_hub *);
 struct ph_transfer *ph_moves_next_ready(const struct ph_hub *); /* NULL: none may be saved now */
 void ph_move_note_saved(struct ph_hub *, struct ph_transfer *);
-/* Sets how many bytes the move counts against that limit. */
-void ph_move_reserve(struct ph_hub *, struct ph_transfer *, uint64_t bytes);
+void ph_move_reserve(struct ph_hub *, struct ph_transfer *, uint64_t bytes); /* its share of that */
 
 /* ---- move_budget.c --------------------------------------------------------------------------- */
 
@@ -158,7 +157,10 @@ bool ph_move_may_begin(struct ph_hub *, struct ph_entry *, struct ph_member *tar
 /* Is it one that no pause of all moves, lock or joining node delays? */
 bool ph_move_is_urgent(const struct ph_hub *, const struct ph_entry *,
                        const struct ph_member *target);
-bool ph_move_may_be_large(const struct ph_child *); /* does its state count against the budget? */
+/* This node leaves and no other node can run the child: the target only keeps it. */
+bool ph_move_is_last(const struct ph_hub *, const struct ph_entry *, uint16_t target);
+bool ph_moves_are_below_limit(const struct ph_hub *); /* of `move.in_flight` */
+bool ph_move_may_be_large(const struct ph_child *);   /* does its state count against the budget? */
 
 /* ---- move_source.c ---------------------------------------------------------------------- */
 
@@ -183,8 +185,6 @@ void ph_move_queue(struct ph_hub *, struct ph_transfer *);
 bool ph_move_follows_change(const struct ph_hub *, const struct ph_entry *);
 /* Does a standby instance start on that member before the child is stopped here? */
 bool ph_move_is_hot(const struct ph_hub *, const struct ph_entry *, uint16_t target);
-/* This node leaves and no other node can run the child: the target only keeps it. */
-bool ph_move_is_last(const struct ph_hub *, const struct ph_entry *, uint16_t target);
 
 /* ---- move_target.c ----------------------------------------------------------------------- */
 

@@ -1,6 +1,7 @@
 /* When a move may begin: the limits on moves and bytes in flight and on their rate, the room in the
  * link and in the target's windows, and what holds a redistribution back. See move.h. */
 #include "engine/cluster/fit.h"
+#include "engine/cluster/guide.h"
 #include "engine/cluster/intents.h"
 #include "engine/cluster/move_time.h"
 
@@ -23,27 +24,52 @@ static bool is_down_here(const struct ph_child *child)
     return ph_super_is_barred(child) || ph_fit_is_stranded(ph_child_entry(child));
 }
 
+/* What is still here when the time of an ending node is up loses its state. */
+static bool hurries(const struct ph_hub *hub)
+{
+    return hub->stopping && hub->now_ms >= hub->cluster->moves.hurry_ms;
+}
+
+bool ph_moves_are_below_limit(const struct ph_hub *hub)
+{
+    uint64_t out = hub->cluster->moves.out;
+    return out < hub->options.move_in_flight || (hurries(hub) && out < PH_JOB_MOVES);
+}
+
 /* The rate limit is a virtual clock (GCRA): each move occupies 1/rate seconds of it. An idle source
  * may catch up on 10 ms at most, so that it never starts a burst. */
-static bool has_slot(struct ph_hub *hub, const struct ph_child *child)
+static uint64_t next_slot_us(const struct ph_hub *hub, uint64_t slot_us)
 {
-    struct ph_cluster *cluster = hub->cluster;
-    uint64_t rate = hub->options.move_rate;
-    if (cluster->moves.out >= hub->options.move_in_flight ||
-        (ph_move_may_be_large(child) && !ph_moves_may_save(hub)))
-        return false;
-    /* What is still here when the time of an ending node is up loses its state. */
-    bool hurries = hub->stopping && hub->now_ms >= cluster->moves.hurry_ms;
-    if (!rate || cluster->members[0]->info.overdue || hurries || is_down_here(child))
-        return true;
     uint64_t now_us = hub->now_ms * 1000;
-    if (cluster->moves.slot_us > now_us) {
-        cluster->moves.hold_ms = (cluster->moves.slot_us + 999) / 1000;
+    return (slot_us + 10000 > now_us ? slot_us : now_us) + 1000000 / hub->options.move_rate;
+}
+
+/* Pinned children have a clock of their own and use up the common one, too. So they go before the
+ * others, and the rate holds for all together. */
+static bool take_slot(struct ph_hub *hub, bool pinned)
+{
+    struct ph_move_desk *desk = &hub->cluster->moves;
+    uint64_t slot_us = pinned ? desk->pinned_slot_us : desk->slot_us;
+    if (slot_us > hub->now_ms * 1000) {
+        desk->hold_ms = (slot_us + 999) / 1000;
         return false;
     }
-    uint64_t from_us = cluster->moves.slot_us + 10000 > now_us ? cluster->moves.slot_us : now_us;
-    cluster->moves.slot_us = from_us + 1000000 / rate;
+    desk->slot_us = next_slot_us(hub, desk->slot_us);
+    if (pinned)
+        desk->pinned_slot_us = next_slot_us(hub, slot_us);
     return true;
+}
+
+static bool has_slot(struct ph_hub *hub, const struct ph_entry *entry,
+                     const struct ph_member *target)
+{
+    const struct ph_child *child = ph_entry_child(entry);
+    if (!ph_moves_are_below_limit(hub) || (ph_move_may_be_large(child) && !ph_moves_may_save(hub)))
+        return false;
+    if (!hub->options.move_rate || hub->cluster->members[0]->info.overdue || hurries(hub) ||
+        is_down_here(child))
+        return true;
+    return take_slot(hub, ph_pin_is_to(ph_entry_pin(entry), target->info.name_hash));
 }
 
 /* The link is asked once in a step, since frames leave only at its end. */
@@ -69,6 +95,14 @@ bool ph_move_is_urgent(const struct ph_hub *hub, const struct ph_entry *entry,
     uint64_t pin = ph_entry_pin(entry);
     return self->leaving || self->info.overdue || ph_pin_is_to(pin, target->info.name_hash) ||
            ph_fit_refusal(entry) || ph_super_is_barred(ph_entry_child(entry));
+}
+
+bool ph_move_is_last(const struct ph_hub *hub, const struct ph_entry *entry, uint16_t target)
+{
+    if (ph_rules_exist(ph_entry_spec_rcu(entry)) && ph_guide_keeper(hub, entry) == target)
+        return true;
+    return hub->cluster->members[0]->leaving && ph_entry_unfit_rcu(entry, target) &&
+           ph_fit_needs_look(hub, entry);
 }
 
 /* Do the target and this node have the same view? If not, the target would refuse the child. Under
@@ -129,7 +163,7 @@ bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, struct ph_mem
         cluster->moves.hold_ms = hub->now_ms + cluster->heartbeat_ms;
     else if (!ph_move_fits_windows(hub, entry, target))
         cluster->moves.hold_ms = hub->now_ms + HOLD_MS;
-    else if (has_room(hub, target) && has_slot(hub, ph_entry_child(entry)) &&
+    else if (has_room(hub, target) && has_slot(hub, entry, target) &&
              tell_reason(hub, entry, target))
         return true;
     ph_move_wait_for_budget(cluster, entry);

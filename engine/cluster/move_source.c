@@ -19,7 +19,6 @@
 #include "engine/cluster/consent.h"
 #include "engine/cluster/directory_ahead.h"
 #include "engine/cluster/fit.h"
-#include "engine/cluster/guide.h"
 #include "engine/cluster/move_batch.h"
 #include "engine/cluster/move_copy.h"
 #include "engine/cluster/move_request.h"
@@ -117,6 +116,18 @@ static bool is_the_same(const struct ph_transfer *move)
            epoch_of(child) == move->epoch;
 }
 
+/* Before the child is paused: cancels its move if that has become pointless. */
+static bool is_canceled(struct ph_hub *hub, struct ph_transfer *move)
+{
+    bool stays =
+        ph_pin_is_to(ph_entry_pin(move->entry), hub->cluster->members[0]->info.name_hash) &&
+        ph_cluster_owner(hub->cluster, move->entry) == 0;
+    if (!stays && is_the_same(move))
+        return false;
+    ph_move_cancel(hub, move, stays ? "it was pinned here" : "it was restarted meanwhile");
+    return true;
+}
+
 /* The size from which the state is copied while the child runs; 0: never. After a copy that size is
  * out of reach, so that the child is saved for good. `room` then receives the memory of the copy,
  * because fresh pages would take most of the pause. */
@@ -136,10 +147,8 @@ static uint64_t copies_from(const struct ph_hub *hub, struct ph_transfer *move,
  * size, because its bytes would count twice. */
 static void hold_still(struct ph_hub *hub, struct ph_transfer *move)
 {
-    if (!is_the_same(move)) {
-        ph_move_cancel(hub, move, "it was restarted meanwhile");
+    if (is_canceled(hub, move))
         return;
-    }
     struct ph_entry *entry = move->entry;
     struct ph_text room = PH_TEXT_INIT;
     struct ph_super_call call = {.event = PH_SUPER_MOVE, .hot = move->hot, .room = &room};
@@ -189,14 +198,6 @@ static void note_loaded_module(const struct ph_hub *hub, const struct ph_transfe
                          ph_version_compare(move->version, ph_entry_version(move->entry)) == 0;
     if (ran_as_wanted && hub->kind_of(spec)->loads_once)
         ph_loaded_modules_add(&target->modules, move->sent_generation, spec->module);
-}
-
-bool ph_move_is_last(const struct ph_hub *hub, const struct ph_entry *entry, uint16_t target)
-{
-    if (ph_rules_exist(ph_entry_spec_rcu(entry)) && ph_guide_keeper(hub, entry) == target)
-        return true;
-    return hub->cluster->members[0]->leaving && ph_entry_unfit_rcu(entry, target) &&
-           ph_fit_needs_look(hub, entry);
 }
 
 /* A job that waits for the child itself could not be answered by the target. */
@@ -250,10 +251,8 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
 void ph_move_queue(struct ph_hub *hub, struct ph_transfer *move)
 {
     ph_move_disarm(hub, move);
-    if (!is_the_same(move)) {
-        ph_move_cancel(hub, move, "it was restarted meanwhile");
+    if (is_canceled(hub, move))
         return;
-    }
     move->ready = true;
     cds_list_add_tail(&move->queued, &hub->cluster->moves.ready);
 }

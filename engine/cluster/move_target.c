@@ -194,6 +194,7 @@ static struct ph_transfer *add_move(struct ph_hub *hub, struct ph_member *member
     struct ph_transfer *move = ph_move_add(hub, entry, member->slot, true, phase);
     move->number = offer->about.number;
     move->epoch = offer->epoch;
+    move->sent_generation = member->info.generation;
     if (offer->epoch > hub->last_epoch)
         hub->last_epoch = offer->epoch;
     return move;
@@ -261,6 +262,7 @@ static void prepare(struct ph_hub *hub, struct ph_member *member, struct offer *
         return;
     struct ph_transfer *move = add_move(hub, member, offer, entry, PH_MOVE_PREPARING);
     move->hot = true;
+    move->asked_session = ph_member_session(member);
     move->place = offer->place;
     arm_standby(hub, move);
     struct ph_child *child = ph_cluster_launch(hub, entry, &(struct ph_launch){.standby = true});

@@ -23,6 +23,7 @@
 #include "engine/base/base.h"
 #include "engine/cluster/move_batch.h"
 #include "engine/cluster/move_copy.h"
+#include "engine/hub/role.h"
 
 enum {
     SLICE = PH_JOB_SLICE,
@@ -53,7 +54,7 @@ static bool may_begin_waiting(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
     return cluster->moves.waiting.count && cluster->moves.hold_ms <= hub->now_ms &&
-           cluster->moves.out < hub->options.move_in_flight && ph_moves_may_save(hub);
+           ph_moves_are_below_limit(hub) && ph_moves_may_save(hub);
 }
 
 bool ph_moves_waiting(const struct ph_hub *hub)
@@ -264,6 +265,15 @@ static bool settle_lost(struct ph_hub *hub, struct ph_transfer *move)
     return true;
 }
 
+/* The CANCEL for a standby instance may have been lost with a session. Without replicas the next
+ * offer ends the instance; with them the source would wait for a replica in its place. */
+static bool is_forgotten_standby(const struct ph_hub *hub, const struct ph_transfer *move)
+{
+    uint32_t session = ph_member_session(hub->cluster->members[move->member]);
+    return ph_move_is_standby(move->entry) && session && move->asked_session != session &&
+           ph_hub_replicates(hub, ph_entry_spec_rcu(move->entry));
+}
+
 /* Returns whether the move has changed. */
 static bool review(struct ph_hub *hub, struct ph_transfer *move)
 {
@@ -271,6 +281,10 @@ static bool review(struct ph_hub *hub, struct ph_transfer *move)
     if (lost && may_settle(hub))
         return settle_lost(hub, move);
     hub->cluster->moves.review_lost |= lost;
+    if (is_forgotten_standby(hub, move)) {
+        ph_move_stand_down(hub, move);
+        return true;
+    }
     bool canceled = hub->cluster->moves.cancel && ph_move_is_early(move) &&
                     !ph_move_is_urgent(hub, move->entry, hub->cluster->members[move->member]);
     if (canceled)
@@ -374,11 +388,12 @@ void ph_moves_inspect(const struct ph_hub *hub, struct ph_text *out)
 }
 
 /* Appends a row with three more fields: the bytes of the state, those that have arrived, and the
- * time since the move began. The source speaks for a move as long as it is in the view. */
+ * time since the move began. The source speaks for a move until it leaves the view or restarts. */
 static void put_progress(const struct ph_hub *hub, const struct ph_transfer *move,
                          struct ph_text *out)
 {
-    if (move->incoming && ph_cluster_in_view(hub->cluster, move->member))
+    if (move->incoming && ph_cluster_in_view(hub->cluster, move->member) &&
+        hub->cluster->members[move->member]->info.generation == move->sent_generation)
         return;
     uint64_t whole = move->copy ? move->copy->length : move->bytes;
     uint64_t sent = move->copy ? move->copy->done : move->phase == PH_MOVE_DONE ? whole : 0;

@@ -595,8 +595,11 @@ static void replace(struct ph_hub *hub, struct ph_job *job, struct ph_entry *ent
     /* A child that is still arriving by a move may continue on its source, so the request does not
      * depend on it. */
     bool stays = here && !ph_cluster_child_arrives(ph_entry_child(entry));
-    if (!stays)
-        wait_for(hub, entry, job, PH_EVENT_START, PH_NO_MEMBER)->spec = ph_spec_get(spec);
+    if (!stays) {
+        struct ph_pending *pending = wait_for(hub, entry, job, PH_EVENT_START, PH_NO_MEMBER);
+        pending->spec = ph_spec_get(spec);
+        pending->replaces = true;
+    }
     struct ph_super_call call = {
         .event = PH_SUPER_START, .job = stays ? job : NULL, .cause = job->cause};
     if (!here)
@@ -717,10 +720,11 @@ bool ph_cluster_pin_one(struct ph_hub *hub, struct ph_job *job, const struct ph_
     }
     bool same = ph_entry_pin(entry) == pin;
     job->has_pinned = true;
-    if (!same)
-        ph_cluster_pin(hub, entry, pin);
+    if (!same || (member && ph_entry_unfit_rcu(entry, member->slot)))
+        ph_cluster_pin(hub, entry, pin); /* a new version of the pin voids a refusal */
     const struct ph_placement *placement = ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER);
-    if (!member || (placement && placement->member == member->slot))
+    if (!member || (placement && placement->member == member->slot &&
+                    ph_placement_state(placement) != PH_STATE_MOVING))
         ph_job_settle(hub, job, id, same ? PH_OUTCOME_SAME : PH_OUTCOME_CHANGED, 0, NULL);
     else if (!member->info.in_view)
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ECONNECTION, target_lost);
@@ -773,8 +777,8 @@ void ph_cluster_read_outcomes(struct ph_hub *hub, struct ph_member *member, stru
         struct ph_pending *pending = find_pending(hub, id, length, token);
         if (!pending)
             continue;
-        if (outcome == PH_OUTCOME_SAME && pending->epoch > token)
-            outcome = PH_OUTCOME_CHANGED; /* the instance is newer than the request */
+        if (outcome == PH_OUTCOME_SAME && (pending->replaces || pending->epoch > token))
+            outcome = PH_OUTCOME_CHANGED; /* the spec or the instance is new */
         if (goes_on_elsewhere(pending, outcome, code))
             ph_cluster_touch(hub, pending->entry);
         else if (code == 0 && is_overtaken(pending))

@@ -34,6 +34,7 @@ struct ph_pending {
     uint64_t epoch;
     uint64_t backoff_ms; /* start: since when that one was `backoff` or `starting`, or 0 */
     uint16_t member;     /* node that was asked, or target of a pin; PH_NO_MEMBER: none */
+    bool replaces;       /* start: the child had another spec */
 };
 
 /* The entry's intent or placements have changed: completes the requests that waited for that. */
@@ -63,6 +64,7 @@ bool ph_cluster_has_full_outcomes(const struct ph_member *); /* is a full frame 
 void ph_cluster_drop_outcomes(struct ph_member *);
 
 void ph_cluster_check_drains(struct ph_hub *);
+void ph_cluster_leave_drains(struct ph_hub *); /* this node leaves: the drains go on without it */
 
 /* The child here has ended by itself and its intent is about to change to `stopped`. Tells the node
  * that wanted it how its start went, before that node sees the change and takes it for a stop. */

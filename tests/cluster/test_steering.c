@@ -1,0 +1,219 @@
+/* Operators throttle, repeat and take back moves that are under way. */
+#include "tests/lib/fakecluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "engine/base/op.h"
+#include "engine/cluster/cluster.h"
+#include "engine/cluster/move.h"
+
+enum { SOURCE = 0, TARGET = 1, THIRD = 2 };
+
+static struct fake_cluster *begin(unsigned nodes, const char *options, const char *ids)
+{
+    struct fake_cluster *c = fc_create_settled(nodes, options);
+    fc_start(c, SOURCE, ids);
+    fc_settle(c);
+    return c;
+}
+
+static struct ph_op *drain_within(struct fake_cluster *c, unsigned asked, uint64_t deadline_ms)
+{
+    struct ph_op *op;
+    struct ph_event *event = fake_event(fc_hub(c, asked), PH_EVENT_DRAIN, &op);
+    snprintf(event->place.node, sizeof event->place.node, "n1");
+    event->place.on = true;
+    event->place.deadline_ms = deadline_ms;
+    fc_post_event(&fc_hub(c, asked)->hub, event);
+    return op;
+}
+
+static unsigned count_rows(struct fake_cluster *c, unsigned node)
+{
+    struct ph_text rows = PH_TEXT_INIT;
+    unsigned count = 0;
+    ph_moves_inspect_progress(&fc_hub(c, node)->hub, &rows);
+    for (size_t i = 0; i < rows.length; i++)
+        count += rows.data[i] == '\x1e';
+    ph_text_fini(&rows);
+    return count;
+}
+
+/* One child at a time would take longer than shutdown.timeout. */
+static void limit_in_flight_gives_way_on_an_ending_node(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = begin(2, "shutdown.timeout=8s move.in_flight=1", "a-[1..120]");
+    uint64_t before = fc_local(c, SOURCE);
+    c->pipes[SOURCE][TARGET].late_ms = 300;
+    struct ph_op *end = fake_shutdown(fc_hub(c, SOURCE));
+    fc_run(c, 1900);
+    assert_in_range(fc_local(c, SOURCE), before - 7, before - 1);
+    assert_int_equal(fc_wait(c, end, 6000), 0);
+    assert_int_equal(fc_local(c, TARGET), 120);
+    fc_destroy(c);
+}
+
+/* It does not wait for its turn among thousands, and the rate holds for all together. */
+static void pinned_child_goes_before_a_throttled_drain(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = begin(3, "move.rate=5", "a-[1..6000]");
+    uint64_t before = fc_local(c, SOURCE), began_ms = c->now_ms;
+    char id[16];
+    (void)fc_drain(c, SOURCE, "n1", true);
+    for (unsigned i = 1, pinned = 0; pinned < 10; i++) {
+        snprintf(id, sizeof id, "a-%u", i);
+        if (fc_where(c, id) != SOURCE)
+            continue;
+        fc_run(c, 250);
+        assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, id, "n3"), 50), 0);
+        pinned++;
+    }
+    assert_in_range(before - fc_local(c, SOURCE), 10, (c->now_ms - began_ms) / 200 + 2);
+    fc_destroy(c);
+}
+
+/* Moves are paused, so only the deadline empties the node. */
+static void second_drain_keeps_a_deadline_that_has_passed(void **state)
+{
+    (void)state;
+    for (unsigned asked = TARGET; asked <= THIRD; asked++) {
+        struct fake_cluster *c = begin(3, "move.in_flight=1", "a-[1..60]");
+        c->pipes[SOURCE][TARGET].late_ms = c->pipes[SOURCE][THIRD].late_ms = 100;
+        assert_int_equal(fc_wait(c, fc_moves(c, TARGET, PH_MOVES_PAUSE), 1000), 0);
+        (void)drain_within(c, TARGET, 500);
+        fc_run(c, 1000);
+        struct ph_op *again = fc_drain(c, asked, "n1", true);
+        assert_int_equal(fc_wait(c, again, 10000), 0);
+        assert_int_equal(fc_local(c, SOURCE), 0);
+        assert_true(again->forced > 0);
+        fc_destroy(c);
+    }
+}
+
+/* The drained node is not lost because the asked one leaves. */
+static void drain_outlives_the_node_that_was_asked(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = begin(3, "move.rate=2", "a-[1..30]");
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "a-[1..30]", "n1"), 20000), 0);
+    assert_int_equal(fc_wait(c, fc_moves(c, THIRD, PH_MOVES_PAUSE), 1000), 0);
+    struct ph_op *drain = fc_drain(c, THIRD, "n1", true);
+    fc_run(c, 100);
+    assert_int_equal(fc_wait(c, fc_leave(c, THIRD), 5000), 0);
+    assert_int_equal(fake_code(drain), PH_ESTOPPING);
+    assert_non_null(strstr(ph_op_result(drain)->text, "the drain goes on"));
+    assert_int_equal(fc_wait(c, fc_moves(c, TARGET, PH_MOVES_RESUME), 1000), 0);
+    fc_run(c, 20000);
+    assert_int_equal(fc_local(c, TARGET), 30);
+    fc_destroy(c);
+}
+
+/* The child is paused for its move, so the request is complete only when it runs again. */
+static void pin_to_the_source_waits_for_a_paused_child(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = fc_create_settled(2, "");
+    fc_start_one(c, id);
+    c->pipes[SOURCE][TARGET].stream_ms = 500;
+    (void)fc_pin(c, SOURCE, id, "n2");
+    fc_run(c, 100);
+    assert_int_equal(fake_state(fc_hub(c, SOURCE), id), PH_STATE_MOVING);
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, id, "n1"), 10000), 0);
+    assert_int_equal(fake_state(fc_hub(c, SOURCE), id), PH_STATE_RUNNING);
+    fc_destroy(c);
+}
+
+/* While its standby instance starts, a move can be taken back without a pause of the child. */
+static void pin_to_the_source_spares_a_running_child(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = fc_create_settled(2, "migration=hot");
+    fc_start_one(c, id);
+    c->pipes[TARGET][SOURCE].stream_ms = 500;
+    (void)fc_pin(c, SOURCE, id, "n2");
+    fc_run(c, 100);
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, id, "n1"), 1000), 0);
+    fc_settle(c);
+    assert_string_equal(fc_state(c, id), "born n1");
+    fc_destroy(c);
+}
+
+/* The target could not start the child, and is repaired. */
+static void repeated_pin_tries_a_failed_target_again(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = fc_create_settled(2, "");
+    fc_start_one(c, id);
+    c->nodes[TARGET]->fails_all = true;
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, id, "n2"), 1000), PH_EFAILED);
+    fc_run(c, 100);
+    c->nodes[TARGET]->fails_all = false;
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, id, "n2"), 500), 0);
+    assert_int_equal(fc_where(c, id), TARGET);
+    fc_destroy(c);
+}
+
+/* The source has called the move off while the target stalled, and that word was lost. */
+static void forgotten_standby_does_not_hold_up_the_next_move(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c =
+        fc_create_settled(2, "migration=hot redundancy=replica replica.model=active_passive");
+    fc_start_one(c, id);
+    c->drop[PH_FRAME_MOVE_REPLIES] = 1;
+    (void)fc_pin(c, SOURCE, id, "n2");
+    fc_run(c, 100);
+    assert_int_equal(fc_hub(c, TARGET)->hub.cluster->moves.in, 1);
+    c->drop[PH_FRAME_MOVE_REQUESTS] = 1;
+    fc_break(c, SOURCE, TARGET);
+    fc_run(c, PH_MOVE_RETRY_MS + 1000);
+    assert_int_equal(fc_where(c, id), TARGET);
+    fc_destroy(c);
+}
+
+/* A move is listed once: by its source, or by the target if the source cannot know it. */
+static void target_lists_the_moves_off_a_restarted_node(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = fc_create_settled(2, "");
+    fc_start_one(c, id);
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, id, "n2"), 1000), 0);
+    fc_settle(c);
+    assert_int_equal(count_rows(c, SOURCE), 1);
+    assert_int_equal(count_rows(c, TARGET), 0);
+    fc_kill(c, SOURCE, false);
+    fc_begin(c, SOURCE, "");
+    fc_link_all(c);
+    fc_settle(c);
+    assert_int_equal(count_rows(c, SOURCE), 0);
+    assert_int_equal(count_rows(c, TARGET), 1);
+    fc_destroy(c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(limit_in_flight_gives_way_on_an_ending_node),
+        cmocka_unit_test(pinned_child_goes_before_a_throttled_drain),
+        cmocka_unit_test(second_drain_keeps_a_deadline_that_has_passed),
+        cmocka_unit_test(drain_outlives_the_node_that_was_asked),
+        cmocka_unit_test(pin_to_the_source_waits_for_a_paused_child),
+        cmocka_unit_test(pin_to_the_source_spares_a_running_child),
+        cmocka_unit_test(repeated_pin_tries_a_failed_target_again),
+        cmocka_unit_test(forgotten_standby_does_not_hold_up_the_next_move),
+        cmocka_unit_test(target_lists_the_moves_off_a_restarted_node),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
