@@ -69,9 +69,36 @@ static void put_rules(const struct ph_members *members, const struct ph_spec *sp
     }
 }
 
-/* Only the child's own node knows what holds it there. */
-static void put_delay(struct ph_hub *hub, const struct ph_rare *rare, struct ph_text *out)
+struct failure {
+    const char *id;
+    struct ph_text text; /* of the child's last move; empty if that has not failed */
+};
+
+static bool note_failure(void *arg, const struct ph_record *record)
 {
+    struct failure *failure = arg;
+    bool failed = strcmp(record->type, "move_aborted") == 0;
+    if ((failed || strcmp(record->type, "child_left") == 0) &&
+        strcmp(record->id, failure->id) == 0) {
+        ph_text_clear(&failure->text);
+        ph_text_put(&failure->text, failed ? record->text : "");
+    }
+    return true;
+}
+
+static void put_failure(struct ph_hub *hub, const char *id, struct ph_text *out)
+{
+    struct failure failure = {.id = id};
+    ph_history_each_rcu(hub->history, 0, note_failure, &failure);
+    if (failure.text.length)
+        ph_text_printf(out, ": it could not move %s", failure.text.data);
+    ph_text_fini(&failure.text);
+}
+
+/* Only the child's own node knows what holds it there. */
+static void put_delay(struct ph_hub *hub, const struct ph_entry *entry, struct ph_text *out)
+{
+    const struct ph_rare *rare = ph_entry_rare(entry);
     struct ph_status status;
     ph_status(hub, &status);
     ph_text_put(out, ", where it is not yet");
@@ -81,6 +108,8 @@ static void put_delay(struct ph_hub *hub, const struct ph_rare *rare, struct ph_
         ph_text_put(out, ": it puts its move off");
     else if (status.paused)
         ph_text_put(out, "; moves are paused until `migrations resume`");
+    else if (rare->retry_ms)
+        put_failure(hub, entry->id, out);
 }
 
 /* The child is pinned to a node that does not own it. */
@@ -126,7 +155,9 @@ static void put_why(struct ph_hub *hub, const struct ph_child_row *row, struct p
     else
         ph_text_printf(out, "the distribution gives it to %s", owner->name);
     if (owner && strcmp(owner->name, row->node) != 0)
-        put_delay(hub, ph_entry_rare(entry), out);
+        put_delay(hub, entry, out);
+    else if (ph_entry_rare(entry)->retry_ms == PH_NEVER)
+        ph_text_put(out, "; a move was aborted, so it stays until `migrations retry`");
     else if (owner && pin && !ph_pin_is_to(pin, owner->name_hash))
         put_pin(members, entry, out);
     put_rules(members, ph_entry_spec_rcu(entry), out);

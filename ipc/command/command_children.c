@@ -177,11 +177,21 @@ static int report_start(struct ph_session *session, const struct ph_args *args,
         return ph_session_under_way(session, "started", true);
     }
     uint64_t waited_ms = ph_session_watch_ends(session, awaited, op, timeout_ms);
+    int rc;
+    ph_op_get(op);
     if (timeout_ms == UINT64_MAX)
-        return ph_session_report(session, op, "started", true, timeout_ms);
-    return waited_ms ? ph_session_report_rest(session, op, "started", true, waited_ms,
-                                              timeout_ms - waited_ms)
-                     : ph_session_await_up(session, op, asked, "started", timeout_ms);
+        rc = ph_session_report(session, op, "started", true, timeout_ms);
+    else if (waited_ms)
+        rc =
+            ph_session_report_rest(session, op, "started", true, waited_ms, timeout_ms - waited_ms);
+    else
+        rc = ph_session_await_up(session, op, asked, "started", timeout_ms);
+    awaited->shared = ph_op_result(op)->same > 0;
+    if (rc == PH_EPARTIAL && waits_for_end(args) && !ph_op_result(op)->rolled_back &&
+        !ph_session_is_json(session))
+        ph_session_note(session, "the others go on, and are not waited for");
+    ph_op_put(op);
+    return rc;
 }
 
 /* Names the first child whose rules leave too few nodes for its replicas. It is started all the

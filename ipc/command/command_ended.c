@@ -244,7 +244,8 @@ void ph_awaited_fini(struct ph_awaited *awaited)
     awaited->jobs = NULL;
 }
 
-/* Has it ended for good? One that was given up has, unless it is tried again; `end` says why. */
+/* Has it ended for good? One that was given up has, unless it is tried again; `end` says why.
+ * It also gets the epoch of an instance that is still there. */
 static bool is_over(struct ph_hub *hub, const char *id, struct end *end)
 {
     struct ph_child_row row = {.wants_spec = false};
@@ -256,6 +257,7 @@ static bool is_over(struct ph_hub *hub, const char *id, struct end *end)
         ph_child_row_read_rcu(&row, &subject);
         over =
             row.info.state == PH_STATE_FAILED && !ph_spec_retry_ms(ph_subject_spec_rcu(&subject));
+        end->epoch = row.info.epoch;
         snprintf(end->how, sizeof end->how, "%s", over ? ph_text_str(&row.reason) : "");
     }
     ph_rcu_exit();
@@ -280,6 +282,17 @@ static int pause_look(struct ph_session *session, uint64_t version, uint64_t loo
     if (rc != PH_ECANCELED && now_ms < latest_ms)
         rc = ph_wait_change(session->hub, version, latest_ms - now_ms, &session->waiter);
     return rc == PH_ETIMEOUT ? 0 : rc;
+}
+
+/* Another request may have begun the instance before this node knew of it. */
+static void adopt_instances(struct ph_hub *hub, struct ph_awaited_job *jobs, size_t count)
+{
+    for (struct ph_awaited_job *job = jobs; job < jobs + count; job++) {
+        struct end end = {0};
+        if (!job->ran_before && !job->known && !is_over(hub, job->id, &end) && end.epoch &&
+            end.epoch < job->since)
+            job->since = end.epoch;
+    }
 }
 
 /* Looks at all jobs each time, since a node remembers only the last ends. */
@@ -360,6 +373,8 @@ int ph_session_await_end(struct ph_session *session, struct ph_awaited *awaited,
         struct ph_status status;
         uint64_t looked_ms = ph_now_ms();
         ph_status(session->hub, &status);
+        if (awaited->shared)
+            adopt_instances(session->hub, jobs + said, count - said);
         look_at(session, jobs + said, count - said, deadline_ms, false);
         bool late = ph_now_ms() >= deadline_ms;
         for (; said < count && (jobs[said].known || late); said++) {

@@ -1,6 +1,7 @@
 /* The commands listen, join and leave: the way of a node into a cluster and out of it. */
 #include "engine/base/error.h"
 #include "ipc/command/command_run.h"
+#include "ipc/command/move_wait.h"
 #include "ipc/command/settings.h"
 #include "ipc/link/links.h"
 
@@ -94,5 +95,8 @@ int ph_command_leave(struct ph_session *session, const struct ph_args *args)
         /* Without links there is nothing to leave. */
         return ph_session_under_way(session, "left", false);
     int rc = ph_leave(hub, &op);
-    return ph_session_outcome(session, NULL, rc, op, "left", ph_args_timeout(args, UINT64_MAX));
+    if (rc < 0)
+        return ph_session_refuse(session, NULL, rc, NULL);
+    return ph_session_report_moves(session, op, (struct ph_way){.from = session->node->name},
+                                   "left", ph_args_timeout(args, UINT64_MAX));
 }

@@ -12,9 +12,8 @@
 #include "engine/node/host.h"
 #include "engine/node/node.h"
 #include "ipc/command/command_result.h"
+#include "ipc/command/move_wait.h"
 #include "ipc/command/subject.h"
-
-enum { PROGRESS_MS = 1000 };
 
 static int no_node(struct ph_session *session, const struct ph_word *node)
 {
@@ -84,7 +83,8 @@ int ph_command_migrate(struct ph_session *session, const struct ph_args *args)
     rc = ph_session_keep(session, args, &op);
     if (rc < 0)
         return rc;
-    return ph_session_outcome(session, node, 0, op, "migrated", ph_args_timeout(args, UINT64_MAX));
+    return ph_session_report_moves(session, op, (struct ph_way){.to = node->text}, "migrated",
+                                   ph_args_timeout(args, UINT64_MAX));
 }
 
 int ph_command_unpin(struct ph_session *session, const struct ph_args *args)
@@ -104,22 +104,6 @@ int ph_command_unpin(struct ph_session *session, const struct ph_args *args)
 }
 
 /* ---- drain, undrain ------------------------------------------------------------------------- */
-
-/* Shows the progress of a drain on a terminal. Returns how long it has waited. */
-static uint64_t show_progress(struct ph_session *session, const char *node, struct ph_op *op,
-                              uint64_t timeout_ms)
-{
-    uint64_t seen = 0, waited_ms = 0;
-    while (session->form == PH_FORM_TABLE && timeout_ms - waited_ms > PROGRESS_MS &&
-           ph_op_wait(op, PROGRESS_MS, &session->waiter) == PH_ETIMEOUT) {
-        uint64_t changed = ph_op_result(op)->changed;
-        if (changed != seen)
-            ph_session_note(session, "%s: %llu moved", node, (unsigned long long)changed);
-        seen = changed;
-        waited_ms += PROGRESS_MS;
-    }
-    return waited_ms;
-}
 
 /* How long the moves may take that are forced at the deadline. */
 static uint64_t forced_ms(struct ph_hub *hub)
@@ -146,7 +130,8 @@ int ph_command_drain(struct ph_session *session, const struct ph_args *args)
                                        : ph_drain_within(hub, node->text, deadline_ms, &op, &error);
     if (rc < 0)
         return ph_session_refuse(session, node, rc, &error);
-    uint64_t waited_ms = show_progress(session, node->text, op, deadline_ms);
+    uint64_t waited_ms =
+        ph_session_watch_moves(session, op, (struct ph_way){.from = node->text}, deadline_ms);
     uint64_t left_ms = deadline_ms == UINT64_MAX ? UINT64_MAX : deadline_ms - waited_ms;
     if (left_ms != UINT64_MAX && ph_op_wait(op, left_ms, &session->waiter) == PH_ETIMEOUT) {
         waited_ms = deadline_ms;

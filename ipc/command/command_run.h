@@ -125,6 +125,7 @@ ph_command_fn ph_command_ended, ph_command_recall;
 struct ph_awaited {
     struct ph_ids ids;
     struct ph_awaited_job *jobs; /* one for each id */
+    bool shared;                 /* the start has found some that another request had begun */
 };
 PH_MUST_CHECK int ph_session_prepare_end(struct ph_session *, const struct ph_ids *, bool again,
                                          struct ph_awaited *);

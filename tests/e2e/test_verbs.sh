@@ -49,6 +49,8 @@ expect 1 cat count
 rm count
 expect_code 2 "$PROCHUB" logs web -n 20
 has 'write n=20' "$DIR/err"
+expect_code 0 "$PROCHUB" stop -n prod web
+has 'checked only' "$DIR/err"
 
 # Errors are those of -e; a word that is no verb may be a slip; a file of that name is a script.
 expect_code 3 "$PROCHUB" stop nobody

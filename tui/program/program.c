@@ -556,6 +556,8 @@ int ph_program_main(struct ph_options *options)
     int code = read_scripts(&program);
     if (code == 0 && !options->check)
         code = act(&program);
+    else if (code == 0 && options->verb) /* -n may have been meant for the command */
+        fputs("prochub: checked only: -n is --check, which runs nothing\n", stderr);
     stop_node(&program);
     close_log(&program);
     ph_signals_stop(&program.signals);
