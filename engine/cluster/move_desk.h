@@ -43,14 +43,13 @@ struct ph_move_desk {
     uint64_t attached_from; /* PH_ATTACHED_FROM_BYTES, but for tests */
 
     /* When the next move may begin. */
-    struct ph_fifo waiting;  /* entries that wait for that */
-    uint32_t window_base;    /* PH_MOVE_WINDOW_BASE, but for tests */
-    uint64_t hold_ms;        /* none of them is looked at before */
-    uint64_t hurry_ms;       /* while this node leaves: from then on no window applies */
-    uint64_t slot_us;        /* with move.rate: start of the next move */
-    uint64_t pinned_slot_us; /* the same for a child that is pinned to its target */
-    uint64_t first_join_ms;  /* when the first of several nodes joined */
-    uint64_t join_hold_ms;   /* until then moves wait for more of them */
+    struct ph_fifo waiting; /* entries that wait for that */
+    uint32_t window_base;   /* PH_MOVE_WINDOW_BASE, but for tests */
+    uint64_t hold_ms;       /* none of them is looked at before */
+    uint64_t hurry_ms;      /* while this node leaves: from then on no window applies */
+    uint64_t slot_us;       /* with move.rate: start of the next move */
+    uint64_t first_join_ms; /* when the first of several nodes joined */
+    uint64_t join_hold_ms;  /* until then moves wait for more of them */
     enum ph_moves_order order;
 
     /* The review of all moves, see moves.c. */

@@ -50,6 +50,8 @@ struct ph_shared_options {
     struct ph_hub_options wanted;            /* configuration of this node */
     struct ph_hub_options stored;            /* agreed options, as read from the journal */
     char stored_wanted[PH_OPTIONS_SAID_MAX]; /* configuration at that time */
+    char edit[PH_OPTIONS_SAID_MAX];          /* its lines that are new since then */
+    uint64_t edit_clock;                     /* their clock after settle_edit; 0: settled */
     uint64_t stored_clock;
     bool was_stored, unsaved;
     uint64_t saved_call; /* number of the journal write with the last record */
@@ -438,6 +440,8 @@ static bool take(struct ph_hub *hub, struct ph_member *member, const struct vers
     return true;
 }
 
+static void settle_edit(struct ph_hub *, bool taken);
+
 void ph_cluster_read_options(struct ph_hub *hub, struct ph_member *member, struct ph_unpack *frame)
 {
     struct ph_shared_options *shared = hub->shared;
@@ -453,6 +457,8 @@ void ph_cluster_read_options(struct ph_hub *hub, struct ph_member *member, struc
     if (ph_unpack_end(frame) < 0)
         return;
     bool taken = is_later(&theirs, &shared->version) && take(hub, member, &theirs, said);
+    if (shared->edit_clock)
+        settle_edit(hub, taken);
     bool same = strcmp(said, shared->agreed.said) == 0;
     shared->has[member->slot] =
         (same && !is_later(&shared->changed, &theirs)) || is_equal(&theirs, &shared->version);
@@ -524,14 +530,21 @@ static int check(const struct ph_hub *hub, const struct ph_hub_options *next,
     return ph_rule_applies(next) ? check_rule(hub, next, error) : check_quorum(hub, next, error);
 }
 
-static void set(struct ph_hub *hub, const struct ph_hub_options *next, const char *changes)
+static uint64_t next_clock(struct ph_hub *hub)
 {
-    struct ph_shared_options *shared = hub->shared;
     if (hub->last_epoch < CLOCKS)
         hub->last_epoch = CLOCKS;
+    return hub->cluster ? ph_hub_clock(hub) : 0;
+}
+
+static void set(struct ph_hub *hub, const struct ph_hub_options *next, const char *changes,
+                uint64_t clock)
+{
+    struct ph_shared_options *shared = hub->shared;
+    shared->edit_clock = 0;
     if (hub->cluster)
         shared->version = (struct version){
-            .clock = ph_hub_clock(hub),
+            .clock = clock,
             .began = hub->cluster->generation,
             .author = hub->cluster->members[0]->info.name_hash,
         };
@@ -593,7 +606,7 @@ static void set_lines(struct ph_hub *hub, const char *lines, struct ph_op *op)
         ph_hub_finish_op(hub, op, rc, error.text);
     } else {
         if (count)
-            set(hub, &next, ph_text_str(&changes));
+            set(hub, &next, ph_text_str(&changes), next_clock(hub));
         else
             ask_who_may_lack(hub);
         for (unsigned i = 0; op && i < count; i++)
@@ -637,7 +650,7 @@ void ph_options_save(struct ph_hub *hub, struct ph_text *record)
     struct ph_shared_options *shared = hub->shared;
     shared->unsaved = false;
     shared->saved_call = hub->cluster->journal.calls + 1;
-    ph_pack_uint(record, shared->version.clock);
+    ph_pack_uint(record, shared->edit_clock ? shared->edit_clock : shared->version.clock);
     ph_pack_str(record, shared->agreed.said, strlen(shared->agreed.said));
     ph_pack_str(record, shared->wanted.said, strlen(shared->wanted.said));
     ph_pack_extras(record, NULL, 0);
@@ -660,23 +673,51 @@ void ph_options_restore(struct ph_hub *hub, struct ph_unpack *record)
         ph_hub_record(hub, "journal_refused", "", 0, "hub options: %s", error.text);
 }
 
+static void merge_edit(const struct ph_shared_options *shared, struct ph_hub_options *next)
+{
+    struct ph_error error = {0};
+    int rc = ph_hub_options_merge(next, shared->edit, &error);
+    if (rc == 0 && ph_hub_options_check(next, &error)) /* the new strategy needs older lines */
+        rc = ph_hub_options_merge(next, shared->wanted.said, &error);
+    ph_assert(rc == 0); /* its lines were parsed when the hub was created */
+}
+
+/* The first member has told its record. If that was set while this node was away, it was `taken`,
+ * and the edit is applied to it. */
+static void settle_edit(struct ph_hub *hub, bool taken)
+{
+    struct ph_shared_options *shared = hub->shared;
+    struct ph_hub_options next = shared->agreed;
+    struct ph_text changes = PH_TEXT_INIT;
+    uint64_t clock = shared->edit_clock;
+    shared->edit_clock = 0;
+    if (!taken) {
+        shared->version.clock = clock;
+        return;
+    }
+    merge_edit(shared, &next);
+    if (shared->version.clock < clock && ph_hub_options_differ(&next, &shared->agreed, &changes))
+        set(hub, &next, ph_text_str(&changes), next_clock(hub));
+    ph_text_fini(&changes);
+}
+
 /* Restores the options that the node had when it ended. Lines of its configuration that have
- * changed since are applied like a `hub set`. */
+ * changed since are applied like a `hub set`, at first with a clock that any missed one beats. */
 static void take_stored(struct ph_hub *hub)
 {
     struct ph_shared_options *shared = hub->shared;
     struct ph_text news = PH_TEXT_INIT, changes = PH_TEXT_INIT;
     struct ph_hub_options next = shared->stored;
-    struct ph_error error = {0};
     shared->version.clock = shared->stored_clock;
     ph_hub_options_news(shared->wanted.said, shared->stored_wanted, &news);
-    int rc = ph_hub_options_merge(&next, ph_text_str(&news), &error);
-    if (rc == 0 && ph_hub_options_check(&next, &error)) /* the new strategy needs older lines */
-        rc = ph_hub_options_merge(&next, shared->wanted.said, &error);
-    ph_assert(rc == 0); /* its lines were parsed when the hub was created */
+    snprintf(shared->edit, sizeof shared->edit, "%s", ph_text_str(&news));
+    merge_edit(shared, &next);
     if (ph_hub_options_differ(&next, &shared->stored, &changes)) {
+        uint64_t least = shared->stored_clock < CLOCKS ? CLOCKS : shared->stored_clock + 1;
+        uint64_t clock = next_clock(hub);
         shared->agreed = shared->stored;
-        set(hub, &next, ph_text_str(&changes));
+        set(hub, &next, ph_text_str(&changes), least);
+        shared->edit_clock = clock > least ? clock : least;
     } else if (strcmp(next.said, shared->agreed.said) != 0) {
         bool differ = ph_hub_options_differ(&next, &shared->agreed, &changes);
         shared->agreed = next;

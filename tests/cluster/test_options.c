@@ -483,6 +483,23 @@ static void configuration_that_changed_is_a_set(void **state)
     fc_destroy(c);
 }
 
+/* The edit changes only its own keys, although the node's journal lacks the last `hub set`. */
+static void edit_keeps_a_set_that_the_node_has_missed(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_journals();
+    fc_kill(c, 2, false);
+    fc_settle(c);
+    assert_int_equal(set(c, 0, "partition=majority\nmove.rate=6\n"), 0);
+    fc_run(c, 100);
+    begin_again(c, 2, "move.rate=8");
+    for (unsigned node = 0; node < 3; node++) {
+        assert_int_equal(options(c, node)->partition, PH_PARTITION_MAJORITY);
+        assert_int_equal(options(c, node)->move_rate, 8);
+    }
+    fc_destroy(c);
+}
+
 /* Also when the node went with a goodbye, and left what it wanted to the others. */
 static void configuration_is_remembered_over_a_graceful_end(void **state)
 {
@@ -590,6 +607,7 @@ int main(void)
         OPTIONS_TEST(unknown_values_are_refused_by_name),
         cmocka_unit_test(all_end_with_one_set_of_options),
         cmocka_unit_test(configuration_that_changed_is_a_set),
+        cmocka_unit_test(edit_keeps_a_set_that_the_node_has_missed),
         cmocka_unit_test(configuration_is_remembered_over_a_graceful_end),
         cmocka_unit_test(set_outlives_all_nodes),
         OPTIONS_TEST(configuration_that_is_read_again_sets_its_news),
