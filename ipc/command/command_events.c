@@ -181,13 +181,13 @@ static int follow(struct ph_session *session, struct ph_rows *rows, struct batch
             written = ph_rows_flush(rows);
         if (written < 0)
             return written;
-        rc = ph_wait_change(session->hub, status.version, UINT64_MAX, &session->waiter);
+        rc = ph_session_await_change(session, status.version, UINT64_MAX);
         /* A short pause, so that many changes are read together. Waking up early does no harm. */
         if (rc == 0 &&
             ph_waiter_sleep(&session->waiter, ph_now_ms() + EVENTS_PAUSE_MS) == PH_ECANCELED)
             rc = PH_ECANCELED;
     }
-    return rc == PH_ESTOPPING ? 0 : ph_session_refuse(session, NULL, rc, NULL);
+    return rc == PH_ESTOPPING ? 0 : ph_session_end_wait(session, rc);
 }
 
 /* The number of the record after which the newest `count` wanted ones come. */

@@ -91,12 +91,12 @@ int ph_command_status(struct ph_session *session, const struct ph_args *args)
         return ph_command_status_at(session, args);
     if (ph_args_number(args, "after", &after)) {
         uint64_t timeout_ms = ph_args_timeout(args, UINT64_MAX);
-        int rc = ph_wait_change(hub, after, timeout_ms, &session->waiter);
+        int rc = ph_session_await_change(session, after, timeout_ms);
         if (rc == PH_ETIMEOUT)
             return ph_session_error(session, NULL, rc, "no change for %llu ms",
                                     (unsigned long long)timeout_ms);
         if (rc < 0)
-            return ph_session_refuse(session, NULL, rc, NULL);
+            return ph_session_end_wait(session, rc);
     }
     ph_status(hub, &status);
     return say_status(session, &status);
@@ -174,8 +174,13 @@ static int same_hub(struct ph_session *session, const struct ph_args *args, stru
     struct ph_text ignored = PH_TEXT_INIT;
     struct ph_error error = {0};
     const char *name = args->words[0]->text;
+    struct ph_status status;
     if (session->place.again)
         return set_options(session, args, hub, true);
+    ph_status(hub, &status);
+    if (status.stopping)
+        return ph_session_error(session, args->words[0], PH_ESTOPPING,
+                                "the hub %s is being stopped: create it when that is over", name);
     int rc = ph_hub_options_parse(&asked, args->keys, args->key_count, &error);
     if (rc < 0)
         return ph_session_error(session, NULL, rc, "%s", error.text);

@@ -46,7 +46,7 @@ static int until_change(struct ph_session *session, const struct ph_condition *c
         return PH_ETIMEOUT;
     uint64_t left_ms = deadline_ms == UINT64_MAX ? UINT64_MAX : deadline_ms - now_ms;
     uint64_t sleep_ms = condition->timed ? earlier(left_ms, TIMED_MS) : left_ms;
-    rc = ph_wait_change(condition->hub, condition->status.version, sleep_ms, &session->waiter);
+    rc = ph_session_await_change(session, condition->status.version, sleep_ms);
     return rc == PH_ETIMEOUT ? 0 : rc; /* evaluates once more, also at the deadline */
 }
 
@@ -98,7 +98,7 @@ int ph_command_wait(struct ph_session *session, const struct ph_args *args)
                                                PH_NUMBER("waited_ms", DURATION, waited_ms)));
         rc = rc < 0 ? say_false(session, &condition, args->expr, rc, waited_ms) : said;
     } else {
-        ph_session_refuse(session, NULL, rc, NULL);
+        ph_session_end_wait(session, rc);
     }
     ph_condition_fini(&condition);
     return rc;

@@ -67,11 +67,37 @@ int ph_session_hub(struct ph_session *session, struct ph_hub **hub)
         return ph_session_error(session, NULL, PH_ENOTFOUND,
                                 "no hub is in use: make one with `hub create NAME`");
     if (session->hub_stopped)
-        return ph_session_error(session, NULL, PH_ENOTFOUND,
-                                "the hub %s has been stopped; `hubs` lists the others",
-                                ph_hub_name(session->hub));
+        return ph_session_end_wait(session, PH_ENOTFOUND);
     *hub = session->hub;
     return 0;
+}
+
+int ph_session_await_change(struct ph_session *session, uint64_t version, uint64_t timeout_ms)
+{
+    uint64_t deadline_ms = ph_deadline(ph_now_ms(), timeout_ms);
+    for (;;) {
+        struct ph_status status;
+        ph_status(session->hub, &status);
+        if (status.version > version)
+            return 0;
+        /* Relaxed: it is set before the last snapshot is published. */
+        if (atomic_load_explicit(&ph_host_of(session->hub)->gone, memory_order_relaxed))
+            return PH_ENOTFOUND;
+        uint64_t now_ms = ph_now_ms();
+        int rc = ph_wait_change(session->hub, status.version,
+                                deadline_ms > now_ms ? deadline_ms - now_ms : 0, &session->waiter);
+        if (rc)
+            return rc;
+    }
+}
+
+int ph_session_end_wait(struct ph_session *session, int rc)
+{
+    if (rc != PH_ENOTFOUND)
+        return ph_session_refuse(session, NULL, rc, NULL);
+    return ph_session_error(session, NULL, rc,
+                            "the hub %s has been stopped; `hubs` lists the others",
+                            ph_hub_name(session->hub));
 }
 
 int ph_session_error(struct ph_session *session, const struct ph_word *word, int code,

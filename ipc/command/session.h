@@ -117,6 +117,11 @@ void ph_session_fini(struct ph_session *);
 
 /* The hub in use, or an error that says how to create one. */
 PH_MUST_CHECK int ph_session_hub(struct ph_session *, struct ph_hub **hub);
+/* As ph_wait_change for that hub, but PH_ENOTFOUND if it is stopped meanwhile. Prints nothing. */
+PH_MUST_CHECK int ph_session_await_change(struct ph_session *, uint64_t version,
+                                          uint64_t timeout_ms);
+/* Prints the error `rc` of such a wait, and returns it. */
+int ph_session_end_wait(struct ph_session *, int rc);
 
 /* Prints an error at the position of `word`, or of the statement, in the form of the session:
  * "SCRIPT:LINE:COLUMN: CLASS: message" or a JSON object (docs/commands.md). Returns `code`. */

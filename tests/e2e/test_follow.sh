@@ -30,12 +30,22 @@ has 'kind is never proces' "$DIR/err"
 expect_code 0 attach 'count where state = done or state =~ fail or kind = module'
 [ ! -s "$DIR/err" ] || fail "a warning: $(cat "$DIR/err")"
 
-# A session whose hub another one stops is told so.
+# A session whose hub another one stops is told so, also while it waits. The name is taken until then.
 attach 'hub create z' >/dev/null
 background stale "$PROCHUB" attach -e 'use z' -e 'watch count'
 eventually grep -qx 0 "$DIR/stale.out"
-attach 'hub stop z' >/dev/null
-eventually grep -q 'hub z has been stopped' "$DIR/stale.log"
+background waiter "$PROCHUB" attach -e 'use z' -e 'echo ready' -e 'wait children = 5 timeout=1h'
+background follower "$PROCHUB" attach -e 'use z' -e 'echo ready' -e 'events follow'
+eventually grep -qx ready "$DIR/waiter.out"
+eventually grep -qx ready "$DIR/follower.out"
+"$PROCHUB" attach -e 'use z' -e "start slow shutdown=1h stop_signal=CONT -- sleep 1000" >/dev/null
+background stopper "$PROCHUB" attach -e 'hub stop z'
+"$PROCHUB" attach -e 'use z' -e 'wait stopping = 1' >/dev/null
+expect_code 4 attach 'hub create z'
+"$PROCHUB" attach -e 'use z' -e 'signal slow KILL' >/dev/null
+for session in stale waiter follower; do
+    eventually grep -q 'hub z has been stopped' "$DIR/$session.log"
+done
 
 # status after=VERSION waits for a newer picture.
 version=$("$PROCHUB" attach -o json -e status | sed 's/.*"version":\([0-9]*\).*/\1/')
