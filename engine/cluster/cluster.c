@@ -100,6 +100,7 @@ void ph_cluster_destroy(struct ph_hub *hub)
     ph_fifo_fini(&cluster->push.entries);
     ph_fifo_fini(&cluster->dirty);
     ph_fifo_fini(&cluster->moves.waiting);
+    ph_fifo_fini(&cluster->moves.pinned);
     ph_rcu_free(atomic_load_explicit(&cluster->published, memory_order_relaxed));
     ph_journal_fini(&cluster->journal);
     hub->cluster = NULL;

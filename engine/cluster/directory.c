@@ -449,7 +449,7 @@ static bool is_needed(const struct ph_entry *entry, uint64_t before_ms)
            rare->merge || ph_entry_more(entry)->retained || ph_entry_more(entry)->parting ||
            rare->mail || rare->fit || rare->seat || rare->replica || rare->stream ||
            ph_entry_first_replica_rcu(entry) || entry->own.number || entry->queued ||
-           entry->pushing || entry->noted || entry->waiting;
+           entry->pushing || entry->noted || entry->waiting || entry->waits_pinned;
 }
 
 bool ph_directory_purge(struct ph_directory *directory, uint64_t before_ms, unsigned limit)

@@ -100,7 +100,7 @@ void ph_due_arm(struct ph_hub *hub)
         deadline = cluster->retry_ms;
     if (cluster->purge_ms < deadline)
         deadline = cluster->purge_ms;
-    if (cluster->moves.waiting.count && cluster->moves.hold_ms > hub->now_ms &&
+    if (ph_move_desk_has_queue(&cluster->moves) && cluster->moves.hold_ms > hub->now_ms &&
         cluster->moves.hold_ms < deadline)
         deadline = cluster->moves.hold_ms;
     for (uint16_t slot = !cluster->gossip; slot < cluster->count; slot++) {

@@ -48,6 +48,7 @@ struct ph_entry {
 
     /* By launch.c, children.c: */
     bool has_child : 1; /* the published child is this entry's, and not a remembered one */
+    bool launching : 1; /* inside of ph_cluster_launch */
 
     /* By messages.c: */
     bool moved_here : 1; /* the child came by a move, with the receive sequences of its messages */
@@ -59,19 +60,17 @@ struct ph_entry {
     bool goes_on : 1;      /* the next instance continues with the state of this one */
     bool has_state : 1;    /* the instance has, or may have, the state of an earlier one */
 
-    /* By move.c, moves.c, move_source.c, move_target.c, move_window.c: */
-    bool waiting : 1;    /* queued until another move may start */
-    bool copies_not : 1; /* the next move sends the whole state, because a copy failed */
-    bool was_late : 1;   /* a move of it has failed after its time-out, see move_window.h */
-    bool left_not : 1;   /* this node leaves and no node has taken the child, see ph_move_is_last */
-    bool may_stay : 1;   /* with `left_not`: it was refused while this node could still stay */
+    /* By move.c, moves.c, move_budget.c, move_source.c, move_target.c, move_window.c: */
+    bool waiting : 1;      /* queued until another move may start */
+    bool waits_pinned : 1; /* the same, in the queue of pinned children */
+    bool copies_not : 1;   /* the next move sends the whole state, because a copy failed */
+    bool was_late : 1;     /* a move of it has failed after its time-out, see move_window.h */
+    bool left_not : 1; /* this node leaves and no node has taken the child, see ph_move_is_last */
+    bool may_stay : 1; /* with `left_not`: it was refused while this node could still stay */
 
     /* By sync.c, want.c, directory.c: */
     bool written : 1; /* this run of the node wrote the present intent */
     bool pushing : 1; /* queued in the list of intents to send */
-
-    /* By launch.c: */
-    bool launching : 1; /* inside of ph_cluster_launch */
 
     /* By journal.c, journal_note.c: */
     bool noted : 1; /* queued in the list of intents for the journal */

@@ -157,8 +157,9 @@ static bool is_handing_over(const struct ph_hub *hub)
     for (const struct ph_transfer *move = cluster->moves.first; move; move = move->next)
         if (!move->incoming && !hangs(move))
             return true;
-    return (cluster->moves.waiting.count && !cluster->moves.out) || cluster->dirty.count ||
-           cluster->scanning || hub->snapshot.by_state[PH_STATE_STOPPING] > hub->hanging;
+    return (ph_move_desk_has_queue(&cluster->moves) && !cluster->moves.out) ||
+           cluster->dirty.count || cluster->scanning ||
+           hub->snapshot.by_state[PH_STATE_STOPPING] > hub->hanging;
 }
 
 /* All other nodes are drained, lost or leaving, too; or the children that are left keep coming

@@ -38,38 +38,22 @@ bool ph_moves_are_below_limit(const struct ph_hub *hub)
 
 /* The rate limit is a virtual clock (GCRA): each move occupies 1/rate seconds of it. An idle source
  * may catch up on 10 ms at most, so that it never starts a burst. */
-static uint64_t next_slot_us(const struct ph_hub *hub, uint64_t slot_us)
+static bool has_slot(struct ph_hub *hub, const struct ph_child *child)
 {
-    uint64_t now_us = hub->now_ms * 1000;
-    return (slot_us + 10000 > now_us ? slot_us : now_us) + 1000000 / hub->options.move_rate;
-}
-
-/* Pinned children have a clock of their own and use up the common one, too. So they go before the
- * others, and the rate holds for all together. */
-static bool take_slot(struct ph_hub *hub, bool pinned)
-{
-    struct ph_move_desk *desk = &hub->cluster->moves;
-    uint64_t slot_us = pinned ? desk->pinned_slot_us : desk->slot_us;
-    if (slot_us > hub->now_ms * 1000) {
-        desk->hold_ms = (slot_us + 999) / 1000;
-        return false;
-    }
-    desk->slot_us = next_slot_us(hub, desk->slot_us);
-    if (pinned)
-        desk->pinned_slot_us = next_slot_us(hub, slot_us);
-    return true;
-}
-
-static bool has_slot(struct ph_hub *hub, const struct ph_entry *entry,
-                     const struct ph_member *target)
-{
-    const struct ph_child *child = ph_entry_child(entry);
+    struct ph_cluster *cluster = hub->cluster;
+    uint64_t rate = hub->options.move_rate;
     if (!ph_moves_are_below_limit(hub) || (ph_move_may_be_large(child) && !ph_moves_may_save(hub)))
         return false;
-    if (!hub->options.move_rate || hub->cluster->members[0]->info.overdue || hurries(hub) ||
-        is_down_here(child))
+    if (!rate || cluster->members[0]->info.overdue || hurries(hub) || is_down_here(child))
         return true;
-    return take_slot(hub, ph_pin_is_to(ph_entry_pin(entry), target->info.name_hash));
+    uint64_t now_us = hub->now_ms * 1000;
+    if (cluster->moves.slot_us > now_us) {
+        cluster->moves.hold_ms = (cluster->moves.slot_us + 999) / 1000;
+        return false;
+    }
+    uint64_t from_us = cluster->moves.slot_us + 10000 > now_us ? cluster->moves.slot_us : now_us;
+    cluster->moves.slot_us = from_us + 1000000 / rate;
+    return true;
 }
 
 /* The link is asked once in a step, since frames leave only at its end. */
@@ -136,6 +120,14 @@ static bool tell_reason(struct ph_hub *hub, const struct ph_entry *entry, struct
            ph_intents_tell(target, entry);
 }
 
+/* It may be in the other queue, too, from before its pin. */
+static void wait_in_front(struct ph_cluster *cluster, struct ph_entry *entry)
+{
+    if (!entry->waits_pinned)
+        ph_fifo_put(&cluster->moves.pinned, entry);
+    entry->waits_pinned = true;
+}
+
 bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, struct ph_member *target)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -163,10 +155,13 @@ bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, struct ph_mem
         cluster->moves.hold_ms = hub->now_ms + cluster->heartbeat_ms;
     else if (!ph_move_fits_windows(hub, entry, target))
         cluster->moves.hold_ms = hub->now_ms + HOLD_MS;
-    else if (has_room(hub, target) && has_slot(hub, entry, target) &&
+    else if (has_room(hub, target) && has_slot(hub, ph_entry_child(entry)) &&
              tell_reason(hub, entry, target))
         return true;
-    ph_move_wait_for_budget(cluster, entry);
+    if (ph_pin_is_to(ph_entry_pin(entry), target->info.name_hash))
+        wait_in_front(cluster, entry);
+    else
+        ph_move_wait_for_budget(cluster, entry);
     return false;
 }
 

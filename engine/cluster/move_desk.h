@@ -44,6 +44,7 @@ struct ph_move_desk {
 
     /* When the next move may begin. */
     struct ph_fifo waiting; /* entries that wait for that */
+    struct ph_fifo pinned;  /* the same for those that go to the node of their pin: served first */
     uint32_t window_base;   /* PH_MOVE_WINDOW_BASE, but for tests */
     uint64_t hold_ms;       /* none of them is looked at before */
     uint64_t hurry_ms;      /* while this node leaves: from then on no window applies */
@@ -62,5 +63,10 @@ struct ph_move_desk {
     uint64_t moved_out, moved_in, aborts, refused_epoch;
     struct ph_histogram times; /* of moves from here */
 };
+
+static inline bool ph_move_desk_has_queue(const struct ph_move_desk *desk)
+{
+    return desk->waiting.count || desk->pinned.count;
+}
 
 #endif

@@ -53,7 +53,7 @@ static bool has_review(const struct ph_hub *hub)
 static bool may_begin_waiting(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    return cluster->moves.waiting.count && cluster->moves.hold_ms <= hub->now_ms &&
+    return ph_move_desk_has_queue(&cluster->moves) && cluster->moves.hold_ms <= hub->now_ms &&
            ph_moves_are_below_limit(hub) && ph_moves_may_save(hub);
 }
 
@@ -324,9 +324,14 @@ void ph_moves_work_waiting(struct ph_hub *hub)
     struct ph_cluster *cluster = hub->cluster;
     if (!may_begin_waiting(hub))
         return;
-    for (unsigned left = ph_hub_slice(hub, PH_RECONCILE_SLICE);
-         left && cluster->moves.waiting.count; left--) {
-        struct ph_entry *entry = ph_fifo_take(&cluster->moves.waiting);
+    unsigned slice = ph_hub_slice(hub, PH_RECONCILE_SLICE);
+    struct ph_entry *entry;
+    for (unsigned left = slice; left && (entry = ph_fifo_take(&cluster->moves.pinned)); left--) {
+        entry->waits_pinned = false;
+        ph_cluster_touch(hub, entry);
+    }
+    /* The others get their look, too: pinned ones may wait for a target that is busy. */
+    for (unsigned left = slice; left && (entry = ph_fifo_take(&cluster->moves.waiting)); left--) {
         entry->waiting = false;
         ph_cluster_touch(hub, entry);
     }

@@ -25,6 +25,7 @@
 #include "engine/cluster/implied.h"
 #include "engine/cluster/intents.h"
 #include "engine/cluster/job_place.h"
+#include "engine/cluster/move.h"
 #include "engine/cluster/replicas.h"
 #include "engine/cluster/wire_numbers.h"
 #include "engine/spec/spec.h"
@@ -590,7 +591,8 @@ static void replace(struct ph_hub *hub, struct ph_job *job, struct ph_entry *ent
     if (!spec->every)
         ph_marks_forget(hub, entry, ph_entry_spec_rcu(entry));
     ph_cluster_want(hub, entry, spec, 0);
-    bool here = entry->has_child && ph_child_state(ph_entry_child(entry)) != PH_STATE_MOVING &&
+    bool here = entry->has_child && !hub->stopping &&
+                ph_child_state(ph_entry_child(entry)) != PH_STATE_MOVING &&
                 !ph_super_ends(ph_entry_child(entry)) && !ph_cluster_begins_anew(hub, entry);
     /* A child that is still arriving by a move may continue on its source, so the request does not
      * depend on it. */
@@ -720,8 +722,11 @@ bool ph_cluster_pin_one(struct ph_hub *hub, struct ph_job *job, const struct ph_
     }
     bool same = ph_entry_pin(entry) == pin;
     job->has_pinned = true;
-    if (!same || (member && ph_entry_unfit_rcu(entry, member->slot)))
-        ph_cluster_pin(hub, entry, pin); /* a new version of the pin voids a refusal */
+    /* A new version of the pin voids a refusal. Each try may pause the child, hence the interval.
+     */
+    if (!same || (member && ph_entry_unfit_rcu(entry, member->slot) &&
+                  ph_hub_clock(hub) >= ph_entry_more(entry)->pinned.clock + PH_MOVE_RETRY_MS))
+        ph_cluster_pin(hub, entry, pin);
     const struct ph_placement *placement = ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER);
     if (!member || (placement && placement->member == member->slot &&
                     ph_placement_state(placement) != PH_STATE_MOVING))

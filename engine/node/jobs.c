@@ -607,9 +607,11 @@ void ph_hub_jobs_run(struct ph_hub *hub)
     struct ph_job *job = hub->jobs.runnable;
     if (!ph_hub_jobs_runnable(hub))
         return;
-    /* The job goes to the end of the list, so that jobs take turns. */
-    ph_job_unlink(hub, job);
-    ph_job_link(hub, job);
+    /* Jobs take turns. But later ones must find the first children of a start that still sorts. */
+    if (!job->sorting || job->verb != PH_EVENT_START) {
+        ph_job_unlink(hub, job);
+        ph_job_link(hub, job);
+    }
     bool overtakes = ph_job_overtakes(&hub->jobs, job);
     if (job->chore)
         run_chore(hub, job);

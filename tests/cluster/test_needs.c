@@ -370,7 +370,8 @@ static void rolling_restart_waits_for_what_it_restarts_itself(void **state)
     }
 }
 
-/* Each child needs the next one, which the request names after it. Sorting takes several steps. */
+/* Each child needs the next one, which the request names after it. Sorting takes several steps,
+ * and a later request does not overtake it. */
 static void one_start_keeps_the_order_of_its_children(void **state)
 {
     enum { COUNT = 300 };
@@ -392,10 +393,36 @@ static void one_start_keeps_the_order_of_its_children(void **state)
     for (unsigned node = 0; node < 3; node++)
         c->nodes[node]->slow = true;
     fake_submit(fc_hub(c, 0), event);
+    assert_int_not_equal(fc_wait(c, fake_restart(fc_hub(c, 0), "a-299"), 1000), PH_ENOTFOUND);
     fc_run(c, 2000);
     assert_int_equal(fc_starts(c), 1);
     assert_int_equal(state_at(c, 0, "a-300"), PH_STATE_STARTING);
     assert_string_equal(ph_cluster_wanted_spec(&fc_hub(c, 1)->hub, "a-7", 3)->after, "a-8");
+}
+
+/* The node ends, so the start of `late` fails and `db` gets its former spec: not its stop signal.
+ */
+static void rollback_keeps_the_order_of_an_ending_node(void **state)
+{
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE, .rollback = true};
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(1, "");
+    struct fake_hub *hub = fc_hub(c, 0);
+    fc_start(c, 0, "db");
+    assert_int_equal(fc_wait(c, fake_start(hub, "app", "after=db"), 1000), 0);
+    c->nodes[0]->slow = true;
+    fake_start_with(hub, "db late", "args=new", replace);
+    fc_run(c, 100);
+    fake_up(hub, "db");
+    c->nodes[0]->lingers = true;
+    (void)fake_shutdown(hub);
+    fc_run(c, 100);
+    fc_exit(c, 0, "late", 0);
+    fc_run(c, 100);
+    assert_null(ph_cluster_wanted_spec(&hub->hub, "db", 2)->args);
+    assert_int_equal(fake_state(hub, "app"), PH_STATE_STOPPING);
+    assert_int_equal(fake_state(hub, "db"), PH_STATE_RUNNING);
+    fc_destroy(c);
 }
 
 /* No move begins, since the link has no room. */
@@ -582,6 +609,7 @@ int main(void)
         NEEDS_TEST(rolling_restart_ends_no_child_that_would_have_to_wait),
         cmocka_unit_test(rolling_restart_waits_for_what_it_restarts_itself),
         NEEDS_TEST(one_start_keeps_the_order_of_its_children),
+        cmocka_unit_test(rollback_keeps_the_order_of_an_ending_node),
         NEEDS_TEST(replaced_child_may_have_to_wait),
         NEEDS_TEST(waiting_child_waits_at_its_owner),
         NEEDS_TEST(pinned_child_waits_where_it_is),

@@ -59,23 +59,25 @@ static void limit_in_flight_gives_way_on_an_ending_node(void **state)
     fc_destroy(c);
 }
 
-/* It does not wait for its turn among thousands, and the rate holds for all together. */
-static void pinned_child_goes_before_a_throttled_drain(void **state)
+/* They do not wait for their turn among thousands, and the rate holds for all together. */
+static void pinned_children_go_before_a_throttled_drain(void **state)
 {
     (void)state;
     struct fake_cluster *c = begin(3, "move.rate=5", "a-[1..6000]");
-    uint64_t before = fc_local(c, SOURCE), began_ms = c->now_ms;
+    struct ph_text ids = PH_TEXT_INIT;
     char id[16];
     (void)fc_drain(c, SOURCE, "n1", true);
-    for (unsigned i = 1, pinned = 0; pinned < 10; i++) {
+    fc_run(c, 1100);
+    for (unsigned i = 1, pinned = 0; pinned < 10; i += 7) {
         snprintf(id, sizeof id, "a-%u", i);
         if (fc_where(c, id) != SOURCE)
             continue;
-        fc_run(c, 250);
-        assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, id, "n3"), 50), 0);
-        pinned++;
+        ph_text_printf(&ids, "%s%s", pinned++ ? " " : "", id);
     }
-    assert_in_range(before - fc_local(c, SOURCE), 10, (c->now_ms - began_ms) / 200 + 2);
+    uint64_t before = fc_local(c, SOURCE);
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, ids.data, "n3"), 2300), 0);
+    assert_in_range(before - fc_local(c, SOURCE), 10, 12);
+    ph_text_fini(&ids);
     fc_destroy(c);
 }
 
@@ -156,10 +158,26 @@ static void repeated_pin_tries_a_failed_target_again(void **state)
     fc_start_one(c, id);
     c->nodes[TARGET]->fails_all = true;
     assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, id, "n2"), 1000), PH_EFAILED);
-    fc_run(c, 100);
+    fc_run(c, 2500); /* with a second try; the third is 8 s later */
     c->nodes[TARGET]->fails_all = false;
     assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, id, "n2"), 500), 0);
     assert_int_equal(fc_where(c, id), TARGET);
+    fc_destroy(c);
+}
+
+/* A script that repeats its request must not keep the child out of service. */
+static void pins_in_quick_succession_try_once(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = fc_create_settled(2, "");
+    fc_start_one(c, id);
+    c->nodes[TARGET]->fails_all = true;
+    for (unsigned i = 0; i < 20; i++) {
+        assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, id, "n2"), 1000), PH_EFAILED);
+        fc_run(c, 50);
+    }
+    assert_int_equal(c->nodes[TARGET]->starts, 1);
     fc_destroy(c);
 }
 
@@ -206,12 +224,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(limit_in_flight_gives_way_on_an_ending_node),
-        cmocka_unit_test(pinned_child_goes_before_a_throttled_drain),
+        cmocka_unit_test(pinned_children_go_before_a_throttled_drain),
         cmocka_unit_test(second_drain_keeps_a_deadline_that_has_passed),
         cmocka_unit_test(drain_outlives_the_node_that_was_asked),
         cmocka_unit_test(pin_to_the_source_waits_for_a_paused_child),
         cmocka_unit_test(pin_to_the_source_spares_a_running_child),
         cmocka_unit_test(repeated_pin_tries_a_failed_target_again),
+        cmocka_unit_test(pins_in_quick_succession_try_once),
         cmocka_unit_test(forgotten_standby_does_not_hold_up_the_next_move),
         cmocka_unit_test(target_lists_the_moves_off_a_restarted_node),
     };

@@ -72,7 +72,7 @@ static void add_entry(const struct sim_hub *hub, const struct ph_entry *entry,
         hashes->replicas[at->member]++;
     hashes->queued += entry->queued;
     hashes->pushing += entry->pushing;
-    hashes->waiting += entry->waiting;
+    hashes->waiting += (unsigned)entry->waiting + entry->waits_pinned;
     hashes->tombstones += entry->in_tombstones;
     if (entry->shown != PH_STATES)
         hashes->by_state[entry->shown]++;
@@ -204,7 +204,8 @@ static void check_lists(const struct sim_hub *hub, const struct hashes *hashes)
     compare(hub, "intents to push", push, hashes->pushing);
     compare(hub, "intents that were queued and not sent", cluster->push.queued - cluster->push.sent,
             push);
-    compare(hub, "moves that wait", cluster->moves.waiting.count, hashes->waiting);
+    compare(hub, "moves that wait", cluster->moves.waiting.count + cluster->moves.pinned.count,
+            hashes->waiting);
     compare(hub, "requests that wait", pendings, hashes->pendings);
     compare(hub, "tombstones", hub->hub.directory->tombstones.count, hashes->tombstones);
 }

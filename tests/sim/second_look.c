@@ -17,7 +17,7 @@ void sim_real_touch(struct ph_hub *, struct ph_entry *);
 bool sim_real_reconcile(struct ph_hub *, struct ph_entry *);
 
 /* The first facts are actions. The others are notes, which may wait for the next look. */
-enum { ACTIONS = 5, FACTS = 10 };
+enum { ACTIONS = 5, FACTS = 11 };
 
 /* What a look can change. */
 struct facts {
@@ -48,6 +48,7 @@ static struct facts facts_of(const struct ph_hub *hub, const struct ph_entry *en
         {"the state that is shown", entry->shown},
         {"`misplaced`", entry->misplaced},
         {"`waiting`", entry->waiting},
+        {"`waits_pinned`", entry->waits_pinned},
         {"`sole`", entry->sole},
         {"`came_epoch`", ph_entry_more(entry)->came_epoch},
     }};
@@ -96,7 +97,7 @@ static bool may_wait(const struct sim_config *config, const struct ph_entry *ent
     const struct ph_transfer *move = ph_entry_move(entry);
     const struct ph_child *child = ph_entry_child(entry);
     enum ph_state state = child ? ph_child_state(child) : PH_STATES;
-    return entry->waiting || ph_entry_rare(entry)->merge ||
+    return entry->waiting || entry->waits_pinned || ph_entry_rare(entry)->merge ||
            (state == PH_STATE_MOVING && move && !(move->arrived && move->seen)) ||
            (state == PH_STATE_BACKOFF && sim_has(config, SIM_BALANCER));
 }

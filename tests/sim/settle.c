@@ -87,7 +87,7 @@ static const char *check_idle(const struct sim_node *node)
         return because("%s has %llu moves out and %llu in", node->name,
                        (unsigned long long)cluster->moves.out,
                        (unsigned long long)cluster->moves.in);
-    if (cluster->moves.waiting.count)
+    if (ph_move_desk_has_queue(&cluster->moves))
         return because("%s has children that wait to be moved", node->name);
     for (const struct ph_pending *at = cluster->pendings; at; at = at->after)
         if (at->verb != PH_EVENT_PIN || !sim_may_wait(node->hub, sim_id_of(at->entry->id)))
