@@ -233,6 +233,7 @@ static void put_unfit(struct ph_directory *directory, struct ph_entry *entry,
     unfit->member = note->member;
     unfit->node = note->node;
     unfit->wanted = note->wanted;
+    unfit->since_ms = note->now_ms;
     unfit->round = directory->round[note->member];
     memcpy(unfit->why, note->why, length);
     atomic_init(&unfit->next, ph_entry_first_unfit_rcu(entry));

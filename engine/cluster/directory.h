@@ -112,7 +112,7 @@ bool ph_directory_is_void(const struct ph_directory *, const struct ph_placement
 struct ph_unfit_note {
     uint16_t member;
     uint64_t node; /* hash of the node's name */
-    uint64_t wanted;
+    uint64_t wanted, now_ms;
     const char *why;
 };
 bool ph_directory_note_unfit(struct ph_directory *, struct ph_entry *,

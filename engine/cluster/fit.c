@@ -45,8 +45,10 @@ bool ph_fit_hangs(const struct ph_entry *entry)
 static void say(struct ph_hub *hub, struct ph_entry *entry, const char *why)
 {
     const struct ph_member_info *self = &hub->cluster->members[0]->info;
-    const struct ph_unfit_note note = {
-        .node = self->name_hash, .wanted = ph_entry_wanted(entry), .why = why};
+    const struct ph_unfit_note note = {.node = self->name_hash,
+                                       .wanted = ph_entry_wanted(entry),
+                                       .now_ms = hub->now_ms,
+                                       .why = why};
     bool first = !own_word(entry);
     if (!ph_directory_note_unfit(hub->directory, entry, &note))
         return;

@@ -538,7 +538,7 @@ static uint64_t next_clock(struct ph_hub *hub)
 }
 
 static void set(struct ph_hub *hub, const struct ph_hub_options *next, const char *changes,
-                uint64_t clock)
+                uint64_t clock, uint16_t from)
 {
     struct ph_shared_options *shared = hub->shared;
     shared->edit_clock = 0;
@@ -549,7 +549,7 @@ static void set(struct ph_hub *hub, const struct ph_hub_options *next, const cha
             .author = hub->cluster->members[0]->info.name_hash,
         };
     shared->agreed = *next;
-    shared->from = 0;
+    shared->from = from;
     shared->unsaved = true;
     shared->changed = shared->version;
     memset(shared->has, 0, sizeof shared->has);
@@ -606,7 +606,7 @@ static void set_lines(struct ph_hub *hub, const char *lines, struct ph_op *op)
         ph_hub_finish_op(hub, op, rc, error.text);
     } else {
         if (count)
-            set(hub, &next, ph_text_str(&changes), next_clock(hub));
+            set(hub, &next, ph_text_str(&changes), next_clock(hub), 0);
         else
             ask_who_may_lack(hub);
         for (unsigned i = 0; op && i < count; i++)
@@ -697,7 +697,7 @@ static void settle_edit(struct ph_hub *hub, bool taken)
     }
     merge_edit(shared, &next);
     if (shared->version.clock < clock && ph_hub_options_differ(&next, &shared->agreed, &changes))
-        set(hub, &next, ph_text_str(&changes), next_clock(hub));
+        set(hub, &next, ph_text_str(&changes), clock, shared->from);
     ph_text_fini(&changes);
 }
 
@@ -716,7 +716,7 @@ static void take_stored(struct ph_hub *hub)
         uint64_t least = shared->stored_clock < CLOCKS ? CLOCKS : shared->stored_clock + 1;
         uint64_t clock = next_clock(hub);
         shared->agreed = shared->stored;
-        set(hub, &next, ph_text_str(&changes), least);
+        set(hub, &next, ph_text_str(&changes), least, 0);
         shared->edit_clock = clock > least ? clock : least;
     } else if (strcmp(next.said, shared->agreed.said) != 0) {
         bool differ = ph_hub_options_differ(&next, &shared->agreed, &changes);

@@ -71,7 +71,8 @@ struct ph_unfit {
     uint32_t round;                  /* for the hub's actor only, see ph_directory_next_round */
     uint16_t member;                 /* slot of the reporting node */
     uint64_t node;                   /* hash of its name */
-    uint64_t wanted; /* clock of the intent that the report is about, see ph_entry_wanted */
+    uint64_t wanted;   /* clock of the intent that the report is about, see ph_entry_wanted */
+    uint64_t since_ms; /* when this node learned of it */
     char why[];
 };
 

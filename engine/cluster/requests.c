@@ -724,8 +724,8 @@ bool ph_cluster_pin_one(struct ph_hub *hub, struct ph_job *job, const struct ph_
     job->has_pinned = true;
     /* A new version of the pin voids a refusal. Each try may pause the child, hence the interval.
      */
-    if (!same || (member && ph_entry_unfit_rcu(entry, member->slot) &&
-                  ph_hub_clock(hub) >= ph_entry_more(entry)->pinned.clock + PH_MOVE_RETRY_MS))
+    const struct ph_unfit *unfit = same && member ? ph_entry_unfit_rcu(entry, member->slot) : NULL;
+    if (!same || (unfit && hub->now_ms >= unfit->since_ms + PH_MOVE_RETRY_MS))
         ph_cluster_pin(hub, entry, pin);
     const struct ph_placement *placement = ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER);
     if (!member || (placement && placement->member == member->slot &&

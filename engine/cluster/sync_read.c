@@ -56,6 +56,7 @@ static bool place_with_details(struct ph_hub *hub, struct ph_member *member, str
         .member = member->slot,
         .node = member->info.name_hash,
         .wanted = row->numbers[PH_ROW_UNFIT],
+        .now_ms = hub->now_ms,
         .why = reason,
     };
     bool changed = ph_directory_note_unfit(hub->directory, entry, &unfit);

@@ -500,6 +500,46 @@ static void edit_keeps_a_set_that_the_node_has_missed(void **state)
     fc_destroy(c);
 }
 
+/* N2 has missed a `hub set`, and so applies its edit again, but not with a newer clock. */
+static void later_of_two_edits_wins(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_journals();
+    fc_kill(c, 1, false);
+    fc_kill(c, 2, false);
+    fc_settle(c);
+    assert_int_equal(set(c, 0, "migration=hot\n"), 0);
+    fc_run(c, 100);
+    fc_kill(c, 0, false);
+    fc_begin(c, 1, "move.rate=8");
+    fc_run(c, 1000);
+    begin_again(c, 0, "move.rate=9");
+    for (unsigned node = 0; node < 2; node++) {
+        assert_int_equal(options(c, node)->migration, PH_MIGRATION_HOT);
+        assert_int_equal(options(c, node)->move_rate, 9);
+    }
+    fc_destroy(c);
+}
+
+/* The strategy that it has missed applies only when it has joined those who have it. */
+static void edited_node_keeps_its_children_when_it_meets_the_others(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_journals();
+    fc_kill(c, 2, false);
+    fc_settle(c);
+    assert_int_equal(set(c, 0, "partition=static\nstatic.size=2\nstatic.startup_confirm=true\n"),
+                     0);
+    fc_begin(c, 2, "move.rate=8");
+    fc_run(c, 10000);
+    fc_start(c, 2, "a-[1..10]");
+    fc_link_all(c);
+    fc_settle(c);
+    assert_int_equal(options(c, 2)->partition, PH_PARTITION_STATIC);
+    assert_int_equal(fake_count_records(fc_hub(c, 2), "child_stopped"), 0);
+    fc_destroy(c);
+}
+
 /* Also when the node went with a goodbye, and left what it wanted to the others. */
 static void configuration_is_remembered_over_a_graceful_end(void **state)
 {
@@ -608,6 +648,8 @@ int main(void)
         cmocka_unit_test(all_end_with_one_set_of_options),
         cmocka_unit_test(configuration_that_changed_is_a_set),
         cmocka_unit_test(edit_keeps_a_set_that_the_node_has_missed),
+        cmocka_unit_test(later_of_two_edits_wins),
+        cmocka_unit_test(edited_node_keeps_its_children_when_it_meets_the_others),
         cmocka_unit_test(configuration_is_remembered_over_a_graceful_end),
         cmocka_unit_test(set_outlives_all_nodes),
         OPTIONS_TEST(configuration_that_is_read_again_sets_its_news),

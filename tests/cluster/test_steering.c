@@ -158,7 +158,7 @@ static void repeated_pin_tries_a_failed_target_again(void **state)
     fc_start_one(c, id);
     c->nodes[TARGET]->fails_all = true;
     assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, id, "n2"), 1000), PH_EFAILED);
-    fc_run(c, 2500); /* with a second try; the third is 8 s later */
+    fc_run(c, 5000); /* with a second try; the third is 8 s later */
     c->nodes[TARGET]->fails_all = false;
     assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, id, "n2"), 500), 0);
     assert_int_equal(fc_where(c, id), TARGET);
