@@ -82,7 +82,7 @@ struct ph_transfer {
     uint32_t losses;          /* its `losses` when the move began, see ph_move_is_lost */
     uint32_t asked_session;   /* session of the last request; 0: none */
     uint32_t sent_session;    /* session in which the state was sent */
-    uint64_t sent_generation; /* the other side's generation at that time */
+    uint64_t sent_generation; /* the target's generation then; on the target the source's */
     uint64_t grace;           /* the grace period that began after it, see parting.h */
     uint64_t fences;          /* this node's fence count when the move began */
     uint64_t serial;          /* source: its number in the target's `window`; 0: not counted */

@@ -591,6 +591,7 @@ static void replace(struct ph_hub *hub, struct ph_job *job, struct ph_entry *ent
     if (!spec->every)
         ph_marks_forget(hub, entry, ph_entry_spec_rcu(entry));
     ph_cluster_want(hub, entry, spec, 0);
+    /* A rollback on a node that ends must not stop the child before its turn. */
     bool here = entry->has_child && !hub->stopping &&
                 ph_child_state(ph_entry_child(entry)) != PH_STATE_MOVING &&
                 !ph_super_ends(ph_entry_child(entry)) && !ph_cluster_begins_anew(hub, entry);

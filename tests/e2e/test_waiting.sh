@@ -49,5 +49,6 @@ on n2 'child stuck'
 json "'could not move to n2' in v[0]['why'] and 'a bug in save' in v[0]['why']"
 
 rule "a child says that an abort holds it, also where it belongs"
-on n1 'migrations abort stuck' 'undrain n1' 'drain n2' 'child stuck'
+eventually "$patience" at n1 -e 'migrations abort stuck' >/dev/null # refused during a save
+on n1 'undrain n1' 'drain n2' 'child stuck'
 json "'a move was aborted' in v[-1]['why']"
