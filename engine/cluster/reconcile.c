@@ -183,6 +183,9 @@ static void replace_spec(struct ph_hub *hub, struct ph_entry *entry)
 {
     if (update_spec(hub, entry))
         return;
+    if (ph_child_state(ph_entry_child(entry)) == PH_STATE_STOPPING &&
+        ph_super_has_next_spec(ph_entry_child(entry), ph_entry_spec_rcu(entry)))
+        return; /* a start waits for that replacement, so it goes on if the nodes change */
     if (ph_cluster_begins_anew(hub, entry)) {
         ph_entry_never_ran(entry); /* when the old child is gone, the new one begins as usual */
         if (!ph_super_ends(ph_entry_child(entry)))

@@ -181,6 +181,31 @@ static void pins_in_quick_succession_try_once(void **state)
     fc_destroy(c);
 }
 
+/* The drain comes while the program stops. That is no request to stop the job that replaces it. */
+static void drain_does_not_fail_a_replacement_by_a_job(void **state)
+{
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    (void)state;
+    for (unsigned asked = SOURCE; asked <= TARGET; asked++) {
+        char id[16];
+        struct fake_cluster *c = fc_create_settled(2, "");
+        fc_start_one(c, id);
+        assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, SOURCE), id), 1000), 0);
+        assert_int_equal(fc_wait(c, fake_start(fc_hub(c, SOURCE), id, "args=plain"), 1000), 0);
+        c->nodes[SOURCE]->lingers = true;
+        struct ph_op *op =
+            fake_start_with(fc_hub(c, asked), id, "restart=transient args=plain", replace);
+        fc_run(c, 10);
+        (void)fc_drain(c, TARGET, "n1", true);
+        fc_run(c, 100);
+        c->nodes[SOURCE]->lingers = false;
+        fc_exit(c, SOURCE, id, 0);
+        assert_int_equal(fc_wait(c, op, 5000), 0);
+        fc_run_until_at(c, id, TARGET);
+        fc_destroy(c);
+    }
+}
+
 /* The source has called the move off while the target stalled, and that word was lost. */
 static void forgotten_standby_does_not_hold_up_the_next_move(void **state)
 {
@@ -231,6 +256,7 @@ int main(void)
         cmocka_unit_test(pin_to_the_source_spares_a_running_child),
         cmocka_unit_test(repeated_pin_tries_a_failed_target_again),
         cmocka_unit_test(pins_in_quick_succession_try_once),
+        cmocka_unit_test(drain_does_not_fail_a_replacement_by_a_job),
         cmocka_unit_test(forgotten_standby_does_not_hold_up_the_next_move),
         cmocka_unit_test(target_lists_the_moves_off_a_restarted_node),
     };
