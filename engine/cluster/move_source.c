@@ -116,8 +116,8 @@ static bool is_the_same(const struct ph_transfer *move)
            epoch_of(child) == move->epoch;
 }
 
-/* Before the child is paused: cancels its move if that has become pointless. */
-static bool is_canceled(struct ph_hub *hub, struct ph_transfer *move)
+/* Before the child is paused. True: the move has ended. */
+static bool cancel_if_pointless(struct ph_hub *hub, struct ph_transfer *move)
 {
     bool stays =
         ph_pin_is_to(ph_entry_pin(move->entry), hub->cluster->members[0]->info.name_hash) &&
@@ -147,7 +147,7 @@ static uint64_t copies_from(const struct ph_hub *hub, struct ph_transfer *move,
  * size, because its bytes would count twice. */
 static void hold_still(struct ph_hub *hub, struct ph_transfer *move)
 {
-    if (is_canceled(hub, move))
+    if (cancel_if_pointless(hub, move))
         return;
     struct ph_entry *entry = move->entry;
     struct ph_text room = PH_TEXT_INIT;
@@ -251,7 +251,7 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
 void ph_move_queue(struct ph_hub *hub, struct ph_transfer *move)
 {
     ph_move_disarm(hub, move);
-    if (is_canceled(hub, move))
+    if (cancel_if_pointless(hub, move))
         return;
     move->ready = true;
     cds_list_add_tail(&move->queued, &hub->cluster->moves.ready);

@@ -723,8 +723,7 @@ bool ph_cluster_pin_one(struct ph_hub *hub, struct ph_job *job, const struct ph_
     }
     bool same = ph_entry_pin(entry) == pin;
     job->has_pinned = true;
-    /* A new version of the pin voids a refusal. Each try may pause the child, hence the interval.
-     */
+    /* A new version of the pin voids a refusal. Not too often: a try may pause the child. */
     const struct ph_unfit *unfit = same && member ? ph_entry_unfit_rcu(entry, member->slot) : NULL;
     if (!same || (unfit && hub->now_ms >= unfit->since_ms + PH_MOVE_RETRY_MS))
         ph_cluster_pin(hub, entry, pin);
