@@ -28,10 +28,21 @@ expect_code 0 attach 'wait child app state = running'
 # A start or restart of one whose check never succeeds ends, and says why. Without timeout= that takes as
 # long as a start waits, which is awaited at the end of this test.
 never="check='exec:echo no queue; exit 1' check.every=10ms -- sleep 1000"
-expect_code 5 attach "start never timeout=300ms $never"
-has 'never is still starting, its check fails: exited with code 1: no queue' "$DIR/err"
-expect_code 5 attach 'restart never timeout=300ms'
-has 'never is still starting, its check fails: exited with code 1: no queue' "$DIR/err"
+why='never is still starting, its check fails: exited with code 1: no queue'
+
+# says_why VERB [OPTIONS]: on a slow machine the time-out may come before the first check has ended.
+says_why()
+{
+    local ms
+    for ((ms = 300; ms < SOON * 1000; ms *= 4)); do
+        expect_code 5 attach "$1 never timeout=${ms}ms ${2:-}"
+        ! grep -q "$why" "$DIR/err" || return 0
+        [ "$1" = restart ] || expect_code 0 attach 'stop never'
+    done
+    fail "$1 does not say why it has timed out"
+}
+says_why start "$never"
+says_why restart
 # Each check is a process, and those of that half minute need not be thousands.
 expect_code 0 attach 'stop never' "start never wait=no ${never/10ms/500ms}"
 background never "$PROCHUB" attach --name n1 -e 'restart never'
@@ -86,5 +97,5 @@ expect_code 0 test $(($(intervals | tail -n 1) - $(intervals | head -n 1))) -gt 
 # The restart from above.
 expect_code 0 attach 'stop w-* v-* t-*'
 SOON=$((SOON + 30))
-eventually grep -q 'never is still starting, its check fails: exited with code 1: no queue' "$DIR/never.log"
+eventually grep -q "$why" "$DIR/never.log"
 eventually grep -q 'timeout: not done after' "$DIR/never.log"
