@@ -52,6 +52,11 @@ for from in "${nodes[@]}"; do
 done
 
 rule "so can an OS process, with signals and its output"
+# greets NODE ID
+greets()
+{
+    at "$1" -o tsv -e "logs $2" >"$dir/out" && grep -qx "hello from $2" "$dir/out"
+}
 for from in "${nodes[@]}"; do
     for to in "${nodes[@]}"; do
         id=$(id_on "$to" "os-$from")
@@ -61,7 +66,7 @@ for from in "${nodes[@]}"; do
         alive "$pid" || fail "no such process: $pid"
         grep -q "100000" "/proc/$pid/cmdline" || eventually 10 grep -q 100000 "/proc/$pid/cmdline"
         exits 0 at "$from" -o tsv -e "logs $id"
-        grep -qx "hello from $id" "$dir/out" || fail "its output is missing"
+        eventually 20 greets "$from" "$id"
         on "$from" "signal $id KILL" "wait child $id restarts = 1 timeout=${patience}s" \
             "wait child $id state = running timeout=${patience}s" "pids $id" "history $id"
         json "v[3][0]['node'] == '$to' and v[3][0]['pid'] not in (None, $pid)"
@@ -69,8 +74,9 @@ for from in "${nodes[@]}"; do
         gone "$pid" || fail "process $pid is still there"
     done
 done
+settled "${nodes[@]}"
 agree "${nodes[@]}"
-same 9 "$(program_count sleeper)"
+eventually 20 runs sleeper 9
 on n2 'stop tag:os'
 json 'v[0]["changed"] == 9'
 same 0 "$(program_count sleeper)"
@@ -78,6 +84,7 @@ same 0 "$(program_count sleeper)"
 rule "logs follow shows from afar what comes"
 id=$(id_on n2 talk)
 on n1 "start $id -- /bin/sh -c 'n=0; while :; do n=\$((n+1)); echo line \$n; $s 0.1; done'"
+everywhere "child $id state = running"
 "$prochub" attach "ipc://$dir/n3.d/c.sock" -e "logs $id follow" >"$dir/follow.out" 2>/dev/null </dev/null &
 pid=$!
 own $pid
@@ -110,6 +117,7 @@ rule "migrate moves with what was counted, from any node to any other"
 for from in "${nodes[@]}"; do
     id=$(id_on n1 "mig-$from")
     on n2 "start $id module=counter" "send $id inc 7"
+    everywhere "child $id state = running"
     for to in n2 n3 n1; do
         on "$from" "migrate $id to $to" "call $id get" "pids $id"
         json "v[0]['changed'] == 1 and v[1]['reply'] == '7' and [p['node'] for p in v[2] if p['state'] == 'running'] == ['$to']"
@@ -163,6 +171,7 @@ rule "if_exists: same spec is ok, another one refused, fail refuses both, replac
 for to in "${nodes[@]}"; do
     id=$(id_on "$to" exists)
     on n1 "start $id module=counter tags=old" "send $id inc 5"
+    everywhere "child $id state = running"
     for from in "${nodes[@]}"; do
         on "$from" "start $id module=counter tags=old"
         json 'v[0]["same"] == 1 and v[0]["changed"] == 0'
@@ -183,6 +192,7 @@ for to in "${nodes[@]}"; do
     ids+=("$(id_on "$to" roll)")
 done
 on n2 "start ${ids[2]} module=kv"
+everywhere "child ${ids[2]} state = running"
 exits_on 7 n1 "start ${ids[*]} module=counter"
 json 'v[0]["changed"] == 2 and len(v[0]["failed"]) == 1'
 on n1 "stop ${ids[0]} ${ids[1]}"

@@ -60,7 +60,7 @@ json 'all(n["since"] > "2" and n["uptime_ms"] < 600000 for n in v[1])'
 rule "two hubs know nothing of each other's children"
 on n2 'start s-1 module=kv' 'count' 'use shop' 'count' 'call s-1 get'
 json 'v[1]["count"] == 1 and v[3]["count"] == 90 and v[4]["reply"] == "3"'
-on n3 'stop s-1' 'use shop' 'assert count = 90'
+on n3 "wait child s-1 state = running timeout=${patience}s" 'stop s-1' 'use shop' 'assert count = 90'
 
 rule "a hub that is created later on a running node joins the others"
 on n4 'hub create shop'

@@ -3,6 +3,7 @@
 # nothing ever runs twice, under diverge nothing does once both sides have met again.
 . "${PH_SOURCE_DIR:?}/tests/lib/accept.sh"
 . "$PH_SOURCE_DIR/tests/lib/cluster.sh"
+rely_on_leases
 
 n=$(scaled 300)
 beats=12
@@ -64,8 +65,8 @@ agree n1 n2 n3
 same $((n + beats)) "$(local_sum n1 n2 n3)"
 eventually 20 beats_fresh $beats
 [ "$(cut -d' ' -f1,2 "$dir/beats" | sort -u | wc -l)" -gt $beats ] || fail "no process ran a second time"
+eventually 20 runs beat $beats # a shell's fork counts until it has executed its program
 at_most "$(doubled)" 0 ms "majority: the longest time that a process ran twice"
-same $beats "$(program_count beat)"
 
 rule "majority: what was counted elsewhere meanwhile is what counts"
 exits 0 at n1 -o tsv "$dir/calls"
@@ -87,8 +88,8 @@ agree n1 n2 n3
 same $((n + beats)) "$(local_sum n1 n2 n3)"
 eventually 20 beats_fresh $beats
 report "diverge: the longest time that a process ran twice after that: $(doubled "$back_ms") ms"
+eventually 20 runs beat $beats
 at_most "$(doubled "$settled_ms")" 0 ms "diverge: the same after it has settled"
-same $beats "$(program_count beat)"
 
 rule "diverge: every child answers the same, from wherever it is asked"
 exits 0 at n1 -o tsv "$dir/calls"

@@ -89,6 +89,7 @@ report "stop of five floods: $took ms"
 
 rule "one that ignores SIGTERM is killed after its shutdown time, with its tree"
 run -e "start deaf shutdown=400ms -- $sh -c 'trap \"\" TERM INT HUP; while :; do $s 100003; done'"
+eventually 20 runs sleeper 1 # its trap is set by then
 run -e 'stop deaf' -e 'events where type = child_killed'
 json 'v[0]["changed"] == 1 and [e["id"] for e in v[1]] == ["deaf"]'
 [ "$took" -ge 380 ] || fail "after $took ms"

@@ -57,7 +57,8 @@ if console:
 # What is being opened is through when the node has been quiet for a moment.
 def still():
     before = control.ticks(pid)
-    drain(0.5)
+    for _ in range(5):  # a pause of the machine uses up only one of them
+        drain(0.1)
     return control.ticks(pid) == before
 assert control.eventually(still, 30), "the node never becomes idle"
 assert control.quiet(open_waits, 0), "a wait was over too early"

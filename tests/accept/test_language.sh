@@ -166,21 +166,17 @@ script 0 <<END
 start a restart=temporary -- $dir/args restart=permanent 'two words' -- "" \\
     tag:x # comment
 wait count = 0 timeout=10s
-start b restart=temporary -- /bin/sh -c '$dir/args "\$@"; exec $s 100003' sh all 'a;b' ; echo next
-wait child b state = running
-try wait count = 9 timeout=300ms
+start b wait=exit timeout=60s -- /bin/sh -c '$dir/args "\$@"' sh all 'a;b' ; echo next
 logs b
 END
 grep -qx next "$dir/out" || fail "the semicolon did not end argv"
 says '[all]' "$dir/out"
 says '[a;b]' "$dir/out"
 script 0 -o json <<END
-start a -- /bin/sh -c '$dir/args "\$@"; exec $s 100003' sh restart=permanent 'two words' -- "" tag:x where
-try wait count = 9 timeout=300ms
+start a wait=exit timeout=60s -- /bin/sh -c '$dir/args "\$@"' sh restart=permanent 'two words' -- "" tag:x where
 logs a
-stop a
 END
-json '[r["text"] for r in v[2]] == ["[restart=permanent]", "[two words]", "[--]", "[]", "[tag:x]", "[where]"]'
+json '[r["text"] for r in v[-1]] == ["[restart=permanent]", "[two words]", "[--]", "[]", "[tag:x]", "[where]"]'
 
 rule "targets: ids, ranges, globs, tags, all, where; a quoted word is an id"
 script 0 -o json <<'END'

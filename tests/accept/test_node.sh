@@ -83,6 +83,11 @@ threads()
 {
     find "/proc/${node_pid[n1]}/task" -mindepth 1 -maxdepth 1 | wc -l
 }
+has_no_clients()
+{
+    ! grep -qsx ph-client "/proc/${node_pid[n1]}"/task/*/comm
+}
+eventually 20 has_no_clients # the thread of an attach outlives it for a moment
 base=$(threads)
 mine=()
 for i in $(seq 20); do
@@ -173,6 +178,7 @@ wait "${node_pid[n1]}"
 rule "a second signal ends at once what would take long"
 node n1
 at n1 -e "start deaf shutdown=1h -- /bin/sh -c 'trap \"\" TERM; while :; do $s 100009; done'" >/dev/null
+eventually 20 runs sleeper 1 # its trap is set by then
 pid=${node_pid[n1]}
 kill -TERM "$pid"
 kept_on()

@@ -222,7 +222,16 @@ output, errors, code = setup.run("count")
 assert code == 0
 for one in many:
     one.close()
-assert control.eventually(lambda: (lives(), True)[1], 10)
+# Closed connections count until the node has joined their threads.
+def is_admitted():
+    one = control.Connection(path)
+    try:
+        return one.run("count")[2] == 0
+    except ConnectionError:
+        return False
+    finally:
+        one.close()
+assert control.eventually(is_admitted, 30), "connections are still refused"
 END
 
 rule "garbage on the control socket harms nobody else"

@@ -40,7 +40,11 @@ same "" "$(program_pids)"
 rule "the same services under a node serve: HTTP content, PING"
 sed '/^# Kill the web server/,$d' "$example" >"$dir/services"
 node n1 --config "$dir/services"
-curl -sf --max-time 10 "http://127.0.0.1:$HTTP_PORT/numbers.txt" | cmp - "$dir/site/numbers.txt"
+serves()
+{
+    curl -sf --max-time 5 "http://127.0.0.1:$HTTP_PORT/numbers.txt" | cmp -s - "$dir/site/numbers.txt"
+}
+eventually 10 serves
 exec 9<>"/dev/tcp/127.0.0.1/$REDIS_PORT"
 echo PING >&9
 IFS= read -r -t 10 pong <&9
@@ -53,10 +57,6 @@ kill -KILL "$old"
 at n1 -e 'wait child web restarts = 1 timeout=20s' -e 'wait child web state = running' >/dev/null
 new=$(at n1 -o json -e 'pids web' | value 'v[0][0]["pid"]' /dev/stdin)
 [ "$new" != "$old" ] || fail "still process $old"
-serves()
-{
-    curl -sf --max-time 5 "http://127.0.0.1:$HTTP_PORT/numbers.txt" | cmp -s - "$dir/site/numbers.txt"
-}
 eventually 10 serves
 
 rule "the killed database comes back ready, and its events say how it ended"

@@ -80,6 +80,11 @@ static void first_success_is_seen_soon(void **state)
     assert_in_range(checks, 1, 45);
 }
 
+static bool has_spoken(void *arg)
+{
+    return place_output(arg).count > 0;
+}
+
 /* A program is up when its port accepts connections, however late. When the port is closed, the
  * program gets the stop signal, and its exit has the reason. */
 static void port_that_is_closed_ends_the_program(void **state)
@@ -89,7 +94,8 @@ static void port_that_is_closed_ends_the_program(void **state)
     int listener = bind_port("check=tcp://127.0.0.1:%u", key);
     place_init(&place, *state);
     LAUNCH(&place, key, "check.every=10ms", "check.failures=2", "--", "sh", "-c",
-           "trap 'echo bye; exit 0' TERM; sleep 1000 & wait");
+           "trap 'echo bye; exit 0' TERM; echo armed; sleep 1000 & wait");
+    assert_true(eventually(has_spoken, &place, SOON_MS));
     await_note(&place, "Connection refused");
     assert_int_equal(place_snapshot(&place).ups, 0);
     assert_int_equal(listen(listener, BACKLOG), 0);
@@ -98,7 +104,7 @@ static void port_that_is_closed_ends_the_program(void **state)
     struct place now = place_await_down(&place);
     assert_int_equal(now.exit.how, PH_EXIT_FAILED);
     assert_string_equal(now.exit.text, "check: 2 failures in a row, the last: Connection refused");
-    assert_string_equal(place_output(&place).text, "bye\n");
+    assert_string_equal(place_output(&place).text, "armed\nbye\n");
     ph_process_destroy_any(place.process);
 }
 

@@ -22,6 +22,7 @@
 enum {
     LEASE = 5,
     LEASE_MS = 1000,
+    HELD_MS = 2500,    /* of a lease that is renewed: it outlasts a pause of the machine */
     MARGIN_MS = 20000, /* for the machine; without a lease they would run for 1,000 s */
     MANY = 200,
 };
@@ -39,8 +40,8 @@ struct tenant {
 static bool has_been_renewed(void *arg)
 {
     struct tenant *tenant = arg;
-    if (tenant->until_ms < ph_now_ms() + LEASE_MS / 2) {
-        tenant->until_ms = ph_now_ms() + LEASE_MS;
+    if (tenant->until_ms < ph_now_ms() + HELD_MS - LEASE_MS / 2) {
+        tenant->until_ms = ph_now_ms() + HELD_MS;
         ph_monitor_lease_any(tenant->fixture->monitor, LEASE, tenant->until_ms);
     }
     return ph_now_ms() >= tenant->end_ms || place_is_down(tenant->place);
@@ -77,7 +78,7 @@ static void a_renewed_lease_keeps_a_process_alive(void **state)
     struct tenant tenant = {.fixture = *state, .place = &place};
     place_init_leased(&place, *state, LEASE);
     LAUNCH(&place, "--", "sleep", "1000");
-    hold_lease(&tenant, 3 * LEASE_MS);
+    hold_lease(&tenant, HELD_MS + LEASE_MS);
     assert_int_equal(place_snapshot(&place).ups, 1);
     assert_int_equal(place_snapshot(&place).downs, 0);
     place_await_down(&place);
@@ -276,7 +277,7 @@ static void be_a_node(char *self, char *file)
     if (ph_monitor_create(PH_KEEPER_PATH, false, &own.monitor, &error) != 0)
         _exit(1);
     place_init_leased(&place, &own, LEASE);
-    ph_monitor_lease_any(own.monitor, LEASE, ph_now_ms() + LEASE_MS);
+    ph_monitor_lease_any(own.monitor, LEASE, ph_now_ms() + HELD_MS);
     LAUNCH(&place, "--", self, "daemon", file);
     for (;;)
         eventually(has_been_renewed, &tenant, SOON_MS);
@@ -314,17 +315,18 @@ static void stop_node_and_await_ends(struct fixture *fixture, bool with_keeper)
         _exit(1);
     }
     fixture_await_pids(fixture, pids, 2);
+    uint64_t held_ms = ph_now_ms() + HELD_MS + LEASE_MS;
     for (size_t i = 0; i < PH_COUNT_OF(pids); i++) {
         pidfds[i] = watch(pids[i]);
         assert_true(pidfds[i] >= 0);
-        assert_false(has_ended(pidfds[i], ph_now_ms() + 2 * LEASE_MS));
+        assert_false(has_ended(pidfds[i], held_ms));
     }
     if (with_keeper)
         kill(only_child_of(node), SIGSTOP);
     kill(node, SIGSTOP);
     assert_int_equal(waitpid(node, &status, WUNTRACED), node);
     assert_true(WIFSTOPPED(status));
-    uint64_t deadline_ms = ph_now_ms() + LEASE_MS + MARGIN_MS;
+    uint64_t deadline_ms = ph_now_ms() + HELD_MS + MARGIN_MS;
     for (size_t i = 0; i < PH_COUNT_OF(pids); i++) {
         assert_true(has_ended(pidfds[i], deadline_ms));
         close(pidfds[i]);

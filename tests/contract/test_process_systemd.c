@@ -59,7 +59,7 @@ static void watchdog_is_patient_with_who_is_stopping(void **state)
     LAUNCH(&place, "watchdog=100ms", "ready=notify", "--", fixture->self, "leaves");
     assert_int_equal(place_await_down(&place).exit.value, 8);
     LAUNCH(&place, "watchdog=100ms", "shutdown=300ms", "ready=notify", "--", fixture->self,
-           "leaves");
+           "speaks", "READY=1\nSTOPPING=1");
     struct place now = place_await_down(&place);
     assert_int_equal(now.exit.how, PH_EXIT_FAILED);
     assert_string_equal(now.exit.text, "watchdog: no WATCHDOG=1 for 300 ms");

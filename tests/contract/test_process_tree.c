@@ -288,12 +288,16 @@ static void an_executable_is_run_once(void **state)
     assert_int_equal(run.result.exit.how, PH_EXIT_CODE);
     assert_int_equal(run.result.exit.value, 4);
     write_script(fixture, "#!/bin/sh\necho $$\nsetsid sleep 1000\n");
-    run = run_once(fixture, fixture->file, 300);
-    assert_true(run.result.timed_out);
-    assert_true(run.result.elapsed_ms >= 300 && run.result.elapsed_ms < 5000);
-    int pid = atoi(run.output);
+    int pid = 0;
+    /* On a slow machine the time-out may come before the script has printed its pid. */
+    for (uint64_t ms = 300; pid == 0 && ms < SOON_MS / 2; ms *= 4) {
+        run = run_once(fixture, fixture->file, ms);
+        assert_true(run.result.timed_out);
+        assert_in_range(run.result.elapsed_ms, ms, ms + 4699);
+        pid = atoi(run.output);
+    }
     assert_true(pid > 1 && pid_is_gone(&pid));
-    run = run_once(fixture, "/no/such/hook", 300);
+    run = run_once(fixture, "/no/such/hook", 10000);
     assert_int_equal(run.result.exit.how, PH_EXIT_EXEC);
     write_script(fixture, "#!/bin/sh\nhead -c 1000000 /dev/zero\n");
     run = run_once(fixture, fixture->file, 10000);

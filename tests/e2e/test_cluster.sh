@@ -2,7 +2,7 @@
 # The command language over three nodes: what each command says, from whichever node it is asked.
 . "${BASH_SOURCE[0]%/*}/../lib/e2e.sh"
 
-FAST=(--heartbeat 100 --dead-after 1s --lease 800)
+FAST=(--heartbeat 100 --dead-after 4s --lease 3s)
 
 # The endpoint in a node's ready line.
 endpoint_of()
@@ -28,8 +28,8 @@ N3=$LAST
 # The chosen endpoint is in `config`; the bounds that follow from the times are, too.
 on n1 config >"$DIR/out" || fail "config"
 has "^node	advertise	$SEED		default$" "$DIR/out"
-has '^node	dead-after	1000	ms	option$' "$DIR/out"
-has '^bound	failover	1100	ms' "$DIR/out"
+has '^node	dead-after	4000	ms	option$' "$DIR/out"
+has '^bound	failover	4100	ms' "$DIR/out"
 
 # A node's threads go by the names of docs/concurrency.md.
 cat /proc/"$N3"/task/*/comm >"$DIR/out"
@@ -60,6 +60,10 @@ on n3 'owner w-[1..60]' | sort >"$DIR/owned"
 cmp "$DIR/placed" "$DIR/owned" >&2 || fail "children are not where their owners are"
 
 # What only the child's node knows comes from there: log, history, everything about one.
+has_greeted() { [ -n "$(on n1 "logs $1")" ]; }
+for id in p-1 p-2 p-3 p-4 p-5 p-6; do
+    eventually has_greeted "$id"
+done
 for name in n1 n2 n3; do
     for id in p-1 p-2 p-3 p-4 p-5 p-6; do
         expect "hello from $id" on "$name" "logs $id"

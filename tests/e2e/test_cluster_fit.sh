@@ -81,6 +81,11 @@ done
 ! grep -q "n1 cannot run it: cannot execute 'fit-tool'" "$dir/unfit" || fail "n1 can"
 
 rule "what runs is left alone"
+has_started()
+{
+    [ "$(starts)" -ge "$1" ]
+}
+eventually 30 has_started 13 # a program counts its start after it runs
 before=$(starts)
 begin n4
 settled n1 n2 n3 n4
@@ -95,6 +100,7 @@ eventually 90 may_run_all n2
 settled n1 n2 n3
 moved=$(count_on n2)
 [ "$moved" -gt 0 ] || fail "n2 has none"
+eventually 30 has_started $((before + moved))
 same $((before + moved)) "$(starts)"
 runs_on n3 0 || fail "n3 cannot run any"
 

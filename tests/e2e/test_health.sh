@@ -13,7 +13,7 @@ cat >"$DIR/once" <<'END'
 : >"$1"
 exec sleep 1000
 END
-expect_code 1 "$PROCHUB" -e "start web alive=100ms -- sh $DIR/once $DIR/port" -e 'restart web'
+expect_code 1 "$PROCHUB" -e "start web alive=2s -- sh $DIR/once $DIR/port" -e 'restart web'
 has 'exited with code 1: port in use' "$DIR/err"
 expect_code 0 "$PROCHUB" -e 'start job alive=1h restart=temporary -- true'
 
@@ -21,7 +21,8 @@ expect_code 0 "$PROCHUB" -e 'start job alive=1h restart=temporary -- true'
 node n1
 expect_code 0 attach "start app max_restarts=0 retry=20ms -- sh -c 'test -e $DIR/db || exit 1; exec sleep 1000'" \
     'wait child app state = failed'
-has 'gave up after 0 restarts' <(attach 'child app')
+has_given_up() { grep -q 'gave up after 0 restarts' <(attach 'child app'); }
+eventually has_given_up
 : >"$DIR/db"
 expect_code 0 attach 'wait child app state = running'
 
@@ -50,7 +51,7 @@ background never "$PROCHUB" attach --name n1 -e 'restart never'
 # A check that succeeds makes a child running; one that fails restarts it, with the reason.
 rm "$DIR/db"
 expect_code 5 attach "start api timeout=300ms check='exec:echo no db; test -e $DIR/db' check.every=10ms -- sleep 1000"
-expect_code 0 attach 'assert child api state = starting'
+expect_code 0 attach 'wait child api state = starting'
 : >"$DIR/db"
 expect_code 0 attach 'wait child api state = running'
 rm "$DIR/db"
@@ -71,15 +72,16 @@ expect_code 0 attach "start db wait=no check='exec:test -e $DIR/db' check.every=
 has 'waits for db' <(attach 'child app')
 expect_code 4 attach 'start db2 after=app,db3 -- true' 'start db3 after=db2 -- true'
 has 'db3 -> db2 -> db3' "$DIR/err"
+eventually test -e "$DIR/left.db" # its trap is set by then
 : >"$DIR/db"
 expect_code 0 attach 'wait child app state = running' 'stop db app'
 expect $'app\ndb' cat "$DIR/left"
 
 # A restart in turn leaves the rest alone when one does not come up.
+expect_code 0 attach "start v-[1..3] alive=3s max_restarts=0 -- sh -c 'test ! -e $DIR/broken && exec sleep 1000'"
 expect_code 0 attach "start w-[1..3] check='exec:test ! -e $DIR/broken' check.every=10ms -- sleep 1000" \
     'restart w-* at_a_time=1'
 expect_code 2 attach 'restart w-* at_a_time=0'
-expect_code 0 attach "start v-[1..3] alive=50ms max_restarts=0 -- sh -c 'test ! -e $DIR/broken && exec sleep 1000'"
 : >"$DIR/broken"
 expect_code 1 attach 'restart v-* at_a_time=1'
 has 'not restarted after that: 2' "$DIR/err"

@@ -20,7 +20,7 @@ member()
 print(*[h[sys.argv[2]] for h in json.load(sys.stdin) if h["id"] == sys.argv[1]])' "$1" "$2"
 }
 
-FAST=(--heartbeat 100 --dead-after 1s --lease 800)
+FAST=(--heartbeat 100 --dead-after 4s --lease 3s)
 node n1 --listen 'tcp://127.0.0.1:*' "${FAST[@]}"
 N1=$LAST
 SEED=$(sed -n 's/.* is ready, listen \([^,]*\), control .*/\1/p' "$DIR/n1.log")

@@ -41,7 +41,8 @@ for name in n1 n2 n3; do
     on "$name" 'wait nodes = 3' 'wait partitioned = false' >/dev/null || fail "$name does not see three nodes"
 done
 on n1 "start p-[1..30] -- $DIR/child" 'wait settled = true' >/dev/null || fail "start"
-eventually [ "$(wc -l <"$DIR/starts")" -ge 30 ]
+all_have_started() { [ "$(wc -l <"$DIR/starts")" -ge 30 ]; }
+eventually all_have_started
 COUNT=$(wc -l <"$DIR/starts")
 read -ra CHILDREN <<<"$(on n1 'children node:n3' | cut -f 1 | paste -sd' ')"
 [ ${#CHILDREN[@]} -gt 0 ] || fail "n3 has no children"

@@ -112,6 +112,7 @@ expect_code 0 on n1 'restart m-3' "hook add child_data_alter exec=$DIR/back id=b
 
 # One late call costs only its own child the hook. One that hangs each time is not waited for.
 program slow "! grep -q '\"id\":\"\\(s-2\\|h-[0-9]*\\)\"' || exec sleep 1000" 'echo tags=altered'
-on n1 'hook remove alter' "hook add child_data_alter exec=$DIR/slow timeout=1s" 'drain n2' >/dev/null
+on n1 'hook remove alter' "hook add child_data_alter exec=$DIR/slow id=slow timeout=3s" 'drain n2' >/dev/null
 expect_code 0 on n1 'start s-[1..5] module=counter' 'assert count(where tag = altered and id =~ ^s) = 4'
-expect_code 0 on n1 'start h-[1..500] module=counter timeout=60s'
+expect_code 0 on n1 'hook remove slow' "hook add child_data_alter exec=$DIR/slow timeout=1s" \
+    'start h-[1..500] module=counter timeout=60s'

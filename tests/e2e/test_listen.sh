@@ -2,7 +2,7 @@
 # Two nodes that began alone, with children of their own, become one hub: `listen` and `join`.
 . "${BASH_SOURCE[0]%/*}/../lib/e2e.sh"
 
-FAST=(--heartbeat 100 --dead-after 1s --lease 800)
+FAST=(--heartbeat 100 --dead-after 4s --lease 3s)
 
 node n1 "${FAST[@]}"
 on n1 'start both module=counter' 'send both inc 5' 'start a-[1..300] module=counter' \

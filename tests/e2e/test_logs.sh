@@ -33,7 +33,7 @@ mkfifo "$DIR/a" "$DIR/b"
 for id in a b; do
     on n1 "start turn-$id -- cat $DIR/$id" >/dev/null
 done
-exec {a}>"$DIR/a" {b}>"$DIR/b"
+exec {a}<>"$DIR/a" {b}<>"$DIR/b" # also for reading: after a move cat may not have opened it yet
 on n1 'migrate turn-a to n1' >/dev/null
 on n1 'migrate turn-b to n2' >/dev/null
 # say ID NUMBER TEXT: the next one speaks when this one was heard.

@@ -71,7 +71,7 @@ ends "$n1"
 # The level, also from a configuration; errors of its lines are lines of the log.
 printf 'node log-format=journal log-level=error\nstart web on_failure=x -- true\n' >"$DIR/config"
 expect_code 2 "$PROCHUB" node --name n3 -c "$DIR/config"
-printf 'node log-format=journal log-level=error\nstart bad max_restarts=0 -- false\n' >"$DIR/config"
+printf 'node log-format=journal log-level=error\nstart bad max_restarts=0 alive=1h -- false\n' >"$DIR/config"
 node n3 -c "$DIR/config"
 ends "$LAST"
 has '^<5>node n3 is ready, ' "$DIR/n3.log"

@@ -37,10 +37,11 @@ expect_code 2 attach 'start x module=echo -- /bin/true'
 
 # Readiness by sd_notify; one that is never said times out.
 expect_code 5 attach 'start never ready=notify timeout=200ms -- /bin/sleep 1000'
-expect_code 0 attach 'assert child never state = starting' 'stop never'
+expect_code 0 attach 'wait child never state = starting' 'stop never'
 
 # Signals reach the main process.
-attach "start sig -- /bin/sh -c 'trap \"echo got\" USR1; while :; do /bin/sleep 0.05; done'" >/dev/null
+attach "start sig -- /bin/sh -c 'trap \"echo got\" USR1; echo armed; while :; do /bin/sleep 0.05; done'" >/dev/null
+eventually sh -c "\"$PROCHUB\" attach -e 'logs sig' | grep -q armed"
 attach 'signal sig USR1' >/dev/null || fail "signal"
 eventually sh -c "\"$PROCHUB\" attach -e 'logs sig' | grep -q got"
 expect_code 2 attach 'signal sig NOSIGNAL'

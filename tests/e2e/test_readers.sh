@@ -52,7 +52,7 @@ grep -q hidden "$DIR/seen" && fail "readers see a secret"
 "$PROCHUB" attach "ipc://$MINE" -e 'child web' | grep -q 'env.TOKEN=hidden' || fail "the node's user does not"
 
 # Nor of children on other nodes.
-FAST=(--heartbeat 100 --dead-after 1s --lease 800 --listen 'tcp://127.0.0.1:*')
+FAST=(--heartbeat 100 --dead-after 4s --lease 3s --listen 'tcp://127.0.0.1:*')
 mkdir -m 711 "$DIR/two"
 node a1 --control "ipc://$DIR/two/a1.sock" --readers all "${FAST[@]}"
 SEED=$(sed -n 's/.* is ready, listen \([^,]*\), control .*/\1/p' "$DIR/a1.log")

@@ -244,6 +244,11 @@ same '' "$(ids n2 'top where ready = wanted and id = f')"
 epoch=$(ask n2 'children f' 'v[0]["epoch"]')
 same f "$(ids n2 "children f where epoch = $epoch and epoch = ${epoch%.*} and epoch != ${epoch%.*}.n3")"
 same 'f g' "$(ids n2 'top first=failures sort=-id')"
+has_spoken()
+{
+    [ -n "$(at n3 -e 'logs f')" ]
+}
+eventually "$patience" has_spoken
 same 'f | active' "$(at n3 -e 'logs where state = failed')"
 same 'active passive' "$(at n3 -e 'logs f' -e 'logs f scope=local' | xargs)"
 same 'f | passive' "$(at n3 -e 'logs all scope=local')"

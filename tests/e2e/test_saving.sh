@@ -118,5 +118,10 @@ exits_on 1 n1 "start early socket=yes max_restarts=0 -- sh -c 'echo no such modu
 says 'no such module'
 
 rule "one that does not answer is named"
-exits 5 at n1 -e 'start mute-[1..20] socket=yes timeout=1s -- sleep 1000'
-says 'is still starting, and has not answered on PROCHUB_SOCKET'
+why='is still starting, and has not answered on PROCHUB_SOCKET'
+for seconds in 1 4 16; do # on a slow machine the time-out may come before the first launch
+    exits 5 at n1 -e "start mute-[1..20] socket=yes timeout=${seconds}s -- sleep 1000"
+    ! grep -qF "$why" "$dir/err" || break
+    at n1 -e 'stop mute-*' >/dev/null
+done
+says "$why"

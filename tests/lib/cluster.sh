@@ -17,6 +17,13 @@ patience=$((60 * (PH_SCALE > 1 ? 3 : 1)))
 declare -A node_endpoint=()
 node_order=()
 
+# rely_on_leases: before the first node. A pause of a second then neither ends a lease nor uses up the
+# time between its end and a takeover.
+rely_on_leases()
+{
+    ! is_plain || lease_ms=2500 dead_after_ms=4000
+}
+
 # start_node NAME [OPTION…]: a node with links, ready; its endpoint is in node_endpoint. It joins the
 # nodes that were started before, unless a --join is among the options.
 start_node()

@@ -15,6 +15,7 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/un.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -61,8 +62,11 @@ static inline void victim_daemonise(char *self, char *file)
 {
     char linger[] = "linger";
     char *argv[] = {self, linger, file, NULL}, *none[] = {NULL};
-    if (fork() > 0)
+    pid_t middle = fork();
+    if (middle > 0) { /* until it has ended it would count as a leftover */
+        waitid(P_PID, (id_t)middle, &(siginfo_t){0}, WEXITED | WNOWAIT);
         return;
+    }
     setsid();
     if (fork() > 0)
         _exit(0);

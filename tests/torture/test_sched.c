@@ -307,6 +307,7 @@ static void spare_threads_are_used_again(void **state)
         atomic_store_explicit(&blocked->let_go, false, memory_order_relaxed);
         atomic_store_explicit(&blocked->slow_told, 0, memory_order_relaxed);
         ph_sched_wake(sched, &blocked->actor);
+        assert_true(eventually(is_inside, blocked, SOON_MS));
         assert_true(eventually(is_told, blocked, SOON_MS));
         atomic_store_explicit(&blocked->let_go, true, memory_order_relaxed);
         assert_true(eventually(is_outside, blocked, SOON_MS));
