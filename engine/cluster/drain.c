@@ -39,7 +39,10 @@ static void answer(struct ph_hub *hub, struct ph_member *member, int code, const
                       PH_HOOK_NUMBER("forced", atomic_load_explicit(&member->drain->forced,
                                                                     memory_order_relaxed)),
                       PH_HOOK_NUMBER("left", member->undrained), PH_HOOK_TEXT("reason", why));
-    ph_hub_finish_op(hub, member->drain, code, why);
+    if (code)
+        ph_hub_finish_op(hub, member->drain, code, why);
+    else
+        ph_job_answer_when_durable(hub, PH_EVENT_DRAIN, member->drain);
     member->drain = NULL;
 }
 
@@ -195,6 +198,6 @@ void ph_cluster_on_drain(struct ph_hub *hub, struct ph_event *event)
                          ph_deadline(hub->now_ms, event->place.deadline_ms));
     } else if (op) {
         atomic_fetch_add_explicit(&op->changed, 1, memory_order_relaxed);
-        ph_hub_finish_op(hub, op, 0, NULL);
+        ph_job_answer_when_durable(hub, PH_EVENT_DRAIN, op);
     }
 }

@@ -81,7 +81,7 @@ void ph_cluster_on_moves(struct ph_hub *hub, struct ph_event *event)
         ph_op_changed(op, NULL);
     ph_cluster_want(hub, entry, NULL, event->place.order);
     ph_due_at_end(hub->cluster, PH_DUE_OWNERS);
-    ph_hub_finish_op(hub, op, 0, NULL);
+    ph_job_answer_when_durable(hub, PH_EVENT_MOVES, op);
 }
 
 void ph_moves_note_order(struct ph_hub *hub)

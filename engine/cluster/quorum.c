@@ -750,19 +750,20 @@ static bool refuse_reset(struct ph_hub *hub, struct ph_event *event)
 void ph_cluster_on_quorum(struct ph_hub *hub, struct ph_event *event)
 {
     struct ph_cluster *cluster = hub->cluster;
-    if (cluster && refuse_reset(hub, event))
+    if (!cluster) {
+        ph_hub_answer(hub, event, PH_EREFUSED, "this node has no links: start it with --listen");
         return;
-    if (cluster) {
-        uint64_t size = event->place.size ? event->place.size : cluster->in_view;
-        take(cluster, (struct ph_quorum_size){size, ph_hub_clock(hub)});
-        forget_hubs(cluster);
-        forget_absent(hub);
-        ph_titles_take_all(hub);
-        ph_due_at_end(cluster, PH_DUE_HEARTBEAT);
-        ph_hub_record(hub, "quorum_reset", "", 0, "counted from %llu nodes",
-                      (unsigned long long)cluster->quorum_max);
-        ph_due_at_end(hub->cluster, PH_DUE_REVIEW | PH_DUE_PUBLISH);
     }
-    ph_hub_answer(hub, event, cluster ? 0 : PH_EREFUSED,
-                  cluster ? NULL : "this node has no links: start it with --listen");
+    if (refuse_reset(hub, event))
+        return;
+    uint64_t size = event->place.size ? event->place.size : cluster->in_view;
+    take(cluster, (struct ph_quorum_size){size, ph_hub_clock(hub)});
+    forget_hubs(cluster);
+    forget_absent(hub);
+    ph_titles_take_all(hub);
+    ph_hub_record(hub, "quorum_reset", "", 0, "counted from %llu nodes",
+                  (unsigned long long)cluster->quorum_max);
+    ph_due_at_end(cluster, PH_DUE_HEARTBEAT | PH_DUE_REVIEW | PH_DUE_PUBLISH);
+    ph_job_answer_when_durable(hub, PH_EVENT_QUORUM, event->op);
+    event->op = NULL;
 }

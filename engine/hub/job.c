@@ -102,6 +102,17 @@ void ph_job_end(struct ph_hub *hub, struct ph_job *job)
     hub->jobs.settled_last = &job->next;
 }
 
+void ph_job_answer_when_durable(struct ph_hub *hub, enum ph_event_type verb, struct ph_op *op)
+{
+    if (!op)
+        return;
+    struct ph_job *job = ph_job_create(hub, verb, &(struct ph_ids){0});
+    job->op = op;
+    job->walked = true;
+    ph_job_end(hub, job);
+    ph_job_order_leave(&hub->jobs, job);
+}
+
 void ph_jobs_cut_off(struct ph_jobs *jobs)
 {
     jobs->cut_off = true;

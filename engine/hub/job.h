@@ -146,5 +146,8 @@ void ph_job_pass_pauses(struct ph_job *);
 bool ph_job_is_runnable(const struct ph_hub *, const struct ph_job *);
 /* Every child has reported: moves the job to the settled ones. */
 void ph_job_end(struct ph_hub *, struct ph_job *);
+/* For a request without children that has succeeded in this step: a job without ids takes the op,
+ * which may be NULL, and completes it when the changes are durable. */
+void ph_job_answer_when_durable(struct ph_hub *, enum ph_event_type verb, struct ph_op *);
 
 #endif

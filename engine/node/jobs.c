@@ -14,6 +14,7 @@
 #include "engine/cluster/guide.h"
 #include "engine/cluster/intents.h"
 #include "engine/cluster/job_place.h"
+#include "engine/cluster/journal.h"
 #include "engine/hub/hub.h"
 #include "engine/hub/job_order.h"
 #include "engine/hub/supervisor.h"
@@ -59,6 +60,13 @@ static void end_job(struct ph_hub *hub, struct ph_job *job)
     drop_job(hub, job);
 }
 
+/* The quorum size is no intent: it travels in heartbeats, and has a record of its own. */
+static bool is_durable(const struct ph_hub *hub, const struct ph_job *job)
+{
+    return job->verb == PH_EVENT_QUORUM ? ph_journal_has_size(hub->cluster)
+                                        : ph_cluster_is_durable(hub, job->commit_point);
+}
+
 /* All children have reported: answers the request, unless its changes are not durable yet. */
 static void finish_job(struct ph_hub *hub, struct ph_job *job)
 {
@@ -70,9 +78,10 @@ static void finish_job(struct ph_hub *hub, struct ph_job *job)
         return;
     if (job->op)
         job->op->result.rolled_back = job->rolling_back;
-    bool promises = job->verb != PH_EVENT_RESTART && job->verb != PH_EVENT_SIGNAL;
+    bool promises = job->verb != PH_EVENT_RESTART && job->verb != PH_EVENT_SIGNAL &&
+                    job->verb != PH_EVENT_QUORUM;
     job->commit_point = promises ? ph_cluster_commit_point(hub) : (struct ph_commit_point){0};
-    if (ph_cluster_is_durable(hub, job->commit_point)) {
+    if (is_durable(hub, job)) {
         end_job(hub, job);
         return;
     }
@@ -85,7 +94,7 @@ static void end_durable(struct ph_hub *hub)
     struct ph_job **link = &hub->jobs.undurable;
     while (*link) {
         struct ph_job *job = *link;
-        if (!ph_cluster_is_durable(hub, job->commit_point)) {
+        if (!is_durable(hub, job)) {
             link = &job->next;
             continue;
         }
