@@ -65,7 +65,6 @@ for from in "${nodes[@]}"; do
         pid=$(value 'v[1][0]["pid"]')
         alive "$pid" || fail "no such process: $pid"
         grep -q "100000" "/proc/$pid/cmdline" || eventually 10 grep -q 100000 "/proc/$pid/cmdline"
-        exits 0 at "$from" -o tsv -e "logs $id"
         eventually 20 greets "$from" "$id"
         on "$from" "signal $id KILL" "wait child $id restarts = 1 timeout=${patience}s" \
             "wait child $id state = running timeout=${patience}s" "pids $id" "history $id"

@@ -195,7 +195,6 @@ for _ in range(20):
 for _ in range(20):
     lives()
 assert setup.run("stop all")[2] == 0
-assert control.eventually(lambda: True, 1)
 print(f"figure: memory after garbage and greedy clients: {base} -> {rss()} KiB")
 assert scale > 1 or rss() < base + 150000, (base, rss())
 for one in greedy + silent:

@@ -78,7 +78,7 @@ static void a_renewed_lease_keeps_a_process_alive(void **state)
     struct tenant tenant = {.fixture = *state, .place = &place};
     place_init_leased(&place, *state, LEASE);
     LAUNCH(&place, "--", "sleep", "1000");
-    hold_lease(&tenant, HELD_MS + LEASE_MS);
+    hold_lease(&tenant, 2 * HELD_MS);
     assert_int_equal(place_snapshot(&place).ups, 1);
     assert_int_equal(place_snapshot(&place).downs, 0);
     place_await_down(&place);
@@ -315,7 +315,7 @@ static void stop_node_and_await_ends(struct fixture *fixture, bool with_keeper)
         _exit(1);
     }
     fixture_await_pids(fixture, pids, 2);
-    uint64_t held_ms = ph_now_ms() + HELD_MS + LEASE_MS;
+    uint64_t held_ms = ph_now_ms() + 2 * HELD_MS;
     for (size_t i = 0; i < PH_COUNT_OF(pids); i++) {
         pidfds[i] = watch(pids[i]);
         assert_true(pidfds[i] >= 0);

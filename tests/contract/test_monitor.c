@@ -415,7 +415,7 @@ static void a_missed_watchdog_kills(void **state)
     assert_string_equal(now.exit.text, "watchdog: no WATCHDOG=1 for 100 ms");
     uint64_t lived_ms = 0;
     /* A program that the machine holds up misses its watchdog, and is rightly killed early. */
-    for (int i = 0; i < 5 && lived_ms < 900; i++) {
+    for (int i = 0; i < 2 && lived_ms < 900; i++) {
         uint64_t began_ms = ph_now_ms();
         LAUNCH(&place, "watchdog=400ms", "ready=notify", "--", fixture->self, "healthy");
         assert_int_equal(place_await_down(&place).exit.how, PH_EXIT_FAILED);

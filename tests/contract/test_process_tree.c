@@ -293,7 +293,7 @@ static void an_executable_is_run_once(void **state)
     for (uint64_t ms = 300; pid == 0 && ms < SOON_MS / 2; ms *= 4) {
         run = run_once(fixture, fixture->file, ms);
         assert_true(run.result.timed_out);
-        assert_in_range(run.result.elapsed_ms, ms, ms + 4699);
+        assert_true(run.result.elapsed_ms >= ms && run.result.elapsed_ms - ms < 4700);
         pid = atoi(run.output);
     }
     assert_true(pid > 1 && pid_is_gone(&pid));

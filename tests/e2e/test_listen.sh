@@ -50,7 +50,7 @@ on n2 'listen tcp://127.0.0.1:*' "join $N1_AT" 'wait nodes = 2' 'wait settled = 
     fail "join"
 wait "$SENDS" || fail "a message was refused while children moved"
 for id in 101 120 140 160; do
-    expect 100 on n1 "call a-$id get" # only a call from the same node comes after the messages
+    expect 100 on n1 "call a-$id get" # only a call from the same node is ordered after the messages
     expect 100 on n2 "call a-$id get"
 done
 for name in n1 n2; do

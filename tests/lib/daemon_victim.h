@@ -47,7 +47,8 @@ static inline void daemon_victim_closes(void)
 /* leaves: says by itself that it ends, and takes its time. */
 static inline void daemon_victim_leaves(void)
 {
-    victim_text("READY=1\nSTOPPING=1"); /* in one datagram, so that no pause comes between them */
+    victim_text("READY=1");
+    victim_text("STOPPING=1");
     daemon_victim_be_busy();
     _exit(8);
 }

@@ -387,6 +387,16 @@ static uint64_t sleeps(void)
     return (uint64_t)used.ru_nvcsw;
 }
 
+/* Of this process with all its threads. */
+static uint64_t sleeps_within(uint64_t ms)
+{
+    struct ph_waiter *waiter = ph_waiter_create();
+    uint64_t before = sleeps();
+    assert_int_equal(ph_waiter_sleep(waiter, ph_now_ms() + ms), PH_ETIMEOUT);
+    ph_waiter_destroy(waiter);
+    return sleeps() - before;
+}
+
 /* Many open waits cost nothing while nothing changes, hold nobody up, and all end when it is time.
  */
 static void many_waits_idle_and_end_together(void **state)
@@ -397,17 +407,10 @@ static void many_waits_idle_and_end_together(void **state)
         begin_wait(fixture, &waits[i], "wait child last state = running");
     assert_true(eventually(waits_are_open, fixture, SOON_MS));
     start_child(fixture, "first");
-    /* A second of this process with all its threads: waits that looked once in it would wake more
-     * often, however fast the machine is. */
-    struct ph_waiter *waiter = ph_waiter_create();
-    uint64_t woken = WAITS;
-    for (int i = 0; i < 4 && woken >= WAITS; i++) { /* the waits need a moment to come to rest */
-        uint64_t before = sleeps();
-        assert_int_equal(ph_waiter_sleep(waiter, ph_now_ms() + 1000), PH_ETIMEOUT);
-        woken = sleeps() - before;
-    }
-    assert_in_range(woken, 0, WAITS - 1);
-    ph_waiter_destroy(waiter);
+    for (int i = 0; i < 10; i++) /* they come to rest; a pause of the machine uses up one turn */
+        (void)sleeps_within(50);
+    /* Waits that looked once in that second would wake more often, however fast the machine is. */
+    assert_in_range(sleeps_within(1000), 0, WAITS - 1);
     assert_true(waits_are_open(fixture));
     start_child(fixture, "last");
     for (size_t i = 0; i < WAITS; i++) {
