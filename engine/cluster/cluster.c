@@ -82,6 +82,7 @@ void ph_cluster_destroy(struct ph_hub *hub)
     struct ph_cluster *cluster = hub->cluster;
     if (!cluster)
         return;
+    ph_orders_fail(hub);
     ph_hub_finish_op(hub, cluster->leave_op, PH_ESTOPPING, "the hub is ending");
     ph_cluster_requests_fini(hub);
     ph_moves_fini(hub);
@@ -186,10 +187,11 @@ void ph_cluster_on_frame(struct ph_hub *hub, struct ph_event *event)
  * needs one to be published. */
 bool ph_cluster_has_work(const struct ph_hub *hub)
 {
-    return hub->cluster && (ph_cluster_reconcile_has_work(hub) || ph_moves_waiting(hub) ||
-                            ph_parting_has_work(&hub->cluster->mail.parting) ||
-                            ph_is_due(hub->cluster, PH_DUE_PUBLISH) ||
-                            ph_cluster_sync_has_work(hub) || ph_journal_has_work(hub));
+    return hub->cluster &&
+           (ph_cluster_reconcile_has_work(hub) || ph_moves_waiting(hub) ||
+            ph_parting_has_work(&hub->cluster->mail.parting) ||
+            ph_is_due(hub->cluster, PH_DUE_PUBLISH) || ph_cluster_sync_has_work(hub) ||
+            ph_journal_has_work(hub) || (hub->cluster->orders.first && ph_orders_are_due(hub)));
 }
 
 void ph_cluster_work(struct ph_hub *hub)

@@ -38,6 +38,8 @@ static void join_again(struct ph_hub *hub, struct ph_op *op)
     bool leaving = cluster && (cluster->leaving || cluster->forgetting);
     if (cluster && cluster->away && !leaving)
         connect_all(hub);
+    if (cluster && !leaving)
+        ph_orders_await_join(hub);
     ph_hub_finish_op(hub, op, leaving ? PH_ESTOPPING : 0, leaving ? "it is leaving" : NULL);
 }
 

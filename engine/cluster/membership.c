@@ -479,6 +479,7 @@ void ph_cluster_agree(struct ph_hub *hub)
     struct ph_cluster *cluster = hub->cluster;
     bool before = cluster->agreed;
     ph_cluster_review_meeting(hub);
+    ph_orders_review(hub);
     note_same_view(hub);
     bool released = all_released(hub), same_view = needs_same_view(hub), agreed = true;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {

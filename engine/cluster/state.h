@@ -12,6 +12,7 @@
 
 #include "engine/cluster/directory.h"
 #include "engine/cluster/frames.h"
+#include "engine/cluster/held_orders.h"
 #include "engine/cluster/journal.h"
 #include "engine/cluster/known_spec.h"
 #include "engine/cluster/member.h"
@@ -51,6 +52,9 @@ struct ph_cluster {
     bool meeting_told;       /* the wait for them was reported */
     bool meets_again;        /* the wait follows a leave */
     uint64_t meets_until_ms; /* end of the wait for other nodes; 0: it starts alone */
+
+    /* By held_orders.c: */
+    struct ph_held_orders orders;
 
     /* By membership.c, decide.c, members.c, due.c: the view. */
     _Atomic(struct ph_members *) published;

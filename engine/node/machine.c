@@ -285,9 +285,29 @@ static void on_tick(struct ph_hub *hub, struct ph_event *event)
     }
 }
 
+/* Of the requests that may have to wait: see held_orders.h. */
+static void (*const order_handlers[PH_EVENT_TYPES])(struct ph_hub *, struct ph_event *) = {
+    [PH_EVENT_DRAIN] = ph_cluster_on_drain,
+    [PH_EVENT_LEAVE] = ph_cluster_on_leave,
+    [PH_EVENT_MOVES] = ph_cluster_on_moves,
+    [PH_EVENT_OPTIONS] = ph_options_on_set,
+};
+
+static void on_order(struct ph_hub *hub, struct ph_event *event)
+{
+    if (!ph_orders_hold(hub, event))
+        order_handlers[event->type](hub, event);
+}
+
 static void on_job(struct ph_hub *hub, struct ph_event *event)
 {
+    struct ph_event *order = ph_orders_release(hub);
     (void)event;
+    if (order) { /* before the jobs that have waited with it */
+        order_handlers[order->type](hub, order);
+        ph_event_destroy(order);
+        return;
+    }
     ph_hub_jobs_run(hub);
     if (ph_cluster_has_work(hub))
         ph_cluster_work(hub);
@@ -327,6 +347,7 @@ static void on_shutdown(struct ph_hub *hub, struct ph_event *event)
     hub->stopping = true;
     hub->snapshot.stopping = true;
     hub->jobs.quorum_came = true; /* jobs that wait for a quorum are refused now */
+    ph_orders_fail(hub);
     hub->shutdown = event->op;
     event->op = NULL;
     ph_hub_record(hub, "hub_stopping", "", 0, "%llu children",
@@ -373,17 +394,17 @@ static void (*const handlers[PH_EVENT_TYPES])(struct ph_hub *, struct ph_event *
     [PH_EVENT_NAME_TAKEN] = ph_cluster_on_name_taken,
     [PH_EVENT_VIEW] = ph_cluster_on_view,
     [PH_EVENT_PIN] = ph_hub_on_target,
-    [PH_EVENT_DRAIN] = ph_cluster_on_drain,
-    [PH_EVENT_LEAVE] = ph_cluster_on_leave,
+    [PH_EVENT_DRAIN] = on_order,
+    [PH_EVENT_LEAVE] = on_order,
     [PH_EVENT_RETRY_MOVE] = ph_hub_on_target,
     [PH_EVENT_FORGET] = ph_hub_on_target,
-    [PH_EVENT_MOVES] = ph_cluster_on_moves,
+    [PH_EVENT_MOVES] = on_order,
     [PH_EVENT_QUORUM] = ph_cluster_on_quorum,
     [PH_EVENT_SEND] = ph_cluster_on_send,
     [PH_EVENT_ANSWER] = ph_cluster_on_answer,
     [PH_EVENT_CONFLICT] = ph_cluster_on_conflict,
     [PH_EVENT_JOURNAL] = ph_cluster_on_journal,
-    [PH_EVENT_OPTIONS] = ph_options_on_set,
+    [PH_EVENT_OPTIONS] = on_order,
     [PH_EVENT_LOOKED] = ph_fit_looked,
     [PH_EVENT_CHILD_SNAPSHOT] = ph_stream_on_snapshot,
     [PH_EVENT_LOAD] = ph_balancer_on_load,

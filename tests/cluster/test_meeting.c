@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "engine/base/op.h"
+#include "tests/lib/fakecluster_many.h"
 
 static int set_up(void **state)
 {
@@ -235,6 +236,98 @@ static void node_without_the_hub_delays_little(void **state)
     assert_in_range(ms_until_met(c, 2), 1, 10);
 }
 
+/* ---- Orders ---------------------------------------------------------------------------------- */
+
+/* The third node is asked before it has a link, and the others have set another option. */
+static void set_before_the_link(struct fake_cluster *c)
+{
+    assert_int_equal(fc_set(c, 0, "lock.timeout=7s"), 0);
+    assert_int_equal(fc_set(c, 2, "move.rate=5"), 1); /* it waits */
+    fc_link_all(c);
+    fc_settle(c);
+    for (unsigned node = 0; node < 3; node++) {
+        assert_int_equal(fc_hub(c, node)->hub.options.lock_timeout_ms, 7000);
+        assert_int_equal(fc_hub(c, node)->hub.options.move_rate, 5);
+    }
+}
+
+/* Its record would be the latest, with the defaults of all other options. */
+static void set_on_a_new_node_keeps_the_other_options(void **state)
+{
+    fc_begin(*state, 2, "");
+    set_before_the_link(*state);
+}
+
+/* The same for a node that began alone. */
+static void set_after_a_join_keeps_the_other_options(void **state)
+{
+    struct fake_cluster *c = *state;
+    c->expects = false;
+    fc_begin(c, 2, "");
+    assert_int_equal(fc_wait(c, fc_join(c, 2), 100), 0);
+    set_before_the_link(c);
+}
+
+/* Alone it has no other node to give children to. Several orders keep their order. */
+static void orders_of_a_new_node_wait(void **state)
+{
+    struct fake_cluster *c = *state;
+    fc_start(c, 0, "a-[0..29]");
+    fc_begin(c, 2, "");
+    struct ph_op *drain = fc_drain(c, 2, "n3", true), *pause = fc_moves(c, 2, PH_MOVES_PAUSE);
+    struct ph_op *resume = fc_moves(c, 2, PH_MOVES_RESUME);
+    assert_int_equal(fc_wait(c, pause, 1000), 1);
+    fc_link_all(c);
+    assert_int_equal(fc_wait(c, drain, 5000), 0);
+    assert_int_equal(fc_wait(c, resume, 5000), 0);
+    fc_settle(c);
+    assert_int_equal(fc_local(c, 2), 0);
+    assert_int_equal(fc_hub(c, 0)->hub.cluster->moves.order, PH_MOVES_RESUME);
+}
+
+/* It would find nothing to leave, and the node would become a member afterwards. */
+static void leave_right_after_a_join_leaves(void **state)
+{
+    struct fake_cluster *c = *state;
+    assert_int_equal(fc_wait(c, fc_leave(c, 1), 5000), 0);
+    fc_join(c, 1);
+    assert_int_equal(fc_wait(c, fc_leave(c, 1), 5000), 0);
+    fc_run(c, 5000);
+    assert_int_equal(fc_hub(c, 0)->hub.cluster->in_view, 1);
+}
+
+/* Also after a `join` that nobody answers, and on a node that a lock keeps out. */
+static void orders_wait_for_the_time_out_at_most(void **state)
+{
+    struct fake_cluster *c = *state;
+    fc_begin(c, 2, "");
+    uint64_t wait_ms = 2 * fc_hub(c, 2)->hub.cluster->dead_after_ms;
+    for (unsigned joins = 0; joins < 2; joins++) {
+        if (joins)
+            fc_join(c, 2);
+        struct ph_op *op = fc_moves(c, 2, PH_MOVES_PAUSE);
+        assert_int_equal(fc_wait(c, op, wait_ms - 100), 1);
+        assert_int_equal(fc_wait(c, op, 110), 0);
+    }
+    fc_kill(c, 2, false);
+    fc_begin(c, 2, "");
+    for (unsigned node = 0; node < 3; node++)
+        fake_lock(fc_hub(c, node), "work", PH_PRIORITY_LOCKED, 120000);
+    fc_link_all(c);
+    assert_int_equal(fc_wait(c, fc_moves(c, 2, PH_MOVES_PAUSE), wait_ms + 10), 0);
+}
+
+/* The end of the hub does not wait for them. */
+static void held_order_fails_when_its_hub_ends(void **state)
+{
+    struct fake_cluster *c = *state;
+    fc_begin(c, 2, "");
+    struct ph_op *op = fc_moves(c, 2, PH_MOVES_PAUSE);
+    fc_run(c, 10);
+    assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, 2)), 100), 0);
+    assert_int_equal(fake_code(op), PH_ESTOPPING);
+}
+
 #define MEETING_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -250,6 +343,12 @@ int main(void)
         MEETING_TEST(wait_for_the_rest_has_the_same_deadline),
         cmocka_unit_test(cold_start_waits_only_for_answers),
         MEETING_TEST(node_without_the_hub_delays_little),
+        MEETING_TEST(set_on_a_new_node_keeps_the_other_options),
+        MEETING_TEST(set_after_a_join_keeps_the_other_options),
+        MEETING_TEST(orders_of_a_new_node_wait),
+        MEETING_TEST(leave_right_after_a_join_leaves),
+        MEETING_TEST(orders_wait_for_the_time_out_at_most),
+        MEETING_TEST(held_order_fails_when_its_hub_ends),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,87 @@
+/* See held_orders.h. */
+#include "engine/cluster/held_orders.h"
+
+#include "engine/base/base.h"
+#include "engine/cluster/inside.h"
+
+static bool must_wait(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    const struct ph_journal *journal = &cluster->journal;
+    if (cluster->in_view < 2 && hub->now_ms < cluster->orders.joins_until_ms)
+        return true;
+    return !cluster->met && (journal->restoring || hub->now_ms < cluster->meets_until_ms ||
+                             hub->now_ms < journal->await_until_ms);
+}
+
+static struct ph_event *move_out(struct ph_event *event)
+{
+    struct ph_event *held = ph_event_create(event->type);
+    held->op = event->op;
+    event->op = NULL;
+    if (event->type == PH_EVENT_OPTIONS) {
+        held->options = event->options;
+        event->options.said = NULL;
+    } else {
+        held->place = event->place;
+        event->place.ids = (struct ph_ids){0};
+    }
+    return held;
+}
+
+bool ph_orders_hold(struct ph_hub *hub, struct ph_event *event)
+{
+    bool joins = event->type == PH_EVENT_LEAVE && event->place.on;
+    if (!hub->cluster || hub->stopping || joins)
+        return false;
+    struct ph_held_orders *orders = &hub->cluster->orders;
+    if (!orders->first && !must_wait(hub))
+        return false;
+    struct ph_gated *held = &move_out(event)->gated;
+    held->next = NULL;
+    *(orders->first ? &orders->last->next : &orders->first) = held;
+    orders->last = held;
+    return true;
+}
+
+bool ph_orders_are_due(const struct ph_hub *hub)
+{
+    return hub->cluster && hub->cluster->orders.first && !must_wait(hub);
+}
+
+static struct ph_event *take(struct ph_held_orders *orders)
+{
+    struct ph_gated *held = orders->first;
+    orders->first = held->next;
+    return ph_container_of(held, struct ph_event, gated);
+}
+
+struct ph_event *ph_orders_release(struct ph_hub *hub)
+{
+    return ph_orders_are_due(hub) ? take(&hub->cluster->orders) : NULL;
+}
+
+void ph_orders_await_join(struct ph_hub *hub)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    cluster->orders.joins_until_ms = hub->now_ms + PH_JOURNAL_AWAIT * cluster->dead_after_ms;
+    ph_due_at_end(cluster, PH_DUE_REVIEW);
+}
+
+void ph_orders_review(struct ph_hub *hub)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    if (cluster->in_view > 1 || hub->now_ms >= cluster->orders.joins_until_ms)
+        cluster->orders.joins_until_ms = 0;
+    else
+        ph_cluster_look_again(cluster, cluster->orders.joins_until_ms);
+}
+
+void ph_orders_fail(struct ph_hub *hub)
+{
+    while (hub->cluster && hub->cluster->orders.first) {
+        struct ph_event *event = take(&hub->cluster->orders);
+        ph_hub_answer(hub, event, PH_ESTOPPING, "the hub is ending");
+        ph_event_destroy(event);
+    }
+}
