@@ -353,7 +353,7 @@ PH_MUST_CHECK int ph_moves_retry(struct ph_hub *, struct ph_ids *ids, struct ph_
 PH_MUST_CHECK int ph_moves_abort(struct ph_hub *, struct ph_ids *ids, struct ph_op **op);
 
 /* Moves everything off a node and lets nothing on it (`on`) / takes that back. A drain is done when
- * the node has no child any more; its op counts those that moved. */
+ * the node has no child; its op counts those that moved. Durable like a start, as is ph_moves. */
 PH_MUST_CHECK int ph_drain(struct ph_hub *, const char *node, bool on, struct ph_op **op,
                            struct ph_error *error);
 

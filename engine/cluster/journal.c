@@ -531,7 +531,7 @@ const char *ph_cluster_not_durable(const struct ph_hub *hub, struct ph_commit_po
         return NULL;
     if (cluster->leave_asked && !ph_cluster_may_stay(hub) && cluster->push.acked < promise.pushed)
         return "this node leaves, and no other has confirmed it: repeat the request on another";
-    if (cluster->journal.persisted >= promise.noted)
+    if (cluster->journal.persisted >= promise.noted && !(promise.record && cluster->journal.failed))
         return NULL;
     return "done, but neither on this node's disk nor on another node: see event journal_failed";
 }
@@ -593,6 +593,20 @@ static bool may_be_kept(const struct ph_hub *hub)
     return !hub->cluster->leave_asked && !ph_cluster_needs_quorum(hub);
 }
 
+/* Does the member still write what it has learned? A busy one may always say so. */
+static bool is_writing(const struct ph_hub *hub, const struct ph_member *member)
+{
+    uint64_t writes = PH_HEARTBEAT_KEEPS | PH_HEARTBEAT_BEHIND;
+    return (member->flags & (writes | PH_HEARTBEAT_DISK_FAILS)) == writes &&
+           hub->now_ms < journal_of(hub)->heirs_until_ms;
+}
+
+static void begin_wait_for_heirs(struct ph_hub *hub)
+{
+    uint64_t limit_ms = hub->options.shutdown_timeout_ms / 4, wait_ms = hub->cluster->dead_after_ms;
+    journal_of(hub)->heirs_until_ms = hub->now_ms + (wait_ms < limit_ms ? wait_ms : limit_ms);
+}
+
 /* Has a member said that it stays, knowing that this node leaves? Otherwise two nodes that end
  * without hearing each other would both empty their journals. If the disk of a member fails, this
  * journal may be the last good one. */
@@ -604,7 +618,7 @@ static enum heir best_heir(const struct ph_hub *hub)
         const struct ph_member *member = cluster->members[slot];
         bool fails = (member->flags & PH_HEARTBEAT_DISK_FAILS) && may_be_kept(hub);
         if (ph_member_may_own(member) && !fails)
-            best = member->answered ? HEIR_ANSWERED : HEIR_SILENT;
+            best = member->answered && !is_writing(hub, member) ? HEIR_ANSWERED : HEIR_SILENT;
     }
     return best;
 }
@@ -618,6 +632,8 @@ bool ph_journal_has_ended(struct ph_hub *hub)
         return true;
     if (heirs && cluster->push.acked < cluster->push.queued)
         return false;
+    if (!journal->heirs_until_ms)
+        begin_wait_for_heirs(hub);
     enum heir heir = heirs && !journal->emptied ? best_heir(hub) : HEIR_NONE;
     if (heir == HEIR_SILENT)
         return false;
@@ -645,7 +661,7 @@ void ph_journal_begin_anew(struct ph_hub *hub)
     }
     journal->persisted = journal->written;
     journal->emptied = false;
-    journal->told = 0;
+    journal->told = journal->heirs_until_ms = 0;
 }
 
 void ph_journal_inspect(const struct ph_journal *journal, struct ph_text *out)

@@ -244,6 +244,13 @@ static void leave_requests_to_others(struct ph_hub *hub)
         ph_cluster_leave_requests(hub);
 }
 
+/* Nor does it wait for the drains that it was asked for. */
+static void leave_drains_to_others(struct ph_hub *hub)
+{
+    if (hub->stopping && !hub->snapshot.children)
+        ph_cluster_leave_drains(hub);
+}
+
 /* Adds the children that have left since the last look to the result of the request. */
 static void count_left(struct ph_hub *hub)
 {
@@ -266,6 +273,7 @@ void ph_cluster_review_leave(struct ph_hub *hub)
     finish_leave(hub);
     abandon(hub);
     leave_requests_to_others(hub);
+    leave_drains_to_others(hub);
 }
 
 /* A new generation, so that other nodes take nothing from before the leave for current. It counts

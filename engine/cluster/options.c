@@ -319,10 +319,11 @@ static void answer(struct ph_hub *hub)
     if (!op || !everybody_has(hub) || !is_saved(hub))
         return;
     hub->shared->waiting = NULL;
-    while (op) {
-        struct ph_op *next = op->next;
-        ph_hub_finish_op(hub, op, 0, NULL);
-        op = next;
+    const char *unkept = ph_cluster_not_durable(hub, (struct ph_commit_point){.record = true});
+    for (struct ph_op *next; op; op = next) {
+        bool fails = unkept && atomic_load_explicit(&op->changed, memory_order_relaxed);
+        next = op->next;
+        ph_hub_finish_op(hub, op, fails ? PH_EFAILED : 0, fails ? unkept : NULL);
     }
 }
 

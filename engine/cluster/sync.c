@@ -58,7 +58,8 @@ bool ph_cluster_is_durable(const struct ph_hub *hub, struct ph_commit_point prom
 {
     const struct ph_cluster *cluster = hub->cluster;
     return !cluster || ((cluster->in_view < 2 || cluster->push.acked >= promise.pushed) &&
-                        ph_journal_has(&cluster->journal, promise.noted));
+                        ph_journal_has(&cluster->journal, promise.noted) &&
+                        (!promise.record || ph_journal_has_size(cluster)));
 }
 
 /* Fields of INTENTS: number to acknowledge (0: none), and the record. */

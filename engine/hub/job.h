@@ -10,6 +10,8 @@
  *   settled    all children have reported: the job ends with the present step
  *   undurable  it has ended, but is answered only when its changes are durable
  *
+ * A job without ids only delays the answer to a request, such as `undrain`, in that way.
+ *
  * A step may read all ids of a job in a row, but looks at the children of only a few. Listing or
  * sorting them all, and the end of a rollback, are a job's *chores*: they are done in parts, in
  * place of its slices.
@@ -36,6 +38,7 @@ struct ph_job_past;
  * everything up to its commit point is durable. */
 struct ph_commit_point {
     uint64_t pushed, noted;
+    bool record; /* the change is no intent but a record of the journal, like the quorum size */
 };
 
 struct ph_job {
@@ -81,6 +84,7 @@ struct ph_job {
     bool aborted;       /* a rolling restart has failed: the remaining ids are skipped */
     bool cut_off;       /* the remaining ids fail, and nothing is rolled back */
     uint32_t at_a_time; /* of a restart: so many are under way, and a failure is the end; 0: no */
+    bool has_started;   /* a restart has started a stopped child */
     int signal;
     char node[PH_NAME_MAX + 1];          /* pin: the node; "": unpin */
     enum ph_move_mode mode;              /* pin: how to move the child */

@@ -14,7 +14,6 @@
 #include "engine/cluster/guide.h"
 #include "engine/cluster/intents.h"
 #include "engine/cluster/job_place.h"
-#include "engine/cluster/journal.h"
 #include "engine/hub/hub.h"
 #include "engine/hub/job_order.h"
 #include "engine/hub/supervisor.h"
@@ -60,11 +59,14 @@ static void end_job(struct ph_hub *hub, struct ph_job *job)
     drop_job(hub, job);
 }
 
-/* The quorum size is no intent: it travels in heartbeats, and has a record of its own. */
-static bool is_durable(const struct ph_hub *hub, const struct ph_job *job)
+/* What has to be durable before the job is answered. */
+static struct ph_commit_point promise_of(const struct ph_hub *hub, const struct ph_job *job)
 {
-    return job->verb == PH_EVENT_QUORUM ? ph_journal_has_size(hub->cluster)
-                                        : ph_cluster_is_durable(hub, job->commit_point);
+    if (job->verb == PH_EVENT_QUORUM)
+        return (struct ph_commit_point){.record = true};
+    if (job->verb == PH_EVENT_SIGNAL || (job->verb == PH_EVENT_RESTART && !job->has_started))
+        return (struct ph_commit_point){0};
+    return ph_cluster_commit_point(hub);
 }
 
 /* All children have reported: answers the request, unless its changes are not durable yet. */
@@ -78,10 +80,8 @@ static void finish_job(struct ph_hub *hub, struct ph_job *job)
         return;
     if (job->op)
         job->op->result.rolled_back = job->rolling_back;
-    bool promises = job->verb != PH_EVENT_RESTART && job->verb != PH_EVENT_SIGNAL &&
-                    job->verb != PH_EVENT_QUORUM;
-    job->commit_point = promises ? ph_cluster_commit_point(hub) : (struct ph_commit_point){0};
-    if (is_durable(hub, job)) {
+    job->commit_point = promise_of(hub, job);
+    if (ph_cluster_is_durable(hub, job->commit_point)) {
         end_job(hub, job);
         return;
     }
@@ -94,12 +94,22 @@ static void end_durable(struct ph_hub *hub)
     struct ph_job **link = &hub->jobs.undurable;
     while (*link) {
         struct ph_job *job = *link;
-        if (!is_durable(hub, job)) {
+        if (!ph_cluster_is_durable(hub, job->commit_point)) {
             link = &job->next;
             continue;
         }
         *link = job->next;
         end_job(hub, job);
+    }
+}
+
+static void fail_undurable(struct ph_hub *hub)
+{
+    struct ph_job *job;
+    while ((job = hub->jobs.undurable)) {
+        hub->jobs.undurable = job->next;
+        ph_hub_finish_op(hub, job->op, PH_ESTOPPING, "the hub is ending");
+        drop_job(hub, job);
     }
 }
 
@@ -132,6 +142,8 @@ void ph_hub_jobs_end(struct ph_hub *hub)
         finish_job(hub, job);
     if (jobs->durability_changed)
         end_durable(hub);
+    if (jobs->undurable && hub->stopped) /* no acknowledgement is read any more */
+        fail_undurable(hub);
     jobs->quorum_came = jobs->durability_changed = false;
 }
 
@@ -144,11 +156,7 @@ void ph_hub_jobs_fini(struct ph_hub *hub)
         job->next = jobs->undurable;
         jobs->undurable = job;
     }
-    while ((job = jobs->undurable)) {
-        jobs->undurable = job->next;
-        ph_hub_finish_op(hub, job->op, PH_ESTOPPING, "the hub is ending");
-        drop_job(hub, job);
-    }
+    fail_undurable(hub);
 }
 
 /* ---- One child ----------------------------------------------------------------------------- */
@@ -450,6 +458,7 @@ static void target_one(struct ph_hub *hub, struct ph_job *job, const char *id, s
         return;
     }
     if (job->verb == PH_EVENT_RESTART && past) {
+        job->has_started = true;
         start_known(hub, job, id, length);
         return;
     }

@@ -387,11 +387,12 @@ const struct ph_command ph_commands[] = {
     },
     {
         .name = "undrain",
-        .usage = "undrain NODE",
+        .usage = "undrain NODE [timeout=D]",
         .summary = "children may come to that node again",
         .flags = PH_COMMAND_HUB | PH_COMMAND_ACTS,
         .min = 1,
         .max = 1,
+        .options = {TIMEOUT},
         .run = ph_command_undrain,
     },
     {
@@ -406,10 +407,11 @@ const struct ph_command ph_commands[] = {
     },
     {
         .name = "migrations",
-        .usage = "migrations [pause|resume|cancel | retry TARGET | abort TARGET]",
+        .usage = "migrations [pause|resume|cancel | retry TARGET | abort TARGET] [timeout=D]",
         .summary = "moves in flight and the last ones; hold all, retry or abort some",
         .flags = PH_COMMAND_TARGET | PH_COMMAND_ACTS | PH_COMMAND_READS_BARE,
         .max = UINT_MAX,
+        .options = {TIMEOUT},
         .run = ph_command_migrations,
     },
     {

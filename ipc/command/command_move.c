@@ -153,7 +153,7 @@ int ph_command_undrain(struct ph_session *session, const struct ph_args *args)
     int rc = ph_drain(hub, node->text, false, &op, &error);
     if (rc < 0)
         return ph_session_refuse(session, node, rc, &error);
-    return ph_session_report(session, op, "undrained", false, UINT64_MAX);
+    return ph_session_report(session, op, "undrained", false, ph_args_timeout(args, UINT64_MAX));
 }
 
 /* ---- migrations ----------------------------------------------------------------------------- */
@@ -169,14 +169,15 @@ static const struct ph_column migration_columns[] = {
     {.key = "error", .type = PH_COLUMN_TEXT, .optional = true},
 };
 
-static int order_moves(struct ph_session *session, const struct ph_word *word, unsigned order)
+static int order_moves(struct ph_session *session, const struct ph_args *args, unsigned order)
 {
     struct ph_hub *hub;
     struct ph_op *op = NULL;
     int rc = ph_session_hub(session, &hub);
     if (rc == 0)
         rc = ph_moves(hub, (enum ph_moves_order)order, &op);
-    return ph_session_outcome(session, word, rc, op, "migrations", UINT64_MAX);
+    return ph_session_outcome(session, args->words[0], rc, op, "migrations",
+                              ph_args_timeout(args, UINT64_MAX));
 }
 
 /* Runs `migrations retry` or `abort`. All words after the first one are the TARGET. */
@@ -192,7 +193,8 @@ static int retry_or_abort(struct ph_session *session, const struct ph_args *args
         return rc;
     rc = abort ? ph_moves_abort(hub, &ids, &op) : ph_moves_retry(hub, &ids, &op);
     ph_ids_fini(&ids);
-    return ph_session_outcome(session, args->words[0], rc, op, "migrations", UINT64_MAX);
+    return ph_session_outcome(session, args->words[0], rc, op, "migrations",
+                              ph_args_timeout(args, UINT64_MAX));
 }
 
 static int change_moves(struct ph_session *session, const struct ph_args *args)
@@ -208,7 +210,7 @@ static int change_moves(struct ph_session *session, const struct ph_args *args)
         return ph_session_error(session, word, PH_EUSAGE,
                                 "migrations, migrations pause|resume|cancel, or migrations "
                                 "retry|abort TARGET");
-    return order_moves(session, word, order);
+    return order_moves(session, args, order);
 }
 
 int ph_command_migrations(struct ph_session *session, const struct ph_args *args)

@@ -1,4 +1,4 @@
-/* An order that names no children is answered like a start: when it outlives the asked node. */
+/* A change is acknowledged when it outlives the asked node, and its request is always answered. */
 #include "tests/lib/fakecluster.h"
 
 #include <setjmp.h>
@@ -8,6 +8,7 @@
 
 #include "engine/base/op.h"
 #include "engine/cluster/cluster.h"
+#include "tests/lib/fakecluster_many.h"
 #include "tests/lib/fakecluster_quorum.h"
 
 enum { ASKED = 0, OTHER = 1, WAITS = 1 /* from fc_wait */ };
@@ -37,6 +38,15 @@ static bool is_drained(struct fake_cluster *c, unsigned node, const char *name)
 static bool is_paused(struct fake_cluster *c, unsigned node)
 {
     return fc_hub(c, node)->hub.cluster->moves.order == PH_MOVES_PAUSE;
+}
+
+static struct ph_op *reset_quorum(struct fake_cluster *c, uint64_t size)
+{
+    struct ph_op *op;
+    struct ph_event *event = fake_event(fc_hub(c, ASKED), PH_EVENT_QUORUM, &op);
+    event->place.size = size;
+    fc_post_event(&fc_hub(c, ASKED)->hub, event);
+    return op;
 }
 
 /* The request waits while the disk stalls. After its answer the power fails on both nodes, and the
@@ -91,11 +101,7 @@ static void pause_is_on_the_disk(void **state)
 static void quorum_reset_is_on_the_disk(void **state)
 {
     struct fake_cluster *c = *state;
-    struct ph_op *op;
-    struct ph_event *event = fake_event(fc_hub(c, ASKED), PH_EVENT_QUORUM, &op);
-    event->place.size = 5;
-    fc_post_event(&fc_hub(c, ASKED)->hub, event);
-    cut_power_after(c, op);
+    cut_power_after(c, reset_quorum(c, 5));
     assert_int_equal(fc_size(c, ASKED), 5);
 }
 
@@ -129,6 +135,72 @@ static void order_is_answered_when_the_other_member_is_lost(void **state)
     assert_int_equal(fc_wait(c, op, 10000), 0);
 }
 
+/* That is a start. The restart of a running child promises nothing, and does not wait. */
+static void restart_of_a_stopped_child_is_on_the_disk(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    fc_start_one(c, id);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, ASKED), id), 1000), 0);
+    cut_power_after(c, fake_restart(fc_hub(c, ASKED), id));
+    fc_run(c, 10000);
+    assert_int_equal(fc_where(c, id), ASKED);
+}
+
+/* They are carried out all the same. A `hub set` that changes nothing has nothing to lose. */
+static void changes_on_a_lone_failing_disk_report_it(void **state)
+{
+    struct fake_cluster *c = *state;
+    fc_kill(c, OTHER, false);
+    fc_settle(c);
+    c->disks[ASKED].fails = true;
+    assert_int_equal(fc_wait(c, reset_quorum(c, 5), 1000), PH_EFAILED);
+    assert_int_equal(fc_wait(c, fc_moves(c, ASKED, PH_MOVES_PAUSE), 1000), PH_EFAILED);
+    assert_true(is_paused(c, ASKED));
+    assert_int_equal(fc_set(c, ASKED, "move.rate=5"), PH_EFAILED);
+    assert_int_equal(fc_set(c, ASKED, "move.rate=5"), 0);
+}
+
+/* Without a journal the hub ends before it has the acknowledgement, and reads none afterwards. */
+static void waiting_order_fails_when_its_hub_has_ended(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    c->drop[PH_FRAME_ACKED] = 10;
+    struct ph_op *op = fc_moves(c, ASKED, PH_MOVES_PAUSE);
+    assert_int_equal(fc_wait(c, op, 10), WAITS);
+    assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, ASKED)), 1000), 0);
+    assert_int_equal(fake_code(op), PH_ESTOPPING);
+    fc_destroy(c);
+}
+
+/* The member stays, and its disk is slow: only the journal of the leaving node has the children. */
+static void leave_waits_for_the_disk_of_an_heir(void **state)
+{
+    struct fake_cluster *c = *state;
+    c->stalled = 1u << OTHER;
+    fc_start(c, ASKED, "a-[1..20]");
+    struct ph_op *op = fc_leave(c, ASKED);
+    assert_int_equal(fc_wait(c, op, 1500), WAITS);
+    c->stalled = 0;
+    assert_int_equal(fc_wait(c, op, 1000), 0);
+    fc_kill(c, ASKED, true);
+    fc_kill(c, OTHER, true);
+    fc_begin(c, OTHER, "");
+    fc_run(c, 10000);
+    assert_int_equal(fc_local(c, OTHER), 20);
+}
+
+/* A member that is given new work all the time is never up to date. */
+static void wait_for_the_disk_of_an_heir_has_a_limit(void **state)
+{
+    struct fake_cluster *c = *state;
+    c->stalled = 1u << OTHER;
+    fc_start(c, ASKED, "a-[1..20]");
+    uint64_t limit_ms = fc_hub(c, ASKED)->hub.cluster->dead_after_ms + 1000;
+    assert_int_equal(fc_wait(c, fc_leave(c, ASKED), limit_ms), 0);
+}
+
 #define ORDER_TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void)
@@ -141,6 +213,11 @@ int main(void)
         ORDER_TEST(undrain_is_known_to_another_member),
         ORDER_TEST(pause_is_known_to_another_member),
         ORDER_TEST(order_is_answered_when_the_other_member_is_lost),
+        ORDER_TEST(restart_of_a_stopped_child_is_on_the_disk),
+        ORDER_TEST(changes_on_a_lone_failing_disk_report_it),
+        cmocka_unit_test(waiting_order_fails_when_its_hub_has_ended),
+        ORDER_TEST(leave_waits_for_the_disk_of_an_heir),
+        ORDER_TEST(wait_for_the_disk_of_an_heir_has_a_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -218,9 +218,10 @@ static void drain_goes_on(void **state)
     char id[16];
     fc_start_one(c, id);
     c->nodes[0]->defers = true;
-    fc_drain(c, ASKED, "n1", true);
+    struct ph_op *drain = fc_drain(c, ASKED, "n1", true);
     fc_run(c, 100);
     assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, ASKED)), AT_ONCE_MS), 0);
+    assert_int_equal(fake_code(drain), PH_ESTOPPING);
     c->nodes[0]->defers = false;
     fc_run(c, 2000);
     assert_int_equal(fc_where(c, id), 1);
