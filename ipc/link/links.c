@@ -23,6 +23,7 @@
 #include "ipc/link/keys_share.h"
 #include "ipc/link/link_errors.h"
 #include "ipc/link/link_zmq.h"
+#include "ipc/link/seed_set.h"
 #include "ipc/link/transport.h"
 
 enum {
@@ -75,7 +76,7 @@ struct ph_links {
      * have a fence between this flag and the queue, so either the command is seen or the thread is
      * woken. */
     atomic_bool asleep;
-    atomic_uint joins; /* relaxed: only a limit */
+    struct ph_seed_set joins;
 
     /* Under `lock`. */
     pthread_mutex_t lock;
@@ -723,11 +724,9 @@ int ph_links_join(struct ph_links *links, const char *endpoint, struct ph_error 
     int rc = links->transport->check(endpoint, links->share.keys, error);
     if (rc != 0)
         return rc;
-    if (atomic_fetch_add_explicit(&links->joins, 1, memory_order_relaxed) >= PH_LINKS_JOINS_MAX) {
-        atomic_fetch_sub_explicit(&links->joins, 1, memory_order_relaxed);
+    if (!ph_seed_set_add(&links->joins, ph_name_hash(endpoint, strlen(endpoint))))
         return ph_error_set(error, PH_ELIMIT, "a node joins at most %d endpoints",
                             PH_LINKS_JOINS_MAX);
-    }
     struct command *command = new_command(COMMAND_JOIN);
     memcpy(command->text, endpoint, strlen(endpoint));
     push_command(links, command);

@@ -1,0 +1,32 @@
+/*
+ * The endpoints that a node was told to join, as hashes, for their limit. A repeated one does not
+ * count again, since each reload repeats a `join` line. Any thread; all zero is an empty set.
+ */
+#ifndef PH_IPC_LINK_SEED_SET_H
+#define PH_IPC_LINK_SEED_SET_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "ipc/link/links.h"
+
+struct ph_seed_set {
+    _Atomic uint64_t hashes[PH_LINKS_JOINS_MAX]; /* 0: free */
+};
+
+/* Returns false if it is new, and the set is full. Relaxed: only the numbers themselves matter. */
+static inline bool ph_seed_set_add(struct ph_seed_set *set, uint64_t hash)
+{
+    hash |= 1;
+    for (size_t i = 0; i < PH_LINKS_JOINS_MAX; i++) {
+        uint64_t seen = 0;
+        if (atomic_compare_exchange_strong_explicit(&set->hashes[i], &seen, hash,
+                                                    memory_order_relaxed, memory_order_relaxed) ||
+            seen == hash)
+            return true;
+    }
+    return false;
+}
+
+#endif
