@@ -76,6 +76,8 @@ enum {
     PH_HEARTBEAT_CATCHES_UP = 2097152, /* it reaches more nodes than it lists: see decide.c */
     PH_HEARTBEAT_ALTERS = 4194304,     /* each start waits for its alter hooks */
     PH_HEARTBEAT_DISK_FAILS = 8388608, /* it cannot write its journal */
+    /* The receiver leaves, and the sender's disk lacks intents that it had before it heard so. */
+    PH_HEARTBEAT_WRITES = 16777216,
     /* The flags that decide which children the sender may start. */
     PH_HEARTBEAT_MINE = PH_HEARTBEAT_IN_VIEW | PH_HEARTBEAT_KNOWS | PH_HEARTBEAT_OWNS,
 };

@@ -55,6 +55,7 @@ static unsigned member_flags(const struct ph_hub *hub, const struct ph_member *m
            (known && ph_member_may_own(member) ? PH_HEARTBEAT_KNOWS : 0u) |
            (ph_rule_tells_absent(hub, member) ? PH_HEARTBEAT_ABSENT : 0u) |
            (cluster->gossip && ph_sync_follows(member) ? PH_HEARTBEAT_HAS_LOG : 0u) |
+           (ph_journal_owes(cluster, member) ? PH_HEARTBEAT_WRITES : 0u) |
            ph_reach_flags(hub, member);
 }
 
@@ -242,6 +243,7 @@ void ph_cluster_read_heartbeat(struct ph_hub *hub, struct ph_member *member,
     bool leaving = flags & PH_HEARTBEAT_LEAVING;
     if (leaving != member->leaving) {
         ph_member_set_leaving(member, leaving);
+        member->leaving_noted = cluster->journal.noted;
         ph_due_at_end(hub->cluster, PH_DUE_OWNERS);
     }
     ph_due_at_end(hub->cluster, PH_DUE_REVIEW);

@@ -286,6 +286,15 @@ static void renewed(struct ph_hub *hub, uint64_t bytes)
     journal->failed = false;
 }
 
+/* A member that waits for this disk hears of its progress at once. */
+static void tell_leaving_members(struct ph_cluster *cluster)
+{
+    for (uint16_t slot = 1; slot < cluster->count; slot++)
+        if (cluster->members[slot]->info.in_view &&
+            ph_journal_owes(cluster, cluster->members[slot]))
+            ph_due_at_end(cluster, PH_DUE_HEARTBEAT);
+}
+
 static void answered(struct ph_hub *hub, const struct ph_event *event)
 {
     struct ph_journal *journal = journal_of(hub);
@@ -293,6 +302,7 @@ static void answered(struct ph_hub *hub, const struct ph_event *event)
         return;
     if (journal->done < journal->size_call && hub->cluster->titles.apply)
         ph_due_at_end(hub->cluster, PH_DUE_REVIEW); /* titles may be given now */
+    tell_leaving_members(hub->cluster);
     journal->done = event->journal.done.call;
     if (event->journal.code) {
         fail(hub, event->journal.text);
@@ -593,12 +603,10 @@ static bool may_be_kept(const struct ph_hub *hub)
     return !hub->cluster->leave_asked && !ph_cluster_needs_quorum(hub);
 }
 
-/* Does the member still write what it has learned? A busy one may always say so. */
+/* A disk that hangs must not keep this node from ending. */
 static bool is_writing(const struct ph_hub *hub, const struct ph_member *member)
 {
-    uint64_t writes = PH_HEARTBEAT_KEEPS | PH_HEARTBEAT_BEHIND;
-    return (member->flags & (writes | PH_HEARTBEAT_DISK_FAILS)) == writes &&
-           hub->now_ms < journal_of(hub)->heirs_until_ms;
+    return (member->flags & PH_HEARTBEAT_WRITES) && hub->now_ms < journal_of(hub)->heirs_until_ms;
 }
 
 static void begin_wait_for_heirs(struct ph_hub *hub)

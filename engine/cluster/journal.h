@@ -41,6 +41,8 @@
 #include "engine/cluster/salvage.h"
 #include "engine/hub/hub.h"
 
+struct ph_member;
+
 enum { PH_JOURNAL_AWAIT = 2 };
 
 /* How far this hub's journal has got. */
@@ -91,7 +93,9 @@ void ph_journal_note(struct ph_hub *, struct ph_entry *);
 /* Are all changes up to that number on the disk? Also true if waiting is pointless, because the
  * disk fails. */
 bool ph_journal_has(const struct ph_journal *, uint64_t noted);
-/* The same for the quorum size and its voters. */
+/* Does the member leave, and wait for this disk before it empties its own journal? */
+bool ph_journal_owes(const struct ph_cluster *, const struct ph_member *);
+/* Like ph_journal_has, for the quorum size and its voters. */
 bool ph_journal_has_size(const struct ph_cluster *);
 /* Must the start of the child wait, because nodes that may run it have not been met yet? */
 bool ph_journal_holds(struct ph_hub *, const struct ph_entry *);

@@ -22,6 +22,13 @@ void ph_journal_note(struct ph_hub *hub, struct ph_entry *entry)
     ph_fifo_put(&journal->changed, entry);
 }
 
+bool ph_journal_owes(const struct ph_cluster *cluster, const struct ph_member *member)
+{
+    const struct ph_journal *journal = &cluster->journal;
+    return member->leaving && journal->persisted < member->leaving_noted && !journal->failed &&
+           !journal->emptied;
+}
+
 bool ph_journal_has_size(const struct ph_cluster *cluster)
 {
     const struct ph_journal *journal = &cluster->journal;

@@ -75,6 +75,9 @@ struct ph_member {
     /* By leave.c: */
     bool leaving; /* it hands its children over */
 
+    /* By heartbeat.c: the changes noted for the own journal when it began to leave. */
+    uint64_t leaving_noted;
+
     /* By heartbeat.c: content of its newest heartbeat. */
     uint64_t heartbeat_sent_ms;  /* send time of that heartbeat, on its clock */
     uint64_t heartbeat_heard_ms; /* arrival of that heartbeat, on the own clock */

@@ -181,9 +181,9 @@ static void leave_waits_for_the_disk_of_an_heir(void **state)
     c->stalled = 1u << OTHER;
     fc_start(c, ASKED, "a-[1..20]");
     struct ph_op *op = fc_leave(c, ASKED);
-    assert_int_equal(fc_wait(c, op, 1500), WAITS);
+    assert_int_equal(fc_wait(c, op, 1200), WAITS);
     c->stalled = 0;
-    assert_int_equal(fc_wait(c, op, 1000), 0);
+    assert_int_equal(fc_wait(c, op, 50), 0); /* sooner than the next regular heartbeat */
     fc_kill(c, ASKED, true);
     fc_kill(c, OTHER, true);
     fc_begin(c, OTHER, "");
@@ -192,6 +192,22 @@ static void leave_waits_for_the_disk_of_an_heir(void **state)
 }
 
 /* A member that is given new work all the time is never up to date. */
+static void leave_does_not_wait_for_later_changes(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    fc_start_one(c, id);
+    c->nodes[ASKED]->defers = true;
+    struct ph_op *op = fc_leave(c, ASKED);
+    fc_run(c, 100);
+    c->stalled = 1u << OTHER;
+    fake_start(fc_hub(c, OTHER), "later", "");
+    fc_run(c, 1000);
+    fake_stop(fc_hub(c, OTHER), id);
+    assert_int_equal(fc_wait(c, op, 200), 0);
+}
+
+/* That disk may hang for ever. */
 static void wait_for_the_disk_of_an_heir_has_a_limit(void **state)
 {
     struct fake_cluster *c = *state;
@@ -217,6 +233,7 @@ int main(void)
         ORDER_TEST(changes_on_a_lone_failing_disk_report_it),
         cmocka_unit_test(waiting_order_fails_when_its_hub_has_ended),
         ORDER_TEST(leave_waits_for_the_disk_of_an_heir),
+        ORDER_TEST(leave_does_not_wait_for_later_changes),
         ORDER_TEST(wait_for_the_disk_of_an_heir_has_a_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
