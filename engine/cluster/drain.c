@@ -137,7 +137,8 @@ void ph_cluster_leave_drains(struct ph_hub *hub)
     for (uint16_t slot = 1; slot < cluster->count; slot++)
         if (cluster->members[slot]->drain)
             end_drain(hub, cluster->members[slot], PH_ESTOPPING,
-                      "this node has left; the drain goes on, but a deadline that is still to come "
+                      "this node has left the hub; the drain goes on, but a deadline that is still "
+                      "to come "
                       "has to be set on another node");
 }
 

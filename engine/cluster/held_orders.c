@@ -4,14 +4,22 @@
 #include "engine/base/base.h"
 #include "engine/cluster/inside.h"
 
+static uint64_t later(uint64_t a_ms, uint64_t b_ms)
+{
+    return a_ms > b_ms ? a_ms : b_ms;
+}
+
+/* A node that returns with a journal waits for its members also without a seed. */
+static uint64_t end_of_wait(const struct ph_cluster *cluster)
+{
+    uint64_t awaits_ms = cluster->journal.await_until_ms;
+    uint64_t alone_ms = cluster->in_view < 2 ? later(cluster->orders.joins_until_ms, awaits_ms) : 0;
+    return later(alone_ms, cluster->met ? 0 : later(cluster->meets_until_ms, awaits_ms));
+}
+
 static bool must_wait(const struct ph_hub *hub)
 {
-    const struct ph_cluster *cluster = hub->cluster;
-    const struct ph_journal *journal = &cluster->journal;
-    if (cluster->in_view < 2 && hub->now_ms < cluster->orders.joins_until_ms)
-        return true;
-    return !cluster->met && (journal->restoring || hub->now_ms < cluster->meets_until_ms ||
-                             hub->now_ms < journal->await_until_ms);
+    return hub->cluster->journal.restoring || hub->now_ms < end_of_wait(hub->cluster);
 }
 
 static struct ph_event *move_out(struct ph_event *event)
@@ -41,6 +49,7 @@ bool ph_orders_hold(struct ph_hub *hub, struct ph_event *event)
     held->next = NULL;
     *(orders->first ? &orders->last->next : &orders->first) = held;
     orders->last = held;
+    ph_due_at_end(hub->cluster, PH_DUE_REVIEW);
     return true;
 }
 
@@ -64,17 +73,17 @@ struct ph_event *ph_orders_release(struct ph_hub *hub)
 void ph_orders_await_join(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    cluster->orders.joins_until_ms = hub->now_ms + PH_JOURNAL_AWAIT * cluster->dead_after_ms;
-    ph_due_at_end(cluster, PH_DUE_REVIEW);
+    if (cluster && cluster->in_view < 2)
+        cluster->orders.joins_until_ms = hub->now_ms + PH_JOURNAL_AWAIT * cluster->dead_after_ms;
 }
 
 void ph_orders_review(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    if (cluster->in_view > 1 || hub->now_ms >= cluster->orders.joins_until_ms)
+    if (cluster->in_view > 1)
         cluster->orders.joins_until_ms = 0;
-    else
-        ph_cluster_look_again(cluster, cluster->orders.joins_until_ms);
+    if (cluster->orders.first && hub->now_ms < end_of_wait(cluster))
+        ph_cluster_look_again(cluster, end_of_wait(cluster));
 }
 
 void ph_orders_fail(struct ph_hub *hub)

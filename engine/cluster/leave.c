@@ -38,8 +38,6 @@ static void join_again(struct ph_hub *hub, struct ph_op *op)
     bool leaving = cluster && (cluster->leaving || cluster->forgetting);
     if (cluster && cluster->away && !leaving)
         connect_all(hub);
-    if (cluster && !leaving)
-        ph_orders_await_join(hub);
     ph_hub_finish_op(hub, op, leaving ? PH_ESTOPPING : 0, leaving ? "it is leaving" : NULL);
 }
 
@@ -49,6 +47,11 @@ void ph_cluster_on_leave(struct ph_hub *hub, struct ph_event *event)
     struct ph_cluster *cluster = hub->cluster;
     struct ph_op *op = event->op;
     event->op = NULL;
+    if (event->place.expects) {
+        ph_orders_await_join(hub);
+        ph_hub_finish_op(hub, op, 0, NULL);
+        return;
+    }
     if (event->place.on) {
         join_again(hub, op);
         return;

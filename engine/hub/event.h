@@ -100,6 +100,7 @@ struct ph_event {
             char node[PH_NAME_MAX + 1]; /* "": unpin */
             enum ph_move_mode mode;     /* pin */
             bool on;                    /* drain; leave: join again */
+            bool expects;               /* leave, with `on`: only wait for others, if alone */
             uint64_t deadline_ms;       /* drain: from now; 0: none */
             uint64_t size;              /* quorum */
             enum ph_moves_order order;  /* moves */

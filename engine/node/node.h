@@ -92,6 +92,9 @@ PH_MUST_CHECK int ph_node_await_journals(struct ph_node *, struct ph_waiter *);
 /* As ph_node_destroy. Sets `uncopied` if the copy of a journal has remained behind it. */
 void ph_node_end(struct ph_node *, struct ph_error *uncopied);
 
+/* The node has begun to call another one: see engine/cluster/held_orders.h. Any thread. */
+void ph_node_expect_others(struct ph_node *);
+
 /* Checks whether these times of the failure detection fit together. PH_EUSAGE says which do not. 0
  * stands for the default. */
 PH_MUST_CHECK int ph_node_check_times(uint64_t heartbeat_ms, uint64_t dead_after_ms,

@@ -160,7 +160,8 @@ static int set_options(struct ph_session *session, const struct ph_args *args, s
     int rc = ph_hub_set_options(hub, args->keys, args->key_count, configured, &op, &error);
     if (rc < 0)
         return ph_session_error(session, NULL, rc, "%s", error.text);
-    rc = ph_session_wait(session, op, ph_args_timeout(args, SET_TIMEOUT_MS));
+    uint64_t meeting_ms = 2 * session->node->dead_after_ms; /* it may wait for that first */
+    rc = ph_session_wait(session, op, ph_args_timeout(args, meeting_ms + SET_TIMEOUT_MS));
     uint64_t changed = rc == 0 ? ph_op_result(op)->changed : 0;
     ph_op_put(op);
     return rc < 0 ? rc : say_hub(session, type, ph_hub_name(hub), changed);

@@ -1,5 +1,6 @@
 /* The commands listen, join and leave: the way of a node into a cluster and out of it. */
 #include "engine/base/error.h"
+#include "engine/node/node.h"
 #include "ipc/command/command_run.h"
 #include "ipc/command/move_wait.h"
 #include "ipc/command/settings.h"
@@ -81,6 +82,8 @@ int ph_command_join(struct ph_session *session, const struct ph_args *args)
     int rc = ph_links_join(links, word->text, &error);
     if (rc < 0)
         return ph_session_refuse(session, word, rc, &error);
+    if (!session->place.again) /* each reload repeats the line */
+        ph_node_expect_others(session->node);
     rc = join_again(session);
     if (rc < 0)
         return rc;

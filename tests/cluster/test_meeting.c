@@ -238,6 +238,14 @@ static void node_without_the_hub_delays_little(void **state)
 
 /* ---- Orders ---------------------------------------------------------------------------------- */
 
+/* What the command `join` tells each hub of its node. */
+static void expect_others(struct fake_cluster *c, unsigned node)
+{
+    struct ph_event *event = fake_event(fc_hub(c, node), PH_EVENT_LEAVE, NULL);
+    event->place.on = event->place.expects = true;
+    fc_post_event(&fc_hub(c, node)->hub, event);
+}
+
 /* The third node is asked before it has a link, and the others have set another option. */
 static void set_before_the_link(struct fake_cluster *c)
 {
@@ -264,7 +272,21 @@ static void set_after_a_join_keeps_the_other_options(void **state)
     struct fake_cluster *c = *state;
     c->expects = false;
     fc_begin(c, 2, "");
-    assert_int_equal(fc_wait(c, fc_join(c, 2), 100), 0);
+    expect_others(c, 2);
+    set_before_the_link(c);
+}
+
+/* The same for a node without a seed, whose journal names its members. */
+static void set_on_a_returning_node_keeps_the_other_options(void **state)
+{
+    struct fake_cluster *c = *state;
+    c->expects = false;
+    c->keeps = true;
+    fc_begin(c, 2, "");
+    fc_link_all(c);
+    fc_settle(c);
+    fc_kill(c, 2, false);
+    fc_begin(c, 2, "");
     set_before_the_link(c);
 }
 
@@ -296,7 +318,7 @@ static void leave_right_after_a_join_leaves(void **state)
     assert_int_equal(fc_hub(c, 0)->hub.cluster->in_view, 1);
 }
 
-/* Also after a `join` that nobody answers, and on a node that a lock keeps out. */
+/* Also after a `join` that nobody answers. */
 static void orders_wait_for_the_time_out_at_most(void **state)
 {
     struct fake_cluster *c = *state;
@@ -304,17 +326,24 @@ static void orders_wait_for_the_time_out_at_most(void **state)
     uint64_t wait_ms = 2 * fc_hub(c, 2)->hub.cluster->dead_after_ms;
     for (unsigned joins = 0; joins < 2; joins++) {
         if (joins)
-            fc_join(c, 2);
+            expect_others(c, 2);
         struct ph_op *op = fc_moves(c, 2, PH_MOVES_PAUSE);
         assert_int_equal(fc_wait(c, op, wait_ms - 100), 1);
         assert_int_equal(fc_wait(c, op, 110), 0);
     }
-    fc_kill(c, 2, false);
+}
+
+/* A start would wait on, as long as the others answer. */
+static void orders_go_on_while_a_node_is_kept_out(void **state)
+{
+    struct fake_cluster *c = *state;
     fc_begin(c, 2, "");
-    for (unsigned node = 0; node < 3; node++)
-        fake_lock(fc_hub(c, node), "work", PH_PRIORITY_LOCKED, 120000);
+    uint64_t wait_ms = 2 * fc_hub(c, 2)->hub.cluster->dead_after_ms;
+    fc_start(c, 0, "a-[0..9]");
+    c->drop[PH_FRAME_INTENTS] = c->drop[PH_FRAME_PLACEMENTS] = UINT32_MAX;
     fc_link_all(c);
     assert_int_equal(fc_wait(c, fc_moves(c, 2, PH_MOVES_PAUSE), wait_ms + 10), 0);
+    assert_false(fc_hub(c, 2)->hub.cluster->met);
 }
 
 /* The end of the hub does not wait for them. */
@@ -345,9 +374,11 @@ int main(void)
         MEETING_TEST(node_without_the_hub_delays_little),
         MEETING_TEST(set_on_a_new_node_keeps_the_other_options),
         MEETING_TEST(set_after_a_join_keeps_the_other_options),
+        MEETING_TEST(set_on_a_returning_node_keeps_the_other_options),
         MEETING_TEST(orders_of_a_new_node_wait),
         MEETING_TEST(leave_right_after_a_join_leaves),
         MEETING_TEST(orders_wait_for_the_time_out_at_most),
+        MEETING_TEST(orders_go_on_while_a_node_is_kept_out),
         MEETING_TEST(held_order_fails_when_its_hub_ends),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -104,3 +104,25 @@ rule "a node alone has options that can be set, too"
 node alone
 on alone 'hub set lock.timeout=7s'
 same 7000 "$(option alone lock.timeout)"
+
+rule "hub set right after a join keeps the other options, in each hub of the node"
+for name in old new; do
+    node "$name" --listen 'tcp://127.0.0.1:*' --dead-after 30s --hub default --hub shop
+done
+seed=$(ask old nodes 'v[0]["endpoint"]')
+on old 'hub set shop move.rate=7'
+on new "join $seed" 'hub set shop lock.timeout=5s'
+on old 'use shop' config
+json '{("lock.timeout", "5000"), ("move.rate", "7")} <= {(s["key"], s["value"]) for s in v[-1]}'
+
+rule "a node ends in order while a line of its configuration waits for the others"
+kill -STOP "${node_pid[old]}"
+printf 'echo waiting\nhub set move.rate=5\n' >"$dir/conf"
+"$prochub" node --name late --control "ipc://$dir/late.sock" --listen 'tcp://127.0.0.1:*' --dead-after 1m \
+    --join "$seed" -c "$dir/conf" >"$dir/late" 2>&1 &
+late=$!
+own $late
+eventually 20 grep -q waiting "$dir/late"
+kill -TERM $late
+wait $late || fail "exit code $?: $(cat "$dir/late")"
+kill -CONT "${node_pid[old]}"
