@@ -138,8 +138,7 @@ void ph_cluster_leave_drains(struct ph_hub *hub)
         if (cluster->members[slot]->drain)
             end_drain(hub, cluster->members[slot], PH_ESTOPPING,
                       "this node has left the hub; the drain goes on, but a deadline that is still "
-                      "to come "
-                      "has to be set on another node");
+                      "to come has to be set on another node");
 }
 
 /* NULL: the directory is full. */

@@ -37,10 +37,16 @@ static struct ph_event *move_out(struct ph_event *event)
     return held;
 }
 
+/* The unchanged lines of a configuration would make its hubs wait one after the other. */
+static bool is_exempt(const struct ph_event *event)
+{
+    return (event->type == PH_EVENT_OPTIONS && event->options.same) ||
+           (event->type == PH_EVENT_LEAVE && event->place.on);
+}
+
 bool ph_orders_hold(struct ph_hub *hub, struct ph_event *event)
 {
-    bool joins = event->type == PH_EVENT_LEAVE && event->place.on;
-    if (!hub->cluster || hub->stopping || joins)
+    if (!hub->cluster || hub->stopping || is_exempt(event))
         return false;
     struct ph_held_orders *orders = &hub->cluster->orders;
     if (!orders->first && !must_wait(hub))
@@ -70,11 +76,11 @@ struct ph_event *ph_orders_release(struct ph_hub *hub)
     return ph_orders_are_due(hub) ? take(&hub->cluster->orders) : NULL;
 }
 
-void ph_orders_await_join(struct ph_hub *hub)
+void ph_orders_await_join(struct ph_hub *hub, uint64_t until_ms)
 {
     struct ph_cluster *cluster = hub->cluster;
     if (cluster && cluster->in_view < 2)
-        cluster->orders.joins_until_ms = hub->now_ms + PH_JOURNAL_AWAIT * cluster->dead_after_ms;
+        cluster->orders.joins_until_ms = until_ms;
 }
 
 void ph_orders_review(struct ph_hub *hub)

@@ -534,18 +534,6 @@ bool ph_journal_has(const struct ph_journal *journal, uint64_t noted)
     return journal->persisted >= noted || journal->failed || journal->emptied;
 }
 
-const char *ph_cluster_not_durable(const struct ph_hub *hub, struct ph_commit_point promise)
-{
-    const struct ph_cluster *cluster = hub->cluster;
-    if (!cluster || cluster->in_view > 1)
-        return NULL;
-    if (cluster->leave_asked && !ph_cluster_may_stay(hub) && cluster->push.acked < promise.pushed)
-        return "this node leaves, and no other has confirmed it: repeat the request on another";
-    if (cluster->journal.persisted >= promise.noted && !(promise.record && cluster->journal.failed))
-        return NULL;
-    return "done, but neither on this node's disk nor on another node: see event journal_failed";
-}
-
 bool ph_journal_has_work(const struct ph_hub *hub)
 {
     const struct ph_journal *journal = journal_of(hub);
@@ -640,7 +628,9 @@ bool ph_journal_has_ended(struct ph_hub *hub)
         return true;
     if (heirs && cluster->push.acked < cluster->push.queued)
         return false;
-    if (!journal->heirs_until_ms)
+    if (!heirs) /* the leave may be called off, and asked for again */
+        journal->heirs_until_ms = 0;
+    else if (!journal->heirs_until_ms)
         begin_wait_for_heirs(hub);
     enum heir heir = heirs && !journal->emptied ? best_heir(hub) : HEIR_NONE;
     if (heir == HEIR_SILENT)

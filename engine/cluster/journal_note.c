@@ -1,5 +1,5 @@
-/* Queues entries with changed intents for the journal. Apart from journal.c, so that files below it
- * can call this. */
+/* Queues entries with changed intents for the journal, and tells what the disk has. Apart from
+ * journal.c, so that files below it can call this. */
 #include "engine/cluster/inside.h"
 #include "engine/cluster/journal.h"
 #include "engine/cluster/salvage.h"
@@ -34,4 +34,16 @@ bool ph_journal_has_size(const struct ph_cluster *cluster)
     const struct ph_journal *journal = &cluster->journal;
     return !journal->on || journal->failed || journal->emptied ||
            (journal->done >= journal->size_call && journal->size_told == ph_quorum_digest(cluster));
+}
+
+const char *ph_cluster_not_durable(const struct ph_hub *hub, struct ph_commit_point promise)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    if (!cluster || cluster->in_view > 1)
+        return NULL;
+    if (cluster->leave_asked && !ph_cluster_may_stay(hub) && cluster->push.acked < promise.pushed)
+        return "this node leaves, and no other has confirmed it: repeat the request on another";
+    if (cluster->journal.persisted >= promise.noted && !(promise.record && cluster->journal.failed))
+        return NULL;
+    return "done, but neither on this node's disk nor on another node: see event journal_failed";
 }

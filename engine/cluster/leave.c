@@ -48,7 +48,8 @@ void ph_cluster_on_leave(struct ph_hub *hub, struct ph_event *event)
     struct ph_op *op = event->op;
     event->op = NULL;
     if (event->place.expects) {
-        ph_orders_await_join(hub);
+        if (cluster)
+            ph_orders_await_join(hub, hub->now_ms + PH_JOURNAL_AWAIT * cluster->dead_after_ms);
         ph_hub_finish_op(hub, op, 0, NULL);
         return;
     }

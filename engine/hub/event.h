@@ -123,6 +123,7 @@ struct ph_event {
         struct {
             char *said;      /* lines of struct ph_hub_options; owned */
             bool configured; /* the lines are this node's complete configuration */
+            bool same;       /* they change nothing on this node */
         } options;
         struct {
             uint64_t number; /* 0: all */

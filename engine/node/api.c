@@ -430,20 +430,6 @@ int ph_join(struct ph_hub *hub, struct ph_op **op)
     return post(hub, event, op);
 }
 
-static bool expect_others(void *arg, struct ph_hub *hub)
-{
-    struct ph_event *event = ph_event_create(PH_EVENT_LEAVE);
-    (void)arg;
-    event->place.on = event->place.expects = true;
-    (void)!post(hub, event, NULL); /* a hub with a full queue does not wait */
-    return true;
-}
-
-void ph_node_expect_others(struct ph_node *node)
-{
-    ph_node_each_hub(node, expect_others, NULL);
-}
-
 int ph_moves(struct ph_hub *hub, enum ph_moves_order order, struct ph_op **op)
 {
     if ((unsigned)order > PH_MOVES_CANCEL)

@@ -655,6 +655,8 @@ void ph_host_create(struct ph_node *node, const char *name, const struct ph_hub_
         .restart_slot_us = &node->restart_slot_us,
     };
     ph_hub_init(&host->hub, &setup);
+    ph_orders_await_join(&host->hub,
+                         atomic_load_explicit(&node->joins_until_ms, memory_order_relaxed));
     host->hub.child_host.sched = node->sched;
     host->hub.child_host.timers = node->timers;
     host->hub.child_host.modules = node->modules;

@@ -11,6 +11,7 @@
 #include "engine/base/error.h"
 #include "engine/base/rcu.h"
 #include "engine/base/thread.h"
+#include "engine/cluster/journal.h"
 #include "engine/strategy/strategy.h"
 
 enum { DESTROY_GRACE_MS = 10000 }; /* added to the longest shutdown.timeout of a hub */
@@ -504,6 +505,22 @@ void ph_node_each_hub(struct ph_node *node, bool (*fn)(void *arg, struct ph_hub 
         go_on = go_on && fn(arg, &hosts[i]->hub);
         ph_host_put(hosts[i]);
     }
+}
+
+static bool expect_others(void *arg, struct ph_hub *hub)
+{
+    struct ph_event *event = ph_event_create(PH_EVENT_LEAVE);
+    (void)arg;
+    event->place.on = event->place.expects = true;
+    ph_host_post_system(ph_host_of(hub), event);
+    return true;
+}
+
+void ph_node_expect_others(struct ph_node *node)
+{
+    uint64_t until_ms = ph_now_ms() + PH_JOURNAL_AWAIT * node->dead_after_ms;
+    atomic_store_explicit(&node->joins_until_ms, until_ms, memory_order_relaxed);
+    ph_node_each_hub(node, expect_others, NULL);
 }
 
 struct awaiting {

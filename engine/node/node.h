@@ -31,6 +31,7 @@ struct ph_node_frontend {
 struct ph_node {
     char name[PH_NAME_MAX + 1];
     uint64_t started_ms;
+    _Atomic uint64_t joins_until_ms; /* of the wait after a `join`, for new hubs; relaxed */
     struct ph_sched *sched;
     struct ph_timers *timers;
     struct ph_monitor *monitor;

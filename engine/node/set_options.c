@@ -10,6 +10,21 @@
 #include "engine/node/node.h"
 #include "engine/spec/hub_options.h"
 
+/* Lines of a configuration are compared with what it said before. */
+static bool changes_nothing(const struct ph_hub *hub, const char *said, bool configured)
+{
+    struct ph_hub_options now, wanted;
+    struct ph_text changes = PH_TEXT_INIT;
+    struct ph_error error = {0};
+    ph_hub_options_now(hub, &now, &wanted);
+    const struct ph_hub_options *before = configured ? &wanted : &now;
+    struct ph_hub_options next = *before;
+    bool same = ph_hub_options_merge(&next, said, &error) == 0 &&
+                ph_hub_options_differ(&next, before, &changes) == 0;
+    ph_text_fini(&changes);
+    return same;
+}
+
 int ph_hub_set_options(struct ph_hub *hub, const char *const *texts, size_t count, bool configured,
                        struct ph_op **op, struct ph_error *error)
 {
@@ -20,6 +35,7 @@ int ph_hub_set_options(struct ph_hub *hub, const char *const *texts, size_t coun
     struct ph_event *event = ph_event_create(PH_EVENT_OPTIONS);
     event->options.said = ph_copy_text(said.said, strlen(said.said));
     event->options.configured = configured;
+    event->options.same = changes_nothing(hub, said.said, configured);
     event->op = ph_op_create();
     *op = event->op;
     rc = ph_host_post(ph_host_of(hub), event);

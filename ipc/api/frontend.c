@@ -197,7 +197,10 @@ int ph_node_join(struct ph_node *node, const char *endpoint, struct ph_error *er
     if (!links)
         return ph_error_set(error, PH_EREFUSED,
                             "this node has no links: call ph_node_listen first");
-    return ph_links_join(links, endpoint, error);
+    int rc = ph_links_join(links, endpoint, error);
+    if (rc == 0)
+        ph_node_expect_others(node);
+    return rc < 0 ? rc : 0;
 }
 
 int ph_keygen(const char *directory, const char *invitation, char public_key[PH_PUBLIC_KEY_SIZE],

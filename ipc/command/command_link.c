@@ -82,7 +82,7 @@ int ph_command_join(struct ph_session *session, const struct ph_args *args)
     int rc = ph_links_join(links, word->text, &error);
     if (rc < 0)
         return ph_session_refuse(session, word, rc, &error);
-    if (!session->place.again) /* each reload repeats the line */
+    if (rc != PH_LINKS_KNOWN) /* each reload repeats the line */
         ph_node_expect_others(session->node);
     rc = join_again(session);
     if (rc < 0)

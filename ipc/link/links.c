@@ -644,9 +644,9 @@ static int start_parts(struct ph_links *links, const struct ph_links_config *con
         rc = create_mesh(links, config, error);
     if (rc == 0)
         rc = start_discovery(links, config, error);
-    for (size_t i = 0; i < config->join_count && rc == 0; i++)
+    for (size_t i = 0; i < config->join_count && rc >= 0; i++)
         rc = ph_links_join(links, config->joins[i], error);
-    return rc == 0 ? start_thread(links, config, error) : rc;
+    return rc >= 0 ? start_thread(links, config, error) : rc;
 }
 
 /* Frees everything that start_parts has created, except the thread. */
@@ -724,13 +724,14 @@ int ph_links_join(struct ph_links *links, const char *endpoint, struct ph_error 
     int rc = links->transport->check(endpoint, links->share.keys, error);
     if (rc != 0)
         return rc;
-    if (!ph_seed_set_add(&links->joins, ph_name_hash(endpoint, strlen(endpoint))))
+    rc = ph_seed_set_add(&links->joins, ph_name_hash(endpoint, strlen(endpoint)));
+    if (rc < 0)
         return ph_error_set(error, PH_ELIMIT, "a node joins at most %d endpoints",
                             PH_LINKS_JOINS_MAX);
     struct command *command = new_command(COMMAND_JOIN);
     memcpy(command->text, endpoint, strlen(endpoint));
     push_command(links, command);
-    return 0;
+    return strcmp(endpoint, links->endpoint) == 0 ? PH_LINKS_KNOWN : rc;
 }
 
 struct ph_keys *ph_links_keys(const struct ph_links *links)

@@ -58,8 +58,10 @@ void ph_links_stop(struct ph_links *);
 /* The endpoint at which other nodes reach this one. */
 const char *ph_links_endpoint(const struct ph_links *);
 
-/* Adds a seed, which is called until it answers. PH_EUSAGE, PH_EREFUSED or PH_ELIMIT, with a
- * message. */
+enum { PH_LINKS_KNOWN = 1 };
+
+/* Adds a seed, which is called until it answers. Returns PH_LINKS_KNOWN if it was one already, or
+ * is this node; PH_EUSAGE, PH_EREFUSED or PH_ELIMIT, with a message. */
 PH_MUST_CHECK int ph_links_join(struct ph_links *, const char *endpoint, struct ph_error *);
 
 /* The peer with that name and an open session; 0: there is none. */

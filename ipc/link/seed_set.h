@@ -15,18 +15,19 @@ struct ph_seed_set {
     _Atomic uint64_t hashes[PH_LINKS_JOINS_MAX]; /* 0: free */
 };
 
-/* Returns false if it is new, and the set is full. Relaxed: only the numbers themselves matter. */
-static inline bool ph_seed_set_add(struct ph_seed_set *set, uint64_t hash)
+/* Returns 0, PH_LINKS_KNOWN or PH_ELIMIT. Relaxed: only the numbers themselves matter. */
+static inline int ph_seed_set_add(struct ph_seed_set *set, uint64_t hash)
 {
     hash |= 1;
     for (size_t i = 0; i < PH_LINKS_JOINS_MAX; i++) {
         uint64_t seen = 0;
         if (atomic_compare_exchange_strong_explicit(&set->hashes[i], &seen, hash,
-                                                    memory_order_relaxed, memory_order_relaxed) ||
-            seen == hash)
-            return true;
+                                                    memory_order_relaxed, memory_order_relaxed))
+            return 0;
+        if (seen == hash)
+            return PH_LINKS_KNOWN;
     }
-    return false;
+    return PH_ELIMIT;
 }
 
 #endif

@@ -106,14 +106,24 @@ on alone 'hub set lock.timeout=7s'
 same 7000 "$(option alone lock.timeout)"
 
 rule "hub set right after a join keeps the other options, in each hub of the node"
-for name in old new; do
-    node "$name" --listen 'tcp://127.0.0.1:*' --dead-after 30s --hub default --hub shop
-done
+node old --listen 'tcp://127.0.0.1:*' --dead-after 30s --hub default --hub shop --hub later
+node new --listen 'tcp://127.0.0.1:*' --dead-after 30s --hub default --hub shop
 seed=$(ask old nodes 'v[0]["endpoint"]')
-on old 'hub set shop move.rate=7'
-on new "join $seed" 'hub set shop lock.timeout=5s'
-on old 'use shop' config
-json '{("lock.timeout", "5000"), ("move.rate", "7")} <= {(s["key"], s["value"]) for s in v[-1]}'
+on old 'hub set shop move.rate=7' 'hub set later move.rate=7'
+kill -STOP "${node_pid[old]}"
+on new "join $seed" 'hub create later'
+for hub in shop later; do
+    exits 5 at new -e "hub set $hub lock.timeout=5s timeout=200ms" # it stays in the queue
+done
+on new 'hub set shop move.rate=0 timeout=20s' # what changes nothing here does not wait
+kill -CONT "${node_pid[old]}"
+has_both()
+{
+    on old "use $1" config
+    [ "$(value '{("lock.timeout", "5000"), ("move.rate", "7")} <= {(s["key"], s["value"]) for s in v[-1]}')" = True ]
+}
+eventually 20 has_both shop
+eventually 20 has_both later
 
 rule "a node ends in order while a line of its configuration waits for the others"
 kill -STOP "${node_pid[old]}"

@@ -194,7 +194,7 @@ static void second_listener_and_too_many_joins_are_refused(void **state)
         assert_int_equal(ph_links_join(links, endpoint, &error), 0);
     }
     assert_int_equal(ph_links_join(links, "loop://more", &error), PH_ELIMIT);
-    assert_int_equal(ph_links_join(links, "loop://7", &error), 0); /* a repeated one is not new */
+    assert_int_equal(ph_links_join(links, "loop://7", &error), PH_LINKS_KNOWN);
     assert_int_equal(ph_links_find_peer(links, "n1"), 0);
     struct ph_mesh_stats stats = {.peers = 7};
     ph_links_stats(links, 4711, &stats);

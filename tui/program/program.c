@@ -496,8 +496,11 @@ static int act(struct ph_program *program)
 {
     enum ph_mode mode = program->options->mode;
     int code = mode == PH_MODE_ATTACH ? find_endpoint(program) : start_node(program);
-    if (code) /* a signal ends a node in order, also while a line of its configuration waits */
-        return mode == PH_MODE_NODE && ph_program_signal(program) ? 0 : code;
+    /* A node ends in order also while a line of its configuration waits. Acquire: as above. */
+    bool told = ph_program_signal(program) ||
+                atomic_load_explicit(&program->shutdown, memory_order_acquire);
+    if (code)
+        return mode == PH_MODE_NODE && told ? 0 : code;
     if (mode == PH_MODE_NODE) {
         code = program->script_count ? run_scripts(program) : 0;
         if (code == 0 || (program->options->keep_going && !program->run.exited))
