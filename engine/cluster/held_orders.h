@@ -6,6 +6,7 @@
  * Unlike jobs (meet.c) they also wait after the `join` of a node that is alone, and never longer
  * than the time-out of the meeting: `hub set` may be the cure for a node that is kept out.
  *
+ * Their number has no limit of its own, and each `join` of a new endpoint begins that time anew.
  * Part of a hub's cluster half (cluster.h); the hub's actor only.
  */
 #ifndef PH_ENGINE_CLUSTER_HELD_ORDERS_H

@@ -125,14 +125,21 @@ has_both()
 eventually 20 has_both shop
 eventually 20 has_both later
 
-rule "a node ends in order while a line of its configuration waits for the others"
+rule "orders that wait for a silent member take a time-out"
+on new 'wait nodes = 2 timeout=20s'
 kill -STOP "${node_pid[old]}"
+exits 5 at new -e 'undrain new timeout=200ms'
+exits 5 at new -e 'migrations resume timeout=200ms'
+
+rule "a node ends in order while a line of its configuration waits for the others"
 printf 'echo waiting\nhub set move.rate=5\n' >"$dir/conf"
-"$prochub" node --name late --control "ipc://$dir/late.sock" --listen 'tcp://127.0.0.1:*' --dead-after 1m \
-    --join "$seed" -c "$dir/conf" >"$dir/late" 2>&1 &
-late=$!
-own $late
-eventually 20 grep -q waiting "$dir/late"
-kill -TERM $late
-wait $late || fail "exit code $?: $(cat "$dir/late")"
+for by in signal command; do
+    "$prochub" node --name late --control "ipc://$dir/late.d/c.sock" --listen 'tcp://127.0.0.1:*' \
+        --dead-after 1m --join "$seed" -c "$dir/conf" >"$dir/$by" 2>&1 &
+    late=$!
+    own $late
+    eventually 20 grep -q waiting "$dir/$by"
+    if [ $by = signal ]; then kill -TERM $late; else on late shutdown; fi
+    wait $late || fail "$by: exit code $?: $(cat "$dir/$by")"
+done
 kill -CONT "${node_pid[old]}"
