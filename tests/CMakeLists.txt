@@ -21,7 +21,7 @@ set(PH_ONE_THREAD
   unit/gate unit/grid unit/hub_options unit/ids unit/json unit/keys unit/line unit/log_lines
   unit/logring unit/mesh unit/mesh_hostile unit/pack unit/paste unit/prng unit/rendezvous unit/row
   unit/script unit/settings unit/spec unit/spec_pack unit/text unit/view unit/views unit/wheel
-  unit/loop unit/mailbox unit/mesh_attachments contract/child_protocol)
+  unit/loop unit/mailbox unit/mesh_attachments unit/option_record contract/child_protocol)
 
 # ph_test_command(KIND NAME COMMAND...): the test KIND/NAME, run in a fresh directory of its own with
 # PH_BUILD_DIR (the programs) and PH_SOURCE_DIR (the tree) in its environment.
@@ -118,6 +118,7 @@ ph_test(unit run ph_test_lang)
 ph_test(unit script ph_test_lang)
 ph_test(unit settings ph_ipc)
 ph_test(unit hub_options ph_engine)
+ph_test(unit option_record ph_engine)
 
 # Targets and the control socket, on a real node.
 ph_test(unit control ph_ipc)

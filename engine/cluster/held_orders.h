@@ -1,7 +1,7 @@
 /*
  * Requests that wait until this node has met the others: `hub set`, `drain`, `undrain`, `leave` and
  * the orders of `migrations`. On a view of one they would be refused or do nothing, and `hub set`
- * would put this node's defaults over the options of the hub.
+ * would be checked against this node's options instead of the hub's.
  *
  * Unlike jobs (meet.c) they also wait after the `join` of a node that is alone, and never longer
  * than the time-out of the meeting: `hub set` may be the cure for a node that is kept out.

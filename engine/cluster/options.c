@@ -16,27 +16,13 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
-#include "engine/base/extras.h"
 #include "engine/base/rcu.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/intents.h"
+#include "engine/cluster/option_record.h"
 
 /* Interval of checks while something is expected soon: answers of members, a write to the disk. */
 enum { LOOK_MS = 20 };
-
-/* The clock of a record that comes from a configuration and not from `hub set`: one node holds it,
- * or several. It is lower than that of any `hub set`, so that a new node never overrides the
- * options of a hub, whatever its wall clock says. */
-enum { CLOCK_OF_ONE, CLOCK_OF_SEVERAL, CLOCKS };
-
-/* Decides which of two records counts: see is_later. */
-struct version {
-    /* Clock of its `hub set`, or one of the values above. */
-    uint64_t clock;
-    /* Generation of the hub that made it: a node that has lost its time may use a clock twice. */
-    uint64_t began;
-    uint64_t author; /* hash of the node's name */
-};
 
 /* What readers see. Immutable. */
 struct shown {
@@ -44,15 +30,12 @@ struct shown {
 };
 
 struct ph_shared_options {
-    struct version version;
-    struct version changed;                  /* the one in which the values last changed here */
-    struct ph_hub_options agreed;            /* the options that all members share */
+    struct ph_option_record record;
+    struct ph_option_version changed;        /* the version in which the lines last changed here */
+    struct ph_hub_options agreed;            /* the values of the record */
     struct ph_hub_options wanted;            /* configuration of this node */
-    struct ph_hub_options stored;            /* agreed options, as read from the journal */
+    struct ph_option_record stored;          /* as read from the journal */
     char stored_wanted[PH_OPTIONS_SAID_MAX]; /* configuration at that time */
-    char edit[PH_OPTIONS_SAID_MAX];          /* its lines that are new since then */
-    uint64_t edit_clock;                     /* their clock after settle_edit; 0: settled */
-    uint64_t stored_clock;
     bool was_stored, unsaved;
     uint64_t saved_call; /* number of the journal write with the last record */
     uint16_t from; /* member that the agreed options came from; its `partition` may have to wait */
@@ -68,18 +51,20 @@ struct ph_shared_options {
 
 /* ---- Versions -------------------------------------------------------------------------------- */
 
-static bool is_later(const struct version *a, const struct version *b)
+static bool is_later(const struct ph_option_version *a, const struct ph_option_version *b)
 {
-    if (a->clock != b->clock)
-        return a->clock > b->clock;
-    if (a->began != b->began)
-        return a->began < b->began;
-    return a->author < b->author;
+    return ph_option_version_is_later(a, b);
 }
 
-static bool is_equal(const struct version *a, const struct version *b)
+static struct ph_option_version own_version(const struct ph_hub *hub, uint64_t clock)
 {
-    return a->clock == b->clock && a->began == b->began && a->author == b->author;
+    if (!hub->cluster)
+        return (struct ph_option_version){0};
+    return (struct ph_option_version){
+        .clock = clock,
+        .began = hub->cluster->generation,
+        .author = hub->cluster->members[0]->info.name_hash,
+    };
 }
 
 /* The options of the rule; 0 under other strategies. */
@@ -219,8 +204,11 @@ void ph_options_review(struct ph_hub *hub)
     struct ph_shared_options *shared = hub->shared;
     if (!shared)
         return; /* the hub is being created */
-    if (shared->version.clock == CLOCK_OF_ONE && hub->cluster->in_view > 1)
-        shared->version.clock = CLOCK_OF_SEVERAL;
+    if (!shared->record.of_several && hub->cluster->in_view > 1) {
+        shared->record.of_several = shared->unsaved = true;
+        if (shared->record.version.clock == PH_CLOCK_OF_ONE)
+            shared->record.version.clock = PH_CLOCK_OF_SEVERAL;
+    }
     if (is_in_effect(hub) || partition_waits(hub))
         return;
     take_effect(hub);
@@ -238,21 +226,21 @@ static void review(struct ph_hub *hub)
 
 /* ---- Exchange with members ------------------------------------------------------------------- */
 
-/* OPTIONS: asks for options in return; version: clock of the `hub set`, generation of the hub that
- * began, hash of its node's name; lines KEY=VALUE; extras. */
+/* OPTIONS: asks for options in return; version: clock of the last change, generation of the hub
+ * that began, hash of its node's name; lines KEY=VALUE; extras with their clocks. */
 void ph_options_tell(struct ph_hub *hub, struct ph_member *member, bool asks)
 {
-    const struct ph_shared_options *shared = hub->shared;
+    const struct ph_option_record *record = &hub->shared->record;
     struct ph_text frame = PH_TEXT_INIT;
     if (member->protocol < PH_PROTOCOL_EXTRAS)
         return;
     ph_frame_start(hub, &frame, PH_FRAME_OPTIONS, 0);
     ph_pack_bool(&frame, asks);
-    ph_pack_uint(&frame, shared->version.clock);
-    ph_pack_uint(&frame, shared->version.began);
-    ph_pack_uint(&frame, shared->version.author);
-    ph_pack_str(&frame, shared->agreed.said, strlen(shared->agreed.said));
-    ph_pack_extras(&frame, NULL, 0);
+    ph_pack_uint(&frame, record->version.clock);
+    ph_pack_uint(&frame, record->version.began);
+    ph_pack_uint(&frame, record->version.author);
+    ph_pack_str(&frame, record->said, strlen(record->said));
+    ph_option_record_pack_clocks(record, &frame);
     ph_member_send(hub, member, PH_LINK_STREAM, &frame);
 }
 
@@ -379,14 +367,10 @@ static void part_from_old(struct ph_hub *hub)
     }
 }
 
-static int read_options(const struct ph_hub *hub, const char *said, struct ph_hub_options *options,
-                        struct ph_error *error)
+static int read_options(const struct ph_hub *hub, const struct ph_option_record *record,
+                        struct ph_hub_options *options, struct ph_error *error)
 {
-    int rc = ph_hub_options_parse(options, NULL, 0, error);
-    if (rc == 0)
-        rc = ph_hub_options_merge(options, said, error);
-    if (rc == 0)
-        rc = ph_hub_options_check(options, error);
+    int rc = ph_option_record_read(record, options, error);
     const struct ph_member *old = rc == 0 ? old_member(hub) : NULL;
     if (old && ph_options_hash(options) != hub->cluster->options_hash)
         return ph_error_set(error, PH_EREFUSED, "%s is of a version that cannot change them",
@@ -394,78 +378,84 @@ static int read_options(const struct ph_hub *hub, const char *said, struct ph_hu
     return rc;
 }
 
-static void adopt(struct ph_hub *hub, struct ph_member *member, const struct version *version,
-                  const struct ph_hub_options *options)
+/* The lines of the record have changed, and `options` are their values. */
+static void agree(struct ph_hub *hub, const struct ph_hub_options *options, uint16_t from)
+{
+    struct ph_shared_options *shared = hub->shared;
+    shared->agreed = *options;
+    shared->from = from;
+    shared->unsaved = true;
+    shared->changed = shared->record.version;
+    memset(shared->has, 0, sizeof shared->has);
+    take_effect(hub);
+}
+
+static int adopt(struct ph_hub *hub, struct ph_member *member,
+                 const struct ph_option_record *record, struct ph_error *error)
 {
     struct ph_shared_options *shared = hub->shared;
     struct ph_text changes = PH_TEXT_INIT;
+    struct ph_hub_options options;
+    if (strcmp(record->said, shared->record.said) == 0) {
+        shared->unsaved |= is_later(&record->version, &shared->record.version);
+        shared->record = *record;
+        return 0;
+    }
+    int rc = read_options(hub, record, &options, error);
+    if (rc)
+        return rc;
     bool joined = member->info.in_view;
-    unsigned count = ph_hub_options_differ(options, &shared->agreed, &changes);
-    shared->version = *version;
-    shared->agreed = *options;
-    shared->from = member->slot;
-    shared->unsaved = true;
-    shared->changed = shared->version;
-    memset(shared->has, 0, sizeof shared->has);
-    take_effect(hub);
+    unsigned count = ph_hub_options_differ(&options, &shared->agreed, &changes);
+    shared->record = *record;
+    agree(hub, &options, member->slot);
     if (count)
         ph_hub_record(hub, joined ? "options_set" : "options_taken", "", 0, "%s, as %s has it",
                       ph_text_str(&changes), member->info.name);
     ph_text_fini(&changes);
     spread(hub, member);
     review(hub);
+    return 0;
 }
 
-/* Adopts a later record. If it has values that this version does not know, the two nodes stay
- * apart. */
-static bool take(struct ph_hub *hub, struct ph_member *member, const struct version *version,
-                 const char *said)
+/* If the two records cannot be joined, the later one counts as a whole. If that has values that
+ * this version does not know, the two nodes stay apart. */
+static void take(struct ph_hub *hub, struct ph_member *member,
+                 const struct ph_option_record *theirs)
 {
-    struct ph_shared_options *shared = hub->shared;
-    struct ph_hub_options options;
+    const struct ph_option_record *ours = &hub->shared->record;
+    struct ph_option_record joined;
     struct ph_error error = {0};
     char why[sizeof error.text + 16];
-    if (version->clock > hub->last_epoch)
-        hub->last_epoch = version->clock;
-    if (strcmp(said, shared->agreed.said) == 0) {
-        shared->version = *version;
-        shared->unsaved = true;
-        return true;
-    }
-    if (read_options(hub, said, &options, &error)) {
+    if (ph_option_record_join(ours, theirs, own_version(hub, 0), &joined) &&
+        adopt(hub, member, &joined, &error) == 0)
+        return;
+    if (is_later(&theirs->version, &ours->version) && adopt(hub, member, theirs, &error)) {
         snprintf(why, sizeof why, "options: %s", error.text);
         refuse(hub, member, why);
-        return false;
     }
-    adopt(hub, member, version, &options);
-    return true;
 }
-
-static void settle_edit(struct ph_hub *, bool taken);
 
 void ph_cluster_read_options(struct ph_hub *hub, struct ph_member *member, struct ph_unpack *frame)
 {
     struct ph_shared_options *shared = hub->shared;
-    char said[PH_OPTIONS_SAID_MAX];
+    const struct ph_option_version *version = &shared->record.version, before = *version;
+    struct ph_option_record theirs = {0};
     bool asks = ph_unpack_bool(frame);
-    const struct version theirs = {
-        .clock = ph_unpack_uint(frame, UINT64_MAX / 2),
-        .began = ph_unpack_uint(frame, UINT64_MAX),
-        .author = ph_unpack_uint(frame, UINT64_MAX),
-    };
-    ph_unpack_name(frame, said, sizeof said);
-    ph_unpack_extras(frame, NULL, 0);
+    theirs.version.clock = ph_unpack_uint(frame, UINT64_MAX / 2);
+    theirs.version.began = ph_unpack_uint(frame, UINT64_MAX);
+    theirs.version.author = ph_unpack_uint(frame, UINT64_MAX);
+    ph_unpack_name(frame, theirs.said, sizeof theirs.said);
+    ph_option_record_unpack_clocks(&theirs, frame, &shared->record);
     if (ph_unpack_end(frame) < 0)
         return;
-    bool taken = is_later(&theirs, &shared->version) && take(hub, member, &theirs, said);
-    if (shared->edit_clock)
-        settle_edit(hub, taken);
-    bool same = strcmp(said, shared->agreed.said) == 0;
-    shared->has[member->slot] =
-        (same && !is_later(&shared->changed, &theirs)) || is_equal(&theirs, &shared->version);
+    take(hub, member, &theirs);
+    bool taken = is_later(version, &before);
+    bool same = strcmp(theirs.said, shared->record.said) == 0;
+    bool outdated = is_later(version, &theirs.version);
+    shared->has[member->slot] = same && !(outdated && is_later(&shared->changed, &theirs.version));
     /* A version rises without a frame when a second node joins. A member that was sent the lower
      * one has kept its own options, and learns of the higher one now. */
-    bool behind = is_later(&shared->version, &theirs) && !same;
+    bool behind = outdated && !same;
     if (asks || taken || behind)
         ph_options_tell(hub, member, false);
     /* A member that takes its session for begun does not greet again when it adopts options, but
@@ -531,33 +521,33 @@ static int check(const struct ph_hub *hub, const struct ph_hub_options *next,
     return ph_rule_applies(next) ? check_rule(hub, next, error) : check_quorum(hub, next, error);
 }
 
+/* Later than all that the record has, also if the hub's clock has lost its time. */
 static uint64_t next_clock(struct ph_hub *hub)
 {
-    if (hub->last_epoch < CLOCKS)
-        hub->last_epoch = CLOCKS;
+    uint64_t latest = ph_option_record_latest(&hub->shared->record);
+    if (latest < PH_CLOCK_OF_FIRST_SET)
+        latest = PH_CLOCK_OF_FIRST_SET;
+    if (hub->last_epoch < latest)
+        hub->last_epoch = latest;
     return hub->cluster ? ph_hub_clock(hub) : 0;
 }
 
-static void set(struct ph_hub *hub, const struct ph_hub_options *next, const char *changes,
-                uint64_t clock, uint16_t from)
+/* The record has the lines of `next`. */
+static void announce(struct ph_hub *hub, const struct ph_hub_options *next, const char *changes)
 {
-    struct ph_shared_options *shared = hub->shared;
-    shared->edit_clock = 0;
-    if (hub->cluster)
-        shared->version = (struct version){
-            .clock = clock,
-            .began = hub->cluster->generation,
-            .author = hub->cluster->members[0]->info.name_hash,
-        };
-    shared->agreed = *next;
-    shared->from = from;
-    shared->unsaved = true;
-    shared->changed = shared->version;
-    memset(shared->has, 0, sizeof shared->has);
-    take_effect(hub);
+    agree(hub, next, 0);
     ph_hub_record(hub, "options_set", "", 0, "%s", changes);
     spread(hub, NULL);
     review(hub);
+}
+
+static void set(struct ph_hub *hub, const struct ph_hub_options *next, const char *lines,
+                const char *changes)
+{
+    uint64_t clock = next_clock(hub);
+    ph_option_record_set(&hub->shared->record, next, lines, clock);
+    hub->shared->record.version = own_version(hub, clock);
+    announce(hub, next, changes);
 }
 
 /* Finds the lines that are new in the configuration, and stores the configuration. */
@@ -607,7 +597,7 @@ static void set_lines(struct ph_hub *hub, const char *lines, struct ph_op *op)
         ph_hub_finish_op(hub, op, rc, error.text);
     } else {
         if (count)
-            set(hub, &next, ph_text_str(&changes), next_clock(hub), 0);
+            set(hub, &next, lines, ph_text_str(&changes));
         else
             ask_who_may_lack(hub);
         for (unsigned i = 0; op && i < count; i++)
@@ -644,92 +634,83 @@ bool ph_options_are_unsaved(const struct ph_hub *hub)
     return hub->shared && hub->shared->unsaved;
 }
 
-/* Record OPTIONS: clock of the `hub set`, lines of the options, lines of the node's configuration;
- * extras. */
+/* Record OPTIONS: clock of the last change, lines of the options, lines of the node's
+ * configuration; extras with the clocks of the lines. */
 void ph_options_save(struct ph_hub *hub, struct ph_text *record)
 {
     struct ph_shared_options *shared = hub->shared;
     shared->unsaved = false;
     shared->saved_call = hub->cluster->journal.calls + 1;
-    ph_pack_uint(record, shared->edit_clock ? shared->edit_clock : shared->version.clock);
-    ph_pack_str(record, shared->agreed.said, strlen(shared->agreed.said));
+    ph_pack_uint(record, shared->record.version.clock);
+    ph_pack_str(record, shared->record.said, strlen(shared->record.said));
     ph_pack_str(record, shared->wanted.said, strlen(shared->wanted.said));
-    ph_pack_extras(record, NULL, 0);
+    ph_option_record_pack_clocks(&shared->record, record);
 }
 
 void ph_options_restore(struct ph_hub *hub, struct ph_unpack *record)
 {
     struct ph_shared_options *shared = hub->shared;
-    char said[PH_OPTIONS_SAID_MAX];
+    const struct ph_option_record none = {0};
+    struct ph_option_record stored = {.version.clock = ph_unpack_uint(record, UINT64_MAX / 2)};
+    struct ph_hub_options options;
     struct ph_error error = {0};
-    uint64_t clock = ph_unpack_uint(record, UINT64_MAX / 2);
-    ph_unpack_name(record, said, sizeof said);
+    ph_unpack_name(record, stored.said, sizeof stored.said);
     ph_unpack_name(record, shared->stored_wanted, sizeof shared->stored_wanted);
-    ph_unpack_extras(record, NULL, 0);
+    ph_option_record_unpack_clocks(&stored, record, &none);
     if (record->broken)
         return;
-    shared->stored_clock = clock;
-    shared->was_stored = read_options(hub, said, &shared->stored, &error) == 0;
+    shared->stored = stored;
+    shared->was_stored = read_options(hub, &stored, &options, &error) == 0;
     if (!shared->was_stored)
         ph_hub_record(hub, "journal_refused", "", 0, "hub options: %s", error.text);
 }
 
-static void merge_edit(const struct ph_shared_options *shared, struct ph_hub_options *next)
+/* Applies lines of the configuration to the `stored` values like a `hub set`, if they fit and
+ * change something. The version stays below any that the node has missed, because a member of an
+ * earlier program would take the record as a whole. */
+static bool apply_edit(struct ph_hub *hub, const struct ph_hub_options *stored, const char *lines)
 {
-    struct ph_error error = {0};
-    int rc = ph_hub_options_merge(next, shared->edit, &error);
-    if (rc == 0 && ph_hub_options_check(next, &error)) /* the new strategy needs older lines */
-        rc = ph_hub_options_merge(next, shared->wanted.said, &error);
-    ph_assert(rc == 0); /* its lines were parsed when the hub was created */
-}
-
-/* The first member has told its record. If that was set while this node was away, it was `taken`,
- * and the edit is applied to it. */
-static void settle_edit(struct ph_hub *hub, bool taken)
-{
-    struct ph_shared_options *shared = hub->shared;
-    struct ph_hub_options next = shared->agreed;
+    struct ph_option_record *record = &hub->shared->record;
+    struct ph_hub_options next = *stored;
     struct ph_text changes = PH_TEXT_INIT;
-    uint64_t clock = shared->edit_clock;
-    shared->edit_clock = 0;
-    if (!taken) {
-        shared->version.clock = clock;
-        return;
-    }
-    merge_edit(shared, &next);
-    if (shared->version.clock < clock && ph_hub_options_differ(&next, &shared->agreed, &changes))
-        set(hub, &next, ph_text_str(&changes), clock, shared->from);
-    ph_text_fini(&changes);
-}
-
-/* Restores the options that the node had when it ended. Lines of its configuration that have
- * changed since are applied like a `hub set`, at first with a clock that any missed one beats. */
-static void take_stored(struct ph_hub *hub)
-{
-    struct ph_shared_options *shared = hub->shared;
-    struct ph_text news = PH_TEXT_INIT, changes = PH_TEXT_INIT;
-    struct ph_hub_options next = shared->stored;
-    shared->version.clock = shared->stored_clock;
-    ph_hub_options_news(shared->wanted.said, shared->stored_wanted, &news);
-    snprintf(shared->edit, sizeof shared->edit, "%s", ph_text_str(&news));
-    merge_edit(shared, &next);
-    if (ph_hub_options_differ(&next, &shared->stored, &changes)) {
-        uint64_t least = shared->stored_clock < CLOCKS ? CLOCKS : shared->stored_clock + 1;
-        uint64_t clock = next_clock(hub);
-        shared->agreed = shared->stored;
-        set(hub, &next, ph_text_str(&changes), least, 0);
-        shared->edit_clock = clock > least ? clock : least;
-    } else if (strcmp(next.said, shared->agreed.said) != 0) {
-        bool differ = ph_hub_options_differ(&next, &shared->agreed, &changes);
-        shared->agreed = next;
+    struct ph_error error = {0};
+    if (ph_hub_options_merge(&next, lines, &error) || ph_hub_options_check(&next, &error))
+        return false;
+    if (ph_hub_options_differ(&next, stored, &changes)) {
+        uint64_t clock = record->version.clock;
+        ph_option_record_set(record, &next, lines, next_clock(hub));
+        record->version.clock = clock < PH_CLOCK_OF_FIRST_SET ? PH_CLOCK_OF_FIRST_SET : clock + 1;
+        announce(hub, &next, ph_text_str(&changes));
+    } else if (strcmp(stored->said, hub->shared->agreed.said) != 0) {
+        bool differ = ph_hub_options_differ(stored, &hub->shared->agreed, &changes);
+        hub->shared->agreed = *stored;
         take_effect(hub);
         if (differ)
             ph_hub_record(hub, "options_taken", "", 0, "%s, as the hub had it last",
                           ph_text_str(&changes));
         review(hub);
     }
-    ph_text_fini(&news);
     ph_text_fini(&changes);
+    return true;
+}
+
+/* Restores the options that the node had when it ended, with the lines of its configuration that
+ * have changed since. A new strategy may need older lines, too. */
+static void take_stored(struct ph_hub *hub)
+{
+    struct ph_shared_options *shared = hub->shared;
+    struct ph_text news = PH_TEXT_INIT;
+    struct ph_hub_options stored;
+    struct ph_error error = {0};
+    int rc = ph_option_record_read(&shared->stored, &stored, &error);
+    ph_assert(rc == 0); /* ph_options_restore has read it */
+    shared->record = shared->stored;
+    shared->record.version = own_version(hub, shared->stored.version.clock);
+    ph_hub_options_news(shared->wanted.said, shared->stored_wanted, &news);
+    const char *const edits[] = {ph_text_str(&news), shared->wanted.said, ""};
+    for (size_t i = 0; i < PH_COUNT_OF(edits) && !apply_edit(hub, &stored, edits[i]); i++)
+        continue;
+    ph_text_fini(&news);
 }
 
 void ph_options_restored(struct ph_hub *hub)
@@ -759,9 +740,7 @@ static void timer_fired(struct ph_hub *hub, struct ph_hub_timer *timer)
 
 void ph_options_adopt(struct ph_hub *hub)
 {
-    struct version *version = &hub->shared->version;
-    version->began = hub->cluster->generation;
-    version->author = hub->cluster->members[0]->info.name_hash;
+    hub->shared->record.version = own_version(hub, PH_CLOCK_OF_ONE);
 }
 
 void ph_options_begin(struct ph_hub *hub)
@@ -769,6 +748,7 @@ void ph_options_begin(struct ph_hub *hub)
     struct ph_shared_options *shared = ph_alloc(sizeof *shared);
     hub->shared = shared;
     shared->agreed = shared->wanted = hub->options;
+    ph_option_record_set(&shared->record, &hub->options, "", 0);
     shared->unsaved = true;
     shared->timer.fire = timer_fired;
     if (hub->cluster)

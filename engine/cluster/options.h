@@ -1,13 +1,13 @@
 /*
  * Shared options: how the members of a hub agree on one set of options.
  *
- * The options are one record, which is replaced as a whole. Members exchange it before their hello,
- * so two nodes never share a view under different options. A node that adopts a record passes it
- * on, and one that is sent a losing record answers with its own. Which of two records wins is
- * decided in this order:
+ * The options are one record (option_record.h). Members exchange it before their hello, so two
+ * nodes never share a view under different options. A node whose record changes passes it on, and
+ * one that is sent an outdated record answers with its own. Each option has the value that was set
+ * last. The rest is one configuration, chosen in this order:
  *
- *   1. the one with the later `hub set`
- *   2. if both come from configurations only: the one that several nodes hold
+ *   1. the one that several nodes have held
+ *   2. the one of the hub with the later `hub set`
  *   3. the one of the hub that began first
  *
  * So a new node adopts what it finds. Members with protocol 1 do not know this record: a node whose

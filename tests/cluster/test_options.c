@@ -275,6 +275,65 @@ static void later_set_counts_after_a_heal(void **state)
     assert_said(c, 0, "options_taken", "move.rate=9 instead of 5");
 }
 
+static void assert_said_everywhere(struct fake_cluster *c, unsigned nodes, const char *said)
+{
+    for (unsigned node = 0; node < nodes; node++)
+        assert_string_equal(options(c, node)->said, said);
+}
+
+/* Both commands have succeeded, so neither change may be lost. */
+static void sets_of_both_sides_count_after_a_heal(void **state)
+{
+    struct fake_cluster *c = *state;
+    fc_split(c, 1);
+    fc_run(c, 8000);
+    assert_int_equal(set(c, 0, "migration=hot\n"), 0);
+    assert_int_equal(set(c, 1, "partition=majority\n"), 0);
+    fc_heal(c);
+    fc_settle(c);
+    assert_said_everywhere(c, 3, "migration=hot\npartition=majority\n");
+    assert_int_equal(c->nodes[0]->fake.hub.cluster->fences, 0);
+}
+
+/* None of them has heard of the others when it is accepted. */
+static void sets_at_the_same_time_all_count(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_op *ops[] = {begin_set(c, 0, "migration=hot\n", false),
+                           begin_set(c, 1, "move.rate=5\n", false),
+                           begin_set(c, 2, "remember=7\n", false)};
+    for (size_t i = 0; i < PH_COUNT_OF(ops); i++)
+        assert_int_equal(fc_wait(c, ops[i], 1000), 0);
+    assert_said_everywhere(c, 3, "migration=hot\nmove.rate=5\nremember=7\n");
+}
+
+/* It brings what was set, and takes the rest from the hub. */
+static void set_on_a_lone_node_keeps_the_hubs_other_options(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "partition=majority");
+    fc_begin(c, 3, "migration=hot");
+    assert_int_equal(set(c, 3, "move.rate=5\n"), 0);
+    fc_link_all(c);
+    fc_settle(c);
+    assert_said_everywhere(c, 4, "move.rate=5\npartition=majority\n");
+    assert_string_equal(last(c, 0, "options_taken"), "move.rate=5 instead of 0, as n4 has it");
+    fc_destroy(c);
+}
+
+/* The later record counts as a whole then. */
+static void sets_that_do_not_fit_together_end_in_agreement(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "static.size=1");
+    begin_set(c, 0, "partition=static\n", false);
+    begin_set(c, 1, "static.size=0\n", false);
+    fc_run(c, 1000);
+    assert_said_everywhere(c, 2, options(c, 0)->said);
+    assert_int_equal(ph_hub_options_check(options(c, 0), NULL), 0);
+    fc_destroy(c);
+}
+
 /* A side that learns of a quorum when it comes back is not stopped for it: what it has done joins
  * what the others have. */
 static void side_that_comes_back_joins_before_a_quorum_counts(void **state)
@@ -330,19 +389,18 @@ static void nothing_is_set_beside_an_old_version(void **state)
     fc_destroy(c);
 }
 
-/* Options as a later version would send them, with the clock of their `hub set`. */
+/* Options as an earlier version would send them, with one clock for all. */
 static void inject_at(struct fake_cluster *c, unsigned from, unsigned to, const char *lines,
                       uint64_t clock, bool asks)
 {
     struct ph_text frame = PH_TEXT_INIT;
-    const uint64_t later[] = {7, 8, 9};
     ph_frame_start(&fc_hub(c, from)->hub, &frame, PH_FRAME_OPTIONS, 0);
     ph_pack_bool(&frame, asks);
     ph_pack_uint(&frame, clock);
     ph_pack_uint(&frame, 0);
     ph_pack_uint(&frame, 1);
     ph_pack_str(&frame, lines, strlen(lines));
-    ph_pack_extras(&frame, later, 3);
+    ph_pack_extras(&frame, NULL, 0);
     fc_inject(c, from, to, &frame);
 }
 
@@ -500,7 +558,38 @@ static void edit_keeps_a_set_that_the_node_has_missed(void **state)
     fc_destroy(c);
 }
 
-/* N2 has missed a `hub set`, and so applies its edit again, but not with a newer clock. */
+/* The journal has the clock of each line, so it does not matter how often the node restarts. */
+static void edit_and_missed_set_outlive_restarts(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_journals();
+    fc_kill(c, 2, false);
+    fc_settle(c);
+    assert_int_equal(set(c, 0, "move.rate=6\n"), 0);
+    for (unsigned i = 0; i < 3; i++) {
+        fc_begin(c, 2, "move.rate=5 migration=hot");
+        fc_run(c, 1000);
+        fc_kill(c, 2, false);
+    }
+    begin_again(c, 2, "move.rate=5 migration=hot");
+    assert_said_everywhere(c, 3, "migration=hot\nmove.rate=6\n");
+    fc_destroy(c);
+}
+
+/* The strategy that was set needs the size that the edit takes away. */
+static void edit_that_does_not_fit_is_left_out(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_journals();
+    assert_int_equal(set(c, 0, "partition=static\nstatic.size=2\n"), 0);
+    fc_run(c, 100);
+    fc_kill(c, 2, false);
+    begin_again(c, 2, "move.rate=5 static.size=0");
+    assert_said_everywhere(c, 3, "move.rate=5\npartition=static\nstatic.size=2\n");
+    fc_destroy(c);
+}
+
+/* Both nodes were edited while they were down, and n2 has missed a `hub set`. */
 static void later_of_two_edits_wins(void **state)
 {
     (void)state;
@@ -640,6 +729,10 @@ int main(void)
         OPTIONS_TEST(fence_follows_the_partition_strategy),
         OPTIONS_TEST(set_that_would_stop_everything_is_refused),
         OPTIONS_TEST(later_set_counts_after_a_heal),
+        OPTIONS_TEST(sets_of_both_sides_count_after_a_heal),
+        OPTIONS_TEST(sets_at_the_same_time_all_count),
+        cmocka_unit_test(set_on_a_lone_node_keeps_the_hubs_other_options),
+        cmocka_unit_test(sets_that_do_not_fit_together_end_in_agreement),
         OPTIONS_TEST(side_that_comes_back_joins_before_a_quorum_counts),
         cmocka_unit_test(other_options_keep_an_old_version_apart),
         cmocka_unit_test(nothing_is_set_beside_an_old_version),
@@ -648,6 +741,8 @@ int main(void)
         cmocka_unit_test(all_end_with_one_set_of_options),
         cmocka_unit_test(configuration_that_changed_is_a_set),
         cmocka_unit_test(edit_keeps_a_set_that_the_node_has_missed),
+        cmocka_unit_test(edit_and_missed_set_outlive_restarts),
+        cmocka_unit_test(edit_that_does_not_fit_is_left_out),
         cmocka_unit_test(later_of_two_edits_wins),
         cmocka_unit_test(edited_node_keeps_its_children_when_it_meets_the_others),
         cmocka_unit_test(configuration_is_remembered_over_a_graceful_end),
