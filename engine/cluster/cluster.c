@@ -57,7 +57,7 @@ void ph_cluster_create(struct ph_hub *hub, const struct ph_cluster_setup *setup)
     ph_calls_init(&cluster->mail.calls, setup->generation);
     ph_conflicts_init(&cluster->merges.conflicts);
     cluster->timer.fire = timer_fired;
-    struct ph_member *self = ph_member_add(cluster, setup->node, setup->endpoint);
+    struct ph_member *self = ph_member_add(hub, setup->node, setup->endpoint);
     self->info.self = true;
     self->info.in_view = true;
     self->info.state = PH_MEMBER_UP;

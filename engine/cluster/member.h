@@ -1,6 +1,6 @@
 /*
  * A member: what this hub knows of its counterpart on another node, and what waits to be sent
- * there. A member is never freed while the hub runs, because placements refer to its slot.
+ * there. A member is freed only when a new one needs its slot (roster.c).
  *
  * In the comments on fields "it" is the member, and "own" means: of this node. A "log" is the
  * numbered log of a node's placements (directory.h).

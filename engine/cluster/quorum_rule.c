@@ -84,6 +84,11 @@ static void review_member(struct ph_hub *hub, struct ph_member *member, bool gue
         ph_cluster_look_again(hub->cluster, until_ms);
 }
 
+bool ph_rule_counts(const struct ph_presence *presence)
+{
+    return presence->state == PH_PRESENCE_HERE || is_absent(presence);
+}
+
 uint64_t ph_rule_nodes(const struct ph_cluster *cluster)
 {
     return 1 + cluster->quorum.others;
@@ -97,7 +102,7 @@ void ph_rule_review(struct ph_hub *hub)
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];
         review_member(hub, member, guesses);
-        others += member->presence.state == PH_PRESENCE_HERE || is_absent(&member->presence);
+        others += ph_rule_counts(&member->presence);
         if (member->info.in_view && member->presence.unknown > unknown)
             unknown = member->presence.unknown;
     }

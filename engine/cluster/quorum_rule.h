@@ -49,6 +49,7 @@ struct ph_presence {
     uint64_t lost_ms;
 };
 
+bool ph_rule_counts(const struct ph_presence *);
 /* The nodes that count, this one included. */
 uint64_t ph_rule_nodes(const struct ph_cluster *);
 /* Counts them again, and plans the next review. */

@@ -1,5 +1,6 @@
 /* The roster: the list of members, present and past. Past members are kept because they may return
- * with outdated intents (see "tombstone" in docs/glossary.md). */
+ * with outdated intents (see "tombstone" in docs/glossary.md). When it is full, one that cannot
+ * gives its slot to a new member, and is then as unknown here as on any node that came after it. */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,7 +8,9 @@
 #include "engine/base/base.h"
 #include "engine/cluster/decide.h"
 #include "engine/cluster/inside.h"
+#include "engine/cluster/move.h"
 #include "engine/cluster/quorum.h"
+#include "engine/cluster/replica_list.h"
 
 static void add_to_index(struct ph_cluster *cluster, const struct ph_member *member)
 {
@@ -22,14 +25,76 @@ void ph_member_set_endpoint(struct ph_member *member, const char *endpoint)
     snprintf(member->info.endpoint, sizeof member->info.endpoint, "%s", endpoint);
 }
 
-struct ph_member *ph_member_add(struct ph_cluster *cluster, const char *name, const char *endpoint)
+/* The wait lets requests, messages and merges for the member find their new way. */
+static bool is_needed(const struct ph_hub *hub, const struct ph_member *member)
 {
+    const struct ph_cluster *cluster = hub->cluster;
+    bool here = member->info.in_view || member->info.peer || member->link_peer || member->dropped;
+    bool votes = member->counted || member->trustee ||
+                 (ph_rule_applies(&hub->options) && ph_rule_counts(&member->presence));
+    bool has_children = ph_directory_placed(cluster->directory, member->slot) ||
+                        ph_directory_replicas(cluster->directory, member->slot);
+    return here || votes || has_children || ph_member_may_want(member) || member->drain ||
+           (member->heard_ms && hub->now_ms < member->heard_ms + cluster->dead_after_ms);
+}
+
+/* Members from the journal were never heard, but their generations follow the time of day. */
+static bool is_older(const struct ph_member *a, const struct ph_member *b)
+{
+    return a->heard_ms != b->heard_ms ? a->heard_ms < b->heard_ms
+                                      : a->info.generation < b->info.generation;
+}
+
+static struct ph_member *oldest_unneeded(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    struct ph_member *oldest = NULL;
+    bool moves[PH_MEMBERS_MAX] = {false};
+    for (const struct ph_transfer *move = cluster->moves.first; move; move = move->next)
+        moves[move->member] = true;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        struct ph_member *member = cluster->members[slot];
+        if (!moves[slot] && !is_needed(hub, member) && (!oldest || is_older(member, oldest)))
+            oldest = member;
+    }
+    return oldest;
+}
+
+static void void_reports(struct ph_hub *hub, uint16_t slot)
+{
+    ph_directory_void_before(hub->directory, slot, ph_directory_next_round(hub->directory, slot));
+}
+
+static void replace(struct ph_hub *hub, struct ph_member *former, struct ph_member *member)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    ph_cluster_send_told(hub, former); /* frees what this step has collected for it */
+    member->slot = former->slot;
+    cluster->members[member->slot] = member;
+    ph_member_fini(former);
+    void_reports(hub, member->slot);
+    memset(cluster->by_hash, 0, sizeof cluster->by_hash);
+    for (uint16_t slot = 0; slot < cluster->count; slot++)
+        add_to_index(cluster, cluster->members[slot]);
+    ph_due_at_end(cluster, PH_DUE_PUBLISH);
+}
+
+struct ph_member *ph_member_add(struct ph_hub *hub, const char *name, const char *endpoint)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    struct ph_member *former = NULL;
+    if (cluster->count == PH_MEMBERS_MAX && !(former = oldest_unneeded(hub)))
+        return NULL;
     struct ph_member *member = ph_alloc(sizeof *member);
-    member->slot = cluster->count;
     snprintf(member->info.name, sizeof member->info.name, "%s", name);
     ph_member_set_endpoint(member, endpoint);
     member->info.name_hash = ph_name_hash(name, strlen(name));
     member->info.state = PH_MEMBER_JOINING;
+    if (former) {
+        replace(hub, former, member);
+        return member;
+    }
+    member->slot = cluster->count;
     cluster->members[cluster->count++] = member;
     add_to_index(cluster, member);
     return member;
@@ -39,8 +104,7 @@ struct ph_member *ph_member_add(struct ph_cluster *cluster, const char *name, co
  * generation runs under this hub. */
 void ph_member_begin_generation(struct ph_hub *hub, struct ph_member *member, uint64_t generation)
 {
-    uint32_t round = ph_directory_next_round(hub->directory, member->slot);
-    ph_directory_void_before(hub->directory, member->slot, round);
+    void_reports(hub, member->slot);
     ph_quorum_end_generation(hub, member);
     member->info.generation = generation;
     member->connected = member->comparing = false;
@@ -57,14 +121,12 @@ void ph_member_begin_generation(struct ph_hub *hub, struct ph_member *member, ui
 void ph_member_restore(struct ph_hub *hub, const char *name, const char *endpoint,
                        uint64_t generation)
 {
-    struct ph_cluster *cluster = hub->cluster;
-    struct ph_member *member = ph_member_by_name(cluster, name);
-    if (member ? member->connected || member->info.in_view || member->dropped ||
-                     member->info.generation >= generation
-               : cluster->count == PH_MEMBERS_MAX)
+    struct ph_member *member = ph_member_by_name(hub->cluster, name);
+    if (member && (member->connected || member->info.in_view || member->dropped ||
+                   member->info.generation >= generation))
         return;
-    if (!member)
-        member = ph_member_add(cluster, name, endpoint);
+    if (!member && !(member = ph_member_add(hub, name, endpoint)))
+        return;
     ph_member_begin_generation(hub, member, generation);
     member->left = member->remembers = false;
     if (member->info.peer)

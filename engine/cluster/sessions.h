@@ -68,7 +68,8 @@ static inline bool ph_member_is_back(const struct ph_member *member)
 
 /* ---- roster.c -------------------------------------------------------------------------------- */
 
-struct ph_member *ph_member_add(struct ph_cluster *, const char *name, const char *endpoint);
+/* NULL: the roster is full. May free a former member, so the caller holds no other one. */
+struct ph_member *ph_member_add(struct ph_hub *, const char *name, const char *endpoint);
 void ph_member_set_endpoint(struct ph_member *, const char *endpoint);
 /* That generation of the node was a member and may still have intents. Adds it to the roster,
  * unless a later generation is known. */

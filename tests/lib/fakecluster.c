@@ -236,6 +236,11 @@ static void tell_down(struct fake_cluster *cluster, unsigned node, unsigned of,
     fc_post_event(&cluster->nodes[node]->fake.hub, event);
 }
 
+static unsigned number_of(const struct fake_cluster *cluster, unsigned node)
+{
+    return node + 1 + cluster->renamed[node] * FC_NODES;
+}
+
 static void tell_up(struct fake_cluster *cluster, unsigned node, unsigned of, uint64_t session)
 {
     struct fc_pipe *pipe = &cluster->pipes[node][of];
@@ -247,7 +252,7 @@ static void tell_up(struct fake_cluster *cluster, unsigned node, unsigned of, ui
     event->peer.peer.protocol = cluster->protocols[node] < cluster->protocols[of]
                                     ? cluster->protocols[node]
                                     : cluster->protocols[of];
-    snprintf(event->peer.peer.name, sizeof event->peer.peer.name, "n%u", of + 1);
+    snprintf(event->peer.peer.name, sizeof event->peer.peer.name, "n%u", number_of(cluster, of));
     snprintf(event->peer.peer.endpoint, sizeof event->peer.peer.endpoint, "tcp://n%u:1", of + 1);
     fc_post_event(&cluster->nodes[node]->fake.hub, event);
 }
@@ -301,14 +306,14 @@ void fc_inject(struct fake_cluster *cluster, unsigned from, unsigned to, struct 
 void fc_begin(struct fake_cluster *cluster, unsigned index, const char *options)
 {
     struct fc_node *node = ph_alloc(sizeof *node);
-    char name[8], endpoint[24];
+    char name[16], endpoint[24];
     node->cluster = cluster;
     node->index = index;
     node->posts_last = &node->posts;
     struct ph_registry *registry = ph_registry_create(200 + index);
     node->directory = ph_directory_create(registry);
     node->fake.now_ms = cluster->now_ms;
-    snprintf(name, sizeof name, "n%u", index + 1);
+    snprintf(name, sizeof name, "n%u", number_of(cluster, index));
     snprintf(endpoint, sizeof endpoint, "tcp://n%u:1", index + 1);
     const struct ph_cluster_setup half = {
         .node = name,

@@ -96,6 +96,7 @@ struct fake_cluster {
     unsigned stalled;                  /* bit set of nodes: nothing is synced */
     uint32_t protocols[FC_NODES];      /* the highest that each speaks, from its next session on */
     struct ph_traits traits[FC_NODES]; /* of nodes that begin; weight 0: none */
+    unsigned renamed[FC_NODES];        /* each value gives the node that begins another name */
     struct ph_strategies strategies;   /* of nodes that begin */
     uint64_t doubled;                  /* starts of a child while another node had an instance */
     unsigned drop[PH_FRAMES];          /* how many frames of a type are still to be lost, … */
@@ -105,9 +106,7 @@ struct fake_cluster {
     size_t ballast;                                 /* of each state: see ballast.h; 0: none */
 };
 
-/* Nodes that are not linked yet. */
-struct fake_cluster *fc_create(unsigned nodes, const char *options);
-/* The same, linked and settled. */
+struct fake_cluster *fc_create(unsigned nodes, const char *options); /* not linked yet */
 struct fake_cluster *fc_create_settled(unsigned nodes, const char *options);
 void fc_destroy(struct fake_cluster *);
 

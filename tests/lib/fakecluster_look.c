@@ -216,8 +216,9 @@ const struct ph_members *fc_members(const struct fake_cluster *cluster, unsigned
 
 static int index_of(const struct ph_members *members, uint16_t slot)
 {
-    return slot == PH_NO_MEMBER ? FC_NOWHERE
-                                : (int)strtol(members->list[slot].name + 1, NULL, 10) - 1;
+    if (slot == PH_NO_MEMBER)
+        return FC_NOWHERE;
+    return ((int)strtol(members->list[slot].name + 1, NULL, 10) - 1) % FC_NODES;
 }
 
 int fc_listed(const struct fake_cluster *cluster, unsigned node, const char *id,

@@ -1,0 +1,158 @@
+/* A hub outlives any number of nodes that come under new names and leave again. */
+#include "tests/lib/fakecluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "engine/base/base.h"
+#include "engine/base/op.h"
+
+enum { GUEST = 2, FREE_SLOTS = 4, MORE_THAN_FIT = 3 * FREE_SLOTS };
+
+/* Nodes that have crashed long ago fill most slots, which saves time. Hellos spread their names. */
+static void fill_roster(struct fake_cluster *c)
+{
+    for (unsigned i = 0; i < PH_MEMBERS_MAX - 2 - FREE_SLOTS; i++) {
+        char name[16];
+        snprintf(name, sizeof name, "down%u", i);
+        for (unsigned node = 0; node < 2; node++)
+            ph_member_restore(&fc_hub(c, node)->hub, name, "", 1);
+    }
+}
+
+static struct fake_cluster *create(const char *options, bool keeps)
+{
+    struct fake_cluster *c = fc_create(0, options);
+    c->keeps = keeps;
+    fc_begin(c, 0, options);
+    fc_begin(c, 1, options);
+    fc_link_all(c);
+    fc_settle(c);
+    fc_start(c, 0, "a-[1..6]");
+    fill_roster(c);
+    return c;
+}
+
+static void begin_guest(struct fake_cluster *c)
+{
+    c->renamed[GUEST]++;
+    fakedisk_lose(&c->disks[GUEST]);
+    fc_begin(c, GUEST, "");
+    fc_link_all(c);
+}
+
+static void pass_guests(struct fake_cluster *c, unsigned count, bool crash)
+{
+    for (unsigned i = 0; i < count; i++) {
+        begin_guest(c);
+        fc_settle(c);
+        if (!crash)
+            assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, GUEST)), 10000), 0);
+        fc_run(c, 10);
+        fc_kill(c, GUEST, false);
+        fc_run(c, fc_hub(c, 0)->hub.cluster->dead_after_ms / 2);
+    }
+}
+
+static bool knows(const struct fake_cluster *c, unsigned node, const char *name)
+{
+    return ph_members_find(fc_members(c, node), name, strlen(name)) != PH_NO_MEMBER;
+}
+
+/* Children go to each guest and back, under each way to count the nodes. */
+static void nodes_that_have_left_make_room(void **state)
+{
+    (void)state;
+    const char *const options[] = {"", "partition=majority redundancy=replica",
+                                   "partition=dynamic dynamic.percent=50 sync=gossip"};
+    for (size_t i = 0; i < PH_COUNT_OF(options); i++) {
+        struct fake_cluster *c = create(options[i], i == 1);
+        pass_guests(c, MORE_THAN_FIT, false);
+        assert_int_equal(fc_members(c, 0)->count, PH_MEMBERS_MAX);
+        assert_int_equal(fake_count_records(fc_hub(c, 0), "member_refused"), 0);
+        assert_int_equal(c->doubled, 0);
+        fc_assert_listed_everywhere(c, "a-[1..6]");
+        fc_destroy(c);
+    }
+}
+
+/* Its disk may still want a child that was stopped, so the tombstone has to wait for it. */
+static void crashed_node_is_not_forgotten(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("", true);
+    fc_run(c, 100);
+    fc_kill(c, 1, false);
+    fc_settle(c);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), "a-1"), 1000), 0);
+    pass_guests(c, MORE_THAN_FIT, false);
+    assert_true(knows(c, 0, "down0") && knows(c, 0, "n2"));
+    fc_begin(c, 1, "");
+    fc_link_all(c);
+    fc_settle(c);
+    assert_int_equal(fc_where(c, "a-1"), FC_NOWHERE);
+    fc_destroy(c);
+}
+
+/* The earlier records of the journal name members that the later ones have replaced. */
+static void journal_keeps_the_latest_members(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("", true);
+    pass_guests(c, MORE_THAN_FIT, false);
+    begin_guest(c);
+    fc_settle(c);
+    fc_run(c, 100);
+    struct ph_member_info guest = fc_members(c, GUEST)->list[0];
+    fc_kill(c, 0, false);
+    fc_begin(c, 0, "");
+    fc_run(c, 100);
+    assert_true(knows(c, 0, "n2"));
+    assert_true(knows(c, 0, guest.name));
+    fc_link_all(c);
+    fc_settle(c);
+    fc_assert_listed_everywhere(c, "a-[1..6]");
+    fc_destroy(c);
+}
+
+static void reset_quorum(struct fake_cluster *c, unsigned node)
+{
+    struct ph_op *op;
+    fc_post_event(&fc_hub(c, node)->hub, fake_event(fc_hub(c, node), PH_EVENT_QUORUM, &op));
+    assert_int_equal(fc_wait(c, op, 1000), 0);
+}
+
+/* The refusal names the cure, and that works. */
+static void crashed_nodes_make_room_after_a_reset(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("", false);
+    pass_guests(c, FREE_SLOTS, true);
+    begin_guest(c);
+    fc_run(c, 10000);
+    assert_int_equal(fc_members(c, 0)->in_view, 2);
+    assert_non_null(strstr(fake_last(fc_hub(c, 0), "member_refused", NULL)->text, "quorum reset"));
+    reset_quorum(c, 0);
+    reset_quorum(c, 1);
+    fc_kill(c, GUEST, false);
+    fc_begin(c, GUEST, "");
+    fc_link_all(c);
+    fc_settle(c);
+    fc_assert_listed_everywhere(c, "a-[1..6]");
+    fc_destroy(c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(nodes_that_have_left_make_room),
+        cmocka_unit_test(crashed_node_is_not_forgotten),
+        cmocka_unit_test(journal_keeps_the_latest_members),
+        cmocka_unit_test(crashed_nodes_make_room_after_a_reset),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
