@@ -435,10 +435,21 @@ static void await_others(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     bool linked = cluster->members[0]->info.endpoint[0];
+    if (!linked && cluster->journal.await_nodes > 1)
+        ph_hub_record(hub, "unlinked", "", 0,
+                      "it was one of %llu nodes, and the others may run its children, too",
+                      (unsigned long long)cluster->journal.await_nodes);
     if (cluster->journal.lost && cluster->journal.await_nodes < 2)
         cluster->journal.await_nodes = 2; /* the lost records may have named members */
     if (linked && cluster->journal.await_nodes > 1)
         cluster->journal.await_until_ms = hub->now_ms + PH_JOURNAL_AWAIT * cluster->dead_after_ms;
+}
+
+static void recall_drain(struct ph_hub *hub)
+{
+    const char *name = hub->cluster->members[0]->info.name;
+    if (ph_drain_holds_rcu(hub->directory, name))
+        ph_hub_record(hub, "drained", "", 0, "it takes no children until `undrain %s`", name);
 }
 
 static void read_all(struct ph_hub *hub, const struct ph_event *event)
@@ -460,6 +471,7 @@ static void read_all(struct ph_hub *hub, const struct ph_event *event)
                       (unsigned long long)ph_directory_wanted_count(hub->directory));
     if (event->journal.code)
         fail(hub, event->journal.text);
+    recall_drain(hub);
     call_members(hub);
     await_others(hub);
     /* An earlier version names no heirs. But only an emptied journal has no HUB record. */

@@ -90,10 +90,14 @@ int ph_journal_sync_directory(const char *path)
     return rc;
 }
 
-bool ph_journal_is_removed(int fd)
+bool ph_journal_is_removed(int fd, const char *path)
 {
-    struct stat status;
-    return fstat(fd, &status) == 0 && status.st_nlink == 0;
+    struct stat opened, named;
+    if (fstat(fd, &opened) < 0)
+        return false;
+    if (stat(path, &named) < 0)
+        return errno == ENOENT || errno == ENOTDIR || opened.st_nlink == 0;
+    return named.st_dev != opened.st_dev || named.st_ino != opened.st_ino;
 }
 
 /* ---- Reading --------------------------------------------------------------------------------- */
@@ -135,7 +139,6 @@ static void cut_tail(struct ph_journal_file *file, uint64_t size,
 {
     unsigned long long tail = size - file->bytes;
     char *path = beside(file->path, ".torn");
-    file->partial = true;
     if (!file->fault)
         file->fault = copy_tail(file, size, path);
     if (!file->fault && ftruncate(file->fd, (off_t)file->bytes) < 0)
@@ -163,7 +166,6 @@ static void keep_damaged(struct ph_journal_file *file)
 static void tell_hole(struct ph_journal_file *file, const struct ph_journal_reader *reader,
                       uint64_t from, uint64_t to, struct ph_text *bytes)
 {
-    file->partial = true;
     keep_damaged(file);
     tell(reader, PH_FLAW_LOST, bytes, "%s: %llu bytes from byte %llu on are damaged%s", file->path,
          (unsigned long long)(to - from), (unsigned long long)from,
@@ -302,7 +304,6 @@ int ph_journal_file_open(struct ph_journal_file *file, const char *path,
     if (rc == 0)
         rc = look(file, &size, reader, error);
     file->bytes = sizeof magic;
-    file->partial = rc == 1;
     if (rc >= 0)
         remove_new(file);
     if (rc == 1 && !file->fault)
@@ -423,7 +424,7 @@ int ph_journal_file_sync(struct ph_journal_file *file)
         return 0;
     if (fdatasync(file->fd) < 0)
         return -errno;
-    if (ph_journal_is_removed(file->fd))
+    if (ph_journal_is_removed(file->fd, file->path))
         file->fault = -ENOENT;
     return file->fault;
 }

@@ -29,7 +29,6 @@ struct ph_journal_file {
     int fault; /* error that prevents writing, or 0 */
     bool unsynced;
     bool damaged; /* damage was found, and the file has its second name */
-    bool partial; /* it was missing when it was opened, or a part of it could not be read */
 };
 
 /* Gets the contents of a journal, in their order. */
@@ -52,13 +51,13 @@ void ph_journal_file_close(struct ph_journal_file *);
  * error only a RENEW is possible. */
 PH_MUST_CHECK int ph_journal_file_call(struct ph_journal_file *, enum ph_journal_verb,
                                        const struct ph_text *record);
-/* -ENOENT: somebody has removed the file, so no restart would find the records. */
+/* -ENOENT: somebody has removed or moved the file, so no restart would find the records. */
 PH_MUST_CHECK int ph_journal_file_sync(struct ph_journal_file *);
 
 /* Syncs the directory of a path, without which a new name may be lost in a crash. Returns 0 or
  * -errno. */
 PH_MUST_CHECK int ph_journal_sync_directory(const char *path);
-/* Has an open file lost its last name? */
-bool ph_journal_is_removed(int fd);
+/* Has an open file lost that name, also to another file? */
+bool ph_journal_is_removed(int fd, const char *path);
 
 #endif

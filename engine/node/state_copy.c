@@ -18,7 +18,7 @@
 #include "engine/node/journal_file.h"
 
 enum { PAUSE_MS_MIN = 1000, PAUSE_MS_MAX = 60000, PAUSE_FACTOR = 10 };
-enum { ORIGIN_BYTES = 64, PIECE_BYTES = 1 << 24 };
+enum { ORIGIN_BYTES = 64, PIECE_BYTES = 1 << 24, COMPARED_BYTES = 1 << 16 };
 
 struct ph_copied_journal {
     struct ph_copied_journal *next;
@@ -27,8 +27,8 @@ struct ph_copied_journal {
     ph_copy_news_fn news; /* NULL: removed; the thread frees it */
     void *arg;
     bool due;
-    bool suspect; /* in the place of a mark that could not be written */
-    int fault;    /* of its last copy */
+    FILE *found; /* as the hub found it, until it is compared with the former copy; or NULL */
+    int fault;   /* of its last copy */
 };
 
 struct ph_state_copy {
@@ -38,9 +38,10 @@ struct ph_state_copy {
     pthread_mutex_t lock; /* protects what follows and the journals; never held over a file call */
     pthread_cond_t changed;
     struct ph_copied_journal *journals;
-    struct ph_copied_journal *present; /* the one that is being copied, or NULL */
-    uint64_t late_ms;                  /* from then on that is late */
-    struct ph_error behind;            /* why the last copy of some journal has failed */
+    struct ph_copied_journal *configuration; /* among them, although it is no journal */
+    struct ph_copied_journal *present;       /* the one that is being copied, or NULL */
+    uint64_t late_ms;                        /* from then on that is late */
+    struct ph_error behind;                  /* why the last copy of some journal has failed */
     bool ending, ended;
     bool abandoned; /* the node has not waited for the thread, which frees this */
 };
@@ -113,7 +114,7 @@ static bool has_file(const char *dir, const char *name)
 
 /* Before each copy, because another file system may have been mounted since the last. The parent of
  * the node's folder is not made, since it may be a mount that is missing. */
-static int claim_folder(const struct ph_state_copy *copy, struct ph_error *error)
+static int claim_folder(const struct ph_state_copy *copy, bool *is_new, struct ph_error *error)
 {
     char here[ORIGIN_BYTES], there[ORIGIN_BYTES];
     if (mkdir(copy->to, 0700) < 0 && errno != EEXIST)
@@ -133,7 +134,11 @@ static int claim_folder(const struct ph_state_copy *copy, struct ph_error *error
         snprintf(here, sizeof here, "prochub origin %016" PRIx64 "\n", copy->token);
         rc = put_file(copy->from, "origin", here, -1, error);
     }
-    return rc || *there ? rc : put_file(copy->to, "origin", here, -1, error);
+    if (rc || *there)
+        return rc;
+    rc = put_file(copy->to, "origin", here, -1, error);
+    *is_new = rc == 0;
+    return rc;
 }
 
 /* Gives the copy of a journal the first free number as its ending, if there is a copy. */
@@ -156,18 +161,66 @@ static int set_aside(const char *dir, const char *name, struct ph_text *aside,
     return rc;
 }
 
+/* Returns 1 if the file has bytes that the other one has not at that place, 0, or -errno. */
+static int compare_files(FILE *file, FILE *other)
+{
+    char piece[COMPARED_BYTES], others[COMPARED_BYTES];
+    size_t got;
+    while ((got = fread(piece, 1, sizeof piece, file)) > 0)
+        if (fread(others, 1, got, other) != got || memcmp(piece, others, got) != 0)
+            return ferror(other) ? -EIO : 1;
+    return ferror(file) ? -EIO : 0;
+}
+
+/* The same for the former copy of a journal; 0 if there is none. */
+static int compare_former(const struct ph_state_copy *copy, const struct ph_copied_journal *journal,
+                          struct ph_error *error)
+{
+    char *path = path_of(copy->to, journal->name, "");
+    FILE *former = fopen(path, "re");
+    int rc = former || errno == ENOENT ? 0 : -errno;
+    if (former) {
+        rewind(journal->found);
+        rc = compare_files(former, journal->found);
+        fclose(former);
+    }
+    if (rc < 0)
+        ph_error_set(error, rc, "%s: %s", path, ph_error_text(rc));
+    ph_free(path);
+    return rc;
+}
+
+/* A journal that was renewed between its last copy and a crash differs from that, too. It is rare,
+ * and only costs a file. */
 static int spare_former(const struct ph_state_copy *copy, struct ph_copied_journal *journal,
                         struct ph_text *aside, struct ph_error *error)
 {
-    char *mark = path_of(copy->from, journal->name, ".suspect");
-    bool suspect = journal->suspect || access(mark, F_OK) == 0;
-    int rc = suspect ? set_aside(copy->to, journal->name, aside, error) : 0;
-    if (suspect && rc == 0) {
-        journal->suspect = false;
-        unlink(mark);
-    }
-    ph_free(mark);
-    return rc;
+    if (!journal->found)
+        return 0;
+    int rc = compare_former(copy, journal, error);
+    if (rc > 0)
+        rc = set_aside(copy->to, journal->name, aside, error);
+    if (rc)
+        return rc;
+    fclose(journal->found);
+    journal->found = NULL;
+    return 0;
+}
+
+/* A journal that cannot be opened counts as empty. */
+static FILE *open_found(const struct ph_state_copy *copy, const char *name)
+{
+    char *path = path_of(copy->from, name, "");
+    FILE *found = fopen(path, "re");
+    ph_free(path);
+    return found ? found : fopen("/dev/null", "re");
+}
+
+static void free_journal(struct ph_copied_journal *journal)
+{
+    if (journal->found)
+        fclose(journal->found);
+    ph_free(journal);
 }
 
 /* A journal only grows or is replaced, and an incomplete end does no harm. So it is read without a
@@ -199,7 +252,7 @@ static void tell_locked(struct ph_copied_journal *journal, const struct ph_error
 static void tell_aside_locked(const struct ph_copied_journal *journal, const char *path)
 {
     struct ph_text text = PH_TEXT_INIT;
-    ph_text_printf(&text, "the journal was missing or damaged: its former copy is now %s", path);
+    ph_text_printf(&text, "the journal may lack what its former copy has, which is now %s", path);
     if (journal->news)
         journal->news(journal->arg, PH_COPY_SET_ASIDE, text.data);
     ph_text_fini(&text);
@@ -215,11 +268,15 @@ static void copy_locked(struct ph_state_copy *copy, struct ph_copied_journal *jo
     copy->late_ms = ph_now_ms() + copy->patience_ms;
     pthread_cond_broadcast(&copy->changed);
     pthread_mutex_unlock(&copy->lock);
-    int rc = claim_folder(copy, &error);
+    bool is_new = false;
+    int rc = claim_folder(copy, &is_new, &error);
     rc = rc ? rc : spare_former(copy, journal, &aside, &error);
-    rc = rc ? rc : copy_journal(copy, journal->name, &error);
+    if (rc == 0 && (journal != copy->configuration || has_file(copy->from, journal->name)))
+        rc = copy_journal(copy, journal->name, &error);
     pthread_mutex_lock(&copy->lock);
     copy->present = NULL;
+    for (struct ph_copied_journal *at = copy->journals; is_new && at; at = at->next)
+        at->due |= at != journal;
     if (aside.length)
         tell_aside_locked(journal, aside.data);
     ph_text_fini(&aside);
@@ -240,7 +297,7 @@ static void do_round_locked(struct ph_state_copy *copy)
         link = done ? link : &at->next;
         if (done) {
             *link = at->next;
-            ph_free(at);
+            free_journal(at);
         }
     }
 }
@@ -257,7 +314,7 @@ static void destroy(struct ph_state_copy *copy)
 {
     for (struct ph_copied_journal *at = copy->journals, *next; at; at = next) {
         next = at->next;
-        ph_free(at);
+        free_journal(at);
     }
     pthread_cond_destroy(&copy->changed);
     pthread_mutex_destroy(&copy->lock);
@@ -288,7 +345,8 @@ static void *run(void *arg)
         do_round_locked(copy);
         next_ms = end_of_pause(began_ms, ph_now_ms());
     }
-    do_round_locked(copy);
+    for (unsigned i = 0; i < 2; i++) /* a new folder makes more of them due */
+        do_round_locked(copy);
     bool abandoned = copy->abandoned;
     copy->ended = true;
     pthread_cond_broadcast(&copy->changed);
@@ -334,6 +392,13 @@ static void begin_end(struct ph_state_copy *copy)
     pthread_join(copy->watchdog, NULL);
 }
 
+static void ignore_news(void *arg, enum ph_copy_news news, const char *text)
+{
+    (void)arg;
+    (void)news;
+    (void)text;
+}
+
 int ph_state_copy_start(const struct ph_state_copy_setup *setup, struct ph_state_copy **started)
 {
     struct ph_state_copy *copy = ph_alloc(sizeof *copy);
@@ -341,6 +406,9 @@ int ph_state_copy_start(const struct ph_state_copy_setup *setup, struct ph_state
     copy->to = path_of(setup->copy_dir, setup->node, "");
     copy->token = setup->token;
     copy->patience_ms = setup->patience_ms;
+    copy->journals = copy->configuration = ph_alloc(sizeof *copy->configuration);
+    *copy->configuration =
+        (struct ph_copied_journal){.copy = copy, .name = "configuration", .news = ignore_news};
     pthread_mutex_init(&copy->lock, NULL);
     ph_cond_init(&copy->changed);
     int rc = ph_thread_start(&copy->watchdog, "ph-copy-watch", watch, copy, 0);
@@ -379,31 +447,23 @@ void ph_state_copy_end(struct ph_state_copy *copy, struct ph_error *error)
 
 /* ---- Journals -------------------------------------------------------------------------------- */
 
-bool ph_state_copy_mark_suspect(const char *journal_path)
+void ph_state_copy_note_configuration(struct ph_state_copy *copy)
 {
-    const char *slash = strrchr(journal_path, '/');
-    char *dir = ph_copy_text(journal_path, (size_t)(slash - journal_path));
-    char *path = path_of(dir, slash + 1, ".suspect");
-    int rc = 0;
-    if (has_file(dir, "origin")) { /* otherwise no copy is its own */
-        int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-        rc = fd < 0 || close(fd) < 0 ? -errno : ph_journal_sync_directory(path);
-    }
-    ph_free(path);
-    ph_free(dir);
-    return rc == 0;
+    ph_state_copy_note_change(copy->configuration);
 }
 
 struct ph_copied_journal *ph_state_copy_add(struct ph_state_copy *copy, const char *hub,
-                                            bool suspect, ph_copy_news_fn news, void *arg)
+                                            ph_copy_news_fn news, void *arg)
 {
     struct ph_copied_journal *journal = ph_alloc(sizeof *journal);
     *journal = (struct ph_copied_journal){.copy = copy, .news = news, .arg = arg, .due = true};
     snprintf(journal->name, sizeof journal->name, "hub-%s.journal", hub);
-    journal->suspect = suspect;
+    journal->found = open_found(copy, journal->name);
     pthread_mutex_lock(&copy->lock);
-    journal->next = copy->journals;
-    copy->journals = journal;
+    struct ph_copied_journal *last = copy->journals;
+    while (last->next)
+        last = last->next;
+    last->next = journal; /* behind the last copy for an earlier hub of that name */
     pthread_cond_broadcast(&copy->changed);
     pthread_mutex_unlock(&copy->lock);
     return journal;

@@ -8,8 +8,8 @@
  *
  * The file `origin` has the same random text in both places. Copies with another origin are never
  * replaced: a node that has lost its disk would otherwise destroy them with an empty journal.
- * Nor is the copy of a journal that was found missing or damaged: it gets the ending .1, .2 and so
- * on. Until then the file JOURNAL.suspect marks that journal, since the node may end first.
+ * Nor is a copy that the journal does not begin with at the node's start, as after damage or with
+ * an older directory: it gets the ending .1, .2 and so on.
  */
 #ifndef PH_ENGINE_NODE_STATE_COPY_H
 #define PH_ENGINE_NODE_STATE_COPY_H
@@ -38,13 +38,12 @@ void ph_state_copy_end(struct ph_state_copy *, struct ph_error *);
 /* Must not block. */
 typedef void (*ph_copy_news_fn)(void *arg, enum ph_copy_news, const char *text);
 
-/* Notes that DIR/NAME may lack records that its copy has. Also for a node that makes no copies now,
- * since its next start may. False if the mark could not be written. */
-PH_MUST_CHECK bool ph_state_copy_mark_suspect(const char *journal_path);
+/* The file `configuration` is copied, too, if there is one. Its failures are not reported. */
+void ph_state_copy_note_configuration(struct ph_state_copy *);
 
-/* The journal of that hub is copied from now on, the first time at once. `suspect`: it should have
- * the mark, but has not. */
-struct ph_copied_journal *ph_state_copy_add(struct ph_state_copy *, const char *hub, bool suspect,
+/* The journal of that hub is copied from now on, the first time at once. Before the hub writes to
+ * it, because it is compared with its former copy as it is now. */
+struct ph_copied_journal *ph_state_copy_add(struct ph_state_copy *, const char *hub,
                                             ph_copy_news_fn, void *arg);
 void ph_state_copy_note_change(struct ph_copied_journal *);
 /* There are no news after this, but a last copy if one is due. */

@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
@@ -42,7 +43,6 @@ struct ph_journal_writer {
     struct ph_journal_file file;        /* only for the thread, once the journal is open */
     struct ph_journal_storage *storage; /* in the place of `file`; or NULL */
     struct ph_copied_journal *copied;   /* NULL: it has no copies */
-    bool unmarked;                      /* it is suspect, and its mark could not be written */
     struct ph_journal_writer *next_touched;
     bool touched, failed; /* only for the thread; failed: drop all calls before a RENEW */
     struct ph_journal_answer answer;
@@ -368,12 +368,23 @@ static int identify(struct ph_state_dir *dir, const char *node, uint64_t incarna
     return rc && !dir->unwritten ? fault(dir, rc, error) : 0;
 }
 
-/* The directory was emptied or removed while the node ran. It is used again once it exists, unless
- * another node has used it since. It is not created, because a mount may be missing. */
+/* The lock may be on the directory itself, see open_lock. */
+static bool has_lost_lock(const struct ph_state_dir *dir)
+{
+    char *path = path_of(dir, "lock");
+    bool lost =
+        ph_journal_is_removed(dir->lock_fd, path) && ph_journal_is_removed(dir->lock_fd, dir->path);
+    ph_free(path);
+    return lost;
+}
+
+/* The directory was emptied, removed or replaced while the node ran. It is used again once it
+ * exists, unless another node has used it since. It is not created, because a mount may be missing.
+ */
 static int reclaim(struct ph_state_dir *dir)
 {
     struct identity found = {0};
-    if (!ph_journal_is_removed(dir->lock_fd))
+    if (!has_lost_lock(dir))
         return 0;
     int fd = open_lock(dir);
     if (fd < 0)
@@ -436,11 +447,22 @@ static int start(struct ph_state_dir *dir, int rc, struct ph_state_dir **opened,
     return rc;
 }
 
+/* Journals are looked for under their names, and an embedder may change its directory. */
+static char *absolute(const char *path)
+{
+    struct ph_text text = PH_TEXT_INIT;
+    char here[PATH_MAX];
+    if (*path && *path != '/' && getcwd(here, sizeof here))
+        ph_text_printf(&text, "%s/", here[1] ? here : "");
+    ph_text_printf(&text, "%s", path);
+    return text.data;
+}
+
 int ph_state_dir_open(const char *path, const char *node, uint64_t incarnation,
                       struct ph_state_dir **opened, struct ph_error *error)
 {
     struct ph_state_dir *dir = create();
-    dir->path = ph_copy_text(path, strlen(path));
+    dir->path = absolute(path);
     int rc = take(dir, error);
     if (rc == 0)
         rc = identify(dir, node, incarnation, error);
@@ -470,6 +492,12 @@ int ph_state_dir_copy_to(struct ph_state_dir *dir, const char *path, struct ph_e
     return rc ? lacks_thread(rc, error) : 0;
 }
 
+void ph_state_dir_note_configuration(struct ph_state_dir *dir)
+{
+    if (dir && dir->copy)
+        ph_state_copy_note_configuration(dir->copy);
+}
+
 uint64_t ph_state_dir_incarnation(const struct ph_state_dir *dir)
 {
     return dir->identity.incarnation;
@@ -495,8 +523,6 @@ static int open_file(struct ph_journal_writer *writer, const char *hub, struct p
     struct ph_text path = PH_TEXT_INIT;
     ph_text_printf(&path, "%s/hub-%s.journal", writer->dir->path, hub);
     int rc = ph_journal_file_open(&writer->file, path.data, &writer->owner.reader, error);
-    if (rc == 0 && writer->file.partial)
-        writer->unmarked = !ph_state_copy_mark_suspect(path.data);
     ph_text_fini(&path);
     return rc;
 }
@@ -523,8 +549,7 @@ void ph_journal_begin_copies(struct ph_journal_writer *writer, const char *hub)
 {
     const struct ph_journal_owner *owner = &writer->owner;
     if (writer->dir->copy)
-        writer->copied =
-            ph_state_copy_add(writer->dir->copy, hub, writer->unmarked, owner->copied, owner->arg);
+        writer->copied = ph_state_copy_add(writer->dir->copy, hub, owner->copied, owner->arg);
 }
 
 uint64_t ph_journal_bytes(const struct ph_journal_writer *writer)

@@ -6,6 +6,7 @@
  *   node              the node's name, the incarnation of its last start, and the latest version of
  *                     prochub that has used the directory
  *   hub-NAME.journal  the intents of that hub (journal_file.h, cluster/journal.h)
+ *   configuration     the children that the program's configuration named last; written by it
  *   origin            ties it to its copies (state_copy.h), if it has any
  *
  * With an embedder's storage there is only the thread, and no directory (journal_storage.h).
@@ -15,8 +16,8 @@
  * by the hubs (cluster/journal.c). `lock` is held only briefly, never during a call.
  *
  * A full or read-only disk does not prevent a node from starting with what can be read. What could
- * not be written is written when the disk has space. A journal that is removed counts as a fault of
- * the disk at its next change.
+ * not be written is written when the disk has space. A journal that is removed or moved counts as a
+ * fault of the disk at its next change.
  */
 #ifndef PH_ENGINE_NODE_STATE_DIR_H
 #define PH_ENGINE_NODE_STATE_DIR_H
@@ -43,6 +44,8 @@ PH_MUST_CHECK int ph_state_dir_open_storage(const struct ph_storage *, struct ph
                                             struct ph_error *);
 /* Before the first journal is opened: all are copied to that directory. */
 PH_MUST_CHECK int ph_state_dir_copy_to(struct ph_state_dir *, const char *path, struct ph_error *);
+/* The file `configuration` has been written, and is due for a copy. NULL is allowed. */
+void ph_state_dir_note_configuration(struct ph_state_dir *);
 uint64_t ph_state_dir_incarnation(const struct ph_state_dir *);
 /* The descriptor of the directory's lock, for prochub-keeper, which holds a copy. */
 int ph_state_dir_lock(const struct ph_state_dir *);

@@ -16,6 +16,7 @@
 #include "engine/hub/after.h"
 #include "engine/node/configured.h"
 #include "engine/node/node.h"
+#include "engine/node/state_dir.h"
 #include "engine/spec/spec.h"
 #include "ipc/command/changes.h"
 #include "ipc/command/command_run.h"
@@ -175,7 +176,7 @@ static void save_ended(const void *node, VISIT when, void *file)
 }
 
 /* 0 or -errno. */
-static int save(struct ph_configuration *configuration)
+static int save(struct ph_configuration *configuration, struct ph_node *node)
 {
     struct ph_text fresh = PH_TEXT_INIT;
     ph_text_printf(&fresh, "%s.new", configuration->path);
@@ -191,6 +192,8 @@ static int save(struct ph_configuration *configuration)
     }
     if (rc == 0 && rename(fresh.data, configuration->path) != 0)
         rc = -errno;
+    if (rc == 0)
+        ph_state_dir_note_configuration(node->state);
     ph_text_fini(&fresh);
     return rc;
 }
@@ -632,7 +635,8 @@ static void collect_stopped(const void *node, VISIT when, void *arg)
     struct stopped *stopped = arg;
     const struct line *line = *(struct line *const *)node;
     const char *id = strchr(line->key, '/') + 1;
-    if ((when != postorder && when != leaf) || !is_in_hub(line, ph_hub_name(stopped->hub)))
+    if ((when != postorder && when != leaf) || !line->seen ||
+        !is_in_hub(line, ph_hub_name(stopped->hub)))
         return;
     ph_rcu_enter();
     const struct ph_child *child =
@@ -659,7 +663,7 @@ static void say_stopped(struct ph_configuration *configuration, struct ph_sessio
 
 static void save_or_say(struct ph_configuration *configuration, struct ph_session *session)
 {
-    int rc = configuration->path ? save(configuration) : 0;
+    int rc = configuration->path ? save(configuration, session->node) : 0;
     if (rc < 0)
         ph_session_note(session,
                         "%s cannot be written: %s; an edit of the configuration while "
@@ -708,9 +712,11 @@ static void note_ended(const void *node, VISIT when, void *arg)
 int ph_configuration_save_ended(struct ph_configuration *configuration, struct ph_node *node)
 {
     struct ending ending = {.node = node};
-    if (configuration->path)
-        twalk_r(configuration->lines, note_ended, &ending);
-    return ending.changed ? save(configuration) : 0;
+    if (!configuration->path || !configuration->lines)
+        return 0;
+    twalk_r(configuration->lines, note_ended, &ending);
+    bool removed = access(configuration->path, F_OK) < 0 && errno == ENOENT;
+    return ending.changed || removed ? save(configuration, node) : 0;
 }
 
 bool ph_configuration_is_open(const struct ph_configuration *configuration)

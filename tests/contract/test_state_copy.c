@@ -72,7 +72,7 @@ static void hanging_copy_is_reported(void **state)
 {
     (void)state;
     struct ph_state_copy *copy = start_hanging("n1");
-    struct ph_copied_journal *journal = ph_state_copy_add(copy, "a", false, count_news, NULL);
+    struct ph_copied_journal *journal = ph_state_copy_add(copy, "a", count_news, NULL);
     assert_true(eventually(has_failed, NULL, SOON_MS));
     ph_state_copy_note_change(journal);
     assert_int_equal(atomic_load(&failures), 1);
@@ -94,9 +94,9 @@ static void journal_behind_a_hanging_one_is_reported(void **state)
 {
     (void)state;
     struct ph_state_copy *copy = start_hanging("n3");
-    struct ph_copied_journal *first = ph_state_copy_add(copy, "a", false, count_news, NULL);
+    struct ph_copied_journal *first = ph_state_copy_add(copy, "a", count_news, NULL);
     assert_true(eventually(has_failed, NULL, SOON_MS));
-    struct ph_copied_journal *second = ph_state_copy_add(copy, "b", false, count_news, NULL);
+    struct ph_copied_journal *second = ph_state_copy_add(copy, "b", count_news, NULL);
     assert_true(eventually(both_have_failed, NULL, SOON_MS));
     ph_state_copy_remove(first);
     ph_state_copy_remove(second);
@@ -109,7 +109,7 @@ static void end_does_not_wait_for_a_hanging_copy(void **state)
 {
     (void)state;
     struct ph_state_copy *copy = start_hanging("n2");
-    struct ph_copied_journal *journal = ph_state_copy_add(copy, "a", false, count_news, NULL);
+    struct ph_copied_journal *journal = ph_state_copy_add(copy, "a", count_news, NULL);
     assert_true(eventually(has_failed, NULL, SOON_MS));
     ph_state_copy_remove(journal);
     struct ph_error error = {0};

@@ -75,6 +75,15 @@ kill_node
 node gone --state "$DIR/gone"
 expect 3 on gone count
 
+# So is a directory whose copy has taken its place: the old files are still open, but nobody would read them.
+mv "$DIR/gone" "$DIR/moved" && cp -a "$DIR/moved" "$DIR/gone"
+expect_code 1 on gone 'stop three'
+eventually is_kept 1
+expect_code 4 "$PROCHUB" --name gone --state "$DIR/gone" -e count
+kill_node
+node gone --state "$DIR/gone"
+expect 2 on gone count
+
 # A directory that another node has taken meanwhile is left alone.
 mv "$DIR/gone" "$DIR/going" && rm -r "$DIR/going"
 expect_code 0 "$PROCHUB" --name other --state "$DIR/gone" -e 'start theirs module=counter'
@@ -83,6 +92,20 @@ expect_code 5 on gone 'wait count = 0 timeout=1500ms' # longer than the pause be
 expect_code 0 is_kept 0
 kill_node
 expect 1 "$PROCHUB" --name other --state "$DIR/gone" -e count
+
+# A member that returns by itself says why it runs nothing, and that the others may run its children.
+node stays --listen 'tcp://127.0.0.1:*'
+endpoint=$(grep -o 'tcp://[0-9.:]*' "$DIR/stays.log" | head -n 1)
+node back --state "$DIR/back" --listen 'tcp://127.0.0.1:*' --join "$endpoint"
+expect_code 0 on back 'wait nodes = 2' 'start a module=counter' 'drain back'
+kill_node
+node back --state "$DIR/back"
+eventually grep -q 'begins without --listen: it was one of 2 nodes' "$DIR/back.log"
+eventually grep -q 'begins drained: .* `undrain back`' "$DIR/back.log"
+expect_code 0 on back 'undrain back' 'wait child a state = running'
+kill_node
+node back --state "$DIR/back"
+expect "" on back 'events where type = drained or type = unlinked'
 
 # A disk that is full or read-only keeps no node from what it has.
 cat >"$DIR/inside" <<'EOS'

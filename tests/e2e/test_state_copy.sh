@@ -92,7 +92,50 @@ expect_code 0 attach count
 end_by TERM
 expect_code 1 test -e "$copy/hub-default.journal.4"
 
+# An older directory has the same origin, and no flaw.
+cp -a "$state" "$DIR/older"
+begin
+expect_code 0 attach 'start newer module=counter'
+end_by TERM
+cp "$journal" "$DIR/newer"
+rm -r "$state" && mv "$DIR/older" "$state"
+begin
+eventually has_event copy_set_aside "$copy/hub-default.journal.4"
+expect_code 0 cmp "$DIR/newer" "$copy/hub-default.journal.4"
+
+# A folder that is made anew gets the hubs that do not change, too.
+expect_code 0 attach 'hub create idle' 'use idle' 'start sleeper module=counter'
+eventually cmp "$state/hub-idle.journal" "$copy/hub-idle.journal"
+eventually is_copied
+mv "$copy" "$DIR/removed"
+expect_code 0 attach 'stop last'
+eventually cmp "$state/hub-idle.journal" "$copy/hub-idle.journal"
+end_by TERM
+
+# After a restore the node knows which children its configuration named, and stops the one whose line is gone.
+printf 'start kept module=counter\nstart dropped module=counter\n' >"$DIR/conf"
+node n1 --state "$state" --state-copy "$DIR/mount" -c "$DIR/conf"
+eventually grep -q default/dropped "$copy/configuration"
+eventually is_copied
+end_by KILL
+rm "$state"/* && cp "$copy"/* "$state"
+echo 'start kept module=counter' >"$DIR/conf"
+node n1 --state "$state" -c "$DIR/conf"
+expect_code 0 attach 'wait count(dropped) = 0' 'child kept'
+expect_code 1 grep 'stopped earlier' "$DIR/n1.log"
+
+# That list is written again if it was removed, and a line whose child a command has stopped is named.
+rm "$state/configuration"
+end_by TERM
+has default/kept "$state/configuration"
+node n1 --state "$state" -c "$DIR/conf"
+expect_code 0 attach 'stop kept'
+end_by TERM
+node n1 --state "$state" -c "$DIR/conf"
+eventually grep -q 'stopped earlier.*: kept$' "$DIR/n1.log"
+end_by TERM
+
 # A copy would take the place of the journal that is in use.
 node n1 --state "$copy" --state-copy "$DIR/mount"
 eventually has_event copy_failed 'is a state directory'
-expect 3 attach count
+expect 4 attach count

@@ -65,6 +65,7 @@ static const struct row rows[] = {
     {.type = "copy_kept", .level = PH_LOG_NOTICE, .said = ": "},
     {.type = "copy_set_aside", .level = PH_LOG_WARNING, .said = ": "},
     {.type = "drain", .level = PH_LOG_NOTICE, .said = " empties node "},
+    {.type = "drained", .level = PH_LOG_NOTICE, .said = " begins drained: "},
     {.type = "gate_dropped", .level = PH_LOG_WARNING, .said = " ends, and drops "},
     {.type = "gate_expired", .level = PH_LOG_WARNING, .said = ": a lock has expired: "},
     {.type = "gate_full", .level = PH_LOG_WARNING, .said = " refuses events and requests: "},
@@ -114,6 +115,7 @@ static const struct row rows[] = {
     {.type = "state_lost", .level = PH_LOG_ERROR, .said = "lost its state: "},
     {.type = "stream_failed", .level = PH_LOG_WARNING, .said = "gives its replicas no state: "},
     {.type = "undrain", .level = PH_LOG_NOTICE, .said = " gives children again to node "},
+    {.type = "unlinked", .level = PH_LOG_WARNING, .said = " begins without --listen: "},
     {.type = "waits", .level = PH_LOG_INFO, .said = " waits: "},
 };
 
