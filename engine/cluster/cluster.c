@@ -94,6 +94,7 @@ void ph_cluster_destroy(struct ph_hub *hub)
     ph_mail_fini(hub);
     for (uint16_t slot = 0; slot < cluster->count; slot++) {
         ph_hub_finish_op(hub, cluster->members[slot]->drain, PH_ESTOPPING, "the hub is ending");
+        ph_cluster_drop_outcomes(cluster->members[slot]);
         ph_member_fini(cluster->members[slot]);
     }
     ph_text_fini(&cluster->reach.packed);

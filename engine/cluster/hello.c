@@ -9,26 +9,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/extras.h"
 #include "engine/cluster/decide.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/options.h"
 #include "engine/cluster/requests.h"
-
-void ph_member_fini(struct ph_member *member)
-{
-    struct ph_batch *batches[] = {
-        &member->requests, &member->move_requests,  &member->move_replies,  &member->mail,
-        &member->answers,  &member->merge_requests, &member->merge_replies, &member->flush_answers};
-    for (size_t i = 0; i < PH_COUNT_OF(batches); i++)
-        ph_batch_discard(batches[i]);
-    ph_cluster_drop_outcomes(member);
-    ph_free(member->merge_window);
-    ph_free(member->hears);
-    ph_free(member);
-}
 
 /* ---- Hello --------------------------------------------------------------------------------- */
 

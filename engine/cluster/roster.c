@@ -8,6 +8,7 @@
 #include "engine/base/base.h"
 #include "engine/cluster/decide.h"
 #include "engine/cluster/inside.h"
+#include "engine/cluster/intents.h"
 #include "engine/cluster/move.h"
 #include "engine/cluster/quorum.h"
 #include "engine/cluster/replica_list.h"
@@ -25,6 +26,21 @@ void ph_member_set_endpoint(struct ph_member *member, const char *endpoint)
     snprintf(member->info.endpoint, sizeof member->info.endpoint, "%s", endpoint);
 }
 
+void ph_member_fini(struct ph_member *member)
+{
+    struct ph_batch *batches[] = {
+        &member->requests, &member->move_requests,  &member->move_replies,  &member->mail,
+        &member->answers,  &member->merge_requests, &member->merge_replies, &member->flush_answers};
+    for (size_t i = 0; i < PH_COUNT_OF(batches); i++)
+        ph_batch_discard(batches[i]);
+    if (member->sync.told)
+        ph_text_fini(&member->sync.told->entries);
+    ph_free(member->sync.told);
+    ph_free(member->merge_window);
+    ph_free(member->hears);
+    ph_free(member);
+}
+
 /* The wait lets requests, messages and merges for the member find their new way. */
 static bool is_needed(const struct ph_hub *hub, const struct ph_member *member)
 {
@@ -34,8 +50,9 @@ static bool is_needed(const struct ph_hub *hub, const struct ph_member *member)
                  (ph_rule_applies(&hub->options) && ph_rule_counts(&member->presence));
     bool has_children = ph_directory_placed(cluster->directory, member->slot) ||
                         ph_directory_replicas(cluster->directory, member->slot);
-    return here || votes || has_children || ph_member_may_want(member) || member->drain ||
-           (member->heard_ms && hub->now_ms < member->heard_ms + cluster->dead_after_ms);
+    bool awaited = member->drain || member->outcomes_first ||
+                   (member->heard_ms && hub->now_ms < member->heard_ms + cluster->dead_after_ms);
+    return here || votes || has_children || awaited || ph_member_may_want(member);
 }
 
 /* Members from the journal were never heard, but their generations follow the time of day. */
@@ -68,7 +85,6 @@ static void void_reports(struct ph_hub *hub, uint16_t slot)
 static void replace(struct ph_hub *hub, struct ph_member *former, struct ph_member *member)
 {
     struct ph_cluster *cluster = hub->cluster;
-    ph_cluster_send_told(hub, former); /* frees what this step has collected for it */
     member->slot = former->slot;
     cluster->members[member->slot] = member;
     ph_member_fini(former);

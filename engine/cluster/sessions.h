@@ -70,6 +70,7 @@ static inline bool ph_member_is_back(const struct ph_member *member)
 
 /* NULL: the roster is full. May free a former member, so the caller holds no other one. */
 struct ph_member *ph_member_add(struct ph_hub *, const char *name, const char *endpoint);
+void ph_member_fini(struct ph_member *); /* it has no outcomes left */
 void ph_member_set_endpoint(struct ph_member *, const char *endpoint);
 /* That generation of the node was a member and may still have intents. Adds it to the roster,
  * unless a later generation is known. */
@@ -104,7 +105,6 @@ static inline bool ph_cluster_may_stay(const struct ph_hub *hub)
 
 /* ---- hello.c --------------------------------------------------------------------------------- */
 
-void ph_member_fini(struct ph_member *);
 void ph_member_send_hello(struct ph_hub *, struct ph_member *, bool ask);
 void ph_member_connect(struct ph_hub *, struct ph_member *); /* begins a session */
 /* Data was lost: compares hashes, to send what is missing. */
