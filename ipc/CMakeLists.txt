@@ -62,6 +62,7 @@ add_library(ph_ipc STATIC
   command/include.c
   command/instance_list.c
   command/key_list.c
+  command/lasting_lines.c
   command/line_hooks.c
   command/line_starts.c
   command/log_colours.c

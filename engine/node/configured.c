@@ -1,6 +1,8 @@
 /* Compares a line of a configuration with what the hub knows about the child. See configured.h. */
 #include "engine/node/configured.h"
 
+#include <string.h>
+
 #include "engine/base/base.h"
 #include "engine/base/op.h"
 #include "engine/base/rcu.h"
@@ -36,6 +38,16 @@ bool ph_line_has_ended(const struct ph_hub *hub, const char *id, size_t length, 
                  (before || ph_ended_line_find(hub, id, length).runs);
     ph_rcu_exit();
     return ended;
+}
+
+bool ph_line_is_forgotten(const struct ph_hub *hub, const char *id)
+{
+    size_t length = strlen(id);
+    ph_rcu_enter();
+    bool known = ph_known_spec(hub, id, length) || ph_cluster_was_stopped(hub, id, length) ||
+                 ph_ended_line_find(hub, id, length).runs;
+    ph_rcu_exit();
+    return !known;
 }
 
 /* Judges a line that differs from the current spec. */

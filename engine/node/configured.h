@@ -52,6 +52,9 @@ bool ph_line_holds(const struct ph_hub *, const char *id, size_t length,
  * nothing of it. For any thread. */
 bool ph_line_has_ended(const struct ph_hub *, const char *id, size_t length, bool before);
 
+/* Has the hub no trace of the child, not even a tombstone? For any thread. */
+bool ph_line_is_forgotten(const struct ph_hub *, const char *id);
+
 /* The current spec of the child, whether it runs or not; NULL: none is known. */
 struct ph_spec *ph_known_spec(const struct ph_hub *, const char *id, size_t length);
 

@@ -10,6 +10,7 @@
 #include "ipc/command/command.h"
 #include "ipc/command/command_run.h"
 #include "ipc/command/configuration.h"
+#include "ipc/command/lasting_lines.h"
 #include "ipc/command/log_colours.h"
 #include "ipc/command/session.h"
 #include "ipc/command/slips.h"
@@ -40,6 +41,14 @@ static int run_as_lines(struct ph_session *session, const struct ph_args *args)
     return rc ? rc : ended;
 }
 
+/* NULL unless this is such a line. */
+static struct ph_lasting_lines *lasting_lines(const struct ph_session *session,
+                                              const struct ph_args *args)
+{
+    bool lasts = session->place.configuration && args->command->flags & PH_COMMAND_LASTS;
+    return lasts ? ph_configuration_lasting(session->place.lines) : NULL;
+}
+
 /* Waits until the node has read its journals. Before that, its hubs would look empty. */
 static int run_command(struct ph_session *session, const struct ph_args *args)
 {
@@ -56,6 +65,9 @@ static int run_command(struct ph_session *session, const struct ph_args *args)
     if (args->command->flags & PH_COMMAND_HUB && !session->place.looks &&
         (rc = ph_session_hub(session, &hub)))
         return rc;
+    struct ph_lasting_lines *lasting = lasting_lines(session, args);
+    if (lasting && ph_lasting_lines_have(lasting, session->statement))
+        return 0;
     if (session->place.looks && args->command->flags & PH_COMMAND_ACTS) {
         ph_configuration_see_command(session->place.lines, session);
         return args->command->run == ph_command_hook_add ? ph_command_hook_add(session, args) : 0;
@@ -65,7 +77,10 @@ static int run_command(struct ph_session *session, const struct ph_args *args)
     ph_slips_warn(session, args);
     bool relays = session->form == PH_FORM_JSON && !session->served && !session->items &&
                   ph_session_remote(session) && follows(args);
-    return relays ? run_as_lines(session, args) : args->command->run(session, args);
+    rc = relays ? run_as_lines(session, args) : args->command->run(session, args);
+    if (lasting && rc == 0)
+        ph_lasting_lines_add(lasting, session->statement);
+    return rc;
 }
 
 int ph_session_run(struct ph_session *session, const char *script,

@@ -328,7 +328,7 @@ const struct ph_command ph_commands[] = {
         .name = "module load",
         .usage = "module load PATH",
         .summary = "load a module from a shared object",
-        .flags = PH_COMMAND_ACTS,
+        .flags = PH_COMMAND_ACTS | PH_COMMAND_LASTS,
         .min = 1,
         .max = 1,
         .run = ph_command_module_load,
@@ -445,7 +445,7 @@ const struct ph_command ph_commands[] = {
         .usage = "listen ENDPOINT [keys=DIR] [advertise=ENDPOINT]",
         .summary = "let other nodes link to this one, which was started without that; its children "
                    "keep running",
-        .flags = PH_COMMAND_ACTS,
+        .flags = PH_COMMAND_ACTS | PH_COMMAND_LASTS,
         .min = 1,
         .max = 1,
         .options = {OPTION(TEXT, "keys"), OPTION(TEXT, "advertise")},

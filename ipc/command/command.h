@@ -68,6 +68,7 @@ enum {
     /* For sessions that only read: it changes nothing, or nothing without positional words. */
     PH_COMMAND_READS = 1 << 11,
     PH_COMMAND_READS_BARE = 1 << 12,
+    PH_COMMAND_LASTS = 1 << 13, /* see lasting_lines.h */
 };
 
 /* Runs a command. Returns 0, or a negative code after it has printed the error with

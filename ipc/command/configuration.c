@@ -21,11 +21,13 @@
 #include "ipc/command/changes.h"
 #include "ipc/command/command_run.h"
 #include "ipc/command/gone.h"
+#include "ipc/command/lasting_lines.h"
 #include "ipc/command/line_hooks.h"
 #include "ipc/command/line_starts.h"
 #include "ipc/command/settings.h"
 
 enum { STOPPED_SHOWN = 20 }; /* ids in the remark about stopped children */
+enum { GONE_KEPT = 1000 };   /* see prune */
 
 /* A child that the configuration names. */
 struct line {
@@ -52,8 +54,9 @@ struct ph_configuration {
     struct ph_settings settings; /* of its `node` lines */
     struct ph_changes changes;
     struct ph_line_starts starts;
-    struct ph_line_hooks hooks;      /* of the last run; `lock` guards it as it does `lines` */
-    struct ph_line_hooks seen_hooks; /* of this one */
+    struct ph_lasting_lines *lasting; /* a copy borrows them */
+    struct ph_line_hooks hooks;       /* of the last run; `lock` guards it as it does `lines` */
+    struct ph_line_hooks seen_hooks;  /* of this one */
 };
 
 /* ---- The list -------------------------------------------------------------------------------- */
@@ -203,6 +206,7 @@ struct ph_configuration *ph_configuration_create(const char *state_dir)
     struct ph_configuration *configuration = ph_alloc(sizeof *configuration);
     struct ph_text path = PH_TEXT_INIT;
     pthread_mutex_init(&configuration->lock, NULL);
+    configuration->lasting = ph_lasting_lines_create();
     if (!state_dir)
         return configuration;
     ph_text_printf(&path, "%s/configuration", state_dir);
@@ -240,8 +244,10 @@ static void copy_line(const void *node, VISIT when, void *arg)
 
 struct ph_configuration *ph_configuration_copy(struct ph_configuration *configuration)
 {
-    struct ph_configuration *copy = ph_configuration_create(NULL);
+    struct ph_configuration *copy = ph_alloc(sizeof *copy);
+    pthread_mutex_init(&copy->lock, NULL);
     copy->is_copy = true;
+    copy->lasting = configuration->lasting;
     pthread_mutex_lock(&configuration->lock);
     if (configuration->file)
         twalk_r(configuration->lines, copy_line, copy);
@@ -256,6 +262,8 @@ void ph_configuration_destroy(struct ph_configuration *configuration)
         return;
     tdestroy(configuration->lines, free_line);
     pthread_mutex_destroy(&configuration->lock);
+    if (!configuration->is_copy)
+        ph_lasting_lines_destroy(configuration->lasting);
     ph_changes_fini(&configuration->changes);
     ph_ids_fini(&configuration->hubs);
     ph_settings_fini(&configuration->settings);
@@ -288,6 +296,11 @@ void ph_configuration_begin(struct ph_configuration *configuration, bool compare
     ph_line_hooks_fini(&configuration->seen_hooks);
     configuration->compares = compares;
     configuration->complete = configuration->retries = false;
+}
+
+struct ph_lasting_lines *ph_configuration_lasting(struct ph_configuration *configuration)
+{
+    return configuration->lasting;
 }
 
 struct ph_changes *ph_configuration_changes(struct ph_configuration *configuration)
@@ -502,6 +515,20 @@ struct gone {
     size_t count;
 };
 
+static void append(struct gone *gone, struct line *line)
+{
+    gone->list = ph_realloc(gone->list, (gone->count + 1) * sizeof *gone->list);
+    gone->list[gone->count++] = line;
+}
+
+static struct ph_hub *get_hub(struct ph_node *node, const struct line *line)
+{
+    char *name = ph_copy_text(line->key, strcspn(line->key, "/"));
+    struct ph_hub *hub = ph_hub_get(node, name);
+    ph_free(name);
+    return hub;
+}
+
 /* Only after a complete first pass: otherwise `seen` is that of a file that was refused. */
 static void drop_unseen(const void *node, VISIT when, void *arg)
 {
@@ -525,8 +552,7 @@ static void collect_gone(const void *node, VISIT when, void *arg)
     struct line *line = *(struct line *const *)node;
     if ((when != postorder && when != leaf) || !line->dropped || line->compared || !is_named(line))
         return;
-    gone->list = ph_realloc(gone->list, (gone->count + 1) * sizeof *gone->list);
-    gone->list[gone->count++] = line;
+    append(gone, line);
 }
 
 /* Adds the child to `ids`, unless the configuration of another node keeps it, or may keep it. */
@@ -661,6 +687,37 @@ static void say_stopped(struct ph_configuration *configuration, struct ph_sessio
     ph_text_fini(&stopped.ids);
 }
 
+static void collect_former(const void *node, VISIT when, void *former)
+{
+    struct line *line = *(struct line *const *)node;
+    if ((when == postorder || when == leaf) && !line->seen && !is_named(line))
+        append(former, line);
+}
+
+/* A line that was removed is kept so that it counts as new if it returns while its child has a
+ * tombstone. Another node may have that a little longer than this one, so a short list stays. */
+static void prune(struct ph_configuration *configuration, struct ph_node *node)
+{
+    struct gone former = {0};
+    twalk_r(configuration->lines, collect_former, &former);
+    for (size_t i = 0; former.count > GONE_KEPT && i < former.count; i++) {
+        struct line *line = former.list[i];
+        struct ph_hub *hub = get_hub(node, line);
+        struct ph_status status = {0};
+        if (hub)
+            ph_status(hub, &status);
+        if (status.settled && !status.partitioned &&
+            ph_line_is_forgotten(hub, strchr(line->key, '/') + 1)) {
+            pthread_mutex_lock(&configuration->lock);
+            tdelete(line, &configuration->lines, compare);
+            pthread_mutex_unlock(&configuration->lock);
+            free_line(line);
+        }
+        ph_hub_put(hub);
+    }
+    ph_free(former.list);
+}
+
 static void save_or_say(struct ph_configuration *configuration, struct ph_session *session)
 {
     int rc = configuration->path ? save(configuration, session->node) : 0;
@@ -683,6 +740,7 @@ int ph_configuration_end(struct ph_configuration *configuration, struct ph_sessi
     int refusal = ph_line_starts_end(&configuration->starts, session);
     if (!session->place.again)
         say_stopped(configuration, session);
+    prune(configuration, session->node);
     save_or_say(configuration, session);
     return refusal;
 }
@@ -699,14 +757,12 @@ static void note_ended(const void *node, VISIT when, void *arg)
     if (when != postorder && when != leaf)
         return;
     const char *id = strchr(line->key, '/') + 1;
-    char *name = ph_copy_text(line->key, (size_t)(id - 1 - line->key));
-    struct ph_hub *hub = ph_hub_get(ending->node, name);
+    struct ph_hub *hub = get_hub(ending->node, line);
     bool ended =
         is_named(line) && (hub ? ph_line_has_ended(hub, id, strlen(id), line->ended) : line->ended);
     ending->changed |= ended != line->ended;
     line->ended = ended;
     ph_hub_put(hub);
-    ph_free(name);
 }
 
 int ph_configuration_save_ended(struct ph_configuration *configuration, struct ph_node *node)

@@ -21,6 +21,7 @@
 
 struct ph_changes;
 struct ph_configuration;
+struct ph_lasting_lines;
 struct ph_new_hub;
 
 /* A node without a configuration file. `state_dir` has the saved list; it may be NULL. */
@@ -38,6 +39,7 @@ bool ph_configuration_file(struct ph_configuration *, struct ph_text *path);
 
 /* Begins a run of the configuration. `compares`: the first pass collects what changes. */
 void ph_configuration_begin(struct ph_configuration *, bool compares);
+struct ph_lasting_lines *ph_configuration_lasting(struct ph_configuration *);
 /* What was collected; it may be printed once. */
 struct ph_changes *ph_configuration_changes(struct ph_configuration *);
 /* First pass: the file creates this hub. / Does it, in the lines so far? */

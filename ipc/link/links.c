@@ -38,7 +38,7 @@ enum command_type {
     COMMAND_SEND,
     COMMAND_RESET,
     COMMAND_JOIN,
-    COMMAND_CALL, /* `frame` is the name */
+    COMMAND_CALL, /* `frame` is the name, if it is known */
     COMMAND_KEYS, /* the list of keys has changed */
     COMMAND_LEAVE,
     COMMAND_QUIT,
@@ -725,13 +725,10 @@ int ph_links_join(struct ph_links *links, const char *endpoint, struct ph_error 
     if (rc != 0)
         return rc;
     rc = ph_seed_set_add(&links->joins, ph_name_hash(endpoint, strlen(endpoint)));
-    if (rc < 0)
-        return ph_error_set(error, PH_ELIMIT, "a node joins at most %d endpoints",
-                            PH_LINKS_JOINS_MAX);
-    struct command *command = new_command(COMMAND_JOIN);
+    struct command *command = new_command(rc == PH_ELIMIT ? COMMAND_CALL : COMMAND_JOIN);
     memcpy(command->text, endpoint, strlen(endpoint));
     push_command(links, command);
-    return strcmp(endpoint, links->endpoint) == 0 ? PH_LINKS_KNOWN : rc;
+    return rc == PH_LINKS_KNOWN || strcmp(endpoint, links->endpoint) == 0 ? PH_LINKS_KNOWN : 0;
 }
 
 struct ph_keys *ph_links_keys(const struct ph_links *links)

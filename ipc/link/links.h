@@ -60,8 +60,9 @@ const char *ph_links_endpoint(const struct ph_links *);
 
 enum { PH_LINKS_KNOWN = 1 };
 
-/* Adds a seed, which is called until it answers. Returns PH_LINKS_KNOWN if it was one already, or
- * is this node; PH_EUSAGE, PH_EREFUSED or PH_ELIMIT, with a message. */
+/* Adds a seed, which is called until it answers. Beyond PH_LINKS_JOINS_MAX seeds it is called like
+ * any known node, for PH_MESH_FORGET_MS. Returns PH_LINKS_KNOWN if it was a seed already, or is
+ * this node; PH_EUSAGE or PH_EREFUSED, with a message. */
 PH_MUST_CHECK int ph_links_join(struct ph_links *, const char *endpoint, struct ph_error *);
 
 /* The peer with that name and an open session; 0: there is none. */

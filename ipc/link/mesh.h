@@ -96,7 +96,7 @@ void ph_mesh_destroy(struct ph_mesh *);
  * PH_EUSAGE, PH_ELIMIT. */
 int ph_mesh_join(struct ph_mesh *, const char *endpoint, uint64_t now_ms);
 
-/* Another source has named a node. It is called for `ms`, unless it is known. */
+/* Another source has named a node ("": only its endpoint). It is called for `ms`, unless known. */
 void ph_mesh_meet(struct ph_mesh *, const char *name, const char *endpoint, uint64_t ms,
                   uint64_t now_ms);
 

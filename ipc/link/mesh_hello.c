@@ -397,7 +397,7 @@ void ph_mesh_meet(struct ph_mesh *mesh, const char *name, const char *endpoint, 
                   uint64_t now_ms)
 {
     mesh->now_ms = now_ms;
-    if (ph_name_is_valid(name) && ph_wire_endpoint_is_valid(endpoint))
+    if ((!*name || ph_name_is_valid(name)) && ph_wire_endpoint_is_valid(endpoint))
         learn_node(mesh, name, endpoint, ms);
 }
 

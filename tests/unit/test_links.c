@@ -174,8 +174,8 @@ static void bad_configurations_are_refused(void **state)
     ph_loop_wire_destroy(wire);
 }
 
-/* An endpoint that is in use is refused; a node may join so many endpoints and no more. */
-static void second_listener_and_too_many_joins_are_refused(void **state)
+/* An endpoint that is in use is refused; a repeated join is told from a new one. */
+static void second_listener_is_refused_and_joins_are_counted(void **state)
 {
     (void)state;
     struct ph_loop_wire *wire = ph_loop_wire_create();
@@ -193,7 +193,7 @@ static void second_listener_and_too_many_joins_are_refused(void **state)
         snprintf(endpoint, sizeof endpoint, "loop://%d", i);
         assert_int_equal(ph_links_join(links, endpoint, &error), 0);
     }
-    assert_int_equal(ph_links_join(links, "loop://more", &error), PH_ELIMIT);
+    assert_int_equal(ph_links_join(links, "loop://more", &error), 0);
     assert_int_equal(ph_links_join(links, "loop://7", &error), PH_LINKS_KNOWN);
     assert_int_equal(ph_links_find_peer(links, "n1"), 0);
     struct ph_mesh_stats stats = {.peers = 7};
@@ -330,7 +330,7 @@ int main(void)
         cmocka_unit_test(names_of_hosts_are_told_from_addresses),
         cmocka_unit_test(links_without_keys_stay_on_this_machine),
         cmocka_unit_test(bad_configurations_are_refused),
-        cmocka_unit_test(second_listener_and_too_many_joins_are_refused),
+        cmocka_unit_test(second_listener_is_refused_and_joins_are_counted),
         cmocka_unit_test(beacons_are_read_within_bounds),
         cmocka_unit_test(nodes_find_each_other_by_their_beacons),
     };

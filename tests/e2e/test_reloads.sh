@@ -1,0 +1,39 @@
+#!/usr/bin/env bash
+# A node that lives long is reloaded and joined again and again, and nothing of that fails or piles up.
+. "$PH_SOURCE_DIR/tests/lib/e2e.sh"
+
+# Lines whose effect lasts run once. One that says something else is still refused.
+cc -shared -fPIC -I "$PH_SOURCE_DIR/engine" -o "$DIR/greeter.so" "$PH_SOURCE_DIR/docs/examples/greeter.c" || fail "cc"
+cat >"$DIR/conf" <<END
+listen 'tcp://127.0.0.1:*'
+module load $DIR/greeter.so
+start g module=greeter
+END
+node n1 -c "$DIR/conf"
+expect "" on n1 diff
+expect "" on n1 reload
+expect_code 4 on n1 "module load $DIR/greeter.so"
+sed -i 's/127.0.0.1/127.0.0.2/' "$DIR/conf"
+expect_code 1 on n1 reload
+has 'listens already' "$DIR/err"
+
+# A peer that has come back at many endpoints. Nothing listens at the former ones.
+node n2 --listen 'tcp://127.0.0.1:*'
+endpoint=$(grep -o 'tcp://[0-9.:]*' "$DIR/n2.log" | head -n 1)
+for ((i = 2; i <= 66; i++)); do
+    echo "join ${endpoint/127.0.0.1/127.0.0.$i}"
+done >"$DIR/joins"
+expect_code 0 "$PROCHUB" attach --name n1 "$DIR/joins"
+expect_code 0 on n1 "join $endpoint" 'wait nodes = 2'
+
+# The list on the disk drops lines that are long gone, but not one whose child has a tombstone: that starts again.
+mkdir -m 700 "$DIR/state"
+seq -f '0000000000000001 default/former-%g' 1000 >"$DIR/state/configuration"
+echo 'start back module=counter' >"$DIR/lines"
+node n3 --state "$DIR/state" -c "$DIR/lines"
+expect 1001 grep -c . "$DIR/state/configuration"
+: >"$DIR/lines"
+expect_code 0 on n3 reload 'wait settled = true' reload
+expect '0000000000000001 default/back' cat "$DIR/state/configuration"
+echo 'start back module=counter' >"$DIR/lines"
+expect_code 0 on n3 reload 'wait child back state = running'
