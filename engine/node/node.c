@@ -25,7 +25,7 @@ static int choose_name(const char *wanted, char *name, struct ph_error *error)
 {
     char host[PH_NAME_MAX + 1] = "";
     if (!wanted) {
-        if (gethostname(host, sizeof host - 1))
+        if (gethostname(host, sizeof host))
             memcpy(host, "localhost", 10);
         wanted = host;
     }

@@ -3,6 +3,7 @@
 #include "ipc/command/configuration.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <pthread.h>
 #include <search.h>
 #include <stdio.h>
@@ -183,7 +184,8 @@ static int save(struct ph_configuration *configuration, struct ph_node *node)
 {
     struct ph_text fresh = PH_TEXT_INIT;
     ph_text_printf(&fresh, "%s.new", configuration->path);
-    FILE *file = fopen(fresh.data, "we");
+    int fd = open(fresh.data, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    FILE *file = fd < 0 ? NULL : fdopen(fd, "w");
     int rc = file ? 0 : -errno;
     if (file) {
         twalk_r(configuration->lines, save_line, file);

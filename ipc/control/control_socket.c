@@ -231,6 +231,10 @@ static int open_by_default(struct ph_control_socket *control, const char *name,
     for (unsigned place = 0; place < PLACES && rc < 0 && rc != PH_EEXISTS; place++)
         if (put_place(place, name, &endpoint))
             rc = open_at(control, endpoint.data, name, error);
+    if (rc < 0 && rc != PH_EEXISTS && endpoint.length && error) {
+        const struct ph_error why = *error;
+        ph_error_set(error, rc, "%s; name another place with --control ipc://PATH", why.text);
+    }
     control->by_default = true;
     ph_text_fini(&endpoint);
     return rc;

@@ -186,7 +186,12 @@ kept_on()
     ! at n1 -e status >/dev/null 2>&1
 }
 eventually 10 kept_on
-kill -TERM "$pid"
+insists()
+{
+    kill -TERM "$pid" 2>/dev/null || true # one that follows the first at once does not count
+    gone "$pid"
+}
+eventually 10 insists
 code=0
 wait "$pid" || code=$?
 [ $code != 0 ] || fail "it says that all went well"

@@ -97,6 +97,7 @@ static void a_group_is_taken_on(void **state)
         ASSERT_PRINTS(&place, "0 12345 12345\n", "echo $(id -u) $(id -g) $(id -G)", "group=12345");
         ASSERT_PRINTS(&place, "nobody daemon daemon\n", "echo $(id -un) $(id -gn) $(id -Gn)",
                       "user=nobody", "group=daemon");
+        ASSERT_PRINTS(&place, "nobody nobody\n", "echo $(id -un) $USER", "user=65534");
     }
     LAUNCH(&place, "group=nosuchgroup", "--", "true");
     assert_string_equal(place_await_down(&place).exit.text, "no group 'nosuchgroup'");

@@ -156,7 +156,7 @@ static const struct {
      add_hub},
     {{"control", "ENDPOINT",
       "the control socket, ipc://PATH or none (node: $XDG_RUNTIME_DIR/prochub/NAME.sock, "
-      "/run/prochub for root, or ~/.prochub; else none)",
+      "/run/prochub for root, or ~/.prochub; other modes: none)",
       0},
      NULL},
     {{"control-group", "GROUP", "who else may use that socket, for everything", 0}, NULL},

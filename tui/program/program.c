@@ -1,8 +1,10 @@
 #include "tui/program/program.h"
 
 #include <dirent.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -29,6 +31,16 @@ static int code_of(int signal_number)
     return 128 + signal_number;
 }
 
+/* Not by the log, whose thread would not get to it. */
+static void say_impatience(void)
+{
+    static const char line[] =
+        "prochub: a second signal: the node ends at once, and its processes are killed\n";
+    struct pollfd ready = {.fd = STDERR_FILENO, .events = POLLOUT};
+    if (poll(&ready, 1, 0) > 0)
+        (void)!write(STDERR_FILENO, line, sizeof line - 1);
+}
+
 static void on_signal(void *arg, int signal_number)
 {
     struct ph_program *program = arg;
@@ -47,6 +59,8 @@ static void on_signal(void *arg, int signal_number)
         &program->signal, &none, signal_number, memory_order_acq_rel, memory_order_acquire);
     /* Nothing has begun, or somebody is tired of waiting for a graceful end. The keeper kills the
      * processes of a node that ends like this. */
+    if (!first && program->options->mode == PH_MODE_NODE)
+        say_impatience();
     if (reading || !first)
         _exit(code_of(signal_number));
     ph_program_cancel(program);
@@ -198,7 +212,7 @@ static int create_node(struct ph_program *program, struct ph_error *error)
         count = 0;
     struct ph_node_config config = {
         .name = ph_settings_get(settings, PH_SETTING_NAME),
-        .sole_parent = !program->options->demo,
+        .sole_parent = !program->options->demo && !program->signals.adopts,
         .keeper_path = ph_settings_get(settings, PH_SETTING_KEEPER),
         .modules_dir = ph_settings_get(settings, PH_SETTING_MODULES),
         .state_dir = ph_settings_get(settings, PH_SETTING_STATE),
@@ -411,12 +425,23 @@ static void say_missing_hubs(struct ph_program *program)
         closedir(directory);
 }
 
+/* The descendants of a child are found there. */
+static void check_proc(struct ph_program *program)
+{
+    char pid[16] = "";
+    if (readlink("/proc/self", pid, sizeof pid - 1) < 0 || strtol(pid, NULL, 10) != getpid())
+        ph_node_log_say(
+            program->log, PH_LOG_WARNING,
+            "/proc is missing, or that of another pid namespace: mount it, or processes "
+            "that a child has started may outlive it");
+}
+
 static void serve(struct ph_program *program)
 {
     program->served = true;
+    check_proc(program);
     say_missing_hubs(program);
     say_ready(program);
-    program->output.serves = true;
     program->service = ph_service_start(program->node);
     /* Acquire: pairs with whoever set the flag and woke us. */
     while (!atomic_load_explicit(&program->signal, memory_order_acquire) &&
@@ -495,6 +520,7 @@ static int run_console(struct ph_program *program)
 static int act(struct ph_program *program)
 {
     enum ph_mode mode = program->options->mode;
+    program->output.serves = mode == PH_MODE_NODE;
     int code = mode == PH_MODE_ATTACH ? find_endpoint(program) : start_node(program);
     /* A node ends in order also while a line of its configuration waits. Acquire: as above. */
     bool told = ph_program_signal(program) ||
@@ -530,6 +556,7 @@ static void init(struct ph_program *program, struct ph_options *options)
         .thread = pthread_self(),
     };
     pthread_mutex_init(&program->lock, NULL);
+    ph_signals_init(&program->signals);
     ph_reloads_init(&program->reloads);
     ph_output_init(&program->output);
     program->write_note = program->output.sink.note;

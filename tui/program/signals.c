@@ -4,7 +4,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-static const int taken[] = {SIGINT, SIGTERM, SIGHUP, SIGUSR2};
+#include "engine/base/waiter.h"
+
+enum { ECHO_MS = 1000 };
+
+static const int taken[] = {SIGINT, SIGTERM, SIGHUP, SIGCHLD, SIGUSR1, SIGUSR2};
 static const int of_console[] = {SIGWINCH, SIGQUIT, SIGTSTP, SIGCONT};
 
 static void add(sigset_t *set, const int *numbers, size_t count)
@@ -13,18 +17,22 @@ static void add(sigset_t *set, const int *numbers, size_t count)
         sigaddset(set, numbers[i]);
 }
 
-/* As process 1 of a container the program inherits every orphan, and has to reap it. */
 static void fill_taken(sigset_t *set)
 {
     sigemptyset(set);
     add(set, taken, sizeof taken / sizeof taken[0]);
-    if (getpid() == 1)
-        sigaddset(set, SIGCHLD);
 }
 
-static void reap_orphans(void)
+void ph_signals_init(struct ph_signals *signals)
 {
-    while (waitpid(-1, NULL, WNOHANG) > 0)
+    siginfo_t info;
+    *signals = (struct ph_signals){
+        .adopts = getpid() == 1 || waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0};
+}
+
+static void reap_orphans(const struct ph_signals *signals)
+{
+    while (signals->adopts && waitpid(-1, NULL, WNOHANG) > 0)
         continue;
 }
 
@@ -40,21 +48,37 @@ void ph_signals_block(bool console)
     sigaction(SIGXFSZ, &ignore, NULL); /* a file that may not grow is an error like a full disk */
 }
 
+/* timeout(1) signals the process and then its group, and a wrapper passes on the Ctrl-C that both
+ * have got. That must not count as impatience, unlike a second Ctrl-C. */
+static bool is_echo(struct ph_signals *signals, const siginfo_t *info)
+{
+    uint64_t now_ms = ph_now_ms();
+    int number = info->si_signo;
+    if (number == signals->last && info->si_code == SI_USER && now_ms < signals->last_ms + ECHO_MS)
+        return true;
+    signals->last = number;
+    signals->last_ms = now_ms;
+    return false;
+}
+
 static void *take_signals(void *arg)
 {
     struct ph_signals *signals = arg;
     sigset_t set;
     fill_taken(&set);
+    reap_orphans(signals);
     for (;;) {
-        int number = 0;
-        if (sigwait(&set, &number) != 0)
+        siginfo_t info;
+        int number = sigwaitinfo(&set, &info);
+        if (number < 0)
             continue;
         /* Acquire: pairs with the release in ph_signals_stop. */
         if (atomic_load_explicit(&signals->stop, memory_order_acquire))
             return NULL;
         if (number == SIGCHLD)
-            reap_orphans();
-        else if (number != SIGUSR2)
+            reap_orphans(signals);
+        else if (number == SIGHUP ||
+                 ((number == SIGINT || number == SIGTERM) && !is_echo(signals, &info)))
             signals->fn(signals->arg, number);
     }
 }

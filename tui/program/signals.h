@@ -10,19 +10,28 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
+#include <stdint.h>
 
 struct ph_signals {
     pthread_t thread;
     atomic_bool stop;
     void (*fn)(void *arg, int signal_number);
     void *arg;
+    /* The program has children that it has not started, and reaps them: it is process 1, or the
+     * script that has become this program had started some. */
+    bool adopts;
+    int last; /* SIGINT or SIGTERM, and when it came; for the thread */
+    uint64_t last_ms;
 };
 
-/* Before any thread: blocks SIGINT SIGTERM SIGHUP (and SIGUSR2, our own), ignores SIGPIPE. With
+/* Before any thread: blocks SIGINT SIGTERM SIGHUP SIGCHLD SIGUSR1 SIGUSR2, ignores SIGPIPE. With
  * `console` also those that the console takes: SIGWINCH SIGQUIT SIGTSTP SIGCONT. */
 void ph_signals_block(bool console);
 
-/* `fn` is called on the thread for SIGINT SIGTERM SIGHUP. */
+void ph_signals_init(struct ph_signals *); /* before the program starts a child */
+
+/* `fn` is called on the thread for SIGINT SIGTERM SIGHUP, but not for one of the first two that a
+ * program repeats at once. */
 void ph_signals_start(struct ph_signals *, void (*fn)(void *arg, int signal_number), void *arg);
 void ph_signals_stop(struct ph_signals *);
 

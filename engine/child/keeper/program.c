@@ -127,7 +127,10 @@ struct user {
 static int find_user(const char *name, struct user *user, struct ph_exit *failure)
 {
     struct passwd *found = NULL;
+    uint64_t number;
     int error = getpwnam_r(name, &user->entry, user->bytes, USER_BYTES, &found);
+    if (!found && ph_parse_uint(name, UINT32_MAX - 1, &number))
+        error = getpwuid_r((uid_t)number, &user->entry, user->bytes, USER_BYTES, &found);
     if (!found)
         return ph_exec_failure(failure, error ? error : PH_ENOTFOUND, "no user '%s'%s%s", name,
                                error ? ": " : "", error ? strerror(error) : "");
@@ -165,7 +168,8 @@ static int find_identity(const struct ph_program *program, struct user *user,
         return rc;
     user->groups[0] = user->gid;
     user->group_count = user->known ? PH_KEEPER_GROUPS_MAX : 1;
-    if (user->known && getgrouplist(program->user, user->gid, user->groups, &user->group_count) < 0)
+    if (user->known &&
+        getgrouplist(user->entry.pw_name, user->gid, user->groups, &user->group_count) < 0)
         return ph_exec_failure(failure, PH_ELIMIT, "user '%s' is in more than %d groups",
                                program->user, PH_KEEPER_GROUPS_MAX);
     return 0;

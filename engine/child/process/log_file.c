@@ -9,6 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "engine/base/base.h"
+
 /* ---- One file -------------------------------------------------------------------------------- */
 
 static void fail(struct ph_log_file *log, bool *noted, const char *what, int error)
@@ -20,15 +22,43 @@ static void fail(struct ph_log_file *log, bool *noted, const char *what, int err
     *noted = true;
 }
 
-/* Opens the path. The old file is only closed if this succeeds. */
+/* The node's own descriptor that the path names, or -1. */
+static int standard_fd(const char *path)
+{
+    static const char *const names[] = {"/dev/stdout", "/dev/fd/1", "/proc/self/fd/1",
+                                        "/dev/stderr", "/dev/fd/2", "/proc/self/fd/2"};
+    for (size_t i = 0; i < PH_COUNT_OF(names); i++)
+        if (strcmp(path, names[i]) == 0)
+            return i < PH_COUNT_OF(names) / 2 ? STDOUT_FILENO : STDERR_FILENO;
+    return -1;
+}
+
+/* Returns a descriptor or -errno; -ENXIO only for a named pipe without a reader. */
+static int open_path(const char *path)
+{
+    struct stat status;
+    /* O_NONBLOCK, because that pipe must not block the thread. */
+    int fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_NOCTTY | O_NONBLOCK | O_CLOEXEC, 0644);
+    int rc = fd < 0 ? -errno : fd;
+    return rc == -ENXIO && stat(path, &status) == 0 && !S_ISFIFO(status.st_mode) ? -EOPNOTSUPP : rc;
+}
+
+/* Opens the path. The old file is only closed if this succeeds.
+ *
+ * The node's own output is shared where it cannot be opened again, as a socket or the pipe of
+ * another user. So is a file, where the node's next line would overwrite those of the child. */
 static int open_again(struct ph_log_file *log)
 {
     struct stat status;
-    /* O_NONBLOCK, because a named pipe without a reader must not block the thread. */
-    int fd =
-        open(log->path, O_WRONLY | O_APPEND | O_CREAT | O_NOCTTY | O_NONBLOCK | O_CLOEXEC, 0644);
-    if (fd < 0)
+    int own = standard_fd(log->path);
+    bool to_file = own >= 0 && fstat(own, &status) == 0 && S_ISREG(status.st_mode);
+    int fd = to_file ? -1 : open_path(log->path);
+    bool shares = fd < 0 && own >= 0;
+    if (shares && (fd = fcntl(own, F_DUPFD_CLOEXEC, STDERR_FILENO + 1)) < 0)
         return -errno;
+    if (fd < 0)
+        return fd;
+    log->blocks = shares && !to_file;
     if (log->fd >= 0)
         close(log->fd);
     log->fd = fd;
@@ -64,10 +94,22 @@ static bool awaits_reader(const struct ph_log_file *log)
     return !log->broken && poll(&ready, 1, PATIENCE_MS) != 0;
 }
 
+/* As write with O_NONBLOCK, which a shared descriptor must not get. */
+static ssize_t write_some(const struct ph_log_file *log, const char *bytes, size_t length)
+{
+    struct pollfd ready = {.fd = log->fd, .events = POLLOUT};
+    if (!log->blocks)
+        return write(log->fd, bytes, length);
+    if (poll(&ready, 1, 0) > 0)
+        return write(log->fd, bytes, length < PIPE_BUF ? length : PIPE_BUF);
+    errno = EAGAIN;
+    return -1;
+}
+
 static void write_all(struct ph_log_file *log, const char *bytes, size_t length)
 {
     while (length > 0) {
-        ssize_t written = write(log->fd, bytes, length);
+        ssize_t written = write_some(log, bytes, length);
         int error = written < 0 ? errno : 0;
         if (error == EINTR || (error == EAGAIN && awaits_reader(log)))
             continue;

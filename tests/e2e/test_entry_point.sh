@@ -1,0 +1,78 @@
+#!/usr/bin/env bash
+# A node where scripts and containers put it: under timeout(1), after helpers, with whatever output it is given.
+. "$PH_SOURCE_DIR/tests/lib/e2e.sh"
+
+is_taken() { grep -Eq '^ShdPnd:\s+0+$' "/proc/$1/status"; }
+
+# timeout(1) sends its signal twice. The child needs its stop signal, and ends when the test lets it.
+mkfifo "$DIR/may_end"
+cat >"$DIR/careful" <<END
+trap 'read line <$DIR/may_end; : >$DIR/clean; exit' TERM
+: >$DIR/trapped
+cat
+END
+node twice -e "start careful stdin=open shutdown=1h -- sh $DIR/careful"
+eventually test -e "$DIR/trapped"
+kill -USR1 "$LAST"
+kill -TERM "$LAST"
+eventually is_taken "$LAST" # or the second one would be merged with it
+kill -TERM "$LAST"
+eventually is_taken "$LAST"
+timeout 20 sh -c "echo >$DIR/may_end" || fail "the child was killed"
+expect_code 0 wait "$LAST"
+expect_code 0 test -e "$DIR/clean"
+
+# Helpers of an entry point are reaped when they end, and are not taken for what a dead keeper has left.
+mkfifo "$DIR/first" "$DIR/second"
+background entry sh -c 'cat "$1/first" & echo $! >"$1/first.pid"; cat "$1/second" & echo $! >"$1/second.pid"
+    exec "$0" node --name entry -e "start p stdin=open -- cat"' "$PROCHUB" "$DIR"
+entry=$LAST
+eventually grep -q 'is ready' "$DIR/entry.log"
+PIDS+=("$(cat "$DIR/second.pid")")
+: >"$DIR/first"
+eventually test ! -e "/proc/$(cat "$DIR/first.pid")"
+kill -KILL "$(pgrep -P "$entry" -x prochub-keeper)"
+expect_code 0 on entry 'wait child p restarts = 1'
+expect_code 0 kill -0 "$(cat "$DIR/second.pid")"
+
+# One signal ends the client of a node that does not answer.
+background client "$PROCHUB" attach --name entry -e 'echo linked' -e 'events follow'
+eventually grep -q child_ "$DIR/client.out"
+kill -STOP "$entry"
+kill -TERM "$LAST"
+eventually is_gone "$LAST"
+kill -CONT "$entry"
+
+# The node's own output may be a socket, as under systemd, or a file that the node writes to as well.
+python3 - "$PROCHUB" <<'END' >"$DIR/from_socket"
+import socket, subprocess, sys
+ours, its = socket.socketpair()
+node = subprocess.Popen([sys.argv[1], "-e", "start a restart=temporary wait=exit log=/dev/stdout -- seq 10000"], stdout=its)
+its.close()
+sys.stdout.buffer.write(ours.makefile("rb").read())
+node.wait()
+END
+expect 10000 grep -cx '[0-9]*' "$DIR/from_socket"
+"$PROCHUB" -e 'start a restart=temporary wait=exit log=/dev/stdout -- echo of the child' -e 'echo of the node itself' \
+    >"$DIR/shared"
+has '^of the child$' "$DIR/shared"
+has '^of the node itself$' "$DIR/shared"
+expect_code 1 "$PROCHUB" -e "start a log=$DIR/prochub/entry.sock -- true"
+
+# Standard error is full from the start.
+mkfifo "$DIR/full"
+exec {full}<>"$DIR/full"
+head -c 65536 /dev/zero >&"$full"
+"$PROCHUB" node --name full </dev/null 2>"$DIR/full" {TICK}>&- &
+PIDS+=("$!")
+eventually on full status
+kill -TERM "$!"
+eventually is_gone "$!"
+
+# The longest host name, and a /proc that does not show the node.
+long=$(printf 'h%.0s' {1..64})
+background foreign unshare --user --map-root-user --uts --pid --fork --kill-child \
+    sh -c 'hostname "$1" && exec "$0" node --control none' "$PROCHUB" "$long"
+eventually grep -q "node $long is ready" "$DIR/foreign.log"
+eventually grep -q 'another pid namespace' "$DIR/foreign.log"
+expect_code 1 grep 'pid namespace' "$DIR/entry.log"
