@@ -35,18 +35,17 @@ static struct line next_line(struct line line)
     return line_at(line.text + line.length, line.index + 1);
 }
 
-static struct line find_key(const char *lines, struct line like)
+static bool has_key(struct line line, struct line like)
 {
-    size_t key_length = strcspn(like.text, "=\n");
-    struct line line = line_at(lines, 0);
-    while (line.length && strncmp(line.text, like.text, key_length + 1) != 0)
-        line = next_line(line);
-    return line;
+    return strncmp(line.text, like.text, strcspn(like.text, "=\n") + 1) == 0;
 }
 
-static int compare_lines(struct line a, struct line b)
+static struct line find_key(const char *lines, struct line like)
 {
-    return strncmp(a.text, b.text, a.length);
+    struct line line = line_at(lines, 0);
+    while (line.length && !has_key(line, like))
+        line = next_line(line);
+    return line;
 }
 
 static uint64_t clock_at(const struct ph_option_record *record, struct line line)
@@ -72,21 +71,18 @@ static uint64_t higher(uint64_t a, uint64_t b)
 
 /* ---- Records --------------------------------------------------------------------------------- */
 
-static int read_lines(const char *lines, const char *over, struct ph_hub_options *options,
-                      struct ph_error *error)
+static int read_lines(const char *lines, struct ph_hub_options *options, struct ph_error *error)
 {
     int rc = ph_hub_options_parse(options, NULL, 0, error);
     if (rc == 0)
         rc = ph_hub_options_merge(options, lines, error);
-    if (rc == 0)
-        rc = ph_hub_options_merge(options, over, error);
     return rc ? rc : ph_hub_options_check(options, error);
 }
 
 int ph_option_record_read(const struct ph_option_record *record, struct ph_hub_options *options,
                           struct ph_error *error)
 {
-    return read_lines(record->said, "", options, error);
+    return read_lines(record->said, options, error);
 }
 
 uint64_t ph_option_record_latest(const struct ph_option_record *record)
@@ -106,42 +102,86 @@ void ph_option_record_set(struct ph_option_record *record, const struct ph_hub_o
         set_clock(record, line, find_key(set, line).length ? clock : clock_of_key(&before, line));
 }
 
-/* Appends the lines of `other` that replace those of `base`. Between equal clocks the text decides,
- * so that all nodes choose the same. */
-static void put_later_lines(const struct ph_option_record *other,
-                            const struct ph_option_record *base, struct ph_text *out)
+/* The options of the partition strategies only make sense together: a size that one side has set
+ * could stop all children under the strategy of the other. */
+static bool is_of_partition(struct line line)
 {
-    for (struct line line = line_at(other->said, 0); line.length; line = next_line(line)) {
-        struct line rival = find_key(base->said, line);
-        uint64_t clock = clock_at(other, line), rivals = clock_at(base, rival);
-        if (clock > rivals || (clock && clock == rivals && compare_lines(line, rival) > 0))
-            ph_text_append(out, line.text, line.length);
-    }
+    static const char *const starts[] = {"partition=", "majority.", "static.", "dynamic."};
+    for (size_t i = 0; i < PH_COUNT_OF(starts); i++)
+        if (strncmp(line.text, starts[i], strlen(starts[i])) == 0)
+            return true;
+    return false;
+}
+
+enum { UNSAID, CONFIGURED };
+_Static_assert((int)CONFIGURED < (int)PH_CLOCK_OF_FIRST_SET, "any change has more weight");
+
+/* What a record says of the key and those that go with it: the clock of their last change, or one
+ * of the values above. */
+static uint64_t weight_of(const struct ph_option_record *record, struct line like)
+{
+    bool grouped = is_of_partition(like);
+    uint64_t weight = UNSAID;
+    for (struct line line = line_at(record->said, 0); line.length; line = next_line(line))
+        if (grouped ? is_of_partition(line) : has_key(line, like))
+            weight = higher(weight, higher(CONFIGURED, clock_at(record, line)));
+    return weight;
+}
+
+struct sides {
+    const struct ph_option_record *base, *other, *later;
+};
+
+/* The record that gives the key its value. The configuration of a later record fills the gaps of
+ * the base, since a hub that has grown from it must not lose that to two empty newcomers. */
+static const struct ph_option_record *giver_of(const struct sides *sides, struct line like)
+{
+    uint64_t weight = weight_of(sides->other, like);
+    bool counts = weight > CONFIGURED || sides->other == sides->later;
+    return counts && weight > weight_of(sides->base, like) ? sides->other : sides->base;
+}
+
+static void put_given(const struct sides *sides, const struct ph_option_record *record,
+                      struct ph_text *out)
+{
+    for (struct line line = line_at(record->said, 0); line.length; line = next_line(line))
+        if (giver_of(sides, line) == record)
+            ph_text_printf(out, "%.*s\n", (int)strcspn(line.text, "\n"), line.text);
+}
+
+static struct sides find_sides(const struct ph_option_record *ours,
+                               const struct ph_option_record *theirs)
+{
+    struct sides sides = {
+        .later = ph_option_version_is_later(&theirs->version, &ours->version) ? theirs : ours};
+    sides.base = ours->of_several == theirs->of_several ? sides.later
+                 : ours->of_several                     ? ours
+                                                        : theirs;
+    sides.other = sides.base == ours ? theirs : ours;
+    return sides;
 }
 
 bool ph_option_record_join(const struct ph_option_record *ours,
                            const struct ph_option_record *theirs, struct ph_option_version maker,
                            struct ph_option_record *joined)
 {
-    const struct ph_option_record *later =
-        ph_option_version_is_later(&theirs->version, &ours->version) ? theirs : ours;
-    const struct ph_option_record *base = later;
-    if (ours->of_several != theirs->of_several)
-        base = ours->of_several ? ours : theirs;
-    struct ph_text over = PH_TEXT_INIT;
+    const struct sides sides = find_sides(ours, theirs);
+    struct ph_text lines = PH_TEXT_INIT;
     struct ph_hub_options options;
     struct ph_error error = {0};
-    put_later_lines(base == ours ? theirs : ours, base, &over);
-    int rc = read_lines(base->said, ph_text_str(&over), &options, &error);
-    ph_text_fini(&over);
+    put_given(&sides, ours, &lines);
+    put_given(&sides, theirs, &lines);
+    int rc = read_lines(ph_text_str(&lines), &options, &error);
+    ph_text_fini(&lines);
     if (rc)
         return false;
-    *joined = (struct ph_option_record){.version = later->version, .of_several = base->of_several};
+    *joined = (struct ph_option_record){.version = sides.later->version,
+                                        .of_several = sides.base->of_several};
     memcpy(joined->said, options.said, sizeof joined->said);
     for (struct line line = line_at(joined->said, 0); line.length; line = next_line(line))
-        set_clock(joined, line, higher(clock_of_key(ours, line), clock_of_key(theirs, line)));
-    if (strcmp(joined->said, later->said) != 0) {
-        maker.clock = ph_option_record_latest(joined) + 1;
+        set_clock(joined, line, clock_of_key(giver_of(&sides, line), line));
+    if (strcmp(joined->said, sides.later->said) != 0) {
+        maker.clock = higher(ph_option_record_latest(joined), PH_CLOCK_OF_SEVERAL) + 1;
         joined->version = maker;
     }
     return true;
@@ -162,11 +202,12 @@ static void guess_clocks(struct ph_option_record *record, const struct ph_option
 {
     uint64_t clock = record->version.clock;
     record->of_several = clock >= PH_CLOCK_OF_SEVERAL;
-    if (clock < PH_CLOCK_OF_FIRST_SET)
+    if (!ours || clock < PH_CLOCK_OF_FIRST_SET)
         return;
     for (struct line line = line_at(record->said, 0); line.length; line = next_line(line)) {
         struct line known = find_key(ours->said, line);
-        set_clock(record, line, compare_lines(line, known) == 0 ? clock_at(ours, known) : clock);
+        bool same = strncmp(line.text, known.text, line.length) == 0;
+        set_clock(record, line, same ? clock_at(ours, known) : clock);
     }
 }
 
@@ -183,6 +224,7 @@ void ph_option_record_unpack_clocks(struct ph_option_record *record, struct ph_u
         ph_unpack_fail(in);
     /* An earlier record may be the echo of our own. Its lines would undo a join, and the echo of
      * that the next one, without end. */
-    if (extras[0] == WITHOUT_CLOCKS && ph_option_version_is_later(&record->version, &ours->version))
+    if (extras[0] == WITHOUT_CLOCKS &&
+        (!ours || ph_option_version_is_later(&record->version, &ours->version)))
         guess_clocks(record, ours);
 }

@@ -2,9 +2,9 @@
  * The record of a hub's options, and how two of them are joined. Pure functions; any thread.
  *
  * Each line that was set (`hub set`, or the edit of a configuration) has the clock of that change,
- * and of two lines with one key the later one counts. The other lines are those of one
- * configuration, which is taken as a whole: the one that several nodes have held, otherwise that of
- * the record with the later version.
+ * and of two lines with one key the later one counts; those of the partition strategies go
+ * together. The other lines are those of one configuration, which is taken as a whole: the one that
+ * several nodes have held, otherwise that of the record with the later version.
  *
  * Earlier programs know only the version, and take the later record as a whole. So a join that
  * differs from both records needs a version of its own.
@@ -58,7 +58,8 @@ bool ph_option_record_join(const struct ph_option_record *ours,
 /* Extras: 1, or 2 if it is `of_several`; the clock of each line. */
 void ph_option_record_pack_clocks(const struct ph_option_record *, struct ph_text *out);
 /* Version and lines have been read. A record of an earlier program has no clocks: if it is later
- * than `ours`, the lines that differ count as set by its version, and otherwise none does. */
+ * than `ours`, the lines that differ count as set by its version. Otherwise none does, nor if
+ * `ours` is NULL. */
 void ph_option_record_unpack_clocks(struct ph_option_record *, struct ph_unpack *,
                                     const struct ph_option_record *ours);
 

@@ -456,8 +456,11 @@ void ph_cluster_read_options(struct ph_hub *hub, struct ph_member *member, struc
     /* A version rises without a frame when a second node joins. A member that was sent the lower
      * one has kept its own options, and learns of the higher one now. */
     bool behind = outdated && !same;
-    if (asks || taken || behind)
-        ph_options_tell(hub, member, false);
+    /* A member that has made the same join, or gets it from a third one, has no reason to say so.
+     */
+    bool awaited = shared->waiting && !shared->has[member->slot] && (same || taken);
+    if (asks || taken || behind || awaited)
+        ph_options_tell(hub, member, awaited);
     /* A member that takes its session for begun does not greet again when it adopts options, but
      * only asks. The frame before each hello does not ask, so hellos cannot chase each other. */
     if (asks && same && !member->connected && shared->refused[member->slot] == member->info.peer)
@@ -650,13 +653,12 @@ void ph_options_save(struct ph_hub *hub, struct ph_text *record)
 void ph_options_restore(struct ph_hub *hub, struct ph_unpack *record)
 {
     struct ph_shared_options *shared = hub->shared;
-    const struct ph_option_record none = {0};
     struct ph_option_record stored = {.version.clock = ph_unpack_uint(record, UINT64_MAX / 2)};
     struct ph_hub_options options;
     struct ph_error error = {0};
     ph_unpack_name(record, stored.said, sizeof stored.said);
     ph_unpack_name(record, shared->stored_wanted, sizeof shared->stored_wanted);
-    ph_option_record_unpack_clocks(&stored, record, &none);
+    ph_option_record_unpack_clocks(&stored, record, NULL);
     if (record->broken)
         return;
     shared->stored = stored;

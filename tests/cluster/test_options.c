@@ -299,12 +299,23 @@ static void sets_of_both_sides_count_after_a_heal(void **state)
 static void sets_at_the_same_time_all_count(void **state)
 {
     struct fake_cluster *c = *state;
-    struct ph_op *ops[] = {begin_set(c, 0, "migration=hot\n", false),
-                           begin_set(c, 1, "move.rate=5\n", false),
-                           begin_set(c, 2, "remember=7\n", false)};
-    for (size_t i = 0; i < PH_COUNT_OF(ops); i++)
-        assert_int_equal(fc_wait(c, ops[i], 1000), 0);
-    assert_said_everywhere(c, 3, "migration=hot\nmove.rate=5\nremember=7\n");
+    static const char *const keys[] = {"move.rate", "remember", "restart.rate"};
+    struct ph_prng prng;
+    ph_prng_init(&prng, 1);
+    for (unsigned round = 1; round <= 200; round++) {
+        struct ph_op *ops[PH_COUNT_OF(keys)];
+        char lines[PH_COUNT_OF(keys)][24], all[80];
+        for (unsigned node = 0; node < PH_COUNT_OF(keys); node++) {
+            for (unsigned to = 0; to < PH_COUNT_OF(keys); to++)
+                c->pipes[node][to].late_ms = ph_prng_below(&prng, 10);
+            snprintf(lines[node], sizeof lines[node], "%s=%u\n", keys[node], round);
+            ops[node] = begin_set(c, node, lines[node], false);
+        }
+        for (size_t i = 0; i < PH_COUNT_OF(ops); i++)
+            assert_int_equal(fc_wait(c, ops[i], 1000), 0);
+        snprintf(all, sizeof all, "%s%s%s", lines[0], lines[1], lines[2]);
+        assert_said_everywhere(c, 3, all);
+    }
 }
 
 /* It brings what was set, and takes the rest from the hub. */
@@ -312,7 +323,7 @@ static void set_on_a_lone_node_keeps_the_hubs_other_options(void **state)
 {
     (void)state;
     struct fake_cluster *c = fc_create_settled(3, "partition=majority");
-    fc_begin(c, 3, "migration=hot");
+    fc_begin(c, 3, "partition=diverge");
     assert_int_equal(set(c, 3, "move.rate=5\n"), 0);
     fc_link_all(c);
     fc_settle(c);
@@ -321,7 +332,7 @@ static void set_on_a_lone_node_keeps_the_hubs_other_options(void **state)
     fc_destroy(c);
 }
 
-/* The later record counts as a whole then. */
+/* The later one counts, with the other options of the strategies that its node had. */
 static void sets_that_do_not_fit_together_end_in_agreement(void **state)
 {
     (void)state;

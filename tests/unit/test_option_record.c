@@ -61,25 +61,42 @@ static void sets_of_different_keys_both_count(void **state)
     assert_int_equal(join(hub, joined).version.clock, joined.version.clock);
 }
 
-/* A node that was alone brings what was set on it, and not the rest of its configuration. */
+/* A node that was alone and has had a `hub set` overrides no line of a hub's configuration. Nor
+ * does it lose its own to nodes that say nothing. */
 static void configuration_of_several_beats_a_later_one(void **state)
 {
     (void)state;
-    struct ph_option_record hub = configured("partition=majority\n", PH_CLOCK_OF_SEVERAL);
-    struct ph_option_record lone = configured("migration=hot\n", PH_CLOCK_OF_ONE);
+    struct ph_option_record hub = configured("migration=hot\n", PH_CLOCK_OF_SEVERAL);
+    struct ph_option_record lone = configured("migration=cold\nremember=1\n", PH_CLOCK_OF_ONE);
+    assert_string_equal(join(hub, lone).said, "migration=hot\n");
     lone = set(lone, "move.rate=5\n", 10);
-    assert_string_equal(join(hub, lone).said, "move.rate=5\npartition=majority\n");
-    assert_string_equal(join(lone, hub).said, "move.rate=5\npartition=majority\n");
+    assert_string_equal(join(hub, lone).said, "migration=hot\nmove.rate=5\nremember=1\n");
+    assert_string_equal(join(lone, hub).said, "migration=hot\nmove.rate=5\nremember=1\n");
 }
 
-/* A strategy from one side, and the other side has unset its size. */
-static void lines_that_do_not_fit_are_not_joined(void **state)
+/* Nobody has checked whether the strategy of one side runs with the size of the other. */
+static void options_of_the_partition_go_together(void **state)
 {
     (void)state;
-    struct ph_option_record hub = configured("static.size=2\n", PH_CLOCK_OF_SEVERAL), joined;
-    struct ph_option_record a = set(hub, "partition=static\n", 10);
-    struct ph_option_record b = set(hub, "static.size=0\n", 20);
-    assert_false(ph_option_record_join(&a, &b, a.version, &joined));
+    struct ph_option_record hub = configured("static.size=2\n", PH_CLOCK_OF_SEVERAL);
+    struct ph_option_record sized = set(hub, "move.rate=1\nstatic.size=5\n", 20);
+    assert_string_equal(join(set(hub, "partition=static\n", 30), sized).said,
+                        "move.rate=1\npartition=static\nstatic.size=2\n");
+    assert_string_equal(join(set(hub, "partition=static\n", 10), sized).said, sized.said);
+}
+
+/* Its clock does not say which lines were set, and its configuration must not beat a later hub. */
+static void journal_without_clocks_sets_nothing(void **state)
+{
+    (void)state;
+    struct ph_option_record hub = configured("migration=hot\n", PH_CLOCK_OF_SEVERAL);
+    struct ph_option_record stored = set(configured("migration=cold\n", 0), "remember=5\n", 10);
+    struct ph_unpack in;
+    ph_unpack_init(&in, "\x90", 1);
+    ph_option_record_unpack_clocks(&stored, &in, NULL);
+    assert_string_equal(join(stored, hub).said, stored.said);
+    hub = set(hub, "move.rate=7\n", 20);
+    assert_string_equal(join(stored, hub).said, hub.said);
 }
 
 /* What an earlier program has set counts, and a line that it has never heard of stays. */
@@ -134,7 +151,7 @@ static void all_options_have_a_clock(void **state)
 
 static struct ph_option_record draw(struct ph_prng *prng, uint64_t author)
 {
-    static const char *const keys[] = {"move.rate", "remember", "restart.rate"};
+    static const char *const keys[] = {"move.rate", "remember", "static.size", "dynamic.percent"};
     struct ph_option_record record = configured("remember=9\n", PH_CLOCK_OF_SEVERAL);
     record.version.author = author;
     for (uint64_t clock = PH_CLOCK_OF_FIRST_SET; clock < 6; clock++) {
@@ -142,12 +159,12 @@ static struct ph_option_record draw(struct ph_prng *prng, uint64_t author)
         snprintf(line, sizeof line, "%s=%u\n", keys[ph_prng_below(prng, PH_COUNT_OF(keys))],
                  (unsigned)ph_prng_below(prng, 3));
         if (ph_prng_below(prng, 2))
-            record = set(record, line, clock);
+            record = set(record, line, 4 * clock + author);
     }
     return record;
 }
 
-/* Few keys, values and clocks, so that many are equal. */
+/* Few keys and values, so that many are equal. */
 static void order_of_joins_does_not_matter(void **state)
 {
     (void)state;
@@ -169,7 +186,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(sets_of_different_keys_both_count),
         cmocka_unit_test(configuration_of_several_beats_a_later_one),
-        cmocka_unit_test(lines_that_do_not_fit_are_not_joined),
+        cmocka_unit_test(options_of_the_partition_go_together),
+        cmocka_unit_test(journal_without_clocks_sets_nothing),
         cmocka_unit_test(later_record_without_clocks_sets_what_differs),
         cmocka_unit_test(echo_without_clocks_undoes_no_join),
         cmocka_unit_test(clocks_survive_their_encoding),
