@@ -80,7 +80,7 @@ enum {
     PH_HEARTBEAT_MIN_MS = 10,  /* the shortest that the timers can keep */
     PH_DEAD_AFTER_MAX_MS = 3600 * 1000,
 
-    PH_MEMBERS_MAX = PH_LARGE ? 1024 : 256, /* nodes of a hub, also those that are down */
+    PH_MEMBERS_MAX = PH_LARGE ? 1024 : 256, /* nodes of a hub, present and former ones */
     PH_TITLES_MAX = 1024, /* hubs of one name that were founded separately, with children */
 
     /* Sizes. */

@@ -3,7 +3,7 @@
  * on each change; any thread reads it inside a read section.
  *
  * A member has a *slot*, a small number that placements refer to. This node has slot 0. A slot
- * belongs to one node name until that node has left and the list is full; the generation tells one
+ * belongs to one node name until that node is gone and the list is full; the generation tells one
  * run of that node's hub from the next.
  *
  * state_of in membership.c lists the states of a member and their conditions.

@@ -1,6 +1,8 @@
 /* The roster: the list of members, present and past. Past members are kept because they may return
- * with outdated intents (see "tombstone" in docs/glossary.md). When it is full, one that cannot
- * gives its slot to a new member, and is then as unknown here as on any node that came after it. */
+ * with outdated intents (see "tombstone" in docs/glossary.md). When it is full, a past member gives
+ * its slot to a new one: first one that has left, which is then as unknown here as on any node that
+ * came after it. One that is down may bring stopped children back, but a new node that is refused
+ * would run all children a second time. */
 #include <stdio.h>
 #include <string.h>
 
@@ -52,29 +54,41 @@ static bool is_needed(const struct ph_hub *hub, const struct ph_member *member)
                         ph_directory_replicas(cluster->directory, member->slot);
     bool awaited = member->drain || member->outcomes_first ||
                    (member->heard_ms && hub->now_ms < member->heard_ms + cluster->dead_after_ms);
-    return here || votes || has_children || awaited || ph_member_may_want(member);
+    return here || votes || has_children || awaited;
 }
 
-/* Members from the journal were never heard, but their generations follow the time of day. */
-static bool is_older(const struct ph_member *a, const struct ph_member *b)
+/* One that has left goes before one that is down. Members from a journal or a hello were never
+ * heard, but their generations follow the time of day. */
+static bool goes_before(const struct ph_member *a, const struct ph_member *b)
 {
+    if (ph_member_may_want(a) != ph_member_may_want(b))
+        return ph_member_may_want(b);
     return a->heard_ms != b->heard_ms ? a->heard_ms < b->heard_ms
                                       : a->info.generation < b->info.generation;
 }
 
-static struct ph_member *oldest_unneeded(const struct ph_hub *hub)
+static struct ph_member *least_needed(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    struct ph_member *oldest = NULL;
+    struct ph_member *least = NULL;
     bool moves[PH_MEMBERS_MAX] = {false};
     for (const struct ph_transfer *move = cluster->moves.first; move; move = move->next)
         moves[move->member] = true;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         struct ph_member *member = cluster->members[slot];
-        if (!moves[slot] && !is_needed(hub, member) && (!oldest || is_older(member, oldest)))
-            oldest = member;
+        if (!moves[slot] && !is_needed(hub, member) && (!least || goes_before(member, least)))
+            least = member;
     }
-    return oldest;
+    return least;
+}
+
+/* A node that is only named displaces no member that is down, unless it is younger. */
+static bool has_room_for(const struct ph_hub *hub, uint64_t generation)
+{
+    if (hub->cluster->count < PH_MEMBERS_MAX)
+        return true;
+    const struct ph_member *least = least_needed(hub);
+    return least && (!ph_member_may_want(least) || least->info.generation < generation);
 }
 
 static void void_reports(struct ph_hub *hub, uint16_t slot)
@@ -99,7 +113,7 @@ struct ph_member *ph_member_add(struct ph_hub *hub, const char *name, const char
 {
     struct ph_cluster *cluster = hub->cluster;
     struct ph_member *former = NULL;
-    if (cluster->count == PH_MEMBERS_MAX && !(former = oldest_unneeded(hub)))
+    if (cluster->count == PH_MEMBERS_MAX && !(former = least_needed(hub)))
         return NULL;
     struct ph_member *member = ph_alloc(sizeof *member);
     snprintf(member->info.name, sizeof member->info.name, "%s", name);
@@ -141,14 +155,24 @@ void ph_member_restore(struct ph_hub *hub, const char *name, const char *endpoin
     if (member && (member->connected || member->info.in_view || member->dropped ||
                    member->info.generation >= generation))
         return;
-    if (!member && !(member = ph_member_add(hub, name, endpoint)))
+    if (!member && !has_room_for(hub, generation))
         return;
+    if (!member)
+        member = ph_member_add(hub, name, endpoint);
     ph_member_begin_generation(hub, member, generation);
     member->left = member->remembers = false;
     if (member->info.peer)
         return; /* a link exists, so its hello will follow */
     ph_view_set_state(member, PH_MEMBER_DOWN);
     member->gone = true;
+}
+
+/* Each record lists all members, so those that it does not name have made room for others. */
+void ph_members_expect_own(struct ph_cluster *cluster, uint32_t count)
+{
+    for (uint16_t slot = 1; cluster->count + count > PH_MEMBERS_MAX && slot < cluster->count;
+         slot++)
+        cluster->members[slot]->left = true;
 }
 
 void ph_member_restore_own(struct ph_hub *hub, const char *name, const char *endpoint,

@@ -22,10 +22,8 @@ static void peer_up(struct ph_hub *hub, const struct ph_peer *peer)
     struct ph_cluster *cluster = hub->cluster;
     struct ph_member *member = ph_member_by_name(cluster, peer->name);
     if (!member && !(member = ph_member_add(hub, peer->name, peer->endpoint))) {
-        ph_hub_record(hub, "member_refused", "", 0,
-                      "%s: a hub has %d members at most: if some are down for good, run `quorum "
-                      "reset` on each node, then restart it",
-                      peer->name, PH_MEMBERS_MAX);
+        ph_hub_record(hub, "member_refused", "", 0, "%s: a hub has %d members at most", peer->name,
+                      PH_MEMBERS_MAX);
         return;
     }
     if (member->info.self)

@@ -32,12 +32,20 @@ static struct ph_members *copy_members(const struct ph_members *members)
     return memcpy(ph_alloc(bytes + sizeof *members->list), members, bytes);
 }
 
-static void add_member(struct ph_members *members, const char *name, const struct ph_traits *traits)
+/* Returns its slot: in a full list that of a former member, or PH_NO_MEMBER. */
+static uint16_t add_member(struct ph_members *members, const char *name,
+                           const struct ph_traits *traits)
 {
-    struct ph_member_info *info = &members->list[members->count++];
+    uint16_t slot = members->count < PH_MEMBERS_MAX ? members->count++ : 0;
+    while (slot < members->count && members->list[slot].in_view)
+        slot++;
+    if (slot == members->count)
+        return PH_NO_MEMBER;
+    struct ph_member_info *info = &members->list[slot];
     *info = (struct ph_member_info){.name_hash = ph_name_hash(name, strlen(name))};
     snprintf(info->name, sizeof info->name, "%s", name);
     info->traits = *traits;
+    return slot;
 }
 
 /* Adds a member to the owners, or takes it away. */
@@ -57,7 +65,7 @@ static struct ph_members *read_members_rcu(struct ph_hub *hub)
         return copy_members(ph_members_rcu(hub));
     const struct ph_node *node = ph_host_of(hub)->node;
     struct ph_members *members = ph_alloc(sizeof *members + sizeof *members->list);
-    add_member(members, node->name, &node->traits);
+    (void)add_member(members, node->name, &node->traits);
     members->list[0].in_view = true;
     set_owner(members, 0, true);
     return members;
@@ -85,12 +93,8 @@ static int change_members(struct ph_members *members, const struct ph_plan_chang
     if (!joins && !known)
         return ph_error_set(error, PH_ENOTFOUND, "there is no node %s; `nodes` lists them",
                             change->node);
-    if (slot == PH_NO_MEMBER && members->count == PH_MEMBERS_MAX)
-        return ph_error_set(error, PH_ELIMIT, "the hub knows %d nodes already", PH_MEMBERS_MAX);
-    if (slot == PH_NO_MEMBER) {
-        slot = members->count;
-        add_member(members, change->node, &plain);
-    }
+    if (slot == PH_NO_MEMBER && (slot = add_member(members, change->node, &plain)) == PH_NO_MEMBER)
+        return ph_error_set(error, PH_ELIMIT, "the hub has %d nodes already", PH_MEMBERS_MAX);
     if (joins && change->traits)
         members->list[slot].traits = *change->traits;
     else if (joins && !members->list[slot].traits.weight)

@@ -9,18 +9,18 @@
 #include <cmocka.h>
 
 #include "engine/base/base.h"
-#include "engine/base/op.h"
 
 enum { GUEST = 2, FREE_SLOTS = 4, MORE_THAN_FIT = 3 * FREE_SLOTS };
 
-/* Nodes that have crashed long ago fill most slots, which saves time. Hellos spread their names. */
+/* Nodes that are down, and seem young, fill most slots. That saves time. Hellos spread their names.
+ */
 static void fill_roster(struct fake_cluster *c)
 {
     for (unsigned i = 0; i < PH_MEMBERS_MAX - 2 - FREE_SLOTS; i++) {
         char name[16];
         snprintf(name, sizeof name, "down%u", i);
         for (unsigned node = 0; node < 2; node++)
-            ph_member_restore(&fc_hub(c, node)->hub, name, "", 1);
+            ph_member_restore(&fc_hub(c, node)->hub, name, "", UINT64_MAX / 4);
     }
 }
 
@@ -104,6 +104,7 @@ static void journal_keeps_the_latest_members(void **state)
     (void)state;
     struct fake_cluster *c = create("", true);
     pass_guests(c, MORE_THAN_FIT, false);
+    pass_guests(c, MORE_THAN_FIT, true);
     begin_guest(c);
     fc_settle(c);
     fc_run(c, 100);
@@ -119,29 +120,19 @@ static void journal_keeps_the_latest_members(void **state)
     fc_destroy(c);
 }
 
-static void reset_quorum(struct fake_cluster *c, unsigned node)
-{
-    struct ph_op *op;
-    fc_post_event(&fc_hub(c, node)->hub, fake_event(fc_hub(c, node), PH_EVENT_QUORUM, &op));
-    assert_int_equal(fc_wait(c, op, 1000), 0);
-}
-
-/* The refusal names the cure, and that works. */
-static void crashed_nodes_make_room_after_a_reset(void **state)
+/* A hello may name a node that was forgotten here. That must not push out one that is down since.
+ */
+static void crashed_nodes_make_room_last(void **state)
 {
     (void)state;
     struct fake_cluster *c = create("", false);
-    pass_guests(c, FREE_SLOTS, true);
+    pass_guests(c, MORE_THAN_FIT, true);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "member_refused"), 0);
+    ph_member_restore(&fc_hub(c, 0)->hub, "earlier", "", 1);
+    assert_null(ph_member_by_name(fc_hub(c, 0)->hub.cluster, "earlier"));
     begin_guest(c);
-    fc_run(c, 10000);
-    assert_int_equal(fc_members(c, 0)->in_view, 2);
-    assert_non_null(strstr(fake_last(fc_hub(c, 0), "member_refused", NULL)->text, "quorum reset"));
-    reset_quorum(c, 0);
-    reset_quorum(c, 1);
-    fc_kill(c, GUEST, false);
-    fc_begin(c, GUEST, "");
-    fc_link_all(c);
     fc_settle(c);
+    assert_false(knows(c, 0, "down0"));
     fc_assert_listed_everywhere(c, "a-[1..6]");
     fc_destroy(c);
 }
@@ -152,7 +143,7 @@ int main(void)
         cmocka_unit_test(nodes_that_have_left_make_room),
         cmocka_unit_test(crashed_node_is_not_forgotten),
         cmocka_unit_test(journal_keeps_the_latest_members),
-        cmocka_unit_test(crashed_nodes_make_room_after_a_reset),
+        cmocka_unit_test(crashed_nodes_make_room_last),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
