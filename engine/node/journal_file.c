@@ -95,9 +95,20 @@ bool ph_journal_is_removed(int fd, const char *path)
     struct stat opened, named;
     if (fstat(fd, &opened) < 0)
         return false;
+    if (!path)
+        return opened.st_nlink == 0;
     if (stat(path, &named) < 0)
         return errno == ENOENT || errno == ENOTDIR || opened.st_nlink == 0;
     return named.st_dev != opened.st_dev || named.st_ino != opened.st_ino;
+}
+
+/* Tells one working directory from another, if the path depends on it. */
+static uint64_t base_of(const char *path)
+{
+    struct stat here;
+    return *path != '/' && stat(".", &here) == 0
+               ? XXH3_64bits_withSeed(&here.st_ino, sizeof here.st_ino, here.st_dev)
+               : 0;
 }
 
 /* ---- Reading --------------------------------------------------------------------------------- */
@@ -300,6 +311,7 @@ int ph_journal_file_open(struct ph_journal_file *file, const char *path,
 {
     uint64_t size = 0;
     *file = (struct ph_journal_file){.path = ph_copy_text(path, strlen(path)), .new_fd = -1};
+    file->base = base_of(path);
     int rc = open_old(file, error);
     if (rc == 0)
         rc = look(file, &size, reader, error);
@@ -424,7 +436,7 @@ int ph_journal_file_sync(struct ph_journal_file *file)
         return 0;
     if (fdatasync(file->fd) < 0)
         return -errno;
-    if (ph_journal_is_removed(file->fd, file->path))
+    if (ph_journal_is_removed(file->fd, base_of(file->path) == file->base ? file->path : NULL))
         file->fault = -ENOENT;
     return file->fault;
 }

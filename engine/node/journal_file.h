@@ -24,6 +24,7 @@
 
 struct ph_journal_file {
     char *path;
+    uint64_t base;  /* of a relative path, which means nothing after an embedder's chdir */
     int fd, new_fd; /* new_fd -1: the file is not being replaced */
     uint64_t bytes, new_bytes;
     int fault; /* error that prevents writing, or 0 */
@@ -57,7 +58,7 @@ PH_MUST_CHECK int ph_journal_file_sync(struct ph_journal_file *);
 /* Syncs the directory of a path, without which a new name may be lost in a crash. Returns 0 or
  * -errno. */
 PH_MUST_CHECK int ph_journal_sync_directory(const char *path);
-/* Has an open file lost that name, also to another file? */
+/* Has an open file lost that name, also to another file? NULL: its last name. */
 bool ph_journal_is_removed(int fd, const char *path);
 
 #endif

@@ -190,21 +190,13 @@ static int compare_former(const struct ph_state_copy *copy, const struct ph_copi
     return rc;
 }
 
-/* A journal that was renewed between its last copy and a crash differs from that, too. It is rare,
- * and only costs a file. */
-static int spare_former(const struct ph_state_copy *copy, struct ph_copied_journal *journal,
+/* A journal that was renewed or emptied since its last copy differs from that, too, which only
+ * costs a file. */
+static int spare_former(const struct ph_state_copy *copy, const struct ph_copied_journal *journal,
                         struct ph_text *aside, struct ph_error *error)
 {
-    if (!journal->found)
-        return 0;
-    int rc = compare_former(copy, journal, error);
-    if (rc > 0)
-        rc = set_aside(copy->to, journal->name, aside, error);
-    if (rc)
-        return rc;
-    fclose(journal->found);
-    journal->found = NULL;
-    return 0;
+    int rc = journal->found ? compare_former(copy, journal, error) : 0;
+    return rc > 0 ? set_aside(copy->to, journal->name, aside, error) : rc;
 }
 
 /* A journal that cannot be opened counts as empty. */
@@ -258,6 +250,16 @@ static void tell_aside_locked(const struct ph_copied_journal *journal, const cha
     ph_text_fini(&text);
 }
 
+/* The copy of that name is this run's from now on, also for a hub that was created again. */
+static void end_comparisons_locked(struct ph_state_copy *copy, const char *name)
+{
+    for (struct ph_copied_journal *at = copy->journals; at; at = at->next)
+        if (at->found && strcmp(at->name, name) == 0) {
+            fclose(at->found);
+            at->found = NULL;
+        }
+}
+
 /* Releases the lock meanwhile. */
 static void copy_locked(struct ph_state_copy *copy, struct ph_copied_journal *journal)
 {
@@ -271,10 +273,13 @@ static void copy_locked(struct ph_state_copy *copy, struct ph_copied_journal *jo
     bool is_new = false;
     int rc = claim_folder(copy, &is_new, &error);
     rc = rc ? rc : spare_former(copy, journal, &aside, &error);
+    bool spared = rc == 0;
     if (rc == 0 && (journal != copy->configuration || has_file(copy->from, journal->name)))
         rc = copy_journal(copy, journal->name, &error);
     pthread_mutex_lock(&copy->lock);
     copy->present = NULL;
+    if (spared)
+        end_comparisons_locked(copy, journal->name);
     for (struct ph_copied_journal *at = copy->journals; is_new && at; at = at->next)
         at->due |= at != journal;
     if (aside.length)

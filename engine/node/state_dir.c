@@ -10,7 +10,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
@@ -447,22 +446,11 @@ static int start(struct ph_state_dir *dir, int rc, struct ph_state_dir **opened,
     return rc;
 }
 
-/* Journals are looked for under their names, and an embedder may change its directory. */
-static char *absolute(const char *path)
-{
-    struct ph_text text = PH_TEXT_INIT;
-    char here[PATH_MAX];
-    if (*path && *path != '/' && getcwd(here, sizeof here))
-        ph_text_printf(&text, "%s/", here[1] ? here : "");
-    ph_text_printf(&text, "%s", path);
-    return text.data;
-}
-
 int ph_state_dir_open(const char *path, const char *node, uint64_t incarnation,
                       struct ph_state_dir **opened, struct ph_error *error)
 {
     struct ph_state_dir *dir = create();
-    dir->path = absolute(path);
+    dir->path = ph_copy_text(path, strlen(path));
     int rc = take(dir, error);
     if (rc == 0)
         rc = identify(dir, node, incarnation, error);

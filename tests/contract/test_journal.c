@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -123,6 +124,25 @@ static void records_come_back_in_order(void **state)
     append(f, "three");
     assert_reads(f, "one,two,three,");
     assert_int_equal(f->flaws.length, 0);
+}
+
+/* An embedder may leave the directory from which it has named the journal. */
+static void moved_file_is_told_from_a_changed_directory(void **state)
+{
+    struct fixture *f = *state;
+    char before[PATH_MAX];
+    assert_non_null(getcwd(before, sizeof before));
+    assert_int_equal(chdir(f->dir), 0);
+    snprintf(f->path, sizeof f->path, "journal");
+    assert_reads(f, "");
+    assert_int_equal(chdir(before), 0);
+    append(f, "one");
+    assert_int_equal(ph_journal_file_sync(&f->file), 0);
+    assert_int_equal(chdir(f->dir), 0);
+    assert_int_equal(rename("journal", "journal.torn"), 0);
+    append(f, "two");
+    assert_int_equal(ph_journal_file_sync(&f->file), -ENOENT);
+    assert_int_equal(chdir(before), 0);
 }
 
 /* Wherever a crash cuts the file, what was whole before is there, and it can be written again. */
@@ -715,6 +735,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
         TEST(records_come_back_in_order),
+        TEST(moved_file_is_told_from_a_changed_directory),
         TEST(file_cut_anywhere_keeps_what_is_whole),
         TEST(flipped_bit_costs_nothing),
         TEST(damage_costs_one_record),

@@ -104,6 +104,27 @@ static void journal_behind_a_hanging_one_is_reported(void **state)
     ph_state_copy_end(copy, NULL);
 }
 
+/* The late last copy for the former hub is newer than the journal that the new one has found. */
+static void hub_that_is_created_again_sets_nothing_aside(void **state)
+{
+    (void)state;
+    struct ph_state_copy *copy = start_hanging("n4");
+    struct ph_copied_journal *journal = ph_state_copy_add(copy, "a", count_news, NULL);
+    assert_true(eventually(has_failed, NULL, SOON_MS));
+    ph_state_copy_remove(journal);
+    journal = ph_state_copy_add(copy, "a", count_news, NULL);
+    FILE *renewed = fopen("renewed", "we");
+    assert_int_equal(fputc('x', renewed), 'x');
+    assert_int_equal(fclose(renewed), 0);
+    assert_int_equal(rename("renewed", "hub-a.journal"), 0);
+    assert_true(eventually(both_have_failed, NULL, SOON_MS));
+    release("n4/origin");
+    assert_true(eventually(has_succeeded, NULL, SOON_MS));
+    assert_int_equal(access("n4/hub-a.journal.1", F_OK), -1);
+    ph_state_copy_remove(journal);
+    ph_state_copy_end(copy, NULL);
+}
+
 /* The caller is told. The thread goes on alone, and tells nobody. */
 static void end_does_not_wait_for_a_hanging_copy(void **state)
 {
@@ -125,6 +146,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(hanging_copy_is_reported),
         cmocka_unit_test(journal_behind_a_hanging_one_is_reported),
+        cmocka_unit_test(hub_that_is_created_again_sets_nothing_aside),
         cmocka_unit_test(end_does_not_wait_for_a_hanging_copy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
