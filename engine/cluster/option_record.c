@@ -87,7 +87,7 @@ int ph_option_record_read(const struct ph_option_record *record, struct ph_hub_o
 
 uint64_t ph_option_record_latest(const struct ph_option_record *record)
 {
-    uint64_t latest = record->version.clock;
+    uint64_t latest = higher(record->version.clock, record->floor);
     for (size_t i = 0; i < PH_COUNT_OF(record->clocks); i++)
         latest = higher(latest, record->clocks[i]);
     return latest;
@@ -102,28 +102,29 @@ void ph_option_record_set(struct ph_option_record *record, const struct ph_hub_o
         set_clock(record, line, find_key(set, line).length ? clock : clock_of_key(&before, line));
 }
 
-/* The options of the partition strategies only make sense together: a size that one side has set
- * could stop all children under the strategy of the other. */
-static bool is_of_partition(struct line line)
+static bool begins(struct line line, const char *start)
 {
-    static const char *const starts[] = {"partition=", "majority.", "static.", "dynamic."};
-    for (size_t i = 0; i < PH_COUNT_OF(starts); i++)
-        if (strncmp(line.text, starts[i], strlen(starts[i])) == 0)
-            return true;
-    return false;
+    return strncmp(line.text, start, strlen(start)) == 0;
+}
+
+/* Who chooses a strategy does so with the numbers that the node has then. An earlier size from
+ * elsewhere could stop all children. */
+static bool decides(struct line line, struct line like)
+{
+    return has_key(line, like) ||
+           (begins(line, "partition=") &&
+            (begins(like, "majority.") || begins(like, "static.") || begins(like, "dynamic.")));
 }
 
 enum { UNSAID, CONFIGURED };
 _Static_assert((int)CONFIGURED < (int)PH_CLOCK_OF_FIRST_SET, "any change has more weight");
 
-/* What a record says of the key and those that go with it: the clock of their last change, or one
- * of the values above. */
+/* What a record says of the key: the clock of its last change, or one of the values above. */
 static uint64_t weight_of(const struct ph_option_record *record, struct line like)
 {
-    bool grouped = is_of_partition(like);
     uint64_t weight = UNSAID;
     for (struct line line = line_at(record->said, 0); line.length; line = next_line(line))
-        if (grouped ? is_of_partition(line) : has_key(line, like))
+        if (decides(line, like))
             weight = higher(weight, higher(CONFIGURED, clock_at(record, line)));
     return weight;
 }
@@ -138,7 +139,10 @@ static const struct ph_option_record *giver_of(const struct sides *sides, struct
 {
     uint64_t weight = weight_of(sides->other, like);
     bool counts = weight > CONFIGURED || sides->other == sides->later;
-    return counts && weight > weight_of(sides->base, like) ? sides->other : sides->base;
+    uint64_t held = weight_of(sides->base, like);
+    if (weight > CONFIGURED)
+        held = higher(held, sides->base->floor);
+    return counts && weight > held ? sides->other : sides->base;
 }
 
 static void put_given(const struct sides *sides, const struct ph_option_record *record,
@@ -176,7 +180,8 @@ bool ph_option_record_join(const struct ph_option_record *ours,
     if (rc)
         return false;
     *joined = (struct ph_option_record){.version = sides.later->version,
-                                        .of_several = sides.base->of_several};
+                                        .of_several = sides.base->of_several,
+                                        .floor = sides.base->floor};
     memcpy(joined->said, options.said, sizeof joined->said);
     for (struct line line = line_at(joined->said, 0); line.length; line = next_line(line))
         set_clock(joined, line, clock_of_key(giver_of(&sides, line), line));
@@ -190,41 +195,27 @@ bool ph_option_record_join(const struct ph_option_record *ours,
 /* ---- Encoding -------------------------------------------------------------------------------- */
 
 enum { WITHOUT_CLOCKS, OF_ONE, OF_SEVERAL };
+enum { FIRST_CLOCK = 2 };
 
 void ph_option_record_pack_clocks(const struct ph_option_record *record, struct ph_text *out)
 {
-    uint64_t extras[PH_EXTRAS_MAX] = {record->of_several ? OF_SEVERAL : OF_ONE};
-    memcpy(extras + 1, record->clocks, sizeof record->clocks);
+    uint64_t extras[PH_EXTRAS_MAX] = {record->of_several ? OF_SEVERAL : OF_ONE, record->floor};
+    memcpy(extras + FIRST_CLOCK, record->clocks, sizeof record->clocks);
     ph_pack_extras(out, extras, PH_EXTRAS_MAX);
 }
 
-static void guess_clocks(struct ph_option_record *record, const struct ph_option_record *ours)
-{
-    uint64_t clock = record->version.clock;
-    record->of_several = clock >= PH_CLOCK_OF_SEVERAL;
-    if (!ours || clock < PH_CLOCK_OF_FIRST_SET)
-        return;
-    for (struct line line = line_at(record->said, 0); line.length; line = next_line(line)) {
-        struct line known = find_key(ours->said, line);
-        bool same = strncmp(line.text, known.text, line.length) == 0;
-        set_clock(record, line, same ? clock_at(ours, known) : clock);
-    }
-}
-
-void ph_option_record_unpack_clocks(struct ph_option_record *record, struct ph_unpack *in,
-                                    const struct ph_option_record *ours)
+void ph_option_record_unpack_clocks(struct ph_option_record *record, struct ph_unpack *in)
 {
     uint64_t extras[PH_EXTRAS_MAX];
     ph_unpack_extras(in, extras, PH_EXTRAS_MAX);
-    record->of_several = extras[0] >= OF_SEVERAL;
+    bool plain = extras[0] == WITHOUT_CLOCKS;
+    record->of_several =
+        plain ? record->version.clock >= PH_CLOCK_OF_SEVERAL : extras[0] >= OF_SEVERAL;
+    record->floor = plain ? record->version.clock : extras[1];
     memset(record->clocks, 0, sizeof record->clocks);
-    for (struct line line = line_at(record->said, 0); line.length; line = next_line(line))
-        set_clock(record, line, line.index + 1 < PH_EXTRAS_MAX ? extras[line.index + 1] : 0);
+    for (struct line line = line_at(record->said, 0);
+         line.length && line.index < PH_COUNT_OF(record->clocks); line = next_line(line))
+        record->clocks[line.index] = extras[FIRST_CLOCK + line.index];
     if (ph_option_record_latest(record) > UINT64_MAX / 2)
         ph_unpack_fail(in);
-    /* An earlier record may be the echo of our own. Its lines would undo a join, and the echo of
-     * that the next one, without end. */
-    if (extras[0] == WITHOUT_CLOCKS &&
-        (!ours || ph_option_version_is_later(&record->version, &ours->version)))
-        guess_clocks(record, ours);
 }

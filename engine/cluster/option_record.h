@@ -2,8 +2,8 @@
  * The record of a hub's options, and how two of them are joined. Pure functions; any thread.
  *
  * Each line that was set (`hub set`, or the edit of a configuration) has the clock of that change,
- * and of two lines with one key the later one counts; those of the partition strategies go
- * together. The other lines are those of one configuration, which is taken as a whole: the one that
+ * and of two lines with one key the later one counts. A change of `partition` is also one of the
+ * options of its strategies. The other lines are those of one configuration, the base: the one that
  * several nodes have held, otherwise that of the record with the later version.
  *
  * Earlier programs know only the version, and take the later record as a whole. So a join that
@@ -35,7 +35,10 @@ struct ph_option_record {
     bool of_several;                /* several nodes have held its configuration */
     char said[PH_OPTIONS_SAID_MAX]; /* as in struct ph_hub_options */
     /* Of each line; 0: it was not set. A line beyond these counts as not set. */
-    uint64_t clocks[PH_EXTRAS_MAX - 1];
+    uint64_t clocks[PH_EXTRAS_MAX - 2];
+    /* An earlier program may have set any key up to this clock, so no older change replaces the
+     * base. Its lines replace none of another base, since they may just be configured. */
+    uint64_t floor;
 };
 
 /* The higher clock, then the hub that began first. */
@@ -55,12 +58,9 @@ bool ph_option_record_join(const struct ph_option_record *ours,
                            const struct ph_option_record *theirs, struct ph_option_version maker,
                            struct ph_option_record *joined);
 
-/* Extras: 1, or 2 if it is `of_several`; the clock of each line. */
+/* Extras: 1, or 2 if it is `of_several`; `floor`; the clock of each line. */
 void ph_option_record_pack_clocks(const struct ph_option_record *, struct ph_text *out);
-/* Version and lines have been read. A record of an earlier program has no clocks: if it is later
- * than `ours`, the lines that differ count as set by its version. Otherwise none does, nor if
- * `ours` is NULL. */
-void ph_option_record_unpack_clocks(struct ph_option_record *, struct ph_unpack *,
-                                    const struct ph_option_record *ours);
+/* Version and lines have been read. A record of an earlier program has no extras. */
+void ph_option_record_unpack_clocks(struct ph_option_record *, struct ph_unpack *);
 
 #endif

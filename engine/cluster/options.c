@@ -182,8 +182,9 @@ static void take_effect(struct ph_hub *hub)
     struct ph_shared_options *shared = hub->shared;
     struct ph_cluster *cluster = hub->cluster;
     const struct ph_hub_options before = hub->options;
+    bool keeps = !is_in_effect(hub) && partition_waits(hub);
     hub->options = shared->agreed;
-    if (partition_waits(hub))
+    if (keeps)
         keep_strategy(&hub->options, &before);
     shared->parts = cluster && new_strategy(&shared->agreed);
     publish(hub);
@@ -445,7 +446,7 @@ void ph_cluster_read_options(struct ph_hub *hub, struct ph_member *member, struc
     theirs.version.began = ph_unpack_uint(frame, UINT64_MAX);
     theirs.version.author = ph_unpack_uint(frame, UINT64_MAX);
     ph_unpack_name(frame, theirs.said, sizeof theirs.said);
-    ph_option_record_unpack_clocks(&theirs, frame, &shared->record);
+    ph_option_record_unpack_clocks(&theirs, frame);
     if (ph_unpack_end(frame) < 0)
         return;
     take(hub, member, &theirs);
@@ -658,7 +659,7 @@ void ph_options_restore(struct ph_hub *hub, struct ph_unpack *record)
     struct ph_error error = {0};
     ph_unpack_name(record, stored.said, sizeof stored.said);
     ph_unpack_name(record, shared->stored_wanted, sizeof shared->stored_wanted);
-    ph_option_record_unpack_clocks(&stored, record, NULL);
+    ph_option_record_unpack_clocks(&stored, record);
     if (record->broken)
         return;
     shared->stored = stored;

@@ -4,7 +4,6 @@
 #include "ipc/control/control_client.h"
 
 #include <errno.h>
-#include <poll.h>
 #include <pthread.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -18,8 +17,6 @@
 #include "ipc/control/control.h"
 #include "ipc/control/control_socket.h"
 #include "ipc/control/frame.h"
-
-enum { LOOK_MS = 1000, UNANSWERED_MAX = 3 };
 
 struct remote_client {
     struct ph_client client;
@@ -79,25 +76,6 @@ static bool end(struct remote_client *remote, bool lost)
     return canceled;
 }
 
-static bool is_canceled(struct remote_client *remote)
-{
-    pthread_mutex_lock(&remote->lock);
-    bool canceled = remote->canceled;
-    pthread_mutex_unlock(&remote->lock);
-    return canceled;
-}
-
-/* As recv. A node that does not answer a cancellation is given up, so that one signal ends the
- * client of a node that is stopped. */
-static ssize_t receive(struct remote_client *remote, char *piece, size_t size)
-{
-    struct pollfd ready = {.fd = remote->fd, .events = POLLIN};
-    for (unsigned unanswered = 0; unanswered < UNANSWERED_MAX; unanswered += is_canceled(remote))
-        if (poll(&ready, 1, LOOK_MS) != 0)
-            return recv(remote->fd, piece, size, MSG_DONTWAIT);
-    return 0;
-}
-
 /* Reads until a frame is complete. Returns its length, or 0 if the connection is lost. */
 static size_t next_frame(struct remote_client *remote)
 {
@@ -116,8 +94,8 @@ static size_t next_frame(struct remote_client *remote)
             remote->taken = 0;
         }
         char piece[16 * 1024];
-        ssize_t got = receive(remote, piece, sizeof piece);
-        if (got < 0 && (errno == EINTR || errno == EAGAIN))
+        ssize_t got = recv(remote->fd, piece, sizeof piece, 0);
+        if (got < 0 && errno == EINTR)
             continue;
         if (got <= 0)
             return 0;

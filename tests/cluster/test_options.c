@@ -324,15 +324,16 @@ static void set_on_a_lone_node_keeps_the_hubs_other_options(void **state)
     (void)state;
     struct fake_cluster *c = fc_create_settled(3, "partition=majority");
     fc_begin(c, 3, "partition=diverge");
-    assert_int_equal(set(c, 3, "move.rate=5\n"), 0);
+    assert_int_equal(set(c, 3, "static.size=5\n"), 0);
     fc_link_all(c);
     fc_settle(c);
-    assert_said_everywhere(c, 4, "move.rate=5\npartition=majority\n");
-    assert_string_equal(last(c, 0, "options_taken"), "move.rate=5 instead of 0, as n4 has it");
+    assert_said_everywhere(c, 4, "partition=majority\nstatic.size=5\n");
+    assert_string_equal(last(c, 0, "options_taken"), "static.size=5 instead of 0, as n4 has it");
+    assert_int_equal(options(c, 0)->static_size, 5);
     fc_destroy(c);
 }
 
-/* The later one counts, with the other options of the strategies that its node had. */
+/* The later record counts as a whole then. */
 static void sets_that_do_not_fit_together_end_in_agreement(void **state)
 {
     (void)state;

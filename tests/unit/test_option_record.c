@@ -38,13 +38,12 @@ static struct ph_option_record join(struct ph_option_record ours, struct ph_opti
     return joined;
 }
 
-/* The record as `ours` gets it from a program that sends no clocks. */
-static struct ph_option_record without_clocks(struct ph_option_record record,
-                                              struct ph_option_record ours)
+/* The record as a program without clocks sends or stores it. */
+static struct ph_option_record without_clocks(struct ph_option_record record)
 {
     struct ph_unpack in;
     ph_unpack_init(&in, "\x90", 1);
-    ph_option_record_unpack_clocks(&record, &in, &ours);
+    ph_option_record_unpack_clocks(&record, &in);
     assert_int_equal(ph_unpack_end(&in), 0);
     return record;
 }
@@ -74,38 +73,39 @@ static void configuration_of_several_beats_a_later_one(void **state)
     assert_string_equal(join(lone, hub).said, "migration=hot\nmove.rate=5\nremember=1\n");
 }
 
-/* Nobody has checked whether the strategy of one side runs with the size of the other. */
-static void options_of_the_partition_go_together(void **state)
+/* Nobody has checked whether a strategy runs with an earlier size from elsewhere. A later size does
+ * not bring the strategy of its side along. */
+static void strategy_fixes_its_options(void **state)
 {
     (void)state;
     struct ph_option_record hub = configured("static.size=2\n", PH_CLOCK_OF_SEVERAL);
-    struct ph_option_record sized = set(hub, "move.rate=1\nstatic.size=5\n", 20);
+    struct ph_option_record sized = set(hub, "move.rate=1\nstatic.size=3\n", 20);
     assert_string_equal(join(set(hub, "partition=static\n", 30), sized).said,
                         "move.rate=1\npartition=static\nstatic.size=2\n");
-    assert_string_equal(join(set(hub, "partition=static\n", 10), sized).said, sized.said);
+    assert_string_equal(join(set(hub, "partition=static\n", 10), sized).said,
+                        "move.rate=1\npartition=static\nstatic.size=3\n");
 }
 
 /* Its clock does not say which lines were set, and its configuration must not beat a later hub. */
-static void journal_without_clocks_sets_nothing(void **state)
+static void earlier_record_without_clocks_sets_nothing(void **state)
 {
     (void)state;
     struct ph_option_record hub = configured("migration=hot\n", PH_CLOCK_OF_SEVERAL);
-    struct ph_option_record stored = set(configured("migration=cold\n", 0), "remember=5\n", 10);
-    struct ph_unpack in;
-    ph_unpack_init(&in, "\x90", 1);
-    ph_option_record_unpack_clocks(&stored, &in, NULL);
-    assert_string_equal(join(stored, hub).said, stored.said);
+    struct ph_option_record old = set(configured("migration=cold\n", 0), "remember=5\n", 10);
     hub = set(hub, "move.rate=7\n", 20);
-    assert_string_equal(join(stored, hub).said, hub.said);
+    assert_string_equal(join(without_clocks(old), hub).said, hub.said);
 }
 
-/* What an earlier program has set counts, and a line that it has never heard of stays. */
-static void later_record_without_clocks_sets_what_differs(void **state)
+/* Any of its lines may be later than ours, but not than an edit with a low version. */
+static void later_record_without_clocks_beats_older_changes(void **state)
 {
     (void)state;
     struct ph_option_record hub = configured("move.rate=1\n", PH_CLOCK_OF_SEVERAL);
-    struct ph_option_record ours = set(hub, "move.rate=2\nremember=2\n", 10);
-    struct ph_option_record theirs = without_clocks(set(hub, "move.rate=3\n", 20), ours);
+    struct ph_option_record ours = set(hub, "move.rate=2\n", 10);
+    struct ph_option_record theirs = without_clocks(set(hub, "move.rate=3\n", 20));
+    assert_string_equal(join(join(ours, theirs), ours).said, "move.rate=3\n");
+    ours = set(ours, "remember=2\n", 30);
+    ours.version.clock = 11;
     assert_string_equal(join(ours, theirs).said, "move.rate=3\nremember=2\n");
 }
 
@@ -116,7 +116,7 @@ static void echo_without_clocks_undoes_no_join(void **state)
     struct ph_option_record hub = configured("remember=1\n", PH_CLOCK_OF_SEVERAL);
     struct ph_option_record sent = set(hub, "move.rate=6\n", 20);
     struct ph_option_record ours = join(sent, set(hub, "remember=2\n", 10));
-    struct ph_option_record joined = join(ours, without_clocks(sent, ours));
+    struct ph_option_record joined = join(ours, without_clocks(sent));
     assert_string_equal(joined.said, "move.rate=6\nremember=2\n");
     assert_int_equal(joined.version.clock, ours.version.clock);
 }
@@ -130,14 +130,15 @@ static void clocks_survive_their_encoding(void **state)
     struct ph_option_record read = configured(sent.said, PH_CLOCK_OF_ONE);
     struct ph_text bytes = PH_TEXT_INIT;
     struct ph_unpack in;
+    sent.floor = 7;
     sent.clocks[2] = UINT64_MAX;
     ph_option_record_pack_clocks(&sent, &bytes);
     ph_unpack_init(&in, bytes.data, bytes.length);
-    ph_option_record_unpack_clocks(&read, &in, &sent);
+    ph_option_record_unpack_clocks(&read, &in);
     assert_int_equal(ph_unpack_end(&in), 0);
     sent.clocks[2] = 0;
     assert_memory_equal(read.clocks, sent.clocks, sizeof read.clocks);
-    assert_true(read.of_several);
+    assert_true(read.of_several && read.floor == 7);
     ph_text_fini(&bytes);
 }
 
@@ -151,13 +152,15 @@ static void all_options_have_a_clock(void **state)
 
 static struct ph_option_record draw(struct ph_prng *prng, uint64_t author)
 {
-    static const char *const keys[] = {"move.rate", "remember", "static.size", "dynamic.percent"};
+    static const char *const keys[] = {"move.rate", "remember", "static.size", "partition"};
+    static const char *const values[][2] = {{"0", "1"}, {"diverge", "majority"}};
     struct ph_option_record record = configured("remember=9\n", PH_CLOCK_OF_SEVERAL);
     record.version.author = author;
     for (uint64_t clock = PH_CLOCK_OF_FIRST_SET; clock < 6; clock++) {
         char line[32];
-        snprintf(line, sizeof line, "%s=%u\n", keys[ph_prng_below(prng, PH_COUNT_OF(keys))],
-                 (unsigned)ph_prng_below(prng, 3));
+        uint64_t key = ph_prng_below(prng, PH_COUNT_OF(keys)), value = ph_prng_below(prng, 2);
+        snprintf(line, sizeof line, "%s=%s\n", keys[key],
+                 values[key == PH_COUNT_OF(keys) - 1][value]);
         if (ph_prng_below(prng, 2))
             record = set(record, line, 4 * clock + author);
     }
@@ -186,9 +189,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(sets_of_different_keys_both_count),
         cmocka_unit_test(configuration_of_several_beats_a_later_one),
-        cmocka_unit_test(options_of_the_partition_go_together),
-        cmocka_unit_test(journal_without_clocks_sets_nothing),
-        cmocka_unit_test(later_record_without_clocks_sets_what_differs),
+        cmocka_unit_test(strategy_fixes_its_options),
+        cmocka_unit_test(earlier_record_without_clocks_sets_nothing),
+        cmocka_unit_test(later_record_without_clocks_beats_older_changes),
         cmocka_unit_test(echo_without_clocks_undoes_no_join),
         cmocka_unit_test(clocks_survive_their_encoding),
         cmocka_unit_test(all_options_have_a_clock),
