@@ -344,7 +344,6 @@ static void read_hub(struct ph_hub *hub, struct ph_unpack *record)
         hub->last_epoch = clock;
     ph_cluster_note_quorum(cluster, size, size_clock);
     cluster->journal.await_nodes = nodes;
-    ph_members_expect_own(cluster, count);
     for (uint32_t i = 0; i < count && !record->broken; i++)
         read_member(hub, record);
     ph_quorum_unpack(cluster, record);

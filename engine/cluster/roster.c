@@ -167,14 +167,6 @@ void ph_member_restore(struct ph_hub *hub, const char *name, const char *endpoin
     member->gone = true;
 }
 
-/* Each record lists all members, so those that it does not name have made room for others. */
-void ph_members_expect_own(struct ph_cluster *cluster, uint32_t count)
-{
-    for (uint16_t slot = 1; cluster->count + count > PH_MEMBERS_MAX && slot < cluster->count;
-         slot++)
-        cluster->members[slot]->left = true;
-}
-
 void ph_member_restore_own(struct ph_hub *hub, const char *name, const char *endpoint,
                            uint64_t generation, bool may_want)
 {

@@ -76,9 +76,7 @@ void ph_member_set_endpoint(struct ph_member *, const char *endpoint);
  * unless a later generation is known. */
 void ph_member_restore(struct ph_hub *, const char *name, const char *endpoint,
                        uint64_t generation);
-/* The same for the `count` members in a record of this node's own journal: first once, then each.
- */
-void ph_members_expect_own(struct ph_cluster *, uint32_t count);
+/* The same, read from this node's own journal. */
 void ph_member_restore_own(struct ph_hub *, const char *name, const char *endpoint,
                            uint64_t generation, bool may_want);
 void ph_member_forget(struct ph_hub *, struct ph_member *); /* this node has left the hub */
