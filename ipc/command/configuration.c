@@ -28,7 +28,7 @@
 #include "ipc/command/settings.h"
 
 enum { STOPPED_SHOWN = 20 }; /* ids in the remark about stopped children */
-enum { GONE_KEPT = 1000 };   /* see prune */
+enum { GONE_KEPT = 10000 };  /* see prune */
 
 /* A child that the configuration names. */
 struct line {
@@ -697,19 +697,20 @@ static void collect_former(const void *node, VISIT when, void *former)
 }
 
 /* A line that was removed is kept so that it counts as new if it returns while its child has a
- * tombstone. Another node may have that a little longer than this one, so a short list stays. */
-static void prune(struct ph_configuration *configuration, struct ph_node *node)
+ * tombstone. That may be on another node only, so a list is pruned only when it is long, and not
+ * on a node that may be apart from others. */
+static void prune(struct ph_configuration *configuration, struct ph_session *session)
 {
     struct gone former = {0};
     twalk_r(configuration->lines, collect_former, &former);
     for (size_t i = 0; former.count > GONE_KEPT && i < former.count; i++) {
         struct line *line = former.list[i];
-        struct ph_hub *hub = get_hub(node, line);
+        struct ph_hub *hub = get_hub(session->node, line);
         struct ph_status status = {0};
         if (hub)
             ph_status(hub, &status);
-        if (status.settled && !status.partitioned &&
-            ph_line_is_forgotten(hub, strchr(line->key, '/') + 1)) {
+        bool apart = status.partitioned || (status.nodes < 2 && ph_session_links(session));
+        if (status.settled && !apart && ph_line_is_forgotten(hub, strchr(line->key, '/') + 1)) {
             pthread_mutex_lock(&configuration->lock);
             tdelete(line, &configuration->lines, compare);
             pthread_mutex_unlock(&configuration->lock);
@@ -742,7 +743,7 @@ int ph_configuration_end(struct ph_configuration *configuration, struct ph_sessi
     int refusal = ph_line_starts_end(&configuration->starts, session);
     if (!session->place.again)
         say_stopped(configuration, session);
-    prune(configuration, session->node);
+    prune(configuration, session);
     save_or_say(configuration, session);
     return refusal;
 }

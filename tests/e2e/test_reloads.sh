@@ -28,12 +28,19 @@ expect_code 0 on n1 "join $endpoint" 'wait nodes = 2'
 
 # The list on the disk drops lines that are long gone, but not one whose child has a tombstone: that starts again.
 mkdir -m 700 "$DIR/state"
-seq -f '0000000000000001 default/former-%g' 1000 >"$DIR/state/configuration"
+seq -f '0000000000000001 default/former-%g' 10000 >"$DIR/state/configuration"
 echo 'start back module=counter' >"$DIR/lines"
 node n3 --state "$DIR/state" -c "$DIR/lines"
-expect 1001 grep -c . "$DIR/state/configuration"
+expect 10001 grep -c . "$DIR/state/configuration"
 : >"$DIR/lines"
 expect_code 0 on n3 reload 'wait settled = true' reload
 expect '0000000000000001 default/back' cat "$DIR/state/configuration"
 echo 'start back module=counter' >"$DIR/lines"
 expect_code 0 on n3 reload 'wait child back state = running'
+
+# A node that has links, and is alone, does not know which tombstones the others have.
+mkdir -m 700 "$DIR/apart"
+seq -f '0000000000000001 default/former-%g' 10001 >"$DIR/apart/configuration"
+node n4 --state "$DIR/apart" -c "$DIR/lines" --listen 'tcp://127.0.0.1:*'
+expect_code 0 on n4 'wait settled = true' reload
+expect 10002 grep -c . "$DIR/apart/configuration"
