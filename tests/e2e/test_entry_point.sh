@@ -14,9 +14,15 @@ END
 node twice -e "start careful stdin=open shutdown=1h -- sh $DIR/careful"
 eventually test -e "$DIR/trapped"
 kill -USR1 "$LAST"
-kill -TERM "$LAST"
-eventually is_taken "$LAST" # or the second one would be merged with it
-kill -TERM "$LAST"
+python3 - "$LAST" <<'END' || fail "the signals were not sent"
+import os, re, signal, sys, time
+pid, began = int(sys.argv[1]), time.monotonic()
+os.kill(pid, signal.SIGTERM)
+while not re.search(r"ShdPnd:\s+0+\n", open(f"/proc/{pid}/status").read()):
+    pass  # or the second one would be merged with the first
+if time.monotonic() - began < 0.1:  # after a pause of the machine it would be a second signal indeed
+    os.kill(pid, signal.SIGTERM)
+END
 eventually is_taken "$LAST"
 timeout 20 sh -c "echo >$DIR/may_end" || fail "the child was killed"
 expect_code 0 wait "$LAST"
@@ -76,3 +82,4 @@ background foreign unshare --user --map-root-user --uts --pid --fork --kill-chil
 eventually grep -q "node $long is ready" "$DIR/foreign.log"
 eventually grep -q 'another pid namespace' "$DIR/foreign.log"
 expect_code 1 grep 'pid namespace' "$DIR/entry.log"
+kill -TERM "$(pgrep -P "$LAST")"

@@ -556,7 +556,7 @@ static void init(struct ph_program *program, struct ph_options *options)
         .thread = pthread_self(),
     };
     pthread_mutex_init(&program->lock, NULL);
-    ph_signals_init(&program->signals);
+    ph_signals_init(&program->signals, options->mode == PH_MODE_ATTACH);
     ph_reloads_init(&program->reloads);
     ph_output_init(&program->output);
     program->write_note = program->output.sink.note;

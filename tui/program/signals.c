@@ -1,12 +1,13 @@
 #include "tui/program/signals.h"
 
+#include <errno.h>
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "engine/base/waiter.h"
 
-enum { ECHO_MS = 1000 };
+enum { ECHO_MS = 1000, PATIENCE_S = 2 };
 
 static const int taken[] = {SIGINT, SIGTERM, SIGHUP, SIGCHLD, SIGUSR1, SIGUSR2};
 static const int of_console[] = {SIGWINCH, SIGQUIT, SIGTSTP, SIGCONT};
@@ -23,10 +24,11 @@ static void fill_taken(sigset_t *set)
     add(set, taken, sizeof taken / sizeof taken[0]);
 }
 
-void ph_signals_init(struct ph_signals *signals)
+void ph_signals_init(struct ph_signals *signals, bool insists)
 {
     siginfo_t info;
     *signals = (struct ph_signals){
+        .insists = insists,
         .adopts = getpid() == 1 || waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0};
 }
 
@@ -64,22 +66,27 @@ static bool is_echo(struct ph_signals *signals, const siginfo_t *info)
 static void *take_signals(void *arg)
 {
     struct ph_signals *signals = arg;
+    const struct timespec patience = {.tv_sec = PATIENCE_S};
     sigset_t set;
+    int unanswered = 0;
     fill_taken(&set);
     reap_orphans(signals);
     for (;;) {
         siginfo_t info;
-        int number = sigwaitinfo(&set, &info);
-        if (number < 0)
-            continue;
+        int number = unanswered ? sigtimedwait(&set, &info, &patience) : sigwaitinfo(&set, &info);
+        bool late = number < 0 && errno == EAGAIN;
         /* Acquire: pairs with the release in ph_signals_stop. */
         if (atomic_load_explicit(&signals->stop, memory_order_acquire))
             return NULL;
-        if (number == SIGCHLD)
+        bool ends = number == SIGINT || number == SIGTERM;
+        if (late)
+            signals->fn(signals->arg, unanswered);
+        else if (number == SIGCHLD)
             reap_orphans(signals);
-        else if (number == SIGHUP ||
-                 ((number == SIGINT || number == SIGTERM) && !is_echo(signals, &info)))
+        else if (number == SIGHUP || (ends && !is_echo(signals, &info)))
             signals->fn(signals->arg, number);
+        if (ends && signals->insists)
+            unanswered = number;
     }
 }
 

@@ -20,6 +20,7 @@ struct ph_signals {
     /* The program has children that it has not started, and reaps them: it is process 1, or the
      * script that has become this program had started some. */
     bool adopts;
+    bool insists;
     int last; /* SIGINT or SIGTERM, and when it came; for the thread */
     uint64_t last_ms;
 };
@@ -28,7 +29,9 @@ struct ph_signals {
  * `console` also those that the console takes: SIGWINCH SIGQUIT SIGTSTP SIGCONT. */
 void ph_signals_block(bool console);
 
-void ph_signals_init(struct ph_signals *); /* before the program starts a child */
+/* Before the program starts a child. `insists`: SIGINT and SIGTERM are told again after 2 s, for a
+ * client whose node or reader does not answer. */
+void ph_signals_init(struct ph_signals *, bool insists);
 
 /* `fn` is called on the thread for SIGINT SIGTERM SIGHUP, but not for one of the first two that a
  * program repeats at once. */

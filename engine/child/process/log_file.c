@@ -58,7 +58,9 @@ static int open_again(struct ph_log_file *log)
         return -errno;
     if (fd < 0)
         return fd;
-    log->blocks = shares && !to_file;
+    if (to_file)
+        fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_APPEND); /* somebody may truncate it */
+    log->is_pipe = fstat(fd, &status) == 0 && (S_ISFIFO(status.st_mode) || (shares && !to_file));
     if (log->fd >= 0)
         close(log->fd);
     log->fd = fd;
@@ -94,16 +96,20 @@ static bool awaits_reader(const struct ph_log_file *log)
     return !log->broken && poll(&ready, 1, PATIENCE_MS) != 0;
 }
 
-/* As write with O_NONBLOCK, which a shared descriptor must not get. */
+/* As write with O_NONBLOCK, which a shared descriptor must not get. A pipe takes PIPE_BUF bytes in
+ * one piece, so whole lines of that size do not mix with those of other children. */
 static ssize_t write_some(const struct ph_log_file *log, const char *bytes, size_t length)
 {
     struct pollfd ready = {.fd = log->fd, .events = POLLOUT};
-    if (!log->blocks)
-        return write(log->fd, bytes, length);
-    if (poll(&ready, 1, 0) > 0)
-        return write(log->fd, bytes, length < PIPE_BUF ? length : PIPE_BUF);
-    errno = EAGAIN;
-    return -1;
+    if (log->is_pipe && poll(&ready, 1, 0) <= 0) {
+        errno = EAGAIN;
+        return -1;
+    }
+    if (log->is_pipe && length > PIPE_BUF) {
+        const char *end = memrchr(bytes, '\n', PIPE_BUF);
+        length = end ? (size_t)(end - bytes) + 1 : PIPE_BUF;
+    }
+    return write(log->fd, bytes, length);
 }
 
 static void write_all(struct ph_log_file *log, const char *bytes, size_t length)
