@@ -107,24 +107,21 @@ static bool begins(struct line line, const char *start)
     return strncmp(line.text, start, strlen(start)) == 0;
 }
 
-/* Who chooses a strategy does so with the numbers that the node has then. An earlier size from
- * elsewhere could stop all children. */
-static bool decides(struct line line, struct line like)
+static bool is_of_strategy(struct line line)
 {
-    return has_key(line, like) ||
-           (begins(line, "partition=") &&
-            (begins(like, "majority.") || begins(like, "static.") || begins(like, "dynamic.")));
+    return begins(line, "majority.") || begins(line, "static.") || begins(line, "dynamic.");
 }
 
 enum { UNSAID, CONFIGURED };
 _Static_assert((int)CONFIGURED < (int)PH_CLOCK_OF_FIRST_SET, "any change has more weight");
 
-/* What a record says of the key: the clock of its last change, or one of the values above. */
-static uint64_t weight_of(const struct ph_option_record *record, struct line like)
+/* What a record says of the key: the clock of its last change, or one of the values above. With
+ * `covers` its `partition` speaks for the key, too. */
+static uint64_t weight_of(const struct ph_option_record *record, struct line like, bool covers)
 {
     uint64_t weight = UNSAID;
     for (struct line line = line_at(record->said, 0); line.length; line = next_line(line))
-        if (decides(line, like))
+        if (has_key(line, like) || (covers && begins(line, "partition=")))
             weight = higher(weight, higher(CONFIGURED, clock_at(record, line)));
     return weight;
 }
@@ -137,9 +134,11 @@ struct sides {
  * the base, since a hub that has grown from it must not lose that to two empty newcomers. */
 static const struct ph_option_record *giver_of(const struct sides *sides, struct line like)
 {
-    uint64_t weight = weight_of(sides->other, like);
+    /* The size that a lone node has set earlier could stop all children under a hub's strategy. */
+    bool covers = sides->base->of_several != sides->other->of_several && is_of_strategy(like);
+    uint64_t weight = weight_of(sides->other, like, covers);
     bool counts = weight > CONFIGURED || sides->other == sides->later;
-    uint64_t held = weight_of(sides->base, like);
+    uint64_t held = weight_of(sides->base, like, covers);
     if (weight > CONFIGURED)
         held = higher(held, sides->base->floor);
     return counts && weight > held ? sides->other : sides->base;
@@ -185,8 +184,9 @@ bool ph_option_record_join(const struct ph_option_record *ours,
     memcpy(joined->said, options.said, sizeof joined->said);
     for (struct line line = line_at(joined->said, 0); line.length; line = next_line(line))
         set_clock(joined, line, clock_of_key(giver_of(&sides, line), line));
-    if (strcmp(joined->said, sides.later->said) != 0) {
-        maker.clock = higher(ph_option_record_latest(joined), PH_CLOCK_OF_SEVERAL) + 1;
+    uint64_t latest = ph_option_record_latest(joined);
+    if (strcmp(joined->said, sides.later->said) != 0 || latest > joined->version.clock) {
+        maker.clock = higher(latest, PH_CLOCK_OF_SEVERAL) + 1;
         joined->version = maker;
     }
     return true;

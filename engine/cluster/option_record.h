@@ -2,12 +2,14 @@
  * The record of a hub's options, and how two of them are joined. Pure functions; any thread.
  *
  * Each line that was set (`hub set`, or the edit of a configuration) has the clock of that change,
- * and of two lines with one key the later one counts. A change of `partition` is also one of the
- * options of its strategies. The other lines are those of one configuration, the base: the one that
- * several nodes have held, otherwise that of the record with the later version.
+ * and of two lines with one key the later one counts. Between a lone node and a hub, `partition`
+ * also stands for the options of the strategies. The other lines are those of one configuration,
+ * the base: the one that several nodes have held, otherwise that of the record with the later
+ * version.
  *
  * Earlier programs know only the version, and take the later record as a whole. So a join that
- * differs from both records needs a version of its own.
+ * differs from the later record gets a version of its own, and so does one with a line that is
+ * later than its version.
  */
 #ifndef PH_ENGINE_CLUSTER_OPTION_RECORD_H
 #define PH_ENGINE_CLUSTER_OPTION_RECORD_H

@@ -669,8 +669,8 @@ void ph_options_restore(struct ph_hub *hub, struct ph_unpack *record)
 }
 
 /* Applies lines of the configuration to the `stored` values like a `hub set`, if they fit and
- * change something. The version stays below any that the node has missed, because a member of an
- * earlier program would take the record as a whole. */
+ * change something. Until the first join the version stays below any that the node has missed,
+ * because a member of an earlier program would take the record as a whole. */
 static bool apply_edit(struct ph_hub *hub, const struct ph_hub_options *stored, const char *lines)
 {
     struct ph_option_record *record = &hub->shared->record;

@@ -73,17 +73,32 @@ static void configuration_of_several_beats_a_later_one(void **state)
     assert_string_equal(join(lone, hub).said, "migration=hot\nmove.rate=5\nremember=1\n");
 }
 
-/* Nobody has checked whether a strategy runs with an earlier size from elsewhere. A later size does
- * not bring the strategy of its side along. */
-static void strategy_fixes_its_options(void **state)
+/* Nobody has checked whether a hub's strategy runs with the earlier size of a lone node. Members
+ * change each key by itself: one may apply a `partition` line late that the others have already. */
+static void strategy_fixes_its_options_against_a_lone_node(void **state)
 {
     (void)state;
     struct ph_option_record hub = configured("static.size=2\n", PH_CLOCK_OF_SEVERAL);
-    struct ph_option_record sized = set(hub, "move.rate=1\nstatic.size=3\n", 20);
-    assert_string_equal(join(set(hub, "partition=static\n", 30), sized).said,
-                        "move.rate=1\npartition=static\nstatic.size=2\n");
-    assert_string_equal(join(set(hub, "partition=static\n", 10), sized).said,
-                        "move.rate=1\npartition=static\nstatic.size=3\n");
+    struct ph_option_record lone = set(configured("", PH_CLOCK_OF_ONE), "static.size=3\n", 20);
+    assert_string_equal(join(set(hub, "partition=static\n", 30), lone).said,
+                        "partition=static\nstatic.size=2\n");
+    assert_string_equal(join(set(hub, "partition=static\n", 10), lone).said,
+                        "partition=static\nstatic.size=3\n");
+    assert_string_equal(
+        join(set(hub, "partition=static\n", 30), set(hub, "static.size=3\n", 20)).said,
+        "partition=static\nstatic.size=3\n");
+}
+
+/* Otherwise a lone node with an older change would count as the later side ever after. */
+static void version_of_an_edit_rises_with_its_first_join(void **state)
+{
+    (void)state;
+    struct ph_option_record hub = configured("", PH_CLOCK_OF_SEVERAL);
+    struct ph_option_record edited = set(hub, "remember=2\n", 30);
+    struct ph_option_record lone = configured("migration=hot\n", PH_CLOCK_OF_ONE);
+    edited.version.clock = PH_CLOCK_OF_FIRST_SET;
+    assert_string_equal(join(join(edited, hub), set(lone, "move.rate=7\n", 20)).said,
+                        "move.rate=7\nremember=2\n");
 }
 
 /* Its clock does not say which lines were set, and its configuration must not beat a later hub. */
@@ -189,7 +204,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(sets_of_different_keys_both_count),
         cmocka_unit_test(configuration_of_several_beats_a_later_one),
-        cmocka_unit_test(strategy_fixes_its_options),
+        cmocka_unit_test(strategy_fixes_its_options_against_a_lone_node),
+        cmocka_unit_test(version_of_an_edit_rises_with_its_first_join),
         cmocka_unit_test(earlier_record_without_clocks_sets_nothing),
         cmocka_unit_test(later_record_without_clocks_beats_older_changes),
         cmocka_unit_test(echo_without_clocks_undoes_no_join),

@@ -60,7 +60,8 @@ static int open_again(struct ph_log_file *log)
         return fd;
     if (to_file)
         fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_APPEND); /* somebody may truncate it */
-    log->is_pipe = fstat(fd, &status) == 0 && (S_ISFIFO(status.st_mode) || (shares && !to_file));
+    log->blocks = shares && !to_file;
+    log->is_pipe = log->blocks || (fstat(fd, &status) == 0 && S_ISFIFO(status.st_mode));
     if (log->fd >= 0)
         close(log->fd);
     log->fd = fd;
@@ -101,7 +102,7 @@ static bool awaits_reader(const struct ph_log_file *log)
 static ssize_t write_some(const struct ph_log_file *log, const char *bytes, size_t length)
 {
     struct pollfd ready = {.fd = log->fd, .events = POLLOUT};
-    if (log->is_pipe && poll(&ready, 1, 0) <= 0) {
+    if (log->blocks && poll(&ready, 1, 0) <= 0) {
         errno = EAGAIN;
         return -1;
     }

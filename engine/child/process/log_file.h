@@ -23,7 +23,8 @@ struct ph_log_file {
     char *path;
     uint64_t max, keep; /* size limit (0: none), and number of old files */
     bool rotates;
-    bool is_pipe; /* or a socket or terminal that it shares with the node */
+    bool blocks;  /* `fd` is a pipe, socket or terminal that it shares with the node */
+    bool is_pipe; /* or one of those */
     uint64_t size;
     bool in_line; /* the last line has no line feed yet */
     /* The last write has failed; no new file could be made. Each is noted once while it lasts. */
