@@ -49,7 +49,7 @@ bool ph_option_version_is_later(const struct ph_option_version *, const struct p
 /* PH_EUSAGE: a value is unknown to this version, or the lines do not fit together. */
 PH_MUST_CHECK int ph_option_record_read(const struct ph_option_record *, struct ph_hub_options *,
                                         struct ph_error *);
-/* The highest clock of its version and its lines. */
+/* The highest of all its clocks. */
 uint64_t ph_option_record_latest(const struct ph_option_record *);
 /* Takes the lines of `next`, of which the keys in `set` get the clock. The version stays. */
 void ph_option_record_set(struct ph_option_record *, const struct ph_hub_options *next,

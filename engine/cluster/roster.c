@@ -43,7 +43,7 @@ void ph_member_fini(struct ph_member *member)
     ph_free(member);
 }
 
-/* The wait lets requests, messages and merges for the member find their new way. */
+/* A member stays for `dead-after` at least, so that what was sent to it has found its new way. */
 static bool is_needed(const struct ph_hub *hub, const struct ph_member *member)
 {
     const struct ph_cluster *cluster = hub->cluster;

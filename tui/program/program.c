@@ -57,10 +57,10 @@ static void on_signal(void *arg, int signal_number)
     int none = 0;
     bool first = atomic_compare_exchange_strong_explicit(
         &program->signal, &none, signal_number, memory_order_acq_rel, memory_order_acquire);
-    /* Nothing has begun, or somebody is tired of waiting for a graceful end. The keeper kills the
-     * processes of a node that ends like this. */
     if (!first && program->options->mode == PH_MODE_NODE)
         say_impatience();
+    /* Nothing has begun, or somebody is tired of waiting for a graceful end. The keeper kills the
+     * processes of a node that ends like this. */
     if (reading || !first)
         _exit(code_of(signal_number));
     ph_program_cancel(program);
