@@ -51,11 +51,6 @@ struct ph_shared_options {
 
 /* ---- Versions -------------------------------------------------------------------------------- */
 
-static bool is_later(const struct ph_option_version *a, const struct ph_option_version *b)
-{
-    return ph_option_version_is_later(a, b);
-}
-
 static struct ph_option_version own_version(const struct ph_hub *hub, uint64_t clock)
 {
     if (!hub->cluster)
@@ -398,19 +393,19 @@ static int adopt(struct ph_hub *hub, struct ph_member *member,
     struct ph_text changes = PH_TEXT_INIT;
     struct ph_hub_options options;
     if (strcmp(record->said, shared->record.said) == 0) {
-        shared->unsaved |= is_later(&record->version, &shared->record.version);
+        shared->unsaved |= ph_option_version_is_later(&record->version, &shared->record.version);
         shared->record = *record;
         return 0;
     }
     int rc = read_options(hub, record, &options, error);
     if (rc)
         return rc;
-    bool joined = member->info.in_view;
+    bool in_view = member->info.in_view;
     unsigned count = ph_hub_options_differ(&options, &shared->agreed, &changes);
     shared->record = *record;
     agree(hub, &options, member->slot);
     if (count)
-        ph_hub_record(hub, joined ? "options_set" : "options_taken", "", 0, "%s, as %s has it",
+        ph_hub_record(hub, in_view ? "options_set" : "options_taken", "", 0, "%s, as %s has it",
                       ph_text_str(&changes), member->info.name);
     ph_text_fini(&changes);
     spread(hub, member);
@@ -430,7 +425,8 @@ static void take(struct ph_hub *hub, struct ph_member *member,
     if (ph_option_record_join(ours, theirs, own_version(hub, 0), &joined) &&
         adopt(hub, member, &joined, &error) == 0)
         return;
-    if (is_later(&theirs->version, &ours->version) && adopt(hub, member, theirs, &error)) {
+    if (ph_option_version_is_later(&theirs->version, &ours->version) &&
+        adopt(hub, member, theirs, &error)) {
         snprintf(why, sizeof why, "options: %s", error.text);
         refuse(hub, member, why);
     }
@@ -450,15 +446,15 @@ void ph_cluster_read_options(struct ph_hub *hub, struct ph_member *member, struc
     if (ph_unpack_end(frame) < 0)
         return;
     take(hub, member, &theirs);
-    bool taken = is_later(version, &before);
+    bool taken = ph_option_version_is_later(version, &before);
     bool same = strcmp(theirs.said, shared->record.said) == 0;
-    bool outdated = is_later(version, &theirs.version);
-    shared->has[member->slot] = same && !(outdated && is_later(&shared->changed, &theirs.version));
+    bool outdated = ph_option_version_is_later(version, &theirs.version);
+    shared->has[member->slot] =
+        same && !(outdated && ph_option_version_is_later(&shared->changed, &theirs.version));
     /* A version rises without a frame when a second node joins. A member that was sent the lower
      * one has kept its own options, and learns of the higher one now. */
     bool behind = outdated && !same;
-    /* A member that has made the same join, or gets it from a third one, has no reason to say so.
-     */
+    /* A member that makes the same join, or gets it from a third one, says so only if asked. */
     bool awaited = shared->waiting && !shared->has[member->slot] && (same || taken);
     if (asks || taken || behind || awaited)
         ph_options_tell(hub, member, awaited);
@@ -698,7 +694,8 @@ static bool apply_edit(struct ph_hub *hub, const struct ph_hub_options *stored, 
 }
 
 /* Restores the options that the node had when it ended, with the lines of its configuration that
- * have changed since. A new strategy may need older lines, too. */
+ * have changed since. A new strategy may need older lines, too. An edit that does not fit even
+ * then is left out. */
 static void take_stored(struct ph_hub *hub)
 {
     struct ph_shared_options *shared = hub->shared;
@@ -710,9 +707,9 @@ static void take_stored(struct ph_hub *hub)
     shared->record = shared->stored;
     shared->record.version = own_version(hub, shared->stored.version.clock);
     ph_hub_options_news(shared->wanted.said, shared->stored_wanted, &news);
-    const char *const edits[] = {ph_text_str(&news), shared->wanted.said, ""};
-    for (size_t i = 0; i < PH_COUNT_OF(edits) && !apply_edit(hub, &stored, edits[i]); i++)
-        continue;
+    if (!apply_edit(hub, &stored, ph_text_str(&news)) &&
+        !apply_edit(hub, &stored, shared->wanted.said))
+        (void)apply_edit(hub, &stored, "");
     ph_text_fini(&news);
 }
 

@@ -41,7 +41,7 @@ static int run_as_lines(struct ph_session *session, const struct ph_args *args)
     return rc ? rc : ended;
 }
 
-/* NULL unless this is such a line. */
+/* NULL unless the statement is a line of a configuration whose effect lasts. */
 static struct ph_lasting_lines *lasting_lines(const struct ph_session *session,
                                               const struct ph_args *args)
 {

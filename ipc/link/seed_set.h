@@ -1,5 +1,5 @@
 /*
- * The endpoints that a node was told to join, as hashes, for their limit. A repeated one does not
+ * The seeds of a node, which it calls for ever, as hashes, for their limit. A repeated one does not
  * count again, since each reload repeats a `join` line. Any thread; all zero is an empty set.
  */
 #ifndef PH_IPC_LINK_SEED_SET_H

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "engine/base/base.h"
+#include "ipc/command/plan.h"
 
 enum { GUEST = 2, FREE_SLOTS = 4, MORE_THAN_FIT = 3 * FREE_SLOTS };
 
@@ -81,7 +82,7 @@ static void nodes_that_have_left_make_room(void **state)
 }
 
 /* Its disk may still want a child that was stopped, so the tombstone has to wait for it. */
-static void crashed_node_is_not_forgotten(void **state)
+static void crashed_node_outlasts_those_that_left(void **state)
 {
     (void)state;
     struct fake_cluster *c = create("", true);
@@ -120,8 +121,7 @@ static void journal_keeps_the_latest_members(void **state)
     fc_destroy(c);
 }
 
-/* A hello may name a node that was forgotten here. That must not push out one that is down since.
- */
+/* A hello may name a node that was forgotten here. That pushes out none that is younger. */
 static void crashed_nodes_make_room_last(void **state)
 {
     (void)state;
@@ -137,13 +137,36 @@ static void crashed_nodes_make_room_last(void **state)
     fc_destroy(c);
 }
 
+/* The newcomer would get a slot, so it has a plan. */
+static void join_is_planned_with_a_full_roster(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("", false);
+    const struct ph_plan_change change = {.kind = PH_PLAN_JOIN, .node = "n3"};
+    struct ph_plan plan;
+    pass_guests(c, FREE_SLOTS, false);
+    assert_int_equal(fc_members(c, 0)->count, PH_MEMBERS_MAX);
+    fc_start(c, 0, "b-[1..30]");
+    fc_settle(c);
+    assert_int_equal(ph_plan_make(&fc_hub(c, 0)->hub, change, &plan, NULL), 0);
+    c->renamed[GUEST] = 0;
+    fc_begin(c, GUEST, "");
+    fc_link_all(c);
+    fc_settle(c);
+    assert_true(plan.moves > 0);
+    assert_int_equal(plan.moves, fc_local(c, GUEST));
+    ph_plan_fini(&plan);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(nodes_that_have_left_make_room),
-        cmocka_unit_test(crashed_node_is_not_forgotten),
+        cmocka_unit_test(crashed_node_outlasts_those_that_left),
         cmocka_unit_test(journal_keeps_the_latest_members),
         cmocka_unit_test(crashed_nodes_make_room_last),
+        cmocka_unit_test(join_is_planned_with_a_full_roster),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,7 +13,7 @@ cat
 END
 node twice -e "start careful stdin=open shutdown=1h -- sh $DIR/careful"
 eventually test -e "$DIR/trapped"
-kill -USR1 "$LAST"
+kill -USR1 "$LAST" # is ignored
 python3 - "$LAST" <<'END' || fail "the signals were not sent"
 import os, re, signal, sys, time
 pid, began = int(sys.argv[1]), time.monotonic()
@@ -42,11 +42,12 @@ expect_code 0 on entry 'wait child p restarts = 1'
 expect_code 0 kill -0 "$(cat "$DIR/second.pid")"
 
 # One signal ends the client of a node that does not answer.
-background client "$PROCHUB" attach --name entry -e 'echo linked' -e 'events follow'
+background client "$PROCHUB" attach --name entry -e 'events follow'
 eventually grep -q child_ "$DIR/client.out"
 kill -STOP "$entry"
 kill -TERM "$LAST"
 eventually is_gone "$LAST"
+expect_code 143 wait "$LAST"
 kill -CONT "$entry"
 
 # The node's own output may be a socket, as under systemd, or a file that the node writes to as well.
@@ -64,6 +65,25 @@ expect 10000 grep -cx '[0-9]*' "$DIR/from_socket"
 has '^of the child$' "$DIR/shared"
 has '^of the node itself$' "$DIR/shared"
 expect_code 1 "$PROCHUB" -e "start a log=$DIR/prochub/entry.sock -- true"
+
+# That file is appended to after a truncation, and a pipe or socket gets whole lines in each write.
+node cut
+expect_code 0 on cut 'start a restart=temporary wait=exit log=/dev/stdout -- seq 1000'
+eventually grep -qx 1000 "$DIR/cut.out"
+: >"$DIR/cut.out"
+expect_code 0 on cut 'start b restart=temporary wait=exit log=/dev/stdout -- echo hi'
+eventually test -s "$DIR/cut.out"
+expect 3 stat -c %s "$DIR/cut.out"
+seq -f %099g 60 >"$DIR/lines"
+python3 - "$PROCHUB" "$DIR/lines" <<'END' || fail "a line was torn"
+import socket, subprocess, sys
+ours, its = socket.socketpair(type=socket.SOCK_SEQPACKET)  # keeps the writes apart
+start = f"start a restart=temporary wait=exit log=/dev/stdout -- dd status=none bs=6000 if={sys.argv[2]}"
+node = subprocess.Popen([sys.argv[1], "-e", start], stdout=its)
+its.close()
+writes = [write for write in iter(lambda: ours.recv(1 << 16), b"") if len(write) > 1000]
+sys.exit(node.wait() or [len(write) for write in writes] != [4000, 2000])
+END
 
 # Standard error is full from the start.
 mkfifo "$DIR/full"

@@ -32,6 +32,7 @@ seq -f '0000000000000001 default/former-%g' 10000 >"$DIR/state/configuration"
 echo 'start back module=counter' >"$DIR/lines"
 node n3 --state "$DIR/state" -c "$DIR/lines"
 expect 10001 grep -c . "$DIR/state/configuration"
+expect 600 stat -c %a "$DIR/state/configuration"
 : >"$DIR/lines"
 expect_code 0 on n3 reload 'wait settled = true' reload
 expect '0000000000000001 default/back' cat "$DIR/state/configuration"
