@@ -31,7 +31,8 @@ struct ph_text;
     X(PH_FRAME_OPTIONS, options)               \
     X(PH_FRAME_STATE, state)                   \
     X(PH_FRAME_LOADS, loads)                   \
-    X(PH_FRAME_GOSSIP, gossip)
+    X(PH_FRAME_GOSSIP, gossip)                 \
+    X(PH_FRAME_DEPARTURE, departure)
 
 enum ph_hub_frame {
 #define PH_FRAME_ENUM(name, function) name,

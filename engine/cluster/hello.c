@@ -64,8 +64,9 @@ void ph_member_send_hello(struct ph_hub *hub, struct ph_member *member, bool ask
 }
 
 /* Adds members that the sender knows and this node has not met. Such a member may return and still
- * want children that are stopped meanwhile, so tombstones are kept for it. */
-static void read_known(struct ph_hub *hub, struct ph_unpack *frame)
+ * want children that are stopped meanwhile, so tombstones are kept for it. Sets `named` for the
+ * slot of each. */
+static void read_known(struct ph_hub *hub, struct ph_unpack *frame, bool *named)
 {
     char name[PH_NAME_MAX + 1], endpoint[PH_ENDPOINT_MAX + 1];
     uint32_t count = ph_unpack_array(frame, PH_MEMBERS_MAX);
@@ -75,8 +76,12 @@ static void read_known(struct ph_hub *hub, struct ph_unpack *frame)
         uint64_t generation = ph_unpack_uint(frame, UINT64_MAX);
         if (!frame->broken && !ph_id_is_valid(name, strlen(name)))
             ph_unpack_fail(frame);
-        if (!frame->broken)
-            ph_member_restore(hub, name, endpoint, generation);
+        if (frame->broken)
+            return;
+        ph_member_restore(hub, name, endpoint, generation);
+        const struct ph_member *known = ph_member_by_name(hub->cluster, name);
+        if (known)
+            named[known->slot] = true;
     }
 }
 
@@ -128,21 +133,23 @@ void ph_cluster_read_hello(struct ph_hub *hub, struct ph_member *member, struct 
         ph_sync_begin(hub, member, hi);
     }
     ph_sync_compare(hub, member, frame, first || ask || member->comparing);
-    read_known(hub, frame);
+    bool named[PH_MEMBERS_MAX] = {false};
+    read_known(hub, frame, named);
     member->traits = read_traits(member, frame);
     if (!first && !ask) {
         member->comparing = false;
+        ph_departures_answer(hub, member, named);
         return; /* the answer to the hello of this node: the session has begun already */
     }
     member->connected = true;
     member->gone = member->left = member->remembers = false;
     member->info.started_ms = hub->now_ms > age_ms ? hub->now_ms - age_ms : 0;
-    if (first) {
+    if (first)
         ph_heartbeat_begin(member);
-    }
     ph_sync_connected(hub, member, ours, have);
     if (ask)
         ph_member_send_hello(hub, member, false);
+    ph_departures_answer(hub, member, named); /* behind the hello, since it needs the session */
     if (first) {
         ph_due_at_end(cluster, PH_DUE_HEARTBEAT);
         ph_mail_linked(hub);

@@ -72,6 +72,9 @@ struct ph_member {
     uint64_t heard_ms; /* arrival of its last frame */
     uint64_t clock;    /* its hub clock in that frame */
 
+    /* By departures.c: */
+    uint64_t departed; /* generation that has said goodbye to any node, and keeps no journal */
+
     /* By leave.c: */
     bool leaving; /* it hands its children over */
 

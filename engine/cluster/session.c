@@ -96,13 +96,8 @@ void ph_cluster_on_peer(struct ph_hub *hub, struct ph_event *event)
         peer_down(hub, event->peer.peer.number, event->peer.why);
 }
 
-/* BYE: whether the member's journal stays, so that it may still want children later. */
-void ph_cluster_read_bye(struct ph_hub *hub, struct ph_member *member, struct ph_unpack *frame)
+void ph_session_note_goodbye(struct ph_hub *hub, struct ph_member *member, bool remembers)
 {
-    bool remembers = ph_unpack_bool(frame);
-    if (ph_unpack_end(frame) < 0)
-        return;
-    member->bye_session = ph_member_session(member);
     member->connected = false;
     member->gone = true;
     member->gone_ms = hub->now_ms;
@@ -111,4 +106,16 @@ void ph_cluster_read_bye(struct ph_hub *hub, struct ph_member *member, struct ph
     ph_view_rows_changed(hub->cluster);
     ph_directory_log_close(hub->directory, member->slot);
     ph_due_at_end(hub->cluster, PH_DUE_REVIEW);
+}
+
+/* BYE: whether the member's journal stays, so that it may still want children later. */
+void ph_cluster_read_bye(struct ph_hub *hub, struct ph_member *member, struct ph_unpack *frame)
+{
+    bool remembers = ph_unpack_bool(frame);
+    if (ph_unpack_end(frame) < 0)
+        return;
+    member->bye_session = ph_member_session(member);
+    ph_session_note_goodbye(hub, member, remembers);
+    if (!remembers)
+        ph_departures_note(hub, member);
 }

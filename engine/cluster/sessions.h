@@ -85,6 +85,13 @@ void ph_member_remove(struct ph_hub *, struct ph_member *);
 /* The member has a new generation: discards what was known of the one before. */
 void ph_member_begin_generation(struct ph_hub *, struct ph_member *, uint64_t generation);
 
+/* ---- departures.c ---------------------------------------------------------------------------- */
+
+void ph_departures_note(struct ph_hub *, struct ph_member *); /* in its present generation */
+/* The hello of `to` has named the members whose slots are set in `named`. */
+void ph_departures_answer(struct ph_hub *, struct ph_member *to, const bool *named);
+void ph_departures_review(struct ph_hub *); /* those outside of the view count as `left` */
+
 /* ---- outbox.c -------------------------------------------------------------------------------- */
 
 /* Sends batches that would be too large for one step of the receiver. */
@@ -115,6 +122,8 @@ void ph_cluster_send_hellos(struct ph_hub *); /* those that are due */
 
 /* The member is not in the view any more. */
 void ph_session_end(struct ph_hub *, struct ph_member *);
+/* The member has said goodbye, to this node or another. `remembers`: its journal stays. */
+void ph_session_note_goodbye(struct ph_hub *, struct ph_member *, bool remembers);
 void ph_session_heard(struct ph_hub *, struct ph_member *, uint64_t generation, uint64_t clock);
 
 #endif

@@ -38,6 +38,7 @@ SAME(PH_FRAME_MERGE_REPLIES, 15);
 SAME(PH_FRAME_STATE, 17);
 SAME(PH_FRAME_LOADS, 18);
 SAME(PH_FRAME_GOSSIP, 19);
+SAME(PH_FRAME_DEPARTURE, 20);
 
 /* States of placements in PLACEMENTS, see ph_state_number. Members with protocol 1 accept no later
  * ones: a new state has to be sent to them as one of these. */
