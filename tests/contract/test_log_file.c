@@ -212,6 +212,25 @@ static void files_are_rotated_between_lines(void **state)
     end(&logged);
 }
 
+/* A private log stays private, after a rotation and after its removal. */
+static void new_files_keep_owner_and_mode(void **state)
+{
+    struct logged logged;
+    struct stat status;
+    uid_t owner = geteuid() ? geteuid() : 65534;
+    begin(&logged, *state, 4, 1);
+    assert_int_equal(chown(logged.path, owner, (gid_t)-1), 0);
+    assert_int_equal(chmod(logged.path, 0620), 0);
+    put(&logged, "one\ntwo\n");
+    assert_string_equal(take(&logged, 1), "one\n");
+    assert_string_equal(take(&logged, 0), "two\n");
+    look(&logged);
+    assert_int_equal(stat(logged.path, &status), 0);
+    assert_int_equal(status.st_mode & 0777, 0620);
+    assert_int_equal(status.st_uid, owner);
+    end(&logged);
+}
+
 /* A line without an end is cut, so that it does not fill the disk. */
 static void endless_lines_are_cut(void **state)
 {
@@ -268,6 +287,7 @@ int main(void)
         TEST(line_that_a_full_disk_cut_is_ended),
         TEST(files_are_rotated_between_lines),
         TEST(writers_share_a_rotated_file),
+        TEST(new_files_keep_owner_and_mode),
         TEST(endless_lines_are_cut),
         TEST(links_are_not_rotated),
     };

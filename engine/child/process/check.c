@@ -219,6 +219,19 @@ void ph_check_begin(struct ph_check *check, struct ph_spec *spec)
     ask_later(check, 0);
 }
 
+/* A check that is under way is made again, since it uses the old spec. */
+void ph_check_update(struct ph_check *check, struct ph_spec *spec)
+{
+    bool same = check->spec && spec->check && strcmp(check->spec->check, spec->check) == 0;
+    uint64_t due_ms = check->next.link ? check->next.deadline_ms : 0, now_ms = ph_now_ms();
+    ph_check_end(check);
+    if (!same)
+        return;
+    uint64_t left_ms = due_ms > now_ms ? due_ms - now_ms : 0;
+    check->spec = spec;
+    ask_later(check, left_ms < spec->check_every_ms ? left_ms : spec->check_every_ms);
+}
+
 void ph_check_spare(struct ph_check *check, uint64_t until_ms)
 {
     check->spared_until_ms = until_ms;

@@ -53,6 +53,9 @@ void ph_check_init(struct ph_check *, struct ph_monitor *, const struct ph_child
                    const struct ph_check_calls *);
 /* Begins the checks of an instance, unless its spec has no check or they have begun. */
 void ph_check_begin(struct ph_check *, struct ph_spec *);
+/* The spec of the instance changes. The same check goes on, with its failures. Another one has to
+ * succeed before failures count, since it may be wrong: the checks end, to be begun again. */
+void ph_check_update(struct ph_check *, struct ph_spec *);
 /* Before the first success: the pause that follows that one, or the first after 0. */
 uint64_t ph_check_next_pause_ms(uint64_t pause_ms);
 /* Failures do not count until then; 0: they count from now on. */

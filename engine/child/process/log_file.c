@@ -33,12 +33,33 @@ static int standard_fd(const char *path)
     return -1;
 }
 
+/* O_NONBLOCK, because a named pipe without a reader must not block the thread. */
+enum { OPEN_FLAGS = O_WRONLY | O_APPEND | O_CREAT | O_NOCTTY | O_NONBLOCK | O_CLOEXEC };
+
+/* Creates the file that follows the open one, with its owner and mode, since a log may be private.
+ * A group that cannot be given passes its rights to no other. Returns -1 if there is a file. */
+static int create_next(const struct ph_log_file *log)
+{
+    struct stat old;
+    if (log->fd < 0 || fstat(log->fd, &old) < 0 || !S_ISREG(old.st_mode))
+        return -1;
+    int fd = open(log->path, OPEN_FLAGS | O_EXCL, S_IRUSR | S_IWUSR);
+    if (fd < 0)
+        return -1;
+    bool grouped =
+        fchown(fd, old.st_uid, old.st_gid) == 0 || fchown(fd, (uid_t)-1, old.st_gid) == 0;
+    (void)fchmod(fd, old.st_mode & (S_IRWXU | (grouped ? S_IRWXG : 0) | S_IRWXO));
+    return fd;
+}
+
 /* Returns a descriptor or -errno; -ENXIO only for a named pipe without a reader. */
-static int open_path(const char *path)
+static int open_path(const struct ph_log_file *log)
 {
     struct stat status;
-    /* O_NONBLOCK, because that pipe must not block the thread. */
-    int fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_NOCTTY | O_NONBLOCK | O_CLOEXEC, 0644);
+    const char *path = log->path;
+    int fd = create_next(log);
+    if (fd < 0)
+        fd = open(path, OPEN_FLAGS, 0644);
     int rc = fd < 0 ? -errno : fd;
     return rc == -ENXIO && stat(path, &status) == 0 && !S_ISFIFO(status.st_mode) ? -EOPNOTSUPP : rc;
 }
@@ -52,7 +73,7 @@ static int open_again(struct ph_log_file *log)
     struct stat status;
     int own = standard_fd(log->path);
     bool to_file = own >= 0 && fstat(own, &status) == 0 && S_ISREG(status.st_mode);
-    int fd = to_file ? -1 : open_path(log->path);
+    int fd = to_file ? -1 : open_path(log);
     bool shares = fd < 0 && own >= 0;
     if (shares && (fd = fcntl(own, F_DUPFD_CLOEXEC, STDERR_FILENO + 1)) < 0)
         return -errno;
@@ -212,7 +233,8 @@ int ph_log_file_open(struct ph_log_file *log)
 {
     log->fd = -1;
     int rc = open_again(log);
-    return rc == -ENXIO ? 0 : rc;
+    log->stale = rc < 0 && rc != -ENXIO; /* the caller reports that */
+    return log->stale ? rc : 0;
 }
 
 void ph_log_file_close(struct ph_log_file *log)

@@ -346,22 +346,24 @@ static void take_prepared(void *owner, struct ph_prepared *prepared, const struc
         load_stored(process);
 }
 
-/* Only the start of an instance fails with its log file, and not a later change of its options. */
+/* Only the start of an instance fails with its log file. After a later change of its options the
+ * file is tried again, as one that was removed. */
 static void log_opened(void *owner, int rc)
 {
     struct ph_process *process = owner;
     struct ph_exit failure;
-    if (rc < 0) {
+    if (rc < 0)
         ph_exec_failure(&failure, -rc, "cannot open log file '%.120s': %s", process->spec->log,
                         strerror(-rc));
+    if (process->stage != PH_PROCESS_PREPARES) {
+        if (rc < 0)
+            ph_process_note(process, "log_failed", "%s", failure.text);
+    } else if (rc < 0) {
         ph_process_log_leave(process);
-    }
-    if (rc < 0 && process->stage == PH_PROCESS_PREPARES)
         end(process, &failure);
-    else if (rc < 0)
-        ph_process_note(process, "log_failed", "%s", failure.text);
-    else if (process->stage == PH_PROCESS_PREPARES)
+    } else {
         load_stored(process);
+    }
 }
 
 static const struct ph_log_calls log_calls = {
@@ -512,7 +514,7 @@ static void update(struct ph_process *process, struct ph_spec *spec)
         return;
     }
     bool checked = process->check.spec != NULL;
-    ph_check_end(&process->check);
+    ph_check_update(&process->check, spec);
     process->spec = spec;
     if (!process->preparation) /* its log file is open, or being opened */
         ph_process_output_update(process, old);

@@ -218,7 +218,9 @@ void ph_process_alive_ring(struct ph_alarm *alarm)
 
 void ph_process_alive_end(struct ph_process *process, const struct ph_exit *exit)
 {
-    bool ended_well = exit->how == PH_EXIT_CODE && exit->value == 0 && !*process->failed;
+    bool normal = (exit->how == PH_EXIT_CODE && exit->value == 0) ||
+                  (!process->dismissed && ph_exit_is_normal(exit, process->spec));
+    bool ended_well = normal && !*process->failed;
     if (process->alive.link && ended_well && ph_spec_is_job(process->spec) && is_ready(process) &&
         is_well_enough(process))
         tell_up(process);
