@@ -1,4 +1,5 @@
-/* One setting for each hash: number 0 is that of what runs, the replaced lines follow. */
+/* One setting for each hash: number 0 is that of what runs, the replaced lines follow. The number
+ * PH_ENDED_LINE_ONCE is 1 for a job without `every=`. */
 #include "engine/cluster/ended_line.h"
 
 #include "engine/cluster/inside.h"
@@ -6,7 +7,7 @@
 /* The name of a setting: the hash of the id, the number, and as much of the id as fits. */
 #define NAME_FORMAT PH_MARK_SETTING "%016llx.%u %.*s"
 enum { ID_AT = sizeof PH_MARK_SETTING - 1 + 16 + 3, ID_ROOM = PH_ID_MAX - ID_AT };
-_Static_assert(PH_SPEC_REPLACED_MAX + 1 < 10, "the number has one digit");
+_Static_assert(PH_ENDED_LINE_ONCE < 10, "the number has one digit");
 
 static struct ph_text name_of(const char *id, size_t length, unsigned number)
 {
@@ -37,6 +38,8 @@ struct ph_entry *ph_ended_line_setting(struct ph_hub *hub, const char *id, size_
     uint64_t value = 0;
     if (line && number <= PH_SPEC_REPLACED_MAX)
         value = number ? ph_spec_replaced_hash(line, number - 1) : ph_spec_runs_hash(line);
+    else if (line)
+        value = ph_spec_runs_once(line);
     if (!value && !get(hub, id, length, number))
         return NULL;
     struct ph_text name = name_of(id, length, number);
@@ -77,6 +80,7 @@ void ph_ended_line_review(struct ph_hub *hub, const struct ph_entry *entry)
 struct ph_ended_line ph_ended_line_find(const struct ph_hub *hub, const char *id, size_t length)
 {
     struct ph_ended_line line = {.runs = hub->cluster ? get(hub, id, length, 0) : 0};
+    line.once = line.runs && get(hub, id, length, PH_ENDED_LINE_ONCE);
     for (unsigned i = 0; line.runs && i < PH_SPEC_REPLACED_MAX; i++) {
         line.replaced[i] = get(hub, id, length, i + 1);
         if (!line.replaced[i])

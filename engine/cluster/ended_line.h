@@ -25,10 +25,13 @@ struct ph_hub;
 struct ph_ended_line {
     uint64_t runs;                           /* ph_spec_runs_hash; 0: there is no such line */
     uint64_t replaced[PH_SPEC_REPLACED_MAX]; /* ph_spec_replaced_hash */
+    bool once;                               /* ph_spec_runs_once; older versions do not write it */
 };
 
+enum { PH_ENDED_LINE_ONCE = PH_SPEC_REPLACED_MAX + 1 }; /* the number of its setting */
+
 /* For want.c: the setting with that number, from 0, and the hash that it has for `line`, which may
- * be NULL. Returns NULL after the last one to be written, or if the directory is full. */
+ * be NULL. Returns NULL if it need not be written, or if the directory is full. */
 struct ph_entry *ph_ended_line_setting(struct ph_hub *, const char *id, size_t length,
                                        const struct ph_spec *line, unsigned number, uint64_t *hash);
 

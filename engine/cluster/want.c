@@ -35,17 +35,28 @@ static struct ph_version next_version(struct ph_hub *hub)
     };
 }
 
-/* Writes the settings for the line of a child, or drops them: see ended_line.h. An equal hash is
- * written again, because another node may be dropping it. False: there was nothing to write. */
+/* An equal hash is written again, because another node may be dropping it. */
+static bool write_line_setting(struct ph_hub *hub, const char *id, size_t length,
+                               const struct ph_spec *line, unsigned number)
+{
+    uint64_t hash;
+    struct ph_entry *setting = ph_ended_line_setting(hub, id, length, line, number, &hash);
+    if (setting)
+        write_intent(hub, setting,
+                     &(struct ph_intent){.version = next_version(hub), .setting = hash});
+    return setting != NULL;
+}
+
+/* Writes the settings for the line of a child, or drops them: see ended_line.h. False: there was
+ * nothing to write. */
 static bool write_line(struct ph_hub *hub, const char *id, size_t length,
                        const struct ph_spec *line)
 {
-    struct ph_entry *setting;
     unsigned number = 0;
-    uint64_t hash;
-    for (; (setting = ph_ended_line_setting(hub, id, length, line, number, &hash)); number++)
-        write_intent(hub, setting,
-                     &(struct ph_intent){.version = next_version(hub), .setting = hash});
+    while (number < PH_ENDED_LINE_ONCE && write_line_setting(hub, id, length, line, number))
+        number++;
+    if (number)
+        (void)write_line_setting(hub, id, length, line, PH_ENDED_LINE_ONCE);
     return number > 0;
 }
 

@@ -320,11 +320,12 @@ void ph_super_retire_as(struct ph_hub *hub, struct ph_child *child, enum ph_chil
 
 /* ---- Launching ----------------------------------------------------------------------------- */
 
-static void use_next_spec(struct ph_child *child)
+static void use_next_spec(struct ph_hub *hub, struct ph_child *child)
 {
     struct ph_supervision *supervision = child->supervision;
     if (!supervision || !supervision->next_spec)
         return;
+    ph_repeat_changes(hub, child, supervision->next_spec);
     ph_child_replace_spec(child, supervision->next_spec);
     supervision->next_spec = NULL;
 }
@@ -345,7 +346,7 @@ void ph_super_start_instance(struct ph_hub *hub, struct ph_child *child)
         ph_super_set_deadline(hub, child, LEASE_WAIT_MS);
         return;
     }
-    use_next_spec(child);
+    use_next_spec(hub, child);
     begin_run(hub, child);
     uint32_t instance = atomic_load_explicit(&child->instance, memory_order_relaxed) + 1;
     atomic_store_explicit(&child->instance, instance, memory_order_relaxed);
@@ -561,7 +562,7 @@ static bool has_to_wait_for_place(struct ph_hub *hub, struct ph_child *child)
 void ph_super_launch(struct ph_hub *hub, struct ph_child *child)
 {
     ph_super_clear_deadline(hub, child);
-    use_next_spec(child);
+    use_next_spec(hub, child);
     if (child->supervision)
         child->supervision->barred = child->supervision->updated = false;
     if (has_to_wait_for_time(hub, child) || has_to_wait(hub, child) ||

@@ -1,5 +1,7 @@
 #include "engine/hub/repeat.h"
 
+#include <string.h>
+
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/hub/supervisor_inside.h"
@@ -84,13 +86,27 @@ int64_t ph_repeat_next(struct ph_hub *hub, struct ph_child *child)
     struct ph_schedule schedule = schedule_of(child);
     uint64_t mark = mark_of(hub, child);
     int64_t now_ms = time_of_day(hub);
-    if (supervision->runs_now || how(mark) == RUN_UNDER_WAY || (!mark && schedule.interval_ms))
+    if (how(mark) == RUN_UNDER_WAY || (!mark && schedule.interval_ms))
         return 0;
     if (!mark || is_ahead(&schedule, since(mark) - now_ms))
         set_mark(hub, child, now_ms, how(mark), (int)(mark & 0xff));
     int64_t next_ms = ph_schedule_next(&schedule, since(supervision->mark),
                                        hub->utc_offset ? hub->utc_offset : utc);
     return next_ms > now_ms ? next_ms : 0;
+}
+
+void ph_repeat_changes(struct ph_hub *hub, struct ph_child *child, const struct ph_spec *next)
+{
+    struct ph_schedule schedule;
+    const char *every = ph_child_spec_rcu(child)->every;
+    if (!every || !next->every || strcmp(every, next->every) == 0 ||
+        !ph_schedule_parse(next->every, &schedule) || schedule.interval_ms)
+        return;
+    ph_super_record_of(child);
+    if (ph_repeat_next(hub, child)) {
+        uint64_t mark = child->supervision->mark;
+        set_mark(hub, child, time_of_day(hub), how(mark), (int)(mark & 0xff));
+    }
 }
 
 uint64_t ph_repeat_left(const struct ph_hub *hub, int64_t next_ms)
@@ -124,7 +140,6 @@ void ph_repeat_begins(struct ph_hub *hub, struct ph_child *child)
 {
     struct ph_schedule schedule = schedule_of(child);
     uint64_t mark = mark_of(hub, child);
-    child->supervision->runs_now = false;
     if (how(mark) != RUN_UNDER_WAY)
         set_mark(hub, child, ph_schedule_pass(&schedule, since(mark), time_of_day(hub)),
                  RUN_UNDER_WAY, 0);

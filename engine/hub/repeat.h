@@ -22,16 +22,20 @@
 struct ph_child;
 struct ph_exit;
 struct ph_hub;
+struct ph_spec;
 
 /* Before a launch: the time of day until which the child has to wait for its next run. 0: it may
  * start. */
 int64_t ph_repeat_next(struct ph_hub *, struct ph_child *);
+/* Any child, before it gets the spec `next`. New times of a crontab count from now on, so those
+ * since the last run were not missed. A run that is due stays so. */
+void ph_repeat_changes(struct ph_hub *, struct ph_child *, const struct ph_spec *next);
 /* So many milliseconds are left; but a minute at most, because the clock may be set meanwhile. */
 uint64_t ph_repeat_left(const struct ph_hub *, int64_t next_ms);
 /* What is shown meanwhile: how the last run has ended, and the time of the next one. */
 struct ph_exit *ph_repeat_exit(const struct ph_hub *, const struct ph_child *, int64_t next_ms);
 
-/* An instance starts: it is a new run, unless it continues one. */
+/* An instance starts, or a request asks for one: it is a new run, unless it continues one. */
 void ph_repeat_begins(struct ph_hub *, struct ph_child *);
 /* The run is over. */
 void ph_repeat_ends(struct ph_hub *, struct ph_child *, const struct ph_exit *);

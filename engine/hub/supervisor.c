@@ -10,6 +10,7 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/hub/moving.h"
+#include "engine/hub/repeat.h"
 #include "engine/hub/role.h"
 #include "engine/hub/supervisor_inside.h"
 #include "engine/spec/spec.h"
@@ -364,7 +365,8 @@ static void idle_launch(struct ph_hub *hub, struct ph_child *child, struct ph_su
     ph_super_await(child, call);
     child->cause = call->cause;
     ph_super_count_anew(supervision);
-    supervision->runs_now = call->event == PH_SUPER_RESTART;
+    if (call->event == PH_SUPER_RESTART && ph_child_spec_rcu(child)->every)
+        ph_repeat_begins(hub, child);
     if (call->spec) {
         ph_spec_put(supervision->next_spec);
         supervision->next_spec = call->spec;
@@ -602,6 +604,7 @@ void ph_super_deadline(struct ph_hub *hub, struct ph_hub_timer *timer)
 
 void ph_super_update(struct ph_hub *hub, struct ph_child *child, struct ph_spec *spec)
 {
+    ph_repeat_changes(hub, child, spec);
     ph_child_update_spec(child, spec);
     if (child->supervision) {
         child->supervision->updated = true;

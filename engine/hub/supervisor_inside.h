@@ -38,7 +38,6 @@ struct ph_supervision {
     bool retrying;        /* it has an instance although it is `failed`: see ph_super_is_tried */
     bool after_waits;     /* the child is in the list of after.h */
     bool barred;          /* backoff: see ph_super_is_barred */
-    bool runs_now;        /* a request runs it before its time */
     bool accepted;        /* the start was answered with success, and no instance has run since */
     bool altering;        /* the alter hooks have its spec … */
     bool updated;         /* … and it has got other options since */
@@ -73,8 +72,7 @@ void ph_super_maybe_forget(struct ph_child *);
 static inline bool ph_super_is_blank(const struct ph_supervision *supervision)
 {
     return !supervision->next_spec && !supervision->unused.data && !supervision->restarting &&
-           !supervision->accepted && !supervision->stop_waits && !supervision->next_ms &&
-           !supervision->runs_now;
+           !supervision->accepted && !supervision->stop_waits && !supervision->next_ms;
 }
 /* Stores how the last instance ended, for other threads to read; moved. */
 void ph_super_publish_exit(struct ph_hub *, struct ph_child *, struct ph_exit *);

@@ -75,7 +75,8 @@ static enum ph_line judge_by_hashes(const struct ph_ended_line *ended, const str
                                     const struct ph_start_options *options)
 {
     uint64_t hash = ph_spec_hash(line), applied = options->applied;
-    if (ph_spec_runs_hash(line) == ended->runs)
+    bool gets_schedule = ended->once && line->every && applied != hash;
+    if (ph_spec_runs_hash(line) == ended->runs && !gets_schedule)
         return PH_LINE_ENDED;
     bool back = applied > PH_APPLIED_GONE && !has_replaced(ended, applied);
     bool old = applied == hash || (!back && has_replaced(ended, hash));
@@ -103,7 +104,8 @@ enum ph_line ph_line_judge(const struct ph_hub *hub, const char *id, size_t leng
     if (ph_spec_equal(holds, line))
         return PH_LINE_SAME;
     enum ph_line judged = judge_other(holds, line, options);
-    if (judged == PH_LINE_UPDATE)
+    bool gets_schedule = !runs && ph_spec_runs_once(holds) && line->every;
+    if (judged == PH_LINE_UPDATE && !gets_schedule)
         return judged; /* a child that was stopped, or is being stopped, stays so */
     return runs || judged == PH_LINE_OLD ? judged : PH_LINE_START;
 }

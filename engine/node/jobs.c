@@ -310,7 +310,7 @@ static bool makes_circle(struct ph_hub *hub, struct ph_job *job, const char *id,
 static void remember_line(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
     const struct ph_spec *holds = ph_known_spec(hub, id, length);
-    bool done = ph_spec_is_job(job->spec) && !job->spec->every;
+    bool done = ph_spec_runs_once(job->spec);
     if (job->options.applied == PH_APPLIED_ENDED)
         ph_cluster_restore_line(hub, id, length, job->spec);
     if (holds && holds->configured)

@@ -103,6 +103,11 @@ static inline bool ph_spec_is_job(const struct ph_spec *spec)
     return spec->restart != PH_RESTART_PERMANENT || spec->every;
 }
 
+static inline bool ph_spec_runs_once(const struct ph_spec *spec)
+{
+    return ph_spec_is_job(spec) && !spec->every;
+}
+
 /* How long a process has to run until it counts as started. */
 static inline uint64_t ph_spec_alive_ms(const struct ph_spec *spec)
 {

@@ -106,6 +106,21 @@ static void stop_outlives_its_tombstone(void **state)
     assert_string_equal(running_args(c), "1");
 }
 
+/* Only the first node remembers the job. Once it has a schedule, a stop holds against edits. */
+static void ended_job_starts_when_it_gains_a_schedule(void **state)
+{
+    struct fake_cluster *c = *state;
+    apply(c, 1, LINE("restart=temporary"), 0);
+    fc_exit(c, 0, "x", 0);
+    outlive_tombstone(c);
+    apply(c, 1, LINE("every=1h"), hash_of(LINE("restart=temporary")));
+    assert_int_equal(fc_where(c, "x"), 0);
+    stop(c);
+    outlive_tombstone(c);
+    apply(c, 2, LINE("every=2h"), hash_of(LINE("every=1h")));
+    assert_int_equal(fc_where(c, "x"), FC_NOWHERE);
+}
+
 /* The spec of a command stands for the line that it has replaced. */
 static void replaced_child_stays_stopped(void **state)
 {
@@ -222,6 +237,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         LINES_TEST(stop_outlives_its_tombstone),
         LINES_TEST(job_runs_once_for_each_line),
+        LINES_TEST(ended_job_starts_when_it_gains_a_schedule),
         LINES_TEST(replaced_child_stays_stopped),
         LINES_TEST(job_of_two_reloads_refuses_neither),
         LINES_TEST(only_an_edit_of_what_runs_starts_it),

@@ -96,6 +96,27 @@ static void run_that_was_cut_off_begins_again(void **state)
     assert_true(fc_where(c, "job") >= 0);
 }
 
+/* The run waits for another child, and its node is drained meanwhile. */
+static void requested_run_outlasts_a_move(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct fake_hub *first = fc_hub(c, 0);
+    assert_int_equal(fc_wait(c, fake_start(first, "job", "every=1h after=db"), 2000), 0);
+    int node = fc_where(c, "job");
+    char name[16];
+    snprintf(name, sizeof name, "n%d", node + 1);
+    end_run(c);
+    assert_int_equal(fc_wait(c, fake_start(first, "db", "max_restarts=0"), 2000), 0);
+    fc_crash(c, (unsigned)fc_where(c, "db"), "db");
+    fc_run(c, 1000);
+    assert_int_equal(fc_wait(c, fake_restart(first, "job"), 2000), 0);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, name, true), 5000), 0);
+    assert_int_equal(fc_where(c, "job"), FC_NOWHERE);
+    assert_int_equal(fc_wait(c, fake_stop(first, "db"), 2000), 0);
+    fc_run(c, 2000);
+    assert_true(fc_where(c, "job") >= 0 && fc_where(c, "job") != node);
+}
+
 /* `migrate` of a waiting job is answered, and changes no time. */
 static void waiting_job_can_be_moved(void **state)
 {
@@ -270,6 +291,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         REPEATS_TEST(next_node_keeps_the_time),
         REPEATS_TEST(run_that_was_cut_off_begins_again),
+        REPEATS_TEST(requested_run_outlasts_a_move),
         REPEATS_TEST(waiting_job_can_be_moved),
         REPEATS_TEST(waiting_job_can_be_replaced),
         REPEATS_TEST(run_that_ends_as_its_move_begins_counts),

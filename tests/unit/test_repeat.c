@@ -177,6 +177,39 @@ static void edit_changes_only_the_next_time(void **state)
     assert_int_equal(runs(fake), 2);
 }
 
+/* A time that lies between the last run and the edit was not missed, whatever else changes. */
+static void new_time_counts_from_the_edit(void **state)
+{
+    struct fake_hub *fake = *state;
+    const struct ph_start_options line = {.if_exists = PH_IF_EXISTS_KEEP};
+    fake_start_with(fake, "job", "every=0\t1\t*\t*\t*", line);
+    fake_advance(fake, HOUR);
+    run_for(fake, 0, 0);
+    fake_advance(fake, 3 * HOUR);
+    fake_start_with(fake, "job", "every=0\t2\t*\t*\t*", line);
+    assert_reason(fake, "next run 1970-01-02T02:00:00.000Z, the last one exited with code 0");
+    fake_advance(fake, 3 * HOUR);
+    fake_start_with(fake, "job", "every=0\t5\t*\t*\t* args=new", line);
+    assert_reason(fake, "next run 1970-01-02T05:00:00.000Z, the last one exited with code 0");
+    assert_int_equal(runs(fake), 1);
+}
+
+/* A job that was tried once gets its schedule afterwards. A service that was stopped stays so. */
+static void ended_job_begins_with_its_schedule(void **state)
+{
+    struct fake_hub *fake = *state;
+    const struct ph_start_options line = {.if_exists = PH_IF_EXISTS_KEEP};
+    fake_start_with(fake, "job", "restart=temporary", line);
+    run_for(fake, SECOND, 0);
+    fake_start_with(fake, "job", "every=1h", line);
+    assert_int_equal(runs(fake), 2);
+    fake_start_with(fake, "web", "", line);
+    fake_stop(fake, "web");
+    fake_down(fake, "web", PH_EXIT_CODE, 0);
+    fake_start_with(fake, "web", "every=1h", line);
+    assert_int_equal(fake_count_calls(fake, FAKE_START, "web"), 1);
+}
+
 #define REPEAT_TEST(name) cmocka_unit_test_setup_teardown(name, fake_set_up, fake_tear_down)
 
 int main(void)
@@ -190,6 +223,8 @@ int main(void)
         REPEAT_TEST(requests_reach_a_waiting_job),
         REPEAT_TEST(failed_run_waits_for_the_next_time),
         REPEAT_TEST(edit_changes_only_the_next_time),
+        REPEAT_TEST(new_time_counts_from_the_edit),
+        REPEAT_TEST(ended_job_begins_with_its_schedule),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
