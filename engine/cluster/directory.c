@@ -337,9 +337,8 @@ static void take_want(struct ph_directory *directory, struct ph_entry *entry,
     bool again = is_told_again(entry, intent), known = entry->clock != 0;
     if (again && says_less(wanted, before))
         wanted = before;
-    /* A different spec for a known child is a replacement: instances that follow it win over older
-     * ones (rivals.h). */
-    if (known && !again && wanted && (!before || !ph_spec_equal(before, wanted))) {
+    /* Instances that follow a replacement win over older ones (rivals.h). */
+    if (known && !again && wanted && (!before || ph_spec_replaces(wanted, before))) {
         ph_entry_edit(entry)->anew = intent->version.clock;
         ph_entry_edit(entry)->replaced = ph_version_origin(ph_entry_version(entry));
     }

@@ -69,7 +69,7 @@ static struct ph_spec *dress(struct ph_hub *hub, struct ph_spec *wanted,
     return spec;
 }
 
-/* Labels end with a stop or a replacement. Any other new intent has an equal spec, to which the
+/* Labels end with a stop or another spec. Any other new intent has an equal spec, to which the
  * labels are transferred. */
 void ph_labels_review(struct ph_hub *hub, struct ph_entry *entry)
 {
@@ -77,7 +77,8 @@ void ph_labels_review(struct ph_hub *hub, struct ph_entry *entry)
     if (!labeled)
         return;
     bool newer = entry->clock > ph_entry_rare(entry)->labeled_for;
-    if (newer && (!wanted || ph_entry_rare(entry)->anew > ph_entry_rare(entry)->labeled_for))
+    if (newer && (!wanted || ph_entry_rare(entry)->anew > ph_entry_rare(entry)->labeled_for ||
+                  (labeled->asked && !ph_spec_equal(labeled->asked, wanted))))
         ph_directory_label(hub->directory, entry, NULL);
     else if (wanted && labeled->asked != wanted &&
              entry->clock >= ph_entry_rare(entry)->labeled_for)

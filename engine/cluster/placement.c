@@ -163,8 +163,7 @@ bool ph_cluster_is_to_be_replaced(const struct ph_entry *entry)
 {
     const struct ph_spec *wanted = ph_entry_spec_rcu(entry);
     const struct ph_spec *asked = ph_spec_asked(ph_child_spec_rcu(ph_entry_child(entry)));
-    return ph_cluster_has_other_spec(entry) &&
-           !(wanted->configured && ph_spec_runs_same(asked, wanted));
+    return ph_spec_replaces(wanted, asked);
 }
 
 bool ph_cluster_is_other_kind(const struct ph_hub *hub, const struct ph_entry *entry,

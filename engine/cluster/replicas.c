@@ -82,7 +82,7 @@ static bool follows_spec(struct ph_hub *hub, struct ph_entry *entry, struct ph_c
     const struct ph_spec *has = ph_spec_asked(ph_child_spec_rcu(child));
     if (has_wanted_spec(entry, child))
         return true;
-    if (!wanted->configured || !ph_spec_runs_same(has, wanted))
+    if (ph_spec_replaces(wanted, has))
         return false;
     ph_super_update(hub, child, ph_spec_get(wanted));
     report(hub, entry);

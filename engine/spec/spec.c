@@ -498,6 +498,65 @@ bool ph_spec_runs_same(const struct ph_spec *a, const struct ph_spec *b)
     return a == b || is_same(a, b, true);
 }
 
+bool ph_spec_replaces(const struct ph_spec *next, const struct ph_spec *before)
+{
+    return next != before && !is_same(next, before, next->configured);
+}
+
+static size_t bytes_of_pairs(const struct ph_pair *pairs, size_t count)
+{
+    size_t bytes = 0;
+    for (size_t i = 0; i < count; i++)
+        bytes += bytes_of(pairs[i].key) + bytes_of(pairs[i].value);
+    return bytes;
+}
+
+/* For any row but that of the tags. */
+static void copy_value(struct ph_spec *to, const struct ph_spec *from,
+                       const struct ph_spec_key *row)
+{
+    to->keys |= UINT64_C(1) << ph_spec_key_index(row);
+    if (row->type == PH_KEY_TEXT) {
+        char **text = ph_spec_field_text(to, row);
+        to->bytes += bytes_of(ph_spec_text_in(from, row)) - bytes_of(*text);
+        ph_free(*text);
+        *text = copy_of(ph_spec_text_in(from, row));
+    } else if (row->type == PH_KEY_PAIR) {
+        size_t count;
+        const struct ph_pair *list = ph_spec_pairs_in(from, row, &count);
+        struct ph_spec_pairs pairs = ph_spec_field_pairs(to, row);
+        to->bytes += bytes_of_pairs(list, count) - bytes_of_pairs(*pairs.list, *pairs.count);
+        free_pairs(*pairs.list, *pairs.count);
+        *pairs.list = copy_pairs(list, count);
+        *pairs.count = count;
+    } else {
+        ph_spec_store_number(to, row, ph_spec_load_number(from, row));
+    }
+}
+
+static bool is_label(const struct ph_spec_key *row)
+{
+    return row->type == PH_KEY_TAGS || row->offset == offsetof(struct ph_spec, meta);
+}
+
+struct ph_spec *ph_spec_keep_altered(struct ph_spec *next, const struct ph_spec *has)
+{
+    if (!has->asked)
+        return next;
+    struct ph_spec *kept = ph_spec_copy(next);
+    uint64_t keys = has->keys;
+    for (const struct ph_spec_key *row; (row = ph_spec_next_row(&keys));) {
+        if (!row->aside && !is_label(row) && !same_value(has, has->asked, row))
+            copy_value(kept, has, row);
+    }
+    kept->bytes += bytes_of_all(has->argv, has->argc) - bytes_of_all(kept->argv, kept->argc);
+    free_texts(kept->argv, kept->argc);
+    kept->argv = copy_texts(has->argv, has->argc);
+    kept->argc = has->argc;
+    kept->asked = next;
+    return kept;
+}
+
 bool ph_spec_exit_is_ok(const struct ph_spec *spec, bool by_signal, int value)
 {
     const char *at = spec->exit_ok;

@@ -160,10 +160,11 @@ void ph_spec_help(struct ph_text *out);
 
 /* A hash of the spec. Equal specs have the same one on every node. */
 uint64_t ph_spec_hash(const struct ph_spec *);
-/* Do the specs differ only in tags, metadata and restart rules? Then a running instance can
- * continue with the other one. */
+/* Do the specs differ only in tags, metadata and restart rules, so that an instance may go on? */
 bool ph_spec_runs_same(const struct ph_spec *, const struct ph_spec *);
 uint64_t ph_spec_runs_hash(const struct ph_spec *); /* the same for such specs */
+/* Does `next` need a new instance? Any other spec does, but such a line of a configuration. */
+bool ph_spec_replaces(const struct ph_spec *next, const struct ph_spec *before);
 /* Records that `before` was replaced by this spec. The other functions tell whether the hash is
  * that of one of the latest specs that it has replaced, and which these are: 0 after the last. */
 enum { PH_SPEC_REPLACED_MAX = 8 };
@@ -173,6 +174,8 @@ uint64_t ph_spec_replaced_hash(const struct ph_spec *, size_t index);
 
 /* A copy with one reference, which the caller may change. */
 struct ph_spec *ph_spec_copy(const struct ph_spec *);
+/* `next`, which is moved, with what alter hooks have changed in `has`, except tags and metadata. */
+struct ph_spec *ph_spec_keep_altered(struct ph_spec *next, const struct ph_spec *has);
 
 /* Stores a key or a value that this version does not know. It has no effect here, but is passed on
  * unchanged. Only for specs from other nodes and from the disk, not for input of operators. Bounded

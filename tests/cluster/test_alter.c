@@ -193,6 +193,21 @@ static void labels_go_with_what_was_asked_for(void **state)
     fc_destroy(c);
 }
 
+/* The instance goes on, and all nodes show the new labels. */
+static void edit_ends_the_labels_of_a_hook(void **state)
+{
+    const struct ph_start_options line = {.if_exists = PH_IF_EXISTS_KEEP};
+    char id[16];
+    (void)state;
+    struct fake_cluster *c = create(1, id);
+    start(c, 2, id, "args=1 meta.of=us configured=yes tags=new", line);
+    assert_int_equal(fc_starts(c), 1);
+    assert_shown(c, id, NULL);
+    for (unsigned node = 0; node < NODES; node++)
+        assert_true(ph_spec_has_tag(shown(c, node, id), "new"));
+    fc_destroy(c);
+}
+
 /* The row of a child may come before what is wanted of it, by way of a third node. */
 static void labels_may_come_before_the_intent(void **state)
 {
@@ -266,6 +281,7 @@ int main(void)
         cmocka_unit_test(new_node_learns_the_labels),
         cmocka_unit_test(start_of_an_altered_child_stays_idempotent),
         cmocka_unit_test(labels_go_with_what_was_asked_for),
+        cmocka_unit_test(edit_ends_the_labels_of_a_hook),
         cmocka_unit_test(labels_may_come_before_the_intent),
         cmocka_unit_test(older_member_reads_what_it_gets),
         cmocka_unit_test(try_that_waits_for_a_hook_is_not_saved),
