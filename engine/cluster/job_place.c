@@ -8,6 +8,10 @@ void ph_job_place_entry(struct ph_hub *hub, struct ph_job *job, const struct ph_
     if (!job->op)
         return;
     const struct ph_placement *live = ph_cluster_live_placement(hub->cluster, entry, PH_NO_MEMBER);
+    /* The node that has handed a new child on may still list it, although it has ended since. */
+    if (live && job->verb == PH_EVENT_START && member != PH_NO_MEMBER && live->member != member &&
+        ph_placement_state(live) == PH_STATE_MOVING)
+        live = NULL;
     uint16_t slot = live ? live->member : member;
     if (slot == PH_NO_MEMBER)
         return;
