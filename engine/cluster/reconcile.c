@@ -221,14 +221,19 @@ static void stop_abandoned(struct ph_hub *hub, struct ph_entry *entry)
         ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
+static bool is_ruled_out(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    return ph_members_rcu(hub)->has_traits &&
+           !ph_member_may_run(&hub->cluster->members[0]->info, ph_entry_spec_rcu(entry), NULL);
+}
+
 /* Does the child have to go, and not only for a better balance? */
 static bool is_sent_away(const struct ph_hub *hub, const struct ph_entry *entry, uint16_t owner)
 {
     const struct ph_member *self = hub->cluster->members[0];
     return self->leaving || self->info.draining ||
            ph_pin_is_to(ph_entry_pin(entry), hub->cluster->members[owner]->info.name_hash) ||
-           (ph_members_rcu(hub)->has_traits &&
-            !ph_member_may_run(&self->info, ph_entry_spec_rcu(entry), NULL));
+           is_ruled_out(hub, entry);
 }
 
 /* Has a child that is starting had its time to come up? If not, the next look is planned. The
@@ -248,8 +253,8 @@ static bool has_had_its_time(struct ph_hub *hub, const struct ph_entry *entry)
 
 /* Can the child be moved now? One that is starting or stopping is looked at again when its state
  * changes; but a start may never end. One that has failed for good moves only if this node cannot
- * run it, or if it has a state that no instance has loaded yet: another node would probably repeat
- * the failure. */
+ * or may not run it, or if it has a state that no instance has loaded yet: another node would
+ * probably repeat the failure. */
 static bool may_move(struct ph_hub *hub, const struct ph_entry *entry, uint16_t owner)
 {
     enum ph_state state = ph_child_state(ph_entry_child(entry));
@@ -257,7 +262,8 @@ static bool may_move(struct ph_hub *hub, const struct ph_entry *entry, uint16_t 
         return is_sent_away(hub, entry, owner) && has_had_its_time(hub, entry);
     return state == PH_STATE_RUNNING || state == PH_STATE_BACKOFF ||
            (state == PH_STATE_FAILED && !ph_super_is_tried(ph_entry_child(entry)) &&
-            (ph_fit_refusal(entry) || ph_super_keeps_state(ph_entry_child(entry))));
+            (ph_fit_refusal(entry) || is_ruled_out(hub, entry) ||
+             ph_super_keeps_state(ph_entry_child(entry))));
 }
 
 /* A keeper may have refused only because this node could stay, so it is asked again at the end. */

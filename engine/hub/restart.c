@@ -201,6 +201,29 @@ static void restart_later(struct ph_hub *hub, struct ph_child *child,
     ph_super_set_deadline(hub, child, delay);
 }
 
+bool ph_restart_delays_differ(const struct ph_spec *a, const struct ph_spec *b)
+{
+    return a->backoff_ms != b->backoff_ms || a->backoff_max_ms != b->backoff_max_ms ||
+           ph_spec_retry_ms(a) != ph_spec_retry_ms(b);
+}
+
+/* A restart that is planned only comes sooner. The tries of one that was given up begin anew. */
+void ph_restart_plan_again(struct ph_hub *hub, struct ph_child *child)
+{
+    struct ph_supervision *supervision = child->supervision;
+    if (!supervision || !ph_super_is_idle(child))
+        return;
+    if (ph_child_state(child) == PH_STATE_FAILED) {
+        supervision->retries = 0;
+        ph_super_clear_deadline(hub, child);
+        retry_later(hub, child);
+    } else if (ph_super_restarts(child) && supervision->failures) {
+        uint64_t delay = backoff_delay(hub, ph_child_spec_rcu(child), supervision->failures - 1);
+        if (hub->now_ms + delay < supervision->deadline.timer.deadline_ms)
+            ph_super_set_deadline(hub, child, delay);
+    }
+}
+
 /* Leaves a child to another node, if this one cannot run it and another one may. The child waits
  * here until it has been moved. */
 bool ph_restart_hand_on(struct ph_hub *hub, struct ph_child *child, struct ph_exit *exit,

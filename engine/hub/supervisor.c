@@ -488,10 +488,14 @@ bool ph_super_ends(const struct ph_child *child)
     return ph_child_state(child) == PH_STATE_STOPPING && !child->supervision->again;
 }
 
+struct ph_spec *ph_super_next_spec(const struct ph_child *child)
+{
+    return child->supervision ? child->supervision->next_spec : NULL;
+}
+
 bool ph_super_has_next_spec(const struct ph_child *child, const struct ph_spec *spec)
 {
-    const struct ph_supervision *supervision = child->supervision;
-    return supervision && supervision->next_spec && ph_spec_equal(supervision->next_spec, spec);
+    return ph_super_next_spec(child) && ph_spec_equal(ph_super_next_spec(child), spec);
 }
 
 bool ph_super_keeps_state(const struct ph_child *child)
@@ -604,8 +608,20 @@ void ph_super_deadline(struct ph_hub *hub, struct ph_hub_timer *timer)
 
 void ph_super_update(struct ph_hub *hub, struct ph_child *child, struct ph_spec *spec)
 {
+    struct ph_spec *has = ph_child_spec_rcu(child);
+    if (ph_super_next_spec(child)) {
+        ph_spec_put(child->supervision->next_spec);
+        child->supervision->next_spec = spec;
+        if (!ph_spec_runs_same(ph_spec_asked(has), spec))
+            return; /* the instance that is being replaced ends by its own spec */
+        ph_spec_get(spec);
+    }
+    spec = ph_spec_keep_altered(spec, has);
     ph_repeat_changes(hub, child, spec);
+    bool replans = ph_restart_delays_differ(has, spec);
     ph_child_update_spec(child, spec);
+    if (replans)
+        ph_restart_plan_again(hub, child);
     if (child->supervision) {
         child->supervision->updated = true;
         ph_after_review(hub, child->supervision);
@@ -630,7 +646,7 @@ static bool takes_signals(const struct ph_child *child)
     if (state == PH_STATE_MOVING)
         return supervision && supervision->saving && !supervision->unloading;
     return state == PH_STATE_RUNNING || state == PH_STATE_STARTING ||
-           (state == PH_STATE_STOPPING && !supervision->altering);
+           ((state == PH_STATE_STOPPING || ph_super_is_tried(child)) && !supervision->altering);
 }
 
 int ph_super_signal(struct ph_child *child, int signal, const char **why)

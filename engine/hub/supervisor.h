@@ -79,7 +79,8 @@ void ph_super_deadline(struct ph_hub *, struct ph_hub_timer *);
 /* Before ph_super_begin: starts the child as a standby instance, until PH_SUPER_ACTIVATE. */
 void ph_super_stand_by(struct ph_child *);
 
-/* The child goes on with another spec (ph_child_update_spec), which is moved. */
+/* The child goes on with another spec (ph_child_update_spec), which is moved. What alter hooks
+ * have changed stays, since the instance runs with that. A replacement under way gets the spec. */
 void ph_super_update(struct ph_hub *, struct ph_child *, struct ph_spec *);
 
 /* Is the child's node chosen by more than its id? */
@@ -120,6 +121,7 @@ void ph_super_await_remote(struct ph_child *, uint16_t member, uint64_t token);
 /* Is the child being stopped, without a restart? Will it start with that spec next? */
 bool ph_super_ends(const struct ph_child *);
 bool ph_super_has_next_spec(const struct ph_child *, const struct ph_spec *);
+struct ph_spec *ph_super_next_spec(const struct ph_child *); /* NULL: it keeps its own */
 
 /* For a child that is being saved or stopped: was it killed in vain, as a module that hangs? */
 bool ph_super_outlives_kill(const struct ph_child *);

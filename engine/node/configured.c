@@ -10,6 +10,7 @@
 #include "engine/cluster/ended_line.h"
 #include "engine/cluster/heirs.h"
 #include "engine/hub/hub.h"
+#include "engine/hub/supervisor.h"
 #include "engine/spec/spec.h"
 
 struct ph_spec *ph_known_spec(const struct ph_hub *hub, const char *id, size_t length)
@@ -21,12 +22,23 @@ struct ph_spec *ph_known_spec(const struct ph_hub *hub, const char *id, size_t l
     return wanted ? wanted : child ? ph_spec_asked(ph_child_spec_rcu(child)) : NULL;
 }
 
+struct ph_spec *ph_latest_spec(const struct ph_hub *hub, const char *id, size_t length)
+{
+    struct ph_child *child = hub->cluster ? NULL : ph_registry_find_rcu(hub->registry, id, length);
+    struct ph_spec *next = child ? ph_super_next_spec(child) : NULL;
+    return next ? ph_spec_asked(next) : ph_known_spec(hub, id, length);
+}
+
 bool ph_line_holds(const struct ph_hub *hub, const char *id, size_t length,
                    const struct ph_spec *line)
 {
     ph_rcu_enter();
     const struct ph_spec *holds = ph_known_spec(hub, id, length);
-    bool same = holds && ph_spec_equal(holds, line);
+    /* Whether another spec follows a stop is known only to the actor. */
+    const struct ph_child *child =
+        hub->cluster ? NULL : ph_registry_find_rcu(hub->registry, id, length);
+    bool stops = child && ph_child_state(child) == PH_STATE_STOPPING;
+    bool same = holds && !stops && ph_spec_equal(holds, line);
     ph_rcu_exit();
     return same;
 }
@@ -90,7 +102,7 @@ enum ph_line ph_line_judge(const struct ph_hub *hub, const char *id, size_t leng
     uint64_t applied = had_ended ? ph_spec_hash(line) : asked->applied;
     const struct ph_start_options *options =
         &(struct ph_start_options){.applied = applied, .force = asked->force};
-    const struct ph_spec *holds = ph_known_spec(hub, id, length);
+    const struct ph_spec *holds = ph_latest_spec(hub, id, length);
     bool runs = ph_cluster_wanted_spec(hub, id, length) ||
                 (!hub->cluster && ph_registry_find_rcu(hub->registry, id, length));
     const struct ph_ended_line ended =

@@ -57,5 +57,7 @@ bool ph_line_is_forgotten(const struct ph_hub *, const char *id);
 
 /* The current spec of the child, whether it runs or not; NULL: none is known. */
 struct ph_spec *ph_known_spec(const struct ph_hub *, const char *id, size_t length);
+/* The same, or the spec that is about to replace it. Only for the hub's actor. */
+struct ph_spec *ph_latest_spec(const struct ph_hub *, const char *id, size_t length);
 
 #endif

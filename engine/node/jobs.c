@@ -214,12 +214,14 @@ static void start_new(struct ph_hub *hub, struct ph_job *job, struct ph_table_pl
 
 static void start_existing(struct ph_hub *hub, struct ph_job *job, struct ph_child *child)
 {
-    struct ph_spec *asked = ph_spec_asked(ph_child_spec_rcu(child));
+    struct ph_spec *asked = ph_latest_spec(hub, child->id, child->id_length);
     bool equal = ph_spec_equal(asked, job->spec);
     enum ph_state state = ph_child_state(child);
+    /* A line is applied once, so it cannot be refused for a restart that is under way. */
+    bool joins_restart = job->options.if_exists == PH_IF_EXISTS_KEEP && !ph_super_ends(child);
     if (job->options.if_exists == PH_IF_EXISTS_FAIL) {
         ph_job_settle(hub, job, child->id, PH_OUTCOME_FAILED, PH_EEXISTS, "already exists");
-    } else if (state == PH_STATE_STOPPING) {
+    } else if (state == PH_STATE_STOPPING && !joins_restart) {
         ph_job_settle(hub, job, child->id, PH_OUTCOME_FAILED, PH_ESTOPPING, "is being stopped");
     } else if (equal && state != PH_STATE_FAILED) {
         ph_job_settle(hub, job, child->id, PH_OUTCOME_SAME, 0, NULL);
@@ -285,7 +287,7 @@ static struct ph_spec *successor(struct ph_job *job, struct ph_spec *holds)
 static void replace_with(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length,
                          void (*how)(struct ph_hub *, struct ph_job *, const char *, size_t))
 {
-    struct ph_spec *asked = job->spec, *holds = ph_known_spec(hub, id, length);
+    struct ph_spec *asked = job->spec, *holds = ph_latest_spec(hub, id, length);
     if (holds && !ph_spec_equal(holds, asked))
         job->spec = successor(job, holds);
     how(hub, job, id, length);

@@ -211,12 +211,13 @@ static void say_failures(struct ph_session *session, const struct ph_line_start 
     }
 }
 
-/* Why the hub has not taken the line, or 0. It has taken one whose program cannot be started: that
- * is tried again. */
+/* Why the hub has not taken the line, or 0. It has taken one whose program cannot be started or
+ * was given up: that is tried again. */
 static int refusal_of(const struct ph_op_result *result)
 {
     for (size_t i = 0; i < result->failure_count; i++)
-        if (ph_error_class(result->failures[i].code) == PH_CLASS_REFUSED)
+        if (ph_error_class(result->failures[i].code) == PH_CLASS_REFUSED &&
+            result->failures[i].code != PH_EGAVEUP)
             return result->failures[i].code;
     return result->failure_count ? 0 : result->code;
 }

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# A program that goes on with the new values of its line: its check and its log file follow the edit.
+# A program that goes on with the new values of its line: its check, its log file and its start follow the
+# edit, and what a hook has set stays.
 . "$PH_SOURCE_DIR/tests/lib/e2e.sh"
 
 conf=$DIR/conf
@@ -38,3 +39,33 @@ eventually has_complained
 mkdir "$DIR/logs"
 eventually grep -qs line "$DIR/logs/second"
 expect 1 grep -c log_failed <(attach 'history talks')
+
+# A time to live that was far too long.
+echo 'start young alive=1h -- sleep 1000' >>"$conf"
+edit ''
+edit 's/alive=1h/alive=1ms/'
+expect_code 0 attach 'wait child young state = running'
+
+# The instance runs as the hook has altered it, also after an edit.
+printf '#!/bin/sh\necho env.HOOKED=yes\necho shutdown=7s\n' >"$DIR/alter"
+chmod +x "$DIR/alter"
+expect_code 0 attach "hook add child_data_alter exec=$DIR/alter"
+echo "start altered alive=0 tags=old shutdown=1s backoff=1s -- sleep 1000" >>"$conf"
+edit ''
+expect_code 0 attach 'wait child altered state = running'
+edit 's/tags=old shutdown=1s backoff=1s/tags=new shutdown=2s backoff=2s/'
+attach 'child altered' >"$DIR/child"
+for word in env.HOOKED shutdown=7s backoff=2s tags=new; do
+    has "$word" "$DIR/child"
+done
+
+# A line whose program is given up at once is applied. The child moves with its rules then, too.
+echo '# empty' >"$DIR/pair"
+node a --listen 'tcp://127.0.0.1:*' -c "$DIR/pair"
+node b --listen 'tcp://127.0.0.1:*' --join "$(grep -o 'tcp://[0-9.:]*' "$DIR/a.log" | head -n 1)"
+expect_code 0 on a 'wait nodes = 2'
+echo "start picky on=a max_restarts=0 retry=0 -- sh -c 'test -e $DIR/mended && exec sleep 1000; exit 1'" >"$DIR/pair"
+expect_code 0 on a reload 'wait child picky state = failed'
+: >"$DIR/mended"
+sed -i 's/on=a/on=b/' "$DIR/pair"
+expect_code 0 on a reload 'wait child picky state = running' 'assert child picky node = b'

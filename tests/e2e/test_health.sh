@@ -60,6 +60,31 @@ has 'check: 3 failures in a row, the last: exited with code 1: no db' <(attach '
 : >"$DIR/db"
 expect_code 0 attach 'wait child api restarts = 1'
 
+# A program that ends after a failed check is spared by its watchdog, and gets the time that it asks for. It ends
+# when a second one, stopped by a command with a longer time, has been killed.
+cat >"$DIR/slow" <<'END'
+import os, signal, socket, sys, time
+notify = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+notify.connect(os.environ["NOTIFY_SOCKET"].replace("@", "\0", 1))
+signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM})
+notify.send(b"READY=1")
+while not signal.sigtimedwait({signal.SIGTERM}, 0.05):
+    notify.send(b"WATCHDOG=1")
+notify.send(b"EXTEND_TIMEOUT_USEC=60000000")
+open(sys.argv[1] + ".told", "w").close()
+while not os.path.exists(sys.argv[1] + ".may"):
+    time.sleep(0.01)
+open(sys.argv[1] + ".clean", "w").close()
+END
+: >"$DIR/up"
+expect_code 0 attach "start slow restart=temporary ready=notify watchdog=2s shutdown=2s check='exec:test -e $DIR/up' check.every=10ms -- python3 $DIR/slow $DIR/slow" \
+    "start deaf shutdown=2500ms check='exec:test -e $DIR/deaf' -- sh -c 'trap \"\" TERM; : >$DIR/deaf; exec sleep 1000'"
+rm "$DIR/up"
+eventually test -e "$DIR/slow.told"
+expect_code 0 attach 'stop deaf'
+: >"$DIR/slow.may"
+eventually test -e "$DIR/slow.clean"
+
 # Order: what needs another one waits for it, holds up no command, and is stopped before it.
 rm "$DIR/db"
 expect_code 0 attach 'stop api app'

@@ -85,6 +85,49 @@ static void force_applies_an_old_line(void **state)
     assert_string_equal(ph_child_spec_rcu(fake_child(fake, "web"))->args, "1");
 }
 
+/* The first instance is slow to end, and the file is edited once more meanwhile. */
+static void last_line_counts_during_a_restart(void **state)
+{
+    struct fake_hub *fake = *state;
+    const char *const lines[] = {"args=1", "args=1 tags=a", "args=2 tags=a", "args=3"};
+    for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
+        const char id[] = {(char)('a' + i), '\0'};
+        apply(fake, id, "args=1", NULL, false);
+        apply(fake, id, "args=2", "args=1", false);
+        assert_int_equal(fake_state(fake, id), PH_STATE_STOPPING);
+        struct ph_spec *first = fake_spec("args=1");
+        assert_false(ph_line_holds(&fake->hub, id, 1, first));
+        ph_spec_put(first);
+        apply(fake, id, lines[i], "args=2", false);
+        fake_down(fake, id, PH_EXIT_CODE, 0);
+        fake_up(fake, id);
+        assert_int_equal(fake_count_calls(fake, FAKE_START, id), 2);
+        assert_int_equal(judge(fake, id, lines[i], lines[i], false), PH_LINE_SAME);
+    }
+}
+
+/* An hour's wait does not outlast the line that has asked for it. */
+static void new_delays_reach_a_child_that_waits(void **state)
+{
+    struct fake_hub *fake = *state;
+    apply(fake, "slow", "backoff=1h backoff_max=1h", NULL, false);
+    apply(fake, "never", "max_restarts=0 retry=0", NULL, false);
+    apply(fake, "often", "max_restarts=0 retry=1s", NULL, false);
+    fake_down(fake, "slow", PH_EXIT_CODE, 1);
+    fake_up(fake, "slow");
+    fake_down(fake, "slow", PH_EXIT_CODE, 1);
+    fake_down(fake, "never", PH_EXIT_CODE, 1);
+    fake_down(fake, "often", PH_EXIT_CODE, 1);
+    apply(fake, "slow", "backoff=1s backoff_max=1s", NULL, false);
+    apply(fake, "never", "max_restarts=0 retry=1s", NULL, false);
+    apply(fake, "often", "max_restarts=0 retry=0", NULL, false);
+    assert_int_equal(fake_state(fake, "slow"), PH_STATE_BACKOFF);
+    fake_advance(fake, 1000);
+    assert_int_equal(fake_count_calls(fake, FAKE_START, "slow"), 3);
+    assert_int_equal(fake_count_calls(fake, FAKE_START, "never"), 2);
+    assert_int_equal(fake_count_calls(fake, FAKE_START, "often"), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -92,6 +135,10 @@ int main(void)
                                         fake_tear_down),
         cmocka_unit_test_setup_teardown(stopped_child_is_not_new, fake_set_up, fake_tear_down),
         cmocka_unit_test_setup_teardown(force_applies_an_old_line, fake_set_up, fake_tear_down),
+        cmocka_unit_test_setup_teardown(last_line_counts_during_a_restart, fake_set_up,
+                                        fake_tear_down),
+        cmocka_unit_test_setup_teardown(new_delays_reach_a_child_that_waits, fake_set_up,
+                                        fake_tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

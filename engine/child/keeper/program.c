@@ -261,7 +261,7 @@ static bool is_ours(const struct ph_program *program, const char *key)
 {
     if (strncmp(key, "PROCHUB_", 8) == 0 &&
         (!strcmp(key + 8, "ID") || !strcmp(key + 8, "EPOCH") || !strcmp(key + 8, "TOKEN") ||
-         (!strcmp(key + 8, "SOCKET") && program->socket)))
+         !strcmp(key + 8, "ROLE") || (!strcmp(key + 8, "SOCKET") && program->socket)))
         return true;
     if (!strcmp(key, "LISTEN_FDS") || !strcmp(key, "LISTEN_PID") || !strcmp(key, "LISTEN_FDNAMES"))
         return program->listen_fds;

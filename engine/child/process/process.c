@@ -505,6 +505,15 @@ static void activate(struct ph_process *process, struct ph_text *state, uint64_t
         ph_child_protocol_work(&process->protocol, &process->load, epoch);
 }
 
+/* The time that the program has lived counts for the new `alive=`. */
+static void update_alive(struct ph_process *process, const struct ph_spec *old)
+{
+    uint64_t before_ms = ph_spec_alive_ms(old), after_ms = ph_spec_alive_ms(process->spec);
+    if (process->alive.link && before_ms != after_ms)
+        ph_alarm_set(&process->monitor->loop, &process->alive,
+                     process->alive.deadline_ms - before_ms + after_ms);
+}
+
 /* Without an instance the next one gets the new spec when it starts. */
 static void update(struct ph_process *process, struct ph_spec *spec)
 {
@@ -516,6 +525,7 @@ static void update(struct ph_process *process, struct ph_spec *spec)
     bool checked = process->check.spec != NULL;
     ph_check_update(&process->check, spec);
     process->spec = spec;
+    update_alive(process, old);
     if (!process->preparation) /* its log file is open, or being opened */
         ph_process_output_update(process, old);
     if (process->stage == PH_PROCESS_PREPARES && !process->preparation && !process->log)

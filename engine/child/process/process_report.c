@@ -88,6 +88,8 @@ void ph_process_ask_time(struct ph_process *process, uint64_t more_ms)
     uint32_t asked_ms = more_ms < UINT32_MAX ? (uint32_t)more_ms : UINT32_MAX;
     if (process->saving && process->check.spared_until_ms < ph_now_ms() + asked_ms)
         ph_check_spare(&process->check, ph_now_ms() + asked_ms);
+    if (process->kill.link && process->kill.deadline_ms < ph_now_ms() + asked_ms)
+        ph_alarm_set(&process->monitor->loop, &process->kill, ph_now_ms() + asked_ms);
     ph_kind_asks_time(process->child, process->instance, asked_ms);
 }
 
@@ -171,8 +173,7 @@ static void is_unwell(struct ph_check *check, const char *why)
         return;
     snprintf(process->failed, sizeof process->failed, "%s", why);
     process->failed_how = PH_EXIT_FAILED;
-    ph_spawn_stop(&process->monitor->keeper, &process->spawn, process->spec->stop_signal,
-                  process->spec->stop_main);
+    ph_process_tell_to_end(process);
     ph_alarm_limit(&process->monitor->loop, &process->kill, process->spec->shutdown_ms,
                    process->spec->shutdown_ms);
 }
