@@ -62,7 +62,7 @@ static int player_init(struct ph_context *context, const char *args, void **stat
 /* The end of a game may find its receiver gone: that is no failure. */
 static void throw_ball(struct ph_context *context, const char *to)
 {
-    static const char ball[BALL_BYTES + 1] = "a ball of forty-eight bytes, as good as any other";
+    static const char ball[BALL_BYTES + 1] = "a ball of forty-eight bytes, as good as all else";
     if (ph_cast(context, to, ball, BALL_BYTES))
         ph_fail(context, "nobody there");
 }

@@ -1,4 +1,6 @@
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
+# cmocka 2 deprecates assert_in_range, and 1.1 lacks what replaces it.
+target_compile_definitions(PkgConfig::CMOCKA INTERFACE CMOCKA_DISABLE_DEPRECATION_WARNINGS)
 
 # What the sanitizers are told, for every test of this directory.
 set(PH_TEST_TOOLS ${PROJECT_SOURCE_DIR}/tests/tools)
@@ -127,7 +129,7 @@ ph_test(unit log_lines ph_ipc)
 ph_test(unit subject ph_ipc)
 ph_test(unit target ph_ipc)
 
-pkg_check_modules(MSGPACK REQUIRED IMPORTED_TARGET msgpack)
+pkg_search_module(MSGPACK REQUIRED IMPORTED_TARGET msgpack-c msgpack) # renamed in version 6
 ph_test(unit pack ph_engine PkgConfig::MSGPACK)
 ph_test(unit prng ph_engine)
 ph_test(unit conflicts ph_engine)

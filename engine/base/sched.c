@@ -693,7 +693,7 @@ static void end_workers(struct ph_sched *sched)
     for (unsigned i = 0; i < count; i++)
         ph_free(sched->workers[i]);
     pthread_mutex_destroy(&sched->spares_lock);
-    free(sched->slots);
+    ph_free(sched->slots);
     ph_free(sched);
 }
 
@@ -716,8 +716,7 @@ int ph_sched_create(unsigned workers, uint64_t seed, struct ph_sched **result)
         workers = WORKERS_MAX;
     struct ph_sched *sched = ph_alloc(sizeof *sched);
     sched->slot_count = workers + 1;
-    sched->slots = aligned_alloc(PH_CACHE_LINE, sched->slot_count * sizeof *sched->slots);
-    ph_assert(sched->slots);
+    sched->slots = ph_alloc_aligned(PH_CACHE_LINE, sched->slot_count * sizeof *sched->slots);
     pthread_mutex_init(&sched->spares_lock, NULL);
     int rc = 0;
     for (unsigned i = 0; i < sched->slot_count; i++) {

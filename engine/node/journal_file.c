@@ -20,7 +20,7 @@
 
 /* Formats 3, 5 and 9 must never exist: a single flipped bit would make one of them of this
  * format. */
-static const char magic[8] = "PHJRNL1\n";
+static const char magic[8] = {'P', 'H', 'J', 'R', 'N', 'L', '1', '\n'};
 
 enum {
     HEAD_BYTES = PH_JOURNAL_HEAD_BYTES,

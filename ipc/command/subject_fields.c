@@ -213,7 +213,9 @@ const struct ph_resolver ph_child_resolver = {
 static bool has_other_placements(const struct ph_subject *subject)
 {
     const struct ph_placement *shown = subject->placement;
-    return shown && (shown != ph_entry_first_rcu(subject->entry) || ph_placement_next_rcu(shown));
+    if (!shown || !subject->entry)
+        return false;
+    return shown != ph_entry_first_rcu(subject->entry) || ph_placement_next_rcu(shown);
 }
 
 /* node:NAME is the primary's node. Of a replica no node knows an epoch, and only its own one the

@@ -61,7 +61,7 @@ static void request(struct fake_cluster *c, unsigned node, enum ph_event_type ty
     fc_settle(c);
 }
 
-static void stop(struct fake_cluster *c)
+static void stop_child(struct fake_cluster *c)
 {
     assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 1), "x"), 5000), 0);
     fc_settle(c);
@@ -93,7 +93,7 @@ static void stop_outlives_its_tombstone(void **state)
 {
     struct fake_cluster *c = *state;
     apply(c, 0, LINE("args=1"), 0);
-    stop(c);
+    stop_child(c);
     outlive_tombstone(c);
     apply(c, 1, LINE("args=1"), hash_of(LINE("args=1")));
     for (unsigned node = 0; node < NODES; node++) {
@@ -115,7 +115,7 @@ static void ended_job_starts_when_it_gains_a_schedule(void **state)
     outlive_tombstone(c);
     apply(c, 1, LINE("every=1h"), hash_of(LINE("restart=temporary")));
     assert_int_equal(fc_where(c, "x"), 0);
-    stop(c);
+    stop_child(c);
     outlive_tombstone(c);
     apply(c, 2, LINE("every=2h"), hash_of(LINE("every=1h")));
     assert_int_equal(fc_where(c, "x"), FC_NOWHERE);
@@ -129,7 +129,7 @@ static void replaced_child_stays_stopped(void **state)
     apply(c, 0, LINE("args=1"), 0);
     assert_int_equal(
         fc_wait(c, fake_start_with(fc_hub(c, 2), "x", "on=n1 args=hot", replace), 5000), 0);
-    stop(c);
+    stop_child(c);
     outlive_tombstone(c);
     apply(c, 2, LINE("args=1"), hash_of(LINE("args=1")));
     assert_int_equal(fc_where(c, "x"), FC_NOWHERE);
@@ -176,12 +176,12 @@ static void only_an_edit_of_what_runs_starts_it(void **state)
 {
     struct fake_cluster *c = *state;
     apply(c, 0, LINE("args=1"), 0);
-    stop(c);
+    stop_child(c);
     apply(c, 1, LINE("args=1 tags=a"), hash_of(LINE("args=1")));
     assert_int_equal(fc_where(c, "x"), FC_NOWHERE);
     request(c, 1, PH_EVENT_START);
     assert_int_equal(ph_child_spec_rcu(fake_child(fc_hub(c, 0), "x"))->tag_count, 1);
-    stop(c);
+    stop_child(c);
     apply(c, 2, LINE("args=2"), 0);
     assert_string_equal(running_args(c), "2");
 }
@@ -193,7 +193,7 @@ static void old_file_starts_nothing(void **state)
     apply(c, 0, LINE("args=1"), 0);
     apply(c, 0, LINE("args=2"), hash_of(LINE("args=1")));
     apply(c, 0, LINE("args=3"), hash_of(LINE("args=2")));
-    stop(c);
+    stop_child(c);
     apply(c, 1, LINE("args=1"), 0);
     apply(c, 1, LINE("args=2"), hash_of(LINE("args=1")));
     assert_int_equal(fc_where(c, "x"), FC_NOWHERE);
@@ -206,7 +206,7 @@ static void newer_line_ends_the_memory_of_others(void **state)
 {
     struct fake_cluster *c = *state;
     apply(c, 0, LINE("args=1"), 0);
-    stop(c);
+    stop_child(c);
     for (unsigned node = 1; node < NODES; node++)
         apply(c, node, LINE("args=1"), 0);
     apply(c, 1, LINE("args=2"), hash_of(LINE("args=1")));
@@ -221,7 +221,7 @@ static void dropped_line_leaves_nothing(void **state)
     uint64_t entries = ph_directory_entries(c->nodes[2]->directory);
     apply(c, 0, LINE("args=1"), 0);
     apply(c, 0, LINE("args=2"), hash_of(LINE("args=1")));
-    stop(c);
+    stop_child(c);
     request(c, 1, PH_EVENT_FORGET);
     outlive_tombstone(c);
     assert_int_equal(ph_directory_entries(c->nodes[2]->directory), entries);

@@ -39,7 +39,7 @@ static void start(struct fake_cluster *c, unsigned node)
     fc_run(c, 100);
 }
 
-static void stop(struct fake_cluster *c, unsigned node)
+static void stop_child(struct fake_cluster *c, unsigned node)
 {
     assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, node), "a"), 5000), 0);
     fc_run(c, 100);
@@ -110,7 +110,7 @@ static void failed_starts_before_and_after_stop_no_child(void **state)
 static void failed_start_of_a_stopped_child_stops_no_newer_one(void **state)
 {
     start(*state, 0);
-    stop(*state, 0);
+    stop_child(*state, 0);
     unsigned owner = isolate_owner(*state);
     start(*state, owner);
     start_in_vain(*state, (owner + 1) % 3);
@@ -154,7 +154,7 @@ static void failed_start_undoes_no_stop_of_its_side(void **state)
 {
     start(*state, 0);
     unsigned owner = isolate_owner(*state);
-    stop(*state, (owner + 1) % 3);
+    stop_child(*state, (owner + 1) % 3);
     start_in_vain(*state, (owner + 1) % 3);
     assert_stays_away(*state);
 }
@@ -169,7 +169,7 @@ static void failed_start_undoes_no_stop_of_a_third_side(void **state)
         part(c, "aab");
         start(c, 0);
         part(c, "abc");
-        stop(c, 1);
+        stop_child(c, 1);
         start_in_vain(c, 2);
         part(c, first_to_meet[i]);
         assert_stays_away(c);
@@ -192,7 +192,7 @@ static void failed_start_of_a_used_id_is_taken_back(void **state)
     struct fake_cluster *c = *state;
     for (unsigned node = 0; node < 3; node++) {
         start(c, 0);
-        stop(c, 0);
+        stop_child(c, 0);
         start_in_vain(c, node);
         assert_int_equal(ph_directory_wanted_count(fc_hub(c, node)->hub.directory), 0);
         assert_int_equal(fc_hub(c, node)->hub.cluster->takeovers, 0);
@@ -207,7 +207,7 @@ static void child_whose_row_overtakes_a_stop_has_run(void **state)
     unsigned owner = (unsigned)fc_owner(c, 0, "a"), asker = (owner + 1) % 3, late = (owner + 2) % 3;
     start(c, asker);
     c->pipes[asker][late].stream_ms = 500;
-    stop(c, asker);
+    stop_child(c, asker);
     start(c, asker);
     fc_run(c, 1000);
     assert_true(ph_directory_find_rcu(fc_hub(c, late)->hub.directory, "a", 1)->ran);

@@ -147,7 +147,7 @@ static void activate(struct fc_node *node, struct ph_child *child, const struct 
     report(child, PH_EVENT_CHILD_UP);
 }
 
-static void stop(const struct fc_node *node, struct ph_child *child)
+static void stop_child(const struct fc_node *node, struct ph_child *child)
 {
     struct fc_kid *kid = ph_child_tail(child);
     if (node->lingers || (!kid->runs && !kid->standby))
@@ -256,7 +256,7 @@ static int kid_order(struct ph_child *child, struct ph_order *order)
         break;
     case PH_ORDER_STOP:
     case PH_ORDER_KILL:
-        stop(node, child);
+        stop_child(node, child);
         break;
     case PH_ORDER_SAVE:
     case PH_ORDER_COPY:

@@ -73,7 +73,8 @@ static void check_single(struct sim *sim, const struct sim_instance *instance)
 /* Was it followed on its node by another child of that id, which has had no instance? */
 static bool is_of_earlier_child(const struct sim_hub *hub, const struct sim_instance *instance)
 {
-    const struct ph_placement *at = ph_entry_first_rcu(sim_entry_of(hub, instance->id));
+    const struct ph_entry *entry = sim_entry_of(hub, instance->id);
+    const struct ph_placement *at = entry ? ph_entry_first_rcu(entry) : NULL;
     while (at && ph_placement_epoch(at) != instance->epoch)
         at = ph_placement_next_rcu(at);
     return instance->ended && !at;

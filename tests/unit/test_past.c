@@ -18,7 +18,7 @@ static void run(struct fake_hub *fake, const char *ids, const char *spec)
     assert_int_equal(fake_code(op), 0);
 }
 
-static void stop(struct fake_hub *fake, const char *id)
+static void stop_child(struct fake_hub *fake, const char *id)
 {
     struct ph_op *op = fake_stop(fake, id);
     fake_down(fake, id, PH_EXIT_CODE, 0);
@@ -50,7 +50,7 @@ static void stopped_child_is_remembered_and_does_not_exist(void **state)
 {
     struct fake_hub *fake = *state;
     run(fake, "web", "");
-    stop(fake, "web");
+    stop_child(fake, "web");
     assert_int_equal(past_state(fake, "web"), PH_CHILD_STOPPED);
     assert_null(fake_child(fake, "web"));
     assert_int_equal(fake->hub.snapshot.children, 0);
@@ -86,7 +86,7 @@ static void start_without_a_spec_brings_it_back_as_it_was(void **state)
 {
     struct fake_hub *fake = *state;
     run(fake, "web", "backoff=123");
-    stop(fake, "web");
+    stop_child(fake, "web");
     struct ph_op *op = request(fake, PH_EVENT_START, "web");
     fake_up_all(fake);
     assert_int_equal(fake_code(op), 0);
@@ -101,7 +101,7 @@ static void restart_brings_it_back_as_well(void **state)
 {
     struct fake_hub *fake = *state;
     run(fake, "web", "");
-    stop(fake, "web");
+    stop_child(fake, "web");
     struct ph_op *op = request(fake, PH_EVENT_RESTART, "web");
     fake_up_all(fake);
     assert_int_equal(fake_code(op), 0);
@@ -114,7 +114,7 @@ static void forgotten_child_cannot_start_again(void **state)
     struct fake_hub *fake = *state;
     run(fake, "web", "");
     assert_int_equal(fake_code(request(fake, PH_EVENT_FORGET, "web")), PH_EREFUSED);
-    stop(fake, "web");
+    stop_child(fake, "web");
     assert_int_equal(fake_code(request(fake, PH_EVENT_FORGET, "web")), 0);
     assert_int_equal(fake_code(request(fake, PH_EVENT_START, "web")), PH_ENOTFOUND);
 }
@@ -127,7 +127,7 @@ static void latest_ones_are_remembered(void **state)
     for (unsigned i = 0; i <= fake->hub.options.remember; i++) {
         snprintf(id, sizeof id, "w-%u", i);
         run(fake, id, "");
-        stop(fake, id);
+        stop_child(fake, id);
     }
     assert_int_equal(fake->hub.past.count, 1000);
     assert_int_equal(past_state(fake, "w-0"), -1);
@@ -139,16 +139,16 @@ static void number_of_remembered_ones_can_change(void **state)
 {
     struct fake_hub *fake = *state;
     run(fake, "a b c d", "");
-    stop(fake, "a");
-    stop(fake, "b");
-    stop(fake, "c");
+    stop_child(fake, "a");
+    stop_child(fake, "b");
+    stop_child(fake, "c");
     fake->hub.options.remember = 2;
-    stop(fake, "d");
+    stop_child(fake, "d");
     assert_int_equal(past_state(fake, "b"), -1);
     assert_int_equal(past_state(fake, "c"), PH_CHILD_STOPPED);
     fake->hub.options.remember = 0;
     run(fake, "e", "");
-    stop(fake, "e");
+    stop_child(fake, "e");
     assert_int_equal(past_state(fake, "d"), -1);
     assert_int_equal(past_state(fake, "e"), -1);
 }
@@ -161,13 +161,13 @@ static void children_of_a_configuration_do_not_count(void **state)
     fake->hub.options.remember = 1;
     run(fake, "old", "");
     run(fake, "web api", "configured=yes");
-    stop(fake, "old");
+    stop_child(fake, "old");
     (void)fake_start_with(fake, "old", "configured=yes tags=a", line); /* it stays stopped */
-    stop(fake, "web");
-    stop(fake, "api");
+    stop_child(fake, "web");
+    stop_child(fake, "api");
     run(fake, "a b", "");
-    stop(fake, "a");
-    stop(fake, "b");
+    stop_child(fake, "a");
+    stop_child(fake, "b");
     assert_int_equal(past_state(fake, "old"), PH_CHILD_STOPPED);
     assert_int_equal(past_state(fake, "web"), PH_CHILD_STOPPED);
     assert_int_equal(past_state(fake, "a"), -1);
