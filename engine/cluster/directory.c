@@ -330,6 +330,33 @@ static bool says_less(const struct ph_spec *spec, const struct ph_spec *other)
            ph_spec_packed(spec)->protocol < ph_spec_packed(other)->protocol;
 }
 
+/* Instances that follow a replacement win over older ones (rivals.h). If it is known only by an
+ * edit of it, this node has missed it, and takes the earliest time at which it may have been. */
+static void note_change(struct ph_entry *entry, const struct ph_spec *wanted, uint64_t clock)
+{
+    const struct ph_spec *before = ph_entry_spec_rcu(entry);
+    const struct ph_rare *rare = ph_entry_rare(entry);
+    uint64_t origin = ph_version_origin(ph_entry_version(entry));
+    bool replaces = wanted && (!before || ph_spec_replaces(wanted, before));
+    bool edit = wanted && ph_spec_is_edit(wanted);
+    if (replaces) {
+        uint64_t earliest = (rare->anew > entry->clock ? rare->anew : entry->clock) + 1;
+        ph_entry_edit(entry)->anew = edit && earliest < clock ? earliest : clock;
+        ph_entry_edit(entry)->replaced = origin;
+    }
+    bool goes_on = edit && !replaces && !ph_spec_equal(wanted, before);
+    if (!goes_on && rare->edited_from)
+        ph_entry_edit(entry)->edited_from = 0;
+    else if (goes_on && !rare->edited_from && (rare->stream || ph_entry_more(entry)->retained))
+        ph_entry_edit(entry)->edited_from = origin;
+}
+
+bool ph_entry_is_edit_of(const struct ph_entry *entry, uint64_t clock)
+{
+    uint64_t from = ph_entry_rare(entry)->edited_from;
+    return from && from <= clock && clock <= entry->clock;
+}
+
 static void take_want(struct ph_directory *directory, struct ph_entry *entry,
                       const struct ph_intent *intent, uint64_t now_ms)
 {
@@ -337,11 +364,8 @@ static void take_want(struct ph_directory *directory, struct ph_entry *entry,
     bool again = is_told_again(entry, intent), known = entry->clock != 0;
     if (again && says_less(wanted, before))
         wanted = before;
-    /* Instances that follow a replacement win over older ones (rivals.h). */
-    if (known && !again && wanted && (!before || ph_spec_replaces(wanted, before))) {
-        ph_entry_edit(entry)->anew = intent->version.clock;
-        ph_entry_edit(entry)->replaced = ph_version_origin(ph_entry_version(entry));
-    }
+    if (known && !again)
+        note_change(entry, wanted, intent->version.clock);
     entry->first = !known;
     /* The next child of that id is a new one, unless its row has overtaken the stop. */
     entry->ran &= wanted || entry->seen_epoch > intent->version.clock;

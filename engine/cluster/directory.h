@@ -79,6 +79,10 @@ bool ph_directory_want(struct ph_directory *, struct ph_entry *, const struct ph
  * removed the tombstone already. Then the pin of the earlier child goes here, too. */
 void ph_directory_drop_old_pin(struct ph_entry *, const struct ph_intent *);
 
+/* Have only edits that keep the instance led from the intent with that clock to the present one?
+ * Known only if a streamed or retained state was here at the time. */
+bool ph_entry_is_edit_of(const struct ph_entry *, uint64_t clock);
+
 /* Has any spec that was ever wanted an order (`after=`)? */
 bool ph_directory_has_order(const struct ph_directory *);
 

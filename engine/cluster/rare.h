@@ -42,7 +42,8 @@ struct ph_rare {
     uint64_t anew; /* clock of the latest restart or replacement; 0: none */
 
     /* By directory.c: */
-    uint64_t replaced; /* with the `anew` of a replacement: origin of the intent before it */
+    uint64_t replaced;    /* with the `anew` of a replacement: origin of the intent before it */
+    uint64_t edited_from; /* see ph_entry_is_edit_of; 0: none */
 
     /* By fit.c: */
     struct ph_fit *fit; /* whether this node can run the child, if that is in doubt; or NULL */

@@ -31,7 +31,7 @@ bool ph_stream_applies(const struct ph_hub *hub, const struct ph_entry *entry)
 bool ph_stream_is_warm(const struct ph_entry *entry)
 {
     const struct ph_stream *stream = ph_entry_rare(entry)->stream;
-    return stream && stream->clock == entry->clock;
+    return stream && (stream->clock == entry->clock || ph_entry_is_edit_of(entry, stream->clock));
 }
 
 void ph_stream_restore(struct ph_hub *hub, struct ph_child *child)
@@ -203,7 +203,7 @@ void ph_stream_review(struct ph_hub *hub, struct ph_entry *entry)
     }
 }
 
-/* Without a new state the last one stays, if it is of this intent. It is told once. */
+/* Without a new state the last one stays, if it is still valid. It is told once. */
 static void keep(struct ph_hub *hub, struct ph_stream *stream, struct ph_event *event)
 {
     const char *why = event->child.exit ? event->child.exit->text : NULL;
@@ -212,7 +212,7 @@ static void keep(struct ph_hub *hub, struct ph_stream *stream, struct ph_event *
     if (why && !stream->failing)
         ph_hub_record_text(hub, "stream_failed", stream->entry->id, 0, why);
     stream->failing = why != NULL;
-    if (!why || stream->clock != stream->entry->clock)
+    if (!why || !ph_stream_is_warm(stream->entry))
         ph_text_fini(&stream->state);
     if (!why)
         stream->state = ph_text_take(&event->child.saved);

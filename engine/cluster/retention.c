@@ -108,9 +108,10 @@ static bool was_restarted(const struct ph_retained *retained)
 static bool is_valid(const struct ph_hub *hub, const struct ph_retained *retained)
 {
     struct ph_version now = ph_entry_version(retained->entry);
+    bool same = ph_version_origin(retained->version) == ph_version_origin(now) &&
+                (retained->version.author == now.author || ph_version_is_lifted(now));
     return hub->now_ms < end_of(hub, retained) && !was_restarted(retained) &&
-           ph_version_origin(retained->version) == ph_version_origin(now) &&
-           (retained->version.author == now.author || ph_version_is_lifted(now));
+           (same || ph_entry_is_edit_of(retained->entry, retained->version.clock));
 }
 
 /* The target may only be cut off. Its instance is further on, so it has to stay the elder, also if

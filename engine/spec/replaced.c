@@ -1,6 +1,7 @@
 /*
  * The specs that another one has replaced. Their hashes are stored in the newer spec, so that an
- * old configuration can be recognised.
+ * old configuration can be recognised. A mark behind them says that it is an edit of the latest one
+ * with which an instance goes on; older versions pass over it.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,17 +11,25 @@
 #include "engine/spec/spec.h"
 
 enum { DIGITS = 16 };
+#define EDIT_MARK "="
 
 void ph_spec_note_replaced(struct ph_spec *spec, const struct ph_spec *before)
 {
     const char *earlier = before->replaced ? before->replaced : "";
-    size_t most = (PH_SPEC_REPLACED_MAX - 1) * (DIGITS + 1), length = strlen(earlier);
+    size_t most = (PH_SPEC_REPLACED_MAX - 1) * (DIGITS + 1), length = strcspn(earlier, EDIT_MARK);
     struct ph_text hashes = PH_TEXT_INIT;
     ph_text_printf(&hashes, "%016llx,", (unsigned long long)ph_spec_hash(before));
     ph_text_append(&hashes, earlier, length < most ? length : most);
+    if (!ph_spec_replaces(spec, before))
+        ph_text_put(&hashes, EDIT_MARK);
     ph_free(spec->replaced);
     spec->replaced = ph_copy_text(hashes.data, hashes.length);
     ph_text_fini(&hashes);
+}
+
+bool ph_spec_is_edit(const struct ph_spec *spec)
+{
+    return spec->replaced && strstr(spec->replaced, EDIT_MARK);
 }
 
 bool ph_spec_has_replaced(const struct ph_spec *spec, uint64_t hash)

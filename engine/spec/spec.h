@@ -158,8 +158,7 @@ void ph_spec_print(const struct ph_spec *, bool secrets, struct ph_text *out);
  * it. */
 void ph_spec_help(struct ph_text *out);
 
-/* A hash of the spec. Equal specs have the same one on every node. */
-uint64_t ph_spec_hash(const struct ph_spec *);
+uint64_t ph_spec_hash(const struct ph_spec *); /* equal specs have the same one on every node */
 /* Do the specs differ only in tags, metadata and restart rules, so that an instance may go on? */
 bool ph_spec_runs_same(const struct ph_spec *, const struct ph_spec *);
 uint64_t ph_spec_runs_hash(const struct ph_spec *); /* the same for such specs */
@@ -171,6 +170,7 @@ enum { PH_SPEC_REPLACED_MAX = 8 };
 void ph_spec_note_replaced(struct ph_spec *, const struct ph_spec *before);
 bool ph_spec_has_replaced(const struct ph_spec *, uint64_t hash);
 uint64_t ph_spec_replaced_hash(const struct ph_spec *, size_t index);
+bool ph_spec_is_edit(const struct ph_spec *); /* it has needed no new instance then */
 
 /* A copy with one reference, which the caller may change. */
 struct ph_spec *ph_spec_copy(const struct ph_spec *);

@@ -60,25 +60,7 @@ static void elder_goes_on(void **state)
     fc_assert_listed_everywhere(c, id);
 }
 
-/* An edit of its line that restarts nothing does not make it give way to an empty instance. */
-static void elder_goes_on_after_an_edit(void **state)
-{
-    struct fake_cluster *c = *state;
-    const struct ph_start_options line = {.if_exists = PH_IF_EXISTS_KEEP};
-    char id[16];
-    fc_start_one(c, id);
-    struct ph_op *op = fake_start_with(fc_hub(c, 1), id, "configured=yes tags=new", line);
-    assert_int_equal(fc_wait(c, op, 5000), 0);
-    fc_settle(c);
-    assert_int_equal(fc_starts(c), 1);
-    fc_split(c, 1);
-    fc_run(c, 10000);
-    fc_heal(c);
-    fc_settle(c);
-    assert_string_equal(fc_state(c, id), "born n1");
-}
-
-/* One that has moved since it began goes on, too: its age goes with it. */
+/* So does one that has moved since it began: its age goes with it. */
 static void age_goes_with_a_move(void **state)
 {
     struct fake_cluster *c = *state;
@@ -458,7 +440,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         RIVALS_TEST(elder_goes_on),
-        RIVALS_TEST(elder_goes_on_after_an_edit),
         RIVALS_TEST(age_goes_with_a_move),
         RIVALS_TEST(outdated_row_ends_no_instance),
         RIVALS_TEST(retained_state_keeps_its_age),

@@ -1,0 +1,116 @@
+/* An edit of a line that restarts nothing costs the child no state, whatever happens afterwards. */
+#include "tests/lib/fakecluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define LINE(words) "configured=yes " words
+
+static void apply(struct fake_cluster *c, unsigned node, const char *line)
+{
+    const struct ph_start_options options = {.if_exists = PH_IF_EXISTS_KEEP};
+    assert_int_equal(fc_wait(c, fake_start_with(fc_hub(c, node), "y", line, options), 5000), 0);
+    fc_run(c, 100);
+}
+
+static struct fake_cluster *create(const char *options)
+{
+    struct fake_cluster *c = fc_create_settled(2, options);
+    apply(c, 0, LINE("args=1"));
+    fc_settle(c);
+    assert_int_equal(fc_where(c, "y"), 0); /* by its id */
+    return c;
+}
+
+static void split_and_heal(struct fake_cluster *c)
+{
+    fc_split(c, 1);
+    fc_run(c, 10000);
+    assert_int_equal(fc_where(c, "y"), FC_DOUBLED);
+    fc_heal(c);
+    fc_settle(c);
+}
+
+static void assert_born_on_first(struct fake_cluster *c)
+{
+    assert_memory_equal(fc_state(c, "y"), "born n1", strlen("born n1"));
+    assert_null(strstr(fc_state(c, "y") + 1, "born"));
+}
+
+/* The instance of a takeover is empty, and must not count as the one that follows the edit. */
+static void elder_wins_after_an_edit(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("");
+    uint64_t starts = fc_starts(c);
+    apply(c, 1, LINE("args=1 tags=new"));
+    assert_int_equal(fc_starts(c), starts);
+    split_and_heal(c);
+    assert_born_on_first(c);
+    fc_destroy(c);
+}
+
+/* The second node hears of a replacement only by a later edit, and must not date it by that. */
+static void elder_wins_against_a_node_that_missed_a_replacement(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("");
+    fc_split(c, 1);
+    fc_run(c, 10000);
+    apply(c, 0, LINE("args=2"));
+    apply(c, 0, LINE("args=2 tags=new"));
+    fc_heal(c);
+    fc_settle(c);
+    assert_born_on_first(c);
+    split_and_heal(c);
+    assert_born_on_first(c);
+    fc_destroy(c);
+}
+
+/* The source resumes from the state of the move after edits, but not after a replacement. */
+static void retained_state_outlasts_only_edits(void **state)
+{
+    (void)state;
+    for (unsigned replaced = 0; replaced < 2; replaced++) {
+        struct fake_cluster *c = create("hot.retention=1m");
+        assert_int_equal(fc_wait(c, fc_pin_mode(c, 0, "y", "n2", PH_MOVE_HOT), 5000), 0);
+        apply(c, 1, LINE("args=1 tags=a"));
+        if (replaced)
+            apply(c, 0, LINE("args=2"));
+        apply(c, 0, replaced ? LINE("args=2 tags=b") : LINE("args=1 tags=b"));
+        fc_kill(c, 1, false);
+        fc_settle(c);
+        assert_int_equal(fake_count_records(fc_hub(c, 0), "child_restored"), !replaced);
+        fc_destroy(c);
+    }
+}
+
+/* The primary cannot save any more, so the replica has only the state from before the edit. */
+static void streamed_state_outlasts_an_edit(void **state)
+{
+    (void)state;
+    struct fake_cluster *c =
+        create("redundancy=replica replica.model=active_passive replica.stream=1s");
+    fc_run(c, 2000);
+    c->nodes[0]->save_fails = "too large";
+    apply(c, 1, LINE("args=1 tags=new"));
+    fc_run(c, 2000);
+    fc_kill(c, 0, false);
+    fc_settle(c);
+    assert_born_on_first(c);
+    fc_destroy(c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(elder_wins_after_an_edit),
+        cmocka_unit_test(elder_wins_against_a_node_that_missed_a_replacement),
+        cmocka_unit_test(retained_state_outlasts_only_edits),
+        cmocka_unit_test(streamed_state_outlasts_an_edit),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
