@@ -13,8 +13,7 @@
  *   adopt.c                a hub that ran alone gets its cluster half
  *   due.c                  what is to be done at the end of the step, or at some time
  *   roster.c, members.c    the members, past ones included, and the list of them for readers
- *   departures.c           goodbyes, passed on to members that have missed them
- *   session.c, hello.c     sessions with members, and the hello that begins them
+ *   session.c, hello.c     sessions with members; departures.c: goodbyes that some have missed
  *   member.c               finding a member, sending to it, and whether it is reachable
  *   outbox.c               records collected for members, sent as frames
  *   wire_numbers.c         numbers on the wire that differ from those in the program

@@ -13,11 +13,6 @@
 #include "engine/cluster/decide.h"
 #include "engine/cluster/inside.h"
 
-static bool has_departed(const struct ph_member *member)
-{
-    return member->departed && member->departed == member->info.generation;
-}
-
 static void tell(struct ph_hub *hub, struct ph_member *to, const struct ph_member *departed)
 {
     struct ph_text frame = PH_TEXT_INIT;
@@ -32,7 +27,7 @@ static void tell(struct ph_hub *hub, struct ph_member *to, const struct ph_membe
 void ph_departures_note(struct ph_hub *hub, struct ph_member *departed)
 {
     struct ph_cluster *cluster = hub->cluster;
-    if (has_departed(departed))
+    if (ph_member_has_departed(departed))
         return;
     departed->departed = departed->info.generation;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
@@ -48,7 +43,7 @@ void ph_departures_answer(struct ph_hub *hub, struct ph_member *to, const bool *
 {
     const struct ph_cluster *cluster = hub->cluster;
     for (uint16_t slot = 1; slot < cluster->count; slot++)
-        if (named[slot] && has_departed(cluster->members[slot]))
+        if (named[slot] && ph_member_has_departed(cluster->members[slot]))
             tell(hub, to, cluster->members[slot]);
 }
 
@@ -65,17 +60,4 @@ void ph_cluster_read_departure(struct ph_hub *hub, struct ph_member *from, struc
     ph_member_restore(hub, name, "", generation);
     if (member->info.generation == generation)
         ph_departures_note(hub, member);
-}
-
-/* A member of the view is lost as any other first: its goodbye may still come, and without one its
- * last messages may be missing. */
-void ph_departures_review(struct ph_hub *hub)
-{
-    struct ph_cluster *cluster = hub->cluster;
-    for (uint16_t slot = 1; slot < cluster->count; slot++) {
-        struct ph_member *member = cluster->members[slot];
-        if (has_departed(member) && ph_member_may_want(member) && !member->info.in_view &&
-            !member->connected)
-            ph_session_note_goodbye(hub, member, false);
-    }
 }

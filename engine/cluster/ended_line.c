@@ -77,10 +77,20 @@ void ph_ended_line_review(struct ph_hub *hub, const struct ph_entry *entry)
         review_dropped(hub, entry);
 }
 
+/* The setting is written last. If it is older, a version that does not know it has written the
+ * rest.
+ */
+static bool ran_once(const struct ph_hub *hub, const char *id, size_t length)
+{
+    const struct ph_entry *once = find(hub, id, length, PH_ENDED_LINE_ONCE);
+    const struct ph_entry *runs = find(hub, id, length, 0);
+    return once && runs && ph_entry_setting(once) && once->clock > runs->clock;
+}
+
 struct ph_ended_line ph_ended_line_find(const struct ph_hub *hub, const char *id, size_t length)
 {
     struct ph_ended_line line = {.runs = hub->cluster ? get(hub, id, length, 0) : 0};
-    line.once = line.runs && get(hub, id, length, PH_ENDED_LINE_ONCE);
+    line.once = line.runs && ran_once(hub, id, length);
     for (unsigned i = 0; line.runs && i < PH_SPEC_REPLACED_MAX; i++) {
         line.replaced[i] = get(hub, id, length, i + 1);
         if (!line.replaced[i])

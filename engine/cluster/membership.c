@@ -166,7 +166,7 @@ void ph_cluster_review(struct ph_hub *hub)
     bool keep[PH_MEMBERS_MAX];
     ph_cluster_note_pause(hub);
     ph_options_review(hub);
-    ph_departures_review(hub);
+    ph_session_review_departures(hub);
     bool due = hub->now_ms >= cluster->decide_ms || cluster->quorum.waits;
     cluster->review_ms = PH_NEVER;
     uint64_t row = own_row(hub);

@@ -96,7 +96,7 @@ void ph_cluster_on_peer(struct ph_hub *hub, struct ph_event *event)
         peer_down(hub, event->peer.peer.number, event->peer.why);
 }
 
-void ph_session_note_goodbye(struct ph_hub *hub, struct ph_member *member, bool remembers)
+static void note_goodbye(struct ph_hub *hub, struct ph_member *member, bool remembers)
 {
     member->connected = false;
     member->gone = true;
@@ -115,7 +115,20 @@ void ph_cluster_read_bye(struct ph_hub *hub, struct ph_member *member, struct ph
     if (ph_unpack_end(frame) < 0)
         return;
     member->bye_session = ph_member_session(member);
-    ph_session_note_goodbye(hub, member, remembers);
+    note_goodbye(hub, member, remembers);
     if (!remembers)
         ph_departures_note(hub, member);
+}
+
+/* A member of the view is lost as any other first: its goodbye may still come, and without one its
+ * last messages may be missing. */
+void ph_session_review_departures(struct ph_hub *hub)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        struct ph_member *member = cluster->members[slot];
+        if (ph_member_has_departed(member) && ph_member_may_want(member) && !member->info.in_view &&
+            !member->connected)
+            note_goodbye(hub, member, false);
+    }
 }

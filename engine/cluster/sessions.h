@@ -41,6 +41,11 @@ static inline bool ph_member_may_want(const struct ph_member *member)
     return member->info.generation && (!member->left || member->remembers);
 }
 
+static inline bool ph_member_has_departed(const struct ph_member *member)
+{
+    return member->departed && member->departed == member->info.generation;
+}
+
 /* May children be placed on the member? */
 static inline bool ph_member_may_own(const struct ph_member *member)
 {
@@ -90,7 +95,6 @@ void ph_member_begin_generation(struct ph_hub *, struct ph_member *, uint64_t ge
 void ph_departures_note(struct ph_hub *, struct ph_member *); /* in its present generation */
 /* The hello of `to` has named the members whose slots are set in `named`. */
 void ph_departures_answer(struct ph_hub *, struct ph_member *to, const bool *named);
-void ph_departures_review(struct ph_hub *); /* those outside of the view count as `left` */
 
 /* ---- outbox.c -------------------------------------------------------------------------------- */
 
@@ -122,8 +126,7 @@ void ph_cluster_send_hellos(struct ph_hub *); /* those that are due */
 
 /* The member is not in the view any more. */
 void ph_session_end(struct ph_hub *, struct ph_member *);
-/* The member has said goodbye, to this node or another. `remembers`: its journal stays. */
-void ph_session_note_goodbye(struct ph_hub *, struct ph_member *, bool remembers);
+void ph_session_review_departures(struct ph_hub *); /* those outside of the view have `left` */
 void ph_session_heard(struct ph_hub *, struct ph_member *, uint64_t generation, uint64_t clock);
 
 #endif

@@ -102,8 +102,7 @@ void ph_repeat_changes(struct ph_hub *hub, struct ph_child *child, const struct 
     if (!every || !next->every || strcmp(every, next->every) == 0 ||
         !ph_schedule_parse(next->every, &schedule) || schedule.interval_ms)
         return;
-    ph_super_record_of(child);
-    if (ph_repeat_next(hub, child)) {
+    if (child->supervision && ph_repeat_next(hub, child)) {
         uint64_t mark = child->supervision->mark;
         set_mark(hub, child, time_of_day(hub), how(mark), (int)(mark & 0xff));
     }

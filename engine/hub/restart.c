@@ -201,24 +201,28 @@ static void restart_later(struct ph_hub *hub, struct ph_child *child,
     ph_super_set_deadline(hub, child, delay);
 }
 
-bool ph_restart_delays_differ(const struct ph_spec *a, const struct ph_spec *b)
-{
-    return a->backoff_ms != b->backoff_ms || a->backoff_max_ms != b->backoff_max_ms ||
-           ph_spec_retry_ms(a) != ph_spec_retry_ms(b);
-}
-
-/* A restart that is planned only comes sooner. The tries of one that was given up begin anew. */
-void ph_restart_plan_again(struct ph_hub *hub, struct ph_child *child)
+/* A restart that is planned only comes sooner, and only within the restart rate. The tries of one
+ * that was given up begin anew. */
+void ph_restart_follow_edit(struct ph_hub *hub, struct ph_child *child,
+                            const struct ph_spec *before)
 {
     struct ph_supervision *supervision = child->supervision;
+    const struct ph_spec *spec = ph_child_spec_rcu(child);
     if (!supervision || !ph_super_is_idle(child))
         return;
-    if (ph_child_state(child) == PH_STATE_FAILED) {
+    bool failed = ph_child_state(child) == PH_STATE_FAILED;
+    bool shorter =
+        spec->backoff_ms < before->backoff_ms || spec->backoff_max_ms < before->backoff_max_ms;
+    if (failed && spec->every && !before->every) {
+        ph_super_count_anew(supervision);
+        ph_super_set_state(hub, child, PH_STATE_BACKOFF);
+        ph_super_set_deadline(hub, child, 0);
+    } else if (failed && ph_spec_retry_ms(spec) != ph_spec_retry_ms(before)) {
         supervision->retries = 0;
         ph_super_clear_deadline(hub, child);
         retry_later(hub, child);
-    } else if (ph_super_restarts(child) && supervision->failures) {
-        uint64_t delay = backoff_delay(hub, ph_child_spec_rcu(child), supervision->failures - 1);
+    } else if (!failed && shorter && ph_super_restarts(child) && supervision->failures > 1) {
+        uint64_t delay = restart_delay(hub, spec, supervision->failures - 1);
         if (hub->now_ms + delay < supervision->deadline.timer.deadline_ms)
             ph_super_set_deadline(hub, child, delay);
     }

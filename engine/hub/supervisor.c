@@ -618,10 +618,10 @@ void ph_super_update(struct ph_hub *hub, struct ph_child *child, struct ph_spec 
     }
     spec = ph_spec_keep_altered(spec, has);
     ph_repeat_changes(hub, child, spec);
-    bool replans = ph_restart_delays_differ(has, spec);
+    ph_spec_get(has);
     ph_child_update_spec(child, spec);
-    if (replans)
-        ph_restart_plan_again(hub, child);
+    ph_restart_follow_edit(hub, child, has);
+    ph_spec_put(has);
     if (child->supervision) {
         child->supervision->updated = true;
         ph_after_review(hub, child->supervision);

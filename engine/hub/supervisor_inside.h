@@ -117,10 +117,9 @@ void ph_super_lose_place(struct ph_hub *, struct ph_child *);
 
 /* Does the restart policy want another instance after that end? */
 bool ph_restart_is_wanted(const struct ph_spec *, const struct ph_exit *);
-/* Do the specs wait for different times after a crash? If the child waits after one, the second
- * function plans its next launch by the spec that it has now. */
-bool ph_restart_delays_differ(const struct ph_spec *, const struct ph_spec *);
-void ph_restart_plan_again(struct ph_hub *, struct ph_child *);
+/* The child has got another spec in place of `before`. If it waits after a crash, plans its next
+ * launch by that. */
+void ph_restart_follow_edit(struct ph_hub *, struct ph_child *, const struct ph_spec *before);
 /* An instance has ended by itself after that time: restarts the child, gives it up, removes it or
  * leaves it to another node. `exit` is moved. */
 void ph_restart_recover(struct ph_hub *, struct ph_child *, struct ph_exit *, uint64_t life_ms);

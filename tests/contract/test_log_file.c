@@ -220,7 +220,7 @@ static void new_files_keep_owner_and_mode(void **state)
     uid_t owner = geteuid() ? geteuid() : 65534;
     begin(&logged, *state, 4, 1);
     assert_int_equal(chown(logged.path, owner, (gid_t)-1), 0);
-    assert_int_equal(chmod(logged.path, 0620), 0);
+    assert_int_equal(chmod(logged.path, 0420), 0);
     put(&logged, "one\ntwo\n");
     assert_string_equal(take(&logged, 1), "one\n");
     assert_string_equal(take(&logged, 0), "two\n");

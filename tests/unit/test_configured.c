@@ -128,6 +128,26 @@ static void new_delays_reach_a_child_that_waits(void **state)
     assert_int_equal(fake_count_calls(fake, FAKE_START, "often"), 1);
 }
 
+/* They wait for the restart rate, and a job that was given up gains a schedule. */
+static void edits_keep_to_the_restart_rate(void **state)
+{
+    struct fake_hub *fake = *state;
+    const char *const ids[] = {"a", "b", "c"};
+    apply(fake, "job", "restart=transient max_restarts=0", NULL, false);
+    fake_down(fake, "job", PH_EXIT_CODE, 1);
+    apply(fake, "a b c", "backoff=10ms", NULL, false);
+    for (size_t i = 0; i < 6; i++) {
+        fake->hub.options.restart_rate = i >= 3;
+        fake_down(fake, ids[i % 3], PH_EXIT_CODE, 1);
+        fake_up_all(fake);
+    }
+    apply(fake, "a b c", "backoff=1ms", NULL, false);
+    apply(fake, "job", "restart=transient max_restarts=0 every=1h", NULL, false);
+    fake_advance(fake, 500);
+    assert_int_equal(fake_state(fake, "c"), PH_STATE_BACKOFF);
+    assert_int_equal(fake_count_calls(fake, FAKE_START, "job"), 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -138,6 +158,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(last_line_counts_during_a_restart, fake_set_up,
                                         fake_tear_down),
         cmocka_unit_test_setup_teardown(new_delays_reach_a_child_that_waits, fake_set_up,
+                                        fake_tear_down),
+        cmocka_unit_test_setup_teardown(edits_keep_to_the_restart_rate, fake_set_up,
                                         fake_tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -37,7 +37,8 @@ static int standard_fd(const char *path)
 enum { OPEN_FLAGS = O_WRONLY | O_APPEND | O_CREAT | O_NOCTTY | O_NONBLOCK | O_CLOEXEC };
 
 /* Creates the file that follows the open one, with its owner and mode, since a log may be private.
- * A group that cannot be given passes its rights to no other. Returns -1 if there is a file. */
+ * A group that cannot be given passes its rights to no other, and the old file may have been made
+ * read-only. Returns -1 if there is a file or a link: what that names must get no other owner. */
 static int create_next(const struct ph_log_file *log)
 {
     struct stat old;
@@ -48,7 +49,7 @@ static int create_next(const struct ph_log_file *log)
         return -1;
     bool grouped =
         fchown(fd, old.st_uid, old.st_gid) == 0 || fchown(fd, (uid_t)-1, old.st_gid) == 0;
-    (void)fchmod(fd, old.st_mode & (S_IRWXU | (grouped ? S_IRWXG : 0) | S_IRWXO));
+    (void)fchmod(fd, S_IWUSR | (old.st_mode & (S_IRWXU | (grouped ? S_IRWXG : 0) | S_IRWXO)));
     return fd;
 }
 
