@@ -63,6 +63,7 @@ add_library(ph_ipc STATIC
   command/instance_list.c
   command/key_list.c
   command/lasting_lines.c
+  command/line_file.c
   command/line_hooks.c
   command/line_starts.c
   command/log_colours.c

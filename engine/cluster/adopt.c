@@ -11,7 +11,8 @@
 static void adopt_intent(struct ph_hub *hub, struct ph_entry *entry, const struct ph_child *child)
 {
     uint64_t epoch = atomic_load_explicit(&child->epoch, memory_order_relaxed);
-    struct ph_spec *spec = ph_spec_asked(ph_child_spec_rcu(child));
+    struct ph_spec *next = ph_super_next_spec(child);
+    struct ph_spec *spec = ph_spec_asked(next ? next : ph_child_spec_rcu(child));
     ph_cluster_want_since(hub, entry, ph_super_ends(child) ? NULL : spec,
                           epoch ? epoch - 1 : ph_hub_clock(hub));
 }

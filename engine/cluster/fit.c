@@ -304,7 +304,9 @@ bool ph_fit_hands_on(struct ph_hub *hub, struct ph_child *child, struct ph_exit 
     bool tried = ph_entry_rare(entry)->fit && ph_entry_rare(entry)->fit->waits;
     ph_exit_describe(exit, &why);
     ph_fit_refuse(hub, entry, ph_text_str(&why));
-    ph_entry_rare(entry)->fit->fresh = !entry->ran;
+    struct ph_fit *fit = ph_entry_rare(entry)->fit;
+    bool first = atomic_load_explicit(&child->instance, memory_order_relaxed) <= 1;
+    fit->fresh = !entry->ran && (first || fit->fresh); /* else it replaces one that was starting */
     bool waits = wait_for_next(hub, child, ph_text_str(&why));
     if (!waits && tried)
         snprintf(exit->text, sizeof exit->text, "%.150s; no other node can run it", why.data);

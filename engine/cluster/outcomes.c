@@ -168,9 +168,16 @@ static void obey(struct ph_hub *hub, struct ph_member *member, struct ph_child *
 static void answer_failed(struct ph_hub *hub, struct ph_asker asker, const struct ph_child *child)
 {
     struct ph_text why = PH_TEXT_INIT;
-    int code = ph_cluster_tell_failure(child, &why);
-    ph_cluster_outcome(hub, asker, child, PH_OUTCOME_FAILED, code, ph_text_str(&why));
+    ph_cluster_tell_failure(child, &why);
+    ph_cluster_outcome(hub, asker, child, PH_OUTCOME_FAILED, PH_EFAILED, ph_text_str(&why));
     ph_text_fini(&why);
+}
+
+/* Was it given up after an instance that began for this request? Then it needs no other start. */
+static bool has_failed_since(const struct ph_child *child, uint64_t token)
+{
+    return ph_child_exit_rcu(child) &&
+           atomic_load_explicit(&child->epoch, memory_order_relaxed) > token;
 }
 
 /* Another node has requested a start, and the child exists here already: is the request satisfied?
@@ -196,7 +203,8 @@ static void answer_whether_up(struct ph_hub *hub, struct ph_member *member, stru
         ph_cluster_outcome(hub, asker, child, PH_OUTCOME_SAME, 0, NULL);
     else if (ph_super_waits(child) || ph_super_waits_for_time(child))
         ph_cluster_outcome(hub, asker, child, PH_OUTCOME_CHANGED, 0, NULL);
-    else if (state != PH_STATE_FAILED && ph_cluster_keeps_crashing(child))
+    else if (state == PH_STATE_FAILED ? has_failed_since(child, token)
+                                      : ph_cluster_keeps_crashing(child))
         answer_failed(hub, asker, child);
     else if (state == PH_STATE_STARTING && !ph_cluster_child_arrives(child))
         ph_super_await_remote(child, member->slot, token);

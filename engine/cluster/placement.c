@@ -191,9 +191,8 @@ bool ph_cluster_keeps_crashing(const struct ph_child *child)
            !ph_cluster_is_to_be_replaced(ph_child_entry(child));
 }
 
-int ph_cluster_tell_failure(const struct ph_child *child, struct ph_text *why)
+void ph_cluster_tell_failure(const struct ph_child *child, struct ph_text *why)
 {
     bool given_up = ph_child_state(child) == PH_STATE_FAILED;
     ph_exit_reason(ph_child_exit_rcu(child), given_up, why);
-    return given_up ? PH_EGAVEUP : PH_EFAILED;
 }

@@ -59,8 +59,8 @@ bool ph_cluster_has_other_spec(const struct ph_entry *);
 bool ph_cluster_is_to_be_replaced(const struct ph_entry *);
 /* Has the child crashed with the wanted spec, and not come up since? */
 bool ph_cluster_keeps_crashing(const struct ph_child *);
-/* Appends why it has failed, or was given up. Returns the error code for its start. */
-int ph_cluster_tell_failure(const struct ph_child *, struct ph_text *why);
+/* Appends why it has failed, or was given up. */
+void ph_cluster_tell_failure(const struct ph_child *, struct ph_text *why);
 /* A child keeps its kind for life. It differs from the wanted one if this node has not seen the
  * stop between the two intents, or the child has not ended yet. */
 bool ph_cluster_is_other_kind(const struct ph_hub *, const struct ph_entry *,

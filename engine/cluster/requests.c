@@ -163,8 +163,8 @@ static bool has_failed_here(const struct ph_pending *pending)
 static void settle_failed(struct ph_hub *hub, struct ph_pending *pending)
 {
     struct ph_text why = PH_TEXT_INIT;
-    int code = ph_cluster_tell_failure(ph_entry_child(pending->entry), &why);
-    settle(hub, pending, PH_OUTCOME_FAILED, code, ph_text_str(&why));
+    ph_cluster_tell_failure(ph_entry_child(pending->entry), &why);
+    settle(hub, pending, PH_OUTCOME_FAILED, PH_EFAILED, ph_text_str(&why));
     ph_text_fini(&why);
 }
 

@@ -99,10 +99,11 @@ static uint64_t rate_delay(struct ph_hub *hub)
     return slot - now_us <= burst_us ? 0 : (slot - now_us - burst_us + 999) / 1000;
 }
 
-static uint64_t restart_delay(struct ph_hub *hub, const struct ph_spec *spec, uint32_t failures)
+static uint64_t restart_delay(struct ph_hub *hub, const struct ph_supervision *supervision,
+                              uint32_t failures)
 {
-    uint64_t backoff = backoff_delay(hub, spec, failures);
-    uint64_t rate = rate_delay(hub);
+    uint64_t backoff = backoff_delay(hub, ph_child_spec_rcu(supervision->child), failures);
+    uint64_t rate = supervision->turn_ms > hub->now_ms ? supervision->turn_ms - hub->now_ms : 0;
     return rate > backoff ? rate : backoff;
 }
 
@@ -181,7 +182,8 @@ static void restart_later(struct ph_hub *hub, struct ph_child *child,
                           struct ph_supervision *supervision, uint64_t cause)
 {
     const struct ph_spec *spec = ph_child_spec_rcu(child);
-    uint64_t delay = restart_delay(hub, spec, supervision->failures);
+    supervision->turn_ms = hub->now_ms + rate_delay(hub);
+    uint64_t delay = restart_delay(hub, supervision, supervision->failures);
     supervision->failures++;
     supervision->restarting = true;
     note_restart(hub, supervision);
@@ -222,7 +224,7 @@ void ph_restart_follow_edit(struct ph_hub *hub, struct ph_child *child,
         ph_super_clear_deadline(hub, child);
         retry_later(hub, child);
     } else if (!failed && shorter && ph_super_restarts(child) && supervision->failures > 1) {
-        uint64_t delay = restart_delay(hub, spec, supervision->failures - 1);
+        uint64_t delay = restart_delay(hub, supervision, supervision->failures - 1);
         if (hub->now_ms + delay < supervision->deadline.timer.deadline_ms)
             ph_super_set_deadline(hub, child, delay);
     }

@@ -347,6 +347,8 @@ static void removed(struct ph_hub *hub, struct ph_child *child, const char *how)
     if (!hub->cluster) /* there the node that writes the stop does it */
         ph_after_ended(hub, child->id, child->id_length, false);
     ph_super_settle(hub, child, PH_OUTCOME_CHANGED, 0, NULL);
+    if (ph_super_next_spec(child)) /* `start ID` must not bring back what was being replaced */
+        ph_child_replace_spec(child, ph_spec_get(ph_super_next_spec(child)));
     ph_super_retire_as(hub, child, PH_CHILD_STOPPED);
 }
 

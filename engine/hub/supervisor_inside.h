@@ -58,6 +58,7 @@ struct ph_supervision {
     uint8_t stalls;       /* of the node, that its end was given more time for */
     uint64_t grace_ms;    /* time that the end may take, with all that the child has asked for */
     uint64_t launched_ms; /* when the last instance was started, if the record existed then */
+    uint64_t turn_ms;     /* backoff: earliest time of the restart, by `restart.rate` */
     uint64_t running_since_ms; /* moving: for an instance that goes on */
 };
 

@@ -217,11 +217,9 @@ static void start_existing(struct ph_hub *hub, struct ph_job *job, struct ph_chi
     struct ph_spec *asked = ph_latest_spec(hub, child->id, child->id_length);
     bool equal = ph_spec_equal(asked, job->spec);
     enum ph_state state = ph_child_state(child);
-    /* A line is applied once, so it cannot be refused for a restart that is under way. */
-    bool joins_restart = job->options.if_exists == PH_IF_EXISTS_KEEP && !ph_super_ends(child);
     if (job->options.if_exists == PH_IF_EXISTS_FAIL) {
         ph_job_settle(hub, job, child->id, PH_OUTCOME_FAILED, PH_EEXISTS, "already exists");
-    } else if (state == PH_STATE_STOPPING && !joins_restart) {
+    } else if (ph_super_ends(child)) {
         ph_job_settle(hub, job, child->id, PH_OUTCOME_FAILED, PH_ESTOPPING, "is being stopped");
     } else if (equal && state != PH_STATE_FAILED) {
         ph_job_settle(hub, job, child->id, PH_OUTCOME_SAME, 0, NULL);
@@ -238,6 +236,10 @@ static void start_existing(struct ph_hub *hub, struct ph_job *job, struct ph_chi
             .spec = equal ? NULL : ph_spec_get(job->spec),
             .cause = job->cause,
         };
+        for (struct ph_job *earlier;
+             state == PH_STATE_STOPPING && (earlier = ph_super_take_start(child));)
+            ph_job_settle(hub, earlier, child->id, PH_OUTCOME_FAILED, PH_ESUPERSEDED,
+                          "another request changed its spec");
         ph_super_handle(hub, child, &call);
     }
 }
@@ -271,16 +273,33 @@ static void update(struct ph_hub *hub, struct ph_job *job, const char *id, size_
     ph_job_settle(hub, job, id, PH_OUTCOME_CHANGED, 0, NULL);
 }
 
-/* The spec that replaces the current one. Children that shared a spec share the new one, too. */
-static struct ph_spec *successor(struct ph_job *job, struct ph_spec *holds)
+static struct ph_spec *make_successor(struct ph_job *job, struct ph_spec *holds,
+                                      const struct ph_spec *model)
 {
-    if (job->replaced == holds)
-        return job->successor;
     ph_spec_put(job->replaced);
     ph_spec_put(job->successor);
     job->replaced = ph_spec_get(holds);
-    job->successor = ph_spec_copy(job->spec);
-    ph_spec_note_replaced(job->successor, holds);
+    job->successor = ph_spec_copy(model);
+    return job->successor;
+}
+
+/* The spec that replaces the current one. Children that shared a spec share the new one, too. */
+static struct ph_spec *successor(struct ph_job *job, struct ph_spec *holds, bool edit)
+{
+    if (job->replaced != holds || ph_spec_is_edit(job->successor) != edit) {
+        ph_spec_note_replaced(make_successor(job, holds, job->spec), holds);
+        ph_spec_mark_edit(job->successor, edit);
+    }
+    return job->successor;
+}
+
+/* A spec that came by an edit is none when it starts a child again. */
+static struct ph_spec *without_mark(struct ph_job *job, struct ph_spec *holds)
+{
+    if (!ph_spec_is_edit(holds))
+        return holds;
+    if (job->replaced != holds)
+        ph_spec_mark_edit(make_successor(job, holds, holds), false);
     return job->successor;
 }
 
@@ -289,7 +308,7 @@ static void replace_with(struct ph_hub *hub, struct ph_job *job, const char *id,
 {
     struct ph_spec *asked = job->spec, *holds = ph_latest_spec(hub, id, length);
     if (holds && !ph_spec_equal(holds, asked))
-        job->spec = successor(job, holds);
+        job->spec = successor(job, holds, how == update);
     how(hub, job, id, length);
     job->spec = asked;
 }
@@ -377,8 +396,8 @@ static struct ph_spec *former_spec(struct ph_hub *hub, const struct ph_job *job,
 static bool refuses_recalled(struct ph_hub *hub, struct ph_job *job, const char *id)
 {
     struct ph_error refusal;
-    bool refuses = job->spec == job->recalled && (ph_intents_check(hub, job->spec, &refusal) ||
-                                                  ph_guide_check(hub, job->spec, &refusal));
+    bool refuses =
+        ph_intents_check(hub, job->spec, &refusal) || ph_guide_check(hub, job->spec, &refusal);
     if (refuses)
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_EREFUSED, refusal.text);
     return refuses;
@@ -394,11 +413,13 @@ static void start_known(struct ph_hub *hub, struct ph_job *job, const char *id, 
                       "no such child: say what to run, module=NAME or -- PROGRAM ARG...");
         return;
     }
+    bool recalled = spec == job->recalled;
     ph_spec_put(job->spec);
-    job->spec = ph_spec_get(spec);
+    job->spec = ph_spec_get(without_mark(job, spec));
     job->kind = hub->kind_of(spec);
     bool may_close_circle = spec->after && !ph_after_find(hub, id, length, &state);
-    if (refuses_recalled(hub, job, id) || (may_close_circle && makes_circle(hub, job, id, length)))
+    if ((recalled && refuses_recalled(hub, job, id)) ||
+        (may_close_circle && makes_circle(hub, job, id, length)))
         return;
     start_one(hub, job, id, length);
 }

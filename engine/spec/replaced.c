@@ -1,7 +1,8 @@
 /*
  * The specs that another one has replaced. Their hashes are stored in the newer spec, so that an
- * old configuration can be recognised. A mark behind them says that it is an edit of the latest one
- * with which an instance goes on; older versions pass over it.
+ * old configuration can be recognised. A mark behind them says that it is an edit of the latest
+ * one, with which an instance goes on. Older versions copy the mark into later specs, so it repeats
+ * the hash that it is about.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,16 +21,26 @@ void ph_spec_note_replaced(struct ph_spec *spec, const struct ph_spec *before)
     struct ph_text hashes = PH_TEXT_INIT;
     ph_text_printf(&hashes, "%016llx,", (unsigned long long)ph_spec_hash(before));
     ph_text_append(&hashes, earlier, length < most ? length : most);
-    if (!ph_spec_replaces(spec, before))
-        ph_text_put(&hashes, EDIT_MARK);
     ph_free(spec->replaced);
     spec->replaced = ph_copy_text(hashes.data, hashes.length);
     ph_text_fini(&hashes);
 }
 
+void ph_spec_mark_edit(struct ph_spec *spec, bool edit)
+{
+    struct ph_text text = PH_TEXT_INIT;
+    ph_text_append(&text, spec->replaced, strcspn(spec->replaced, EDIT_MARK));
+    if (edit)
+        ph_text_printf(&text, EDIT_MARK "%.*s", DIGITS, spec->replaced);
+    ph_free(spec->replaced);
+    spec->replaced = ph_copy_text(text.data, text.length);
+    ph_text_fini(&text);
+}
+
 bool ph_spec_is_edit(const struct ph_spec *spec)
 {
-    return spec->replaced && strstr(spec->replaced, EDIT_MARK);
+    const char *mark = spec->replaced ? strstr(spec->replaced, EDIT_MARK) : NULL;
+    return mark && strncmp(mark + 1, spec->replaced, DIGITS) == 0;
 }
 
 bool ph_spec_has_replaced(const struct ph_spec *spec, uint64_t hash)

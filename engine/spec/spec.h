@@ -170,10 +170,11 @@ enum { PH_SPEC_REPLACED_MAX = 8 };
 void ph_spec_note_replaced(struct ph_spec *, const struct ph_spec *before);
 bool ph_spec_has_replaced(const struct ph_spec *, uint64_t hash);
 uint64_t ph_spec_replaced_hash(const struct ph_spec *, size_t index);
-bool ph_spec_is_edit(const struct ph_spec *); /* it has needed no new instance then */
+/* After ph_spec_note_replaced: is it wanted as an edit, which needs no new instance? */
+void ph_spec_mark_edit(struct ph_spec *, bool edit);
+bool ph_spec_is_edit(const struct ph_spec *);
 
-/* A copy with one reference, which the caller may change. */
-struct ph_spec *ph_spec_copy(const struct ph_spec *);
+struct ph_spec *ph_spec_copy(const struct ph_spec *); /* with one reference, and may be changed */
 /* `next`, which is moved, with what alter hooks have changed in `has`, except tags and metadata. */
 struct ph_spec *ph_spec_keep_altered(struct ph_spec *next, const struct ph_spec *has);
 
@@ -184,8 +185,7 @@ struct ph_spec *ph_spec_keep_altered(struct ph_spec *next, const struct ph_spec 
 PH_MUST_CHECK int ph_spec_keep(struct ph_spec *, const char *key, const char *value,
                                struct ph_error *);
 
-/* NULL: the spec has no such key. */
-const char *ph_spec_meta(const struct ph_spec *, const char *key);
+const char *ph_spec_meta(const struct ph_spec *, const char *key); /* NULL: it has no such key */
 bool ph_spec_has_tag(const struct ph_spec *, const char *tag);
 bool ph_spec_same_tags(const struct ph_spec *, const struct ph_spec *);
 

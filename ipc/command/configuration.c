@@ -3,7 +3,6 @@
 #include "ipc/command/configuration.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <pthread.h>
 #include <search.h>
 #include <stdio.h>
@@ -23,6 +22,7 @@
 #include "ipc/command/command_run.h"
 #include "ipc/command/gone.h"
 #include "ipc/command/lasting_lines.h"
+#include "ipc/command/line_file.h"
 #include "ipc/command/line_hooks.h"
 #include "ipc/command/line_starts.h"
 #include "ipc/command/settings.h"
@@ -107,6 +107,14 @@ static void note(struct ph_configuration *configuration, struct line *line, cons
     pthread_mutex_unlock(&configuration->lock);
 }
 
+/* A line that a reload adds is newer than any stop, as one that has come back. */
+static uint64_t applied_of(const struct ph_session *session, const struct line *line)
+{
+    if (line && line->hash)
+        return line->hash;
+    return session->place.again ? PH_APPLIED_GONE : 0;
+}
+
 static bool is_named(const struct line *line)
 {
     return line->hash != 0 && line->hash != PH_APPLIED_GONE;
@@ -127,79 +135,53 @@ static void free_line(void *line)
     ph_free(line);
 }
 
-/* ---- On the disk: a line HASH HUB/ID for each child ------------------------------------------ */
+/* ---- On the disk ----------------------------------------------------------------------------- */
 
-/* After those, one for each child that has `ended`. Earlier versions stop reading there. */
-static const char ended_word[] = "ended-with-node:";
-
-static void load_ended(struct ph_configuration *configuration, char *key)
+static void load_line(void *configuration, const char *hub, const char *id, uint64_t hash)
 {
-    struct line wanted = {.key = key};
-    struct line **found = tfind(&wanted, &configuration->lines, compare);
-    if (found)
-        (*found)->ended = true;
+    note(configuration, find(configuration, hub, id), hub, id, hash);
 }
 
+static void load_ended(void *configuration, const char *hub, const char *id)
+{
+    struct line *line = find(configuration, hub, id);
+    if (line)
+        line->ended = true;
+}
+
+/* Children that a damaged file lacks count as new. */
 static void load(struct ph_configuration *configuration)
 {
-    FILE *file = fopen(configuration->path, "re");
-    char *text = NULL;
-    size_t size = 0;
-    ssize_t length;
-    while (file && (length = getline(&text, &size, file)) > 17) {
-        char *end, *slash;
-        uint64_t hash = strtoull(text, &end, 16);
-        text[length - 1] = '\0';
-        if (strncmp(text, ended_word, strlen(ended_word)) == 0) {
-            load_ended(configuration, text + sizeof ended_word);
-            continue;
-        }
-        slash = end == text + 16 && *end == ' ' ? strchr(end + 1, '/') : NULL;
-        if (!slash)
-            break; /* not a valid line: the remaining children count as new */
-        *slash = '\0';
-        note(configuration, find(configuration, end + 1, slash + 1), end + 1, slash + 1, hash);
-    }
-    free(text);
-    if (file)
-        fclose(file);
+    static const struct ph_line_file_calls calls = {.line = load_line, .ended = load_ended};
+    ph_line_file_read(configuration->path, &calls, configuration);
 }
 
 static void save_line(const void *node, VISIT when, void *file)
 {
     const struct line *line = *(struct line *const *)node;
     if ((when == postorder || when == leaf) && line->hash)
-        fprintf(file, "%016llx %s\n", (unsigned long long)line->hash, line->key);
+        ph_line_file_put(file, line->key, line->hash);
 }
 
 static void save_ended(const void *node, VISIT when, void *file)
 {
     const struct line *line = *(struct line *const *)node;
     if ((when == postorder || when == leaf) && line->ended)
-        fprintf(file, "%s %s\n", ended_word, line->key);
+        ph_line_file_put_ended(file, line->key);
+}
+
+static void save_lines(void *lines, FILE *file)
+{
+    twalk_r(lines, save_line, file);
+    twalk_r(lines, save_ended, file);
 }
 
 /* 0 or -errno. */
 static int save(struct ph_configuration *configuration, struct ph_node *node)
 {
-    struct ph_text fresh = PH_TEXT_INIT;
-    ph_text_printf(&fresh, "%s.new", configuration->path);
-    int fd = open(fresh.data, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    FILE *file = fd < 0 ? NULL : fdopen(fd, "w");
-    int rc = file ? 0 : -errno;
-    if (file) {
-        twalk_r(configuration->lines, save_line, file);
-        twalk_r(configuration->lines, save_ended, file);
-        bool written = fflush(file) == 0 && !ferror(file) && fsync(fileno(file)) == 0;
-        rc = written ? 0 : -errno;
-        if (fclose(file) != 0 && rc == 0)
-            rc = -errno;
-    }
-    if (rc == 0 && rename(fresh.data, configuration->path) != 0)
-        rc = -errno;
+    int rc = ph_line_file_write(configuration->path, save_lines, configuration->lines);
     if (rc == 0)
         ph_state_dir_note_configuration(node->state);
-    ph_text_fini(&fresh);
     return rc;
 }
 
@@ -414,9 +396,9 @@ int ph_configuration_see(struct ph_configuration *configuration, struct ph_sessi
             continue;
         }
         same = false;
-        if (line->hash != applied)
+        if (applied_of(session, line) != applied)
             rc = compare_group(configuration, session, &group, spec, applied);
-        applied = line->hash;
+        applied = applied_of(session, line);
         if (rc == 0)
             rc = ph_ids_add(&group, id, length);
     }
@@ -484,7 +466,7 @@ int ph_configuration_start(struct ph_configuration *configuration, struct ph_ses
     spec->configured = true;
     while ((id = ph_ids_next(ids, &cursor, &length))) {
         struct line *line = find(configuration, hub, id);
-        uint64_t before = line ? line->hash : 0;
+        uint64_t before = applied_of(session, line);
         if (line && line->started) {
             int refused = refuse_twice(session, line, id, hash);
             twice = refused ? refused : twice;
@@ -731,6 +713,17 @@ static void save_or_say(struct ph_configuration *configuration, struct ph_sessio
                         configuration->path, ph_error_text(rc));
 }
 
+/* The line was not applied, so the next run must not take it for an old one. */
+static void take_back(void *arg, const char *hub, const char *id, uint64_t applied)
+{
+    struct ph_configuration *configuration = arg;
+    pthread_mutex_lock(&configuration->lock);
+    struct line *line = find(configuration, hub, id);
+    if (line && applied > PH_APPLIED_ENDED)
+        line->hash = applied;
+    pthread_mutex_unlock(&configuration->lock);
+}
+
 int ph_configuration_end(struct ph_configuration *configuration, struct ph_session *session)
 {
     /* Those of a hub that the file has created now: its journal starts them. */
@@ -740,7 +733,7 @@ int ph_configuration_end(struct ph_configuration *configuration, struct ph_sessi
     ph_line_hooks_fini(&configuration->hooks);
     ph_line_hooks_add_all(&configuration->hooks, &configuration->seen_hooks);
     pthread_mutex_unlock(&configuration->lock);
-    int refusal = ph_line_starts_end(&configuration->starts, session);
+    int refusal = ph_line_starts_end(&configuration->starts, session, take_back, configuration);
     if (!session->place.again)
         say_stopped(configuration, session);
     prune(configuration, session);

@@ -2,6 +2,7 @@
 #include "ipc/command/line_starts.h"
 
 #include <search.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "engine/base/alloc.h"
@@ -34,9 +35,12 @@ struct ph_line_start {
     char *script;
     uint32_t line, column;
     bool tolerated; /* by `try` */
+    char hub[PH_NAME_MAX + 1];
+    uint64_t applied;
 };
 
-static struct ph_line_start *append(struct ph_line_starts *starts, const struct ph_session *session)
+static struct ph_line_start *append(struct ph_line_starts *starts, const struct ph_session *session,
+                                    const struct ph_start_options *options)
 {
     struct ph_line_start *start = ph_alloc(sizeof *start);
     const struct ph_word *word = &session->statement->words[0];
@@ -44,6 +48,8 @@ static struct ph_line_start *append(struct ph_line_starts *starts, const struct 
     start->line = word->line;
     start->column = word->column;
     start->tolerated = session->statement->tolerated;
+    snprintf(start->hub, sizeof start->hub, "%s", ph_hub_name(session->hub));
+    start->applied = options->applied;
     *(starts->last ? &starts->last->next : &starts->first) = start;
     starts->last = start;
     return start;
@@ -61,7 +67,7 @@ static void hold(struct ph_line_starts *starts, struct ph_session *session, stru
     };
     ph_host_get(ph_host_of(held->hub));
     *ids = (struct ph_ids){0};
-    append(starts, session)->held = held;
+    append(starts, session, options)->held = held;
     if (!starts->first_held)
         starts->first_held = starts->last;
 }
@@ -80,7 +86,7 @@ int ph_line_starts_add(struct ph_line_starts *starts, struct ph_session *session
     ph_ids_fini(ids);
     if (rc < 0)
         return ph_session_refuse(session, NULL, rc, &error);
-    append(starts, session)->op = op;
+    append(starts, session, options)->op = op;
     return 0;
 }
 
@@ -211,13 +217,12 @@ static void say_failures(struct ph_session *session, const struct ph_line_start 
     }
 }
 
-/* Why the hub has not taken the line, or 0. It has taken one whose program cannot be started or
- * was given up: that is tried again. */
+/* Why the hub has not taken the line, or 0. It has taken one whose program cannot be started: that
+ * is tried again. */
 static int refusal_of(const struct ph_op_result *result)
 {
     for (size_t i = 0; i < result->failure_count; i++)
-        if (ph_error_class(result->failures[i].code) == PH_CLASS_REFUSED &&
-            result->failures[i].code != PH_EGAVEUP)
+        if (ph_error_class(result->failures[i].code) == PH_CLASS_REFUSED)
             return result->failures[i].code;
     return result->failure_count ? 0 : result->code;
 }
@@ -236,7 +241,16 @@ static int settle(struct ph_session *session, const struct ph_line_start *start,
     return refusal_of(ph_op_result(start->op));
 }
 
-int ph_line_starts_end(struct ph_line_starts *starts, struct ph_session *session)
+static void tell_refused(const struct ph_line_start *start, ph_line_refused refused, void *arg)
+{
+    const struct ph_op_result *result = ph_op_result(start->op);
+    for (size_t i = 0; i < result->failure_count; i++)
+        if (ph_error_class(result->failures[i].code) == PH_CLASS_REFUSED)
+            refused(arg, start->hub, result->failures[i].id, start->applied);
+}
+
+int ph_line_starts_end(struct ph_line_starts *starts, struct ph_session *session,
+                       ph_line_refused refused, void *arg)
 {
     int refusal = 0;
     ph_line_starts_release(starts);
@@ -244,6 +258,8 @@ int ph_line_starts_end(struct ph_line_starts *starts, struct ph_session *session
     while (starts->first) {
         struct ph_line_start *start = starts->first;
         int code = settle(session, start, until_ms);
+        if (code && start->op)
+            tell_refused(start, refused, arg);
         if (!refusal && !start->tolerated)
             refusal = code;
         starts->first = start->next;

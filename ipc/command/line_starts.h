@@ -27,7 +27,10 @@ PH_MUST_CHECK int ph_line_starts_add(struct ph_line_starts *, struct ph_session 
 /* Posts those that are held, each after those that it needs. */
 void ph_line_starts_release(struct ph_line_starts *);
 /* Releases them, waits a short time for the children to start, prints failures, and returns the
- * first refusal. Requests that take longer continue, and events report their result. */
-PH_MUST_CHECK int ph_line_starts_end(struct ph_line_starts *, struct ph_session *);
+ * first refusal. Requests that take longer continue, and events report their result.
+ * `refused` is told each refused child that the result lists, with the `applied` of its request. */
+typedef void (*ph_line_refused)(void *arg, const char *hub, const char *id, uint64_t applied);
+PH_MUST_CHECK int ph_line_starts_end(struct ph_line_starts *, struct ph_session *,
+                                     ph_line_refused refused, void *arg);
 
 #endif

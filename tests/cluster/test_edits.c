@@ -70,6 +70,29 @@ static void elder_wins_against_a_node_that_missed_a_replacement(void **state)
     fc_destroy(c);
 }
 
+/* The instance that was cut off has crashed since the stop, and still is the stale one. */
+static void start_of_an_edited_child_is_no_edit(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("");
+    struct ph_op *op;
+    apply(c, 1, LINE("args=1 tags=new"));
+    fc_split(c, 1);
+    fc_run(c, 10000);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 1), "y"), 5000), 0);
+    fc_run(c, 1000);
+    fc_crash(c, 0, "y");
+    fc_run(c, 1000);
+    struct ph_event *again = fake_event(fc_hub(c, 1), PH_EVENT_START, &op);
+    again->start.ids = fake_ids("y");
+    fake_submit(fc_hub(c, 1), again);
+    assert_int_equal(fc_wait(c, op, 5000), 0);
+    fc_heal(c);
+    fc_settle(c);
+    assert_memory_equal(fc_state(c, "y"), "born n2", strlen("born n2"));
+    fc_destroy(c);
+}
+
 /* The source resumes from the state of the move after edits, but not after a replacement. */
 static void retained_state_outlasts_only_edits(void **state)
 {
@@ -109,6 +132,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(elder_wins_after_an_edit),
         cmocka_unit_test(elder_wins_against_a_node_that_missed_a_replacement),
+        cmocka_unit_test(start_of_an_edited_child_is_no_edit),
         cmocka_unit_test(retained_state_outlasts_only_edits),
         cmocka_unit_test(streamed_state_outlasts_an_edit),
     };

@@ -69,3 +69,49 @@ expect_code 0 on a reload 'wait child picky state = failed'
 : >"$DIR/mended"
 sed -i 's/on=a/on=b/' "$DIR/pair"
 expect_code 0 on a reload 'wait child picky state = running' 'assert child picky node = b'
+
+# A child was tried by a command, and only the node where it ran remembers that.
+expect_code 0 on a 'start tried on=b module=counter' 'stop tried'
+echo 'start tried on=b module=kv' >>"$DIR/pair"
+expect_code 0 on a reload 'wait child tried state = running'
+
+# The instance of `slow` ends only when it may, and notes its version. Its replacement outlasts a stop.
+cat >"$DIR/slow" <<'END'
+trap 'read -r _ <"$2.may"; exit 0' TERM
+echo "$1" >"$2.version"
+/bin/sleep 1000 & wait
+END
+mkfifo "$DIR/slow.may"
+let_it_end() { timeout "$SOON" sh -c 'echo >"$0"' "$DIR/slow.may" || fail "slow was not told to end"; }
+slow() { echo "start slow shutdown=1h alive=0 -- sh $DIR/slow $1 $DIR/slow"; }
+runs_version() { grep -qsx "$1" "$DIR/slow.version"; }
+slow 1 >"$DIR/lone"
+node l -c "$DIR/lone"
+eventually runs_version 1
+expect_code 0 on l "$(slow 2 | sed 's/ -- / if_exists=replace wait=no -- /')" 'stop slow wait=no'
+let_it_end
+expect_code 0 on l 'wait children = 0' 'start slow'
+eventually runs_version 2
+
+# A line that is refused, since its child is being stopped, is applied by the next reload.
+expect_code 0 on l 'stop slow wait=no'
+slow 3 >"$DIR/lone"
+expect_code 1 on l reload
+has 'is being stopped' "$DIR/err"
+let_it_end
+expect_code 0 on l 'wait children = 0' reload
+eventually runs_version 3
+
+# A start joins a restart that is under way, and that outlasts a `listen`.
+expect_code 0 on l 'restart slow wait=no' "$(slow 4 | sed 's/ -- / if_exists=replace wait=no -- /')" \
+    "listen 'tcp://127.0.0.1:*'"
+let_it_end
+eventually runs_version 4
+expect_code 0 on l 'stop slow wait=no'
+let_it_end
+
+# With links, as without: a start that is given up fails, and a replacement that cannot be executed removes nothing.
+expect_code 1 on l 'start brief on=l max_restarts=0 alive=1h -- false'
+expect_code 0 on l 'start late alive=1h wait=no -- sleep 1000' 'wait child late pid > 0'
+expect_code 1 on l "start late if_exists=replace -- $DIR/missing"
+expect 1 on l 'count where id = late'
