@@ -177,11 +177,13 @@ static void hub_with_journals_outlasts_its_restarts(void **state)
     fc_destroy(c);
 }
 
-/* A node that remembers a larger size is taken in by its hub, which has shrunk meanwhile. */
+/* A node that remembers a larger size is taken in by its hub, which has shrunk meanwhile. It
+ * needs no word of that, which older nodes do not send. */
 static void hub_that_has_shrunk_takes_its_node_in(void **state)
 {
     (void)state;
     struct fake_cluster *c = create_hub(5, true);
+    c->drop[PH_FRAME_DEPARTURE] = ~0u;
     lock_first(c, 4);
     restart_with(c, 4, ~0u);
     fc_run_as_one(c, 1000);
@@ -598,6 +600,7 @@ static void leaver_says_goodbye_to_a_node_it_has_only_greeted(void **state)
 {
     (void)state;
     struct fake_cluster *c = create_hub(4, true);
+    c->drop[PH_FRAME_DEPARTURE] = ~0u; /* as from older nodes */
     begin_with(c, 4, 1 << 3);
     c->pipes[4][3].late_ms = LONG_MS;
     fc_run(c, 600);
