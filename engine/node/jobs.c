@@ -171,7 +171,7 @@ static const char *later_word(struct ph_hub *hub, const struct ph_job *job, cons
         return NULL;
     if (later.stopped)
         return "stopped by another request";
-    const struct ph_spec *holds = later.specified ? ph_known_spec(hub, id, strlen(id)) : NULL;
+    const struct ph_spec *holds = later.specified ? ph_latest_spec(hub, id, strlen(id)) : NULL;
     bool replaces = job->verb == PH_EVENT_START && job->options.if_exists == PH_IF_EXISTS_REPLACE;
     return replaces && holds && !ph_spec_equal(holds, job->spec)
                ? "another request changed its spec"
@@ -313,8 +313,8 @@ static void replace_with(struct ph_hub *hub, struct ph_job *job, const char *id,
     job->spec = asked;
 }
 
-/* Would children wait for each other? The request was checked before, but lines of a configuration
- * follow each other so fast that the specs of the earlier ones were not known then. */
+/* Would children wait for each other? Lines of a configuration are checked only here: they follow
+ * each other so fast that the earlier ones may not be applied yet when a request arrives. */
 static bool makes_circle(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
     struct ph_ids ids = {0};
@@ -388,7 +388,7 @@ static void start_own(struct ph_hub *hub, struct ph_job *job, const char *id, si
 static struct ph_spec *former_spec(struct ph_hub *hub, const struct ph_job *job, const char *id,
                                    size_t length)
 {
-    struct ph_spec *spec = ph_known_spec(hub, id, length);
+    struct ph_spec *spec = ph_latest_spec(hub, id, length);
     return spec ? spec : job->recalled;
 }
 
@@ -696,7 +696,10 @@ static int check_specs(struct ph_hub *hub, const struct ph_event *event, struct 
     int rc = ph_intents_check(hub, event->start.spec, error);
     for (size_t i = 0; rc == 0 && i < (each ? each->count : 1); i++)
         rc = ph_guide_check(hub, each ? each->list[i] : event->start.spec, error);
-    return rc || each ? rc : ph_after_check(hub, &event->start.ids, event->start.spec, error);
+    bool line = event->start.options.if_exists == PH_IF_EXISTS_KEEP;
+    if (rc || each || line)
+        return rc;
+    return ph_after_check(hub, &event->start.ids, event->start.spec, error);
 }
 
 void ph_hub_on_start(struct ph_hub *hub, struct ph_event *event)

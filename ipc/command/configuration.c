@@ -107,12 +107,15 @@ static void note(struct ph_configuration *configuration, struct line *line, cons
     pthread_mutex_unlock(&configuration->lock);
 }
 
-/* A line that a reload adds is newer than any stop, as one that has come back. */
-static uint64_t applied_of(const struct ph_session *session, const struct line *line)
+/* The line was not applied, so the next run must not take it for an old one. */
+static void take_back(void *arg, const char *hub, const char *id, uint64_t applied)
 {
-    if (line && line->hash)
-        return line->hash;
-    return session->place.again ? PH_APPLIED_GONE : 0;
+    struct ph_configuration *configuration = arg;
+    pthread_mutex_lock(&configuration->lock);
+    struct line *line = find(configuration, hub, id);
+    if (line && applied != PH_APPLIED_ENDED)
+        line->hash = applied;
+    pthread_mutex_unlock(&configuration->lock);
 }
 
 static bool is_named(const struct line *line)
@@ -191,6 +194,7 @@ struct ph_configuration *ph_configuration_create(const char *state_dir)
     struct ph_text path = PH_TEXT_INIT;
     pthread_mutex_init(&configuration->lock, NULL);
     configuration->lasting = ph_lasting_lines_create();
+    configuration->starts = (struct ph_line_starts){.refused = take_back, .arg = configuration};
     if (!state_dir)
         return configuration;
     ph_text_printf(&path, "%s/configuration", state_dir);
@@ -396,9 +400,9 @@ int ph_configuration_see(struct ph_configuration *configuration, struct ph_sessi
             continue;
         }
         same = false;
-        if (applied_of(session, line) != applied)
+        if (line->hash != applied)
             rc = compare_group(configuration, session, &group, spec, applied);
-        applied = applied_of(session, line);
+        applied = line->hash;
         if (rc == 0)
             rc = ph_ids_add(&group, id, length);
     }
@@ -466,14 +470,14 @@ int ph_configuration_start(struct ph_configuration *configuration, struct ph_ses
     spec->configured = true;
     while ((id = ph_ids_next(ids, &cursor, &length))) {
         struct line *line = find(configuration, hub, id);
-        uint64_t before = applied_of(session, line);
+        uint64_t before = line ? line->hash : 0;
         if (line && line->started) {
             int refused = refuse_twice(session, line, id, hash);
             twice = refused ? refused : twice;
             continue;
         }
-        note(configuration, line, hub, id,
-             hash); /* a child that was refused is still in the file */
+        /* A child that was refused is still in the file. */
+        note(configuration, line, hub, id, rc ? before : hash);
         if (rc != 0 || ph_line_holds(session->hub, id, length, spec))
             continue;
         if (line && line->ended && !session->place.again)
@@ -483,6 +487,8 @@ int ph_configuration_start(struct ph_configuration *configuration, struct ph_ses
         applied = before;
         if (rc == 0)
             rc = ph_ids_add(&group, id, length);
+        else
+            take_back(configuration, hub, id, before);
     }
     if (rc == 0)
         rc = start_group(configuration, session, &group, spec, applied);
@@ -713,17 +719,6 @@ static void save_or_say(struct ph_configuration *configuration, struct ph_sessio
                         configuration->path, ph_error_text(rc));
 }
 
-/* The line was not applied, so the next run must not take it for an old one. */
-static void take_back(void *arg, const char *hub, const char *id, uint64_t applied)
-{
-    struct ph_configuration *configuration = arg;
-    pthread_mutex_lock(&configuration->lock);
-    struct line *line = find(configuration, hub, id);
-    if (line && applied > PH_APPLIED_ENDED)
-        line->hash = applied;
-    pthread_mutex_unlock(&configuration->lock);
-}
-
 int ph_configuration_end(struct ph_configuration *configuration, struct ph_session *session)
 {
     /* Those of a hub that the file has created now: its journal starts them. */
@@ -733,7 +728,7 @@ int ph_configuration_end(struct ph_configuration *configuration, struct ph_sessi
     ph_line_hooks_fini(&configuration->hooks);
     ph_line_hooks_add_all(&configuration->hooks, &configuration->seen_hooks);
     pthread_mutex_unlock(&configuration->lock);
-    int refusal = ph_line_starts_end(&configuration->starts, session, take_back, configuration);
+    int refusal = ph_line_starts_end(&configuration->starts, session);
     if (!session->place.again)
         say_stopped(configuration, session);
     prune(configuration, session);

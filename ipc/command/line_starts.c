@@ -36,6 +36,7 @@ struct ph_line_start {
     uint32_t line, column;
     bool tolerated; /* by `try` */
     char hub[PH_NAME_MAX + 1];
+    struct ph_ids ids; /* a copy, for a refusal of all */
     uint64_t applied;
 };
 
@@ -55,6 +56,14 @@ static struct ph_line_start *append(struct ph_line_starts *starts, const struct 
     return start;
 }
 
+static struct ph_ids copy_ids(const struct ph_ids *ids)
+{
+    struct ph_ids copy = *ids;
+    copy.capacity = ids->length;
+    copy.bytes = memcpy(ph_alloc_raw(ids->length), ids->bytes, ids->length);
+    return copy;
+}
+
 static void hold(struct ph_line_starts *starts, struct ph_session *session, struct ph_ids *ids,
                  struct ph_spec *spec, const struct ph_start_options *options)
 {
@@ -68,8 +77,17 @@ static void hold(struct ph_line_starts *starts, struct ph_session *session, stru
     ph_host_get(ph_host_of(held->hub));
     *ids = (struct ph_ids){0};
     append(starts, session, options)->held = held;
+    starts->last->ids = copy_ids(&held->ids);
     if (!starts->first_held)
         starts->first_held = starts->last;
+}
+
+static void tell_all_refused(const struct ph_line_starts *starts, const char *hub,
+                             const struct ph_ids *ids, uint64_t applied)
+{
+    size_t cursor = 0;
+    for (const char *id; (id = ph_ids_next(ids, &cursor, NULL));)
+        starts->refused(starts->arg, hub, id, applied);
 }
 
 int ph_line_starts_add(struct ph_line_starts *starts, struct ph_session *session,
@@ -82,11 +100,16 @@ int ph_line_starts_add(struct ph_line_starts *starts, struct ph_session *session
         hold(starts, session, ids, spec, options);
         return 0;
     }
+    struct ph_ids copy = copy_ids(ids);
     int rc = ph_start(session->hub, ids, spec, options, &op, &error);
     ph_ids_fini(ids);
-    if (rc < 0)
+    if (rc < 0) {
+        tell_all_refused(starts, ph_hub_name(session->hub), &copy, options->applied);
+        ph_ids_fini(&copy);
         return ph_session_refuse(session, NULL, rc, &error);
+    }
     append(starts, session, options)->op = op;
+    starts->last->ids = copy;
     return 0;
 }
 
@@ -241,16 +264,20 @@ static int settle(struct ph_session *session, const struct ph_line_start *start,
     return refusal_of(ph_op_result(start->op));
 }
 
-static void tell_refused(const struct ph_line_start *start, ph_line_refused refused, void *arg)
+/* A line that a later request has overtaken was taken. */
+static void tell_failed(const struct ph_line_starts *starts, const struct ph_line_start *start)
 {
-    const struct ph_op_result *result = ph_op_result(start->op);
-    for (size_t i = 0; i < result->failure_count; i++)
-        if (ph_error_class(result->failures[i].code) == PH_CLASS_REFUSED)
-            refused(arg, start->hub, result->failures[i].id, start->applied);
+    const struct ph_op_result *result = start->op ? ph_op_result(start->op) : NULL;
+    if (!result || !result->failure_count)
+        tell_all_refused(starts, start->hub, &start->ids, start->applied);
+    for (size_t i = 0; result && i < result->failure_count; i++) {
+        int code = result->failures[i].code;
+        if (ph_error_class(code) == PH_CLASS_REFUSED && code != PH_ESUPERSEDED)
+            starts->refused(starts->arg, start->hub, result->failures[i].id, start->applied);
+    }
 }
 
-int ph_line_starts_end(struct ph_line_starts *starts, struct ph_session *session,
-                       ph_line_refused refused, void *arg)
+int ph_line_starts_end(struct ph_line_starts *starts, struct ph_session *session)
 {
     int refusal = 0;
     ph_line_starts_release(starts);
@@ -258,12 +285,13 @@ int ph_line_starts_end(struct ph_line_starts *starts, struct ph_session *session
     while (starts->first) {
         struct ph_line_start *start = starts->first;
         int code = settle(session, start, until_ms);
-        if (code && start->op)
-            tell_refused(start, refused, arg);
+        if (code)
+            tell_failed(starts, start);
         if (!refusal && !start->tolerated)
             refusal = code;
         starts->first = start->next;
         ph_op_put(start->op);
+        ph_ids_fini(&start->ids);
         ph_free(start->why);
         ph_free(start->script);
         ph_free(start);

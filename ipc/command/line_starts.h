@@ -14,10 +14,13 @@
 
 #include "ipc/command/session.h"
 
-/* Begins with all zero, and is so again after ph_line_starts_end. */
+/* Begins with all zero but `refused` and `arg`, and is so again after ph_line_starts_end. */
 struct ph_line_starts {
     struct ph_line_start *first, *last;
     struct ph_line_start *first_held;
+    /* Is told the children whose line the hub has not taken, with the `applied` of the request. */
+    void (*refused)(void *arg, const char *hub, const char *id, uint64_t applied);
+    void *arg;
 };
 
 /* Requests the children for the session's statement. `early`: its `after=` names a line that is
@@ -27,10 +30,7 @@ PH_MUST_CHECK int ph_line_starts_add(struct ph_line_starts *, struct ph_session 
 /* Posts those that are held, each after those that it needs. */
 void ph_line_starts_release(struct ph_line_starts *);
 /* Releases them, waits a short time for the children to start, prints failures, and returns the
- * first refusal. Requests that take longer continue, and events report their result.
- * `refused` is told each refused child that the result lists, with the `applied` of its request. */
-typedef void (*ph_line_refused)(void *arg, const char *hub, const char *id, uint64_t applied);
-PH_MUST_CHECK int ph_line_starts_end(struct ph_line_starts *, struct ph_session *,
-                                     ph_line_refused refused, void *arg);
+ * first refusal. Requests that take longer continue, and events report their result. */
+PH_MUST_CHECK int ph_line_starts_end(struct ph_line_starts *, struct ph_session *);
 
 #endif

@@ -70,10 +70,14 @@ expect_code 0 on a reload 'wait child picky state = failed'
 sed -i 's/on=a/on=b/' "$DIR/pair"
 expect_code 0 on a reload 'wait child picky state = running' 'assert child picky node = b'
 
-# A child was tried by a command, and only the node where it ran remembers that.
-expect_code 0 on a 'start tried on=b module=counter' 'stop tried'
-echo 'start tried on=b module=kv' >>"$DIR/pair"
-expect_code 0 on a reload 'wait child tried state = running'
+# A line that would close a circle is refused, and is applied once the other one has gone.
+printf '%s\n' 'start one after=two module=counter' 'start two module=counter' >"$DIR/circle"
+node c -c "$DIR/circle"
+sed -i 's/start two/start two after=one/' "$DIR/circle"
+expect_code 1 on c reload
+sed -i 's/ after=two//' "$DIR/circle"
+expect_code 0 on c reload
+has after=one <(on c 'child two')
 
 # The instance of `slow` ends only when it may, and notes its version. Its replacement outlasts a stop.
 cat >"$DIR/slow" <<'END'
@@ -84,11 +88,12 @@ END
 mkfifo "$DIR/slow.may"
 let_it_end() { timeout "$SOON" sh -c 'echo >"$0"' "$DIR/slow.may" || fail "slow was not told to end"; }
 slow() { echo "start slow shutdown=1h alive=0 -- sh $DIR/slow $1 $DIR/slow"; }
+replace() { slow "$1" | sed "s/ -- / if_exists=replace wait=no ${2:-} -- /"; }
 runs_version() { grep -qsx "$1" "$DIR/slow.version"; }
 slow 1 >"$DIR/lone"
 node l -c "$DIR/lone"
 eventually runs_version 1
-expect_code 0 on l "$(slow 2 | sed 's/ -- / if_exists=replace wait=no -- /')" 'stop slow wait=no'
+expect_code 0 on l "$(replace 2)" 'stop slow wait=no'
 let_it_end
 expect_code 0 on l 'wait children = 0' 'start slow'
 eventually runs_version 2
@@ -102,9 +107,13 @@ let_it_end
 expect_code 0 on l 'wait children = 0' reload
 eventually runs_version 3
 
+# The rollback of a replacement gives way to the request that has overtaken it.
+expect_code 0 on l "$(replace 5 on_failure=rollback)" "$(replace 6)" 'start slow'
+let_it_end
+eventually runs_version 6
+
 # A start joins a restart that is under way, and that outlasts a `listen`.
-expect_code 0 on l 'restart slow wait=no' "$(slow 4 | sed 's/ -- / if_exists=replace wait=no -- /')" \
-    "listen 'tcp://127.0.0.1:*'"
+expect_code 0 on l 'restart slow wait=no' "$(replace 4)" "listen 'tcp://127.0.0.1:*'"
 let_it_end
 eventually runs_version 4
 expect_code 0 on l 'stop slow wait=no'
