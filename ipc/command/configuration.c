@@ -27,8 +27,9 @@
 #include "ipc/command/line_starts.h"
 #include "ipc/command/settings.h"
 
-enum { STOPPED_SHOWN = 20 }; /* ids in the remark about stopped children */
-enum { GONE_KEPT = 10000 };  /* see prune */
+enum { STOPPED_SHOWN = 20 };                   /* ids in the remark about stopped children */
+enum { NEVER_APPLIED = PH_APPLIED_ENDED + 1 }; /* see take_back */
+enum { GONE_KEPT = 10000 };                    /* see prune */
 
 /* A child that the configuration names. */
 struct line {
@@ -107,14 +108,15 @@ static void note(struct ph_configuration *configuration, struct line *line, cons
     pthread_mutex_unlock(&configuration->lock);
 }
 
-/* The line was not applied, so the next run must not take it for an old one. */
+/* The line was not applied, so the next run must not take it for an old one. The file still names
+ * the child, so a new line gets a hash that no spec has. */
 static void take_back(void *arg, const char *hub, const char *id, uint64_t applied)
 {
     struct ph_configuration *configuration = arg;
     pthread_mutex_lock(&configuration->lock);
     struct line *line = find(configuration, hub, id);
     if (line && applied != PH_APPLIED_ENDED)
-        line->hash = applied;
+        line->hash = applied > PH_APPLIED_GONE ? applied : NEVER_APPLIED;
     pthread_mutex_unlock(&configuration->lock);
 }
 
@@ -476,13 +478,12 @@ int ph_configuration_start(struct ph_configuration *configuration, struct ph_ses
             twice = refused ? refused : twice;
             continue;
         }
-        /* A child that was refused is still in the file. */
-        note(configuration, line, hub, id, rc ? before : hash);
-        if (rc != 0 || ph_line_holds(session->hub, id, length, spec))
+        note(configuration, line, hub, id, hash);
+        if (ph_line_holds(session->hub, id, length, spec))
             continue;
         if (line && line->ended && !session->place.again)
             before = PH_APPLIED_ENDED;
-        if (before != applied)
+        if (rc == 0 && before != applied)
             rc = start_group(configuration, session, &group, spec, applied);
         applied = before;
         if (rc == 0)

@@ -101,10 +101,8 @@ static void retained_state_outlasts_only_edits(void **state)
         struct fake_cluster *c = create("hot.retention=1m");
         assert_int_equal(fc_wait(c, fc_pin_mode(c, 0, "y", "n2", PH_MOVE_HOT), 5000), 0);
         apply(c, 1, LINE("args=1 tags=a"));
-        if (replaced)
-            apply(c, 0, LINE("args=2"));
-        apply(c, 0, replaced ? LINE("args=2 tags=b") : LINE("args=1 tags=b"));
-        fc_kill(c, 1, false);
+        fc_kill(c, 1, true);
+        apply(c, 0, replaced ? LINE("args=2") : LINE("args=1 tags=b"));
         fc_settle(c);
         assert_int_equal(fake_count_records(fc_hub(c, 0), "child_restored"), !replaced);
         fc_destroy(c);
