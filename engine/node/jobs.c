@@ -313,8 +313,9 @@ static void replace_with(struct ph_hub *hub, struct ph_job *job, const char *id,
     job->spec = asked;
 }
 
-/* Would children wait for each other? Lines of a configuration are checked only here: they follow
- * each other so fast that the earlier ones may not be applied yet when a request arrives. */
+/* Would children wait for each other? Lines of a configuration follow each other so fast that the
+ * earlier ones may not be applied yet when a request arrives. So one with a single id is checked
+ * only here. Others are checked before, too, so that they are refused at once and as a whole. */
 static bool makes_circle(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
     struct ph_ids ids = {0};
@@ -697,7 +698,7 @@ static int check_specs(struct ph_hub *hub, const struct ph_event *event, struct 
     for (size_t i = 0; rc == 0 && i < (each ? each->count : 1); i++)
         rc = ph_guide_check(hub, each ? each->list[i] : event->start.spec, error);
     bool line = event->start.options.if_exists == PH_IF_EXISTS_KEEP;
-    if (rc || each || line)
+    if (rc || each || (line && event->start.ids.count == 1))
         return rc;
     return ph_after_check(hub, &event->start.ids, event->start.spec, error);
 }

@@ -27,9 +27,8 @@
 #include "ipc/command/line_starts.h"
 #include "ipc/command/settings.h"
 
-enum { STOPPED_SHOWN = 20 };                   /* ids in the remark about stopped children */
-enum { NEVER_APPLIED = PH_APPLIED_ENDED + 1 }; /* see take_back */
-enum { GONE_KEPT = 10000 };                    /* see prune */
+enum { STOPPED_SHOWN = 20 }; /* ids in the remark about stopped children */
+enum { GONE_KEPT = 10000 };  /* see prune */
 
 /* A child that the configuration names. */
 struct line {
@@ -108,15 +107,15 @@ static void note(struct ph_configuration *configuration, struct line *line, cons
     pthread_mutex_unlock(&configuration->lock);
 }
 
-/* The line was not applied, so the next run must not take it for an old one. The file still names
- * the child, so a new line gets a hash that no spec has. */
+/* A changed line was not applied, so the next run must not take it for an old one. A new one keeps
+ * its hash, since the file names its child. */
 static void take_back(void *arg, const char *hub, const char *id, uint64_t applied)
 {
     struct ph_configuration *configuration = arg;
     pthread_mutex_lock(&configuration->lock);
     struct line *line = find(configuration, hub, id);
-    if (line && applied != PH_APPLIED_ENDED)
-        line->hash = applied > PH_APPLIED_GONE ? applied : NEVER_APPLIED;
+    if (line && applied > PH_APPLIED_ENDED)
+        line->hash = applied;
     pthread_mutex_unlock(&configuration->lock);
 }
 

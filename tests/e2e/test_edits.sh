@@ -78,6 +78,9 @@ expect_code 1 on c reload
 sed -i 's/ after=two//' "$DIR/circle"
 expect_code 0 on c reload
 has after=one <(on c 'child two')
+echo 'start three four after=three module=counter' >>"$DIR/circle"
+expect_code 1 on c reload
+expect 2 on c count
 
 # The instance of `slow` ends only when it may, and notes its version. Its replacement outlasts a stop.
 cat >"$DIR/slow" <<'END'
