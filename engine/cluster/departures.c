@@ -54,7 +54,9 @@ void ph_cluster_read_departure(struct ph_hub *hub, struct ph_member *from, struc
     (void)from;
     ph_unpack_name(frame, name, sizeof name);
     uint64_t generation = ph_unpack_uint(frame, UINT64_MAX);
-    struct ph_member *member = frame->broken ? NULL : ph_member_by_name(hub->cluster, name);
+    if (ph_unpack_end(frame) < 0)
+        return;
+    struct ph_member *member = ph_member_by_name(hub->cluster, name);
     if (!member || member->info.self || !generation)
         return;
     ph_member_restore(hub, name, "", generation);

@@ -77,9 +77,7 @@ void ph_ended_line_review(struct ph_hub *hub, const struct ph_entry *entry)
         review_dropped(hub, entry);
 }
 
-/* The setting is written last. If it is older, a version that does not know it has written the
- * rest.
- */
+/* It is written last. If it is older than number 0, an earlier version has left it behind. */
 static bool ran_once(const struct ph_hub *hub, const char *id, size_t length)
 {
     const struct ph_entry *once = find(hub, id, length, PH_ENDED_LINE_ONCE);

@@ -162,7 +162,7 @@ uint64_t ph_spec_hash(const struct ph_spec *); /* equal specs have the same one 
 /* Do the specs differ only in tags, metadata and restart rules, so that an instance may go on? */
 bool ph_spec_runs_same(const struct ph_spec *, const struct ph_spec *);
 uint64_t ph_spec_runs_hash(const struct ph_spec *); /* the same for such specs */
-/* Does `next` need a new instance? Any other spec does, but such a line of a configuration. */
+/* Does `next` need a new instance? If it differs, unless it is a line that runs the same. */
 bool ph_spec_replaces(const struct ph_spec *next, const struct ph_spec *before);
 /* Records that `before` was replaced by this spec. The other functions tell whether the hash is
  * that of one of the latest specs that it has replaced, and which these are: 0 after the last. */

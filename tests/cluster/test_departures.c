@@ -139,6 +139,29 @@ static void departure_of_an_earlier_generation_is_void(void **state)
     fc_destroy(c);
 }
 
+/* A frame that is refused has no effect; the same one without the extra byte has. */
+static void departure_with_an_addition_is_refused(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("", PH_PROTOCOL_MAX);
+    fc_kill(c, GOES, false);
+    fc_settle(c);
+    struct ph_hub *from = &fc_hub(c, STAYS)->hub;
+    for (unsigned round = 0; round < 2; round++) {
+        struct ph_text frame = PH_TEXT_INIT;
+        ph_frame_start(from, &frame, PH_FRAME_DEPARTURE,
+                       fc_hub(c, ABSENT)->hub.cluster->generation);
+        ph_pack_str(&frame, "n4", 2);
+        ph_pack_uint(&frame, ph_member_by_name(from->cluster, "n4")->info.generation);
+        if (round == 0)
+            ph_pack_uint(&frame, 0);
+        fc_inject(c, STAYS, ABSENT, &frame);
+        fc_run(c, 10);
+        assert_int_equal(state_of_leaver(c, ABSENT), round ? PH_MEMBER_LEFT : PH_MEMBER_DOWN);
+    }
+    fc_destroy(c);
+}
+
 /* A leave that all have heard costs no frame, and an older node would refuse it. */
 static void only_those_are_told_that_need_and_know_it(void **state)
 {
@@ -160,6 +183,7 @@ int main(void)
         cmocka_unit_test(newcomer_learns_of_a_node_it_never_reached),
         cmocka_unit_test(removal_by_a_reset_is_not_passed_on),
         cmocka_unit_test(departure_of_an_earlier_generation_is_void),
+        cmocka_unit_test(departure_with_an_addition_is_refused),
         cmocka_unit_test(only_those_are_told_that_need_and_know_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
