@@ -99,6 +99,8 @@ static void request(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_v
 {
     bool takes = verb == PH_MOVE_TAKE;
     uint64_t after_ms = takes ? hub->options.migrate_timeout_ms : hub->options.hot_child_timeout_ms;
+    if (verb == PH_MOVE_PREPARE)
+        after_ms = ph_move_time_to_prepare_ms(hub, move->entry, move->member);
     move->taken_ms = hub->now_ms;
     move->deadline.fire = takes ? cancel_late : prepare_late;
     ph_move_request(hub, move, verb, hashes, after_ms);

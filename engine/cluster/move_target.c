@@ -22,6 +22,7 @@
 #include "engine/cluster/fit.h"
 #include "engine/cluster/move_batch.h"
 #include "engine/cluster/move_copy.h"
+#include "engine/cluster/move_time.h"
 #include "engine/cluster/replicas.h"
 #include "engine/cluster/rivals.h"
 #include "engine/hub/role.h"
@@ -219,8 +220,8 @@ static void stand_down_late(struct ph_hub *hub, struct ph_hub_timer *timer)
 /* Limits the time that a standby instance waits, in case the source never sends the state. */
 static void arm_standby(struct ph_hub *hub, struct ph_transfer *move)
 {
-    ph_move_arm(hub, move, hub->options.hot_child_timeout_ms + hub->options.migrate_timeout_ms,
-                stand_down_late);
+    uint64_t prepare_ms = ph_move_time_to_prepare_ms(hub, move->entry, 0);
+    ph_move_arm(hub, move, prepare_ms + hub->options.migrate_timeout_ms, stand_down_late);
 }
 
 /* A source has one move of a child at a time. So after any refusal a standby instance for it is
@@ -387,6 +388,8 @@ static void take(struct ph_hub *hub, struct ph_member *member, struct offer *off
     take_mail(hub, entry, offer);
     if (standby) {
         struct ph_super_call call = {.event = PH_SUPER_ACTIVATE, .saved = &state};
+        if (!state.length && !offer->claim.born && hub->options.hot_handover)
+            ph_stream_restore(hub, ph_entry_child(entry));
         ph_super_handle(hub, ph_entry_child(entry), &call);
         ph_rivals_inherit(entry, offer->claim);
         ph_cluster_note_own(hub, entry);
@@ -467,6 +470,19 @@ void ph_move_look_incoming(struct ph_hub *hub, struct ph_transfer *move)
         refuse_hanging(hub, move);
 }
 
+/* The time to come up begins when a replica that was in its place has ended. */
+static void allow_for_replica(const struct ph_hub *hub, struct ph_transfer *move)
+{
+    const struct ph_child *child = ph_entry_child(move->entry);
+    if (!child)
+        return;
+    if (ph_super_ends_replica(child))
+        move->taken_ms = hub->now_ms;
+    else if (ph_super_is_coming_up(child) && ph_super_launched_ms(child) > move->taken_ms &&
+             atomic_load_explicit(&child->instance, memory_order_relaxed) > 1)
+        move->taken_ms = ph_super_launched_ms(child);
+}
+
 /* An instance that has not had its time goes on, until the source asks again: on a slow link the
  * CANCEL comes right behind the state, at each try. And a source that leaves, and has no other node
  * for the child, would only drop its state. */
@@ -477,6 +493,7 @@ static void stand_down_or_keep(struct ph_hub *hub, struct ph_entry *entry)
         move->stalls++; /* its time begins again after a stall of this node */
         move->taken_ms = hub->woke_ms;
     }
+    allow_for_replica(hub, move);
     if (ph_fit_hangs(entry))
         refuse_hanging(hub, move);
     else if (is_coming_up(hub, move) && !is_too_slow(hub, move))

@@ -10,6 +10,15 @@ static uint64_t allow_for(uint64_t needed_ms, uint64_t option_ms)
     return 2 * needed_ms < most_ms ? 2 * needed_ms : most_ms;
 }
 
+uint64_t ph_move_time_to_prepare_ms(const struct ph_hub *hub, const struct ph_entry *entry,
+                                    uint16_t member)
+{
+    const struct ph_replica *replica = ph_entry_replica_rcu(entry, member);
+    const struct ph_spec *spec =
+        replica && !replica->report.passive ? ph_entry_spec_rcu(entry) : NULL;
+    return ph_deadline(hub->options.hot_child_timeout_ms, spec ? spec->shutdown_ms : 0);
+}
+
 uint64_t ph_move_time_to_save_ms(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     return allow_for(ph_entry_rare(entry)->save_ms, hub->options.hot_state_timeout_ms);

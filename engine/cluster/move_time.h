@@ -14,6 +14,9 @@
 
 enum { PH_MOVE_TIME_FACTOR_MAX = 8 };
 
+/* For a standby instance on that member: hot.child_timeout, after an active replica has ended. */
+uint64_t ph_move_time_to_prepare_ms(const struct ph_hub *, const struct ph_entry *,
+                                    uint16_t member);
 /* For the save of a hot move: at least hot.state_timeout. */
 uint64_t ph_move_time_to_save_ms(const struct ph_hub *, const struct ph_entry *);
 /* For an instance here to come up, before it is moved again: at least migrate.timeout. */

@@ -49,7 +49,7 @@ struct ph_child_watch {
     bool (*has_failed)(struct ph_hub *, uint64_t hash);
     /* Its first instance never ran, and it is about to be retired. */
     void (*failed_start)(struct ph_hub *, struct ph_child *, int code, const char *why);
-    /* An instance that ran has ended by itself. Its successor may be given a state. */
+    /* An instance has ended by itself. Its successor may be given a state. */
     void (*crashed)(struct ph_hub *, struct ph_child *);
     /* It has ended by itself, is not restarted, and is about to be removed. */
     void (*ended)(struct ph_hub *, struct ph_child *, const char *why);

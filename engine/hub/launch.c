@@ -526,6 +526,7 @@ void ph_super_keep_state(struct ph_child *child, struct ph_text *state)
     struct ph_supervision *supervision = ph_super_record_of(child);
     ph_text_fini(&supervision->unused);
     supervision->unused = ph_text_take(state);
+    supervision->restored = false;
 }
 
 /* No node may run the child. It stays wanted, since it may have run on a node that is away. Those

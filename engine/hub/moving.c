@@ -13,10 +13,11 @@ void ph_super_stand_by(struct ph_child *child)
 
 void ph_moving_activate(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
+    struct ph_text *state = call->saved->length ? call->saved : &child->supervision->unused;
     child->supervision->standby = false;
     atomic_store_explicit(&child->epoch, ++hub->last_epoch, memory_order_relaxed);
     ph_child_order(child,
-                   (struct ph_order){.type = PH_ORDER_ACTIVATE, .text = ph_text_take(call->saved)});
+                   (struct ph_order){.type = PH_ORDER_ACTIVATE, .text = ph_text_take(state)});
 }
 
 void ph_moving_from_running(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)

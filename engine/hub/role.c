@@ -1,19 +1,8 @@
 /* Promotes a replica. See role.h. */
 #include "engine/hub/role.h"
 
-#include <signal.h>
-
 #include "engine/hub/supervisor_inside.h"
 #include "engine/spec/spec.h"
-
-/* A program counts as running before it has set its handlers, unless it says when it is ready. */
-static bool is_woken_by_signal(const struct ph_hub *hub, const struct ph_child *child)
-{
-    const struct ph_kind *kind = ph_child_kind(child);
-    return hub->options.replica_signal & PH_SIGNAL_ACTIVE &&
-           (ph_child_spec_rcu(child)->ready_notify || !kind->handles_signal ||
-            kind->handles_signal(child, SIGUSR1));
-}
 
 /* A state is only ever loaded into an instance that has not worked yet. */
 static bool can_go_on(const struct ph_hub *hub, const struct ph_child *child,
@@ -25,7 +14,8 @@ static bool can_go_on(const struct ph_hub *hub, const struct ph_child *child,
         return false;
     if (passive && ph_child_takes_calls(child))
         return true;
-    return !standby && !ph_super_keeps_state(child) && (!passive || is_woken_by_signal(hub, child));
+    return !standby && !ph_super_keeps_state(child) &&
+           (!passive || ph_super_hears_promotion(hub, child));
 }
 
 void ph_super_promote(struct ph_hub *hub, struct ph_child *child, bool standby,
@@ -65,4 +55,10 @@ bool ph_super_is_promoted(const struct ph_child *child)
 {
     return ph_child_state(child) == PH_STATE_STARTING && child->supervision &&
            child->supervision->promoted && !child->supervision->altering;
+}
+
+bool ph_super_ends_replica(const struct ph_child *child)
+{
+    return ph_child_state(child) == PH_STATE_STOPPING && child->supervision->promoted &&
+           child->supervision->again;
 }

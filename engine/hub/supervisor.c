@@ -98,7 +98,7 @@ static void signal_role(struct ph_hub *hub, struct ph_child *child, bool promote
     const struct ph_spec *spec = ph_child_spec_rcu(child);
     bool passive = ph_child_role(child) == PH_ROLE_PASSIVE;
     if (!ph_hub_replicates(hub, spec) || ph_child_takes_calls(child) ||
-        !(promoted || spec->ready_notify) ||
+        !(spec->ready_notify || (promoted && ph_super_hears_promotion(hub, child))) ||
         !(hub->options.replica_signal & (passive ? PH_SIGNAL_PASSIVE : PH_SIGNAL_ACTIVE)))
         return;
     ph_child_order(child, (struct ph_order){.type = PH_ORDER_SIGNAL,
@@ -117,7 +117,7 @@ static void starting_up(struct ph_hub *hub, struct ph_child *child, struct ph_su
         supervision->restarting = false;
     }
     if (supervision)
-        supervision->accepted = supervision->promoted = false;
+        supervision->accepted = supervision->promoted = supervision->restored = false;
     if (supervision && supervision->retrying) { /* it has all its restarts again */
         supervision->retrying = false;
         supervision->restart_count = 0;
@@ -199,6 +199,14 @@ static void keep_unused(struct ph_child *child, struct ph_text *state)
     ph_super_record_of(child)->unused = ph_text_take(state);
 }
 
+static void note_crash(struct ph_hub *hub, struct ph_child *child)
+{
+    bool kept = ph_super_keeps_state(child);
+    hub->watch->crashed(hub, child);
+    if (!kept && ph_super_keeps_state(child))
+        child->supervision->restored = true;
+}
+
 /* The error code of a failed start: "not found" if there is no such module. */
 static int code_of(const struct ph_exit *exit)
 {
@@ -237,6 +245,8 @@ static void starting_down(struct ph_hub *hub, struct ph_child *child, struct ph_
         record_unloadable(hub, child, exit);
     if (!never_ran && !hub->watch->arrives(child)) {
         keep_unused(child, call->saved);
+        if (!exit->unloadable)
+            note_crash(hub, child);
         ph_restart_recover(hub, child, exit, 0);
         return;
     }
@@ -283,7 +293,7 @@ static void starting_altered(struct ph_hub *hub, struct ph_child *child, struct 
 static void running_down(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     uint64_t since = atomic_load_explicit(&child->since_ms, memory_order_relaxed);
-    hub->watch->crashed(hub, child);
+    note_crash(hub, child);
     ph_restart_recover(hub, child, exit_of(call), hub->now_ms - since);
 }
 
@@ -367,6 +377,10 @@ static void idle_launch(struct ph_hub *hub, struct ph_child *child, struct ph_su
     ph_super_await(child, call);
     child->cause = call->cause;
     ph_super_count_anew(supervision);
+    bool replaces =
+        call->spec && !ph_spec_equal(call->spec, ph_spec_asked(ph_child_spec_rcu(child)));
+    if (supervision->restored && (replaces || call->event == PH_SUPER_RESTART))
+        ph_text_fini(&supervision->unused);
     if (call->event == PH_SUPER_RESTART && ph_child_spec_rcu(child)->every)
         ph_repeat_begins(hub, child);
     if (call->spec) {

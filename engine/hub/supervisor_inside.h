@@ -35,6 +35,7 @@ struct ph_supervision {
     struct cds_list_head after_link; /* in a list of after.h */
     uint64_t mark;                   /* of a job with `every=`: see repeat.h */
     int64_t next_ms;                 /* it waits for that time of day; 0: it does not */
+    bool restored;        /* `unused` is what a crash has brought back, so a restart drops it */
     bool retrying;        /* it has an instance although it is `failed`: see ph_super_is_tried */
     bool after_waits;     /* the child is in the list of after.h */
     bool barred;          /* backoff: see ph_super_is_barred */

@@ -511,7 +511,9 @@ static void replica_that_stands_by_takes_streamed_states(void **state)
 static void standby_without_an_instance_becomes_no_replica(void **state)
 {
     (void)state;
-    struct fake_cluster *c = create(2, "redundancy=replica migration=hot hot.child_timeout=1s", 1);
+    struct fake_cluster *c =
+        fc_create_settled(2, "redundancy=replica migration=hot hot.child_timeout=1s");
+    fc_start_many(c, 1, "shutdown=500ms");
     unsigned source = primary_of(c), target = 1 - source;
     struct fake_hub *hub = fc_hub(c, target);
     assert_int_equal(fc_wait(c, fake_hook_add(hub, "child_data_alter", "slow", 0, 5000), 100), 0);

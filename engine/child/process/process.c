@@ -553,7 +553,7 @@ void ph_process_obey(struct ph_process *process, struct ph_order *order, struct 
         ph_child_protocol_renew(&process->protocol, epoch);
         break;
     case PH_ORDER_SNAPSHOT:
-        ph_child_protocol_copy(&process->protocol);
+        ph_process_protocol_copy(process);
         break;
     case PH_ORDER_UPDATE:
         update(process, spec);

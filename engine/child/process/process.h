@@ -172,11 +172,11 @@ PH_MUST_CHECK int ph_process_listen(struct ph_process *, struct ph_exit *failure
 /* Closes the listening socket and the stored descriptors. */
 void ph_process_fds_drop(struct ph_process *);
 
-/* process_protocol.c: with socket=yes, adds the program's end of a new socket to the packet, after
- * all others, and sends the first request. */
+/* process_protocol.c: with socket=yes, adds a new socket last to the packet, and sends its role. */
 PH_MUST_CHECK int ph_process_protocol_open(struct ph_process *, struct ph_packet *,
                                            struct ph_exit *failure);
 void ph_process_protocol_close(struct ph_process *);
+void ph_process_protocol_copy(struct ph_process *); /* asks for the state, for the replicas */
 /* Moves the state that the program has saved. Returns false if there is none. */
 PH_MUST_CHECK bool ph_process_protocol_take_saved(struct ph_process *, struct ph_text *state);
 void ph_process_mail_clear(struct ph_process *, int code, const char *text);

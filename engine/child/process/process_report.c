@@ -55,6 +55,12 @@ static uint64_t patience_ms(const struct ph_process *process)
 void ph_process_watchdog_ring(struct ph_alarm *alarm)
 {
     struct ph_process *process = ph_container_of(alarm, struct ph_process, watchdog);
+    uint64_t now_ms = ph_now_ms(), spared_ms = process->check.spared_until_ms;
+    if (!process->saving && now_ms < spared_ms) { /* by a copy, which may end before that */
+        uint64_t next_ms = now_ms + process->watchdog_ms;
+        ph_alarm_set(&process->monitor->loop, alarm, next_ms < spared_ms ? next_ms : spared_ms);
+        return;
+    }
     ph_process_fail(process, PH_EXIT_FAILED, "watchdog: no WATCHDOG=1 for %llu ms",
                     (unsigned long long)patience_ms(process));
 }

@@ -1,0 +1,138 @@
+/* Replicas when a promotion or a restart does not go smoothly. */
+#include "tests/lib/fakecluster_many.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define WARM "redundancy=replica replica.model=active_passive replica.stream=1s "
+
+static unsigned primary_of(const struct fake_cluster *c)
+{
+    assert_true(fc_where(c, "c-1") >= 0);
+    return (unsigned)fc_where(c, "c-1");
+}
+
+static const char *name_of(unsigned node)
+{
+    return node ? "n2" : "n1";
+}
+
+/* Two nodes, and c-1 with the streamed state "old". */
+static struct fake_cluster *create_warm(const char *keys)
+{
+    struct fake_cluster *c = fc_create_settled(2, WARM);
+    fc_start_many(c, 1, keys);
+    struct fc_kid *kid = ph_child_tail(fake_child(fc_hub(c, primary_of(c)), "c-1"));
+    snprintf(kid->state, sizeof kid->state, "old");
+    fc_run(c, 1010);
+    return c;
+}
+
+static void assert_state_begins(const struct fake_cluster *c, const char *text)
+{
+    assert_memory_equal(fc_state(c, "c-1"), text, strlen(text));
+}
+
+/* The instance after a crash loads the state, and crashes before it is up. Returns its node. */
+static unsigned crash_twice(struct fake_cluster *c)
+{
+    unsigned primary = primary_of(c);
+    c->nodes[primary]->slow = true;
+    fc_crash(c, primary, "c-1");
+    fc_run(c, 10);
+    c->nodes[primary]->slow = false;
+    fc_crash(c, primary, "c-1");
+    fc_run(c, 10);
+    return primary;
+}
+
+/* An empty instance would stream its state over the good one. */
+static void streamed_state_outlives_a_failed_start(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_warm("");
+    (void)crash_twice(c);
+    fc_run(c, 1000);
+    assert_state_begins(c, "old n");
+    fc_destroy(c);
+}
+
+/* From either node. It is the way out if the state is what makes it crash. */
+static void request_in_a_back_off_drops_the_state(void **state)
+{
+    (void)state;
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    for (unsigned way = 0; way < 4; way++) {
+        struct fake_cluster *c = create_warm("backoff=5s");
+        struct fake_hub *hub = fc_hub(c, crash_twice(c) ^ (way & 1));
+        struct ph_op *op =
+            way & 2 ? fake_start_with(hub, "c-1", "args=2", replace) : fake_restart(hub, "c-1");
+        assert_int_equal(fc_wait(c, op, 1000), 0);
+        assert_state_begins(c, "born");
+        fc_destroy(c);
+    }
+}
+
+/* As in a cold move. */
+static void crash_in_a_hot_save_leaves_the_streamed_state(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_warm("");
+    unsigned source = primary_of(c);
+    c->nodes[source]->busy = true;
+    struct ph_op *move = fc_pin_mode(c, 0, "c-1", name_of(1 - source), PH_MOVE_HOT);
+    fc_run(c, 100);
+    fc_crash(c, source, "c-1");
+    assert_int_equal(fc_wait(c, move, 1000), 0);
+    assert_int_equal(primary_of(c), 1 - source);
+    assert_state_begins(c, "old n");
+    fc_destroy(c);
+}
+
+static void report(struct fake_cluster *c, unsigned node, enum ph_event_type type)
+{
+    struct ph_event *event = ph_event_create(type);
+    event->child.child = fake_child(fc_hub(c, node), "c-1");
+    event->child.instance = atomic_load(&event->child.child->instance);
+    fc_post_event(&fc_hub(c, node)->hub, event);
+}
+
+/* An active replica ends before the moved instance begins, and may take its `shutdown=` for that.
+ * The instance then has its own time to come up. */
+static void slow_end_of_a_replica_fails_no_move(void **state)
+{
+    (void)state;
+    for (enum ph_move_mode mode = PH_MOVE_HOT; mode <= PH_MOVE_COLD; mode++) {
+        struct fake_cluster *c = fc_create_settled(2, "redundancy=replica");
+        fc_start_many(c, 1, "shutdown=40s");
+        unsigned source = primary_of(c), target = 1 - source;
+        struct fc_node *node = c->nodes[target];
+        node->lingers = node->slow = true;
+        struct ph_op *move = fc_pin_mode(c, 0, "c-1", name_of(target), mode);
+        fc_run(c, 29000);
+        node->lingers = false;
+        fc_exit(c, target, "c-1", 0);
+        fc_run(c, 3000);
+        node->slow = false;
+        report(c, target, mode == PH_MOVE_HOT ? PH_EVENT_CHILD_PREPARED : PH_EVENT_CHILD_UP);
+        assert_int_equal(fc_wait(c, move, 1000), 0);
+        assert_int_equal(fake_count_records(fc_hub(c, source), "move_aborted"), 0);
+        assert_int_equal(primary_of(c), target);
+        fc_destroy(c);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(streamed_state_outlives_a_failed_start),
+        cmocka_unit_test(request_in_a_back_off_drops_the_state),
+        cmocka_unit_test(crash_in_a_hot_save_leaves_the_streamed_state),
+        cmocka_unit_test(slow_end_of_a_replica_fails_no_move),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
