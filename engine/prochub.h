@@ -12,8 +12,7 @@
  * lock and never wait for the hub.
  *
  * Requests (ph_start, ph_stop, …) travel as events through the hub's queue and its gate to the hub,
- * which is the only writer of its state. They return a `struct ph_op`: wait for it, read it, put
- * it.
+ * the only writer of its state. They return a `struct ph_op`: wait for it, read it, put it.
  *
  * Errors are negative ints (see PH_ERROR_MAP and -errno); ph_error_text() explains them. Pointers
  * that are passed in are borrowed until return unless the text says "copied" or "moved".
@@ -114,6 +113,7 @@ struct ph_record {
     uint64_t cause;  /* seq of the event that led to this one; 0: none */
     uint64_t now_ms; /* the node's monotonic clock */
     uint8_t priority;
+    bool custom; /* it was dispatched, whatever its name */
     const char *type;
     const char *id;   /* the child, or "" */
     const char *text; /* for people, or "" */
@@ -397,7 +397,7 @@ struct ph_dispatch_options {
     enum ph_audience members;
     const char *nodes; /* for PH_MEMBERS_NODES: names joined by commas */
     /* Lock together with the dispatch, in one step: NULL, or a lock taken as the event passes. It
-     * is ignored when the event is held. */
+     * is ignored when the event is held. If it is refused the op fails, but the event passes. */
     const struct ph_lock_options *lock;
     uint64_t reserved[4];
 };

@@ -71,6 +71,7 @@ void ph_cluster_read_dispatch(struct ph_hub *hub, struct ph_member *member, stru
     char *copy = ph_copy_text(payload, length);
     struct ph_record record = {
         .priority = priority,
+        .custom = true,
         .type = name,
         .id = "",
         .text = copy,

@@ -50,8 +50,9 @@ struct ph_event {
             char reason[PH_NAME_MAX + 1];
             uint8_t level;
             bool discard;
-            uint64_t for_ms; /* 0: the hub's lock.timeout */
-        } lock;              /* and unlock */
+            uint64_t for_ms;   /* 0: the hub's lock.timeout */
+            uint64_t taken_ms; /* unlock: not a lock that was taken after that; 0: any */
+        } lock;                /* and unlock */
         struct {
             char *payload, *nodes;
             struct ph_event *lock; /* lock to take in the same step, or NULL */

@@ -12,14 +12,14 @@
 #include "engine/base/supply.h"
 #include "engine/base/text.h"
 
-enum { TEXT_MAX = 4000, NAME_MAX_BYTES = 255 };
+enum { TEXT_MAX = 4000, NAME_MAX_BYTES = 255, CUSTOM = 0x8000 };
 
 /* A record in a chunk: 13 bytes, then three texts (type, id, text), each with a NUL. Its sequence
  * number follows from its place in the chunk. */
 struct entry {
     uint32_t now_delta;   /* ms since the chunk's first_ms */
     uint32_t cause_delta; /* distance to the record of the cause; 0: no cause */
-    uint16_t text_length;
+    uint16_t text_length; /* and the bit CUSTOM */
     uint8_t type_length, id_length, priority;
     char texts[];
 };
@@ -154,7 +154,7 @@ uint64_t ph_history_append_sized(struct ph_history *history, const struct ph_rec
     uint64_t back = record->cause && record->cause < seq ? seq - record->cause : 0;
     entry->now_delta = (uint32_t)(record->now_ms - chunk->first_ms);
     entry->cause_delta = back <= UINT32_MAX ? (uint32_t)back : 0;
-    entry->text_length = (uint16_t)text_length;
+    entry->text_length = (uint16_t)(text_length | (record->custom ? CUSTOM : 0));
     entry->type_length = (uint8_t)type_length;
     entry->id_length = (uint8_t)id_length;
     entry->priority = record->priority;
@@ -193,7 +193,8 @@ static bool each_of(const struct chunk *chunk, const struct visit *visit)
     uint64_t seq = chunk->first_seq;
     for (size_t at = 0; at < end; seq++) {
         const struct entry *entry = (const void *)(chunk->bytes + at);
-        at += entry_bytes((size_t)entry->type_length + entry->id_length + entry->text_length);
+        size_t text_length = entry->text_length & (CUSTOM - 1u);
+        at += entry_bytes(text_length + entry->type_length + entry->id_length);
         if (seq <= visit->after)
             continue;
         const char *id = entry->texts + entry->type_length + 1;
@@ -202,6 +203,7 @@ static bool each_of(const struct chunk *chunk, const struct visit *visit)
             .cause = entry->cause_delta ? seq - entry->cause_delta : 0,
             .now_ms = chunk->first_ms + entry->now_delta,
             .priority = entry->priority,
+            .custom = entry->text_length & CUSTOM,
             .type = entry->texts,
             .id = id,
             .text = id + entry->id_length + 1,

@@ -38,16 +38,6 @@ static void alter_with(struct ph_hub *hub, struct ph_hook_handler *handler, stru
     ph_hook_enqueue(hub, handler, call);
 }
 
-bool ph_hooks_alter(struct ph_hub *hub, struct ph_child *child)
-{
-    struct ph_hook_handler *first =
-        ph_hooks_wanted(hub, PH_HOOK_CHILD_DATA_ALTER) ? next_alter(hub, NULL) : NULL;
-    if (!first)
-        return false;
-    alter_with(hub, first, child, ph_spec_get(ph_spec_asked(ph_child_spec_rcu(child))));
-    return true;
-}
-
 static bool same_meta(const struct ph_spec *a, const struct ph_spec *b, const char *key)
 {
     const char *one = ph_spec_meta(a, key), *other = ph_spec_meta(b, key);
@@ -98,6 +88,28 @@ static struct ph_spec *keep_labels(struct ph_spec *spec, struct ph_spec *has)
     kept->asked = ph_spec_get(asked);
     ph_spec_put(spec);
     return kept;
+}
+
+/* The child's spec without the changes of handlers, or NULL if it has none. */
+static struct ph_spec *unalter(struct ph_spec *has)
+{
+    struct ph_spec *spec = keep_labels(ph_spec_get(has->asked), has);
+    if (!ph_spec_equal(spec, has))
+        return spec;
+    ph_spec_put(spec);
+    return NULL;
+}
+
+bool ph_hooks_alter(struct ph_hub *hub, struct ph_child *child, struct ph_spec **plain)
+{
+    struct ph_spec *has = ph_child_spec_rcu(child);
+    struct ph_hook_handler *first =
+        ph_hooks_wanted(hub, PH_HOOK_CHILD_DATA_ALTER) ? next_alter(hub, NULL) : NULL;
+    if (first)
+        alter_with(hub, first, child, ph_spec_get(ph_spec_asked(has)));
+    else if (has->asked && !hub->stopping)
+        *plain = unalter(has);
+    return first;
 }
 
 void ph_hook_alter_next(struct ph_hub *hub, struct ph_hook_handler *handler, struct ph_child *child,

@@ -193,8 +193,8 @@ void ph_hooks_fire_custom(struct ph_hub *, const struct ph_record *);
  * up? */
 bool ph_hooks_have_ended(struct ph_hub *);
 
-/* Passes the child's spec through the alter handlers, and calls `altered` at the end. Returns false
- * if there are none: the child can start at once. */
-bool ph_hooks_alter(struct ph_hub *, struct ph_child *);
+/* Passes the child's spec through the alter handlers, and calls `altered` at the end. False: there
+ * are none, so it can start at once; with `*plain`, if that is set, since former ones are gone. */
+bool ph_hooks_alter(struct ph_hub *, struct ph_child *, struct ph_spec **plain);
 
 #endif

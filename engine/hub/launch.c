@@ -571,7 +571,10 @@ void ph_super_launch(struct ph_hub *hub, struct ph_child *child)
         return;
     if (!ph_super_is_tried(child))
         ph_super_set_state(hub, child, PH_STATE_STARTING);
-    if (!ph_hooks_alter(hub, child)) {
+    struct ph_spec *plain = NULL;
+    if (!ph_hooks_alter(hub, child, &plain)) {
+        if (plain)
+            ph_super_record_of(child)->next_spec = plain;
         ph_super_start_instance(hub, child);
         return;
     }

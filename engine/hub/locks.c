@@ -79,7 +79,8 @@ void ph_hub_on_unlock(struct ph_hub *hub, struct ph_event *event)
     const char *name = event->lock.name;
     const struct ph_lock *lock = name[0] ? ph_gate_find(&hub->gate, name) : NULL;
     int rc = 0;
-    if (lock && lock->user) {
+    bool later = lock && event->lock.taken_ms && lock->since_ms > event->lock.taken_ms;
+    if (lock && lock->user && !later) {
         unlock(hub, lock);
         ph_op_changed(event->op, NULL);
     } else if (name[0]) {
@@ -89,7 +90,9 @@ void ph_hub_on_unlock(struct ph_hub *hub, struct ph_event *event)
         unlock(hub, lock);
         ph_op_changed(event->op, NULL);
     }
-    ph_hub_answer(hub, event, rc, rc ? "no lock of that name is held" : NULL);
+    const char *why = later ? "the lock has ended, and another one has its name now"
+                            : "no lock of that name is held";
+    ph_hub_answer(hub, event, rc, rc ? why : NULL);
 }
 
 void ph_hub_expire_locks(struct ph_hub *hub)

@@ -8,6 +8,7 @@ enum { LOOK_MS = 20, PAUSE_MS = 1000 /* after a round that has failed */ };
 
 struct tally {
     uint64_t calls, failures, waiting;
+    bool unasked; /* a handler has come after the round began */
 };
 
 static struct tally tally(const struct ph_hub *hub)
@@ -19,6 +20,7 @@ static struct tally tally(const struct ph_hub *hub)
         sum.calls += at->calls;
         sum.failures += at->failures;
         sum.waiting += at->waiting;
+        sum.unasked |= at->number >= hub->after.recovery.later_number;
     }
     return sum;
 }
@@ -45,6 +47,7 @@ static void begin_round(struct ph_hub *hub, struct tally before)
     recovery->asking = true;
     recovery->calls = before.calls;
     recovery->failures = before.failures;
+    recovery->later_number = hub->hooks.next_number;
     recovery->rounds++;
     ph_hooks_tell(hub, PH_HOOK_PRE_RECOVERY, PH_HOOK_NUMBER("attempt", recovery->rounds));
 }
@@ -59,6 +62,7 @@ static void look(struct ph_hub *hub, struct ph_hub_timer *timer)
     if (hub->stopping)
         return;
     uint64_t waited_ms = hub->now_ms - recovery->began_ms;
+    well &= !now.unasked;
     if (well || waited_ms >= hub->options.recovery_wait_ms) {
         release(hub, !well);
         return;

@@ -20,6 +20,7 @@ struct ph_recovery {
     struct ph_hub_timer timer;
     uint64_t began_ms, rounds;
     uint64_t calls, failures; /* of the handlers, when the round began */
+    uint64_t later_number;    /* handlers from this number on were added since */
 };
 
 /* When the hub begins, and when it learns of the option before it has started anything. */

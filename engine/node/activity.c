@@ -115,7 +115,7 @@ void ph_activity_destroy(struct ph_activity *activity)
 
 void ph_activity_count(struct ph_activity *activity, const struct ph_record *record, bool locked)
 {
-    enum ph_activity_series series = series_of(record->type);
+    enum ph_activity_series series = record->custom ? PH_ACTIVITY_EVENTS : series_of(record->type);
     count_in(period_for(&activity->seconds, SECOND_MS, record->now_ms), series, locked);
     count_in(period_for(&activity->minutes, MINUTE_MS, record->now_ms), series, locked);
 }

@@ -332,6 +332,8 @@ int ph_call(struct ph_hub *hub, const char *id, const void *data, size_t length,
 static void copy_name(char *to, const char *from)
 {
     size_t length = from ? strnlen(from, PH_NAME_MAX) : 0;
+    while (length && ((unsigned char)from[length] & 0xc0) == 0x80) /* not within a character */
+        length--;
     if (length)
         memcpy(to, from, length);
     to[length] = 0;
@@ -505,13 +507,19 @@ int ph_lock(struct ph_hub *hub, const struct ph_lock_options *options, struct ph
     return rc ? rc : post(hub, event, op);
 }
 
-int ph_unlock(struct ph_hub *hub, const char *name, struct ph_op **op)
+int ph_hub_unlock_own(struct ph_hub *hub, const char *name, uint64_t taken_ms, struct ph_op **op)
 {
     if (name && !ph_name_is_valid(name))
         return PH_EUSAGE; /* an empty name would mean all locks */
     struct ph_event *event = ph_event_create(PH_EVENT_UNLOCK);
     copy_name(event->lock.name, name);
+    event->lock.taken_ms = taken_ms;
     return post(hub, event, op);
+}
+
+int ph_unlock(struct ph_hub *hub, const char *name, struct ph_op **op)
+{
+    return ph_hub_unlock_own(hub, name, 0, op);
 }
 
 static int check_nodes(struct ph_hub *hub, const struct ph_dispatch_options *options,
@@ -538,7 +546,8 @@ static int check_congestion(struct ph_hub *hub, const struct ph_dispatch_options
     if (!ph_hub_directory(hub))
         return 0;
     ph_rcu_enter();
-    const char *node = ph_members_congested(ph_members_rcu(hub), options->members, options->nodes);
+    const char *node = ph_members_congested(ph_members_rcu(hub), options->members,
+                                            options->nodes ? options->nodes : "");
     if (node)
         rc = ph_error_set(error, PH_ELIMIT,
                           "node '%s' has %d MiB of events and messages to read: try again later",
@@ -576,8 +585,9 @@ int ph_dispatch(struct ph_hub *hub, const char *name, const char *payload,
     struct ph_event *event = ph_event_create_dispatch(name);
     event->dispatch.payload = payload ? ph_copy_text(payload, strlen(payload)) : NULL;
     event->dispatch.members = options->members;
-    event->dispatch.nodes =
-        options->nodes ? ph_copy_text(options->nodes, strlen(options->nodes)) : NULL;
+    const char *nodes = options->nodes ? options->nodes : "";
+    if (options->members == PH_MEMBERS_NODES)
+        event->dispatch.nodes = ph_copy_text(nodes, strlen(nodes));
     event->dispatch.lock = lock;
     event->gated.priority = options->priority;
     event->gated.discard = options->discard;

@@ -137,10 +137,20 @@ void ph_host_post_system(struct ph_host *, struct ph_event *);
  * one that overtakes the hello of its session is ignored. */
 void ph_host_post_frame(struct ph_host *, struct ph_event *);
 
-/* ph_start_again, or for PH_EVENT_RESTART ph_restart_in_turn. `recalled` is moved, and may be NULL:
- * for each id NULL, or the spec that it gets if this node knows none. */
-PH_MUST_CHECK int ph_hub_bring_back(struct ph_hub *, enum ph_event_type verb, struct ph_ids *,
-                                    struct ph_specs *recalled, uint32_t at_a_time,
+/* How children begin again with the specs that they had. */
+struct ph_return {
+    enum ph_event_type verb; /* PH_EVENT_START: ph_start_again; _RESTART: ph_restart_in_turn */
+    struct ph_start_options options; /* of a start */
+    uint32_t at_a_time;              /* of a restart */
+    /* Moved, and may be NULL: for each id NULL, or the spec that it gets if this node knows none.
+     */
+    struct ph_specs *recalled;
+};
+PH_MUST_CHECK int ph_hub_bring_back(struct ph_hub *, struct ph_ids *, const struct ph_return *,
+                                    struct ph_op **op);
+
+/* ph_unlock for one who had the lock at `taken_ms`: a later one with its name stays. */
+PH_MUST_CHECK int ph_hub_unlock_own(struct ph_hub *, const char *name, uint64_t taken_ms,
                                     struct ph_op **op);
 
 /* Calls `fn` in a step of the hub. The op's reply is what `fn` has written. */

@@ -91,13 +91,18 @@ static void complete_ops(struct ph_hub *hub)
     }
 }
 
+/* Requests fail when their events are destroyed. */
+static void drop_held(struct ph_hub *hub)
+{
+    for (struct ph_gated *gated; (gated = ph_gate_take_all(&hub->gate));)
+        ph_event_destroy(ph_container_of(gated, struct ph_event, gated));
+}
+
 void ph_hub_fini(struct ph_hub *hub)
 {
-    struct ph_gated *gated;
     /* Timers are linked to each other, so cancelling one would write to a record that is freed. */
     ph_wheel_clear(&hub->wheel);
-    while ((gated = ph_gate_take_all(&hub->gate)))
-        ph_event_destroy(ph_container_of(gated, struct ph_event, gated));
+    drop_held(hub);
     ph_gate_fini(&hub->gate);
     ph_rcu_enter();
     ph_registry_each_rcu(hub->registry, forget_child, NULL);
@@ -169,6 +174,7 @@ static __attribute__((noinline)) void announce(struct ph_hub *hub, struct ph_eve
 static void on_dispatch(struct ph_hub *hub, struct ph_event *event)
 {
     struct ph_record record = {
+        .custom = true,
         .priority = event->gated.priority,
         .type = event->dispatch.name,
         .id = "",
@@ -430,6 +436,7 @@ static void check_stopped(struct ph_hub *hub)
     if (hub->gate.held_count)
         ph_hub_record(hub, "gate_dropped", "", 0, "%u events that a lock has held",
                       hub->gate.held_count);
+    drop_held(hub);
     if (hub->cluster) {
         ph_cluster_goodbye(hub);
         ph_mail_end(hub);
@@ -526,6 +533,8 @@ static __attribute__((noinline)) void ask_gate(struct ph_hub *hub, struct ph_eve
     case PH_GATE_HELD:
         if (event->type == PH_EVENT_DISPATCH)
             answer_held(hub, event);
+        if (hub->stopped)
+            drop_held(hub);
         return;
     case PH_GATE_DISCARD:
         answer_verdict(hub, event, "discarded", PH_EREFUSED, "discarded by a lock of the gate");

@@ -18,15 +18,21 @@ enum { GATE_TIMEOUT_MS = 30000 };
 static void remember_lock(struct ph_session *session, const char *name)
 {
     session->locks = ph_realloc(session->locks, (session->lock_count + 1) * sizeof *session->locks);
-    snprintf(session->locks[session->lock_count++], sizeof *session->locks, "%s", name);
+    struct ph_own_lock *lock = &session->locks[session->lock_count++];
+    snprintf(lock->hub, sizeof lock->hub, "%s", ph_hub_name(session->hub));
+    snprintf(lock->name, sizeof lock->name, "%s", name);
+    lock->taken_ms = ph_now_ms();
 }
 
-static void forget_lock(struct ph_session *session, const char *name)
+/* Without a name: all of that hub. */
+static void forget_locks(struct ph_session *session, const char *hub, const char *name)
 {
     size_t kept = 0;
-    for (size_t i = 0; i < session->lock_count; i++)
-        if (strcmp(session->locks[i], name) != 0)
-            memmove(session->locks[kept++], session->locks[i], sizeof *session->locks);
+    for (size_t i = 0; i < session->lock_count; i++) {
+        const struct ph_own_lock *lock = &session->locks[i];
+        if (strcmp(lock->hub, hub) != 0 || (name && strcmp(lock->name, name) != 0))
+            memmove(&session->locks[kept++], lock, sizeof *lock);
+    }
     session->lock_count = kept;
 }
 
@@ -67,20 +73,12 @@ int ph_command_lock(struct ph_session *session, const struct ph_args *args)
     return rc;
 }
 
-int ph_command_unlock(struct ph_session *session, const struct ph_args *args)
+static int unlock(struct ph_session *session, struct ph_hub *hub, const char *name,
+                  uint64_t taken_ms)
 {
-    char newest[PH_NAME_MAX + 1] = "";
-    const char *name = ph_args_text(args, "name");
-    struct ph_hub *hub = session->hub;
     struct ph_op *op;
-    if (!name && session->lock_count == 0)
-        return ph_session_error(session, NULL, PH_ENOTFOUND,
-                                "this session holds no lock: unlock name=NAME, or name=all; "
-                                "`locks` lists them");
-    if (!name)
-        snprintf(newest, sizeof newest, "%s", session->locks[session->lock_count - 1]);
-    bool all = name && strcmp(name, "all") == 0;
-    int rc = ph_unlock(hub, all ? NULL : name ? name : newest, &op);
+    const char *one = !taken_ms && strcmp(name, "all") == 0 ? NULL : name;
+    int rc = ph_hub_unlock_own(hub, one, taken_ms, &op);
     if (rc < 0)
         return ph_session_refuse(session, NULL, rc, NULL);
     rc = ph_session_wait(session, op, GATE_TIMEOUT_MS);
@@ -88,15 +86,33 @@ int ph_command_unlock(struct ph_session *session, const struct ph_args *args)
     ph_op_put(op);
     /* A lock that has expired is gone, too. Only if the wait was cut short is the result unknown,
      * and the lock stays in the list. */
-    if (all)
-        session->lock_count = 0;
-    else if (rc == 0 || rc == PH_ENOTFOUND)
-        forget_lock(session, name ? name : newest);
+    if (rc == 0 || rc == PH_ENOTFOUND)
+        forget_locks(session, ph_hub_name(hub), one);
     if (rc < 0)
         return rc;
-    return ph_session_answer(
-        session, NULL, "unlocked",
-        PH_VALUES(PH_STR("name", name ? name : newest), PH_NUMBER("changed", UINT, changed)));
+    return ph_session_answer(session, NULL, "unlocked",
+                             PH_VALUES(PH_STR("name", name), PH_NUMBER("changed", UINT, changed)));
+}
+
+int ph_command_unlock(struct ph_session *session, const struct ph_args *args)
+{
+    const char *name = ph_args_text(args, "name");
+    if (name)
+        return unlock(session, session->hub, name, 0);
+    if (session->lock_count == 0)
+        return ph_session_error(session, NULL, PH_ENOTFOUND,
+                                "this session holds no lock: unlock name=NAME, or name=all; "
+                                "`locks` lists them");
+    const struct ph_own_lock newest = session->locks[session->lock_count - 1];
+    struct ph_hub *hub = ph_hub_get(session->node, newest.hub);
+    if (!hub) {
+        forget_locks(session, newest.hub, NULL);
+        return ph_session_error(session, NULL, PH_ENOTFOUND, "%s has ended with the hub %s",
+                                newest.name, newest.hub);
+    }
+    int rc = unlock(session, hub, newest.name, newest.taken_ms);
+    ph_hub_put(hub);
+    return rc;
 }
 
 /* ---- locks, queue --------------------------------------------------------------------------- */

@@ -49,7 +49,7 @@ static void replay_level(struct replay *replay, const char *text)
 static bool replay_record(void *arg, const struct ph_record *record)
 {
     struct replay *replay = arg;
-    const char *type = record->type;
+    const char *type = record->custom ? "" : record->type;
     if ((int64_t)record->now_ms > replay->until_ms)
         return false;
     replay->events = record->seq;

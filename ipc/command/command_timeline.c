@@ -40,6 +40,8 @@ static bool is_trouble(const struct ph_record *record)
         "partitioned",   "journal_failed", "journal_damaged", "log_failed",      "socket_failed",
         "shutdown_late", "copy_failed",    "copy_set_aside",
     };
+    if (record->custom)
+        return false;
     if (strcmp(record->type, "child_exited") == 0)
         return strncmp(record->text, "exited with code 0", 18) != 0;
     for (size_t i = 0; i < PH_COUNT_OF(types); i++)

@@ -24,10 +24,12 @@ enum hook_field {
     HOOK_FIELDS
 };
 
-void ph_handlers_inspect(const struct ph_hub *hub, struct ph_text *out)
+static void put_handlers(const struct ph_hub *hub, bool all, struct ph_text *out)
 {
     for (const struct ph_hook_handler *handler = hub->hooks.handlers; handler;
          handler = handler->next) {
+        if (handler->removing && !all)
+            continue;
         ph_field_put(out, handler->id);
         ph_field_put(out,
                      handler->hook < 0 ? handler->name : ph_hook_name((enum ph_hook)handler->hook));
@@ -42,6 +44,16 @@ void ph_handlers_inspect(const struct ph_hub *hub, struct ph_text *out)
         ph_field_put(out, handler->last_error);
         ph_field_row(out);
     }
+}
+
+void ph_handlers_inspect(const struct ph_hub *hub, struct ph_text *out)
+{
+    put_handlers(hub, true, out);
+}
+
+static void inspect_staying(const struct ph_hub *hub, struct ph_text *out)
+{
+    put_handlers(hub, false, out);
 }
 
 static uint64_t timeout_of(const struct ph_hook_options *options)
@@ -59,7 +71,7 @@ bool ph_handler_satisfies(const struct ph_hook_options *has, const struct ph_hoo
 int ph_handlers_read(struct ph_handlers *handlers, struct ph_session *session, struct ph_hub *hub)
 {
     const char *fields[HOOK_FIELDS];
-    int rc = ph_session_inspect(session, hub, ph_handlers_inspect, &handlers->texts);
+    int rc = ph_session_inspect(session, hub, inspect_staying, &handlers->texts);
     char *cursor = handlers->texts.data;
     handlers->list = ph_alloc(PH_HOOKS_MAX * sizeof *handlers->list);
     while (rc == 0 && handlers->count < PH_HOOKS_MAX && ph_field_next(&cursor, fields, HOOK_FIELDS))

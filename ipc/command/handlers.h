@@ -17,7 +17,8 @@ void ph_handlers_inspect(const struct ph_hub *, struct ph_text *out);
 /* Is the executable handler `has` what `wanted` asks for? Without an id, that fits any. */
 bool ph_handler_satisfies(const struct ph_hook_options *has, const struct ph_hook_options *wanted);
 
-/* A copy of the table of a hub, in the order of calls. Begins with all zero. */
+/* A copy of the table of a hub, in the order of calls, without those that are being removed.
+ * Begins with all zero. */
 struct ph_handlers {
     struct ph_hook_options *list; /* C functions have the exec "" */
     size_t count;

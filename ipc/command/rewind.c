@@ -100,7 +100,7 @@ static void read_origin(const struct witness *witness, const struct ph_record *r
 static bool read_record(void *arg, const struct ph_record *record)
 {
     struct witness *witness = arg;
-    const struct meaning *meaning = meaning_of(record->type);
+    const struct meaning *meaning = record->custom ? NULL : meaning_of(record->type);
     char name[PH_NAME_MAX + 1], reason[512];
     struct ph_was was = {.name = record->id,
                          .node = witness->self,

@@ -89,7 +89,10 @@ struct ph_session {
     char coming[PH_NAME_MAX + 1];
     /* In the first pass: do the children of the statement have just its line, as it was applied? */
     enum { PH_SAME_UNKNOWN, PH_SAME_ALL, PH_SAME_NOT } same;
-    char (*locks)[65]; /* locks that this session has taken, oldest first */
+    struct ph_own_lock {
+        char hub[PH_NAME_MAX + 1], name[PH_NAME_MAX + 1];
+        uint64_t taken_ms;
+    } * locks; /* that this session has taken, oldest first */
     size_t lock_count;
     struct ph_session_place place;
     struct ph_session_items *items; /* NULL: they are printed */

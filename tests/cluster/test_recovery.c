@@ -56,6 +56,21 @@ static void children_wait_until_the_hook_succeeds(void **state)
     fc_destroy(c);
 }
 
+/* A round that began without a handler does not speak for it. */
+static void handler_that_comes_in_a_round_is_asked_too(void **state)
+{
+    (void)state;
+    struct service first = {.up = true}, second = {0};
+    struct fake_cluster *c = come_back(&first);
+    while (!first.asked)
+        fc_run(c, 1);
+    fc_listen(c, 0, "pre_recovery", probe, &second);
+    fc_run(c, 5000);
+    assert_int_equal(fc_starts(c), 0);
+    assert_int_not_equal(second.asked, 0);
+    fc_destroy(c);
+}
+
 /* A service that never comes keeps nothing down for ever. The limit cuts the pause after a failed
  * round short. */
 static void wait_ends_at_its_limit(void **state)
@@ -231,6 +246,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(children_wait_until_the_hook_succeeds),
+        cmocka_unit_test(handler_that_comes_in_a_round_is_asked_too),
         cmocka_unit_test(wait_ends_at_its_limit),
         cmocka_unit_test(all_handlers_have_to_succeed),
         cmocka_unit_test(moved_children_do_not_wait),

@@ -68,9 +68,27 @@ on n1 'wait nodes = 1 and settled = true' || fail "taken over"
 eventually all_know n1
 expect $'0\t6\t[]' on n1 'start c-[1..6] module=counter tags=asked'
 
+# The changes of an alter handler go with it.
+program setter 'echo env.SET=by-hook'
+expect_code 0 on n1 'hook remove alter' "hook add child_data_alter exec=$DIR/setter id=alter" \
+    "start printer -- sh -c 'echo \"[\$SET]\"; exec sleep 1000'"
+has_printed() { [ "$(on n1 'logs printer n=1')" = "$1" ]; }
+eventually has_printed '[by-hook]'
+expect_code 0 on n1 'hook remove alter' 'restart printer'
+eventually has_printed '[]'
+
+# A handler that is being removed does not stand in for a new one.
+mkfifo "$DIR/release"
+program blocked "read -r _ <$DIR/release"
+expect_code 0 on n1 "hook add knock exec=$DIR/blocked timeout=1h id=old" 'dispatch knock'
+background removal on n1 'hook remove old'
+adds_anew() { [ "$(on n1 "hook add knock exec=$DIR/blocked timeout=1h" | cut -f1)" != old ]; }
+eventually adds_anew
+echo >"$DIR/release"
+
 # More starts at once than the queue of an executable holds: what is lost is counted and told.
 program hang "echo \$\$ >>$DIR/hung" 'exec sleep 8883'
-on n1 'hook remove alter' "hook add process_startups exec=$DIR/hang id=hang timeout=1h" \
+on n1 "hook add process_startups exec=$DIR/hang id=hang timeout=1h" \
     'start b-[1..1100] module=counter' >/dev/null || fail "start many"
 expect 76 member hang dropped
 expect 1024 member hang waiting

@@ -295,6 +295,8 @@ static int compare(const void *type, const void *row)
 /* The row of an event that has a line in this log, else NULL. */
 static const struct row *row_of(const struct ph_node_log *log, const struct ph_record *record)
 {
+    if (record->custom)
+        return NULL;
     const struct row *row = bsearch(record->type, rows, PH_COUNT_OF(rows), sizeof *rows, compare);
     if (row && strcmp(row->type, job_done.type) == 0 &&
         strcmp(record->text, "exited with code 0") == 0)
