@@ -54,6 +54,7 @@ add_library(ph_ipc STATIC
   command/config_sink.c
   command/configuration.c
   command/configure.c
+  command/dropped_lines.c
   command/each.c
   command/gather.c
   command/gone.c

@@ -123,9 +123,9 @@ void ph_cluster_snapshot(const struct ph_hub *, struct ph_status *);
 void ph_cluster_dispatch(struct ph_hub *, const struct ph_event *);
 bool ph_cluster_is_named(const struct ph_hub *, const char *nodes);
 
-/* The hub ends, or leaves: starts to hand all children over. Returns false if no node can take
- * them. */
+/* The hub ends, or leaves: starts to hand all children over. False: no node can take them. */
 bool ph_cluster_hand_over(struct ph_hub *);
+bool ph_cluster_is_away(const struct ph_hub *); /* it has left, and not joined again */
 /* Does this node end without handing its children over, since all nodes end or its time is up? */
 bool ph_cluster_is_abandoned(const struct ph_hub *);
 /* The hub ends, and its children have stopped in order: stops what is left. */

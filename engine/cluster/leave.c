@@ -41,6 +41,15 @@ static void join_again(struct ph_hub *hub, struct ph_op *op)
     ph_hub_finish_op(hub, op, leaving ? PH_ESTOPPING : 0, leaving ? "it is leaving" : NULL);
 }
 
+/* For a node that is alone. It would be a member again as soon as one of them returns. */
+static bool has_lost_members(const struct ph_cluster *cluster)
+{
+    for (uint16_t slot = 1; slot < cluster->count && !cluster->away; slot++)
+        if (!cluster->members[slot]->left && cluster->members[slot]->info.generation)
+            return true;
+    return false;
+}
+
 /* The event is for both commands: `join` (place.on) and `leave`. */
 void ph_cluster_on_leave(struct ph_hub *hub, struct ph_event *event)
 {
@@ -57,13 +66,15 @@ void ph_cluster_on_leave(struct ph_hub *hub, struct ph_event *event)
         join_again(hub, op);
         return;
     }
-    if (!cluster || cluster->leaving || cluster->in_view < 2) {
+    if (!cluster || cluster->leaving || (cluster->in_view < 2 && !has_lost_members(cluster))) {
         ph_hub_finish_op(hub, op, cluster && cluster->leaving ? PH_ESTOPPING : 0,
                          cluster && cluster->leaving ? "it is leaving already" : NULL);
         return;
     }
-    if (hub->fenced) {
-        ph_hub_finish_op(hub, op, PH_EREFUSED, "this node is partitioned: nobody takes over");
+    if (hub->fenced || cluster->in_view < 2) {
+        ph_hub_finish_op(hub, op, PH_EREFUSED,
+                         hub->fenced ? "this node is partitioned: nobody takes over"
+                                     : "the other nodes are lost: nobody takes over");
         return;
     }
     cluster->leave_op = op;
@@ -96,6 +107,11 @@ bool ph_cluster_hand_over(struct ph_hub *hub)
                   (unsigned long long)hub->snapshot.children);
     ph_cluster_owners_changed(hub);
     return true;
+}
+
+bool ph_cluster_is_away(const struct ph_hub *hub)
+{
+    return hub->cluster && hub->cluster->away;
 }
 
 bool ph_cluster_is_abandoned(const struct ph_hub *hub)

@@ -111,6 +111,8 @@ enum ph_line ph_line_judge(const struct ph_hub *hub, const char *id, size_t leng
         return judge_by_hashes(&ended, line, options);
     if (!holds && ph_cluster_was_stopped(hub, id, length))
         return applied && applied != ph_spec_hash(line) ? PH_LINE_START : PH_LINE_ENDED;
+    if (!holds && ph_cluster_is_away(hub) && applied == ph_spec_hash(line) && !options->force)
+        return PH_LINE_SAME; /* its child was handed over */
     if (!holds)
         return had_ended && ph_heirs_were_missed(hub) ? PH_LINE_ENDED : PH_LINE_START;
     if (ph_spec_equal(holds, line))

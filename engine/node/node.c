@@ -2,6 +2,7 @@
  * links to them. */
 #include "engine/node/node.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
 #include <time.h>
@@ -379,9 +380,12 @@ static int check_name_locked(struct ph_node *node, const char *name, struct ph_e
 static void list_locked(struct ph_node *node, struct ph_host *host)
 {
     struct ph_host **link = &node->hubs;
-    while (*link)
+    if (!node->first_hub[0])
+        snprintf(node->first_hub, sizeof node->first_hub, "%s", ph_hub_name(&host->hub));
+    while (*link && strcmp(ph_hub_name(&host->hub), node->first_hub) != 0)
         link = &(*link)->next;
     ph_host_get(host);
+    host->next = *link;
     *link = host;
     node->hub_count++;
     tell_peers_locked(node, host);

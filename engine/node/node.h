@@ -54,11 +54,12 @@ struct ph_node {
      * hub. */
     pthread_mutex_t creating;
     pthread_mutex_t lock;
-    pthread_cond_t released;              /* signalled when a host was freed; on CLOCK_MONOTONIC */
-    struct ph_host *hubs;                 /* in the order of their creation */
-    struct ph_prng prng;                  /* makes the seeds of the hubs */
-    unsigned hub_count;                   /* number of hubs in the list */
-    unsigned host_count;                  /* number of hosts that are not freed yet */
+    pthread_cond_t released;         /* signalled when a host was freed; on CLOCK_MONOTONIC */
+    struct ph_host *hubs;            /* in the order of their creation, but … */
+    char first_hub[PH_NAME_MAX + 1]; /* … the first one keeps its place if it is made again */
+    struct ph_prng prng;             /* makes the seeds of the hubs */
+    unsigned hub_count;              /* number of hubs in the list */
+    unsigned host_count;             /* number of hosts that are not freed yet */
     bool lease_numbers[PH_KEEPER_LEASES]; /* lease numbers that are in use */
     atomic_uint reading;                  /* number of hubs that still read their journal */
     /* Number of conditions that sessions wait for. They test less often if there are many.

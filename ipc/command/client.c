@@ -195,5 +195,8 @@ int ph_client_end_configuration(struct ph_client *client, enum ph_form form, str
 
 void ph_client_set_place(struct ph_client *client, const struct ph_session_place *place)
 {
-    ph_container_of(client, struct local_client, client)->session.place = *place;
+    struct ph_session *session = &ph_container_of(client, struct local_client, client)->session;
+    session->place = *place;
+    if (place->configuration && place->lines)
+        ph_configuration_use_home(place->lines, session);
 }

@@ -195,15 +195,6 @@ static int same_hub(struct ph_session *session, const struct ph_args *args, stru
                             "there is a hub %s with other options: `hub set` changes them", name);
 }
 
-/* A configuration that is only looked at uses a hub that exists, or that it creates itself. */
-static void look_at_hub(struct ph_session *session, const char *name)
-{
-    if (session->hub)
-        ph_hub_put(session->hub);
-    session->hub = ph_hub_get(session->node, name);
-    snprintf(session->coming, sizeof session->coming, "%s", session->hub ? "" : name);
-}
-
 /* A configuration that is only looked at: notes what its `hub create` changes. Only new lines do;
  * an option that the file does not name any more keeps its value. */
 static void see_hub(struct ph_session *session, const struct ph_args *args, const char *name)
@@ -231,7 +222,7 @@ int ph_command_hub_create(struct ph_session *session, const struct ph_args *args
     if (session->place.looks) {
         see_hub(session, args, name);
         if (!session->hub && !session->coming[0])
-            look_at_hub(session, name);
+            ph_session_expect_hub(session, name);
         return 0;
     }
     struct ph_hub *hub = ph_hub_get(session->node, name);
@@ -248,10 +239,12 @@ int ph_command_hub_create(struct ph_session *session, const struct ph_args *args
     int rc = ph_hub_create_from(session->node, &wanted, &hub, &error);
     if (rc < 0)
         return ph_session_refuse(session, args->words[0], rc, &error);
-    if (!session->hub)
+    if (!session->hub && !session->coming[0])
         session->hub = hub;
     else
         ph_hub_put(hub);
+    if (session->place.configuration)
+        ph_configuration_hub_came(session->place.lines, session);
     return say_hub(session, "hub_created", name, 1);
 }
 
@@ -296,6 +289,14 @@ int ph_command_hub_set(struct ph_session *session, const struct ph_args *args)
     return rc;
 }
 
+static bool say_successor(void *session, struct ph_hub *hub)
+{
+    ph_session_note(session,
+                    "further commands are for the hub %s, unless `use` or `hub create` comes first",
+                    ph_hub_name(hub));
+    return false;
+}
+
 int ph_command_hub_stop(struct ph_session *session, const struct ph_args *args)
 {
     const char *name = args->words[0]->text;
@@ -305,6 +306,7 @@ int ph_command_hub_stop(struct ph_session *session, const struct ph_args *args)
     if (!hub && !session->place.looks) /* a configuration may create it */
         return ph_session_error(session, args->words[0], PH_ENOTFOUND,
                                 "there is no hub %s; `hubs` lists them", name);
+    ph_configuration_note_ended(session->place.lines, hub);
     int rc = ph_hub_stop(hub, &op, &error);
     if (rc < 0) {
         ph_session_refuse(session, NULL, rc, &error);
@@ -315,6 +317,7 @@ int ph_command_hub_stop(struct ph_session *session, const struct ph_args *args)
     if (rc == 0 && session->hub == hub) {
         ph_hub_put(session->hub);
         session->hub = NULL;
+        ph_node_each_hub(session->node, say_successor, session);
     }
     ph_hub_put(hub);
     return rc < 0 ? rc : say_hub(session, "hub_stopped", name, 1);
@@ -324,7 +327,7 @@ int ph_command_use(struct ph_session *session, const struct ph_args *args)
 {
     const char *name = args->words[0]->text;
     if (session->place.looks && ph_configuration_creates_hub(session->place.lines, name)) {
-        look_at_hub(session, name);
+        ph_session_expect_hub(session, name);
         return 0;
     }
     struct ph_hub *hub = ph_hub_get(session->node, name);

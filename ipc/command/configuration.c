@@ -18,54 +18,14 @@
 #include "engine/node/node.h"
 #include "engine/node/state_dir.h"
 #include "engine/spec/spec.h"
-#include "ipc/command/changes.h"
 #include "ipc/command/command_run.h"
-#include "ipc/command/gone.h"
+#include "ipc/command/configuration_inside.h"
 #include "ipc/command/lasting_lines.h"
 #include "ipc/command/line_file.h"
-#include "ipc/command/line_hooks.h"
-#include "ipc/command/line_starts.h"
-#include "ipc/command/settings.h"
 
 enum { STOPPED_SHOWN = 20 }; /* ids in the remark about stopped children */
-enum { GONE_KEPT = 10000 };  /* see prune */
-
-/* A child that the configuration names. */
-struct line {
-    char *key;     /* HUB/ID; the name of a hub has no slash */
-    uint64_t hash; /* ph_spec_hash of the spec that was applied; 0: none was */
-    bool seen;     /* the file names it */
-    bool compared; /* it is among the changes of this run, if it changes */
-    bool started;  /* a line of this run has requested it */
-    bool dropped;  /* the file does not name it any more; `hash` stays until that is settled */
-    bool ended;    /* its child had been stopped, or had ended, when the node ended last */
-};
-
-struct ph_configuration {
-    char *path; /* path of the saved list, or NULL */
-    bool loaded;
-    pthread_mutex_t lock;
-    char *file;  /* the configuration itself, or NULL; `lock` guards it */
-    void *lines; /* tree (tsearch) of struct line; `lock` guards it, and only the run changes it */
-    bool compares, is_copy;
-    bool open;                   /* the child of a dropped line could not be asked about */
-    bool retries;                /* it is asked about again, outside of a run */
-    bool complete;               /* the first pass has seen all children that the file names */
-    struct ph_ids hubs;          /* that the file creates */
-    struct ph_settings settings; /* of its `node` lines */
-    struct ph_changes changes;
-    struct ph_line_starts starts;
-    struct ph_lasting_lines *lasting; /* a copy borrows them */
-    struct ph_line_hooks hooks;       /* of the last run; `lock` guards it as it does `lines` */
-    struct ph_line_hooks seen_hooks;  /* of this one */
-};
 
 /* ---- The list -------------------------------------------------------------------------------- */
-
-static int compare(const void *a, const void *b)
-{
-    return strcmp(((const struct line *)a)->key, ((const struct line *)b)->key);
-}
 
 static char *key_of(const char *hub, const char *id)
 {
@@ -74,33 +34,35 @@ static char *key_of(const char *hub, const char *id)
     return key.data;
 }
 
-static struct line *find(struct ph_configuration *configuration, const char *hub, const char *id)
+static struct ph_named_line *find(struct ph_configuration *configuration, const char *hub,
+                                  const char *id)
 {
-    struct line wanted = {.key = key_of(hub, id)};
-    struct line **found = tfind(&wanted, &configuration->lines, compare);
+    struct ph_named_line wanted = {.key = key_of(hub, id)};
+    struct ph_named_line **found = tfind(&wanted, &configuration->lines, ph_named_line_compare);
     ph_free(wanted.key);
     return found ? *found : NULL;
 }
 
 /* Adds a line without a spec. */
-static struct line *add(struct ph_configuration *configuration, char *key)
+static struct ph_named_line *add(struct ph_configuration *configuration, char *key)
 {
-    struct line *line = ph_alloc(sizeof *line);
+    struct ph_named_line *line = ph_alloc(sizeof *line);
     line->key = key;
     pthread_mutex_lock(&configuration->lock);
-    tsearch(line, &configuration->lines, compare);
+    tsearch(line, &configuration->lines, ph_named_line_compare);
     pthread_mutex_unlock(&configuration->lock);
     return line;
 }
 
 /* `line`: as it was found; NULL: it was not there. */
-static void note(struct ph_configuration *configuration, struct line *line, const char *hub,
-                 const char *id, uint64_t hash)
+static void note(struct ph_configuration *configuration, struct ph_named_line *line,
+                 const char *hub, const char *id, uint64_t hash)
 {
     if (!line)
         line = add(configuration, key_of(hub, id));
     pthread_mutex_lock(&configuration->lock);
-    line->ended &= line->hash == hash;
+    if (line->hash != hash)
+        line->ended = false;
     line->hash = hash;
     line->seen = line->started = true;
     line->dropped = false;
@@ -113,30 +75,24 @@ static void take_back(void *arg, const char *hub, const char *id, uint64_t appli
 {
     struct ph_configuration *configuration = arg;
     pthread_mutex_lock(&configuration->lock);
-    struct line *line = find(configuration, hub, id);
+    struct ph_named_line *line = find(configuration, hub, id);
     if (line && applied > PH_APPLIED_ENDED)
         line->hash = applied;
     pthread_mutex_unlock(&configuration->lock);
 }
 
-static bool is_named(const struct line *line)
+static uint64_t applied_of(const struct ph_named_line *line)
 {
-    return line->hash != 0 && line->hash != PH_APPLIED_GONE;
+    return line && line->hash != PH_ONLY_NAMED ? line->hash : 0;
 }
 
 bool ph_configuration_names(struct ph_configuration *configuration, const char *hub, const char *id)
 {
     pthread_mutex_lock(&configuration->lock);
-    const struct line *line = find(configuration, hub, id);
-    bool named = configuration->file && line && is_named(line) && !line->dropped;
+    const struct ph_named_line *line = find(configuration, hub, id);
+    bool named = configuration->file && line && ph_line_is_named(line) && !line->dropped;
     pthread_mutex_unlock(&configuration->lock);
     return named;
-}
-
-static void free_line(void *line)
-{
-    ph_free(((struct line *)line)->key);
-    ph_free(line);
 }
 
 /* ---- On the disk ----------------------------------------------------------------------------- */
@@ -148,7 +104,7 @@ static void load_line(void *configuration, const char *hub, const char *id, uint
 
 static void load_ended(void *configuration, const char *hub, const char *id)
 {
-    struct line *line = find(configuration, hub, id);
+    struct ph_named_line *line = find(configuration, hub, id);
     if (line)
         line->ended = true;
 }
@@ -162,15 +118,15 @@ static void load(struct ph_configuration *configuration)
 
 static void save_line(const void *node, VISIT when, void *file)
 {
-    const struct line *line = *(struct line *const *)node;
+    const struct ph_named_line *line = *(struct ph_named_line *const *)node;
     if ((when == postorder || when == leaf) && line->hash)
         ph_line_file_put(file, line->key, line->hash);
 }
 
 static void save_ended(const void *node, VISIT when, void *file)
 {
-    const struct line *line = *(struct line *const *)node;
-    if ((when == postorder || when == leaf) && line->ended)
+    const struct ph_named_line *line = *(struct ph_named_line *const *)node;
+    if ((when == postorder || when == leaf) && line->ended && ph_line_is_named(line))
         ph_line_file_put_ended(file, line->key);
 }
 
@@ -187,6 +143,16 @@ static int save(struct ph_configuration *configuration, struct ph_node *node)
     if (rc == 0)
         ph_state_dir_note_configuration(node->state);
     return rc;
+}
+
+static void save_or_say(struct ph_configuration *configuration, struct ph_session *session)
+{
+    int rc = configuration->path ? save(configuration, session->node) : 0;
+    if (rc < 0)
+        ph_session_note(session,
+                        "%s cannot be written: %s; an edit of the configuration while "
+                        "this node is down may not be noticed",
+                        configuration->path, ph_error_text(rc));
 }
 
 struct ph_configuration *ph_configuration_create(const char *state_dir)
@@ -226,7 +192,7 @@ bool ph_configuration_file(struct ph_configuration *configuration, struct ph_tex
 
 static void copy_line(const void *node, VISIT when, void *arg)
 {
-    const struct line *line = *(struct line *const *)node;
+    const struct ph_named_line *line = *(struct ph_named_line *const *)node;
     if (when == postorder || when == leaf)
         add(arg, ph_copy_text(line->key, strlen(line->key)))->hash = line->hash;
 }
@@ -240,6 +206,7 @@ struct ph_configuration *ph_configuration_copy(struct ph_configuration *configur
     pthread_mutex_lock(&configuration->lock);
     if (configuration->file)
         twalk_r(configuration->lines, copy_line, copy);
+    memcpy(copy->home, configuration->home, sizeof copy->home);
     ph_line_hooks_add_all(&copy->hooks, &configuration->hooks);
     pthread_mutex_unlock(&configuration->lock);
     return copy;
@@ -249,7 +216,7 @@ void ph_configuration_destroy(struct ph_configuration *configuration)
 {
     if (!configuration)
         return;
-    tdestroy(configuration->lines, free_line);
+    tdestroy(configuration->lines, ph_named_line_free);
     pthread_mutex_destroy(&configuration->lock);
     if (!configuration->is_copy)
         ph_lasting_lines_destroy(configuration->lasting);
@@ -269,9 +236,9 @@ void ph_configuration_destroy(struct ph_configuration *configuration)
 static void forget_seen(const void *node, VISIT when, void *unused)
 {
     (void)unused;
-    struct line *line = *(struct line *const *)node;
+    struct ph_named_line *line = *(struct ph_named_line *const *)node;
     if (when == postorder || when == leaf)
-        line->seen = line->compared = line->started = false;
+        line->seen = line->own = line->compared = line->started = false;
 }
 
 void ph_configuration_begin(struct ph_configuration *configuration, bool compares)
@@ -285,6 +252,22 @@ void ph_configuration_begin(struct ph_configuration *configuration, bool compare
     ph_line_hooks_fini(&configuration->seen_hooks);
     configuration->compares = compares;
     configuration->complete = configuration->retries = false;
+    configuration->refusal = 0;
+}
+
+void ph_configuration_use_home(struct ph_configuration *configuration, struct ph_session *session)
+{
+    if (configuration->home[0])
+        ph_session_expect_hub(session, configuration->home);
+}
+
+static bool take_home(void *arg, struct ph_hub *hub)
+{
+    struct ph_configuration *configuration = arg;
+    pthread_mutex_lock(&configuration->lock);
+    snprintf(configuration->home, sizeof configuration->home, "%s", ph_hub_name(hub));
+    pthread_mutex_unlock(&configuration->lock);
+    return false;
 }
 
 struct ph_lasting_lines *ph_configuration_lasting(struct ph_configuration *configuration)
@@ -386,10 +369,11 @@ int ph_configuration_see(struct ph_configuration *configuration, struct ph_sessi
     bool same = *hub && session->same != PH_SAME_NOT;
     int rc = 0;
     while (*hub && rc == 0 && (id = ph_ids_next(ids, &cursor, &length))) {
-        struct line *line = find(configuration, hub, id);
+        struct ph_named_line *line = find(configuration, hub, id);
         if (!line)
             line = add(configuration, key_of(hub, id));
         line->seen = true;
+        line->own |= spec != NULL;
         if (!configuration->compares || !spec || line->compared) {
             same = false;
             continue;
@@ -401,9 +385,9 @@ int ph_configuration_see(struct ph_configuration *configuration, struct ph_sessi
             continue;
         }
         same = false;
-        if (line->hash != applied)
+        if (applied_of(line) != applied)
             rc = compare_group(configuration, session, &group, spec, applied);
-        applied = line->hash;
+        applied = applied_of(line);
         if (rc == 0)
             rc = ph_ids_add(&group, id, length);
     }
@@ -415,6 +399,50 @@ int ph_configuration_see(struct ph_configuration *configuration, struct ph_sessi
     return rc;
 }
 
+/* Only after a complete first pass: otherwise `seen` is that of a file that was refused. */
+static void drop_unseen(const void *node, VISIT when, void *arg)
+{
+    struct ph_named_line *line = *(struct ph_named_line *const *)node;
+    (void)when;
+    (void)arg;
+    line->dropped = !line->seen;
+}
+
+/* A node may be killed before the run ends. Its journal then has the children of new lines, which
+ * must end if the lines are removed. */
+static void name_new(const void *node, VISIT when, void *any)
+{
+    struct ph_named_line *line = *(struct ph_named_line *const *)node;
+    (void)when;
+    if (!line->own || line->hash)
+        return;
+    line->hash = PH_ONLY_NAMED;
+    *(bool *)any = true;
+}
+
+/* All lines are dropped before the first question. So of nodes that reload at the same time, at
+ * least the last one finds that no other names the child. */
+int ph_configuration_stop_gone(struct ph_configuration *configuration, struct ph_session *session)
+{
+    configuration->complete = true;
+    pthread_mutex_lock(&configuration->lock);
+    bool any_new = false;
+    twalk_r(configuration->lines, drop_unseen, NULL);
+    if (configuration->path)
+        twalk_r(configuration->lines, name_new, &any_new);
+    pthread_mutex_unlock(&configuration->lock);
+    if (any_new)
+        (void)!save(configuration, session->node); /* a failure is told at the end of the run */
+    if (configuration->compares)
+        ph_changes_add_settings(&configuration->changes, session, &configuration->settings);
+    ph_changes_say_kept(&configuration->changes, session);
+    int rc = 0;
+    if (configuration->compares) /* at the start the hubs have begun with them */
+        rc = ph_line_hooks_change(&configuration->hooks, &configuration->seen_hooks, session,
+                                  &configuration->changes, configuration->is_copy);
+    return rc ? rc : ph_dropped_lines_stop(configuration, session);
+}
+
 /* Does its `after=` name a line that is still to come? */
 static bool is_early(struct ph_configuration *configuration, const char *hub,
                      const struct ph_spec *spec)
@@ -424,7 +452,7 @@ static bool is_early(struct ph_configuration *configuration, const char *hub,
     bool early = false;
     while (!early && (name = ph_after_next(&rest, &length))) {
         char *id = ph_copy_text(name, length);
-        const struct line *line = find(configuration, hub, id);
+        const struct ph_named_line *line = find(configuration, hub, id);
         early = line && line->seen && !line->started;
         ph_free(id);
     }
@@ -443,14 +471,20 @@ static int start_group(struct ph_configuration *configuration, struct ph_session
                               is_early(configuration, ph_hub_name(session->hub), spec));
 }
 
+void ph_configuration_hub_came(struct ph_configuration *configuration, struct ph_session *session)
+{
+    if (configuration->complete)
+        (void)!ph_dropped_lines_stop(configuration, session);
+}
+
 void ph_configuration_release(struct ph_configuration *configuration)
 {
     ph_line_starts_release(&configuration->starts);
 }
 
 /* Two lines for one child: only the first one counts. */
-static int refuse_twice(struct ph_session *session, const struct line *line, const char *id,
-                        uint64_t hash)
+static int refuse_twice(struct ph_session *session, const struct ph_named_line *line,
+                        const char *id, uint64_t hash)
 {
     if (line->hash == hash)
         return 0;
@@ -470,8 +504,8 @@ int ph_configuration_start(struct ph_configuration *configuration, struct ph_ses
     int rc = 0, twice = 0;
     spec->configured = true;
     while ((id = ph_ids_next(ids, &cursor, &length))) {
-        struct line *line = find(configuration, hub, id);
-        uint64_t before = line ? line->hash : 0;
+        struct ph_named_line *line = find(configuration, hub, id);
+        uint64_t before = applied_of(line);
         if (line && line->started) {
             int refused = refuse_twice(session, line, id, hash);
             twice = refused ? refused : twice;
@@ -497,146 +531,6 @@ int ph_configuration_start(struct ph_configuration *configuration, struct ph_ses
     return rc ? rc : twice;
 }
 
-/* ---- Children that the file no longer names ---------------------------------------------------
- */
-
-struct gone {
-    struct line **list;
-    size_t count;
-};
-
-static void append(struct gone *gone, struct line *line)
-{
-    gone->list = ph_realloc(gone->list, (gone->count + 1) * sizeof *gone->list);
-    gone->list[gone->count++] = line;
-}
-
-static struct ph_hub *get_hub(struct ph_node *node, const struct line *line)
-{
-    char *name = ph_copy_text(line->key, strcspn(line->key, "/"));
-    struct ph_hub *hub = ph_hub_get(node, name);
-    ph_free(name);
-    return hub;
-}
-
-/* Only after a complete first pass: otherwise `seen` is that of a file that was refused. */
-static void drop_unseen(const void *node, VISIT when, void *arg)
-{
-    struct line *line = *(struct line *const *)node;
-    (void)when;
-    (void)arg;
-    line->dropped = !line->seen;
-}
-
-static void forget_compared(const void *node, VISIT when, void *arg)
-{
-    (void)when;
-    (void)arg;
-    (*(struct line *const *)node)->compared = false;
-}
-
-/* Those that this run has asked about are not asked about again. */
-static void collect_gone(const void *node, VISIT when, void *arg)
-{
-    struct gone *gone = arg;
-    struct line *line = *(struct line *const *)node;
-    if ((when != postorder && when != leaf) || !line->dropped || line->compared || !is_named(line))
-        return;
-    append(gone, line);
-}
-
-/* Adds the child to `ids`, unless the configuration of another node keeps it, or may keep it. */
-static void add_gone(struct ph_configuration *configuration, struct ph_session *session,
-                     struct ph_hub *hub, struct line *line, const struct ph_gone_child *child,
-                     struct ph_ids *ids)
-{
-    const char *id = child->id;
-    enum ph_gone gone = child->gone;
-    line->compared = true;
-    if (configuration->compares)
-        ph_changes_add_gone(&configuration->changes, hub, id, gone != PH_GONE_ENDS, child->node);
-    if (configuration->is_copy)
-        return;
-    bool settled = gone == PH_GONE_ENDS || gone == PH_GONE_NAMED;
-    if (gone == PH_GONE_ENDS)
-        (void)!ph_ids_add(ids, id, strlen(id));
-    if (configuration->retries ? settled : gone != PH_GONE_ENDS)
-        ph_gone_say(session, child);
-    configuration->open |= !settled;
-    pthread_mutex_lock(&configuration->lock);
-    if (settled)
-        line->hash = PH_APPLIED_GONE;
-    pthread_mutex_unlock(&configuration->lock);
-}
-
-static void add_all_gone(struct ph_configuration *configuration, struct ph_session *session,
-                         struct ph_hub *hub, struct gone gone, bool asks, struct ph_ids *ids)
-{
-    struct ph_gone_question *question = ph_alloc(sizeof *question);
-    for (size_t done = 0; done < gone.count; done += question->count) {
-        struct line **lines = gone.list + done;
-        question->count = gone.count - done < PH_INQUIRY_IDS ? gone.count - done : PH_INQUIRY_IDS;
-        for (size_t i = 0; i < question->count; i++)
-            question->children[i] =
-                (struct ph_gone_child){strchr(lines[i]->key, '/') + 1, PH_GONE_CUT_OFF, NULL};
-        if (asks)
-            ph_gone_ask(session, hub, question);
-        for (size_t i = 0; i < question->count; i++)
-            add_gone(configuration, session, hub, lines[i], &question->children[i], ids);
-    }
-    ph_free(question);
-}
-
-static bool is_in_hub(const struct line *line, const char *hub)
-{
-    size_t length = strlen(hub);
-    return strncmp(line->key, hub, length) == 0 && line->key[length] == '/';
-}
-
-static int stop_all_gone(struct ph_configuration *configuration, struct ph_session *session)
-{
-    struct gone gone = {0};
-    bool waits = !configuration->is_copy && !configuration->retries;
-    int rc = 0;
-    twalk_r(configuration->lines, collect_gone, &gone);
-    for (size_t i = 0; i < gone.count && rc != PH_ECANCELED;) {
-        char *name = ph_copy_text(gone.list[i]->key, strcspn(gone.list[i]->key, "/"));
-        struct ph_hub *hub = ph_hub_get(session->node, name);
-        struct ph_ids ids = {0};
-        rc = hub ? ph_gone_await_others(session, hub, waits) : 0;
-        struct gone of_hub = {.list = gone.list + i};
-        for (; i < gone.count && is_in_hub(gone.list[i], name); i++)
-            of_hub.count++;
-        if (hub && rc != PH_ECANCELED)
-            add_all_gone(configuration, session, hub, of_hub, rc == 0, &ids);
-        if (ids.count)
-            rc = ph_gone_stop(session, hub, &ids);
-        ph_ids_fini(&ids);
-        ph_hub_put(hub);
-        ph_free(name);
-    }
-    ph_free(gone.list);
-    return rc == PH_ECANCELED ? rc : 0;
-}
-
-/* All lines are dropped before the first question. So of nodes that reload at the same time, at
- * least the last one finds that no other names the child. */
-int ph_configuration_stop_gone(struct ph_configuration *configuration, struct ph_session *session)
-{
-    configuration->complete = true;
-    pthread_mutex_lock(&configuration->lock);
-    twalk_r(configuration->lines, drop_unseen, NULL);
-    pthread_mutex_unlock(&configuration->lock);
-    if (configuration->compares)
-        ph_changes_add_settings(&configuration->changes, session, &configuration->settings);
-    ph_changes_say_kept(&configuration->changes, session);
-    int rc = 0;
-    if (configuration->compares) /* at the start the hubs have begun with them */
-        rc = ph_line_hooks_change(&configuration->hooks, &configuration->seen_hooks, session,
-                                  &configuration->changes, configuration->is_copy);
-    return rc ? rc : stop_all_gone(configuration, session);
-}
-
 /* ---- Its end -----------------------------------------------------------------------------------
  */
 
@@ -649,10 +543,10 @@ struct stopped {
 static void collect_stopped(const void *node, VISIT when, void *arg)
 {
     struct stopped *stopped = arg;
-    const struct line *line = *(struct line *const *)node;
+    const struct ph_named_line *line = *(struct ph_named_line *const *)node;
     const char *id = strchr(line->key, '/') + 1;
     if ((when != postorder && when != leaf) || !line->seen ||
-        !is_in_hub(line, ph_hub_name(stopped->hub)))
+        !ph_line_is_in_hub(line, ph_hub_name(stopped->hub)))
         return;
     ph_rcu_enter();
     const struct ph_child *child =
@@ -677,93 +571,73 @@ static void say_stopped(struct ph_configuration *configuration, struct ph_sessio
     ph_text_fini(&stopped.ids);
 }
 
-static void collect_former(const void *node, VISIT when, void *former)
-{
-    struct line *line = *(struct line *const *)node;
-    if ((when == postorder || when == leaf) && !line->seen && !is_named(line))
-        append(former, line);
-}
-
-/* A line that was removed is kept so that it counts as new if it returns while its child has a
- * tombstone. That may be on another node only, so a list is pruned only when it is long, and not
- * on a node that may be apart from others. */
-static void prune(struct ph_configuration *configuration, struct ph_session *session)
-{
-    struct gone former = {0};
-    twalk_r(configuration->lines, collect_former, &former);
-    for (size_t i = 0; former.count > GONE_KEPT && i < former.count; i++) {
-        struct line *line = former.list[i];
-        struct ph_hub *hub = get_hub(session->node, line);
-        struct ph_status status = {0};
-        if (hub)
-            ph_status(hub, &status);
-        bool apart = status.partitioned || (status.nodes < 2 && ph_session_links(session));
-        if (status.settled && !apart && ph_line_is_forgotten(hub, strchr(line->key, '/') + 1)) {
-            pthread_mutex_lock(&configuration->lock);
-            tdelete(line, &configuration->lines, compare);
-            pthread_mutex_unlock(&configuration->lock);
-            free_line(line);
-        }
-        ph_hub_put(hub);
-    }
-    ph_free(former.list);
-}
-
-static void save_or_say(struct ph_configuration *configuration, struct ph_session *session)
-{
-    int rc = configuration->path ? save(configuration, session->node) : 0;
-    if (rc < 0)
-        ph_session_note(session,
-                        "%s cannot be written: %s; an edit of the configuration while "
-                        "this node is down may not be noticed",
-                        configuration->path, ph_error_text(rc));
-}
-
 int ph_configuration_end(struct ph_configuration *configuration, struct ph_session *session)
 {
-    /* Those of a hub that the file has created now: its journal starts them. */
-    if (configuration->complete)
-        (void)!stop_all_gone(configuration, session);
+    ph_configuration_hub_came(configuration, session); /* another session may have made one */
     pthread_mutex_lock(&configuration->lock);
     ph_line_hooks_fini(&configuration->hooks);
     ph_line_hooks_add_all(&configuration->hooks, &configuration->seen_hooks);
     pthread_mutex_unlock(&configuration->lock);
     int refusal = ph_line_starts_end(&configuration->starts, session);
+    if (!configuration->home[0])
+        ph_node_each_hub(session->node, take_home, configuration);
     if (!session->place.again)
         say_stopped(configuration, session);
-    prune(configuration, session);
+    ph_dropped_lines_prune(configuration, session);
     save_or_say(configuration, session);
-    return refusal;
+    return refusal ? refusal : configuration->refusal;
 }
 
 struct ending {
-    struct ph_node *node;
-    bool changed;
+    struct ph_configuration *configuration;
+    const struct ph_hub *hub;
 };
 
 static void note_ended(const void *node, VISIT when, void *arg)
 {
-    struct ending *ending = arg;
-    struct line *line = *(struct line *const *)node;
-    if (when != postorder && when != leaf)
+    const struct ending *ending = arg;
+    struct ph_named_line *line = *(struct ph_named_line *const *)node;
+    if ((when != postorder && when != leaf) || !ph_line_is_in_hub(line, ph_hub_name(ending->hub)))
         return;
     const char *id = strchr(line->key, '/') + 1;
-    struct ph_hub *hub = get_hub(ending->node, line);
     bool ended =
-        is_named(line) && (hub ? ph_line_has_ended(hub, id, strlen(id), line->ended) : line->ended);
-    ending->changed |= ended != line->ended;
+        ph_line_is_named(line) && ph_line_has_ended(ending->hub, id, strlen(id), line->ended);
+    ending->configuration->unsaved |= ended != line->ended;
     line->ended = ended;
-    ph_hub_put(hub);
+}
+
+void ph_configuration_note_ended(struct ph_configuration *configuration, const struct ph_hub *hub)
+{
+    if (!configuration || !configuration->path)
+        return;
+    pthread_mutex_lock(&configuration->lock);
+    twalk_r(configuration->lines, note_ended, &(struct ending){configuration, hub});
+    pthread_mutex_unlock(&configuration->lock);
+}
+
+static bool note_ended_of(void *configuration, struct ph_hub *hub)
+{
+    ph_configuration_note_ended(configuration, hub);
+    return true;
 }
 
 int ph_configuration_save_ended(struct ph_configuration *configuration, struct ph_node *node)
 {
-    struct ending ending = {.node = node};
     if (!configuration->path || !configuration->lines)
         return 0;
-    twalk_r(configuration->lines, note_ended, &ending);
+    ph_node_each_hub(node, note_ended_of, configuration);
+    pthread_mutex_lock(&configuration->lock);
+    bool unsaved = configuration->unsaved;
+    pthread_mutex_unlock(&configuration->lock);
     bool removed = access(configuration->path, F_OK) < 0 && errno == ENOENT;
-    return ending.changed || removed ? save(configuration, node) : 0;
+    return unsaved || removed ? save(configuration, node) : 0;
+}
+
+static void forget_compared(const void *node, VISIT when, void *arg)
+{
+    (void)when;
+    (void)arg;
+    (*(struct ph_named_line *const *)node)->compared = false;
 }
 
 bool ph_configuration_is_open(const struct ph_configuration *configuration)
@@ -776,7 +650,7 @@ void ph_configuration_retry(struct ph_configuration *configuration, struct ph_se
     configuration->compares = configuration->open = false;
     configuration->retries = true;
     twalk_r(configuration->lines, forget_compared, NULL);
-    (void)!stop_all_gone(configuration, session);
+    (void)!ph_dropped_lines_stop(configuration, session);
     if (!configuration->open)
         save_or_say(configuration, session);
 }

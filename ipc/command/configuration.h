@@ -39,6 +39,8 @@ bool ph_configuration_file(struct ph_configuration *, struct ph_text *path);
 
 /* Begins a run of the configuration. `compares`: the first pass collects what changes. */
 void ph_configuration_begin(struct ph_configuration *, bool compares);
+/* Before each pass: selects the hub with which the first run began, also if it does not run now. */
+void ph_configuration_use_home(struct ph_configuration *, struct ph_session *);
 struct ph_lasting_lines *ph_configuration_lasting(struct ph_configuration *);
 /* What was collected; it may be printed once. */
 struct ph_changes *ph_configuration_changes(struct ph_configuration *);
@@ -72,13 +74,17 @@ PH_MUST_CHECK int ph_configuration_stop_gone(struct ph_configuration *, struct p
 /* Second pass: handles a `start` statement with all its ids and their spec. Takes over `ids`. */
 PH_MUST_CHECK int ph_configuration_start(struct ph_configuration *, struct ph_session *,
                                          struct ph_ids *ids, struct ph_spec *);
+/* Second pass: a hub was created, whose journal may start children that were not seen. */
+void ph_configuration_hub_came(struct ph_configuration *, struct ph_session *);
 /* Second pass: another command follows, which may need the children of the lines before it. */
 void ph_configuration_release(struct ph_configuration *);
 /* Ends the run: prints which children could not start so far, and saves the list. Returns 0, or
  * the error of the first line that a hub has refused. */
 PH_MUST_CHECK int ph_configuration_end(struct ph_configuration *, struct ph_session *);
-/* The node is about to end, and may empty its journals: saves which children of the list were
- * stopped or have ended. 0 or -errno. */
+/* The hub is about to stop, and may empty its journal: notes which children of the list
+ * were stopped or have ended. For any thread; the configuration may be NULL. */
+void ph_configuration_note_ended(struct ph_configuration *, const struct ph_hub *);
+/* The node is about to end: does that for all hubs, and saves it. 0 or -errno. */
 PH_MUST_CHECK int ph_configuration_save_ended(struct ph_configuration *, struct ph_node *);
 /* Between runs: may a dropped line be left whose child could not be asked about? / Asks again. */
 bool ph_configuration_is_open(const struct ph_configuration *);

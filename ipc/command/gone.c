@@ -111,22 +111,29 @@ static int await_end(struct ph_session *session, struct ph_hub *hub, struct ph_o
     return rc;
 }
 
-int ph_gone_stop(struct ph_session *session, struct ph_hub *hub, struct ph_ids *ids)
+int ph_gone_stop(struct ph_session *session, struct ph_hub *hub, struct ph_ids *ids, bool *refused)
 {
     struct ph_ids stopped = {0};
-    struct ph_op *op;
+    struct ph_op *op = NULL;
     size_t cursor = 0, length;
     const char *id;
     while ((id = ph_ids_next(ids, &cursor, &length)))
         (void)!ph_ids_add(&stopped, id, length);
     int rc = ph_stop(hub, ids, &op);
-    if (rc < 0) {
-        ph_ids_fini(&stopped);
-        return rc;
+    const char *why = ph_error_text(rc);
+    *refused = rc < 0;
+    if (rc == 0 && (rc = await_end(session, hub, op)) == 0) {
+        const struct ph_op_result *result = ph_op_result(op);
+        *refused = ph_error_class(result->code) == PH_CLASS_REFUSED && !result->failure_count;
+        rc = *refused ? result->code : 0;
+        why = result->text;
     }
-    rc = await_end(session, hub, op);
+    if (*refused)
+        ph_session_note(session,
+                        "children whose lines are gone were not stopped (%s): reload again", why);
+    else
+        (void)!ph_forget(hub, &stopped, NULL);
     ph_op_put(op);
-    (void)!ph_forget(hub, &stopped, NULL);
     ph_ids_fini(&stopped);
     return rc;
 }

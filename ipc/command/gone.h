@@ -37,7 +37,9 @@ void ph_gone_ask(struct ph_session *, const struct ph_hub *, struct ph_gone_ques
 void ph_gone_say(struct ph_session *, const struct ph_gone_child *);
 
 /* Stops the children in one request, so that each ends before those that it needs. No node
- * remembers them: `start all` would start them again. Takes over `ids`. */
-PH_MUST_CHECK int ph_gone_stop(struct ph_session *, struct ph_hub *, struct ph_ids *ids);
+ * remembers them: `start all` would start them again. Takes over `ids`. `refused`: the hub has not
+ * taken the request, as under a lock that discards; that is printed. */
+PH_MUST_CHECK int ph_gone_stop(struct ph_session *, struct ph_hub *, struct ph_ids *ids,
+                               bool *refused);
 
 #endif

@@ -59,10 +59,23 @@ void ph_session_renew_hub(struct ph_session *session)
     session->hub = now;
 }
 
+void ph_session_expect_hub(struct ph_session *session, const char *name)
+{
+    if (session->hub)
+        ph_hub_put(session->hub);
+    session->hub = ph_hub_get(session->node, name);
+    snprintf(session->coming, sizeof session->coming, "%s", session->hub ? "" : name);
+}
+
 int ph_session_hub(struct ph_session *session, struct ph_hub **hub)
 {
     if (!session->hub)
-        session->hub = find_hub(session->node, NULL);
+        session->hub = find_hub(session->node, session->coming[0] ? session->coming : NULL);
+    if (!session->hub && session->coming[0])
+        return ph_session_error(session, NULL, PH_ENOTFOUND,
+                                "the hub %s has been stopped: `hub create %s` brings it back",
+                                session->coming, session->coming);
+    session->coming[0] = '\0';
     if (!session->hub)
         return ph_session_error(session, NULL, PH_ENOTFOUND,
                                 "no hub is in use: make one with `hub create NAME`");

@@ -85,7 +85,7 @@ struct ph_session {
     struct ph_sink *sink;
     const char *script; /* name of the current script */
     const struct ph_statement *statement;
-    /* In the first pass of a configuration: the hub in use, if the file is yet to create it. */
+    /* In a configuration: the hub in use, if it does not run. The file may yet create it. */
     char coming[PH_NAME_MAX + 1];
     /* In the first pass: do the children of the statement have just its line, as it was applied? */
     enum { PH_SAME_UNKNOWN, PH_SAME_ALL, PH_SAME_NOT } same;
@@ -118,6 +118,8 @@ void ph_session_renew_hub(struct ph_session *);
 void ph_session_init(struct ph_session *, struct ph_node *, const char *hub);
 void ph_session_fini(struct ph_session *);
 
+/* Selects a hub that need not run yet. */
+void ph_session_expect_hub(struct ph_session *, const char *name);
 /* The hub in use, or an error that says how to create one. */
 PH_MUST_CHECK int ph_session_hub(struct ph_session *, struct ph_hub **hub);
 /* As ph_wait_change for that hub, but PH_ENOTFOUND if it is stopped meanwhile. Prints nothing. */

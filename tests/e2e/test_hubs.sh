@@ -1,0 +1,71 @@
+#!/usr/bin/env bash
+# A configuration and its hubs: one is stopped, is left, refuses, or is made by the file.
+. "${BASH_SOURCE[0]%/*}/../lib/e2e.sh"
+
+FILE=$DIR/prochub.conf
+end_node() { kill "-${2:-TERM}" "$1"; wait "$1" 2>/dev/null; }
+pid_of() { on "$1" "use $2" "pids $3" | tail -n 1; }
+
+# The first hub stays the first one, also while it does not run.
+printf '%s\n' 'hub create a' 'start web module=counter' 'hub create b' 'use b' 'start web module=kv' >"$FILE"
+node n1 -c "$FILE"
+N1=$LAST
+before=$(pid_of n1 b web)
+expect_code 0 on n1 'hub stop a'
+has 'further commands are for the hub b' "$DIR/err"
+expect_code 0 on n1 reload
+expect_code 0 on n1 'assert child web module = counter' 'hub stop a' 'hub create a' reload
+expect_code 0 on n1 'assert child web module = counter'
+expect "$before" pid_of n1 b web
+
+# A request that the gate holds fails when its hub ends.
+expect_code 0 on n1 'use b' 'lock priority=50'
+background held on n1 'use b' 'start late module=kv timeout=1h'
+HELD=$LAST
+expect_code 0 on n1 'use b' 'wait held = 1' 'hub stop b'
+eventually is_gone "$HELD"
+has 'stopping' "$DIR/held.log"
+
+# The child of a removed line is not forgotten because a lock has discarded its stop.
+echo 'hub create a' >"$FILE"
+expect_code 0 on n1 'lock name=wall priority=50 discard'
+expect_code 1 on n1 reload
+expect_code 0 on n1 'assert count(web) = 1' 'unlock name=wall' reload 'assert count(web) = 0'
+end_node "$N1"
+
+# A line that is removed after a crash in the first run, in a hub that the file makes.
+printf '%s\n' 'hub create shop' 'start bad module=kv' 'wait nodes = 2 timeout=1h' >"$FILE"
+background n2 "$PROCHUB" node --name n2 -c "$FILE" --state "$DIR/n2"
+eventually on n2 'assert count(bad) = 1' 'start synced module=kv'
+end_node "$LAST" KILL
+printf '%s\n' 'hub create shop' 'assert count(bad) = 0' 'start good module=kv' >"$FILE"
+node n2 -c "$FILE" --state "$DIR/n2"
+expect_code 0 on n2 'wait count(good synced) = 2' 'assert count(bad) = 0'
+! grep -q 'is false' "$DIR/n2.log" || fail "the child of a removed line has outlived the next line"
+end_node "$LAST"
+
+# A node that has left starts no line anew.
+printf '%s\n' 'start web module=kv' 'start off module=kv' >"$FILE"
+options=(-c "$FILE" --listen 'tcp://127.0.0.1:*' --heartbeat 100ms --dead-after 4s --lease 3s)
+node n3 "${options[@]}" --state "$DIR/n3"
+N3=$LAST
+options+=(--state "$DIR/n4" --join "$(on n3 config | awk -F'\t' '$2 == "advertise" { print $3 }')")
+node n4 "${options[@]}"
+expect_code 0 on n4 'wait nodes = 2' 'wait settled = true' 'stop off' leave reload 'assert count = 0' leave
+
+# One that has stopped its hub keeps a stop in mind, and begins with that if the others are missing.
+expect_code 0 on n4 "join ${options[-1]}" 'wait nodes = 2' 'wait settled = true' 'hub stop default'
+end_node "$LAST"
+end_node "$N3"
+node n4 "${options[@]}"
+expect_code 0 on n4 'wait child web state = running' 'wait child off state = stopped'
+end_node "$LAST"
+
+# Nobody can leave to a node that is lost.
+node n5 --listen 'tcp://127.0.0.1:*'
+N5=$LAST
+node n6 --listen 'tcp://127.0.0.1:*' --join "$(on n5 config | awk -F'\t' '$2 == "advertise" { print $3 }')"
+expect_code 0 on n6 'wait nodes = 2' 'wait settled = true'
+end_node "$N5" KILL
+expect_code 4 on n6 'wait nodes = 1' leave
+expect_code 0 on n6 'quorum reset' leave
