@@ -24,6 +24,12 @@ static inline uint64_t ph_deadline(uint64_t from_ms, uint64_t length_ms)
     return length_ms > PH_NEVER - from_ms ? PH_NEVER : from_ms + length_ms;
 }
 
+/* The time since a moment, which may lie before the start of the clock; 0 if it is yet to come. */
+static inline uint64_t ph_age_ms(uint64_t since_ms, uint64_t now_ms)
+{
+    return now_ms - since_ms <= INT64_MAX ? now_ms - since_ms : 0;
+}
+
 struct ph_wheel_timer {
     struct ph_wheel_timer *next, **link; /* link is NULL while the timer is not armed */
     uint64_t deadline_ms;

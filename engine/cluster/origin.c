@@ -38,7 +38,7 @@ uint64_t ph_origin_record(struct ph_hub *hub, const struct ph_entry *entry)
                   PH_HOOK_TEXT("to", hub->cluster->members[0]->info.name),
                   PH_HOOK_TEXT("how", "takeover"));
     struct ph_origin *last = &member->origin;
-    uint64_t for_ms = hub->now_ms > placed.since_ms ? hub->now_ms - placed.since_ms : 0;
+    uint64_t for_ms = ph_age_ms(placed.since_ms, hub->now_ms);
     if (!last->time_at || last->instance != placed.instance || last->state != placed.state) {
         *last = (struct ph_origin){
             .for_ms = PH_NEVER, .instance = placed.instance, .state = placed.state};

@@ -24,9 +24,11 @@ struct ph_claim {
 /* A placement as its node reports it. */
 struct ph_placed {
     enum ph_state state;
-    uint64_t epoch;    /* hub clock of its activation */
-    uint64_t pid;      /* of an OS process; 0: none */
-    uint64_t since_ms; /* begin of its state, approximately, on the reader's clock */
+    uint64_t epoch; /* hub clock of its activation */
+    uint64_t pid;   /* of an OS process; 0: none */
+    /* Begin of its state, approximately, on the reader's clock. It wraps around if that was before
+     * the reader's machine began: see ph_age_ms. */
+    uint64_t since_ms;
     uint32_t instance, restarts;
     struct ph_claim claim;
 };

@@ -36,7 +36,7 @@ static bool take_replica(struct ph_hub *hub, const struct ph_member *member, str
         .pid = (uint32_t)placed->pid,
         .instance = placed->instance,
         .restarts = placed->restarts,
-        .since_ms = placed->since_ms,
+        .since_ms = (int64_t)placed->since_ms < 0 ? 0 : placed->since_ms,
         .obeys = placed->claim.obeys,
     };
     return ph_directory_note_replica(hub->directory, entry, member->slot, bits ? &report : NULL);
@@ -133,8 +133,7 @@ static void take_row(struct ph_hub *hub, struct ph_member *member, struct ph_ent
 {
     const uint64_t *numbers = row->numbers;
     struct ph_placed placed = placed_of(numbers);
-    placed.since_ms =
-        hub->now_ms > numbers[PH_ROW_AGE_MS] ? hub->now_ms - numbers[PH_ROW_AGE_MS] : 0;
+    placed.since_ms = hub->now_ms - numbers[PH_ROW_AGE_MS];
     if (placed.epoch > hub->last_epoch)
         hub->last_epoch = placed.epoch;
     bool gone = placed.state == PH_STATES;

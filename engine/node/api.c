@@ -145,25 +145,28 @@ int ph_restart(struct ph_hub *hub, struct ph_ids *ids, struct ph_op **op)
     return target(hub, PH_EVENT_RESTART, ids, 0, op);
 }
 
-int ph_hub_bring_back(struct ph_hub *hub, enum ph_event_type verb, struct ph_ids *ids,
-                      struct ph_specs *recalled, uint32_t at_a_time, struct ph_op **op)
+int ph_hub_bring_back(struct ph_hub *hub, struct ph_ids *ids, const struct ph_return *how,
+                      struct ph_op **op)
 {
+    enum ph_event_type verb = how->verb;
     struct ph_event *event = ph_event_create(verb);
     struct ph_ids *named = verb == PH_EVENT_START ? &event->start.ids : &event->target.ids;
     *named = *ids;
     *ids = (struct ph_ids){0};
     if (verb == PH_EVENT_START) {
-        event->start.specs = recalled;
+        event->start.specs = how->recalled;
+        event->start.options = how->options;
     } else {
-        event->target.recalled = recalled;
-        event->target.at_a_time = (int)(at_a_time < PH_JOB_WINDOW ? at_a_time : PH_JOB_WINDOW);
+        event->target.recalled = how->recalled;
+        event->target.at_a_time =
+            (int)(how->at_a_time < PH_JOB_WINDOW ? how->at_a_time : PH_JOB_WINDOW);
     }
     return post_for(hub, event, ph_event_name(verb), named, op);
 }
 
 int ph_start_again(struct ph_hub *hub, struct ph_ids *ids, struct ph_op **op)
 {
-    return ph_hub_bring_back(hub, PH_EVENT_START, ids, NULL, 0, op);
+    return ph_hub_bring_back(hub, ids, &(struct ph_return){.verb = PH_EVENT_START}, op);
 }
 
 int ph_forget(struct ph_hub *hub, struct ph_ids *ids, struct ph_op **op)
@@ -174,7 +177,8 @@ int ph_forget(struct ph_hub *hub, struct ph_ids *ids, struct ph_op **op)
 int ph_restart_in_turn(struct ph_hub *hub, struct ph_ids *ids, uint32_t at_a_time,
                        struct ph_op **op)
 {
-    return ph_hub_bring_back(hub, PH_EVENT_RESTART, ids, NULL, at_a_time, op);
+    const struct ph_return how = {.verb = PH_EVENT_RESTART, .at_a_time = at_a_time};
+    return ph_hub_bring_back(hub, ids, &how, op);
 }
 
 int ph_signal(struct ph_hub *hub, struct ph_ids *ids, int signal_number, struct ph_op **op)

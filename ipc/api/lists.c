@@ -40,6 +40,8 @@ static void fill_item(struct found *found)
         .meta = found->meta,
         .meta_count = spec->meta_count,
     };
+    if ((int64_t)found->item.info.since_ms < 0) /* this node's clock has begun later */
+        found->item.info.since_ms = 0;
 }
 
 static struct found *copy_rcu(struct ph_subject *subject)

@@ -59,9 +59,8 @@ static void put_meta(const struct ph_spec *spec, struct ph_text *out)
 
 static uint64_t uptime_of(const struct ph_child_info *info, uint64_t now_ms)
 {
-    if (info->state != PH_STATE_RUNNING || !info->since_ms || now_ms < info->since_ms)
-        return 0;
-    return now_ms - info->since_ms;
+    return info->state == PH_STATE_RUNNING && info->since_ms ? ph_age_ms(info->since_ms, now_ms)
+                                                             : 0;
 }
 
 /* Reads how the last instance ended and why the child waits, for a child on this node. */

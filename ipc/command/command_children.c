@@ -257,13 +257,17 @@ static int request_up(struct ph_session *session, const struct ph_args *args, st
     struct ph_op *op = NULL, **result = ph_args_op(args, &op);
     struct ph_ids asked = {0};
     int rc = result ? copy_ids(ids, &asked) : 0;
-    struct ph_specs *recalled = NULL;
+    struct ph_return how = {.verb = verb, .at_a_time = at_a_time};
+    struct ph_start_options options = start_options(session, args);
+    how.options.rollback = options.rollback;
+    if (options.if_exists == PH_IF_EXISTS_FAIL)
+        how.options.if_exists = options.if_exists;
+    if (rc == 0 && !args->expr) /* it cannot be tested on a child that another node remembers */
+        rc = ph_session_recall(session, ids, ph_args_timeout(args, UINT64_MAX), &how.recalled);
     if (rc == 0)
-        rc = ph_session_recall(session, ids, ph_args_timeout(args, UINT64_MAX), &recalled);
-    if (rc == 0)
-        rc = ph_hub_bring_back(session->hub, verb, ids, recalled, at_a_time, result);
+        rc = ph_hub_bring_back(session->hub, ids, &how, result);
     else
-        ph_specs_destroy(recalled);
+        ph_specs_destroy(how.recalled);
     rc = rc < 0 ? ph_session_refuse(session, NULL, rc, NULL)
                 : report_up(session, args, op, &asked, type);
     ph_ids_fini(&asked);
@@ -327,7 +331,9 @@ int ph_command_restart(struct ph_session *session, const struct ph_args *args)
     if (in_turn && (at_a_time == 0 || at_a_time > UINT32_MAX))
         return ph_session_error(session, ph_args_value(args, "at_a_time"), PH_EUSAGE,
                                 "use a number from 1 on");
-    int rc = ph_session_past_targets(session, args, PH_PAST_STOPPED, &hub, &ids);
+    enum ph_target_past past = ph_where_asks_past(args->expr) ? PH_PAST_ALL : PH_PAST_NONE;
+    int rc =
+        ph_session_past_targets(session, args, args->expr ? past : PH_PAST_STOPPED, &hub, &ids);
     if (rc < 0)
         return rc;
     rc = request_up(session, args, &ids, PH_EVENT_RESTART, (uint32_t)at_a_time);

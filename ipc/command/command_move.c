@@ -218,6 +218,10 @@ int ph_command_migrations(struct ph_session *session, const struct ph_args *args
     struct ph_hub *hub;
     if (args->word_count)
         return change_moves(session, args);
+    if (args->expr)
+        return ph_session_error(
+            session, NULL, PH_EUSAGE,
+            "the list takes no condition: `where` is for migrations retry|abort");
     int rc = ph_session_hub(session, &hub);
     if (rc < 0)
         return rc;

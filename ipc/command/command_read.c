@@ -477,6 +477,18 @@ static int read_own_specs(const struct reader *reader)
     return rc;
 }
 
+/* With a spec the word is an id, so `start` has no conditions. */
+static int refuse_where(const struct reader *reader)
+{
+    const struct ph_args *args = reader->args;
+    for (size_t i = 0; i + 1 < args->word_count; i++)
+        if (ph_word_is(args->words[i], "where"))
+            return ph_word_refuse(args->words[i], reader->error, PH_EUSAGE,
+                                  "`start` takes no condition: write restart where state = stopped "
+                                  "and …, or quote the word if it is an id");
+    return 0;
+}
+
 static int finish_spec(struct reader *reader)
 {
     if (!(reader->row->flags & PH_COMMAND_SPEC))
@@ -484,7 +496,7 @@ static int finish_spec(struct reader *reader)
     if (!reader->specified && reader->statement->argv == reader->statement->count) {
         ph_spec_put(reader->args->spec); /* the children start with the spec that they had */
         reader->args->spec = NULL;
-        return check_target_words(reader);
+        return refuse_where(reader) ? PH_EUSAGE : check_target_words(reader);
     }
     int rc = ph_new_ids_check(reader->args, reader->check, reader->error);
     if (!rc)

@@ -166,16 +166,17 @@ static uint16_t owner_of(const struct ph_members *members, const char *id, uint6
     return ph_members_owner(members, id_hash, entry);
 }
 
-/* A drained node owns nothing, but the children that still run there have to move. */
+/* A child may not have reached its owner yet. That move is no part of the plan, unless the change
+ * gives it another owner, `to`, or empties its node. */
 static uint16_t origin_of(const struct planner *planner, const struct ph_entry *entry,
-                          uint16_t owner)
+                          uint16_t owner, uint16_t to)
 {
     enum ph_state state;
     const struct ph_placement *at =
         entry ? ph_entry_shown_rcu(planner->before, entry, &state) : NULL;
-    bool remains =
-        at && at->member == planner->emptied && planner->before->list[at->member].draining;
-    return remains ? at->member : owner;
+    if (!at || state == PH_STATE_UNKNOWN)
+        return owner;
+    return owner != to || at->member == planner->emptied ? at->member : owner;
 }
 
 static bool look(void *arg, struct ph_subject *subject)
@@ -187,13 +188,14 @@ static bool look(void *arg, struct ph_subject *subject)
     const char *id = ph_subject_id(subject, &length);
     uint64_t hash = ph_name_hash(id, length);
     if (entry && planner->spread_count < PH_SPREAD_MAX &&
-        ph_spread_applies(planner->after, spec, planner->children))
+        ph_spread_applies(planner->after, spec, planner->children)) {
         planner->spread[planner->spread_count++] =
             (struct ph_spread_child){.entry = entry, .spec = spec};
-    else
-        note_move(planner, id, entry,
-                  origin_of(planner, entry, owner_of(planner->before, id, hash, entry, spec)),
-                  owner_of(planner->after, id, hash, entry, spec));
+        return true;
+    }
+    uint16_t owner = owner_of(planner->before, id, hash, entry, spec);
+    uint16_t to = owner_of(planner->after, id, hash, entry, spec);
+    note_move(planner, id, entry, origin_of(planner, entry, owner, to), to);
     return true;
 }
 
@@ -212,8 +214,8 @@ static void look_at_all_rcu(struct planner *planner, struct ph_hub *hub)
         if (planner->after->steered)
             to = ph_members_steered_owner(planner->after, child->entry, child->spec, to);
         uint16_t owner = ph_members_owner(planner->before, child->hash, child->entry);
-        note_move(planner, child->entry->id, child->entry, origin_of(planner, child->entry, owner),
-                  to);
+        note_move(planner, child->entry->id, child->entry,
+                  origin_of(planner, child->entry, owner, to), to);
     }
 }
 

@@ -92,10 +92,32 @@ static void warn_of_words(struct ph_session *session, const struct ph_expr *expr
     warn_of_word(session, expr, "mode", modes, PH_COUNT_OF(modes));
 }
 
+static bool has_other_nodes(const struct ph_session *session)
+{
+    struct ph_status status = {0};
+    if (session->hub)
+        ph_status(session->hub, &status);
+    return status.nodes > 1;
+}
+
+static void warn_of_queue(struct ph_session *session, const struct ph_args *args)
+{
+    const struct ph_word *first = &session->statement->words[0];
+    const char *scope = ph_args_text(args, "scope");
+    if (ph_expr_reads(args->expr, "queue") && !(scope && strcmp(scope, "local") == 0) &&
+        has_other_nodes(session))
+        ph_session_note(session,
+                        "%s:%u:%u: warning: children on other nodes have no queue here; "
+                        "`top where …` asks all nodes",
+                        session->script, (unsigned)first->line, (unsigned)first->column);
+}
+
 void ph_slips_warn(struct ph_session *session, const struct ph_args *args)
 {
     const struct ph_resolver *resolver = ph_command_resolver(args->command);
     warn_of_times(session, args);
-    if (args->expr && !session->served && (resolver == &ph_child_resolver || resolver->children))
-        warn_of_words(session, args->expr);
+    if (!args->expr || session->served || (resolver != &ph_child_resolver && !resolver->children))
+        return;
+    warn_of_words(session, args->expr);
+    warn_of_queue(session, args);
 }

@@ -6,6 +6,7 @@
  *     it can save anything.
  *   - A condition that compares the state, kind or mode of a child with a word that it never is, so
  *     that `assert count(where state = faild) = 0` always holds.
+ *   - A condition on the queue of children, in a hub with other nodes, whose queues are not known.
  */
 #ifndef PH_IPC_COMMAND_SLIPS_H
 #define PH_IPC_COMMAND_SLIPS_H

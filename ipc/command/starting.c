@@ -47,7 +47,7 @@ static bool is_late(void *late, struct ph_subject *subject, const struct ph_chil
 {
     (void)subject;
     /* 0: no node has said yet that it starts the child. */
-    *(bool *)late = info->since_ms && ph_now_ms() >= info->since_ms + PH_START_TIMEOUT_MS;
+    *(bool *)late = info->since_ms && ph_age_ms(info->since_ms, ph_now_ms()) >= PH_START_TIMEOUT_MS;
     return !*(bool *)late;
 }
 

@@ -5,6 +5,7 @@
 
 #include "engine/base/base.h"
 #include "engine/base/waiter.h"
+#include "engine/base/wheel.h"
 #include "engine/spec/spec.h"
 
 #define FIELDS                                                                                 \
@@ -127,9 +128,8 @@ static void field_uptime(struct ph_subject *subject, const struct ph_child_info 
                          struct ph_value *value)
 {
     uint64_t now_ms = subject->now_ms ? subject->now_ms : ph_now_ms();
-    bool runs = info->state == PH_STATE_RUNNING && now_ms >= info->since_ms;
     if (info->since_ms)
-        set_number(value, runs ? now_ms - info->since_ms : 0);
+        set_number(value, info->state == PH_STATE_RUNNING ? ph_age_ms(info->since_ms, now_ms) : 0);
 }
 
 static void field_since(struct ph_subject *subject, const struct ph_child_info *info,

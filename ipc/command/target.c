@@ -152,8 +152,8 @@ static const char **sort_ids(const struct ph_ids *ids, size_t *count)
 bool ph_where_asks_past(const struct ph_expr *where)
 {
     return where &&
-           (ph_expr_compares(where, "state", ph_state_name((enum ph_state)PH_CHILD_STOPPED)) ||
-            ph_expr_compares(where, "state", ph_state_name((enum ph_state)PH_CHILD_DONE)));
+           (ph_expr_asks_for(where, "state", ph_state_name((enum ph_state)PH_CHILD_STOPPED)) ||
+            ph_expr_asks_for(where, "state", ph_state_name((enum ph_state)PH_CHILD_DONE)));
 }
 
 int ph_target_init(struct ph_target *target, struct ph_hub *hub, const struct ph_word **words,
@@ -351,6 +351,17 @@ static bool collect(void *arg, struct ph_subject *subject)
     return collection->rc == 0;
 }
 
+/* Is a named id left to the request, because no child is wanted with it? A condition also holds
+ * back one that is remembered here. */
+static bool is_missing_rcu(const struct ph_target *target, struct ph_subject *subject,
+                           const char *id)
+{
+    if (ph_subject_find_rcu(subject, id, strlen(id)))
+        return false;
+    return !target->where || !ph_subject_find_past_rcu(subject, id, strlen(id)) ||
+           ph_subject_holds_rcu(subject, target->where);
+}
+
 static void collect_missing(const struct ph_target *target, struct collection *collection)
 {
     struct ph_subject subject = {0};
@@ -358,11 +369,12 @@ static void collect_missing(const struct ph_target *target, struct collection *c
         const char *id = target->sorted[i];
         ph_rcu_enter();
         ph_subject_open_rcu(&subject, target->hub);
-        bool found = ph_subject_find_rcu(&subject, id, strlen(id));
+        bool missing = is_missing_rcu(target, &subject, id);
         ph_rcu_exit();
-        if (!found)
+        if (missing)
             collection->rc = ph_ids_add(&collection->ids, id, strlen(id));
     }
+    ph_subject_fini(&subject);
 }
 
 int ph_target_ids(const struct ph_target *target, struct ph_ids *ids)

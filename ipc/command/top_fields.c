@@ -273,6 +273,7 @@ const struct ph_resolver ph_top_resolver = {
     .type = type_of,
     .optional_numbers = true,
     .suffixed = "epoch",
+    .sized = "memory",
 };
 
 unsigned ph_top_urgency(struct ph_top_child *child)

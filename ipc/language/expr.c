@@ -377,8 +377,10 @@ static int parse_value(struct parser *parser, struct ph_expr *node)
         return refuse_token(parser, "a value");
     node->text = ph_copy_text(token->text, token->length);
     node->length = token->length;
+    const char *sized = left_resolver(parser, node)->sized;
+    bool is_size = sized && node->field && strcmp(node->field, sized) == 0;
     node->is_number = ph_parse_uint(node->text, UINT64_MAX, &node->number) ||
-                      ph_parse_duration(node->text, &node->number) ||
+                      (!is_size && ph_parse_duration(node->text, &node->number)) ||
                       ph_parse_size(node->text, &node->number) ||
                       (strcmp(node->text + strspn(node->text, "0123456789"), "%") == 0 &&
                        ph_parse_digits(node->text, node->length - 1, &node->number));

@@ -51,6 +51,7 @@ struct ph_resolver {
     /* Numbers may be missing or 0 for "none", so they can stand alone and be compared with ''. */
     bool optional_numbers;
     const char *suffixed; /* the field whose number has the name of a node as suffix, or NULL */
+    const char *sized;    /* the field in bytes, for which 10m is no duration, or NULL */
     /* Only for conditions, else NULL: `count(where EXPR)`, `count(TARGET…)` and `child ID FIELD`.
      * `count` gets a TARGET as an expression that uses the fields id, tag and node. */
     const struct ph_resolver *children; /* resolver for EXPR and FIELD */
@@ -66,8 +67,8 @@ PH_MUST_CHECK int ph_expr_parse(const struct ph_word *words, size_t count,
 void ph_expr_destroy(struct ph_expr *);
 bool ph_expr_holds(const struct ph_expr *, const struct ph_resolver *, void *subject);
 
-/* Does the expression compare this field with this text anywhere? */
-bool ph_expr_compares(const struct ph_expr *, const char *field, const char *text);
+/* Does the expression compare this field with this text anywhere, other than to exclude it? */
+bool ph_expr_asks_for(const struct ph_expr *, const char *field, const char *text);
 
 /* A text that is none of `words`, nor empty, and that the field is compared with by = or !=, also
  * inside count(); or NULL. */

@@ -346,13 +346,19 @@ void ph_expr_explain(const struct ph_expr *expr, const struct ph_resolver *resol
     ph_text_fini(&text);
 }
 
-bool ph_expr_compares(const struct ph_expr *expr, const char *field, const char *text)
+static bool asks_for(const struct ph_expr *expr, const char *field, const char *text, bool negated)
 {
     bool found = expr->kind == PH_EXPR_COMPARE && expr->field && expr->text &&
-                 strcmp(expr->field, field) == 0 && strcmp(expr->text, text) == 0;
+                 (expr->op == PH_OP_NE) == negated && strcmp(expr->field, field) == 0 &&
+                 strcmp(expr->text, text) == 0;
     for (const struct ph_expr *at = expr->first; at && !found; at = at->next)
-        found = ph_expr_compares(at, field, text);
+        found = asks_for(at, field, text, negated != (expr->kind == PH_EXPR_NOT));
     return found;
+}
+
+bool ph_expr_asks_for(const struct ph_expr *expr, const char *field, const char *text)
+{
+    return asks_for(expr, field, text, false);
 }
 
 const char *ph_expr_other_value(const struct ph_expr *expr, const char *field,
@@ -373,7 +379,8 @@ const char *ph_expr_other_value(const struct ph_expr *expr, const char *field,
 bool ph_expr_reads(const struct ph_expr *expr, const char *field)
 {
     bool found = (expr->field && strcmp(expr->field, field) == 0) ||
-                 (expr->is_field && strcmp(expr->text, field) == 0);
+                 (expr->is_field && strcmp(expr->text, field) == 0) ||
+                 (expr->where && ph_expr_reads(expr->where, field));
     for (const struct ph_expr *at = expr->first; at && !found; at = at->next)
         found = ph_expr_reads(at, field);
     return found;

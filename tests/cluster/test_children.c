@@ -469,6 +469,26 @@ static void outcome_that_a_late_node_lost_blames_no_request(void **state)
     fc_destroy(c);
 }
 
+/* The clock of a node begins with its machine, which may be younger than a child. */
+static void age_outlasts_the_clock_of_a_new_node(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(1, "");
+    struct ph_placed placed;
+    const uint64_t age_ms = 2 * (uint64_t)FC_MS;
+    fc_start(c, 0, "old");
+    struct ph_entry *own = ph_child_entry(fake_child(fc_hub(c, 0), "old"));
+    atomic_store(&ph_entry_first_rcu(own)->since_ms, c->now_ms - age_ms);
+    assert_int_equal(fc_wait(c, fc_moves(c, 0, PH_MOVES_PAUSE), 1000), 0);
+    fc_begin(c, 1, "");
+    fc_link_all(c);
+    fc_run(c, 1000);
+    const struct ph_entry *entry = ph_directory_find_rcu(c->nodes[1]->directory, "old", 3);
+    ph_placement_read_rcu(ph_entry_first_rcu(entry), &placed);
+    assert_in_range(ph_age_ms(placed.since_ms, c->now_ms), age_ms, age_ms + 60000);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -493,6 +513,7 @@ int main(void)
         CHILDREN_TEST(lost_outcome_of_a_job_blames_no_request),
         cmocka_unit_test(outcome_that_a_restart_lost_blames_no_request),
         cmocka_unit_test(outcome_that_a_late_node_lost_blames_no_request),
+        cmocka_unit_test(age_outlasts_the_clock_of_a_new_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -563,7 +563,7 @@ static void plan_knows_pins(void **state)
                                   (struct ph_plan_change){.kind = PH_PLAN_DRAIN, .node = "n2"},
                                   &plan, &error),
                      0);
-    assert_int_equal(plan.moves, 5);
+    assert_int_equal(plan.moves, 4); /* b is on n1 already */
     ph_plan_fini(&plan);
 }
 
