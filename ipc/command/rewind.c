@@ -212,6 +212,17 @@ static bool is_hearsay(const struct ph_was *was, const struct ph_gather_row *clu
             (tells_of_an_end(clue) && strcmp(was->state, "running") == 0));
 }
 
+/* Is the first that this node says of the child a start, and no arrival? The clocks of two nodes
+ * may put that after the move to the next one. */
+static bool is_born_on(const char *node, const struct ph_gather_row *clues, size_t count)
+{
+    const struct ph_gather_row *own[2] = {NULL, NULL};
+    for (size_t i = 0, found = 0; i < count && found < 2; i++)
+        if (strcmp(clues[i].node, node) == 0)
+            own[found++] = &clues[i];
+    return own[0] && says(own[0], STATE, "") && (!own[1] || says(own[1], NODE, node));
+}
+
 /* From later clues only. A start means that the child did not exist, unless it is that of a move.
  */
 static struct ph_was look_back(const struct ph_gather_row *clues, size_t count)
@@ -219,8 +230,24 @@ static struct ph_was look_back(const struct ph_gather_row *clues, size_t count)
     bool arrives = count > 1 && says(clues, ABOUT, "child") && says(clues, STATE, "") &&
                    !says(&clues[1], NODE, clues->fields[NODE]);
     const struct ph_gather_row *clue = &clues[arrives];
+    if (arrives && is_born_on(clue->fields[NODE], clues, count))
+        clue = clues;
     return (struct ph_was){clue->fields[NAME], clue->fields[STATE], clue->fields[NODE],
                            "presumed from later events", 0};
+}
+
+/* Has the node that `clue` names just said that the child has stopped there? The clocks of two
+ * nodes may put that before the start on the source. */
+static bool is_outdated(const struct ph_gather_row *clues, const struct ph_gather_row *clue)
+{
+    enum { CLOSE_MS = 100 };
+    const struct ph_gather_row *own = clue;
+    if (says(clue, NODE, clue->node))
+        return false;
+    while (own > clues && !says(clue, NODE, own->node))
+        own--;
+    return says(clue, NODE, own->node) && says(own, STATE, "stopped") &&
+           ph_gather_number(clue, TIME) - ph_gather_number(own, TIME) <= CLOSE_MS;
 }
 
 static struct ph_was conclude(const struct ph_gather_row *clues, size_t count, int64_t at_ms)
@@ -234,7 +261,7 @@ static struct ph_was conclude(const struct ph_gather_row *clues, size_t count, i
             continue;
         if (!keeps_reason(&was, clue))
             was.reason = clue->fields[REASON];
-        was.state = clue->fields[STATE];
+        was.state = is_outdated(clues, clue) ? "stopped" : clue->fields[STATE];
         was.node = clue->fields[NODE];
         was.since_ms = ph_gather_number(clue, TIME);
     }

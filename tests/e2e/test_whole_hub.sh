@@ -73,6 +73,12 @@ expect 'n2 2,n3 1501' columns 1,2 "top by=node at=$night where prefix != late"
 expect 'bad n2 failed' columns 1-3 "top at=$night where unwell"
 expect '3 1 10 deploy' columns 3,8,12,13 "status at=$night"
 expect 'h x' columns 1,2 "hooks at=$night"
+
+# Children that move in the millisecond of their start were not there before it.
+quick=
+for i in {1..50}; do quick+="start quick-$i module=echo ; migrate quick-$i to n$((i % 2 + 1)) ; "; done
+act "$quick stop quick-*"
+expect '' columns 1 "top at=$night where prefix = quick"
 expect '' columns 1 "hooks at=$(moment)"
 expect talk columns 1 "top at=$(moment) where id = talk and reason =~ '^taken over from n3'"
 expect "$(columns 1-3 top)" columns 1-3 "top at=$(moment)"
