@@ -331,9 +331,8 @@ int ph_command_restart(struct ph_session *session, const struct ph_args *args)
     if (in_turn && (at_a_time == 0 || at_a_time > UINT32_MAX))
         return ph_session_error(session, ph_args_value(args, "at_a_time"), PH_EUSAGE,
                                 "use a number from 1 on");
-    enum ph_target_past past = ph_where_asks_past(args->expr) ? PH_PAST_ALL : PH_PAST_NONE;
-    int rc =
-        ph_session_past_targets(session, args, args->expr ? past : PH_PAST_STOPPED, &hub, &ids);
+    enum ph_target_past past = args->expr ? ph_where_asks_past(args->expr) : PH_PAST_STOPPED;
+    int rc = ph_session_past_targets(session, args, past, &hub, &ids);
     if (rc < 0)
         return rc;
     rc = request_up(session, args, &ids, PH_EVENT_RESTART, (uint32_t)at_a_time);

@@ -31,7 +31,7 @@ int ph_session_read_target(struct ph_session *session, const struct ph_args *arg
     if (rc < 0)
         return target_error(session, &error);
     const char *scope = ph_args_text(args, "scope");
-    target->past = ph_where_asks_past(args->expr) ? PH_PAST_ALL : PH_PAST_NONE;
+    target->past = ph_where_asks_past(args->expr);
     target->local = scope && strcmp(scope, "local") == 0;
     return 0;
 }

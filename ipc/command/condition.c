@@ -149,7 +149,7 @@ static uint64_t condition_count(void *subject, const struct ph_expr *where)
     if (!where)
         return condition->status.children;
     if (ph_target_init(&target, condition->hub, NULL, 0, where, &error) == 0) {
-        target.past = ph_where_asks_past(where) ? PH_PAST_ALL : PH_PAST_NONE;
+        target.past = ph_where_asks_past(where);
         ph_target_each(&target, count_one, &tally);
         ph_target_fini(&target);
     }

@@ -83,7 +83,9 @@ static void take_back(void *arg, const char *hub, const char *id, uint64_t appli
 
 static uint64_t applied_of(const struct ph_named_line *line)
 {
-    return line && line->hash != PH_ONLY_NAMED ? line->hash : 0;
+    if (!line || line->hash == PH_ONLY_NAMED)
+        return 0;
+    return line->hash == PH_NAMED_AGAIN ? PH_APPLIED_GONE : line->hash;
 }
 
 bool ph_configuration_names(struct ph_configuration *configuration, const char *hub, const char *id)
@@ -306,6 +308,8 @@ void ph_configuration_see_options(struct ph_configuration *configuration, const 
 void ph_configuration_see_command(struct ph_configuration *configuration,
                                   const struct ph_session *session)
 {
+    configuration->joins |=
+        !configuration->compares && ph_word_is(&session->statement->words[0], "join");
     if (configuration->compares)
         ph_changes_add_command(&configuration->changes,
                                session->hub ? ph_hub_name(session->hub) : session->coming,
@@ -414,9 +418,9 @@ static void name_new(const void *node, VISIT when, void *any)
 {
     struct ph_named_line *line = *(struct ph_named_line *const *)node;
     (void)when;
-    if (!line->own || line->hash)
+    if (!line->own || ph_line_is_named(line))
         return;
-    line->hash = PH_ONLY_NAMED;
+    line->hash = line->hash ? PH_NAMED_AGAIN : PH_ONLY_NAMED;
     *(bool *)any = true;
 }
 
@@ -440,7 +444,7 @@ int ph_configuration_stop_gone(struct ph_configuration *configuration, struct ph
     if (configuration->compares) /* at the start the hubs have begun with them */
         rc = ph_line_hooks_change(&configuration->hooks, &configuration->seen_hooks, session,
                                   &configuration->changes, configuration->is_copy);
-    return rc ? rc : ph_dropped_lines_stop(configuration, session);
+    return rc || configuration->joins ? rc : ph_dropped_lines_stop(configuration, session);
 }
 
 /* Does its `after=` name a line that is still to come? */
@@ -473,7 +477,7 @@ static int start_group(struct ph_configuration *configuration, struct ph_session
 
 void ph_configuration_hub_came(struct ph_configuration *configuration, struct ph_session *session)
 {
-    if (configuration->complete)
+    if (configuration->complete && !configuration->joins)
         (void)!ph_dropped_lines_stop(configuration, session);
 }
 
@@ -573,7 +577,8 @@ static void say_stopped(struct ph_configuration *configuration, struct ph_sessio
 
 int ph_configuration_end(struct ph_configuration *configuration, struct ph_session *session)
 {
-    ph_configuration_hub_came(configuration, session); /* another session may have made one */
+    configuration->joins = false;
+    ph_configuration_hub_came(configuration, session); /* for all that could not be asked before */
     pthread_mutex_lock(&configuration->lock);
     ph_line_hooks_fini(&configuration->hooks);
     ph_line_hooks_add_all(&configuration->hooks, &configuration->seen_hooks);

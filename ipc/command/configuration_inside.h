@@ -14,8 +14,9 @@
 #include "ipc/command/line_starts.h"
 #include "ipc/command/settings.h"
 
-/* In place of the hash of a line: the file names the child, and nothing is applied yet. */
-enum { PH_ONLY_NAMED = PH_APPLIED_ENDED + 1 };
+/* In place of the hash of a line: the file names the child, and nothing is applied yet. The second
+ * one follows PH_APPLIED_GONE. */
+enum { PH_ONLY_NAMED = PH_APPLIED_ENDED + 1, PH_NAMED_AGAIN };
 
 /* A child that the configuration names. */
 struct ph_named_line {
@@ -39,12 +40,13 @@ struct ph_configuration {
     void *lines; /* tree (tsearch) of the lines; `lock` guards it, and only the run changes it */
     char home[PH_NAME_MAX + 1]; /* the hub of lines before any `use`; `lock` guards it */
     bool compares, is_copy;
-    bool unsaved;                /* some `ended` has changed; `lock` guards it */
-    int refusal;                 /* of a hub, to stop the children of dropped lines */
-    bool open;                   /* the child of a dropped line could not be asked about */
-    bool retries;                /* it is asked about again, outside of a run */
-    bool complete;               /* the first pass has seen all children that the file names */
-    struct ph_ids hubs;          /* that the file creates */
+    bool joins;         /* the first run has a `join` to come, so it cannot ask the others yet */
+    bool unsaved;       /* some `ended` has changed; `lock` guards it */
+    int refusal;        /* of a hub, to stop the children of dropped lines */
+    bool open;          /* the child of a dropped line could not be asked about */
+    bool retries;       /* it is asked about again, outside of a run */
+    bool complete;      /* the first pass has seen all children that the file names */
+    struct ph_ids hubs; /* that the file creates */
     struct ph_settings settings; /* of its `node` lines */
     struct ph_changes changes;
     struct ph_line_starts starts;

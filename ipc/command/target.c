@@ -149,11 +149,16 @@ static const char **sort_ids(const struct ph_ids *ids, size_t *count)
     return sorted;
 }
 
-bool ph_where_asks_past(const struct ph_expr *where)
+static bool asks_for(const struct ph_expr *where, enum ph_child_past state)
 {
-    return where &&
-           (ph_expr_asks_for(where, "state", ph_state_name((enum ph_state)PH_CHILD_STOPPED)) ||
-            ph_expr_asks_for(where, "state", ph_state_name((enum ph_state)PH_CHILD_DONE)));
+    return where && ph_expr_asks_for(where, "state", ph_state_name((enum ph_state)state));
+}
+
+enum ph_target_past ph_where_asks_past(const struct ph_expr *where)
+{
+    if (asks_for(where, PH_CHILD_DONE))
+        return asks_for(where, PH_CHILD_STOPPED) ? PH_PAST_ALL : PH_PAST_DONE;
+    return asks_for(where, PH_CHILD_STOPPED) ? PH_PAST_STOPPED : PH_PAST_NONE;
 }
 
 int ph_target_init(struct ph_target *target, struct ph_hub *hub, const struct ph_word **words,
@@ -266,7 +271,8 @@ static bool visit_past(void *arg, struct ph_subject *subject)
     const struct walk *walk = arg;
     if (walk->target->past == PH_PAST_NAMED && !is_in_range(walk->target, subject))
         return true;
-    bool meant = walk->target->past != PH_PAST_STOPPED || subject->state == (int)PH_CHILD_STOPPED;
+    bool stopped = subject->state == (int)PH_CHILD_STOPPED;
+    bool meant = walk->target->past != (stopped ? PH_PAST_DONE : PH_PAST_STOPPED);
     return !meant || visit_matching(arg, subject);
 }
 

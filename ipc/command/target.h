@@ -18,7 +18,14 @@
 
 /* Which of the children that have ended, and are remembered on this node, does the target
  * include? NAMED: those that an id or a range names. */
-enum ph_target_past { PH_PAST_NONE, PH_PAST_NAMED, PH_PAST_STOPPED, PH_PAST_ALL, PH_PAST_ONLY };
+enum ph_target_past {
+    PH_PAST_NONE,
+    PH_PAST_NAMED,
+    PH_PAST_STOPPED,
+    PH_PAST_DONE,
+    PH_PAST_ALL,
+    PH_PAST_ONLY
+};
 
 struct ph_target {
     struct ph_hub *hub;
@@ -39,8 +46,8 @@ PH_MUST_CHECK int ph_target_init(struct ph_target *, struct ph_hub *, const stru
                                  struct ph_script_error *);
 void ph_target_fini(struct ph_target *);
 
-/* Does the condition ask for children that have ended? Otherwise they are left out. */
-bool ph_where_asks_past(const struct ph_expr *where);
+/* Which children that have ended does the condition ask for, by their states? */
+enum ph_target_past ph_where_asks_past(const struct ph_expr *where);
 
 /* Calls `fn` once for each selected child, inside a read section and in no particular order, until
  * it returns false. */

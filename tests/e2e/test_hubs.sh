@@ -33,16 +33,18 @@ expect_code 1 on n1 reload
 expect_code 0 on n1 'assert count(web) = 1' 'unlock name=wall' reload 'assert count(web) = 0'
 end_node "$N1"
 
-# A line that is removed after a crash in the first run, in a hub that the file makes.
-printf '%s\n' 'hub create shop' 'start bad module=kv' 'wait nodes = 2 timeout=1h' >"$FILE"
-background n2 "$PROCHUB" node --name n2 -c "$FILE" --state "$DIR/n2"
-eventually on n2 'assert count(bad) = 1' 'start synced module=kv'
-end_node "$LAST" KILL
-printf '%s\n' 'hub create shop' 'assert count(bad) = 0' 'start good module=kv' >"$FILE"
-node n2 -c "$FILE" --state "$DIR/n2"
-expect_code 0 on n2 'wait count(good synced) = 2' 'assert count(bad) = 0'
-! grep -q 'is false' "$DIR/n2.log" || fail "the child of a removed line has outlived the next line"
-end_node "$LAST"
+# A line that is removed after a crash in the run that has applied it, in a hub that the file makes.
+for round in new again; do
+    printf '%s\n' 'hub create shop' 'start bad module=kv' 'wait nodes = 2 timeout=1h' >"$FILE"
+    background n2 "$PROCHUB" node --name n2 -c "$FILE" --state "$DIR/n2"
+    eventually on n2 'assert count(bad) = 1' "start $round module=kv" # which syncs the journal
+    end_node "$LAST" KILL
+    printf '%s\n' 'hub create shop' 'assert count(bad) = 0' >"$FILE"
+    node n2 -c "$FILE" --state "$DIR/n2"
+    expect_code 0 on n2 "wait count($round) = 1" 'assert count(bad) = 0'
+    ! grep -q 'is false' "$DIR/n2.log" || fail "the child of a removed line has outlived the next line"
+    end_node "$LAST"
+done
 
 # A node that has left starts no line anew.
 printf '%s\n' 'start web module=kv' 'start off module=kv' >"$FILE"
@@ -60,6 +62,18 @@ end_node "$N3"
 node n4 "${options[@]}"
 expect_code 0 on n4 'wait child web state = running' 'wait child off state = stopped'
 end_node "$LAST"
+
+# A node asks about a removed line only after the `join` of its file.
+echo 'start shared module=kv' >"$FILE"
+node n7 -c "$FILE" --listen 'tcp://127.0.0.1:*'
+join="join $(on n7 config | awk -F'\t' '$2 == "advertise" { print $3 }')"
+printf '%s\n' 'start shared module=kv' "$join" 'wait nodes = 2' 'wait settled = true' >"$DIR/other.conf"
+node n8 -c "$DIR/other.conf" --listen 'tcp://127.0.0.1:*' --state "$DIR/n8"
+expect_code 0 on n7 'wait nodes = 2' 'migrate shared to n7'
+end_node "$LAST" KILL
+sed -i 1d "$DIR/other.conf"
+node n8 -c "$DIR/other.conf" --listen 'tcp://127.0.0.1:*' --state "$DIR/n8"
+has 'shared is gone from the configuration, and stays: node n7 names it' "$DIR/n8.log"
 
 # Nobody can leave to a node that is lost.
 node n5 --listen 'tcp://127.0.0.1:*'

@@ -17,8 +17,9 @@ expect 2 on n1 'count where state != stopped'
 expect_code 2 on n1 'start all where tag = none'
 has 'takes no condition' "$DIR/err"
 untouched || fail "start has not heeded its condition"
-expect_code 0 on n1 'restart where not state != stopped' 'assert child w-3 state = running' 'stop w-3' \
+expect_code 0 on n1 'restart where not state != stopped or id = job' 'assert child w-3 state = running' 'stop w-3' \
     'restart w-3 where tag = w' 'assert child w-3 state = running'
+expect ran cat "$DIR/runs"
 expect_code 2 on n1 'migrations where id = w-1'
 
 # Options count also for children that start as they were.
