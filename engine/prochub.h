@@ -575,7 +575,7 @@ struct ph_module {
 
 /* In a handler: */
 const char *ph_self(const struct ph_context *); /* the child's id */
-/* Answers the call being handled; copied. A second answer is ignored. */
+/* Answers the call being handled, once; copied. Over 1 MiB it fails for callers on other nodes. */
 void ph_reply(struct ph_context *, const void *data, size_t length);
 void ph_replyf(struct ph_context *, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Answers the call being handled with an error (its class becomes `failed`). */

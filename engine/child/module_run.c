@@ -383,6 +383,7 @@ static void end_by(struct ph_context *context, int rc)
         snprintf(exit.text, sizeof exit.text, "handler returned %d (%s)", rc, ph_error_text(rc));
     else
         snprintf(exit.text, sizeof exit.text, "handler returned %d, which is no code", rc);
+    exit.unasked = true;
     end(context->self, &exit);
 }
 
@@ -429,6 +430,12 @@ static bool handle(struct ph_context *context, const struct ph_module *module,
 static bool lease_is_over(const struct ph_module_child *self)
 {
     return !ph_lease_holds(&ph_module_child_of(self)->host->lease, ph_now_ms());
+}
+
+/* Relaxed: the hub wakes the actor after each order. */
+static bool has_orders(const struct ph_module_child *self)
+{
+    return atomic_load_explicit(&self->control, memory_order_relaxed) & ~PH_MODULE_LIVE;
 }
 
 static unsigned due_timers(const struct ph_module_child *self)
@@ -510,8 +517,7 @@ bool ph_module_obey(struct ph_module_child *self, struct ph_module_turn *turn)
 static bool run(struct ph_actor *actor)
 {
     struct ph_module_child *self = ph_container_of(actor, struct ph_module_child, actor);
-    /* Relaxed: the hub wakes the actor after each order. */
-    if (atomic_load_explicit(&self->control, memory_order_relaxed) & ~PH_MODULE_LIVE) {
+    if (has_orders(self)) {
         struct ph_module_turn turn = {0};
         ph_module_obey(self, &turn);
         ph_spec_put(turn.spec);
@@ -534,6 +540,8 @@ static bool run(struct ph_actor *actor)
             return ph_mailbox_has_more(&self->mail);
         if (!handle(&context, module, box) || !ph_mailbox_has_more(&self->mail))
             return false;
+        if (has_orders(self)) /* a backlog must not use up the time for a stop or save */
+            break;
     }
     return true;
 }

@@ -102,10 +102,13 @@ void ph_cluster_on_answer(struct ph_hub *hub, struct ph_event *event)
         member->info.generation != event->answer.generation)
         return;
     struct ph_text *records = &member->answers.records;
+    bool fits = event->answer.reply.length <= PH_MESSAGE_BYTES_MAX;
+    const char *text =
+        fits ? event->answer.text : "its reply is too large for another node: over 1 MiB";
     ph_pack_uint(records, event->answer.token);
-    ph_pack_uint(records, (uint64_t)-event->answer.code);
-    ph_pack_str(records, event->answer.text, strnlen(event->answer.text, TEXT_MAX));
-    ph_pack_bin(records, ph_text_str(&event->answer.reply), event->answer.reply.length);
+    ph_pack_uint(records, (uint64_t) - (fits ? event->answer.code : PH_ELIMIT));
+    ph_pack_str(records, text, strnlen(text, TEXT_MAX));
+    ph_pack_bin(records, ph_text_str(&event->answer.reply), fits ? event->answer.reply.length : 0);
     member->answers.count++;
 }
 

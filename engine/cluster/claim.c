@@ -88,6 +88,11 @@ void ph_rivals_inherit(struct ph_entry *entry, struct ph_claim claim)
         ph_entry_edit(entry)->anew = claim.obeys;
 }
 
+void ph_rivals_note_merged(struct ph_entry *entry)
+{
+    entry->has_state = true;
+}
+
 void ph_rivals_forget(struct ph_entry *entry)
 {
     keep(entry, (struct ph_claim){0}, 0);

@@ -8,6 +8,7 @@
 #include "engine/child/saved_state.h"
 #include "engine/cluster/attachment.h"
 #include "engine/cluster/inside.h"
+#include "engine/cluster/replicas.h"
 #include "engine/cluster/rivals.h"
 #include "engine/spec/spec.h"
 
@@ -332,6 +333,8 @@ void ph_cluster_child_merged(struct ph_hub *hub, struct ph_child *child, int cod
     const struct ph_saved_state *saved_state = merge->saved_state;
     if (code == 0) {
         hub->cluster->merges.joined++;
+        ph_rivals_note_merged(merge->entry);
+        ph_stream_note_change(merge->entry);
         ph_hub_record(hub, "child_merged", child->id, 0,
                       "with %zu bytes from %s, which ran %llu ms and handled %llu messages",
                       saved_state->length, saved_state->from,

@@ -55,6 +55,7 @@ static bool is_full(const struct ph_member *member)
     return ph_move_batches_are_full(member) || member->move_requests.attachment ||
            member->move_requests.records.length >= STATES_BYTES ||
            member->mail.records.length >= MAIL_BYTES ||
+           member->answers.records.length >= MAIL_BYTES ||
            member->move_requests.count >= PH_JOB_SLICE ||
            member->move_replies.count >= PH_JOB_SLICE || member->requests.count >= PH_JOB_SLICE ||
            ph_cluster_has_full_outcomes(member) || member->mail.count >= PH_JOB_SLICE ||

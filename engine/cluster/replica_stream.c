@@ -49,6 +49,12 @@ void ph_stream_restore(struct ph_hub *hub, struct ph_child *child)
                   stream->state.length);
 }
 
+void ph_stream_note_change(struct ph_entry *entry)
+{
+    if (ph_entry_rare(entry)->stream)
+        ph_entry_rare(entry)->stream->served = 0;
+}
+
 /* ---- The primary ----------------------------------------------------------------------------- */
 
 static bool receives(const struct ph_hub *hub, const struct ph_replica *replica)

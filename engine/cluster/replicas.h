@@ -102,6 +102,8 @@ void ph_stream_review(struct ph_hub *, struct ph_entry *);
 bool ph_stream_is_warm(const struct ph_entry *);
 /* If this node has such a state, the next instance of the child here begins with it. */
 void ph_stream_restore(struct ph_hub *, struct ph_child *);
+/* The state of the primary has changed, although it has handled no message. */
+void ph_stream_note_change(struct ph_entry *);
 void ph_stream_on_snapshot(struct ph_hub *, struct ph_event *);
 
 /* ---- replica_set.c, for commands ------------------------------------------------------------- */

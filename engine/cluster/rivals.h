@@ -37,6 +37,8 @@ void ph_rivals_load(struct ph_hub *, struct ph_entry *, struct ph_text *state);
 void ph_rivals_reload(struct ph_child *);
 /* The instance here arrived by a move, or has a retained state, and keeps its claim. */
 void ph_rivals_inherit(struct ph_entry *, struct ph_claim);
+/* The instance here has taken in the state of another one. */
+void ph_rivals_note_merged(struct ph_entry *);
 /* The child here was removed. */
 void ph_rivals_forget(struct ph_entry *);
 
