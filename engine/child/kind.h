@@ -42,7 +42,7 @@ struct ph_exit {
     enum ph_exit_how how;
     int value;
     bool core;
-    bool unasked;      /* a process that had no order to stop or save */
+    bool unasked;      /* it has not ended by an order to stop or save */
     bool unloadable;   /* it has failed to load the state that it was given, which is gone */
     int64_t next_ms;   /* of a job with `every=`: time of day of its next run; 0: none is planned */
     bool waits;        /* no end: `text` is what the child waits for before it starts */
@@ -145,6 +145,9 @@ struct ph_kind {
     int (*look)(const struct ph_spec *, const char *modules_dir, struct ph_error *);
     /* Initialises the kind's part of a child. */
     void (*init)(struct ph_child *);
+    /* Hub's actor: no instance follows, but the child may be remembered. Gives up what it kept for
+     * the next one, before any later order to any child. NULL: it keeps nothing. */
+    void (*retire)(struct ph_child *);
     /* Frees the kind's part, then the child by ph_child_free, now or later and on any thread.
      * Called after a grace period, when no instance exists. */
     void (*fini)(struct ph_child *);

@@ -110,7 +110,7 @@ static struct ph_child *begin_new(struct ph_hub *hub, struct ph_entry *entry,
         ph_child_create(&hub->child_host, hub->kind_of(spec), entry->id, entry->id_length, spec);
     close_route(hub, child);
     if (ph_ref_load(&entry->published))
-        (void)ph_past_forget(hub, entry->id, entry->id_length);
+        (void)ph_super_take_place(hub, child);
     ph_cluster_enter(entry, child);
     int rc = ph_registry_publish(hub->registry, child);
     ph_assert(rc == 0); /* the entry would have this child already */

@@ -132,8 +132,10 @@ bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, struct ph_mem
 {
     struct ph_cluster *cluster = hub->cluster;
     const struct ph_member *self = cluster->members[0];
-    /* `migrations abort` keeps no child on a node that has to be empty. */
-    if (ph_entry_rare(entry)->retry_ms == PH_NEVER && (self->leaving || self->info.overdue))
+    /* `migrations abort` keeps no child on a node that has to be empty, or where it cannot start.
+     */
+    if (ph_entry_rare(entry)->retry_ms == PH_NEVER &&
+        (self->leaving || self->info.overdue || is_down_here(ph_entry_child(entry))))
         ph_entry_edit(entry)->retry_ms = 0;
     /* Nor does the pause after a child's refusal outlast the deadline of a drain. */
     if (self->info.overdue && ph_entry_rare(entry)->deferred_ms &&

@@ -181,6 +181,8 @@ bool ph_cluster_begins_anew(const struct ph_hub *hub, const struct ph_entry *ent
     if (!ph_spec_is_job(wanted) || wanted->every || ph_hub_guides(hub, wanted) ||
         ph_child_takes_calls(child) || ph_entry_move(entry))
         return false;
+    if (ph_entry_more(entry)->pin && ph_cluster_owner(hub->cluster, entry) == 0)
+        return false;
     uint16_t starter = ph_cluster_starter(hub->cluster, entry);
     return starter != 0 && starter != PH_NO_MEMBER;
 }

@@ -276,6 +276,8 @@ void ph_super_publish_exit(struct ph_hub *hub, struct ph_child *child, struct ph
 static bool part(struct ph_hub *hub, struct ph_child *child)
 {
     ph_super_clear_deadline(hub, child);
+    if (ph_child_kind(child)->retire)
+        ph_child_kind(child)->retire(child);
     if (child->announced)
         ph_super_fire_hook(hub, PH_HOOK_REGISTRY_PID_REMOVE, child, NULL);
     hub->snapshot.by_state[ph_child_state(child)]--;
@@ -596,6 +598,15 @@ void ph_super_relaunch(struct ph_hub *hub, struct ph_child *child)
         ph_super_launch(hub, child);
     else
         ph_super_lose_place(hub, child);
+}
+
+bool ph_super_take_place(struct ph_hub *hub, struct ph_child *child)
+{
+    const struct ph_child *past = ph_past_find(hub, child->id, child->id_length);
+    if (past && ph_spec_equal(ph_spec_asked(ph_child_spec_rcu(past)),
+                              ph_spec_asked(ph_child_spec_rcu(child))))
+        ph_super_record_of(child)->was_past = (uint8_t)ph_child_state(past);
+    return ph_past_forget(hub, child->id, child->id_length);
 }
 
 void ph_super_begin(struct ph_hub *hub, struct ph_child *child, struct ph_job *job, uint64_t cause)

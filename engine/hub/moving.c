@@ -111,8 +111,13 @@ void ph_moving_down(struct ph_hub *hub, struct ph_child *child, struct ph_super_
 void ph_moving_ending(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     (void)call;
-    if (!ph_moving_is_saving(child) || !child->supervision->hot)
+    if (!ph_moving_is_saving(child))
         return;
+    if (!child->supervision->hot) {
+        ph_moving_asks_time(
+            hub, child, &(struct ph_super_call){.more_ms = ph_child_spec_rcu(child)->shutdown_ms});
+        return;
+    }
     ph_super_give_grace(hub, child);
     hub->watch->ending(hub, child, child->supervision->grace_ms + PH_KILL_WAIT_MS);
 }

@@ -116,8 +116,11 @@ static void starting_up(struct ph_hub *hub, struct ph_child *child, struct ph_su
         hub->snapshot.restarts++;
         supervision->restarting = false;
     }
-    if (supervision)
-        supervision->accepted = supervision->promoted = supervision->restored = false;
+    if (supervision) {
+        supervision->accepted = supervision->promoted = false;
+        supervision->restored = supervision->anew = false;
+        supervision->was_past = 0;
+    }
     if (supervision && supervision->retrying) { /* it has all its restarts again */
         supervision->retrying = false;
         supervision->restart_count = 0;
@@ -245,7 +248,7 @@ static void starting_down(struct ph_hub *hub, struct ph_child *child, struct ph_
         record_unloadable(hub, child, exit);
     if (!never_ran && !hub->watch->arrives(child)) {
         keep_unused(child, call->saved);
-        if (!exit->unloadable)
+        if (!exit->unloadable && !(child->supervision && child->supervision->anew))
             note_crash(hub, child);
         ph_restart_recover(hub, child, exit, 0);
         return;
@@ -258,12 +261,16 @@ static void starting_down(struct ph_hub *hub, struct ph_child *child, struct ph_
     ph_exit_describe(exit, &why);
     ph_hub_record(hub, "start_failed", child->id, child->cause, "%s", ph_text_str(&why));
     ph_super_settle(hub, child, PH_OUTCOME_FAILED, code_of(exit), ph_text_str(&why));
-    if (!hub->watch->arrives(child))
+    bool arrives = hub->watch->arrives(child);
+    if (!arrives)
         ph_after_ended(hub, child->id, child->id_length, spec->restart != PH_RESTART_PERMANENT);
     hub->watch->failed_start(hub, child, code_of(exit), ph_text_str(&why));
     ph_text_fini(&why);
-    ph_free(exit);
-    ph_super_retire(hub, child);
+    ph_super_publish_exit(hub, child, exit);
+    if (!arrives && child->supervision && child->supervision->was_past)
+        ph_super_retire_as(hub, child, (enum ph_child_past)child->supervision->was_past);
+    else
+        ph_super_retire(hub, child);
 }
 
 /* After an update the hooks have answered for the wrong spec, and the child may have to wait now,
@@ -312,6 +319,12 @@ static bool is_homeless(struct ph_hub *hub, const struct ph_child *child)
     return homeless;
 }
 
+static void begin_anew(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
+{
+    ph_super_record_of(child)->anew = true;
+    ph_super_begin_stop(hub, child, call, true);
+}
+
 static void active_restart(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     if (hub->watch->arrives(child)) /* the other node still has the state */
@@ -320,7 +333,7 @@ static void active_restart(struct ph_hub *hub, struct ph_child *child, struct ph
         ph_super_refuse(hub, child, call,
                         "no node could start it again: change its on= or not_on=");
     else
-        ph_super_begin_stop(hub, child, call, true);
+        begin_anew(hub, child, call);
 }
 
 /* Starts a child with another spec (if_exists=replace), by stopping its present instance first. */
@@ -370,6 +383,18 @@ static void idle_stop(struct ph_hub *hub, struct ph_child *child, struct ph_supe
     removed(hub, child, "");
 }
 
+/* The state that a move has brought may be the only copy. It outlasts a restart and other rules,
+ * with which an operator may want to get the child going. */
+static bool voids_state(const struct ph_child *child, const struct ph_super_call *call)
+{
+    const struct ph_spec *has = ph_spec_asked(ph_child_spec_rcu(child));
+    if (call->promotes)
+        return false;
+    if (child->supervision->restored)
+        return call->event == PH_SUPER_RESTART || (call->spec && !ph_spec_equal(call->spec, has));
+    return call->spec && !ph_spec_runs_same(call->spec, has);
+}
+
 /* A request starts a child without an instance. Earlier failures do not count any more. */
 static void idle_launch(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
@@ -377,9 +402,8 @@ static void idle_launch(struct ph_hub *hub, struct ph_child *child, struct ph_su
     ph_super_await(child, call);
     child->cause = call->cause;
     ph_super_count_anew(supervision);
-    bool replaces =
-        call->spec && !ph_spec_equal(call->spec, ph_spec_asked(ph_child_spec_rcu(child)));
-    if (supervision->restored && (replaces || call->event == PH_SUPER_RESTART))
+    supervision->anew |= call->event == PH_SUPER_RESTART;
+    if (voids_state(child, call))
         ph_text_fini(&supervision->unused);
     if (call->event == PH_SUPER_RESTART && ph_child_spec_rcu(child)->every)
         ph_repeat_begins(hub, child);

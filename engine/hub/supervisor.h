@@ -49,6 +49,7 @@ struct ph_super_call {
     bool yields;          /* PH_SUPER_MOVE: to an instance that runs elsewhere */
     bool kept;            /* PH_SUPER_MOVED: to a node that may only keep it */
     bool placed;          /* PH_SUPER_MOVED: to the node that starts it, and says how that ends */
+    bool promotes;        /* START: of a replica, which was given the state to begin with */
     uint16_t member;      /* another member that waits for the outcome (0: none), with … */
     uint64_t token;       /* … its number for the request */
     struct ph_job *job;   /* or a job that waits for it; NULL: none */
@@ -104,6 +105,9 @@ bool ph_super_is_starting(const struct ph_child *); /* `starting`, or being trie
 uint64_t ph_super_launched_ms(const struct ph_child *);
 /* Is it in `backoff` or `failed`, and not being tried, so that it has no instance? */
 bool ph_super_is_idle(const struct ph_child *);
+/* For a new child: forgets the remembered one with its id; false: there is none. If that had its
+ * spec, it is remembered again when it cannot be executed. */
+bool ph_super_take_place(struct ph_hub *, struct ph_child *);
 /* Sets the state for its next instance, which a move takes along if none begins here. Moved. */
 void ph_super_keep_state(struct ph_child *, struct ph_text *state);
 

@@ -36,6 +36,8 @@ struct ph_supervision {
     uint64_t mark;                   /* of a job with `every=`: see repeat.h */
     int64_t next_ms;                 /* it waits for that time of day; 0: it does not */
     bool restored;        /* `unused` is what a crash has brought back, so a restart drops it */
+    bool anew;            /* it was restarted on request, and has not been up since */
+    uint8_t was_past;     /* how it was remembered, until it is up; 0: it was not */
     bool retrying;        /* it has an instance although it is `failed`: see ph_super_is_tried */
     bool after_waits;     /* the child is in the list of after.h */
     bool barred;          /* backoff: see ph_super_is_barred */

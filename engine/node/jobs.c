@@ -206,7 +206,7 @@ static void start_new(struct ph_hub *hub, struct ph_job *job, struct ph_table_pl
         return;
     struct ph_child *child = ph_child_create(&hub->child_host, job->kind, id, length, job->spec);
     int rc = ph_registry_publish_at(hub->registry, place, child);
-    if (rc && ph_past_forget(hub, id, length))
+    if (rc && ph_super_take_place(hub, child))
         rc = ph_registry_publish(hub->registry, child);
     ph_assert(rc == 0); /* the id was looked up in this step, and nobody else writes */
     ph_super_begin(hub, child, job, job->cause);

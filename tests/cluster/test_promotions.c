@@ -77,6 +77,22 @@ static void request_in_a_back_off_drops_the_state(void **state)
     }
 }
 
+/* Also if the first instance after it fails. */
+static void restart_begins_without_the_state(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_warm("");
+    unsigned primary = primary_of(c);
+    c->nodes[primary]->slow = true;
+    (void)fake_restart(fc_hub(c, primary), "c-1");
+    fc_run(c, 10);
+    c->nodes[primary]->slow = false;
+    fc_crash(c, primary, "c-1");
+    fc_run(c, 1000);
+    assert_state_begins(c, "born");
+    fc_destroy(c);
+}
+
 /* As in a cold move. */
 static void crash_in_a_hot_save_leaves_the_streamed_state(void **state)
 {
@@ -131,6 +147,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(streamed_state_outlives_a_failed_start),
         cmocka_unit_test(request_in_a_back_off_drops_the_state),
+        cmocka_unit_test(restart_begins_without_the_state),
         cmocka_unit_test(crash_in_a_hot_save_leaves_the_streamed_state),
         cmocka_unit_test(slow_end_of_a_replica_fails_no_move),
     };

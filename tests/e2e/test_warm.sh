@@ -25,11 +25,12 @@ while True:
         select.select([], [], [], 3)
         requests.write(b"error too slow\n")
     elif not request.startswith(b"state"):
+        select.select([], [], [], 0.19 if request == b"copy\n" else 0)
         requests.write(b"ok\n")
 END
 expect_code 0 on n1 'hub set replica.model=active_passive replica.stream=200ms' \
     "start slow socket=yes watchdog=2s shutdown=1m wait=no -- python3 $DIR/copier.py slow" \
-    "start mute socket=yes watchdog=500ms shutdown=1m wait=no -- python3 $DIR/copier.py mute"
+    "start mute socket=yes watchdog=500ms shutdown=2s wait=no -- python3 $DIR/copier.py mute"
 has_had() { on n1 "timeline n=1000 where id = $1 and type = $2" | grep -q .; }
 eventually has_had mute child_exited
 eventually has_had slow stream_failed

@@ -64,8 +64,14 @@ static void hung(struct ph_alarm *alarm)
 static void lose(struct ph_child_protocol *protocol)
 {
     ph_loop_remove(protocol->loop, &protocol->source);
-    if (!protocol->ending)
+    if (!protocol->ending && !protocol->dismissed)
         ph_alarm_limit(protocol->loop, &protocol->hung, HUNG_MS, HUNG_MS);
+}
+
+void ph_child_protocol_expect_end(struct ph_child_protocol *protocol)
+{
+    protocol->dismissed = protocol->state != PH_CHILD_PROTOCOL_CLOSED;
+    ph_alarm_cancel(&protocol->hung);
 }
 
 /* ---- Sending --------------------------------------------------------------------------------- */
@@ -517,7 +523,7 @@ int ph_child_protocol_open(struct ph_child_protocol *protocol, int fd)
 {
     ph_assert(protocol->state == PH_CHILD_PROTOCOL_CLOSED);
     protocol->wants_save = protocol->wants_copy = protocol->defers = false;
-    protocol->ending = protocol->blocked = false;
+    protocol->ending = protocol->dismissed = protocol->blocked = false;
     protocol->unasked = 0;
     ph_text_fini(&protocol->saved);
     return ph_loop_add(protocol->loop, &protocol->source, fd, EPOLLIN);

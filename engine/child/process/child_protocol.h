@@ -71,6 +71,7 @@ struct ph_child_protocol {
     bool forced, insists;  /* that save may not be put off; the program was told so */
     bool defers;           /* it has put a save off, and not consented since */
     bool ending;           /* no more requests are sent */
+    bool dismissed;        /* it has got its stop signal */
     struct ph_alarm hung;  /* timeout for the exit of a program that has closed its end */
     unsigned unasked;      /* `consent` lines since the last answer or pause */
     struct ph_alarm pause; /* while it is set, the socket is not watched */
@@ -110,6 +111,8 @@ void ph_child_protocol_renew(struct ph_child_protocol *, uint64_t epoch);
 void ph_child_protocol_pump(struct ph_child_protocol *);
 /* Requests the state, when no other request is open. Returns false if the program is not active. */
 PH_MUST_CHECK bool ph_child_protocol_save(struct ph_child_protocol *, bool forced);
+/* The program was told to end, and has its time for that also if it closes its socket. */
+void ph_child_protocol_expect_end(struct ph_child_protocol *);
 /* Requests a copy of the state, when no other request is open. */
 void ph_child_protocol_copy(struct ph_child_protocol *);
 /* Requests a merge with that state, when no other request is open. The state is borrowed until

@@ -1,6 +1,7 @@
 #include "engine/child/process/listen.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -10,10 +11,17 @@
 #include "engine/base/base.h"
 #include "engine/spec/endpoint.h"
 
+/* A program may wake its threads in accept(2) by shutdown(2), which applies to all copies. */
+static bool is_shut_down(const struct ph_listen *listener)
+{
+    struct pollfd look = {.fd = listener->fd, .events = POLLRDHUP};
+    return listener->bound && poll(&look, 1, 0) > 0;
+}
+
 int ph_listen_make(struct ph_listen *listener, const char *endpoint)
 {
     struct ph_endpoint parsed;
-    if (listener->fd >= 0 && strcmp(listener->endpoint, endpoint) == 0)
+    if (listener->fd >= 0 && strcmp(listener->endpoint, endpoint) == 0 && !is_shut_down(listener))
         return 0;
     ph_listen_close(listener);
     int family = AF_UNIX, on = 1;

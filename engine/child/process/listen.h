@@ -24,7 +24,8 @@ struct ph_listen {
     struct ph_socket_file file; /* of a path */
 };
 
-/* Creates the socket, unless it exists; closes one for another endpoint. Returns 0 or -errno. */
+/* Creates the socket, unless it exists; closes one that is for another endpoint, or was shut down.
+ * Returns 0 or -errno. */
 PH_MUST_CHECK int ph_listen_make(struct ph_listen *, const char *endpoint);
 
 /* Binds the socket and listens, unless it does already. Replaces a path on which nobody listens.

@@ -54,6 +54,12 @@ static void do_mail(struct ph_monitor *monitor, struct command *command)
     ph_child_protocol_pump(&process->protocol);
 }
 
+static void do_retire(struct ph_monitor *monitor, struct command *command)
+{
+    (void)monitor;
+    ph_process_fds_drop(command->process);
+}
+
 static void do_destroy(struct ph_monitor *monitor, struct command *command)
 {
     (void)monitor;
@@ -187,6 +193,11 @@ uint64_t ph_process_handled_any(const struct ph_process *process)
 uint32_t ph_process_queue_any(const struct ph_process *process)
 {
     return ph_mailbox_count(&process->mail);
+}
+
+void ph_process_retire_any(struct ph_process *process)
+{
+    post(process->monitor, new_command(do_retire, process));
 }
 
 void ph_process_destroy_any(struct ph_process *process)

@@ -49,6 +49,8 @@ void ph_monitor_stop(struct ph_monitor *);
 struct ph_process *ph_process_create(struct ph_child *);
 /* The record of a child, or NULL if it is of another kind. Only in an RCU read section. */
 struct ph_process *ph_child_process_rcu(const struct ph_child *);
+/* Closes its listening socket and stored descriptors, later. No instance may exist. */
+void ph_process_retire_any(struct ph_process *);
 /* Frees the record, later and on the monitor's thread. No instance may exist. */
 void ph_process_destroy_any(struct ph_process *);
 

@@ -101,6 +101,8 @@ static void spawned(struct ph_spawn *spawn)
 {
     struct ph_process *process = of_spawn(spawn);
     atomic_store_explicit(&process->pid, spawn->pid, memory_order_relaxed);
+    for (; process->signals; process->signals &= process->signals - 1)
+        ph_spawn_signal(&process->monitor->keeper, spawn, __builtin_ctzll(process->signals) + 1);
     ph_process_alive_begin(process);
     ph_process_check_ready(process);
 }
@@ -384,6 +386,7 @@ static void start(struct ph_process *process, const struct ph_order *order, stru
     process->epoch = epoch;
     process->begun_ms = ph_now_ms();
     process->said_ready = false;
+    process->signals = 0;
     process->up = process->dismissed = process->well = false;
     process->log_before = ph_logring_last(&process->ring);
     process->watchdog_ms = spec->watchdog_ms;
@@ -439,6 +442,14 @@ static void kill_all(struct ph_process *process)
         call_off(process, SIGKILL);
     else if (process->stage == PH_PROCESS_RUNS)
         ph_spawn_kill(&process->monitor->keeper, &process->spawn);
+}
+
+static void send_signal(struct ph_process *process, int number)
+{
+    if (number && (is_not_yet_run(process) || process->spawn.state == PH_SPAWN_QUEUED))
+        process->signals |= UINT64_C(1) << (number - 1) % 64;
+    else
+        ph_spawn_signal(&process->monitor->keeper, &process->spawn, number);
 }
 
 static void save(struct ph_process *process, bool forced)
@@ -553,7 +564,7 @@ void ph_process_obey(struct ph_process *process, struct ph_order *order, struct 
         ph_child_protocol_renew(&process->protocol, epoch);
         break;
     case PH_ORDER_SNAPSHOT:
-        ph_process_protocol_copy(process);
+        ph_child_protocol_copy(&process->protocol);
         break;
     case PH_ORDER_UPDATE:
         update(process, spec);
@@ -575,7 +586,7 @@ void ph_process_obey(struct ph_process *process, struct ph_order *order, struct 
         merge(process, order->saved_state);
         break;
     case PH_ORDER_SIGNAL:
-        ph_spawn_signal(&process->monitor->keeper, &process->spawn, order->signal_number);
+        send_signal(process, order->signal_number);
         break;
     }
     ph_text_fini(&order->text);

@@ -86,14 +86,15 @@ struct ph_process {
     struct ph_alarm closing; /* deadline of CLOSES */
     uint64_t group;          /* mark of its memory_group.h; 0: none */
     uid_t uid;               /* user of the program */
-    bool said_ready;         /* READY=1 came, maybe before the keeper's report */
-    bool up;                 /* reported to the hub */
+    uint64_t signals;        /* for a program that is not executed yet: bit N - 1 for signal N */
+    bool said_ready, up;     /* READY=1 came, maybe before the keeper's report; told to the hub */
     struct ph_alarm alive;   /* until it rings the program does not count as started (`alive=`) */
     uint64_t log_before;     /* last seq of the previous instance */
     bool dismissed;          /* the owner has ordered its end */
     struct ph_check check;
     bool well;            /* a health check has succeeded */
     struct ph_alarm kill; /* kills a program that does not stop after failed checks */
+    bool excused;         /* the watchdog has rung during a copy, and no sign of life came since */
     uint64_t watchdog_ms;
     struct ph_alarm watchdog;
     enum ph_process_ending ending;
@@ -106,8 +107,7 @@ struct ph_process {
     struct ph_saved_state *saved_state; /* state to merge, referenced; or NULL */
     struct ph_child_protocol protocol;  /* closed without socket=yes */
     struct ph_text fd_names;
-    bool saving; /* the hub has asked for its state */
-    bool saves;  /* it has ended, and the state is to be taken */
+    bool saving, saves; /* the hub has asked for its state; it has ended, and that is to be taken */
     struct ph_memcopy copy;
     struct ph_alarm copying;
     struct ph_exit exit;               /* how it ended */
@@ -172,11 +172,11 @@ PH_MUST_CHECK int ph_process_listen(struct ph_process *, struct ph_exit *failure
 /* Closes the listening socket and the stored descriptors. */
 void ph_process_fds_drop(struct ph_process *);
 
-/* process_protocol.c: with socket=yes, adds a new socket last to the packet, and sends its role. */
+/* process_protocol.c: with socket=yes, adds the program's end of a new socket to the packet, after
+ * all others, and sends the first request. */
 PH_MUST_CHECK int ph_process_protocol_open(struct ph_process *, struct ph_packet *,
                                            struct ph_exit *failure);
 void ph_process_protocol_close(struct ph_process *);
-void ph_process_protocol_copy(struct ph_process *); /* asks for the state, for the replicas */
 /* Moves the state that the program has saved. Returns false if there is none. */
 PH_MUST_CHECK bool ph_process_protocol_take_saved(struct ph_process *, struct ph_text *state);
 void ph_process_mail_clear(struct ph_process *, int code, const char *text);

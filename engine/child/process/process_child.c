@@ -1,4 +1,9 @@
 /* The kind of children that are OS processes: connects a child to its process record. */
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "engine/base/alloc.h"
 #include "engine/base/error.h"
 #include "engine/base/fds.h"
 #include "engine/child/child.h"
@@ -38,6 +43,18 @@ static bool kind_may_lack(const struct ph_spec *spec)
     return true;
 }
 
+/* The file itself is made by the start. */
+static int look_at_log(const char *path, struct ph_exit *failure)
+{
+    const char *slash = strrchr(path, '/');
+    char *directory = ph_copy_text(path, slash ? (size_t)(slash - path) + 1 : 0);
+    int code = *directory && access(directory, F_OK) < 0 ? errno : 0;
+    ph_free(directory);
+    return code ? ph_exec_failure(failure, code, "cannot open log file '%.120s': %s", path,
+                                  strerror(code))
+                : 0;
+}
+
 static int kind_look(const struct ph_spec *spec, const char *modules_dir, struct ph_error *error)
 {
     struct ph_environ base;
@@ -56,9 +73,11 @@ static int kind_look(const struct ph_spec *spec, const char *modules_dir, struct
         .env_count = spec->env_count,
         .base = &base,
     };
-    int rc = ph_program_look(&program, &failure);
-    if (rc == 0 && spec->env_file)
-        rc = ph_environ_read(&base, spec->env_file, &failure);
+    int rc = spec->env_file ? ph_environ_read(&base, spec->env_file, &failure) : 0;
+    if (rc == 0)
+        rc = ph_program_look(&program, &failure);
+    if (rc == 0 && spec->log)
+        rc = look_at_log(spec->log, &failure);
     ph_environ_fini(&base);
     if (rc == 0 && ph_bounds_memory(spec) != UINT64_MAX)
         return ph_memory_groups_look(error);
@@ -69,6 +88,11 @@ static void kind_init(struct ph_child *child)
 {
     struct process_child *self = ph_child_tail(child);
     self->process = ph_process_create(child);
+}
+
+static void kind_retire(struct ph_child *child)
+{
+    ph_process_retire_any(process_of(child));
 }
 
 static void kind_fini(struct ph_child *child)
@@ -147,6 +171,7 @@ const struct ph_kind ph_kind_process = {
     .may_lack = kind_may_lack,
     .look = kind_look,
     .init = kind_init,
+    .retire = kind_retire,
     .fini = kind_fini,
     .order = kind_order,
     .takes_messages = takes_messages,

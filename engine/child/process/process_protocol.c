@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include "engine/base/base.h"
-#include "engine/base/wheel.h"
 #include "engine/child/process/monitor_inside.h"
 #include "engine/child/process/process.h"
 #include "engine/child/saved_state.h"
@@ -90,29 +89,12 @@ static void protocol_consents(struct ph_child_protocol *protocol)
     ph_kind_consents(process->child, process->instance);
 }
 
-/* A program that copies its state may be silent as long as in a save. Unlike a save this does not
- * set the watchdog anew, or frequent copies would keep it from ever ringing. */
-void ph_process_protocol_copy(struct ph_process *process)
-{
-    if (process->stage == PH_PROCESS_RUNS && !process->saving)
-        ph_check_spare(&process->check, ph_deadline(ph_now_ms(), process->spec->shutdown_ms));
-    ph_child_protocol_copy(&process->protocol);
-}
-
-/* After a long copy it has a moment for the sign of life that is overdue. */
-static void end_copying(struct ph_process *process)
-{
-    enum { MOMENT_MS = 100 };
-    uint64_t now_ms = ph_now_ms();
-    uint64_t took_ms = now_ms + process->spec->shutdown_ms - process->check.spared_until_ms;
-    if (!process->saving)
-        ph_check_spare(&process->check, now_ms + (took_ms < MOMENT_MS ? took_ms : MOMENT_MS));
-}
-
 static void protocol_copied(struct ph_child_protocol *protocol, const char *why)
 {
     struct ph_process *process = of_protocol(protocol);
-    end_copying(process);
+    uint64_t until_ms = ph_now_ms() + process->watchdog_ms;
+    if (process->excused && process->watchdog.link && until_ms < process->watchdog.deadline_ms)
+        ph_alarm_set(&process->monitor->loop, &process->watchdog, until_ms);
     if (why)
         ph_kind_no_snapshot(process->child, process->instance, why);
     else

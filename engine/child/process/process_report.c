@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "engine/base/base.h"
+#include "engine/base/wheel.h"
 #include "engine/child/process/monitor_inside.h"
 #include "engine/child/process/process.h"
 
@@ -55,10 +56,13 @@ static uint64_t patience_ms(const struct ph_process *process)
 void ph_process_watchdog_ring(struct ph_alarm *alarm)
 {
     struct ph_process *process = ph_container_of(alarm, struct ph_process, watchdog);
-    uint64_t now_ms = ph_now_ms(), spared_ms = process->check.spared_until_ms;
-    if (!process->saving && now_ms < spared_ms) { /* by a copy, which may end before that */
-        uint64_t next_ms = now_ms + process->watchdog_ms;
-        ph_alarm_set(&process->monitor->loop, alarm, next_ms < spared_ms ? next_ms : spared_ms);
+    uint64_t shutdown_ms = process->spec->shutdown_ms, silent_ms = patience_ms(process);
+    /* It is excused only once in each silence, or frequent copies would keep it alive. */
+    if (process->protocol.state == PH_CHILD_PROTOCOL_COPY_ASKED && !process->excused &&
+        shutdown_ms > silent_ms) {
+        process->excused = true;
+        ph_alarm_set(&process->monitor->loop, alarm,
+                     ph_deadline(ph_now_ms(), shutdown_ms - silent_ms));
         return;
     }
     ph_process_fail(process, PH_EXIT_FAILED, "watchdog: no WATCHDOG=1 for %llu ms",
@@ -68,6 +72,7 @@ void ph_process_watchdog_ring(struct ph_alarm *alarm)
 void ph_process_watchdog_arm(struct ph_process *process)
 {
     uint64_t silence_ms = patience_ms(process);
+    process->excused = false;
     if (!silence_ms)
         ph_alarm_cancel(&process->watchdog);
     else if (process->up && !*process->failed)
@@ -102,6 +107,7 @@ void ph_process_ask_time(struct ph_process *process, uint64_t more_ms)
 void ph_process_tell_to_end(struct ph_process *process)
 {
     ph_process_watchdog_ease(process, PH_PROCESS_TOLD);
+    ph_child_protocol_expect_end(&process->protocol);
     ph_spawn_stop(&process->monitor->keeper, &process->spawn, process->spec->stop_signal,
                   process->spec->stop_main);
 }
@@ -148,7 +154,7 @@ void ph_process_check_ready(struct ph_process *process)
         return;
     if (!*process->failed && !process->dismissed && process->ending != PH_PROCESS_TOLD)
         ph_check_begin(&process->check, process->spec);
-    if (is_well_enough(process) && !process->alive.link)
+    if (is_well_enough(process) && !process->alive.link && !*process->failed)
         tell_up(process);
 }
 

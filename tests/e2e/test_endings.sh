@@ -1,0 +1,96 @@
+#!/usr/bin/env bash
+# What a program has to end, and what it leaves behind for the next start.
+. "${BASH_SOURCE[0]%/*}/../lib/e2e.sh"
+
+node n1 --listen 'tcp://127.0.0.1:*'
+node alone
+
+for node in n1 alone; do
+    # The socket of a child goes when it is stopped or done, although the child is remembered.
+    socket="listen=ipc://$DIR/$node.socket"
+    expect_code 0 on "$node" "start web $socket -- sleep 1000" 'stop web' 'start web' 'stop web' \
+        "start job $socket wait=exit -- true" "start next $socket -- sleep 1000" 'stop next'
+    eventually test ! -e "$DIR/$node.socket"
+
+    # A child that cannot be started again is still remembered.
+    : >"$DIR/env"
+    expect_code 0 on "$node" "start app env_file=$DIR/env -- sleep 1000" 'stop app'
+    rm "$DIR/env"
+    expect_code 1 on "$node" 'start app'
+    : >"$DIR/env"
+    expect_code 0 on "$node" 'wait child app state = stopped' 'start app' 'stop app'
+done
+
+# The next instance gets a socket that listens, also if the last one has shut it down.
+cat >"$DIR/shuts.py" <<'END'
+import signal, socket
+listener = socket.socket(fileno=3)
+signal.signal(signal.SIGTERM, lambda *_: listener.shutdown(socket.SHUT_RDWR))
+print("listens", listener.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN), flush=True)
+listener.accept()
+END
+has_said() { [ "$(on "$1" "logs $2" | grep -c "^$3")" = "${4:-1}" ]; }
+expect_code 0 on alone "start shuts listen=tcp://127.0.0.1:* -- python3 $DIR/shuts.py"
+eventually has_said alone shuts 'listens 1'
+expect_code 0 on alone 'restart shuts'
+eventually has_said alone shuts 'listens 1' 2
+
+# A signal waits for a program that is not executed yet, here for the reader of its log.
+mkfifo "$DIR/log"
+expect_code 0 on alone "start late restart=temporary log=$DIR/log wait=no -- sleep 1000" \
+    'wait child late state = starting' 'signal late KILL'
+exec {READER}<>"$DIR/log"
+expect_code 0 on alone 'wait child late state = done'
+
+# A program that is being ended for its checks has not started, however long it lives.
+cat >"$DIR/sick" <<END
+trap '' TERM
+exec sleep 1000
+END
+expect_code 1 on alone "start sick alive=3s shutdown=4s restart=temporary check.every=10ms check.failures=1 \
+check='exec:mkdir $DIR/once' -- sh $DIR/sick"
+
+# It has its `shutdown=` after the stop signal, also if it closes its socket, and after a slow save.
+cat >"$DIR/slow.py" <<'END'
+import os, select, signal, socket, sys
+line = socket.socket(fileno=int(os.environ["PROCHUB_SOCKET"]))
+def end(*_):
+    line.shutdown(socket.SHUT_RDWR)
+    select.select([], [], [], 3)
+    open(sys.argv[1], "w").close()
+    os._exit(0)
+signal.signal(signal.SIGTERM, end)
+for request in line.makefile("rb"):
+    if request == b"save\n":
+        select.select([], [], [], 3)
+    line.sendall(b"ok\n")
+END
+expect_code 0 on n1 "start slow socket=yes shutdown=5500ms -- python3 $DIR/slow.py $DIR/cleaned" 'migrate slow to n1'
+
+# The target of a move looks for the program as a start does, and for the directory of the log.
+mkdir "$DIR/bin" "$DIR/logs"
+cp /bin/sleep "$DIR/bin/nap"
+echo "PATH=$DIR/bin" >"$DIR/env"
+expect_code 0 on n1 "start nap env_file=$DIR/env -- nap 1000" "start logger log=$DIR/logs/out -- sleep 1000" \
+    'migrate nap logger to n1'
+node n2 --listen 'tcp://127.0.0.1:*' --join "$(on n1 config | awk -F'\t' '$2 == "advertise" { print $3 }')"
+expect_code 0 on n1 'wait nodes = 2' 'wait settled = true' 'migrate slow nap to n2 mode=cold timeout=1m'
+[ -e "$DIR/cleaned" ] || fail "it was killed before it had cleaned up"
+before=$(on n1 'pids logger')
+mv "$DIR/logs" "$DIR/elsewhere"
+on n1 'migrate logger to n2' >/dev/null 2>&1 && fail "it has moved without a place for its log"
+expect "$before" on n1 'pids logger'
+
+# A pinned job is replaced where it is, so it begins only once.
+for node in n1 n2; do
+    expect_code 0 on n1 'start pinned restart=temporary -- sleep 1000' "migrate pinned to $node" \
+        'start pinned restart=temporary if_exists=replace -- sleep 1001' "assert child pinned node = $node" \
+        'assert migrating = 0' 'stop pinned'
+done
+
+# An aborted move keeps no child on a node where it may not start.
+expect_code 0 on n1 'stop all' 'start held -- sleep 1000' 'wait settled = true' 'migrations pause'
+home=$(on n1 'children held' | cut -f3)
+background drain on n1 "drain $home"
+expect_code 0 on "$home" 'wait migrating = 1' 'migrations abort held' "undrain $home" 'migrations resume' \
+    "start held not_on=$home if_exists=replace -- sleep 1000"
