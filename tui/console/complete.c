@@ -29,6 +29,14 @@ static void add(struct offer *offer, const char *name, size_t length)
     ph_text_printf(&offer->names, "%.*s\n", (int)length, name);
 }
 
+/* Without quotes some ids would select other children, or be an option. */
+static void add_id(struct offer *offer, const char *id)
+{
+    if (strcmp(id, "all") != 0 && strcmp(id, "where") != 0 && strncmp(id, "tag:", 4) != 0 &&
+        strncmp(id, "node:", 5) != 0 && !strchr(id, '='))
+        add(offer, id, strlen(id));
+}
+
 static void add_list(struct offer *offer, const char *list)
 {
     while (*(list += strspn(list, ", |"))) {
@@ -51,10 +59,11 @@ static void add_values(struct offer *offer, const char *field)
         add_list(offer, "true false");
     for (size_t i = 0; strcmp(field, "node") == 0 && i < ph_data_count(nodes); i++)
         add_list(offer, ph_json_str(&nodes->rows[i], "name"));
+    void (*put)(struct offer *, const char *) = strcmp(field, "id") ? add_list : add_id;
     for (enum ph_slot slot = 0; slot < PH_SLOTS; slot++)
         for (size_t i = 0; i < ph_data_count(offer->model->data[slot]); i++)
-            add_list(offer, ph_json_str(&offer->model->data[slot]->rows[i],
-                                        strcmp(field, "tag") ? field : "tags"));
+            put(offer, ph_json_str(&offer->model->data[slot]->rows[i],
+                                   strcmp(field, "tag") ? field : "tags"));
 }
 
 static size_t word_start(const char *text, size_t end)

@@ -19,7 +19,8 @@ static const struct rule {
     {"restart", PH_HARM_CHILDREN, .many = true, .interrupts = true},
     {"signal", PH_HARM_CHILDREN, .many = true, .interrupts = true},
     {"migrate", PH_HARM_CHILDREN, .many = true, .inverse = "unpin"},
-    {"unpin", PH_HARM_NONE, .many = true},
+    {"unpin", PH_HARM_CHILDREN, .many = true},
+    {"quorum", .harm = PH_HARM_CHILDREN}, /* see find_rule */
     {"drain", PH_HARM_CHILDREN, .inverse = "undrain"},
     {"undrain", PH_HARM_NONE, .inverse = "drain"},
     {"hub stop", .harm = PH_HARM_CHILDREN},
@@ -39,11 +40,12 @@ static bool replaces(const struct ph_statement *statement)
     return found;
 }
 
-/* A `start` harms only if it replaces. */
+/* A `start` harms only if it replaces, and `quorum` if it sets a size. */
 static const struct rule *find_rule(const struct ph_args *args)
 {
     const char *command = args->command->name;
-    if (strcmp(command, "start") == 0 && !replaces(args->statement))
+    if ((strcmp(command, "start") == 0 && !replaces(args->statement)) ||
+        (strcmp(command, "quorum") == 0 && args->word_count < 2))
         return NULL;
     for (size_t i = 0; i < PH_COUNT_OF(rules); i++) {
         if (strcmp(rules[i].command, command) == 0)
@@ -165,6 +167,8 @@ static void judge(struct ph_statement statement, struct ph_deed *deed)
     const struct rule *rule = args.command ? find_rule(&args) : NULL;
     if (rule && (!rule->many || is_about_many(&args)) && rule->harm > deed->harm)
         deed->harm = rule->harm;
+    if (!args.command && deed->harm < PH_HARM_CHILDREN) /* a variable hides it */
+        deed->harm = PH_HARM_CHILDREN;
     deed->elsewhere |= args.command && strcmp(args.command->name, "use") == 0;
     if (changes(&args)) {
         struct ph_deed so_far = {

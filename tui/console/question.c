@@ -130,6 +130,9 @@ static void put_reach(const struct ph_question *question, const struct ph_model 
     } else if (has_children(question)) {
         put_children(out, "It works on ", count_of(question, model));
         put_places(data, out);
+        if (ph_deed_is(&question->deed, "restart") && question->deed.harm &&
+            !strstr(question->deed.target.data, " where "))
+            ph_text_put(out, " Stopped ones that match start, too.");
     } else if (ph_deed_is(&question->deed, "migrations")) {
         put_children(out, "It works on ", ph_json_uint(present(model), "migrating", 0));
     } else if (question->deed.harm) {

@@ -80,7 +80,8 @@ static int write_rows(struct ph_sink *sink, const char *bytes, size_t length)
 /* Could the line put another hub in use? A false alarm costs one question. */
 static bool may_change_hub(const char *text)
 {
-    return strstr(text, "use ") || strstr(text, "hub ") || strstr(text, "source ");
+    return strstr(text, "use ") || strstr(text, "hub ") || strstr(text, "source ") ||
+           strchr(text, '$');
 }
 
 /* The first question may be taken by a Ctrl-C that came between two statements. A client whose hub

@@ -7,8 +7,11 @@
 
 #include "engine/base/nearest.h"
 #include "ipc/command/command.h"
+#include "ipc/command/condition.h"
+#include "ipc/command/top_fields.h"
 
 #define OPERATORS "=<>!"
+#define NAME_BYTES "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-"
 
 static size_t verb_length(const struct ph_command *row)
 {
@@ -75,7 +78,21 @@ static void put_quoted(struct ph_text *line, const char *text)
     ph_text_put(line, "\"");
 }
 
-/* An expression in one word of the shell: 'state = failed', "id = 'a b'", 'id=a or id=b'. But
+static bool is_in_quotes(const char *word)
+{
+    size_t length = strlen(word);
+    return length > 1 && (word[0] == '\'' || word[0] == '"') && word[length - 1] == word[0] &&
+           strchr(word + 1, word[0]) == word + length - 1;
+}
+
+/* Does it end with a field that needs no comparison, as in 'node=n1 and not primary'? */
+static bool ends_with_flag(const char *word)
+{
+    const char *last = strrchr(word, ' ');
+    return last && (ph_top_resolver.known(last + 1) || ph_condition_resolver.known(last + 1));
+}
+
+/* An expression in one word of the shell: 'state = failed', "id='a b'", 'id=a or id=b'. But
  * 'meta.x=a b' compares with a value that has a blank. */
 static bool is_expression(const char *word)
 {
@@ -86,14 +103,8 @@ static bool is_expression(const char *word)
         last = strpbrk(last + 1, OPERATORS);
     const char *both = strstr(sign, " and "), *either = strstr(sign, " or ");
     return memchr(word, ' ', (size_t)(sign - word)) || (both && both < last) ||
-           (either && either < last);
-}
-
-static bool is_in_quotes(const char *word)
-{
-    size_t length = strlen(word);
-    return length > 1 && (word[0] == '\'' || word[0] == '"') && word[length - 1] == word[0] &&
-           strchr(word + 1, word[0]) == word + length - 1;
+           (either && either < last) || ((both || either) && ends_with_flag(word)) ||
+           is_in_quotes(sign + strspn(sign, OPERATORS "~"));
 }
 
 /* Would the language read it as it stands? */
@@ -105,9 +116,17 @@ static bool is_plain(const char *word)
 /* Bytes of KEY= in front of a value. */
 static size_t key_length(const char *word)
 {
-    size_t length =
-        strspn(word, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-");
+    size_t length = strspn(word, NAME_BYTES);
     return length && word[length] == '=' ? length + 1 : 0;
+}
+
+/* The same for FIELD and its operator. */
+static size_t comparison_length(const char *word)
+{
+    size_t length = strspn(word, NAME_BYTES);
+    if (!length || (word[length] != '=' && strncmp(word + length, "!=", 2) != 0))
+        return 0;
+    return length + 1 + (word[length] == '!' || word[length + 1] == '~');
 }
 
 static unsigned flags_of(const struct ph_verb *verb)
@@ -148,6 +167,8 @@ void ph_verb_put(struct ph_verb *verb, const char *word)
 {
     struct ph_text *line = &verb->line;
     size_t key = verb->literal || ph_verb_is_message(verb) ? 0 : key_length(word);
+    if (verb->compares && !verb->literal && !verb->after_operator)
+        key = comparison_length(word);
     ph_text_put(line, line->length ? " " : "");
     if (!verb->literal && needs_no_quotes(verb, word)) {
         ph_text_put(line, word);
