@@ -83,6 +83,11 @@ void ph_orders_await_join(struct ph_hub *hub, uint64_t until_ms)
         cluster->orders.joins_until_ms = until_ms;
 }
 
+bool ph_orders_await_seed(const struct ph_hub *hub)
+{
+    return hub->cluster && hub->now_ms < hub->cluster->orders.joins_until_ms;
+}
+
 void ph_orders_review(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;

@@ -30,6 +30,9 @@ bool ph_orders_are_due(const struct ph_hub *);
 /* The oldest one, if the wait is over, or NULL. The caller handles and destroys it. */
 struct ph_event *ph_orders_release(struct ph_hub *);
 
+/* Has its node called a new seed, which may yet answer? For any hub. */
+bool ph_orders_await_seed(const struct ph_hub *);
+
 void ph_orders_await_join(struct ph_hub *, uint64_t until_ms); /* its node calls a new seed */
 void ph_orders_review(struct ph_hub *);                        /* with each review of the view */
 void ph_orders_fail(struct ph_hub *);                          /* the hub ends */

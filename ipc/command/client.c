@@ -78,6 +78,8 @@ static int run_command(struct ph_session *session, const struct ph_args *args)
     bool relays = session->form == PH_FORM_JSON && !session->served && !session->items &&
                   ph_session_remote(session) && follows(args);
     rc = relays ? run_as_lines(session, args) : args->command->run(session, args);
+    if (session->place.configuration && args->command->run == ph_command_join)
+        ph_configuration_joined(session->place.lines, session);
     if (lasting && rc == 0)
         ph_lasting_lines_add(lasting, session->statement);
     return rc;

@@ -308,7 +308,7 @@ void ph_configuration_see_options(struct ph_configuration *configuration, const 
 void ph_configuration_see_command(struct ph_configuration *configuration,
                                   const struct ph_session *session)
 {
-    configuration->joins |=
+    configuration->joins +=
         !configuration->compares && ph_word_is(&session->statement->words[0], "join");
     if (configuration->compares)
         ph_changes_add_command(&configuration->changes,
@@ -481,6 +481,12 @@ void ph_configuration_hub_came(struct ph_configuration *configuration, struct ph
         (void)!ph_dropped_lines_stop(configuration, session);
 }
 
+void ph_configuration_joined(struct ph_configuration *configuration, struct ph_session *session)
+{
+    if (configuration->joins && --configuration->joins == 0)
+        ph_configuration_hub_came(configuration, session);
+}
+
 void ph_configuration_release(struct ph_configuration *configuration)
 {
     ph_line_starts_release(&configuration->starts);
@@ -577,7 +583,7 @@ static void say_stopped(struct ph_configuration *configuration, struct ph_sessio
 
 int ph_configuration_end(struct ph_configuration *configuration, struct ph_session *session)
 {
-    configuration->joins = false;
+    configuration->joins = 0;
     ph_configuration_hub_came(configuration, session); /* for all that could not be asked before */
     pthread_mutex_lock(&configuration->lock);
     ph_line_hooks_fini(&configuration->hooks);

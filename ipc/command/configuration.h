@@ -76,6 +76,8 @@ PH_MUST_CHECK int ph_configuration_start(struct ph_configuration *, struct ph_se
                                          struct ph_ids *ids, struct ph_spec *);
 /* Second pass: a hub was created, whose journal may start children that were not seen. */
 void ph_configuration_hub_came(struct ph_configuration *, struct ph_session *);
+/* Second pass: a `join` line has run. After the last one the others can be asked. */
+void ph_configuration_joined(struct ph_configuration *, struct ph_session *);
 /* Second pass: another command follows, which may need the children of the lines before it. */
 void ph_configuration_release(struct ph_configuration *);
 /* Ends the run: prints which children could not start so far, and saves the list. Returns 0, or

@@ -40,7 +40,7 @@ struct ph_configuration {
     void *lines; /* tree (tsearch) of the lines; `lock` guards it, and only the run changes it */
     char home[PH_NAME_MAX + 1]; /* the hub of lines before any `use`; `lock` guards it */
     bool compares, is_copy;
-    bool joins;         /* the first run has a `join` to come, so it cannot ask the others yet */
+    unsigned joins;     /* `join` lines to come in the first run, before which it asks nobody */
     bool unsaved;       /* some `ended` has changed; `lock` guards it */
     int refusal;        /* of a hub, to stop the children of dropped lines */
     bool open;          /* the child of a dropped line could not be asked about */

@@ -3,6 +3,7 @@
 #include "engine/base/error.h"
 #include "engine/base/op.h"
 #include "engine/cluster/cluster.h"
+#include "engine/cluster/held_orders.h"
 #include "engine/node/node.h"
 #include "ipc/command/command_run.h"
 
@@ -12,7 +13,7 @@ enum { MEETING_LOOK_MS = 20, QUORUM_LOOK_MS = 200 };
 
 static void read_meeting(const struct ph_hub *hub, struct ph_text *out)
 {
-    ph_text_put(out, ph_cluster_is_to_meet(hub) ? "waits" : "");
+    ph_text_put(out, ph_cluster_is_to_meet(hub) || ph_orders_await_seed(hub) ? "waits" : "");
 }
 
 static bool has_met(struct ph_session *session, struct ph_hub *hub)

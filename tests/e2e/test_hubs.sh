@@ -67,9 +67,9 @@ end_node "$LAST"
 echo 'start shared module=kv' >"$FILE"
 node n7 -c "$FILE" --listen 'tcp://127.0.0.1:*'
 join="join $(on n7 config | awk -F'\t' '$2 == "advertise" { print $3 }')"
-printf '%s\n' 'start shared module=kv' "$join" 'wait nodes = 2' 'wait settled = true' >"$DIR/other.conf"
+printf '%s\n' 'start shared module=kv' "$join" >"$DIR/other.conf"
 node n8 -c "$DIR/other.conf" --listen 'tcp://127.0.0.1:*' --state "$DIR/n8"
-expect_code 0 on n7 'wait nodes = 2' 'migrate shared to n7'
+expect_code 0 on n8 'wait nodes = 2' 'wait settled = true' 'migrate shared to n7'
 end_node "$LAST" KILL
 sed -i 1d "$DIR/other.conf"
 node n8 -c "$DIR/other.conf" --listen 'tcp://127.0.0.1:*' --state "$DIR/n8"
