@@ -4,6 +4,7 @@
 #include "engine/cluster/failed_jobs.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/options.h"
+#include "engine/hub/repeat.h"
 #include "engine/spec/spec.h"
 
 /* The intent is older than the instance: a start that comes later must not take the instance for
@@ -27,6 +28,7 @@ static bool adopt_child(void *arg, struct ph_child *child)
     ph_cluster_enter(entry, child);
     if (child->announced)
         ph_entry_ran(entry);
+    ph_repeat_share(hub, child);
     return true;
 }
 

@@ -117,7 +117,7 @@ static void fence(struct ph_hub *hub, const char *why)
     struct ph_cluster *cluster = hub->cluster;
     const struct ph_lock *lock = NULL;
     const struct ph_lock_request request = {
-        .name = "partition",
+        .name = ph_gate_find(&hub->gate, "partition") ? NULL : "partition", /* a user's */
         .reason = why,
         .level = PH_PRIORITY_LOCKED,
         .deadline_ms = PH_NEVER,

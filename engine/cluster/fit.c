@@ -153,7 +153,7 @@ static void find_wrong(struct ph_hub *hub, struct ph_fit *fit, const char *why)
  * `every=` keeps its time. */
 static void begin_again(struct ph_hub *hub, struct ph_entry *entry)
 {
-    struct ph_super_call call = {.event = PH_SUPER_RESTART};
+    struct ph_super_call call = {.event = PH_SUPER_RESTART, .goes_on = true};
     enum ph_state state =
         ph_entry_child(entry) ? ph_child_state(ph_entry_child(entry)) : PH_STATE_RUNNING;
     if ((state == PH_STATE_FAILED || state == PH_STATE_BACKOFF) && !ph_entry_move(entry) &&

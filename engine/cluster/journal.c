@@ -464,8 +464,8 @@ static void read_all(struct ph_hub *hub, const struct ph_event *event)
         journal->renewed_entries = journal->bytes / ENTRY_BYTES;
     ph_salvage_sort(hub, &journal->salvage);
     tell_unread(hub);
-    ph_journal_past_end(hub);
     ph_options_restored(hub);
+    ph_journal_past_end(hub);
     if (ph_directory_entries(hub->directory))
         ph_hub_record(hub, "journal_read", "", 0, "%llu children are wanted",
                       (unsigned long long)ph_directory_wanted_count(hub->directory));

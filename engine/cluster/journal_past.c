@@ -123,6 +123,7 @@ void ph_journal_past_read(struct ph_hub *hub, struct ph_unpack *record)
 {
     size_t length;
     uint32_t count = ph_unpack_array(record, UINT32_MAX);
+    hub->past.restores = true;
     for (uint32_t i = 0; i < count && !record->broken; i++) {
         const char *id = ph_unpack_str(record, PH_ID_MAX, &length);
         if (!record->broken)
@@ -138,6 +139,8 @@ void ph_journal_past_end(struct ph_hub *hub)
     struct ph_text ids = PH_TEXT_INIT;
     size_t count = 0;
     hub->past.saves = true;
+    hub->past.restores = false;
+    ph_past_trim(hub);
     for (const struct ph_child *at = hub->past.first; at; at = ph_past_newer(at))
         if (ph_child_state(at) == (enum ph_state)PH_CHILD_STOPPED && ++count <= STOPPED_SHOWN)
             ph_text_printf(&ids, "%s%s", ids.length ? ", " : "", at->id);

@@ -669,6 +669,8 @@ void ph_cluster_stop_one(struct ph_hub *hub, struct ph_job *job, const char *id,
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ENOTFOUND, "no such child");
         return;
     }
+    if (wanted && !entry->has_child && !placement) /* no other node would remember it */
+        ph_past_add(hub, PH_CHILD_STOPPED, id, length, ph_entry_spec_rcu(entry), NULL);
     if (wanted)
         stop_wanting(hub, entry);
     /* Complete when no node has it any more, neither the target of a move nor a duplicate. */

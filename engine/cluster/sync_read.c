@@ -122,8 +122,12 @@ static bool note_instance(struct ph_hub *hub, const struct ph_member *member,
     bool awaited = note_arrival(member, entry, placed->epoch);
     if (placed->state == PH_STATES && numbers[PH_ROW_MOVED_TO])
         note_departure(hub, entry, numbers);
-    if (placed->state == PH_STATE_RUNNING)
-        ph_entry_ran(entry);
+    if (placed->state != PH_STATE_RUNNING)
+        return awaited;
+    ph_entry_ran(entry);
+    /* What this node remembers is of an earlier run, and `start all` would bring it back. */
+    if (!entry->has_child && ph_ref_load(&entry->published) && ph_entry_spec_rcu(entry))
+        (void)ph_past_forget(hub, entry->id, entry->id_length);
     return awaited;
 }
 

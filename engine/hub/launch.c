@@ -311,7 +311,9 @@ void ph_super_retire(struct ph_hub *hub, struct ph_child *child)
 
 void ph_super_retire_as(struct ph_hub *hub, struct ph_child *child, enum ph_child_past state)
 {
-    if (hub->stopping || hub->fenced)
+    enum ph_state shown;
+    if ((hub->stopping || hub->fenced) && /* unless a command has stopped it, or it has ended */
+        (!hub->cluster || hub->watch->wanted(hub, child->id, child->id_length, &shown)))
         ph_super_retire(hub, child);
     else if (part(hub, child)) /* it is still wanted, and runs on another node */
         ph_registry_remove(hub->registry, child);

@@ -109,6 +109,16 @@ static void prefetch_oldest(struct ph_hub *hub)
     ph_registry_prefetch(hub->registry, &ahead);
 }
 
+void ph_past_trim(struct ph_hub *hub)
+{
+    struct ph_past *past = &hub->past;
+    while (past->count > hub->options.remember) {
+        if (past->displaced++ % FETCHED_AHEAD == 0)
+            prefetch_oldest(hub);
+        take_out(hub, past->first);
+    }
+}
+
 /* The oldest ones make room for the child. */
 static void list(struct ph_hub *hub, struct ph_child *child)
 {
@@ -124,11 +134,8 @@ static void list(struct ph_hub *hub, struct ph_child *child)
         past->unsaved = past->unsaved ? past->unsaved : child;
         hub->watch->remembers(hub);
     }
-    while (past->count > hub->options.remember) {
-        if (past->displaced++ % FETCHED_AHEAD == 0)
-            prefetch_oldest(hub);
-        take_out(hub, past->first);
-    }
+    if (!past->restores)
+        ph_past_trim(hub);
 }
 
 void ph_past_keep(struct ph_hub *hub, struct ph_child *child, enum ph_child_past state)

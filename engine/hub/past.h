@@ -29,6 +29,7 @@ struct ph_past {
     /* With a journal (engine/cluster/journal_past.c): the first of them that is not on the disk,
      * which has those before it, and the ids that it has, but that are remembered no more. */
     bool saves;
+    bool restores; /* it is being read, and `remember` is not known yet */
     struct ph_child *unsaved;
     struct ph_ids dropped;
     struct ph_past_ended *ended; /* those of the present step, or NULL */
@@ -45,6 +46,9 @@ void ph_past_add(struct ph_hub *, enum ph_child_past state, const char *id, size
 
 /* Replaces the spec of a remembered child with a line of a configuration. Takes the reference. */
 void ph_past_update(struct ph_hub *, struct ph_child *, struct ph_spec *);
+
+/* Forgets the oldest ones beyond `remember`. */
+void ph_past_trim(struct ph_hub *);
 
 /* The remembered child with that id, or NULL. */
 struct ph_child *ph_past_find(const struct ph_hub *, const char *id, size_t length);

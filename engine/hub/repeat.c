@@ -99,6 +99,8 @@ void ph_repeat_changes(struct ph_hub *hub, struct ph_child *child, const struct 
 {
     struct ph_schedule schedule;
     const char *every = ph_child_spec_rcu(child)->every;
+    if (!next->every && child->supervision)
+        child->supervision->mark = 0;
     if (!every || !next->every || strcmp(every, next->every) == 0 ||
         !ph_schedule_parse(next->every, &schedule) || schedule.interval_ms)
         return;
@@ -106,6 +108,12 @@ void ph_repeat_changes(struct ph_hub *hub, struct ph_child *child, const struct 
         uint64_t mark = child->supervision->mark;
         set_mark(hub, child, time_of_day(hub), how(mark), (int)(mark & 0xff));
     }
+}
+
+void ph_repeat_share(struct ph_hub *hub, const struct ph_child *child)
+{
+    if (child->supervision && child->supervision->mark)
+        hub->watch->marked(hub, child, child->supervision->mark);
 }
 
 uint64_t ph_repeat_left(const struct ph_hub *hub, int64_t next_ms)

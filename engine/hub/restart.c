@@ -267,6 +267,17 @@ static void end_job(struct ph_hub *hub, struct ph_child *child, struct ph_exit *
     ph_super_retire_as(hub, child, PH_CHILD_DONE);
 }
 
+/* Is it a job that was taken over, and cannot be executed here? It has not ended by that: beyond a
+ * partition it may still run, and its tombstone would stop it there. */
+static bool is_stranded(struct ph_hub *hub, const struct ph_child *child,
+                        const struct ph_exit *exit)
+{
+    const struct ph_spec *spec = ph_child_spec_rcu(child);
+    return exit->how == PH_EXIT_EXEC && spec->restart == PH_RESTART_TEMPORARY && !spec->every &&
+           atomic_load_explicit(&child->instance, memory_order_relaxed) == 1 &&
+           !hub->watch->never_ran(hub, child);
+}
+
 /* An instance has ended by itself. Without a quorum the child is removed; if another node may run
  * it, that node gets it; then the restart policy decides. */
 void ph_restart_recover(struct ph_hub *hub, struct ph_child *child, struct ph_exit *exit,
@@ -289,20 +300,21 @@ void ph_restart_recover(struct ph_hub *hub, struct ph_child *child, struct ph_ex
     }
     struct ph_supervision *supervision = ph_super_record_of(child);
     forget_old(hub, supervision, spec->max_seconds_ms);
-    if (!ph_restart_is_wanted(spec, exit) ||
+    bool stranded = is_stranded(hub, child, exit);
+    if ((!stranded && !ph_restart_is_wanted(spec, exit)) ||
         (spec->every && supervision->restart_count >= spec->max_restarts)) {
         end_job(hub, child, exit, ph_text_str(&why));
         ph_text_fini(&why);
         return;
     }
-    exit->restarts = spec->max_restarts;
+    exit->restarts = stranded ? 0 : spec->max_restarts;
     exit->window_ms = spec->max_seconds_ms;
     ph_super_publish_exit(hub, child, exit);
     if (life_ms >= spec->max_seconds_ms)
         supervision->failures = supervision->retries = 0;
     if (supervision->retrying)
         fail_again(hub, child, seq);
-    else if (supervision->restart_count >= spec->max_restarts)
+    else if (stranded || supervision->restart_count >= spec->max_restarts)
         give_up(hub, child, exit, seq);
     else
         restart_later(hub, child, supervision, seq);

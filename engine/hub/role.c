@@ -30,7 +30,7 @@ void ph_super_promote(struct ph_hub *hub, struct ph_child *child, bool standby,
     if (!goes_on) {
         if (ph_child_state(child) == PH_STATE_STOPPING)
             ph_super_set_again(child, true);
-        start->promotes = true;
+        start->goes_on = true;
         ph_super_handle(hub, child, start);
         supervision->promoted = ph_child_state(child) == PH_STATE_STOPPING;
         return;

@@ -262,13 +262,15 @@ static void starting_down(struct ph_hub *hub, struct ph_child *child, struct ph_
     ph_hub_record(hub, "start_failed", child->id, child->cause, "%s", ph_text_str(&why));
     ph_super_settle(hub, child, PH_OUTCOME_FAILED, code_of(exit), ph_text_str(&why));
     bool arrives = hub->watch->arrives(child);
+    uint8_t was_past = child->supervision ? child->supervision->was_past : 0;
     if (!arrives)
-        ph_after_ended(hub, child->id, child->id_length, spec->restart != PH_RESTART_PERMANENT);
+        ph_after_ended(hub, child->id, child->id_length,
+                       spec->restart != PH_RESTART_PERMANENT && was_past != PH_CHILD_STOPPED);
     hub->watch->failed_start(hub, child, code_of(exit), ph_text_str(&why));
     ph_text_fini(&why);
     ph_super_publish_exit(hub, child, exit);
-    if (!arrives && child->supervision && child->supervision->was_past)
-        ph_super_retire_as(hub, child, (enum ph_child_past)child->supervision->was_past);
+    if (!arrives && was_past)
+        ph_super_retire_as(hub, child, (enum ph_child_past)was_past);
     else
         ph_super_retire(hub, child);
 }
@@ -383,16 +385,28 @@ static void idle_stop(struct ph_hub *hub, struct ph_child *child, struct ph_supe
     removed(hub, child, "");
 }
 
-/* The state that a move has brought may be the only copy. It outlasts a restart and other rules,
- * with which an operator may want to get the child going. */
-static bool voids_state(const struct ph_child *child, const struct ph_super_call *call)
+static bool is_same_program(const struct ph_spec *a, const struct ph_spec *b)
 {
+    if (a->module || b->module)
+        return a->module && b->module && strcmp(a->module, b->module) == 0;
+    return strcmp(a->argv[0], b->argv[0]) == 0;
+}
+
+/* The state that a move has brought may be the only copy. It outlasts a restart and other options,
+ * with which an operator may want to get the child going. */
+static void review_state(struct ph_hub *hub, struct ph_child *child,
+                         const struct ph_super_call *call)
+{
+    struct ph_supervision *supervision = child->supervision;
     const struct ph_spec *has = ph_spec_asked(ph_child_spec_rcu(child));
-    if (call->promotes)
-        return false;
-    if (child->supervision->restored)
-        return call->event == PH_SUPER_RESTART || (call->spec && !ph_spec_equal(call->spec, has));
-    return call->spec && !ph_spec_runs_same(call->spec, has);
+    bool restarts = call->event == PH_SUPER_RESTART;
+    supervision->anew |= restarts;
+    if (supervision->restored && (restarts || (call->spec && !ph_spec_equal(call->spec, has)))) {
+        ph_text_fini(&supervision->unused);
+    } else if (supervision->unused.data && call->spec && !is_same_program(call->spec, has)) {
+        ph_hub_record_text(hub, "state_lost", child->id, call->cause, "it has got another program");
+        ph_text_fini(&supervision->unused);
+    }
 }
 
 /* A request starts a child without an instance. Earlier failures do not count any more. */
@@ -402,9 +416,8 @@ static void idle_launch(struct ph_hub *hub, struct ph_child *child, struct ph_su
     ph_super_await(child, call);
     child->cause = call->cause;
     ph_super_count_anew(supervision);
-    supervision->anew |= call->event == PH_SUPER_RESTART;
-    if (voids_state(child, call))
-        ph_text_fini(&supervision->unused);
+    if (!call->goes_on)
+        review_state(hub, child, call);
     if (call->event == PH_SUPER_RESTART && ph_child_spec_rcu(child)->every)
         ph_repeat_begins(hub, child);
     if (call->spec) {
@@ -678,15 +691,16 @@ void ph_super_altered(struct ph_hub *hub, struct ph_child *child, struct ph_spec
 }
 
 /* A child that is being stopped or saved takes signals, too: SIGKILL ends it before `shutdown=`
- * does. If it was stopped while an alter hook ran, it has no instance. */
+ * does. While an alter hook runs it has no instance. */
 static bool takes_signals(const struct ph_child *child)
 {
     enum ph_state state = ph_child_state(child);
     const struct ph_supervision *supervision = child->supervision;
     if (state == PH_STATE_MOVING)
         return supervision && supervision->saving && !supervision->unloading;
-    return state == PH_STATE_RUNNING || state == PH_STATE_STARTING ||
-           ((state == PH_STATE_STOPPING || ph_super_is_tried(child)) && !supervision->altering);
+    return state == PH_STATE_RUNNING ||
+           ((state == PH_STATE_STOPPING || ph_super_is_starting(child)) &&
+            !(supervision && supervision->altering));
 }
 
 int ph_super_signal(struct ph_child *child, int signal, const char **why)

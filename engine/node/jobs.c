@@ -337,7 +337,13 @@ static void remember_line(struct ph_hub *hub, struct ph_job *job, const char *id
         ph_cluster_restore_line(hub, id, length, job->spec);
     if (holds && holds->configured)
         (void)ph_past_forget(hub, id, length);
-    ph_past_add(hub, done ? PH_CHILD_DONE : PH_CHILD_STOPPED, id, length, job->spec, NULL);
+    struct ph_exit *exit =
+        done && ph_after_has_failed(hub, id, length) ? ph_alloc(sizeof *exit) : NULL;
+    if (exit)
+        *exit = (struct ph_exit){.how = PH_EXIT_FAILED,
+                                 .value = PH_EFAILED,
+                                 .text = "on another node, or before this one began"};
+    ph_past_add(hub, done ? PH_CHILD_DONE : PH_CHILD_STOPPED, id, length, job->spec, exit);
     ph_hub_record(hub, "config_differs", id, job->cause,
                   "it was stopped, or has ended: that stays");
 }

@@ -597,6 +597,40 @@ static void stranger_whose_name_is_taken_goes_on(void **state)
 #define PARTITION_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 #define MAJORITY_TEST(name) cmocka_unit_test_setup_teardown(name, set_up_majority, tear_down)
 
+/* That side has not ended the job by its failure. */
+static void job_outlives_a_side_that_cannot_run_it(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "job", "restart=temporary"), 1000), 0);
+    fc_settle(c);
+    int home = fc_where(c, "job");
+    c->nodes[1 - home]->fails = "job";
+    fc_split(c, 1);
+    fc_run(c, 10000);
+    fc_heal(c);
+    fc_run(c, 10000);
+    assert_int_equal(fc_where(c, "job"), home);
+    assert_int_equal(c->nodes[home]->starts, 1);
+    fc_destroy(c);
+}
+
+/* No instance is left that could be remembered. A user's lock takes nothing from the fence. */
+static void stop_on_a_fenced_node_is_remembered(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "partition=majority majority.initial_size=2");
+    fc_start(c, 0, "web");
+    fake_lock(fc_hub(c, 0), "partition", 1, 0);
+    fc_split(c, 1);
+    fc_run(c, 10000);
+    assert_int_equal(fc_hub(c, 0)->hub.gate.level, PH_PRIORITY_LOCKED);
+    (void)fake_stop(fc_hub(c, 0), "web");
+    fc_run(c, 100);
+    assert_non_null(ph_past_find(&fc_hub(c, 0)->hub, "web", 3));
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -626,6 +660,8 @@ int main(void)
         cmocka_unit_test(quick_restart_is_told_as_such),
         cmocka_unit_test(broken_link_doubles_no_child_of_others),
         cmocka_unit_test(node_with_a_broken_link_drives_no_member_out),
+        cmocka_unit_test(job_outlives_a_side_that_cannot_run_it),
+        cmocka_unit_test(stop_on_a_fenced_node_is_remembered),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -422,6 +422,19 @@ static void stored_state_is_unloaded(void **state)
     place_destroy(&place);
 }
 
+/* It comes while the start is being prepared. */
+static void signal_waits_for_the_program(void **state)
+{
+    for (int round = 0; round < 10; round++) {
+        struct place place;
+        place_init(&place, *state);
+        LAUNCH(&place, "--", "sleep", "1000");
+        place_signal(&place, SIGKILL);
+        assert_int_equal(place_await_down(&place).exit.value, SIGKILL);
+        place_destroy(&place);
+    }
+}
+
 /* With socket=yes a stored memfd is not the state of the program. */
 static void speaking_program_has_no_stored_state(void **state)
 {
@@ -537,6 +550,7 @@ int main(int argc, char **argv)
         TEST(loaded_state_is_handed_over),
         TEST(state_comes_back_from_what_cannot_begin),
         TEST(stored_state_is_unloaded),
+        TEST(signal_waits_for_the_program),
         TEST(speaking_program_has_no_stored_state),
         TEST(large_states_are_carried),
         TEST(unreadable_state_is_not_saved),

@@ -60,8 +60,9 @@ expect_code 0 on n1 'wait child job state = done' 'wait settled = true' 'assert 
 # A state that a node only keeps is not for another program.
 expect_code 0 on n1 'start kept module=counter on=n2' 'call kept inc 5' 'stop busy'
 expect_code 0 on n2 leave
-expect_code 0 on n1 'wait child kept state = backoff' 'start kept module=counter args=merge=sum on=n1 if_exists=replace'
-expect 0 on n1 'call kept get'
+expect_code 0 on n1 'wait child kept state = backoff' 'start kept module=kv on=n1 if_exists=replace'
+expect_code 0 on n1 'history kept'
+has 'state_lost.*another program' "$DIR/out"
 
 # What an idle instance has merged goes into a later merge.
 for node in a b c; do

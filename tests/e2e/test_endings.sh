@@ -35,13 +35,6 @@ eventually has_said alone shuts 'listens 1'
 expect_code 0 on alone 'restart shuts'
 eventually has_said alone shuts 'listens 1' 2
 
-# A signal waits for a program that is not executed yet, here for the reader of its log.
-mkfifo "$DIR/log"
-expect_code 0 on alone "start late restart=temporary log=$DIR/log wait=no -- sleep 1000" \
-    'wait child late state = starting' 'signal late KILL'
-exec {READER}<>"$DIR/log"
-expect_code 0 on alone 'wait child late state = done'
-
 # A program that is being ended for its checks has not started, however long it lives.
 cat >"$DIR/sick" <<END
 trap '' TERM

@@ -94,7 +94,7 @@ struct ph_process {
     struct ph_check check;
     bool well;            /* a health check has succeeded */
     struct ph_alarm kill; /* kills a program that does not stop after failed checks */
-    bool excused;         /* the watchdog has rung during a copy, and no sign of life came since */
+    bool excused;         /* a copy has put the watchdog off, and no sign of life came since */
     uint64_t watchdog_ms;
     struct ph_alarm watchdog;
     enum ph_process_ending ending;

@@ -1,6 +1,8 @@
 /* The kind of children that are OS processes: connects a child to its process record. */
 #include <errno.h>
+#include <fcntl.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "engine/base/alloc.h"
@@ -46,9 +48,14 @@ static bool kind_may_lack(const struct ph_spec *spec)
 /* The file itself is made by the start. */
 static int look_at_log(const char *path, struct ph_exit *failure)
 {
+    struct stat status;
     const char *slash = strrchr(path, '/');
-    char *directory = ph_copy_text(path, slash ? (size_t)(slash - path) + 1 : 0);
-    int code = *directory && access(directory, F_OK) < 0 ? errno : 0;
+    char *directory = slash ? ph_copy_text(path, (size_t)(slash - path) + 1) : NULL;
+    int code = 0;
+    if (stat(path, &status) == 0)
+        code = S_ISDIR(status.st_mode) ? EISDIR : 0;
+    else if (faccessat(AT_FDCWD, directory ? directory : ".", W_OK | X_OK, AT_EACCESS) < 0)
+        code = errno;
     ph_free(directory);
     return code ? ph_exec_failure(failure, code, "cannot open log file '%.120s': %s", path,
                                   strerror(code))

@@ -89,12 +89,22 @@ static void protocol_consents(struct ph_child_protocol *protocol)
     ph_kind_consents(process->child, process->instance);
 }
 
+/* The sign of life that a copy has put off gets a moment, but only once in each silence. */
+static void end_copying(struct ph_process *process)
+{
+    enum { MOMENT_MS = 100 };
+    uint64_t now_ms = ph_now_ms(), ring_ms = process->watchdog.deadline_ms;
+    uint64_t until_ms = now_ms + (process->excused ? process->watchdog_ms : MOMENT_MS);
+    if (!process->watchdog.link || (process->excused ? until_ms >= ring_ms : until_ms <= ring_ms))
+        return;
+    process->excused = true;
+    ph_alarm_set(&process->monitor->loop, &process->watchdog, until_ms);
+}
+
 static void protocol_copied(struct ph_child_protocol *protocol, const char *why)
 {
     struct ph_process *process = of_protocol(protocol);
-    uint64_t until_ms = ph_now_ms() + process->watchdog_ms;
-    if (process->excused && process->watchdog.link && until_ms < process->watchdog.deadline_ms)
-        ph_alarm_set(&process->monitor->loop, &process->watchdog, until_ms);
+    end_copying(process);
     if (why)
         ph_kind_no_snapshot(process->child, process->instance, why);
     else

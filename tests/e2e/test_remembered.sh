@@ -1,0 +1,43 @@
+#!/usr/bin/env bash
+# What a node knows of children that have ended, when it ends, restarts or gets company.
+. "${BASH_SOURCE[0]%/*}/../lib/e2e.sh"
+
+echo "start setup restart=temporary alive=0 -- sh -c 'exit 3'" >"$DIR/prochub.conf"
+mkfifo "$DIR/go"
+exec {GO}<>"$DIR/go"
+printf '%s\n' "trap 'read -r _ <$DIR/go; exit' TERM" "echo ready" "sleep 1000 & wait" >"$DIR/slow"
+node n1 --state "$DIR/n1" -c "$DIR/prochub.conf"
+expect_code 0 on n1 'hub set remember=1500' 'start m-[1..1400] module=counter' 'stop m-*' \
+    "start slow shutdown=1m -- sh $DIR/slow" 'wait child setup state = done'
+is_ready() { on "$1" 'logs slow' | grep -q ready; }
+eventually is_ready n1
+expect_code 0 on n1 'stop slow wait=no' 'wait count(slow) = 0'
+kill -TERM "$LAST"
+eventually grep -q 'node n1 ends' "$DIR/n1.log"
+echo >&"$GO"
+wait "$LAST"
+
+node n1 --state "$DIR/n1" -c "$DIR/prochub.conf"
+expect 1401 on n1 'count where state = stopped'
+expect_code 0 on n1 'wait child setup state = done' 'ended setup'
+has '^setup.[0-9]+.false' "$DIR/out"
+
+# The last run of a repeated job outlasts `listen` and a move.
+node n2
+expect_code 0 on n2 "start often every=1h -- sh -c 'echo ran >>$DIR/runs'" 'wait child often state = backoff' \
+    'start once restart=temporary -- sleep 1000' 'stop once' "listen 'tcp://127.0.0.1:*'"
+node n3 --listen 'tcp://127.0.0.1:*' --join "$(tail -n 1 "$DIR/out" | grep -o 'tcp://[0-9.:]*')"
+expect_code 0 on n2 'wait nodes = 2' 'drain n2' 'wait child often node = n3 and child often state = backoff'
+expect ran cat "$DIR/runs"
+
+# A job that was stopped here and is done elsewhere is not for `start all`.
+expect_code 0 on n2 'start once' 'wait child once state = running' 'signal once KILL' 'wait count(once) = 0'
+expect 0 on n2 'count where state = stopped'
+
+# A child that is slow to end can be started again from another node.
+expect_code 0 on n2 "start slow shutdown=1m -- sh $DIR/slow"
+eventually is_ready n2
+expect_code 0 on n3 'stop slow wait=no'
+expect_code 0 on n2 'wait count(slow) = 0' 'start slow wait=no' 'wait count(slow) = 1'
+printf '\n\n' >&"$GO" # also for the end of the next instance
+expect_code 0 on n2 'wait child slow state = running'
