@@ -21,8 +21,6 @@ static bool write_spec(const struct ph_hub *hub, const char *id, struct ph_text 
     struct ph_text packed = PH_TEXT_INIT;
     ph_rcu_enter();
     const struct ph_child *child = ph_registry_find_past_rcu(hub->registry, id, strlen(id));
-    if (!child) /* it may be slow to end */
-        child = ph_registry_find_rcu(hub->registry, id, strlen(id));
     if (child)
         ph_spec_pack(ph_spec_asked(ph_child_spec_rcu(child)), &packed);
     ph_rcu_exit();

@@ -25,8 +25,9 @@ expect 1 "$PROCHUB" count --name n1
 expect 1 "$PROCHUB" count where 'id=none or id=web'
 expect 1 "$PROCHUB" count where 'id!=none and id!=other'
 expect 1 "$PROCHUB" count where 'meta.x=a  $HOME'
+expect 0 "$PROCHUB" count where 'meta.x=this or node'
 expect 0 "$PROCHUB" count where 'meta.x!=a  $HOME'
-for condition in 'id=~^web$' 'id=web and primary' "id='web'"; do expect 1 "$PROCHUB" count where "$condition"; done
+for condition in 'id=~^web$' 'id=web and (primary)' 'id= web' "id='web'"; do expect 1 "$PROCHUB" count where "$condition"; done
 expect 0 "$PROCHUB" count where meta.x = 'a = b'
 expect_code 0 "$PROCHUB" assert 'child web restarts<3'
 

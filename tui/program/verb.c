@@ -8,7 +8,7 @@
 #include "engine/base/nearest.h"
 #include "ipc/command/command.h"
 #include "ipc/command/condition.h"
-#include "ipc/command/top_fields.h"
+#include "ipc/command/subject.h"
 
 #define OPERATORS "=<>!"
 #define NAME_BYTES "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-"
@@ -85,11 +85,15 @@ static bool is_in_quotes(const char *word)
            strchr(word + 1, word[0]) == word + length - 1;
 }
 
-/* Does it end with a field that needs no comparison, as in 'node=n1 and not primary'? */
+/* Does it end with a field that needs no comparison, as in 'node=n1 and not (primary)'? */
 static bool ends_with_flag(const char *word)
 {
+    char name[32];
     const char *last = strrchr(word, ' ');
-    return last && (ph_top_resolver.known(last + 1) || ph_condition_resolver.known(last + 1));
+    if (!last || sscanf(last + strspn(last, " ("), "%31[^)]", name) != 1)
+        return false;
+    return strcmp(name, "unwell") == 0 || ph_child_resolver.type(name) == PH_VALUE_BOOL ||
+           ph_condition_resolver.type(name) == PH_VALUE_BOOL;
 }
 
 /* An expression in one word of the shell: 'state = failed', "id='a b'", 'id=a or id=b'. But
@@ -101,10 +105,11 @@ static bool is_expression(const char *word)
         return false;
     while (strpbrk(last + 1, OPERATORS))
         last = strpbrk(last + 1, OPERATORS);
+    const char *value = sign + strspn(sign, OPERATORS "~");
     const char *both = strstr(sign, " and "), *either = strstr(sign, " or ");
     return memchr(word, ' ', (size_t)(sign - word)) || (both && both < last) ||
            (either && either < last) || ((both || either) && ends_with_flag(word)) ||
-           is_in_quotes(sign + strspn(sign, OPERATORS "~"));
+           *value == ' ' || is_in_quotes(value);
 }
 
 /* Would the language read it as it stands? */
