@@ -230,13 +230,24 @@ static const struct ph_journal_port journal_port = {
     .call = journal_call,
 };
 
+/* Of a child that goes on elsewhere: it has moved away, or could not start after its move here. */
+static void keep_output(struct ph_host *host, const struct ph_record *record)
+{
+    bool failed = strcmp(record->type, "start_failed") == 0;
+    if (!failed && strcmp(record->type, "child_left") != 0)
+        return;
+    const struct ph_child *child =
+        ph_registry_find_rcu(host->hub.registry, record->id, strlen(record->id));
+    if (child && (!failed || host->hub.watch->arrives(child)))
+        ph_left_logs_keep(&host->left_logs, child);
+}
+
 static void trace_record(void *context, const struct ph_record *record)
 {
     struct ph_host *host = context;
     ph_activity_count(host->activity, record, host->hub.gate.level > 0);
-    if (host->hub.child_host.has_processes && strcmp(record->type, "child_left") == 0)
-        ph_left_logs_keep(&host->left_logs,
-                          ph_registry_find_rcu(host->hub.registry, record->id, strlen(record->id)));
+    if (host->hub.child_host.has_processes)
+        keep_output(host, record);
     if (host->node->trace)
         host->node->trace(host->node->trace_arg, &host->hub, record);
 }

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "engine/child/process/log_file.h"
 #include "tests/lib/eventually.h"
 #include "tests/lib/place.h"
 
@@ -102,6 +103,41 @@ static const char *take(const struct logged *logged, int number)
     fclose(file);
     assert_int_equal(unlink(path), 0);
     return text;
+}
+
+enum { SHARED_LINES = 500, SHARED_KEEP = 400 };
+
+static void *write_lines(void *path)
+{
+    struct ph_log_file file = {.path = path, .max = 20, .keep = SHARED_KEEP};
+    if (ph_log_file_open(&file) < 0)
+        return path;
+    for (int i = 0; i < SHARED_LINES; i++)
+        ph_log_file_write(&file, "x\n", 2);
+    ph_log_file_close(&file);
+    return NULL;
+}
+
+/* The pool has several threads once a file has been slow. */
+static void threads_that_share_a_file_lose_none_of_it(void **state)
+{
+    struct logged logged;
+    pthread_t other;
+    void *failed_path;
+    off_t bytes = 0;
+    snprintf(logged.path, sizeof logged.path, "%s/log", ((struct fixture *)*state)->dir);
+    assert_int_equal(pthread_create(&other, NULL, write_lines, logged.path), 0);
+    assert_null(write_lines(logged.path));
+    assert_int_equal(pthread_join(other, &failed_path), 0);
+    assert_null(failed_path);
+    for (int number = 0; number <= SHARED_KEEP; number++) {
+        char path[160];
+        struct stat status;
+        snprintf(path, sizeof path, number ? "%s.%d" : "%s", logged.path, number);
+        bytes += stat(path, &status) == 0 ? status.st_size : 0;
+        (void)unlink(path);
+    }
+    assert_int_equal(bytes, 2 * 2 * SHARED_LINES);
 }
 
 /* A moved or removed file is created again at the next check. Until then the old one is used. */
@@ -281,6 +317,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(moved_files_are_made_again),
+        TEST(threads_that_share_a_file_lose_none_of_it),
         TEST(removed_files_come_back_by_themselves),
         TEST(old_file_goes_on_while_there_is_no_new_one),
         TEST(rotation_without_a_directory_goes_on),

@@ -25,9 +25,10 @@ done
 cat >"$DIR/shuts.py" <<'END'
 import signal, socket
 listener = socket.socket(fileno=3)
-signal.signal(signal.SIGTERM, lambda *_: listener.shutdown(socket.SHUT_RDWR))
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
 print("listens", listener.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN), flush=True)
-listener.accept()
+signal.sigwait([signal.SIGTERM])
+listener.shutdown(socket.SHUT_RDWR)
 END
 has_said() { [ "$(on "$1" "logs $2" | grep -c "^$3")" = "${4:-1}" ]; }
 expect_code 0 on alone "start shuts listen=tcp://127.0.0.1:* -- python3 $DIR/shuts.py"
@@ -44,21 +45,22 @@ expect_code 1 on alone "start sick alive=3s shutdown=4s restart=temporary check.
 check='exec:mkdir $DIR/once' -- sh $DIR/sick"
 
 # It has its `shutdown=` after the stop signal, also if it closes its socket, and after a slow save.
+# The program answers so many requests.
 cat >"$DIR/slow.py" <<'END'
 import os, select, signal, socket, sys
 line = socket.socket(fileno=int(os.environ["PROCHUB_SOCKET"]))
-def end(*_):
-    line.shutdown(socket.SHUT_RDWR)
-    select.select([], [], [], 3)
-    open(sys.argv[1], "w").close()
-    os._exit(0)
-signal.signal(signal.SIGTERM, end)
-for request in line.makefile("rb"):
-    if request == b"save\n":
-        select.select([], [], [], 3)
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+for _, request in zip(range(int(sys.argv[2])), line.makefile("rb")):
+    select.select([], [], [], 3 if request == b"save\n" else 0)
     line.sendall(b"ok\n")
+signal.sigwait([signal.SIGTERM])
+line.shutdown(socket.SHUT_RDWR)
+select.select([], [], [], 3)
+open(sys.argv[1], "w").close()
 END
-expect_code 0 on n1 "start slow socket=yes shutdown=5500ms -- python3 $DIR/slow.py $DIR/cleaned" 'migrate slow to n1'
+expect_code 0 on n1 "start slow socket=yes shutdown=5500ms -- python3 $DIR/slow.py $DIR/cleaned 2" 'migrate slow to n1'
+expect_code 0 on alone "start closes socket=yes shutdown=1m -- python3 $DIR/slow.py $DIR/closed 1" 'stop closes'
+[ -e "$DIR/closed" ] || fail "it was killed for closing its socket"
 
 # The target of a move looks for the program as a start does, and for the directory of the log.
 mkdir "$DIR/bin" "$DIR/logs"
@@ -69,10 +71,18 @@ expect_code 0 on n1 "start nap env_file=$DIR/env -- nap 1000" "start logger log=
 node n2 --listen 'tcp://127.0.0.1:*' --join "$(on n1 config | awk -F'\t' '$2 == "advertise" { print $3 }')"
 expect_code 0 on n1 'wait nodes = 2' 'wait settled = true' 'migrate slow nap to n2 mode=cold timeout=1m'
 [ -e "$DIR/cleaned" ] || fail "it was killed before it had cleaned up"
+expect_code 0 on n1 'stop slow wait=no' 'signal slow KILL'
 before=$(on n1 'pids logger')
 mv "$DIR/logs" "$DIR/elsewhere"
 on n1 'migrate logger to n2' >/dev/null 2>&1 && fail "it has moved without a place for its log"
 expect "$before" on n1 'pids logger'
+
+# What a program has said before it failed on the target of a move is kept.
+expect_code 0 on n1 "start picky alive=500ms -- sh -c 'mkdir $DIR/first || { echo one; echo two; exit 1; }; exec sleep 1000'"
+other=$([ "$(on n1 'children picky' | cut -f3)" = n1 ] && echo n2 || echo n1)
+on n1 "migrate picky to $other mode=cold timeout=10s" >/dev/null 2>&1 && fail "it has moved"
+has_kept() { on n1 'tail picky match=one' | cut -f2,5 | grep -qx "$other.one"; }
+eventually has_kept
 
 # A pinned job is replaced where it is, so it begins only once.
 for node in n1 n2; do

@@ -164,11 +164,10 @@ static void name_older(const struct ph_log_file *log, uint64_t number, char name
 }
 
 /* Renames FILE.2 to FILE.3, FILE.1 to FILE.2 and FILE to FILE.1. The oldest file is replaced. */
-static void rotate(struct ph_log_file *log)
+static void shift_files(struct ph_log_file *log)
 {
     char from[PATH_MAX], to[PATH_MAX];
     int rc = 0;
-    log->size = 0; /* without a new file this one goes on, until the next try after `max` bytes */
     if (!is_in_place(log)) { /* somebody else has moved it */
         ph_log_file_look(log);
         return;
@@ -184,6 +183,23 @@ static void rotate(struct ph_log_file *log)
         rc = open_again(log);
     if (rc < 0)
         fail(log, &log->stale, "rotate", -rc);
+}
+
+/* Children that share the file may have different threads, and renames of two would replace a full
+ * file. The lock is on a byte beyond all data. False: another one has it. */
+static bool lock_rotation(const struct ph_log_file *log, short type)
+{
+    struct flock lock = {.l_type = type, .l_start = INT64_MAX - 1, .l_len = 1};
+    return fcntl(log->fd, F_OFD_SETLK, &lock) == 0 || errno != EAGAIN;
+}
+
+static void rotate(struct ph_log_file *log)
+{
+    log->size = 0; /* without a new file this one goes on, until the next try after `max` bytes */
+    if (!lock_rotation(log, F_WRLCK))
+        return;
+    shift_files(log);
+    (void)lock_rotation(log, F_UNLCK);
 }
 
 /* Returns how many bytes go into the present file: whole lines, unless one is too long. */
