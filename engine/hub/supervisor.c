@@ -105,19 +105,24 @@ static void signal_role(struct ph_hub *hub, struct ph_child *child, bool promote
                                             .signal_number = passive ? SIGUSR2 : SIGUSR1});
 }
 
+/* When its instance is up, or has failed to come up. */
+static void count_restart(struct ph_hub *hub, struct ph_child *child)
+{
+    if (!child->supervision || !child->supervision->restarting)
+        return;
+    atomic_fetch_add_explicit(&child->restarts, 1, memory_order_relaxed);
+    hub->snapshot.restarts++;
+}
+
 static void starting_up(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     (void)call;
     struct ph_supervision *supervision = child->supervision;
     bool promoted = supervision && supervision->promoted;
     ph_super_set_state(hub, child, PH_STATE_RUNNING);
-    if (supervision && supervision->restarting) {
-        atomic_fetch_add_explicit(&child->restarts, 1, memory_order_relaxed);
-        hub->snapshot.restarts++;
-        supervision->restarting = false;
-    }
+    count_restart(hub, child);
     if (supervision) {
-        supervision->accepted = supervision->promoted = false;
+        supervision->restarting = supervision->accepted = supervision->promoted = false;
         supervision->restored = supervision->anew = false;
         supervision->was_past = 0;
     }
@@ -244,6 +249,7 @@ static void starting_down(struct ph_hub *hub, struct ph_child *child, struct ph_
         asked && !left && exit->how == PH_EXIT_EXEC && hub->watch->never_ran(hub, child);
     if (child->supervision)
         child->supervision->resumes = false;
+    count_restart(hub, child);
     if (exit->unloadable && !left)
         record_unloadable(hub, child, exit);
     if (!never_ran && !hub->watch->arrives(child)) {
@@ -264,8 +270,7 @@ static void starting_down(struct ph_hub *hub, struct ph_child *child, struct ph_
     bool arrives = hub->watch->arrives(child);
     uint8_t was_past = child->supervision ? child->supervision->was_past : 0;
     if (!arrives)
-        ph_after_ended(hub, child->id, child->id_length,
-                       spec->restart != PH_RESTART_PERMANENT && was_past != PH_CHILD_STOPPED);
+        ph_after_ended(hub, child->id, child->id_length, spec->restart != PH_RESTART_PERMANENT);
     hub->watch->failed_start(hub, child, code_of(exit), ph_text_str(&why));
     ph_text_fini(&why);
     ph_super_publish_exit(hub, child, exit);
@@ -366,6 +371,9 @@ static void removed(struct ph_hub *hub, struct ph_child *child, const char *how)
         ph_super_retire(hub, child);
         return;
     }
+    /* A job that could not be taken over may have run to its end elsewhere: not for `start all`. */
+    bool stranded = ph_child_state(child) == PH_STATE_FAILED &&
+                    ph_child_spec_rcu(child)->restart == PH_RESTART_TEMPORARY;
     /* Not for a standby instance, of which operators do not know. */
     if (!child->supervision || !child->supervision->standby)
         ph_hub_record_key(hub, "child_stopped", child->id, child->cause, how);
@@ -374,7 +382,7 @@ static void removed(struct ph_hub *hub, struct ph_child *child, const char *how)
     ph_super_settle(hub, child, PH_OUTCOME_CHANGED, 0, NULL);
     if (ph_super_next_spec(child)) /* `start ID` must not bring back what was being replaced */
         ph_child_replace_spec(child, ph_spec_get(ph_super_next_spec(child)));
-    ph_super_retire_as(hub, child, PH_CHILD_STOPPED);
+    ph_super_retire_as(hub, child, stranded ? PH_CHILD_DONE : PH_CHILD_STOPPED);
 }
 
 static void idle_stop(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
@@ -385,11 +393,20 @@ static void idle_stop(struct ph_hub *hub, struct ph_child *child, struct ph_supe
     removed(hub, child, "");
 }
 
+/* What an interpreter would run: the first argument that is no option. */
+static const char *script_of(const struct ph_spec *spec)
+{
+    for (size_t i = 1; i < spec->argc; i++)
+        if (spec->argv[i][0] != '-')
+            return spec->argv[i];
+    return "";
+}
+
 static bool is_same_program(const struct ph_spec *a, const struct ph_spec *b)
 {
     if (a->module || b->module)
         return a->module && b->module && strcmp(a->module, b->module) == 0;
-    return strcmp(a->argv[0], b->argv[0]) == 0;
+    return strcmp(a->argv[0], b->argv[0]) == 0 && strcmp(script_of(a), script_of(b)) == 0;
 }
 
 /* The state that a move has brought may be the only copy. It outlasts a restart and other options,

@@ -608,6 +608,7 @@ static void job_outlives_a_side_that_cannot_run_it(void **state)
     c->nodes[1 - home]->fails = "job";
     fc_split(c, 1);
     fc_run(c, 10000);
+    assert_int_not_equal(fc_wait(c, fake_restart(fc_hub(c, (unsigned)(1 - home)), "job"), 1000), 0);
     fc_heal(c);
     fc_run(c, 10000);
     assert_int_equal(fc_where(c, "job"), home);

@@ -17,6 +17,10 @@ expect_code 1 "$PROCHUB" -e "start web alive=2s -- sh $DIR/once $DIR/port" -e 'r
 has 'exited with code 1: port in use' "$DIR/err"
 expect_code 0 "$PROCHUB" -e 'start job alive=1h restart=temporary -- true'
 
+# Restarts count also if no instance comes up.
+expect_code 0 "$PROCHUB" -e 'try start web alive=1h max_restarts=2 backoff=1ms -- false' \
+    -e 'wait child web state = failed' -e 'assert child web restarts = 2 and restarts = 2'
+
 # What was given up is tried again, and runs when what it needs is back.
 node n1
 expect_code 0 attach "start app max_restarts=0 retry=20ms -- sh -c 'test -e $DIR/db || exit 1; exec sleep 1000'" \

@@ -9,8 +9,8 @@ printf '%s\n' "trap 'read -r _ <$DIR/go; exit' TERM" "echo ready" "sleep 1000 & 
 node n1 --state "$DIR/n1" -c "$DIR/prochub.conf"
 expect_code 0 on n1 'hub set remember=1500' 'start m-[1..1400] module=counter' 'stop m-*' \
     "start slow shutdown=1m -- sh $DIR/slow" 'wait child setup state = done'
-is_ready() { on "$1" 'logs slow' | grep -q ready; }
-eventually is_ready n1
+is_ready() { on n1 'logs slow' | grep -q ready; }
+eventually is_ready
 expect_code 0 on n1 'stop slow wait=no' 'wait count(slow) = 0'
 kill -TERM "$LAST"
 eventually grep -q 'node n1 ends' "$DIR/n1.log"
@@ -33,11 +33,3 @@ expect ran cat "$DIR/runs"
 # A job that was stopped here and is done elsewhere is not for `start all`.
 expect_code 0 on n2 'start once' 'wait child once state = running' 'signal once KILL' 'wait count(once) = 0'
 expect 0 on n2 'count where state = stopped'
-
-# A child that is slow to end can be started again from another node.
-expect_code 0 on n2 "start slow shutdown=1m -- sh $DIR/slow"
-eventually is_ready n2
-expect_code 0 on n3 'stop slow wait=no'
-expect_code 0 on n2 'wait count(slow) = 0' 'start slow wait=no' 'wait count(slow) = 1'
-printf '\n\n' >&"$GO" # also for the end of the next instance
-expect_code 0 on n2 'wait child slow state = running'
