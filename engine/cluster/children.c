@@ -138,6 +138,17 @@ static bool child_is_placed(const struct ph_child *child)
     return move->places || (!began && !move->bytes);
 }
 
+static bool may_run_elsewhere(struct ph_hub *hub, const struct ph_child *child)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    if (!ph_child_entry(child) || ph_fit_never_ran(hub, child))
+        return false;
+    for (uint16_t slot = 1; slot < cluster->count; slot++)
+        if (!cluster->members[slot]->info.in_view && ph_member_may_want(cluster->members[slot]))
+            return true;
+    return false;
+}
+
 static bool orders(const struct ph_hub *hub)
 {
     return hub->directory && ph_directory_has_order(hub->directory);
@@ -231,6 +242,7 @@ const struct ph_child_watch ph_cluster_watch = {
     .is_placed = child_is_placed,
     .stays = ph_move_stays,
     .never_ran = ph_fit_never_ran,
+    .may_run_elsewhere = may_run_elsewhere,
     .hands_on = ph_fit_hands_on,
     .gives_up = ph_fit_gives_up,
 };

@@ -84,6 +84,8 @@ struct ph_child_watch {
     bool (*stays)(struct ph_hub *, const struct ph_child *, bool unused);
     /* An instance could not start. Was it the first one of the child on any node? */
     bool (*never_ran)(struct ph_hub *, const struct ph_child *);
+    /* It may have run, and a node is missing that might still run it. */
+    bool (*may_run_elsewhere)(struct ph_hub *, const struct ph_child *);
     /* An instance has ended in this way after this time. Returns true if this node cannot run the
      * child and another one may: then it waits here until it has been moved. */
     bool (*hands_on)(struct ph_hub *, struct ph_child *, struct ph_exit *, uint64_t life_ms);

@@ -274,7 +274,7 @@ static bool is_stranded(struct ph_hub *hub, const struct ph_child *child,
 {
     const struct ph_spec *spec = ph_child_spec_rcu(child);
     return exit->how == PH_EXIT_EXEC && spec->restart == PH_RESTART_TEMPORARY && !spec->every &&
-           ph_child_entry(child) && !child->announced && !hub->watch->never_ran(hub, child);
+           !child->announced && hub->watch->may_run_elsewhere(hub, child);
 }
 
 /* An instance has ended by itself. Without a quorum the child is removed; if another node may run

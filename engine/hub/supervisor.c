@@ -393,20 +393,11 @@ static void idle_stop(struct ph_hub *hub, struct ph_child *child, struct ph_supe
     removed(hub, child, "");
 }
 
-/* What an interpreter would run: the first argument that is no option. */
-static const char *script_of(const struct ph_spec *spec)
-{
-    for (size_t i = 1; i < spec->argc; i++)
-        if (spec->argv[i][0] != '-')
-            return spec->argv[i];
-    return "";
-}
-
 static bool is_same_program(const struct ph_spec *a, const struct ph_spec *b)
 {
     if (a->module || b->module)
         return a->module && b->module && strcmp(a->module, b->module) == 0;
-    return strcmp(a->argv[0], b->argv[0]) == 0 && strcmp(script_of(a), script_of(b)) == 0;
+    return strcmp(a->argv[0], b->argv[0]) == 0;
 }
 
 /* The state that a move has brought may be the only copy. It outlasts a restart and other options,

@@ -1,6 +1,7 @@
 #include "engine/child/process/logs.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -138,6 +139,20 @@ static void threads_that_share_a_file_lose_none_of_it(void **state)
         (void)unlink(path);
     }
     assert_int_equal(bytes, 2 * 2 * SHARED_LINES);
+}
+
+/* As a reader may hold it. */
+static void foreign_lock_stops_no_rotation(void **state)
+{
+    struct logged logged;
+    begin(&logged, *state, 4, 1);
+    int fd = open(logged.path, O_RDONLY | O_CLOEXEC);
+    assert_int_equal(fcntl(fd, F_OFD_SETLK, &(struct flock){.l_type = F_RDLCK}), 0);
+    put(&logged, "one\ntwo\n");
+    assert_string_equal(take(&logged, 1), "one\n");
+    assert_string_equal(take(&logged, 0), "two\n");
+    close(fd);
+    end(&logged);
 }
 
 /* A moved or removed file is created again at the next check. Until then the old one is used. */
@@ -317,6 +332,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(moved_files_are_made_again),
+        TEST(foreign_lock_stops_no_rotation),
         TEST(threads_that_share_a_file_lose_none_of_it),
         TEST(removed_files_come_back_by_themselves),
         TEST(old_file_goes_on_while_there_is_no_new_one),

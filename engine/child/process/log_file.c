@@ -190,7 +190,10 @@ static void shift_files(struct ph_log_file *log)
 static bool lock_rotation(const struct ph_log_file *log, short type)
 {
     struct flock lock = {.l_type = type, .l_start = INT64_MAX - 1, .l_len = 1};
-    return fcntl(log->fd, F_OFD_SETLK, &lock) == 0 || errno != EAGAIN;
+    if (fcntl(log->fd, F_OFD_SETLK, &lock) == 0 || errno != EAGAIN)
+        return true;
+    /* Other programs may lock the whole file for long. */
+    return fcntl(log->fd, F_OFD_GETLK, &lock) == 0 && lock.l_start != INT64_MAX - 1;
 }
 
 static void rotate(struct ph_log_file *log)
