@@ -106,7 +106,7 @@ static const char *take(const struct logged *logged, int number)
     return text;
 }
 
-enum { SHARED_LINES = 500, SHARED_KEEP = 400 };
+enum { SHARED_LINES = 1000, SHARED_KEEP = 250 };
 
 static void *write_lines(void *path)
 {
