@@ -604,11 +604,14 @@ void ph_super_relaunch(struct ph_hub *hub, struct ph_child *child)
 
 bool ph_super_take_place(struct ph_hub *hub, struct ph_child *child)
 {
-    const struct ph_child *past = ph_past_find(hub, child->id, child->id_length);
-    if (past && ph_spec_equal(ph_spec_asked(ph_child_spec_rcu(past)),
-                              ph_spec_asked(ph_child_spec_rcu(child))))
+    struct ph_child *past = ph_past_find(hub, child->id, child->id_length);
+    if (!past)
+        return false;
+    if (ph_spec_equal(ph_spec_asked(ph_child_spec_rcu(past)),
+                      ph_spec_asked(ph_child_spec_rcu(child))))
         ph_super_record_of(child)->was_past = (uint8_t)ph_child_state(past);
-    return ph_past_forget(hub, child->id, child->id_length);
+    ph_past_drop(hub, past);
+    return true;
 }
 
 void ph_super_begin(struct ph_hub *hub, struct ph_child *child, struct ph_job *job, uint64_t cause)

@@ -91,7 +91,7 @@ static void unlist(struct ph_hub *hub, struct ph_child *child)
         hub->watch->remembers(hub);
 }
 
-static void take_out(struct ph_hub *hub, struct ph_child *child)
+void ph_past_drop(struct ph_hub *hub, struct ph_child *child)
 {
     unlist(hub, child);
     ph_registry_retract(hub->registry, child);
@@ -115,7 +115,7 @@ void ph_past_trim(struct ph_hub *hub)
     while (past->count > hub->options.remember) {
         if (past->displaced++ % FETCHED_AHEAD == 0)
             prefetch_oldest(hub);
-        take_out(hub, past->first);
+        ph_past_drop(hub, past->first);
     }
 }
 
@@ -189,6 +189,6 @@ bool ph_past_forget(struct ph_hub *hub, const char *id, size_t length)
 {
     struct ph_child *child = ph_past_find(hub, id, length);
     if (child)
-        take_out(hub, child);
+        ph_past_drop(hub, child);
     return child != NULL;
 }

@@ -66,5 +66,7 @@ void ph_past_fini(struct ph_past *);
 
 /* Forgets a child. Returns false if none with that id is remembered. */
 bool ph_past_forget(struct ph_hub *, const char *id, size_t length);
+/* The same for one that was found. */
+void ph_past_drop(struct ph_hub *, struct ph_child *);
 
 #endif

@@ -142,8 +142,7 @@ struct ph_return {
     enum ph_event_type verb; /* PH_EVENT_START: ph_start_again; _RESTART: ph_restart_in_turn */
     struct ph_start_options options; /* of a start */
     uint32_t at_a_time;              /* of a restart */
-    /* Moved, and may be NULL: for each id NULL, or the spec that it gets if this node knows none.
-     */
+    /* Moved, or NULL: for each id NULL, or the spec that it gets if this node knows none. */
     struct ph_specs *recalled;
 };
 PH_MUST_CHECK int ph_hub_bring_back(struct ph_hub *, struct ph_ids *, const struct ph_return *,
