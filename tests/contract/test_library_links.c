@@ -45,6 +45,21 @@ static void lists_cover_the_whole_hub(void **state)
     end(&one);
 }
 
+/* Zero is the default of each member of the options. */
+static void dispatch_needs_no_names(void **state)
+{
+    (void)state;
+    struct embedded one = embed("n1", &(struct ph_listen_options){0});
+    const struct ph_dispatch_options to = {.members = PH_MEMBERS_NODES};
+    struct ph_op *op;
+    run(one.shell, "hook add news exec=/bin/true", NULL);
+    assert_int_equal(ph_dispatch(one.hub, "news", NULL, &to, &op, NULL), 0);
+    assert_int_equal(ph_op_wait(op, 20000, NULL), 0);
+    assert_string_equal(ph_op_result(op)->reply, "passed");
+    ph_op_put(op);
+    end(&one);
+}
+
 /* A refusal leaves the node as it was: it may listen and join later, with its children. */
 static void node_listens_after_a_refusal(void **state)
 {
@@ -328,6 +343,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(lists_cover_the_whole_hub),
+        cmocka_unit_test(dispatch_needs_no_names),
         cmocka_unit_test(node_listens_after_a_refusal),
         cmocka_unit_test(instances_list_the_primary_first),
         cmocka_unit_test(own_strategies_decide),
