@@ -472,11 +472,12 @@ static bool run_host(struct ph_actor *actor)
 {
     struct ph_host *host = ph_container_of(actor, struct ph_host, actor);
     struct step_clock clock = {.now_ns = ph_now_ns()};
+    uint64_t began_ms = clock.now_ns / 1000000;
     uint64_t starting = host->hub.snapshot.by_state[PH_STATE_STARTING];
     host->hub.wall_offset_ms = ph_wall_of(0);
     host->peers_orders = 0;
-    if (clock.now_ns / 1000000 >= ph_deadline(host->alarm_ms, PH_STALL_MS))
-        host->hub.woke_ms = clock.now_ns / 1000000;
+    if (began_ms >= ph_deadline(host->alarm_ms, PH_STALL_MS))
+        host->hub.woke_ms = began_ms;
     bool changed = read_heartbeats(host, &clock);
     unsigned done = changed;
     while (ph_hub_has_work(&host->hub, clock.now_ns / 1000000) && done < PH_HUB_BATCH) {
@@ -512,6 +513,9 @@ static bool run_host(struct ph_actor *actor)
     ph_module_batch_flush(&host->hub.child_host);
     if (!host->hub.stopped && ph_supply_claim_refill())
         begin_bulk(host, refill_supply, NULL);
+    /* A stall within a step makes no alarm late, since the next one is set after it. */
+    if (clock.now_ns / 1000000 >= began_ms + PH_STALL_MS)
+        host->hub.woke_ms = clock.now_ns / 1000000;
     /* An alarm that has fired is not set any more, so the same deadline must be set again. */
     if (host->alarm_ms <= clock.now_ns / 1000000)
         host->alarm_ms = PH_NEVER;
