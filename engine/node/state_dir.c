@@ -377,20 +377,31 @@ static bool has_lost_lock(const struct ph_state_dir *dir)
     return lost;
 }
 
+/* Has no other node begun in the directory that is at the path now? 0, -EBUSY, or the error of its
+ * node file. */
+static int check_unused(const struct ph_state_dir *dir)
+{
+    struct identity found = {0};
+    int rc = read_node(dir, &found, NULL);
+    return rc == 0 && *found.name && found.incarnation != dir->identity.incarnation ? -EBUSY : rc;
+}
+
+bool ph_state_dir_is_taken(const struct ph_state_dir *dir)
+{
+    return dir && dir->path && has_lost_lock(dir) && check_unused(dir) == -EBUSY;
+}
+
 /* The directory was emptied, removed or replaced while the node ran. It is used again once it
  * exists, unless another node has used it since. It is not created, because a mount may be missing.
  */
 static int reclaim(struct ph_state_dir *dir)
 {
-    struct identity found = {0};
     if (!has_lost_lock(dir))
         return 0;
     int fd = open_lock(dir);
     if (fd < 0)
         return fd;
-    int rc = read_node(dir, &found, NULL);
-    if (rc == 0 && *found.name && found.incarnation != dir->identity.incarnation)
-        rc = -EBUSY;
+    int rc = check_unused(dir);
     if (rc == 0)
         rc = ph_holder_take(fd, "a node");
     if (rc == 0 && dup3(fd, dir->lock_fd, O_CLOEXEC) < 0) /* other threads read the number */
@@ -518,6 +529,11 @@ static int open_file(struct ph_journal_writer *writer, const char *hub, struct p
 int ph_journal_open(struct ph_state_dir *dir, const char *hub, const struct ph_journal_owner *owner,
                     struct ph_journal_writer **opened, struct ph_error *error)
 {
+    if (ph_state_dir_is_taken(dir))
+        return ph_error_set(error, PH_EREFUSED,
+                            "state directory %s: another node has used it since this one began: "
+                            "put this node's directory back, or an empty one in its place",
+                            dir->path);
     struct ph_journal_writer *writer = ph_alloc(sizeof *writer);
     writer->dir = dir;
     writer->owner = *owner;

@@ -46,6 +46,9 @@ PH_MUST_CHECK int ph_state_dir_open_storage(const struct ph_storage *, struct ph
 PH_MUST_CHECK int ph_state_dir_copy_to(struct ph_state_dir *, const char *path, struct ph_error *);
 /* The file `configuration` has been written, and is due for a copy. NULL is allowed. */
 void ph_state_dir_note_configuration(struct ph_state_dir *);
+/* Any thread, waits for the disk: was the directory moved or removed, and has another node begun at
+ * its path? Nothing may be written there then. NULL is allowed. */
+bool ph_state_dir_is_taken(const struct ph_state_dir *);
 uint64_t ph_state_dir_incarnation(const struct ph_state_dir *);
 /* The descriptor of the directory's lock, for prochub-keeper, which holds a copy. */
 int ph_state_dir_lock(const struct ph_state_dir *);
@@ -69,7 +72,8 @@ struct ph_journal_owner {
     void *arg;
 };
 
-/* Opens and reads the journal of a hub. Errors as in ph_journal_file_open. */
+/* Opens and reads the journal of a hub. Errors as in ph_journal_file_open, and PH_EREFUSED if the
+ * directory is taken. */
 PH_MUST_CHECK int ph_journal_open(struct ph_state_dir *, const char *hub,
                                   const struct ph_journal_owner *, struct ph_journal_writer **,
                                   struct ph_error *);

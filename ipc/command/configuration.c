@@ -141,6 +141,8 @@ static void save_lines(void *lines, FILE *file)
 /* 0 or -errno. */
 static int save(struct ph_configuration *configuration, struct ph_node *node)
 {
+    if (ph_state_dir_is_taken(node->state))
+        return -EBUSY;
     int rc = ph_line_file_write(configuration->path, save_lines, configuration->lines);
     if (rc == 0)
         ph_state_dir_note_configuration(node->state);

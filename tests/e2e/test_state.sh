@@ -87,7 +87,15 @@ expect 2 on gone count
 # A directory that another node has taken meanwhile is left alone.
 mv "$DIR/gone" "$DIR/going" && rm -r "$DIR/going"
 expect_code 0 "$PROCHUB" --name other --state "$DIR/gone" -e 'start theirs module=counter'
+theirs() { (cd "$DIR/gone" && cksum -- *); }
+before=$(theirs)
 expect_code 1 on gone 'start four module=counter'
+expect_code 4 on gone 'hub create more'
+has 'another node has used it' "$DIR/err"
+echo 'start five module=counter' >"$DIR/five.conf"
+on gone "reload $DIR/five.conf" >"$DIR/out" 2>&1
+has 'configuration cannot be written' "$DIR/out"
+expect "$before" theirs
 expect_code 5 on gone 'wait count = 0 timeout=1500ms' # longer than the pause between its tries
 expect_code 0 is_kept 0
 kill_node
