@@ -108,13 +108,13 @@ static void tagged_children_stop_and_return(void **state)
     step(vt, "*", "2 tagged");
     step(vt, ":restart a-2\r", "~a-2");
     step(vt, "K", "1 of them restarted or moved after you chose");
+    vt_await(vt, "Undo with B: start 'a-1' and so on");
     step(vt, "\t\r", "a-2  is gone");
     step(vt, "B\t\r", "2 of 3");
     step(vt, ":stop nobody\r", "failed (3)");
     step(vt, ":record off\r", "record: written");
-    assert_file_has(
-        "script",
-        "restart a-2\nstop 'a-1' 'a-2'\nstart 'a-1' ; start 'a-2'\n# failed: stop nobody\n");
+    assert_file_has("script",
+                    "restart a-2\nstop 'a-1' 'a-2'\nstart 'a-1' 'a-2'\n# failed: stop nobody\n");
 }
 
 /* An export has all rows, not only the visible ones. It replaces no file, and runs no second

@@ -219,11 +219,13 @@ bool ph_deed_is(const struct ph_deed *deed, const char *verb)
     return deed->verb && strcmp(deed->verb, verb) == 0;
 }
 
-/* Each child gets a command of its own, because only then other nodes are asked for its spec. */
+/* All children share one command: it goes on if one of them fails, and keeps their `after=`. */
 void ph_deed_add_undo(struct ph_deed *deed, const char *name)
 {
     if (!deed->inverse)
         return;
-    ph_text_printf(&deed->undo, "%s%s ", deed->undo.length ? " ; " : "", deed->inverse);
+    if (!deed->undo.length || !deed->undo_head)
+        deed->undo_head = deed->undo.length;
+    ph_text_printf(&deed->undo, "%s ", deed->undo.length ? "" : deed->inverse);
     ph_put_word(&deed->undo, name);
 }

@@ -31,7 +31,8 @@ struct ph_deed {
     struct ph_text target; /* " TARGET", or " NODE" of a drain; "": none, or it has variables */
     bool interrupts;       /* the instances of the target may end */
     const char *inverse;   /* the verb that takes it back for one child or node, or NULL */
-    struct ph_text undo;   /* the commands that take it back, if its words are enough to tell */
+    struct ph_text undo;   /* the command that takes it back, if its words are enough to tell */
+    size_t undo_head;      /* if that names several children: its length up to the second one */
 };
 
 /* Replaces what the deed held. */

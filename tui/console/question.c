@@ -171,10 +171,10 @@ static void put_undo(const struct ph_deed *deed, struct ph_text *out)
         ph_text_put(out, deed->harm || deed->interrupts ? "There is no undo." : "");
         return;
     }
-    const char *more = strstr(deed->undo.data, " ; ");
     ph_text_printf(out, "Undo with B: %.*s%s%s",
-                   more ? (int)(more - deed->undo.data) : (int)deed->undo.length, deed->undo.data,
-                   more ? " and so on" : "", deed->interrupts ? "; state is not restored" : "");
+                   (int)(deed->undo_head ? deed->undo_head : deed->undo.length), deed->undo.data,
+                   deed->undo_head ? " and so on" : "",
+                   deed->interrupts ? "; state is not restored" : "");
 }
 
 static void draw_choice(const struct ph_question *question, const struct ph_model *model,
