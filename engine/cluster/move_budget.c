@@ -132,8 +132,7 @@ bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, struct ph_mem
 {
     struct ph_cluster *cluster = hub->cluster;
     const struct ph_member *self = cluster->members[0];
-    /* `migrations abort` keeps no child on a node that has to be empty, or where it cannot start.
-     */
+    /* `migrations abort` keeps no child on a node that must be empty, or where it cannot start. */
     if (ph_entry_rare(entry)->retry_ms == PH_NEVER &&
         (self->leaving || self->info.overdue || is_down_here(ph_entry_child(entry))))
         ph_entry_edit(entry)->retry_ms = 0;
