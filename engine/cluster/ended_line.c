@@ -1,5 +1,5 @@
 /* One setting for each hash: number 0 is that of what runs, the replaced lines follow. The number
- * PH_ENDED_LINE_ONCE is 1 for a job without `every=`. */
+ * PH_ENDED_LINE_ONCE is set for a job without `every=`, and says how it came to its end. */
 #include "engine/cluster/ended_line.h"
 
 #include "engine/cluster/inside.h"
@@ -8,6 +8,8 @@
 #define NAME_FORMAT PH_MARK_SETTING "%016llx.%u %.*s"
 enum { ID_AT = sizeof PH_MARK_SETTING - 1 + 16 + 3, ID_ROOM = PH_ID_MAX - ID_AT };
 _Static_assert(PH_ENDED_LINE_ONCE < 10, "the number has one digit");
+
+enum { ONCE_DONE = 1, ONCE_STOPPED = 2 };
 
 static struct ph_text name_of(const char *id, size_t length, unsigned number)
 {
@@ -32,21 +34,26 @@ static uint64_t get(const struct ph_hub *hub, const char *id, size_t length, uns
     return setting ? ph_entry_setting(setting) : 0;
 }
 
-struct ph_entry *ph_ended_line_setting(struct ph_hub *hub, const char *id, size_t length,
-                                       const struct ph_spec *line, unsigned number, uint64_t *hash)
+static uint64_t value_of(struct ph_line_end end, unsigned number)
 {
-    uint64_t value = 0;
-    if (line && number <= PH_SPEC_REPLACED_MAX)
-        value = number ? ph_spec_replaced_hash(line, number - 1) : ph_spec_runs_hash(line);
-    else if (line)
-        value = ph_spec_runs_once(line);
-    if (!value && !get(hub, id, length, number))
+    if (!end.line)
+        return 0;
+    if (number < PH_ENDED_LINE_ONCE)
+        return number ? ph_spec_replaced_hash(end.line, number - 1) : ph_spec_runs_hash(end.line);
+    if (!ph_spec_runs_once(end.line))
+        return 0;
+    return end.cut_short ? ONCE_STOPPED : ONCE_DONE;
+}
+
+struct ph_entry *ph_ended_line_setting(struct ph_hub *hub, const char *id, size_t length,
+                                       struct ph_line_end end, unsigned number, uint64_t *value)
+{
+    *value = value_of(end, number);
+    if (!*value && !get(hub, id, length, number))
         return NULL;
     struct ph_text name = name_of(id, length, number);
     struct ph_entry *setting = ph_directory_make(hub->directory, name.data, name.length);
     ph_text_fini(&name);
-    if (setting)
-        *hash = value;
     return setting;
 }
 
@@ -89,6 +96,7 @@ struct ph_ended_line ph_ended_line_find(const struct ph_hub *hub, const char *id
 {
     struct ph_ended_line line = {.runs = hub->cluster ? get(hub, id, length, 0) : 0};
     line.once = line.runs && ran_once(hub, id, length);
+    line.cut_short = line.once && get(hub, id, length, PH_ENDED_LINE_ONCE) == ONCE_STOPPED;
     for (unsigned i = 0; line.runs && i < PH_SPEC_REPLACED_MAX; i++) {
         line.replaced[i] = get(hub, id, length, i + 1);
         if (!line.replaced[i])

@@ -26,14 +26,21 @@ struct ph_ended_line {
     uint64_t runs;                           /* ph_spec_runs_hash; 0: there is no such line */
     uint64_t replaced[PH_SPEC_REPLACED_MAX]; /* ph_spec_replaced_hash */
     bool once;                               /* ph_spec_runs_once; older versions do not write it */
+    bool cut_short;                          /* with `once`: it is stopped, not done */
+};
+
+/* What is written of a line. */
+struct ph_line_end {
+    const struct ph_spec *line; /* NULL: the settings are dropped */
+    bool cut_short;             /* a command has stopped its child */
 };
 
 enum { PH_ENDED_LINE_ONCE = PH_SPEC_REPLACED_MAX + 1 }; /* the number of its setting */
 
-/* For want.c: the setting with that number, from 0, and the hash that it has for `line`, which may
- * be NULL. Returns NULL if it need not be written, or if the directory is full. */
+/* For want.c: the setting with that number, from 0, and the value that it is to get. Returns NULL
+ * if it need not be written, or if the directory is full. */
 struct ph_entry *ph_ended_line_setting(struct ph_hub *, const char *id, size_t length,
-                                       const struct ph_spec *line, unsigned number, uint64_t *hash);
+                                       struct ph_line_end, unsigned number, uint64_t *value);
 
 /* Call when the entry has a new intent. If a line is wanted again or was dropped, or the id is
  * wanted with another spec, this node forgets its child: `start ID` must not bring back what is

@@ -22,3 +22,12 @@ void ph_job_place_entry(struct ph_hub *hub, struct ph_job *job, const struct ph_
         .pid = detail ? detail->pid : 0,
     };
 }
+
+const char *ph_job_place_of_stopping(const struct ph_hub *hub, const char *id, size_t length)
+{
+    if (!ph_cluster_was_stopped(hub, id, length))
+        return NULL;
+    const struct ph_entry *entry = ph_directory_find_rcu(hub->directory, id, length);
+    const struct ph_placement *live = ph_cluster_live_placement(hub->cluster, entry, 0);
+    return live ? hub->cluster->members[live->member]->info.name : NULL;
+}

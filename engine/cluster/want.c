@@ -37,57 +37,56 @@ static struct ph_version next_version(struct ph_hub *hub)
 
 /* An equal hash is written again, because another node may be dropping it. */
 static bool write_line_setting(struct ph_hub *hub, const char *id, size_t length,
-                               const struct ph_spec *line, unsigned number)
+                               struct ph_line_end end, unsigned number)
 {
-    uint64_t hash;
-    struct ph_entry *setting = ph_ended_line_setting(hub, id, length, line, number, &hash);
+    uint64_t value;
+    struct ph_entry *setting = ph_ended_line_setting(hub, id, length, end, number, &value);
     if (setting)
         write_intent(hub, setting,
-                     &(struct ph_intent){.version = next_version(hub), .setting = hash});
+                     &(struct ph_intent){.version = next_version(hub), .setting = value});
     return setting != NULL;
 }
 
 /* Writes the settings for the line of a child, or drops them: see ended_line.h. False: there was
  * nothing to write. */
-static bool write_line(struct ph_hub *hub, const char *id, size_t length,
-                       const struct ph_spec *line)
+static bool write_line(struct ph_hub *hub, const char *id, size_t length, struct ph_line_end end)
 {
     unsigned number = 0;
-    while (number < PH_ENDED_LINE_ONCE && write_line_setting(hub, id, length, line, number))
+    while (number < PH_ENDED_LINE_ONCE && write_line_setting(hub, id, length, end, number))
         number++;
     if (number)
-        (void)write_line_setting(hub, id, length, line, PH_ENDED_LINE_ONCE);
+        (void)write_line_setting(hub, id, length, end, PH_ENDED_LINE_ONCE);
     return number > 0;
 }
 
 /* Before the tombstone of the entry is written, or a command replaces its line. The spec of that
  * command stands for the line from then on. */
-static void keep_line(struct ph_hub *hub, const struct ph_entry *entry)
+static void keep_line(struct ph_hub *hub, const struct ph_entry *entry, bool cut_short)
 {
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
     if (spec && (spec->configured ||
                  (spec->replaced && ph_ended_line_find(hub, entry->id, entry->id_length).runs)))
-        (void)write_line(hub, entry->id, entry->id_length, spec);
+        (void)write_line(hub, entry->id, entry->id_length, (struct ph_line_end){spec, cut_short});
 }
 
 void ph_cluster_restore_line(struct ph_hub *hub, const char *id, size_t length,
                              const struct ph_spec *line)
 {
     if (hub->cluster && !ph_ended_line_find(hub, id, length).runs)
-        (void)write_line(hub, id, length, line);
+        (void)write_line(hub, id, length, (struct ph_line_end){.line = line});
 }
 
 bool ph_cluster_forget_line(struct ph_hub *hub, const char *id, size_t length)
 {
-    return hub->cluster && write_line(hub, id, length, NULL);
+    return hub->cluster && write_line(hub, id, length, (struct ph_line_end){0});
 }
 
 void ph_cluster_want(struct ph_hub *hub, struct ph_entry *entry, struct ph_spec *spec,
                      uint64_t setting)
 {
     const struct ph_spec *before = ph_entry_spec_rcu(entry);
-    if (!spec || (before && before->configured && !spec->configured))
-        keep_line(hub, entry);
+    if (before && (!spec || (before->configured && !spec->configured)))
+        keep_line(hub, entry, ph_past_after_stop(before, entry->shown) == PH_CHILD_STOPPED);
     const struct ph_intent intent = {
         .version = next_version(hub),
         .spec = spec,
@@ -116,7 +115,7 @@ uint64_t ph_cluster_end_clock(uint64_t clock, uint64_t generation)
 
 static void want_none_at(struct ph_hub *hub, struct ph_entry *entry, struct ph_version version)
 {
-    keep_line(hub, entry);
+    keep_line(hub, entry, false);
     (void)ph_hub_clock(hub); /* no intent may be ahead of the clock */
     write_intent(hub, entry, &(struct ph_intent){.version = version});
 }

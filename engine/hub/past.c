@@ -138,6 +138,12 @@ static void list(struct ph_hub *hub, struct ph_child *child)
         ph_past_trim(hub);
 }
 
+enum ph_child_past ph_past_after_stop(const struct ph_spec *spec, enum ph_state state)
+{
+    bool stranded = state == PH_STATE_FAILED && spec->restart == PH_RESTART_TEMPORARY;
+    return stranded ? PH_CHILD_DONE : PH_CHILD_STOPPED;
+}
+
 void ph_past_keep(struct ph_hub *hub, struct ph_child *child, enum ph_child_past state)
 {
     atomic_store_explicit(&child->since_ms, hub->now_ms, memory_order_relaxed);

@@ -35,6 +35,10 @@ struct ph_past {
     struct ph_past_ended *ended; /* those of the present step, or NULL */
 };
 
+/* What a stop makes of a child in that state. A job that is `failed` although it is never restarted
+ * could not be taken over, and may have run to its end elsewhere: `start all` must leave it out. */
+enum ph_child_past ph_past_after_stop(const struct ph_spec *, enum ph_state);
+
 /* Remembers a child that is being retired. Its unread messages are refused, including those that
  * are being sent at this moment. */
 void ph_past_keep(struct ph_hub *, struct ph_child *, enum ph_child_past state);

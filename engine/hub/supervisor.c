@@ -371,9 +371,7 @@ static void removed(struct ph_hub *hub, struct ph_child *child, const char *how)
         ph_super_retire(hub, child);
         return;
     }
-    /* A job that could not be taken over may have run to its end elsewhere: not for `start all`. */
-    bool stranded = ph_child_state(child) == PH_STATE_FAILED &&
-                    ph_child_spec_rcu(child)->restart == PH_RESTART_TEMPORARY;
+    enum ph_child_past past = ph_past_after_stop(ph_child_spec_rcu(child), ph_child_state(child));
     /* Not for a standby instance, of which operators do not know. */
     if (!child->supervision || !child->supervision->standby)
         ph_hub_record_key(hub, "child_stopped", child->id, child->cause, how);
@@ -382,7 +380,7 @@ static void removed(struct ph_hub *hub, struct ph_child *child, const char *how)
     ph_super_settle(hub, child, PH_OUTCOME_CHANGED, 0, NULL);
     if (ph_super_next_spec(child)) /* `start ID` must not bring back what was being replaced */
         ph_child_replace_spec(child, ph_spec_get(ph_super_next_spec(child)));
-    ph_super_retire_as(hub, child, stranded ? PH_CHILD_DONE : PH_CHILD_STOPPED);
+    ph_super_retire_as(hub, child, past);
 }
 
 static void idle_stop(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)

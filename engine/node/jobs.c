@@ -332,7 +332,7 @@ static bool makes_circle(struct ph_hub *hub, struct ph_job *job, const char *id,
 static void remember_line(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
     const struct ph_spec *holds = ph_known_spec(hub, id, length);
-    bool done = ph_spec_runs_once(job->spec);
+    bool done = ph_spec_runs_once(job->spec) && !ph_ended_line_find(hub, id, length).cut_short;
     if (job->options.applied == PH_APPLIED_ENDED)
         ph_cluster_restore_line(hub, id, length, job->spec);
     if (holds && holds->configured)
@@ -410,14 +410,24 @@ static bool refuses_recalled(struct ph_hub *hub, struct ph_job *job, const char 
     return refuses;
 }
 
+/* Only the node where a child ends has its spec, and remembers it once it has ended. */
+static void refuse_unknown(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
+{
+    const char *node = ph_job_place_of_stopping(hub, id, length);
+    char why[PH_NAME_MAX + 80] = "no such child: say what to run, module=NAME or -- PROGRAM ARG...";
+    if (node)
+        snprintf(why, sizeof why, "is being stopped on %s: start it there, or when it has ended",
+                 node);
+    ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, node ? PH_ESTOPPING : PH_ENOTFOUND, why);
+}
+
 /* Starts a child with the spec that it had. One that runs is not changed. */
 static void start_known(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
     struct ph_spec *spec = former_spec(hub, job, id, length);
     enum ph_state state;
     if (!spec) {
-        ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ENOTFOUND,
-                      "no such child: say what to run, module=NAME or -- PROGRAM ARG...");
+        refuse_unknown(hub, job, id, length);
         return;
     }
     bool recalled = spec == job->recalled;

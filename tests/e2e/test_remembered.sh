@@ -33,3 +33,24 @@ expect ran cat "$DIR/runs"
 # A job that was stopped here and is done elsewhere is not for `start all`.
 expect_code 0 on n2 'start once' 'wait child once state = running' 'signal once KILL' 'wait count(once) = 0'
 expect 0 on n2 'count where state = stopped'
+
+# A child that is still ending on another node is not unknown.
+expect_code 0 on n2 "start slow shutdown=1m -- sh $DIR/slow"
+is_ready_on_n3() { on n3 'logs slow' | grep -q ready; }
+eventually is_ready_on_n3
+expect_code 0 on n2 'stop slow wait=no' 'wait count(slow) = 0'
+expect_code 4 on n2 'start slow'
+has 'is being stopped on n3' "$DIR/err"
+echo >&"$GO"
+expect_code 0 on n3 'wait child slow state = stopped'
+expect_code 0 on n2 'start slow'
+echo >&"$GO" # for its end with the node
+
+# A line with restart=transient that a command has stopped stays `stopped` over a restart, and one that has ended `done`.
+printf '%s\n' 'start service restart=transient alive=0 -- sleep 1000' 'start task restart=transient -- true' >"$DIR/n4.conf"
+node n4 --state "$DIR/n4" -c "$DIR/n4.conf"
+expect_code 0 on n4 'wait child task state = done and child service state = running' 'stop service' shutdown
+wait "$LAST"
+node n4 --state "$DIR/n4" -c "$DIR/n4.conf"
+has 'stopped earlier by a command, and not started: service$' "$DIR/n4.log"
+expect_code 0 on n4 'start all' 'wait child service state = running and child task state = done'
