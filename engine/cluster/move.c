@@ -125,8 +125,15 @@ static uint64_t arrival_of(uint16_t member, uint64_t number, uint64_t epoch)
     return ph_mix(ph_mix(ph_mix(member, 0), number), epoch);
 }
 
+/* What an entry has room for: never 0, and different for the first 31 members. */
+static unsigned source_mark(uint16_t member)
+{
+    return 1 + member % 31u;
+}
+
 static void note_arrival(struct ph_cluster *cluster, const struct ph_transfer *move)
 {
+    move->entry->came_from = source_mark(move->member) & 31u;
     if (!cluster->moves.arrivals)
         cluster->moves.arrivals = ph_alloc(ARRIVALS_MAX * sizeof *cluster->moves.arrivals);
     cluster->moves.arrivals[cluster->moves.arrival_count++ % ARRIVALS_MAX] =
@@ -181,16 +188,16 @@ void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_p
         evict_oldest(hub);
 }
 
-/* An arrival is forgotten after ARRIVALS_MAX more. Then a child that arrived by some move may be
- * the one, and the answer has to be yes: a source that is told "never" would run the child a second
- * time. */
+/* An arrival is forgotten after ARRIVALS_MAX more. Then a child that came from that member is taken
+ * for the one: a source that is told "never" would merge its state a second time. One that came
+ * from elsewhere is not, or the source would drop the only copy of its state. */
 bool ph_move_has_come(const struct ph_hub *hub, const struct ph_entry *entry, uint16_t member,
                       uint64_t number, uint64_t epoch)
 {
     const struct ph_cluster *cluster = hub->cluster;
     uint64_t sought = arrival_of(member, number, epoch);
-    bool found = cluster->moves.arrival_count > ARRIVALS_MAX && entry && entry->has_child &&
-                 entry->moved_here;
+    bool found = cluster->moves.arrival_count > ARRIVALS_MAX && entry &&
+                 entry->came_from == source_mark(member);
     for (size_t i = 0; !found && i < ARRIVALS_MAX && i < cluster->moves.arrival_count; i++)
         found = cluster->moves.arrivals[i] == sought;
     return found;

@@ -690,6 +690,7 @@ static void end_incoming(struct ph_hub *hub, struct ph_entry *entry)
 void ph_move_child_gone(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_transfer *move = ph_entry_move(entry);
+    entry->came_from = 0;
     if (!move)
         return;
     if (move->incoming)

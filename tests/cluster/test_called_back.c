@@ -134,6 +134,54 @@ static void state_is_merged_with_an_instance_that_was_started_anew(void **state)
     }
 }
 
+/* The same on a target that has forgotten some of its arrivals, if a third node started the child
+ * anew and moved it there. */
+static void state_is_merged_with_an_instance_that_came_from_a_third_node(void **state)
+{
+    char id[16];
+    (void)state;
+    struct fake_cluster *c = create("", id);
+    c->merges = true;
+    fc_start(c, SOURCE, "other-[1..1800]");
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "other-[1..1800]", "n3"), 5000), 0);
+    fc_settle(c);
+    hand_over(c, id);
+    fc_cut(c, SOURCE, TARGET); /* with the state on its way */
+    c->nodes[SOURCE]->paused_ms = c->now_ms + 8000;
+    fc_cut(c, SOURCE, BYSTANDER);
+    assert_int_equal(fc_wait(c, fc_pin(c, BYSTANDER, id, "n2"), 7000), 0);
+    assert_int_equal(fc_wait(c, fc_pin(c, BYSTANDER, id, "n3"), 1000), 0);
+    assert_string_equal(fc_state(c, id), "born n3 n2 n3");
+    fc_heal(c);
+    fc_run(c, 8000);
+    fc_settle(c);
+    assert_int_equal(fc_where(c, id), TARGET);
+    assert_non_null(strstr(fc_state(c, id), "born n1"));
+    fc_destroy(c);
+}
+
+/* After so many that the target has forgotten it, the child is still known to have come. */
+static void lost_answer_amid_a_mass_move_merges_nothing(void **state)
+{
+    char id[16];
+    (void)state;
+    struct fake_cluster *c = create("", id);
+    c->merges = true;
+    fc_start(c, SOURCE, "other-[1..3600]");
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "other-[1..3600]", "n2"), 5000), 0);
+    fc_settle(c);
+    hand_over(c, id);
+    c->drop[PH_FRAME_MOVE_REPLIES] = 1;
+    fc_run(c, 20);
+    assert_int_equal(fc_wait(c, fc_pin(c, BYSTANDER, "other-[1..3600]", "n3"), 2000), 0);
+    assert_int_equal(move_of(c, id)->phase, PH_MOVE_SENT);
+    fc_break(c, SOURCE, TARGET);
+    fc_settle(c);
+    assert_string_equal(fc_state(c, id), "born n1 n3");
+    assert_int_equal(fc_hub(c, SOURCE)->hub.cluster->moves.aborts + c->nodes[TARGET]->joins, 0);
+    fc_destroy(c);
+}
+
 /* It came to the target, worked there and was stopped with the target's lease; the answer is lost.
  * The source goes on with what it kept, and handles nothing of what has been handled there. */
 static void what_was_handled_at_the_target_is_not_handled_again(void **state)
@@ -386,6 +434,8 @@ int main(void)
         cmocka_unit_test(late_answer_is_asked_for_once_a_heartbeat),
         cmocka_unit_test(call_that_went_with_its_child_ends_when_the_answer_is_lost),
         cmocka_unit_test(state_is_merged_with_an_instance_that_was_started_anew),
+        cmocka_unit_test(state_is_merged_with_an_instance_that_came_from_a_third_node),
+        cmocka_unit_test(lost_answer_amid_a_mass_move_merges_nothing),
         cmocka_unit_test(what_was_handled_at_the_target_is_not_handled_again),
         cmocka_unit_test(late_message_keeps_its_place),
         cmocka_unit_test(fenced_source_that_ends_sends_nothing_again),
