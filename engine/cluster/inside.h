@@ -26,9 +26,8 @@ void ph_cluster_tell_leaving(struct ph_hub *);
 /* ---- members.c ------------------------------------------------------------------------------- */
 
 void ph_cluster_publish(struct ph_hub *); /* a new member list for readers */
-/* Others may have started children while this node was fenced, which it has not heard of. They have
- * to answer again, with the end of their log, before it starts any. Takes effect when it publishes.
- */
+/* Others may run children that this node has not heard of, as after a fence. They have to answer
+ * again, with the end of their log, before it starts any. Takes effect when it publishes. */
 void ph_cluster_ask_again(struct ph_cluster *);
 
 /* ---- meet.c ---------------------------------------------------------------------------------- */

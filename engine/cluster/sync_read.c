@@ -206,6 +206,20 @@ static bool fits(struct ph_hub *hub, struct ph_member *member, unsigned kind, ui
     return false;
 }
 
+/* What the snapshot lacks is gone from the member, and unlike a row it does not say where to. So
+ * the logs of the others must arrive before such a child is taken for one that runs nowhere. A
+ * member outside of the view causes that question when it enters. */
+static void end_snapshot(struct ph_hub *hub, struct ph_member *member)
+{
+    ph_directory_void_before(hub->directory, member->slot, member->sync.log_round);
+    member->sync.log_round = 0;
+    if (member->info.in_view) {
+        ph_cluster_ask_again(hub->cluster);
+        ph_cluster_publish(hub);
+    }
+    ph_cluster_scan(hub);
+}
+
 void ph_cluster_read_placements(struct ph_hub *hub, struct ph_member *member,
                                 struct ph_unpack *frame)
 {
@@ -236,11 +250,8 @@ void ph_cluster_read_placements(struct ph_hub *hub, struct ph_member *member,
         member->sync.fed_ms = hub->now_ms;
     if (member->sync.repaired && member->wants_hash == ph_directory_hash(hub->directory))
         ph_heartbeat_differs_not(member); /* only placements are late, and they are arriving */
-    if (member->sync.log_round && ends) {
-        ph_directory_void_before(hub->directory, member->slot, member->sync.log_round);
-        member->sync.log_round = 0;
-        ph_cluster_scan(hub);
-    }
+    if (member->sync.log_round && ends)
+        end_snapshot(hub, member);
     member->sync.caught_up |=
         !member->sync.log_round && member->sync.log_whole >= member->sync.log_announced;
     if (member->sync.caught_up != had_caught_up || ph_member_has_basis(member) != had_basis)

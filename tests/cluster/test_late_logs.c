@@ -381,6 +381,32 @@ static void drain_of_an_empty_node_blames_no_child(void **state)
     fc_destroy(c);
 }
 
+/* N1 drops the rows that say where its children went while it has no session with N3, and sends a
+ * snapshot in their place. The rows of N2, which runs them, come later than that. */
+static void snapshot_of_a_source_doubles_no_child(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "");
+    fc_start(c, N1, "a-[1..60]");
+    assert_int_equal(fc_wait(c, fc_pin(c, N1, "a-[1..60]", "n1"), 5000), 0);
+    fc_settle(c);
+    fc_cut(c, N1, N3);
+    fc_cut(c, N3, N1);
+    fc_break(c, N1, N3);
+    c->pipes[N2][N3].stream_ms = 2500;
+    assert_int_equal(fc_wait(c, fc_pin(c, N1, "a-[1..60]", "n2"), 500), 0);
+    fc_run(c, 1000);
+    assert_true(ph_directory_log_floor(c->nodes[N1]->directory) > 60);
+    uint64_t doubled = c->doubled;
+    fc_heal(c);
+    fc_run(c, 3000);
+    c->pipes[N2][N3].stream_ms = 0;
+    fc_settle(c);
+    assert_int_equal(c->doubled - doubled, 0);
+    assert_int_equal(fc_local(c, N2), 60);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -402,6 +428,7 @@ int main(void)
         cmocka_unit_test(side_that_waits_is_not_misled_by_a_late_row),
         cmocka_unit_test(former_member_doubles_no_child_that_had_ended),
         cmocka_unit_test(drain_of_an_empty_node_blames_no_child),
+        cmocka_unit_test(snapshot_of_a_source_doubles_no_child),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
