@@ -128,7 +128,9 @@ int ph_cluster_retry_or_abort(struct ph_hub *hub, struct ph_child *child, bool a
     *why = "it does not move, and is where it belongs";
     bool held = ph_entry_rare(entry)->retry_ms == PH_NEVER;
     bool refused = !move && is_pin_refused(hub, entry);
-    if (!move && !entry->misplaced && !refused && (abort || !held))
+    /* One that has just arrived counts as misplaced until its source has let go. */
+    bool stays = !entry->misplaced || (abort && ph_cluster_owner(hub->cluster, entry) == 0);
+    if (!move && stays && !refused && (abort || !held))
         return PH_EREFUSED;
     if (refused && !abort) /* a new version of the pin voids the refusal */
         ph_cluster_pin(hub, entry, ph_entry_pin(entry));

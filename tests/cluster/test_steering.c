@@ -245,6 +245,27 @@ static void target_lists_the_moves_off_a_restarted_node(void **state)
     fc_destroy(c);
 }
 
+/* The target still sees the source's row `moving` then. */
+static void abort_leaves_a_child_alone_that_has_just_arrived(void **state)
+{
+    (void)state;
+    const char *why;
+    struct fake_cluster *c = begin(2, "", "c");
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "c", "n1"), 1000), 0);
+    fc_settle(c);
+    struct fake_hub *target = fc_hub(c, TARGET);
+    uint64_t arrived = target->hub.cluster->moves.moved_in;
+    c->pipes[TARGET][SOURCE].stream_ms = 500;
+    struct ph_op *pin = fc_pin(c, SOURCE, "c", "n2");
+    while (target->hub.cluster->moves.moved_in == arrived)
+        fc_run(c, 1);
+    fc_run(c, 200);
+    assert_int_equal(ph_cluster_retry_or_abort(&target->hub, fake_child(target, "c"), true, &why),
+                     PH_EREFUSED);
+    assert_int_equal(fc_wait(c, pin, 2000), 0);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -259,6 +280,7 @@ int main(void)
         cmocka_unit_test(drain_does_not_fail_a_replacement_by_a_job),
         cmocka_unit_test(forgotten_standby_does_not_hold_up_the_next_move),
         cmocka_unit_test(target_lists_the_moves_off_a_restarted_node),
+        cmocka_unit_test(abort_leaves_a_child_alone_that_has_just_arrived),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
