@@ -32,6 +32,8 @@ static int request(struct ph_session *session, const struct ph_args *args, enum 
     int rc = ph_session_past_targets(session, args, past, &hub, &ids);
     if (rc < 0)
         return rc;
+    if (fn == ph_stop && session->place.configuration)
+        ph_configuration_note_stop(session->place.lines, ph_hub_name(hub), &ids);
     rc = fn(hub, &ids, ph_args_op(args, &op));
     ph_ids_fini(&ids);
     int unkept = ph_session_keep(session, args, &op);

@@ -242,7 +242,7 @@ static void forget_seen(const void *node, VISIT when, void *unused)
     (void)unused;
     struct ph_named_line *line = *(struct ph_named_line *const *)node;
     if (when == postorder || when == leaf)
-        line->seen = line->own = line->compared = line->started = false;
+        line->seen = line->own = line->compared = line->started = line->stopped = false;
 }
 
 void ph_configuration_begin(struct ph_configuration *configuration, bool compares)
@@ -255,7 +255,7 @@ void ph_configuration_begin(struct ph_configuration *configuration, bool compare
     configuration->settings = (struct ph_settings){0};
     ph_line_hooks_fini(&configuration->seen_hooks);
     configuration->compares = compares;
-    configuration->complete = configuration->retries = false;
+    configuration->complete = configuration->retries = configuration->stops = false;
     configuration->refusal = 0;
 }
 
@@ -307,9 +307,15 @@ void ph_configuration_see_options(struct ph_configuration *configuration, const 
         ph_changes_add_options(&configuration->changes, hub, options, before);
 }
 
+static bool is_stop(const struct ph_session *session)
+{
+    return ph_word_is(&session->statement->words[0], "stop");
+}
+
 void ph_configuration_see_command(struct ph_configuration *configuration,
                                   const struct ph_session *session)
 {
+    configuration->stops |= is_stop(session);
     configuration->joins +=
         !configuration->compares && ph_word_is(&session->statement->words[0], "join");
     if (configuration->compares)
@@ -372,7 +378,7 @@ int ph_configuration_see(struct ph_configuration *configuration, struct ph_sessi
     struct ph_ids group = {0};
     size_t cursor = 0, length;
     uint64_t applied = 0, hash = spec && configuration->compares ? ph_spec_hash(spec) : 0;
-    bool same = *hub && session->same != PH_SAME_NOT;
+    bool same = *hub && session->same != PH_SAME_NOT && !configuration->stops;
     int rc = 0;
     while (*hub && rc == 0 && (id = ph_ids_next(ids, &cursor, &length))) {
         struct ph_named_line *line = find(configuration, hub, id);
@@ -477,6 +483,41 @@ static int start_group(struct ph_configuration *configuration, struct ph_session
                               is_early(configuration, ph_hub_name(session->hub), spec));
 }
 
+void ph_configuration_note_stop(struct ph_configuration *configuration, const char *hub,
+                                const struct ph_ids *ids)
+{
+    size_t cursor = 0;
+    for (const char *id; (id = ph_ids_next(ids, &cursor, NULL));) {
+        struct ph_named_line *line = find(configuration, hub, id);
+        if (line)
+            line->stopped = true;
+    }
+}
+
+/* Requests the children that a `stop` of the file has ended. By difference they would stay down. */
+static int start_stopped(struct ph_configuration *configuration, struct ph_session *session,
+                         const struct ph_ids *ids, struct ph_spec *spec)
+{
+    const struct ph_start_options options = {.if_exists = PH_IF_EXISTS_REPLACE};
+    const char *hub = ph_hub_name(session->hub), *id;
+    struct ph_ids stopped = {0};
+    size_t cursor = 0, length;
+    int rc = 0;
+    while (configuration->stops && rc == 0 && (id = ph_ids_next(ids, &cursor, &length))) {
+        struct ph_named_line *line = find(configuration, hub, id);
+        if (!line || !line->stopped)
+            continue;
+        line->stopped = false;
+        note(configuration, line, hub, id, ph_spec_hash(spec));
+        rc = ph_ids_add(&stopped, id, length);
+    }
+    if (rc == 0 && stopped.count)
+        rc = ph_line_starts_add(&configuration->starts, session, &stopped, spec, &options,
+                                is_early(configuration, hub, spec));
+    ph_ids_fini(&stopped);
+    return rc;
+}
+
 void ph_configuration_hub_came(struct ph_configuration *configuration, struct ph_session *session)
 {
     if (configuration->complete && !configuration->joins)
@@ -489,9 +530,12 @@ void ph_configuration_joined(struct ph_configuration *configuration, struct ph_s
         ph_configuration_hub_came(configuration, session);
 }
 
-void ph_configuration_release(struct ph_configuration *configuration)
+void ph_configuration_release(struct ph_configuration *configuration, struct ph_session *session)
 {
     ph_line_starts_release(&configuration->starts);
+    int refusal = is_stop(session) ? ph_line_starts_end(&configuration->starts, session) : 0;
+    if (!configuration->refusal)
+        configuration->refusal = refusal;
 }
 
 /* Two lines for one child: only the first one counts. */
@@ -513,8 +557,8 @@ int ph_configuration_start(struct ph_configuration *configuration, struct ph_ses
     uint64_t hash = ph_spec_hash(spec), applied = 0;
     struct ph_ids group = {0};
     size_t cursor = 0, length;
-    int rc = 0, twice = 0;
     spec->configured = true;
+    int rc = start_stopped(configuration, session, ids, spec), twice = 0;
     while ((id = ph_ids_next(ids, &cursor, &length))) {
         struct ph_named_line *line = find(configuration, hub, id);
         uint64_t before = applied_of(line);

@@ -26,6 +26,7 @@ struct ph_named_line {
     bool own;      /* … in a line that is applied by difference */
     bool compared; /* it is among the changes of this run, if it changes */
     bool started;  /* a line of this run has requested it */
+    bool stopped;  /* a `stop` of this run has followed, or came first */
     bool dropped;  /* the file does not name it any more; `hash` stays until that is settled */
     bool ends;     /* … and no other node names it either */
     /* Its child had been stopped, or had ended, when the node or the hub ended last. Any thread. */
@@ -40,9 +41,10 @@ struct ph_configuration {
     void *lines; /* tree (tsearch) of the lines; `lock` guards it, and only the run changes it */
     char home[PH_NAME_MAX + 1]; /* the hub of lines before any `use`; `lock` guards it */
     bool compares, is_copy;
+    bool stops;         /* the first pass has seen a `stop` so far */
     unsigned joins;     /* `join` lines to come in the first run, before which it asks nobody */
     bool unsaved;       /* some `ended` has changed; `lock` guards it */
-    int refusal;        /* of a hub, to stop the children of dropped lines */
+    int refusal;        /* of a hub: to stop dropped lines, or of a line before a `stop` */
     bool open;          /* the child of a dropped line could not be asked about */
     bool retries;       /* it is asked about again, outside of a run */
     bool complete;      /* the first pass has seen all children that the file names */

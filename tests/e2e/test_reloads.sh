@@ -45,3 +45,12 @@ seq -f '0000000000000001 default/former-%g' 10001 >"$DIR/apart/configuration"
 node n4 --state "$DIR/apart" -c "$DIR/lines" --listen 'tcp://127.0.0.1:*'
 expect_code 0 on n4 'wait settled = true' reload
 expect 10002 grep -c . "$DIR/apart/configuration"
+
+# A line starts what an earlier `stop` of the same file has ended, at each run and also in another way.
+printf '%s\n' 'start first module=counter' 'try stop w' 'start w calm module=counter' 'start t module=echo' 'stop t' \
+    'start t module=counter' >"$DIR/again.conf"
+node again -c "$DIR/again.conf"
+expect_code 0 on again 'wait running = 4' 'call first inc' 'call w inc' 'call calm inc' 'call t inc'
+expect_code 0 on again reload 'wait running = 4'
+expect $'1\n0\n1\n0' on again 'call first get' 'call w get' 'call calm get' 'call t get'
+expect_code 0 on again 'stop calm' reload 'assert child calm state = stopped'
