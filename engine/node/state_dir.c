@@ -544,6 +544,8 @@ int ph_journal_open(struct ph_state_dir *dir, const char *hub, const struct ph_j
         ph_free(writer);
         return rc;
     }
+    if (dir->path && !writer->file.fault && has_lost_lock(dir))
+        writer->file.fault = -ENOENT; /* the RENEW that follows takes the directory again */
     writer->failed = writer->file.fault != 0;
     *opened = writer;
     return 0;

@@ -101,6 +101,14 @@ expect_code 0 is_kept 0
 kill_node
 expect 1 "$PROCHUB" --name other --state "$DIR/gone" -e count
 
+# A new hub takes an empty directory again before it keeps anything there.
+node anew --state "$DIR/anew"
+mv "$DIR/anew" "$DIR/former" && mkdir "$DIR/anew"
+expect_code 0 on anew 'hub create more'
+eventually test -e "$DIR/anew/node"
+expect_code 4 "$PROCHUB" --name other --state "$DIR/anew" -e count
+kill_node
+
 # A member that returns by itself says why it runs nothing, and that the others may run its children.
 node stays --listen 'tcp://127.0.0.1:*'
 endpoint=$(grep -o 'tcp://[0-9.:]*' "$DIR/stays.log" | head -n 1)
