@@ -43,6 +43,15 @@ bool ph_line_holds(const struct ph_hub *hub, const char *id, size_t length,
     return same;
 }
 
+bool ph_line_runs(const struct ph_hub *hub, const char *id, size_t length)
+{
+    ph_rcu_enter();
+    bool runs = hub->cluster ? ph_cluster_wanted_spec(hub, id, length) != NULL
+                             : ph_registry_find_rcu(hub->registry, id, length) != NULL;
+    ph_rcu_exit();
+    return runs;
+}
+
 bool ph_line_has_ended(const struct ph_hub *hub, const char *id, size_t length, bool before)
 {
     ph_rcu_enter();
@@ -103,8 +112,7 @@ enum ph_line ph_line_judge(const struct ph_hub *hub, const char *id, size_t leng
     const struct ph_start_options *options =
         &(struct ph_start_options){.applied = applied, .force = asked->force};
     const struct ph_spec *holds = ph_latest_spec(hub, id, length);
-    bool runs = ph_cluster_wanted_spec(hub, id, length) ||
-                (!hub->cluster && ph_registry_find_rcu(hub->registry, id, length));
+    bool runs = ph_line_runs(hub, id, length);
     const struct ph_ended_line ended =
         runs ? (struct ph_ended_line){0} : ph_ended_line_find(hub, id, length);
     if (ended.runs && (!holds || ph_spec_runs_hash(holds) != ended.runs))

@@ -48,6 +48,9 @@ void ph_hub_on_judge(struct ph_hub *, struct ph_event *);
 bool ph_line_holds(const struct ph_hub *, const char *id, size_t length,
                    const struct ph_spec *line);
 
+/* Is the child wanted, in whatever state? For any thread. */
+bool ph_line_runs(const struct ph_hub *, const char *id, size_t length);
+
 /* Has the child of a line been stopped, or has it ended? `before` is the answer if the hub knows
  * nothing of it. For any thread. */
 bool ph_line_has_ended(const struct ph_hub *, const char *id, size_t length, bool before);

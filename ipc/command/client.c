@@ -73,7 +73,7 @@ static int run_command(struct ph_session *session, const struct ph_args *args)
         return args->command->run == ph_command_hook_add ? ph_command_hook_add(session, args) : 0;
     }
     if (session->place.configuration && args->command->run != ph_command_start)
-        ph_configuration_release(session->place.lines, session);
+        ph_configuration_release(session->place.lines);
     ph_slips_warn(session, args);
     bool relays = session->form == PH_FORM_JSON && !session->served && !session->items &&
                   ph_session_remote(session) && follows(args);

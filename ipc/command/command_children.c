@@ -33,7 +33,7 @@ static int request(struct ph_session *session, const struct ph_args *args, enum 
     if (rc < 0)
         return rc;
     if (fn == ph_stop && session->place.configuration)
-        ph_configuration_note_stop(session->place.lines, ph_hub_name(hub), &ids);
+        ph_configuration_prepare_stop(session->place.lines, session, &ids);
     rc = fn(hub, &ids, ph_args_op(args, &op));
     ph_ids_fini(&ids);
     int unkept = ph_session_keep(session, args, &op);

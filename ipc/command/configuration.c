@@ -307,15 +307,10 @@ void ph_configuration_see_options(struct ph_configuration *configuration, const 
         ph_changes_add_options(&configuration->changes, hub, options, before);
 }
 
-static bool is_stop(const struct ph_session *session)
-{
-    return ph_word_is(&session->statement->words[0], "stop");
-}
-
 void ph_configuration_see_command(struct ph_configuration *configuration,
                                   const struct ph_session *session)
 {
-    configuration->stops |= is_stop(session);
+    configuration->stops |= ph_word_is(&session->statement->words[0], "stop");
     configuration->joins +=
         !configuration->compares && ph_word_is(&session->statement->words[0], "join");
     if (configuration->compares)
@@ -378,7 +373,7 @@ int ph_configuration_see(struct ph_configuration *configuration, struct ph_sessi
     struct ph_ids group = {0};
     size_t cursor = 0, length;
     uint64_t applied = 0, hash = spec && configuration->compares ? ph_spec_hash(spec) : 0;
-    bool same = *hub && session->same != PH_SAME_NOT && !configuration->stops;
+    bool same = *hub && session->same != PH_SAME_NOT;
     int rc = 0;
     while (*hub && rc == 0 && (id = ph_ids_next(ids, &cursor, &length))) {
         struct ph_named_line *line = find(configuration, hub, id);
@@ -392,7 +387,8 @@ int ph_configuration_see(struct ph_configuration *configuration, struct ph_sessi
         }
         line->compared = true;
         if (session->hub && ph_line_holds(session->hub, id, length, spec)) {
-            line->started = line->hash == hash;
+            /* After a `stop` the second pass must not skip the line: it may have to start it. */
+            line->started = line->hash == hash && !configuration->stops;
             same &= line->started;
             continue;
         }
@@ -483,13 +479,22 @@ static int start_group(struct ph_configuration *configuration, struct ph_session
                               is_early(configuration, ph_hub_name(session->hub), spec));
 }
 
-void ph_configuration_note_stop(struct ph_configuration *configuration, const char *hub,
-                                const struct ph_ids *ids)
+static void await_starts(struct ph_configuration *configuration, struct ph_session *session)
 {
-    size_t cursor = 0;
-    for (const char *id; (id = ph_ids_next(ids, &cursor, NULL));) {
-        struct ph_named_line *line = find(configuration, hub, id);
-        if (line)
+    int refusal = ph_line_starts_end(&configuration->starts, session);
+    if (!configuration->refusal)
+        configuration->refusal = refusal;
+}
+
+void ph_configuration_prepare_stop(struct ph_configuration *configuration,
+                                   struct ph_session *session, const struct ph_ids *ids)
+{
+    size_t cursor = 0, length;
+    for (const char *id; (id = ph_ids_next(ids, &cursor, &length));) {
+        struct ph_named_line *line = find(configuration, ph_hub_name(session->hub), id);
+        if (line && line->started)
+            await_starts(configuration, session);
+        if (line && ph_line_runs(session->hub, id, length))
             line->stopped = true;
     }
 }
@@ -530,12 +535,9 @@ void ph_configuration_joined(struct ph_configuration *configuration, struct ph_s
         ph_configuration_hub_came(configuration, session);
 }
 
-void ph_configuration_release(struct ph_configuration *configuration, struct ph_session *session)
+void ph_configuration_release(struct ph_configuration *configuration)
 {
     ph_line_starts_release(&configuration->starts);
-    int refusal = is_stop(session) ? ph_line_starts_end(&configuration->starts, session) : 0;
-    if (!configuration->refusal)
-        configuration->refusal = refusal;
 }
 
 /* Two lines for one child: only the first one counts. */

@@ -74,15 +74,16 @@ PH_MUST_CHECK int ph_configuration_stop_gone(struct ph_configuration *, struct p
 /* Second pass: handles a `start` statement with all its ids and their spec. Takes over `ids`. */
 PH_MUST_CHECK int ph_configuration_start(struct ph_configuration *, struct ph_session *,
                                          struct ph_ids *ids, struct ph_spec *);
-/* Second pass: the file itself stops these children, so a later line of it starts them again. */
-void ph_configuration_note_stop(struct ph_configuration *, const char *hub, const struct ph_ids *);
+/* Second pass: the file is about to stop these children, so a later line starts them again. If an
+ * earlier line has requested one, this waits a short time, since the stop would make that fail. */
+void ph_configuration_prepare_stop(struct ph_configuration *, struct ph_session *,
+                                   const struct ph_ids *);
 /* Second pass: a hub was created, whose journal may start children that were not seen. */
 void ph_configuration_hub_came(struct ph_configuration *, struct ph_session *);
 /* Second pass: a `join` line has run. After the last one the others can be asked. */
 void ph_configuration_joined(struct ph_configuration *, struct ph_session *);
-/* Second pass: another command follows, which may need the children of the lines before it. A
- * `stop` waits a short time for them, since it would make their start fail. */
-void ph_configuration_release(struct ph_configuration *, struct ph_session *);
+/* Second pass: another command follows, which may need the children of the lines before it. */
+void ph_configuration_release(struct ph_configuration *);
 /* Ends the run: prints which children could not start so far, and saves the list. Returns 0, or
  * the error of the first line that a hub has refused. */
 PH_MUST_CHECK int ph_configuration_end(struct ph_configuration *, struct ph_session *);

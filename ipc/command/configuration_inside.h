@@ -26,7 +26,7 @@ struct ph_named_line {
     bool own;      /* … in a line that is applied by difference */
     bool compared; /* it is among the changes of this run, if it changes */
     bool started;  /* a line of this run has requested it */
-    bool stopped;  /* a `stop` of this run has followed, or came first */
+    bool stopped;  /* a `stop` line of this run has ended it, and no line has started it since */
     bool dropped;  /* the file does not name it any more; `hash` stays until that is settled */
     bool ends;     /* … and no other node names it either */
     /* Its child had been stopped, or had ended, when the node or the hub ended last. Any thread. */

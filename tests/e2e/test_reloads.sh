@@ -53,4 +53,11 @@ node again -c "$DIR/again.conf"
 expect_code 0 on again 'wait running = 4' 'call first inc' 'call w inc' 'call calm inc' 'call t inc'
 expect_code 0 on again reload 'wait running = 4'
 expect $'1\n0\n1\n0' on again 'call first get' 'call w get' 'call calm get' 'call t get'
-expect_code 0 on again 'stop calm' reload 'assert child calm state = stopped'
+expect_code 0 on again 'stop w calm' reload 'assert child w state = stopped and child calm state = stopped'
+
+# Such lines keep the order of `after=`.
+printf '%s\n' 'try stop db web' 'start web after=db module=echo' 'start db module=echo' >"$DIR/order.conf"
+node order -c "$DIR/order.conf"
+expect_code 0 on order 'wait running = 2' reload 'wait running = 2'
+started() { on order 'events where type = child_started' | grep -ow 'db\|web' | xargs; }
+expect 'db web db web' started
