@@ -34,7 +34,7 @@ static uint64_t get(const struct ph_hub *hub, const char *id, size_t length, uns
     return setting ? ph_entry_setting(setting) : 0;
 }
 
-static uint64_t value_of(struct ph_line_end end, unsigned number)
+static uint64_t value_of(struct ph_line_to_keep end, unsigned number)
 {
     if (!end.line)
         return 0;
@@ -46,7 +46,7 @@ static uint64_t value_of(struct ph_line_end end, unsigned number)
 }
 
 struct ph_entry *ph_ended_line_setting(struct ph_hub *hub, const char *id, size_t length,
-                                       struct ph_line_end end, unsigned number, uint64_t *value)
+                                       struct ph_line_to_keep end, unsigned number, uint64_t *value)
 {
     *value = value_of(end, number);
     if (!*value && !get(hub, id, length, number))

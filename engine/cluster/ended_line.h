@@ -30,7 +30,7 @@ struct ph_ended_line {
 };
 
 /* What is written of a line. */
-struct ph_line_end {
+struct ph_line_to_keep {
     const struct ph_spec *line; /* NULL: the settings are dropped */
     bool cut_short;             /* a command has stopped its child */
 };
@@ -40,7 +40,7 @@ enum { PH_ENDED_LINE_ONCE = PH_SPEC_REPLACED_MAX + 1 }; /* the number of its set
 /* For want.c: the setting with that number, from 0, and the value that it is to get. Returns NULL
  * if it need not be written, or if the directory is full. */
 struct ph_entry *ph_ended_line_setting(struct ph_hub *, const char *id, size_t length,
-                                       struct ph_line_end, unsigned number, uint64_t *value);
+                                       struct ph_line_to_keep, unsigned number, uint64_t *value);
 
 /* Call when the entry has a new intent. If a line is wanted again or was dropped, or the id is
  * wanted with another spec, this node forgets its child: `start ID` must not bring back what is

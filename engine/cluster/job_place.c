@@ -23,7 +23,7 @@ void ph_job_place_entry(struct ph_hub *hub, struct ph_job *job, const struct ph_
     };
 }
 
-const char *ph_job_place_of_stopping(const struct ph_hub *hub, const char *id, size_t length)
+const char *ph_job_stopping_node(const struct ph_hub *hub, const char *id, size_t length)
 {
     if (!ph_cluster_was_stopped(hub, id, length))
         return NULL;

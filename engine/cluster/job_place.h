@@ -14,6 +14,6 @@ struct ph_job;
 void ph_job_place_entry(struct ph_hub *, struct ph_job *, const struct ph_entry *, uint16_t member);
 
 /* The name of another node that still has an instance of a child that was stopped, or NULL. */
-const char *ph_job_place_of_stopping(const struct ph_hub *, const char *id, size_t length);
+const char *ph_job_stopping_node(const struct ph_hub *, const char *id, size_t length);
 
 #endif

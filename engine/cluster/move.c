@@ -14,7 +14,8 @@
 enum {
     DONE_MAX = 1000,
     ARRIVALS_MAX = 1024,
-    SAVES_FIRST = 64, /* concurrent saves, until typical state sizes are known */
+    SOURCE_MARKS = (1 << 5) - 1, /* all bits of an entry's `came_from` */
+    SAVES_FIRST = 64,            /* concurrent saves, until typical state sizes are known */
 };
 
 static void unlink_move(struct ph_cluster *cluster, struct ph_transfer *move)
@@ -125,15 +126,15 @@ static uint64_t arrival_of(uint16_t member, uint64_t number, uint64_t epoch)
     return ph_mix(ph_mix(ph_mix(member, 0), number), epoch);
 }
 
-/* What an entry has room for: never 0, and different for the first 31 members. */
+/* The member as `came_from` has it: never 0, and the same for slots that are so far apart. */
 static unsigned source_mark(uint16_t member)
 {
-    return 1 + member % 31u;
+    return 1u + member % (unsigned)SOURCE_MARKS;
 }
 
 static void note_arrival(struct ph_cluster *cluster, const struct ph_transfer *move)
 {
-    move->entry->came_from = source_mark(move->member) & 31u;
+    move->entry->came_from = source_mark(move->member) & SOURCE_MARKS;
     if (!cluster->moves.arrivals)
         cluster->moves.arrivals = ph_alloc(ARRIVALS_MAX * sizeof *cluster->moves.arrivals);
     cluster->moves.arrivals[cluster->moves.arrival_count++ % ARRIVALS_MAX] =

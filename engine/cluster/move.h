@@ -133,7 +133,7 @@ void ph_move_set_error(struct ph_transfer *, const char *error);
 /* The move waits for nothing any more: it has no deadline, and leaves its batch. */
 void ph_move_disarm(struct ph_hub *, struct ph_transfer *);
 /* Has the child arrived here by that move? Exact for the last 1024 arrivals. For older ones the
- * answer is whether the present child came from that member. `entry` may be NULL. */
+ * answer is whether the child came from that slot, modulo 31. `entry` may be NULL. */
 bool ph_move_has_come(const struct ph_hub *, const struct ph_entry *, uint16_t member,
                       uint64_t number, uint64_t epoch);
 /* The other side has left the view since the move began, or has refused the state. */

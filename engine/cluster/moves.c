@@ -129,8 +129,8 @@ int ph_cluster_retry_or_abort(struct ph_hub *hub, struct ph_child *child, bool a
     bool held = ph_entry_rare(entry)->retry_ms == PH_NEVER;
     bool refused = !move && is_pin_refused(hub, entry);
     /* One that has just arrived counts as misplaced until its source has let go. */
-    bool stays = !entry->misplaced || (abort && ph_cluster_owner(hub->cluster, entry) == 0);
-    if (!move && stays && !refused && (abort || !held))
+    bool belongs_here = !entry->misplaced || (abort && ph_cluster_owner(hub->cluster, entry) == 0);
+    if (!move && belongs_here && !refused && (abort || !held))
         return PH_EREFUSED;
     if (refused && !abort) /* a new version of the pin voids the refusal */
         ph_cluster_pin(hub, entry, ph_entry_pin(entry));

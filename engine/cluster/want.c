@@ -37,7 +37,7 @@ static struct ph_version next_version(struct ph_hub *hub)
 
 /* An equal hash is written again, because another node may be dropping it. */
 static bool write_line_setting(struct ph_hub *hub, const char *id, size_t length,
-                               struct ph_line_end end, unsigned number)
+                               struct ph_line_to_keep end, unsigned number)
 {
     uint64_t value;
     struct ph_entry *setting = ph_ended_line_setting(hub, id, length, end, number, &value);
@@ -49,7 +49,8 @@ static bool write_line_setting(struct ph_hub *hub, const char *id, size_t length
 
 /* Writes the settings for the line of a child, or drops them: see ended_line.h. False: there was
  * nothing to write. */
-static bool write_line(struct ph_hub *hub, const char *id, size_t length, struct ph_line_end end)
+static bool write_line(struct ph_hub *hub, const char *id, size_t length,
+                       struct ph_line_to_keep end)
 {
     unsigned number = 0;
     while (number < PH_ENDED_LINE_ONCE && write_line_setting(hub, id, length, end, number))
@@ -66,19 +67,20 @@ static void keep_line(struct ph_hub *hub, const struct ph_entry *entry, bool cut
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
     if (spec && (spec->configured ||
                  (spec->replaced && ph_ended_line_find(hub, entry->id, entry->id_length).runs)))
-        (void)write_line(hub, entry->id, entry->id_length, (struct ph_line_end){spec, cut_short});
+        (void)write_line(hub, entry->id, entry->id_length,
+                         (struct ph_line_to_keep){spec, cut_short});
 }
 
 void ph_cluster_restore_line(struct ph_hub *hub, const char *id, size_t length,
                              const struct ph_spec *line)
 {
     if (hub->cluster && !ph_ended_line_find(hub, id, length).runs)
-        (void)write_line(hub, id, length, (struct ph_line_end){.line = line});
+        (void)write_line(hub, id, length, (struct ph_line_to_keep){.line = line});
 }
 
 bool ph_cluster_forget_line(struct ph_hub *hub, const char *id, size_t length)
 {
-    return hub->cluster && write_line(hub, id, length, (struct ph_line_end){0});
+    return hub->cluster && write_line(hub, id, length, (struct ph_line_to_keep){0});
 }
 
 void ph_cluster_want(struct ph_hub *hub, struct ph_entry *entry, struct ph_spec *spec,

@@ -413,7 +413,7 @@ static bool refuses_recalled(struct ph_hub *hub, struct ph_job *job, const char 
 /* Only the node where a child ends has its spec, and remembers it once it has ended. */
 static void refuse_unknown(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
-    const char *node = ph_job_place_of_stopping(hub, id, length);
+    const char *node = ph_job_stopping_node(hub, id, length);
     char why[PH_NAME_MAX + 80] = "no such child: say what to run, module=NAME or -- PROGRAM ARG...";
     if (node)
         snprintf(why, sizeof why, "is being stopped on %s: start it there, or when it has ended",
@@ -500,6 +500,10 @@ static void target_one(struct ph_hub *hub, struct ph_job *job, const char *id, s
     if (job->verb == PH_EVENT_RESTART && past) {
         job->has_started = true;
         start_known(hub, job, id, length);
+        return;
+    }
+    if (!child && job->verb == PH_EVENT_RESTART && ph_job_stopping_node(hub, id, length)) {
+        refuse_unknown(hub, job, id, length);
         return;
     }
     if (!child && hub->cluster && job->verb != PH_EVENT_SHUTDOWN) {

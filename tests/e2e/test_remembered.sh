@@ -41,6 +41,7 @@ eventually is_ready_on_n3
 expect_code 0 on n2 'stop slow wait=no' 'wait count(slow) = 0'
 expect_code 4 on n2 'start slow'
 has 'is being stopped on n3' "$DIR/err"
+expect_code 4 on n2 'restart slow'
 echo >&"$GO"
 expect_code 0 on n3 'wait child slow state = stopped'
 expect_code 0 on n2 'start slow'

@@ -224,8 +224,12 @@ void ph_deed_add_undo(struct ph_deed *deed, const char *name)
 {
     if (!deed->inverse)
         return;
-    if (!deed->undo.length || !deed->undo_head)
+    if (!deed->undo.length) {
+        ph_text_put(&deed->undo, deed->inverse);
+        deed->undo_head = 0;
+    } else if (!deed->undo_head) {
         deed->undo_head = deed->undo.length;
-    ph_text_printf(&deed->undo, "%s ", deed->undo.length ? "" : deed->inverse);
+    }
+    ph_text_put(&deed->undo, " ");
     ph_put_word(&deed->undo, name);
 }
