@@ -7,13 +7,11 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/pool.h"
-#include "engine/base/prng.h"
 #include "engine/cluster/move_batch.h"
 #include "engine/cluster/move_copy.h"
 
 enum {
     DONE_MAX = 1000,
-    ARRIVALS_MAX = 1024,
     SOURCE_MARKS = (1 << 5) - 1, /* all bits of an entry's `came_from` */
     SAVES_FIRST = 64,            /* concurrent saves, until typical state sizes are known */
 };
@@ -120,12 +118,6 @@ static void count_flow(struct ph_member *member, const struct ph_transfer *move)
     flow->bytes += move->bytes;
 }
 
-static uint64_t arrival_of(uint16_t member, uint64_t number, uint64_t epoch)
-{
-    /* The slot is mixed by itself first, because pairs of small numbers often mix alike. */
-    return ph_mix(ph_mix(ph_mix(member, 0), number), epoch);
-}
-
 /* The member as `came_from` has it: never 0, and the same for slots that are so far apart. */
 static unsigned source_mark(uint16_t member)
 {
@@ -135,10 +127,8 @@ static unsigned source_mark(uint16_t member)
 static void note_arrival(struct ph_cluster *cluster, const struct ph_transfer *move)
 {
     move->entry->came_from = source_mark(move->member) & SOURCE_MARKS;
-    if (!cluster->moves.arrivals)
-        cluster->moves.arrivals = ph_alloc(ARRIVALS_MAX * sizeof *cluster->moves.arrivals);
-    cluster->moves.arrivals[cluster->moves.arrival_count++ % ARRIVALS_MAX] =
-        arrival_of(move->member, move->number, move->epoch);
+    ph_arrivals_note(&cluster->moves.arrivals,
+                     (struct ph_arrival){move->member, move->number, move->epoch});
 }
 
 /* What each side may need after a complete move. */
@@ -189,19 +179,16 @@ void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_p
         evict_oldest(hub);
 }
 
-/* An arrival is forgotten after ARRIVALS_MAX more. Then a child that came from that member is taken
+/* If the arrival may have been displaced, a child that came from that member is taken
  * for the one: a source that is told "never" would merge its state a second time. One that came
  * from elsewhere is not, or the source would drop the only copy of its state. */
 bool ph_move_has_come(const struct ph_hub *hub, const struct ph_entry *entry, uint16_t member,
                       uint64_t number, uint64_t epoch)
 {
-    const struct ph_cluster *cluster = hub->cluster;
-    uint64_t sought = arrival_of(member, number, epoch);
-    bool found = cluster->moves.arrival_count > ARRIVALS_MAX && entry &&
-                 entry->came_from == source_mark(member);
-    for (size_t i = 0; !found && i < ARRIVALS_MAX && i < cluster->moves.arrival_count; i++)
-        found = cluster->moves.arrivals[i] == sought;
-    return found;
+    enum ph_arrival_answer answer =
+        ph_arrivals_find(&hub->cluster->moves.arrivals, (struct ph_arrival){member, number, epoch});
+    return answer == PH_ARRIVAL_KNOWN ||
+           (answer == PH_ARRIVAL_UNSURE && entry && entry->came_from == source_mark(member));
 }
 
 bool ph_move_is_sent(const struct ph_entry *entry)

@@ -132,8 +132,8 @@ void ph_move_finish(struct ph_hub *, struct ph_transfer *, enum ph_move_phase, c
 void ph_move_set_error(struct ph_transfer *, const char *error);
 /* The move waits for nothing any more: it has no deadline, and leaves its batch. */
 void ph_move_disarm(struct ph_hub *, struct ph_transfer *);
-/* Has the child arrived here by that move? Exact for the last 1024 arrivals. For older ones the
- * answer is whether the child came from that slot, modulo 31. `entry` may be NULL. */
+/* Has the child arrived here by that move? Where arrivals.h is unsure, the answer is whether the
+ * present child came from that slot, modulo 31. `entry` may be NULL. */
 bool ph_move_has_come(const struct ph_hub *, const struct ph_entry *, uint16_t member,
                       uint64_t number, uint64_t epoch);
 /* The other side has left the view since the move began, or has refused the state. */

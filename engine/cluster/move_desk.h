@@ -11,6 +11,7 @@
 
 #include "engine/base/fifo.h"
 #include "engine/base/histogram.h"
+#include "engine/cluster/arrivals.h"
 #include "engine/cluster/retention.h"
 
 struct ph_move_batch;
@@ -30,7 +31,7 @@ struct ph_move_desk {
     /* Moves that have ended. */
     struct ph_transfer *done_first, **done_last; /* the latest ones, for `migrations` */
     uint64_t done_count;
-    uint64_t *arrivals, arrival_count; /* a ring of hashes of the last moves to this node */
+    struct ph_arrivals arrivals;
     struct ph_retention retention;
 
     /* The bytes in flight. */

@@ -216,7 +216,10 @@ static bool is_elsewhere(const struct ph_cluster *cluster, const struct ph_trans
 static void leave_behind(struct ph_hub *hub, struct ph_transfer *move)
 {
     static const char why[] = "others took it over";
-    ph_conflict_keep(hub, move->entry, &move->state.text, &(struct ph_figures){0}, why);
+    struct ph_child_info info;
+    ph_child_inspect_rcu(ph_entry_child(move->entry), &info);
+    const struct ph_figures figures = {.updates = info.handled}; /* a full store goes by them */
+    ph_conflict_keep(hub, move->entry, &move->state.text, &figures, why);
     ph_move_discard(hub, move, why);
 }
 
@@ -439,7 +442,7 @@ void ph_moves_fini(struct ph_hub *hub)
     /* The deadlines stay in the wheel, which is freed together with them. */
     ph_move_batches_fini(cluster);
     ph_retention_fini(&cluster->moves.retention);
-    ph_free(cluster->moves.arrivals);
+    ph_arrivals_fini(&cluster->moves.arrivals);
     while (cluster->moves.first) {
         struct ph_transfer *move = cluster->moves.first;
         cluster->moves.first = move->next;

@@ -134,21 +134,32 @@ static void state_is_merged_with_an_instance_that_was_started_anew(void **state)
     }
 }
 
-/* The same on a target that has forgotten some of its arrivals, if a third node started the child
- * anew and moved it there. */
+/* The next move from the source takes the place of that number among the target's arrivals. */
+static void displace_arrival(struct fake_cluster *c, uint64_t number)
+{
+    fc_start(c, SOURCE, "other");
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "other", "n1"), 500), 0);
+    fc_hub(c, SOURCE)->hub.cluster->next_token = number + PH_ARRIVALS_KEPT - 1;
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "other", "n3"), 500), 0);
+}
+
+/* The same if a third node started the child anew and moved it there, on a target that is not sure
+ * whether the move has come. */
 static void state_is_merged_with_an_instance_that_came_from_a_third_node(void **state)
 {
     char id[16];
     (void)state;
     struct fake_cluster *c = create("", id);
     c->merges = true;
-    fc_start(c, SOURCE, "other-[1..1800]");
-    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "other-[1..1800]", "n3"), 5000), 0);
-    fc_settle(c);
+    displace_arrival(c, 100);
+    fc_hub(c, SOURCE)->hub.cluster->next_token = 100 + 2 * PH_ARRIVALS_KEPT - 1;
     hand_over(c, id);
+    const struct ph_arrival sent = {1, move_of(c, id)->number, move_of(c, id)->epoch};
+    assert_int_equal(ph_arrivals_find(&fc_hub(c, TARGET)->hub.cluster->moves.arrivals, sent),
+                     PH_ARRIVAL_UNSURE);
     fc_cut(c, SOURCE, TARGET); /* with the state on its way */
-    c->nodes[SOURCE]->paused_ms = c->now_ms + 8000;
     fc_cut(c, SOURCE, BYSTANDER);
+    c->nodes[SOURCE]->paused_ms = c->now_ms + 8000;
     assert_int_equal(fc_wait(c, fc_pin(c, BYSTANDER, id, "n2"), 7000), 0);
     assert_int_equal(fc_wait(c, fc_pin(c, BYSTANDER, id, "n3"), 1000), 0);
     assert_string_equal(fc_state(c, id), "born n3 n2 n3");
@@ -160,25 +171,57 @@ static void state_is_merged_with_an_instance_that_came_from_a_third_node(void **
     fc_destroy(c);
 }
 
-/* After so many that the target has forgotten it, the child is still known to have come. */
-static void lost_answer_amid_a_mass_move_merges_nothing(void **state)
+/* The child has come, and the answer is lost. */
+static void hand_over_unanswered(struct fake_cluster *c, const char *id)
+{
+    hand_over(c, id);
+    c->drop[PH_FRAME_MOVE_REPLIES] = 1;
+    fc_run(c, 20);
+    assert_int_equal(fc_where(c, id), TARGET);
+}
+
+/* A child that is there, and came from the source, is taken for the one. */
+static void child_whose_arrival_was_displaced_is_not_merged(void **state)
 {
     char id[16];
     (void)state;
     struct fake_cluster *c = create("", id);
     c->merges = true;
-    fc_start(c, SOURCE, "other-[1..3600]");
-    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "other-[1..3600]", "n2"), 5000), 0);
-    fc_settle(c);
-    hand_over(c, id);
-    c->drop[PH_FRAME_MOVE_REPLIES] = 1;
-    fc_run(c, 20);
-    assert_int_equal(fc_wait(c, fc_pin(c, BYSTANDER, "other-[1..3600]", "n3"), 2000), 0);
+    hand_over_unanswered(c, id);
+    displace_arrival(c, move_of(c, id)->number);
     assert_int_equal(move_of(c, id)->phase, PH_MOVE_SENT);
     fc_break(c, SOURCE, TARGET);
     fc_settle(c);
     assert_string_equal(fc_state(c, id), "born n1 n3");
     assert_int_equal(fc_hub(c, SOURCE)->hub.cluster->moves.aborts + c->nodes[TARGET]->joins, 0);
+    fc_destroy(c);
+}
+
+/* While the source is stopped, thousands of children come from a third node, and its own goes on to
+ * that node. Its message is not handled again, and the old state is kept with its figures. */
+static void arrival_outlasts_a_mass_move_of_other_nodes(void **state)
+{
+    char id[16];
+    (void)state;
+    struct fake_cluster *c = create("partition=majority", id);
+    fc_start(c, SOURCE, "other-[1..3000]");
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "other-[1..3000]", "n2"), 5000), 0);
+    fc_send(c, SOURCE, id, "first");
+    fc_run(c, 10);
+    c->nodes[SOURCE]->mute = true;
+    fc_send(c, SOURCE, id, "once");
+    fc_settle(c);
+    hand_over_unanswered(c, id);
+    c->nodes[SOURCE]->mute = false;
+    c->nodes[SOURCE]->paused_ms = c->now_ms + 12000;
+    fc_run(c, 9000);
+    assert_int_equal(fc_wait(c, fc_pin(c, BYSTANDER, "other-[1..3000]", "n3"), 1000), 0);
+    assert_int_equal(fc_wait(c, fc_pin(c, BYSTANDER, id, "n2"), 1000), 0);
+    fc_run(c, 8000);
+    fc_settle(c);
+    assert_int_equal(fc_heard(c, id, "once"), 1);
+    assert_non_null(
+        strstr(fake_last(fc_hub(c, SOURCE), "child_conflict", id)->text, "handled 1 m"));
     fc_destroy(c);
 }
 
@@ -435,7 +478,8 @@ int main(void)
         cmocka_unit_test(call_that_went_with_its_child_ends_when_the_answer_is_lost),
         cmocka_unit_test(state_is_merged_with_an_instance_that_was_started_anew),
         cmocka_unit_test(state_is_merged_with_an_instance_that_came_from_a_third_node),
-        cmocka_unit_test(lost_answer_amid_a_mass_move_merges_nothing),
+        cmocka_unit_test(child_whose_arrival_was_displaced_is_not_merged),
+        cmocka_unit_test(arrival_outlasts_a_mass_move_of_other_nodes),
         cmocka_unit_test(what_was_handled_at_the_target_is_not_handled_again),
         cmocka_unit_test(late_message_keeps_its_place),
         cmocka_unit_test(fenced_source_that_ends_sends_nothing_again),

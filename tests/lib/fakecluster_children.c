@@ -341,6 +341,7 @@ static int kid_deliver(struct ph_child *child, struct ph_message_box *box)
         return 0;
     }
     kid->heard++;
+    kid->handled++;
     node->heard = ph_realloc(node->heard, (node->heard_count + 1) * sizeof *node->heard);
     struct fc_message *message = &node->heard[node->heard_count++];
     message->order = ++node->cluster->hearings;
@@ -363,7 +364,9 @@ static void kid_resume(struct ph_child *child)
 
 static void kid_inspect(const struct ph_child *child, struct ph_child_info *info)
 {
-    info->queue = !ph_queue_is_empty(&((struct fc_kid *)ph_child_tail(child))->unread);
+    struct fc_kid *kid = ph_child_tail(child);
+    info->queue = !ph_queue_is_empty(&kid->unread);
+    info->handled = kid->handled;
 }
 
 static bool has_args(const struct ph_spec *spec, const char *args)

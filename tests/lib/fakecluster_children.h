@@ -14,7 +14,8 @@ struct fc_kid {
     unsigned renewals; /* how often it was told a higher epoch */
     unsigned resumes;  /* … and that there is a lease again */
     char state[128];
-    uint64_t heard; /* messages, over all its instances: the number of its ballast */
+    uint64_t heard;   /* messages, over all its instances: the number of its ballast */
+    uint64_t handled; /* … and since it came to this node */
     struct ph_queue unread;
 };
 
