@@ -349,8 +349,10 @@ void ph_mail_route(struct ph_hub *hub, const char *id, size_t length,
     }
     enum way way = way_of(hub, entry, &to);
     bool behind = ph_entry_rare(entry)->mail && ph_entry_rare(entry)->mail->waiting.first;
-    if (message->hops > HOPS_MAX && way == WAY_AWAY) {
+    bool circles = message->hops > HOPS_MAX;
+    if (circles) /* also if it waits here: no node would read such a count */
         message->hops = 0;
+    if (circles && way == WAY_AWAY) {
         behind = true; /* the nodes that forwarded it do not know yet where the child is */
         look_again(hub, hub->cluster->heartbeat_ms);
     }
