@@ -153,6 +153,8 @@ void ph_cluster_on_frame(struct ph_hub *hub, struct ph_event *event)
     struct ph_unpack frame;
     if (!member || hub->stopped)
         return;
+    if (hub->now_ms - cluster->reviewed_ms >= ph_cluster_suspect_ms(cluster))
+        ph_cluster_review(hub); /* notices a suspension before a frame from that time is obeyed */
     ph_unpack_init(&frame, event->frame.bytes.data, event->frame.bytes.length);
     uint64_t type = ph_unpack_uint(&frame, PH_FRAMES - 1);
     uint64_t from = ph_unpack_uint(&frame, UINT64_MAX), to = ph_unpack_uint(&frame, UINT64_MAX);

@@ -214,15 +214,16 @@ static uint64_t pause_ms(const struct ph_cluster *cluster)
 /* After a suspension of this node (it was stopped, or its machine slept or was overloaded) all
  * others seem to have been silent. Their frames may still be unread, so it listens before it
  * declares anyone dead. */
-void ph_cluster_note_pause(struct ph_hub *hub)
+bool ph_cluster_note_pause(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    bool paused = cluster->reviewed_ms && hub->now_ms - cluster->reviewed_ms >= pause_ms(cluster);
+    uint64_t paused_ms = cluster->reviewed_ms ? hub->now_ms - cluster->reviewed_ms : 0;
     bool again = cluster->awake_ms && hub->now_ms - cluster->awake_ms < cluster->dead_after_ms;
     /* Once within dead-after, or a node that is always slow would never decide. */
-    if (paused && !again)
+    if (paused_ms >= pause_ms(cluster) && !again)
         cluster->awake_ms = hub->now_ms;
     cluster->reviewed_ms = hub->now_ms;
+    return paused_ms >= ph_cluster_suspect_ms(cluster);
 }
 
 /* Is a member of the view silent, but not for long enough to be dead? Then plans the decision for
@@ -379,11 +380,13 @@ static bool is_kept_by_all(const struct ph_cluster *cluster, uint64_t now_ms)
     return any;
 }
 
-/* Would `view` drop a member that this node reaches, and keep one that may be dead? */
+/* Would `view` drop a member that this node reaches, and keep one that may be dead? Or has the link
+ * that the member misses been silent for less than dead-after? Rows show it earlier. */
 static bool is_premature(const struct ph_cluster *cluster, const struct nodes *nodes,
                          const struct ph_view_set *view, uint64_t now_ms)
 {
-    bool drops = false, unproven = false;
+    uint64_t margin_ms = cluster->dead_after_ms - ph_cluster_suspect_ms(cluster);
+    bool drops = false, unproven = now_ms < cluster->matrix_since_ms + margin_ms;
     for (uint32_t i = 0; i < nodes->count; i++) {
         const struct ph_member *member = nodes->members[i];
         if (!member || member->info.self || !member->info.in_view ||

@@ -16,8 +16,8 @@
 PH_MUST_CHECK bool ph_cluster_decide(struct ph_hub *, bool *keep);
 
 /* Call this before each review. It detects that this node was suspended, because others then only
- * seem to have been silent. */
-void ph_cluster_note_pause(struct ph_hub *);
+ * seem to have been silent. True: for so long that they have stopped counting on it. */
+bool ph_cluster_note_pause(struct ph_hub *);
 
 /* Do its heartbeats arrive, so that its row of the matrix is current? */
 bool ph_member_has_row(const struct ph_cluster *, const struct ph_member *, uint64_t now_ms);

@@ -164,7 +164,11 @@ void ph_cluster_review(struct ph_hub *hub)
     struct ph_cluster *cluster = hub->cluster;
     (void)ph_due_take(cluster, PH_DUE_REVIEW);
     bool keep[PH_MEMBERS_MAX];
-    ph_cluster_note_pause(hub);
+    if (ph_cluster_note_pause(hub) && cluster->in_view > 1) {
+        /* The others may have gone on without this node, and its unread frames be outdated. */
+        ph_cluster_ask_again(cluster);
+        ph_cluster_publish(hub);
+    }
     ph_options_review(hub);
     ph_session_review_departures(hub);
     bool due = hub->now_ms >= cluster->decide_ms || cluster->quorum.waits;

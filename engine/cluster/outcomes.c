@@ -6,6 +6,7 @@
 #include "engine/base/alloc.h"
 #include "engine/cluster/implied.h"
 #include "engine/cluster/intents.h"
+#include "engine/cluster/rivals.h"
 #include "engine/cluster/wire_numbers.h"
 #include "engine/spec/spec.h"
 
@@ -152,10 +153,21 @@ static void refuse_request(struct ph_member *member, const char *id, size_t leng
     put_outcome(&outcomes_for(member)->batch, id, length, &outcome, text);
 }
 
+/* Has the request waited through a suspension of this node? Then the others may have taken the
+ * child over since, and a restart must not count as later than that. */
+static bool may_be_outdated(const struct ph_hub *hub, const struct ph_member *member)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    return !member->answered && cluster->awake_ms &&
+           hub->now_ms - cluster->awake_ms < cluster->dead_after_ms;
+}
+
 static void obey(struct ph_hub *hub, struct ph_member *member, struct ph_child *child,
                  enum ph_event_type verb, uint64_t token)
 {
-    if (verb == PH_EVENT_RESTART)
+    if (verb == PH_EVENT_RESTART && may_be_outdated(hub, member))
+        ph_rivals_note_restart_at(child, member->clock);
+    else if (verb == PH_EVENT_RESTART)
         ph_cluster_note_restart(hub, child);
     struct ph_super_call call = {
         .event = verb == PH_EVENT_START ? PH_SUPER_START : PH_SUPER_RESTART,
