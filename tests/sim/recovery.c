@@ -121,6 +121,9 @@ void sim_recovery_record(struct sim_hub *hub, const struct ph_record *record)
     const char *type = record->type;
     if (strcmp(type, "hook_failed") == 0)
         hub->recovery.failed = true;
+    /* A round that began between two handlers of a configuration has not asked them all. */
+    if (strcmp(type, "hook_added") == 0 && hub->hub.after.recovery.holds)
+        hub->recovery.failed = true;
     if (strcmp(type, "recovery_released") == 0 && !has_passed(&hub->recovery))
         sim_fail(sim, "%s is released, and no round of pre_recovery has succeeded",
                  hub->node->name);
