@@ -147,7 +147,14 @@ static void lost_answer_returns_nobody(void **state)
     struct fake_cluster *c = *state;
     start_on_first(c, few);
     c->drop[PH_FRAME_MOVE_REPLIES] = 1;
-    assert_int_equal(fc_wait(c, fc_pin(c, 0, few, "n2"), 60000), 0);
+    struct ph_op *pin = fc_pin(c, 0, few, "n2");
+    fc_run(c, 100);
+    assert_int_equal(half(c, 0)->moves.out, 8);
+    for (const struct ph_transfer *move = half(c, 0)->moves.first; move; move = move->next)
+        assert_int_equal(ph_arrivals_find(&half(c, 1)->moves.arrivals,
+                                          (struct ph_arrival){1, move->number, move->epoch}),
+                         PH_ARRIVAL_KNOWN);
+    assert_int_equal(fc_wait(c, pin, 60000), 0);
     assert_int_equal(half(c, 0)->moves.moved_out, 8);
     assert_states(c, 8, "born n1 n2");
 }

@@ -536,7 +536,7 @@ static void guests_go_on_beside_one_outsider(void **state)
     begin_with(c, 2, ~0u);
     fc_split(c, 1 << 1);
     begin_with(c, 4, ~0u);
-    fc_run_as_one(c, 1000);
+    fc_run_as_one(c, 3000);
     restart_with(c, 1, ~0u);
     restart_with(c, 0, ~0u);
     fc_run_as_one(c, 600);
