@@ -386,7 +386,8 @@ static bool is_premature(const struct ph_cluster *cluster, const struct nodes *n
                          const struct ph_view_set *view, uint64_t now_ms)
 {
     uint64_t margin_ms = cluster->dead_after_ms - ph_cluster_suspect_ms(cluster);
-    bool drops = false, unproven = now_ms < cluster->matrix_since_ms + margin_ms;
+    bool early = now_ms < cluster->matrix_since_ms + margin_ms;
+    bool drops = false, unproven = false;
     for (uint32_t i = 0; i < nodes->count; i++) {
         const struct ph_member *member = nodes->members[i];
         if (!member || member->info.self || !member->info.in_view ||
@@ -397,7 +398,7 @@ static bool is_premature(const struct ph_cluster *cluster, const struct nodes *n
         else
             drops = true;
     }
-    return drops && unproven;
+    return drops && (unproven || early);
 }
 
 static bool anyone_catches_up(const struct ph_cluster *cluster, uint64_t now_ms)

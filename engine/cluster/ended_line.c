@@ -34,21 +34,22 @@ static uint64_t get(const struct ph_hub *hub, const char *id, size_t length, uns
     return setting ? ph_entry_setting(setting) : 0;
 }
 
-static uint64_t value_of(struct ph_line_to_keep end, unsigned number)
+static uint64_t value_of(struct ph_line_to_keep kept, unsigned number)
 {
-    if (!end.line)
+    if (!kept.line)
         return 0;
     if (number < PH_ENDED_LINE_ONCE)
-        return number ? ph_spec_replaced_hash(end.line, number - 1) : ph_spec_runs_hash(end.line);
-    if (!ph_spec_runs_once(end.line))
+        return number ? ph_spec_replaced_hash(kept.line, number - 1) : ph_spec_runs_hash(kept.line);
+    if (!ph_spec_runs_once(kept.line))
         return 0;
-    return end.cut_short ? ONCE_STOPPED : ONCE_DONE;
+    return kept.cut_short ? ONCE_STOPPED : ONCE_DONE;
 }
 
 struct ph_entry *ph_ended_line_setting(struct ph_hub *hub, const char *id, size_t length,
-                                       struct ph_line_to_keep end, unsigned number, uint64_t *value)
+                                       struct ph_line_to_keep kept, unsigned number,
+                                       uint64_t *value)
 {
-    *value = value_of(end, number);
+    *value = value_of(kept, number);
     if (!*value && !get(hub, id, length, number))
         return NULL;
     struct ph_text name = name_of(id, length, number);

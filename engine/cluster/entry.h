@@ -66,8 +66,8 @@ struct ph_entry {
     bool copies_not : 1;   /* the next move sends the whole state, because a copy failed */
     bool was_late : 1;     /* a move of it has failed after its time-out, see move_window.h */
     bool left_not : 1; /* this node leaves and no node has taken the child, see ph_move_is_last */
+    bool may_stay : 1; /* with `left_not`: it was refused while this node could still stay */
     unsigned came_from : 5; /* the source of the child's move to this node, see ph_move_has_come */
-    bool may_stay : 1;      /* with `left_not`: it was refused while this node could still stay */
 
     /* By sync.c, want.c, directory.c: */
     bool written : 1; /* this run of the node wrote the present intent */

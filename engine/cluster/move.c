@@ -179,9 +179,9 @@ void ph_move_finish(struct ph_hub *hub, struct ph_transfer *move, enum ph_move_p
         evict_oldest(hub);
 }
 
-/* If the arrival may have been displaced, a child that came from that member is taken
- * for the one: a source that is told "never" would merge its state a second time. One that came
- * from elsewhere is not, or the source would drop the only copy of its state. */
+/* If the arrival may have been displaced, a child that came from that member is taken for the one:
+ * a source that is told "never" would merge its state a second time. One that came from elsewhere
+ * is not, or the source would drop the only copy of its state. */
 bool ph_move_has_come(const struct ph_hub *hub, const struct ph_entry *entry, uint16_t member,
                       uint64_t number, uint64_t epoch)
 {

@@ -37,10 +37,10 @@ static struct ph_version next_version(struct ph_hub *hub)
 
 /* An equal hash is written again, because another node may be dropping it. */
 static bool write_line_setting(struct ph_hub *hub, const char *id, size_t length,
-                               struct ph_line_to_keep end, unsigned number)
+                               struct ph_line_to_keep kept, unsigned number)
 {
     uint64_t value;
-    struct ph_entry *setting = ph_ended_line_setting(hub, id, length, end, number, &value);
+    struct ph_entry *setting = ph_ended_line_setting(hub, id, length, kept, number, &value);
     if (setting)
         write_intent(hub, setting,
                      &(struct ph_intent){.version = next_version(hub), .setting = value});
@@ -50,13 +50,13 @@ static bool write_line_setting(struct ph_hub *hub, const char *id, size_t length
 /* Writes the settings for the line of a child, or drops them: see ended_line.h. False: there was
  * nothing to write. */
 static bool write_line(struct ph_hub *hub, const char *id, size_t length,
-                       struct ph_line_to_keep end)
+                       struct ph_line_to_keep kept)
 {
     unsigned number = 0;
-    while (number < PH_ENDED_LINE_ONCE && write_line_setting(hub, id, length, end, number))
+    while (number < PH_ENDED_LINE_ONCE && write_line_setting(hub, id, length, kept, number))
         number++;
     if (number)
-        (void)write_line_setting(hub, id, length, end, PH_ENDED_LINE_ONCE);
+        (void)write_line_setting(hub, id, length, kept, PH_ENDED_LINE_ONCE);
     return number > 0;
 }
 

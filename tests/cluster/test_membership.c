@@ -194,17 +194,21 @@ static void awaited_rows_are_enough_to_begin(void **state)
 }
 
 /* Until a node hears of a crash itself, the crash looks like a broken link of a member that has
- * heard of it. Whichever of the two that link would cost, the living one stays. */
+ * heard of it. Whichever of the two that link would cost, the living one stays. With a long
+ * dead-after the news is later than all fixed waits of the decision. */
 static void late_news_of_a_crash_costs_no_member(void **state)
 {
     (void)state;
-    for (unsigned round = 0; round < 12; round++) {
+    for (unsigned i = 0; i < 24; i++) {
         struct fake_cluster *c = fc_create_settled(3, "partition=majority");
+        unsigned round = i % 12, heartbeats = i < 12 ? 3 : 8;
+        for (unsigned node = 0; i >= 12 && node < 3; node++)
+            fc_hub(c, node)->hub.cluster->dead_after_ms = 10000;
         unsigned dead = round % 3, early = (dead + 1 + round / 3 % 2) % 3, late = 3 - dead - early;
         fc_run(c, 1000 + round / 6 * PH_HEARTBEAT_MS / 2);
         fc_kill(c, dead, true);
         fc_refuse(c, early, dead);
-        fc_run(c, 3 * PH_HEARTBEAT_MS);
+        fc_run(c, (uint64_t)heartbeats * PH_HEARTBEAT_MS);
         fc_refuse(c, late, dead);
         fc_settle(c);
         assert_int_equal(fake_count_records(fc_hub(c, late), "node_down"), 1);
