@@ -532,18 +532,20 @@ static void nodes_that_end_unheard_keep_their_journals(void **state)
 static void guests_go_on_beside_one_outsider(void **state)
 {
     (void)state;
-    struct fake_cluster *c = create_hub(2, false);
-    begin_with(c, 2, ~0u);
-    fc_split(c, 1 << 1);
-    begin_with(c, 4, ~0u);
-    fc_run_as_one(c, 3000);
-    restart_with(c, 1, ~0u);
-    restart_with(c, 0, ~0u);
-    fc_run_as_one(c, 600);
-    fc_heal(c);
-    fc_end(c, 4);
-    expect_all_running(c);
-    fc_destroy(c);
+    for (unsigned wait_ms = 1000; wait_ms <= 3000; wait_ms += 2000) {
+        struct fake_cluster *c = create_hub(2, false);
+        begin_with(c, 2, ~0u);
+        fc_split(c, 1 << 1);
+        begin_with(c, 4, ~0u);
+        fc_run_as_one(c, wait_ms);
+        restart_with(c, 1, ~0u);
+        restart_with(c, 0, ~0u);
+        fc_run_as_one(c, 600);
+        fc_heal(c);
+        fc_end(c, 4);
+        expect_all_running(c);
+        fc_destroy(c);
+    }
 }
 
 /* Two nodes return on both sides of a cut. Each takes the other one for a node of the larger hub.
