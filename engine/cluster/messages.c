@@ -98,6 +98,8 @@ void ph_mail_drop(struct ph_hub *hub, struct ph_entry *entry, int code, const ch
         return;
     ph_order_take_early(hub, mail, &mail->waiting);
     drop_all(hub, &mail->waiting, code, why);
+    /* A start may keep an instance that is moving, but its receive sequences are gone. */
+    mail->stream = 0;
     if (!entry->has_child)
         free_mail(mail);
 }

@@ -362,6 +362,30 @@ static void many_moves_ask_for_no_early_grace_period(void **state)
     fc_settle(c);
 }
 
+/* A child that moves is stopped only afterwards, so a start before that keeps the instance. The
+ * stop has dropped its receive sequences, so every sender begins a new one, also the source and the
+ * target. */
+static void stop_that_is_taken_back_holds_up_no_call(void **state)
+{
+    struct fake_cluster *c = *state;
+    fc_send(c, TARGET, id, "before");
+    fc_send(c, THIRD, id, "before");
+    fc_run(c, 10);
+    c->nodes[TARGET]->slow = true;
+    fc_pin_mode(c, SOURCE, id, "n2", PH_MOVE_COLD);
+    fc_run(c, 10);
+    fake_stop(fc_hub(c, THIRD), id);
+    fc_run(c, 10);
+    fake_start(fc_hub(c, THIRD), id, "");
+    fc_run(c, 10);
+    fake_up(fc_hub(c, TARGET), id);
+    c->nodes[TARGET]->slow = false;
+    fc_settle(c);
+    assert_memory_equal(fc_state(c, id), "born n1 n2", 10);
+    for (unsigned node = SOURCE; node <= THIRD; node++)
+        assert_int_equal(fc_wait(c, fc_call(c, node, id, "after"), 500), 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -381,6 +405,7 @@ int main(void)
         TEST(answer_is_for_the_generation_that_asked),
         TEST(messages_follow_the_answer_at_once),
         TEST(late_message_comes_first),
+        TEST(stop_that_is_taken_back_holds_up_no_call),
         TEST(message_after_the_move_comes_first),
         TEST(earlier_grace_period_does_not_count),
         TEST(many_moves_ask_for_no_early_grace_period),
