@@ -50,38 +50,6 @@ enum {
     BORN_LATER,   /* it waits for its first instance */
 };
 
-/* ---- Lists ----------------------------------------------------------------------------------- */
-
-void ph_routed_messages_init(struct ph_routed_messages *messages)
-{
-    *messages = (struct ph_routed_messages){.last = &messages->first};
-}
-
-void ph_routed_messages_add(struct ph_routed_messages *messages,
-                            const struct ph_routed_message *message)
-{
-    struct ph_routed_message *copy = ph_alloc(sizeof *copy);
-    *copy = *message;
-    copy->next = NULL;
-    *messages->last = copy;
-    messages->last = &copy->next;
-    messages->count++;
-}
-
-bool ph_routed_messages_take(struct ph_routed_messages *messages, struct ph_routed_message *message)
-{
-    struct ph_routed_message *first = messages->first;
-    if (!first)
-        return false;
-    messages->first = first->next;
-    if (!messages->first)
-        messages->last = &messages->first;
-    messages->count--;
-    *message = *first;
-    ph_free(first);
-    return true;
-}
-
 /* ---- Send sequences -------------------------------------------------------------------------- */
 
 /* The sender: one generation of a hub on a node. */
@@ -354,12 +322,30 @@ static struct ph_sequence *begin_sequence(struct ph_hub *hub, struct ph_mail *ma
     return add_sequence(hub, mail, message->origin, message->after, 1);
 }
 
+static bool is_used(const struct ph_hub *hub, const struct ph_sequence *sequence)
+{
+    return sequence->early || sequence->used_ms + FORGET_MS >= hub->now_ms;
+}
+
+/* Each restart of a node makes a new sender, so the sequences of former ones would pile up. */
+static void forget_unused(const struct ph_hub *hub, struct ph_mail *mail)
+{
+    struct ph_sequence *next;
+    for (struct ph_sequence *sequence = mail->sequences; sequence; sequence = next) {
+        next = sequence->next;
+        if (!is_used(hub, sequence) && !sequence->since_ms)
+            drop_sequence(mail, sequence);
+    }
+}
+
 static struct ph_sequence *sequence_for(struct ph_hub *hub, struct ph_mail *mail,
                                         const struct ph_routed_message *message)
 {
     struct ph_sequence *sequence = find_sequence(mail, message->origin);
-    if (!sequence)
+    if (!sequence) {
+        forget_unused(hub, mail);
         return begin_sequence(hub, mail, message);
+    }
     sequence->used_ms = hub->now_ms;
     return sequence;
 }
@@ -430,7 +416,8 @@ bool ph_order_own_came(struct ph_hub *hub, struct ph_mail *mail)
         return true;
     uint64_t origin = own_origin(hub->cluster);
     struct ph_sequence *sequence = find_sequence(mail, origin);
-    if (!sequence && went_to_another(hub->cluster, mail)) {
+    bool forgotten = mail->sent_ms + FORGET_MS < hub->now_ms;
+    if (!sequence && (forgotten || went_to_another(hub->cluster, mail))) {
         mail->stream = 0;
         return true;
     }
@@ -525,11 +512,6 @@ void ph_order_take_early(struct ph_hub *hub, struct ph_mail *mail,
 }
 
 /* ---- Moves ----------------------------------------------------------------------------------- */
-
-static bool is_used(const struct ph_hub *hub, const struct ph_sequence *sequence)
-{
-    return sequence->early || sequence->used_ms + FORGET_MS >= hub->now_ms;
-}
 
 void ph_order_pack(const struct ph_hub *hub, const struct ph_mail *mail, struct ph_text *out)
 {

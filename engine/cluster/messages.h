@@ -28,6 +28,7 @@
 #include "engine/base/pack.h"
 #include "engine/child/kind.h"
 #include "engine/cluster/calls.h"
+#include "engine/cluster/message_list.h"
 #include "engine/cluster/parting.h"
 #include "engine/hub/hooks.h"
 
@@ -35,23 +36,6 @@ struct ph_cluster;
 struct ph_entry;
 struct ph_hub;
 struct ph_member;
-
-/* A message that passes through the hub, with what its receivers need to keep the order. */
-struct ph_routed_message {
-    struct ph_routed_message *next;
-    struct ph_message_box *box; /* owned; NULL: it was dropped, and only its number counts */
-    /* Its sender, the send sequence and the number in that; origin 0: not numbered yet. */
-    uint64_t origin, stream, number;
-    uint64_t after, after_sent; /* the sender's previous sequence (0: none), and its last number */
-    uint64_t token;             /* number of its call, while another node has a copy; 0: none */
-    unsigned hops;              /* number of nodes that have forwarded it */
-};
-
-/* A list of messages, which owns them. */
-struct ph_routed_messages {
-    struct ph_routed_message *first, **last;
-    unsigned count;
-};
 
 /* A receive sequence: what one sender sends to a child, as the child's node sees it. */
 struct ph_sequence {
@@ -169,10 +153,6 @@ void ph_mail_end(struct ph_hub *); /* of the hub: messages and calls that wait f
 void ph_mail_fini(struct ph_hub *);
 
 /* ---- message_order.c ------------------------------------------------------------------------- */
-
-void ph_routed_messages_init(struct ph_routed_messages *);
-void ph_routed_messages_add(struct ph_routed_messages *, const struct ph_routed_message *copied);
-bool ph_routed_messages_take(struct ph_routed_messages *, struct ph_routed_message *first);
 
 /* Gives a message of this node the next number. `to`: the member that it is sent to; NULL: it stays
  * here. */

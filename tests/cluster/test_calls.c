@@ -10,7 +10,7 @@
 
 #include "engine/base/op.h"
 
-enum { SOURCE, TARGET, THIRD };
+enum { SOURCE, TARGET, THIRD, FORGOTTEN_MS = 65000 };
 
 static char id[16];
 
@@ -386,6 +386,50 @@ static void stop_that_is_taken_back_holds_up_no_call(void **state)
         assert_int_equal(fc_wait(c, fc_call(c, node, id, "after"), 500), 0);
 }
 
+/* More messages wait for a paused child than there is room for, also for their numbers alone. */
+static void flood_during_a_move_holds_up_no_later_call(void **state)
+{
+    enum { EACH = PH_MAILBOX_MAX + 1000 };
+    struct fake_cluster *c = *state;
+    struct ph_child *child = pause_child(c, PH_MOVE_COLD);
+    for (unsigned i = 0; i < EACH; i++) {
+        fc_send(c, THIRD, id, "x");
+        fc_send(c, TARGET, id, "x");
+        if (i % 1000 == 0)
+            fc_run(c, 1);
+    }
+    fc_run(c, 10);
+    end_save(c, child);
+    fc_run_until_at(c, id, TARGET);
+    for (unsigned node = TARGET; node <= THIRD; node++)
+        assert_int_equal(fc_wait(c, fc_call(c, node, id, "after"), 1000), 0);
+    assert_int_equal(fc_heard(c, id, "x"), PH_MAILBOX_MAX);
+}
+
+/* The child comes without the sequence of a sender that has long been silent. */
+static void child_that_comes_to_an_old_sender_misses_nothing(void **state)
+{
+    struct fake_cluster *c = *state;
+    fc_send(c, TARGET, id, "long ago");
+    fc_run(c, FORGOTTEN_MS);
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, id, "n2"), 1000), 0);
+    fc_run(c, FORGOTTEN_MS);
+    assert_int_equal(fc_hub(c, TARGET)->hub.cluster->mail.gaps, 0);
+}
+
+/* Each restart of a node makes a new sender, so a sequence goes when the next one comes. */
+static void former_senders_are_forgotten(void **state)
+{
+    struct fake_cluster *c = *state;
+    fc_send(c, TARGET, id, "long ago");
+    fc_run(c, FORGOTTEN_MS);
+    fc_send(c, THIRD, id, "now");
+    fc_run(c, 10);
+    const struct ph_mail *mail = fc_hub(c, SOURCE)->hub.cluster->mail.mails;
+    assert_non_null(mail->sequences);
+    assert_null(mail->sequences->next);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -406,6 +450,9 @@ int main(void)
         TEST(messages_follow_the_answer_at_once),
         TEST(late_message_comes_first),
         TEST(stop_that_is_taken_back_holds_up_no_call),
+        TEST(flood_during_a_move_holds_up_no_later_call),
+        TEST(child_that_comes_to_an_old_sender_misses_nothing),
+        TEST(former_senders_are_forgotten),
         TEST(message_after_the_move_comes_first),
         TEST(earlier_grace_period_does_not_count),
         TEST(many_moves_ask_for_no_early_grace_period),
