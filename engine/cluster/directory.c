@@ -308,8 +308,7 @@ static void put_tombstone(struct ph_directory *directory, struct ph_entry *entry
     ph_fifo_put(&directory->tombstones, entry);
 }
 
-/* An entry with neither a spec nor a setting. A pin alone does not count. */
-static bool is_tombstone(const struct ph_entry *entry)
+bool ph_entry_is_tombstone(const struct ph_entry *entry)
 {
     return !ph_entry_spec_rcu(entry) && !ph_entry_setting(entry);
 }
@@ -399,8 +398,8 @@ static void set_pin(struct ph_entry *entry, struct ph_version version, uint64_t 
 
 void ph_directory_drop_old_pin(struct ph_entry *entry, const struct ph_intent *intent)
 {
-    bool begins =
-        intent->spec && is_tombstone(entry) && entry->clock && entry->clock < intent->version.clock;
+    bool begins = intent->spec && ph_entry_is_tombstone(entry) && entry->clock &&
+                  entry->clock < intent->version.clock;
     if (begins && !intent->pinned.clock && ph_entry_pin(entry) &&
         ph_entry_more(entry)->pinned.clock < intent->version.clock)
         set_pin(entry, (struct ph_version){0}, 0);
@@ -418,12 +417,14 @@ bool ph_directory_want(struct ph_directory *directory, struct ph_entry *entry,
     uint64_t hash = ph_entry_hash(entry), old = fingerprint(entry, hash);
     if (wants)
         take_want(directory, entry, intent, now_ms);
+    if (!ph_entry_spec_rcu(entry))
+        directory->stop_ms = now_ms;
     if (pins)
         set_pin(entry, intent->pinned, intent->pin);
     uint64_t change = old ^ fingerprint(entry, hash);
     directory->hash ^= change;
     directory->bucket[ph_hash_bucket(hash)] ^= change;
-    if (is_tombstone(entry) && !entry->in_tombstones) {
+    if (ph_entry_is_tombstone(entry) && !entry->in_tombstones) {
         if (!wants)
             set_stopped_ms(directory, entry, now_ms);
         put_tombstone(directory, entry);
@@ -468,12 +469,18 @@ static bool is_needed(const struct ph_entry *entry, uint64_t before_ms)
     const struct ph_rare *rare = ph_entry_rare(entry);
     if (rare->moved_to && rare->moved_ms >= before_ms)
         return true;
-    return !is_tombstone(entry) || ph_entry_first_rcu(entry) || ph_entry_first_unfit_rcu(entry) ||
-           entry->has_child || ph_entry_more(entry)->pending || ph_entry_move(entry) ||
-           rare->merge || ph_entry_more(entry)->retained || ph_entry_more(entry)->parting ||
-           rare->mail || rare->fit || rare->seat || rare->replica || rare->stream ||
-           ph_entry_first_replica_rcu(entry) || entry->own.number || entry->queued ||
-           entry->pushing || entry->noted || entry->waiting || entry->waits_pinned;
+    return !ph_entry_is_tombstone(entry) || ph_entry_first_rcu(entry) ||
+           ph_entry_first_unfit_rcu(entry) || entry->has_child || ph_entry_more(entry)->pending ||
+           ph_entry_move(entry) || rare->merge || ph_entry_more(entry)->retained ||
+           ph_entry_more(entry)->parting || rare->mail || rare->fit || rare->seat ||
+           rare->replica || rare->stream || ph_entry_first_replica_rcu(entry) ||
+           entry->own.number || entry->queued || entry->pushing || entry->noted || entry->waiting ||
+           entry->waits_pinned;
+}
+
+bool ph_directory_has_stops(const struct ph_directory *directory, uint64_t from_ms)
+{
+    return directory->tombstones.count && directory->stop_ms >= from_ms;
 }
 
 bool ph_directory_purge(struct ph_directory *directory, uint64_t before_ms, unsigned limit)
@@ -481,20 +488,20 @@ bool ph_directory_purge(struct ph_directory *directory, uint64_t before_ms, unsi
     for (unsigned i = 0; i < limit && directory->tombstones.count; i++) {
         struct ph_entry *entry = ph_fifo_peek(&directory->tombstones, 0);
         const struct ph_entry *next = ph_fifo_peek(&directory->tombstones, 1);
-        bool young = is_tombstone(entry) && ph_tombstone_ms(entry) >= before_ms;
+        bool young = ph_entry_is_tombstone(entry) && ph_tombstone_ms(entry) >= before_ms;
         /* An entry that was stopped again has a new time, but its old place in the list. It must
          * not hold up the older ones behind it, so it goes to the end. */
-        if (young &&
-            (!next || (is_tombstone(next) && ph_tombstone_ms(next) >= ph_tombstone_ms(entry))))
+        if (young && (!next || (ph_entry_is_tombstone(next) &&
+                                ph_tombstone_ms(next) >= ph_tombstone_ms(entry))))
             return false;
         ph_fifo_take(&directory->tombstones);
         entry->in_tombstones = false;
         if (young) {
             put_tombstone(directory, entry);
-        } else if (is_tombstone(entry) && is_needed(entry, before_ms)) {
+        } else if (ph_entry_is_tombstone(entry) && is_needed(entry, before_ms)) {
             set_stopped_ms(directory, entry, before_ms); /* still in use: looked at again later */
             put_tombstone(directory, entry);
-        } else if (is_tombstone(entry)) {
+        } else if (ph_entry_is_tombstone(entry)) {
             forget(directory, entry);
             add(&directory->entries, -1);
             ph_registry_remove_entry(directory->registry, entry->id);
@@ -619,7 +626,7 @@ bool ph_directory_place(struct ph_directory *directory, struct ph_entry *entry, 
     if (placed && placed->state == PH_STATE_RUNNING)
         ph_entry_arrived(entry, placed->epoch);
     ph_directory_trim(directory, entry);
-    if (!placed && is_tombstone(entry) && !entry->in_tombstones)
+    if (!placed && ph_entry_is_tombstone(entry) && !entry->in_tombstones)
         put_tombstone(directory, entry); /* even if nothing else is known */
     if (!placed && !placement)
         return false;

@@ -124,6 +124,7 @@ bool ph_directory_note_unfit(struct ph_directory *, struct ph_entry *,
 /* Removes such notes if their round is void. */
 void ph_directory_drop_unfits(struct ph_directory *, struct ph_entry *);
 
+bool ph_entry_is_tombstone(const struct ph_entry *); /* no spec, no setting; a pin does not count */
 /* When it arrived, or later if it is kept beyond its time. */
 static inline uint64_t ph_tombstone_ms(const struct ph_entry *tombstone)
 {
@@ -152,6 +153,8 @@ struct ph_placement *ph_directory_placement(const struct ph_directory *, const s
 /* Frees tombstones that are older than `before_ms` and that nothing refers to. Looks at `limit` of
  * them at most. True: there may be more. */
 bool ph_directory_purge(struct ph_directory *, uint64_t before_ms, unsigned limit);
+/* May it have tombstones that came at `from_ms` or later? */
+bool ph_directory_has_stops(const struct ph_directory *, uint64_t from_ms);
 
 /* At the end of a step: frees what was removed, after a grace period. */
 void ph_directory_reclaim(struct ph_directory *);

@@ -42,6 +42,7 @@ struct ph_directory {
     uint64_t touched; /* entries looked at so far */
     uint32_t round[PH_MEMBERS_MAX], valid_from[PH_MEMBERS_MAX];
     struct ph_fifo tombstones;
+    uint64_t stop_ms;              /* none of them came later */
     struct cds_list_head failures; /* see failure_list.h */
     size_t failure_count;
     struct ph_terms *terms[PH_TERMS_CACHED]; /* those that were used lately */

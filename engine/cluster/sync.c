@@ -132,8 +132,23 @@ void ph_cluster_push_work(struct ph_hub *hub)
 
 /* ---- Intents: repair ----------------------------------------------------------------------- */
 
+/* Tombstones that came from this time on are still needed against a member other than `but`, which
+ * was not seen with equal intents since. */
+static uint64_t unconfirmed_from_ms(const struct ph_cluster *cluster, const struct ph_member *but)
+{
+    uint64_t from_ms = PH_NEVER;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        if (member != but && ph_member_may_want(member) && member->equal_ms < from_ms)
+            from_ms = member->equal_ms;
+    }
+    return from_ms;
+}
+
 /* Compares the hashes in the frame with those of this node's intents, and starts a repair of the
- * buckets that differ, if `sent`: that is, if the member has asked for it. */
+ * buckets that differ, if `sent`: that is, if the member has asked for it. One that has missed both
+ * the start and the stop of a child has equal hashes. It gets the tombstone too while a third
+ * member may want the child, since it may be the only node left when that one returns. */
 void ph_sync_compare(struct ph_hub *hub, struct ph_member *member, struct ph_unpack *frame,
                      bool sent)
 {
@@ -149,23 +164,26 @@ void ph_sync_compare(struct ph_hub *hub, struct ph_member *member, struct ph_unp
     if (!any) /* it has no intents, nor the tombstones, which no hash covers */
         memset(differ, 0xff, sizeof differ);
     member->sync.repairing = true;
+    member->sync.repair_stops_ms = unconfirmed_from_ms(hub->cluster, member);
     member->sync.repair = (struct ph_cursor){0};
     memcpy(member->sync.repair_buckets, differ, sizeof differ);
     if (member->sync.was_old != (member->protocol < PH_PROTOCOL_EXTRAS))
         memset(member->sync.repair_buckets, 0xff, sizeof differ); /* other protocol: all differs */
 }
 
-static bool is_in(const uint64_t *buckets, unsigned bucket)
+static bool may_lack(const struct ph_member *member, const struct ph_entry *entry)
 {
-    return buckets[bucket / 64] >> (bucket % 64) & 1;
+    unsigned bucket = ph_hash_bucket(ph_entry_hash(entry));
+    return (member->sync.repair_buckets[bucket / 64] >> (bucket % 64) & 1) ||
+           (ph_entry_is_tombstone(entry) && ph_tombstone_ms(entry) >= member->sync.repair_stops_ms);
 }
 
-static bool any_bucket(const struct ph_member *member)
+static bool may_lack_any(const struct ph_hub *hub, const struct ph_member *member)
 {
     uint64_t any = 0;
     for (unsigned i = 0; i < PH_BUCKETS / 64; i++)
         any |= member->sync.repair_buckets[i];
-    return any != 0;
+    return any || ph_directory_has_stops(hub->directory, member->sync.repair_stops_ms);
 }
 
 static void finish_repair(struct ph_hub *hub, struct ph_member *member)
@@ -177,7 +195,7 @@ static void finish_repair(struct ph_hub *hub, struct ph_member *member)
     ph_member_send(hub, member, PH_LINK_STREAM, &frame);
 }
 
-/* Walks on through the directory, and gathers the intents of the buckets that differ, until they
+/* Walks on through the directory, and gathers the intents that the member may lack, until they
  * fill a frame. False: the walk is over. */
 static bool gather_repair(struct ph_hub *hub, struct ph_member *member, struct ph_intents *intents)
 {
@@ -188,8 +206,7 @@ static bool gather_repair(struct ph_hub *hub, struct ph_member *member, struct p
             return false;
         if (member->protocol < PH_PROTOCOL_EXTRAS)
             ph_cluster_disown(hub, entry);
-        if (entry->clock &&
-            is_in(member->sync.repair_buckets, ph_hash_bucket(ph_entry_hash(entry)))) {
+        if (entry->clock && may_lack(member, entry)) {
             if (!ph_intents_fit(intents, entry))
                 break;
             ph_intents_add(intents, entry);
@@ -199,12 +216,12 @@ static bool gather_repair(struct ph_hub *hub, struct ph_member *member, struct p
     return true;
 }
 
-/* One step of a repair: sends the member all intents of the buckets that differ, then REPAIRED. */
+/* One step of a repair: sends the member the intents that it may lack, then REPAIRED. */
 static void repair(struct ph_hub *hub, struct ph_member *member, bool many)
 {
     struct ph_intents intents = {.series = many && member->protocol >= PH_PROTOCOL_BATCHES};
     struct ph_text body = PH_TEXT_INIT;
-    bool more = any_bucket(member) && gather_repair(hub, member, &intents);
+    bool more = may_lack_any(hub, member) && gather_repair(hub, member, &intents);
     if (intents.count) {
         ph_intents_pack(&intents, &body);
         send_intents(hub, member, 0, &body);
@@ -525,11 +542,9 @@ void ph_cluster_purge(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     uint64_t before_ms = hub->now_ms > STONE_MIN_MS ? hub->now_ms - STONE_MIN_MS : 0;
-    for (uint16_t slot = 1; slot < cluster->count; slot++) {
-        const struct ph_member *member = cluster->members[slot];
-        if (ph_member_may_want(member) && member->equal_ms < before_ms)
-            before_ms = member->equal_ms;
-    }
+    uint64_t needed_ms = unconfirmed_from_ms(cluster, NULL);
+    if (needed_ms < before_ms)
+        before_ms = needed_ms;
     bool more = ph_directory_log_purge(cluster->directory, ph_hub_slice(hub, REMOVALS_PER_STEP));
     more |= ph_directory_purge(cluster->directory, before_ms, ph_hub_slice(hub, STONES_PER_STEP));
     cluster->purge_ms = more ? hub->now_ms + STONES_GAP_MS : PH_NEVER;

@@ -49,6 +49,7 @@ struct ph_member_sync {
     bool was_old;            /* they were sent in the form for protocol 1 */
     bool repairing;          /* it is being sent those that it may lack: */
     uint64_t repair_buckets[PH_BUCKETS / 64]; /* … the ones of these buckets, */
+    uint64_t repair_stops_ms;                 /* … and tombstones from that time on, */
     struct ph_cursor repair;                  /* … by this walk */
 
     /* The own log. */

@@ -180,6 +180,31 @@ static void drained_nodes_are_no_heirs(void **state)
 
 #define HEIRS_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* The heir has missed both the start and the stop, so its hashes do not show that it lacks the
+ * tombstone. The only other journal that has it is emptied. */
+static void heir_knows_the_stop_of_a_child_that_it_never_knew(void **state)
+{
+    struct fake_cluster *c = *state;
+    fc_start(c, 0, "stays");
+    fc_settle(c);
+    fc_kill(c, 2, false);
+    fc_start(c, 0, "stopped");
+    fc_settle(c);
+    fc_kill(c, 0, false);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 1), "stopped"), 5000), 0);
+    end_node(c, 1);
+    for (unsigned node = 1; node < NODES; node++)
+        begin(c, node);
+    fc_link(c, 1, 2);
+    fc_settle(c);
+    end_node(c, 1);
+    begin(c, 0);
+    fc_link(c, 0, 2);
+    fc_settle(c);
+    assert_int_equal(fc_where(c, "stopped"), FC_NOWHERE);
+    assert_true(fc_where(c, "stays") >= 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -191,6 +216,7 @@ int main(void)
         HEIRS_TEST(journal_without_heirs_waits_for_any_node),
         HEIRS_TEST(node_that_has_left_has_no_heirs),
         HEIRS_TEST(drained_nodes_are_no_heirs),
+        HEIRS_TEST(heir_knows_the_stop_of_a_child_that_it_never_knew),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
