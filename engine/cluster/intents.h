@@ -64,8 +64,9 @@ PH_MUST_CHECK int ph_intents_check(const struct ph_hub *, const struct ph_spec *
 /* Reads a record and applies every intent that is newer than the known one. If a part is malformed,
  * reading fails there; the intents before it are applied. */
 void ph_intents_read(struct ph_hub *, struct ph_unpack *record);
-/* The same for the record of a member, which from protocol 3 on may be a series. */
-void ph_intents_read_from(struct ph_hub *, uint32_t protocol, struct ph_unpack *record);
+/* The same for the record of a member, which from protocol 3 on may be a series. Returns how
+ * many intents it has. */
+size_t ph_intents_read_from(struct ph_hub *, uint32_t protocol, struct ph_unpack *record);
 void ph_intents_fini(struct ph_cluster *); /* frees the recently read specs */
 
 #endif

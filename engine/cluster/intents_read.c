@@ -178,17 +178,18 @@ static size_t take_some(struct ph_hub *hub, struct reader *reader, struct ph_unp
     return count;
 }
 
-void ph_intents_read_from(struct ph_hub *hub, uint32_t protocol, struct ph_unpack *frame)
+size_t ph_intents_read_from(struct ph_hub *hub, uint32_t protocol, struct ph_unpack *frame)
 {
     struct reader reader = {.spec_count = ph_unpack_array(frame, PH_INTENTS_MAX)};
     for (uint32_t i = 0; i < reader.spec_count; i++)
         reader.specs[i].bytes = ph_unpack_bin(frame, PH_SPEC_PACKED_MAX, &reader.specs[i].length);
     reader.series = protocol >= PH_PROTOCOL_BATCHES && ph_unpack_nil(frame);
-    size_t left = ph_unpack_array(frame, reader.series ? PH_SERIES_MAX : PH_INTENTS_MAX);
-    while (left && !frame->broken)
+    size_t count = ph_unpack_array(frame, reader.series ? PH_SERIES_MAX : PH_INTENTS_MAX);
+    for (size_t left = count; left && !frame->broken;)
         left -= take_some(hub, &reader, frame, left);
     for (uint32_t i = 0; i < reader.spec_count; i++)
         ph_spec_put(reader.specs[i].spec);
+    return count;
 }
 
 void ph_intents_read(struct ph_hub *hub, struct ph_unpack *record)

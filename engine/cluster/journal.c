@@ -388,7 +388,7 @@ static void read_record(struct ph_hub *hub, const struct ph_text *bytes)
     else if (kind == RECORD_OPTIONS)
         ph_options_restore(hub, &record);
     else if (kind == RECORD_INTENTS)
-        ph_intents_read(hub, &record);
+        journal_of(hub)->intents_read += ph_intents_read_from(hub, PH_PROTOCOL_EXTRAS, &record);
     else if (kind == RECORD_PAST)
         ph_journal_past_read(hub, &record);
     else if (kind == RECORD_HEIRS)
@@ -459,7 +459,7 @@ static void read_all(struct ph_hub *hub, const struct ph_event *event)
     journal->bytes = journal->renewed_bytes = event->journal.bytes;
     journal->restored_clock = hub->last_epoch;
     journal->renewed_ms = hub->now_ms;
-    journal->renewed_entries = ph_directory_entries(hub->directory);
+    journal->renewed_entries = journal->intents_read;
     if (journal->renewed_entries < journal->bytes / ENTRY_BYTES)
         journal->renewed_entries = journal->bytes / ENTRY_BYTES;
     ph_salvage_sort(hub, &journal->salvage);

@@ -69,6 +69,7 @@ struct ph_journal {
     uint64_t bytes, renewed_bytes; /* present length, and length after the renewal */
     uint64_t renew_bytes;          /* renewed at twice its renewed length plus this */
     uint64_t renewed_entries;      /* entries at the last renewal */
+    uint64_t intents_read;         /* when the hub began; an entry may have had several */
     uint64_t renewed_ms;           /* time of the last renewal */
     uint64_t restored_clock;       /* clock of the newest intent that was read */
     uint64_t reserved_clock;       /* limit of the hub's clock until the next HUB record */

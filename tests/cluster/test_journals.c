@@ -1,6 +1,4 @@
-/*
- * Nodes with a journal: what is wanted outlives the death of one node, or of all of them.
- */
+/* Nodes with a journal: what is wanted outlives the death of one node, or of all of them. */
 #include "tests/lib/fakecluster.h"
 
 #include <setjmp.h>
@@ -165,6 +163,20 @@ static void journal_is_renewed_when_it_has_grown(void **state)
     begin(c, 1);
     fc_settle(c);
     assert_int_equal(count_running(c, "a", 500), 500);
+}
+
+/* Outdated records that were read do not count as content. */
+static void restart_raises_no_limit_of_the_length(void **state)
+{
+    struct fake_cluster *c = *state;
+    fc_start(c, 0, "a-[1..5000]");
+    uint64_t content = c->disks[0].bytes;
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), "a-[1..5000]"), 5000), 0);
+    fc_start(c, 0, "a-[1..5000]");
+    fc_kill(c, 0, true);
+    begin(c, 1);
+    fc_run(c, 20000);
+    assert_in_range(c->disks[0].bytes, 1, 2 * content);
 }
 
 /* A node dies while its journal is renewed: the old one is still whole. */
@@ -757,6 +769,7 @@ int main(void)
         TEST(clock_goes_on_where_it_was, one),
         TEST(journal_is_renewed_when_it_has_grown, one),
         TEST(death_in_a_renewal_loses_nothing, one),
+        TEST(restart_raises_no_limit_of_the_length, one),
         TEST(journal_shrinks_with_what_is_wanted, one),
         TEST(damage_costs_the_children_of_one_record, one),
         TEST(lost_record_changes_nothing_that_others_say, one),
