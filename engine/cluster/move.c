@@ -137,7 +137,7 @@ static void remember(struct ph_hub *hub, struct ph_transfer *move)
     ph_retention_drop(hub, move->entry);
     if (move->incoming)
         note_arrival(hub->cluster, move);
-    else if (move->hot)
+    else if (move->hot && hub->options.hot_handover)
         ph_retention_keep(hub, move, ph_lendable_own(&move->state));
 }
 

@@ -188,6 +188,7 @@ static void take_effect(struct ph_hub *hub)
         return;
     if (!cluster->met) /* they are those of the hub that this node joins */
         ph_recovery_begin(hub);
+    ph_retention_review(hub);
     if (hub->options.partition != before.partition)
         ph_rule_forget_absent(cluster);
     cluster->options_hash = ph_options_hash(&shared->agreed);

@@ -51,8 +51,10 @@ static void drop_void(struct ph_hub *hub, struct ph_entry *entry)
     struct ph_placement *next;
     for (struct ph_placement *at = ph_entry_first_rcu(entry); at; at = next) {
         next = ph_placement_next_rcu(at);
-        if (ph_directory_is_void(hub->directory, at))
-            ph_directory_place(hub->directory, entry, at->member, NULL, NULL);
+        if (!ph_directory_is_void(hub->directory, at))
+            continue;
+        ph_retention_drop_if_restarted(hub, entry);
+        ph_directory_place(hub->directory, entry, at->member, NULL, NULL);
     }
 }
 

@@ -69,6 +69,13 @@ static void expire(struct ph_hub *hub, struct ph_hub_timer *timer)
                      end_of(hub, next) > hub->now_ms ? end_of(hub, next) : hub->now_ms + 1);
 }
 
+void ph_retention_review(struct ph_hub *hub)
+{
+    struct ph_wheel_timer *timer = &hub->cluster->moves.retention.timer.timer;
+    if (ph_wheel_is_armed(timer))
+        ph_wheel_add(&hub->wheel, timer, hub->now_ms + 1);
+}
+
 void ph_retention_keep(struct ph_hub *hub, const struct ph_transfer *move, struct ph_text *state)
 {
     struct ph_entry *entry = move->entry;
@@ -85,9 +92,8 @@ void ph_retention_keep(struct ph_hub *hub, const struct ph_transfer *move, struc
         .claim = ph_rivals_claim(entry),
         .state = ph_text_take(state),
     };
-    struct ph_wheel_timer *timer = &retention->timer.timer;
-    if (!ph_wheel_is_armed(timer) || timer->deadline_ms > end_of(hub, retained))
-        ph_wheel_add(&hub->wheel, timer, end_of(hub, retained)); /* the option may have fallen */
+    if (!ph_wheel_is_armed(&retention->timer.timer))
+        ph_wheel_add(&hub->wheel, &retention->timer.timer, end_of(hub, retained));
     cds_list_add_tail(&retained->link, &retention->states);
     retention->bytes = bytes;
     ph_entry_edit_more(entry)->retained = retained;
@@ -102,6 +108,12 @@ static bool was_restarted(const struct ph_retained *retained)
         if (ph_placement_claim(at).obeys > retained->began_clock)
             return true;
     return false;
+}
+
+void ph_retention_drop_if_restarted(struct ph_hub *hub, struct ph_entry *entry)
+{
+    if (ph_entry_more(entry)->retained && was_restarted(ph_entry_more(entry)->retained))
+        ph_retention_drop(hub, entry);
 }
 
 /* The state is void if the child was stopped, replaced or restarted by a request since. */

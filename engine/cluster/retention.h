@@ -29,10 +29,14 @@ struct ph_retention {
 
 void ph_retention_init(struct ph_retention *);
 void ph_retention_fini(struct ph_retention *);
+void ph_retention_review(struct ph_hub *); /* hot.retention may have changed */
 
 /* The child has moved again, so a state that is kept of it is outdated. */
 void ph_retention_drop(struct ph_hub *, struct ph_entry *);
-/* After that: it has left by that move, with that state. Takes the state over if it is kept. */
+/* Before placements go, which may be all that tells of a restart by a request. */
+void ph_retention_drop_if_restarted(struct ph_hub *, struct ph_entry *);
+/* After ph_retention_drop: it has left by that move, with that state. Takes the state over if it is
+ * kept. */
 void ph_retention_keep(struct ph_hub *, const struct ph_transfer *, struct ph_text *state);
 /* For a child that starts here again: moves its state out, and gives its claim. False: there is
  * none. */

@@ -337,6 +337,7 @@ static void outdated_state_is_not_restored(void **state)
             assert_int_equal(fc_set(c, 0, "hot.retention=1s\n"), 0);
         }
         fc_run(c, 2000);
+        assert_int_equal(fc_hub(c, 0)->hub.cluster->moves.retention.bytes, 0);
         fc_kill(c, 1, false);
         fc_settle(c);
         assert_string_equal(fc_state(c, id), "born n1");
@@ -383,6 +384,44 @@ static void restart_voids_the_kept_state(void **state)
         assert_string_equal(fc_state(c, id), crash ? "born n1 n1" : "born n1");
         fc_destroy(c);
     }
+}
+
+/* Only the placement of the lost target tells of the restart, and it goes when that node returns.
+ */
+static void restart_voids_the_state_beyond_a_return(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "migration=hot hot.retention=1h");
+    char id[16];
+    fc_start_one(c, id);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n2"), 1000), 0);
+    assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, 0), id), 1000), 0);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n1", true), 1000), 0);
+    fc_kill(c, 1, false);
+    fc_settle(c);
+    fc_begin(c, 1, c->options);
+    fc_link_all(c);
+    fc_settle(c);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n1", false), 1000), 0);
+    fc_kill(c, 2, false);
+    fc_kill(c, 1, false);
+    fc_settle(c);
+    assert_string_equal(fc_state(c, id), "born n1");
+    fc_destroy(c);
+}
+
+/* The move has discarded the state on purpose, so a takeover does not bring it back. */
+static void state_that_is_not_handed_over_is_not_kept(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "migration=hot hot.handover=false");
+    char id[16];
+    fc_start_one(c, id);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n2"), 1000), 0);
+    fc_kill(c, 1, false);
+    fc_settle(c);
+    assert_string_equal(fc_state(c, id), "born n1");
+    fc_destroy(c);
 }
 
 /* The placement of a lost node still tells of a restart from before the move. */
@@ -698,6 +737,8 @@ int main(void)
         HOT_TEST(restart_calls_the_move_off),
         HOT_TEST(standby_of_a_dead_source_does_not_run_beside_the_takeover),
         cmocka_unit_test(state_is_kept_for_hot_retention),
+        cmocka_unit_test(restart_voids_the_state_beyond_a_return),
+        cmocka_unit_test(state_that_is_not_handed_over_is_not_kept),
         cmocka_unit_test(moving_child_takes_signals),
         cmocka_unit_test(earlier_restart_voids_no_state),
         cmocka_unit_test(restart_voids_the_kept_state),
