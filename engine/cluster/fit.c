@@ -407,6 +407,17 @@ uint64_t ph_fit_sent_back(struct ph_hub *hub, struct ph_entry *entry)
     return pause_ms;
 }
 
+void ph_fit_forget_refusals(struct ph_entry *entry)
+{
+    if (ph_entry_rare(entry)->fit)
+        ph_entry_rare(entry)->fit->refusals = 0;
+}
+
+bool ph_fit_is_down_here(const struct ph_child *child)
+{
+    return ph_super_is_barred(child) || ph_fit_is_stranded(ph_child_entry(child));
+}
+
 /* The pause is short, because the member announces in its log that it cannot run the child, and
  * also when it can again. Then the owner changes, and the child is moved at once. */
 uint64_t ph_fit_told(struct ph_hub *hub, struct ph_entry *entry, const struct ph_member *member)

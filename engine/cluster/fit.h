@@ -80,6 +80,9 @@ void ph_fit_ask(struct ph_hub *, struct ph_member *, struct ph_entry *, uint64_t
  * cannot run it, and after it refused the child that was paused for it. */
 uint64_t ph_fit_told(struct ph_hub *, struct ph_entry *, const struct ph_member *);
 uint64_t ph_fit_sent_back(struct ph_hub *, struct ph_entry *);
+void ph_fit_forget_refusals(struct ph_entry *); /* the next such pause is the shortest */
+/* It cannot or may not start on this node, so its move is a start or a takeover. */
+bool ph_fit_is_down_here(const struct ph_child *);
 /* The target is still starting the child after migrate.timeout. May it go on, since this node could
  * not run the child anyway? */
 bool ph_fit_lets_start(const struct ph_hub *, const struct ph_transfer *);

@@ -3,6 +3,7 @@
 #include "engine/cluster/fit.h"
 #include "engine/cluster/guide.h"
 #include "engine/cluster/intents.h"
+#include "engine/cluster/move_pause.h"
 #include "engine/cluster/move_time.h"
 
 enum {
@@ -16,12 +17,6 @@ enum {
 bool ph_move_may_be_large(const struct ph_child *child)
 {
     return ph_child_kind(child)->can_prepare(ph_child_spec_rcu(child));
-}
-
-/* It cannot or may not start on this node, so its move is a start or a takeover. */
-static bool is_down_here(const struct ph_child *child)
-{
-    return ph_super_is_barred(child) || ph_fit_is_stranded(ph_child_entry(child));
 }
 
 /* What is still here when the time of an ending node is up loses its state. */
@@ -44,7 +39,7 @@ static bool has_slot(struct ph_hub *hub, const struct ph_child *child)
     uint64_t rate = hub->options.move_rate;
     if (!ph_moves_are_below_limit(hub) || (ph_move_may_be_large(child) && !ph_moves_may_save(hub)))
         return false;
-    if (!rate || cluster->members[0]->info.overdue || hurries(hub) || is_down_here(child))
+    if (!rate || cluster->members[0]->info.overdue || hurries(hub) || ph_fit_is_down_here(child))
         return true;
     uint64_t now_us = hub->now_ms * 1000;
     if (cluster->moves.slot_us > now_us) {
@@ -131,21 +126,8 @@ static void wait_in_front(struct ph_cluster *cluster, struct ph_entry *entry)
 bool ph_move_may_begin(struct ph_hub *hub, struct ph_entry *entry, struct ph_member *target)
 {
     struct ph_cluster *cluster = hub->cluster;
-    const struct ph_member *self = cluster->members[0];
-    /* `migrations abort` keeps no child on a node that must be empty, or where it cannot start. */
-    if (ph_entry_rare(entry)->retry_ms == PH_NEVER &&
-        (self->leaving || self->info.overdue || is_down_here(ph_entry_child(entry))))
-        ph_entry_edit(entry)->retry_ms = 0;
-    /* Nor does the pause after a child's refusal outlast the deadline of a drain. */
-    if (self->info.overdue && ph_entry_rare(entry)->deferred_ms &&
-        ph_entry_rare(entry)->retry_ms == ph_entry_rare(entry)->refused_until_ms)
-        ph_entry_edit(entry)->retry_ms = 0;
-    if (!ph_member_is_linked(target) && ph_entry_rare(entry)->retry_ms <= hub->now_ms)
-        ph_entry_edit(entry)->retry_ms = hub->now_ms + PH_MOVE_RETRY_MS;
-    if (hub->now_ms < ph_entry_rare(entry)->retry_ms) {
-        ph_due_scan_at(cluster, ph_entry_rare(entry)->retry_ms);
+    if (ph_move_pause_holds(hub, entry, target))
         return false;
-    }
     bool urgent = ph_move_is_urgent(hub, entry, target);
     bool locked = hub->gate.level > 0 && !cluster->members[0]->info.draining;
     if ((cluster->moves.order != PH_MOVES_RESUME || locked) && !urgent)

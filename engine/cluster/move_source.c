@@ -21,6 +21,7 @@
 #include "engine/cluster/fit.h"
 #include "engine/cluster/move_batch.h"
 #include "engine/cluster/move_copy.h"
+#include "engine/cluster/move_pause.h"
 #include "engine/cluster/move_request.h"
 #include "engine/cluster/move_time.h"
 #include "engine/cluster/rivals.h"
@@ -35,15 +36,6 @@ enum {
     PIECES_UNDER_WAY = 8,
     SAVE_AWAITED_MS = 100, /* for a crowded move, before the next one is tried */
 };
-
-/* Delays the next attempt to move this child. A scan of all entries at that time finds it, and
- * others that are due by then. */
-static void retry_later(struct ph_hub *hub, struct ph_entry *entry, uint64_t after_ms)
-{
-    ph_entry_edit(entry)->pauses_last = false;
-    ph_entry_edit(entry)->retry_ms = hub->now_ms + after_ms;
-    ph_due_scan_at(hub->cluster, ph_entry_rare(entry)->retry_ms);
-}
 
 static uint64_t epoch_of(const struct ph_child *child)
 {
@@ -121,12 +113,11 @@ static bool is_the_same(const struct ph_transfer *move)
 /* Before the child is paused. True: the move has ended. */
 static bool cancel_if_pointless(struct ph_hub *hub, struct ph_transfer *move)
 {
-    bool stays =
-        ph_pin_is_to(ph_entry_pin(move->entry), hub->cluster->members[0]->info.name_hash) &&
-        ph_cluster_owner(hub->cluster, move->entry) == 0;
-    if (!stays && is_the_same(move))
+    bool misdirected = ph_move_is_misdirected(hub, move);
+    if (!misdirected && is_the_same(move))
         return false;
-    ph_move_cancel(hub, move, stays ? "it was pinned here" : "it was restarted meanwhile");
+    ph_move_cancel(hub, move,
+                   misdirected ? "it no longer belongs there" : "it was restarted meanwhile");
     return true;
 }
 
@@ -149,8 +140,6 @@ static uint64_t copies_from(const struct ph_hub *hub, struct ph_transfer *move,
  * size, because its bytes would count twice. */
 static void hold_still(struct ph_hub *hub, struct ph_transfer *move)
 {
-    if (cancel_if_pointless(hub, move))
-        return;
     struct ph_entry *entry = move->entry;
     struct ph_text room = PH_TEXT_INIT;
     struct ph_super_call call = {.event = PH_SUPER_MOVE, .hot = move->hot, .room = &room};
@@ -166,6 +155,13 @@ static void hold_still(struct ph_hub *hub, struct ph_transfer *move)
     if (move->hot)
         ph_move_arm(hub, move, ph_move_time_to_save_ms(hub, entry), save_late);
     ph_super_handle(hub, ph_entry_child(entry), &call);
+}
+
+/* The same for a move that has waited since it began. */
+static void hold_still_if_due(struct ph_hub *hub, struct ph_transfer *move)
+{
+    if (!cancel_if_pointless(hub, move))
+        hold_still(hub, move);
 }
 
 /* A standby instance would replace the target's active replica, at each try of a move that the
@@ -269,7 +265,7 @@ void ph_moves_work_ready(struct ph_hub *hub)
             hub->cluster->moves.retry_save_ms = hub->now_ms + SAVE_AWAITED_MS;
         cds_list_del_init(&move->queued);
         move->ready = false;
-        hold_still(hub, move);
+        hold_still_if_due(hub, move);
     }
 }
 
@@ -428,7 +424,7 @@ static void go_on_copying(struct ph_hub *hub, struct ph_transfer *move)
         ph_move_arm(hub, move, 1, copy_later);
     } else {
         ph_text_clear(&copy->bytes);
-        hold_still(hub, move); /* no need to wait for room: its bytes are reserved */
+        hold_still_if_due(hub, move); /* no need to wait for room: its bytes are reserved */
     }
 }
 
@@ -549,34 +545,15 @@ void ph_move_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *s
     }
 }
 
-/* A last move waits for no pause, except one that the child itself has caused in such a move: no
- * other keeper would help, and the child would be asked without end. */
-static void pause_last(const struct ph_transfer *move)
-{
-    ph_entry_edit(move->entry)->pauses_last = move->left;
-}
-
 static void failed(struct ph_hub *hub, struct ph_transfer *move, const char *why)
 {
     struct ph_member *target = hub->cluster->members[move->member];
-    uint64_t pause_ms = PH_MOVE_RETRY_MS;
-    if (move->unfit) {
-        /* Whatever it lacks, the next children are not stopped unasked. */
+    if (move->unfit) /* whatever it lacks, the next children are not stopped unasked */
         target->modules = (struct ph_loaded_modules){0};
-        pause_ms = ph_fit_told(hub, move->entry, target);
-    } else if (move->refused || move->late || move->too_large) {
-        pause_ms = ph_fit_sent_back(hub, move->entry);
-    } else if (move->entry->clock > move->began_clock) {
-        pause_ms = 0; /* its new spec has not failed to move, and perhaps cannot run here */
-    } else if (move->phase == PH_MOVE_PREPARING && ph_entry_rare(move->entry)->deferred_ms) {
-        pause_ms = ph_consent_standby_pause_ms(hub, move->entry);
-    }
+    ph_move_pause_failed(hub, move);
     ph_move_time_failed(hub, move);
     hub->cluster->moves.aborts++;
     ph_hub_record(hub, "move_aborted", move->id, 0, "to %s: %s", target->info.name, why);
-    retry_later(hub, move->entry, pause_ms);
-    if (move->too_large || move->unsaved)
-        pause_last(move);
 }
 
 void ph_move_not_saved(struct ph_hub *hub, struct ph_child *child, const char *why)
@@ -591,8 +568,7 @@ void ph_move_not_saved(struct ph_hub *hub, struct ph_child *child, const char *w
 void ph_move_deferred(struct ph_hub *hub, struct ph_child *child, const char *why)
 {
     struct ph_entry *entry = ph_child_entry(child);
-    retry_later(hub, entry, ph_consent_defer(hub, entry, why));
-    pause_last(ph_entry_move(entry));
+    ph_move_pause_deferred(hub, ph_entry_move(entry), ph_consent_defer(hub, entry, why));
     cancel_standby(hub, ph_entry_move(entry));
     ph_move_finish(hub, ph_entry_move(entry), PH_MOVE_DEFERRED, why);
     ph_mail_look(hub, entry);

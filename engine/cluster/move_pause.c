@@ -1,0 +1,105 @@
+#include "engine/cluster/move_pause.h"
+
+#include "engine/cluster/consent.h"
+#include "engine/cluster/fit.h"
+#include "engine/cluster/inside.h"
+#include "engine/cluster/move.h"
+
+/* How much it costs if a child stays on this node. */
+enum urgency { URGENCY_NONE = 1, URGENCY_OVERDUE, URGENCY_LEAVING, URGENCY_ENDING };
+
+static enum urgency urgency_of(const struct ph_hub *hub)
+{
+    const struct ph_member *self = hub->cluster->members[0];
+    if (self->leaving)
+        return hub->stopping ? URGENCY_ENDING : URGENCY_LEAVING;
+    return self->info.overdue ? URGENCY_OVERDUE : URGENCY_NONE;
+}
+
+bool ph_move_is_misdirected(const struct ph_hub *hub, const struct ph_transfer *move)
+{
+    return !move->left && ph_cluster_owner(hub->cluster, move->entry) != move->member;
+}
+
+/* A last move waits for no pause, except one that the child itself has caused in such a move: no
+ * other keeper would help, and the child would be asked without end. */
+static struct ph_rare *begin(struct ph_hub *hub, const struct ph_transfer *move, uint64_t ms,
+                             bool by_child)
+{
+    struct ph_rare *rare = ph_entry_edit(move->entry);
+    rare->pauses_last = by_child && move->left;
+    rare->failed_at = 0;
+    rare->refused_by = 0;
+    rare->retry_ms = hub->now_ms + ms;
+    ph_due_scan_at(hub->cluster, rare->retry_ms);
+    return rare;
+}
+
+static uint64_t pause_ms(struct ph_hub *hub, const struct ph_transfer *move)
+{
+    struct ph_entry *entry = move->entry;
+    if (move->unfit)
+        return ph_fit_told(hub, entry, hub->cluster->members[move->member]);
+    if (move->late || move->too_large)
+        return ph_fit_sent_back(hub, entry);
+    if (move->phase == PH_MOVE_PREPARING && ph_entry_rare(entry)->deferred_ms && !move->refused &&
+        entry->clock <= move->began_clock)
+        return ph_consent_standby_pause_ms(hub, entry);
+    if ((move->refused || ph_move_is_early(move)) && ph_move_is_misdirected(hub, move))
+        return 0; /* that says nothing about the next target */
+    if (move->refused)
+        return ph_fit_sent_back(hub, entry);
+    /* A new spec has not failed to move, and perhaps cannot run here. */
+    return entry->clock > move->began_clock ? 0 : PH_MOVE_RETRY_MS;
+}
+
+void ph_move_pause_failed(struct ph_hub *hub, const struct ph_transfer *move)
+{
+    struct ph_rare *rare = begin(hub, move, pause_ms(hub, move), move->too_large || move->unsaved);
+    rare->failed_at = (uint8_t)urgency_of(hub);
+    if (move->refused)
+        rare->refused_by = move->member;
+}
+
+void ph_move_pause_deferred(struct ph_hub *hub, const struct ph_transfer *move, uint64_t ms)
+{
+    (void)begin(hub, move, ms, true);
+}
+
+static bool ends_early(const struct ph_hub *hub, const struct ph_entry *entry,
+                       const struct ph_member *target)
+{
+    const struct ph_rare *rare = ph_entry_rare(entry);
+    const struct ph_child *child = ph_entry_child(entry);
+    /* `migrations abort` keeps no child on a node that must be empty, or where it cannot start. */
+    if (rare->retry_ms == PH_NEVER)
+        return urgency_of(hub) > URGENCY_NONE || ph_fit_is_down_here(child);
+    /* Nor does the pause after a child's refusal outlast the deadline of a drain. */
+    if (rare->deferred_ms && rare->retry_ms == rare->refused_until_ms)
+        return hub->cluster->members[0]->info.overdue;
+    return rare->refused_by && rare->refused_by != target->slot;
+}
+
+/* A long pause from calmer times would outlast shutdown.timeout, and the state would be lost. */
+static void begin_anew_if_urgent(const struct ph_hub *hub, struct ph_entry *entry)
+{
+    const struct ph_rare *rare = ph_entry_rare(entry);
+    if (!rare->failed_at || rare->failed_at >= urgency_of(hub))
+        return;
+    ph_entry_edit(entry)->failed_at = 0;
+    ph_move_try_now(entry);
+    ph_fit_forget_refusals(entry);
+}
+
+bool ph_move_pause_holds(struct ph_hub *hub, struct ph_entry *entry, const struct ph_member *target)
+{
+    begin_anew_if_urgent(hub, entry);
+    if (ph_entry_rare(entry)->retry_ms && ends_early(hub, entry, target))
+        ph_entry_edit(entry)->retry_ms = 0;
+    if (!ph_member_is_linked(target) && ph_entry_rare(entry)->retry_ms <= hub->now_ms)
+        ph_entry_edit(entry)->retry_ms = hub->now_ms + PH_MOVE_RETRY_MS;
+    if (hub->now_ms >= ph_entry_rare(entry)->retry_ms)
+        return false;
+    ph_due_scan_at(hub->cluster, ph_entry_rare(entry)->retry_ms);
+    return true;
+}

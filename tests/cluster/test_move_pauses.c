@@ -1,0 +1,121 @@
+/* The pause after a failed move ends when its reason is gone, and costs no state. */
+#include "tests/lib/fakecluster_quorum.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#include "engine/cluster/move.h"
+
+enum { SOON_MS = 1500 /* less than any pause */ };
+
+static unsigned aborts(struct fake_cluster *c)
+{
+    return (unsigned)fc_hub(c, 0)->hub.cluster->moves.aborts;
+}
+
+/* The target has taken the drain back before the state arrives, so it refuses the child. */
+static void drains_that_are_taken_back_cause_no_pause(void **state)
+{
+    char id[16];
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    fc_start_one(c, id);
+    c->pipes[0][1].stream_ms = 50;
+    for (unsigned round = 1; round <= 3; round++) {
+        fc_drain(c, 1, "n1", true);
+        for (unsigned ms = 0; ms < SOON_MS && fc_where(c, id) == 0; ms++)
+            fc_run(c, 1);
+        fc_drain(c, 1, "n1", false);
+        fc_run(c, 300);
+        assert_int_equal(aborts(c), round);
+    }
+    assert_int_equal(fc_wait(c, fc_drain(c, 1, "n1", true), SOON_MS), 0);
+    fc_destroy(c);
+}
+
+/* Lets a save miss hot.state_timeout. */
+static void save_late(struct fake_cluster *c, const char *id)
+{
+    struct ph_child *child = fake_child(fc_hub(c, 0), id);
+    size_t lates = fake_count_records(fc_hub(c, 0), "move_late");
+    c->nodes[0]->busy = true;
+    for (unsigned ms = 0; ms < 60000 && fake_count_records(fc_hub(c, 0), "move_late") == lates;
+         ms += 10)
+        fc_run(c, 10);
+    c->nodes[0]->busy = false;
+    assert_int_equal(ph_child_kind(child)->order(child, &(struct ph_order){.type = PH_ORDER_SAVE}),
+                     0);
+    fc_run(c, 10);
+}
+
+/* The next pause would be longer than shutdown.timeout, and the state would be lost. */
+static void pauses_begin_anew_when_the_node_ends(void **state)
+{
+    char id[16];
+    (void)state;
+    for (unsigned fails_again = 0; fails_again < 2; fails_again++) {
+        struct fake_cluster *c = fc_create_settled(2, "migration=hot hot.state_timeout=100ms");
+        fc_start_one(c, id);
+        fc_pin(c, 0, id, "n2");
+        for (unsigned round = 0; round < 4; round++)
+            save_late(c, id);
+        assert_int_equal(aborts(c), 4);
+        struct ph_op *end = fc_begin_end(c, 0);
+        if (fails_again)
+            save_late(c, id);
+        assert_int_equal(fc_wait(c, end, fails_again * PH_MOVE_RETRY_MS + SOON_MS), 0);
+        assert_int_equal(fc_where(c, id), 1);
+        assert_memory_equal(fc_state(c, id), "born n1", 7);
+        fc_destroy(c);
+    }
+}
+
+/* With the first protocol a target does not announce that it cannot run the child, so the pause
+ * grows. The child belongs to the third node once that one is gone. */
+static void refusal_holds_for_no_other_target(void **state)
+{
+    char id[16];
+    (void)state;
+    struct fake_cluster *c = fc_create(3, "");
+    c->protocols[1] = 1;
+    fc_link_all(c);
+    fc_settle(c);
+    fc_start_one(c, id);
+    c->nodes[1]->fails = id;
+    fc_pin(c, 0, id, "n2");
+    fc_run(c, 50000);
+    assert_int_equal(aborts(c), 4);
+    fc_drain(c, 0, "n1", true);
+    fc_kill(c, 1, false);
+    fc_run(c, SOON_MS);
+    assert_int_equal(fc_where(c, id), 2);
+    fc_destroy(c);
+}
+
+/* The child is paused once, for the target where it belongs by then. */
+static void prepared_move_is_called_off_for_another_target(void **state)
+{
+    char id[16];
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "migration=hot");
+    fc_start_one(c, id);
+    c->pipes[1][0].stream_ms = 50;
+    fc_pin(c, 0, id, "n2");
+    fc_run(c, 10);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n3"), SOON_MS), 0);
+    assert_string_equal(fc_state(c, id), "born n1 n3");
+    fc_destroy(c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(drains_that_are_taken_back_cause_no_pause),
+        cmocka_unit_test(pauses_begin_anew_when_the_node_ends),
+        cmocka_unit_test(refusal_holds_for_no_other_target),
+        cmocka_unit_test(prepared_move_is_called_off_for_another_target),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
