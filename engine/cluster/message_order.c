@@ -327,10 +327,13 @@ static bool is_used(const struct ph_hub *hub, const struct ph_sequence *sequence
     return sequence->early || sequence->used_ms + FORGET_MS >= hub->now_ms;
 }
 
-/* Each restart of a node makes a new sender, so the sequences of former ones would pile up. */
+/* Each restart of a node makes a new sender, so the sequences of former ones would pile up. A
+ * message that waits has not used its sequence yet. */
 static void forget_unused(const struct ph_hub *hub, struct ph_mail *mail)
 {
     struct ph_sequence *next;
+    if (mail->waiting.first)
+        return;
     for (struct ph_sequence *sequence = mail->sequences; sequence; sequence = next) {
         next = sequence->next;
         if (!is_used(hub, sequence) && !sequence->since_ms)

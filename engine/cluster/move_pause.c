@@ -16,9 +16,18 @@ static enum urgency urgency_of(const struct ph_hub *hub)
     return self->info.overdue ? URGENCY_OVERDUE : URGENCY_NONE;
 }
 
+/* Where strategies choose the owner, the move itself may change it: a replica that becomes the
+ * standby instance counts no more. The target takes such a child all the same. */
 bool ph_move_is_misdirected(const struct ph_hub *hub, const struct ph_transfer *move)
 {
-    return !move->left && ph_cluster_owner(hub->cluster, move->entry) != move->member;
+    const struct ph_cluster *cluster = hub->cluster;
+    uint16_t owner = ph_cluster_owner(cluster, move->entry);
+    if (move->left || owner == move->member)
+        return false;
+    return !ph_members_may_differ(ph_members_rcu(hub), move->entry) ||
+           !ph_member_may_own(cluster->members[move->member]) ||
+           (owner != PH_NO_MEMBER &&
+            ph_pin_is_to(ph_entry_pin(move->entry), cluster->members[owner]->info.name_hash));
 }
 
 /* A last move waits for no pause, except one that the child itself has caused in such a move: no

@@ -430,6 +430,27 @@ static void former_senders_are_forgotten(void **state)
     assert_null(mail->sequences->next);
 }
 
+/* A sender is not forgotten while its message waits, here behind that of a new one. */
+static void sender_whose_message_waits_is_not_forgotten(void **state)
+{
+    struct fake_cluster *c = *state;
+    strcpy(id, "slow");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, SOURCE), id, "shutdown=2m"), 100), 0);
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, id, "n1"), 1000), 0);
+    fc_send(c, TARGET, id, "long ago");
+    fc_run(c, 20000);
+    c->nodes[SOURCE]->lingers = true;
+    fake_restart(fc_hub(c, SOURCE), id);
+    fc_send(c, THIRD, id, "first");
+    fc_run(c, 10);
+    fc_send(c, TARGET, id, "second");
+    fc_run(c, FORGOTTEN_MS);
+    c->nodes[SOURCE]->lingers = false;
+    fc_crash(c, SOURCE, id);
+    fc_run(c, 100);
+    assert_int_equal(fc_heard(c, id, "second"), 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -453,6 +474,7 @@ int main(void)
         TEST(flood_during_a_move_holds_up_no_later_call),
         TEST(child_that_comes_to_an_old_sender_misses_nothing),
         TEST(former_senders_are_forgotten),
+        TEST(sender_whose_message_waits_is_not_forgotten),
         TEST(message_after_the_move_comes_first),
         TEST(earlier_grace_period_does_not_count),
         TEST(many_moves_ask_for_no_early_grace_period),

@@ -109,6 +109,23 @@ static void prepared_move_is_called_off_for_another_target(void **state)
     fc_destroy(c);
 }
 
+/* The replica that makes its node the owner becomes the standby instance, and is no replica then.
+ * That is no reason to call the move off. */
+static void move_to_a_replica_is_not_called_off(void **state)
+{
+    char id[16];
+    (void)state;
+    struct fake_cluster *c =
+        fc_create_settled(3, "migration=hot hot.precopy=1 redundancy=replica replica.factor=3 "
+                             "replica.model=active_passive");
+    fc_start_one(c, id);
+    for (unsigned node = 1; node < 3; node++)
+        c->pipes[0][node].stream_ms = 100;
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n1", true), SOON_MS), 0);
+    assert_int_equal(aborts(c), 0);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -116,6 +133,7 @@ int main(void)
         cmocka_unit_test(pauses_begin_anew_when_the_node_ends),
         cmocka_unit_test(refusal_holds_for_no_other_target),
         cmocka_unit_test(prepared_move_is_called_off_for_another_target),
+        cmocka_unit_test(move_to_a_replica_is_not_called_off),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
