@@ -224,6 +224,15 @@ void ph_super_settle(struct ph_hub *hub, struct ph_child *child, enum ph_outcome
 
 /* ---- State and records --------------------------------------------------------------------- */
 
+/* The child waits for its turn by `restart.rate` no more, so later restarts need not wait for it.
+ */
+static void give_turn_back(struct ph_hub *hub, struct ph_supervision *supervision)
+{
+    if (supervision->turn_ms > hub->now_ms)
+        atomic_fetch_sub_explicit(hub->restart_slot_us, supervision->turn_us, memory_order_relaxed);
+    supervision->turn_ms = 0;
+}
+
 void ph_super_set_state(struct ph_hub *hub, struct ph_child *child, enum ph_state state)
 {
     hub->snapshot.by_state[ph_child_state(child)]--;
@@ -232,6 +241,8 @@ void ph_super_set_state(struct ph_hub *hub, struct ph_child *child, enum ph_stat
     atomic_store_explicit(&child->state, (uint8_t)state, memory_order_relaxed);
     if (child->supervision) {
         ph_after_leave(hub, child->supervision);
+        if (state != PH_STATE_BACKOFF)
+            give_turn_back(hub, child->supervision);
         child->supervision->retrying &= state != PH_STATE_BACKOFF; /* it has no instance then */
     }
     if (state == PH_STATE_RUNNING || state == PH_STATE_FAILED)
@@ -284,6 +295,7 @@ static bool part(struct ph_hub *hub, struct ph_child *child)
     hub->snapshot.children--;
     if (child->supervision) {
         ph_after_leave(hub, child->supervision);
+        give_turn_back(hub, child->supervision);
         drop_supervision(child);
     }
     ph_after_changed(hub, child->id, child->id_length);

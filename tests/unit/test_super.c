@@ -512,6 +512,25 @@ static void restart_rate_of_one_means_one_a_second(void **state)
     fake_destroy(fake);
 }
 
+/* Children that were stopped or restarted by a request need their turns no more. */
+static void unused_turns_delay_no_other_restart(void **state)
+{
+    static const char *const ids[] = {"a", "b", "c", "d", "e"};
+    (void)state;
+    struct fake_hub *fake = fake_create("restart.rate=1", 7);
+    fake_run_child(fake, "web", "backoff=0");
+    for (size_t i = 0; i < 5; i++)
+        fake_run_child(fake, ids[i], "backoff=0");
+    for (size_t i = 0; i < 5; i++)
+        fake_down(fake, ids[i], PH_EXIT_CODE, 1);
+    for (size_t i = 1; i < 5; i++)
+        (i % 2 ? fake_stop : fake_restart)(fake, ids[i]);
+    fake_advance(fake, 1000);
+    fake_down(fake, "web", PH_EXIT_CODE, 1);
+    fake_assert_state(fake, "web", PH_STATE_STARTING);
+    fake_destroy(fake);
+}
+
 /* The hubs of a node share it. */
 static void restart_rate_counts_all_hubs(void **state)
 {
@@ -696,6 +715,7 @@ int main(void)
         NARRATIVE(child_that_dies_before_it_is_ready_fails_the_start),
         NARRATIVE(restart_rate_lets_a_second_through_and_spaces_the_rest),
         NARRATIVE(restart_rate_of_one_means_one_a_second),
+        NARRATIVE(unused_turns_delay_no_other_restart),
         NARRATIVE(restart_rate_counts_all_hubs),
         NARRATIVE(if_exists_same_compares_specs),
         NARRATIVE(if_exists_fail_refuses),
