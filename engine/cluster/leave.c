@@ -306,7 +306,8 @@ void ph_cluster_has_left(struct ph_hub *hub)
     cluster->generation += UINT64_C(1) << 32;
     cluster->members[0]->info.generation = cluster->generation;
     ph_view_enter(cluster->members[0]);
-    hub->epoch_offset_ms += 1000; /* its generation is a second later, too */
+    if (hub->last_epoch < ph_incarnation_ms(cluster->generation))
+        hub->last_epoch = ph_incarnation_ms(cluster->generation);
     cluster->members[0]->info.started_ms = hub->now_ms;
     ph_journal_begin_anew(hub);
     ph_hub_finish_op(hub, cluster->leave_op, 0, NULL);

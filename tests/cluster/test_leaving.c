@@ -644,6 +644,21 @@ static void node_that_cannot_join_again_answers_requests(void **state)
     fc_destroy(c);
 }
 
+/* With a lead its requests would win over later ones of other nodes. */
+static void leaves_put_no_clock_ahead(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    fc_run(c, 30000);
+    for (unsigned round = 0; round < 10; round++) {
+        assert_int_equal(fc_wait(c, fc_leave(c, 0), 1000), 0);
+        assert_int_equal(fc_wait(c, fc_join(c, 0), 1000), 0);
+        fc_settle(c);
+    }
+    assert_in_range(ph_hub_clock(&fc_hub(c, 0)->hub), c->now_ms - 1000, c->now_ms + 1000);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -677,6 +692,7 @@ int main(void)
         cmocka_unit_test(node_that_has_left_rolls_nothing_back),
         cmocka_unit_test(flush_waits_for_the_last_row),
         cmocka_unit_test(node_that_has_left_starts_no_rest),
+        cmocka_unit_test(leaves_put_no_clock_ahead),
         cmocka_unit_test(start_right_after_a_join_finds_its_child),
         cmocka_unit_test(node_that_cannot_join_again_answers_requests),
     };
