@@ -8,6 +8,7 @@
 #include "engine/base/base.h"
 #include "engine/base/extras.h"
 #include "engine/cluster/move.h"
+#include "engine/hub/role.h"
 #include "engine/spec/spec.h"
 
 enum {
@@ -121,6 +122,13 @@ bool ph_fit_needs_look(const struct ph_hub *hub, const struct ph_entry *entry)
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
     const struct ph_kind *kind = spec ? hub->kind_of(spec) : NULL;
     return kind && kind->may_lack && kind->may_lack(spec);
+}
+
+bool ph_fit_may_last(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
+    return spec && (ph_fit_needs_look(hub, entry) || ph_spec_retry_ms(spec) ||
+                    ph_hub_replicates(hub, spec));
 }
 
 static void begin_look(struct ph_hub *hub, struct ph_fit *fit)
@@ -322,6 +330,7 @@ bool ph_fit_gives_up(struct ph_hub *hub, struct ph_child *child, const char *why
     struct ph_fit *fit = fit_of(hub, entry);
     fit->until_ms = hub->now_ms + GIVEN_UP_MS;
     fit->gave_up = true;
+    fit->by_all = false;
     say(hub, entry, why);
     arm(hub, fit, GIVEN_UP_MS);
     return wait_for_next(hub, child, why);
@@ -354,6 +363,20 @@ static bool is_tried_nowhere(const struct ph_cluster *cluster, const struct ph_e
            ph_cluster_owner(cluster, entry) == PH_NO_MEMBER;
 }
 
+/* A child that was given up everywhere and runs again has failed for no fault of this node. Is this
+ * node needed then, since the child has to leave its own, or lacks a replica? Otherwise a healthy
+ * child would be moved for nothing. */
+static bool is_needed_again(struct ph_hub *hub, struct ph_fit *fit)
+{
+    const struct ph_entry *entry = fit->entry;
+    const struct ph_placement *at = ph_cluster_live_placement(hub->cluster, entry, 0);
+    fit->by_all |= at && ph_placement_state(at) == PH_STATE_FAILED;
+    if (!fit->by_all || !at || ph_placement_state(at) != PH_STATE_RUNNING)
+        return false;
+    return hub->cluster->members[at->member]->info.draining ||
+           ph_hub_replicates(hub, ph_entry_spec_rcu(entry));
+}
+
 void ph_fit_review(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_fit *fit = ph_entry_rare(entry)->fit;
@@ -363,7 +386,8 @@ void ph_fit_review(struct ph_hub *hub, struct ph_entry *entry)
     if (!entry->has_child)
         fit->waits = false;
     if (!fit->look && (fit->wanted != ph_entry_wanted(entry) || !ph_entry_spec_rcu(entry) ||
-                       (fit->gave_up && own_word(entry) && is_tried_nowhere(hub->cluster, entry))))
+                       (fit->gave_up && own_word(entry) &&
+                        (is_tried_nowhere(hub->cluster, entry) || is_needed_again(hub, fit)))))
         forget(hub, fit);
 }
 

@@ -38,6 +38,7 @@ struct ph_fit {
     bool fresh;   /* no instance of the intent has run yet: the start fails if no node can run it */
     bool waits;   /* the child waits here until another node takes it */
     bool gave_up; /* the announcement is that of ph_fit_gives_up */
+    bool by_all;  /* … and the child has since been given up everywhere */
     bool shell;   /* the last start failed although its instance ran: a shell found no program */
 };
 
@@ -49,7 +50,8 @@ bool ph_fit_hands_on(struct ph_hub *, struct ph_child *, struct ph_exit *, uint6
 /* This node has given up the child after too many restarts. Returns true if another node has not:
  * then that one tries next. The announcement stands for a day, or until the intent changes or no
  * node is left to try, because this node could find out that it can run the child again only by
- * another crash, and an instance that runs elsewhere is not stopped for that. */
+ * another crash, and an instance that runs elsewhere is not stopped for that. It ends sooner if
+ * the child was given up everywhere and has recovered, and this node is needed. */
 bool ph_fit_gives_up(struct ph_hub *, struct ph_child *, const char *why);
 /* The instance here could not start. Was it the first one of its intent, on any node? */
 bool ph_fit_never_ran(struct ph_hub *, const struct ph_child *);
@@ -74,6 +76,8 @@ void ph_fit_looked(struct ph_hub *, struct ph_event *);
 
 /* Does the child need anything that a node may lack? Otherwise no check is necessary. */
 bool ph_fit_needs_look(const struct ph_hub *, const struct ph_entry *);
+/* May an announcement about it stand for long, since something is missing or it was given up? */
+bool ph_fit_may_last(const struct ph_hub *, const struct ph_entry *);
 /* A member asks whether it can move the child here. It is answered when the check has ended. */
 void ph_fit_ask(struct ph_hub *, struct ph_member *, struct ph_entry *, uint64_t number);
 /* Returns the pause in ms before the next attempt to move the child: after the member said that it

@@ -81,7 +81,7 @@ bool ph_move_is_last(const struct ph_hub *hub, const struct ph_entry *entry, uin
     if (ph_rules_exist(ph_entry_spec_rcu(entry)) && ph_guide_keeper(hub, entry) == target)
         return true;
     return hub->cluster->members[0]->leaving && ph_entry_unfit_rcu(entry, target) &&
-           ph_fit_needs_look(hub, entry);
+           ph_fit_may_last(hub, entry);
 }
 
 /* Do the target and this node have the same view? If not, the target would refuse the child. Under

@@ -102,8 +102,8 @@ static int change_members(struct ph_members *members, const struct ph_plan_chang
     set_owner(members, slot, joins && !drained);
     /* What runs there is handed over, and is not lost. */
     members->list[slot].in_view = true;
-    members->list[slot].leaving = !joins;
-    members->list[slot].draining = false;
+    members->list[slot].leaving = change->kind == PH_PLAN_LEAVE;
+    members->list[slot].draining = change->kind == PH_PLAN_DRAIN;
     return 0;
 }
 
@@ -141,6 +141,8 @@ static void note_move(struct planner *planner, const char *id, const struct ph_e
 {
     struct ph_plan *plan = planner->plan;
     const struct ph_member_info *list = planner->after->list;
+    if (to == planner->emptied) /* a drained node keeps a child that has no other one */
+        to = PH_NO_MEMBER;
     note_replicas(planner, entry, from, to);
     if (from == to)
         return;

@@ -39,6 +39,7 @@ runs service 9 || fail "$(program_count service) processes of 9 children"
 
 rule "plan knows the rules"
 same 3 "$(ask n1 'plan leave n2' 'v["homeless"]')"
+same 3 "$(ask n1 'plan drain n2' 'v["homeless"]')"
 same 0 "$(ask n1 'plan join n4 label=zone=a' 'v["moves"]')"
 same 1 "$(ask n1 'plan join n4 label=zone=d' 'v["moves"]')"
 

@@ -1,0 +1,79 @@
+/* Nodes that have given a child up are left out for a day, but not when that costs more than a try.
+ */
+#include "tests/lib/fakecluster_quorum.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+enum { RETRY_MS = 60000 };
+
+/* Three nodes, of which that many have given "p" up. */
+static struct fake_cluster *create(const char *options, unsigned given_up)
+{
+    struct fake_cluster *c = fc_create_settled(3, options);
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "p", "max_restarts=0 retry=1m"), 1000), 0);
+    for (unsigned i = 0; i < given_up; i++) {
+        fc_run(c, 1000);
+        fc_crash(c, (unsigned)fc_where(c, "p"), "p");
+    }
+    fc_run(c, 2 * RETRY_MS);
+    assert_true(fc_where(c, "p") >= 0);
+    return c;
+}
+
+static int drain_its_node(struct fake_cluster *c)
+{
+    static const char *const names[] = {"n1", "n2", "n3"};
+    return fc_wait(c, fc_drain(c, 0, names[fc_where(c, "p")], true), 20000);
+}
+
+/* It has recovered where it had failed as well, so the other nodes were not to blame. */
+static void drain_works_after_an_outage_on_all_nodes(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("", 3);
+    assert_int_equal(drain_its_node(c), 0);
+    fc_destroy(c);
+}
+
+/* It has only ever run well here, and would probably crash on the others. */
+static void drain_keeps_a_child_that_failed_only_elsewhere(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("", 2);
+    int node = fc_where(c, "p");
+    assert_true(drain_its_node(c) < 0);
+    assert_int_equal(fc_where(c, "p"), node);
+    fc_destroy(c);
+}
+
+/* Without them the next crash of its node would lose the state. */
+static void replicas_return_after_an_outage_on_all_nodes(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("redundancy=replica replica.model=active_passive", 3);
+    assert_int_not_equal(fc_replicas(c, "p", false), 0);
+    fc_destroy(c);
+}
+
+/* Also a child that needs nothing which a node may lack is handed over, and keeps its state. */
+static void node_ends_at_once_although_all_others_gave_up(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("", 2);
+    assert_in_range(fc_end(c, (unsigned)fc_where(c, "p")), 0, 1000);
+    fc_destroy(c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(drain_works_after_an_outage_on_all_nodes),
+        cmocka_unit_test(drain_keeps_a_child_that_failed_only_elsewhere),
+        cmocka_unit_test(replicas_return_after_an_outage_on_all_nodes),
+        cmocka_unit_test(node_ends_at_once_although_all_others_gave_up),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
