@@ -103,6 +103,7 @@ uint64_t ph_marks_get(struct ph_hub *, const struct ph_child *);
 void ph_marks_set(struct ph_hub *, const struct ph_child *, uint64_t mark);
 /* The child with that spec is not wanted any more, or is no such job from now on. */
 void ph_marks_forget(struct ph_hub *, const struct ph_entry *, const struct ph_spec *);
+void ph_marks_drop_stale(struct ph_hub *, const struct ph_entry *); /* a new such job begins */
 
 /* ---- sync.c ---------------------------------------------------------------------------------- */
 

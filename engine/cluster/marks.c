@@ -14,14 +14,17 @@ static size_t id_of(const struct ph_entry *entry, char id[MARK_ID_BYTES])
                             (unsigned long long)ph_entry_hash(entry));
 }
 
-uint64_t ph_marks_get(struct ph_hub *hub, const struct ph_child *child)
+static uint64_t get(struct ph_hub *hub, const struct ph_entry *entry)
 {
     char id[MARK_ID_BYTES];
-    if (!ph_child_entry(child))
-        return 0;
-    size_t length = id_of(ph_child_entry(child), id);
+    size_t length = id_of(entry, id);
     struct ph_entry *mark = ph_directory_find_rcu(hub->directory, id, length);
     return mark ? ph_entry_setting(mark) : 0;
+}
+
+uint64_t ph_marks_get(struct ph_hub *hub, const struct ph_child *child)
+{
+    return ph_child_entry(child) ? get(hub, ph_child_entry(child)) : 0;
 }
 
 static void set(struct ph_hub *hub, const struct ph_entry *entry, uint64_t value)
@@ -42,5 +45,12 @@ void ph_marks_set(struct ph_hub *hub, const struct ph_child *child, uint64_t val
 void ph_marks_forget(struct ph_hub *hub, const struct ph_entry *entry, const struct ph_spec *spec)
 {
     if (spec->every)
+        set(hub, entry, 0);
+}
+
+/* A node that had missed the stop of an earlier job with that id may have run it afterwards. */
+void ph_marks_drop_stale(struct ph_hub *hub, const struct ph_entry *entry)
+{
+    if (get(hub, entry))
         set(hub, entry, 0);
 }

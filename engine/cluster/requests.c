@@ -548,6 +548,8 @@ static void start_new(struct ph_hub *hub, struct ph_job *job, struct ph_entry *e
     ph_entry_never_ran(entry);
     if (!blank)
         ph_move_forget_pause(entry);
+    if (spec->every)
+        ph_marks_drop_stale(hub, entry);
     entry->queued |= blank;
     ph_cluster_want(hub, entry, spec, 0);
     entry->queued &= !blank;

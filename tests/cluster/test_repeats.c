@@ -286,6 +286,21 @@ static void first_version_does_not_run_it_all_the_time(void **state)
 
 #define REPEATS_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* A side that has missed the stop runs the job once more. A later job of that id is a new one. */
+static void run_after_a_missed_stop_delays_no_new_job(void **state)
+{
+    struct fake_cluster *c = *state;
+    unsigned node = (unsigned)start_job(c, 0), other = (node + 1) % 3;
+    end_run(c);
+    fc_split(c, 1u << node);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, other), "job"), MINUTE), 0);
+    fc_run(c, HOUR);
+    fc_crash(c, node, "job");
+    fc_heal(c);
+    fc_settle(c);
+    assert_true(start_job(c, other) >= 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -301,6 +316,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(missed_run_is_made_up_for_once, set_up_disk, tear_down),
         REPEATS_TEST(waiting_job_holds_up_no_merge),
         REPEATS_TEST(stopped_job_is_forgotten_everywhere),
+        REPEATS_TEST(run_after_a_missed_stop_delays_no_new_job),
         REPEATS_TEST(first_version_does_not_run_it_all_the_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
