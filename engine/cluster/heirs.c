@@ -73,7 +73,9 @@ void ph_heirs_forget(struct ph_hub *hub, bool informed)
     const char *name;
     if (!journal->heirs.count)
         return;
-    journal->heirs_missed = ph_heirs_are_missing(hub->cluster);
+    /* An heir that knows nothing has handed over too. */
+    journal->heirs_missed =
+        ph_heirs_are_missing(hub->cluster) || (!informed && !ph_directory_entries(hub->directory));
     while (!informed && (name = next_missing(hub->cluster, &cursor)))
         ph_hub_record(
             hub, "heir_missing", "", 0,

@@ -26,7 +26,7 @@ void ph_heirs_read(struct ph_hub *, struct ph_unpack *record);
 bool ph_heirs_are_missing(struct ph_cluster *);
 /* The wait is over. Records those who have not come, unless another node knows as much. */
 void ph_heirs_forget(struct ph_hub *, bool informed);
-/* Has the wait ended without one of them? */
+/* Has the wait ended without one of them, or without what they knew? */
 bool ph_heirs_were_missed(const struct ph_hub *);
 
 #endif

@@ -111,6 +111,24 @@ static void node_begins_without_its_heirs(void **state)
     assert_int_equal(fc_starts(c), 0);
 }
 
+/* Its only heir has handed over too, to a node that is not back yet. */
+static void heir_that_knows_nothing_overrules_nothing(void **state)
+{
+    struct fake_cluster *c = *state;
+    end_node(c, 2);
+    end_node(c, 0);
+    begin(c, 2);
+    fc_link_all(c);
+    fc_settle(c);
+    end_node(c, 1);
+    end_node(c, 2);
+    begin(c, 0);
+    begin(c, 1);
+    fc_link_all(c);
+    assert_int_equal(fc_wait(c, apply(c, 0, PH_APPLIED_ENDED), wait_ms(c) + 100), 0);
+    assert_int_equal(fc_starts(c), 0);
+}
+
 /* The hub knows better than the node that was away: here that the line counts as new again. */
 static void heirs_overrule_what_the_node_knew(void **state)
 {
@@ -211,6 +229,7 @@ int main(void)
         HEIRS_TEST(node_waits_for_its_heirs),
         HEIRS_TEST(cold_start_waits_for_the_last_node),
         HEIRS_TEST(node_begins_without_its_heirs),
+        HEIRS_TEST(heir_that_knows_nothing_overrules_nothing),
         HEIRS_TEST(heirs_overrule_what_the_node_knew),
         HEIRS_TEST(node_waits_only_once),
         HEIRS_TEST(journal_without_heirs_waits_for_any_node),
