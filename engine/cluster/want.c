@@ -108,7 +108,6 @@ void ph_cluster_want_since(struct ph_hub *hub, struct ph_entry *entry, struct ph
     write_intent(hub, entry, &intent);
 }
 
-/* An earlier generation of the node may have used the next clock for another intent. */
 uint64_t ph_cluster_end_clock(uint64_t clock, uint64_t generation)
 {
     uint64_t began = ph_incarnation_ms(generation);
@@ -122,12 +121,18 @@ static void want_none_at(struct ph_hub *hub, struct ph_entry *entry, struct ph_v
     write_intent(hub, entry, &(struct ph_intent){.version = version});
 }
 
+/* Is the intent from before this generation? Then an earlier one may have used the next clock, and
+ * this node may have missed what others wrote since. */
+static bool is_inherited(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    return entry->clock < ph_incarnation_ms(hub->cluster->generation);
+}
+
 void ph_cluster_want_no_more(struct ph_hub *hub, struct ph_entry *entry)
 {
-    const struct ph_version version = {
-        .clock = ph_cluster_end_clock(entry->clock, hub->cluster->generation),
-        .author = hub->cluster->members[0]->info.name_hash,
-    };
+    struct ph_version version = {entry->clock + 1, hub->cluster->members[0]->info.name_hash};
+    if (is_inherited(hub, entry))
+        version = ph_version_lifted(version.clock, ph_version_origin(ph_entry_version(entry)));
     want_none_at(hub, entry, version);
 }
 
@@ -137,7 +142,7 @@ void ph_cluster_withdraw(struct ph_hub *hub, struct ph_entry *entry)
     uint64_t clock = entry->clock;
     const struct ph_rare *rare = ph_entry_rare(entry);
     bool changed = entry->first || rare->anew == clock;
-    if (changed && ph_cluster_end_clock(clock, hub->cluster->generation) == clock + 1)
+    if (changed && !is_inherited(hub, entry))
         want_none_at(hub, entry, ph_version_lifted(clock + 1, entry->first ? 0 : rare->replaced));
     else
         ph_cluster_want_no_more(hub, entry);

@@ -434,7 +434,7 @@ static void former_senders_are_forgotten(void **state)
 static void sender_whose_message_waits_is_not_forgotten(void **state)
 {
     struct fake_cluster *c = *state;
-    strcpy(id, "slow");
+    memcpy(id, "slow", sizeof "slow");
     assert_int_equal(fc_wait(c, fake_start(fc_hub(c, SOURCE), id, "shutdown=2m"), 100), 0);
     assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, id, "n1"), 1000), 0);
     fc_send(c, TARGET, id, "long ago");

@@ -177,13 +177,36 @@ static void failed_start_undoes_no_stop_of_a_third_side(void **state)
     }
 }
 
-/* Before its restart a node may have used the clock after an intent's for another intent. */
-static void end_of_a_child_has_a_clock_of_this_generation(void **state)
+/* A node returns alone with an old job, which ends. Another one has started the id anew meanwhile.
+ * The tombstone has no author, since the node may have used that clock before its restart. */
+static void end_of_an_inherited_job_undoes_no_later_start(void **state)
 {
-    struct fake_cluster *c = *state;
-    uint64_t generation = fc_hub(c, 0)->hub.cluster->generation;
-    assert_int_equal(ph_cluster_end_clock(FC_MS - 500, generation), FC_MS + 1);
-    assert_int_equal(ph_cluster_end_clock(FC_MS + 500, generation), FC_MS + 501);
+    (void)state;
+    struct fake_cluster *c = fc_create(0, "");
+    c->keeps = true;
+    for (unsigned node = 0; node < 2; node++)
+        fc_begin(c, node, "");
+    fc_link_all(c);
+    fc_settle(c);
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "a", "restart=transient"), 1000), 0);
+    fc_run(c, 100);
+    fc_kill(c, 0, false);
+    fc_settle(c);
+    stop_child(c, 1);
+    start(c, 1);
+    fc_kill(c, 1, false);
+    fc_begin(c, 0, "");
+    fc_run(c, APART_MS);
+    fc_exit(c, 0, "a", 0);
+    fc_run(c, 100);
+    const struct ph_entry *entry = ph_directory_find_rcu(fc_hub(c, 0)->hub.directory, "a", 1);
+    assert_null(ph_entry_spec_rcu(entry));
+    assert_true(ph_version_is_lifted(ph_entry_version(entry)));
+    fc_begin(c, 1, "");
+    fc_link_all(c);
+    fc_settle(c);
+    assert_true(fc_where(c, "a") >= 0);
+    fc_destroy(c);
 }
 
 /* Its former child has run, which says nothing about the new one, whichever node is asked. */
@@ -223,7 +246,7 @@ int main(void)
         TEST(child_whose_row_overtakes_a_stop_has_run),
         TEST(failed_starts_before_and_after_stop_no_child),
         TEST(failed_start_of_a_stopped_child_stops_no_newer_one),
-        TEST(end_of_a_child_has_a_clock_of_this_generation),
+        cmocka_unit_test(end_of_an_inherited_job_undoes_no_later_start),
         TEST(failed_takeover_stops_no_child),
         TEST(newcomer_that_cannot_start_a_child_keeps_it_wanted),
         TEST(failed_start_undoes_no_stop_of_its_side),
