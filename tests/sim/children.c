@@ -510,9 +510,10 @@ static void begin(struct sim_instance *instance)
     instance->epoch = atomic_load_explicit(&instance->child->epoch, memory_order_relaxed);
     instance->counter = tail->loaded ? strtoull(ph_text_str(&tail->state), NULL, 10) : 0;
     instance->loaded = tail->loaded && !sim_is_streamed(ph_text_str(&tail->state));
-    struct sim_instance *from = instance->loaded ? sim_saver_of(instance->node->sim, instance->id,
-                                                                ph_text_str(&tail->state))
-                                                 : NULL;
+    instance->author =
+        tail->loaded ? sim_saver_of(instance->node->sim, instance->id, ph_text_str(&tail->state))
+                     : NULL;
+    struct sim_instance *from = instance->loaded ? instance->author : NULL;
     instance->from = from;
     instance->by_move = ph_cluster_child_arrives(instance->child);
     instance->forerunner = instance->spec->module ? from : sim_forerunner_of(instance);

@@ -33,6 +33,7 @@ struct sim_instance {
     bool works;   /* it began as an active replica */
     bool loaded;  /* it began with what another one had saved, … */
     const struct sim_instance *from;        /* … which is that one */
+    struct sim_instance *author;            /* the same, also if that state was streamed */
     const struct sim_instance *forerunner;  /* the same, also without a state */
     bool asked;                             /* operators have just asked for it */
     bool stored;                            /* what it saved is, or was, in a conflict store */

@@ -168,8 +168,8 @@ void sim_check_gave_way(struct sim_hub *hub, const char *id, const char *text)
     const struct sim_instance *from = sim->oracle->acting[sim_id_of(id)][hub->node->index];
     if (!from || (strncmp(text, "it gave way to", 14) != 0 && !gave_way_idle(from, text)))
         return;
-    while (!from->up && from->from && !from->joined_into && !from->stored)
-        from = from->from;
+    while (!from->up && from->author && !from->joined_into && !from->stored)
+        from = from->author;
     if (!from->joined_into && !from->stored)
         sim_fail(sim, "the state of %s in epoch %llu on %s is in no other one and in no store", id,
                  (unsigned long long)from->epoch, hub->node->name);
