@@ -363,18 +363,33 @@ static bool is_tried_nowhere(const struct ph_cluster *cluster, const struct ph_e
            ph_cluster_owner(cluster, entry) == PH_NO_MEMBER;
 }
 
-/* A child that was given up everywhere and runs again has failed for no fault of this node. Is this
- * node needed then, since the child has to leave its own, or lacks a replica? Otherwise a healthy
+/* A process is running from its first moment, so it has recovered only after `max_seconds`. The
+ * next look is planned for a whole second, since it is a scan of all entries. */
+static bool has_recovered(struct ph_hub *hub, const struct ph_entry *entry,
+                          const struct ph_placement *at)
+{
+    struct ph_placed placed;
+    ph_placement_read_rcu(at, &placed);
+    uint64_t age_ms = ph_age_ms(placed.since_ms, hub->now_ms);
+    uint64_t needed_ms = ph_entry_spec_rcu(entry)->max_seconds_ms;
+    if (placed.state == PH_STATE_RUNNING && age_ms < needed_ms)
+        ph_due_scan_at(hub->cluster, (hub->now_ms + needed_ms - age_ms) / 1000 * 1000 + 1000);
+    return placed.state == PH_STATE_RUNNING && age_ms >= needed_ms;
+}
+
+/* A child that was given up everywhere and has recovered has failed for no fault of this node. Is
+ * this node needed then, since the child has to leave its own, or has replicas? Otherwise a healthy
  * child would be moved for nothing. */
 static bool is_needed_again(struct ph_hub *hub, struct ph_fit *fit)
 {
     const struct ph_entry *entry = fit->entry;
     const struct ph_placement *at = ph_cluster_live_placement(hub->cluster, entry, 0);
-    fit->by_all |= at && ph_placement_state(at) == PH_STATE_FAILED;
-    if (!fit->by_all || !at || ph_placement_state(at) != PH_STATE_RUNNING)
+    if (!at)
         return false;
-    return hub->cluster->members[at->member]->info.draining ||
-           ph_hub_replicates(hub, ph_entry_spec_rcu(entry));
+    fit->by_all |= ph_placement_state(at) == PH_STATE_FAILED;
+    bool needed = hub->cluster->members[at->member]->info.draining ||
+                  ph_hub_replicates(hub, ph_entry_spec_rcu(entry));
+    return fit->by_all && needed && has_recovered(hub, entry, at);
 }
 
 void ph_fit_review(struct ph_hub *hub, struct ph_entry *entry)

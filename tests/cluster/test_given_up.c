@@ -18,7 +18,7 @@ static struct fake_cluster *create(const char *options, unsigned given_up)
         fc_run(c, 1000);
         fc_crash(c, (unsigned)fc_where(c, "p"), "p");
     }
-    fc_run(c, 2 * RETRY_MS);
+    fc_run(c, 2 * RETRY_MS + 5000); /* and it has run for max_seconds */
     assert_true(fc_where(c, "p") >= 0);
     return c;
 }
@@ -58,6 +58,25 @@ static void replicas_return_after_an_outage_on_all_nodes(void **state)
     fc_destroy(c);
 }
 
+/* A try that has begun is no recovery: the child stays on the last node, and its pauses grow. */
+static void replicated_child_that_keeps_crashing_does_not_circle(void **state)
+{
+    (void)state;
+    struct fake_cluster *c =
+        fc_create_settled(3, "redundancy=replica replica.model=active_passive");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "p", "max_restarts=0 retry=1s"), 1000), 0);
+    unsigned crashes = 0;
+    for (unsigned ms = 0; ms < 60000; ms += 300) {
+        fc_run(c, 300);
+        if (fc_where(c, "p") < 0)
+            continue;
+        fc_crash(c, (unsigned)fc_where(c, "p"), "p");
+        crashes++;
+    }
+    assert_in_range(crashes, 3, 10);
+    fc_destroy(c);
+}
+
 /* Also a child that needs nothing which a node may lack is handed over, and keeps its state. */
 static void node_ends_at_once_although_all_others_gave_up(void **state)
 {
@@ -73,6 +92,7 @@ int main(void)
         cmocka_unit_test(drain_works_after_an_outage_on_all_nodes),
         cmocka_unit_test(drain_keeps_a_child_that_failed_only_elsewhere),
         cmocka_unit_test(replicas_return_after_an_outage_on_all_nodes),
+        cmocka_unit_test(replicated_child_that_keeps_crashing_does_not_circle),
         cmocka_unit_test(node_ends_at_once_although_all_others_gave_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
