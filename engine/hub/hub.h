@@ -48,6 +48,7 @@
 #include "engine/hub/ports.h"
 #include "engine/hub/record.h"
 #include "engine/hub/registry.h"
+#include "engine/hub/restart_queue.h"
 #include "engine/prochub.h"
 #include "engine/spec/hub_options.h"
 #include "engine/spec/rules.h"
@@ -104,8 +105,7 @@ struct ph_hub {
     bool fenced;    /* no child may run here: the node has no quorum or is excluded */
     bool was_whole; /* `fenced` was false at least once */
     bool gate_fell; /* the gate's level fell in this step */
-    _Atomic uint64_t *restart_slot_us; /* time of the next free restart, for the restart rate */
-    _Atomic uint64_t own_slot_us;      /* the same, for a hub that shares it with no other */
+    struct ph_restart_queue *restart_queue, own_queue; /* that of its node, or else its own */
     uint64_t backlog_until_ms; /* module children may wait for workers, see ph_super_note_end */
     uint64_t woke_ms;          /* end of the node's last stall, see ph_hub_allows_for_stall */
     uint64_t hanging;          /* children that are stopping, and have outlived their kill */
@@ -130,7 +130,7 @@ struct ph_hub_setup {
     void (*post)(struct ph_hub *, struct ph_event *);
     uint64_t seed;
     uint64_t now_ms;
-    _Atomic uint64_t *restart_slot_us; /* shared by the hubs of a node; NULL: not shared */
+    struct ph_restart_queue *restart_queue; /* shared by the hubs of a node; NULL: not shared */
 };
 
 void ph_hub_init(struct ph_hub *, const struct ph_hub_setup *);

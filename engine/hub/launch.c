@@ -224,12 +224,10 @@ void ph_super_settle(struct ph_hub *hub, struct ph_child *child, enum ph_outcome
 
 /* ---- State and records --------------------------------------------------------------------- */
 
-/* The child waits for its turn by `restart.rate` no more, so later restarts need not wait for it.
- */
-static void give_turn_back(struct ph_hub *hub, struct ph_supervision *supervision)
+static void leave_queue(struct ph_hub *hub, struct ph_supervision *supervision)
 {
-    if (supervision->turn_ms > hub->now_ms)
-        atomic_fetch_sub_explicit(hub->restart_slot_us, supervision->turn_us, memory_order_relaxed);
+    if (supervision->turn_ms)
+        ph_restart_queue_leave(hub->restart_queue, hub->now_ms);
     supervision->turn_ms = 0;
 }
 
@@ -242,7 +240,7 @@ void ph_super_set_state(struct ph_hub *hub, struct ph_child *child, enum ph_stat
     if (child->supervision) {
         ph_after_leave(hub, child->supervision);
         if (state != PH_STATE_BACKOFF)
-            give_turn_back(hub, child->supervision);
+            leave_queue(hub, child->supervision);
         child->supervision->retrying &= state != PH_STATE_BACKOFF; /* it has no instance then */
     }
     if (state == PH_STATE_RUNNING || state == PH_STATE_FAILED)
@@ -295,7 +293,7 @@ static bool part(struct ph_hub *hub, struct ph_child *child)
     hub->snapshot.children--;
     if (child->supervision) {
         ph_after_leave(hub, child->supervision);
-        give_turn_back(hub, child->supervision);
+        leave_queue(hub, child->supervision);
         drop_supervision(child);
     }
     ph_after_changed(hub, child->id, child->id_length);

@@ -81,28 +81,6 @@ static uint64_t retry_delay(uint64_t first, uint32_t retries)
     return first > RETRY_MAX_MS ? first : RETRY_MAX_MS;
 }
 
-static uint32_t spacing_us(const struct ph_hub *hub)
-{
-    return hub->options.restart_rate ? (uint32_t)(SECOND_US / hub->options.restart_rate) : 0;
-}
-
-/* Returns the delay that the restart rate demands (generic cell rate algorithm, ITU-T I.371). All
- * restarts of one second may come at once, so the tolerance is a second less one slot. */
-static uint64_t rate_delay(struct ph_hub *hub)
-{
-    if (hub->options.restart_rate == 0)
-        return 0;
-    uint64_t now_us = hub->now_ms * 1000;
-    uint64_t turn_us = spacing_us(hub), burst_us = SECOND_US - turn_us;
-    uint64_t seen = atomic_load_explicit(hub->restart_slot_us, memory_order_relaxed);
-    uint64_t slot;
-    do { /* The hubs of a node share the slot. Relaxed: only the number itself matters. */
-        slot = seen > now_us ? seen : now_us;
-    } while (!atomic_compare_exchange_weak_explicit(hub->restart_slot_us, &seen, slot + turn_us,
-                                                    memory_order_relaxed, memory_order_relaxed));
-    return slot - now_us <= burst_us ? 0 : (slot - now_us - burst_us + 999) / 1000;
-}
-
 static uint64_t restart_delay(struct ph_hub *hub, const struct ph_supervision *supervision,
                               uint32_t failures)
 {
@@ -186,8 +164,9 @@ static void restart_later(struct ph_hub *hub, struct ph_child *child,
                           struct ph_supervision *supervision, uint64_t cause)
 {
     const struct ph_spec *spec = ph_child_spec_rcu(child);
-    supervision->turn_ms = hub->now_ms + rate_delay(hub);
-    supervision->turn_us = spacing_us(hub);
+    uint64_t turn_ms =
+        ph_restart_queue_take(hub->restart_queue, hub->options.restart_rate, hub->now_ms);
+    supervision->turn_ms = turn_ms ? hub->now_ms + turn_ms : 0;
     uint64_t delay = restart_delay(hub, supervision, supervision->failures);
     supervision->failures++;
     supervision->restarting = true;

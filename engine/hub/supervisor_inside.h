@@ -59,10 +59,9 @@ struct ph_supervision {
     bool promoted;        /* starting, stopping: the instance has run as a replica */
     bool unloading;       /* moving: PH_ORDER_UNLOAD was given */
     uint8_t stalls;       /* of the node, that its end was given more time for */
-    uint32_t turn_us;     /* backoff: what its turn at `turn_ms` takes of the restart rate */
     uint64_t grace_ms;    /* time that the end may take, with all that the child has asked for */
     uint64_t launched_ms; /* when the last instance was started, if the record existed then */
-    uint64_t turn_ms;     /* backoff: earliest time of the restart, by `restart.rate` */
+    uint64_t turn_ms;     /* backoff: its turn in the restart queue; 0: it waits for none */
     uint64_t running_since_ms; /* moving: for an instance that goes on */
 };
 

@@ -667,7 +667,7 @@ void ph_host_create(struct ph_node *node, const char *name, const struct ph_hub_
         .history = ph_history_create(),
         .seed = ph_prng_next(&prng),
         .now_ms = host->began_ms,
-        .restart_slot_us = &node->restart_slot_us,
+        .restart_queue = &node->restart_queue,
     };
     ph_hub_init(&host->hub, &setup);
     ph_orders_await_join(&host->hub,

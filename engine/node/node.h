@@ -36,8 +36,8 @@ struct ph_node {
     struct ph_timers *timers;
     struct ph_monitor *monitor;
     struct ph_modules *modules;
-    struct ph_state_dir *state;         /* state directory; NULL: the node keeps nothing on disk */
-    _Atomic uint64_t restart_slot_us;   /* next free restart; all hubs share the restart rate */
+    struct ph_state_dir *state; /* state directory; NULL: the node keeps nothing on disk */
+    struct ph_restart_queue restart_queue; /* all hubs share the restart rate */
     struct ph_links_port_binding links; /* set before the first hub is created; no port: no links */
     /* Endpoint at which others reach the node; "": it has no links. */
     char listen[PH_ENDPOINT_MAX + 1];

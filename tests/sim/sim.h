@@ -67,7 +67,7 @@ struct sim_hub {
     struct ph_event *newest; /* the last event in the inbox, or NULL */
     unsigned batch;          /* events that are taken before deadlines are looked at again */
     uint64_t slice_us;       /* the world `slices`: when its next one is due */
-    _Atomic uint64_t restart_slot_us;
+    struct ph_restart_queue restart_queue;
     struct ph_traits traits;
     struct sim_recovery recovery;
     struct ph_spec *altered; /* what its alter hook was last asked about, or NULL; referenced */

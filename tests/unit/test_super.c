@@ -531,11 +531,33 @@ static void unused_turns_delay_no_other_restart(void **state)
     fake_destroy(fake);
 }
 
+/* Those that crash again after a restart by request do not share one turn. */
+static void restarts_by_request_raise_no_rate(void **state)
+{
+    static const char *const ids[] = {"a", "b", "c", "d", "e"};
+    (void)state;
+    struct fake_hub *fake = fake_create("restart.rate=1", 7);
+    for (size_t i = 0; i < 5; i++) {
+        fake_run_child(fake, ids[i], "backoff=0");
+        fake_down(fake, ids[i], PH_EXIT_CODE, 1);
+    }
+    for (size_t i = 1; i < 5; i++) {
+        fake_restart(fake, ids[i]);
+        fake_up(fake, ids[i]);
+        fake_down(fake, ids[i], PH_EXIT_CODE, 1);
+    }
+    for (uint64_t waiting = 4; waiting; waiting = count_in(fake, PH_STATE_BACKOFF)) {
+        fake_advance(fake, 500);
+        assert_in_range(count_in(fake, PH_STATE_BACKOFF), waiting - 1, waiting);
+    }
+    fake_destroy(fake);
+}
+
 /* The hubs of a node share it. */
 static void restart_rate_counts_all_hubs(void **state)
 {
     struct fake_hub *one = *state, *two = fake_create("restart.rate=1", 7);
-    two->hub.restart_slot_us = one->hub.restart_slot_us;
+    two->hub.restart_queue = one->hub.restart_queue;
     fake_run_child(one, "a", "backoff=0");
     fake_run_child(two, "b", "backoff=0");
     fake_down(one, "a", PH_EXIT_CODE, 1);
@@ -716,6 +738,7 @@ int main(void)
         NARRATIVE(restart_rate_lets_a_second_through_and_spaces_the_rest),
         NARRATIVE(restart_rate_of_one_means_one_a_second),
         NARRATIVE(unused_turns_delay_no_other_restart),
+        NARRATIVE(restarts_by_request_raise_no_rate),
         NARRATIVE(restart_rate_counts_all_hubs),
         NARRATIVE(if_exists_same_compares_specs),
         NARRATIVE(if_exists_fail_refuses),
