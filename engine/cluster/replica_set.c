@@ -11,7 +11,7 @@ static const struct ph_member_info *owner_at(const struct ph_members *members, u
     return &members->list[members->owner_slot[index]];
 }
 
-static bool is_ready(const struct ph_replica *replica)
+bool ph_replica_is_ready(const struct ph_replica *replica)
 {
     return replica && replica->report.state == PH_STATE_RUNNING && !replica->report.cold;
 }
@@ -100,7 +100,7 @@ void ph_replica_set_rcu(const struct ph_members *members, const struct ph_entry 
         if (!members->list[slot].in_view)
             continue;
         const struct ph_replica *replica = ph_entry_replica_rcu(entry, slot);
-        set->ready &= !set->has[slot] || is_ready(replica);
+        set->ready &= !set->has[slot] || ph_replica_is_ready(replica);
         set->surplus |= !set->has[slot] && replica && !ph_replica_pauses(replica->report.state);
     }
 }
@@ -117,7 +117,7 @@ uint16_t ph_replica_heir_rcu(const struct ph_members *members, const struct ph_e
         const struct ph_replica *replica = ph_entry_replica_rcu(entry, members->owner_slot[i]);
         runs[i] = replica && replica->report.state == PH_STATE_RUNNING &&
                   ph_member_may_run(owner_at(members, i), spec, entry);
-        ready[i] = runs[i] && is_ready(replica);
+        ready[i] = runs[i] && ph_replica_is_ready(replica);
     }
     uint32_t best = best_among(members, entry, spec, ready);
     if (best == owners->count)

@@ -170,8 +170,9 @@ static void tick(struct ph_hub *hub, struct ph_hub_timer *timer)
         return; /* the next look at the entry sets the timer again */
     if (stream->due_ms <= hub->now_ms) {
         stream->due_ms = hub->now_ms + hub->options.replica_stream_ms;
-        if (is_time_to_repeat(hub, stream) || has_news(hub, stream))
+        if (is_time_to_repeat(hub, stream) || stream->again || has_news(hub, stream))
             ask(hub, stream);
+        stream->again = false;
     }
     send_owed(hub, stream);
 }
@@ -185,6 +186,21 @@ static struct ph_stream *stream_of(struct ph_entry *entry)
         stream->entry = entry;
     }
     return stream;
+}
+
+/* A replica that is new, or was cut off, does not wait for the next interval. The latter looks
+ * ready, and may not take a state from this node yet, so it is served then once more. */
+static void serve_newcomers(struct ph_hub *hub, struct ph_stream *stream)
+{
+    const struct ph_entry *entry = stream->entry;
+    bool unserved = stream->served != audience_of(hub, entry, false);
+    if (stream->cold != audience_of(hub, entry, true)) {
+        if (unserved || has_cold(hub, entry))
+            ask(hub, stream);
+    } else if (unserved && stream->served && !stream->asked) {
+        stream->again = true;
+        ask(hub, stream);
+    }
 }
 
 void ph_stream_review(struct ph_hub *hub, struct ph_entry *entry)
@@ -203,9 +219,7 @@ void ph_stream_review(struct ph_hub *hub, struct ph_entry *entry)
             stream->due_ms = due_ms;
             send_owed(hub, stream);
         }
-        if (stream->cold != audience_of(hub, entry, true) &&
-            (has_cold(hub, entry) || stream->served != audience_of(hub, entry, false)))
-            ask(hub, stream);
+        serve_newcomers(hub, stream);
     }
 }
 

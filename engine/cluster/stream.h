@@ -24,6 +24,7 @@ struct ph_stream {
     uint64_t full_ms;        /* since when one of them has had no room; 0: all had */
     uint64_t due_ms;         /* of the next save */
     uint32_t cold_for;       /* intervals for which a replica has lacked it */
+    bool again;              /* the next save is due also without news */
     bool failing;
 };
 
