@@ -48,34 +48,47 @@ const struct ph_spec *ph_after_find(struct ph_hub *hub, const char *id, size_t l
 
 /* ---- Failed jobs ----------------------------------------------------------------------------- */
 
-static uint64_t *find_failed(struct ph_after *after, uint64_t hash)
+/* Its index; the count: there is none. */
+static size_t find_failed(const struct ph_after *after, uint64_t hash)
 {
-    for (size_t i = 0; after->next_failed && i < PH_FAILED_JOBS; i++)
-        if (after->failed[i] == hash)
-            return &after->failed[i];
-    return NULL;
+    size_t at = 0;
+    while (at < after->failed_count && after->failed[at] != hash)
+        at++;
+    return at;
 }
 
 bool ph_after_has_failed(struct ph_hub *hub, const char *id, size_t length)
 {
     uint64_t hash = ph_name_hash(id, length);
-    return hub->cluster ? hub->watch->has_failed(hub, hash) : !!find_failed(&hub->after, hash);
+    if (hub->cluster)
+        return hub->watch->has_failed(hub, hash);
+    return find_failed(&hub->after, hash) < hub->after.failed_count;
+}
+
+static void drop_failed(struct ph_after *after, size_t at)
+{
+    after->failed_count--;
+    memmove(&after->failed[at], &after->failed[at + 1],
+            (after->failed_count - at) * sizeof *after->failed);
 }
 
 static void note_here(struct ph_after *after, uint64_t hash, bool failed)
 {
-    uint64_t *place = find_failed(after, hash);
-    if (!place && failed)
-        place = &after->failed[after->next_failed++ % PH_FAILED_JOBS];
-    if (place)
-        *place = failed ? hash : 0;
+    size_t at = find_failed(after, hash);
+    if (at < after->failed_count)
+        drop_failed(after, at);
+    if (!failed)
+        return;
+    if (after->failed_count == PH_FAILED_JOBS)
+        drop_failed(after, 0);
+    after->failed[after->failed_count++] = hash;
 }
 
 void ph_after_ended(struct ph_hub *hub, const char *id, size_t length, bool failed)
 {
     if (hub->cluster)
         hub->watch->note_end(hub, ph_name_hash(id, length), failed);
-    else if (failed || hub->after.next_failed)
+    else if (failed || hub->after.failed_count)
         note_here(&hub->after, ph_name_hash(id, length), failed);
 }
 

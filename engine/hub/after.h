@@ -43,8 +43,8 @@ struct ph_after {
     struct ph_hub_timer timer; /* for the next check */
     bool soon;                 /* the next check follows at once */
     bool used;                 /* a request had a spec with `after=` */
-    uint64_t failed[PH_FAILED_JOBS]; /* hashes of the ids of failed jobs, a ring */
-    uint64_t next_failed;
+    uint64_t failed[PH_FAILED_JOBS]; /* hashes of the ids of failed jobs, the oldest first */
+    size_t failed_count;
     struct ph_recovery recovery; /* while it holds, every child waits */
 };
 

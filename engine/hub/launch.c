@@ -578,8 +578,10 @@ void ph_super_launch(struct ph_hub *hub, struct ph_child *child)
 {
     ph_super_clear_deadline(hub, child);
     use_next_spec(hub, child);
-    if (child->supervision)
+    if (child->supervision) {
         child->supervision->barred = child->supervision->updated = false;
+        leave_queue(hub, child->supervision); /* also if it goes on waiting, for something else */
+    }
     if (has_to_wait_for_time(hub, child) || has_to_wait(hub, child) ||
         (ph_hub_guides(hub, ph_child_spec_rcu(child)) && has_to_wait_for_place(hub, child)))
         return;
@@ -655,12 +657,22 @@ void ph_super_set_again(struct ph_child *child, bool again)
         atomic_fetch_or_explicit(&child->route, PH_ROUTE_ENDING, memory_order_relaxed);
 }
 
+/* Then its earlier failures count no more, however it ends. */
+static bool has_run_for_long(const struct ph_hub *hub, struct ph_child *child)
+{
+    uint64_t since_ms = atomic_load_explicit(&child->since_ms, memory_order_relaxed);
+    return ph_child_state(child) == PH_STATE_RUNNING &&
+           ph_age_ms(since_ms, hub->now_ms) >= ph_child_spec_rcu(child)->max_seconds_ms;
+}
+
 void ph_super_begin_stop(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call,
                          bool again)
 {
     struct ph_supervision *supervision = ph_super_record_of(child);
     ph_super_fail_starts(hub, child);
     ph_super_await(child, call);
+    if (has_run_for_long(hub, child))
+        supervision->failures = supervision->retries = 0;
     ph_super_set_state(hub, child, PH_STATE_STOPPING);
     child->cause = call->cause;
     if (supervision->retrying)

@@ -127,6 +127,44 @@ static void stop_ends_the_failure_of_a_job(void **state)
     assert_state(fake, "web", PH_STATE_STARTING);
 }
 
+/* Failures that have ended take no room from one that lasts. */
+static void failure_outlasts_those_of_another_job(void **state)
+{
+    struct fake_hub *fake = *state;
+    run_child(fake, "setup", "restart=temporary");
+    fake_down(fake, "setup", PH_EXIT_CODE, 1);
+    for (int run = 0; run < 4 * PH_FAILED_JOBS; run++) {
+        run_child(fake, "other", "restart=temporary");
+        fake_down(fake, "other", PH_EXIT_CODE, run % 2);
+    }
+    fake_start(fake, "app", "after=setup");
+    assert_waits(fake, "app", "waits for setup (failed)");
+}
+
+/* A child that goes on waiting after its turn of restart.rate has left that queue. */
+static void waiting_child_keeps_no_unused_turns_alive(void **state)
+{
+    (void)state;
+    struct fake_hub *fake = fake_create("restart.rate=1", 7);
+    run_child(fake, "db", "max_restarts=0");
+    run_child(fake, "app", "after=db backoff=0");
+    run_child(fake, "web", "backoff=0");
+    fake_down(fake, "db", PH_EXIT_CODE, 1);
+    fake_down(fake, "web", PH_EXIT_CODE, 1);
+    fake_up(fake, "web");
+    fake_down(fake, "app", PH_EXIT_CODE, 1);
+    fake_advance(fake, 1500);
+    for (unsigned round = 0; round < 5; round++) {
+        run_child(fake, "bad", "backoff=0");
+        fake_down(fake, "bad", PH_EXIT_CODE, 1);
+        fake_stop(fake, "bad");
+    }
+    fake_advance(fake, 1000);
+    fake_down(fake, "web", PH_EXIT_CODE, 1);
+    assert_state(fake, "web", PH_STATE_STARTING);
+    fake_destroy(fake);
+}
+
 /* A child whose start was accepted, and fails later, becomes `failed`. It is not removed, because
  * no request would hear of that. */
 static void accepted_child_is_not_forgotten(void **state)
@@ -423,6 +461,8 @@ int main(void)
         AFTER_TEST(circle_is_found_among_many),
         AFTER_TEST(who_needs_is_stopped_first),
         AFTER_TEST(end_of_the_hub_keeps_the_order),
+        AFTER_TEST(failure_outlasts_those_of_another_job),
+        cmocka_unit_test(waiting_child_keeps_no_unused_turns_alive),
         AFTER_TEST(restart_in_turn_waits_for_the_former),
         AFTER_TEST(restart_in_turn_ends_with_a_failure),
         AFTER_TEST(restart_in_turn_does_not_pass_one_that_waits),

@@ -54,6 +54,22 @@ static void given_up_child_is_tried_again(void **state)
     assert_int_equal(fake_advance_next(fake), 600000);
 }
 
+/* A long life resets the delays also if a request ends it. */
+static void restart_after_a_long_life_resets_the_delays(void **state)
+{
+    struct fake_hub *fake = *state;
+    run_child(fake, "c", "max_restarts=0 max_seconds=10s retry=1m");
+    fake_down(fake, "c", PH_EXIT_CODE, 3);
+    assert_int_equal(fake_advance_next(fake), 60000);
+    fake_up(fake, "c");
+    fake_advance(fake, 10000);
+    fake_restart(fake, "c");
+    fake_down(fake, "c", PH_EXIT_CODE, 0);
+    fake_up(fake, "c");
+    fake_down(fake, "c", PH_EXIT_CODE, 3);
+    assert_int_equal(fake_advance_next(fake), 60000);
+}
+
 /* A start or restart request does not wait for the next retry, and resets the delays, also during a
  * retry. A stop ends the instance of a retry. */
 static void request_ends_the_wait_for_the_next_try(void **state)
@@ -125,6 +141,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         RETRY_TEST(configured_child_is_tried_again_after_a_minute),
         RETRY_TEST(given_up_child_is_tried_again),
+        RETRY_TEST(restart_after_a_long_life_resets_the_delays),
         RETRY_TEST(request_ends_the_wait_for_the_next_try),
         RETRY_TEST(start_that_never_ran_is_tried_again),
     };
