@@ -160,7 +160,7 @@ static int refusal(struct ph_hub *hub, struct ph_member *member, const struct of
     *why = "what was prepared for an earlier move is still there";
     if (entry->has_child && ph_move_is_standby(entry) && !awaited)
         return PH_EREFUSED;
-    *why = "a replica of an earlier child with that id is still there";
+    *why = "a replica that cannot be promoted is still there";
     if (ph_replicas_block(hub, entry))
         return PH_EREFUSED;
     *why = "runs there already";
