@@ -164,9 +164,9 @@ static void restart_later(struct ph_hub *hub, struct ph_child *child,
                           struct ph_supervision *supervision, uint64_t cause)
 {
     const struct ph_spec *spec = ph_child_spec_rcu(child);
-    uint64_t turn_ms =
+    uint64_t wait_ms =
         ph_restart_queue_take(hub->restart_queue, hub->options.restart_rate, hub->now_ms);
-    supervision->turn_ms = turn_ms ? hub->now_ms + turn_ms : 0;
+    supervision->turn_ms = wait_ms ? hub->now_ms + wait_ms : 0;
     uint64_t delay = restart_delay(hub, supervision, supervision->failures);
     supervision->failures++;
     supervision->restarting = true;
