@@ -62,7 +62,7 @@ struct fc_node {
     unsigned load;                  /* of its machine, in percent */
     struct ph_machine_load machine;
     struct fc_message *heard;
-    size_t heard_count;
+    size_t heard_count, heard_room;
 };
 
 struct fc_frame {

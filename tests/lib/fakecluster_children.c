@@ -342,7 +342,10 @@ static int kid_deliver(struct ph_child *child, struct ph_message_box *box)
     }
     kid->heard++;
     kid->handled++;
-    node->heard = ph_realloc(node->heard, (node->heard_count + 1) * sizeof *node->heard);
+    if (node->heard_count == node->heard_room) {
+        node->heard_room = 2 * node->heard_room + 16;
+        node->heard = ph_realloc(node->heard, node->heard_room * sizeof *node->heard);
+    }
     struct fc_message *message = &node->heard[node->heard_count++];
     message->order = ++node->cluster->hearings;
     snprintf(message->id, sizeof message->id, "%s", child->id);
