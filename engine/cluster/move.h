@@ -27,7 +27,7 @@
  *
  *   moves.c        moves in doubt, queue for the budget, the command `migrations`
  *   move.c         list of moves, records of answers
- *   move_budget.c  when a move may begin
+ *   move_budget.c  when a move may begin; move_pause.c: when after a failed one
  *   move_window.c  how many one target gets at a time
  *   move_time.c    longer time-outs for a child that needs them
  *   move_batch.c   one request for many children, both sides

@@ -152,10 +152,15 @@ static struct fc_kid *primary_kid(struct fake_cluster *c, unsigned number)
     return ph_child_tail(fake_child(fc_hub(c, (unsigned)fc_where(c, id)), id));
 }
 
+/* With a message, since a module that has handled none is not saved again. */
 static void set_states(struct fake_cluster *c, const char *text)
 {
-    for (unsigned i = 1; i <= MANY; i++)
+    for (unsigned i = 1; i <= MANY; i++) {
+        char id[16];
+        snprintf(id, sizeof id, "c-%u", i);
         snprintf(primary_kid(c, i)->state, sizeof primary_kid(c, i)->state, "%s", text);
+        fc_send(c, (unsigned)fc_where(c, id), id, "work");
+    }
 }
 
 static void assert_states(struct fake_cluster *c, const char *text)
@@ -164,41 +169,56 @@ static void assert_states(struct fake_cluster *c, const char *text)
         assert_memory_equal(primary_kid(c, i)->state, text, strlen(text));
 }
 
-/* The node that has to start the child has a new replica, which the primary has not served. */
+/* The node that has to start the child has a new replica, which the primary has not served. That
+ * one is not promoted either while it takes its time to end. */
 static void cold_replica_yields_to_a_warm_one(void **state)
 {
     (void)state;
-    struct fake_cluster *c = fc_create_settled(3, WARM);
-    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n1", true), 1000), 0);
-    fc_start_many(c, MANY, "");
-    set_states(c, "old");
-    fc_run(c, 1100);
-    c->nodes[1]->paused_ms = c->now_ms + 2000;
-    fc_drain(c, 0, "n1", false);
-    fc_run(c, 1000);
-    fc_kill(c, 1, false);
-    fc_settle(c);
-    assert_states(c, "old");
-    fc_destroy(c);
+    for (unsigned lingers = 0; lingers < 2; lingers++) {
+        struct fake_cluster *c = fc_create_settled(3, WARM);
+        assert_int_equal(fc_wait(c, fc_drain(c, 0, "n1", true), 1000), 0);
+        fc_start_many(c, MANY, "");
+        set_states(c, "old");
+        fc_run(c, 1100);
+        c->nodes[1]->paused_ms = c->now_ms + 2000;
+        fc_drain(c, 0, "n1", false);
+        fc_run(c, 1000);
+        c->nodes[0]->lingers = lingers;
+        fc_kill(c, 1, false);
+        fc_run(c, 100);
+        c->nodes[0]->lingers = false; /* the kill ends it */
+        fc_run(c, 6000);
+        fc_settle(c);
+        assert_states(c, "old");
+        fc_destroy(c);
+    }
 }
 
-/* It looks ready, since it has a state. So it gets the last one before the next interval. */
-static void replica_that_was_cut_off_catches_up_at_once(void **state)
+/* It looks ready, since it has a state. So it gets the last one before the next interval; and once
+ * more then, although the child is idle, since it may not have taken the first. */
+static void replica_that_was_cut_off_catches_up(void **state)
 {
     (void)state;
-    struct fake_cluster *c = fc_create_settled(
-        3, "redundancy=replica replica.model=active_passive replica.stream=1m replica.factor=3");
-    fc_start_many(c, MANY, "");
-    assert_int_equal(fc_wait(c, fc_pin(c, 0, "c-[1..30]", "n1"), 5000), 0);
-    fc_settle(c);
-    c->nodes[1]->paused_ms = c->now_ms + 70000;
-    set_states(c, "new");
-    fc_run(c, 75000);
-    fc_settle(c);
-    fc_kill(c, 0, false);
-    fc_settle(c);
-    assert_states(c, "new");
-    fc_destroy(c);
+    for (unsigned lost = 0; lost < 2; lost++) {
+        struct fake_cluster *c = fc_create_settled(
+            3,
+            "redundancy=replica replica.model=active_passive replica.stream=1m replica.factor=3");
+        fc_start_many(c, MANY, "args=module");
+        assert_int_equal(fc_wait(c, fc_pin(c, 0, "c-[1..30]", "n1"), 5000), 0);
+        fc_settle(c);
+        c->nodes[1]->paused_ms = c->now_ms + 70000;
+        set_states(c, "new");
+        fc_run(c, 69000);
+        c->drop[PH_FRAME_STATE] = lost ? 100 * MANY : 0;
+        fc_run(c, 6000);
+        c->drop[PH_FRAME_STATE] = 0;
+        fc_run(c, lost ? 60000 : 0);
+        fc_settle(c);
+        fc_kill(c, 0, false);
+        fc_settle(c);
+        assert_states(c, "new");
+        fc_destroy(c);
+    }
 }
 
 int main(void)
@@ -210,7 +230,7 @@ int main(void)
         cmocka_unit_test(crash_in_a_hot_save_leaves_the_streamed_state),
         cmocka_unit_test(slow_end_of_a_replica_fails_no_move),
         cmocka_unit_test(cold_replica_yields_to_a_warm_one),
-        cmocka_unit_test(replica_that_was_cut_off_catches_up_at_once),
+        cmocka_unit_test(replica_that_was_cut_off_catches_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

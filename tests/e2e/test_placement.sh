@@ -29,6 +29,21 @@ settled n1 n2 n3
 same 'n1 1 zone=a; n2 2 zone=b ssd; n3 1 zone=c spot' "$(ask n3 nodes \
     '"; ".join(sorted(" ".join([n["name"], str(n["weight"])] + n["labels"]) for n in v))')"
 
+rule "plan promises no move to nodes that have given a child up"
+on n1 'start frail module=crash max_restarts=0 retry=1h'
+has_left()
+{
+    [ "$(nodes_of frail)" != "$1" ]
+}
+for _ in 1 2; do
+    from=$(nodes_of frail)
+    on n1 'send frail crash'
+    eventually "$patience" has_left "$from"
+    settled n1 n2 n3
+done
+same 1 "$(ask n1 "plan drain $(nodes_of frail)" 'v["homeless"]')"
+on n1 'stop frail'
+
 rule "processes start where their rules say, and a group spreads over the zones"
 program service sleep
 on n1 "start db-[1..3] on=label:ssd -- $dir/bin/service 1000" \
