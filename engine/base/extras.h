@@ -14,7 +14,7 @@
 /* The protocol between the hubs of two nodes. Each node announces the range that it speaks, and
  * both use the highest version that they have in common. Since version 2 records may end with
  * extras. Version 3 has frames for batches of children, and docs/wire.md lists the later ones. */
-enum { PH_PROTOCOL_MIN = 1, PH_PROTOCOL_MAX = 10 };
+enum { PH_PROTOCOL_MIN = 1, PH_PROTOCOL_MAX = 11 };
 enum { PH_EXTRAS_MAX = 64, PH_PROTOCOL_EXTRAS = 2, PH_PROTOCOL_BATCHES = 3 };
 enum { PH_PROTOCOL_TITLES = 3 };      /* see cluster/titles.h */
 enum { PH_PROTOCOL_TRAITS = 4 };      /* see spec/rules.h */
@@ -26,6 +26,7 @@ enum { PH_PROTOCOL_RELIEF = 7 };      /* an older spread child goes for one that
 enum { PH_PROTOCOL_ATTACHMENTS = 8 }; /* see cluster/attachment.h */
 enum { PH_PROTOCOL_LOG_ENDS = 9 };    /* see ph_pace_end_log_by */
 enum { PH_PROTOCOL_DEPARTURES = 10 }; /* see cluster/departures.c */
+enum { PH_PROTOCOL_RELAY = 11 };      /* see cluster/replica_stream.c */
 
 static inline void ph_pack_extras(struct ph_text *out, const uint64_t *values, uint32_t count)
 {

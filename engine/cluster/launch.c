@@ -123,6 +123,8 @@ static struct ph_child *begin_new(struct ph_hub *hub, struct ph_entry *entry,
         ph_mail_child_here(hub, entry, launch->moved);
     if (launch->state && launch->state->length)
         ph_rivals_load(hub, entry, launch->state);
+    else if (ph_entry_has_rare(entry) && !launch->moved && !launch->standby)
+        ph_stream_restore(hub, child);
     ph_super_begin(hub, child, launch->job, cause_of(entry, launch));
     return child;
 }

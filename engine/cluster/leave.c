@@ -92,8 +92,10 @@ bool ph_cluster_hand_over(struct ph_hub *hub)
         return false;
     if (!cluster)
         return false;
-    if (!cluster->leaving)
+    if (!cluster->leaving) {
         ph_move_windows_end_soon(hub);
+        cluster->leaving_ms = hub->now_ms;
+    }
     /* Also if no node can take the children: a node that joins now must not place children here. */
     cluster->leaving = true;
     ph_member_set_leaving(cluster->members[0], true);

@@ -66,6 +66,8 @@ static void take_over(struct ph_hub *hub, struct ph_entry *entry)
     if (ph_journal_holds(hub, entry) || ph_cluster_is_too_early(hub, entry) ||
         ph_replicas_block(hub, entry))
         return;
+    if (ph_entry_has_rare(entry) && ph_stream_is_awaited(hub, entry))
+        return;
     if (entry->ran)
         hub->cluster->takeovers++;
     if (hub->stopping || hub->snapshot.children >= PH_CHILDREN_MAX)

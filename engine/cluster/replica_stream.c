@@ -6,6 +6,9 @@
  * A state that is lost with a session is sent again the next time. One that finds no room in a link
  * tries again after a random pause, so that the same children do not always come too late. After
  * PATIENCE_MS it also joins the queue of a link that is behind.
+ *
+ * When the primary is lost, one node has to start the child (ph_cluster_starter), and may lack the
+ * state. Then the nodes that have it relay it there, and the start waits for that.
  */
 #include "engine/cluster/replicas.h"
 
@@ -18,7 +21,7 @@
 #include "engine/cluster/stream.h"
 #include "engine/hub/role.h"
 
-enum { RESEND_MS = 100, REPEAT_INTERVALS_MAX = 32, PATIENCE_MS = 10000 };
+enum { RESEND_MS = 100, REPEAT_INTERVALS_MAX = 32, PATIENCE_MS = 10000, RELAY_MS = 1000 };
 
 bool ph_stream_applies(const struct ph_hub *hub, const struct ph_entry *entry)
 {
@@ -163,11 +166,17 @@ static void send_owed(struct ph_hub *hub, struct ph_stream *stream)
                  next_ms < stream->due_ms ? next_ms : stream->due_ms);
 }
 
+static void relay(struct ph_hub *, struct ph_stream *);
+
 static void tick(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
     struct ph_stream *stream = ph_container_of(timer, struct ph_stream, timer);
-    if (!ph_stream_applies(hub, stream->entry) || !runs_here(stream->entry))
+    if (!ph_stream_applies(hub, stream->entry))
         return; /* the next look at the entry sets the timer again */
+    if (!runs_here(stream->entry)) {
+        relay(hub, stream);
+        return;
+    }
     if (stream->due_ms <= hub->now_ms) {
         stream->due_ms = hub->now_ms + hub->options.replica_stream_ms;
         if (is_time_to_repeat(hub, stream) || stream->again || has_news(hub, stream))
@@ -203,10 +212,24 @@ static void serve_newcomers(struct ph_hub *hub, struct ph_stream *stream)
     }
 }
 
+/* The member that has to start the child, if that runs nowhere; else PH_NO_MEMBER. */
+static uint16_t starter_of_lost(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    if (entry->has_child || ph_cluster_live_placement(hub->cluster, entry, PH_NO_MEMBER))
+        return PH_NO_MEMBER;
+    return ph_cluster_starter(hub->cluster, entry);
+}
+
+static bool has_use_here(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    return ph_stream_applies(hub, entry) &&
+           (entry->has_child || ph_entry_rare(entry)->replica || starter_of_lost(hub, entry) == 0);
+}
+
 void ph_stream_review(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_stream *stream = ph_entry_rare(entry)->stream;
-    if (!ph_stream_applies(hub, entry) || !(entry->has_child || ph_entry_rare(entry)->replica)) {
+    if (!has_use_here(hub, entry)) {
         if (!stream)
             return;
         ph_wheel_cancel(&hub->wheel, &stream->timer.timer);
@@ -214,12 +237,15 @@ void ph_stream_review(struct ph_hub *hub, struct ph_entry *entry)
         ph_entry_edit(entry)->stream = NULL;
     } else if (runs_here(entry)) {
         stream = stream_of(entry);
+        stream->awaits_ms = stream->relayed_to = 0;
         uint64_t due_ms = hub->now_ms + hub->options.replica_stream_ms;
         if (!ph_wheel_is_armed(&stream->timer.timer) || due_ms < stream->due_ms) {
             stream->due_ms = due_ms;
             send_owed(hub, stream);
         }
         serve_newcomers(hub, stream);
+    } else if (stream) {
+        relay(hub, stream);
     }
 }
 
@@ -257,7 +283,87 @@ void ph_stream_on_snapshot(struct ph_hub *hub, struct ph_event *event)
     send_owed(hub, stream);
 }
 
-/* ---- A passive replica ----------------------------------------------------------------------- */
+/* ---- A lost primary -------------------------------------------------------------------------- */
+
+static bool is_warm(const struct ph_replica *replica)
+{
+    return replica && replica->report.passive && !replica->report.cold;
+}
+
+/* A starter without a replica passes the child on to its owner, whose replica may be ready. */
+static bool needs_relay(const struct ph_hub *hub, const struct ph_entry *entry, uint16_t starter)
+{
+    const struct ph_replica *replica = ph_entry_replica_rcu(entry, starter);
+    if (replica)
+        return !is_warm(replica);
+    uint16_t owner = ph_cluster_owner(hub->cluster, entry);
+    return owner == PH_NO_MEMBER || !ph_replica_is_ready(ph_entry_replica_rcu(entry, owner));
+}
+
+/* Then it only seems to run nowhere, until the row of its target arrives. */
+static bool has_just_moved(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const struct ph_rare *rare = ph_entry_rare(entry);
+    return rare->moved_to && hub->now_ms < rare->moved_ms + hub->cluster->dead_after_ms;
+}
+
+/* Not before all have the same view, since the starter takes no state of a child that it sees run.
+ * A state may be lost or come too early all the same, so it is repeated after doubling pauses. */
+static void relay(struct ph_hub *hub, struct ph_stream *stream)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    const struct ph_entry *entry = stream->entry;
+    uint16_t starter = starter_of_lost(hub, entry);
+    if (starter != 0)
+        stream->awaits_ms = 0;
+    if (starter == 0 || starter == PH_NO_MEMBER || !ph_stream_is_warm(entry) ||
+        !needs_relay(hub, entry, starter)) {
+        stream->relayed_to = 0;
+        return;
+    }
+    if (stream->relayed_to != starter) {
+        stream->relayed_to = starter;
+        stream->relays = 0;
+    } else if (ph_wheel_is_armed(&stream->timer.timer)) {
+        return;
+    }
+    bool sent = cluster->same_view_ms && !has_just_moved(hub, entry) &&
+                send_state(hub, cluster->members[starter], stream);
+    uint64_t pause_ms =
+        sent ? (uint64_t)RELAY_MS << stream->relays : 1 + ph_prng_below(&hub->prng, RESEND_MS);
+    if (sent && (1u << stream->relays) < REPEAT_INTERVALS_MAX)
+        stream->relays++;
+    stream->due_ms = PH_NEVER; /* a promotion sets the timer anew */
+    ph_wheel_add(&hub->wheel, &stream->timer.timer, hub->now_ms + pause_ms);
+}
+
+static bool has_relayer(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const struct ph_replica *at = ph_entry_first_replica_rcu(entry);
+    while (at && !(receives(hub, at) && is_warm(at) &&
+                   hub->cluster->members[at->member]->protocol >= PH_PROTOCOL_RELAY))
+        at = ph_replica_next_rcu(at);
+    return at != NULL;
+}
+
+bool ph_stream_is_awaited(struct ph_hub *hub, struct ph_entry *entry)
+{
+    if (!has_relayer(hub, entry) || !ph_stream_applies(hub, entry) || ph_stream_is_warm(entry) ||
+        !needs_relay(hub, entry, 0))
+        return false;
+    struct ph_stream *stream = stream_of(entry);
+    if (!stream->awaits_ms)
+        stream->awaits_ms = hub->now_ms;
+    uint64_t until_ms = ph_deadline(stream->awaits_ms, hub->options.migrate_timeout_ms);
+    if (hub->now_ms < until_ms)
+        ph_due_scan_at(hub->cluster, until_ms);
+    else
+        ph_hub_record_text(hub, "state_lost", entry->id, 0,
+                           "the state of its replica has not arrived within migrate.timeout");
+    return hub->now_ms < until_ms;
+}
+
+/* ---- A node that gets a state ---------------------------------------------------------------- */
 
 void ph_cluster_read_state(struct ph_hub *hub, struct ph_member *from, struct ph_unpack *frame)
 {
@@ -269,8 +375,7 @@ void ph_cluster_read_state(struct ph_hub *hub, struct ph_member *from, struct ph
         return;
     struct ph_entry *entry = ph_directory_find_rcu(hub->directory, id, id_length);
     /* The standby instance of a move may be the replica again, with the state that it has then. */
-    if (!entry || !(ph_entry_rare(entry)->replica || ph_move_is_standby(entry)) ||
-        !ph_stream_applies(hub, entry))
+    if (!entry || !has_use_here(hub, entry) || (entry->has_child && !ph_move_is_standby(entry)))
         return;
     struct ph_stream *stream = stream_of(entry);
     const struct ph_placement *primary = ph_cluster_live_placement(hub->cluster, entry, 0);

@@ -66,13 +66,30 @@ static void end(struct ph_hub *hub, struct ph_child *child)
         ph_super_handle(hub, child, &call);
 }
 
+/* On a node that leaves, a warm replica stays until its successors are ready: the primary may have
+ * failed already. The time is enough to notice that, and to relay the state. */
+static bool lingers(struct ph_hub *hub, const struct ph_entry *entry)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    const struct ph_placement *primary = ph_cluster_live_placement(cluster, entry, 0);
+    uint64_t most_ms = hub->options.shutdown_timeout_ms / 2, for_ms = 2 * cluster->dead_after_ms;
+    uint64_t until_ms = cluster->leaving_ms + (for_ms < most_ms ? for_ms : most_ms);
+    if (!cluster->leaving || cluster->abandoned || hub->now_ms >= until_ms ||
+        !ph_entry_rare(entry)->replica || !ph_stream_is_warm(entry) ||
+        (primary && ph_replica_pauses(ph_placement_state(primary))))
+        return false;
+    ph_due_scan_at(cluster, until_ms);
+    return true;
+}
+
 /* May this node have a replica at all? */
-static bool is_allowed(const struct ph_hub *hub, const struct ph_entry *entry)
+static bool is_allowed(struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_member *self = hub->cluster->members[0];
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
-    return ph_hub_replicates(hub, spec) && !hub->fenced && !hub->stopping && !self->leaving &&
-           !self->info.overdue && ph_member_may_run(&self->info, spec, NULL);
+    return ph_hub_replicates(hub, spec) && !hub->fenced && !self->info.overdue &&
+           ph_member_may_run(&self->info, spec, NULL) &&
+           (!(hub->stopping || self->leaving) || lingers(hub, entry));
 }
 
 /* Applies a spec that differs only in how the child is kept. False: it needs another replica. */
@@ -113,18 +130,6 @@ static void follow_primary(struct ph_hub *hub, struct ph_entry *entry, struct ph
         end(hub, child);
 }
 
-/* Is this node to start the child, without the state that its owner's replica has? A promotion here
- * would lose that state. Without a replica the child only waits here, and moves to its owner. */
-static bool yields_to_warm(const struct ph_hub *hub, const struct ph_entry *entry)
-{
-    const struct ph_cluster *cluster = hub->cluster;
-    if (ph_stream_is_warm(entry) || ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER) ||
-        !ph_stream_applies(hub, entry) || ph_cluster_starter(cluster, entry) != 0)
-        return false;
-    uint16_t owner = ph_cluster_owner(cluster, entry);
-    return owner != PH_NO_MEMBER && ph_replica_is_ready(ph_entry_replica_rcu(entry, owner));
-}
-
 /* The child has moved, or need not any more: its next move has the whole time again. */
 static void end_wait(const struct ph_hub *hub, struct ph_entry *entry)
 {
@@ -136,13 +141,13 @@ static void end_wait(const struct ph_hub *hub, struct ph_entry *entry)
 void ph_replicas_review(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_child *child = ph_entry_rare(entry)->replica;
-    bool allowed = !entry->has_child && is_allowed(hub, entry);
     end_wait(hub, entry);
     ph_directory_drop_replicas(hub->directory, entry);
     ph_stream_review(hub, entry);
     report(hub, entry);
-    if (child && !(allowed && ph_child_role(child) == wanted_role(hub) &&
-                   follows_spec(hub, entry, child) && !yields_to_warm(hub, entry)))
+    bool allowed = !entry->has_child && is_allowed(hub, entry);
+    if (child &&
+        !(allowed && ph_child_role(child) == wanted_role(hub) && follows_spec(hub, entry, child)))
         end(hub, child);
     else if (allowed)
         follow_primary(hub, entry, child);
@@ -161,7 +166,7 @@ void ph_replicas_child_changed(struct ph_hub *hub, struct ph_child *child, bool 
 bool ph_replicas_block(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_child *child = ph_entry_rare(entry)->replica;
-    return child && (ph_cluster_is_other_kind(hub, entry, child) || yields_to_warm(hub, entry));
+    return child && ph_cluster_is_other_kind(hub, entry, child);
 }
 
 struct ph_child *ph_replicas_take(struct ph_hub *hub, struct ph_entry *entry)

@@ -87,8 +87,7 @@ bool ph_replicas_await_recovery(const struct ph_hub *, const struct ph_entry *, 
 void ph_replicas_review(struct ph_hub *, struct ph_entry *);
 /* A child without an entry has changed its state, or is being removed. */
 void ph_replicas_child_changed(struct ph_hub *, struct ph_child *, bool gone);
-/* Does a replica hold the id here that cannot be promoted, being of another kind or without the
- * state? No child can begin until it has ended. */
+/* Does a replica of another kind hold the id here? No child can begin until it has ended. */
 bool ph_replicas_block(const struct ph_hub *, const struct ph_entry *);
 /* The replica here is no replica any more. Returns it, or NULL. */
 struct ph_child *ph_replicas_take(struct ph_hub *, struct ph_entry *);
@@ -104,6 +103,9 @@ bool ph_stream_applies(const struct ph_hub *, const struct ph_entry *);
 void ph_stream_review(struct ph_hub *, struct ph_entry *);
 /* Has this node been told the state of the present intent, or that there is none? */
 bool ph_stream_is_warm(const struct ph_entry *);
+/* This node is about to start a child that runs nowhere. Should it wait, since another node will
+ * relay the state? It waits for migrate.timeout at most, and the next look is planned for then. */
+bool ph_stream_is_awaited(struct ph_hub *, struct ph_entry *);
 /* If this node has such a state, the next instance of the child here begins with it. */
 void ph_stream_restore(struct ph_hub *, struct ph_child *);
 /* The state of the primary has changed, although it has handled no message. */

@@ -98,7 +98,8 @@ struct ph_cluster {
 
     /* By leave.c: */
     bool leaving;
-    bool abandoned; /* the hub ends without a handover, or its time is up: children stop */
+    uint64_t leaving_ms; /* when that began */
+    bool abandoned;      /* the hub ends without a handover, or its time is up: children stop */
     struct ph_op *leave_op;
     uint64_t leave_placed, leave_ms; /* children here at the last look; when one last went */
     bool leave_asked;                /* by the command `leave`, not by the end of the hub */

@@ -13,8 +13,14 @@ struct ph_stream {
     uint64_t clock; /* of the intent that the state is of; 0: none was told yet */
     uint64_t epoch; /* of the primary that saved it */
 
+    struct ph_hub_timer timer; /* of the next save, or the next relay */
+
+    /* While the child runs nowhere. */
+    uint64_t awaits_ms;  /* since when its start here waits for a state; 0: it does not */
+    uint16_t relayed_to; /* slot of the starter that lacks the state; 0: none */
+    uint16_t relays;     /* doublings of the pause before it is sent there again */
+
     /* On the primary's node. */
-    struct ph_hub_timer timer;
     uint64_t asked;          /* number of the instance that is saving; 0: none */
     uint64_t asked_epoch;    /* tells it from one of an earlier child here */
     uint64_t handled;        /* its messages when it was last asked */

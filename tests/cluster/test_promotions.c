@@ -169,29 +169,110 @@ static void assert_states(struct fake_cluster *c, const char *text)
         assert_memory_equal(primary_kid(c, i)->state, text, strlen(text));
 }
 
-/* The node that has to start the child has a new replica, which the primary has not served. That
- * one is not promoted either while it takes its time to end. */
-static void cold_replica_yields_to_a_warm_one(void **state)
+/* Three nodes, of which n1 is drained, and MANY children with the streamed state "old". */
+static struct fake_cluster *create_beside_drained(const char *pinned_to)
+{
+    struct fake_cluster *c = fc_create_settled(3, WARM);
+    fc_start_many(c, MANY, "");
+    if (pinned_to)
+        assert_int_equal(fc_wait(c, fc_pin(c, 0, "c-[1..30]", pinned_to), 5000), 0);
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n1", true), 5000), 0);
+    fc_settle(c);
+    set_states(c, "old");
+    fc_run(c, 1100);
+    return c;
+}
+
+/* n2 falls silent, n1 gets replicas that n2 does not serve, and n2 is lost. */
+static void lose_n2_beside_cold_replicas(struct fake_cluster *c)
+{
+    c->nodes[1]->paused_ms = c->now_ms + 2000;
+    fc_drain(c, 0, "n1", false);
+    fc_run(c, 1000);
+    fc_kill(c, 1, false);
+}
+
+/* The node that has to start the child, or that it is pinned to, has a replica without a state. The
+ * takeover does not wait until that one has ended. */
+static void cold_replica_gets_the_state_of_a_warm_one(void **state)
 {
     (void)state;
-    for (unsigned lingers = 0; lingers < 2; lingers++) {
-        struct fake_cluster *c = fc_create_settled(3, WARM);
-        assert_int_equal(fc_wait(c, fc_drain(c, 0, "n1", true), 1000), 0);
-        fc_start_many(c, MANY, "");
-        set_states(c, "old");
-        fc_run(c, 1100);
-        c->nodes[1]->paused_ms = c->now_ms + 2000;
-        fc_drain(c, 0, "n1", false);
-        fc_run(c, 1000);
-        c->nodes[0]->lingers = lingers;
-        fc_kill(c, 1, false);
-        fc_run(c, 100);
-        c->nodes[0]->lingers = false; /* the kill ends it */
-        fc_run(c, 6000);
-        fc_settle(c);
+    for (unsigned pinned = 0; pinned < 2; pinned++) {
+        struct fake_cluster *c = create_beside_drained(pinned ? "n1" : NULL);
+        c->nodes[0]->lingers = true;
+        lose_n2_beside_cold_replicas(c);
+        fc_run(c, 500);
         assert_states(c, "old");
         fc_destroy(c);
     }
+}
+
+/* A relay that is lost is repeated. If none arrives the child starts empty in the end, and that is
+ * told. */
+static void start_waits_for_a_relay_only_so_long(void **state)
+{
+    (void)state;
+    for (unsigned arrives = 0; arrives < 2; arrives++) {
+        struct fake_cluster *c = create_beside_drained(NULL);
+        lose_n2_beside_cold_replicas(c);
+        c->drop[PH_FRAME_STATE] = 1000 * MANY;
+        fc_run(c, arrives ? 5000 : 16000);
+        c->drop[PH_FRAME_STATE] = 0;
+        fc_run(c, arrives ? 5000 : 0);
+        unsigned empty = 0;
+        for (unsigned i = 1; i <= MANY; i++)
+            empty += strncmp(primary_kid(c, i)->state, "old", 3) != 0;
+        assert_int_equal(empty > 0, !arrives);
+        assert_int_equal(fake_count_records(fc_hub(c, 0), "state_lost"), empty);
+        fc_destroy(c);
+    }
+}
+
+static struct fake_cluster *create_with_primaries_on_n2(void)
+{
+    struct fake_cluster *c = fc_create_settled(3, WARM);
+    fc_start_many(c, MANY, "");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "c-[1..30]", "n2"), 5000), 0);
+    fc_settle(c);
+    set_states(c, "old");
+    fc_run(c, 1100);
+    return c;
+}
+
+/* The primary's node has failed unnoticed, and the only warm replica is on a node that may not run
+ * the child any more. */
+static void node_that_is_emptied_relays_its_states(void **state)
+{
+    (void)state;
+    for (unsigned way = 0; way < 3; way++) {
+        struct fake_cluster *c = create_with_primaries_on_n2();
+        fc_kill(c, 1, true);
+        if (way == 0)
+            fc_drain(c, 0, "n1", true);
+        else if (way == 1)
+            fc_leave(c, 0);
+        else
+            fake_shutdown(fc_hub(c, 0));
+        fc_run(c, 10000);
+        assert_states(c, "old");
+        assert_int_equal(fc_hub(c, 0)->hub.snapshot.children, 0);
+        fc_destroy(c);
+    }
+}
+
+/* A node that ends waits for the successors of its replicas only for twice dead-after. */
+static void successor_that_hangs_holds_up_no_end(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_primaries_on_n2();
+    c->nodes[2]->slow = true;
+    fake_shutdown(fc_hub(c, 0));
+    uint64_t dead_after_ms = fc_hub(c, 0)->hub.cluster->dead_after_ms;
+    fc_run(c, dead_after_ms);
+    assert_true(fc_hub(c, 0)->hub.snapshot.children > 0);
+    fc_run(c, dead_after_ms + 100);
+    assert_int_equal(fc_hub(c, 0)->hub.snapshot.children, 0);
+    fc_destroy(c);
 }
 
 /* It looks ready, since it has a state. So it gets the last one before the next interval; and once
@@ -229,7 +310,10 @@ int main(void)
         cmocka_unit_test(restart_begins_without_the_state),
         cmocka_unit_test(crash_in_a_hot_save_leaves_the_streamed_state),
         cmocka_unit_test(slow_end_of_a_replica_fails_no_move),
-        cmocka_unit_test(cold_replica_yields_to_a_warm_one),
+        cmocka_unit_test(cold_replica_gets_the_state_of_a_warm_one),
+        cmocka_unit_test(start_waits_for_a_relay_only_so_long),
+        cmocka_unit_test(node_that_is_emptied_relays_its_states),
+        cmocka_unit_test(successor_that_hangs_holds_up_no_end),
         cmocka_unit_test(replica_that_was_cut_off_catches_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
