@@ -49,6 +49,60 @@ static void stop_mode_says_who_is_told(void **state)
     place_destroy(&place);
 }
 
+static bool is_told(void *arg)
+{
+    return strstr(place_output(arg).text, "told\n") != NULL;
+}
+
+/* The shell dies of the signal at once. Its daemon ends only when that shell has been reaped. */
+static void group_has_time_to_end(void **state)
+{
+    struct place place;
+    place_init(&place, *state);
+    LAUNCH(&place, "--", "sh", "-c",
+           "exec 2>/dev/null; sh -c 'trap \"while kill -0 $PPID; do sleep 0.01; done; sleep 0.1; "
+           "echo saved; exit\" TERM; echo ready; while :; do sleep 0.01; done'; true");
+    assert_true(eventually(is_ready, &place, SOON_MS));
+    place_order(&place, PH_ORDER_STOP);
+    assert_int_equal(place_await_down(&place).exit.value, SIGTERM);
+    assert_string_equal(place_output(&place).text, "ready\nsaved\n");
+    place_destroy(&place);
+}
+
+/* The kill after `shutdown=` reaches what is left of the group. */
+static void rest_of_a_group_is_killed(void **state)
+{
+    struct place place;
+    place_init(&place, *state);
+    LAUNCH(&place, "--", "sh", "-c",
+           "exec 2>/dev/null; sh -c 'trap \"while kill -0 $PPID; do sleep 0.01; done; echo told\" "
+           "TERM; echo ready; while :; do sleep 0.01; done'; true");
+    assert_true(eventually(is_ready, &place, SOON_MS));
+    place_order(&place, PH_ORDER_STOP);
+    assert_true(eventually(is_told, &place, SOON_MS));
+    place_order(&place, PH_ORDER_KILL);
+    place_await_down(&place);
+    place_destroy(&place);
+}
+
+/* A stop that follows a cold move. The shell runs its traps in the order of the signals' numbers.
+ */
+static void stop_signal_comes_once(void **state)
+{
+    struct place place;
+    place_init(&place, *state);
+    LAUNCH(&place, "stop_mode=main", "stop_signal=HUP", "--", "sh", "-c",
+           "trap 'echo told' HUP; trap exit TERM; echo ready; while :; do sleep 0.01; done");
+    assert_true(eventually(is_ready, &place, SOON_MS));
+    place_order(&place, PH_ORDER_SAVE);
+    assert_true(eventually(is_told, &place, SOON_MS));
+    place_order(&place, PH_ORDER_STOP);
+    place_signal(&place, SIGTERM);
+    place_await_down(&place);
+    assert_string_equal(place_output(&place).text, "ready\ntold\n");
+    place_destroy(&place);
+}
+
 /* umask, niceness and limits are set. A limit that cannot be set fails the start. */
 static void bounds_are_set(void **state)
 {
@@ -169,6 +223,9 @@ int main(int argc, char **argv)
     daemon_victim_main(argc, argv);
     const struct CMUnitTest tests[] = {
         TEST(stop_mode_says_who_is_told),
+        TEST(group_has_time_to_end),
+        TEST(rest_of_a_group_is_killed),
+        TEST(stop_signal_comes_once),
         TEST(bounds_are_set),
         TEST(configured_children_have_the_bounds_of_the_node),
         TEST(a_group_is_taken_on),

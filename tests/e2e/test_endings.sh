@@ -36,6 +36,27 @@ eventually has_said alone shuts 'listens 1'
 expect_code 0 on alone 'restart shuts'
 eventually has_said alone shuts 'listens 1' 2
 
+# A socket whose path was removed is made anew.
+expect_code 0 on alone "start cleaned listen=ipc://$DIR/cleaned.socket -- sleep 1000"
+rm "$DIR/cleaned.socket"
+expect_code 0 on alone 'restart cleaned'
+[ -S "$DIR/cleaned.socket" ] || fail "nobody can connect after the restart"
+
+# A daemon of another user, with a session of its own and no environment, ends with its child. Without
+# CAP_SYS_RESOURCE the keeper cannot ask the kernel for its mark.
+if [ "$(id -u)" = 0 ]; then
+    background weak setpriv --bounding-set -sys_resource "$PROCHUB" node --name weak
+    eventually grep -q "is ready" "$DIR/weak.log"
+    expect_code 0 on weak "start daemon user=nobody -- sh -c \
+'(setsid env -i sh -c \"echo pid \\\$\\\$; exec sleep 1000\" &); echo detached; exec sleep 1000'"
+    eventually has_said weak daemon pid
+    eventually has_said weak daemon detached
+    PIDS+=("$(on weak 'logs daemon' | sed -n 's/^pid //p')")
+    expect_code 0 on weak 'stop daemon'
+    is_gone "${PIDS[-1]}" || fail "the daemon outlives its child"
+    unset 'PIDS[-1]'
+fi
+
 # A program that is being ended for its checks has not started, however long it lives.
 cat >"$DIR/sick" <<END
 trap '' TERM
@@ -43,6 +64,7 @@ exec sleep 1000
 END
 expect_code 1 on alone "start sick alive=3s shutdown=4s restart=temporary check.every=10ms check.failures=1 \
 check='exec:mkdir $DIR/once' -- sh $DIR/sick"
+on alone 'events where id = sick' | grep -q 'child_unhealthy.*1 failure in a row' || fail "its stop is not told"
 
 # It has its `shutdown=` after the stop signal, also if it closes its socket, and after a slow save.
 # The program answers so many requests.

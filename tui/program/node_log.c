@@ -54,6 +54,7 @@ static const struct row rows[] = {
     {.type = "child_started", .level = PH_LOG_INFO, .said = "was started"},
     {.type = "child_stopped", .level = PH_LOG_INFO, .said = "was stopped: "},
     {.type = "child_unfit", .level = PH_LOG_WARNING, .said = "cannot run here: "},
+    {.type = "child_unhealthy", .level = PH_LOG_WARNING, .said = "is being stopped: "},
     {.type = "children_stopped",
      .level = PH_LOG_NOTICE,
      .said = " does not start what a command has stopped: "},
@@ -221,7 +222,9 @@ static void put_words(const struct slot *slot, const char *text, struct ph_text 
     const struct row *row = slot->row;
     if (!*slot->id && *slot->hub)
         ph_text_printf(out, "hub %s", slot->hub);
-    ph_text_put(out, row->said);
+    size_t length = strlen(row->said);
+    bool leads_nowhere = !row->sum && !*text && length > 2 && row->said[length - 2] == ':';
+    ph_text_append(out, row->said, length - (leads_nowhere ? 2 : 0));
     if (row->sum) {
         ph_text_printf(out, "%llu", (unsigned long long)slot->count);
         return;

@@ -28,8 +28,9 @@ enum {
 
 /* Programs that are stopped (SIGSTOP, Ctrl-Z) go on, or they could not end before they are killed.
  */
-static void stop(const struct ph_tree *tree, bool main, int signal_number)
+static void stop(struct ph_tree *tree, bool main, int signal_number)
 {
+    tree->spared = !main && !tree->lease_over && signal_number != SIGKILL;
     pid_t whom = main ? tree->pid : -tree->pid;
     if (kill(whom, signal_number) < 0) { /* it is so young that it leads no group yet */
         whom = tree->pid;
@@ -46,15 +47,15 @@ static void carry_out(struct ph_keeper *keeper, const struct ph_keeper_command *
     }
     struct ph_tree *tree = ph_tree_find(keeper, command->mark);
     bool valid = command->signal_number > 0 && command->signal_number < NSIG;
-    if (!tree || tree->ending)
-        return; /* the tree has ended already */
-    if (command->type == PH_KEEPER_KILL)
+    if (tree && command->type == PH_KEEPER_KILL)
         ph_tree_kill(keeper, tree);
-    else if (command->type == PH_KEEPER_STOP && valid)
+    if (!tree || tree->ending || !valid)
+        return;
+    if (command->type == PH_KEEPER_STOP)
         stop(tree, false, command->signal_number);
-    else if (command->type == PH_KEEPER_STOP_MAIN && valid)
+    else if (command->type == PH_KEEPER_STOP_MAIN)
         stop(tree, true, command->signal_number);
-    else if (command->type == PH_KEEPER_SIGNAL && valid)
+    else if (command->type == PH_KEEPER_SIGNAL)
         kill(tree->pid, command->signal_number);
 }
 

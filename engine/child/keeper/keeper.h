@@ -10,8 +10,10 @@
  * process of a tree that has become a direct child of the keeper. The life of a tree:
  *
  *   running   the main process exists
- *   ending    the main process has ended, and the strays are killed until none is left
- *   reported  the end is told to the node, and the slot is free
+ *   spared    the main process has ended after a stop of its group. The rest of that group may
+ * still save its data, as the daemon of a shell script does: until it is gone, or the node or the
+ * lease has it killed ending    the main process has ended, and the strays are killed until none is
+ * left reported  the end is told to the node, and the slot is free
  *
  * A pid is only signalled while its process is an unreaped child of the keeper (for a process
  * group: while its leader is). So no signal ever reaches another process that got the same pid.
@@ -68,6 +70,7 @@ struct ph_tree {
     uint32_t lease;
     pid_t pid; /* pid of the main process, and of its session, which may exist longer */
     bool ending;
+    bool spared;     /* its group got the stop signal, and it is not to be killed yet */
     bool lease_over; /* the tree is being killed because its lease has ended */
     int launch_fd;   /* the pipe of the new process until its program is executed; else -1 */
     struct ph_launch_failure failure;

@@ -26,6 +26,8 @@ static void hold(struct ph_keeper *keeper, struct ph_tree *tree)
 {
     (void)keeper;
     tree->lease_over = true;
+    if (tree->ending)
+        return; /* its pid may be another one's */
     kill(-tree->pid, SIGSTOP);
     kill(tree->pid, SIGSTOP);
 }
@@ -35,7 +37,7 @@ static void each_under(struct ph_keeper *keeper, uint32_t lease,
 {
     for (size_t slot = 0; slot < keeper->slot_count; slot++) {
         struct ph_tree *tree = keeper->slots[slot];
-        if (tree && tree->lease == lease && !tree->ending)
+        if (tree && tree->lease == lease && (!tree->ending || tree->spared))
             fn(keeper, tree);
     }
 }

@@ -1,9 +1,10 @@
 /*
  * The process trees of the keeper, and how they end. See keeper.h for their states.
  *
- * When a main process ends, its group is killed at once. Other processes of the tree then become
- * direct children of the keeper, one generation at a time. So the keeper repeats three steps until
- * nothing is left: it finds new children, kills those of ending trees, and reaps them.
+ * When a main process ends, its group is killed at once, unless it is spared. Other processes of
+ * the tree then become direct children of the keeper, one generation at a time. So the keeper
+ * repeats three steps until nothing is left: it finds new children, kills those of ending trees,
+ * and reaps them.
  */
 #include <errno.h>
 #include <poll.h>
@@ -169,7 +170,8 @@ static void end_main(struct ph_keeper *keeper, struct ph_tree *tree, const sigin
         return;
     }
     /* The zombie still has its pid, so no other group can have this number. */
-    kill(-info->si_pid, SIGKILL);
+    if (!tree->spared)
+        kill(-info->si_pid, SIGKILL);
     begin_end(keeper, tree, info);
 }
 
@@ -297,15 +299,28 @@ static void kill_strays(struct ph_keeper *keeper, struct ph_tree *tree)
     }
 }
 
+/* The time for killing the rest begins now. */
+static void spare_no_more(struct ph_keeper *keeper, struct ph_tree *tree)
+{
+    if (!tree->spared)
+        return;
+    tree->spared = false;
+    tree->ended_ms = ph_keeper_now_ms();
+    tree->end.lease_over = tree->lease_over;
+    keeper->sweep_due = true;
+}
+
 static void sweep_once(struct ph_keeper *keeper)
 {
     struct ph_tree *tree = keeper->ending;
     uint64_t now_ms = ph_keeper_now_ms();
     while (tree) {
         struct ph_tree *next = tree->next;
-        kill_strays(keeper, tree);
-        if (!tree->strays || now_ms - tree->ended_ms > TREE_DEADLINE_MS)
-            finish_end(keeper, tree);
+        if (!tree->spared) {
+            kill_strays(keeper, tree);
+            if (!tree->strays || now_ms > tree->ended_ms + TREE_DEADLINE_MS)
+                finish_end(keeper, tree);
+        }
         tree = next;
     }
 }
@@ -314,6 +329,9 @@ static void sweep_once(struct ph_keeper *keeper)
  * them. */
 void ph_keeper_sweep(struct ph_keeper *keeper)
 {
+    for (struct ph_tree *tree = keeper->ending; tree; tree = tree->next)
+        if (tree->spared && kill(-tree->pid, 0) < 0)
+            spare_no_more(keeper, tree);
     keeper->sweep_due = false;
     for (int round = 0; round < SWEEP_ROUNDS && keeper->ending; round++) {
         size_t found = discover(keeper);
@@ -326,6 +344,7 @@ void ph_keeper_sweep(struct ph_keeper *keeper)
 
 void ph_tree_kill(struct ph_keeper *keeper, struct ph_tree *tree)
 {
+    spare_no_more(keeper, tree);
     if (tree->ending)
         return;
     kill_unmarked(keeper, tree->pid);

@@ -83,18 +83,23 @@ static bool children_of_threads(pid_t parent, struct ph_pids *children)
     return known;
 }
 
+static bool read_text(const char *path, char *text, size_t size)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    ssize_t got = read(fd, text, size - 1);
+    close(fd);
+    text[got > 0 ? got : 0] = '\0';
+    return got > 0;
+}
+
 static pid_t parent_of(const char *pid)
 {
     char path[PATH_BYTES], text[512];
     snprintf(path, sizeof path, "/proc/%.20s/stat", pid);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
+    if (!read_text(path, text, sizeof text))
         return 0;
-    ssize_t got = read(fd, text, sizeof text - 1);
-    close(fd);
-    if (got <= 0)
-        return 0;
-    text[got] = '\0';
     /* The name may contain anything, including brackets. */
     const char *name_end = strrchr(text, ')');
     if (!name_end || strlen(name_end) < 5)
@@ -156,10 +161,22 @@ static uint64_t token_of_environ(pid_t pid, uint64_t salt)
     return mark;
 }
 
+/* For a process of another user prlimit needs CAP_SYS_RESOURCE, which root often lacks in a
+ * container. Everybody may read the file. */
+static uint64_t limit_of_locks(pid_t pid)
+{
+    static const char key[] = "\nMax file locks";
+    struct rlimit limit;
+    char path[PATH_BYTES], text[READ_BYTES];
+    if (prlimit(pid, RLIMIT_LOCKS, NULL, &limit) == 0)
+        return limit.rlim_cur;
+    snprintf(path, sizeof path, "/proc/%d/limits", (int)pid);
+    const char *line = read_text(path, text, sizeof text) ? strstr(text, key) : NULL;
+    return line ? strtoull(line + sizeof key - 1, NULL, 10) : 0;
+}
+
 uint64_t ph_proctree_mark(pid_t pid, uint64_t salt)
 {
-    struct rlimit limit;
-    if (prlimit(pid, RLIMIT_LOCKS, NULL, &limit) == 0 && with_salt(limit.rlim_cur, salt))
-        return limit.rlim_cur;
-    return token_of_environ(pid, salt);
+    uint64_t mark = with_salt(limit_of_locks(pid), salt);
+    return mark ? mark : token_of_environ(pid, salt);
 }

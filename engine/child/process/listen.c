@@ -18,10 +18,18 @@ static bool is_shut_down(const struct ph_listen *listener)
     return listener->bound && poll(&look, 1, 0) > 0;
 }
 
+/* A cleaner of temporary files may have removed it. */
+static bool has_lost_file(const struct ph_listen *listener)
+{
+    const char *path = ph_endpoint_path(listener->endpoint);
+    return listener->bound && path && !ph_socket_path_leads_to(path, &listener->file);
+}
+
 int ph_listen_make(struct ph_listen *listener, const char *endpoint)
 {
     struct ph_endpoint parsed;
-    if (listener->fd >= 0 && strcmp(listener->endpoint, endpoint) == 0 && !is_shut_down(listener))
+    if (listener->fd >= 0 && strcmp(listener->endpoint, endpoint) == 0 && !is_shut_down(listener) &&
+        !has_lost_file(listener))
         return 0;
     ph_listen_close(listener);
     int family = AF_UNIX, on = 1;

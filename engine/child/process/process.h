@@ -160,7 +160,7 @@ void ph_process_watchdog_arm(struct ph_process *); /* anew, after a sign of life
 void ph_process_watchdog_ease(struct ph_process *, enum ph_process_ending);
 void ph_process_watchdog_extend(struct ph_process *, uint64_t more_ms);
 void ph_process_ask_time(struct ph_process *, uint64_t more_ms); /* for a save or a stop */
-void ph_process_tell_to_end(struct ph_process *);                /* sends the stop signal */
+void ph_process_tell_to_end(struct ph_process *);                /* sends the stop signal, once */
 void ph_process_watchdog_ring(struct ph_alarm *);
 
 /* process_fds.c: stores or removes descriptors for a datagram; takes stored ones from `sender`. */

@@ -106,6 +106,8 @@ void ph_process_ask_time(struct ph_process *process, uint64_t more_ms)
 
 void ph_process_tell_to_end(struct ph_process *process)
 {
+    if (process->ending == PH_PROCESS_TOLD)
+        return; /* many programs take a second signal as the order to end without saving */
     ph_process_watchdog_ease(process, PH_PROCESS_TOLD);
     ph_child_protocol_expect_end(&process->protocol);
     ph_spawn_stop(&process->monitor->keeper, &process->spawn, process->spec->stop_signal,
@@ -185,6 +187,7 @@ static void is_unwell(struct ph_check *check, const char *why)
         return;
     snprintf(process->failed, sizeof process->failed, "%s", why);
     process->failed_how = PH_EXIT_FAILED;
+    ph_kind_note(process->child, "child_unhealthy", why);
     ph_process_tell_to_end(process);
     ph_alarm_limit(&process->monitor->loop, &process->kill, process->spec->shutdown_ms,
                    process->spec->shutdown_ms);

@@ -63,9 +63,15 @@ int ph_socket_path_bind(int fd, const char *path, struct ph_socket_file *file)
     return rc < 0 ? -errno : open_to_all(path, file);
 }
 
-void ph_socket_path_remove(const char *path, const struct ph_socket_file *file)
+bool ph_socket_path_leads_to(const char *path, const struct ph_socket_file *file)
 {
     struct stat status;
-    if (lstat(path, &status) == 0 && status.st_dev == file->device && status.st_ino == file->inode)
+    return lstat(path, &status) == 0 && status.st_dev == file->device &&
+           status.st_ino == file->inode;
+}
+
+void ph_socket_path_remove(const char *path, const struct ph_socket_file *file)
+{
+    if (ph_socket_path_leads_to(path, file))
         unlink(path);
 }

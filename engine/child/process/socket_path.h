@@ -5,6 +5,7 @@
 #ifndef PH_ENGINE_CHILD_PROCESS_SOCKET_PATH_H
 #define PH_ENGINE_CHILD_PROCESS_SOCKET_PATH_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "engine/prochub.h"
@@ -16,6 +17,8 @@ struct ph_socket_file {
 
 /* Binds the socket to the path, and replaces an older one that nobody reads. 0 or -errno. */
 PH_MUST_CHECK int ph_socket_path_bind(int fd, const char *path, struct ph_socket_file *);
+/* Is that file still at the path? */
+bool ph_socket_path_leads_to(const char *path, const struct ph_socket_file *);
 /* Removes the path, unless another file has taken its place. */
 void ph_socket_path_remove(const char *path, const struct ph_socket_file *);
 
