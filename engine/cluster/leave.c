@@ -35,7 +35,7 @@ static void connect_all(struct ph_hub *hub)
 static void join_again(struct ph_hub *hub, struct ph_op *op)
 {
     struct ph_cluster *cluster = hub->cluster;
-    bool leaving = cluster && (cluster->leaving || cluster->forgetting);
+    bool leaving = cluster && (cluster->leaving || cluster->forgetting || hub->stopping);
     if (cluster && cluster->away && !leaving)
         connect_all(hub);
     ph_hub_finish_op(hub, op, leaving ? PH_ESTOPPING : 0, leaving ? "it is leaving" : NULL);

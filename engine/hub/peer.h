@@ -43,11 +43,17 @@ static inline uint64_t ph_incarnation(uint64_t wall_ms, uint64_t random)
 }
 
 /* The same, but above `last` whatever the clock says. The random bits are new in any case: hubs
- * add their own count to the seconds, and must not get the generation of an earlier one. */
+ * keep them with a later time, and must not get the generation of an earlier one. */
 static inline uint64_t ph_incarnation_after(uint64_t last, uint64_t fresh)
 {
     uint64_t next = last + (UINT64_C(1) << 32), random = (UINT64_C(1) << 22) - 1;
     return fresh > next ? fresh : (next & ~random) | (fresh & random);
+}
+
+/* The same random bits with another time. */
+static inline uint64_t ph_incarnation_at(uint64_t incarnation, uint64_t wall_ms)
+{
+    return ph_incarnation(wall_ms, incarnation << 42);
 }
 
 static inline uint64_t ph_incarnation_ms(uint64_t incarnation)

@@ -468,6 +468,24 @@ static bool read_heartbeats(struct ph_host *host, struct step_clock *clock)
     return count > 0;
 }
 
+/* Returns that time, or the next one that no generation of the node has had. */
+static uint64_t use_generation(struct ph_node *node, uint64_t wanted_ms)
+{
+    uint64_t last_ms = atomic_load(&node->generation_ms), next_ms;
+    do
+        next_ms = wanted_ms > last_ms ? wanted_ms : last_ms + 1;
+    while (!atomic_compare_exchange_weak(&node->generation_ms, &last_ms, next_ms));
+    return next_ms;
+}
+
+/* A `leave` raises the generation. The next hub of that name must not get the same one. */
+static void note_last_generation(const struct ph_host *host)
+{
+    if (host->hub.cluster)
+        (void)use_generation(host->node,
+                             ph_incarnation_ms(ph_members_rcu(&host->hub)->list[0].generation));
+}
+
 static bool run_host(struct ph_actor *actor)
 {
     struct ph_host *host = ph_container_of(actor, struct ph_host, actor);
@@ -506,6 +524,7 @@ static bool run_host(struct ph_actor *actor)
     }
     if (host->hub.stopped && !atomic_exchange_explicit(&host->gone, true, memory_order_relaxed)) {
         ph_host_close_looks(host);
+        note_last_generation(host);
         host->ended(host); /* before the stop is answered, so that the name is free then */
     }
     if (done || host->held.count)
@@ -569,12 +588,12 @@ static const struct ph_actor_class host_class = {
 
 /* ---- Life ---------------------------------------------------------------------------------- */
 
-/* The generation of a new hub. It is higher than that of all earlier hubs of the node, by the
- * seconds that have passed, and by one for each earlier hub. */
+/* The generation of a new hub is the time of day by the node's clock, since it also tells the age
+ * of the hub. But it is higher than that of all earlier hubs of the node. */
 static uint64_t generation_of(struct ph_node *node)
 {
-    uint64_t number = atomic_fetch_add_explicit(&node->generations, 1, memory_order_relaxed);
-    return node->incarnation + (((ph_now_ms() - node->started_ms) / 1000 + number) << 32);
+    uint64_t now_ms = ph_incarnation_ms(node->incarnation) + ph_now_ms() - node->started_ms;
+    return ph_incarnation_at(node->incarnation, use_generation(node, now_ms));
 }
 
 static const struct ph_kind *kind_of(const struct ph_spec *spec)

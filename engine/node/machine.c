@@ -331,9 +331,11 @@ static void shutdown_late(struct ph_hub *hub, struct ph_hub_timer *timer)
                  "children not handed over within shutdown.timeout: %llu; they are stopped, and "
                  "their states may be lost",
                  (unsigned long long)hub->snapshot.children);
-    else if (hub->snapshot.children || !ph_hub_jobs_active(hub))
+    else if (hub->snapshot.children)
         snprintf(text, sizeof text, "%llu children have not ended in time",
                  (unsigned long long)hub->snapshot.children);
+    else if (!ph_hub_jobs_active(hub))
+        snprintf(text, sizeof text, "other nodes, the disk or hooks have not answered in time");
     ph_hub_record(hub, "shutdown_late", "", 0, "%s", text);
     if (hub->cluster) {
         ph_hub_stop_all(hub); /* no other node has taken the children over */

@@ -42,7 +42,7 @@ struct ph_node {
     /* Endpoint at which others reach the node; "": it has no links. */
     char listen[PH_ENDPOINT_MAX + 1];
     uint64_t incarnation;            /* rises with each start of the node */
-    _Atomic uint32_t generations;    /* number of hubs created so far, for their generations */
+    _Atomic uint64_t generation_ms;  /* the highest time in the generation of one of its hubs */
     struct ph_traits traits;         /* constant */
     struct ph_strategies strategies; /* constant */
     uint64_t heartbeat_ms, dead_after_ms, lease_ms; /* constant, never 0 */

@@ -75,6 +75,25 @@ sed -i 1d "$DIR/other.conf"
 node n8 -c "$DIR/other.conf" --listen 'tcp://127.0.0.1:*' --state "$DIR/n8"
 has 'shared is gone from the configuration, and stays: node n7 names it' "$DIR/n8.log"
 
+# A `leave` raises the generation of a hub, and its successor gets a higher one all the same.
+node n9 --listen 'tcp://127.0.0.1:*'
+N9=$LAST
+join="join $(on n9 config | awk -F'\t' '$2 == "advertise" { print $3 }')"
+node n10 --listen 'tcp://127.0.0.1:*' --join "${join#join }"
+expect_code 0 on n9 'hub create again' 'use again' 'start c-[1..12] module=counter'
+settles=('wait nodes = 2' 'wait settled = true timeout=20s')
+expect_code 0 on n10 'hub create again' 'use again' 'wait nodes = 2' leave "$join" 'wait nodes = 2' \
+    'hub stop again' 'hub create again' 'use again' "${settles[@]}"
+
+# The hubs that a node has had do not make its next one look younger: the options of the older one count.
+for i in {1..20}; do printf '%s\n' "hub create h$i" "hub stop h$i"; done >"$DIR/many"
+expect_code 0 "$PROCHUB" attach --name n9 "$DIR/many"
+expect_code 0 on n9 'hub create aged migration=hot'
+expect_code 0 on n10 'hub create aged migration=cold' 'use aged' "${settles[@]}"
+on n10 'use aged' events | grep -q 'options_taken.*migration=hot' || fail "the younger hub has won"
+end_node "$LAST"
+end_node "$N9"
+
 # Nobody can leave to a node that is lost.
 node n5 --listen 'tcp://127.0.0.1:*'
 N5=$LAST
