@@ -1,6 +1,7 @@
 /* Checks, announcements and pauses for children that this node may be unable to run. See fit.h. */
 #include "engine/cluster/fit.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -101,7 +102,7 @@ static struct ph_fit *fit_of(struct ph_hub *hub, struct ph_entry *entry)
         fit->wanted = wanted;
         fit->until_ms = 0;
         fit->failures = fit->lacks = fit->refusals = 0;
-        fit->fresh = fit->waits = fit->gave_up = false;
+        fit->fresh = fit->waits = fit->gave_up = fit->starved = false;
     }
     return fit;
 }
@@ -172,11 +173,16 @@ static void begin_again(struct ph_hub *hub, struct ph_entry *entry)
 
 /* A check has found nothing missing. If something was missing before, that was the reason for
  * failed starts: the announcement ends now, and a failed child starts again. Otherwise a start has
- * failed for an unknown reason, and the announcement holds until its pause is over. */
+ * failed for another reason, and the announcement holds until its pause is over. No check sees a
+ * lack of processes or memory, so a child that was given up for that is simply tried again. */
 static void find_right(struct ph_hub *hub, struct ph_fit *fit)
 {
     struct ph_entry *entry = fit->entry;
     bool news = fit->lacks;
+    bool retries = fit->starved && entry->has_child &&
+                   ph_child_state(ph_entry_child(entry)) == PH_STATE_FAILED;
+    if (retries && fit->until_ms > hub->now_ms + PAUSE_MAX_MS)
+        fit->until_ms = hub->now_ms + PAUSE_MAX_MS;
     answer_asker(hub, fit, 0, "");
     fit->lacks = 0;
     if (news)
@@ -189,7 +195,7 @@ static void find_right(struct ph_hub *hub, struct ph_fit *fit)
         return;
     }
     take_back(hub, entry);
-    if (news)
+    if (news || retries)
         begin_again(hub, entry);
 }
 
@@ -243,7 +249,7 @@ void ph_fit_refuse(struct ph_hub *hub, struct ph_entry *entry, const char *why)
     struct ph_fit *fit = fit_of(hub, entry);
     uint64_t pause_ms = failure_pause_ms(++fit->failures, FAILURES_MAX);
     fit->until_ms = hub->now_ms + pause_ms;
-    fit->gave_up = false;
+    fit->gave_up = fit->starved = false;
     fit->shell = entry->has_child && ph_child_state(ph_entry_child(entry)) == PH_STATE_RUNNING;
     say(hub, entry, why);
     if (ph_fit_needs_look(hub, entry))
@@ -313,6 +319,7 @@ bool ph_fit_hands_on(struct ph_hub *hub, struct ph_child *child, struct ph_exit 
     ph_exit_describe(exit, &why);
     ph_fit_refuse(hub, entry, ph_text_str(&why));
     struct ph_fit *fit = ph_entry_rare(entry)->fit;
+    fit->starved = exit->how == PH_EXIT_EXEC && (exit->value == EAGAIN || exit->value == ENOMEM);
     bool first = atomic_load_explicit(&child->instance, memory_order_relaxed) <= 1;
     fit->fresh = !entry->ran && (first || fit->fresh); /* else it replaces one that was starting */
     bool waits = wait_for_next(hub, child, ph_text_str(&why));
@@ -340,7 +347,7 @@ void ph_fit_runs(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_fit *fit = ph_entry_rare(entry)->fit;
     if (fit)
-        fit->waits = fit->fresh = false;
+        fit->waits = fit->fresh = fit->starved = false;
     if (fit && !fit->shell) /* that a shell runs proves nothing yet */
         fit->failures = 0;
     if (own_word(entry))

@@ -39,6 +39,7 @@ struct ph_fit {
     bool waits;   /* the child waits here until another node takes it */
     bool gave_up; /* the announcement is that of ph_fit_gives_up */
     bool by_all;  /* … and the child has since been given up everywhere */
+    bool starved; /* the last start failed for lack of processes or memory */
     bool shell;   /* the last start failed although its instance ran: a shell found no program */
 };
 

@@ -631,13 +631,41 @@ static enum heir best_heir(const struct ph_hub *hub)
     return best;
 }
 
+/* The disk may work again, and the hub would end before the next retry. True: that is under way. */
+static bool tries_a_last_time(struct ph_hub *hub)
+{
+    struct ph_journal *journal = journal_of(hub);
+    if (!hub->stopping || journal->emptied)
+        return false;
+    if (journal->renewing || journal->done < journal->calls)
+        return true;
+    if (journal->retried_at_end)
+        return false;
+    journal->retried_at_end = true;
+    ph_wheel_cancel(&hub->wheel, &journal->retry.timer);
+    begin_renewal(hub);
+    return true;
+}
+
+/* Only a write shows that the file was removed. */
+static void probe_at_end(struct ph_hub *hub)
+{
+    struct ph_journal *journal = journal_of(hub);
+    if (!hub->stopping || journal->probed_at_end || !ph_journal_is_written(journal))
+        return;
+    journal->probed_at_end = true;
+    write_options(hub, PH_JOURNAL_APPEND);
+}
+
 bool ph_journal_has_ended(struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
     struct ph_journal *journal = journal_of(hub);
     bool heirs = cluster->in_view > 1 && ph_members_rcu(hub)->owners.count > 0;
-    if (!journal->on || journal->failed)
+    if (!journal->on)
         return true;
+    if (journal->failed)
+        return !tries_a_last_time(hub);
     if (heirs && cluster->push.acked < cluster->push.queued)
         return false;
     if (!heirs) /* the leave may be called off, and asked for again */
@@ -652,6 +680,8 @@ bool ph_journal_has_ended(struct ph_hub *hub)
         journal->renewing = false;
         empty(hub);
         write_options(hub, PH_JOURNAL_APPEND); /* keeps the options of this node's configuration */
+    } else if (!journal->emptied) {
+        probe_at_end(hub);
     }
     return journal->done == journal->calls &&
            (journal->emptied || !(journal->changed.count || ph_journal_past_is_due(hub)));

@@ -11,6 +11,7 @@
 enum {
     LOOK_MS = 60000,             /* the longest time between two looks at the wall clock */
     CORRECTION_MS = 3 * 3600000, /* a last run that far ahead: the clock was wrong */
+    DOUBT_MS = 3600000,          /* for so long it may be the present clock that is wrong */
 };
 
 /* Parts of a mark: the time of day, how the last run has ended, and the exit code or signal. */
@@ -56,6 +57,7 @@ static void set_mark(struct ph_hub *hub, struct ph_child *child, int64_t since_m
     uint64_t mark =
         (uint64_t)since_ms << TIME_SHIFT | (uint64_t)ended << HOW_SHIFT | ((unsigned)value & 0xff);
     struct ph_supervision *supervision = child->supervision;
+    supervision->set_back_ms = 0;
     if (supervision->mark == mark)
         return;
     supervision->mark = mark;
@@ -80,17 +82,35 @@ static bool is_ahead(const struct ph_schedule *schedule, int64_t by_ms)
            (schedule->interval_ms && by_ms > (int64_t)schedule->interval_ms);
 }
 
+/* The time from which the next run is counted. If the last run is too far ahead, that is the moment
+ * when this was noticed. The mark gets it only after DOUBT_MS: a clock that is set right again, as
+ * by NTP after a boot, would make it look as if a run had been missed. */
+static int64_t base_of(struct ph_hub *hub, struct ph_child *child,
+                       const struct ph_schedule *schedule)
+{
+    struct ph_supervision *supervision = child->supervision;
+    uint64_t mark = supervision->mark;
+    int64_t now_ms = time_of_day(hub);
+    if (now_ms >= since(mark))
+        supervision->set_back_ms = 0;
+    int64_t base_ms = supervision->set_back_ms ? supervision->set_back_ms : since(mark);
+    if (is_ahead(schedule, base_ms - now_ms))
+        base_ms = supervision->set_back_ms = now_ms;
+    if (supervision->set_back_ms && now_ms >= base_ms + DOUBT_MS)
+        set_mark(hub, child, base_ms, how(mark), (int)(mark & 0xff));
+    return base_ms;
+}
+
 int64_t ph_repeat_next(struct ph_hub *hub, struct ph_child *child)
 {
-    const struct ph_supervision *supervision = child->supervision;
     struct ph_schedule schedule = schedule_of(child);
     uint64_t mark = mark_of(hub, child);
     int64_t now_ms = time_of_day(hub);
     if (how(mark) == RUN_UNDER_WAY || (!mark && schedule.interval_ms))
         return 0;
-    if (!mark || is_ahead(&schedule, since(mark) - now_ms))
-        set_mark(hub, child, now_ms, how(mark), (int)(mark & 0xff));
-    int64_t next_ms = ph_schedule_next(&schedule, since(supervision->mark),
+    if (!mark)
+        set_mark(hub, child, now_ms, RUN_NONE, 0);
+    int64_t next_ms = ph_schedule_next(&schedule, base_of(hub, child, &schedule),
                                        hub->utc_offset ? hub->utc_offset : utc);
     return next_ms > now_ms ? next_ms : 0;
 }

@@ -34,7 +34,8 @@ struct ph_supervision {
     uint32_t retries;                /* tries since the child was given up, for `retry=` */
     struct cds_list_head after_link; /* in a list of after.h */
     uint64_t mark;                   /* of a job with `every=`: see repeat.h */
-    int64_t next_ms;                 /* it waits for that time of day; 0: it does not */
+    int64_t set_back_ms;  /* … the time of day when the clock was found far behind that; or 0 */
+    int64_t next_ms;      /* it waits for that time of day; 0: it does not */
     bool restored;        /* `unused` is what a crash has brought back, so a restart drops it */
     bool anew;            /* it was restarted on request, and has not been up since */
     uint8_t was_past;     /* how it was remembered, until it is up; 0: it was not */

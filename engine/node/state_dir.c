@@ -62,6 +62,7 @@ struct ph_state_dir {
     struct ph_state_copy *copy; /* NULL: there is none */
     int lock_fd;
     struct identity identity;
+    uint64_t incarnation_left; /* in the node file after the start, which may not have written it */
     /* The node file could not be written, and is written when the disk allows it; only for the
      * thread. */
     bool unwritten;
@@ -358,11 +359,13 @@ static int identify(struct ph_state_dir *dir, const char *node, uint64_t incarna
                             "state directory %s is that of node %s: use --name %s, or another "
                             "directory",
                             dir->path, identity->name, identity->name);
+    uint64_t before = identity->incarnation;
     identity->incarnation = ph_incarnation_after(identity->incarnation, incarnation);
     snprintf(identity->name, sizeof identity->name, "%s", node);
     if (strverscmp(identity->program, PH_VERSION) < 0)
         snprintf(identity->program, sizeof identity->program, "%s", PH_VERSION);
     rc = write_node(dir);
+    dir->incarnation_left = rc ? before : identity->incarnation;
     dir->unwritten = is_full(rc) || (known && is_read_only(rc));
     return rc && !dir->unwritten ? fault(dir, rc, error) : 0;
 }
@@ -383,7 +386,9 @@ static int check_unused(const struct ph_state_dir *dir)
 {
     struct identity found = {0};
     int rc = read_node(dir, &found, NULL);
-    return rc == 0 && *found.name && found.incarnation != dir->identity.incarnation ? -EBUSY : rc;
+    bool own = found.incarnation == dir->identity.incarnation ||
+               found.incarnation == dir->incarnation_left;
+    return rc == 0 && *found.name && !own ? -EBUSY : rc;
 }
 
 bool ph_state_dir_is_taken(const struct ph_state_dir *dir)

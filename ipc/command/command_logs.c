@@ -51,13 +51,13 @@ struct source {
 struct search {
     struct ph_target target;
     struct ph_log_feeds *feeds; /* NULL: only children on this node count */
-    int64_t began_wall_ms;
-    uint64_t version;  /* of the hub's snapshot at the last search */
-    uint64_t last_ms;  /* time of the last search */
-    uint64_t next_ms;  /* time of the next one, if the hub has changed */
-    size_t living;     /* children that the target selects now */
-    uint64_t over_ms;  /* since when there is none, and no line has come; 0: there are */
-    uint64_t retry_ms; /* when to ask lost nodes again */
+    uint64_t began_ms;          /* not the time of day, which may be set back */
+    uint64_t version;           /* of the hub's snapshot at the last search */
+    uint64_t last_ms;           /* time of the last search */
+    uint64_t next_ms;           /* time of the next one, if the hub has changed */
+    size_t living;              /* children that the target selects now */
+    uint64_t over_ms;           /* since when there is none, and no line has come; 0: there are */
+    uint64_t retry_ms;          /* when to ask lost nodes again */
 };
 
 struct reader {
@@ -394,8 +394,7 @@ static int find_several(struct reader *reader, const struct ph_args *args)
     int rc = check_named(reader, args);
     if (rc < 0)
         return rc;
-    search->last_ms = ph_now_ms();
-    search->began_wall_ms = ph_wall_ms();
+    search->last_ms = search->began_ms = ph_now_ms();
     rc = ph_target_init(&search->target, reader->hub, args->words, args->target_count, args->expr,
                         &error);
     if (rc < 0) {
@@ -496,7 +495,7 @@ static bool add_new(void *arg, struct ph_subject *subject)
     if (reader->too_many)
         return false;
     ph_process_hold_rcu(process);
-    add_source(reader, id, process, search->began_wall_ms);
+    add_source(reader, id, process, ph_wall_ms() - (int64_t)(ph_now_ms() - search->began_ms) - 1);
     return true;
 }
 

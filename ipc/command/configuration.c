@@ -152,11 +152,15 @@ static int save(struct ph_configuration *configuration, struct ph_node *node)
 static void save_or_say(struct ph_configuration *configuration, struct ph_session *session)
 {
     int rc = configuration->path ? save(configuration, session->node) : 0;
-    if (rc < 0)
-        ph_session_note(session,
-                        "%s cannot be written: %s; an edit of the configuration while "
-                        "this node is down may not be noticed",
-                        configuration->path, ph_error_text(rc));
+    if (rc == 0)
+        return;
+    pthread_mutex_lock(&configuration->lock);
+    configuration->unsaved = true; /* the node's end tries again */
+    pthread_mutex_unlock(&configuration->lock);
+    ph_session_note(session,
+                    "%s cannot be written: %s; an edit of the configuration while "
+                    "this node is down may not be noticed",
+                    configuration->path, ph_error_text(rc));
 }
 
 struct ph_configuration *ph_configuration_create(const char *state_dir)

@@ -109,8 +109,11 @@ void ph_link_guard_closed(struct ph_link_guard *guard, int fd)
 
 void ph_link_guard_cut_last(struct ph_link_guard *guard)
 {
-    if (guard->count)
-        cut(guard, guard->connections[guard->count - 1].fd);
+    size_t at = guard->count;
+    while (at && guard->connections[at - 1].trusted_ms)
+        at--;
+    if (at)
+        cut(guard, guard->connections[at - 1].fd);
 }
 
 void ph_link_guard_brought(struct ph_link_guard *guard, int fd)

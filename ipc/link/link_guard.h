@@ -37,7 +37,7 @@ struct ph_guarded {
     int fd;
     struct in6_addr from; /* IPv4 addresses are mapped; zeros: loopback, which has no limit */
     uint64_t base;        /* bytes received up to the last complete message, as far as known */
-    uint64_t trusted_ms;  /* it is not checked before this time */
+    uint64_t trusted_ms;  /* it is not checked before this time; 0: it has had no session */
     bool brought;         /* a message has arrived since the last check */
 };
 
@@ -55,7 +55,8 @@ void ph_link_guard_fini(struct ph_link_guard *);
 
 void ph_link_guard_accepted(struct ph_link_guard *, int fd);
 void ph_link_guard_closed(struct ph_link_guard *, int fd);
-/* Closes one of the newest connections, because its descriptor is needed. */
+/* Closes one of the newest connections, because its descriptor is needed; but none that has had a
+ * session. */
 void ph_link_guard_cut_last(struct ph_link_guard *);
 /* A complete message has arrived on the connection. */
 void ph_link_guard_brought(struct ph_link_guard *, int fd);

@@ -86,6 +86,22 @@ static void node_ends_at_once_although_all_others_gave_up(void **state)
     fc_destroy(c);
 }
 
+/* No look shows that the node can fork again. */
+static void child_returns_after_a_lack_of_processes(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(1, "");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "p", "args=program"), 1000), 0);
+    c->nodes[0]->starves = true;
+    fc_crash(c, 0, "p");
+    fc_run(c, 10 * RETRY_MS);
+    assert_int_equal(fc_where(c, "p"), FC_NOWHERE);
+    c->nodes[0]->starves = false;
+    fc_run(c, RETRY_MS + 5000);
+    assert_int_equal(fc_where(c, "p"), 0);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -94,6 +110,7 @@ int main(void)
         cmocka_unit_test(replicas_return_after_an_outage_on_all_nodes),
         cmocka_unit_test(replicated_child_that_keeps_crashing_does_not_circle),
         cmocka_unit_test(node_ends_at_once_although_all_others_gave_up),
+        cmocka_unit_test(child_returns_after_a_lack_of_processes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

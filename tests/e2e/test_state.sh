@@ -101,6 +101,44 @@ expect_code 0 is_kept 0
 kill_node
 expect 1 "$PROCHUB" --name other --state "$DIR/gone" -e count
 
+# An orderly end writes what is missing, whether the loss was noticed or not.
+for noticed in 0 1; do
+    node last --state "$DIR/last$noticed"
+    expect_code 0 on last 'start one module=counter'
+    mv "$DIR/last$noticed" "$DIR/lost$noticed"
+    [ $noticed = 0 ] || expect_code 1 on last 'start two module=counter'
+    mkdir "$DIR/last$noticed"
+    kill -TERM "$LAST"
+    wait "$LAST"
+    expect $((1 + noticed)) "$PROCHUB" --name last --state "$DIR/last$noticed" -e count
+done
+
+# So it does with the list of configured children: without it the removal of a line goes unnoticed.
+echo 'start a module=counter' >"$DIR/list.conf"
+node list --state "$DIR/list" -c "$DIR/list.conf"
+mkdir "$DIR/list/configuration.new"
+echo 'start b module=counter' >>"$DIR/list.conf"
+on list reload >"$DIR/out" 2>&1
+has 'configuration cannot be written' "$DIR/out"
+rmdir "$DIR/list/configuration.new"
+kill -TERM "$LAST"
+wait "$LAST"
+sed -i 2d "$DIR/list.conf"
+node list --state "$DIR/list" -c "$DIR/list.conf"
+expect_code 0 on list 'wait count = 1'
+kill_node
+
+# A node that could not write its node file accepts a copy of its directory all the same.
+background full bash -c 'ulimit -Sf 0; exec "$@" >/dev/null 2>&1' - "$PROCHUB" node --name last --state "$DIR/last1"
+eventually on last count
+mv "$DIR/last1" "$DIR/small" && cp -a "$DIR/small" "$DIR/last1"
+prlimit --pid "$LAST" --fsize=unlimited:
+is_whole() { on last events | grep -q journal_kept; }
+eventually is_whole
+expect_code 0 on last 'stop one'
+kill_node
+expect 1 "$PROCHUB" --name last --state "$DIR/last1" -e count
+
 # A new hub takes an empty directory again before it keeps anything there.
 node anew --state "$DIR/anew"
 mv "$DIR/anew" "$DIR/former" && mkdir "$DIR/anew"

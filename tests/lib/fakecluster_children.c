@@ -1,5 +1,6 @@
 #include "tests/lib/fakecluster_children.h"
 
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -76,10 +77,11 @@ static bool lacks(const struct fc_node *node, const char *id)
 static bool fails(const struct fc_node *node, struct ph_child *child)
 {
     struct fc_kid *kid = ph_child_tail(child);
-    if (!lacks(node, child->id))
+    if (!lacks(node, child->id) && !node->starves)
         return false;
     struct ph_exit *exit = ph_alloc(sizeof *exit);
     exit->how = PH_EXIT_EXEC;
+    exit->value = node->starves ? EAGAIN : 0;
     snprintf(exit->text, sizeof exit->text, "%s", no_program);
     struct ph_event *event = report(child, PH_EVENT_CHILD_DOWN);
     event->child.exit = exit;

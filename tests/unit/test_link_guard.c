@@ -79,11 +79,25 @@ static void new_connection_is_not_trusted(void **state)
     assert_int_equal(line->guard.cut, 1);
 }
 
+/* A lack of descriptors must not cost a link that works, however long it has been silent. */
+static void session_keeps_its_descriptor(void **state)
+{
+    struct line *line = *state;
+    ph_link_guard_trust(&line->guard, line->accepted, BEGIN_MS);
+    ph_link_guard_look(&line->guard, BEGIN_MS + 2 * PH_GUARD_TRUST_MS);
+    ph_link_guard_cut_last(&line->guard);
+    assert_int_equal(line->guard.cut, 0);
+    ph_link_guard_accepted(&line->guard, line->accepted);
+    ph_link_guard_cut_last(&line->guard);
+    assert_int_equal(line->guard.cut, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(trust_ends_without_frames, set_up, tear_down),
         cmocka_unit_test_setup_teardown(new_connection_is_not_trusted, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(session_keeps_its_descriptor, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

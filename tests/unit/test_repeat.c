@@ -120,6 +120,20 @@ static void interval_outlasts_a_clock_that_is_set_back(void **state)
     assert_int_equal(runs(fake), 2);
 }
 
+/* As after a boot without a clock, until NTP sets it. */
+static void clock_that_is_behind_for_a_while_causes_no_run(void **state)
+{
+    struct fake_hub *fake = *state;
+    fake->hub.wall_offset_ms = 100 * (int64_t)HOUR;
+    fake_start(fake, "job", "every=24h");
+    run_for(fake, SECOND, 0);
+    fake->hub.wall_offset_ms = 0;
+    fake_advance(fake, 120 * SECOND);
+    fake->hub.wall_offset_ms = 100 * (int64_t)HOUR;
+    fake_advance(fake, 120 * SECOND);
+    assert_int_equal(runs(fake), 1);
+}
+
 /* A restart runs it now, and changes no later time. A stop ends the schedule. */
 static void requests_reach_a_waiting_job(void **state)
 {
@@ -220,6 +234,7 @@ int main(void)
         REPEAT_TEST(crontab_waits_for_its_time),
         REPEAT_TEST(clock_of_the_node_counts),
         REPEAT_TEST(interval_outlasts_a_clock_that_is_set_back),
+        REPEAT_TEST(clock_that_is_behind_for_a_while_causes_no_run),
         REPEAT_TEST(requests_reach_a_waiting_job),
         REPEAT_TEST(failed_run_waits_for_the_next_time),
         REPEAT_TEST(edit_changes_only_the_next_time),
