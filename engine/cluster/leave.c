@@ -10,7 +10,7 @@
  *   5. ph_cluster_has_left     its hub continues with a new generation, and may join again
  *
  * Steps 4 and 5 follow only after the command `leave`. That is called off in step 1 if no other
- * node takes the children.
+ * node takes the children, and by a fence until the node has given up its vote.
  */
 #include "engine/base/error.h"
 #include "engine/base/op.h"
@@ -198,25 +198,45 @@ static bool is_stuck(const struct ph_hub *hub)
             !is_handing_over(hub));
 }
 
-static void call_off(struct ph_hub *hub)
+/* The fence has killed the children, and the others would not learn that this node has left: they
+ * would go on counting it for their quorum. */
+static bool is_cut_off(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    return cluster->leave_asked && hub->fenced && !hub->stopping && !cluster->forgetting &&
+           !cluster->quorum.left.clock;
+}
+
+static void call_off(struct ph_hub *hub, const char *why)
 {
     struct ph_cluster *cluster = hub->cluster;
-    bool hang = ph_members_rcu(hub)->owners.count && (hub->hanging || cluster->moves.out);
+    ph_quorum_stay(cluster);
     cluster->leave_asked = cluster->leaving = false;
     ph_mail_forget_flush(cluster);
     ph_member_set_leaving(cluster->members[0], false);
     ph_cluster_tell_leaving(hub);
     ph_cluster_ask_again(cluster);
+    ph_cluster_owners_changed(hub);
+    ph_hub_finish_op(hub, cluster->leave_op, PH_EREFUSED, why);
+    cluster->leave_op = NULL;
+}
+
+static void stay_with_children(struct ph_hub *hub)
+{
+    bool hang = ph_members_rcu(hub)->owners.count && (hub->hanging || hub->cluster->moves.out);
     ph_hub_record(hub, "leave_aborted", "", 0,
                   hang ? "%llu children are left, and some hang"
                        : "no other node takes its %llu children",
                   (unsigned long long)hub->snapshot.children);
-    ph_cluster_owners_changed(hub);
-    ph_hub_finish_op(hub, cluster->leave_op, PH_EREFUSED,
-                     hang ? "children hang, so it stays: see `migrations` and `children`"
-                          : "no other node takes its children, so it stays: see `nodes` and "
-                            "`migrations`");
-    cluster->leave_op = NULL;
+    call_off(hub, hang ? "children hang, so it stays: see `migrations` and `children`"
+                       : "no other node takes its children, so it stays: see `nodes` and "
+                         "`migrations`");
+}
+
+static void stay_cut_off(struct ph_hub *hub)
+{
+    ph_hub_record_text(hub, "leave_aborted", "", 0, "it was cut off");
+    call_off(hub, "this node was cut off, so it stays: repeat `leave` when it reaches the others");
 }
 
 /* Will a member call its leave off when it hears that this node ends, and take the children? */
@@ -290,8 +310,10 @@ static void count_left(struct ph_hub *hub)
 void ph_cluster_review_leave(struct ph_hub *hub)
 {
     count_left(hub);
-    if (is_stuck(hub))
-        call_off(hub);
+    if (is_cut_off(hub))
+        stay_cut_off(hub);
+    else if (is_stuck(hub))
+        stay_with_children(hub);
     finish_leave(hub);
     abandon(hub);
     leave_requests_to_others(hub);

@@ -140,6 +140,7 @@ uint64_t ph_quorum_size_after_leave(const struct ph_hub *);
 /* This node leaves, and has nothing else left to do. May it end? Each call continues its
  * resignation. */
 bool ph_quorum_has_resigned(struct ph_hub *);
+void ph_quorum_stay(struct ph_cluster *); /* it does not leave, and has written no smaller size */
 /* The size and flags for the next heartbeats. */
 struct ph_quorum_size ph_quorum_told(const struct ph_cluster *);
 unsigned ph_quorum_flags(const struct ph_cluster *);

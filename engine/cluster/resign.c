@@ -99,3 +99,9 @@ bool ph_quorum_has_resigned(struct ph_hub *hub)
     }
     return change->parted;
 }
+
+void ph_quorum_stay(struct ph_cluster *cluster)
+{
+    cluster->quorum.parts_ms = 0;
+    cluster->quorum.parted = false;
+}

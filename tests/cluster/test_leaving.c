@@ -399,6 +399,26 @@ static void leave_is_refused_if_the_others_are_drained(void **state)
     fc_destroy(c);
 }
 
+/* The others would count it for their quorum for good. The next leave lowers the size. */
+static void leave_is_refused_if_the_node_is_cut_off(void **state)
+{
+    (void)state;
+    for (unsigned after_ms = 0; after_ms < 4; after_ms++) {
+        struct fake_cluster *c = fc_create_settled(4, MAJORITY);
+        fc_start(c, 0, "a-[1..20]");
+        fc_settle(c);
+        struct ph_op *leave = fc_leave(c, 0);
+        fc_run(c, after_ms);
+        fc_split(c, 1);
+        assert_int_equal(fc_wait(c, leave, 20000), PH_EREFUSED);
+        fc_heal(c);
+        fc_settle(c);
+        assert_int_equal(fc_wait(c, fc_leave(c, 0), 20000), 0);
+        assert_int_equal(fc_hub(c, 1)->hub.cluster->quorum_max, 3);
+        fc_destroy(c);
+    }
+}
+
 /* One child cannot start on the other node, and comes back each time. The others have gone. */
 static void leave_is_refused_if_a_child_keeps_coming_back(void **state)
 {
@@ -680,6 +700,7 @@ int main(void)
         cmocka_unit_test(goodbye_gives_unread_messages_back),
         cmocka_unit_test(leave_counts_what_it_hands_over),
         cmocka_unit_test(leave_is_refused_if_the_others_are_drained),
+        cmocka_unit_test(leave_is_refused_if_the_node_is_cut_off),
         cmocka_unit_test(leave_is_refused_if_a_child_keeps_coming_back),
         cmocka_unit_test(leave_stops_no_child_that_nobody_keeps),
         cmocka_unit_test(drain_ends_after_a_leave_that_was_refused),

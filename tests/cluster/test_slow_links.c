@@ -175,7 +175,7 @@ static void slow_state_completes_its_move(void **state)
 static void node_that_leaves_alone_promises_nothing(void **state)
 {
     (void)state;
-    struct fake_cluster *c = fc_create_settled(2, "partition=majority");
+    struct fake_cluster *c = fc_create_settled(2, "");
     char id[16];
     fc_start_one(c, id);
     c->pipes[0][1].stream_ms = 2 * LATE_MS;
