@@ -18,6 +18,9 @@
  * No fence ends before its scan has reached all children. One that was left would act again with
  * the next lease, beside the instance that another node may have started.
  *
+ * Under diverge only a node that the others leave out is fenced. No lease presses it, so shortly
+ * before that its children are saved as losers (merge.h), whose states wait for its return.
+ *
  * prochub-keeper holds the same lease, and kills the OS processes even if this node hangs.
  */
 #include <stdio.h>
@@ -31,6 +34,7 @@
 enum {
     /* A node left out by reachable nodes for this long stops its children. */
     EXCLUDED_HEARTBEATS = 20,
+    YIELD_HEARTBEATS = 16, /* under diverge it saves them after so many */
     LEASE_STEPS = 25, /* the end of a lease is rounded down to a multiple of this part of it … */
     LEASE_STEP_MAX_MS = 100, /* … or of this time, if that is shorter */
 };
@@ -249,6 +253,21 @@ static const char *find_trouble(struct ph_hub *hub, uint64_t lease_ms, uint64_t 
     return NULL;
 }
 
+/* Begins the scan that saves the children, once in each exclusion. */
+static void yield_in_time(struct ph_hub *hub)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    uint64_t from_ms = cluster->excluded_ms + YIELD_HEARTBEATS * cluster->heartbeat_ms;
+    if (!cluster->excluded || cluster->in_view > 1 || hub->fenced || ph_cluster_needs_quorum(hub)) {
+        cluster->yielding = false;
+    } else if (hub->now_ms < from_ms) {
+        ph_cluster_look_again(cluster, from_ms);
+    } else if (!cluster->yielding) {
+        cluster->yielding = true;
+        ph_cluster_scan(hub);
+    }
+}
+
 /* Fences the node, or ends the fence, and renews the lease. This never waits for the gate. While
  * the hub is being created it is in no step, and cannot report anything: then it only gets no
  * lease, and its first step fences it. */
@@ -268,6 +287,7 @@ void ph_cluster_review_fence(struct ph_hub *hub)
         fence(hub, why);
     else if (!why && hub->fenced && !cluster->killing)
         unfence(hub);
+    yield_in_time(hub);
     hub->was_whole |= hub->stepping && !hub->fenced && !cluster->journal.restoring;
     lease_ms = hub->fenced ? 0 : lease_ms;
     if (lease_ms == held_ms)

@@ -159,6 +159,11 @@ bool ph_merge_is_loser(const struct ph_entry *entry)
     return ph_entry_rare(entry)->merge && ph_entry_rare(entry)->merge->phase != JOINING;
 }
 
+bool ph_merge_is_saved(const struct ph_entry *entry)
+{
+    return ph_merge_is_loser(entry) && ph_entry_rare(entry)->merge->phase != SAVING;
+}
+
 bool ph_merge_is_winner(const struct ph_entry *entry)
 {
     return ph_entry_rare(entry)->merge && ph_entry_rare(entry)->merge->phase == JOINING;

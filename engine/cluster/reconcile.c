@@ -387,10 +387,13 @@ static bool is_overtaken(struct ph_hub *hub, const struct ph_entry *entry)
     return hub->now_ms >= until_ms;
 }
 
+/* Under diverge a loser that has ended keeps its state until this node is back. */
 static void stop_fenced(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_super_call call = {.event = PH_SUPER_FENCE};
-    if (entry->has_child)
+    bool waits = ph_merge_is_saved(entry) && ph_entry_spec_rcu(entry) && !hub->stopping &&
+                 !ph_cluster_needs_quorum(hub);
+    if (entry->has_child && !waits)
         ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
@@ -513,6 +516,17 @@ static void resume(const struct ph_entry *entry)
         ph_child_kind(child)->resume(child);
 }
 
+/* The others go on without this node, and will run the child, too. */
+static void yield(struct ph_hub *hub, struct ph_entry *entry)
+{
+    const struct ph_child *child = ph_entry_child(entry);
+    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
+    if (child && spec && ph_child_state(child) == PH_STATE_RUNNING && !ph_entry_move(entry) &&
+        !ph_entry_rare(entry)->merge && !ph_cluster_has_other_spec(entry) &&
+        (ph_child_kind(child)->can_prepare(spec) || spec->fdstore))
+        ph_merge_begin(hub, entry);
+}
+
 static void finish_scan(struct ph_hub *hub)
 {
     if (hub->cluster->killing)
@@ -545,6 +559,8 @@ static void work_scan(struct ph_hub *hub)
         ph_entries_prefetch(entries, i, count);
         if (cluster->resuming)
             resume(entries[i]);
+        if (cluster->yielding)
+            yield(hub, entries[i]);
         reconcile(hub, entries[i]);
     }
     if (count < slice && cluster->scanning)

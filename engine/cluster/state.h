@@ -87,9 +87,10 @@ struct ph_cluster {
     uint64_t left_out_ms; /* since when a member of the view does not count this node; 0: all do */
     /* Last time that another node was reported to hold this node's name; 0: never. */
     uint64_t taken_ms;
+    bool yielding;                /* it is about to be fenced, and a scan saves its children */
     uint64_t fence_token, fences; /* lock of the fence at the gate; number of fences so far */
 
-    /* By quorum.c, quorum_record.c, quorum_rule.c: */
+    /* By quorum.c, quorum_record.c, quorum_rule.c, resign.c: */
     uint64_t quorum_max, quorum_clock;
     struct ph_quorum_change quorum;
 

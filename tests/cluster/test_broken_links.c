@@ -1,4 +1,5 @@
 /* Nodes are restarted in turn, as for an upgrade, while some pairs do not reach each other. */
+#include "tests/lib/fakecluster_many.h"
 #include "tests/lib/fakecluster_quorum.h"
 
 #include <setjmp.h>
@@ -48,7 +49,7 @@ static uint64_t running(const struct fake_cluster *c)
 {
     uint64_t count = 0;
     for (unsigned node = 0; node < FC_NODES; node++)
-        count += c->nodes[node] ? fc_local(c, node) : 0;
+        count += c->nodes[node] ? fc_unsaved(c, node) : 0;
     return count;
 }
 
@@ -57,7 +58,7 @@ static unsigned workers(const struct fake_cluster *c)
 {
     unsigned set = 0;
     for (unsigned node = 0; node < FC_NODES; node++)
-        set |= c->nodes[node] && fc_local(c, node) ? 1u << node : 0;
+        set |= c->nodes[node] && fc_unsaved(c, node) ? 1u << node : 0;
     return set;
 }
 

@@ -1,4 +1,4 @@
-#include "tests/lib/fakecluster.h"
+#include "tests/lib/fakecluster_many.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -195,7 +195,7 @@ static void node_that_reaches_one_of_a_side_is_left_out(void **state)
             fc_cut(c, (out + way) % 4, out);
         }
         fc_run(c, 30000);
-        assert_int_equal(fc_local(c, out), 0);
+        assert_int_equal(fc_unsaved(c, out), 0);
         assert_once(c, "a", 30);
         fc_heal(c);
         fc_settle(c);

@@ -101,3 +101,9 @@ void fc_assert_copies(const struct fake_cluster *c, unsigned count, unsigned cop
                 assert_int_equal(listed_replicas(c, node, id, work), replicas);
     }
 }
+
+uint64_t fc_unsaved(const struct fake_cluster *cluster, unsigned node)
+{
+    const struct ph_hub *hub = &cluster->nodes[node]->fake.hub;
+    return hub->snapshot.children - (hub->fenced ? hub->snapshot.by_state[PH_STATE_MOVING] : 0);
+}

@@ -17,6 +17,8 @@ const char *fc_put_id(char id[16], unsigned number);
 void fc_start_many(struct fake_cluster *, unsigned count, const char *spec);
 void fc_stop_many(struct fake_cluster *, unsigned count);
 unsigned fc_count_on(const struct fake_cluster *, unsigned count, int node); /* without replicas */
+/* The children there, without the saved losers that wait for the end of a fence. */
+uint64_t fc_unsaved(const struct fake_cluster *, unsigned node);
 /* Each has one primary and `copies` - 1 replicas that work, or else stand by, and all living nodes
  * know where they are. */
 void fc_assert_copies(const struct fake_cluster *, unsigned count, unsigned copies, bool work);
