@@ -113,6 +113,9 @@ static void set_rates(struct reading *reading, const struct sample *old, uint64_
     uint64_t span_ms = now_ms > from_ms ? now_ms - from_ms : 0;
     before = same ? before : &none;
     reading->row.rate = per_second(reading->handled, before->handled, span_ms);
+    /* Its processor time includes that of its start, when the child was not `running` yet. */
+    if (!same && reading->pid)
+        span_ms = ph_proctree_now_ms() - ph_proctree_born_ms((pid_t)reading->pid);
     reading->row.cpu_percent = per_second(reading->cpu_ticks, before->cpu_ticks, span_ms) * 100 /
                                (uint64_t)sysconf(_SC_CLK_TCK);
 }

@@ -69,20 +69,73 @@ static void group_has_time_to_end(void **state)
     place_destroy(&place);
 }
 
-/* The kill after `shutdown=` reaches what is left of the group. */
-static void rest_of_a_group_is_killed(void **state)
+/* As the command of su, it has lost its marks and has a session of its own. It gets the signal
+ * once, although its own parent ends first. */
+static void other_groups_are_told_next(void **state)
 {
     struct place place;
     place_init(&place, *state);
-    LAUNCH(&place, "--", "sh", "-c",
-           "exec 2>/dev/null; sh -c 'trap \"while kill -0 $PPID; do sleep 0.01; done; echo told\" "
-           "TERM; echo ready; while :; do sleep 0.01; done'; true");
+    LAUNCH(&place,
+           "env.DAEMON=trap 'echo told; left=10' TERM; echo ready; left=9999; "
+           "while [ $((left -= 1)) -gt 0 ]; do sleep 0.01; done; echo saved",
+           "--", "sh", "-c",
+           "exec 2>/dev/null; prlimit --locks=unlimited: env -u PROCHUB_TOKEN "
+           "setsid sh -c 'sh -c \"$DAEMON\"; true'; true");
     assert_true(eventually(is_ready, &place, SOON_MS));
     place_order(&place, PH_ORDER_STOP);
-    assert_true(eventually(is_told, &place, SOON_MS));
-    place_order(&place, PH_ORDER_KILL);
     place_await_down(&place);
+    assert_string_equal(place_output(&place).text, "ready\ntold\nsaved\n");
     place_destroy(&place);
+}
+
+/* One helper ignores the signal, and the other one is forked after it. No kill is ordered here. */
+static void helpers_that_will_not_react_are_not_waited_for(void **state)
+{
+    struct place place;
+    place_init(&place, *state);
+    LAUNCH(&place, "stop_signal=INT", "--", "sh", "-c",
+           "trap 'env --default-signal=INT sleep 1000 & sleep 0.05; exit' INT; sleep 1000 & "
+           "sleep 0.05; echo ready; wait");
+    assert_true(eventually(is_ready, &place, SOON_MS));
+    place_order(&place, PH_ORDER_STOP);
+    assert_int_equal(place_await_down(&place).exit.how, PH_EXIT_CODE);
+    place_destroy(&place);
+}
+
+/* The mark is lost under su and runuser. */
+static void descendant_without_a_mark_may_notify(void **state)
+{
+    struct place place;
+    place_init(&place, *state);
+    LAUNCH(&place, "ready=notify",
+           "env.CODE=import os, signal, socket; socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)"
+           ".sendto(b'READY=1', '\\0' + os.environ['NOTIFY_SOCKET'][1:]); signal.pause()",
+           "--", "sh", "-c",
+           "prlimit --locks=unlimited: env -u PROCHUB_TOKEN python3 -c \"$CODE\"; true");
+    place_await_up(&place);
+    place_end(&place);
+}
+
+/* The kill after `shutdown=`, and `signal ID KILL`, reach what is left of the group. */
+static void rest_of_a_group_is_killed(void **state)
+{
+    for (int by_signal = 0; by_signal < 2; by_signal++) {
+        struct place place;
+        place_init(&place, *state);
+        LAUNCH(
+            &place, "--", "sh", "-c",
+            "exec 2>/dev/null; sh -c 'trap \"while kill -0 $PPID; do sleep 0.01; done; echo told\" "
+            "TERM; echo ready; while :; do sleep 0.01; done'; true");
+        assert_true(eventually(is_ready, &place, SOON_MS));
+        place_order(&place, PH_ORDER_STOP);
+        assert_true(eventually(is_told, &place, SOON_MS));
+        if (by_signal)
+            place_signal(&place, SIGKILL);
+        else
+            place_order(&place, PH_ORDER_KILL);
+        place_await_down(&place);
+        place_destroy(&place);
+    }
 }
 
 /* A stop that follows a cold move. The shell runs its traps in the order of the signals' numbers.
@@ -224,6 +277,9 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         TEST(stop_mode_says_who_is_told),
         TEST(group_has_time_to_end),
+        TEST(other_groups_are_told_next),
+        TEST(helpers_that_will_not_react_are_not_waited_for),
+        TEST(descendant_without_a_mark_may_notify),
         TEST(rest_of_a_group_is_killed),
         TEST(stop_signal_comes_once),
         TEST(bounds_are_set),

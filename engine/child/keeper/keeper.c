@@ -26,19 +26,6 @@ enum {
 
 /* ---- Commands -------------------------------------------------------------------------------- */
 
-/* Programs that are stopped (SIGSTOP, Ctrl-Z) go on, or they could not end before they are killed.
- */
-static void stop(struct ph_tree *tree, bool main, int signal_number)
-{
-    tree->spared = !main && !tree->lease_over && signal_number != SIGKILL;
-    pid_t whom = main ? tree->pid : -tree->pid;
-    if (kill(whom, signal_number) < 0) { /* it is so young that it leads no group yet */
-        whom = tree->pid;
-        kill(whom, signal_number);
-    }
-    kill(whom, SIGCONT);
-}
-
 static void carry_out(struct ph_keeper *keeper, const struct ph_keeper_command *command)
 {
     if (command->type == PH_KEEPER_LEASE) {
@@ -47,14 +34,14 @@ static void carry_out(struct ph_keeper *keeper, const struct ph_keeper_command *
     }
     struct ph_tree *tree = ph_tree_find(keeper, command->mark);
     bool valid = command->signal_number > 0 && command->signal_number < NSIG;
-    if (tree && command->type == PH_KEEPER_KILL)
+    bool kills = command->type == PH_KEEPER_KILL ||
+                 (command->type == PH_KEEPER_SIGNAL && command->signal_number == SIGKILL);
+    if (tree && kills)
         ph_tree_kill(keeper, tree);
     if (!tree || tree->ending || !valid)
         return;
-    if (command->type == PH_KEEPER_STOP)
-        stop(tree, false, command->signal_number);
-    else if (command->type == PH_KEEPER_STOP_MAIN)
-        stop(tree, true, command->signal_number);
+    if (command->type == PH_KEEPER_STOP || command->type == PH_KEEPER_STOP_MAIN)
+        ph_tree_stop(keeper, tree, command->type == PH_KEEPER_STOP_MAIN, command->signal_number);
     else if (command->type == PH_KEEPER_SIGNAL)
         kill(tree->pid, command->signal_number);
 }

@@ -10,10 +10,12 @@
  * process of a tree that has become a direct child of the keeper. The life of a tree:
  *
  *   running   the main process exists
- *   spared    the main process has ended after a stop of its group. The rest of that group may
- * still save its data, as the daemon of a shell script does: until it is gone, or the node or the
- * lease has it killed ending    the main process has ended, and the strays are killed until none is
- * left reported  the end is told to the node, and the slot is free
+ *   spared    the main process has ended after a stop of its group. The strays may still save
+ *             their data, as the daemon of a shell script does. Those of other groups get the stop
+ *             signal when none of that group is left. It lasts until all that react to the signal
+ *             are gone, or the node or the lease has the tree killed
+ *   ending    the main process has ended, and the strays are killed until none is left
+ *   reported  the end is told to the node, and the slot is free
  *
  * A pid is only signalled while its process is an unreaped child of the keeper (for a process
  * group: while its leader is). So no signal ever reaches another process that got the same pid.
@@ -54,6 +56,7 @@ struct ph_known {
     pid_t pid;
     bool main;
     bool killed;
+    bool judged, reacts; /* in a spared tree: is it worth waiting for? */
     struct ph_tree *tree;
     struct ph_known *next_in_bucket;
     struct ph_known *next, **link; /* list of the tree's strays */
@@ -70,9 +73,14 @@ struct ph_tree {
     uint32_t lease;
     pid_t pid; /* pid of the main process, and of its session, which may exist longer */
     bool ending;
-    bool spared;     /* its group got the stop signal, and it is not to be killed yet */
-    bool lease_over; /* the tree is being killed because its lease has ended */
-    int launch_fd;   /* the pipe of the new process until its program is executed; else -1 */
+    bool spared; /* its group got the stop signal, and it is not to be killed yet */
+    int stop_signal;
+    uint64_t stopped_ms;     /* after the boot */
+    struct ph_pids hearers;  /* descendants that would react to the signal then */
+    struct ph_pids told;     /* other groups that got it */
+    struct ph_pids sessions; /* of its processes without a mark, as of its stop */
+    bool lease_over;         /* the tree is being killed because its lease has ended */
+    int launch_fd; /* the pipe of the new process until its program is executed; else -1 */
     struct ph_launch_failure failure;
     uint64_t ended_ms;
     struct ph_keeper_report end;
@@ -127,6 +135,8 @@ void ph_launches_look(struct ph_keeper *, const struct pollfd *polled, size_t co
 /* keeper_tree.c */
 struct ph_tree *ph_tree_find(const struct ph_keeper *, uint64_t mark);
 struct ph_tree *ph_tree_add(struct ph_keeper *, uint64_t mark, pid_t pid);
+/* Sends the stop signal to the main process, or to its group. */
+void ph_tree_stop(struct ph_keeper *, struct ph_tree *, bool main, int signal_number);
 void ph_tree_kill(struct ph_keeper *, struct ph_tree *);
 /* The first function reaps processes that have ended. The second one kills and reaps what is left
  * of their trees, and reports the trees that are gone. */

@@ -21,6 +21,8 @@ enum {
     TREE_DEADLINE_MS = 5000, /* then a tree is reported as ended although some processes are left */
     LAST_DEADLINE_MS = 5000, /* the same when the keeper itself ends */
     DESCENDANTS_MAX = 65536,
+    YOUNG_MS = 30,      /* see is_old */
+    NOTED_MAX = 256,    /* groups, sessions and processes that are noted for a tree that stops */
     COLLECT_MAX = 4096, /* processes in one call, so that the socket is served, too */
 };
 
@@ -137,6 +139,14 @@ static void begin_end(struct ph_keeper *keeper, struct ph_tree *tree, const sigi
     keeper->ending = tree;
 }
 
+static void free_tree(struct ph_tree *tree)
+{
+    ph_pids_fini(&tree->hearers);
+    ph_pids_fini(&tree->told);
+    ph_pids_fini(&tree->sessions);
+    ph_free(tree);
+}
+
 static void finish_end(struct ph_keeper *keeper, struct ph_tree *tree)
 {
     while (tree->strays) {
@@ -148,7 +158,7 @@ static void finish_end(struct ph_keeper *keeper, struct ph_tree *tree)
         tree->next->link = tree->link;
     keeper->slots[ph_keeper_mark_slot(tree->mark)] = NULL;
     ph_keeper_report(keeper, &tree->end);
-    ph_free(tree);
+    free_tree(tree);
 }
 
 /* Reports a process that could not execute its program. It has no tree. */
@@ -159,7 +169,7 @@ static void fail_launch(struct ph_keeper *keeper, struct ph_tree *tree)
                                                         .mark = tree->mark,
                                                         .stage = (uint32_t)tree->failure.stage,
                                                         .value = tree->failure.error});
-    ph_free(tree);
+    free_tree(tree);
 }
 
 static void end_main(struct ph_keeper *keeper, struct ph_tree *tree, const siginfo_t *info)
@@ -219,6 +229,10 @@ static struct ph_tree *find_session(struct ph_keeper *keeper, pid_t session)
         if (tree->pid == session)
             return tree;
     }
+    for (size_t slot = 0; slot < keeper->slot_count; slot++) {
+        if (keeper->slots[slot] && ph_pids_has(&keeper->slots[slot]->sessions, session))
+            return keeper->slots[slot];
+    }
     return NULL;
 }
 
@@ -250,22 +264,80 @@ static size_t discover(struct ph_keeper *keeper)
     return found;
 }
 
-/* Kills the descendants of `top` that have no mark and have left its session. This must happen
- * while their parents exist, because nothing else shows to which tree they belong. All others are
- * found afterwards in any case. */
+static void list_descendants(pid_t top, struct ph_pids *below)
+{
+    ph_proctree_children(top, below);
+    for (size_t i = 0; i < below->count && below->count < DESCENDANTS_MAX; i++)
+        ph_proctree_children(below->pid[i], below);
+}
+
+/* Has it no mark, and left the session, as the command of su? Only its parents show to which tree
+ * it belongs. All others are found after their end in any case. */
+static bool is_unmarked(const struct ph_keeper *keeper, pid_t pid, pid_t session)
+{
+    return getsid(pid) != session && !ph_proctree_mark(pid, keeper->salt);
+}
+
 static void kill_unmarked(struct ph_keeper *keeper, pid_t top)
 {
     struct ph_pids below = {0};
     pid_t session = getsid(top);
-    ph_proctree_children(top, &below);
-    for (size_t i = 0; i < below.count && below.count < DESCENDANTS_MAX; i++) {
-        pid_t pid = below.pid[i];
-        ph_proctree_children(pid, &below);
-        if (getsid(pid) != session && !ph_proctree_mark(pid, keeper->salt) &&
-            kill(pid, SIGKILL) == 0)
+    list_descendants(top, &below);
+    for (size_t i = 0; i < below.count; i++)
+        if (is_unmarked(keeper, below.pid[i], session) && kill(below.pid[i], SIGKILL) == 0)
             keeper->strays_killed++;
+    ph_pids_fini(&below);
+}
+
+static void note(struct ph_pids *pids, pid_t pid)
+{
+    if (pid > 0 && pids->count < NOTED_MAX && !ph_pids_has(pids, pid))
+        ph_pids_add(pids, pid);
+}
+
+/* One that is younger than the stop has not got the signal. One that was forked just before may
+ * lose it to a trap of its shell, and has nothing to save. */
+static bool is_old(const struct ph_tree *tree, pid_t pid)
+{
+    return ph_proctree_born_ms(pid) + YOUNG_MS <= tree->stopped_ms;
+}
+
+/* Notes what the stop signal may change: their parents end, and a program that saves may ignore
+ * further signals. */
+static void note_descendants(const struct ph_keeper *keeper, struct ph_tree *tree, pid_t top)
+{
+    struct ph_pids below = {0};
+    pid_t session = getsid(top);
+    list_descendants(top, &below);
+    for (size_t i = 0; i < below.count; i++) {
+        pid_t pid = below.pid[i];
+        if (is_unmarked(keeper, pid, session))
+            note(&tree->sessions, getsid(pid));
+        if (i < NOTED_MAX && !ph_proctree_ignores(pid, tree->stop_signal) &&
+            (is_old(tree, pid) || ph_proctree_has_executed(pid)))
+            note(&tree->hearers, pid);
     }
     ph_pids_fini(&below);
+}
+
+/* Programs that are stopped (SIGSTOP, Ctrl-Z) go on, or they could not end before they are killed.
+ */
+static bool tell_to_end(pid_t whom, int signal_number)
+{
+    bool told = kill(whom, signal_number) == 0;
+    if (told)
+        kill(whom, SIGCONT);
+    return told;
+}
+
+void ph_tree_stop(struct ph_keeper *keeper, struct ph_tree *tree, bool main, int signal_number)
+{
+    tree->spared = !main && !tree->lease_over && signal_number != SIGKILL;
+    tree->stop_signal = signal_number;
+    tree->stopped_ms = ph_proctree_now_ms();
+    note_descendants(keeper, tree, tree->pid);
+    if (main || !tell_to_end(-tree->pid, signal_number)) /* so young that it leads no group yet */
+        (void)tell_to_end(tree->pid, signal_number);
 }
 
 static void kill_stray(struct ph_keeper *keeper, struct ph_known *stray)
@@ -300,14 +372,51 @@ static void kill_strays(struct ph_keeper *keeper, struct ph_tree *tree)
 }
 
 /* The time for killing the rest begins now. */
-static void spare_no_more(struct ph_keeper *keeper, struct ph_tree *tree)
+static void spare_no_more(struct ph_tree *tree)
 {
     if (!tree->spared)
         return;
     tree->spared = false;
     tree->ended_ms = ph_keeper_now_ms();
     tree->end.lease_over = tree->lease_over;
-    keeper->sweep_due = true;
+}
+
+/* Will the stray end by the stop signal? Not if it ignores that, as the background commands of a
+ * shell do with SIGINT. */
+static bool reacts(const struct ph_tree *tree, struct ph_known *stray)
+{
+    if (!stray->judged)
+        stray->reacts =
+            ph_pids_has(&tree->hearers, stray->pid) ||
+            (is_old(tree, stray->pid) && !ph_proctree_ignores(stray->pid, tree->stop_signal));
+    stray->judged = true;
+    return stray->reacts;
+}
+
+/* Has the group of the stray got the stop signal, now or earlier? */
+static bool tell_group(const struct ph_keeper *keeper, struct ph_tree *tree, pid_t stray)
+{
+    pid_t group = getpgid(stray);
+    if (!ph_pids_has(&tree->told, group) && group > 1 && group != keeper->self &&
+        tree->told.count < NOTED_MAX) {
+        note_descendants(keeper, tree, stray);
+        if (tell_to_end(-group, tree->stop_signal))
+            note(&tree->told, group);
+    }
+    return ph_pids_has(&tree->told, group);
+}
+
+/* Is anything of a spared tree still on its way out? Other groups get the signal only after the
+ * main one: a program may end its workers itself, and in its own order. */
+static bool still_ends(const struct ph_keeper *keeper, struct ph_tree *tree)
+{
+    bool any = false;
+    for (struct ph_known *stray = tree->strays; stray; stray = stray->next)
+        if (reacts(tree, stray) && getpgid(stray->pid) == tree->pid)
+            return true;
+    for (struct ph_known *stray = tree->strays; stray; stray = stray->next)
+        any |= reacts(tree, stray) && tell_group(keeper, tree, stray->pid);
+    return any;
 }
 
 static void sweep_once(struct ph_keeper *keeper)
@@ -316,6 +425,8 @@ static void sweep_once(struct ph_keeper *keeper)
     uint64_t now_ms = ph_keeper_now_ms();
     while (tree) {
         struct ph_tree *next = tree->next;
+        if (tree->spared && !still_ends(keeper, tree))
+            spare_no_more(tree);
         if (!tree->spared) {
             kill_strays(keeper, tree);
             if (!tree->strays || now_ms > tree->ended_ms + TREE_DEADLINE_MS)
@@ -329,9 +440,6 @@ static void sweep_once(struct ph_keeper *keeper)
  * them. */
 void ph_keeper_sweep(struct ph_keeper *keeper)
 {
-    for (struct ph_tree *tree = keeper->ending; tree; tree = tree->next)
-        if (tree->spared && kill(-tree->pid, 0) < 0)
-            spare_no_more(keeper, tree);
     keeper->sweep_due = false;
     for (int round = 0; round < SWEEP_ROUNDS && keeper->ending; round++) {
         size_t found = discover(keeper);
@@ -344,7 +452,8 @@ void ph_keeper_sweep(struct ph_keeper *keeper)
 
 void ph_tree_kill(struct ph_keeper *keeper, struct ph_tree *tree)
 {
-    spare_no_more(keeper, tree);
+    keeper->sweep_due |= tree->spared;
+    spare_no_more(tree);
     if (tree->ending)
         return;
     kill_unmarked(keeper, tree->pid);

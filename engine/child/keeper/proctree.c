@@ -11,12 +11,19 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "engine/base/alloc.h"
 #include "engine/child/keeper/keeper_wire.h"
 
 enum { PATH_BYTES = 64, READ_BYTES = 4096, ENVIRON_BYTES = 128 * 1024 };
+enum {
+    STAT_PARENT = 4,
+    STAT_FLAGS = 9,
+    STAT_START = 22,
+    STAT_IGNORED = 33
+}; /* fields of /proc/PID/stat */
 
 void ph_pids_fini(struct ph_pids *pids)
 {
@@ -31,6 +38,14 @@ void ph_pids_add(struct ph_pids *pids, pid_t pid)
         pids->pid = ph_realloc(pids->pid, pids->capacity * sizeof *pids->pid);
     }
     pids->pid[pids->count++] = pid;
+}
+
+bool ph_pids_has(const struct ph_pids *pids, pid_t pid)
+{
+    for (size_t i = 0; i < pids->count; i++)
+        if (pids->pid[i] == pid)
+            return true;
+    return false;
 }
 
 /* Reads numbers such as "12 345 6 ". A number may be split between two reads. */
@@ -94,17 +109,44 @@ static bool read_text(const char *path, char *text, size_t size)
     return got > 0;
 }
 
-static pid_t parent_of(const char *pid)
+/* A number of /proc/PID/stat; 0: it is gone. */
+static uint64_t stat_field(pid_t pid, int wanted)
 {
-    char path[PATH_BYTES], text[512];
-    snprintf(path, sizeof path, "/proc/%.20s/stat", pid);
-    if (!read_text(path, text, sizeof text))
-        return 0;
-    /* The name may contain anything, including brackets. */
-    const char *name_end = strrchr(text, ')');
-    if (!name_end || strlen(name_end) < 5)
-        return 0;
-    return (pid_t)atol(name_end + 4);
+    char path[PATH_BYTES], text[1024];
+    snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
+    /* The second field is a name, which may contain anything, including brackets. */
+    const char *at = read_text(path, text, sizeof text) ? strrchr(text, ')') : NULL;
+    for (int field = 2; at && field < wanted; field++)
+        at = strchr(at + 1, ' ');
+    return at ? strtoull(at, NULL, 10) : 0;
+}
+
+pid_t ph_proctree_parent(pid_t pid)
+{
+    return (pid_t)stat_field(pid, STAT_PARENT);
+}
+
+uint64_t ph_proctree_born_ms(pid_t pid)
+{
+    return stat_field(pid, STAT_START) * 1000 / (uint64_t)sysconf(_SC_CLK_TCK);
+}
+
+bool ph_proctree_ignores(pid_t pid, int signal_number)
+{
+    return signal_number < 32 && stat_field(pid, STAT_IGNORED) >> (signal_number - 1) & 1;
+}
+
+bool ph_proctree_has_executed(pid_t pid)
+{
+    enum { FORKED_WITHOUT_EXEC = 0x40 }; /* PF_FORKNOEXEC, which ps shows as flag 1 */
+    return !(stat_field(pid, STAT_FLAGS) & FORKED_WITHOUT_EXEC);
+}
+
+uint64_t ph_proctree_now_ms(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_BOOTTIME, &now);
+    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
 static void scan_all(pid_t parent, struct ph_pids *children)
@@ -113,8 +155,9 @@ static void scan_all(pid_t parent, struct ph_pids *children)
     if (!processes)
         return;
     for (struct dirent *entry = readdir(processes); entry; entry = readdir(processes)) {
-        if (isdigit((unsigned char)entry->d_name[0]) && parent_of(entry->d_name) == parent)
-            ph_pids_add(children, (pid_t)atol(entry->d_name));
+        pid_t pid = (pid_t)atol(entry->d_name);
+        if (pid > 0 && ph_proctree_parent(pid) == parent)
+            ph_pids_add(children, pid);
     }
     closedir(processes);
 }

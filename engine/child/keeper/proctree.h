@@ -8,6 +8,7 @@
 #ifndef PH_ENGINE_CHILD_KEEPER_PROCTREE_H
 #define PH_ENGINE_CHILD_KEEPER_PROCTREE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -19,10 +20,18 @@ struct ph_pids {
 
 void ph_pids_fini(struct ph_pids *);
 void ph_pids_add(struct ph_pids *, pid_t pid);
+bool ph_pids_has(const struct ph_pids *, pid_t pid);
 
 /* Adds the direct children of all threads of `parent`. Reads /proc/PID/task/TID/children, or
  * searches all processes if the kernel does not provide that file. */
 void ph_proctree_children(pid_t parent, struct ph_pids *children);
+
+pid_t ph_proctree_parent(pid_t pid); /* 0: it is gone */
+/* When it was forked, in milliseconds after the boot, to a clock tick. 0: it is gone. */
+uint64_t ph_proctree_born_ms(pid_t pid);
+bool ph_proctree_ignores(pid_t pid, int signal_number); /* false for real-time signals */
+bool ph_proctree_has_executed(pid_t pid);               /* a program, since its fork */
+uint64_t ph_proctree_now_ms(void);                      /* after the boot */
 
 /* The mark of a process: its RLIMIT_LOCKS, or else PROCHUB_TOKEN in its environment, if it contains
  * `salt`. 0: it has no such mark, or is gone. */

@@ -10,7 +10,15 @@
 #include "engine/child/process/monitor_inside.h"
 #include "engine/child/process/process.h"
 
-enum { DATAGRAMS_PER_TURN = 16 };
+enum { DATAGRAMS_PER_TURN = 16, ANCESTORS_MAX = 16 };
+
+/* For a process that has lost its mark, as those of su and runuser do. */
+static bool descends_from(pid_t pid, pid_t main)
+{
+    for (int i = 0; i < ANCESTORS_MAX && pid > 1 && pid != main; i++)
+        pid = ph_proctree_parent(pid);
+    return pid == main;
+}
 
 /* Does the sender belong to the process tree? If it has already ended (systemd-notify in a shell
  * script), only its user is checked. */
@@ -23,6 +31,8 @@ static bool is_of_tree(const struct ph_process *process, const struct ph_notify_
     uint64_t mark = ph_proctree_mark(sender->pid, ph_keeper_mark_salt(process->spawn.mark));
     if (mark)
         return mark == process->spawn.mark;
+    if (process->spawn.pid > 0 && descends_from(sender->pid, process->spawn.pid))
+        return true;
     return kill(sender->pid, 0) < 0 && errno == ESRCH &&
            (sender->uid == process->uid || sender->uid == 0);
 }
