@@ -108,6 +108,29 @@ static void port_that_is_closed_ends_the_program(void **state)
     ph_process_destroy_any(place.process);
 }
 
+/* The verdict does not wait for the body, and the server can still send that: it sees the end of
+ * the connection, and no reset. An interim answer is skipped. */
+static void http_answer_is_read_to_its_end(void **state)
+{
+    static const char head[] =
+        "HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\nHTTP/1.1 200 OK\r\n\r\n";
+    struct place place;
+    char key[96], request[512];
+    int listener = bind_port("check=http://127.0.0.1:%u/", key);
+    assert_int_equal(listen(listener, BACKLOG), 0);
+    place_init(&place, *state);
+    LAUNCH(&place, key, "check.every=1h", "check.timeout=20s", "--", "sleep", "1000");
+    int fd = take_request(listener, request);
+    assert_int_equal(write(fd, head, strlen(head)), strlen(head));
+    place_await_up(&place);
+    assert_int_equal(send(fd, "body", 4, MSG_NOSIGNAL), 4);
+    assert_int_equal(shutdown(fd, SHUT_WR), 0);
+    assert_int_equal(read(fd, request, sizeof request), 0);
+    close(fd);
+    close(listener);
+    place_end(&place);
+}
+
 /* HTTP status 2xx and 3xx succeed, any other answer fails. Only failures in a row count. */
 static void http_status_decides(void **state)
 {
@@ -226,6 +249,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(first_success_is_seen_soon),
         TEST(port_that_is_closed_ends_the_program),
+        TEST(http_answer_is_read_to_its_end),
         TEST(http_status_decides),
         TEST(silence_holds_up_nobody),
         TEST(command_is_asked),

@@ -11,6 +11,8 @@
 #include "engine/base/waiter.h"
 #include "engine/spec/endpoint.h"
 
+enum { PIECE_BYTES = 4096, ANSWER_BYTES_MAX = 1024 * 1024 };
+
 void ph_probe_call_off(struct ph_probe *probe)
 {
     ph_alarm_cancel(&probe->late);
@@ -35,40 +37,77 @@ static void is_late(struct ph_alarm *alarm)
 {
     struct ph_probe *probe = ph_container_of(alarm, struct ph_probe, late);
     char why[64];
+    if (probe->judged) {
+        ph_probe_call_off(probe);
+        return;
+    }
     snprintf(why, sizeof why, "no answer within %llu ms", (unsigned long long)probe->timeout_ms);
     finish(probe, PH_PROBE_BADLY, why);
 }
 
 /* ---- HTTP ------------------------------------------------------------------------------------ */
 
+static const char *status_of(const struct ph_probe *probe)
+{
+    bool http = strncmp(probe->head, "HTTP/1.", sizeof "HTTP/1." - 1) == 0 && probe->head[8] == ' ';
+    return http ? probe->head + sizeof "HTTP/1.1 " - 1 : NULL;
+}
+
+/* The socket stays open for the rest of the answer. A close would reset the connection, which ends
+ * some servers by SIGPIPE, and makes others log an error. */
 static void judge(struct ph_probe *probe)
 {
     char why[64];
-    const char *status = probe->head + sizeof "HTTP/1.1 " - 1;
-    if (strncmp(probe->head, "HTTP/1.", sizeof "HTTP/1." - 1) != 0 || probe->head[8] != ' ') {
+    const char *status = status_of(probe);
+    if (!status) {
         finish(probe, PH_PROBE_BADLY, "the answer is not HTTP/1.1");
         return;
     }
     snprintf(why, sizeof why, "HTTP status %.3s", status);
-    finish(probe, *status == '2' || *status == '3' ? PH_PROBE_WELL : PH_PROBE_BADLY, why);
+    probe->judged = true;
+    probe->done(probe, *status == '2' || *status == '3' ? PH_PROBE_WELL : PH_PROBE_BADLY, why);
+}
+
+/* Returns true when `head` has the final status. An interim answer (1xx) ends with an empty
+ * line. */
+static bool take_byte(struct ph_probe *probe, char byte)
+{
+    if (probe->got < PH_PROBE_HEAD) {
+        probe->head[probe->got++] = byte;
+        probe->line_is_empty = false;
+        return probe->got == PH_PROBE_HEAD && !(status_of(probe) && *status_of(probe) == '1');
+    }
+    if (byte == '\n' && probe->line_is_empty)
+        probe->got = 0;
+    if (byte != '\r')
+        probe->line_is_empty = byte == '\n';
+    return false;
 }
 
 static void answer_ready(struct ph_source *source, uint32_t events)
 {
     struct ph_probe *probe = ph_container_of(source, struct ph_probe, source);
+    char piece[PIECE_BYTES];
     (void)events;
-    ssize_t got = recv(source->fd, probe->head + probe->got, PH_PROBE_HEAD - probe->got, 0);
+    ssize_t got = recv(source->fd, piece, sizeof piece, 0);
     if (got < 0 && (errno == EAGAIN || errno == EINTR))
         return;
-    if (got < 0) {
+    probe->bytes += got > 0 ? (size_t)got : 0;
+    bool over = got <= 0 || probe->bytes > ANSWER_BYTES_MAX;
+    if (over && probe->judged)
+        ph_probe_call_off(probe);
+    else if (got < 0)
         fail(probe, errno);
-        return;
-    }
-    probe->got += (size_t)got;
-    if (got == 0)
+    else if (over)
         finish(probe, PH_PROBE_BADLY, "the connection was closed without an answer");
-    else if (probe->got == PH_PROBE_HEAD)
-        judge(probe);
+    if (over || probe->judged)
+        return;
+    for (ssize_t i = 0; i < got; i++) {
+        if (take_byte(probe, piece[i])) {
+            judge(probe);
+            return;
+        }
+    }
 }
 
 /* Sends the request at once, because it fits into the buffer of a new socket. */
@@ -141,9 +180,11 @@ static int begin(struct ph_probe *probe)
 
 void ph_probe_ask(struct ph_probe *probe, const char *target, uint64_t timeout_ms)
 {
+    ph_probe_call_off(probe); /* the rest of the last answer */
     probe->target = target;
     probe->timeout_ms = timeout_ms;
-    probe->got = 0;
+    probe->got = probe->bytes = 0;
+    probe->judged = false;
     memset(probe->head, 0, sizeof probe->head);
     probe->source.ready = connected;
     ph_alarm_limit(probe->loop, &probe->late, timeout_ms, timeout_ms);

@@ -3,12 +3,13 @@
  *
  * `tcp://ADDRESS:PORT` succeeds if the program accepts a connection, `http://…` if the status of a
  * GET request is 2xx or 3xx. Addresses are numeric, and the socket does not block: the monitor's
- * loop reports its events. Limited to one socket and the first bytes of an answer. Monitor's thread
- * only.
+ * loop reports its events. Limited to one socket. The rest of an answer is read and dropped after
+ * the verdict: up to 1 MiB, the time-out or the next probe. Monitor's thread only.
  */
 #ifndef PH_ENGINE_CHILD_PROCESS_PROBE_H
 #define PH_ENGINE_CHILD_PROCESS_PROBE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -31,13 +32,17 @@ struct ph_probe {
     uint64_t timeout_ms;
     struct ph_source source;
     struct ph_alarm late;
-    size_t got; /* number of bytes in `head` */
+    size_t got;         /* number of bytes in `head` */
+    size_t bytes;       /* of the whole answer so far */
+    bool line_is_empty; /* within an interim answer */
+    bool judged;        /* `done` was called */
     char head[PH_PROBE_HEAD + 1];
 };
 
 void ph_probe_init(struct ph_probe *, struct ph_loop *,
                    void (*done)(struct ph_probe *, enum ph_probe_answer, const char *why));
-/* Starts a probe; none may be running. `target` is a valid `check` of a spec, but not exec:… */
+/* Starts a probe; none may await its verdict. `target` is a valid `check` of a spec, but not exec:…
+ */
 void ph_probe_ask(struct ph_probe *, const char *target, uint64_t timeout_ms);
 void ph_probe_call_off(struct ph_probe *); /* cancels a running probe, if any */
 
