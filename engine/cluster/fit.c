@@ -337,7 +337,7 @@ bool ph_fit_gives_up(struct ph_hub *hub, struct ph_child *child, const char *why
     struct ph_fit *fit = fit_of(hub, entry);
     fit->until_ms = hub->now_ms + GIVEN_UP_MS;
     fit->gave_up = true;
-    fit->by_all = false;
+    fit->by_all = fit->starved = false;
     say(hub, entry, why);
     arm(hub, fit, GIVEN_UP_MS);
     return wait_for_next(hub, child, why);

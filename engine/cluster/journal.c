@@ -647,14 +647,14 @@ static bool tries_a_last_time(struct ph_hub *hub)
     return true;
 }
 
-/* Only a write shows that the file was removed. */
+/* Without a change nobody would notice that the file was removed. */
 static void probe_at_end(struct ph_hub *hub)
 {
     struct ph_journal *journal = journal_of(hub);
     if (!hub->stopping || journal->probed_at_end || !ph_journal_is_written(journal))
         return;
     journal->probed_at_end = true;
-    write_options(hub, PH_JOURNAL_APPEND);
+    call(hub, PH_JOURNAL_LOOK, NULL);
 }
 
 bool ph_journal_has_ended(struct ph_hub *hub)

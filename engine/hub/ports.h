@@ -88,6 +88,7 @@ enum ph_journal_verb {
     PH_JOURNAL_COPY,    /* append a record to the new file only */
     PH_JOURNAL_REPLACE, /* replace the old file by the new one */
     PH_JOURNAL_EMPTY,   /* remove everything that was written so far */
+    PH_JOURNAL_LOOK,    /* fail if the file was removed; writes nothing */
 };
 
 /* What a journal contains in place of a valid record. */

@@ -84,7 +84,8 @@ static bool is_ahead(const struct ph_schedule *schedule, int64_t by_ms)
 
 /* The time from which the next run is counted. If the last run is too far ahead, that is the moment
  * when this was noticed. The mark gets it only after DOUBT_MS: a clock that is set right again, as
- * by NTP after a boot, would make it look as if a run had been missed. */
+ * by NTP after a boot, would make it look as if a run had been missed. A frequent job
+ * can bear that, and would starve on a node that keeps restarting. */
 static int64_t base_of(struct ph_hub *hub, struct ph_child *child,
                        const struct ph_schedule *schedule)
 {
@@ -96,7 +97,8 @@ static int64_t base_of(struct ph_hub *hub, struct ph_child *child,
     int64_t base_ms = supervision->set_back_ms ? supervision->set_back_ms : since(mark);
     if (is_ahead(schedule, base_ms - now_ms))
         base_ms = supervision->set_back_ms = now_ms;
-    if (supervision->set_back_ms && now_ms >= base_ms + DOUBT_MS)
+    bool frequent = schedule->interval_ms && schedule->interval_ms <= DOUBT_MS;
+    if (supervision->set_back_ms && (frequent || now_ms >= base_ms + DOUBT_MS))
         set_mark(hub, child, base_ms, how(mark), (int)(mark & 0xff));
     return base_ms;
 }

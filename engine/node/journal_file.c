@@ -409,6 +409,14 @@ static int empty(struct ph_journal_file *file)
     return ftruncate(file->fd, sizeof magic) < 0 ? -errno : 0;
 }
 
+static int check_place(struct ph_journal_file *file)
+{
+    if (!file->fault &&
+        ph_journal_is_removed(file->fd, base_of(file->path) == file->base ? file->path : NULL))
+        file->fault = -ENOENT;
+    return file->fault;
+}
+
 int ph_journal_file_call(struct ph_journal_file *file, enum ph_journal_verb verb,
                          const struct ph_text *record)
 {
@@ -423,6 +431,8 @@ int ph_journal_file_call(struct ph_journal_file *file, enum ph_journal_verb verb
         return replace(file);
     case PH_JOURNAL_EMPTY:
         return empty(file);
+    case PH_JOURNAL_LOOK:
+        return check_place(file);
     }
     return -EINVAL;
 }
@@ -436,7 +446,5 @@ int ph_journal_file_sync(struct ph_journal_file *file)
         return 0;
     if (fdatasync(file->fd) < 0)
         return -errno;
-    if (ph_journal_is_removed(file->fd, base_of(file->path) == file->base ? file->path : NULL))
-        file->fault = -ENOENT;
-    return file->fault;
+    return check_place(file);
 }

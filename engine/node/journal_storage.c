@@ -127,6 +127,8 @@ int ph_journal_storage_call(struct ph_journal_storage *journal, enum ph_journal_
     case PH_JOURNAL_EMPTY:
         clear(&journal->renewed);
         return replace(journal);
+    case PH_JOURNAL_LOOK:
+        return 0;
     }
     return -EINVAL;
 }

@@ -76,6 +76,8 @@ static void carry_out(struct fakedisk *disk, enum ph_journal_verb verb,
     case PH_JOURNAL_REPLACE:
         replace(disk);
         break;
+    case PH_JOURNAL_LOOK:
+        break;
     case PH_JOURNAL_EMPTY:
         disk->emptied = disk->persisted.count;
         disk->bytes = 0;
