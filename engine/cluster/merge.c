@@ -159,11 +159,6 @@ bool ph_merge_is_loser(const struct ph_entry *entry)
     return ph_entry_rare(entry)->merge && ph_entry_rare(entry)->merge->phase != JOINING;
 }
 
-bool ph_merge_is_saved(const struct ph_entry *entry)
-{
-    return ph_merge_is_loser(entry) && ph_entry_rare(entry)->merge->phase != SAVING;
-}
-
 bool ph_merge_is_winner(const struct ph_entry *entry)
 {
     return ph_entry_rare(entry)->merge && ph_entry_rare(entry)->merge->phase == JOINING;
@@ -622,6 +617,7 @@ static bool has_to_move(const struct ph_hub *hub, const struct ph_entry *entry,
  *   the child is not wanted any more     dropped
  *   the winner has failed for good       the loser resumes; conflict here if it had failed, too
  *   the last receiver is in doubt        conflict here, see leave_doubted
+ *   the winner only waits to come here   the loser resumes
  *   the winner has to move first         conflict here, see has_to_move
  *   the winner is a job between runs     conflict here, since its next run may be days away
  *   a winner runs                        sent there
@@ -645,6 +641,10 @@ static void look_saved(struct ph_hub *hub, struct ph_merge *merge)
     else if (other && placed.state != PH_STATE_MOVING && merge->doubted &&
              other->member != merge->member)
         leave_doubted(hub, merge);
+    else if (placed.state == PH_STATE_BACKOFF && !placed.instance &&
+             ph_cluster_owner(cluster, entry) == 0 && !ph_cluster_needs_quorum(hub) &&
+             !ph_entry_spec_rcu(entry)->every)
+        roll_back(hub, merge, "the other one has never begun");
     else if (other && has_to_move(hub, entry, other))
         store_as_conflict(hub, merge, "the one that stays has yet to reach its node");
     else if (placed.state == PH_STATE_BACKOFF && ph_entry_spec_rcu(entry)->every)
@@ -663,6 +663,17 @@ void ph_merge_look(struct ph_hub *hub, struct ph_entry *entry)
     if (hub->cluster->abandoned)
         abandon(hub, merge);
     else if (merge->phase == SAVED && hub->now_ms >= merge->hold_ms)
+        look_saved(hub, merge);
+}
+
+void ph_merge_fence(struct ph_hub *hub, struct ph_entry *entry)
+{
+    struct ph_merge *merge = ph_entry_rare(entry)->merge;
+    if (!ph_merge_is_loser(entry))
+        return;
+    if (merge->phase == SAVING && !ph_super_ends(ph_entry_child(entry)))
+        ph_hub_record_text(hub, "state_lost", entry->id, 0, "it was killed before it had saved it");
+    else if (merge->phase == SAVED && !ph_entry_spec_rcu(entry))
         look_saved(hub, merge);
 }
 

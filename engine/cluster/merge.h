@@ -50,9 +50,10 @@ bool ph_merge_not_saved(struct ph_hub *, struct ph_child *, const char *why);
 /* Is the child here the loser of a merge in progress? Or the winner, which joins another state? */
 bool ph_merge_is_loser(const struct ph_entry *);
 bool ph_merge_is_winner(const struct ph_entry *);
-bool ph_merge_is_saved(const struct ph_entry *);         /* a loser whose instance has ended */
 void ph_merge_look(struct ph_hub *, struct ph_entry *);  /* looks at the merge of a loser again */
 void ph_merge_check(struct ph_hub *, struct ph_entry *); /* ends a merge whose winner has ended */
+/* This node is fenced, and the child is about to be killed. Removes a loser that is not wanted. */
+void ph_merge_fence(struct ph_hub *, struct ph_entry *);
 /* The instance has ended by itself. A state that it was to join becomes a conflict. */
 void ph_merge_crashed(struct ph_hub *, struct ph_child *);
 void ph_merge_child_gone(struct ph_hub *, struct ph_entry *);

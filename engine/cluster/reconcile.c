@@ -387,13 +387,13 @@ static bool is_overtaken(struct ph_hub *hub, const struct ph_entry *entry)
     return hub->now_ms >= until_ms;
 }
 
-/* Under diverge a loser that has ended keeps its state until this node is back. */
+/* A loser that is saved stays, like a child whose state is on its way, for as long as it is wanted.
+ */
 static void stop_fenced(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_super_call call = {.event = PH_SUPER_FENCE};
-    bool waits = ph_merge_is_saved(entry) && ph_entry_spec_rcu(entry) && !hub->stopping &&
-                 !ph_cluster_needs_quorum(hub);
-    if (entry->has_child && !waits)
+    ph_merge_fence(hub, entry);
+    if (entry->has_child)
         ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
@@ -516,13 +516,15 @@ static void resume(const struct ph_entry *entry)
         ph_child_kind(child)->resume(child);
 }
 
-/* The others go on without this node, and will run the child, too. */
+/* The others go on without this node, and will run the child, too. With warm replicas they have its
+ * state already. */
 static void yield(struct ph_hub *hub, struct ph_entry *entry)
 {
     const struct ph_child *child = ph_entry_child(entry);
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
     if (child && spec && ph_child_state(child) == PH_STATE_RUNNING && !ph_entry_move(entry) &&
         !ph_entry_rare(entry)->merge && !ph_cluster_has_other_spec(entry) &&
+        !ph_stream_applies(hub, entry) &&
         (ph_child_kind(child)->can_prepare(spec) || spec->fdstore))
         ph_merge_begin(hub, entry);
 }

@@ -220,10 +220,18 @@ static uint16_t starter_of_lost(const struct ph_hub *hub, const struct ph_entry 
     return ph_cluster_starter(hub->cluster, entry);
 }
 
+static bool starts_here(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    return !hub->fenced && starter_of_lost(hub, entry) == 0;
+}
+
+/* Without an instance only for a start that gets it by a relay. A node that is cut off is the
+ * starter of all children, and the state of its former replica would get old. */
 static bool has_use_here(const struct ph_hub *hub, const struct ph_entry *entry)
 {
-    return ph_stream_applies(hub, entry) &&
-           (entry->has_child || ph_entry_rare(entry)->replica || starter_of_lost(hub, entry) == 0);
+    const struct ph_rare *rare = ph_entry_rare(entry);
+    bool relayed = rare->stream && rare->stream->awaits_ms && starts_here(hub, entry);
+    return ph_stream_applies(hub, entry) && (entry->has_child || rare->replica || relayed);
 }
 
 void ph_stream_review(struct ph_hub *hub, struct ph_entry *entry)
@@ -375,9 +383,12 @@ void ph_cluster_read_state(struct ph_hub *hub, struct ph_member *from, struct ph
         return;
     struct ph_entry *entry = ph_directory_find_rcu(hub->directory, id, id_length);
     /* The standby instance of a move may be the replica again, with the state that it has then. */
-    if (!entry || !has_use_here(hub, entry) || (entry->has_child && !ph_move_is_standby(entry)))
+    if (!entry || !ph_stream_applies(hub, entry) ||
+        !(ph_entry_rare(entry)->replica || ph_move_is_standby(entry) || starts_here(hub, entry)))
         return;
     struct ph_stream *stream = stream_of(entry);
+    if (!stream->awaits_ms && starts_here(hub, entry))
+        stream->awaits_ms = hub->now_ms;
     const struct ph_placement *primary = ph_cluster_live_placement(hub->cluster, entry, 0);
     if (epoch < stream->epoch && !(primary && primary->member == from->slot))
         return; /* late, from a primary that has been followed by another one */

@@ -16,7 +16,7 @@ struct ph_stream {
     struct ph_hub_timer timer; /* of the next save, or the next relay */
 
     /* While the child runs nowhere. */
-    uint64_t awaits_ms;  /* since when its start here waits for a state; 0: it does not */
+    uint64_t awaits_ms;  /* since when its start here expects a relay; 0: it does not */
     uint16_t relayed_to; /* slot of the starter that lacks the state; 0: none */
     uint16_t relays;     /* doublings of the pause before it is sent there again */
 

@@ -1,4 +1,4 @@
-#include "tests/lib/fakecluster_many.h"
+#include "tests/lib/fakecluster.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -678,62 +678,6 @@ static void impossible_numbers_are_refused(void **state)
 
 #define MERGE_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
-/* n1 and n3 do not reach each other. Returns the one that is left out, once it is fenced. */
-static unsigned break_one_pair(struct fake_cluster *c, const char *ids, uint64_t *had)
-{
-    fc_start(c, 0, ids);
-    fc_settle(c);
-    const uint64_t before[] = {fc_local(c, 0), 0, fc_local(c, 2)};
-    for (unsigned i = 1; i <= before[0] + before[2] + fc_local(c, 1); i++)
-        fc_send(c, 1, fc_id(i), "work");
-    fc_run(c, 100);
-    fc_cut(c, 0, 2);
-    fc_cut(c, 2, 0);
-    fc_run(c, 30000);
-    unsigned out = fc_hub(c, 0)->hub.fenced ? 0 : 2;
-    assert_true(fc_hub(c, out)->hub.fenced);
-    *had = before[out];
-    return out;
-}
-
-/* Also more of them than may be merged at once. */
-static void states_of_a_node_that_is_left_out_are_merged(void **state)
-{
-    enum { MANY = 4 * PH_MERGE_WINDOW };
-    struct fake_cluster *c = *state;
-    uint64_t had, merged = 0;
-    unsigned out = break_one_pair(c, "c-[1..4096]", &had);
-    for (unsigned i = 1; i <= MANY; i++)
-        assert_true(fc_where(c, fc_id(i)) >= 0 && fc_where(c, fc_id(i)) != (int)out);
-    fc_heal(c);
-    fc_settle(c);
-    for (unsigned i = 1; i <= MANY; i++)
-        merged += count_in(fc_state(c, fc_id(i)), " + ");
-    assert_int_equal(merged, had);
-}
-
-/* Nobody else runs them any more. */
-static void node_that_was_left_out_resumes_with_its_states(void **state)
-{
-    struct fake_cluster *c = *state;
-    uint64_t had;
-    unsigned out = break_one_pair(c, "c-[1..30]", &had);
-    fc_kill(c, 1, false);
-    fc_kill(c, 2 - out, false);
-    fc_run(c, 20000);
-    assert_int_equal(fc_local(c, out), 30);
-    assert_int_equal(fake_count_records(fc_hub(c, out), "merge_aborted"), had);
-}
-
-/* The states that wait do not hold it up. */
-static void node_that_is_left_out_ends_at_once(void **state)
-{
-    struct fake_cluster *c = *state;
-    uint64_t had;
-    unsigned out = break_one_pair(c, "c-[1..30]", &had);
-    assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, out)), 100), 0);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -763,9 +707,6 @@ int main(void)
         MERGE_TEST(late_copy_of_a_refused_state_is_not_joined),
         MERGE_TEST(state_that_is_joined_is_of_another_instance),
         MERGE_TEST(impossible_numbers_are_refused),
-        MERGE_TEST(states_of_a_node_that_is_left_out_are_merged),
-        MERGE_TEST(node_that_was_left_out_resumes_with_its_states),
-        MERGE_TEST(node_that_is_left_out_ends_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,6 +8,8 @@
 
 #include <cmocka.h>
 
+#include "engine/base/extras.h"
+
 #define WARM "redundancy=replica replica.model=active_passive replica.stream=1s "
 
 static unsigned primary_of(const struct fake_cluster *c)
@@ -170,9 +172,12 @@ static void assert_states(struct fake_cluster *c, const char *text)
 }
 
 /* Three nodes, of which n1 is drained, and MANY children with the streamed state "old". */
-static struct fake_cluster *create_beside_drained(const char *pinned_to)
+static struct fake_cluster *create_beside_drained(const char *pinned_to, uint32_t protocol_of_n3)
 {
-    struct fake_cluster *c = fc_create_settled(3, WARM);
+    struct fake_cluster *c = fc_create(3, WARM);
+    c->protocols[2] = protocol_of_n3;
+    fc_link_all(c);
+    fc_settle(c);
     fc_start_many(c, MANY, "");
     if (pinned_to)
         assert_int_equal(fc_wait(c, fc_pin(c, 0, "c-[1..30]", pinned_to), 5000), 0);
@@ -198,7 +203,7 @@ static void cold_replica_gets_the_state_of_a_warm_one(void **state)
 {
     (void)state;
     for (unsigned pinned = 0; pinned < 2; pinned++) {
-        struct fake_cluster *c = create_beside_drained(pinned ? "n1" : NULL);
+        struct fake_cluster *c = create_beside_drained(pinned ? "n1" : NULL, PH_PROTOCOL_MAX);
         c->nodes[0]->lingers = true;
         lose_n2_beside_cold_replicas(c);
         fc_run(c, 500);
@@ -207,13 +212,49 @@ static void cold_replica_gets_the_state_of_a_warm_one(void **state)
     }
 }
 
+/* That one relays nothing. The cold replica is not promoted either while it takes its time to end.
+ */
+static void cold_replica_yields_to_one_of_an_older_version(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_beside_drained(NULL, PH_PROTOCOL_RELAY - 1);
+    c->nodes[0]->lingers = true;
+    lose_n2_beside_cold_replicas(c);
+    fc_run(c, 100);
+    c->nodes[0]->lingers = false; /* the kill ends it */
+    fc_run(c, 6000);
+    fc_settle(c);
+    assert_states(c, "old");
+    fc_destroy(c);
+}
+
+/* The node that a broken link has left out returns when the other end dies. Neither its replicas
+ * nor its primaries bring their old states back. */
+static void node_that_was_left_out_keeps_no_old_state(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, WARM);
+    fc_start_many(c, MANY, "");
+    set_states(c, "old");
+    fc_run(c, 1100);
+    fc_cut(c, 0, 2);
+    fc_cut(c, 2, 0);
+    fc_run(c, 20000);
+    set_states(c, "new");
+    fc_run(c, 1100);
+    fc_kill(c, fc_hub(c, 0)->hub.fenced ? 2 : 0, true);
+    fc_run(c, 20000);
+    assert_states(c, "new");
+    fc_destroy(c);
+}
+
 /* A relay that is lost is repeated. If none arrives the child starts empty in the end, and that is
  * told. */
 static void start_waits_for_a_relay_only_so_long(void **state)
 {
     (void)state;
     for (unsigned arrives = 0; arrives < 2; arrives++) {
-        struct fake_cluster *c = create_beside_drained(NULL);
+        struct fake_cluster *c = create_beside_drained(NULL, PH_PROTOCOL_MAX);
         lose_n2_beside_cold_replicas(c);
         c->drop[PH_FRAME_STATE] = 1000 * MANY;
         fc_run(c, arrives ? 5000 : 16000);
@@ -311,6 +352,8 @@ int main(void)
         cmocka_unit_test(crash_in_a_hot_save_leaves_the_streamed_state),
         cmocka_unit_test(slow_end_of_a_replica_fails_no_move),
         cmocka_unit_test(cold_replica_gets_the_state_of_a_warm_one),
+        cmocka_unit_test(cold_replica_yields_to_one_of_an_older_version),
+        cmocka_unit_test(node_that_was_left_out_keeps_no_old_state),
         cmocka_unit_test(start_waits_for_a_relay_only_so_long),
         cmocka_unit_test(node_that_is_emptied_relays_its_states),
         cmocka_unit_test(successor_that_hangs_holds_up_no_end),
