@@ -353,6 +353,32 @@ static void count_view(struct ph_cluster *cluster)
     fill_settled(cluster);
 }
 
+/* Nodes that are away are declared gone for good: their placements are void, and no tombstones are
+ * kept for them. */
+static void forget_absent(struct ph_hub *hub)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        struct ph_member *member = cluster->members[slot];
+        if (member->info.in_view || member->info.peer)
+            continue;
+        ph_member_remove(hub, member);
+        member->counted = false;
+    }
+    count_view(cluster);
+    ph_cluster_scan(hub);
+}
+
+/* Does the size stem from a `quorum reset` that counts no node outside of the view? Besides that
+ * only a node that resigns writes one. */
+static bool was_reset_to_view(const struct ph_cluster *cluster)
+{
+    for (uint16_t slot = 1; slot < cluster->count; slot++)
+        if (cluster->members[slot]->resigned == cluster->quorum_clock)
+            return false;
+    return cluster->quorum_max <= ph_quorum_voters(cluster);
+}
+
 /* This node adopts the size of other nodes, which may not count it yet. */
 static void become_guest(struct ph_hub *hub)
 {
@@ -384,6 +410,8 @@ static void learn_from(struct ph_hub *hub, const struct ph_member *member, bool 
         take(cluster, member->quorum);
         if (with_us && anew && (alone || !(member->flags & PH_HEARTBEAT_GUEST)))
             become_guest(hub);
+        else if (with_us && written && was_reset_to_view(cluster))
+            forget_absent(hub); /* or the next change of the view would count them again */
         else if (with_us && written)
             count_view(cluster);
     } else if (!with_us && larger) {
@@ -707,22 +735,6 @@ void ph_quorum_stand_alone(struct ph_cluster *cluster)
 }
 
 /* ---- `quorum reset` -------------------------------------------------------------------------- */
-
-/* Nodes that are away are declared gone for good: their placements are void, and no tombstones are
- * kept for them. */
-static void forget_absent(struct ph_hub *hub)
-{
-    struct ph_cluster *cluster = hub->cluster;
-    for (uint16_t slot = 1; slot < cluster->count; slot++) {
-        struct ph_member *member = cluster->members[slot];
-        if (member->info.in_view || member->info.peer)
-            continue;
-        ph_member_remove(hub, member);
-        member->counted = false;
-    }
-    count_view(cluster);
-    ph_cluster_scan(hub);
-}
 
 /* A rule has no size to set, and a reset that cannot end the fence would only forget nodes. */
 static bool refuse_reset(struct ph_hub *hub, struct ph_event *event)

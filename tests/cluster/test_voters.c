@@ -464,6 +464,27 @@ static void node_that_has_left_yields_to_a_size_that_was_reset(void **state)
     fc_destroy(c);
 }
 
+/* The reset is asked for on one of two survivors. The other one must not count the lost nodes again
+ * when a replacement joins. */
+static void reset_counts_on_all_members(void **state)
+{
+    (void)state;
+    for (unsigned silent = 0; silent < 2; silent++) {
+        struct fake_cluster *c = create_hub(5, true);
+        for (unsigned node = 2; node < 5; node++)
+            fc_kill(c, node, silent);
+        fc_run(c, LONG_MS);
+        fake_submit(fc_hub(c, 0), fake_event(fc_hub(c, 0), PH_EVENT_QUORUM, NULL));
+        expect_all_running(c);
+        c->renamed[2] = 1;
+        c->keeps = false;
+        begin_with(c, 2, ~0u);
+        expect_all_running(c);
+        assert_int_equal(fc_hub(c, 1)->hub.cluster->quorum_max, 3);
+        fc_destroy(c);
+    }
+}
+
 /* The other way round: a strict majority starts no child that a node runs which has left. */
 static void children_of_a_node_that_has_left_stay_its_own(void **state)
 {
@@ -637,6 +658,7 @@ int main(void)
         cmocka_unit_test(node_that_has_left_outwaits_the_leases_it_gave),
         cmocka_unit_test(node_that_has_left_takes_no_child_before_it_is_back),
         cmocka_unit_test(node_that_has_left_yields_to_a_size_that_was_reset),
+        cmocka_unit_test(reset_counts_on_all_members),
         cmocka_unit_test(children_of_a_node_that_has_left_stay_its_own),
         cmocka_unit_test(node_that_is_back_takes_children_over),
         cmocka_unit_test(nodes_that_end_unheard_keep_their_journals),
