@@ -126,10 +126,12 @@ static int claim_folder(const struct ph_state_copy *copy, bool *is_new, struct p
     if (rc || (rc = read_origin(copy->to, there, error)))
         return rc;
     if (*there && strcmp(here, there) != 0)
-        return ph_error_set(error, PH_EREFUSED,
-                            "%s is the copy of another state directory, and stays as it is: remove "
-                            "it, or end the node and copy its files into %s",
-                            copy->to, copy->from);
+        return ph_error_set(
+            error, PH_EREFUSED,
+            "%s is the copy of another state directory, and stays as it is: remove "
+            "it; only if no node knows its children any more, end the node and copy "
+            "its files into %s",
+            copy->to, copy->from);
     if (!*here) {
         snprintf(here, sizeof here, "prochub origin %016" PRIx64 "\n", copy->token);
         rc = put_file(copy->from, "origin", here, -1, error);

@@ -103,7 +103,7 @@ static void put_delay(struct ph_hub *hub, const struct ph_entry *entry, struct p
     ph_status(hub, &status);
     ph_text_put(out, ", where it is not yet");
     if (rare->retry_ms == PH_NEVER)
-        ph_text_put(out, ": its move was aborted, and waits for `migrations retry`");
+        ph_text_put(out, ": its move was aborted, and waits for `migrations retry ID`");
     else if (rare->deferred_ms)
         ph_text_put(out, ": it puts its move off");
     else if (status.paused)
@@ -157,7 +157,7 @@ static void put_why(struct ph_hub *hub, const struct ph_child_row *row, struct p
     if (owner && strcmp(owner->name, row->node) != 0)
         put_delay(hub, entry, out);
     else if (ph_entry_rare(entry)->retry_ms == PH_NEVER)
-        ph_text_put(out, "; a move was aborted, so it stays until `migrations retry`");
+        ph_text_put(out, "; a move was aborted, so it stays until `migrations retry ID`");
     else if (owner && pin && !ph_pin_is_to(pin, owner->name_hash))
         put_pin(members, entry, out);
     put_rules(members, ph_entry_spec_rcu(entry), out);

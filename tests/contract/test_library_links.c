@@ -217,7 +217,7 @@ static void child_tells_of_its_aborted_move(void **state)
     prints(one.shell, "json", "child c-1", "gives it to n2, where it is not yet; moves are paused");
     run(one.shell, "migrations abort c-1 ; migrations resume", NULL);
     const char *held = "gives it to n2, where it is not yet: its move was aborted, and waits for "
-                       "`migrations retry`\"";
+                       "`migrations retry ID`\"";
     prints(one.shell, "json", "child c-1", held);
     prints(two.shell, "json", "wait count(node:n1) = 1 ; child c-1", held);
     run(one.shell, "migrations retry c-1 ; wait count(node:n2) = 1 ; wait settled = true", NULL);

@@ -414,10 +414,11 @@ static void say_missing_hubs(struct ph_program *program)
         char *missing = ph_copy_text(name, (size_t)(ending - name));
         struct ph_hub *hub = ph_hub_get(program->node, missing);
         if (!hub)
-            ph_node_log_say(program->log, PH_LOG_WARNING,
-                            "hub %s does not run here: add `hub create %s` to the configuration, "
-                            "or remove %s/%s",
-                            missing, missing, state, file->d_name);
+            ph_node_log_say(
+                program->log, PH_LOG_WARNING,
+                "hub %s does not run here: add `hub create %s` at the end of the configuration, "
+                "or remove %s/%s",
+                missing, missing, state, file->d_name);
         ph_hub_put(hub);
         ph_free(missing);
     }
