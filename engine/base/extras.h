@@ -27,6 +27,7 @@ enum { PH_PROTOCOL_ATTACHMENTS = 8 }; /* see cluster/attachment.h */
 enum { PH_PROTOCOL_LOG_ENDS = 9 };    /* see ph_pace_end_log_by */
 enum { PH_PROTOCOL_DEPARTURES = 10 }; /* see cluster/departures.c */
 enum { PH_PROTOCOL_RELAY = 11 };      /* see cluster/replica_stream.c */
+enum { PH_PROTOCOL_TIMES = 11 };      /* see cluster/times.h */
 
 static inline void ph_pack_extras(struct ph_text *out, const uint64_t *values, uint32_t count)
 {

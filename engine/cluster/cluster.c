@@ -43,9 +43,8 @@ void ph_cluster_create(struct ph_hub *hub, const struct ph_cluster_setup *setup)
     if (hub->last_epoch < ph_incarnation_ms(setup->generation))
         hub->last_epoch = ph_incarnation_ms(setup->generation);
     cluster->options_hash = ph_options_hash(&hub->options);
-    cluster->heartbeat_ms = setup->heartbeat_ms;
     cluster->dead_after_ms = setup->dead_after_ms;
-    cluster->lease_ms = setup->lease_ms;
+    ph_times_init(cluster, (struct ph_times){setup->heartbeat_ms, setup->lease_ms});
     cluster->meets_until_ms = setup->meets_until_ms;
     cluster->moves.attached_from = PH_ATTACHED_FROM_BYTES;
     cluster->moves.window_base = PH_MOVE_WINDOW_BASE;

@@ -73,7 +73,7 @@ static uint64_t lease_among(const struct ph_hub *hub, bool all, uint64_t needed,
     if (count < needed - 1)
         return 0;
     qsort(echoed, count, sizeof *echoed, compare_newest);
-    uint64_t until_ms = echoed[needed - 2] ? echoed[needed - 2] + cluster->lease_ms : 0;
+    uint64_t until_ms = echoed[needed - 2] ? ph_times_lease_end_ms(cluster, echoed[needed - 2]) : 0;
     return until_ms - until_ms % lease_step_ms(cluster->lease_ms);
 }
 
@@ -232,14 +232,15 @@ void ph_cluster_on_name_taken(struct ph_hub *hub, struct ph_event *event)
 }
 
 /* The reason why nothing may run here; NULL: there is none. Plans the next review. */
-static const char *find_trouble(struct ph_hub *hub, uint64_t lease_ms, uint64_t held_ms)
+static const char *find_trouble(struct ph_hub *hub, bool has_quorum, uint64_t lease_ms,
+                                uint64_t held_ms)
 {
     struct ph_cluster *cluster = hub->cluster;
     uint64_t left_out_ms = left_out_since(hub);
     uint64_t excluded_ms = left_out_ms + EXCLUDED_HEARTBEATS * cluster->heartbeat_ms;
     if (lease_ms != UINT64_MAX && lease_ms > hub->now_ms)
         ph_cluster_look_again(cluster, lease_ms);
-    if (!ph_quorum_is_there(hub))
+    if (!has_quorum)
         return "no quorum";
     if (lease_ms <= hub->now_ms || (!hub->fenced && held_ms <= hub->now_ms))
         return ph_rule_applies(&hub->options) ? "the quorum has not answered for too long"
@@ -275,10 +276,11 @@ void ph_cluster_review_fence(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     ph_quorum_learn(hub, false);
-    ph_titles_review(hub, ph_quorum_is_there(hub));
+    bool has_quorum = ph_quorum_is_there(hub);
+    ph_titles_review(hub, has_quorum);
     uint64_t held_ms = ph_lease_end_ms(&hub->child_host.lease);
     uint64_t lease_ms = lease_of(hub, held_ms);
-    const char *why = find_trouble(hub, lease_ms, held_ms);
+    const char *why = find_trouble(hub, has_quorum, lease_ms, held_ms);
     if (why && !hub->stepping) {
         ph_lease_renew(&hub->child_host.lease, 0);
         return;

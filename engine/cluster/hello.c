@@ -38,7 +38,7 @@ static void pack_known(const struct ph_cluster *cluster, struct ph_text *frame)
 /* HELLO: asks for a hello in return; hash of the options; generation and end of the receiver's log
  * as known here; end of the own log; age of the hub; hash of the intents, and of each bucket;
  * members that may still have intents: name, endpoint, generation; from protocol 4 on the weight
- * and the labels of the node. */
+ * and the labels of the node; its times (times.h). */
 void ph_member_send_hello(struct ph_hub *hub, struct ph_member *member, bool ask)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -60,6 +60,7 @@ void ph_member_send_hello(struct ph_hub *hub, struct ph_member *member, bool ask
         ph_pack_uint(&frame, hub->traits->weight);
         ph_pack_str(&frame, hub->traits->labels, strlen(hub->traits->labels));
     }
+    ph_times_pack(cluster, member, &frame);
     ph_member_send(hub, member, PH_LINK_STREAM, &frame);
 }
 
@@ -116,6 +117,7 @@ void ph_cluster_read_hello(struct ph_hub *hub, struct ph_member *member, struct 
         ph_sync_compare(hub, member, frame, false);
         ph_unpack_skip(frame);
         (void)read_traits(member, frame);
+        ph_times_read(hub, member, frame);
         /* So that a user of that node is told too. */
         if (ask)
             ph_member_send_hello(hub, member, false);
@@ -136,6 +138,7 @@ void ph_cluster_read_hello(struct ph_hub *hub, struct ph_member *member, struct 
     bool named[PH_MEMBERS_MAX] = {false};
     read_known(hub, frame, named);
     member->traits = read_traits(member, frame);
+    ph_times_read(hub, member, frame);
     if (!first && !ask) {
         member->comparing = false;
         ph_departures_answer(hub, member, named);

@@ -23,6 +23,7 @@
 #include "engine/cluster/quorum.h"
 #include "engine/cluster/quorum_rule.h"
 #include "engine/cluster/sync_state.h"
+#include "engine/cluster/times.h"
 #include "engine/hub/hooks.h"
 
 enum { PH_BATCH_KEPT_BYTES = 2 * 1024 * 1024 }; /* largest buffer that a batch keeps */
@@ -71,6 +72,9 @@ struct ph_member {
     uint64_t gone_ms;
     uint64_t heard_ms; /* arrival of its last frame */
     uint64_t clock;    /* its hub clock in that frame */
+
+    /* By times.c: */
+    struct ph_times times;
 
     /* By departures.c: */
     uint64_t departed; /* generation that has said goodbye to any node, and keeps no journal */

@@ -507,6 +507,7 @@ void ph_cluster_agree(struct ph_hub *hub)
 void ph_cluster_owners_changed(struct ph_hub *hub)
 {
     (void)ph_due_take(hub->cluster, PH_DUE_OWNERS);
+    ph_times_review(hub);
     note_drains(hub->cluster);
     ph_moves_note_order(hub);
     ph_cluster_publish(hub);

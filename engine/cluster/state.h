@@ -35,8 +35,13 @@ struct ph_cluster {
     /* By cluster.c, options.c, leave.c: set when the cluster half is created, or leaves. */
     struct ph_directory *directory;
     uint64_t generation; /* this hub's run on this node */
-    uint64_t options_hash, heartbeat_ms, dead_after_ms, lease_ms;
+    uint64_t options_hash, dead_after_ms;
     uint64_t next_token; /* last number given out, see ph_cluster_number */
+
+    /* By times.c: */
+    struct ph_times own_times;
+    uint64_t heartbeat_ms, lease_ms;        /* in use */
+    uint64_t shortened_ms, former_lease_ms; /* when the lease last got shorter, and what it was */
 
     /* By roster.c: */
     struct ph_member *members[PH_MEMBERS_MAX]; /* indexed by slot; [0] is this node */

@@ -1,0 +1,41 @@
+/*
+ * The heartbeat and the lease of a hub whose nodes were started with different ones, as while they
+ * are changed node by node.
+ *
+ * Each node uses the shortest that it or a member has. With a longer heartbeat that member would
+ * take it for dead, and with a longer lease start its children while they still run. A node's
+ * `dead-after` stays its own: it is above its own lease, and so above the shortest.
+ *
+ * Only for the hub's actor.
+ */
+#ifndef PH_ENGINE_CLUSTER_TIMES_H
+#define PH_ENGINE_CLUSTER_TIMES_H
+
+#include <stdint.h>
+
+struct ph_cluster;
+struct ph_hub;
+struct ph_member;
+struct ph_text;
+struct ph_unpack;
+
+/* What a node was started with. Zeros: it has not told them. */
+struct ph_times {
+    uint64_t heartbeat_ms, lease_ms;
+};
+
+void ph_times_init(struct ph_cluster *, struct ph_times own);
+
+/* The end of a hello; nothing for a member with an earlier protocol. */
+void ph_times_pack(const struct ph_cluster *, const struct ph_member *to, struct ph_text *frame);
+void ph_times_read(struct ph_hub *, struct ph_member *from, struct ph_unpack *frame);
+
+/* Sets the times in use. Those of a member count until it has left the hub: one that is lost, or
+ * restarts, may come back with them. */
+void ph_times_review(struct ph_hub *);
+
+/* The end of the lease that the echo of a heartbeat of that time gives. A lease that was shortened
+ * since counts from then, because the last slow heartbeat may be older than the whole new lease. */
+uint64_t ph_times_lease_end_ms(const struct ph_cluster *, uint64_t echoed_ms);
+
+#endif
