@@ -1,5 +1,6 @@
 /* Health checks of running programs (`check=…`), with the real keeper. The test is the server. */
 #include <arpa/inet.h>
+#include <errno.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <stdio.h>
@@ -108,11 +109,10 @@ static void port_that_is_closed_ends_the_program(void **state)
     ph_process_destroy_any(place.process);
 }
 
-/* The verdict does not wait for the body, and the server can still send that: it sees the end of
- * the connection, and no reset. An interim answer is skipped. */
+/* The server sees the end of the connection, and no reset. An interim answer is skipped. */
 static void http_answer_is_read_to_its_end(void **state)
 {
-    static const char head[] =
+    static const char text[10000] =
         "HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\nHTTP/1.1 200 OK\r\n\r\n";
     struct place place;
     char key[96], request[512];
@@ -121,12 +121,31 @@ static void http_answer_is_read_to_its_end(void **state)
     place_init(&place, *state);
     LAUNCH(&place, key, "check.every=1h", "check.timeout=20s", "--", "sleep", "1000");
     int fd = take_request(listener, request);
-    assert_int_equal(write(fd, head, strlen(head)), strlen(head));
-    place_await_up(&place);
-    assert_int_equal(send(fd, "body", 4, MSG_NOSIGNAL), 4);
+    assert_int_equal(send(fd, text, sizeof text, MSG_MORE), sizeof text);
     assert_int_equal(shutdown(fd, SHUT_WR), 0);
+    place_await_up(&place);
     assert_int_equal(read(fd, request, sizeof request), 0);
     close(fd);
+    close(listener);
+    place_end(&place);
+}
+
+/* Long before the time-out, and so that a write of the server raises no SIGPIPE. */
+static void http_answer_without_an_end_is_cut(void **state)
+{
+    static const char head[] = "HTTP/1.1 200 OK\r\n\r\n";
+    struct place place;
+    char key[96], request[512];
+    int listener = bind_port("check=http://127.0.0.1:%u/", key);
+    assert_int_equal(listen(listener, BACKLOG), 0);
+    place_init(&place, *state);
+    LAUNCH(&place, key, "check.every=1h", "check.timeout=10m", "--", "sleep", "1000");
+    struct pollfd end = {.fd = take_request(listener, request), .events = POLLIN};
+    assert_int_equal(write(end.fd, head, strlen(head)), strlen(head));
+    assert_int_equal(poll(&end, 1, SOON_MS), 1);
+    assert_int_equal(send(end.fd, "body", 4, MSG_NOSIGNAL), -1);
+    assert_int_equal(errno, ECONNRESET);
+    close(end.fd);
     close(listener);
     place_end(&place);
 }
@@ -250,6 +269,7 @@ int main(void)
         cmocka_unit_test(first_success_is_seen_soon),
         TEST(port_that_is_closed_ends_the_program),
         TEST(http_answer_is_read_to_its_end),
+        TEST(http_answer_without_an_end_is_cut),
         TEST(http_status_decides),
         TEST(silence_holds_up_nobody),
         TEST(command_is_asked),

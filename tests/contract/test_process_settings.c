@@ -49,6 +49,11 @@ static void stop_mode_says_who_is_told(void **state)
     place_destroy(&place);
 }
 
+/* A script in a variable, which needs a moment to end. */
+static const char slow_daemon[] =
+    "env.DAEMON=trap 'echo told; left=10' TERM; echo ready; left=9999; "
+    "while [ $((left -= 1)) -gt 0 ]; do sleep 0.01; done; echo saved";
+
 static bool is_told(void *arg)
 {
     return strstr(place_output(arg).text, "told\n") != NULL;
@@ -69,16 +74,28 @@ static void group_has_time_to_end(void **state)
     place_destroy(&place);
 }
 
+/* The subshell above the daemon ignores the signal. */
+static void daemon_below_a_deaf_shell_has_its_time(void **state)
+{
+    struct place place;
+    place_init(&place, *state);
+    LAUNCH(&place, slow_daemon, "--", "sh", "-c",
+           "exec 2>/dev/null; (trap '' TERM; env --default-signal=TERM sh -c \"$DAEMON\"; true) & "
+           "wait");
+    assert_true(eventually(is_ready, &place, SOON_MS));
+    place_order(&place, PH_ORDER_STOP);
+    place_await_down(&place);
+    assert_string_equal(place_output(&place).text, "ready\ntold\nsaved\n");
+    place_destroy(&place);
+}
+
 /* As the command of su, it has lost its marks and has a session of its own. It gets the signal
  * once, although its own parent ends first. */
 static void other_groups_are_told_next(void **state)
 {
     struct place place;
     place_init(&place, *state);
-    LAUNCH(&place,
-           "env.DAEMON=trap 'echo told; left=10' TERM; echo ready; left=9999; "
-           "while [ $((left -= 1)) -gt 0 ]; do sleep 0.01; done; echo saved",
-           "--", "sh", "-c",
+    LAUNCH(&place, slow_daemon, "--", "sh", "-c",
            "exec 2>/dev/null; prlimit --locks=unlimited: env -u PROCHUB_TOKEN "
            "setsid sh -c 'sh -c \"$DAEMON\"; true'; true");
     assert_true(eventually(is_ready, &place, SOON_MS));
@@ -277,6 +294,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         TEST(stop_mode_says_who_is_told),
         TEST(group_has_time_to_end),
+        TEST(daemon_below_a_deaf_shell_has_its_time),
         TEST(other_groups_are_told_next),
         TEST(helpers_that_will_not_react_are_not_waited_for),
         TEST(descendant_without_a_mark_may_notify),

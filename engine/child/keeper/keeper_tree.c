@@ -411,6 +411,12 @@ static bool tell_group(const struct ph_keeper *keeper, struct ph_tree *tree, pid
 static bool still_ends(const struct ph_keeper *keeper, struct ph_tree *tree)
 {
     bool any = false;
+    for (size_t i = 0; i < tree->hearers.count; i++) { /* also below a stray that does not react */
+        pid_t group = getpgid(tree->hearers.pid[i]);
+        if (group == tree->pid)
+            return true;
+        any |= ph_pids_has(&tree->told, group);
+    }
     for (struct ph_known *stray = tree->strays; stray; stray = stray->next)
         if (reacts(tree, stray) && getpgid(stray->pid) == tree->pid)
             return true;

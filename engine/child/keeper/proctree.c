@@ -6,6 +6,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,7 +23,8 @@ enum {
     STAT_PARENT = 4,
     STAT_FLAGS = 9,
     STAT_START = 22,
-    STAT_IGNORED = 33
+    STAT_IGNORED = 33,
+    STAT_CAUGHT = 34
 }; /* fields of /proc/PID/stat */
 
 void ph_pids_fini(struct ph_pids *pids)
@@ -133,6 +135,9 @@ uint64_t ph_proctree_born_ms(pid_t pid)
 
 bool ph_proctree_ignores(pid_t pid, int signal_number)
 {
+    if (signal_number == SIGWINCH || signal_number == SIGURG || signal_number == SIGCHLD ||
+        signal_number == SIGCONT) /* these are ignored by default */
+        return !(stat_field(pid, STAT_CAUGHT) >> (signal_number - 1) & 1);
     return signal_number < 32 && stat_field(pid, STAT_IGNORED) >> (signal_number - 1) & 1;
 }
 

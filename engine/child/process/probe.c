@@ -11,10 +11,15 @@
 #include "engine/base/waiter.h"
 #include "engine/spec/endpoint.h"
 
-enum { PIECE_BYTES = 4096, ANSWER_BYTES_MAX = 1024 * 1024 };
+enum { PIECE_BYTES = 4096, ANSWER_BYTES_MAX = 1024 * 1024, REST_MS = 100 };
 
+/* An answer that is not over is cut by a reset: after a plain close the server's next write would
+ * raise SIGPIPE. */
 void ph_probe_call_off(struct ph_probe *probe)
 {
+    const struct linger reset = {.l_onoff = 1};
+    if (probe->judged && probe->source.fd >= 0)
+        (void)setsockopt(probe->source.fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
     ph_alarm_cancel(&probe->late);
     ph_loop_remove(probe->loop, &probe->source);
 }
@@ -53,8 +58,8 @@ static const char *status_of(const struct ph_probe *probe)
     return http ? probe->head + sizeof "HTTP/1.1 " - 1 : NULL;
 }
 
-/* The socket stays open for the rest of the answer. A close would reset the connection, which ends
- * some servers by SIGPIPE, and makes others log an error. */
+/* The socket stays open for the rest of the answer, since a reset ends some servers and makes
+ * others log an error. But not for long: a server may serve nobody else until it is closed. */
 static void judge(struct ph_probe *probe)
 {
     char why[64];
@@ -65,6 +70,7 @@ static void judge(struct ph_probe *probe)
     }
     snprintf(why, sizeof why, "HTTP status %.3s", status);
     probe->judged = true;
+    ph_alarm_limit(probe->loop, &probe->late, REST_MS, REST_MS);
     probe->done(probe, *status == '2' || *status == '3' ? PH_PROBE_WELL : PH_PROBE_BADLY, why);
 }
 
@@ -94,9 +100,12 @@ static void answer_ready(struct ph_source *source, uint32_t events)
         return;
     probe->bytes += got > 0 ? (size_t)got : 0;
     bool over = got <= 0 || probe->bytes > ANSWER_BYTES_MAX;
-    if (over && probe->judged)
+    if (over && probe->judged) {
+        probe->judged = got != 0; /* at its end there is nothing to cut */
         ph_probe_call_off(probe);
-    else if (got < 0)
+        return;
+    }
+    if (got < 0)
         fail(probe, errno);
     else if (over)
         finish(probe, PH_PROBE_BADLY, "the connection was closed without an answer");

@@ -4,7 +4,7 @@
  * `tcp://ADDRESS:PORT` succeeds if the program accepts a connection, `http://…` if the status of a
  * GET request is 2xx or 3xx. Addresses are numeric, and the socket does not block: the monitor's
  * loop reports its events. Limited to one socket. The rest of an answer is read and dropped after
- * the verdict: up to 1 MiB, the time-out or the next probe. Monitor's thread only.
+ * the verdict: for 0.1 s, up to 1 MiB, or until the next probe. Monitor's thread only.
  */
 #ifndef PH_ENGINE_CHILD_PROCESS_PROBE_H
 #define PH_ENGINE_CHILD_PROCESS_PROBE_H
@@ -35,7 +35,7 @@ struct ph_probe {
     size_t got;         /* number of bytes in `head` */
     size_t bytes;       /* of the whole answer so far */
     bool line_is_empty; /* within an interim answer */
-    bool judged;        /* `done` was called */
+    bool judged;        /* `done` was called, and the answer goes on */
     char head[PH_PROBE_HEAD + 1];
 };
 
