@@ -44,7 +44,8 @@ void ph_cluster_create(struct ph_hub *hub, const struct ph_cluster_setup *setup)
         hub->last_epoch = ph_incarnation_ms(setup->generation);
     cluster->options_hash = ph_options_hash(&hub->options);
     cluster->dead_after_ms = setup->dead_after_ms;
-    ph_times_init(cluster, (struct ph_times){setup->heartbeat_ms, setup->lease_ms});
+    ph_times_init(cluster,
+                  (struct ph_times){setup->heartbeat_ms, setup->lease_ms, setup->dead_after_ms});
     cluster->meets_until_ms = setup->meets_until_ms;
     cluster->moves.attached_from = PH_ATTACHED_FROM_BYTES;
     cluster->moves.window_base = PH_MOVE_WINDOW_BASE;

@@ -127,8 +127,8 @@ void ph_batch_discard(struct ph_batch *batch)
 uint64_t ph_cluster_suspect_ms(const struct ph_cluster *cluster)
 {
     uint64_t margin = 2 * cluster->heartbeat_ms;
-    return cluster->dead_after_ms > 2 * margin ? cluster->dead_after_ms - margin
-                                               : cluster->dead_after_ms / 2;
+    return cluster->least_dead_after_ms > 2 * margin ? cluster->least_dead_after_ms - margin
+                                                     : cluster->least_dead_after_ms / 2;
 }
 
 /* The end of reachability if no further heartbeat is echoed. An echo is older than the frame that

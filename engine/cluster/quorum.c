@@ -410,7 +410,7 @@ static void learn_from(struct ph_hub *hub, const struct ph_member *member, bool 
         take(cluster, member->quorum);
         if (with_us && anew && (alone || !(member->flags & PH_HEARTBEAT_GUEST)))
             become_guest(hub);
-        else if (with_us && written && was_reset_to_view(cluster))
+        else if (with_us && written && !anew && was_reset_to_view(cluster))
             forget_absent(hub); /* or the next change of the view would count them again */
         else if (with_us && written)
             count_view(cluster);

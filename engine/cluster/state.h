@@ -41,6 +41,7 @@ struct ph_cluster {
     /* By times.c: */
     struct ph_times own_times;
     uint64_t heartbeat_ms, lease_ms;        /* in use */
+    uint64_t least_dead_after_ms;           /* of the view */
     uint64_t shortened_ms, former_lease_ms; /* when the lease last got shorter, and what it was */
 
     /* By roster.c: */

@@ -9,6 +9,7 @@ void ph_times_init(struct ph_cluster *cluster, struct ph_times own)
     cluster->own_times = own;
     cluster->heartbeat_ms = own.heartbeat_ms;
     cluster->lease_ms = own.lease_ms;
+    cluster->least_dead_after_ms = own.dead_after_ms;
 }
 
 void ph_times_pack(const struct ph_cluster *cluster, const struct ph_member *to,
@@ -18,6 +19,7 @@ void ph_times_pack(const struct ph_cluster *cluster, const struct ph_member *to,
         return;
     ph_pack_uint(frame, cluster->own_times.heartbeat_ms);
     ph_pack_uint(frame, cluster->own_times.lease_ms);
+    ph_pack_uint(frame, cluster->own_times.dead_after_ms);
 }
 
 void ph_times_read(struct ph_hub *hub, struct ph_member *from, struct ph_unpack *frame)
@@ -26,28 +28,50 @@ void ph_times_read(struct ph_hub *hub, struct ph_member *from, struct ph_unpack 
     if (from->protocol >= PH_PROTOCOL_TIMES) {
         times.heartbeat_ms = ph_unpack_uint(frame, PH_DEAD_AFTER_MAX_MS);
         times.lease_ms = ph_unpack_uint(frame, PH_DEAD_AFTER_MAX_MS);
-        if (times.heartbeat_ms < PH_HEARTBEAT_MIN_MS || !times.lease_ms)
+        times.dead_after_ms = ph_unpack_uint(frame, PH_DEAD_AFTER_MAX_MS);
+        if (times.heartbeat_ms < PH_HEARTBEAT_MIN_MS ||
+            times.dead_after_ms <= 3 * times.heartbeat_ms)
             ph_unpack_fail(frame);
     }
     if (frame->broken)
         return;
+    /* An echo may be two heartbeats old. A node with a shorter lease only fences itself. */
+    if (times.lease_ms < times.heartbeat_ms * 5 / 2)
+        times.lease_ms = times.heartbeat_ms * 5 / 2;
     from->times = times;
     ph_times_review(hub);
+}
+
+static void lower(uint64_t *least_ms, uint64_t ms)
+{
+    *least_ms = ms < *least_ms ? ms : *least_ms;
+}
+
+static struct ph_times least_times(const struct ph_cluster *cluster)
+{
+    struct ph_times least = cluster->own_times;
+    bool all_follow = true; /* a member with an earlier protocol keeps its heartbeat */
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        all_follow &= !member->info.in_view || member->times.heartbeat_ms;
+        if (member->times.heartbeat_ms && !member->left)
+            lower(&least.heartbeat_ms, member->times.heartbeat_ms);
+    }
+    for (uint16_t slot = 1; all_follow && slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        if (!member->info.in_view || member->left)
+            continue;
+        lower(&least.lease_ms, member->times.lease_ms);
+        lower(&least.dead_after_ms, member->times.dead_after_ms);
+    }
+    return least;
 }
 
 void ph_times_review(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    struct ph_times least = cluster->own_times;
-    for (uint16_t slot = 1; slot < cluster->count; slot++) {
-        const struct ph_times *times = &cluster->members[slot]->times;
-        if (!times->heartbeat_ms || cluster->members[slot]->left)
-            continue;
-        if (times->heartbeat_ms < least.heartbeat_ms)
-            least.heartbeat_ms = times->heartbeat_ms;
-        if (times->lease_ms < least.lease_ms)
-            least.lease_ms = times->lease_ms;
-    }
+    struct ph_times least = least_times(cluster);
+    cluster->least_dead_after_ms = least.dead_after_ms;
     if (least.heartbeat_ms == cluster->heartbeat_ms && least.lease_ms == cluster->lease_ms)
         return;
     if (least.lease_ms < cluster->lease_ms) {

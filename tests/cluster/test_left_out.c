@@ -68,11 +68,13 @@ static void node_that_was_left_out_resumes_with_its_states(void **state)
     assert_int_equal(fake_count_records(fc_hub(c, out), "merge_aborted"), had);
 }
 
-/* It gets its state back, since the other side could only let it wait. */
+/* It gets its state back, since the other side could only let it wait, and has no replica. */
 static void child_that_is_tied_to_a_left_out_node_resumes(void **state)
 {
     struct fake_cluster *c = *state;
     uint64_t had;
+    assert_int_equal(
+        fc_set(c, 0, "redundancy=replica\nreplica.model=active_passive\nreplica.stream=1s"), 0);
     assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "on1", "on=n1"), 1000), 0);
     assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "on3", "on=n3"), 1000), 0);
     fc_send(c, 1, "on1", "work");

@@ -202,8 +202,10 @@ static void late_news_of_a_crash_costs_no_member(void **state)
     for (unsigned i = 0; i < 24; i++) {
         struct fake_cluster *c = fc_create_settled(3, "partition=majority");
         unsigned round = i % 12, heartbeats = i < 12 ? 3 : 8;
-        for (unsigned node = 0; i >= 12 && node < 3; node++)
-            fc_hub(c, node)->hub.cluster->dead_after_ms = 10000;
+        for (unsigned node = 0; i >= 12 && node < 3; node++) {
+            struct ph_cluster *cluster = fc_hub(c, node)->hub.cluster;
+            cluster->dead_after_ms = cluster->least_dead_after_ms = 10000;
+        }
         unsigned dead = round % 3, early = (dead + 1 + round / 3 % 2) % 3, late = 3 - dead - early;
         fc_run(c, 1000 + round / 6 * PH_HEARTBEAT_MS / 2);
         fc_kill(c, dead, true);

@@ -6,20 +6,31 @@
 
 #include <cmocka.h>
 
-enum { SLOWER = 10, LONG_MS = 100000 };
+enum { LONG_MS = 100000 };
 
-/* Restarts the node with the usual times, multiplied. */
-static void restart_with(struct fake_cluster *c, unsigned node, uint64_t factor)
+static const struct ph_times usual = {.heartbeat_ms = 500, .lease_ms = 2500, .dead_after_ms = 3000};
+static const struct ph_times slow = {
+    .heartbeat_ms = 5000, .lease_ms = 25000, .dead_after_ms = 30000};
+
+static void begin_with(struct fake_cluster *c, unsigned node, struct ph_times times)
+{
+    fc_begin(c, node, c->options);
+    fc_hub(c, node)->hub.cluster->dead_after_ms = times.dead_after_ms;
+    ph_times_init(fc_hub(c, node)->hub.cluster, times);
+    fc_link_all(c);
+    fc_run(c, LONG_MS);
+}
+
+static void restart_with(struct fake_cluster *c, unsigned node, struct ph_times times)
 {
     fc_end(c, node);
     fc_run(c, LONG_MS + 4000); /* the last slow heartbeat may be older than a short lease */
-    fc_begin(c, node, c->options);
-    struct ph_cluster *cluster = fc_hub(c, node)->hub.cluster;
-    cluster->dead_after_ms *= factor;
-    ph_times_init(cluster,
-                  (struct ph_times){cluster->heartbeat_ms * factor, cluster->lease_ms * factor});
-    fc_link_all(c);
-    fc_run(c, LONG_MS);
+    begin_with(c, node, times);
+}
+
+static uint64_t fences_of(struct fake_cluster *c, unsigned node)
+{
+    return fc_hub(c, node)->hub.cluster->fences;
 }
 
 static struct fake_cluster *create(const char *options)
@@ -40,9 +51,9 @@ static void change_disturbs_no_child(void **state)
         for (unsigned turn = 0; turn < 6; turn++) {
             struct fake_hub *stays = fc_hub(c, (turn + 1) % 3);
             uint64_t fences = stays->hub.cluster->fences;
-            restart_with(c, turn % 3, turn < 3 ? SLOWER : 1);
+            restart_with(c, turn % 3, turn < 3 ? slow : usual);
             assert_int_equal(stays->hub.cluster->heartbeat_ms,
-                             PH_HEARTBEAT_MS * (turn == 2 ? SLOWER : 1));
+                             (turn == 2 ? slow : usual).heartbeat_ms);
             assert_int_equal(stays->hub.cluster->fences, fences);
             assert_int_equal(fake_count_records(stays, "node_down"), 0);
         }
@@ -55,7 +66,7 @@ static void longer_lease_doubles_no_child(void **state)
 {
     (void)state;
     struct fake_cluster *c = create("partition=majority");
-    restart_with(c, 0, SLOWER);
+    restart_with(c, 0, slow);
     c->doubled = 0;
     fc_split(c, 1);
     fc_run(c, 10000);
@@ -64,11 +75,60 @@ static void longer_lease_doubles_no_child(void **state)
     fc_destroy(c);
 }
 
+/* Its replacement has never heard of it, and sends slow heartbeats. */
+static void lost_node_leaves_no_short_lease(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("partition=majority");
+    restart_with(c, 0, slow);
+    restart_with(c, 1, slow);
+    uint64_t fences = fences_of(c, 0);
+    fc_kill(c, 2, true);
+    fc_run(c, LONG_MS);
+    begin_with(c, 3, slow);
+    begin_with(c, 4, slow);
+    assert_int_equal(fences_of(c, 0), fences);
+    fc_destroy(c);
+}
+
+/* n1 would go on listing n3, and n2 take itself for the one with a broken link. */
+static void longer_dead_after_costs_no_member(void **state)
+{
+    (void)state;
+    for (unsigned lost = 1; lost < 3; lost++) {
+        struct fake_cluster *c = create("partition=majority");
+        struct ph_times patient = usual;
+        patient.dead_after_ms = slow.dead_after_ms;
+        restart_with(c, 0, patient);
+        uint64_t fences = fences_of(c, 0) + fences_of(c, 3 - lost);
+        fc_kill(c, lost, true);
+        fc_run(c, LONG_MS);
+        assert_int_equal(fences_of(c, 0) + fences_of(c, 3 - lost), fences);
+        fc_destroy(c);
+    }
+}
+
+/* No heartbeat can renew it in time. */
+static void useless_lease_fences_only_its_node(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("partition=majority");
+    struct ph_times hasty = usual;
+    hasty.lease_ms = 300;
+    uint64_t fences = fences_of(c, 0);
+    begin_with(c, 3, hasty);
+    assert_int_equal(fences_of(c, 0), fences);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(change_disturbs_no_child),
         cmocka_unit_test(longer_lease_doubles_no_child),
+        cmocka_unit_test(lost_node_leaves_no_short_lease),
+        cmocka_unit_test(longer_dead_after_costs_no_member),
+        cmocka_unit_test(useless_lease_fences_only_its_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
