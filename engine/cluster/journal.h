@@ -78,7 +78,8 @@ struct ph_journal {
     uint64_t await_nodes, await_until_ms;
     struct ph_ids heirs; /* names: see heirs.h */
     bool heirs_missed;
-    bool probed_at_end, retried_at_end; /* the hub ends: it has written, and renewed, a last time */
+    bool probed_at_end,
+        retried_at_end;        /* the hub ends: its last look, and last renewal, have begun */
     uint64_t heirs_until_ms;   /* the hub leaves: end of its wait for their disks; 0: not begun */
     struct ph_salvage salvage; /* records that this version cannot read */
     size_t salvage_at;         /* renewal: how many of them were copied */
