@@ -51,7 +51,7 @@ static void stop_mode_says_who_is_told(void **state)
 
 /* A script in a variable, which needs a moment to end. */
 static const char slow_daemon[] =
-    "env.DAEMON=trap 'echo told; left=10' TERM; echo ready; left=9999; "
+    "env.DAEMON=left=9999; trap 'echo told; left=10' TERM; echo ready; "
     "while [ $((left -= 1)) -gt 0 ]; do sleep 0.01; done; echo saved";
 
 static bool is_told(void *arg)
