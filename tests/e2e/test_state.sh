@@ -129,7 +129,8 @@ expect_code 0 on list 'wait count = 1'
 kill_node
 
 # A node that could not write its node file accepts a copy of its directory all the same.
-background full bash -c 'ulimit -Sf 0; exec "$@" >/dev/null 2>&1' - "$PROCHUB" node --name last --state "$DIR/last1"
+# Without a TMPDIR, since TSan writes a file there at its start.
+background full env TMPDIR="$DIR/none" bash -c 'ulimit -Sf 0; exec "$@" >/dev/null 2>&1' - "$PROCHUB" node --name last --state "$DIR/last1"
 eventually on last count
 mv "$DIR/last1" "$DIR/small" && cp -a "$DIR/small" "$DIR/last1"
 prlimit --pid "$LAST" --fsize=unlimited:
