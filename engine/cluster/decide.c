@@ -385,7 +385,7 @@ static bool is_kept_by_all(const struct ph_cluster *cluster, uint64_t now_ms)
 static bool is_premature(const struct ph_cluster *cluster, const struct nodes *nodes,
                          const struct ph_view_set *view, uint64_t now_ms)
 {
-    uint64_t margin_ms = cluster->dead_after_ms - ph_cluster_suspect_ms(cluster);
+    uint64_t margin_ms = cluster->least_dead_after_ms - ph_cluster_suspect_ms(cluster);
     bool early = now_ms < cluster->matrix_since_ms + margin_ms;
     bool drops = false, unproven = false;
     for (uint32_t i = 0; i < nodes->count; i++) {

@@ -108,6 +108,26 @@ static void longer_dead_after_costs_no_member(void **state)
     }
 }
 
+/* The node that is left out joins n1 and leaves it again all the time. That is no reason for n1 to
+ * wait with its own decision. */
+static void longer_dead_after_holds_no_view_up(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create("");
+    struct ph_times patient = usual;
+    patient.dead_after_ms = slow.dead_after_ms;
+    begin_with(c, 3, usual);
+    restart_with(c, 0, patient);
+    for (unsigned node = 1; node < 3; node++) {
+        fc_cut(c, node, 3);
+        fc_cut(c, 3, node);
+    }
+    fc_run(c, LONG_MS);
+    for (unsigned node = 0; node < 3; node++)
+        assert_int_equal(fc_hub(c, node)->hub.cluster->in_view, 3);
+    fc_destroy(c);
+}
+
 /* No heartbeat can renew it in time. */
 static void useless_lease_fences_only_its_node(void **state)
 {
@@ -128,6 +148,7 @@ int main(void)
         cmocka_unit_test(longer_lease_doubles_no_child),
         cmocka_unit_test(lost_node_leaves_no_short_lease),
         cmocka_unit_test(longer_dead_after_costs_no_member),
+        cmocka_unit_test(longer_dead_after_holds_no_view_up),
         cmocka_unit_test(useless_lease_fences_only_its_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
