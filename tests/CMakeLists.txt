@@ -591,7 +591,7 @@ if(NOT PH_SANITIZE STREQUAL "thread")
   ph_test_command(sim handovers $<TARGET_FILE:prochub-sim> --handovers --share ${PH_SIM_SHARE})
   set_tests_properties(sim/seeds sim/handovers PROPERTIES TIMEOUT 600)
   foreach(world static dynamic replicas placed recovery strategies busy services needs leaves
-          operators alter clogs uneven slices looks)
+          operators alter clogs uneven slices looks times)
     ph_test_command(sim ${world} $<TARGET_FILE:prochub-sim> --seed 1 --seeds ${PH_SIM_RULE_SEEDS}
       --world ${world})
   endforeach()

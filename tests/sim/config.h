@@ -7,7 +7,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "engine/cluster/times.h"
+
 struct sim;
+struct sim_node;
 
 /* What is special about a world. So many thousandths of the seeds have it; --world LIST adds
  * some. */
@@ -40,7 +43,8 @@ struct sim;
     X(SIM_CLOGS, "clogs", 0)   /* a stream stands still for seconds, while heartbeats pass */     \
     X(SIM_UNEVEN, "uneven", 0) /* some links are slow; some nodes are not told of an end */       \
     X(SIM_SLICES, "slices", 0) /* a step deals with one to three children */                      \
-    X(SIM_LOOKS, "looks", 0)   /* no child waits for a look that nothing will cause */
+    X(SIM_LOOKS, "looks", 0)   /* no child waits for a look that nothing will cause */            \
+    X(SIM_TIMES, "times", 0)   /* nodes have heartbeats and leases of their own */
 
 /* Bytes of all their names, with commas. Those of the rules are fewer. */
 #define SIM_WORLD_NAME(name, text, chance) text ","
@@ -151,6 +155,8 @@ struct sim_choice {
 
 /* Everything from the seed. */
 void sim_draw(struct sim_config *, uint64_t seed, const struct sim_choice *);
+/* What a node has in its present life. The times of the configuration are the longest. */
+struct ph_times sim_draw_times(struct sim_node *);
 /* Their bits in a list like "quiet,lines"; 0: there is no such one. */
 unsigned sim_read_worlds(const char *list);
 unsigned sim_read_rules(const char *list);
