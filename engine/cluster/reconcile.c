@@ -516,17 +516,6 @@ static void resume(const struct ph_entry *entry)
         ph_child_kind(child)->resume(child);
 }
 
-/* Then the others have its state already. */
-static bool may_have_warm_replica(const struct ph_hub *hub, const struct ph_entry *entry)
-{
-    const struct ph_cluster *cluster = hub->cluster;
-    for (uint16_t slot = 1; ph_stream_applies(hub, entry) && slot < cluster->count; slot++)
-        if (!cluster->members[slot]->left &&
-            ph_member_may_run(&cluster->members[slot]->info, ph_entry_spec_rcu(entry), NULL))
-            return true;
-    return false;
-}
-
 /* The others go on without this node, and will run the child, too. */
 static void yield(struct ph_hub *hub, struct ph_entry *entry)
 {
@@ -534,7 +523,7 @@ static void yield(struct ph_hub *hub, struct ph_entry *entry)
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
     if (child && spec && ph_child_state(child) == PH_STATE_RUNNING && !ph_entry_move(entry) &&
         !ph_entry_rare(entry)->merge && !ph_cluster_has_other_spec(entry) &&
-        !may_have_warm_replica(hub, entry) &&
+        !ph_stream_is_replicated(entry) &&
         (ph_child_kind(child)->can_prepare(spec) || spec->fdstore))
         ph_merge_begin(hub, entry);
 }

@@ -37,6 +37,12 @@ bool ph_stream_is_warm(const struct ph_entry *entry)
     return stream && (stream->clock == entry->clock || ph_entry_is_edit_of(entry, stream->clock));
 }
 
+bool ph_stream_is_replicated(const struct ph_entry *entry)
+{
+    const struct ph_stream *stream = ph_entry_rare(entry)->stream;
+    return stream && stream->replicated && (stream->state.length || !stream->failing);
+}
+
 void ph_stream_restore(struct ph_hub *hub, struct ph_child *child)
 {
     struct ph_entry *entry = ph_child_entry(child);
@@ -212,6 +218,16 @@ static void serve_newcomers(struct ph_hub *hub, struct ph_stream *stream)
     }
 }
 
+/* While the views differ, a replica may only have gone because it was promoted. */
+static void note_replicas(const struct ph_hub *hub, struct ph_stream *stream)
+{
+    const struct ph_replica *at = ph_entry_first_replica_rcu(stream->entry);
+    while (at && !receives(hub, at))
+        at = ph_replica_next_rcu(at);
+    if (at || (hub->cluster->same_view_ms && hub->cluster->in_view > 1))
+        stream->replicated = at != NULL;
+}
+
 /* The member that has to start the child, if that runs nowhere; else PH_NO_MEMBER. */
 static uint16_t starter_of_lost(const struct ph_hub *hub, const struct ph_entry *entry)
 {
@@ -252,6 +268,7 @@ void ph_stream_review(struct ph_hub *hub, struct ph_entry *entry)
             send_owed(hub, stream);
         }
         serve_newcomers(hub, stream);
+        note_replicas(hub, stream);
     } else if (stream) {
         relay(hub, stream);
     }

@@ -32,6 +32,7 @@ struct ph_stream {
     uint32_t cold_for;       /* intervals for which a replica has lacked it */
     bool again;              /* the next save is due also without news */
     bool failing;
+    bool replicated; /* it had a passive replica when this node last shared a view with others */
 };
 
 static inline void ph_stream_free(struct ph_stream *stream)

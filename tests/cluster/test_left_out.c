@@ -3,6 +3,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -68,13 +69,56 @@ static void node_that_was_left_out_resumes_with_its_states(void **state)
     assert_int_equal(fake_count_records(fc_hub(c, out), "merge_aborted"), had);
 }
 
+static void stream_states(struct fake_cluster *c)
+{
+    assert_int_equal(
+        fc_set(c, 0, "redundancy=replica\nreplica.model=active_passive\nreplica.stream=1s"), 0);
+}
+
+/* Its successor has begun with the streamed state, which a merge would count twice. */
+static void child_with_a_warm_replica_is_not_merged(void **state)
+{
+    struct fake_cluster *c = *state;
+    uint64_t had;
+    stream_states(c);
+    break_one_pair(c, "c-[1..30]", &had);
+    fc_heal(c);
+    fc_settle(c);
+    for (unsigned i = 1; i <= 30; i++)
+        assert_null(strstr(fc_state(c, fc_id(i)), " + "));
+}
+
+/* The drain of the others has ended its replica. */
+static void child_that_has_lost_its_replica_is_saved(void **state)
+{
+    struct fake_cluster *c = *state;
+    uint64_t had;
+    stream_states(c);
+    unsigned out = break_one_pair(c, "c-[1..3]", &had);
+    fc_heal(c);
+    fc_settle(c);
+    assert_int_equal(fc_wait(c, fc_drain(c, 1, "n2", true), 10000), 0);
+    assert_int_equal(fc_wait(c, fc_drain(c, 1, out ? "n1" : "n3", true), 10000), 0);
+    fc_settle(c);
+    fc_send(c, 1, "c-1", "work");
+    fc_run(c, 100);
+    char *before = strdup(fc_state(c, "c-1"));
+    fc_cut(c, 0, 2);
+    fc_cut(c, 2, 0);
+    fc_run(c, 30000);
+    assert_true(fc_hub(c, out)->hub.fenced);
+    fc_heal(c);
+    fc_settle(c);
+    assert_non_null(strstr(fc_state(c, "c-1"), before));
+    free(before);
+}
+
 /* It gets its state back, since the other side could only let it wait, and has no replica. */
 static void child_that_is_tied_to_a_left_out_node_resumes(void **state)
 {
     struct fake_cluster *c = *state;
     uint64_t had;
-    assert_int_equal(
-        fc_set(c, 0, "redundancy=replica\nreplica.model=active_passive\nreplica.stream=1s"), 0);
+    stream_states(c);
     assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "on1", "on=n1"), 1000), 0);
     assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "on3", "on=n3"), 1000), 0);
     fc_send(c, 1, "on1", "work");
@@ -125,6 +169,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(states_of_a_node_that_is_left_out_are_merged),
         TEST(node_that_was_left_out_resumes_with_its_states),
+        TEST(child_with_a_warm_replica_is_not_merged),
+        TEST(child_that_has_lost_its_replica_is_saved),
         TEST(child_that_is_tied_to_a_left_out_node_resumes),
         TEST(stop_removes_the_state_of_a_left_out_node),
         TEST(save_that_a_fence_ends_is_told),
