@@ -105,6 +105,7 @@ void ph_cluster_destroy(struct ph_hub *hub)
     ph_fifo_fini(&cluster->moves.pinned);
     ph_rcu_free(atomic_load_explicit(&cluster->published, memory_order_relaxed));
     ph_journal_fini(&cluster->journal);
+    ph_outdated_fini(&cluster->outdated);
     hub->cluster = NULL;
     ph_free(cluster);
 }

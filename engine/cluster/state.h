@@ -20,6 +20,7 @@
 #include "engine/cluster/merge.h"
 #include "engine/cluster/messages.h"
 #include "engine/cluster/move_desk.h"
+#include "engine/cluster/outdated.h"
 #include "engine/cluster/quorum.h"
 #include "engine/cluster/reach.h"
 #include "engine/cluster/sync_state.h"
@@ -169,6 +170,9 @@ struct ph_cluster {
 
     /* By journal.c, journal_note.c, journal_past.c: */
     struct ph_journal journal;
+
+    /* By outdated.c: */
+    struct ph_outdated outdated;
 
     /* By parts.h: counters for `stats` that several files increase. */
     uint64_t refused_frames, resyncs;

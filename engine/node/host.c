@@ -751,6 +751,14 @@ int ph_hub_judge(struct ph_hub *hub, struct ph_ids *ids, struct ph_spec *line,
     return ph_host_post(ph_host_of(hub), event);
 }
 
+void ph_hub_outdate(struct ph_hub *hub, struct ph_ids *ids)
+{
+    struct ph_event *event = ph_event_create(PH_EVENT_OUTDATED);
+    event->start.ids = *ids;
+    *ids = (struct ph_ids){0};
+    ph_host_post_system(ph_host_of(hub), event);
+}
+
 void ph_hub_note(struct ph_hub *hub, const char *type, const char *text)
 {
     struct ph_event *event = ph_event_create(PH_EVENT_CHILD_NOTE);

@@ -14,6 +14,7 @@
 #include "engine/cluster/guide.h"
 #include "engine/cluster/intents.h"
 #include "engine/cluster/job_place.h"
+#include "engine/cluster/outdated.h"
 #include "engine/hub/hub.h"
 #include "engine/hub/job_order.h"
 #include "engine/hub/supervisor.h"
@@ -352,6 +353,7 @@ static void remember_line(struct ph_hub *hub, struct ph_job *job, const char *id
 static void apply_line(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
     enum ph_line judged = ph_line_judge(hub, id, length, job->spec, &job->options);
+    ph_outdated_release(hub, id, length);
     if (judged == PH_LINE_ENDED)
         remember_line(hub, job, id, length);
     if (judged == PH_LINE_OLD)

@@ -18,6 +18,7 @@
 #include "engine/cluster/fit.h"
 #include "engine/cluster/gossip.h"
 #include "engine/cluster/options.h"
+#include "engine/cluster/outdated.h"
 #include "engine/cluster/replicas.h"
 #include "engine/hub/job.h"
 #include "engine/hub/locks.h"
@@ -392,6 +393,7 @@ static void (*const handlers[PH_EVENT_TYPES])(struct ph_hub *, struct ph_event *
     [PH_EVENT_WORK_DONE] = on_work_done,
     [PH_EVENT_INSPECT] = on_inspect,
     [PH_EVENT_JUDGE] = ph_hub_on_judge,
+    [PH_EVENT_OUTDATED] = ph_cluster_on_outdated,
     [PH_EVENT_TICK] = on_tick,
     [PH_EVENT_JOB] = on_job,
     [PH_EVENT_SHUTDOWN] = on_shutdown,

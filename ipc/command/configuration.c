@@ -15,6 +15,7 @@
 #include "engine/base/error.h"
 #include "engine/hub/after.h"
 #include "engine/node/configured.h"
+#include "engine/node/host.h"
 #include "engine/node/node.h"
 #include "engine/node/state_dir.h"
 #include "engine/spec/spec.h"
@@ -246,7 +247,8 @@ static void forget_seen(const void *node, VISIT when, void *unused)
     (void)unused;
     struct ph_named_line *line = *(struct ph_named_line *const *)node;
     if (when == postorder || when == leaf)
-        line->seen = line->own = line->compared = line->started = line->stopped = false;
+        line->seen = line->own = line->edited = line->compared = line->started = line->stopped =
+            false;
 }
 
 void ph_configuration_begin(struct ph_configuration *configuration, bool compares)
@@ -331,10 +333,35 @@ void ph_configuration_see_hook(struct ph_configuration *configuration,
                       session->hub ? ph_hub_name(session->hub) : session->coming, options);
 }
 
+struct outdated {
+    const char *hub;
+    struct ph_ids ids;
+};
+
+static void collect_outdated(const void *node, VISIT when, void *arg)
+{
+    struct outdated *outdated = arg;
+    const struct ph_named_line *line = *(struct ph_named_line *const *)node;
+    const char *id = strchr(line->key, '/') + 1;
+    if ((when == postorder || when == leaf) && ph_line_is_in_hub(line, outdated->hub) &&
+        (line->seen ? line->edited : ph_line_is_named(line)))
+        (void)!ph_ids_add(&outdated->ids, id, strlen(id));
+}
+
+static void prepare_hub(void *arg, struct ph_hub *hub)
+{
+    struct ph_configuration *configuration = arg;
+    struct outdated outdated = {.hub = ph_hub_name(hub)};
+    ph_line_hooks_prepare(&configuration->seen_hooks, hub);
+    twalk_r(configuration->lines, collect_outdated, &outdated);
+    if (outdated.ids.count)
+        ph_hub_outdate(hub, &outdated.ids);
+}
+
 void ph_configuration_prepare_hub(struct ph_configuration *configuration, struct ph_new_hub *hub)
 {
-    hub->prepare = ph_line_hooks_prepare;
-    hub->arg = &configuration->seen_hooks;
+    hub->prepare = prepare_hub;
+    hub->arg = configuration;
 }
 
 int ph_configuration_create_hub(struct ph_configuration *configuration, struct ph_node *node,
@@ -376,7 +403,7 @@ int ph_configuration_see(struct ph_configuration *configuration, struct ph_sessi
     const char *hub = session->hub ? ph_hub_name(session->hub) : session->coming, *id;
     struct ph_ids group = {0};
     size_t cursor = 0, length;
-    uint64_t applied = 0, hash = spec && configuration->compares ? ph_spec_hash(spec) : 0;
+    uint64_t applied = 0, hash = spec ? ph_spec_hash(spec) : 0;
     bool same = *hub && session->same != PH_SAME_NOT;
     int rc = 0;
     while (*hub && rc == 0 && (id = ph_ids_next(ids, &cursor, &length))) {
@@ -384,6 +411,7 @@ int ph_configuration_see(struct ph_configuration *configuration, struct ph_sessi
         if (!line)
             line = add(configuration, key_of(hub, id));
         line->seen = true;
+        line->edited |= spec && !line->own && ph_line_is_named(line) && line->hash != hash;
         line->own |= spec != NULL;
         if (!configuration->compares || !spec || line->compared) {
             same = false;
@@ -574,7 +602,8 @@ int ph_configuration_start(struct ph_configuration *configuration, struct ph_ses
             continue;
         }
         note(configuration, line, hub, id, hash);
-        if (ph_line_holds(session->hub, id, length, spec))
+        bool awaited = line && line->edited && !session->place.again; /* see prepare_hub */
+        if (!awaited && ph_line_holds(session->hub, id, length, spec))
             continue;
         if (line && line->ended && !session->place.again)
             before = PH_APPLIED_ENDED;
@@ -633,6 +662,13 @@ static void say_stopped(struct ph_configuration *configuration, struct ph_sessio
     ph_text_fini(&stopped.ids);
 }
 
+static bool end_outdated(void *arg, struct ph_hub *hub)
+{
+    (void)arg;
+    ph_hub_outdate(hub, &(struct ph_ids){0});
+    return true;
+}
+
 int ph_configuration_end(struct ph_configuration *configuration, struct ph_session *session)
 {
     configuration->joins = 0;
@@ -642,6 +678,7 @@ int ph_configuration_end(struct ph_configuration *configuration, struct ph_sessi
     ph_line_hooks_add_all(&configuration->hooks, &configuration->seen_hooks);
     pthread_mutex_unlock(&configuration->lock);
     int refusal = ph_line_starts_end(&configuration->starts, session);
+    ph_node_each_hub(session->node, end_outdated, NULL);
     if (!configuration->home[0])
         ph_node_each_hub(session->node, take_home, configuration);
     if (!session->place.again)

@@ -56,7 +56,8 @@ void ph_configuration_see_command(struct ph_configuration *, const struct ph_ses
 /* First pass: the file adds that handler (line_hooks.h). */
 void ph_configuration_see_hook(struct ph_configuration *, const struct ph_session *,
                                const struct ph_hook_options *);
-/* After the first pass: lets the hub begin with the handlers of the file. */
+/* After the first pass: lets the hub begin with the handlers of the file, and hold back the
+ * children of its journal whose lines are edited or gone. */
 void ph_configuration_prepare_hub(struct ph_configuration *, struct ph_new_hub *);
 /* Creates such a hub for the program. The configuration may be NULL. */
 PH_MUST_CHECK int ph_configuration_create_hub(struct ph_configuration *, struct ph_node *,

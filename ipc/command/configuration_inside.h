@@ -24,6 +24,7 @@ struct ph_named_line {
     uint64_t hash; /* ph_spec_hash of the spec that was applied; 0: none was */
     bool seen;     /* the file names it */
     bool own;      /* … in a line that is applied by difference */
+    bool edited;   /* … which is not the one that was applied */
     bool compared; /* it is among the changes of this run, if it changes */
     bool started;  /* a line of this run has requested it */
     bool stopped;  /* a `stop` line of this run has ended it, and no line has started it since */

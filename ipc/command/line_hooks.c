@@ -85,9 +85,8 @@ static void post(struct ph_hub *hub, const struct ph_line_hook *line)
     (void)!ph_hook_add(hub, &options, NULL, NULL);
 }
 
-void ph_line_hooks_prepare(void *line_hooks, struct ph_hub *hub)
+void ph_line_hooks_prepare(const struct ph_line_hooks *hooks, struct ph_hub *hub)
 {
-    const struct ph_line_hooks *hooks = line_hooks;
     for (size_t i = 0; i < hooks->count; i++)
         if (strcmp(hooks->list[i].hub, ph_hub_name(hub)) == 0)
             post(hub, &hooks->list[i]);

@@ -30,8 +30,8 @@ void ph_line_hooks_fini(struct ph_line_hooks *);
 void ph_line_hooks_add(struct ph_line_hooks *, const char *hub, const struct ph_hook_options *);
 void ph_line_hooks_add_all(struct ph_line_hooks *, const struct ph_line_hooks *from);
 
-/* Gives a new hub its handlers. For `prepare` of struct ph_new_hub. */
-void ph_line_hooks_prepare(void *line_hooks, struct ph_hub *);
+/* Gives a new hub its handlers, and does not wait. */
+void ph_line_hooks_prepare(const struct ph_line_hooks *, struct ph_hub *);
 
 /* A reload: the handlers of the lines `before` become those of the lines `now`. That of an edited
  * line is edited, so that it keeps its waiting calls. That of a deleted one is removed, which adds

@@ -1,0 +1,84 @@
+/* See outdated.h. */
+#include "engine/cluster/outdated.h"
+
+#include <stdlib.h>
+
+#include "engine/base/alloc.h"
+#include "engine/cluster/inside.h"
+
+struct ph_outdated_child {
+    uint64_t hash;
+    bool released;
+};
+
+static int compare(const void *a, const void *b)
+{
+    uint64_t x = ((const struct ph_outdated_child *)a)->hash;
+    uint64_t y = ((const struct ph_outdated_child *)b)->hash;
+    return (x > y) - (x < y);
+}
+
+static struct ph_outdated_child *find(const struct ph_outdated *outdated, const char *id,
+                                      size_t length)
+{
+    if (!outdated->count)
+        return NULL;
+    const struct ph_outdated_child wanted = {.hash = ph_name_hash(id, length)};
+    return bsearch(&wanted, outdated->list, outdated->count, sizeof wanted, compare);
+}
+
+static void take_ids(struct ph_outdated *outdated, const struct ph_ids *ids)
+{
+    size_t cursor = 0, length;
+    ph_outdated_fini(outdated);
+    outdated->list = ph_alloc(ids->count * sizeof *outdated->list);
+    for (const char *id; (id = ph_ids_next(ids, &cursor, &length));)
+        outdated->list[outdated->count++].hash = ph_name_hash(id, length);
+    qsort(outdated->list, outdated->count, sizeof *outdated->list, compare);
+}
+
+void ph_cluster_on_outdated(struct ph_hub *hub, struct ph_event *event)
+{
+    struct ph_outdated *outdated = hub->cluster ? &hub->cluster->outdated : NULL;
+    if (outdated && event->start.ids.count) {
+        take_ids(outdated, &event->start.ids);
+    } else if (outdated && outdated->count && !outdated->applied) {
+        outdated->applied = true;
+        ph_cluster_scan(hub);
+    }
+}
+
+void ph_outdated_release(struct ph_hub *hub, const char *id, size_t length)
+{
+    struct ph_outdated_child *child =
+        hub->cluster ? find(&hub->cluster->outdated, id, length) : NULL;
+    if (!child)
+        return;
+    child->released = true;
+    struct ph_entry *entry = ph_directory_find_rcu(hub->directory, id, length);
+    if (entry)
+        ph_cluster_touch(hub, entry); /* the line may change nothing */
+}
+
+/* The configuration does not wait long for its requests, so they may still be before their turn. */
+bool ph_outdated_holds(struct ph_hub *hub, const struct ph_entry *entry)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    const struct ph_outdated_child *child = find(&cluster->outdated, entry->id, entry->id_length);
+    if (!child || child->released || entry->clock > cluster->journal.restored_clock)
+        return false;
+    if (!cluster->outdated.applied)
+        return true;
+    if (hub->jobs.runnable || ph_gate_releasing(&hub->gate)) {
+        ph_due_scan_at(cluster, hub->now_ms + cluster->heartbeat_ms);
+        return true;
+    }
+    ph_outdated_fini(&cluster->outdated);
+    return false;
+}
+
+void ph_outdated_fini(struct ph_outdated *outdated)
+{
+    ph_free(outdated->list);
+    *outdated = (struct ph_outdated){0};
+}

@@ -1,0 +1,51 @@
+#!/usr/bin/env bash
+# A file that was edited while its node was down: no program of the journal runs that it has changed or dropped.
+. "$PH_SOURCE_DIR/tests/lib/e2e.sh"
+
+conf=$DIR/conf
+# line ID VERSION: a service that notes each of its starts.
+line() { echo "start $1 alive=0 -- sh -c 'echo $1 $2 >>$DIR/starts; exec sleep 1000'"; }
+begin()
+{
+    : >"$DIR/starts"
+    node n --state "$DIR/state" -c "$conf"
+}
+end()
+{
+    kill -TERM "$LAST"
+    eventually is_gone "$LAST"
+}
+have_started() { [ "$(wc -l <"$DIR/starts")" -ge "$1" ]; }
+started()
+{
+    expect_code 0 attach "wait running = $#"
+    eventually have_started $#
+    expect "$(printf '%s\n' "$@")" sort "$DIR/starts"
+}
+# The later lines wait for a program that the journal starts, and the dropped one for the `join`.
+pause="wait child db state = running"
+seed="try join ipc://$DIR/nobody"
+
+{ line db 1; line app 1; line old 1; } >"$conf"
+begin
+started 'app 1' 'db 1' 'old 1'
+end
+{ line db 1; echo "$pause"; echo "$seed"; line app 2; } >"$conf"
+begin
+started 'app 2' 'db 1'
+
+# The journal has the new line already, as from another node. Its child is there for what follows.
+cp "$DIR/state/configuration" "$DIR/list"
+{ line db 1; line app 3; } >"$conf"
+expect_code 0 attach reload
+end
+cp "$DIR/list" "$DIR/state/configuration"
+{ line db 1; echo "$pause"; line app 3; echo 'wait child app state = running'; line last 1; } >"$conf"
+begin
+started 'app 3' 'db 1' 'last 1'
+
+# A file with a fault stops nothing, so the child of the journal begins when the file has run.
+end
+{ line db 1; line app 3; echo 'start last env.X=$UNSET_VARIABLE -- sleep 1000'; } >"$conf"
+begin
+started 'app 3' 'db 1' 'last 1'
