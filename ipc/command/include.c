@@ -47,9 +47,23 @@ static void put_pattern(struct ph_text *out, const char *text, size_t length, bo
     }
 }
 
+/* For glob(3): does the error end the search? A directory that cannot be read may have matches. */
+static int is_unreadable(const char *directory, int error)
+{
+    (void)directory;
+    return error != ENOENT && error != ENOTDIR;
+}
+
+/* The same where the search may meet directories of other users. */
+static int is_fault(const char *directory, int error)
+{
+    return error != EACCES && is_unreadable(directory, error);
+}
+
 /* Adds the matching files in `directory` in the order of their names. `directory` is "" or ends
- * with a slash. */
-static int match(struct ph_includes *includes, struct ph_text directory, const struct ph_word *path)
+ * with a slash. `meant`: it is the first place to look. */
+static int match(struct ph_includes *includes, struct ph_text directory, const struct ph_word *path,
+                 bool meant)
 {
     struct ph_text pattern = PH_TEXT_INIT;
     size_t from = path->literal_end ? path->literal : path->length;
@@ -60,19 +74,22 @@ static int match(struct ph_includes *includes, struct ph_text directory, const s
     put_pattern(&pattern, path->text, from, false);
     put_pattern(&pattern, path->text + from, to - from, true);
     put_pattern(&pattern, path->text + to, path->length - to, false);
-    if (glob(ph_text_str(&pattern), GLOB_MARK, NULL, &found) == 0) {
-        for (size_t i = 0; i < found.gl_pathc && rc == 0; i++) {
-            const char *name = found.gl_pathv[i];
-            bool directory_too = name[strlen(name) - 1] == '/';
-            rc = directory_too ? 0 : add(includes, name);
-        }
+    meant &= !strchr(path->text + strcspn(path->text, "*?["), '/');
+    int result = glob(ph_text_str(&pattern), GLOB_MARK, meant ? is_unreadable : is_fault, &found);
+    if (result != 0 && result != GLOB_NOMATCH)
+        rc = errno ? -errno : -EIO;
+    for (size_t i = 0; result == 0 && i < found.gl_pathc && rc == 0; i++) {
+        const char *name = found.gl_pathv[i];
+        bool directory_too = name[strlen(name) - 1] == '/';
+        rc = directory_too ? 0 : add(includes, name);
     }
     globfree(&found);
     ph_text_fini(&pattern);
     return rc;
 }
 
-int ph_includes_find(struct ph_includes *includes, const char *script, const struct ph_word *path)
+int ph_includes_find(struct ph_includes *includes, const char *script, const struct ph_word *path,
+                     struct ph_script_error *error)
 {
     const char *slash = strrchr(script, '/');
     struct ph_text beside = PH_TEXT_INIT;
@@ -81,15 +98,20 @@ int ph_includes_find(struct ph_includes *includes, const char *script, const str
     if (slash && path->text[0] != '/')
         ph_text_append(&beside, script, (size_t)(slash - script) + 1);
     if (is_glob(path)) {
-        rc = beside.length ? match(includes, beside, path) : 0;
-        if (rc == 0 && includes->count == before)
-            rc = match(includes, PH_TEXT_INIT, path);
+        rc = match(includes, beside, path, true);
+        if (rc == 0 && beside.length && includes->count == before)
+            rc = match(includes, PH_TEXT_INIT, path, false);
     } else {
         ph_text_put(&beside, path->text);
         rc = add(includes, access(beside.data, F_OK) == 0 ? beside.data : path->text);
     }
     ph_text_fini(&beside);
-    return rc;
+    if (rc == PH_ELIMIT)
+        return ph_word_refuse(path, error, rc, "%s: more than %d files", ph_word_shown(path).text,
+                              PH_INCLUDES_MAX);
+    return rc ? ph_word_refuse(path, error, rc, "%s: %s", ph_word_shown(path).text,
+                               ph_error_text(rc))
+              : 0;
 }
 
 void ph_includes_fini(struct ph_includes *includes)
@@ -141,9 +163,7 @@ static int collect(struct ph_includes *includes, const struct ph_script *script,
         if (line->tolerated || line->count != 2 || line->words[1].variable ||
             !ph_word_is(&line->words[0], "source"))
             continue;
-        if (ph_includes_find(includes, ph_script_name(script), &line->words[1]) < 0)
-            rc = ph_word_refuse(&line->words[1], error, PH_ELIMIT, "%s: more than %d files",
-                                ph_word_shown(&line->words[1]).text, PH_INCLUDES_MAX);
+        rc = ph_includes_find(includes, ph_script_name(script), &line->words[1], error);
     }
     return rc;
 }

@@ -21,9 +21,10 @@ struct ph_includes {
 };
 
 /* Adds the files that `path` stands for in the given script. A path that is not a glob is always
- * one file, even if it does not exist. PH_ELIMIT if there are more than PH_INCLUDES_MAX. */
+ * one file, even if it does not exist. PH_ELIMIT if there are more than PH_INCLUDES_MAX, -errno if
+ * a directory cannot be read. */
 PH_MUST_CHECK int ph_includes_find(struct ph_includes *, const char *script,
-                                   const struct ph_word *path);
+                                   const struct ph_word *path, struct ph_script_error *);
 void ph_includes_fini(struct ph_includes *);
 
 /* Appends the bytes of the file. 0 or -errno. */

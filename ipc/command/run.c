@@ -266,6 +266,14 @@ static int exit_run(struct ph_run *run, struct place *place, const struct ph_arg
 
 /* ---- source -------------------------------------------------------------------------------- */
 
+/* `try` must not hide that from a look: the children of the file would count as gone. */
+static int note_unread(struct ph_run *run, int code)
+{
+    if (!run->unread_code)
+        run->unread_code = code;
+    return code;
+}
+
 static int source_file(struct ph_run *run, struct place *place, const struct ph_word *word,
                        const char *path)
 {
@@ -279,6 +287,8 @@ static int source_file(struct ph_run *run, struct place *place, const struct ph_
         code = fail(run, place, word, rc, "%s: %s", ph_shown(path, strlen(path)).text,
                     ph_error_text(rc));
     }
+    if (rc != -ENOENT)
+        note_unread(run, code);
     ph_text_fini(&text);
     return code;
 }
@@ -291,10 +301,11 @@ static int source_run(struct ph_run *run, struct place *place, const struct ph_a
     if (run->depth >= SOURCE_DEPTH_MAX)
         return fail(run, place, path, PH_ELIMIT, "%s: source is nested more than 16 deep",
                     ph_word_shown(path).text);
-    if (ph_includes_find(&includes, place->script, path) < 0) {
+    struct ph_script_error error;
+    int rc = ph_includes_find(&includes, place->script, path, &error);
+    if (rc < 0) {
         ph_includes_fini(&includes);
-        return fail(run, place, path, PH_ELIMIT, "%s: more than %d files", ph_word_shown(path).text,
-                    PH_INCLUDES_MAX);
+        return note_unread(run, fail(run, place, path, rc, "%s", error.error.text));
     }
     for (size_t i = 0; i < includes.count && !run->exited; i++) {
         int failed = source_file(run, place, path, includes.paths[i]);
@@ -630,7 +641,8 @@ int ph_run_script(struct ph_run *run, const struct ph_script *script)
 int ph_run_look(struct ph_run *run, const struct ph_script *script)
 {
     run->looks = true;
-    return ph_run_script(run, script);
+    int code = ph_run_script(run, script);
+    return code ? code : run->unread_code;
 }
 
 int ph_script_check(const struct ph_script *script, struct ph_script_error *error)

@@ -25,6 +25,7 @@ struct ph_run {
     bool exited;     /* `exit` was run: the program ends with exit_code */
     bool exit_given; /* exit_code was an argument of `exit` */
     int exit_code;   /* exit code of the first failure so far */
+    int unread_code; /* … and of the first `source` that has failed with a file that exists */
     struct ph_variables *variables;
     struct ph_waiter *waiter;       /* ends `sleep` and `watch` when ph_run_cancel is called */
     struct ph_unchanged *unchanged; /* for the passes over a configuration, or NULL */
@@ -42,7 +43,8 @@ int ph_run_script(struct ph_run *, const struct ph_script *);
 
 /* Runs only the statements that are needed to know which children a script starts: `let`, `source`,
  * `hub create`, `use`, `start` and `exit`. The client's session only notes them (session.h,
- * `looks`). Other statements only get their variables replaced. */
+ * `looks`). Other statements only get their variables replaced. `try source` tolerates only a
+ * missing file here. */
 int ph_run_look(struct ph_run *, const struct ph_script *);
 
 /* Checks every statement against the command table: names, options, values and expressions. Words
