@@ -331,6 +331,9 @@ int ph_command_use(struct ph_session *session, const struct ph_args *args)
         return 0;
     }
     struct ph_hub *hub = ph_hub_get(session->node, name);
+    /* A configuration goes on after a failure, and must not start its children in another hub. */
+    if (!hub && session->place.configuration && !session->statement->tolerated)
+        ph_session_expect_hub(session, name);
     if (!hub)
         return ph_session_error(session, args->words[0], PH_ENOTFOUND,
                                 "there is no hub %s; `hubs` lists them", name);

@@ -73,7 +73,7 @@ int ph_session_hub(struct ph_session *session, struct ph_hub **hub)
         session->hub = find_hub(session->node, session->coming[0] ? session->coming : NULL);
     if (!session->hub && session->coming[0])
         return ph_session_error(session, NULL, PH_ENOTFOUND,
-                                "the hub %s has been stopped: `hub create %s` brings it back",
+                                "the hub %s does not run: `hub create %s` starts it",
                                 session->coming, session->coming);
     session->coming[0] = '\0';
     if (!session->hub)
