@@ -111,6 +111,8 @@ int ph_command_reload(struct ph_session *session, const struct ph_args *args)
         return rc;
     session->place.reload(session->place.reload_arg, &reload);
     say_notes(session, &reload);
+    if (reload.code && !ph_session_is_json(session))
+        (void)!answer_reload(session, &reload); /* the other lines were applied */
     if (reload.code)
         rc = ph_session_error(session, NULL, PH_EFAILED, "%s",
                               reload.refused ? "the configuration is broken, nothing was changed"

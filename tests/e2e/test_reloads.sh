@@ -61,3 +61,35 @@ node order -c "$DIR/order.conf"
 expect_code 0 on order 'wait running = 2' reload 'wait running = 2'
 started() { on order 'events where type = child_started' | grep -ow 'db\|web' | xargs; }
 expect 'db web db web' started
+
+# An include that is there but cannot be used stops nothing, also after `try`. A missing one does.
+mkdir "$DIR/parts.d"
+printf '%s\n' 'try source extra' 'source parts.d/*.conf' >"$DIR/parts.conf"
+echo 'start extra module=echo' >"$DIR/extra"
+echo 'start part module=echo' >"$DIR/parts.d/a.conf"
+node parts -c "$DIR/parts.conf"
+echo 'start more modul=echo' >>"$DIR/extra"
+expect_code 1 on parts reload
+has 'extra:2:' "$DIR/err"
+rm "$DIR/extra"
+mv "$DIR/parts.d" "$DIR/parts.away"
+ln -s parts.d "$DIR/parts.d" # unlike a lack of rights this holds for root, too
+expect_code 1 on parts reload
+has 'parts.d/\*.conf: .*symbolic links' "$DIR/err"
+expect 2 on parts count
+mv -T "$DIR/parts.d" "$DIR/loop"
+mv "$DIR/parts.away" "$DIR/parts.d"
+expect_code 0 on parts reload 'wait children = 1'
+
+# A reload that fails in part shows the changes, too.
+printf '%s\n' 'start fresh module=echo' 'call nobody get' >"$DIR/parts.conf"
+expect_code 1 on parts reload
+has 'gone.*part' "$DIR/out"
+has 'new.*fresh' "$DIR/out"
+
+# The lines after a `use` that has failed belong to no other hub.
+printf '%s\n' 'hub create default' 'hub create x' 'use xx' 'start lost module=echo' 'use x' 'start found module=echo' \
+    >"$DIR/use.conf"
+node use -c "$DIR/use.conf"
+expect $'0\n1' on use count 'use x' count
+has 'use.conf:4:.*hub xx does not run' "$DIR/use.log"
