@@ -140,7 +140,8 @@ static enum ph_line judge_for_people(const struct ph_hub *hub, const char *id, s
     uint64_t applied = event->start.options.applied;
     enum ph_line judged = ph_line_judge(hub, id, length, line, &event->start.options);
     if (judged == PH_LINE_ENDED)
-        return applied && applied != ph_spec_hash(line) ? PH_LINE_UPDATE : PH_LINE_SAME;
+        return applied > PH_APPLIED_GONE && applied != ph_spec_hash(line) ? PH_LINE_UPDATE
+                                                                          : PH_LINE_SAME;
     if (judged != PH_LINE_START)
         return judged;
     bool known = ph_known_spec(hub, id, length) || ph_ended_line_find(hub, id, length).runs;

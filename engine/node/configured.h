@@ -28,8 +28,8 @@ enum ph_line {
     PH_LINE_ENDED,  /* the child was stopped or has ended, and stays so: remember the line */
 };
 
-/* In place of the hash in `applied`: the line was applied, and then removed from the file. One that
- * comes back is new, although its child has a tombstone. */
+/* In place of the hash in `applied`: the file did not have the line when it was applied last. So
+ * the line is new, although its child has a tombstone. */
 enum { PH_APPLIED_GONE = 1 };
 /* Likewise: this very line was applied, and its child had been stopped or had ended when the node
  * ended. That counts if the hub has begun without those who know better (cluster/heirs.h). */

@@ -82,10 +82,13 @@ static void take_back(void *arg, const char *hub, const char *id, uint64_t appli
     pthread_mutex_unlock(&configuration->lock);
 }
 
-static uint64_t applied_of(const struct ph_named_line *line)
+/* A line that an edit has added is new, also if its child has a tombstone, as when it comes from
+ * the file of another node. Without an earlier list that is not known. */
+static uint64_t applied_of(const struct ph_configuration *configuration,
+                           const struct ph_named_line *line)
 {
-    if (!line || line->hash == PH_ONLY_NAMED)
-        return 0;
+    if (!line || !line->hash || line->hash == PH_ONLY_NAMED)
+        return configuration->has_past ? PH_APPLIED_GONE : 0;
     return line->hash == PH_NAMED_AGAIN ? PH_APPLIED_GONE : line->hash;
 }
 
@@ -261,6 +264,7 @@ void ph_configuration_begin(struct ph_configuration *configuration, bool compare
     configuration->settings = (struct ph_settings){0};
     ph_line_hooks_fini(&configuration->seen_hooks);
     configuration->compares = compares;
+    configuration->has_past = compares || configuration->lines;
     configuration->complete = configuration->retries = configuration->stops = false;
     configuration->refusal = 0;
 }
@@ -425,9 +429,9 @@ int ph_configuration_see(struct ph_configuration *configuration, struct ph_sessi
             continue;
         }
         same = false;
-        if (applied_of(line) != applied)
+        if (applied_of(configuration, line) != applied)
             rc = compare_group(configuration, session, &group, spec, applied);
-        applied = applied_of(line);
+        applied = applied_of(configuration, line);
         if (rc == 0)
             rc = ph_ids_add(&group, id, length);
     }
@@ -595,7 +599,7 @@ int ph_configuration_start(struct ph_configuration *configuration, struct ph_ses
     int rc = start_stopped(configuration, session, ids, spec), twice = 0;
     while ((id = ph_ids_next(ids, &cursor, &length))) {
         struct ph_named_line *line = find(configuration, hub, id);
-        uint64_t before = applied_of(line);
+        uint64_t before = applied_of(configuration, line);
         if (line && line->started) {
             int refused = refuse_twice(session, line, id, hash);
             twice = refused ? refused : twice;

@@ -42,6 +42,7 @@ struct ph_configuration {
     void *lines; /* tree (tsearch) of the lines; `lock` guards it, and only the run changes it */
     char home[PH_NAME_MAX + 1]; /* the hub of lines before any `use`; `lock` guards it */
     bool compares, is_copy;
+    bool has_past;      /* the list is that of an earlier run */
     bool stops;         /* the first pass has seen a `stop` so far */
     unsigned joins;     /* `join` lines to come in the first run, before which it asks nobody */
     bool unsaved;       /* some `ended` has changed; `lock` guards it */

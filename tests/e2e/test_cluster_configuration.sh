@@ -74,6 +74,18 @@ done
 reload_with x
 eventually on n1 'assert count = 3'
 
+# So is a line that goes from one file to another.
+write 1 x z
+on n1 reload >/dev/null || fail "reload"
+eventually on n1 'assert running = 4'
+write 1 x
+on n1 reload >/dev/null || fail "reload"
+write 2 x z
+on n2 reload >"$DIR/said" || fail "reload"
+has 'new.*z' "$DIR/said"
+eventually on n1 'assert running = 4'
+reload_with x
+
 # A node does not name a line any more while it asks the others, who may be asking it. One that does
 # not answer leaves the question open, and it is asked again without a reload.
 write 1
