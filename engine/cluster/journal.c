@@ -256,14 +256,10 @@ static void retry_fired(struct ph_hub *hub, struct ph_hub_timer *timer)
 
 /* ---- Answers --------------------------------------------------------------------------------- */
 
-/* Handles a fault of the disk. Nothing more is written until a renewal succeeds, so the waiting
- * entries are dropped from the list. Their requests are answered (ph_journal_has). */
-static void fail(struct ph_hub *hub, const char *why)
+/* The disk lacks what is wanted until a renewal succeeds. Nothing is written before that, so the
+ * waiting entries are dropped from the list. Their requests are answered (ph_journal_has). */
+static void await_renewal(struct ph_journal *journal)
 {
-    struct ph_journal *journal = journal_of(hub);
-    if (!journal->failed)
-        ph_hub_record(hub, "journal_failed", "", 0,
-                      "%s; what is wanted from now on is lost with this node", why);
     journal->failed = journal->idle = true;
     journal->renewing = false;
     journal->done = journal->voided = journal->calls; /* answers that are under way do not count */
@@ -272,6 +268,16 @@ static void fail(struct ph_hub *hub, const char *why)
     }
     journal->written += journal->past_noted;
     journal->past_noted = 0;
+}
+
+/* Handles a fault of the disk. */
+static void fail(struct ph_hub *hub, const char *why)
+{
+    struct ph_journal *journal = journal_of(hub);
+    if (!journal->failed)
+        ph_hub_record(hub, "journal_failed", "", 0,
+                      "%s; what is wanted from now on is lost with this node", why);
+    await_renewal(journal);
     ph_wheel_add(&hub->wheel, &journal->retry.timer, hub->now_ms + RETRY_MS);
 }
 
@@ -691,6 +697,18 @@ bool ph_journal_stays(const struct ph_hub *hub)
 {
     const struct ph_journal *journal = journal_of(hub);
     return journal->on && (!journal->emptied || journal->failed);
+}
+
+void ph_journal_stay(struct ph_hub *hub)
+{
+    struct ph_journal *journal = journal_of(hub);
+    journal->heirs_until_ms = 0;
+    if (!journal->emptied)
+        return;
+    journal->emptied = false;
+    await_renewal(journal);
+    ph_wheel_cancel(&hub->wheel, &journal->retry.timer);
+    begin_renewal(hub);
 }
 
 void ph_journal_begin_anew(struct ph_hub *hub)
