@@ -523,7 +523,7 @@ static void yield(struct ph_hub *hub, struct ph_entry *entry)
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
     if (child && spec && ph_child_state(child) == PH_STATE_RUNNING && !ph_entry_move(entry) &&
         !ph_entry_rare(entry)->merge && !ph_cluster_has_other_spec(entry) &&
-        !ph_stream_is_replicated(entry) &&
+        !ph_stream_is_replicated(hub, entry) &&
         (ph_child_kind(child)->can_prepare(spec) || spec->fdstore))
         ph_merge_begin(hub, entry);
 }

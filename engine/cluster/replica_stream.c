@@ -37,10 +37,13 @@ bool ph_stream_is_warm(const struct ph_entry *entry)
     return stream && (stream->clock == entry->clock || ph_entry_is_edit_of(entry, stream->clock));
 }
 
-bool ph_stream_is_replicated(const struct ph_entry *entry)
+/* A replica that went just before this node found itself left out may have been promoted. */
+bool ph_stream_is_replicated(const struct ph_hub *hub, const struct ph_entry *entry)
 {
+    const struct ph_cluster *cluster = hub->cluster;
     const struct ph_stream *stream = ph_entry_rare(entry)->stream;
-    return stream && stream->replicated && (stream->state.length || !stream->failing);
+    return stream && stream->replicated_ms && (stream->state.length || !stream->failing) &&
+           ph_deadline(stream->replicated_ms, 2 * cluster->dead_after_ms) > cluster->excluded_ms;
 }
 
 void ph_stream_restore(struct ph_hub *hub, struct ph_child *child)
@@ -218,14 +221,15 @@ static void serve_newcomers(struct ph_hub *hub, struct ph_stream *stream)
     }
 }
 
-/* While the views differ, a replica may only have gone because it was promoted. */
 static void note_replicas(const struct ph_hub *hub, struct ph_stream *stream)
 {
     const struct ph_replica *at = ph_entry_first_replica_rcu(stream->entry);
     while (at && !receives(hub, at))
         at = ph_replica_next_rcu(at);
-    if (at || (hub->cluster->same_view_ms && hub->cluster->in_view > 1))
-        stream->replicated = at != NULL;
+    if (at)
+        stream->replicated_ms = PH_NEVER;
+    else if (stream->replicated_ms == PH_NEVER)
+        stream->replicated_ms = hub->now_ms;
 }
 
 /* The member that has to start the child, if that runs nowhere; else PH_NO_MEMBER. */

@@ -104,8 +104,8 @@ bool ph_stream_applies(const struct ph_hub *, const struct ph_entry *);
 void ph_stream_review(struct ph_hub *, struct ph_entry *);
 /* Has this node been told the state of the present intent, or that there is none? */
 bool ph_stream_is_warm(const struct ph_entry *);
-/* On the primary's node: do others have a state of it, as far as was known before they parted? */
-bool ph_stream_is_replicated(const struct ph_entry *);
+/* On a primary's node that is left out: may the others have a state of the child? */
+bool ph_stream_is_replicated(const struct ph_hub *, const struct ph_entry *);
 /* This node is about to start a child that runs nowhere. Should it wait, since another node will
  * relay the state? It waits for migrate.timeout at most, and the next look is planned for then. */
 bool ph_stream_is_awaited(struct ph_hub *, struct ph_entry *);

@@ -29,10 +29,10 @@ struct ph_stream {
     struct ph_view_set owed; /* slots of those that it was not sent to yet */
     uint64_t full_ms;        /* since when one of them has had no room; 0: all had */
     uint64_t due_ms;         /* of the next save */
+    uint64_t replicated_ms;  /* until when it had a passive replica, or PH_NEVER; 0: it had none */
     uint32_t cold_for;       /* intervals for which a replica has lacked it */
     bool again;              /* the next save is due also without news */
     bool failing;
-    bool replicated; /* it had a passive replica when this node last shared a view with others */
 };
 
 static inline void ph_stream_free(struct ph_stream *stream)

@@ -75,13 +75,18 @@ static void stream_states(struct fake_cluster *c)
         fc_set(c, 0, "redundancy=replica\nreplica.model=active_passive\nreplica.stream=1s"), 0);
 }
 
-/* Its successor has begun with the streamed state, which a merge would count twice. */
+/* Its successor has begun with the streamed state, which a merge would count twice. With a long
+ * dead-after its node hears of that before it finds itself left out. */
 static void child_with_a_warm_replica_is_not_merged(void **state)
 {
     struct fake_cluster *c = *state;
     uint64_t had;
     stream_states(c);
-    break_one_pair(c, "c-[1..30]", &had);
+    unsigned out = break_one_pair(c, "c-[1..30]", &had);
+    fc_heal(c);
+    fc_settle(c);
+    fc_hub(c, out)->hub.cluster->dead_after_ms *= 4;
+    assert_int_equal(break_one_pair(c, "c-[1..30]", &had), out);
     fc_heal(c);
     fc_settle(c);
     for (unsigned i = 1; i <= 30; i++)
@@ -101,7 +106,7 @@ static void child_that_has_lost_its_replica_is_saved(void **state)
     assert_int_equal(fc_wait(c, fc_drain(c, 1, out ? "n1" : "n3", true), 10000), 0);
     fc_settle(c);
     fc_send(c, 1, "c-1", "work");
-    fc_run(c, 100);
+    fc_run(c, 10000);
     char *before = strdup(fc_state(c, "c-1"));
     fc_cut(c, 0, 2);
     fc_cut(c, 2, 0);
