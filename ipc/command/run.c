@@ -287,7 +287,7 @@ static int source_file(struct ph_run *run, struct place *place, const struct ph_
         code = fail(run, place, word, rc, "%s: %s", ph_shown(path, strlen(path)).text,
                     ph_error_text(rc));
     }
-    if (rc != -ENOENT)
+    if (rc != -ENOENT && rc != -ENOTDIR && rc != -EISDIR) /* there is such a file */
         note_unread(run, code);
     ph_text_fini(&text);
     return code;
