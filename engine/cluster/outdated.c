@@ -27,9 +27,13 @@ static struct ph_outdated_child *find(const struct ph_outdated *outdated, const 
     return bsearch(&wanted, outdated->list, outdated->count, sizeof wanted, compare);
 }
 
-static void take_ids(struct ph_outdated *outdated, const struct ph_ids *ids)
+void ph_cluster_on_outdated(struct ph_hub *hub, struct ph_event *event)
 {
+    const struct ph_ids *ids = &event->start.ids;
     size_t cursor = 0, length;
+    if (!hub->cluster)
+        return;
+    struct ph_outdated *outdated = &hub->cluster->outdated;
     ph_outdated_fini(outdated);
     outdated->list = ph_alloc(ids->count * sizeof *outdated->list);
     for (const char *id; (id = ph_ids_next(ids, &cursor, &length));)
@@ -37,13 +41,15 @@ static void take_ids(struct ph_outdated *outdated, const struct ph_ids *ids)
     qsort(outdated->list, outdated->count, sizeof *outdated->list, compare);
 }
 
-void ph_cluster_on_outdated(struct ph_hub *hub, struct ph_event *event)
+void ph_cluster_on_released(struct ph_hub *hub, struct ph_event *event)
 {
-    struct ph_outdated *outdated = hub->cluster ? &hub->cluster->outdated : NULL;
-    if (outdated && event->start.ids.count) {
-        take_ids(outdated, &event->start.ids);
-    } else if (outdated && outdated->count && !outdated->applied) {
-        outdated->applied = true;
+    size_t cursor = 0, length;
+    if (!hub->cluster || !hub->cluster->outdated.count)
+        return;
+    for (const char *id; (id = ph_ids_next(&event->start.ids, &cursor, &length));)
+        ph_outdated_release(hub, id, length);
+    if (!event->start.ids.count && !hub->cluster->outdated.applied) {
+        hub->cluster->outdated.applied = true;
         ph_cluster_scan(hub);
     }
 }

@@ -174,6 +174,7 @@ static void (*const releases[PH_EVENT_TYPES])(struct ph_event *) = {
     [PH_EVENT_OPTIONS] = release_options,      [PH_EVENT_JUDGE] = release_start,
     [PH_EVENT_LINKED] = release_linked,        [PH_EVENT_REPORTS] = release_reports,
     [PH_EVENT_CHILD_SNAPSHOT] = release_child, [PH_EVENT_OUTDATED] = release_start,
+    [PH_EVENT_RELEASED] = release_start,
 };
 
 static __attribute__((noinline)) void destroy_any(struct ph_event *event)

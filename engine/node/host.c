@@ -751,12 +751,22 @@ int ph_hub_judge(struct ph_hub *hub, struct ph_ids *ids, struct ph_spec *line,
     return ph_host_post(ph_host_of(hub), event);
 }
 
-void ph_hub_outdate(struct ph_hub *hub, struct ph_ids *ids)
+static void post_ids(struct ph_hub *hub, enum ph_event_type type, struct ph_ids *ids)
 {
-    struct ph_event *event = ph_event_create(PH_EVENT_OUTDATED);
+    struct ph_event *event = ph_event_create(type);
     event->start.ids = *ids;
     *ids = (struct ph_ids){0};
     ph_host_post_system(ph_host_of(hub), event);
+}
+
+void ph_hub_outdate(struct ph_hub *hub, struct ph_ids *ids)
+{
+    post_ids(hub, PH_EVENT_OUTDATED, ids);
+}
+
+void ph_hub_release_outdated(struct ph_hub *hub, struct ph_ids *ids)
+{
+    post_ids(hub, PH_EVENT_RELEASED, ids);
 }
 
 void ph_hub_note(struct ph_hub *hub, const char *type, const char *text)

@@ -669,7 +669,7 @@ static void say_stopped(struct ph_configuration *configuration, struct ph_sessio
 static bool end_outdated(void *arg, struct ph_hub *hub)
 {
     (void)arg;
-    ph_hub_outdate(hub, &(struct ph_ids){0});
+    ph_hub_release_outdated(hub, &(struct ph_ids){0});
     return true;
 }
 

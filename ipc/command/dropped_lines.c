@@ -4,6 +4,7 @@
 
 #include "engine/base/base.h"
 #include "engine/base/error.h"
+#include "engine/node/host.h"
 #include "ipc/command/configuration_inside.h"
 #include "ipc/command/gone.h"
 
@@ -83,6 +84,19 @@ static int stop_children(struct ph_configuration *configuration, struct ph_sessi
     return rc;
 }
 
+/* At the node's start their children wait to learn whether they end. */
+static void release_kept(struct ph_hub *hub, struct gone gone)
+{
+    struct ph_ids kept = {0};
+    for (size_t i = 0; i < gone.count; i++) {
+        const char *id = strchr(gone.list[i]->key, '/') + 1;
+        if (!gone.list[i]->ends)
+            (void)!ph_ids_add(&kept, id, strlen(id));
+    }
+    if (kept.count)
+        ph_hub_release_outdated(hub, &kept);
+}
+
 static void add_all_gone(struct ph_configuration *configuration, struct ph_session *session,
                          struct ph_hub *hub, struct gone gone, bool asks, struct ph_ids *ids)
 {
@@ -99,6 +113,8 @@ static void add_all_gone(struct ph_configuration *configuration, struct ph_sessi
             add_gone(configuration, session, hub, lines[i], &question->children[i], ids);
     }
     ph_free(question);
+    if (!session->place.again)
+        release_kept(hub, gone);
 }
 
 int ph_dropped_lines_stop(struct ph_configuration *configuration, struct ph_session *session)

@@ -49,3 +49,22 @@ end
 { line db 1; line app 3; echo 'start last env.X=$UNSET_VARIABLE -- sleep 1000'; } >"$conf"
 begin
 started 'app 3' 'db 1' 'last 1'
+
+# Another node names the dropped line, so its child is there for what follows.
+end
+echo 'start kept-[1..20] module=echo' | tee "$conf" >"$DIR/other"
+begin_both()
+{
+    background o "$PROCHUB" node --name o --listen 'tcp://127.0.0.1:*' --state "$DIR/o" -c "$DIR/other"
+    other=$LAST
+    eventually on o 'assert nodes = 1'
+    node n --listen 'tcp://127.0.0.1:*' --state "$DIR/n" -c "$conf" \
+        --join "$(on o nodes | grep -o 'tcp://[0-9.:]*' | head -n 1)"
+    expect_code 0 on n 'wait nodes = 2 and running = 20 and settled = true'
+}
+begin_both
+kill -KILL "$other" "$LAST"
+eventually is_gone "$other"
+eventually is_gone "$LAST"
+echo 'wait running = 20' >"$conf"
+begin_both
