@@ -340,7 +340,10 @@ static void use_next_spec(struct ph_hub *hub, struct ph_child *child)
     if (!supervision || !supervision->next_spec)
         return;
     ph_repeat_changes(hub, child, supervision->next_spec);
-    ph_child_replace_spec(child, supervision->next_spec);
+    if (ph_child_spec_rcu(child)->listen) /* it may wait long, and another child want the port */
+        ph_child_update_spec(child, supervision->next_spec);
+    else
+        ph_child_replace_spec(child, supervision->next_spec);
     supervision->next_spec = NULL;
 }
 

@@ -25,11 +25,15 @@ static bool has_lost_file(const struct ph_listen *listener)
     return listener->bound && path && !ph_socket_path_leads_to(path, &listener->file);
 }
 
+bool ph_listen_is_for(const struct ph_listen *listener, const char *endpoint)
+{
+    return listener->fd >= 0 && endpoint && strcmp(listener->endpoint, endpoint) == 0;
+}
+
 int ph_listen_make(struct ph_listen *listener, const char *endpoint)
 {
     struct ph_endpoint parsed;
-    if (listener->fd >= 0 && strcmp(listener->endpoint, endpoint) == 0 && !is_shut_down(listener) &&
-        !has_lost_file(listener))
+    if (ph_listen_is_for(listener, endpoint) && !is_shut_down(listener) && !has_lost_file(listener))
         return 0;
     ph_listen_close(listener);
     int family = AF_UNIX, on = 1;

@@ -525,11 +525,14 @@ static void update_alive(struct ph_process *process, const struct ph_spec *old)
                      process->alive.deadline_ms - before_ms + after_ms);
 }
 
-/* Without an instance the next one gets the new spec when it starts. */
+/* Without an instance the next one gets the new spec when it starts. A socket that it will not get
+ * is closed now. */
 static void update(struct ph_process *process, struct ph_spec *spec)
 {
     struct ph_spec *old = process->spec;
     if (!old) {
+        if (!ph_listen_is_for(&process->listener, spec->listen))
+            ph_listen_close(&process->listener);
         ph_spec_put(spec);
         return;
     }
