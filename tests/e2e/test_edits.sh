@@ -46,6 +46,21 @@ edit ''
 edit 's/alive=1h/alive=1ms/'
 expect_code 0 attach 'wait child young state = running'
 
+# The first line of an instance does not continue the last one of its predecessor.
+echo "start cut alive=0 log=$DIR/cut -- sh -c 'printf open; exec sleep 1000'" >>"$conf"
+edit ''
+eventually grep -qs open "$DIR/cut"
+expect_code 0 attach 'restart cut'
+has_two_lines() { [ "$(cat "$DIR/cut")" = $'open\nopen' ]; }
+eventually has_two_lines
+
+# A socket goes to a new service, for which its former owner waits.
+echo "start back alive=0 listen=ipc://$DIR/port -- sleep 1000" >>"$conf"
+edit ''
+expect_code 0 attach 'wait child back state = running'
+edit "s|^start back .*|start back alive=0 after=front -- sleep 1000\nstart front alive=0 listen=ipc://$DIR/port -- sleep 1000|"
+expect_code 0 attach 'wait child front state = running' 'wait child back state = running'
+
 # The instance runs as the hook has altered it, also after an edit.
 printf '#!/bin/sh\necho env.HOOKED=yes\necho shutdown=7s\n' >"$DIR/alter"
 chmod +x "$DIR/alter"

@@ -67,7 +67,8 @@ struct ph_process {
     /* Monitor's thread: for all instances. */
     struct ph_listen listener;
     struct ph_fdstore store;
-    struct ph_text load; /* state for the next instance; data is NULL: none */
+    struct ph_text load;    /* state for the next instance; data is NULL: none */
+    bool in_line, line_cut; /* the log file's last line is open; an earlier instance left it so */
 
     /* Monitor's thread: the present instance, unless `stage` is IDLE. */
     enum ph_process_stage stage;
@@ -100,10 +101,9 @@ struct ph_process {
     enum ph_process_ending ending;
     char failed[200]; /* why the monitor kills the program; "": it does not */
     enum ph_exit_how failed_how;
-    bool passive;  /* it stands by, until it is activated */
-    bool speaks;   /* the last instance had socket=yes: a stored memfd is no state */
-    bool stood_by; /* reported to the hub */
-    bool works;    /* it has accepted the active role */
+    bool passive;         /* it stands by, until it is activated */
+    bool speaks;          /* the last instance had socket=yes: a stored memfd is no state */
+    bool stood_by, works; /* that was reported to the hub; it has accepted the active role */
     struct ph_saved_state *saved_state; /* state to merge, referenced; or NULL */
     struct ph_child_protocol protocol;  /* closed without socket=yes */
     struct ph_text fd_names;

@@ -55,7 +55,11 @@ static void log_output(struct ph_process *process, const char *bytes, size_t len
     if (!process->log)
         return;
     bool was_full = ph_log_is_full(process->log);
+    if (process->line_cut)
+        ph_log_write(process->log, "\n", 1);
     ph_log_write(process->log, bytes, length);
+    process->line_cut = false;
+    process->in_line = bytes[length - 1] != '\n';
     if (was_full || !ph_log_is_full(process->log))
         return;
     for (size_t i = 0; i < PH_LOG_STREAMS; i++)
@@ -198,6 +202,7 @@ void ph_process_output_close(struct ph_process *process)
     }
     if (process->log)
         ph_log_close(process->log);
+    process->line_cut = process->in_line;
     pthread_mutex_lock(&process->lock);
     ph_logring_flush(&process->ring, ph_wall_ms());
     pthread_mutex_unlock(&process->lock);
