@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "engine/base/base.h"
+#include "engine/child/keeper/proctree.h"
 #include "tests/lib/daemon_victim.h"
 #include "tests/lib/eventually.h"
 #include "tests/lib/place.h"
@@ -49,74 +50,227 @@ static void stop_mode_says_who_is_told(void **state)
     place_destroy(&place);
 }
 
-/* A script in a variable, which needs a moment to end. */
-static const char slow_daemon[] =
-    "env.DAEMON=left=9999; trap 'echo told; left=10' TERM; echo ready; "
-    "while [ $((left -= 1)) -gt 0 ]; do sleep 0.01; done; echo saved";
+/* A script in a variable. It saves until the test opens the gate, which is a file. */
+static const char slow_daemon[] = "env.DAEMON=trap \"${ON_TERM:-:}; echo told\" TERM; echo ready; "
+                                  "until [ -e $GATE ]; do sleep 0.01; done; echo saved";
+
+struct stop {
+    struct fixture *fixture;
+    int main_pid;
+    const char *awaited;
+    struct place place;
+};
 
 static bool is_told(void *arg)
 {
     return strstr(place_output(arg).text, "told\n") != NULL;
 }
 
-/* The shell dies of the signal at once. Its daemon ends only when that shell has been reaped. */
+static bool has_printed(void *arg)
+{
+    struct stop *stop = arg;
+    return strstr(place_output(&stop->place).text, stop->awaited) != NULL;
+}
+
+static void await_output(struct stop *stop, const char *text)
+{
+    stop->awaited = text;
+    assert_true(eventually(has_printed, stop, SOON_MS));
+}
+
+/* `setting` is one more word of the spec. */
+static void launch_script(struct stop *stop, struct fixture *fixture, const char *setting,
+                          const char *script)
+{
+    char gate[128], quiet[512];
+    snprintf(gate, sizeof gate, "env.GATE=%s", fixture->file);
+    snprintf(quiet, sizeof quiet, "exec 2>/dev/null; %s", script);
+    stop->fixture = fixture;
+    place_init(&stop->place, fixture);
+    LAUNCH(&stop->place, slow_daemon, gate, setting, "--", "sh", "-c", quiet);
+    place_await_up(&stop->place);
+    stop->main_pid = place_pid(&stop->place);
+}
+
+/* Opens the gate when the keeper has had its chance to kill the daemon or to tell it again: the end
+ * of another process is reported after a look at all trees whose main process has ended. */
+static void assert_saves(struct stop *stop, const char *output)
+{
+    struct place other;
+    assert_true(eventually(pid_is_gone, &stop->main_pid, SOON_MS));
+    place_init(&other, stop->fixture);
+    LAUNCH(&other, "--", "true");
+    place_await_down(&other);
+    place_destroy(&other);
+    fclose(fopen(stop->fixture->file, "we"));
+    place_await_down(&stop->place);
+    assert_string_equal(place_output(&stop->place).text, output);
+    place_destroy(&stop->place);
+}
+
+/* The script dies of the stop signal at once. Its daemon gets it, too, and has its time. */
+static void assert_daemon_saves(struct fixture *fixture, const char *script)
+{
+    struct stop stop;
+    launch_script(&stop, fixture, "stop_signal=TERM", script);
+    await_output(&stop, "ready\n");
+    place_order(&stop.place, PH_ORDER_STOP);
+    await_output(&stop, "told\n");
+    assert_saves(&stop, "ready\ntold\nsaved\n");
+}
+
+/* The daemon is in the group of its shell. */
 static void group_has_time_to_end(void **state)
 {
-    struct place place;
-    place_init(&place, *state);
-    LAUNCH(&place, "--", "sh", "-c",
-           "exec 2>/dev/null; sh -c 'trap \"while kill -0 $PPID; do sleep 0.01; done; sleep 0.1; "
-           "echo saved; exit\" TERM; echo ready; while :; do sleep 0.01; done'; true");
-    assert_true(eventually(is_ready, &place, SOON_MS));
-    place_order(&place, PH_ORDER_STOP);
-    assert_int_equal(place_await_down(&place).exit.value, SIGTERM);
-    assert_string_equal(place_output(&place).text, "ready\nsaved\n");
-    place_destroy(&place);
+    assert_daemon_saves(*state, "sh -c \"$DAEMON\"; true");
 }
 
 /* The subshell above the daemon ignores the signal. */
 static void daemon_below_a_deaf_shell_has_its_time(void **state)
 {
-    struct place place;
-    place_init(&place, *state);
-    LAUNCH(&place, slow_daemon, "--", "sh", "-c",
-           "exec 2>/dev/null; (trap '' TERM; env --default-signal=TERM sh -c \"$DAEMON\"; true) & "
-           "wait");
-    assert_true(eventually(is_ready, &place, SOON_MS));
-    place_order(&place, PH_ORDER_STOP);
-    place_await_down(&place);
-    assert_string_equal(place_output(&place).text, "ready\ntold\nsaved\n");
-    place_destroy(&place);
+    assert_daemon_saves(*state,
+                        "(trap '' TERM; env --default-signal=TERM sh -c \"$DAEMON\"; true) & wait");
 }
 
 /* As the command of su, it has lost its marks and has a session of its own. It gets the signal
  * once, although its own parent ends first. */
 static void other_groups_are_told_next(void **state)
 {
-    struct place place;
-    place_init(&place, *state);
-    LAUNCH(&place, slow_daemon, "--", "sh", "-c",
-           "exec 2>/dev/null; prlimit --locks=unlimited: env -u PROCHUB_TOKEN "
-           "setsid sh -c 'sh -c \"$DAEMON\"; true'; true");
-    assert_true(eventually(is_ready, &place, SOON_MS));
-    place_order(&place, PH_ORDER_STOP);
-    place_await_down(&place);
-    assert_string_equal(place_output(&place).text, "ready\ntold\nsaved\n");
-    place_destroy(&place);
+    assert_daemon_saves(*state, "prlimit --locks=unlimited: env -u PROCHUB_TOKEN "
+                                "setsid sh -c 'sh -c \"$DAEMON\"; true'; true");
 }
 
-/* One helper ignores the signal, and the other one is forked after it. No kill is ordered here. */
+/* The daemon never becomes a child of the keeper. */
+static void other_group_below_a_deaf_shell_is_told(void **state)
+{
+    assert_daemon_saves(
+        *state, "(trap '' TERM; env --default-signal=TERM setsid sh -c \"$DAEMON\"; true) & wait");
+}
+
+/* A worker in a group of its own, as those of PostgreSQL, is left to its master while that runs. */
+static void other_groups_are_told_from_the_top_down(void **state)
+{
+    struct stop stop;
+    launch_script(&stop, *state,
+                  "env.WORKER=trap 'echo worker; exit' TERM; echo ready; "
+                  "while :; do sleep 0.01; done",
+                  "setsid sh -c 'setsid sh -c \"$WORKER\" & eval \"$DAEMON\"'; true");
+    await_output(&stop, "ready\nready\n");
+    place_order(&stop.place, PH_ORDER_STOP);
+    await_output(&stop, "told\n");
+    assert_saves(&stop, "ready\nready\ntold\nsaved\nworker\n");
+}
+
+/* Its parent has ended before the stop. When the main process ends, it ignores further signals. */
+static void orphan_has_its_time(void **state)
+{
+    struct stop stop;
+    launch_script(&stop, *state, "env.ON_TERM=trap '' TERM",
+                  "trap : TERM; (sh -c \"$DAEMON\" &); echo ready; while :; do sleep 0.01; done");
+    await_output(&stop, "ready\nready\n");
+    place_order(&stop.place, PH_ORDER_STOP);
+    await_output(&stop, "told\n");
+    place_signal(&stop.place, SIGUSR1);
+    assert_saves(&stop, "ready\nready\ntold\nsaved\n");
+}
+
+/* It answers the signal by saving in a new group, as `exec timeout` does. */
+static void daemon_that_leaves_its_group_is_not_told_again(void **state)
+{
+    struct stop stop;
+    launch_script(&stop, *state,
+                  "env.MOVER=trap 'exec setsid sh -c \"$DAEMON\"' TERM; echo armed; "
+                  "while :; do sleep 0.01; done",
+                  "trap : TERM; sh -c \"$MOVER\" & while :; do sleep 0.01; done");
+    await_output(&stop, "armed\n");
+    place_order(&stop.place, PH_ORDER_STOP);
+    await_output(&stop, "ready\n");
+    place_signal(&stop.place, SIGUSR1);
+    assert_saves(&stop, "armed\nready\nsaved\n");
+}
+
+static bool has_come(void *arg)
+{
+    return ph_proctree_now_ms() >= *(uint64_t *)arg;
+}
+
+/* Among many children a stop may not see an orphan. This one is missed because it is deaf then. */
+static void stray_that_the_stop_has_missed_has_its_time(void **state)
+{
+    struct stop stop;
+    launch_script(&stop, *state,
+                  "env.LATE=trap 'exec env --default-signal=TERM setsid sh -c \"$DAEMON\"' USR2; "
+                  "trap '' TERM; echo armed; while :; do sleep 0.01; done",
+                  "trap 'kill -USR2 $!' TERM; sh -c \"$LATE\" & while :; do sleep 0.01; done");
+    await_output(&stop, "armed\n");
+    uint64_t old_ms = ph_proctree_now_ms() + 30; /* the age from which the keeper counts it */
+    assert_true(eventually(has_come, &old_ms, SOON_MS));
+    place_order(&stop.place, PH_ORDER_STOP);
+    await_output(&stop, "ready\n");
+    place_signal(&stop.place, SIGUSR1);
+    await_output(&stop, "told\n");
+    assert_saves(&stop, "armed\nready\ntold\nsaved\n");
+}
+
+/* No kill is ordered here, so a stop that waits for anything of the script never ends. */
+static void assert_stops(struct fixture *fixture, const char *setting, const char *script)
+{
+    struct stop stop;
+    launch_script(&stop, fixture, setting, script);
+    await_output(&stop, "ready\n");
+    place_order(&stop.place, PH_ORDER_STOP);
+    place_await_down(&stop.place);
+    place_destroy(&stop.place);
+}
+
+/* One helper ignores the signal, and the other one is forked after it. */
 static void helpers_that_will_not_react_are_not_waited_for(void **state)
+{
+    assert_stops(*state, "stop_signal=INT",
+                 "trap exit USR1; "
+                 "trap 'env --default-signal=INT sh -c \"kill -USR1 $$; exec sleep 1000\" &' INT; "
+                 "sh -c 'echo ready; exec sleep 1000' & while :; do wait; done");
+}
+
+/* A helper dies of the signal, and its parent neither hears that nor reaps it. */
+static void zombie_is_not_waited_for(void **state)
+{
+    assert_stops(*state, "stop_signal=TERM",
+                 "(trap '' TERM; env --default-signal=TERM sh -c 'echo ready; exec sleep 1000' & "
+                 "exec sleep 1000) & wait");
+}
+
+/* It shows as a zombie, and may be saving. Another time of birth means another process. */
+static void process_runs_without_its_first_thread(void **state)
 {
     struct place place;
     place_init(&place, *state);
-    LAUNCH(&place, "stop_signal=INT", "--", "sh", "-c",
-           "trap 'env --default-signal=INT sleep 1000 & sleep 0.05; exit' INT; sleep 1000 & "
-           "sleep 0.05; echo ready; wait");
-    assert_true(eventually(is_ready, &place, SOON_MS));
-    place_order(&place, PH_ORDER_STOP);
-    assert_int_equal(place_await_down(&place).exit.how, PH_EXIT_CODE);
-    place_destroy(&place);
+    LAUNCH(&place, "--", "python3", "-c",
+           "import ctypes, signal, threading; threading.Thread(target=signal.pause).start(); "
+           "ctypes.CDLL(None).pthread_exit(None)");
+    place_await_up(&place);
+    int pid = place_pid(&place);
+    assert_true(eventually(pid_is_gone, &pid, SOON_MS));
+    assert_true(ph_proctree_runs(pid, ph_proctree_born_ms(pid)));
+    assert_false(ph_proctree_runs(pid, ph_proctree_born_ms(pid) + 10));
+    place_end(&place);
+}
+
+static void hear(int signal_number)
+{
+    (void)signal_number;
+}
+
+/* WINCH is the graceful stop of Apache. Unlike TERM, it does nothing to those without a handler. */
+static void winch_is_ignored_unless_it_is_caught(void **state)
+{
+    (void)state;
+    signal(SIGWINCH, hear);
+    assert_false(ph_proctree_ignores(getpid(), SIGWINCH));
+    signal(SIGWINCH, SIG_IGN);
+    assert_true(ph_proctree_ignores(getpid(), SIGWINCH));
+    signal(SIGWINCH, SIG_DFL);
+    assert_true(ph_proctree_ignores(getpid(), SIGWINCH));
 }
 
 /* The mark is lost under su and runuser. */
@@ -296,7 +450,15 @@ int main(int argc, char **argv)
         TEST(group_has_time_to_end),
         TEST(daemon_below_a_deaf_shell_has_its_time),
         TEST(other_groups_are_told_next),
+        TEST(other_group_below_a_deaf_shell_is_told),
+        TEST(other_groups_are_told_from_the_top_down),
+        TEST(orphan_has_its_time),
+        TEST(daemon_that_leaves_its_group_is_not_told_again),
+        TEST(stray_that_the_stop_has_missed_has_its_time),
         TEST(helpers_that_will_not_react_are_not_waited_for),
+        TEST(zombie_is_not_waited_for),
+        TEST(process_runs_without_its_first_thread),
+        cmocka_unit_test(winch_is_ignored_unless_it_is_caught),
         TEST(descendant_without_a_mark_may_notify),
         TEST(rest_of_a_group_is_killed),
         TEST(stop_signal_comes_once),

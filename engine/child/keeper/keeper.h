@@ -10,15 +10,17 @@
  * process of a tree that has become a direct child of the keeper. The life of a tree:
  *
  *   running   the main process exists
- *   spared    the main process has ended after a stop of its group. The strays may still save
- *             their data, as the daemon of a shell script does. Those of other groups get the stop
- *             signal when none of that group is left. It lasts until all that react to the signal
- *             are gone, or the node or the lease has the tree killed
+ *   spared    the main process has ended after a stop of its group. The *hearers*, those of the
+ *             tree that did not ignore the signal then, may still save their data, as the daemon of
+ *             a shell script does. Those of other groups get the signal when none of that group is
+ *             left, from the top down. It lasts until all hearers have ended, or the node or the
+ *             lease has the tree killed
  *   ending    the main process has ended, and the strays are killed until none is left
  *   reported  the end is told to the node, and the slot is free
  *
- * A pid is only signalled while its process is an unreaped child of the keeper (for a process
- * group: while its leader is). So no signal ever reaches another process that got the same pid.
+ * A pid is only signalled while its process is an unreaped child of the keeper, or right after
+ * /proc has shown it to be of the tree (for a process group: one of its members). So no signal
+ * reaches another process that got the same pid.
  *
  * Trees under a lease (keeper_wire.h) are killed when the lease ends, even if the node is stopped
  * or hangs, because other nodes may then start the same children. A keeper that is stopped itself
@@ -56,7 +58,6 @@ struct ph_known {
     pid_t pid;
     bool main;
     bool killed;
-    bool judged, reacts; /* in a spared tree: is it worth waiting for? */
     struct ph_tree *tree;
     struct ph_known *next_in_bucket;
     struct ph_known *next, **link; /* list of the tree's strays */
@@ -68,6 +69,12 @@ struct ph_launch_failure {
     int32_t error;
 };
 
+struct ph_hearer {
+    pid_t pid;        /* 0: it has ended */
+    bool first;       /* was in the main group when that got the signal; it may have left since */
+    uint64_t born_ms; /* tells it from a later process with that pid */
+};
+
 struct ph_tree {
     uint64_t mark;
     uint32_t lease;
@@ -75,8 +82,9 @@ struct ph_tree {
     bool ending;
     bool spared; /* its group got the stop signal, and it is not to be killed yet */
     int stop_signal;
-    uint64_t stopped_ms;     /* after the boot */
-    struct ph_pids hearers;  /* descendants that would react to the signal then */
+    uint64_t stopped_ms;       /* after the boot */
+    struct ph_hearer *hearers; /* parents before their children */
+    size_t hearer_count;
     struct ph_pids told;     /* other groups that got it */
     struct ph_pids sessions; /* of its processes without a mark, as of its stop */
     bool lease_over;         /* the tree is being killed because its lease has ended */
@@ -106,7 +114,8 @@ struct ph_keeper {
     timer_t alarms[PH_KEEPER_ALARMS];
     size_t alarm_count;      /* fewer if the user may have no more timers (RLIMIT_SIGPENDING) */
     int held[PH_HOLDS];      /* descriptors of the node (keeper_wire.h); -1: none */
-    struct ph_pids children; /* memory for the sweep */
+    struct ph_pids children; /* as of the last search for strays */
+    uint64_t discovered_ms;  /* when that ended */
     uint64_t reaped, strays_killed;
     struct ph_keeper_report *reports; /* reports that wait for the socket, from report_first on */
     size_t report_first, report_count, report_capacity;

@@ -21,9 +21,11 @@ enum {
     TREE_DEADLINE_MS = 5000, /* then a tree is reported as ended although some processes are left */
     LAST_DEADLINE_MS = 5000, /* the same when the keeper itself ends */
     DESCENDANTS_MAX = 65536,
-    YOUNG_MS = 30,      /* see is_old */
-    NOTED_MAX = 256,    /* groups, sessions and processes that are noted for a tree that stops */
-    COLLECT_MAX = 4096, /* processes in one call, so that the socket is served, too */
+    YOUNG_MS = 30,   /* see is_old */
+    NOTED_MAX = 256, /* groups and sessions that are noted for a tree that stops */
+    HEARERS_MAX = 4096,
+    CHILDREN_PER_MS = 100, /* see note_strays */
+    COLLECT_MAX = 4096,    /* processes in one call, so that the socket is served, too */
 };
 
 /* ---- Tables ---------------------------------------------------------------------------------- */
@@ -141,7 +143,7 @@ static void begin_end(struct ph_keeper *keeper, struct ph_tree *tree, const sigi
 
 static void free_tree(struct ph_tree *tree)
 {
-    ph_pids_fini(&tree->hearers);
+    ph_free(tree->hearers);
     ph_pids_fini(&tree->told);
     ph_pids_fini(&tree->sessions);
     ph_free(tree);
@@ -218,6 +220,56 @@ void ph_keeper_collect(struct ph_keeper *keeper)
     }
 }
 
+/* ---- Hearers --------------------------------------------------------------------------------- */
+
+/* One that is younger than the stop has not got the signal. One that was forked just before may
+ * lose it to a trap of its shell, and has nothing to save. */
+static bool is_old(const struct ph_tree *tree, pid_t pid)
+{
+    return ph_proctree_born_ms(pid) + YOUNG_MS <= tree->stopped_ms;
+}
+
+/* Before the signal is sent, a young one will do if it has left the traps of its shell behind. */
+static bool is_settled(const struct ph_tree *tree, pid_t pid)
+{
+    return ph_proctree_has_executed(pid) || is_old(tree, pid);
+}
+
+static bool is_hearer(const struct ph_tree *tree, pid_t pid)
+{
+    for (size_t i = 0; i < tree->hearer_count; i++)
+        if (tree->hearers[i].pid == pid)
+            return true;
+    return false;
+}
+
+/* Not if it ignores the signal, as the background commands of a shell do with SIGINT. */
+static void note_hearer(struct ph_tree *tree, pid_t pid)
+{
+    if (tree->hearer_count == HEARERS_MAX || is_hearer(tree, pid) ||
+        ph_proctree_ignores(pid, tree->stop_signal))
+        return;
+    tree->hearers = ph_realloc(tree->hearers, (tree->hearer_count + 1) * sizeof *tree->hearers);
+    tree->hearers[tree->hearer_count++] =
+        (struct ph_hearer){.pid = pid, .born_ms = ph_proctree_born_ms(pid)};
+}
+
+/* A stray counts until it is reaped, which saves reading /proc in each sweep. */
+static bool is_there(struct ph_keeper *keeper, const struct ph_tree *tree,
+                     const struct ph_hearer *hearer)
+{
+    const struct ph_known *known = find_known(keeper, hearer->pid);
+    return known ? known->tree == tree : ph_proctree_runs(hearer->pid, hearer->born_ms);
+}
+
+static bool is_below_a_hearer(const struct ph_keeper *keeper, const struct ph_tree *tree, pid_t pid)
+{
+    do
+        pid = ph_proctree_parent(pid);
+    while (pid > 1 && pid != keeper->self && !is_hearer(tree, pid));
+    return pid > 1 && pid != keeper->self;
+}
+
 /* ---- Trees ----------------------------------------------------------------------------------- */
 
 static struct ph_tree *find_session(struct ph_keeper *keeper, pid_t session)
@@ -245,6 +297,8 @@ static void attribute(struct ph_keeper *keeper, pid_t pid)
     struct ph_known *known = add_known(keeper, pid);
     if (tree)
         link_stray(known, tree);
+    if (tree && tree->spared && is_old(tree, pid)) /* the stop may have missed it */
+        note_hearer(tree, pid);
     if (mark && !tree && kill(pid, SIGKILL) == 0)
         keeper->strays_killed++;
 }
@@ -261,6 +315,7 @@ static size_t discover(struct ph_keeper *keeper)
         attribute(keeper, keeper->children.pid[i]);
         found++;
     }
+    keeper->discovered_ms = ph_keeper_now_ms();
     return found;
 }
 
@@ -295,13 +350,6 @@ static void note(struct ph_pids *pids, pid_t pid)
         ph_pids_add(pids, pid);
 }
 
-/* One that is younger than the stop has not got the signal. One that was forked just before may
- * lose it to a trap of its shell, and has nothing to save. */
-static bool is_old(const struct ph_tree *tree, pid_t pid)
-{
-    return ph_proctree_born_ms(pid) + YOUNG_MS <= tree->stopped_ms;
-}
-
 /* Notes what the stop signal may change: their parents end, and a program that saves may ignore
  * further signals. */
 static void note_descendants(const struct ph_keeper *keeper, struct ph_tree *tree, pid_t top)
@@ -313,11 +361,23 @@ static void note_descendants(const struct ph_keeper *keeper, struct ph_tree *tre
         pid_t pid = below.pid[i];
         if (is_unmarked(keeper, pid, session))
             note(&tree->sessions, getsid(pid));
-        if (i < NOTED_MAX && !ph_proctree_ignores(pid, tree->stop_signal) &&
-            (is_old(tree, pid) || ph_proctree_has_executed(pid)))
-            note(&tree->hearers, pid);
+        if (tree->spared && is_settled(tree, pid))
+            note_hearer(tree, pid);
     }
     ph_pids_fini(&below);
+}
+
+/* Nothing announces a new stray, and a search reads all children of the keeper. So a search of many
+ * serves the stops that follow it closely, or stopping them all would take quadratic time. */
+static void note_strays(struct ph_keeper *keeper, struct ph_tree *tree)
+{
+    if (ph_keeper_now_ms() - keeper->discovered_ms >= keeper->children.count / CHILDREN_PER_MS)
+        discover(keeper);
+    for (struct ph_known *stray = tree->strays; stray; stray = stray->next) {
+        if (is_settled(tree, stray->pid))
+            note_hearer(tree, stray->pid);
+        note_descendants(keeper, tree, stray->pid);
+    }
 }
 
 /* Programs that are stopped (SIGSTOP, Ctrl-Z) go on, or they could not end before they are killed.
@@ -336,6 +396,10 @@ void ph_tree_stop(struct ph_keeper *keeper, struct ph_tree *tree, bool main, int
     tree->stop_signal = signal_number;
     tree->stopped_ms = ph_proctree_now_ms();
     note_descendants(keeper, tree, tree->pid);
+    if (tree->spared)
+        note_strays(keeper, tree);
+    for (size_t i = 0; i < tree->hearer_count; i++) /* as late as possible: young ones move */
+        tree->hearers[i].first = getpgid(tree->hearers[i].pid) == tree->pid;
     if (main || !tell_to_end(-tree->pid, signal_number)) /* so young that it leads no group yet */
         (void)tell_to_end(tree->pid, signal_number);
 }
@@ -381,47 +445,32 @@ static void spare_no_more(struct ph_tree *tree)
     tree->end.lease_over = tree->lease_over;
 }
 
-/* Will the stray end by the stop signal? Not if it ignores that, as the background commands of a
- * shell do with SIGINT. */
-static bool reacts(const struct ph_tree *tree, struct ph_known *stray)
+/* Has the group of the hearer got the stop signal, now or earlier? It gets none while another
+ * hearer is above: a program may end its workers itself, and in its own order. */
+static bool tell_group(const struct ph_keeper *keeper, struct ph_tree *tree, pid_t hearer)
 {
-    if (!stray->judged)
-        stray->reacts =
-            ph_pids_has(&tree->hearers, stray->pid) ||
-            (is_old(tree, stray->pid) && !ph_proctree_ignores(stray->pid, tree->stop_signal));
-    stray->judged = true;
-    return stray->reacts;
-}
-
-/* Has the group of the stray got the stop signal, now or earlier? */
-static bool tell_group(const struct ph_keeper *keeper, struct ph_tree *tree, pid_t stray)
-{
-    pid_t group = getpgid(stray);
+    pid_t group = getpgid(hearer);
     if (!ph_pids_has(&tree->told, group) && group > 1 && group != keeper->self &&
-        tree->told.count < NOTED_MAX) {
-        note_descendants(keeper, tree, stray);
-        if (tell_to_end(-group, tree->stop_signal))
-            note(&tree->told, group);
-    }
+        tree->told.count < NOTED_MAX && !is_below_a_hearer(keeper, tree, hearer) &&
+        tell_to_end(-group, tree->stop_signal))
+        note(&tree->told, group);
     return ph_pids_has(&tree->told, group);
 }
 
 /* Is anything of a spared tree still on its way out? Other groups get the signal only after the
- * main one: a program may end its workers itself, and in its own order. */
-static bool still_ends(const struct ph_keeper *keeper, struct ph_tree *tree)
+ * main one. Forgets the hearers that have ended. */
+static bool still_ends(struct ph_keeper *keeper, struct ph_tree *tree)
 {
     bool any = false;
-    for (size_t i = 0; i < tree->hearers.count; i++) { /* also below a stray that does not react */
-        pid_t group = getpgid(tree->hearers.pid[i]);
-        if (group == tree->pid)
+    for (size_t i = 0; i < tree->hearer_count; i++) {
+        struct ph_hearer *hearer = &tree->hearers[i];
+        if (hearer->pid && !is_there(keeper, tree, hearer))
+            hearer->pid = 0;
+        if (hearer->pid && (hearer->first || getpgid(hearer->pid) == tree->pid))
             return true;
-        any |= ph_pids_has(&tree->told, group);
     }
-    for (struct ph_known *stray = tree->strays; stray; stray = stray->next)
-        if (reacts(tree, stray) && getpgid(stray->pid) == tree->pid)
-            return true;
-    for (struct ph_known *stray = tree->strays; stray; stray = stray->next)
-        any |= reacts(tree, stray) && tell_group(keeper, tree, stray->pid);
+    for (size_t i = 0; i < tree->hearer_count; i++)
+        any |= tree->hearers[i].pid && tell_group(keeper, tree, tree->hearers[i].pid);
     return any;
 }
 

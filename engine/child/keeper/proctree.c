@@ -20,8 +20,10 @@
 
 enum { PATH_BYTES = 64, READ_BYTES = 4096, ENVIRON_BYTES = 128 * 1024 };
 enum {
+    STAT_STATE = 3,
     STAT_PARENT = 4,
     STAT_FLAGS = 9,
+    STAT_THREADS = 20,
     STAT_START = 22,
     STAT_IGNORED = 33,
     STAT_CAUGHT = 34
@@ -111,7 +113,7 @@ static bool read_text(const char *path, char *text, size_t size)
     return got > 0;
 }
 
-/* A number of /proc/PID/stat; 0: it is gone. */
+/* A number of /proc/PID/stat, or the letter of the state; 0: it is gone. */
 static uint64_t stat_field(pid_t pid, int wanted)
 {
     char path[PATH_BYTES], text[1024];
@@ -120,6 +122,8 @@ static uint64_t stat_field(pid_t pid, int wanted)
     const char *at = read_text(path, text, sizeof text) ? strrchr(text, ')') : NULL;
     for (int field = 2; at && field < wanted; field++)
         at = strchr(at + 1, ' ');
+    if (at && wanted == STAT_STATE)
+        return (unsigned char)at[1];
     return at ? strtoull(at, NULL, 10) : 0;
 }
 
@@ -131,6 +135,14 @@ pid_t ph_proctree_parent(pid_t pid)
 uint64_t ph_proctree_born_ms(pid_t pid)
 {
     return stat_field(pid, STAT_START) * 1000 / (uint64_t)sysconf(_SC_CLK_TCK);
+}
+
+/* A process also shows as a zombie if only its first thread has ended. */
+bool ph_proctree_runs(pid_t pid, uint64_t born_ms)
+{
+    uint64_t state = stat_field(pid, STAT_STATE);
+    return state && (state != 'Z' || stat_field(pid, STAT_THREADS) > 1) &&
+           ph_proctree_born_ms(pid) == born_ms;
 }
 
 bool ph_proctree_ignores(pid_t pid, int signal_number)

@@ -3,7 +3,7 @@
  * library, because prochub-keeper needs it, too.
  *
  * The result may be out of date when it is used. The callers therefore signal only their own
- * unreaped children, whose pids cannot be reused.
+ * unreaped children, whose pids cannot be reused, or what they have only just read.
  */
 #ifndef PH_ENGINE_CHILD_KEEPER_PROCTREE_H
 #define PH_ENGINE_CHILD_KEEPER_PROCTREE_H
@@ -29,6 +29,8 @@ void ph_proctree_children(pid_t parent, struct ph_pids *children);
 pid_t ph_proctree_parent(pid_t pid); /* 0: it is gone */
 /* When it was forked, in milliseconds after the boot, to a clock tick. 0: it is gone. */
 uint64_t ph_proctree_born_ms(pid_t pid);
+/* Has the process that was born then not ended yet? A zombie has. */
+bool ph_proctree_runs(pid_t pid, uint64_t born_ms);
 bool ph_proctree_ignores(pid_t pid, int signal_number); /* false for real-time signals */
 bool ph_proctree_has_executed(pid_t pid);               /* a program, since its fork */
 uint64_t ph_proctree_now_ms(void);                      /* after the boot */
