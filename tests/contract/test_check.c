@@ -130,24 +130,117 @@ static void http_answer_is_read_to_its_end(void **state)
     place_end(&place);
 }
 
-/* Long before the time-out, and so that a write of the server raises no SIGPIPE. */
-static void http_answer_without_an_end_is_cut(void **state)
+/* Each write arrives, so none raises SIGPIPE: on loopback a reset comes back within the call. */
+static void assert_writes(int fd, const char *text)
 {
-    static const char head[] = "HTTP/1.1 200 OK\r\n\r\n";
+    for (; *text; text++)
+        assert_int_equal(send(fd, text, 1, MSG_NOSIGNAL), 1);
+}
+
+static void await_end_of_file(int fd)
+{
+    char byte;
+    assert_int_equal(poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, SOON_MS), 1);
+    assert_int_equal(read(fd, &byte, 1), 0);
+}
+
+/* A server that waits for the client's close sees it long before the time-out, and one that is slow
+ * may still write, also when the next check has begun. The same holds for what is not HTTP. */
+static void http_answer_without_an_end_is_half_closed(void **state)
+{
+    static const char *const heads[] = {"HTTP/1.1 200 OK\r\n", "nonsense, and a lot of it"};
+    for (size_t i = 0; i < PH_COUNT_OF(heads); i++) {
+        struct place place;
+        char key[96], request[512];
+        int listener = bind_port("check=http://127.0.0.1:%u/", key);
+        assert_int_equal(listen(listener, BACKLOG), 0);
+        place_init(&place, *state);
+        LAUNCH(&place, key, "check.every=1ms", "check.timeout=10m", "--", "sleep", "1000");
+        int fd = take_request(listener, request);
+        assert_writes(fd, heads[i]);
+        int next = take_request(listener, request);
+        await_end_of_file(fd);
+        close(next);
+        next = take_request(listener, request); /* so the node is done with its half-close */
+        assert_writes(fd, "\r\nthe rest");
+        place_end(&place);
+        close(next);
+        close(fd);
+        close(listener);
+    }
+}
+
+/* The time-out is the only verdict. The server gets no end of file before it has answered. */
+static void http_answer_may_come_after_the_time_out(void **state)
+{
     struct place place;
     char key[96], request[512];
     int listener = bind_port("check=http://127.0.0.1:%u/", key);
     assert_int_equal(listen(listener, BACKLOG), 0);
     place_init(&place, *state);
-    LAUNCH(&place, key, "check.every=1h", "check.timeout=10m", "--", "sleep", "1000");
+    LAUNCH(&place, key, "check.every=1h", "check.timeout=200ms", "--", "sleep", "1000");
+    int first = take_request(listener, request);
+    int second = take_request(listener, request); /* so the first is overdue */
+    assert_int_equal(recv(first, request, 1, MSG_DONTWAIT), -1);
+    assert_int_equal(errno, EAGAIN);
+    assert_writes(first, "HTTP/1.1 200 OK\r\n\r\nlate");
+    await_end_of_file(first);
+    assert_int_equal(place_snapshot(&place).ups, 0);
+    place_end(&place);
+    close(second);
+    close(first);
+    close(listener);
+}
+
+/* A third check takes the socket of the first, and so that a write raises no SIGPIPE. */
+static void http_silence_is_cut_by_a_reset(void **state)
+{
+    struct place place;
+    char key[96], request[512];
+    int listener = bind_port("check=http://127.0.0.1:%u/", key);
+    assert_int_equal(listen(listener, BACKLOG), 0);
+    place_init(&place, *state);
+    LAUNCH(&place, key, "check.every=1ms", "check.timeout=200ms", "--", "sleep", "1000");
     struct pollfd end = {.fd = take_request(listener, request), .events = POLLIN};
-    assert_int_equal(write(end.fd, head, strlen(head)), strlen(head));
     assert_int_equal(poll(&end, 1, SOON_MS), 1);
-    assert_int_equal(send(end.fd, "body", 4, MSG_NOSIGNAL), -1);
+    assert_int_equal(send(end.fd, "late", 4, MSG_NOSIGNAL), -1);
     assert_int_equal(errno, ECONNRESET);
+    place_end(&place);
     close(end.fd);
     close(listener);
-    place_end(&place);
+}
+
+struct stream {
+    int fd;
+    size_t piece_bytes;
+};
+
+static bool is_cut(void *arg)
+{
+    static const char piece[65536];
+    const struct stream *stream = arg;
+    return send(stream->fd, piece, stream->piece_bytes, MSG_NOSIGNAL | MSG_DONTWAIT) < 0 &&
+           errno != EAGAIN;
+}
+
+/* A slow one after the time-out, a fast one after 1 MiB. */
+static void http_stream_is_cut(void **state)
+{
+    for (int fast = 0; fast < 2; fast++) {
+        struct place place;
+        char key[96], request[512];
+        int listener = bind_port("check=http://127.0.0.1:%u/", key);
+        assert_int_equal(listen(listener, BACKLOG), 0);
+        place_init(&place, *state);
+        LAUNCH(&place, key, "check.every=1h", fast ? "check.timeout=10m" : "check.timeout=500ms",
+               "--", "sleep", "1000");
+        struct stream stream = {take_request(listener, request), fast ? 65536 : 1};
+        assert_writes(stream.fd, "HTTP/1.1 200 OK\r\n\r\n");
+        assert_true(eventually(is_cut, &stream, SOON_MS));
+        place_end(&place);
+        close(stream.fd);
+        close(listener);
+    }
 }
 
 /* HTTP status 2xx and 3xx succeed, any other answer fails. Only failures in a row count. */
@@ -269,7 +362,10 @@ int main(void)
         cmocka_unit_test(first_success_is_seen_soon),
         TEST(port_that_is_closed_ends_the_program),
         TEST(http_answer_is_read_to_its_end),
-        TEST(http_answer_without_an_end_is_cut),
+        TEST(http_answer_without_an_end_is_half_closed),
+        TEST(http_answer_may_come_after_the_time_out),
+        TEST(http_silence_is_cut_by_a_reset),
+        TEST(http_stream_is_cut),
         TEST(http_status_decides),
         TEST(silence_holds_up_nobody),
         TEST(command_is_asked),

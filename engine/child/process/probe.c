@@ -11,133 +11,169 @@
 #include "engine/base/waiter.h"
 #include "engine/spec/endpoint.h"
 
-enum { PIECE_BYTES = 4096, ANSWER_BYTES_MAX = 1024 * 1024, REST_MS = 100 };
+enum {
+    PIECE_BYTES = 4096,
+    ANSWER_BYTES_MAX = 1024 * 1024,
+    ANSWERED_MS = 100,
+    OVERDUE_MS = 60000,
+};
 
-/* An answer that is not over is cut by a reset: after a plain close the server's next write would
- * raise SIGPIPE. */
-void ph_probe_call_off(struct ph_probe *probe)
+static void hang_up(struct ph_probe_connection *connection)
 {
-    const struct linger reset = {.l_onoff = 1};
-    if (probe->judged && probe->source.fd >= 0)
-        (void)setsockopt(probe->source.fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
-    ph_alarm_cancel(&probe->late);
-    ph_loop_remove(probe->loop, &probe->source);
+    connection->stage = PH_PROBE_CLOSED;
+    ph_alarm_cancel(&connection->late);
+    ph_loop_remove(connection->probe->loop, &connection->source);
 }
 
-static void finish(struct ph_probe *probe, enum ph_probe_answer answer, const char *why)
+/* Ends a connection before the server does. After a reset its next write fails without SIGPIPE,
+ * unless it has seen a half-close. */
+static void cut(struct ph_probe_connection *connection)
 {
-    ph_probe_call_off(probe);
-    probe->done(probe, answer, why);
+    const struct linger reset = {.l_onoff = 1};
+    if (connection->stage >= PH_PROBE_ASKED && connection->stage < PH_PROBE_HALF_CLOSED)
+        (void)setsockopt(connection->source.fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
+    hang_up(connection);
+}
+
+static void enter(struct ph_probe_connection *connection, enum ph_probe_stage stage, uint64_t ms)
+{
+    connection->stage = stage;
+    ph_alarm_limit(connection->probe->loop, &connection->late, ms, ms);
+}
+
+static void finish(struct ph_probe_connection *connection, enum ph_probe_answer answer,
+                   const char *why)
+{
+    hang_up(connection);
+    connection->probe->done(connection->probe, answer, why);
 }
 
 /* If this node lacks descriptors, memory or ports, the program has not failed. */
-static void fail(struct ph_probe *probe, int error)
+static void fail(struct ph_probe_connection *connection, int error)
 {
     bool own = error == EMFILE || error == ENFILE || error == ENOMEM || error == ENOBUFS ||
                error == EADDRNOTAVAIL;
-    finish(probe, own ? PH_PROBE_NOT_ASKED : PH_PROBE_BADLY, strerror(error));
+    finish(connection, own ? PH_PROBE_NOT_ASKED : PH_PROBE_BADLY, strerror(error));
 }
 
+/* A server may serve nobody else until it reads the end of file, hence the half-close. It does not
+ * come earlier, since others take it for the end of the client, and abort the request. */
 static void is_late(struct ph_alarm *alarm)
 {
-    struct ph_probe *probe = ph_container_of(alarm, struct ph_probe, late);
+    struct ph_probe_connection *connection =
+        ph_container_of(alarm, struct ph_probe_connection, late);
+    struct ph_probe *probe = connection->probe;
     char why[64];
-    if (probe->judged) {
-        ph_probe_call_off(probe);
-        return;
-    }
     snprintf(why, sizeof why, "no answer within %llu ms", (unsigned long long)probe->timeout_ms);
-    finish(probe, PH_PROBE_BADLY, why);
+    if (connection->stage == PH_PROBE_CONNECTING) {
+        finish(connection, PH_PROBE_BADLY, why);
+    } else if (connection->stage == PH_PROBE_ASKED) {
+        enter(connection, PH_PROBE_OVERDUE, OVERDUE_MS);
+        probe->done(probe, PH_PROBE_BADLY, why);
+    } else if (connection->stage == PH_PROBE_ANSWERED) {
+        (void)shutdown(connection->source.fd, SHUT_WR);
+        enter(connection, PH_PROBE_HALF_CLOSED, probe->timeout_ms);
+    } else {
+        cut(connection);
+    }
 }
 
 /* ---- HTTP ------------------------------------------------------------------------------------ */
 
-static const char *status_of(const struct ph_probe *probe)
+static const char *status_of(const struct ph_probe_connection *connection)
 {
-    bool http = strncmp(probe->head, "HTTP/1.", sizeof "HTTP/1." - 1) == 0 && probe->head[8] == ' ';
-    return http ? probe->head + sizeof "HTTP/1.1 " - 1 : NULL;
+    const char *head = connection->head;
+    bool http = strncmp(head, "HTTP/1.", sizeof "HTTP/1." - 1) == 0 && head[8] == ' ';
+    return http ? head + sizeof "HTTP/1.1 " - 1 : NULL;
 }
 
-/* The socket stays open for the rest of the answer, since a reset ends some servers and makes
- * others log an error. But not for long: a server may serve nobody else until it is closed. */
-static void judge(struct ph_probe *probe)
+/* An answer that is overdue has had its verdict. */
+static void judge(struct ph_probe_connection *connection)
 {
-    char why[64];
-    const char *status = status_of(probe);
-    if (!status) {
-        finish(probe, PH_PROBE_BADLY, "the answer is not HTTP/1.1");
-        return;
-    }
-    snprintf(why, sizeof why, "HTTP status %.3s", status);
-    probe->judged = true;
-    ph_alarm_limit(probe->loop, &probe->late, REST_MS, REST_MS);
-    probe->done(probe, *status == '2' || *status == '3' ? PH_PROBE_WELL : PH_PROBE_BADLY, why);
+    struct ph_probe *probe = connection->probe;
+    const char *status = status_of(connection);
+    bool awaited = connection->stage == PH_PROBE_ASKED;
+    bool well = status && (*status == '2' || *status == '3');
+    char why[64] = "the answer is not HTTP/1.1";
+    if (status)
+        snprintf(why, sizeof why, "HTTP status %.3s", status);
+    enter(connection, PH_PROBE_ANSWERED, ANSWERED_MS);
+    if (awaited)
+        probe->done(probe, well ? PH_PROBE_WELL : PH_PROBE_BADLY, why);
 }
 
 /* Returns true when `head` has the final status. An interim answer (1xx) ends with an empty
  * line. */
-static bool take_byte(struct ph_probe *probe, char byte)
+static bool take_byte(struct ph_probe_connection *connection, char byte)
 {
-    if (probe->got < PH_PROBE_HEAD) {
-        probe->head[probe->got++] = byte;
-        probe->line_is_empty = false;
-        return probe->got == PH_PROBE_HEAD && !(status_of(probe) && *status_of(probe) == '1');
+    if (connection->got < PH_PROBE_HEAD) {
+        connection->head[connection->got++] = byte;
+        connection->line_is_empty = false;
+        return connection->got == PH_PROBE_HEAD &&
+               !(status_of(connection) && *status_of(connection) == '1');
     }
-    if (byte == '\n' && probe->line_is_empty)
-        probe->got = 0;
+    if (byte == '\n' && connection->line_is_empty)
+        connection->got = 0;
     if (byte != '\r')
-        probe->line_is_empty = byte == '\n';
+        connection->line_is_empty = byte == '\n';
     return false;
+}
+
+/* `got` is the result of the last recv: an error, the end, or too much. */
+static void end_answer(struct ph_probe_connection *connection, ssize_t got)
+{
+    if (connection->stage == PH_PROBE_ASKED && got < 0)
+        fail(connection, errno);
+    else if (connection->stage == PH_PROBE_ASKED)
+        finish(connection, PH_PROBE_BADLY, "the connection was closed without an answer");
+    else if (got > 0)
+        cut(connection);
+    else
+        hang_up(connection);
 }
 
 static void answer_ready(struct ph_source *source, uint32_t events)
 {
-    struct ph_probe *probe = ph_container_of(source, struct ph_probe, source);
+    struct ph_probe_connection *connection =
+        ph_container_of(source, struct ph_probe_connection, source);
     char piece[PIECE_BYTES];
     (void)events;
     ssize_t got = recv(source->fd, piece, sizeof piece, 0);
     if (got < 0 && (errno == EAGAIN || errno == EINTR))
         return;
-    probe->bytes += got > 0 ? (size_t)got : 0;
-    bool over = got <= 0 || probe->bytes > ANSWER_BYTES_MAX;
-    if (over && probe->judged) {
-        probe->judged = got != 0; /* at its end there is nothing to cut */
-        ph_probe_call_off(probe);
+    connection->bytes += got > 0 ? (size_t)got : 0;
+    if (got <= 0 || connection->bytes > ANSWER_BYTES_MAX) {
+        end_answer(connection, got);
         return;
     }
-    if (got < 0)
-        fail(probe, errno);
-    else if (over)
-        finish(probe, PH_PROBE_BADLY, "the connection was closed without an answer");
-    if (over || probe->judged)
-        return;
-    for (ssize_t i = 0; i < got; i++) {
-        if (take_byte(probe, piece[i])) {
-            judge(probe);
+    for (ssize_t i = 0; i < got && connection->stage < PH_PROBE_ANSWERED; i++) {
+        if (take_byte(connection, piece[i])) {
+            judge(connection);
             return;
         }
     }
 }
 
 /* Sends the request at once, because it fits into the buffer of a new socket. */
-static void request(struct ph_probe *probe, const char *path)
+static void request(struct ph_probe_connection *connection, const char *path)
 {
     struct ph_text text = PH_TEXT_INIT;
-    const char *host = probe->target + sizeof "http://" - 1;
+    const char *host = connection->probe->target + sizeof "http://" - 1;
     ph_text_printf(&text,
                    "GET %s HTTP/1.1\r\nHost: %.*s\r\nUser-Agent: prochub\r\nAccept: */*\r\n"
                    "Connection: close\r\n\r\n",
                    *path ? path : "/", (int)(path - host), host);
-    ssize_t sent = send(probe->source.fd, text.data, text.length, MSG_NOSIGNAL);
+    ssize_t sent = send(connection->source.fd, text.data, text.length, MSG_NOSIGNAL);
     int error = sent < 0 ? errno : EMSGSIZE;
     bool whole = sent == (ssize_t)text.length;
     ph_text_fini(&text);
     if (!whole) {
-        fail(probe, error);
+        fail(connection, error);
         return;
     }
-    probe->source.ready = answer_ready;
-    ph_loop_modify(probe->loop, &probe->source, EPOLLIN);
+    connection->stage = PH_PROBE_ASKED;
+    connection->source.ready = answer_ready;
+    ph_loop_modify(connection->probe->loop, &connection->source, EPOLLIN);
 }
 
 /* ---- The connection -------------------------------------------------------------------------- */
@@ -155,7 +191,8 @@ static bool is_alone(int fd)
 
 static void connected(struct ph_source *source, uint32_t events)
 {
-    struct ph_probe *probe = ph_container_of(source, struct ph_probe, source);
+    struct ph_probe_connection *connection =
+        ph_container_of(source, struct ph_probe_connection, source);
     struct ph_endpoint endpoint;
     const char *path;
     int error = 0;
@@ -164,15 +201,16 @@ static void connected(struct ph_source *source, uint32_t events)
     if (getsockopt(source->fd, SOL_SOCKET, SO_ERROR, &error, &length) < 0)
         error = errno;
     if (error || is_alone(source->fd))
-        fail(probe, error ? error : ECONNREFUSED);
-    else if (ph_endpoint_parse_http(probe->target, &endpoint, &path) == 0)
-        request(probe, path);
+        fail(connection, error ? error : ECONNREFUSED);
+    else if (ph_endpoint_parse_http(connection->probe->target, &endpoint, &path) == 0)
+        request(connection, path);
     else
-        finish(probe, PH_PROBE_WELL, "");
+        finish(connection, PH_PROBE_WELL, "");
 }
 
-static int begin(struct ph_probe *probe)
+static int begin(struct ph_probe_connection *connection)
 {
+    const struct ph_probe *probe = connection->probe;
     struct ph_endpoint endpoint;
     const char *path;
     if (ph_endpoint_parse(probe->target, false, &endpoint, NULL) &&
@@ -183,28 +221,38 @@ static int begin(struct ph_probe *probe)
         return -errno;
     int error =
         connect(fd, (const struct sockaddr *)&endpoint.address, endpoint.length) < 0 ? errno : 0;
-    int rc = ph_loop_add(probe->loop, &probe->source, fd, EPOLLOUT);
+    int rc = ph_loop_add(probe->loop, &connection->source, fd, EPOLLOUT);
     return rc < 0 || error == EINPROGRESS ? rc : -error;
-}
-
-void ph_probe_ask(struct ph_probe *probe, const char *target, uint64_t timeout_ms)
-{
-    ph_probe_call_off(probe); /* the rest of the last answer */
-    probe->target = target;
-    probe->timeout_ms = timeout_ms;
-    probe->got = probe->bytes = 0;
-    probe->judged = false;
-    memset(probe->head, 0, sizeof probe->head);
-    probe->source.ready = connected;
-    ph_alarm_limit(probe->loop, &probe->late, timeout_ms, timeout_ms);
-    int rc = begin(probe);
-    if (rc < 0)
-        fail(probe, -rc);
 }
 
 void ph_probe_init(struct ph_probe *probe, struct ph_loop *loop,
                    void (*done)(struct ph_probe *, enum ph_probe_answer, const char *why))
 {
-    *probe = (struct ph_probe){.loop = loop, .done = done, .source = {.fd = -1}};
-    probe->late.ring = is_late;
+    *probe = (struct ph_probe){.loop = loop, .done = done};
+    for (size_t i = 0; i < PH_COUNT_OF(probe->connections); i++)
+        probe->connections[i] = (struct ph_probe_connection){
+            .probe = probe, .source = {.fd = -1}, .late = {.ring = is_late}};
+}
+
+void ph_probe_ask(struct ph_probe *probe, const char *target, uint64_t timeout_ms)
+{
+    if (probe->connections[probe->newest].stage != PH_PROBE_CLOSED)
+        probe->newest = !probe->newest;
+    struct ph_probe_connection *connection = &probe->connections[probe->newest];
+    cut(connection);
+    probe->target = target;
+    probe->timeout_ms = timeout_ms;
+    connection->got = connection->bytes = 0;
+    memset(connection->head, 0, sizeof connection->head);
+    connection->source.ready = connected;
+    enter(connection, PH_PROBE_CONNECTING, timeout_ms);
+    int rc = begin(connection);
+    if (rc < 0)
+        fail(connection, -rc);
+}
+
+void ph_probe_call_off(struct ph_probe *probe)
+{
+    for (size_t i = 0; i < PH_COUNT_OF(probe->connections); i++)
+        cut(&probe->connections[i]);
 }
