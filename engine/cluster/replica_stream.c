@@ -221,14 +221,16 @@ static void serve_newcomers(struct ph_hub *hub, struct ph_stream *stream)
     }
 }
 
+/* A replica that this node has only lost sight of may have been promoted. */
 static void note_replicas(const struct ph_hub *hub, struct ph_stream *stream)
 {
+    const struct ph_cluster *cluster = hub->cluster;
     const struct ph_replica *at = ph_entry_first_replica_rcu(stream->entry);
     while (at && !receives(hub, at))
         at = ph_replica_next_rcu(at);
     if (at)
         stream->replicated_ms = PH_NEVER;
-    else if (stream->replicated_ms == PH_NEVER)
+    else if (stream->replicated_ms == PH_NEVER && cluster->same_view_ms && cluster->in_view > 1)
         stream->replicated_ms = hub->now_ms;
 }
 

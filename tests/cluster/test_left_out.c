@@ -93,6 +93,30 @@ static void child_with_a_warm_replica_is_not_merged(void **state)
         assert_null(strstr(fc_state(c, fc_id(i)), " + "));
 }
 
+/* It is left out only when the first link returns, long after it has lost its replicas. */
+static void child_is_not_merged_after_a_heal_in_two_steps(void **state)
+{
+    struct fake_cluster *c = *state;
+    uint64_t had;
+    stream_states(c);
+    unsigned out = break_one_pair(c, "c-[1..30]", &had);
+    fc_heal(c);
+    fc_settle(c);
+    unsigned own = 1;
+    while (fc_where(c, fc_id(own)) != (int)out)
+        assert_true(++own <= 30);
+    fc_split(c, 1u << out);
+    fc_run(c, 20000);
+    fc_heal(c);
+    fc_cut(c, 0, 2);
+    fc_cut(c, 2, 0);
+    fc_run(c, 30000);
+    assert_true(fc_hub(c, out)->hub.fenced);
+    fc_heal(c);
+    fc_settle(c);
+    assert_null(strstr(fc_state(c, fc_id(own)), " + "));
+}
+
 /* The drain of the others has ended its replica. */
 static void child_that_has_lost_its_replica_is_saved(void **state)
 {
@@ -175,6 +199,7 @@ int main(void)
         TEST(states_of_a_node_that_is_left_out_are_merged),
         TEST(node_that_was_left_out_resumes_with_its_states),
         TEST(child_with_a_warm_replica_is_not_merged),
+        TEST(child_is_not_merged_after_a_heal_in_two_steps),
         TEST(child_that_has_lost_its_replica_is_saved),
         TEST(child_that_is_tied_to_a_left_out_node_resumes),
         TEST(stop_removes_the_state_of_a_left_out_node),
