@@ -340,10 +340,7 @@ static void use_next_spec(struct ph_hub *hub, struct ph_child *child)
     if (!supervision || !supervision->next_spec)
         return;
     ph_repeat_changes(hub, child, supervision->next_spec);
-    if (ph_child_spec_rcu(child)->listen) /* it may wait long, and another child want the port */
-        ph_child_update_spec(child, supervision->next_spec);
-    else
-        ph_child_replace_spec(child, supervision->next_spec);
+    ph_child_replace_spec(child, supervision->next_spec);
     supervision->next_spec = NULL;
 }
 
@@ -579,6 +576,7 @@ static bool has_to_wait_for_place(struct ph_hub *hub, struct ph_child *child)
 /* The place comes last, since a child that has waited on its source does not wait again. */
 void ph_super_launch(struct ph_hub *hub, struct ph_child *child)
 {
+    bool has_socket = ph_child_spec_rcu(child)->listen != NULL;
     ph_super_clear_deadline(hub, child);
     use_next_spec(hub, child);
     if (child->supervision) {
@@ -586,8 +584,11 @@ void ph_super_launch(struct ph_hub *hub, struct ph_child *child)
         leave_queue(hub, child->supervision); /* also if it goes on waiting, for something else */
     }
     if (has_to_wait_for_time(hub, child) || has_to_wait(hub, child) ||
-        (ph_hub_guides(hub, ph_child_spec_rcu(child)) && has_to_wait_for_place(hub, child)))
+        (ph_hub_guides(hub, ph_child_spec_rcu(child)) && has_to_wait_for_place(hub, child))) {
+        if (has_socket) /* it may wait for the child that is to take its former port */
+            ph_child_order(child, (struct ph_order){.type = PH_ORDER_UPDATE});
         return;
+    }
     if (!ph_super_is_tried(child))
         ph_super_set_state(hub, child, PH_STATE_STARTING);
     struct ph_spec *plain = NULL;
