@@ -161,6 +161,22 @@ static void other_groups_are_told_from_the_top_down(void **state)
     assert_saves(&stop, "ready\nready\ntold\nsaved\nworker\n");
 }
 
+/* It is younger than the stop, but older than the signal that its group gets. */
+static void job_of_a_group_that_is_told_later_has_its_time(void **state)
+{
+    struct stop stop;
+    launch_script(&stop, *state, "env.JOB=sh -c \"$DAEMON\"",
+                  "trap 'kill -USR1 $!' TERM; "
+                  "setsid sh -c 'trap \"$JOB\" USR1; echo armed; while :; do sleep 0.01; done' & "
+                  "while :; do sleep 0.01; done");
+    await_output(&stop, "armed\n");
+    place_order(&stop.place, PH_ORDER_STOP);
+    await_output(&stop, "ready\n");
+    assert_int_equal(kill(stop.main_pid, SIGKILL), 0);
+    await_output(&stop, "told\n");
+    assert_saves(&stop, "armed\nready\ntold\nsaved\n");
+}
+
 /* Its parent has ended before the stop. When the main process ends, it ignores further signals. */
 static void orphan_has_its_time(void **state)
 {
@@ -452,6 +468,7 @@ int main(int argc, char **argv)
         TEST(other_groups_are_told_next),
         TEST(other_group_below_a_deaf_shell_is_told),
         TEST(other_groups_are_told_from_the_top_down),
+        TEST(job_of_a_group_that_is_told_later_has_its_time),
         TEST(orphan_has_its_time),
         TEST(daemon_that_leaves_its_group_is_not_told_again),
         TEST(stray_that_the_stop_has_missed_has_its_time),

@@ -254,12 +254,13 @@ static void note_hearer(struct ph_tree *tree, pid_t pid)
         (struct ph_hearer){.pid = pid, .born_ms = ph_proctree_born_ms(pid)};
 }
 
-/* A stray counts until it is reaped, which saves reading /proc in each sweep. */
-static bool is_there(struct ph_keeper *keeper, const struct ph_tree *tree,
-                     const struct ph_hearer *hearer)
+/* Forgets one that has ended. A stray counts until it is reaped, which saves reading /proc. */
+static bool is_there(struct ph_keeper *keeper, const struct ph_tree *tree, struct ph_hearer *hearer)
 {
     const struct ph_known *known = find_known(keeper, hearer->pid);
-    return known ? known->tree == tree : ph_proctree_runs(hearer->pid, hearer->born_ms);
+    if (known ? known->tree != tree : !ph_proctree_runs(hearer->pid, hearer->born_ms))
+        hearer->pid = 0;
+    return hearer->pid != 0;
 }
 
 static bool is_below_a_hearer(const struct ph_keeper *keeper, const struct ph_tree *tree, pid_t pid)
@@ -451,26 +452,31 @@ static bool tell_group(const struct ph_keeper *keeper, struct ph_tree *tree, pid
 {
     pid_t group = getpgid(hearer);
     if (!ph_pids_has(&tree->told, group) && group > 1 && group != keeper->self &&
-        tree->told.count < NOTED_MAX && !is_below_a_hearer(keeper, tree, hearer) &&
-        tell_to_end(-group, tree->stop_signal))
-        note(&tree->told, group);
+        tree->told.count < NOTED_MAX && !is_below_a_hearer(keeper, tree, hearer)) {
+        note_descendants(keeper, tree, hearer); /* it may have begun more since the stop */
+        if (tell_to_end(-group, tree->stop_signal))
+            note(&tree->told, group);
+    }
     return ph_pids_has(&tree->told, group);
 }
 
 /* Is anything of a spared tree still on its way out? Other groups get the signal only after the
- * main one. Forgets the hearers that have ended. */
+ * main one. A look at /proc is dear, so it is left out where it cannot change the answer. */
 static bool still_ends(struct ph_keeper *keeper, struct ph_tree *tree)
 {
     bool any = false;
     for (size_t i = 0; i < tree->hearer_count; i++) {
         struct ph_hearer *hearer = &tree->hearers[i];
-        if (hearer->pid && !is_there(keeper, tree, hearer))
-            hearer->pid = 0;
-        if (hearer->pid && (hearer->first || getpgid(hearer->pid) == tree->pid))
+        if (hearer->pid && (hearer->first || getpgid(hearer->pid) == tree->pid) &&
+            is_there(keeper, tree, hearer))
             return true;
     }
-    for (size_t i = 0; i < tree->hearer_count; i++)
-        any |= tree->hearers[i].pid && tell_group(keeper, tree, tree->hearers[i].pid);
+    for (size_t i = 0; i < tree->hearer_count; i++) {
+        pid_t pid = tree->hearers[i].pid;
+        if (pid && !(any && ph_pids_has(&tree->told, getpgid(pid))) &&
+            is_there(keeper, tree, &tree->hearers[i]))
+            any |= tell_group(keeper, tree, pid);
+    }
     return any;
 }
 
