@@ -86,6 +86,11 @@ static bool has_spoken(void *arg)
     return place_output(arg).count > 0;
 }
 
+static bool has_spoken_twice(void *arg)
+{
+    return place_output(arg).count > 1;
+}
+
 /* A program is up when its port accepts connections, however late. When the port is closed, the
  * program gets the stop signal, and its exit has the reason. */
 static void port_that_is_closed_ends_the_program(void **state)
@@ -189,6 +194,28 @@ static void http_answer_may_come_after_the_time_out(void **state)
     place_end(&place);
     close(second);
     close(first);
+    close(listener);
+}
+
+/* A program that is answering when it is told to stop may finish that, and then save its data. */
+static void http_answer_may_come_after_a_stop(void **state)
+{
+    struct place place;
+    char key[96], request[512];
+    int listener = bind_port("check=http://127.0.0.1:%u/", key);
+    assert_int_equal(listen(listener, BACKLOG), 0);
+    place_init(&place, *state);
+    LAUNCH(&place, key, "check.timeout=1h", "--", "sh", "-c",
+           "trap 'echo told' TERM; echo armed; while :; do sleep 1000 & wait; done");
+    int asked = take_request(listener, request);
+    assert_true(eventually(has_spoken, &place, SOON_MS));
+    place_order(&place, PH_ORDER_STOP);
+    assert_true(eventually(has_spoken_twice, &place, SOON_MS));
+    assert_writes(asked, "HTTP/1.1 200 OK\r\n\r\nlate");
+    await_end_of_file(asked);
+    assert_int_equal(place_snapshot(&place).ups, 0);
+    place_end(&place);
+    close(asked);
     close(listener);
 }
 
@@ -364,6 +391,7 @@ int main(void)
         TEST(http_answer_is_read_to_its_end),
         TEST(http_answer_without_an_end_is_half_closed),
         TEST(http_answer_may_come_after_the_time_out),
+        TEST(http_answer_may_come_after_a_stop),
         TEST(http_silence_is_cut_by_a_reset),
         TEST(http_stream_is_cut),
         TEST(http_status_decides),

@@ -60,7 +60,8 @@ void ph_check_update(struct ph_check *, struct ph_spec *);
 uint64_t ph_check_next_pause_ms(uint64_t pause_ms);
 /* Failures do not count until then; 0: they count from now on. */
 void ph_check_spare(struct ph_check *, uint64_t until_ms);
-/* Ends the checks and cancels a running one. May also be called when none has begun. */
+/* Ends the checks and cancels a running one. May also be called when none has begun. The
+ * connections of `probe` stay until the program has ended (ph_probe_close). */
 void ph_check_end(struct ph_check *);
 
 #endif

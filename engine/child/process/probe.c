@@ -253,6 +253,15 @@ void ph_probe_ask(struct ph_probe *probe, const char *target, uint64_t timeout_m
 
 void ph_probe_call_off(struct ph_probe *probe)
 {
+    struct ph_probe_connection *connection = &probe->connections[probe->newest];
+    if (connection->stage == PH_PROBE_CONNECTING)
+        hang_up(connection);
+    else if (connection->stage == PH_PROBE_ASKED)
+        enter(connection, PH_PROBE_OVERDUE, probe->timeout_ms);
+}
+
+void ph_probe_close(struct ph_probe *probe)
+{
     for (size_t i = 0; i < PH_COUNT_OF(probe->connections); i++)
         cut(&probe->connections[i]);
 }

@@ -63,6 +63,8 @@ void ph_probe_init(struct ph_probe *, struct ph_loop *,
 /* Starts a probe; none may await its verdict. `target` is a valid `check` of a spec, but not exec:…
  */
 void ph_probe_ask(struct ph_probe *, const char *target, uint64_t timeout_ms);
-void ph_probe_call_off(struct ph_probe *); /* cancels a running probe, and closes the sockets */
+/* A running probe gets no verdict. Its answer is still awaited, for another time-out. */
+void ph_probe_call_off(struct ph_probe *);
+void ph_probe_close(struct ph_probe *); /* the program has ended: closes the sockets */
 
 #endif

@@ -139,6 +139,7 @@ static void release(struct ph_process *process)
     ph_process_notify_close(process);
     ph_alarm_cancel(&process->alive);
     ph_process_check_end(process);
+    ph_probe_close(&process->check.probe);
     ph_alarm_cancel(&process->watchdog);
     atomic_store_explicit(&process->pid, 0, memory_order_relaxed);
     atomic_store_explicit(&process->ready, false, memory_order_relaxed);
