@@ -699,7 +699,7 @@ bool ph_journal_stays(const struct ph_hub *hub)
     return journal->on && (!journal->emptied || journal->failed);
 }
 
-void ph_journal_stay(struct ph_hub *hub)
+void ph_journal_refill(struct ph_hub *hub)
 {
     struct ph_journal *journal = journal_of(hub);
     journal->heirs_until_ms = 0;

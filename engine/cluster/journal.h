@@ -111,7 +111,7 @@ void ph_journal_work(struct ph_hub *); /* does one slice */
 bool ph_journal_has_ended(struct ph_hub *);
 bool ph_journal_stays(const struct ph_hub *);
 /* The leave is called off: a journal that was emptied for it is written again. */
-void ph_journal_stay(struct ph_hub *);
+void ph_journal_refill(struct ph_hub *);
 /* The hub has left its cluster and forgotten the intents: new ones belong to another cluster. */
 void ph_journal_begin_anew(struct ph_hub *);
 

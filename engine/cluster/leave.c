@@ -211,7 +211,7 @@ static void call_off(struct ph_hub *hub, const char *why)
 {
     struct ph_cluster *cluster = hub->cluster;
     ph_quorum_stay(cluster);
-    ph_journal_stay(hub);
+    ph_journal_refill(hub);
     cluster->leave_asked = cluster->leaving = false;
     ph_mail_forget_flush(cluster);
     ph_member_set_leaving(cluster->members[0], false);
