@@ -164,6 +164,8 @@ static int collect(struct ph_includes *includes, const struct ph_script *script,
             !ph_word_is(&line->words[0], "source"))
             continue;
         rc = ph_includes_find(includes, ph_script_name(script), &line->words[1], error);
+        if (rc != PH_ELIMIT)
+            rc = 0; /* as a file that cannot be read, it fails when its statement runs */
     }
     return rc;
 }

@@ -77,6 +77,8 @@ ln -s parts.d "$DIR/parts.d" # unlike a lack of rights this holds for root, too
 expect_code 1 on parts reload
 has 'parts.d/\*.conf: .*symbolic links' "$DIR/err"
 expect 2 on parts count
+node loop -c "$DIR/parts.conf" # a node begins all the same
+has 'symbolic links' "$DIR/loop.log"
 mv -T "$DIR/parts.d" "$DIR/loop"
 mv "$DIR/parts.away" "$DIR/parts.d"
 expect_code 0 on parts reload 'wait children = 1'
