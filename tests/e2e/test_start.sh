@@ -50,7 +50,10 @@ on 'stop late' >/dev/null
 # Ends that are forgotten share one wait, and are not said to go on. None is taken for a success.
 on 'hub set remember=0' >/dev/null
 expect_code 1 on "start brief-[1..60] wait=exit timeout=${SOON}s -- false"
-[ "$(grep -c 'no node knows how.*remember=' "$DIR/err")" = 60 ] || fail "$(head -n 5 "$DIR/err")"
+has 'no node knows how.*remember=' "$DIR/err"
+# A look may still see an end amid the step that forgets it.
+told='brief-[0-9]+(: exited with code 1$| has ended, and no node knows how.*remember=)'
+[ "$(grep -cE "$told" "$DIR/err")" = 60 ] || fail "$(grep -vE "$told" "$DIR/err" | head -n 5)"
 
 # A node that does not answer holds up the wait no longer than its time-out.
 kill -STOP "$n2"
