@@ -34,7 +34,8 @@ static unsigned common_flags(const struct ph_hub *hub)
             cluster->members[slot]->intents_echoed < cluster->members[slot]->sync.intents_sent;
     }
     return (cluster->leaving ? PH_HEARTBEAT_LEAVING : 0u) |
-           (ph_cluster_may_stay(hub) ? PH_HEARTBEAT_MAY_STAY : 0u) |
+           (ph_cluster_may_stay(hub) || ph_cluster_stays_as_last(hub) ? PH_HEARTBEAT_MAY_STAY
+                                                                      : 0u) |
            (hub->fenced ? PH_HEARTBEAT_FENCED : 0u) |
            (ph_member_may_own(cluster->members[0]) ? PH_HEARTBEAT_OWNS : 0u) |
            (holds ? PH_HEARTBEAT_HOLDS : 0u) | (asks ? PH_HEARTBEAT_ASKS : 0u) |

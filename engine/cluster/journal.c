@@ -274,9 +274,10 @@ static void await_renewal(struct ph_journal *journal)
 static void fail(struct ph_hub *hub, const char *why)
 {
     struct ph_journal *journal = journal_of(hub);
-    if (!journal->failed)
+    if (!journal->failed || journal->refilling)
         ph_hub_record(hub, "journal_failed", "", 0,
                       "%s; what is wanted from now on is lost with this node", why);
+    journal->refilling = false;
     await_renewal(journal);
     ph_wheel_add(&hub->wheel, &journal->retry.timer, hub->now_ms + RETRY_MS);
 }
@@ -287,9 +288,9 @@ static void renewed(struct ph_hub *hub, uint64_t bytes)
     struct ph_journal *journal = journal_of(hub);
     journal->renewed_bytes = bytes;
     journal->flawed = false;
-    if (journal->failed)
+    if (journal->failed && !journal->refilling)
         ph_hub_record(hub, "journal_kept", "", 0, "all that is wanted is on the disk again");
-    journal->failed = false;
+    journal->failed = journal->refilling = false;
 }
 
 /* A member that waits for this disk hears of its progress at once. */
@@ -602,6 +603,13 @@ static void empty(struct ph_hub *hub)
 
 enum heir { HEIR_NONE, HEIR_SILENT, HEIR_ANSWERED };
 
+/* After `leave` the node goes on by itself, so its journal is emptied also if the members that stay
+ * are drained, or if there are none. */
+static bool goes_on_alone(const struct ph_hub *hub)
+{
+    return hub->cluster->leave_asked && !hub->stopping;
+}
+
 /* May the journal stay although other nodes go on? Not after `leave`, when the node goes on by
  * itself. Nor under a quorum: the node would return with a vote that the others count no more. */
 static bool may_be_kept(const struct ph_hub *hub)
@@ -631,7 +639,8 @@ static enum heir best_heir(const struct ph_hub *hub)
     for (uint16_t slot = 1; slot < cluster->count && best != HEIR_ANSWERED; slot++) {
         const struct ph_member *member = cluster->members[slot];
         bool fails = (member->flags & PH_HEARTBEAT_DISK_FAILS) && may_be_kept(hub);
-        if (ph_member_may_own(member) && !fails)
+        bool stays = member->info.in_view && !member->leaving;
+        if ((goes_on_alone(hub) ? stays : ph_member_may_own(member)) && !fails)
             best = member->answered && !is_writing(hub, member) ? HEIR_ANSWERED : HEIR_SILENT;
     }
     return best;
@@ -667,7 +676,8 @@ bool ph_journal_has_ended(struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
     struct ph_journal *journal = journal_of(hub);
-    bool heirs = cluster->in_view > 1 && ph_members_rcu(hub)->owners.count > 0;
+    bool heirs =
+        cluster->in_view > 1 && (ph_members_rcu(hub)->owners.count > 0 || goes_on_alone(hub));
     if (!journal->on)
         return true;
     if (journal->failed)
@@ -681,7 +691,7 @@ bool ph_journal_has_ended(struct ph_hub *hub)
     enum heir heir = heirs && !journal->emptied ? best_heir(hub) : HEIR_NONE;
     if (heir == HEIR_SILENT)
         return false;
-    if (heir == HEIR_ANSWERED) {
+    if (heir == HEIR_ANSWERED || (goes_on_alone(hub) && !journal->emptied)) {
         journal->emptied = true;
         journal->renewing = false;
         empty(hub);
@@ -706,6 +716,7 @@ void ph_journal_refill(struct ph_hub *hub)
     if (!journal->emptied)
         return;
     journal->emptied = false;
+    journal->refilling = !journal->failed;
     await_renewal(journal);
     ph_wheel_cancel(&hub->wheel, &journal->retry.timer);
     begin_renewal(hub);

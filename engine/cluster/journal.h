@@ -51,6 +51,7 @@ struct ph_journal {
     bool restoring;   /* it is being read */
     bool failed;      /* a write has failed; ends with a renewal */
     bool idle;        /* failed: writes wait for the renewal */
+    bool refilling;   /* failed, but only since it was emptied for a leave that is called off */
     bool copy_failed; /* the copy outside of the state directory is behind */
     bool renewing;
     bool walked;      /* renewal: all entries were copied */

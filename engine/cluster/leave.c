@@ -10,7 +10,8 @@
  *   5. ph_cluster_has_left     its hub continues with a new generation, and may join again
  *
  * Steps 4 and 5 follow only after the command `leave`. That is called off in step 1 if no other
- * node takes the children, and by a fence until the node has given up its vote.
+ * node takes the children; until the node has given up its vote also by a fence, or if no member
+ * stays.
  */
 #include "engine/base/error.h"
 #include "engine/base/op.h"
@@ -240,6 +241,12 @@ static void stay_cut_off(struct ph_hub *hub)
     call_off(hub, "this node was cut off, so it stays: repeat `leave` when it reaches the others");
 }
 
+static void stay_as_last(struct ph_hub *hub)
+{
+    ph_hub_record_text(hub, "leave_aborted", "", 0, "no other node stays");
+    call_off(hub, "the other nodes are lost or leave, too, so this one stays: see `nodes`");
+}
+
 /* Will a member call its leave off when it hears that this node ends, and take the children? */
 static bool has_heir_to_come(const struct ph_cluster *cluster)
 {
@@ -315,6 +322,8 @@ void ph_cluster_review_leave(struct ph_hub *hub)
         stay_cut_off(hub);
     else if (is_stuck(hub))
         stay_with_children(hub);
+    else if (ph_cluster_stays_as_last(hub) && !does_anyone_stay(hub->cluster))
+        stay_as_last(hub);
     finish_leave(hub);
     abandon(hub);
     leave_requests_to_others(hub);

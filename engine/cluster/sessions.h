@@ -106,6 +106,15 @@ void ph_cluster_flush_full(struct ph_hub *);
 void ph_cluster_review_leave(struct ph_hub *); /* at the end of a step: has the last child gone? */
 void ph_cluster_has_left(struct ph_hub *);     /* all intents of the hub are deleted */
 
+/* Will this node call its `leave` off if no member stays? It may be the last one that knows the
+ * children, also those that ran elsewhere. */
+static inline bool ph_cluster_stays_as_last(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    return cluster->leave_asked && !hub->stopping && !hub->fenced && !cluster->forgetting &&
+           !cluster->quorum.left.clock && ph_directory_wanted_count(cluster->directory);
+}
+
 /* Will this node call its `leave` off if no other one takes the children? Those that stop need no
  * other node, but it stays for one that hangs. */
 static inline bool ph_cluster_may_stay(const struct ph_hub *hub)

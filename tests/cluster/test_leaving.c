@@ -399,37 +399,6 @@ static void leave_is_refused_if_the_others_are_drained(void **state)
     fc_destroy(c);
 }
 
-/* One node of three is down, so the one that leaves keeps its vote. It loses the other one between
- * emptying its journal and its goodbye, and is the last that knows the children. */
-static void leave_that_is_called_off_fills_the_journal_again(void **state)
-{
-    (void)state;
-    struct fake_cluster *c = fc_create(0, MAJORITY);
-    c->keeps = true;
-    for (unsigned node = 0; node < 3; node++)
-        fc_begin(c, node, MAJORITY);
-    fc_link_all(c);
-    fc_settle(c);
-    fc_kill(c, 2, false);
-    fc_run(c, 8000);
-    fc_start(c, 0, "a-[1..12]");
-    c->stalled = 1;
-    struct ph_op *leave = fc_leave(c, 0);
-    fc_run(c, 5000);
-    assert_true(fc_hub(c, 0)->hub.cluster->journal.emptied);
-    fc_kill(c, 1, false);
-    assert_int_equal(fc_wait(c, leave, 20000), PH_EREFUSED);
-    c->stalled = 0;
-    fc_run(c, 100);
-    fc_kill(c, 0, false);
-    fc_begin(c, 0, MAJORITY);
-    fc_begin(c, 2, MAJORITY);
-    fc_link_all(c);
-    fc_run(c, 20000);
-    assert_int_equal(fc_local(c, 0) + fc_local(c, 2), 12);
-    fc_destroy(c);
-}
-
 /* The others would count it for their quorum for good. The next leave lowers the size. */
 static void leave_is_refused_if_the_node_is_cut_off(void **state)
 {
@@ -731,7 +700,6 @@ int main(void)
         cmocka_unit_test(goodbye_gives_unread_messages_back),
         cmocka_unit_test(leave_counts_what_it_hands_over),
         cmocka_unit_test(leave_is_refused_if_the_others_are_drained),
-        cmocka_unit_test(leave_that_is_called_off_fills_the_journal_again),
         cmocka_unit_test(leave_is_refused_if_the_node_is_cut_off),
         cmocka_unit_test(leave_is_refused_if_a_child_keeps_coming_back),
         cmocka_unit_test(leave_stops_no_child_that_nobody_keeps),

@@ -1,0 +1,107 @@
+/* What `leave` does with the hub's children and its journal if the other nodes cannot take them. */
+#include "tests/lib/fakecluster_quorum.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+static struct fake_cluster *create_with_journals(unsigned nodes, const char *options)
+{
+    struct fake_cluster *c = fc_create(0, options);
+    c->keeps = true;
+    for (unsigned node = 0; node < nodes; node++)
+        fc_begin(c, node, options);
+    fc_link_all(c);
+    fc_settle(c);
+    return c;
+}
+
+/* It has no child of its own, and the other node has died unnoticed. */
+static void last_node_that_knows_the_children_stays(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    fc_start(c, 0, "a-[1..12]");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "a-[1..12]", "n2"), 5000), 0);
+    fc_settle(c);
+    fc_kill(c, 1, true);
+    assert_int_equal(fc_wait(c, fc_leave(c, 0), 20000), PH_EREFUSED);
+    fc_settle(c);
+    assert_int_equal(fc_local(c, 0), 12);
+    fc_destroy(c);
+}
+
+/* The slow disk of the one that leaves is all that it still waits for. */
+static void node_that_ends_hands_over_to_an_empty_one_that_leaves(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_journals(2, "");
+    fc_start(c, 0, "a-[1..12]");
+    c->stalled = 1;
+    struct ph_op *leave = fc_leave(c, 0);
+    fc_run(c, 5000);
+    assert_int_equal(fc_local(c, 0), 0);
+    struct ph_op *end = fc_begin_end(c, 1);
+    assert_int_equal(fc_wait(c, leave, 20000), PH_EREFUSED);
+    c->stalled = 0;
+    assert_int_equal(fc_wait(c, end, 20000), 0);
+    assert_int_equal(fc_local(c, 0), 12);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "child_moved"), 12);
+    fc_destroy(c);
+}
+
+/* Otherwise its next start would run the children of its former hub. */
+static void leave_beside_a_drained_node_empties_the_journal(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_journals(2, "");
+    fc_start(c, 0, "a-[1..12]");
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n1", true), 5000), 0);
+    struct ph_op *drain = fc_drain(c, 0, "n2", true);
+    fc_run(c, 1000);
+    assert_int_equal(fc_wait(c, fc_leave(c, 0), 20000), 0);
+    (void)fc_wait(c, drain, 1000);
+    fc_kill(c, 0, false);
+    fc_begin(c, 0, "");
+    fc_run(c, 20000);
+    assert_int_equal(ph_directory_wanted_count(fc_hub(c, 0)->hub.directory), 0);
+    fc_destroy(c);
+}
+
+/* One node of three is down, so the one that leaves keeps its vote. It loses the other one between
+ * emptying its journal and its goodbye, and is the last that knows the children. */
+static void leave_that_is_called_off_fills_the_journal_again(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_journals(3, "partition=majority");
+    fc_kill(c, 2, false);
+    fc_run(c, 8000);
+    fc_start(c, 0, "a-[1..12]");
+    c->stalled = 1;
+    struct ph_op *leave = fc_leave(c, 0);
+    fc_run(c, 5000);
+    assert_true(fc_hub(c, 0)->hub.cluster->journal.emptied);
+    fc_kill(c, 1, false);
+    assert_int_equal(fc_wait(c, leave, 20000), PH_EREFUSED);
+    c->stalled = 0;
+    fc_run(c, 100);
+    fc_kill(c, 0, false);
+    fc_begin(c, 0, "partition=majority");
+    fc_begin(c, 2, "partition=majority");
+    fc_link_all(c);
+    fc_run(c, 20000);
+    assert_int_equal(fc_local(c, 0) + fc_local(c, 2), 12);
+    fc_destroy(c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(last_node_that_knows_the_children_stays),
+        cmocka_unit_test(node_that_ends_hands_over_to_an_empty_one_that_leaves),
+        cmocka_unit_test(leave_beside_a_drained_node_empties_the_journal),
+        cmocka_unit_test(leave_that_is_called_off_fills_the_journal_again),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
