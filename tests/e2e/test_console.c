@@ -505,6 +505,7 @@ static void control_c_ends_what_runs(void **state)
 struct far {
     struct vt vt;
     pid_t pid;
+    const char *hubs[2]; /* options of the node, or NULL */
     char dir[32], path[64], endpoint[80];
 };
 
@@ -512,7 +513,8 @@ static void start_node(struct far *far)
 {
     char path[512];
     const char *build = getenv("PH_BUILD_DIR");
-    const char *argv[] = {"prochub", "node", "--name", "far", "--control", far->endpoint, NULL};
+    const char *argv[] = {"prochub",     "node",       "--name",     "far", "--control",
+                          far->endpoint, far->hubs[0], far->hubs[1], NULL};
     snprintf(path, sizeof path, "%s/prochub", build ? build : "build");
     assert_int_equal(
         posix_spawn(&far->pid, path, NULL, NULL, (char *const *)(uintptr_t)argv, environ), 0);
@@ -589,6 +591,25 @@ static void a_lost_node_is_found_again(void **state)
     vt_assert_restored(vt);
 }
 
+/* Otherwise a line that was typed for one hub would run in another. */
+static void hub_stays_when_another_comes_first(void **state)
+{
+    struct far *far = *state;
+    struct vt *vt = &far->vt;
+    const char *const arguments[] = {"attach", far->endpoint, NULL};
+    start_node(far);
+    assert_true(eventually(answers, far, 20000));
+    vt_start(vt, 24, 80, usual, arguments);
+    vt_await(vt, "far/default");
+    end_node(far);
+    vt_await(vt, "DISCONNECTED");
+    far->hubs[0] = "--hub=first";
+    far->hubs[1] = "--hub=default";
+    start_node(far);
+    vt_await(vt, "LIVE");
+    assert_true(vt_shows(vt, "far/default"));
+}
+
 /* A node that did not answer for some time is looked at again soon, not only after nine times that.
  */
 static void a_node_that_hung_is_looked_at_again(void **state)
@@ -657,6 +678,8 @@ int main(void)
         IN_CONSOLE(control_c_ends_what_runs),
         cmocka_unit_test_setup_teardown(control_c_hides_no_use, set_up_far, tear_down_far),
         cmocka_unit_test_setup_teardown(a_lost_node_is_found_again, set_up_far, tear_down_far),
+        cmocka_unit_test_setup_teardown(hub_stays_when_another_comes_first, set_up_far,
+                                        tear_down_far),
         cmocka_unit_test_setup_teardown(a_node_that_hung_is_looked_at_again, set_up_far,
                                         tear_down_far),
     };

@@ -130,7 +130,8 @@ static void draw(struct console *console)
 }
 
 /* All clients use one hub, so that a key acts on the row that it is pressed on. The source begins
- * anew, since what it is fetching belongs to the former one. */
+ * anew, since what it is fetching belongs to the former one; also for the first hub, since a node
+ * that has restarted may have another first one. */
 static void follow_hub(struct console *console, const char *hub)
 {
     bool first = !console->hub[0];
@@ -139,10 +140,9 @@ static void follow_hub(struct console *console, const char *hub)
     snprintf(console->hub, sizeof console->hub, "%s", hub);
     ph_runner_use(console->runner, console->hub);
     ph_runner_use(console->errands.runner, console->hub);
-    if (first && strcmp(hub, ph_model_hub(&console->screen.model)) == 0)
-        return;
     console->source = ph_source_switch(console->source, console->hub);
-    ph_screen_forget_hub(&console->screen);
+    if (!first || strcmp(hub, ph_model_hub(&console->screen.model)) != 0)
+        ph_screen_forget_hub(&console->screen);
 }
 
 static void take_data(struct console *console)
