@@ -147,15 +147,36 @@ static void replacing_many_needs_consent(void **state)
     vt_await(vt, "Type 150 and Enter");
 }
 
+/* Tags that are still being fetched are taken back, too. */
+static void untag_overtakes_tag_all(void **state)
+{
+    struct vt *vt = *state;
+    vt_send(vt, "*u:start x module=counter\r");
+    vt_await(vt, "4 of 4");
+    vt_send(vt, "K");
+    vt_await(vt, "It works on 1 child");
+}
+
+/* The tags of a child outlive its row. */
+static void restart_names_stopped_children(void **state)
+{
+    struct vt *vt = *state;
+    vt_send(vt, " :stop w-1\r");
+    vt_await(vt, "2 of 2");
+    vt_send(vt, "R");
+    vt_await(vt, "Stopped ones that match start, too.");
+}
+
 #define IN_CONSOLE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        IN_CONSOLE(views_follow_the_hub_in_use),  IN_CONSOLE(menu_keeps_its_child),
-        IN_CONSOLE(interrupted_use_is_followed),  IN_CONSOLE(cut_line_does_not_run),
-        IN_CONSOLE(control_c_drops_the_queue),    IN_CONSOLE(failure_keeps_the_undo),
-        IN_CONSOLE(replacing_many_needs_consent),
+        IN_CONSOLE(views_follow_the_hub_in_use),    IN_CONSOLE(menu_keeps_its_child),
+        IN_CONSOLE(interrupted_use_is_followed),    IN_CONSOLE(cut_line_does_not_run),
+        IN_CONSOLE(control_c_drops_the_queue),      IN_CONSOLE(failure_keeps_the_undo),
+        IN_CONSOLE(replacing_many_needs_consent),   IN_CONSOLE(untag_overtakes_tag_all),
+        IN_CONSOLE(restart_names_stopped_children),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -130,7 +130,8 @@ static void put_reach(const struct ph_question *question, const struct ph_model 
     } else if (has_children(question)) {
         put_children(out, "It works on ", count_of(question, model));
         put_places(data, out);
-        if (ph_deed_is(&question->deed, "restart") && question->deed.harm &&
+        if (ph_deed_is(&question->deed, "restart") &&
+            (question->deed.harm || count_of(question, model) < question->children) &&
             !strstr(question->deed.target.data, " where "))
             ph_text_put(out, " Stopped ones that match start, too.");
     } else if (ph_deed_is(&question->deed, "migrations")) {

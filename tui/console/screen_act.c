@@ -103,6 +103,7 @@ static unsigned go_to(struct ph_screen *screen, unsigned page, enum ph_action th
     if (page != screen->page)
         screen->page_before = screen->page;
     screen->page = page;
+    screen->model.tags.pending = false; /* the matches may be others by the return */
     screen->output_open = false;
     ph_page_at(page)->key(screen->states[page], &screen->model, &request);
     ph_text_fini(&request.text);

@@ -18,6 +18,7 @@ enum {
     IDLE_FACTOR = 9,    /* pause after a fetch, as a multiple of its time */
     POLL_FACTOR = 400,  /* the same if nothing says that the data has changed */
     IDLE_MAX_MS = 5000, /* longest pause: a slow node may have recovered */
+    POLL_MAX_MS = 60000,
 };
 
 struct slot {
@@ -158,7 +159,8 @@ static void note_time(struct slot *slot, uint64_t took_us, bool failed)
     uint64_t now = ph_now_ms(), idle_ms = took_us * IDLE_FACTOR / 1000;
     uint64_t most_ms = failed ? RETRY_MS : IDLE_MAX_MS;
     slot->not_before_ms = now + (idle_ms < most_ms ? idle_ms : most_ms);
-    slot->poll_ms = now + (took_us < slot->took_us ? took_us : slot->took_us) * POLL_FACTOR / 1000;
+    uint64_t poll_ms = (took_us < slot->took_us ? took_us : slot->took_us) * POLL_FACTOR / 1000;
+    slot->poll_ms = now + (poll_ms < POLL_MAX_MS ? poll_ms : POLL_MAX_MS);
     slot->took_us = failed ? 0 : took_us;
 }
 

@@ -8,8 +8,8 @@
  * eventfd signals them. A lost connection is opened again every second.
  *
  * The same data is fetched again only after nine times the time that the last fetch took, or after
- * 400 times if it is only polled. So a large hub is looked at more seldom, and an idle console
- * costs next to nothing. Only for the UI thread.
+ * 400 times, up to a minute, if it is only polled. So a large hub is looked at more seldom, and an
+ * idle console costs next to nothing. Only for the UI thread.
  */
 #ifndef PH_TUI_CONSOLE_SOURCE_H
 #define PH_TUI_CONSOLE_SOURCE_H

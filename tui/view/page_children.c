@@ -24,7 +24,6 @@ struct children {
     bool hold;                    /* the operator has asked for it */
     uint64_t reads_until_ms;
     bool held;
-    bool tagging; /* all matches are tagged as soon as they have come */
 };
 
 static void draw_reason(struct ph_grid *cell, const struct ph_json *row,
@@ -124,7 +123,8 @@ static void put_where(const struct children *children, struct ph_text *out)
     ph_put_filter(out, children->filter, "unwell", (const char *const[]){"id", NULL});
 }
 
-static void want_topic(const struct children *children, struct ph_wants *wants)
+static void want_topic(const struct children *children, const struct ph_model *model,
+                       struct ph_wants *wants)
 {
     struct ph_text where = PH_TEXT_INIT;
     put_where(children, &where);
@@ -132,7 +132,7 @@ static void want_topic(const struct children *children, struct ph_wants *wants)
             sort_of(children), children->failures_first ? " first=failures" : "",
             *children->group ? " by=" : "", children->group, ph_text_str(&where));
     ph_want_whole(wants, PH_SLOT_CHILDREN, "");
-    if (children->tagging)
+    if (model->tags.pending)
         ph_want(wants, PH_SLOT_MATCHES, PH_ONCE, "top limit=%d%s", PH_TAGGED_MAX,
                 ph_text_str(&where));
     ph_text_fini(&where);
@@ -170,14 +170,14 @@ static void want_held(const struct ph_data *window, struct ph_wants *wants)
     ph_text_fini(&ids);
 }
 
-static void tag_matches(struct children *children, struct ph_model *model, struct ph_wants *wants)
+static void tag_matches(struct ph_model *model, struct ph_wants *wants)
 {
     const struct ph_data *matches = ph_wanted(wants, model, PH_SLOT_MATCHES);
     if (!matches)
         return;
     for (size_t i = 0; i < matches->count; i++)
         ph_tags_add(&model->tags, &matches->rows[i]);
-    children->tagging = false;
+    model->tags.pending = false;
     ph_text_clear(&wants->slot[PH_SLOT_MATCHES].command);
 }
 
@@ -207,8 +207,8 @@ static void children_update(void *state, struct ph_model *model, int rows, int c
 {
     struct children *children = state;
     int preview_rows = lay_out(children, rows, cols);
-    want_topic(children, wants);
-    tag_matches(children, model, wants);
+    want_topic(children, model, wants);
+    tag_matches(model, wants);
     const struct ph_data *data = ph_wanted(wants, model, PH_SLOT_CHILDREN);
     const struct ph_json *row =
         ph_list_follow(&children->list, data, first_row(data), count_of(children, model, data));
@@ -232,11 +232,11 @@ static void children_update(void *state, struct ph_model *model, int rows, int c
 typedef enum ph_reaction action_fn(struct children *, struct ph_model *, struct ph_request *);
 
 /* Goes back to the top, because the list will have other rows. */
-static enum ph_reaction restart_list(struct children *children)
+static enum ph_reaction restart_list(struct children *children, struct ph_model *model)
 {
     ph_list_reset(&children->list);
     children->reads_until_ms = 0;
-    children->tagging = false;
+    model->tags.pending = false;
     return PH_REACT_UPDATE;
 }
 
@@ -272,7 +272,6 @@ static const char *next_field(const struct children *children)
 static enum ph_reaction sort(struct children *children, struct ph_model *model,
                              struct ph_request *request)
 {
-    (void)model;
     bool minus = *request->argument == '-';
     const char *field = *request->argument ? request->argument + minus : next_field(children);
     if (!is_field(field))
@@ -281,7 +280,7 @@ static enum ph_reaction sort(struct children *children, struct ph_model *model,
     children->reverse =
         minus || (same ? !children->reverse : column_of(children, field)->format >= PH_AS_SINCE);
     snprintf(children->sort, sizeof children->sort, "%s", field);
-    return restart_list(children);
+    return restart_list(children, model);
 }
 
 static enum ph_reaction group(struct children *children, struct ph_model *model,
@@ -289,30 +288,28 @@ static enum ph_reaction group(struct children *children, struct ph_model *model,
 {
     static const char *const cycle[] = {"", "node", "tag", "prefix"};
     const char *field = strcmp(request->argument, "none") == 0 ? "" : request->argument;
-    (void)model;
     for (size_t i = 0; !*request->argument && i + 1 < PH_COUNT_OF(cycle); i++)
         if (strcmp(cycle[i], children->group) == 0)
             field = cycle[i + 1];
     if (*field && !is_field(field))
         return refuse_field(request);
     snprintf(children->group, sizeof children->group, "%s", field);
-    return restart_list(children);
+    return restart_list(children, model);
 }
 
-static enum ph_reaction set_filter(struct children *children, struct ph_request *request,
-                                   const char *text)
+static enum ph_reaction set_filter(struct children *children, struct ph_model *model,
+                                   struct ph_request *request, const char *text)
 {
     if (strlen(text) >= sizeof children->filter)
         return ph_page_refuse(request, "the filter is too long");
     snprintf(children->filter, sizeof children->filter, "%s", text);
-    return restart_list(children);
+    return restart_list(children, model);
 }
 
 static enum ph_reaction filter(struct children *children, struct ph_model *model,
                                struct ph_request *request)
 {
-    (void)model;
-    return set_filter(children, request, request->argument);
+    return set_filter(children, model, request, request->argument);
 }
 
 /* Lists the children of the group at the cursor. */
@@ -331,7 +328,7 @@ static enum ph_reaction open_group(struct children *children, struct ph_model *m
         ph_text_printf(&request->text, " and ( %s )", where.data + strlen(" where "));
     ph_text_fini(&where);
     *children->group = '\0';
-    return set_filter(children, request, request->text.data);
+    return set_filter(children, model, request, request->text.data);
 }
 
 /* Shows the child of an alert: the newest failures come first, so it is in the first window. */
@@ -350,15 +347,15 @@ static enum ph_reaction toggle(struct children *children, struct ph_model *model
 {
     enum ph_action action = request->action;
     int *skipped = &children->table.skipped;
-    (void)model;
     children->reverse ^= action == PH_ACTION_REVERSE;
     children->failures_first ^= action == PH_ACTION_FAILURES;
     children->hold ^= action == PH_ACTION_HOLD_ORDER;
     children->no_preview ^= action == PH_ACTION_PREVIEW;
     if (action == PH_ACTION_LEFT || action == PH_ACTION_RIGHT)
         *skipped = action == PH_ACTION_RIGHT ? SKIPPED_MAX : 0;
-    return action == PH_ACTION_REVERSE || action == PH_ACTION_FAILURES ? restart_list(children)
-                                                                       : PH_REACT_UPDATE;
+    return action == PH_ACTION_REVERSE || action == PH_ACTION_FAILURES
+               ? restart_list(children, model)
+               : PH_REACT_UPDATE;
 }
 
 static enum ph_reaction tag(struct children *children, struct ph_model *model,
@@ -368,8 +365,8 @@ static enum ph_reaction tag(struct children *children, struct ph_model *model,
     if (!ph_json_text(request->row, "id"))
         return ph_page_refuse(request, "no child under the cursor");
     if (request->action == PH_ACTION_TAG_ALL) {
-        children->tagging = children->list.count + model->tags.count <= PH_TAGGED_MAX;
-        return children->tagging ? PH_REACT_UPDATE : ph_page_refuse(request, too_many);
+        model->tags.pending = children->list.count + model->tags.count <= PH_TAGGED_MAX;
+        return model->tags.pending ? PH_REACT_UPDATE : ph_page_refuse(request, too_many);
     }
     if (ph_tags_find(&model->tags, request->row))
         ph_tags_remove(&model->tags, request->row);
@@ -391,7 +388,7 @@ static enum ph_reaction command(struct children *children, struct ph_model *mode
         [PH_ACTION_MIGRATE] = {"migrate", " to "}, [PH_ACTION_SEND] = {"send", " "},
     };
     const char *rest = commands[request->action].rest;
-    if (children->tagging)
+    if (model->tags.pending)
         return ph_page_refuse(request, "the tags are still being set");
     ph_text_printf(&request->text, "%s ", commands[request->action].verb);
     /* ID stands for the tagged, because a thousand ids do not fit into the prompt. */

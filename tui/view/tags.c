@@ -46,6 +46,7 @@ enum ph_tagged ph_tags_find(const struct ph_tags *tags, const struct ph_json *ch
 
 void ph_tags_clear(struct ph_tags *tags)
 {
+    tags->pending = false;
     while (tags->count)
         ph_free(tags->list[--tags->count].id);
 }

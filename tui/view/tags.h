@@ -18,6 +18,7 @@ struct ph_tags {
         uint64_t epoch;
     } list[PH_TAGGED_MAX];
     size_t count;
+    bool pending; /* all matches of the filter are tagged as soon as they have come */
 };
 
 enum ph_tagged { PH_UNTAGGED, PH_TAGGED_SAME, PH_TAGGED_OTHER /* another instance runs now */ };
