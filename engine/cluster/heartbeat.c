@@ -20,6 +20,19 @@ enum {
     PATIENCE_FED = 20,     /* a node that is receiving intents waits so many times as long */
 };
 
+/* The flag has to be out before the last other node begins to end. But beside a drained member that
+ * stays the leave goes through, and that node would wait in vain. */
+static bool may_stay(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    bool as_last = ph_cluster_stays_as_last(hub);
+    for (uint16_t slot = 1; as_last && slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        as_last = !member->info.in_view || !member->info.draining || member->leaving;
+    }
+    return as_last || ph_cluster_may_stay(hub);
+}
+
 /* The flags that are the same for all members. */
 static unsigned common_flags(const struct ph_hub *hub)
 {
@@ -34,9 +47,7 @@ static unsigned common_flags(const struct ph_hub *hub)
             cluster->members[slot]->intents_echoed < cluster->members[slot]->sync.intents_sent;
     }
     return (cluster->leaving ? PH_HEARTBEAT_LEAVING : 0u) |
-           (ph_cluster_may_stay(hub) || ph_cluster_stays_as_last(hub) ? PH_HEARTBEAT_MAY_STAY
-                                                                      : 0u) |
-           (hub->fenced ? PH_HEARTBEAT_FENCED : 0u) |
+           (may_stay(hub) ? PH_HEARTBEAT_MAY_STAY : 0u) | (hub->fenced ? PH_HEARTBEAT_FENCED : 0u) |
            (ph_member_may_own(cluster->members[0]) ? PH_HEARTBEAT_OWNS : 0u) |
            (holds ? PH_HEARTBEAT_HOLDS : 0u) | (asks ? PH_HEARTBEAT_ASKS : 0u) |
            (behind ? PH_HEARTBEAT_BEHIND : 0u) | (ph_journal_stays(hub) ? PH_HEARTBEAT_KEEPS : 0u) |

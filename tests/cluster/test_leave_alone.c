@@ -51,13 +51,30 @@ static void node_that_ends_hands_over_to_an_empty_one_that_leaves(void **state)
     fc_destroy(c);
 }
 
+/* The leave goes through, since the drained node stays. */
+static void node_that_ends_does_not_wait_for_a_leave_beside_a_drained_one(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_journals(3, "");
+    fc_start(c, 0, "a-[1..12]");
+    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n3", true), 5000), 0);
+    c->stalled = 1;
+    struct ph_op *leave = fc_leave(c, 0);
+    fc_run(c, 5000);
+    assert_int_equal(fc_wait(c, fc_begin_end(c, 1), 5000), 0);
+    c->stalled = 0;
+    assert_int_equal(fc_wait(c, leave, 20000), 0);
+    fc_destroy(c);
+}
+
 /* Otherwise its next start would run the children of its former hub. */
 static void leave_beside_a_drained_node_empties_the_journal(void **state)
 {
     (void)state;
     struct fake_cluster *c = create_with_journals(2, "");
     fc_start(c, 0, "a-[1..12]");
-    assert_int_equal(fc_wait(c, fc_drain(c, 0, "n1", true), 5000), 0);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "a-[1..12]", "n2"), 5000), 0);
+    assert_int_equal(fc_wait(c, fc_moves(c, 0, PH_MOVES_PAUSE), 5000), 0);
     struct ph_op *drain = fc_drain(c, 0, "n2", true);
     fc_run(c, 1000);
     assert_int_equal(fc_wait(c, fc_leave(c, 0), 20000), 0);
@@ -100,6 +117,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(last_node_that_knows_the_children_stays),
         cmocka_unit_test(node_that_ends_hands_over_to_an_empty_one_that_leaves),
+        cmocka_unit_test(node_that_ends_does_not_wait_for_a_leave_beside_a_drained_one),
         cmocka_unit_test(leave_beside_a_drained_node_empties_the_journal),
         cmocka_unit_test(leave_that_is_called_off_fills_the_journal_again),
     };
