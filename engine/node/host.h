@@ -161,9 +161,9 @@ PH_MUST_CHECK int ph_hub_judge(struct ph_hub *, struct ph_ids *, struct ph_spec 
                                const struct ph_start_options *, struct ph_op **op);
 
 /* Before the end of the journal: the lines of these children have changed since it was written, so
- * they wait (engine/cluster/outdated.h). / They need not; without ids: all lines have been posted.
- * Ids are moved. */
+ * they wait (engine/cluster/outdated.h). Ids are moved. */
 void ph_hub_outdate(struct ph_hub *, struct ph_ids *);
+/* These need not wait any more. Without ids: all lines have been posted. Ids are moved. */
 void ph_hub_release_outdated(struct ph_hub *, struct ph_ids *);
 
 /* Records an event of the program around the node, such as `config_refused`. */
