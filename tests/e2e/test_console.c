@@ -539,6 +539,15 @@ static bool answers(void *arg)
     return connected;
 }
 
+static struct vt *start_and_attach(struct far *far)
+{
+    const char *const arguments[] = {"attach", far->endpoint, NULL};
+    start_node(far);
+    assert_true(eventually(answers, far, 20000));
+    vt_start(&far->vt, 24, 80, usual, arguments);
+    return &far->vt;
+}
+
 static int set_up_far(void **state)
 {
     struct far *far = calloc(1, sizeof *far);
@@ -569,11 +578,7 @@ static int tear_down_far(void **state)
 static void a_lost_node_is_found_again(void **state)
 {
     struct far *far = *state;
-    struct vt *vt = &far->vt;
-    const char *const arguments[] = {"attach", far->endpoint, NULL};
-    start_node(far);
-    assert_true(eventually(answers, far, 20000));
-    vt_start(vt, 24, 80, usual, arguments);
+    struct vt *vt = start_and_attach(far);
     vt_await(vt, "far/default");
     vt_await(vt, "LIVE");
     vt_send(vt, ":start w-[1..7] module=echo\r");
@@ -595,11 +600,7 @@ static void a_lost_node_is_found_again(void **state)
 static void hub_stays_when_another_comes_first(void **state)
 {
     struct far *far = *state;
-    struct vt *vt = &far->vt;
-    const char *const arguments[] = {"attach", far->endpoint, NULL};
-    start_node(far);
-    assert_true(eventually(answers, far, 20000));
-    vt_start(vt, 24, 80, usual, arguments);
+    struct vt *vt = start_and_attach(far);
     vt_await(vt, "far/default");
     end_node(far);
     vt_await(vt, "DISCONNECTED");
@@ -615,11 +616,7 @@ static void hub_stays_when_another_comes_first(void **state)
 static void a_node_that_hung_is_looked_at_again(void **state)
 {
     struct far *far = *state;
-    struct vt *vt = &far->vt;
-    const char *const arguments[] = {"attach", far->endpoint, NULL};
-    start_node(far);
-    assert_true(eventually(answers, far, 20000));
-    vt_start(vt, 24, 80, usual, arguments);
+    struct vt *vt = start_and_attach(far);
     vt_await(vt, "LIVE");
     vt_send(vt, "7");
     vt_await(vt, "RTT    UPTIME");
@@ -637,11 +634,7 @@ static void a_node_that_hung_is_looked_at_again(void **state)
 static void control_c_hides_no_use(void **state)
 {
     struct far *far = *state;
-    struct vt *vt = &far->vt;
-    const char *const arguments[] = {"attach", far->endpoint, NULL};
-    start_node(far);
-    assert_true(eventually(answers, far, 20000));
-    vt_start(vt, 24, 80, usual, arguments);
+    struct vt *vt = start_and_attach(far);
     vt_await(vt, "far/default");
     vt_send(vt, ":hub create b ; use b ; let x re ; echo the$x ; sleep 1h\r");
     vt_await(vt, "there");
