@@ -86,6 +86,24 @@ static void leave_beside_a_drained_node_empties_the_journal(void **state)
     fc_destroy(c);
 }
 
+/* The journal counts as failed while it is filled again, which must not hide a real fault. */
+static void fault_amid_a_refill_is_told(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_journals(2, "");
+    fc_start(c, 0, "a-[1..12]");
+    c->stalled = 1;
+    struct ph_op *leave = fc_leave(c, 0);
+    fc_run(c, 5000);
+    c->disks[0].fails = true;
+    fc_kill(c, 1, false);
+    assert_int_equal(fc_wait(c, leave, 20000), PH_EREFUSED);
+    c->stalled = 0;
+    fc_run(c, 100);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "journal_failed"), 1);
+    fc_destroy(c);
+}
+
 /* One node of three is down, so the one that leaves keeps its vote. It loses the other one between
  * emptying its journal and its goodbye, and is the last that knows the children. */
 static void leave_that_is_called_off_fills_the_journal_again(void **state)
@@ -103,6 +121,7 @@ static void leave_that_is_called_off_fills_the_journal_again(void **state)
     assert_int_equal(fc_wait(c, leave, 20000), PH_EREFUSED);
     c->stalled = 0;
     fc_run(c, 100);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "journal_kept"), 0); /* nothing had failed */
     fc_kill(c, 0, false);
     fc_begin(c, 0, "partition=majority");
     fc_begin(c, 2, "partition=majority");
@@ -119,6 +138,7 @@ int main(void)
         cmocka_unit_test(node_that_ends_hands_over_to_an_empty_one_that_leaves),
         cmocka_unit_test(node_that_ends_does_not_wait_for_a_leave_beside_a_drained_one),
         cmocka_unit_test(leave_beside_a_drained_node_empties_the_journal),
+        cmocka_unit_test(fault_amid_a_refill_is_told),
         cmocka_unit_test(leave_that_is_called_off_fills_the_journal_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

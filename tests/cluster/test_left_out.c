@@ -23,6 +23,17 @@ static int tear_down(void **state)
 }
 
 /* n1 and n3 do not reach each other. Returns the one that is left out, once it is fenced. */
+static unsigned cut_one_pair(struct fake_cluster *c)
+{
+    fc_cut(c, 0, 2);
+    fc_cut(c, 2, 0);
+    fc_run(c, 30000);
+    unsigned out = fc_hub(c, 0)->hub.fenced ? 0 : 2;
+    assert_true(fc_hub(c, out)->hub.fenced);
+    return out;
+}
+
+/* The same with children that have worked. `had`: so many were on that node. */
 static unsigned break_one_pair(struct fake_cluster *c, const char *ids, uint64_t *had)
 {
     fc_start(c, 0, ids);
@@ -31,11 +42,7 @@ static unsigned break_one_pair(struct fake_cluster *c, const char *ids, uint64_t
     for (unsigned i = 1; fc_where(c, fc_id(i)) >= 0; i++)
         fc_send(c, 1, fc_id(i), "work");
     fc_run(c, 100);
-    fc_cut(c, 0, 2);
-    fc_cut(c, 2, 0);
-    fc_run(c, 30000);
-    unsigned out = fc_hub(c, 0)->hub.fenced ? 0 : 2;
-    assert_true(fc_hub(c, out)->hub.fenced);
+    unsigned out = cut_one_pair(c);
     *had = before[out];
     return out;
 }
@@ -75,18 +82,34 @@ static void stream_states(struct fake_cluster *c)
         fc_set(c, 0, "redundancy=replica\nreplica.model=active_passive\nreplica.stream=1s"), 0);
 }
 
+/* Returns the node that a broken pair leaves out, which it tries once. */
+static unsigned start_replicated(struct fake_cluster *c, const char *ids)
+{
+    uint64_t had;
+    stream_states(c);
+    unsigned out = break_one_pair(c, ids, &had);
+    fc_heal(c);
+    fc_settle(c);
+    return out;
+}
+
+/* The number of a child whose primary is there. */
+static unsigned first_on(struct fake_cluster *c, unsigned node)
+{
+    unsigned number = 1;
+    while (fc_where(c, fc_id(number)) != (int)node)
+        assert_true(++number <= 30);
+    return number;
+}
+
 /* Its successor has begun with the streamed state, which a merge would count twice. With a long
  * dead-after its node hears of that before it finds itself left out. */
 static void child_with_a_warm_replica_is_not_merged(void **state)
 {
     struct fake_cluster *c = *state;
-    uint64_t had;
-    stream_states(c);
-    unsigned out = break_one_pair(c, "c-[1..30]", &had);
-    fc_heal(c);
-    fc_settle(c);
+    unsigned out = start_replicated(c, "c-[1..30]");
     fc_hub(c, out)->hub.cluster->dead_after_ms *= 4;
-    assert_int_equal(break_one_pair(c, "c-[1..30]", &had), out);
+    assert_int_equal(cut_one_pair(c), out);
     fc_heal(c);
     fc_settle(c);
     for (unsigned i = 1; i <= 30; i++)
@@ -97,45 +120,45 @@ static void child_with_a_warm_replica_is_not_merged(void **state)
 static void child_is_not_merged_after_a_heal_in_two_steps(void **state)
 {
     struct fake_cluster *c = *state;
-    uint64_t had;
-    stream_states(c);
-    unsigned out = break_one_pair(c, "c-[1..30]", &had);
-    fc_heal(c);
-    fc_settle(c);
-    unsigned own = 1;
-    while (fc_where(c, fc_id(own)) != (int)out)
-        assert_true(++own <= 30);
+    unsigned out = start_replicated(c, "c-[1..30]");
+    unsigned own = first_on(c, out);
     fc_split(c, 1u << out);
     fc_run(c, 20000);
     fc_heal(c);
-    fc_cut(c, 0, 2);
-    fc_cut(c, 2, 0);
-    fc_run(c, 30000);
-    assert_true(fc_hub(c, out)->hub.fenced);
+    assert_int_equal(cut_one_pair(c), out);
     fc_heal(c);
     fc_settle(c);
     assert_null(strstr(fc_state(c, fc_id(own)), " + "));
+}
+
+static void drain_others(struct fake_cluster *c, unsigned out)
+{
+    assert_int_equal(fc_wait(c, fc_drain(c, 1, "n2", true), 10000), 0);
+    assert_int_equal(fc_wait(c, fc_drain(c, 1, out ? "n1" : "n3", true), 10000), 0);
+    fc_settle(c);
+}
+
+/* The row of a promotion may overtake the heartbeat with the new view, and looks like this end. */
+static void replica_that_has_just_gone_counts_as_promoted(void **state)
+{
+    struct fake_cluster *c = *state;
+    unsigned out = start_replicated(c, "c-[1..30]"), own = first_on(c, out);
+    drain_others(c, out);
+    fc_run(c, 1000);
+    assert_int_equal(cut_one_pair(c), out);
+    assert_null(fake_child(fc_hub(c, out), fc_id(own))); /* one that is saved would stay */
 }
 
 /* The drain of the others has ended its replica. */
 static void child_that_has_lost_its_replica_is_saved(void **state)
 {
     struct fake_cluster *c = *state;
-    uint64_t had;
-    stream_states(c);
-    unsigned out = break_one_pair(c, "c-[1..3]", &had);
-    fc_heal(c);
-    fc_settle(c);
-    assert_int_equal(fc_wait(c, fc_drain(c, 1, "n2", true), 10000), 0);
-    assert_int_equal(fc_wait(c, fc_drain(c, 1, out ? "n1" : "n3", true), 10000), 0);
-    fc_settle(c);
+    unsigned out = start_replicated(c, "c-[1..3]");
+    drain_others(c, out);
     fc_send(c, 1, "c-1", "work");
     fc_run(c, 10000);
     char *before = strdup(fc_state(c, "c-1"));
-    fc_cut(c, 0, 2);
-    fc_cut(c, 2, 0);
-    fc_run(c, 30000);
-    assert_true(fc_hub(c, out)->hub.fenced);
+    assert_int_equal(cut_one_pair(c), out);
     fc_heal(c);
     fc_settle(c);
     assert_non_null(strstr(fc_state(c, "c-1"), before));
@@ -200,6 +223,7 @@ int main(void)
         TEST(node_that_was_left_out_resumes_with_its_states),
         TEST(child_with_a_warm_replica_is_not_merged),
         TEST(child_is_not_merged_after_a_heal_in_two_steps),
+        TEST(replica_that_has_just_gone_counts_as_promoted),
         TEST(child_that_has_lost_its_replica_is_saved),
         TEST(child_that_is_tied_to_a_left_out_node_resumes),
         TEST(stop_removes_the_state_of_a_left_out_node),

@@ -63,8 +63,9 @@ started() { on order 'events where type = child_started' | grep -ow 'db\|web' | 
 expect 'db web db web' started
 
 # An include that is there but cannot be used stops nothing, also after `try`. A missing one does.
+# An empty path counts as missing.
 mkdir "$DIR/parts.d"
-printf '%s\n' 'try source extra' 'source parts.d/*.conf' >"$DIR/parts.conf"
+printf '%s\n' 'try source extra' "try source ''" 'source parts.d/*.conf' >"$DIR/parts.conf"
 echo 'start extra module=echo' >"$DIR/extra"
 echo 'start part module=echo' >"$DIR/parts.d/a.conf"
 node parts -c "$DIR/parts.conf"
