@@ -71,7 +71,7 @@ void ph_rivals_load(struct ph_hub *hub, struct ph_entry *entry, struct ph_text *
 void ph_rivals_reload(struct ph_child *child)
 {
     struct ph_entry *entry = ph_child_entry(child);
-    if (entry && ph_rivals_claim(entry).obeys >= ph_entry_rare(entry)->anew)
+    if (entry && ph_claim_follows(ph_rivals_claim(entry), ph_entry_rare(entry)->anew))
         entry->goes_on = true;
 }
 

@@ -21,6 +21,14 @@ struct ph_claim {
     uint64_t born;  /* epoch of the first instance of its line, kept by moves; 0: unknown */
 };
 
+/* Does the instance follow the `restart` or replacement of that clock? One that began later does,
+ * although its node may not know the order: it has joined since, or its journal had only the new
+ * intent. */
+static inline bool ph_claim_follows(struct ph_claim claim, uint64_t order)
+{
+    return claim.obeys >= order || claim.born > order;
+}
+
 /* A placement as its node reports it. */
 struct ph_placed {
     enum ph_state state;

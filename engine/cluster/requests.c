@@ -134,7 +134,7 @@ static bool has_started(const struct ph_cluster *cluster, const struct ph_pendin
     if (placement->member == 0 && pending->entry->has_child)
         return !ph_cluster_is_to_be_replaced(pending->entry) && (younger || !is_overtaken(pending));
     struct ph_claim claim = ph_placement_claim(placement);
-    return younger && (!claim.born || claim.born > pending->token || claim.obeys >= pending->token);
+    return younger && (!claim.born || ph_claim_follows(claim, pending->token));
 }
 
 /* Is the child on the target of the pin and nowhere else? It may have crashed there already. */

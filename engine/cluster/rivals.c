@@ -44,13 +44,6 @@ static uint64_t last_order(const struct ph_hub *hub, const struct ph_entry *entr
     return last;
 }
 
-/* An instance that began after the order follows it, too: its node may have read only the new
- * intent from its journal, and then does not know that this was a replacement. */
-static bool obeys(const struct ph_placement *placement, uint64_t order)
-{
-    return ph_placement_claim(placement).obeys >= order || placement->born > order;
-}
-
 /* Returns more than 0 if `a` wins. The last comparison makes the order total, so that all nodes
  * agree. Between two that have failed for good the epoch decides, because neither can take a higher
  * one. */
@@ -61,7 +54,8 @@ static int compare(const struct ph_cluster *cluster, const struct ph_placement *
     int by = higher(!failed, ph_placement_state(b) != PH_STATE_FAILED);
     claims &= !failed;
     if (!by && claims)
-        by = higher(obeys(a, order), obeys(b, order));
+        by = higher(ph_claim_follows(ph_placement_claim(a), order),
+                    ph_claim_follows(ph_placement_claim(b), order));
     if (!by && claims)
         by = higher(ph_placement_state(a) == PH_STATE_RUNNING,
                     ph_placement_state(b) == PH_STATE_RUNNING);

@@ -38,6 +38,7 @@ for seed in 3103710 "720282 --nodes 9" 8002010 9002035 9002137 9004672 9100766 9
     "1464 --world quiet,uneven" "960822 --world quiet,strategies,alter,uneven" \
     "2005262 --world options,leaves,recovery" "3003615 --world grows,alter,clogs" \
     "3105245 --world lines,jobs,grows" "21487 --world quiet,placed,unable" \
+    "96484938 --world grows,leaves,dynamic,replicas,clogs" \
     "488 --world quiet,consent,clogs,busy,operators,slices" \
     "7000578 --world quiet,consent,clogs,busy,operators,slices"; do
     read -ra words <<<"--seed $seed --quiet"
