@@ -106,6 +106,24 @@ static void script_names_its_missing_interpreter(void **state)
     ph_process_destroy_any(place.process);
 }
 
+/* A relative directory in PATH starts at `cwd=`, as `.venv/bin` does for a shell. */
+static void relative_path_starts_at_cwd(void **state)
+{
+    struct fixture *fixture = *state;
+    struct place place;
+    char cwd[96], path[96];
+    place_init(&place, fixture);
+    snprintf(cwd, sizeof cwd, "cwd=%s", fixture->dir);
+    snprintf(path, sizeof path, "%s/own-tool", fixture->dir);
+    write_script(path, "#!/bin/sh\nexit 7\n");
+    LAUNCH(&place, cwd, "env.PATH=/bin:.", "--", "own-tool");
+    struct place now = place_await_down(&place);
+    assert_int_equal(now.exit.how, PH_EXIT_CODE);
+    assert_int_equal(now.exit.value, 7);
+    assert_int_equal(unlink(path), 0);
+    ph_process_destroy_any(place.process);
+}
+
 /* What cannot be executed says which path and why, and leaves nothing. */
 static void exec_failures_name_path_and_reason(void **state)
 {
@@ -506,6 +524,7 @@ int main(int argc, char **argv)
         TEST(stop_signal_and_kill_reach_the_process),
         TEST(exec_failures_name_path_and_reason),
         TEST(script_names_its_missing_interpreter),
+        TEST(relative_path_starts_at_cwd),
         TEST(a_missing_keeper_is_named),
         TEST(a_program_starts_clean),
         TEST(a_user_is_taken_on),

@@ -207,15 +207,27 @@ static bool is_executable(const char *path)
     return stat(path, &status) == 0 && S_ISREG(status.st_mode) && access(path, X_OK) == 0;
 }
 
-/* Searches the directories of `search` for an executable. An empty one means the current
- * directory. */
-static bool search_path(const char *search, const char *name, char *found, size_t size)
+/* Writes the path of a file as the program finds it: a relative one starts at the program's own
+ * directory. Returns false if the path is too long. */
+static bool resolve(const struct ph_program *program, const char *name, char path[PATH_BYTES])
 {
+    bool below = program->cwd && *name != '/';
+    int used =
+        snprintf(path, PATH_BYTES, "%s%s%s", below ? program->cwd : "", below ? "/" : "", name);
+    return used < PATH_BYTES;
+}
+
+/* Searches the directories of `search` for the program. An empty one means its own directory. */
+static bool search_path(const struct ph_program *program, const char *search, char *found,
+                        size_t size)
+{
+    const char *name = program->argv[0];
+    char path[PATH_BYTES];
     for (const char *dir = search; dir;) {
         const char *end = strchr(dir, ':');
         int length = end ? (int)(end - dir) : (int)strlen(dir);
         int used = snprintf(found, size, "%.*s%s%s", length, dir, length ? "/" : "./", name);
-        if (used > 0 && (size_t)used < size && is_executable(found))
+        if (used > 0 && (size_t)used < size && resolve(program, found, path) && is_executable(path))
             return true;
         dir = end ? end + 1 : NULL;
     }
@@ -235,7 +247,7 @@ int ph_program_find(const struct ph_program *program, char *found, size_t size,
         search = find_pair(program->base->pairs, program->base->count, "PATH");
     if (!search)
         search = default_path;
-    if (!*name || !search_path(search, name, found, size))
+    if (!*name || !search_path(program, search, found, size))
         return ph_exec_failure(failure, ENOENT, "cannot execute '%.60s': not found in PATH (%.90s)",
                                name, search);
     return 0;
@@ -424,16 +436,6 @@ static int look_for_user(const struct ph_program *program, struct ph_exit *failu
     return rc;
 }
 
-/* Writes the path of a file as the program finds it: a relative one starts at the program's own
- * directory. Returns false if the path is too long. */
-static bool resolve(const struct ph_program *program, const char *name, char path[PATH_BYTES])
-{
-    bool below = program->cwd && *name != '/';
-    int used =
-        snprintf(path, PATH_BYTES, "%s%s%s", below ? program->cwd : "", below ? "/" : "", name);
-    return used < PATH_BYTES;
-}
-
 /* Checks a program whose name has a '/'. */
 static int look_for_path(const struct ph_program *program, struct ph_exit *failure)
 {
@@ -482,10 +484,9 @@ static bool read_interpreter(const char *path, char name[LINE_BYTES])
 static void explain_missing(const struct ph_program *program, struct ph_exit *failure)
 {
     const char *name = program->argv[0];
-    char path[PATH_BYTES], wanted[PATH_BYTES], interpreter[LINE_BYTES];
-    bool found = strchr(name, '/') ? resolve(program, name, path)
-                                   : ph_program_find(program, path, sizeof path, failure) == 0;
-    bool exists = found && is_executable(path);
+    char found[PATH_BYTES], path[PATH_BYTES], wanted[PATH_BYTES], interpreter[LINE_BYTES];
+    bool exists = ph_program_find(program, found, sizeof found, failure) == 0 &&
+                  resolve(program, found, path) && is_executable(path);
     if (!exists || !read_interpreter(path, interpreter) || !resolve(program, interpreter, wanted) ||
         access(wanted, F_OK) == 0) {
         ph_exec_failure(failure, ENOENT, "cannot execute '%.120s': %s%s", name, strerror(ENOENT),

@@ -65,8 +65,9 @@ void ph_packet_add_extra(struct ph_packet *, int fd);
 PH_MUST_CHECK int ph_packet_build(struct ph_packet *, const struct ph_program *, uint64_t mark,
                                   struct ph_exit *failure);
 
-/* Finds the file to execute: a name without '/' is looked for in PATH. Any thread; may wait for
- * files, and for ever on a mount that does not answer. Errors as above. */
+/* Finds the file to execute: a name without '/' is looked for in PATH. A relative result starts
+ * at `cwd`. Any thread; may wait for files, and for ever on a mount that does not answer. Errors as
+ * above. */
 PH_MUST_CHECK int ph_program_find(const struct ph_program *, char *found, size_t size,
                                   struct ph_exit *failure);
 

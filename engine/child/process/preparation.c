@@ -55,6 +55,7 @@ static int find_program(struct ph_preparation *preparation)
     const struct ph_program program = {
         .argv = preparation->spec->argv,
         .argc = preparation->spec->argc,
+        .cwd = preparation->spec->cwd,
         .env = preparation->result.environ.pairs,
         .env_count = preparation->result.environ.count,
         .base = &preparation->node,
