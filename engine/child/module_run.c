@@ -372,7 +372,7 @@ static void merge(struct ph_module_child *self, const struct ph_saved_state *sav
 
 /* ---- Messages -------------------------------------------------------------------------------- */
 
-static void end_by(struct ph_context *context, int rc)
+static __attribute__((noinline)) void end_by(struct ph_context *context, int rc)
 {
     struct ph_exit exit = {.how = PH_EXIT_FAILED, .value = rc};
     if (rc == PH_HANDLER_STOP)
@@ -446,7 +446,7 @@ static unsigned due_timers(const struct ph_module_child *self)
 
 /* Handles the timers that are due. `leased`: checks the lease before each. Returns false if the
  * instance has ended or must wait. */
-static bool handle_timers(struct ph_module_child *self, bool leased)
+static __attribute__((noinline)) bool handle_timers(struct ph_module_child *self, bool leased)
 {
     for (unsigned due = due_timers(self); due; due &= due - 1) {
         int number = __builtin_ctz(due);
@@ -514,20 +514,25 @@ bool ph_module_obey(struct ph_module_child *self, struct ph_module_turn *turn)
     return self->life == PH_LIFE_ACTIVE && (ph_mailbox_has_more(&self->mail) || due_timers(self));
 }
 
-static bool run(struct ph_actor *actor)
+static __attribute__((noinline)) void obey_alone(struct ph_module_child *self)
+{
+    struct ph_module_turn turn = {0};
+    ph_module_obey(self, &turn);
+    ph_spec_put(turn.spec);
+}
+
+/* The way of a message is inlined in full. What is rare on it is marked noinline. */
+static __attribute__((flatten)) bool run(struct ph_actor *actor)
 {
     struct ph_module_child *self = ph_container_of(actor, struct ph_module_child, actor);
-    if (has_orders(self)) {
-        struct ph_module_turn turn = {0};
-        ph_module_obey(self, &turn);
-        ph_spec_put(turn.spec);
-    }
+    if (has_orders(self))
+        obey_alone(self);
     if (self->life != PH_LIFE_ACTIVE)
         return false; /* unread messages wait for the next instance or its activation */
     /* Most hubs have no lease, and then no clock is read. A first lease is respected from the next
      * batch on. */
     bool leased = ph_lease_end_ms(&ph_module_child_of(self)->host->lease) != UINT64_MAX;
-    if (!handle_timers(self, leased))
+    if (due_timers(self) && !handle_timers(self, leased))
         return false;
     const struct ph_module *module = module_of(self);
     struct ph_context context;
