@@ -92,7 +92,7 @@ struct ph_transfer {
     bool spread_anew;
     bool idle;    /* no instance ran when the move began, or it ended unsaved */
     bool unready; /* source: its instance was still starting then */
-    bool waits;   /* it waited for other children on the source, and goes on doing so */
+    bool waits;   /* it had no instance on the source, and has to wait for `after=` */
     bool refused; /* the target has refused the state */
     bool unfit;   /* the target cannot run the child */
     bool left;    /* the source leaves, no node can run it: the target keeps it */

@@ -147,7 +147,7 @@ static void hold_still(struct ph_hub *hub, struct ph_transfer *move)
     call.forced = ph_consent_forces(hub, entry);
     ph_move_disarm(hub, move);
     move->phase = PH_MOVE_SAVING;
-    move->waits = ph_super_waits(ph_entry_child(entry));
+    move->waits = ph_super_would_wait(ph_entry_child(entry));
     move->counted = !move->reserved && ph_move_may_be_large(ph_entry_child(entry));
     hub->cluster->moves.saving += move->counted;
     ph_in_transit_set(&hub->child_host.in_transit, hub->cluster->moves.bytes);

@@ -73,7 +73,7 @@ struct ph_child_watch {
 
     /* Is it being moved to this node, while the other node still has its state? */
     bool (*arrives)(const struct ph_child *);
-    /* Does it arrive from a node where it did not, or no longer, wait for other children? */
+    /* Does it arrive from a node where it ran, so that it does not wait for other children? */
     bool (*has_waited)(const struct ph_child *);
     /* Does it arrive for its first instance, from a node that has only created it? */
     bool (*is_placed)(const struct ph_child *);

@@ -432,6 +432,18 @@ bool ph_super_waits(const struct ph_child *child)
     return child->supervision && child->supervision->after_waits;
 }
 
+/* Was it running, and has only a move or merge that failed ended it? */
+static bool was_interrupted(const struct ph_child *child)
+{
+    return child->supervision && child->supervision->resumes && !child->supervision->waits_again;
+}
+
+bool ph_super_would_wait(const struct ph_child *child)
+{
+    return ph_super_waits(child) ||
+           (ph_child_spec_rcu(child)->after && ph_super_is_idle(child) && !was_interrupted(child));
+}
+
 bool ph_super_waits_for_time(const struct ph_child *child)
 {
     return child->supervision && child->supervision->next_ms &&
@@ -492,8 +504,8 @@ static bool has_to_wait(struct ph_hub *hub, struct ph_child *child)
     struct ph_text why = PH_TEXT_INIT;
     if (!(spec->after || hub->after.recovery.holds) || (supervision && supervision->standby))
         return false;
-    if (supervision && supervision->resumes && !supervision->waits_again)
-        return false; /* it was running, and only a move or merge that failed has ended it */
+    if (was_interrupted(child))
+        return false;
     bool waits = ph_after_holds(hub, child, spec, &why);
     if (waits)
         wait_for_others(hub, child, &why);
@@ -573,7 +585,7 @@ static bool has_to_wait_for_place(struct ph_hub *hub, struct ph_child *child)
     return true;
 }
 
-/* The place comes last, since a child that has waited on its source does not wait again. */
+/* The place comes last, so that a child is only handed on when it could start. */
 void ph_super_launch(struct ph_hub *hub, struct ph_child *child)
 {
     bool has_socket = ph_child_spec_rcu(child)->listen != NULL;

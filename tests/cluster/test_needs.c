@@ -464,6 +464,25 @@ static void child_goes_on_after_a_failed_move(void **state)
     assert_string_equal(fc_state(c, app), "born n2 n2 n3"); /* each instance has had the state */
 }
 
+/* A new rule bars `app` on its source, so it has no instance after the first move has failed. */
+static void barred_child_goes_on_after_a_failed_move(void **state)
+{
+    struct fake_cluster *c = *state;
+    const struct ph_start_options edit = {.if_exists = PH_IF_EXISTS_KEEP};
+    fake_start(fc_hub(c, 0), "db", "on=n1");
+    fake_start_with(fc_hub(c, 0), "app", "configured=yes after=db on=n2", edit);
+    fc_run(c, 1000);
+    c->nodes[0]->slow = true;
+    fc_crash(c, 0, "db");
+    c->nodes[2]->fails = "app";
+    fake_start_with(fc_hub(c, 0), "app", "configured=yes after=db on=n3", edit);
+    fc_run(c, 500);
+    assert_true(fake_count_records(fc_hub(c, 1), "move_aborted") > 0);
+    c->nodes[2]->fails = NULL;
+    fc_run(c, 20000);
+    assert_int_equal(fc_where(c, "app"), 2);
+}
+
 /* No node can run `app`, and it waits on n2 for `db`, with its state. */
 static void wait_with_state(struct fake_cluster *c, char db[16], char app[16])
 {
@@ -473,9 +492,13 @@ static void wait_with_state(struct fake_cluster *c, char db[16], char app[16])
     assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 1), id_at(c, 1, "app", app), spec), 2000), 0);
     fc_settle(c);
     c->nodes[0]->slow = true;
-    fc_crash(c, 0, db);
-    c->nodes[0]->fails = c->nodes[1]->fails = c->nodes[2]->fails = app;
+    c->nodes[1]->fails = c->nodes[2]->fails = app;
     fc_pin(c, 1, app, "n3");
+    fc_run(c, 100);
+    fc_crash(c, 0, db); /* while n1 is the last one to try `app` */
+    fc_run(c, 100);
+    c->nodes[0]->fails = app;
+    fc_crash(c, 0, app);
     fc_run(c, 100);
     assert_true(ph_super_waits(fake_child(fc_hub(c, 1), app)));
 }
@@ -522,6 +545,32 @@ static void moved_child_goes_on_waiting(void **state)
     fake_up(fc_hub(c, 0), db);
     fc_run(c, 1000);
     assert_memory_equal(fc_state(c, app), "born n2 n4", strlen("born n2 n4"));
+}
+
+/* A child in its back-off has not looked at `db` since its crash. */
+static void child_without_an_instance_waits_on_its_next_node(void **state)
+{
+    struct fake_cluster *c = *state;
+    char db[16], app[16], spec[80];
+    fc_start(c, 0, id_at(c, 0, "db", db));
+    snprintf(spec, sizeof spec, "after=%s backoff=1m backoff_max=1m", db);
+    fake_start(fc_hub(c, 1), id_at(c, 1, "app", app), spec);
+    fc_run(c, 100);
+    for (unsigned crashes = 0; crashes < 2; crashes++) { /* the first restart comes at once */
+        fc_crash(c, 1, app);
+        fc_run(c, 100);
+    }
+    c->nodes[0]->slow = true;
+    fc_crash(c, 0, db);
+    fc_run(c, 1000);
+    assert_false(ph_super_waits(fake_child(fc_hub(c, 1), app)));
+    uint64_t starts = fc_starts(c);
+    assert_int_equal(fc_wait(c, fc_drain(c, 1, "n2", true), 5000), 0);
+    assert_int_equal(fc_starts(c), starts);
+    c->nodes[0]->slow = false;
+    fake_up(fc_hub(c, 0), db);
+    fc_run(c, 1000);
+    assert_true(fc_where(c, app) >= 0);
 }
 
 #define NEEDS_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -602,8 +651,10 @@ int main(void)
         NEEDS_TEST(excess_of_failed_jobs_goes),
         cmocka_unit_test(order_holds_when_the_handover_is_given_up),
         NEEDS_TEST(child_goes_on_after_a_failed_move),
+        NEEDS_TEST(barred_child_goes_on_after_a_failed_move),
         NEEDS_TEST(failed_move_starts_no_child_too_early),
         NEEDS_TEST(moved_child_goes_on_waiting),
+        NEEDS_TEST(child_without_an_instance_waits_on_its_next_node),
         cmocka_unit_test(settled_does_not_wait_for_a_waiting_child),
         NEEDS_TEST(settled_does_not_wait_for_a_restarted_child),
         NEEDS_TEST(rolling_restart_ends_no_child_that_would_have_to_wait),
