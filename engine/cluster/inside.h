@@ -104,6 +104,8 @@ uint64_t ph_marks_get(struct ph_hub *, const struct ph_child *);
 void ph_marks_set(struct ph_hub *, const struct ph_child *, uint64_t mark);
 /* The child with that spec is not wanted any more, or is no such job from now on. */
 void ph_marks_forget(struct ph_hub *, const struct ph_entry *, const struct ph_spec *);
+/* The wanted child is about to get the spec `next`. */
+void ph_marks_edit(struct ph_hub *, const struct ph_entry *, const struct ph_spec *next);
 void ph_marks_drop_stale(struct ph_hub *, const struct ph_entry *); /* a new such job begins */
 
 /* ---- sync.c ---------------------------------------------------------------------------------- */

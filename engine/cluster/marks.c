@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "engine/cluster/inside.h"
+#include "engine/hub/repeat.h"
 #include "engine/spec/spec.h"
 
 enum { MARK_ID_BYTES = sizeof PH_MARK_SETTING + 16 };
@@ -46,6 +47,20 @@ void ph_marks_forget(struct ph_hub *hub, const struct ph_entry *entry, const str
 {
     if (spec->every)
         set(hub, entry, 0);
+}
+
+/* If a node has the job, that one writes the mark: it knows whether a run is under way. */
+void ph_marks_edit(struct ph_hub *hub, const struct ph_entry *entry, const struct ph_spec *next)
+{
+    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
+    if (!next->every)
+        ph_marks_forget(hub, entry, spec);
+    if (!spec->every || !next->every || entry->has_child ||
+        ph_cluster_live_placement(hub->cluster, entry, PH_NO_MEMBER))
+        return;
+    uint64_t mark = get(hub, entry), edited = ph_repeat_edit(hub, mark, spec, next);
+    if (edited != mark)
+        set(hub, entry, edited);
 }
 
 /* A node that had missed the stop of an earlier job with that id may have run it afterwards. */

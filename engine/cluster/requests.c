@@ -590,8 +590,7 @@ static void replace(struct ph_hub *hub, struct ph_job *job, struct ph_entry *ent
 {
     if (!ph_job_note_begun(hub, job, entry->id, entry->id_length, ph_entry_spec_rcu(entry)))
         return;
-    if (!spec->every)
-        ph_marks_forget(hub, entry, ph_entry_spec_rcu(entry));
+    ph_marks_edit(hub, entry, spec);
     ph_cluster_want(hub, entry, spec, 0);
     /* A rollback on a node that ends must not stop the child before its turn. */
     bool here = entry->has_child && !hub->stopping &&

@@ -212,10 +212,3 @@ bool ph_cluster_was_stopped(const struct ph_hub *hub, const char *id, size_t len
         hub->directory ? ph_directory_find_rcu(hub->directory, id, length) : NULL;
     return entry && !ph_entry_spec_rcu(entry) && entry->clock;
 }
-
-void ph_cluster_update_spec(struct ph_hub *hub, const char *id, size_t length, struct ph_spec *spec)
-{
-    struct ph_entry *entry = ph_directory_find_rcu(hub->directory, id, length);
-    if (entry && ph_entry_spec_rcu(entry))
-        ph_cluster_want(hub, entry, spec, 0);
-}

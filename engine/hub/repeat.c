@@ -31,12 +31,18 @@ static int64_t time_of_day(const struct ph_hub *hub)
     return (int64_t)hub->now_ms + hub->wall_offset_ms;
 }
 
-static struct ph_schedule schedule_of(const struct ph_child *child)
+static struct ph_schedule schedule_of(const struct ph_spec *spec)
 {
     struct ph_schedule schedule = {0};
-    bool valid = ph_schedule_parse(ph_child_spec_rcu(child)->every, &schedule);
+    bool valid = ph_schedule_parse(spec->every, &schedule);
     ph_assert(valid); /* the spec has checked it */
     return schedule;
+}
+
+static int64_t next_after(const struct ph_hub *hub, const struct ph_schedule *schedule,
+                          int64_t base_ms)
+{
+    return ph_schedule_next(schedule, base_ms, hub->utc_offset ? hub->utc_offset : utc);
 }
 
 /* ---- Marks ----------------------------------------------------------------------------------- */
@@ -51,11 +57,16 @@ static unsigned how(uint64_t mark)
     return mark >> HOW_SHIFT & 0xff;
 }
 
+static uint64_t make_mark(int64_t since_ms, unsigned ended, int value)
+{
+    return (uint64_t)since_ms << TIME_SHIFT | (uint64_t)ended << HOW_SHIFT |
+           ((unsigned)value & 0xff);
+}
+
 static void set_mark(struct ph_hub *hub, struct ph_child *child, int64_t since_ms, unsigned ended,
                      int value)
 {
-    uint64_t mark =
-        (uint64_t)since_ms << TIME_SHIFT | (uint64_t)ended << HOW_SHIFT | ((unsigned)value & 0xff);
+    uint64_t mark = make_mark(since_ms, ended, value);
     struct ph_supervision *supervision = child->supervision;
     supervision->set_back_ms = 0;
     if (supervision->mark == mark)
@@ -105,31 +116,45 @@ static int64_t base_of(struct ph_hub *hub, struct ph_child *child,
 
 int64_t ph_repeat_next(struct ph_hub *hub, struct ph_child *child)
 {
-    struct ph_schedule schedule = schedule_of(child);
+    struct ph_schedule schedule = schedule_of(ph_child_spec_rcu(child));
     uint64_t mark = mark_of(hub, child);
     int64_t now_ms = time_of_day(hub);
     if (how(mark) == RUN_UNDER_WAY || (!mark && schedule.interval_ms))
         return 0;
     if (!mark)
         set_mark(hub, child, now_ms, RUN_NONE, 0);
-    int64_t next_ms = ph_schedule_next(&schedule, base_of(hub, child, &schedule),
-                                       hub->utc_offset ? hub->utc_offset : utc);
+    int64_t next_ms = next_after(hub, &schedule, base_of(hub, child, &schedule));
     return next_ms > now_ms ? next_ms : 0;
+}
+
+static bool gets_new_times(const struct ph_spec *spec, const struct ph_spec *next)
+{
+    struct ph_schedule schedule;
+    return spec->every && next->every && strcmp(spec->every, next->every) != 0 &&
+           ph_schedule_parse(next->every, &schedule) && !schedule.interval_ms;
 }
 
 void ph_repeat_changes(struct ph_hub *hub, struct ph_child *child, const struct ph_spec *next)
 {
-    struct ph_schedule schedule;
-    const char *every = ph_child_spec_rcu(child)->every;
-    if (!next->every && child->supervision)
-        child->supervision->mark = 0;
-    if (!every || !next->every || strcmp(every, next->every) == 0 ||
-        !ph_schedule_parse(next->every, &schedule) || schedule.interval_ms)
+    if (!child->supervision)
         return;
-    if (child->supervision && ph_repeat_next(hub, child)) {
+    if (!next->every)
+        child->supervision->mark = 0;
+    if (gets_new_times(ph_child_spec_rcu(child), next) && ph_repeat_next(hub, child)) {
         uint64_t mark = child->supervision->mark;
         set_mark(hub, child, time_of_day(hub), how(mark), (int)(mark & 0xff));
     }
+}
+
+uint64_t ph_repeat_edit(const struct ph_hub *hub, uint64_t mark, const struct ph_spec *spec,
+                        const struct ph_spec *next)
+{
+    if (!mark || how(mark) == RUN_UNDER_WAY || !gets_new_times(spec, next))
+        return mark;
+    struct ph_schedule schedule = schedule_of(spec);
+    int64_t now_ms = time_of_day(hub);
+    bool due = next_after(hub, &schedule, since(mark)) <= now_ms;
+    return due || since(mark) > now_ms ? mark : make_mark(now_ms, how(mark), (int)(mark & 0xff));
 }
 
 void ph_repeat_share(struct ph_hub *hub, const struct ph_child *child)
@@ -167,7 +192,7 @@ struct ph_exit *ph_repeat_exit(const struct ph_hub *hub, const struct ph_child *
 
 void ph_repeat_begins(struct ph_hub *hub, struct ph_child *child)
 {
-    struct ph_schedule schedule = schedule_of(child);
+    struct ph_schedule schedule = schedule_of(ph_child_spec_rcu(child));
     uint64_t mark = mark_of(hub, child);
     if (how(mark) != RUN_UNDER_WAY)
         set_mark(hub, child, ph_schedule_pass(&schedule, since(mark), time_of_day(hub)),
@@ -176,7 +201,7 @@ void ph_repeat_begins(struct ph_hub *hub, struct ph_child *child)
 
 void ph_repeat_ends(struct ph_hub *hub, struct ph_child *child, const struct ph_exit *exit)
 {
-    struct ph_schedule schedule = schedule_of(child);
+    struct ph_schedule schedule = schedule_of(ph_child_spec_rcu(child));
     int64_t since_ms = since(mark_of(hub, child));
     set_mark(hub, child, ph_schedule_pass(&schedule, since_ms, time_of_day(hub)),
              RUN_ENDED + (unsigned)exit->how, exit->value);

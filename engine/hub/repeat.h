@@ -30,6 +30,9 @@ int64_t ph_repeat_next(struct ph_hub *, struct ph_child *);
 /* Any child, before it gets the spec `next`. New times of a crontab count from now on, so those
  * since the last run were not missed. A run that is due stays so. */
 void ph_repeat_changes(struct ph_hub *, struct ph_child *, const struct ph_spec *next);
+/* The same for a job that no node has. Returns its mark from now on. */
+uint64_t ph_repeat_edit(const struct ph_hub *, uint64_t mark, const struct ph_spec *,
+                        const struct ph_spec *next);
 /* The hub has got its cluster half: gives it the mark that only the child had. */
 void ph_repeat_share(struct ph_hub *, const struct ph_child *);
 /* So many milliseconds are left; but a minute at most, because the clock may be set meanwhile. */

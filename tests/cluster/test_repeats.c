@@ -215,6 +215,37 @@ static void missed_run_is_made_up_for_once(void **state)
     assert_waits_until(c, begun_ms + 7 * HOUR);
 }
 
+/* An edit may come before any node has the job, as when a node starts with a changed file. Its new
+ * times that have passed were not missed, but a run that was due is made up for. */
+static void edit_before_the_job_is_back_counts_from_then(void **state)
+{
+    static const char *const formerly[] = {"configured=yes every=@yearly",
+                                           "configured=yes every=@hourly"};
+    (void)state;
+    for (unsigned turn = 0; turn < 4; turn++) {
+        const struct ph_start_options options = {.if_exists = turn < 2 ? PH_IF_EXISTS_KEEP
+                                                                       : PH_IF_EXISTS_REPLACE};
+        bool due = turn % 2;
+        struct fake_cluster *c;
+        set_up_disk((void **)&c);
+        assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "job", formerly[due]), 2000), 0);
+        fc_settle(c);
+        fc_kill(c, 0, true);
+        fc_run(c, 25 * HOUR);
+        fc_begin(c, 0, "");
+        struct ph_event *outdated = ph_event_create(PH_EVENT_OUTDATED);
+        outdated->start.ids = fake_ids("job");
+        fc_post_event(&fc_hub(c, 0)->hub, outdated);
+        fc_run(c, 100);
+        assert_null(fake_child(fc_hub(c, 0), "job"));
+        fake_start_with(fc_hub(c, 0), "job",
+                        turn < 2 ? "configured=yes every=@daily" : "every=@daily", options);
+        fc_run(c, 10000);
+        assert_int_equal(fc_where(c, "job"), due ? 0 : FC_NOWHERE);
+        fc_destroy(c);
+    }
+}
+
 /* Both sides of a partition run it. The one that was restarted wins, but has ended its run: the
  * state of the other one does not wait an hour for an instance to merge it. */
 static void waiting_job_holds_up_no_merge(void **state)
@@ -314,6 +345,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(job_keeps_its_time_when_its_program_is_back, set_up_disk,
                                         tear_down),
         cmocka_unit_test_setup_teardown(missed_run_is_made_up_for_once, set_up_disk, tear_down),
+        cmocka_unit_test(edit_before_the_job_is_back_counts_from_then),
         REPEATS_TEST(waiting_job_holds_up_no_merge),
         REPEATS_TEST(stopped_job_is_forgotten_everywhere),
         REPEATS_TEST(run_after_a_missed_stop_delays_no_new_job),
