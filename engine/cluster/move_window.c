@@ -7,6 +7,7 @@ enum {
     BASE_ALTERED = 16, /* an alter hook is often a script */
     PERIOD_MIN_MS = 100,
     SILENCE_MS = 1000,
+    LOOK_MS = 100,           /* between two looks at all open moves */
     SILENT_PERIOD_MS = 2000, /* at most: the silence may have been a stall of a busy target */
     DOUBLINGS_MAX = 24,
     WHOLE = 1000,
@@ -53,15 +54,23 @@ static void enter_window(struct ph_move_window *window, struct ph_transfer *move
 {
     if (!window->open) {
         turn_period(window, move->began_ms);
-        window->active_ms = move->began_ms;
+        window->active_ms = window->own_ms = move->began_ms;
     }
     window->open++;
     move->serial = ++window->begun;
 }
 
+/* A long wait behind the children of other sources says nothing about the link. */
+static uint64_t time_of(const struct ph_move_window *window, const struct ph_transfer *move)
+{
+    bool behind =
+        window->active_ms >= window->own_ms + SILENCE_MS && window->active_ms > move->began_ms;
+    return move->ended_ms - (behind ? window->active_ms : move->began_ms);
+}
+
 static void count_success(struct ph_move_window *window, const struct ph_transfer *move)
 {
-    uint64_t took_ms = move->ended_ms - move->began_ms;
+    uint64_t took_ms = time_of(window, move);
     uint64_t silence_ms = move->ended_ms - window->active_ms;
     uint64_t most_ms = silence_ms < SILENT_PERIOD_MS ? silence_ms : SILENT_PERIOD_MS;
     turn_period(window, move->ended_ms);
@@ -72,7 +81,28 @@ static void count_success(struct ph_move_window *window, const struct ph_transfe
     if (silence_ms >= SILENCE_MS && window->passed < move->serial)
         window->passed = move->serial;
     window->done++;
-    window->active_ms = move->ended_ms;
+    window->active_ms = window->own_ms = move->ended_ms;
+}
+
+static bool waits_on(const struct ph_move_desk *desk, const struct ph_member *target)
+{
+    for (const struct ph_transfer *move = desk->first; move; move = move->next)
+        if (move->serial && move->member == target->slot &&
+            (move->phase == PH_MOVE_PREPARING || move->phase == PH_MOVE_SENT))
+            return true;
+    return false;
+}
+
+/* All sources share the target's queue. If each took the turn of another for a standstill, they
+ * would double their windows by turns. Children that are stuck here are in no such queue. */
+void ph_move_window_note_other(struct ph_hub *hub, struct ph_member *target)
+{
+    struct ph_move_window *window = &target->window;
+    if (hub->now_ms < window->own_ms + LOOK_MS || hub->now_ms < window->looked_ms + LOOK_MS)
+        return;
+    window->looked_ms = hub->now_ms;
+    if (waits_on(&hub->cluster->moves, target))
+        window->active_ms = hub->now_ms;
 }
 
 static void leave_window(struct ph_hub *hub, struct ph_move_window *window,

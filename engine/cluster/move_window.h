@@ -1,6 +1,6 @@
 /*
  * Windows: how many moves to one target may be under way. The other children go on running on the
- * source, instead of waiting paused on a busy target. The hub's actor only; constant time.
+ * source, instead of waiting paused on a busy target. The hub's actor only.
  */
 #ifndef PH_ENGINE_CLUSTER_MOVE_WINDOW_H
 #define PH_ENGINE_CLUSTER_MOVE_WINDOW_H
@@ -22,8 +22,9 @@ enum { PH_MOVE_WINDOW_BASE = 64 };
  * move, so that a slow link is filled; or as a long silence, which shows that the rest is slower.
  *
  * Children that are stuck must not hold up the others. So the base doubles with each second in
- * which no move succeeds, and those that the next success has overtaken count no more. At other
- * times overtaking proves nothing, since workers take children in no strict order.
+ * which no move to the target succeeds, from any source, and those that the next success has
+ * overtaken count no more. At other times overtaking proves nothing, since workers take children in
+ * no strict order.
  */
 struct ph_move_window {
     uint64_t begun, passed;     /* serial numbers: the last move, the last that counts no more */
@@ -32,7 +33,9 @@ struct ph_move_window {
     uint32_t wake_at;           /* it was full, and is worth a look with fewer moves; or 0 */
     uint64_t period_ms;         /* 0: no move has succeeded since the window was idle */
     uint64_t from_ms;           /* when this period began */
-    uint64_t active_ms;         /* the last success, or when the first of the open moves began */
+    uint64_t own_ms;            /* the last success, or when the first of the open moves began */
+    uint64_t active_ms;         /* the same, or the last success of another source */
+    uint64_t looked_ms;         /* when such a success was last heeded */
 };
 
 /*
@@ -53,6 +56,9 @@ bool ph_move_fits_windows(struct ph_hub *, const struct ph_entry *, struct ph_me
 /* Count a move from this node that begins, and one that has ended. */
 void ph_move_enter_windows(struct ph_hub *, struct ph_transfer *);
 void ph_move_leave_windows(struct ph_hub *, const struct ph_transfer *);
+/* A child that is not on its way from this node has come up on the target after a move. Walks the
+ * open moves, at most ten times a second. */
+void ph_move_window_note_other(struct ph_hub *, struct ph_member *target);
 /* This node begins to leave: its windows hold for a quarter of shutdown.timeout more. */
 void ph_move_windows_end_soon(struct ph_hub *);
 

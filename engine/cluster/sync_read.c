@@ -114,9 +114,8 @@ static void note_departure(struct ph_hub *hub, struct ph_entry *entry, const uin
 
 /* What a row says about the instances of the child, also if it has gone. Returns whether that needs
  * a look by itself: a child that has come and gone between two frames changes no placement here. */
-static bool note_instance(struct ph_hub *hub, const struct ph_member *member,
-                          struct ph_entry *entry, const uint64_t *numbers,
-                          const struct ph_placed *placed)
+static bool note_instance(struct ph_hub *hub, struct ph_member *member, struct ph_entry *entry,
+                          const uint64_t *numbers, const struct ph_placed *placed)
 {
     ph_entry_saw(entry, placed->epoch);
     bool awaited = note_arrival(member, entry, placed->epoch);
@@ -125,6 +124,9 @@ static bool note_instance(struct ph_hub *hub, const struct ph_member *member,
     if (placed->state != PH_STATE_RUNNING)
         return awaited;
     ph_entry_ran(entry);
+    if (member->window.open && !ph_entry_move(entry) && placed->claim.born &&
+        placed->claim.born < placed->epoch)
+        ph_move_window_note_other(hub, member);
     /* What this node remembers is of an earlier run, and `start all` would bring it back. */
     if (!entry->has_child && ph_ref_load(&entry->published) && ph_entry_spec_rcu(entry))
         (void)ph_past_forget(hub, entry->id, entry->id_length);

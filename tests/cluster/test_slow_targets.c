@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -85,6 +86,26 @@ static void add_alter_hook(struct fake_cluster *c)
     event->hook.function = alter_nothing;
     fake_submit(fc_hub(c, TARGET), event);
     fc_run(c, 1000);
+}
+
+/* While the target works for one source, the other one has no success for seconds. */
+static void two_sources_do_not_flood_one_target(void **state)
+{
+    (void)state;
+    enum { COUNT = 400, START_MS = 200 };
+    for (unsigned hot = 0; hot < 2; hot++) {
+        struct fake_cluster *c = create(3, hot ? "migration=hot" : "", "a-[1..200] b-[1..200]");
+        assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "b-[1..200]", "n3"), 1000), 0);
+        add_alter_hook(c);
+        struct ph_op *pin = fc_pin(c, SOURCE, "a-[1..200] b-[1..200]", "n2");
+        for (unsigned i = 0; i < (1 + hot) * COUNT + 10; i++) {
+            fc_run(c, START_MS / (1 + hot));
+            work_one_off(c);
+        }
+        assert_int_equal(desk(c, SOURCE)->aborts + desk(c, OTHER)->aborts, 0);
+        assert_int_equal(fc_wait(c, pin, 100), 0);
+        fc_destroy(c);
+    }
 }
 
 /* Makes the children processes. */
@@ -327,6 +348,25 @@ static void stuck_children_hold_up_others_only_briefly(void **state)
     fc_destroy(c);
 }
 
+/* Children that are stuck on the source wait behind nobody, however much the target takes. */
+static void other_sources_do_not_keep_a_stuck_window_shut(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, "migration=hot", "s-[1..100] b-[1..10]");
+    char id[16];
+    c->nodes[TARGET]->slow = false;
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "b-[1..10]", "n3"), 1000), 0);
+    c->nodes[SOURCE]->busy = true;
+    fc_pin(c, SOURCE, "s-[1..100]", "n2");
+    for (unsigned i = 1; i <= 10; i++) {
+        snprintf(id, sizeof id, "b-%u", i);
+        fc_pin(c, OTHER, id, "n2");
+        fc_run(c, 200);
+    }
+    assert_int_equal(desk(c, SOURCE)->out, 100);
+    fc_destroy(c);
+}
+
 /* All have been late once. One at a time, each stuck child would take a whole time-out. */
 static void late_children_do_not_wait_for_each_stuck_one(void **state)
 {
@@ -362,8 +402,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(children_run_until_the_target_has_time),
+        cmocka_unit_test(two_sources_do_not_flood_one_target),
         cmocka_unit_test(only_an_alter_hook_lines_processes_up),
         cmocka_unit_test(stuck_children_hold_up_others_only_briefly),
+        cmocka_unit_test(other_sources_do_not_keep_a_stuck_window_shut),
         cmocka_unit_test(quick_child_does_not_line_up_slow_ones),
         cmocka_unit_test(stall_does_not_widen_the_window_by_its_length),
         cmocka_unit_test(slow_target_holds_up_no_other),
