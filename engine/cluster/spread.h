@@ -42,7 +42,8 @@ struct ph_spread_child {
  * and where do such children belong? Reorders the list. */
 bool ph_spread_applies(const struct ph_members *, const struct ph_spec *, uint64_t children);
 void ph_spread_assign(const struct ph_members *, struct ph_spread_child *, size_t count);
-/* The member on which an instance of the child has begun; PH_NO_MEMBER: none. */
+/* The member on which an instance of the child has begun, or to which it has moved; PH_NO_MEMBER:
+ * none. */
 uint16_t ph_spread_holder(const struct ph_members *, const struct ph_entry *);
 /* The epoch of that instance; without one the highest number. */
 uint64_t ph_spread_seniority(const struct ph_members *, const struct ph_entry *);

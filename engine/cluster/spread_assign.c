@@ -29,9 +29,12 @@ uint16_t ph_spread_holder(const struct ph_members *members, const struct ph_entr
 {
     enum ph_state state;
     const struct ph_placement *at = ph_entry_shown_rcu(members, entry, &state);
-    bool began = at && state != PH_STATE_UNKNOWN &&
-                 atomic_load_explicit(&at->instance, memory_order_relaxed) > 0;
-    return began ? at->member : PH_NO_MEMBER;
+    if (!at || state == PH_STATE_UNKNOWN)
+        return PH_NO_MEMBER;
+    /* After a move an alter hook may still delay the instance. The child has its claim already. */
+    bool arrived = state == PH_STATE_STARTING && at->born;
+    bool began = atomic_load_explicit(&at->instance, memory_order_relaxed) > 0;
+    return began || arrived ? at->member : PH_NO_MEMBER;
 }
 
 /* ---- Groups and domains ---------------------------------------------------------------------- */

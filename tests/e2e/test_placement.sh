@@ -85,3 +85,15 @@ start_node n2 -c "$dir/n2.conf"
 settled n1 n2 n3
 eventually "$patience" runs service 9
 same 'n2 n2 n2' "$(nodes_of 'db-*')"
+
+rule "a child that waits for the alter hook of its target has its place there, and moves once"
+on n1 'stop all' 'start c-[1..450] module=counter spread=node'
+printf '#!/bin/sh\ncat >/dev/null\n' >"$dir/alter"
+chmod +x "$dir/alter"
+for name in n2 n3; do
+    on $name "hook add child_data_alter exec=$dir/alter"
+done
+settled n1 n2 n3
+on n1 'drain n1'
+settled n1 n2 n3
+same '' "$(ask n1 'moves' '" ".join(m["id"] for m in v if m["id"][0] == "c" and m["from"] != "n1")')"
