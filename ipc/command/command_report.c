@@ -118,13 +118,16 @@ static void say_result(struct ph_session *session, const char *type, bool same,
                        const struct ph_op_result *result, const struct failures *failures,
                        uint64_t forced)
 {
-    struct ph_column columns[4] = {{.key = "changed", .type = PH_COLUMN_UINT}};
+    struct ph_column columns[5] = {{.key = "changed", .type = PH_COLUMN_UINT}};
     size_t count = 1;
+    bool cut = failures->count && result->failed > failures->count && ph_session_is_json(session);
     if (same)
         columns[count++] = (struct ph_column){.key = "same", .type = PH_COLUMN_UINT};
     columns[count++] = (struct ph_column){.key = "failed", .type = PH_COLUMN_JSON};
     if (forced)
         columns[count++] = (struct ph_column){.key = "forced", .type = PH_COLUMN_UINT};
+    if (cut)
+        columns[count++] = (struct ph_column){.key = "more_failed", .type = PH_COLUMN_UINT};
     struct ph_text failed = PH_TEXT_INIT;
     put_failures(failures, &failed);
     struct ph_rows *rows = ph_session_rows(session, type, columns, count, true);
@@ -134,6 +137,8 @@ static void say_result(struct ph_session *session, const char *type, bool same,
     ph_rows_str(rows, failed.data);
     if (forced)
         ph_rows_uint(rows, forced);
+    if (cut)
+        ph_rows_uint(rows, result->failed - failures->count);
     ph_rows_end_row(rows);
     int rc = ph_rows_finish(rows);
     (void)rc; /* if the sink has failed, the next command that prints notices it */

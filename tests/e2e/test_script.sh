@@ -11,6 +11,10 @@ has '^\{"t":"reply","id":"w-7","reply":"5"\}$' "$DIR/out"
 has '^\{"t":"stopped","changed":100000,"failed":\[\]\}$' "$DIR/out"
 [ "$(wc -l <"$DIR/out")" = 6 ] || fail "six commands are six lines"
 
+# A list of failures that is cut says so.
+expect_code 4 "$PROCHUB" -o json -e 'start w-[1..1200] module=counter' -e 'start w-[1..1200] module=kv'
+has '"failed":\[\{"id":"w-.*\],"more_failed":200\}$' "$DIR/out"
+
 # What nobody has set is a default.
 "$PROCHUB" -e config >"$DIR/out" || fail "config"
 [ "$(grep -c "^default	.*default$" "$DIR/out")" -ge 20 ] || fail "no settings of the hub"
