@@ -504,29 +504,34 @@ static void control_c_ends_what_runs(void **state)
 
 struct far {
     struct vt vt;
-    pid_t pid;
-    const char *hubs[2]; /* options of the node, or NULL */
+    pid_t pid, peer;
+    const char *options[2]; /* of the node, or NULL */
     char dir[32], path[64], endpoint[80];
 };
 
-static void start_node(struct far *far)
+static void spawn_program(const char *const *argv, pid_t *pid)
 {
     char path[512];
     const char *build = getenv("PH_BUILD_DIR");
-    const char *argv[] = {"prochub",     "node",       "--name",     "far", "--control",
-                          far->endpoint, far->hubs[0], far->hubs[1], NULL};
     snprintf(path, sizeof path, "%s/prochub", build ? build : "build");
-    assert_int_equal(
-        posix_spawn(&far->pid, path, NULL, NULL, (char *const *)(uintptr_t)argv, environ), 0);
+    assert_int_equal(posix_spawn(pid, path, NULL, NULL, (char *const *)(uintptr_t)argv, environ),
+                     0);
 }
 
-static void end_node(struct far *far)
+static void start_node(struct far *far)
 {
-    if (far->pid <= 0)
+    const char *argv[] = {"prochub",     "node",          "--name",        "far", "--control",
+                          far->endpoint, far->options[0], far->options[1], NULL};
+    spawn_program(argv, &far->pid);
+}
+
+static void end_node(pid_t *pid)
+{
+    if (*pid <= 0)
         return;
-    kill(far->pid, SIGKILL);
-    waitpid(far->pid, NULL, 0);
-    far->pid = 0;
+    kill(*pid, SIGKILL);
+    waitpid(*pid, NULL, 0);
+    *pid = 0;
 }
 
 static bool answers(void *arg)
@@ -565,7 +570,8 @@ static int tear_down_far(void **state)
     char lock[80];
     struct far *far = *state;
     vt_stop(&far->vt);
-    end_node(far);
+    end_node(&far->pid);
+    end_node(&far->peer);
     snprintf(lock, sizeof lock, "%s.lock", far->path);
     unlink(far->path);
     unlink(lock);
@@ -583,7 +589,7 @@ static void a_lost_node_is_found_again(void **state)
     vt_await(vt, "LIVE");
     vt_send(vt, ":start w-[1..7] module=echo\r");
     vt_await(vt, "Children 7 ");
-    end_node(far);
+    end_node(&far->pid);
     vt_await(vt, "DISCONNECTED");
     assert_true(vt_shows(vt, "Children 7 "));
     start_node(far);
@@ -602,10 +608,10 @@ static void hub_stays_when_another_comes_first(void **state)
     struct far *far = *state;
     struct vt *vt = start_and_attach(far);
     vt_await(vt, "far/default");
-    end_node(far);
+    end_node(&far->pid);
     vt_await(vt, "DISCONNECTED");
-    far->hubs[0] = "--hub=first";
-    far->hubs[1] = "--hub=default";
+    far->options[0] = "--hub=first";
+    far->options[1] = "--hub=default";
     start_node(far);
     vt_await(vt, "LIVE");
     assert_true(vt_shows(vt, "far/default"));
@@ -627,6 +633,45 @@ static void a_node_that_hung_is_looked_at_again(void **state)
     while (changes_within(vt, 200)) {
     }
     assert_true(changes_within(vt, 15000)); /* … and that of the next one */
+}
+
+/* The past is fetched once, so no fetch is under way that could notice the silence. */
+static void silence_is_noticed_between_fetches(void **state)
+{
+    struct far *far = *state;
+    struct vt *vt = start_and_attach(far);
+    vt_await(vt, "LIVE");
+    vt_send(vt, "2[");
+    vt_await(vt, "no children then");
+    assert_int_equal(kill(far->pid, SIGSTOP), 0);
+    vt_await(vt, "NO ANSWER");
+    assert_int_equal(kill(far->pid, SIGCONT), 0);
+    vt_await(vt, "AS OF");
+}
+
+/* Rows that wait for another node are not live, and the node that answers is not blamed. */
+static void rows_behind_a_hanging_peer_are_stale(void **state)
+{
+    struct far *far = *state;
+    char join[64];
+    far->options[0] = "--listen=tcp://127.0.0.1:*";
+    far->options[1] = "--dead-after=10m";
+    struct vt *vt = start_and_attach(far);
+    vt_await(vt, "LIVE");
+    vt_send(vt, ":nodes\r");
+    vt_await(vt, "tcp://127.0.0.1:");
+    vt_await(vt, ":nodes  ok");
+    const char *endpoint = strstr(vt_text(vt), "tcp://");
+    snprintf(join, sizeof join, "--join=%.*s", (int)strcspn(endpoint, " \n"), endpoint);
+    spawn_program((const char *[]){"prochub", "node", "--name=peer", "--control=ipc://peer.sock",
+                                   join, far->options[0], far->options[1], NULL},
+                  &far->peer);
+    vt_send(vt, ":wait nodes = 2 ; start w-[1..3] module=echo\r2");
+    vt_await(vt, "3 of 3");
+    assert_int_equal(kill(far->peer, SIGSTOP), 0);
+    vt_await(vt, "STALE");
+    assert_int_equal(kill(far->peer, SIGCONT), 0);
+    vt_await(vt, "LIVE");
 }
 
 /* An attached client keeps a Ctrl-C that came between two statements for its next one, which is the
@@ -670,6 +715,10 @@ int main(void)
         IN_CONSOLE(suspending_comes_back_whole),
         IN_CONSOLE(control_c_ends_what_runs),
         cmocka_unit_test_setup_teardown(control_c_hides_no_use, set_up_far, tear_down_far),
+        cmocka_unit_test_setup_teardown(silence_is_noticed_between_fetches, set_up_far,
+                                        tear_down_far),
+        cmocka_unit_test_setup_teardown(rows_behind_a_hanging_peer_are_stale, set_up_far,
+                                        tear_down_far),
         cmocka_unit_test_setup_teardown(a_lost_node_is_found_again, set_up_far, tear_down_far),
         cmocka_unit_test_setup_teardown(hub_stays_when_another_comes_first, set_up_far,
                                         tear_down_far),

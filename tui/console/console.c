@@ -47,7 +47,6 @@ enum {
     GATHER_MS = 50, /* rows that arrive together become one frame */
     TICK_MS = 1000,
     QUIT_TWICE_MS = 1000,
-    SILENT_MS = 5000, /* without an answer, until the title says so */
 };
 
 /* The eventfd of the running console + 1; 0: no console runs. Only for ph_console_interrupt. */
@@ -152,7 +151,6 @@ static void take_data(struct console *console)
     bool news = taken & 1u << PH_SLOT_STATUS;
     if (!taken)
         return;
-    model->silent = false;
     if (news && model->link == PH_LINK_LIVE)
         follow_hub(console, ph_model_hub(model));
     if (news && model->link == PH_LINK_LOST) {
@@ -305,11 +303,16 @@ static void on_tick(struct console *console)
     model->zero_ms = ph_wall_of(0);
     if (model->paused || model->link != PH_LINK_LIVE)
         return;
-    uint64_t asked_ms = ph_source_asked_ms(console->source);
-    uint64_t since_ms = asked_ms > model->status_ms ? asked_ms : model->status_ms;
-    model->silent = since_ms < model->now_ms && model->now_ms - since_ms >= SILENT_MS;
     update(console, PH_POLLED | PH_FOLLOWED);
     draw_within(console, GATHER_MS);
+}
+
+static void note_lag(struct console *console)
+{
+    enum ph_lag lag = ph_source_lag(console->source);
+    if (lag != console->screen.model.lag)
+        draw_within(console, GATHER_MS);
+    console->screen.model.lag = lag;
 }
 
 /* Does what is due, and returns the time of the next thing to do. */
@@ -321,6 +324,7 @@ static uint64_t run_due(struct console *console)
         resize(console);
     if (console->tick_at_ms <= now)
         on_tick(console);
+    note_lag(console);
     while (!(console->draining = ph_term_drain(console->term)) &&
            (console->repaint || console->draw_at_ms <= now))
         draw(console);

@@ -20,10 +20,12 @@ static const char *link_word(const struct ph_model *model, uint16_t *style)
     *style = PH_STYLE_ALARM;
     if (model->link == PH_LINK_LOST)
         return model->data[PH_SLOT_STATUS] ? "DISCONNECTED" : "NO CONNECTION";
-    if (model->silent && !model->paused)
+    if (model->lag == PH_LAG_SILENT && !model->paused)
         return "NO ANSWER";
     if (!model->at_ms && !model->paused && ph_model_flag(model, "partitioned"))
         return "PARTITION";
+    if (!model->at_ms && !model->paused && model->lag == PH_LAG_STALE)
+        return "STALE";
     *style = model->at_ms || model->paused ? PH_STYLE_PAUSED : PH_STYLE_TITLE;
     return model->at_ms                  ? NULL
            : model->paused               ? "PAUSED"

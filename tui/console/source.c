@@ -19,6 +19,8 @@ enum {
     POLL_FACTOR = 400,  /* the same if nothing says that the data has changed */
     IDLE_MAX_MS = 5000, /* longest pause: a slow node may have recovered */
     POLL_MAX_MS = 60000,
+    SILENT_MS = 5000, /* without an answer to the watcher */
+    STALE_MS = 3000,  /* without the rows that were requested */
 };
 
 struct slot {
@@ -27,6 +29,7 @@ struct slot {
     bool urgent, running;
     bool polled;
     unsigned pace;
+    uint64_t wanted_ms;     /* since when the request waits; 0: there is none, or it is polled */
     uint64_t not_before_ms; /* earliest time of a request that is not urgent … */
     uint64_t poll_ms;       /* … and of one that is polled */
     uint64_t took_us;       /* time of the last fetch of the same command */
@@ -45,7 +48,8 @@ struct ph_source {
     pthread_mutex_t lock; /* guards the rest */
     pthread_cond_t changed;
     struct slot slots[PH_SLOTS];
-    uint64_t asked_ms; /* begin of the running fetch; UINT64_MAX: there is none */
+    uint64_t watch_ms; /* begin of the watcher's running question; 0: there is none */
+    uint64_t fetch_ms; /* since when the running fetch is awaited; 0: there is none */
     bool stopping, held;
 };
 
@@ -68,6 +72,11 @@ static void wait_until_locked(struct ph_source *source, uint64_t deadline_ms)
     pthread_cond_timedwait(&source->changed, &source->lock, &until);
 }
 
+static bool is_overdue(uint64_t since_ms, uint64_t limit_ms)
+{
+    return since_ms && ph_now_ms() - since_ms >= limit_ms;
+}
+
 static void publish_locked(struct ph_source *source, enum ph_slot slot, struct ph_data *data)
 {
     ph_data_destroy(source->slots[slot].ready);
@@ -82,8 +91,9 @@ static void publish_locked(struct ph_source *source, enum ph_slot slot, struct p
 static bool read_snapshot(struct ph_source *source, const struct ph_data *data, uint64_t *version,
                           uint64_t *pause_ms)
 {
-    *pause_ms = source->period_ms;
-    if (ph_error_class(data->code) == PH_CLASS_TIMEOUT)
+    bool unchanged = ph_error_class(data->code) == PH_CLASS_TIMEOUT;
+    *pause_ms = unchanged ? 0 : source->period_ms;
+    if (unchanged)
         return false;
     if (data->code || !data->count) {
         *version = 0;
@@ -111,12 +121,16 @@ static void *watch(void *arg)
     pthread_mutex_lock(&source->lock);
     while (!source->stopping) {
         char command[80];
-        snprintf(command, sizeof command, "status after=%llu timeout=1h",
+        snprintf(command, sizeof command, "status after=%llu timeout=1s",
                  (unsigned long long)version);
+        source->watch_ms = ph_now_ms();
         pthread_mutex_unlock(&source->lock);
         struct ph_data *data = ph_data_create(0);
         ph_connection_run(&source->watch, command, data);
         pthread_mutex_lock(&source->lock);
+        if (is_overdue(source->watch_ms, SILENT_MS))
+            wake_ui(source);
+        source->watch_ms = 0;
         bool news = read_snapshot(source, data, &version, &pause_ms);
         if (news && !source->stopping)
             publish_locked(source, PH_SLOT_STATUS, data);
@@ -202,14 +216,15 @@ static void fetch_locked(struct ph_source *source, enum ph_slot index)
     slot->command = NULL;
     slot->urgent = false;
     slot->running = true;
-    source->asked_ms = ph_now_ms();
+    source->fetch_ms = slot->wanted_ms ? slot->wanted_ms : ph_now_ms();
+    slot->wanted_ms = 0;
     pthread_mutex_unlock(&source->lock);
     uint64_t began_ns = ph_now_ns();
     struct ph_data *data = run_or_older(&source->fetch, command, tag);
     ph_free(command);
     pthread_mutex_lock(&source->lock);
     slot->running = false;
-    source->asked_ms = UINT64_MAX;
+    source->fetch_ms = 0;
     note_time(slot, (ph_now_ns() - began_ns) / 1000, data->code != 0);
     publish_locked(source, index, data);
 }
@@ -245,7 +260,6 @@ struct ph_source *ph_source_create(ph_console_open open_client, void *arg, const
     ph_connection_init(&source->fetch, open_client, arg);
     snprintf(source->watch.hub, sizeof source->watch.hub, "%s", hub);
     snprintf(source->fetch.hub, sizeof source->fetch.hub, "%s", hub);
-    source->asked_ms = UINT64_MAX;
     pthread_mutex_init(&source->lock, NULL);
     pthread_condattr_init(&attr);
     pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
@@ -301,6 +315,10 @@ static void ask_locked(struct ph_source *source, enum ph_slot index, const struc
     ph_text_clear(&source->asked[index]);
     ph_text_put(&source->asked[index], command);
     slot->polled = (want->pace & due) == PH_POLLED && (!slot->command || slot->polled);
+    if (!*command || slot->polled)
+        slot->wanted_ms = 0;
+    else if (!slot->wanted_ms)
+        slot->wanted_ms = ph_now_ms();
     slot->urgent |= !same;
     slot->tag = want->tag;
     ph_free(slot->command);
@@ -360,12 +378,15 @@ bool ph_source_busy(struct ph_source *source)
     return busy;
 }
 
-uint64_t ph_source_asked_ms(struct ph_source *source)
+enum ph_lag ph_source_lag(struct ph_source *source)
 {
     pthread_mutex_lock(&source->lock);
-    uint64_t asked_ms = source->asked_ms;
+    bool silent = is_overdue(source->watch_ms, SILENT_MS);
+    bool stale = is_overdue(source->fetch_ms, STALE_MS);
+    for (enum ph_slot i = 0; i < PH_SLOTS; i++)
+        stale |= is_overdue(source->slots[i].wanted_ms, STALE_MS);
     pthread_mutex_unlock(&source->lock);
-    return asked_ms;
+    return silent ? PH_LAG_SILENT : stale ? PH_LAG_STALE : PH_LAG_NONE;
 }
 
 void ph_source_hold(struct ph_source *source, bool hold)

@@ -2,10 +2,11 @@
  * Fetches the data of a node for the UI thread, which never waits for it.
  *
  * It has two threads, each with its own client. The *watcher* waits for a status snapshot that is
- * newer than the last one (`status after=…`), so an idle node costs nothing; it takes at most one
- * snapshot in each period. The *fetcher* runs the commands that the UI thread requests. A new
- * request for a slot replaces one that has not begun. Results are passed on as a whole, and the
- * eventfd signals them. A lost connection is opened again every second.
+ * newer than the last one (`status after=…`), and takes at most one in each period. Each wait ends
+ * after a second, which tells an idle node from one that hangs. The *fetcher* runs the commands
+ * that the UI thread requests. A new request for a slot replaces one that has not begun. Results
+ * are passed on as a whole, and the eventfd signals them. A lost connection is opened again every
+ * second.
  *
  * The same data is fetched again only after nine times the time that the last fetch took, or after
  * 400 times, up to a minute, if it is only polled. So a large hub is looked at more seldom, and an
@@ -38,8 +39,8 @@ void ph_source_ask(struct ph_source *, const struct ph_wants *, unsigned due);
 uint32_t ph_source_take(struct ph_source *, const struct ph_wants *, struct ph_model *);
 /* Is a request running or about to run? */
 bool ph_source_busy(struct ph_source *);
-/* When the request that is running began; UINT64_MAX: none is. */
-uint64_t ph_source_asked_ms(struct ph_source *);
+/* What is overdue now. The eventfd signals the end of a lag, but not its begin. */
+enum ph_lag ph_source_lag(struct ph_source *);
 /* Pauses (true) or continues (false) the snapshots. */
 void ph_source_hold(struct ph_source *, bool hold);
 

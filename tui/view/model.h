@@ -46,6 +46,12 @@ enum ph_slot {
 
 enum ph_link { PH_LINK_OPENING, PH_LINK_LIVE, PH_LINK_LOST };
 
+enum ph_lag {
+    PH_LAG_NONE,
+    PH_LAG_STALE,  /* rows are overdue, for example because another node hangs */
+    PH_LAG_SILENT, /* the node itself does not answer */
+};
+
 struct ph_model {
     struct ph_data *data[PH_SLOTS]; /* NULL: no data yet */
     enum ph_link link;
@@ -54,7 +60,7 @@ struct ph_model {
     uint64_t now_ms;    /* monotonic clock, set before drawing */
     int64_t zero_ms;    /* the wall clock at the start of the monotonic one */
     uint64_t status_ms; /* time of the latest snapshot */
-    bool silent;        /* an answer of the node is overdue */
+    enum ph_lag lag;
     /* Longest remaining time seen for the lock that holds the gate; the whole of its bar. */
     uint64_t lock_whole_ms;
     char lock_holder[PH_NAME_MAX + 1];
