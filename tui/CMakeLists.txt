@@ -14,6 +14,7 @@ add_library(ph_tui STATIC
   console/screen_overlay.c
   console/screen_run.c
   console/source.c
+  console/undo.c
   terminal/burst.c
   terminal/cell.c
   terminal/line.c

@@ -137,6 +137,19 @@ static void failure_keeps_the_undo(void **state)
     vt_await(vt, "nothing to take back");
 }
 
+/* The undo of a stop that was done in part is for the children that it has stopped. The report
+ * names w-2 to w-4 as a range, of which w-03 is no part. */
+static void partial_stop_is_undone_in_part(void **state)
+{
+    struct vt *vt = *state;
+    vt_send(vt, ":start w-03 w-5 module=counter\r:stop w-2 w-3\r");
+    vt_await(vt, ":stop w-2 w-3  ok");
+    vt_send(vt, ":stop w-1 w-2 w-3 w-03 w-4 w-5 nobody\r");
+    vt_await(vt, "failed (7)");
+    vt_send(vt, "B");
+    vt_await(vt, "start 'w-1' 'w-03' 'w-5'  ");
+}
+
 /* A `start` that replaces many children is asked about as a `restart` of them is. */
 static void replacing_many_needs_consent(void **state)
 {
@@ -176,7 +189,7 @@ int main(void)
         IN_CONSOLE(interrupted_use_is_followed),    IN_CONSOLE(cut_line_does_not_run),
         IN_CONSOLE(control_c_drops_the_queue),      IN_CONSOLE(failure_keeps_the_undo),
         IN_CONSOLE(replacing_many_needs_consent),   IN_CONSOLE(untag_overtakes_tag_all),
-        IN_CONSOLE(restart_names_stopped_children),
+        IN_CONSOLE(restart_names_stopped_children), IN_CONSOLE(partial_stop_is_undone_in_part),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
 
 #include "engine/base/error.h"
 #include "tui/console/screen.h"
+#include "tui/console/undo.h"
 
 enum { BRIEF_MAX = 60 };
 
@@ -44,6 +45,16 @@ static void withdraw_undo(struct ph_screen *screen, const struct ph_text *comman
         ph_text_clear(&screen->undo_before);
         ph_text_clear(&screen->undo_before_of);
     }
+}
+
+/* The command was done in part. Its undo is the one before if another change waits. */
+static void narrow_undo(struct ph_screen *screen)
+{
+    const char *command = ph_text_str(&screen->command), *output = ph_text_str(&screen->output);
+    if (strcmp(command, ph_text_str(&screen->undo_of)) == 0)
+        ph_undo_narrow(&screen->undo, output);
+    if (strcmp(command, ph_text_str(&screen->undo_before_of)) == 0)
+        ph_undo_narrow(&screen->undo_before, output);
 }
 
 void ph_screen_drop_waiting(struct ph_screen *screen)
@@ -125,6 +136,8 @@ unsigned ph_screen_done(struct ph_screen *screen, int code, uint64_t took_ms)
     screen->running = false;
     if (code == PH_CLASS_USAGE || code == PH_CLASS_NOT_FOUND || code == PH_CLASS_REFUSED)
         withdraw_undo(screen, &screen->command);
+    if (code == PH_CLASS_PARTIAL)
+        narrow_undo(screen);
     if (code)
         ph_text_printf(&text, "failed (%d)  ", code);
     else
