@@ -5,8 +5,10 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/op.h"
+#include "engine/base/rcu.h"
 #include "engine/node/configured.h"
 #include "engine/node/host.h"
+#include "engine/spec/spec.h"
 #include "ipc/command/command_run.h"
 #include "ipc/command/settings.h"
 
@@ -38,6 +40,17 @@ void ph_changes_add_gone(struct ph_changes *changes, const struct ph_hub *hub, c
                          bool stays, const char *node)
 {
     add(changes, stays ? "stays" : "gone", ph_hub_name(hub), id, node);
+}
+
+void ph_changes_add_refused(struct ph_changes *changes, struct ph_session *session, const char *hub,
+                            const char *id, const char *why)
+{
+    const struct ph_word *first = &session->statement->words[0];
+    add(changes, "refused", hub, id, NULL);
+    if (changes->explains)
+        ph_session_note(session, "%s:%u:%u: warning: `reload` will refuse %s: %s", session->script,
+                        (unsigned)first->line, (unsigned)first->column,
+                        ph_shown(id, strlen(id)).text, why);
 }
 
 void ph_changes_add_new(struct ph_changes *changes, const char *hub, struct ph_ids *ids)
@@ -148,29 +161,46 @@ static bool next_slice(const struct ph_ids *ids, size_t *cursor, struct ph_ids *
     return slice->count > 0;
 }
 
+/* A hub replaces no module by a program, and no program by a module. */
+static bool runs_as_other_kind(const struct ph_hub *hub, const char *id, const struct ph_spec *line)
+{
+    size_t length = strlen(id);
+    ph_rcu_enter();
+    const struct ph_spec *has = ph_known_spec(hub, id, length);
+    bool other = has && !has->module != !line->module && ph_line_runs(hub, id, length);
+    ph_rcu_exit();
+    return other;
+}
+
 static int judge_slice(struct ph_changes *changes, struct ph_session *session, struct ph_ids *slice,
-                       struct ph_spec *line, const struct ph_start_options *options)
+                       struct ph_spec *line, const struct ph_start_options *options,
+                       bool after_stop)
 {
     struct ph_ids asked = {0};
     size_t cursor = 0;
     struct ph_op *op;
-    const char *id;
+    const char *hub = ph_hub_name(session->hub), *id;
     (void)next_slice(slice, &cursor, &asked);
     int rc = ph_hub_judge(session->hub, &asked, line, options, &op);
     if (rc == 0)
         rc = ph_session_wait(session, op, JUDGE_TIMEOUT_MS);
     const struct ph_op_result *result = ph_op_result(op);
     cursor = 0;
-    for (size_t i = 0; rc == 0 && i < result->reply_length; i++)
-        if ((id = ph_ids_next(slice, &cursor, NULL)))
-            add_judged(changes, ph_hub_name(session->hub), id,
-                       (enum ph_line)(result->reply[i] - '0'));
+    for (size_t i = 0;
+         rc == 0 && i < result->reply_length && (id = ph_ids_next(slice, &cursor, NULL)); i++) {
+        enum ph_line judged = (enum ph_line)(result->reply[i] - '0');
+        if (judged == PH_LINE_CHANGE && !after_stop && runs_as_other_kind(session->hub, id, line))
+            ph_changes_add_refused(changes, session, hub, id,
+                                   "exists as another kind of child: stop it first");
+        else
+            add_judged(changes, hub, id, judged);
+    }
     ph_op_put(op);
     return rc;
 }
 
 int ph_changes_add_line(struct ph_changes *changes, struct ph_session *session, struct ph_ids *ids,
-                        struct ph_spec *line, uint64_t applied)
+                        struct ph_spec *line, uint64_t applied, bool after_stop)
 {
     const struct ph_start_options options = {
         .if_exists = PH_IF_EXISTS_KEEP, .applied = applied, .force = session->place.force};
@@ -178,7 +208,7 @@ int ph_changes_add_line(struct ph_changes *changes, struct ph_session *session, 
     size_t cursor = 0;
     int rc = 0;
     while (rc == 0 && next_slice(ids, &cursor, &slice)) {
-        rc = judge_slice(changes, session, &slice, line, &options);
+        rc = judge_slice(changes, session, &slice, line, &options, after_stop);
         ph_ids_fini(&slice);
     }
     ph_ids_fini(ids);

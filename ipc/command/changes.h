@@ -8,6 +8,7 @@
  *   restart  it restarts with its new line
  *   gone     it stops, because the file no longer names it
  *   stays    the same, but the configuration of another node names it, or may name it
+ *   refused  the line is not applied: it is a second one, or for another kind of child
  *
  * or it is something else that the file says:
  *
@@ -27,14 +28,18 @@ struct ph_changes {
     struct ph_text rows; /* fields of an inspection (command_run.h) */
     struct ph_text kept; /* the first children whose line is older than what the hub has … */
     size_t kept_count;   /* … and the number of all */
+    bool explains;       /* print why a line is refused, since no second pass follows */
 };
 
 void ph_changes_fini(struct ph_changes *);
 
 /* Adds what the line changes for the children of the hub in use. `ids` is emptied. Returns 0 or an
- * error, which is printed. */
+ * error, which is printed. `after_stop`: an earlier line may end them. */
 PH_MUST_CHECK int ph_changes_add_line(struct ph_changes *, struct ph_session *, struct ph_ids *ids,
-                                      struct ph_spec *line, uint64_t applied);
+                                      struct ph_spec *line, uint64_t applied, bool after_stop);
+/* Adds a child for which the session's statement will be refused. */
+void ph_changes_add_refused(struct ph_changes *, struct ph_session *, const char *hub,
+                            const char *id, const char *why);
 /* Adds the children of a hub that the file creates. Empties `ids`. */
 void ph_changes_add_new(struct ph_changes *, const char *hub, struct ph_ids *ids);
 /* Adds a child that the file no longer names. `node`: for which it stays, or NULL. */

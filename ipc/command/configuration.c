@@ -26,6 +26,9 @@
 
 enum { STOPPED_SHOWN = 20 }; /* ids in the remark about stopped children */
 
+static const char said_twice[] =
+    "an earlier line of the configuration starts it in another way, and holds; remove one of them";
+
 /* ---- The list -------------------------------------------------------------------------------- */
 
 static char *key_of(const char *hub, const char *id)
@@ -258,14 +261,15 @@ void ph_configuration_begin(struct ph_configuration *configuration, bool compare
 {
     twalk_r(configuration->lines, forget_seen, NULL);
     ph_changes_fini(&configuration->changes);
-    configuration->changes = (struct ph_changes){0};
+    configuration->changes = (struct ph_changes){.explains = configuration->is_copy};
     ph_ids_fini(&configuration->hubs);
     ph_settings_fini(&configuration->settings);
     configuration->settings = (struct ph_settings){0};
     ph_line_hooks_fini(&configuration->seen_hooks);
     configuration->compares = compares;
     configuration->has_past = compares || configuration->lines;
-    configuration->complete = configuration->retries = configuration->stops = false;
+    configuration->complete = configuration->retries = false;
+    configuration->stops = 0;
     configuration->refusal = 0;
 }
 
@@ -320,7 +324,7 @@ void ph_configuration_see_options(struct ph_configuration *configuration, const 
 void ph_configuration_see_command(struct ph_configuration *configuration,
                                   const struct ph_session *session)
 {
-    configuration->stops |= ph_word_is(&session->statement->words[0], "stop");
+    configuration->stops += ph_word_is(&session->statement->words[0], "stop");
     configuration->joins +=
         !configuration->compares && ph_word_is(&session->statement->words[0], "join");
     if (configuration->compares)
@@ -397,7 +401,8 @@ static int compare_group(struct ph_configuration *configuration, struct ph_sessi
         ph_changes_add_new(&configuration->changes, session->coming, ids);
         return 0;
     }
-    return ids->count ? ph_changes_add_line(&configuration->changes, session, ids, line, applied)
+    return ids->count ? ph_changes_add_line(&configuration->changes, session, ids, line, applied,
+                                            configuration->stops > 0)
                       : 0;
 }
 
@@ -417,11 +422,17 @@ int ph_configuration_see(struct ph_configuration *configuration, struct ph_sessi
         line->seen = true;
         line->edited |= spec && !line->own && ph_line_is_named(line) && line->hash != hash;
         line->own |= spec != NULL;
+        /* A `stop` between two lines may end the child, and then the second one counts. */
+        if (spec && line->compared && line->first != hash &&
+            line->stops_before == configuration->stops)
+            ph_changes_add_refused(&configuration->changes, session, hub, id, said_twice);
         if (!configuration->compares || !spec || line->compared) {
             same = false;
             continue;
         }
         line->compared = true;
+        line->first = hash;
+        line->stops_before = configuration->stops;
         if (session->hub && ph_line_holds(session->hub, id, length, spec)) {
             /* After a `stop` the second pass must not skip the line: it may have to start it. */
             line->started = line->hash == hash && !configuration->stops;
@@ -582,10 +593,7 @@ static int refuse_twice(struct ph_session *session, const struct ph_named_line *
 {
     if (line->hash == hash)
         return 0;
-    return ph_session_error(session, NULL, PH_EREFUSED,
-                            "%s: an earlier line of the configuration starts it in another way, "
-                            "and holds; remove one of them",
-                            id);
+    return ph_session_error(session, NULL, PH_EREFUSED, "%s: %s", id, said_twice);
 }
 
 int ph_configuration_start(struct ph_configuration *configuration, struct ph_session *session,

@@ -20,16 +20,18 @@ enum { PH_ONLY_NAMED = PH_APPLIED_ENDED + 1, PH_NAMED_AGAIN };
 
 /* A child that the configuration names. */
 struct ph_named_line {
-    char *key;     /* HUB/ID; the name of a hub has no slash */
-    uint64_t hash; /* ph_spec_hash of the spec that was applied; 0: none was */
-    bool seen;     /* the file names it */
-    bool own;      /* … in a line that is applied by difference */
-    bool edited;   /* … which is not the one that was applied */
-    bool compared; /* it is among the changes of this run, if it changes */
-    bool started;  /* a line of this run has requested it */
-    bool stopped;  /* a `stop` line of this run has ended it, and no line has started it since */
-    bool dropped;  /* the file does not name it any more; `hash` stays until that is settled */
-    bool ends;     /* … and no other node names it either */
+    char *key;             /* HUB/ID; the name of a hub has no slash */
+    uint64_t hash;         /* ph_spec_hash of the spec that was applied; 0: none was */
+    uint64_t first;        /* with `compared`: the hash of its first line in the file */
+    unsigned stops_before; /* … and the number of `stop` lines before that one */
+    bool seen;             /* the file names it */
+    bool own;              /* … in a line that is applied by difference */
+    bool edited;           /* … which is not the one that was applied */
+    bool compared;         /* it is among the changes of this run, if it changes */
+    bool started;          /* a line of this run has requested it */
+    bool stopped; /* a `stop` line of this run has ended it, and no line has started it since */
+    bool dropped; /* the file does not name it any more; `hash` stays until that is settled */
+    bool ends;    /* … and no other node names it either */
     /* Its child had been stopped, or had ended, when the node or the hub ended last. Any thread. */
     atomic_bool ended;
 };
@@ -43,7 +45,7 @@ struct ph_configuration {
     char home[PH_NAME_MAX + 1]; /* the hub of lines before any `use`; `lock` guards it */
     bool compares, is_copy;
     bool has_past;      /* the list is that of an earlier run */
-    bool stops;         /* the first pass has seen a `stop` so far */
+    unsigned stops;     /* `stop` lines that the first pass has seen so far */
     unsigned joins;     /* `join` lines to come in the first run, before which it asks nobody */
     bool unsaved;       /* some `ended` has changed; `lock` guards it */
     int refusal;        /* of a hub: to stop dropped lines, or of a line before a `stop` */

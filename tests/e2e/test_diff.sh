@@ -100,3 +100,23 @@ eventually is_gone "$LAST"
 sed -i 's/far/near/' four
 node n3 -c four --state "$DIR/state"
 eventually "$PROCHUB" attach --name n3 --hub two -e 'assert count = 1' -e 'assert child near state = running'
+
+# What `reload` will refuse has a row, and `diff` says why: a second line, and a program that becomes a module.
+printf '%s\n' 'start a -- sleep 1000' 'start b module=echo' >six
+node n6 -c six
+printf '%s\n' 'start a module=echo' 'start b w-[1..2] module=echo' 'start w-1 module=echo' 'start b w-2 module=kv' >six
+refused=$'refused\ta\t\nnew\tw-1\t\nnew\tw-2\t\nrefused\tb\t\nrefused\tw-2\t'
+expect_code 0 on n6 diff
+has 'six:1:1: warning: `reload` will refuse a: exists as another kind' err
+has 'six:4:1: warning: `reload` will refuse w-2: an earlier line' err
+expect "$refused" changes n6 diff
+expect "$refused" changes n6 reload
+expect_code 1 on n6 reload
+cp err refusals
+expect 3 grep -c refuse refusals
+
+# Neither is refused after a `stop`, of a command or of the file.
+expect_code 0 on n6 'stop a'
+printf '%s\n' 'start a module=echo' 'start w-1 module=echo' 'stop b w-1' 'start b -- sleep 1000' 'start w-1 module=kv' >six
+expect 0 grep -c refused <(changes n6 diff)
+expect_code 0 on n6 reload
