@@ -170,6 +170,29 @@ static void untag_overtakes_tag_all(void **state)
     vt_await(vt, "It works on 1 child");
 }
 
+/* A match that came after the order was held has no row, so it gets no tag. */
+static void tag_all_skips_hidden_matches(void **state)
+{
+    struct vt *vt = *state;
+    vt_send(vt, "=:start a module=counter\r");
+    vt_await(vt, "ORDER HELD  3 of 4");
+    vt_send(vt, "*");
+    vt_await(vt, "3 tagged  ORDER HELD  3 of 4");
+}
+
+/* Only a window of a long list is held, so the list is renewed to show all that get a tag. */
+static void tag_all_renews_a_long_list(void **state)
+{
+    struct vt *vt = *state;
+    vt_send(vt, ":start w-[1..150] module=counter\r");
+    vt_await(vt, "150 of 150");
+    vt_send(vt, "=:start a module=counter\r");
+    vt_await(vt, "ORDER HELD  150 of 151");
+    vt_send(vt, "*");
+    vt_await(vt, "151 tagged  ORDER HELD  151 of 151");
+    vt_await(vt, "*a ");
+}
+
 /* The tags of a child outlive its row. */
 static void restart_names_stopped_children(void **state)
 {
@@ -190,6 +213,7 @@ int main(void)
         IN_CONSOLE(control_c_drops_the_queue),      IN_CONSOLE(failure_keeps_the_undo),
         IN_CONSOLE(replacing_many_needs_consent),   IN_CONSOLE(untag_overtakes_tag_all),
         IN_CONSOLE(restart_names_stopped_children), IN_CONSOLE(partial_stop_is_undone_in_part),
+        IN_CONSOLE(tag_all_skips_hidden_matches),   IN_CONSOLE(tag_all_renews_a_long_list),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

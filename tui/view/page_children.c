@@ -170,13 +170,39 @@ static void want_held(const struct ph_data *window, struct ph_wants *wants)
     ph_text_fini(&ids);
 }
 
-static void tag_matches(struct ph_model *model, struct ph_wants *wants)
+/* A node of an earlier version gives no total: then a window that is not full is the last one. */
+static uint64_t count_of(const struct children *children, const struct ph_model *model,
+                         const struct ph_data *data)
+{
+    uint64_t all = ph_model_uint(model, "children");
+    if (!data)
+        return all > children->list.count ? all : children->list.count;
+    return ph_json_uint(&data->total, "count",
+                        data->count < children->window_rows ? first_row(data) + data->count : all);
+}
+
+/* Rows that stand still lack the latest matches, and no tag may be hidden. If the window has the
+ * whole list, only its rows are tagged. A longer one cannot tell which are new, so it is renewed.
+ */
+static void tag_matches(const struct children *children, struct ph_model *model,
+                        struct ph_wants *wants)
 {
     const struct ph_data *matches = ph_wanted(wants, model, PH_SLOT_MATCHES);
+    const struct ph_data *window = ph_wanted(wants, model, PH_SLOT_CHILDREN);
     if (!matches)
         return;
-    for (size_t i = 0; i < matches->count; i++)
-        ph_tags_add(&model->tags, &matches->rows[i]);
+    bool whole = window && window->count >= count_of(children, model, window);
+    for (size_t i = 0; i < matches->count; i++) {
+        const struct ph_json *row = &matches->rows[i];
+        if (whole)
+            row = ph_data_find(window, "id", ph_json_str(row, "id"));
+        if (whole && row)
+            row = renewed(model->data[PH_SLOT_HELD], row);
+        if (row)
+            ph_tags_add(&model->tags, row);
+    }
+    if (children->held && !whole)
+        ph_model_drop(model, PH_SLOT_CHILDREN);
     model->tags.pending = false;
     ph_text_clear(&wants->slot[PH_SLOT_MATCHES].command);
 }
@@ -191,24 +217,13 @@ static int lay_out(struct children *children, int rows, int cols)
     return beside ? rows : below;
 }
 
-/* A node of an earlier version gives no total: then a window that is not full is the last one. */
-static uint64_t count_of(const struct children *children, const struct ph_model *model,
-                         const struct ph_data *data)
-{
-    uint64_t all = ph_model_uint(model, "children");
-    if (!data)
-        return all > children->list.count ? all : children->list.count;
-    return ph_json_uint(&data->total, "count",
-                        data->count < children->window_rows ? first_row(data) + data->count : all);
-}
-
 static void children_update(void *state, struct ph_model *model, int rows, int cols,
                             struct ph_wants *wants)
 {
     struct children *children = state;
     int preview_rows = lay_out(children, rows, cols);
     want_topic(children, model, wants);
-    tag_matches(model, wants);
+    tag_matches(children, model, wants);
     const struct ph_data *data = ph_wanted(wants, model, PH_SLOT_CHILDREN);
     const struct ph_json *row =
         ph_list_follow(&children->list, data, first_row(data), count_of(children, model, data));
