@@ -203,17 +203,66 @@ static void restart_names_stopped_children(void **state)
     vt_await(vt, "Stopped ones that match start, too.");
 }
 
+/* Types a line that replaces w-1 as soon as the test calls replace_now. */
+static void replace_later(struct vt *vt)
+{
+    unlink("go");
+    assert_int_equal(mkfifo("go", 0600), 0);
+    vt_send(vt,
+            ":start x wait=exit timeout=1h -- cat go ; start w-1 if_exists=replace module=echo\r");
+    vt_await(vt, "4 of 4");
+}
+
+static void replace_now(void)
+{
+    assert_int_equal(close(open("go", O_WRONLY | O_CLOEXEC)), 0);
+    assert_int_equal(unlink("go"), 0);
+}
+
+/* The choice was made by the key that filled the line, not by the Enter that ends it. */
+static void replacement_behind_the_prompt_is_told(void **state)
+{
+    struct vt *vt = *state;
+    replace_later(vt);
+    vt_send(vt, "M");
+    vt_await(vt, ":migrate 'w-1' to");
+    replace_now();
+    vt_await(vt, "module=echo");
+    vt_send(vt, "n1\r");
+    vt_await(vt, "1 of them restarted or moved");
+}
+
+/* A pause holds the rows, but not what the question knows. */
+static void replacement_during_a_pause_is_told(void **state)
+{
+    struct vt *vt = *state;
+    replace_later(vt);
+    vt_send(vt, "ZK");
+    vt_await(vt, "1 on n1");
+    replace_now();
+    vt_await(vt, "1 of them restarted or moved");
+    assert_true(vt_shows(vt, "PAUSED"));
+}
+
 #define IN_CONSOLE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        IN_CONSOLE(views_follow_the_hub_in_use),    IN_CONSOLE(menu_keeps_its_child),
-        IN_CONSOLE(interrupted_use_is_followed),    IN_CONSOLE(cut_line_does_not_run),
-        IN_CONSOLE(control_c_drops_the_queue),      IN_CONSOLE(failure_keeps_the_undo),
-        IN_CONSOLE(replacing_many_needs_consent),   IN_CONSOLE(untag_overtakes_tag_all),
-        IN_CONSOLE(restart_names_stopped_children), IN_CONSOLE(partial_stop_is_undone_in_part),
-        IN_CONSOLE(tag_all_skips_hidden_matches),   IN_CONSOLE(tag_all_renews_a_long_list),
+        IN_CONSOLE(views_follow_the_hub_in_use),
+        IN_CONSOLE(menu_keeps_its_child),
+        IN_CONSOLE(interrupted_use_is_followed),
+        IN_CONSOLE(cut_line_does_not_run),
+        IN_CONSOLE(control_c_drops_the_queue),
+        IN_CONSOLE(failure_keeps_the_undo),
+        IN_CONSOLE(replacing_many_needs_consent),
+        IN_CONSOLE(untag_overtakes_tag_all),
+        IN_CONSOLE(restart_names_stopped_children),
+        IN_CONSOLE(partial_stop_is_undone_in_part),
+        IN_CONSOLE(tag_all_skips_hidden_matches),
+        IN_CONSOLE(tag_all_renews_a_long_list),
+        IN_CONSOLE(replacement_behind_the_prompt_is_told),
+        IN_CONSOLE(replacement_during_a_pause_is_told),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

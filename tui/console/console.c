@@ -301,9 +301,10 @@ static void on_tick(struct console *console)
     struct ph_model *model = &console->screen.model;
     console->tick_at_ms = model->now_ms + TICK_MS;
     model->zero_ms = ph_wall_of(0);
-    if (model->paused || model->link != PH_LINK_LIVE)
+    bool asks = console->screen.overlay == PH_OVERLAY_CONFIRM;
+    if ((model->paused && !asks) || model->link != PH_LINK_LIVE)
         return;
-    update(console, PH_POLLED | PH_FOLLOWED);
+    update(console, model->paused ? PH_UNPAUSED : PH_POLLED | PH_FOLLOWED);
     draw_within(console, GATHER_MS);
 }
 

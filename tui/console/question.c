@@ -208,13 +208,19 @@ static struct ph_grid open_box(struct ph_grid *grid, int rows, int cols)
     return ph_grid_part(&box, 1, 2, rows, cols);
 }
 
+void ph_question_see(struct ph_tags *seen, const struct ph_json *row)
+{
+    ph_tags_clear(seen);
+    if (ph_json_text(row, "epoch"))
+        ph_tags_add(seen, row);
+}
+
 void ph_question_open(struct ph_question *question, const char *command, const struct ph_json *seen)
 {
     ph_question_fini(question);
     ph_text_put(&question->command, command);
     ph_deed_read(&question->deed, command);
-    if (ph_json_text(seen, "epoch"))
-        ph_tags_add(&question->seen, seen);
+    ph_question_see(&question->seen, seen);
 }
 
 void ph_question_fini(struct ph_question *question)
@@ -235,8 +241,9 @@ void ph_question_update(struct ph_question *question, const struct ph_model *mod
     } else if (ph_deed_is(&question->deed, "drain") && *target) {
         ph_want(wants, PH_SLOT_QUESTION, PH_ON_CHANGE, "plan limit=0 drain%s", target);
     } else if (has_children(question)) {
-        ph_want(wants, PH_SLOT_QUESTION, PH_LIVE, "top by=node%s", target);
-        ph_want(wants, PH_SLOT_AFFECTED, PH_LIVE, "top limit=%d%s", PH_TAGGED_MAX, target);
+        ph_want(wants, PH_SLOT_QUESTION, PH_LIVE | PH_UNPAUSED, "top by=node%s", target);
+        ph_want(wants, PH_SLOT_AFFECTED, PH_LIVE | PH_UNPAUSED, "top limit=%d%s", PH_TAGGED_MAX,
+                target);
     }
     if (ph_wanted(wants, model, PH_SLOT_AFFECTED))
         read_affected(question, model, model->data[PH_SLOT_AFFECTED]);

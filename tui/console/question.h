@@ -25,6 +25,8 @@ struct ph_question {
 
 enum ph_answer { PH_ANSWER_OPEN, PH_ANSWER_RUN, PH_ANSWER_CANCEL };
 
+/* Makes the instance of that row, which may be NULL, the only one in `seen`. */
+void ph_question_see(struct ph_tags *seen, const struct ph_json *row);
 /* `seen` is the row at the cursor, or NULL. */
 void ph_question_open(struct ph_question *, const char *command, const struct ph_json *seen);
 void ph_question_fini(struct ph_question *);

@@ -30,6 +30,7 @@ void ph_screen_fini(struct ph_screen *screen)
     ph_wants_fini(&screen->wants);
     ph_line_fini(&screen->line);
     ph_line_fini(&screen->filter_line);
+    ph_tags_clear(&screen->seen);
     ph_question_fini(&screen->question);
     ph_keymap_fini(&screen->keymap);
     for (size_t i = 0; i < PH_WAITING_MAX; i++)
@@ -127,6 +128,9 @@ static unsigned accept_line(struct ph_screen *screen, struct ph_line *line)
     unsigned effect = prompt == PH_PROMPT_FILTER
                           ? ph_screen_act(screen, PH_ACTION_FILTER, text)
                           : ph_screen_line(screen, text, prompt == PH_PROMPT_CONFIRM);
+    /* The operator chose when the prompt opened, and the row has been renewed since. */
+    if (prompt == PH_PROMPT_CONFIRM && screen->overlay == PH_OVERLAY_CONFIRM)
+        ph_tags_move(&screen->question.seen, &screen->seen);
     ph_text_fini(&typed);
     return effect | PH_EFFECT_DRAW;
 }

@@ -69,6 +69,7 @@ struct ph_screen {
 
     enum ph_prompt prompt;
     struct ph_line line, filter_line;
+    struct ph_tags seen; /* the instance at the cursor when a key filled the prompt */
     bool pasting; /* text is being pasted without an open prompt, so its characters are not keys */
 
     struct ph_text command; /* the next, current or last command */

@@ -137,6 +137,7 @@ static unsigned react(struct ph_screen *screen, enum ph_reaction reaction,
     case PH_REACT_RUN:
         return ph_screen_submit(screen, text, true, tags_of(screen) ? tags_of(screen)->count : 1);
     case PH_REACT_EDIT:
+        ph_question_see(&screen->seen, screen->wants.row);
         return open_prompt(screen, PH_PROMPT_CONFIRM, text);
     case PH_REACT_GO:
         return request->page == PH_PAGE_EVENTS ? show_events(screen, text)

@@ -339,8 +339,9 @@ void ph_source_ask(struct ph_source *source, const struct ph_wants *wants, unsig
 static bool is_wanted(const struct ph_want *want, const struct ph_data *data,
                       const struct ph_data *shown, bool paused)
 {
-    bool stands = (want->pace == PH_ONCE || paused) && shown && !shown->code &&
-                  shown->tag == want->tag && shown->count >= data->count;
+    bool still = want->pace == PH_ONCE || (paused && !(want->pace & PH_UNPAUSED));
+    bool stands =
+        still && shown && !shown->code && shown->tag == want->tag && shown->count >= data->count;
     return ph_want_fits(want, data) && !stands && !(shown && data->code == PH_ECONNECTION);
 }
 

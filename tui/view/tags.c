@@ -50,3 +50,11 @@ void ph_tags_clear(struct ph_tags *tags)
     while (tags->count)
         ph_free(tags->list[--tags->count].id);
 }
+
+void ph_tags_move(struct ph_tags *to, struct ph_tags *from)
+{
+    ph_tags_clear(to);
+    *to = *from;
+    from->count = 0;
+    from->pending = false;
+}

@@ -28,5 +28,7 @@ bool ph_tags_add(struct ph_tags *, const struct ph_json *child);
 void ph_tags_remove(struct ph_tags *, const struct ph_json *child);
 enum ph_tagged ph_tags_find(const struct ph_tags *, const struct ph_json *child);
 void ph_tags_clear(struct ph_tags *);
+/* Replaces the tags of `to` by those of `from`, which is empty afterwards. */
+void ph_tags_move(struct ph_tags *to, struct ph_tags *from);
 
 #endif

@@ -16,6 +16,7 @@ enum {
     PH_ON_CHANGE = 1 << 0, /* when the status of the node changes */
     PH_POLLED = 1 << 1,    /* every second if that costs next to nothing, else more seldom */
     PH_FOLLOWED = 1 << 2,  /* every second */
+    PH_UNPAUSED = 1 << 3,  /* every second while the screen is paused, which does not hold it */
     PH_LIVE = PH_ON_CHANGE | PH_POLLED,
 };
 
