@@ -53,6 +53,7 @@ add_library(ph_ipc STATIC
   command/condition.c
   command/config_sink.c
   command/configuration.c
+  command/configuration_hubs.c
   command/configure.c
   command/dropped_lines.c
   command/each.c

@@ -323,6 +323,18 @@ int ph_command_hub_stop(struct ph_session *session, const struct ph_args *args)
     return rc < 0 ? rc : say_hub(session, "hub_stopped", name, 1);
 }
 
+/* The hub runs, because a command or an earlier version of the file has created it. */
+static void warn_of_lack(struct ph_session *session, const struct ph_word *name)
+{
+    if (session->place.looks && !session->statement->tolerated &&
+        ph_configuration_lacks_hub(session->place.lines, name->text))
+        ph_session_note(
+            session,
+            "%s:%u:%u: warning: no earlier line creates the hub %s, so this one fails at "
+            "the next start of the node; add `hub create %s`",
+            session->script, (unsigned)name->line, (unsigned)name->column, name->text, name->text);
+}
+
 int ph_command_use(struct ph_session *session, const struct ph_args *args)
 {
     const char *name = args->words[0]->text;
@@ -337,6 +349,7 @@ int ph_command_use(struct ph_session *session, const struct ph_args *args)
     if (!hub)
         return ph_session_error(session, args->words[0], PH_ENOTFOUND,
                                 "there is no hub %s; `hubs` lists them", name);
+    warn_of_lack(session, args->words[0]);
     bool changed = hub != session->hub;
     if (session->hub)
         ph_hub_put(session->hub);

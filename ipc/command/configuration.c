@@ -218,6 +218,8 @@ struct ph_configuration *ph_configuration_copy(struct ph_configuration *configur
     pthread_mutex_init(&copy->lock, NULL);
     copy->is_copy = true;
     copy->lasting = configuration->lasting;
+    copy->given_hubs = configuration->given_hubs;
+    copy->began_node = configuration->began_node;
     pthread_mutex_lock(&configuration->lock);
     if (configuration->file)
         twalk_r(configuration->lines, copy_line, copy);
@@ -233,8 +235,10 @@ void ph_configuration_destroy(struct ph_configuration *configuration)
         return;
     tdestroy(configuration->lines, ph_named_line_free);
     pthread_mutex_destroy(&configuration->lock);
-    if (!configuration->is_copy)
+    if (!configuration->is_copy) {
         ph_lasting_lines_destroy(configuration->lasting);
+        ph_ids_fini(&configuration->given_hubs);
+    }
     ph_changes_fini(&configuration->changes);
     ph_ids_fini(&configuration->hubs);
     ph_settings_fini(&configuration->settings);
@@ -296,21 +300,6 @@ struct ph_lasting_lines *ph_configuration_lasting(struct ph_configuration *confi
 struct ph_changes *ph_configuration_changes(struct ph_configuration *configuration)
 {
     return &configuration->changes;
-}
-
-void ph_configuration_see_hub(struct ph_configuration *configuration, const char *name)
-{
-    (void)!ph_ids_add(&configuration->hubs, name, strlen(name));
-}
-
-bool ph_configuration_creates_hub(const struct ph_configuration *configuration, const char *name)
-{
-    size_t cursor = 0;
-    const char *hub;
-    while ((hub = ph_ids_next(&configuration->hubs, &cursor, NULL)))
-        if (strcmp(hub, name) == 0)
-            return true;
-    return false;
 }
 
 void ph_configuration_see_options(struct ph_configuration *configuration, const char *hub,

@@ -47,6 +47,10 @@ struct ph_changes *ph_configuration_changes(struct ph_configuration *);
 /* First pass: the file creates this hub. / Does it, in the lines so far? */
 void ph_configuration_see_hub(struct ph_configuration *, const char *name);
 bool ph_configuration_creates_hub(const struct ph_configuration *, const char *name);
+/* Before the first run of a node, and before other threads: its program creates these hubs. */
+void ph_configuration_give_hubs(struct ph_configuration *, const struct ph_ids *names);
+/* First pass: would the node not have that hub at this line, if it started again? */
+bool ph_configuration_lacks_hub(const struct ph_configuration *, const char *name);
 /* First pass: the file sets these options of a hub, in place of those `before`. / It has that
  * command, which is no `start`. */
 void ph_configuration_see_options(struct ph_configuration *, const char *hub,

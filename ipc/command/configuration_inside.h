@@ -1,4 +1,4 @@
-/* What configuration.c and dropped_lines.c share. */
+/* What configuration.c, configuration_hubs.c and dropped_lines.c share. */
 #ifndef PH_IPC_COMMAND_CONFIGURATION_INSIDE_H
 #define PH_IPC_COMMAND_CONFIGURATION_INSIDE_H
 
@@ -53,6 +53,8 @@ struct ph_configuration {
     bool retries;       /* it is asked about again, outside of a run */
     bool complete;      /* the first pass has seen all children that the file names */
     struct ph_ids hubs; /* that the file creates */
+    struct ph_ids given_hubs;    /* that the program creates; a copy borrows them */
+    bool began_node;             /* the node was started with the file */
     struct ph_settings settings; /* of its `node` lines */
     struct ph_changes changes;
     struct ph_line_starts starts;

@@ -115,6 +115,7 @@ static int apply(struct ph_configure *configure, const struct ph_script *script)
 int ph_configure_first(struct ph_configure *configure, const struct ph_script *script,
                        const struct ph_first_hubs *hubs)
 {
+    ph_configuration_give_hubs(configure->place.lines, &hubs->names);
     int code = look(configure, script, hubs);
     if (code == 0 && apply(configure, script) == ph_run_exit_code(PH_ECANCELED))
         code = ph_run_exit_code(PH_ECANCELED);

@@ -96,3 +96,16 @@ printf '%s\n' 'hub create default' 'hub create x' 'use xx' 'start lost module=ec
 node use -c "$DIR/use.conf"
 expect $'0\n1' on use count 'use x' count
 has 'use.conf:4:.*hub xx does not run' "$DIR/use.log"
+
+# A `use` of a hub that the next start would not have gets one warning. The hubs of the program get none.
+warnings() { on "$@" 2>&1 | grep -o 'hubs.conf:[0-9:]* warning: no earlier line creates the hub [a-z]*'; }
+printf '%s\n' 'hub create x' 'use x' 'use given' >"$DIR/hubs.conf"
+node hubs --hub given -c "$DIR/hubs.conf"
+expect '' warnings hubs diff reload
+printf '%s\n' 'use given' 'try use x' 'use x' 'hub create x' 'use x' >"$DIR/hubs.conf"
+for command in diff reload; do
+    expect 'hubs.conf:3:5: warning: no earlier line creates the hub x' warnings hubs $command
+    expect_code 0 on hubs $command
+done
+echo 'use default' >"$DIR/use.conf"
+expect '' eval 'on use diff 2>&1 | grep warning'

@@ -1,0 +1,40 @@
+/* Which hubs a node has at its start: those of its program, and those that the file creates
+ * (configuration.h). */
+#include "engine/base/base.h"
+#include "ipc/command/configuration_inside.h"
+
+static bool has(const struct ph_ids *hubs, const char *name)
+{
+    size_t cursor = 0;
+    const char *hub;
+    while ((hub = ph_ids_next(hubs, &cursor, NULL)))
+        if (strcmp(hub, name) == 0)
+            return true;
+    return false;
+}
+
+void ph_configuration_give_hubs(struct ph_configuration *configuration, const struct ph_ids *names)
+{
+    size_t cursor = 0, length;
+    for (const char *name; (name = ph_ids_next(names, &cursor, &length));)
+        (void)!ph_ids_add(&configuration->given_hubs, name, length);
+    configuration->began_node = true;
+}
+
+void ph_configuration_see_hub(struct ph_configuration *configuration, const char *name)
+{
+    (void)!ph_ids_add(&configuration->hubs, name, strlen(name));
+}
+
+bool ph_configuration_creates_hub(const struct ph_configuration *configuration, const char *name)
+{
+    return has(&configuration->hubs, name);
+}
+
+/* Whether a node creates `default` by itself depends on the whole file, which is not read yet. */
+bool ph_configuration_lacks_hub(const struct ph_configuration *configuration, const char *name)
+{
+    if (!configuration->began_node || strcmp(name, "default") == 0)
+        return false;
+    return !has(&configuration->given_hubs, name) && !has(&configuration->hubs, name);
+}
