@@ -19,11 +19,11 @@ static const char *last_failures(const char *output)
     return list;
 }
 
-/* After another failure, such as a time-out, the change may still happen. */
+/* After another failure the change may still happen: a stop that timed out goes on, and a child
+ * whose move was refused stays pinned. */
 static bool did_nothing(const struct ph_json *failure)
 {
-    return ph_json_is(failure, "class", ph_class_name(PH_CLASS_NOT_FOUND)) ||
-           ph_json_is(failure, "class", ph_class_name(PH_CLASS_REFUSED));
+    return ph_json_is(failure, "class", ph_class_name(PH_CLASS_NOT_FOUND));
 }
 
 /* Each failure is read alone, because all together may have more fields than an object can. A quote
