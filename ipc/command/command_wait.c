@@ -3,6 +3,8 @@
 
 #include "engine/base/base.h"
 #include "engine/base/error.h"
+#include "engine/base/op.h"
+#include "engine/node/host.h"
 #include "ipc/command/condition.h"
 
 /*
@@ -17,6 +19,7 @@ enum {
     COST_FACTOR = 5,  /* an evaluation takes a sixth of the time at most */
     PAUSE_MAX_MS = 1000,
     TIMED_MS = 100, /* pause if the condition uses fields that change without a snapshot */
+    CATCH_UP_MS = 5000,
 };
 
 static uint64_t pause_of(struct ph_session *session, uint64_t cost_ns)
@@ -30,6 +33,15 @@ static uint64_t pause_of(struct ph_session *session, uint64_t cost_ns)
 static uint64_t earlier(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
+}
+
+/* A request with `wait=no` may still be in the hub's queue, and the snapshot be from before it. */
+static void catch_up(struct ph_session *session, uint64_t timeout_ms)
+{
+    struct ph_op *op = ph_hub_ping(session->hub);
+    int rc = ph_op_wait(op, earlier(timeout_ms, CATCH_UP_MS), &session->waiter);
+    (void)rc; /* a hub that stalls or ends is judged by its last snapshot */
+    ph_op_put(op);
 }
 
 /* Sleeps for the pause, and then until there is a newer snapshot. Returns 0, PH_ETIMEOUT at the
@@ -55,6 +67,7 @@ static int wait_for(struct ph_session *session, struct ph_condition *condition,
 {
     uint64_t now_ms = ph_now_ms();
     uint64_t deadline_ms = timeout_ms > UINT64_MAX - now_ms ? UINT64_MAX : now_ms + timeout_ms;
+    catch_up(session, timeout_ms);
     for (;;) {
         uint64_t before_ns = ph_now_ns();
         if (ph_condition_holds(condition, expr))
@@ -109,6 +122,7 @@ int ph_command_assert(struct ph_session *session, const struct ph_args *args)
     struct ph_hub *hub = session->hub;
     struct ph_condition condition;
     ph_condition_init(&condition, hub);
+    catch_up(session, CATCH_UP_MS);
     bool holds = ph_condition_holds(&condition, args->expr);
     int rc = ph_session_answer(session, NULL, "assert", PH_VALUES(PH_NUMBER("holds", BOOL, holds)));
     if (!holds)

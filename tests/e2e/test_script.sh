@@ -11,6 +11,13 @@ has '^\{"t":"reply","id":"w-7","reply":"5"\}$' "$DIR/out"
 has '^\{"t":"stopped","changed":100000,"failed":\[\]\}$' "$DIR/out"
 [ "$(wc -l <"$DIR/out")" = 6 ] || fail "six commands are six lines"
 
+# `wait` and `assert` do not overtake a request with wait=no.
+for round in $(seq 20); do
+    printf '%s\n' "start r$round-[1..100] module=counter wait=no" 'wait settled' count \
+        'start one module=counter wait=no' "assert count > ${round}00" 'stop one'
+done | "$PROCHUB" -o json >"$DIR/out" 2>"$DIR/err" || fail "$(cat "$DIR/err")"
+[ "$(grep '"t":"count"' "$DIR/out" | tr -dc '0-9\n')" = "$(seq 100 100 2000)" ] || fail "$(cat "$DIR/out")"
+
 # A list of failures that is cut says so.
 expect_code 4 "$PROCHUB" -o json -e 'start w-[1..1200] module=counter' -e 'start w-[1..1200] module=kv'
 has '"failed":\[\{"id":"w-.*\],"more_failed":200\}$' "$DIR/out"
