@@ -610,7 +610,9 @@ void ph_hub_snapshot(const struct ph_hub *hub, struct ph_status *status)
     status->refused = hub->gate.refused;
     status->expired = hub->gate.expired;
     status->deadline_ms = PH_NEVER;
-    status->settled = status->by_state[PH_STATE_STARTING] == 0 && !ph_hub_jobs_active(hub);
+    status->settled = status->by_state[PH_STATE_STARTING] == 0 &&
+                      status->by_state[PH_STATE_STOPPING] <= hub->hanging &&
+                      !ph_hub_jobs_active(hub);
     if (hub->cluster)
         ph_cluster_snapshot(hub, status);
     const struct ph_lock *holder = ph_gate_holder(&hub->gate);

@@ -228,6 +228,21 @@ static void slow_save_leaves_with_its_node(void **state)
     fc_destroy(c);
 }
 
+/* Its node is not settled either, although another one has the request. */
+static void slow_stop_unsettles_its_node(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    struct ph_status status;
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "a", "on=n2"), 1000), 0);
+    c->nodes[1]->lingers = true;
+    fake_stop(fc_hub(c, 0), "a");
+    fc_run(c, 2000);
+    ph_hub_snapshot(&fc_hub(c, 1)->hub, &status);
+    assert_false(status.settled);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -238,6 +253,7 @@ int main(void)
         cmocka_unit_test(slow_start_leaves_with_its_node),
         cmocka_unit_test(time_for_a_start_is_limited),
         cmocka_unit_test(slow_save_leaves_with_its_node),
+        cmocka_unit_test(slow_stop_unsettles_its_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
