@@ -57,6 +57,7 @@ add_library(ph_ipc STATIC
   command/configure.c
   command/dropped_lines.c
   command/each.c
+  command/gap.c
   command/gather.c
   command/gone.c
   command/handlers.c

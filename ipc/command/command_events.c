@@ -9,6 +9,7 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/node/host.h"
+#include "ipc/command/gap.h"
 
 enum {
     EVENT_BATCH = 256,    /* records that are copied in one read section */
@@ -140,18 +141,6 @@ static int put_record(struct ph_rows *rows, const struct ph_record *record)
     return ph_rows_end_row(rows);
 }
 
-static int put_gap(struct ph_session *session, struct ph_rows *rows, uint64_t lost)
-{
-    static const struct ph_column column = {.key = "lost", .type = PH_COLUMN_UINT};
-    if (!ph_session_is_json(session)) {
-        ph_session_note(session, "%llu events are no longer kept", (unsigned long long)lost);
-        return 0;
-    }
-    ph_rows_other(rows, "gap", &column, 1);
-    ph_rows_uint(rows, lost);
-    return ph_rows_end_row(rows);
-}
-
 /* Prints all wanted records after *after, and sets it to the last record that was read. */
 static int write_events(struct ph_session *session, struct ph_rows *rows, struct batch *batch,
                         uint64_t *after)
@@ -159,8 +148,8 @@ static int write_events(struct ph_session *session, struct ph_rows *rows, struct
     int rc = 0;
     do {
         uint64_t lost = read_batch(batch, session->hub, *after);
-        if (lost && !batch->id)
-            rc = put_gap(session, rows, lost);
+        if (!batch->id)
+            rc = ph_gap_say(session, rows, lost, PH_GAP_EVENTS);
         for (size_t i = 0; i < batch->count && rc == 0; i++)
             rc = put_record(rows, &batch->records[i]);
         *after = batch->seen;
@@ -241,6 +230,16 @@ static int read_since(struct ph_session *session, const struct ph_args *args, st
                             "since=%s: a sequence number, or how long ago (since=-5m)", since);
 }
 
+/* Says what since=0 or since=-5m asks for in vain. Reading finds the gap after any other number. */
+static int check_since(struct ph_session *session, struct ph_rows *rows, const struct batch *batch,
+                       uint64_t after)
+{
+    struct ph_gap gap = ph_gap_of_history(session->hub);
+    if (after || ph_wall_of(batch->from_ms) > gap.until_ms)
+        return 0;
+    return ph_gap_say(session, rows, gap.lost, PH_GAP_EVENTS);
+}
+
 int ph_command_events(struct ph_session *session, const struct ph_args *args)
 {
     uint64_t after;
@@ -257,14 +256,32 @@ int ph_command_events(struct ph_session *session, const struct ph_args *args)
     if (rc == 0) {
         struct ph_rows *rows =
             ph_session_rows(session, "event", event_columns, PH_COUNT_OF(event_columns), false);
-        rc = ph_args_flag(args, "follow") ? follow(session, rows, batch, after)
-                                          : write_events(session, rows, batch, &after);
+        if (ph_args_value(args, "since"))
+            rc = check_since(session, rows, batch, after);
+        if (rc == 0)
+            rc = ph_args_flag(args, "follow") ? follow(session, rows, batch, after)
+                                              : write_events(session, rows, batch, &after);
         int finished = ph_rows_finish(rows);
         rc = rc < 0 ? rc : finished;
     }
     ph_text_fini(&batch->texts);
     ph_free(batch);
     return rc;
+}
+
+/* The number of dropped records, if the one that led to the child's present state is among them.
+ * That older ones are gone is normal on an old node. */
+static uint64_t lost_of_child(struct ph_hub *hub, const struct ph_word *id)
+{
+    struct ph_gap gap = ph_gap_of_history(hub);
+    ph_rcu_enter();
+    const struct ph_child *child = ph_registry_find_rcu(hub->registry, id->text, id->length);
+    child = child ? child : ph_registry_find_past_rcu(hub->registry, id->text, id->length);
+    /* Relaxed: it is only compared. */
+    bool lost = child && ph_wall_of(atomic_load_explicit(&child->since_ms, memory_order_relaxed)) <=
+                             gap.until_ms;
+    ph_rcu_exit();
+    return lost ? gap.lost : 0;
 }
 
 int ph_command_history(struct ph_session *session, const struct ph_args *args)
@@ -278,7 +295,9 @@ int ph_command_history(struct ph_session *session, const struct ph_args *args)
     batch->id = args->words[0]->text;
     struct ph_rows *rows =
         ph_session_rows(session, "event", event_columns, PH_COUNT_OF(event_columns), false);
-    rc = write_events(session, rows, batch, &after);
+    rc = ph_gap_say(session, rows, lost_of_child(session->hub, args->words[0]), PH_GAP_EVENTS);
+    if (rc == 0)
+        rc = write_events(session, rows, batch, &after);
     int finished = ph_rows_finish(rows);
     ph_text_fini(&batch->texts);
     ph_free(batch);

@@ -46,6 +46,10 @@ static int put_part(struct ph_session *session, const struct ph_args *args, int6
     ph_rcu_enter();
     ph_history_each_rcu(session->hub->history, 0, put_arrival, &arrivals);
     ph_rcu_exit();
+    /* The sums of `flow` reach back to the start of the hub. */
+    struct ph_gap gap = ph_gap_of_history(session->hub);
+    if (as_flow || at_ms <= gap.until_ms)
+        ph_gather_put_gap(out, gap);
     return 0;
 }
 
@@ -115,6 +119,7 @@ static int say_moves(struct ph_session *session, const struct ph_args *args,
     for (size_t i = 0; i < gather->count && i < limit; i++)
         if (put_move(rows, &gather->rows[i]) < 0)
             break;
+    ph_gap_say(session, rows, ph_gather_lost(gather), PH_GAP_EVENTS);
     return ph_gather_finish(session, gather, rows);
 }
 
@@ -159,6 +164,7 @@ static int say_flow(struct ph_session *session, const struct ph_args *args,
     struct ph_rows *rows = ph_session_rows(session, "flow", columns, PH_COUNT_OF(columns), false);
     for (size_t i = 0; i < gather->count;)
         i = put_way(rows, gather, i);
+    ph_gap_say(session, rows, ph_gather_lost(gather), PH_GAP_EVENTS);
     return ph_gather_finish(session, gather, rows);
 }
 

@@ -140,6 +140,8 @@ static int put_latest(struct ph_session *session, const struct ph_args *args, in
         ph_history_each_rcu(history, after, read_record, &reader);
     }
     ph_rcu_exit();
+    if (reader.matches < limit)
+        ph_gather_put_gap(out, ph_gap_of_history(session->hub));
     return 0;
 }
 
@@ -194,6 +196,7 @@ static int say_events(struct ph_session *session, const struct ph_args *args,
     for (size_t i = ph_gather_latest(gather, limit_of(args)); i < gather->count; i++)
         if (put_event(rows, &gather->rows[i]) < 0)
             break;
+    ph_gap_say(session, rows, ph_gather_lost(gather), PH_GAP_EVENTS);
     return ph_gather_finish(session, gather, rows);
 }
 

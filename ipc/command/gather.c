@@ -16,6 +16,7 @@ struct ph_gather_answer {
     char node[PH_NAME_MAX + 1];
     bool reachable;
     struct ph_text text;
+    struct ph_gap gap;
 };
 
 static int take_data(struct ph_sink *sink, const char *bytes, size_t length)
@@ -54,6 +55,19 @@ static void list_others(struct ph_session *session, struct ph_gather_answer *las
     ph_rcu_exit();
 }
 
+static void read_gap(struct ph_gather_answer *answer, const char *rest)
+{
+    struct ph_text text = PH_TEXT_INIT;
+    struct ph_gather_row row;
+    ph_text_put(&text, rest);
+    ph_field_row(&text);
+    char *cursor = text.data;
+    if (ph_field_next(&cursor, row.fields, PH_GATHER_FIELDS) && strcmp(row.fields[0], "gap") == 0)
+        answer->gap =
+            (struct ph_gap){(uint64_t)ph_gather_number(&row, 1), ph_gather_number(&row, 2)};
+    ph_text_fini(&text);
+}
+
 static void split(struct ph_gather *gather, struct ph_gather_answer *answer)
 {
     struct ph_gather_row row = {.node = answer->node};
@@ -66,6 +80,8 @@ static void split(struct ph_gather *gather, struct ph_gather_answer *answer)
         }
         gather->rows[gather->count++] = row;
     }
+    if (cursor)
+        read_gap(answer, cursor);
 }
 
 static int ask_others(struct ph_session *session, struct ph_gather *gather)
@@ -182,7 +198,30 @@ size_t ph_gather_latest(struct ph_gather *gather, uint64_t limit)
 {
     if (gather->count)
         qsort(gather->rows, gather->count, sizeof *gather->rows, compare_times);
-    return gather->count > limit ? gather->count - limit : 0;
+    if (gather->count < limit)
+        return 0;
+    size_t first = gather->count - limit;
+    gather->from_ms = limit ? ph_gather_number(&gather->rows[first], 0) : INT64_MAX;
+    return first;
+}
+
+/* The row has no end, so that nodes of earlier versions skip it. */
+void ph_gather_put_gap(struct ph_text *out, struct ph_gap gap)
+{
+    if (!gap.lost)
+        return;
+    ph_field_put(out, "gap");
+    ph_field_uint(out, gap.lost);
+    ph_field_uint(out, (uint64_t)gap.until_ms);
+}
+
+uint64_t ph_gather_lost(const struct ph_gather *gather)
+{
+    uint64_t lost = 0;
+    for (const struct ph_gather_answer *answer = gather->answers; answer; answer = answer->next)
+        if (answer->gap.until_ms >= gather->from_ms)
+            lost += answer->gap.lost;
+    return lost;
 }
 
 void ph_gather_put_text(struct ph_text *out, const char *text, size_t length)

@@ -9,6 +9,7 @@
 #ifndef PH_IPC_COMMAND_GATHER_H
 #define PH_IPC_COMMAND_GATHER_H
 
+#include "ipc/command/gap.h"
 #include "ipc/command/session.h"
 
 enum { PH_GATHER_FIELDS = 12, PH_GATHER_BYTES_MAX = 256 * 1024 * 1024 };
@@ -27,6 +28,7 @@ struct ph_gather_row {
 
 struct ph_gather {
     int64_t at_ms;              /* `at=` on the wall clock */
+    int64_t from_ms;            /* earlier rows are not asked for; set by ph_gather_latest */
     struct ph_gather_row *rows; /* those of one node stand together, in its order */
     size_t count, capacity;
     struct ph_gather_answer *answers;
@@ -52,6 +54,12 @@ int64_t ph_gather_number(const struct ph_gather_row *, size_t field);
 /* Sorts the rows by their first two fields, a time and a sequence number. Returns the index from
  * which on the latest `limit` stand. */
 size_t ph_gather_latest(struct ph_gather *, uint64_t limit);
+
+/* Ends a part that lacks rows. */
+void ph_gather_put_gap(struct ph_text *out, struct ph_gap);
+
+/* How many rows the parts lack, of those gaps that reach into the time that is asked for. */
+uint64_t ph_gather_lost(const struct ph_gather *);
 
 /* ph_field_put drops the bytes that separate fields. This one writes them, and NUL, as \xNN. */
 void ph_gather_put_text(struct ph_text *out, const char *text, size_t length);

@@ -1,0 +1,34 @@
+/* See gap.h. */
+#include "ipc/command/gap.h"
+
+#include "engine/base/base.h"
+#include "engine/node/host.h"
+
+static bool read_oldest(void *arg, const struct ph_record *record)
+{
+    *(struct ph_gap *)arg = (struct ph_gap){record->seq - 1, ph_wall_of(record->now_ms)};
+    return false;
+}
+
+struct ph_gap ph_gap_of_history(const struct ph_hub *hub)
+{
+    struct ph_gap gap = {0};
+    ph_rcu_enter();
+    ph_history_each_rcu(hub->history, 0, read_oldest, &gap);
+    ph_rcu_exit();
+    return gap;
+}
+
+int ph_gap_say(struct ph_session *session, struct ph_rows *rows, uint64_t lost, const char *what)
+{
+    static const struct ph_column column = {.key = "lost", .type = PH_COLUMN_UINT};
+    if (!lost)
+        return 0;
+    if (!ph_session_is_json(session)) {
+        ph_session_note(session, "%llu %s", (unsigned long long)lost, what);
+        return 0;
+    }
+    ph_rows_other(rows, "gap", &column, 1);
+    ph_rows_uint(rows, lost);
+    return ph_rows_end_row(rows);
+}

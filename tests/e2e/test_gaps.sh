@@ -1,0 +1,42 @@
+#!/usr/bin/env bash
+# An answer that is incomplete says so, and only such a one.
+. "$PH_SOURCE_DIR/tests/lib/e2e.sh"
+
+# says REGEX COMMAND: n1 succeeds with such a note.
+says() { expect_code 0 on n1 "$2" && has "$1" "$DIR/err"; }
+is_quiet() { expect_code 0 on n1 "$1" && { [ ! -s "$DIR/err" ] || fail "$1: $(cat "$DIR/err")"; }; }
+# has_gap REGEX COMMAND: the JSON form has a gap with such a count.
+has_gap()
+{
+    expect_code 0 "$PROCHUB" attach --name n1 -o jsonl -e "$2"
+    has "^\{\"t\":\"gap\",\"lost\":$1\}$" "$DIR/out"
+}
+
+node n1 --listen 'tcp://127.0.0.1:*'
+seed=$(sed -n 's/.* is ready, listen \([^,]*\), control .*/\1/p' "$DIR/n1.log")
+node n2 --listen 'tcp://127.0.0.1:*' --join "$seed"
+expect_code 0 on n1 'wait nodes = 2' 'wait settled' 'start bad module=crash max_restarts=0 on=n2' \
+    'send bad crash' 'wait failed = 1'
+tick
+early=$(date -u +%FT%T.%3NZ)
+
+# Questions that reach into the dropped events of a node are told so, and not before it drops any.
+reaching=('events node=n2 since=0 where id = bad' 'events node=n2 since=-1h where id = bad'
+    'history bad' 'timeline where trouble' "timeline at=$early" 'flow at=-1ms' "moves at=$early")
+for question in "${reaching[@]}"; do
+    is_quiet "$question"
+done
+long=$(printf 'x%.0s' {1..200})
+expect_code 0 on n2 "start $long-[1..12000] module=echo on=n2" "stop $long-*" 'wait settled'
+tick
+expect_code 0 on n1 'start new module=echo on=n2' 'dispatch a to=local'
+for question in "${reaching[@]}"; do
+    says '^[0-9]+ events are no longer kept$' "$question"
+    has_gap '[0-9]+' "$question"
+done
+
+# The others are not, also if the rows of another node make up the number.
+for question in 'events node=n2' 'events node=n2 n=5' 'events node=n2 since=-1ms' 'history new' \
+    timeline 'timeline n=0' 'timeline n=1 where type = a' flow moves 'moves at=-1ms'; do
+    is_quiet "$question"
+done
