@@ -230,10 +230,27 @@ static int read_since(struct ph_session *session, const struct ph_args *args, st
                             "since=%s: a sequence number, or how long ago (since=-5m)", since);
 }
 
-/* Says what since=0 or since=-5m asks for in vain. Reading finds the gap after any other number. */
+/* The number may be one of an earlier run of the hub, so nobody knows how many events are lost. */
+static int say_ahead(struct ph_session *session, struct ph_rows *rows, uint64_t last)
+{
+    static const struct ph_column column = {.key = "lost", .type = PH_COLUMN_NULLABLE};
+    if (!ph_session_is_json(session)) {
+        ph_session_note(session,
+                        "the last event of node %s is %llu: numbers begin anew when its hub starts",
+                        session->node->name, (unsigned long long)last);
+        return 0;
+    }
+    ph_rows_other(rows, "gap", &column, 1);
+    return ph_rows_end_row(rows);
+}
+
+/* Says what since= asks for in vain, except after a dropped number, which reading finds. */
 static int check_since(struct ph_session *session, struct ph_rows *rows, const struct batch *batch,
                        uint64_t after)
 {
+    uint64_t last = ph_history_last(session->hub->history);
+    if (after > last)
+        return say_ahead(session, rows, last);
     struct ph_gap gap = ph_gap_of_history(session->hub);
     if (after || ph_wall_of(batch->from_ms) > gap.until_ms)
         return 0;

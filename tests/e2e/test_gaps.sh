@@ -40,3 +40,8 @@ for question in 'events node=n2' 'events node=n2 n=5' 'events node=n2 since=-1ms
     timeline 'timeline n=0' 'timeline n=1 where type = a' flow moves 'moves at=-1ms'; do
     is_quiet "$question"
 done
+
+# A number beyond the last event is one of an earlier run.
+says 'last event of node n2 is [0-9]+: numbers begin anew' 'events node=n2 since=99999999'
+has_gap null 'events since=99999999'
+is_quiet "events since=$(on n1 'events n=1' | cut -f1)"
