@@ -19,6 +19,7 @@ struct log {
 struct tail {
     struct ph_hub *hub;
     uint64_t limit;
+    uint64_t found;                  /* wanted lines, kept or not; exact up to `limit` */
     int64_t from_ms, at_ms, zero_ms; /* lines before from_ms cannot be among the latest */
     const char *match;               /* NULL: all lines */
     struct ph_ids ids;
@@ -107,10 +108,13 @@ static void keep_latest(struct tail *tail, size_t count)
 
 static void add_line(struct tail *tail, const char *id, const struct ph_log_line *line)
 {
-    if (line->wall_ms < tail->from_ms || line->wall_ms > tail->at_ms)
+    bool early = line->wall_ms < tail->from_ms;
+    if ((early && tail->found >= tail->limit) || line->wall_ms > tail->at_ms)
         return;
     char *text = tail->match ? ph_copy_text(line->text, line->length) : NULL;
-    if (!text || strcasestr(text, tail->match))
+    bool wanted = !text || strcasestr(text, tail->match);
+    tail->found += wanted;
+    if (wanted && !early)
         ph_log_lines_add(&tail->lines, id, strlen(id), line);
     ph_free(text);
     if (tail->lines.count > 4 * tail->limit)
@@ -181,6 +185,8 @@ static void put_lines(struct tail *tail, struct ph_text *out)
         ph_gather_put_text(out, line.text, line.length);
         ph_field_row(out);
     }
+    uint64_t wanted = tail->found < tail->limit ? tail->found : tail->limit;
+    ph_gather_put_gap(out, (struct ph_gap){wanted - tail->lines.count, tail->from_ms});
 }
 
 /* ---- The command ---------------------------------------------------------------------------- */
@@ -223,6 +229,8 @@ static int say_lines(struct ph_session *session, const struct ph_args *args,
         if (ph_rows_end_row(rows) < 0)
             break;
     }
+    ph_gap_say(session, rows, ph_gather_lost(gather),
+               "earlier lines are too much for one look: use a smaller n= or match=");
     return ph_gather_finish(session, gather, rows);
 }
 

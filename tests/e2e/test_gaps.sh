@@ -45,3 +45,14 @@ done
 says 'last event of node n2 is [0-9]+: numbers begin anew' 'events node=n2 since=99999999'
 has_gap null 'events since=99999999'
 is_quiet "events since=$(on n1 'events n=1' | cut -f1)"
+
+# Each line of `tail` is shown or counted, also if they are more than a node gives at once.
+seq -f %04000g 200 >"$DIR/lines"
+expect_code 0 on n1 "start p-[1..90] on=n2 log_bytes=1M -- sh -c 'cat $DIR/lines; exec sleep 1000'"
+all_written() { [ "$(on n1 'logs p-* n=1' | grep -c '0200$')" = 90 ]; }
+eventually all_written
+shown_and_counted() { echo $(($(wc -l <"$DIR/out") + $(awk '{ n += $1 } END { print n + 0 }' "$DIR/err"))); }
+says 'earlier lines are too much for one look' 'tail p-* n=100000 match=0000'
+[ "$(shown_and_counted)" = 18000 ] || fail "tail accounts for $(shown_and_counted) lines"
+has_gap '[0-9]+' 'tail p-* n=17000'
+is_quiet 'tail p-* n=1000'
