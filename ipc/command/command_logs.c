@@ -205,15 +205,24 @@ static void read_kept(struct reader *reader, uint64_t limit)
 struct answer {
     struct ph_sink sink;
     struct ph_sink *notes; /* where remarks and errors go */
-    struct ph_text text;
+    struct ph_log_lines *lines;
+    struct ph_text text; /* the beginning of a line */
 };
 
+/* Lines are taken as they come, so that those that do not fit are counted like this node's own. */
 static int answer_data(struct ph_sink *sink, const char *bytes, size_t length)
 {
     struct answer *answer = ph_container_of(sink, struct answer, sink);
     if (answer->text.length + length > PH_LOG_LINES_BYTES)
         return PH_ELIMIT;
-    ph_text_append(&answer->text, bytes, length);
+    const char *end = memrchr(bytes, '\n', length);
+    size_t whole = end ? (size_t)(end - bytes) + 1 : 0;
+    if (whole) {
+        ph_text_append(&answer->text, bytes, whole);
+        ph_log_lines_unpack(answer->lines, answer->text.data, answer->text.length);
+        ph_text_clear(&answer->text);
+    }
+    ph_text_append(&answer->text, bytes + whole, length - whole);
     return 0;
 }
 
@@ -229,7 +238,8 @@ static int read_others(struct reader *reader)
     int result = 0;
     for (size_t i = 0; i < reader->node_count; i++) {
         struct answer answer = {.sink = {.data = answer_data, .note = answer_note},
-                                .notes = reader->session->sink};
+                                .notes = reader->session->sink,
+                                .lines = &reader->lines};
         const char *node = reader->nodes[i];
         int rc = ph_session_node_is_old(reader->hub, node)
                      ? ph_session_error(reader->session, NULL, PH_EREFUSED, PH_LOG_OLD_NODE, node)

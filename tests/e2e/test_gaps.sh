@@ -56,3 +56,8 @@ says 'earlier lines are too much for one look' 'tail p-* n=100000 match=0000'
 [ "$(shown_and_counted)" = 18000 ] || fail "tail accounts for $(shown_and_counted) lines"
 has_gap '[0-9]+' 'tail p-* n=17000'
 is_quiet 'tail p-* n=1000'
+
+# So is each line of `logs` from another node.
+says '^[0-9]+ lines are too much for one look' 'logs p-* n=1000'
+[ "$(shown_and_counted)" = 18000 ] || fail "logs accounts for $(shown_and_counted) lines"
+! grep -qvE '^p-[0-9]+ +\| 0+[0-9]{3}$' "$DIR/out" || fail "a line is damaged"
