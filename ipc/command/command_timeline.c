@@ -206,6 +206,9 @@ static int say_causes(struct ph_session *session, const struct ph_args *args,
     const char *node = ph_args_text(args, "node");
     if (gather->count)
         return say_events(session, args, gather);
+    if (node && ph_gather_lacks(session, gather, node))
+        return ph_session_error(session, ph_args_value(args, "node"), PH_ECONNECTION,
+                                "no answer from node %s", node);
     return ph_session_error(session, args->words[0], PH_ENOTFOUND,
                             "no event %s of node %s is known", args->words[0]->text,
                             node ? node : session->node->name);

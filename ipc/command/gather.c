@@ -14,7 +14,7 @@ struct ph_gather_answer {
     struct ph_gather_answer *next;
     struct ph_sink sink;
     char node[PH_NAME_MAX + 1];
-    bool reachable;
+    bool reachable, answered;
     struct ph_text text;
     struct ph_gap gap;
 };
@@ -72,6 +72,7 @@ static void split(struct ph_gather *gather, struct ph_gather_answer *answer)
 {
     struct ph_gather_row row = {.node = answer->node};
     char *cursor = answer->text.data;
+    answer->answered = true;
     for (size_t i = 0;
          i < 2 * PH_CHILDREN_MAX && ph_field_next(&cursor, row.fields, PH_GATHER_FIELDS); i++) {
         if (gather->count == gather->capacity) {
@@ -186,6 +187,21 @@ int ph_gather_finish(struct ph_session *session, const struct ph_gather *gather,
         ph_session_note(session, "no answer from %s", gather->missing.data);
     }
     return ph_rows_finish(rows);
+}
+
+bool ph_gather_lacks(struct ph_session *session, const struct ph_gather *gather, const char *node)
+{
+    for (const struct ph_gather_answer *answer = gather->answers; answer; answer = answer->next)
+        if (strcmp(answer->node, node) == 0)
+            return !answer->answered;
+    ph_rcu_enter();
+    const struct ph_members *members =
+        ph_hub_directory(session->hub) ? ph_members_rcu(session->hub) : NULL;
+    uint16_t slot = members ? ph_members_find(members, node, strlen(node)) : PH_NO_MEMBER;
+    /* One without a generation has never run this hub. */
+    bool down = slot != PH_NO_MEMBER && members->list[slot].generation;
+    ph_rcu_exit();
+    return down;
 }
 
 int64_t ph_gather_number(const struct ph_gather_row *row, size_t field)

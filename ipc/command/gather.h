@@ -48,6 +48,9 @@ PH_MUST_CHECK int ph_gather_run(struct ph_session *, const struct ph_args *, ph_
 /* Names the nodes that did not answer, and then does ph_rows_finish. */
 PH_MUST_CHECK int ph_gather_finish(struct ph_session *, const struct ph_gather *, struct ph_rows *);
 
+/* Is it a node of the hub that was asked in vain, or that is down? */
+bool ph_gather_lacks(struct ph_session *, const struct ph_gather *, const char *node);
+
 /* A field as a number that is not negative; 0 if it is none. */
 int64_t ph_gather_number(const struct ph_gather_row *, size_t field);
 

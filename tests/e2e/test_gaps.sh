@@ -15,6 +15,7 @@ has_gap()
 node n1 --listen 'tcp://127.0.0.1:*'
 seed=$(sed -n 's/.* is ready, listen \([^,]*\), control .*/\1/p' "$DIR/n1.log")
 node n2 --listen 'tcp://127.0.0.1:*' --join "$seed"
+n2=$LAST
 expect_code 0 on n1 'wait nodes = 2' 'wait settled' 'start bad module=crash max_restarts=0 on=n2' \
     'send bad crash' 'wait failed = 1'
 tick
@@ -61,3 +62,13 @@ is_quiet 'tail p-* n=1000'
 says '^[0-9]+ lines are too much for one look' 'logs p-* n=1000'
 [ "$(shown_and_counted)" = 18000 ] || fail "logs accounts for $(shown_and_counted) lines"
 ! grep -qvE '^p-[0-9]+ +\| 0+[0-9]{3}$' "$DIR/out" || fail "a line is damaged"
+
+# Only a node that answers can say that it has no such event.
+expect_code 0 on n1 'stop all'
+expect_code 3 on n1 'causes 99999999 node=n2'
+expect_code 3 on n1 'causes 1 node=nosuch'
+kill -STOP "$n2"
+expect_code 6 on n1 'causes 1 node=n2'
+kill -KILL "$n2"
+expect_code 0 on n1 'wait nodes = 1'
+expect_code 6 on n1 'causes 1 node=n2'
