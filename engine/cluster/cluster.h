@@ -32,7 +32,7 @@
  *   directory*.c           intents and placements of all children, and a log of placements
  *   want.c, intents*.c     intents: written here, packed and read
  *   withdraw.c             keeps intents that a failed start would replace
- *   ended_line.c           lines of a configuration whose children were stopped or have ended
+ *   edit.c, ended_line.c   lines of a configuration: edited, or of children that have ended
  *   labels.c               tags and metadata that alter hooks have changed
  *   sync*.c                intents and placements: sent, acknowledged, repaired
  *   gossip.c               placements that other members pass on
