@@ -141,6 +141,18 @@ static int put_record(struct ph_rows *rows, const struct ph_record *record)
     return ph_rows_end_row(rows);
 }
 
+static int put_gap(struct ph_session *session, struct ph_rows *rows, uint64_t lost)
+{
+    static const struct ph_column column = {.key = "lost", .type = PH_COLUMN_UINT};
+    if (!ph_session_is_json(session)) {
+        ph_gap_note(session, lost, PH_GAP_EVENTS);
+        return 0;
+    }
+    ph_rows_other(rows, "gap", &column, 1);
+    ph_rows_uint(rows, lost);
+    return ph_rows_end_row(rows);
+}
+
 /* Prints all wanted records after *after, and sets it to the last record that was read. */
 static int write_events(struct ph_session *session, struct ph_rows *rows, struct batch *batch,
                         uint64_t *after)
@@ -148,8 +160,8 @@ static int write_events(struct ph_session *session, struct ph_rows *rows, struct
     int rc = 0;
     do {
         uint64_t lost = read_batch(batch, session->hub, *after);
-        if (!batch->id)
-            rc = ph_gap_say(session, rows, lost, PH_GAP_EVENTS);
+        if (lost && !batch->id)
+            rc = put_gap(session, rows, lost);
         for (size_t i = 0; i < batch->count && rc == 0; i++)
             rc = put_record(rows, &batch->records[i]);
         *after = batch->seen;
@@ -252,9 +264,9 @@ static int check_since(struct ph_session *session, struct ph_rows *rows, const s
     if (after > last)
         return say_ahead(session, rows, last);
     struct ph_gap gap = ph_gap_of_history(session->hub);
-    if (after || ph_wall_of(batch->from_ms) > gap.until_ms)
+    if (after || !gap.lost || ph_wall_of(batch->from_ms) > gap.until_ms)
         return 0;
-    return ph_gap_say(session, rows, gap.lost, PH_GAP_EVENTS);
+    return put_gap(session, rows, gap.lost);
 }
 
 int ph_command_events(struct ph_session *session, const struct ph_args *args)
@@ -312,9 +324,8 @@ int ph_command_history(struct ph_session *session, const struct ph_args *args)
     batch->id = args->words[0]->text;
     struct ph_rows *rows =
         ph_session_rows(session, "event", event_columns, PH_COUNT_OF(event_columns), false);
-    rc = ph_gap_say(session, rows, lost_of_child(session->hub, args->words[0]), PH_GAP_EVENTS);
-    if (rc == 0)
-        rc = write_events(session, rows, batch, &after);
+    ph_gap_note(session, lost_of_child(session->hub, args->words[0]), PH_GAP_EVENTS);
+    rc = write_events(session, rows, batch, &after);
     int finished = ph_rows_finish(rows);
     ph_text_fini(&batch->texts);
     ph_free(batch);

@@ -119,7 +119,7 @@ static int say_moves(struct ph_session *session, const struct ph_args *args,
     for (size_t i = 0; i < gather->count && i < limit; i++)
         if (put_move(rows, &gather->rows[i]) < 0)
             break;
-    ph_gap_say(session, rows, ph_gather_lost(gather), PH_GAP_EVENTS);
+    ph_gap_note(session, ph_gather_lost(gather), PH_GAP_EVENTS);
     return ph_gather_finish(session, gather, rows);
 }
 
@@ -164,7 +164,7 @@ static int say_flow(struct ph_session *session, const struct ph_args *args,
     struct ph_rows *rows = ph_session_rows(session, "flow", columns, PH_COUNT_OF(columns), false);
     for (size_t i = 0; i < gather->count;)
         i = put_way(rows, gather, i);
-    ph_gap_say(session, rows, ph_gather_lost(gather), PH_GAP_EVENTS);
+    ph_gap_note(session, ph_gather_lost(gather), PH_GAP_EVENTS);
     return ph_gather_finish(session, gather, rows);
 }
 

@@ -229,8 +229,8 @@ static int say_lines(struct ph_session *session, const struct ph_args *args,
         if (ph_rows_end_row(rows) < 0)
             break;
     }
-    ph_gap_say(session, rows, ph_gather_lost(gather),
-               "earlier lines are too much for one look: use a smaller n= or match=");
+    ph_gap_note(session, ph_gather_lost(gather),
+                "earlier lines are too much for one look: use a smaller n= or match=");
     return ph_gather_finish(session, gather, rows);
 }
 

@@ -196,7 +196,7 @@ static int say_events(struct ph_session *session, const struct ph_args *args,
     for (size_t i = ph_gather_latest(gather, limit_of(args)); i < gather->count; i++)
         if (put_event(rows, &gather->rows[i]) < 0)
             break;
-    ph_gap_say(session, rows, ph_gather_lost(gather), PH_GAP_EVENTS);
+    ph_gap_note(session, ph_gather_lost(gather), PH_GAP_EVENTS);
     return ph_gather_finish(session, gather, rows);
 }
 

@@ -19,16 +19,8 @@ struct ph_gap ph_gap_of_history(const struct ph_hub *hub)
     return gap;
 }
 
-int ph_gap_say(struct ph_session *session, struct ph_rows *rows, uint64_t lost, const char *what)
+void ph_gap_note(struct ph_session *session, uint64_t lost, const char *what)
 {
-    static const struct ph_column column = {.key = "lost", .type = PH_COLUMN_UINT};
-    if (!lost)
-        return 0;
-    if (!ph_session_is_json(session)) {
+    if (lost)
         ph_session_note(session, "%llu %s", (unsigned long long)lost, what);
-        return 0;
-    }
-    ph_rows_other(rows, "gap", &column, 1);
-    ph_rows_uint(rows, lost);
-    return ph_rows_end_row(rows);
 }

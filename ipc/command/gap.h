@@ -14,8 +14,8 @@ struct ph_gap {
 /* The records that the history has dropped. */
 struct ph_gap ph_gap_of_history(const struct ph_hub *);
 
-/* Unless `lost` is 0, adds a row `gap` in the JSON forms, and else the note "LOST WHAT". Negative:
- * the sink has failed. */
-int ph_gap_say(struct ph_session *, struct ph_rows *, uint64_t lost, const char *what);
+/* Unless `lost` is 0, prints the note "LOST WHAT". It is no row in the JSON forms either, because
+ * scripts and earlier consoles would take that for an event. */
+void ph_gap_note(struct ph_session *, uint64_t lost, const char *what);
 
 #endif

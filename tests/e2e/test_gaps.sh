@@ -33,8 +33,11 @@ tick
 expect_code 0 on n1 'start new module=echo on=n2' 'dispatch a to=local'
 for question in "${reaching[@]}"; do
     says '^[0-9]+ events are no longer kept$' "$question"
-    has_gap '[0-9]+' "$question"
+    expect_code 0 "$PROCHUB" attach --name n1 -o jsonl -e "$question"
+    [[ $question = events* ]] || ! grep -q '"gap"' "$DIR/out" || fail "$question has a new kind of row"
 done
+has_gap '[0-9]+' "${reaching[0]}"
+has_gap '[0-9]+' "${reaching[1]}"
 
 # The others are not, also if the rows of another node make up the number.
 for question in 'events node=n2' 'events node=n2 n=5' 'events node=n2 since=-1ms' 'history new' \
@@ -55,7 +58,6 @@ eventually all_written
 shown_and_counted() { echo $(($(wc -l <"$DIR/out") + $(awk '{ n += $1 } END { print n + 0 }' "$DIR/err"))); }
 says 'earlier lines are too much for one look' 'tail p-* n=100000 match=0000'
 [ "$(shown_and_counted)" = 18000 ] || fail "tail accounts for $(shown_and_counted) lines"
-has_gap '[0-9]+' 'tail p-* n=17000'
 is_quiet 'tail p-* n=1000'
 
 # So is each line of `logs` from another node.

@@ -48,11 +48,6 @@ int ph_data_add(struct ph_data *data, const char *line, size_t length)
         fail(data, rc, error.text);
         return rc;
     }
-    /* The pages show what is kept, and would take this row for an event or a move. */
-    if (ph_json_is(&row, "t", "gap")) {
-        ph_json_fini(&row);
-        return 0;
-    }
     if (ph_json_is(&row, "t", "total") || ph_json_is(&row, "t", "missing")) {
         struct ph_json *apart = ph_json_is(&row, "t", "total") ? &data->total : &data->missing;
         ph_json_fini(apart);
