@@ -84,11 +84,22 @@ static void count_success(struct ph_move_window *window, const struct ph_transfe
     window->active_ms = window->own_ms = move->ended_ms;
 }
 
-static bool waits_on(const struct ph_move_desk *desk, const struct ph_member *target)
+/* A process that the target has launched comes up beside all others, however long that takes. */
+static bool is_in_line(const struct ph_cluster *cluster, const struct ph_transfer *move)
 {
-    for (const struct ph_transfer *move = desk->first; move; move = move->next)
-        if (move->serial && move->member == target->slot &&
-            (move->phase == PH_MOVE_PREPARING || move->phase == PH_MOVE_SENT))
+    if (move->phase != PH_MOVE_PREPARING && move->phase != PH_MOVE_SENT)
+        return false;
+    const struct ph_spec *spec = ph_entry_spec_rcu(move->entry);
+    const struct ph_placement *there =
+        ph_directory_placement(cluster->directory, move->entry, move->member);
+    return !spec || spec->module || !there ||
+           !atomic_load_explicit(&there->instance, memory_order_relaxed);
+}
+
+static bool waits_on(const struct ph_cluster *cluster, const struct ph_member *target)
+{
+    for (const struct ph_transfer *move = cluster->moves.first; move; move = move->next)
+        if (move->serial && move->member == target->slot && is_in_line(cluster, move))
             return true;
     return false;
 }
@@ -101,7 +112,7 @@ void ph_move_window_note_other(struct ph_hub *hub, struct ph_member *target)
     if (hub->now_ms < window->own_ms + LOOK_MS || hub->now_ms < window->looked_ms + LOOK_MS)
         return;
     window->looked_ms = hub->now_ms;
-    if (waits_on(&hub->cluster->moves, target))
+    if (waits_on(hub->cluster, target))
         window->active_ms = hub->now_ms;
 }
 

@@ -367,6 +367,26 @@ static void other_sources_do_not_keep_a_stuck_window_shut(void **state)
     fc_destroy(c);
 }
 
+/* Nor do processes that are past the hook, and take long to come up. */
+static void other_sources_do_not_line_up_slow_processes(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create(3, "", "s-[1..60] b-[1..24]");
+    char id[16];
+    assert_int_equal(fc_wait(c, fc_pin(c, SOURCE, "b-[1..24]", "n3"), 1000), 0);
+    replace_by_programs(c, "s-[1..60]");
+    add_alter_hook(c);
+    fc_pin(c, SOURCE, "s-[1..60]", "n2");
+    for (unsigned i = 1; i <= 24; i++) {
+        snprintf(id, sizeof id, "b-%u", i);
+        fc_pin(c, OTHER, id, "n2");
+        fc_run(c, 100);
+        assert_arrive(c, i, 100);
+    }
+    assert_int_equal(desk(c, SOURCE)->out, 60);
+    fc_destroy(c);
+}
+
 /* All have been late once. One at a time, each stuck child would take a whole time-out. */
 static void late_children_do_not_wait_for_each_stuck_one(void **state)
 {
@@ -406,6 +426,7 @@ int main(void)
         cmocka_unit_test(only_an_alter_hook_lines_processes_up),
         cmocka_unit_test(stuck_children_hold_up_others_only_briefly),
         cmocka_unit_test(other_sources_do_not_keep_a_stuck_window_shut),
+        cmocka_unit_test(other_sources_do_not_line_up_slow_processes),
         cmocka_unit_test(quick_child_does_not_line_up_slow_ones),
         cmocka_unit_test(stall_does_not_widen_the_window_by_its_length),
         cmocka_unit_test(slow_target_holds_up_no_other),
