@@ -1,3 +1,4 @@
+#include "engine/child/keeper/keeper_client.h"
 #include "engine/child/process/monitor.h"
 
 #include <sys/wait.h>
@@ -305,6 +306,48 @@ static void an_executable_is_run_once(void **state)
     assert_int_equal(run.result.exit.value, 0);
 }
 
+static bool has_come(void *ms)
+{
+    return ph_now_ms() >= *(uint64_t *)ms;
+}
+
+static bool all_are_done(void *arg)
+{
+    struct run *run = arg;
+    pthread_mutex_lock(&run->lock);
+    bool done = run->done == PH_KEEPER_IN_FLIGHT;
+    pthread_mutex_unlock(&run->lock);
+    return done;
+}
+
+/* A keeper that stands still is like one that works off a mass start. It goes on by itself after a
+ * second, so only the order of the ends is judged. */
+static void wait_behind_other_starts_does_not_count(void **state)
+{
+    enum { TIMEOUT_MS = 100 };
+    struct fixture *fixture = *state;
+    struct run before = {.lock = PTHREAD_MUTEX_INITIALIZER};
+    struct run last = {.lock = PTHREAD_MUTEX_INITIALIZER};
+    struct ph_run_request request = {
+        .path = "/bin/true", .input = "", .timeout_ms = SOON_MS, .done = run_done, .arg = &before};
+    (void)run_once(fixture, "/bin/true", SOON_MS); /* so that there is a keeper */
+    int keeper = keeper_pid();
+    assert_true(keeper > 0);
+    kill(keeper, SIGSTOP);
+    for (unsigned i = 0; i < PH_KEEPER_IN_FLIGHT; i++)
+        ph_monitor_run_any(fixture->monitor, &request);
+    request.timeout_ms = TIMEOUT_MS;
+    request.arg = &last;
+    ph_monitor_run_any(fixture->monitor, &request);
+    uint64_t late_ms = ph_now_ms() + TIMEOUT_MS + 200;
+    (void)eventually(has_come, &late_ms, SOON_MS);
+    bool ended_in_line = is_done(&last) && !is_done(&before);
+    kill(keeper, SIGCONT);
+    assert_true(eventually(is_done, &last, SOON_MS));
+    assert_true(eventually(all_are_done, &before, SOON_MS));
+    assert_false(ended_in_line);
+}
+
 int main(int argc, char **argv)
 {
     victim_main(argc, argv);
@@ -320,6 +363,7 @@ int main(int argc, char **argv)
         TEST(a_hanging_program_holds_up_no_other),
         TEST(destroy_ends_what_is_left),
         TEST(an_executable_is_run_once),
+        TEST(wait_behind_other_starts_does_not_count),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

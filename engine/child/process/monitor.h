@@ -146,8 +146,8 @@ struct ph_run_request {
 };
 
 /* Runs an executable once, for a hook. The result has the first 64 KiB of its standard output;
- * stderr is dropped. After `timeout_ms` its process tree is killed. The request and what it points
- * to are copied. */
+ * stderr is dropped. Its process tree is killed `timeout_ms` after its turn to start. The request
+ * and what it points to are copied. */
 void ph_monitor_run_any(struct ph_monitor *, const struct ph_run_request *);
 
 struct ph_monitor_stats {

@@ -131,10 +131,14 @@ static struct ph_program program_of(struct ph_run *run)
     return program;
 }
 
+/* The time counts from here on, since the wait behind other starts is not the command's fault. */
 static int pack(struct ph_spawn *spawn, struct ph_packet *packet, struct ph_exit *failure)
 {
     struct ph_run *run = of_spawn(spawn);
     struct ph_program program = program_of(run);
+    uint64_t timeout_ms = run->request.timeout_ms;
+    if (timeout_ms < UINT64_MAX - ph_now_ms())
+        ph_alarm_limit(&run->monitor->loop, &run->timeout, timeout_ms, timeout_ms);
     int rc = open_fds(run, packet);
     if (rc < 0)
         return ph_exec_failure(failure, -rc, "cannot make descriptors for '%.100s': %s", run->path,
@@ -231,9 +235,6 @@ struct ph_run *ph_run_create(struct ph_monitor *monitor, const struct ph_run_req
 void ph_run_start(struct ph_run *run)
 {
     run->began_ms = ph_now_ms();
-    if (run->request.timeout_ms < UINT64_MAX - run->began_ms)
-        ph_alarm_limit(&run->monitor->loop, &run->timeout, run->request.timeout_ms,
-                       run->request.timeout_ms);
     ph_spawn_start(&run->monitor->keeper, &run->spawn);
 }
 
