@@ -18,6 +18,10 @@ expect_code 0 on n1 'assert child web module = counter' 'hub stop a' 'hub create
 expect_code 0 on n1 'assert child web module = counter'
 expect "$before" pid_of n1 b web
 
+# Commands for a hub that is missing reach no other one, also with -k.
+expect_code 3 "$PROCHUB" attach --name n1 --hub nosuch -k -e 'start stray module=kv'
+expect_code 0 on n1 'use a' 'assert count(stray) = 0' 'use b' 'assert count(stray) = 0'
+
 # A request that the gate holds fails when its hub ends.
 expect_code 0 on n1 'use b' 'lock priority=50'
 background held on n1 'use b' 'start late module=kv timeout=1h'

@@ -470,8 +470,9 @@ static int run_scripts(struct ph_program *program)
     if (rc < 0)
         return ph_program_fail(program, &error);
     int first = ph_run_exit_code(use_hub(program, client));
+    size_t count = first ? 0 : program->script_count; /* also with -k: they are for that hub */
     program->run.client = client;
-    for (size_t i = 0; i < program->script_count && !program->run.exited; i++) {
+    for (size_t i = 0; i < count && !program->run.exited; i++) {
         if (first && !program->options->keep_going)
             break;
         int code = run_script(program, &program->run, program->scripts[i]);
