@@ -122,6 +122,7 @@ add_library(ph_ipc STATIC
   link/link_zmq.c
   link/link_errors.c
   link/links.c
+  link/links_port.c
   link/lookups.c
   output/form_json.c
   output/form_table.c

@@ -29,12 +29,23 @@ static void follow_session(struct ph_member *member)
     unread->read = unread->probed = unread->sent;
 }
 
+/* The hubs of a node share the link, whose queue is limited, too. A hub that has sent less than is
+ * worth a probe is not the cause, and goes on. */
+static uint64_t load_of(const struct ph_hub *hub, const struct ph_member *member)
+{
+    uint64_t unread = member->unread.sent - member->unread.read;
+    if (!hub->ports.link->backlog || unread < hub->cluster->mail.unread_max / PROBES_PER_LIMIT)
+        return unread;
+    uint64_t backlog = hub->ports.link->backlog(hub->ports.context, member->info.peer);
+    return backlog > unread ? backlog : unread;
+}
+
 static void judge(struct ph_hub *hub, struct ph_member *member)
 {
     uint64_t limit = hub->cluster->mail.unread_max;
     if (member->info.congested)
         limit -= limit / 4;
-    bool congested = member->unread.sent - member->unread.read >= limit;
+    bool congested = load_of(hub, member) >= limit;
     if (congested == member->info.congested)
         return;
     member->info.congested = congested;

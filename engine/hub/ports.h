@@ -76,7 +76,8 @@ struct ph_link_port {
     uint64_t (*room)(void *context, uint64_t peer);
     void (*reset)(void *context, uint64_t peer);
     void (*send_attached)(void *context, uint64_t peer, struct ph_text *frame, struct ph_loan *);
-    /* See link_port.h. Both may be NULL. */
+    /* See link_port.h. These may be NULL. */
+    uint64_t (*backlog)(void *context, uint64_t peer);
     void (*call)(void *context, const char *name, const char *endpoint);
     uint64_t (*seeds)(void *context);
 };

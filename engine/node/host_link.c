@@ -51,6 +51,13 @@ static uint64_t link_room(void *context, uint64_t peer)
     return room > host->held.bytes ? room - host->held.bytes : 0;
 }
 
+static uint64_t link_backlog(void *context, uint64_t peer)
+{
+    const struct ph_host *host = context;
+    const struct ph_links_port_binding *links = &host->node->links;
+    return links->port->backlog(links->context, peer);
+}
+
 static void link_reset(void *context, uint64_t peer)
 {
     struct ph_host *host = context;
@@ -75,6 +82,7 @@ static uint64_t link_seeds(void *context)
 const struct ph_link_port ph_host_link_port = {
     .send = link_send,
     .room = link_room,
+    .backlog = link_backlog,
     .reset = link_reset,
     .send_attached = link_send_attached,
     .call = link_call,

@@ -24,8 +24,11 @@ struct ph_links_port {
     /* The number of bytes of class STREAM that may be queued to the peer now; 0: it is congested or
      * gone. */
     uint64_t (*room)(void *context, uint64_t peer);
-    /* Ends the session, drops what is queued, and causes no PEER_DOWN. When the other node answers
-     * again, it is a new peer. */
+    /* The bytes that all hubs have queued to the peer; less while it has room. Lent bytes count
+     * only for a moment. */
+    uint64_t (*backlog)(void *context, uint64_t peer);
+    /* Ends the session and drops what is queued, for all hubs: each gets PEER_DOWN. When the other
+     * node answers again, it is a new peer. */
     void (*reset)(void *context, uint64_t peer);
     /* As `send`, but the frame may wait for the next `send`, which must follow. So the links are
      * woken once, and the frames share a packet. */
@@ -62,9 +65,6 @@ void ph_node_peer_down(struct ph_node *, uint64_t peer, enum ph_peer_end why);
 /* Another node has the same name, and keeps it. To be repeated within PH_NAME_TAKEN_MS while it is
  * true. */
 void ph_node_name_taken(struct ph_node *);
-/* Removes a peer whose session was reset by a hub, so that new hubs do not get it. Causes no
- * event. */
-void ph_node_peer_forget(struct ph_node *, uint64_t peer);
 /* Passes a frame to its hub, and moves both texts. Returns false, and leaves them, if that hub does
  * not run here. */
 bool ph_node_frame(struct ph_node *, uint64_t peer, const char *hub, size_t hub_length,

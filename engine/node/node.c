@@ -286,14 +286,6 @@ void ph_node_peer_down(struct ph_node *node, uint64_t peer, enum ph_peer_end why
     ph_free(known);
 }
 
-void ph_node_peer_forget(struct ph_node *node, uint64_t peer)
-{
-    pthread_mutex_lock(&node->lock);
-    struct ph_node_peer *known = take_peer_locked(node, peer);
-    pthread_mutex_unlock(&node->lock);
-    ph_free(known);
-}
-
 static bool has_name(const struct ph_host *host, const char *name, size_t length)
 {
     return strlen(host->hub.name) == length && memcmp(host->hub.name, name, length) == 0;

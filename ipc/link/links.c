@@ -23,6 +23,7 @@
 #include "ipc/link/keys_share.h"
 #include "ipc/link/link_errors.h"
 #include "ipc/link/link_zmq.h"
+#include "ipc/link/links_inside.h"
 #include "ipc/link/seed_set.h"
 #include "ipc/link/transport.h"
 
@@ -32,194 +33,6 @@ enum {
     LEAVE_WAIT_MS = 2000,
     STATS_EVERY_MS = 100,
     PACE_EVERY_MS = 1000,
-};
-
-enum command_type {
-    COMMAND_SEND,
-    COMMAND_RESET,
-    COMMAND_JOIN,
-    COMMAND_CALL, /* `frame` is the name, if it is known */
-    COMMAND_KEYS, /* the list of keys has changed */
-    COMMAND_LEAVE,
-    COMMAND_QUIT,
-};
-
-struct command {
-    struct ph_queue_node link;
-    enum command_type type;
-    enum ph_link_class class;
-    uint64_t peer;
-    struct ph_text frame;
-    struct ph_loan *attachment;     /* NULL: none */
-    char text[PH_ENDPOINT_MAX + 1]; /* name of the hub, or an endpoint */
-};
-
-/* What other threads can read about a peer. */
-struct known_peer {
-    struct ph_peer peer;
-    uint64_t room, pending_bytes; /* pending: in the queue of commands, not in the mesh yet */
-    struct ph_mesh_stats stats;
-};
-
-struct ph_links {
-    /* Immutable after start. */
-    struct ph_node *node;
-    const struct ph_transport *transport;
-    void *carrier; /* the state of the transport */
-    int wake_fd;
-    pthread_t thread;
-    char endpoint[PH_ENDPOINT_MAX + 1];
-
-    /* Any thread. */
-    struct ph_queue commands;
-    /* Set by the links' thread before it waits, and cleared by the thread that wakes it. Both sides
-     * have a fence between this flag and the queue, so either the command is seen or the thread is
-     * woken. */
-    atomic_bool asleep;
-    struct ph_seed_set joins;
-
-    /* Under `lock`. */
-    pthread_mutex_t lock;
-    pthread_cond_t parted; /* on CLOCK_MONOTONIC */
-    bool has_left;
-    struct known_peer *peers;
-    size_t peer_count, peer_room;
-    struct ph_mesh_stats totals;
-    struct ph_discovery_stats beacons;
-    struct ph_link_errors errors;
-    ph_links_service service;
-    void *service_arg;
-
-    /* The links' thread. */
-    struct ph_mesh *mesh;
-    struct ph_discovery *discovery; /* NULL: there is none */
-    struct ph_keys_share share;
-    uint64_t told_ms;  /* when the figures were published last */
-    uint64_t paced_ms; /* when the options of the hubs were read last */
-    bool quit;
-};
-
-/* ---- Commands, from any thread -------------------------------------------------------------- */
-
-static void wake(struct ph_links *links)
-{
-    atomic_thread_fence(memory_order_seq_cst); /* pairs with the one in turn() */
-    if (!atomic_load_explicit(&links->asleep, memory_order_relaxed) ||
-        !atomic_exchange_explicit(&links->asleep, false, memory_order_relaxed))
-        return;
-    const uint64_t one = 1;
-    ssize_t written = write(links->wake_fd, &one, sizeof one);
-    (void)written; /* fails only if the counter is full, and then the thread is awake */
-}
-
-static void push_command(struct ph_links *links, struct command *command)
-{
-    ph_queue_push(&links->commands, &command->link);
-    wake(links);
-}
-
-static struct command *new_command(enum command_type type)
-{
-    struct command *command = ph_alloc(sizeof *command);
-    command->type = type;
-    return command;
-}
-
-static struct known_peer *find_locked(struct ph_links *links, uint64_t peer)
-{
-    for (size_t i = 0; i < links->peer_count; i++)
-        if (links->peers[i].peer.number == peer)
-            return &links->peers[i];
-    return NULL;
-}
-
-static void free_command(struct command *command)
-{
-    ph_text_fini(&command->frame);
-    ph_loan_return(command->attachment);
-    ph_free(command);
-}
-
-static uint64_t stream_bytes(const struct command *command)
-{
-    uint64_t attached = command->attachment ? command->attachment->text.length : 0;
-    return command->class == PH_LINK_STREAM ? command->frame.length + attached : 0;
-}
-
-static void queue_send(struct ph_links *links, uint64_t peer, const char *hub,
-                       enum ph_link_class class, struct ph_text *frame, struct ph_loan *attachment)
-{
-    struct command *command = new_command(COMMAND_SEND);
-    command->class = class;
-    command->peer = peer;
-    command->frame = ph_text_take(frame);
-    command->attachment = attachment;
-    pthread_mutex_lock(&links->lock);
-    struct known_peer *known = strlen(hub) <= PH_NAME_MAX ? find_locked(links, peer) : NULL;
-    if (known)
-        known->pending_bytes += stream_bytes(command);
-    pthread_mutex_unlock(&links->lock);
-    if (!known) {
-        free_command(command);
-        return;
-    }
-    memcpy(command->text, hub, strlen(hub));
-    ph_queue_push(&links->commands, &command->link);
-}
-
-static void port_queue(void *context, uint64_t peer, const char *hub, enum ph_link_class class,
-                       struct ph_text *frame)
-{
-    queue_send(context, peer, hub, class, frame, NULL);
-}
-
-static void port_send(void *context, uint64_t peer, const char *hub, enum ph_link_class class,
-                      struct ph_text *frame)
-{
-    queue_send(context, peer, hub, class, frame, NULL);
-    wake(context);
-}
-
-static void port_send_attached(void *context, uint64_t peer, const char *hub, struct ph_text *frame,
-                               struct ph_loan *attachment)
-{
-    queue_send(context, peer, hub, PH_LINK_STREAM, frame, attachment);
-    wake(context);
-}
-
-static uint64_t port_room(void *context, uint64_t peer)
-{
-    struct ph_links *links = context;
-    pthread_mutex_lock(&links->lock);
-    const struct known_peer *known = find_locked(links, peer);
-    uint64_t room = known ? known->room : 0;
-    room = known && room > known->pending_bytes ? room - known->pending_bytes : 0;
-    pthread_mutex_unlock(&links->lock);
-    return room;
-}
-
-static void port_reset(void *context, uint64_t peer)
-{
-    struct command *command = new_command(COMMAND_RESET);
-    command->peer = peer;
-    push_command(context, command);
-}
-
-static void port_call(void *context, const char *name, const char *endpoint)
-{
-    struct command *command = new_command(COMMAND_CALL);
-    ph_text_put(&command->frame, name);
-    snprintf(command->text, sizeof command->text, "%s", endpoint);
-    push_command(context, command);
-}
-
-static const struct ph_links_port links_port = {
-    .send = port_send,
-    .room = port_room,
-    .reset = port_reset,
-    .queue = port_queue,
-    .send_attached = port_send_attached,
-    .call = port_call,
 };
 
 /* ---- Keys, on the links' thread ---------------------------------------------------------------
@@ -291,7 +104,7 @@ static void mesh_peer_up(void *context, const struct ph_peer *peer)
 static void forget_peer(struct ph_links *links, uint64_t peer)
 {
     pthread_mutex_lock(&links->lock);
-    struct known_peer *known = find_locked(links, peer);
+    struct known_peer *known = ph_links_find_locked(links, peer);
     if (known) {
         size_t after = links->peer_count - (size_t)(known - links->peers) - 1;
         memmove(known, known + 1, after * sizeof *known);
@@ -361,9 +174,16 @@ static const struct ph_mesh_port mesh_port = {
 
 /* ---- The links' thread ---------------------------------------------------------------------- */
 
+static void note_room_locked(struct ph_links *links, struct known_peer *known, bool all)
+{
+    known->room = ph_mesh_room(links->mesh, known->peer.number);
+    if (all || !known->room)
+        ph_mesh_stats(links->mesh, known->peer.number, &known->stats);
+}
+
 static void do_send(struct ph_links *links, struct command *command, uint64_t now_ms)
 {
-    uint64_t bytes = stream_bytes(command);
+    uint64_t bytes = ph_links_stream_bytes(command);
     if (command->attachment)
         ph_mesh_send_attached(links->mesh, command->peer, command->text, &command->frame,
                               command->attachment, now_ms);
@@ -372,10 +192,10 @@ static void do_send(struct ph_links *links, struct command *command, uint64_t no
                      now_ms);
     command->attachment = NULL;
     pthread_mutex_lock(&links->lock);
-    struct known_peer *known = find_locked(links, command->peer);
+    struct known_peer *known = ph_links_find_locked(links, command->peer);
     if (known) {
         known->pending_bytes -= bytes;
-        known->room = ph_mesh_room(links->mesh, command->peer);
+        note_room_locked(links, known, false);
     }
     pthread_mutex_unlock(&links->lock);
 }
@@ -387,8 +207,7 @@ static void do_command(struct ph_links *links, struct command *command, uint64_t
         do_send(links, command, now_ms);
         break;
     case COMMAND_RESET:
-        forget_peer(links, command->peer);
-        ph_node_peer_forget(links->node, command->peer);
+        mesh_peer_down(links, command->peer, PH_PEER_LOST);
         ph_mesh_reset(links->mesh, command->peer, now_ms);
         break;
     case COMMAND_JOIN:
@@ -409,7 +228,7 @@ static void do_command(struct ph_links *links, struct command *command, uint64_t
         links->quit = true;
         break;
     }
-    free_command(command);
+    ph_links_free_command(command);
 }
 
 /* Handles queued commands. Returns how long the transport may wait; -1: for ever. */
@@ -436,12 +255,8 @@ static int publish(struct ph_links *links, uint64_t now_ms)
     bool all = now_ms - links->told_ms >= STATS_EVERY_MS;
     bool left = ph_mesh_has_left(links->mesh);
     pthread_mutex_lock(&links->lock);
-    for (size_t i = 0; i < links->peer_count; i++) {
-        struct known_peer *known = &links->peers[i];
-        known->room = ph_mesh_room(links->mesh, known->peer.number);
-        if (all)
-            ph_mesh_stats(links->mesh, known->peer.number, &known->stats);
-    }
+    for (size_t i = 0; i < links->peer_count; i++)
+        note_room_locked(links, &links->peers[i], all);
     if (all)
         ph_mesh_stats(links->mesh, 0, &links->totals);
     if (all && links->discovery)
@@ -622,7 +437,7 @@ static int start_thread(struct ph_links *links, const struct ph_links_config *co
                         struct ph_error *error)
 {
     const struct ph_links_port_binding binding = {
-        .port = &links_port,
+        .port = &ph_links_port_calls,
         .context = links,
         .expects = expects_others(links, config),
         .seeds = hash_seeds(config),
@@ -694,7 +509,7 @@ int ph_links_start(struct ph_node *node, const struct ph_links_config *config,
 
 void ph_links_leave(struct ph_links *links)
 {
-    push_command(links, new_command(COMMAND_LEAVE));
+    ph_links_push(links, ph_links_new_command(COMMAND_LEAVE));
     uint64_t until_ms = ph_now_ms() + LEAVE_WAIT_MS;
     pthread_mutex_lock(&links->lock);
     while (!links->has_left &&
@@ -707,7 +522,7 @@ void ph_links_stop(struct ph_links *links)
 {
     if (!links)
         return;
-    push_command(links, new_command(COMMAND_QUIT));
+    ph_links_push(links, ph_links_new_command(COMMAND_QUIT));
     pthread_join(links->thread, NULL);
     free_links(links);
 }
@@ -725,9 +540,9 @@ int ph_links_join(struct ph_links *links, const char *endpoint, struct ph_error 
     if (rc != 0)
         return rc;
     rc = ph_seed_set_add(&links->joins, ph_name_hash(endpoint, strlen(endpoint)));
-    struct command *command = new_command(rc == PH_ELIMIT ? COMMAND_CALL : COMMAND_JOIN);
+    struct command *command = ph_links_new_command(rc == PH_ELIMIT ? COMMAND_CALL : COMMAND_JOIN);
     memcpy(command->text, endpoint, strlen(endpoint));
-    push_command(links, command);
+    ph_links_push(links, command);
     return rc == PH_LINKS_KNOWN || strcmp(endpoint, links->endpoint) == 0 ? PH_LINKS_KNOWN : 0;
 }
 
@@ -738,7 +553,7 @@ struct ph_keys *ph_links_keys(const struct ph_links *links)
 
 void ph_links_keys_changed(struct ph_links *links)
 {
-    push_command(links, new_command(COMMAND_KEYS));
+    ph_links_push(links, ph_links_new_command(COMMAND_KEYS));
 }
 
 uint64_t ph_links_find_peer(struct ph_links *links, const char *name)
@@ -755,7 +570,7 @@ uint64_t ph_links_find_peer(struct ph_links *links, const char *name)
 void ph_links_stats(struct ph_links *links, uint64_t peer, struct ph_mesh_stats *stats)
 {
     pthread_mutex_lock(&links->lock);
-    const struct known_peer *known = peer ? find_locked(links, peer) : NULL;
+    const struct known_peer *known = peer ? ph_links_find_locked(links, peer) : NULL;
     if (peer)
         *stats = known ? known->stats : (struct ph_mesh_stats){0};
     else
@@ -793,5 +608,5 @@ void ph_links_on_service(struct ph_links *links, ph_links_service fn, void *arg)
 
 void ph_links_service_send(struct ph_links *links, uint64_t peer, struct ph_text *frame)
 {
-    port_send(links, peer, "", PH_LINK_STREAM, frame);
+    ph_links_port_calls.send(links, peer, "", PH_LINK_STREAM, frame);
 }

@@ -448,6 +448,7 @@ void ph_mesh_stats(const struct ph_mesh *mesh, uint64_t peer, struct ph_mesh_sta
     if (peer) {
         *stats = one ? one->stats : (struct ph_mesh_stats){0};
         stats->queued_bytes = one ? one->out.queued_bytes : 0;
+        stats->lent_bytes = one ? one->out.lent_bytes : 0;
         stats->rtt_ms = one ? one->out.rtt_ms : 0;
         return;
     }

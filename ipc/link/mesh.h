@@ -189,9 +189,9 @@ struct ph_mesh_stats {
     uint64_t messages_in, messages_out; /* whole stream messages and heartbeats */
     uint64_t retransmits;               /* frames that were sent again */
     uint64_t refused[PH_MESH_REFUSALS]; /* totals only */
-    uint64_t queued_bytes;              /* including those in flight */
-    uint64_t rtt_ms;                    /* only for a single peer */
-    uint64_t peers;                     /* totals only: peers with an open session */
+    uint64_t queued_bytes, lent_bytes; /* with those in flight; of one peer: those of attachments */
+    uint64_t rtt_ms;                   /* only for a single peer */
+    uint64_t peers;                    /* totals only: peers with an open session */
 };
 
 /* The figures of one peer, or with 0 the totals since the start. All are 0 if the peer is gone. */

@@ -241,6 +241,63 @@ static void congested_node_is_refused(void **state)
     assert_true(eventually(takes_a_message, "w-1", REAL_SOON_MS));
 }
 
+static bool link_is_full(void *peer)
+{
+    struct ph_mesh_stats stats;
+    ph_links_stats(source.links, *(uint64_t *)peer, &stats);
+    return stats.queued_bytes >= 32 << 20;
+}
+
+/* Frames of another hub fill the link, long before this one has sent its own share. */
+static void backlog_of_another_hub_counts(void **state)
+{
+    (void)state;
+    static const char megabyte[1 << 20];
+    const struct ph_links_port_binding *links = &source.node->links;
+    uint64_t peer = ph_links_find_peer(source.links, "b"), accepted = 0;
+    struct ph_op *op;
+    step(source.hub, lower_the_limit);
+    ph_loop_wire_cut(wire, "loop://a", "loop://b", true);
+    for (unsigned i = 0; i < 32; i++) {
+        struct ph_text frame = PH_TEXT_INIT;
+        ph_text_append(&frame, megabyte, sizeof megabyte);
+        links->port->send(links->context, peer, "other", PH_LINK_STREAM, &frame);
+    }
+    assert_true(eventually(link_is_full, &peer, REAL_SOON_MS));
+    for (; accepted < 1000 && !ph_dispatch(source.hub, "flood", "", NULL, &op, NULL); accepted++)
+        assert_int_equal(real_finish(op), 0);
+    ph_loop_wire_cut(wire, "loop://a", "loop://b", false);
+    assert_in_range(accepted, 1, 100);
+    accepted *= 2; /* on both nodes */
+    assert_true(eventually(has_flooded, &accepted, REAL_SOON_MS));
+}
+
+static bool answers(void *id)
+{
+    struct ph_op *op;
+    return ph_call(source.hub, id, "get", 3, &op) == 0 && real_finish(op) == 0;
+}
+
+/* Another hub ends the session, as it does with a member that it counts as dead. */
+static void reset_by_another_hub_fails_a_call(void **state)
+{
+    (void)state;
+    const struct ph_links_port_binding *links = &source.node->links;
+    struct ph_ids one = real_ids("w-1");
+    struct ph_op *op;
+    assert_int_equal(ph_migrate(source.hub, &one, "b", PH_MOVE_COLD, &op, NULL), 0);
+    assert_int_equal(real_finish(op), 0);
+    assert_true(eventually(has_settled, source.hub, REAL_SOON_MS));
+    ph_loop_wire_cut(wire, "loop://a", "loop://b", true);
+    assert_int_equal(ph_call(source.hub, "w-1", "get", 3, &op), 0);
+    assert_int_equal(real_finish(ph_hub_ping(source.hub)), 0);
+    links->port->reset(links->context, ph_links_find_peer(source.links, "b"));
+    int rc = real_finish(op);
+    ph_loop_wire_cut(wire, "loop://a", "loop://b", false);
+    assert_int_equal(rc, PH_ECONNECTION);
+    assert_true(eventually(answers, "w-1", REAL_SOON_MS));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -248,6 +305,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(source_begins_what_a_run_can_finish, set_up, tear_down),
         cmocka_unit_test_setup_teardown(heartbeats_pass_a_backlog, set_up, tear_down),
         cmocka_unit_test_setup_teardown(congested_node_is_refused, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(backlog_of_another_hub_counts, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(reset_by_another_hub_fails_a_call, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
