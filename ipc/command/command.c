@@ -378,7 +378,7 @@ const struct ph_command ph_commands[] = {
     {
         .name = "drain",
         .usage = "drain NODE [deadline=D]",
-        .summary = "move everything off a node and let nothing on it",
+        .summary = "move this hub's children off a node, and admit none",
         .flags = PH_COMMAND_HUB | PH_COMMAND_ACTS,
         .min = 1,
         .max = 1,
