@@ -14,18 +14,12 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
-#include "engine/base/queue.h"
 #include "engine/base/thread.h"
 #include "engine/base/waiter.h"
 #include "engine/node/node.h"
 #include "engine/strategy/rendezvous.h"
-#include "ipc/link/discovery.h"
-#include "ipc/link/keys_share.h"
-#include "ipc/link/link_errors.h"
 #include "ipc/link/link_zmq.h"
 #include "ipc/link/links_inside.h"
-#include "ipc/link/seed_set.h"
-#include "ipc/link/transport.h"
 
 enum {
     COMMANDS_PER_TURN = 1024,
