@@ -170,14 +170,15 @@ static void untag_overtakes_tag_all(void **state)
     vt_await(vt, "It works on 1 child");
 }
 
-/* A match that came after the order was held has no row, so it gets no tag. */
+/* A match that came after the order was held has no row, so it gets no tag. Another child goes
+ * first, because a fetch that is still under way counts if it has more rows. */
 static void tag_all_skips_hidden_matches(void **state)
 {
     struct vt *vt = *state;
-    vt_send(vt, "=:start a module=counter\r");
-    vt_await(vt, "ORDER HELD  3 of 4");
+    vt_send(vt, "=:stop w-3\r:start a module=counter\r");
+    vt_await(vt, ":start a module=counter  ok");
     vt_send(vt, "*");
-    vt_await(vt, "3 tagged  ORDER HELD  3 of 4");
+    vt_await(vt, "2 tagged  ORDER HELD");
 }
 
 /* Only a window of a long list is held, so the list is renewed to show all that get a tag. */
