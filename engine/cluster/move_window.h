@@ -22,9 +22,9 @@ enum { PH_MOVE_WINDOW_BASE = 64 };
  * move, so that a slow link is filled; or as a long silence, which shows that the rest is slower.
  *
  * Children that are stuck must not hold up the others. So the base doubles with each second in
- * which no move to the target succeeds, from any source, and those that the next success has
- * overtaken count no more. At other times overtaking proves nothing, since workers take children in
- * no strict order.
+ * which no move succeeds, and those that the next success has overtaken count no more. At other
+ * times overtaking proves nothing, since workers take children in no strict order. While moves wait
+ * in the target's queue, the successes of other sources count, too.
  */
 struct ph_move_window {
     uint64_t begun, passed;     /* serial numbers: the last move, the last that counts no more */
@@ -35,7 +35,7 @@ struct ph_move_window {
     uint64_t from_ms;           /* when this period began */
     uint64_t own_ms;            /* the last success, or when the first of the open moves began */
     uint64_t active_ms;         /* the same, or the last success of another source */
-    uint64_t looked_ms;         /* when such a success was last heeded */
+    uint64_t looked_ms;         /* the last look whether any move waits in that queue */
 };
 
 /*

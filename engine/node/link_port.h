@@ -1,6 +1,6 @@
 /*
  * The interface between a node and its links to other nodes. The links are implemented by
- * ipc/link/links.c with ZeroMQ, and by the simulator. The engine itself uses no sockets for them.
+ * ipc/link/links*.c with ZeroMQ, and by the simulator. The engine itself uses no sockets for them.
  *
  * Each frame contains the name of its hub. The node puts it into the queue of that hub.
  */
