@@ -348,6 +348,45 @@ static void wait_behind_other_starts_does_not_count(void **state)
     assert_false(ended_in_line);
 }
 
+/* The executable of a hook passes a long line of other programs. Pids tell the order of the starts;
+ * their distance from the first one does so also if they wrap around. */
+static void a_hook_does_not_wait_for_a_mass_start(void **state)
+{
+    enum { LINE = 4 * PH_KEEPER_IN_FLIGHT };
+    static struct run runs[LINE + 1];
+    struct fixture *fixture = *state;
+    struct place place;
+    write_script(fixture, "#!/bin/sh\necho $$\n");
+    place_init(&place, fixture);
+    LAUNCH(&place, "--", "sleep", "1000");
+    place_await_up(&place);
+    const struct ph_run_request hook = {
+        .path = fixture->file, .input = "", .timeout_ms = SOON_MS, .done = run_done};
+    struct ph_run_request check = hook;
+    check.path = "echo $$";
+    check.child = &place.child;
+    check.spec = ph_child_spec_rcu(&place.child);
+    check.environ = &(struct ph_environ){0};
+    int keeper = keeper_pid();
+    assert_true(keeper > 0);
+    kill(keeper, SIGSTOP);
+    for (unsigned i = 0; i <= LINE; i++) {
+        struct ph_run_request request = i < LINE ? check : hook;
+        runs[i] = (struct run){.lock = PTHREAD_MUTEX_INITIALIZER};
+        request.arg = &runs[i];
+        ph_monitor_run_any(fixture->monitor, &request);
+    }
+    kill(keeper, SIGCONT);
+    for (unsigned i = 0; i <= LINE; i++)
+        assert_true(eventually(is_done, &runs[i], SOON_MS));
+    unsigned first = (unsigned)place_pid(&place);
+    unsigned last = (unsigned)strtoul(runs[LINE - 1].output, NULL, 10);
+    place_order(&place, PH_ORDER_KILL);
+    (void)place_await_down(&place);
+    place_destroy(&place);
+    assert_in_range((unsigned)strtoul(runs[LINE].output, NULL, 10) - first, 1, last - first);
+}
+
 int main(int argc, char **argv)
 {
     victim_main(argc, argv);
@@ -364,6 +403,7 @@ int main(int argc, char **argv)
         TEST(destroy_ends_what_is_left),
         TEST(an_executable_is_run_once),
         TEST(wait_behind_other_starts_does_not_count),
+        TEST(a_hook_does_not_wait_for_a_mass_start),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

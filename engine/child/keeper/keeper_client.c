@@ -78,10 +78,11 @@ static struct ph_spawn *find_spawn(const struct ph_keeper_client *client, uint64
 
 static void enqueue(struct ph_keeper_client *client, struct ph_spawn *spawn)
 {
+    struct ph_spawn_queue *queue = &client->queues[spawn->urgent];
     spawn->next = NULL;
-    spawn->link = client->last;
-    *client->last = spawn;
-    client->last = &spawn->next;
+    spawn->link = queue->last;
+    *queue->last = spawn;
+    queue->last = &spawn->next;
     spawn->state = PH_SPAWN_QUEUED;
 }
 
@@ -91,8 +92,15 @@ static void dequeue(struct ph_keeper_client *client, struct ph_spawn *spawn)
     if (spawn->next)
         spawn->next->link = spawn->link;
     else
-        client->last = spawn->link;
+        client->queues[spawn->urgent].last = spawn->link;
     spawn->link = NULL;
+}
+
+/* NULL: both queues are empty. */
+static struct ph_spawn *next_queued(const struct ph_keeper_client *client)
+{
+    struct ph_spawn *other = client->queues[!client->urgent_was_last].first;
+    return other ? other : client->queues[client->urgent_was_last].first;
 }
 
 /* The next one may be sent. */
@@ -125,8 +133,8 @@ static void end_spawn(struct ph_keeper_client *client, struct ph_spawn *spawn,
 
 static void end_queue(struct ph_keeper_client *client, const struct ph_exit *exit)
 {
-    while (client->first)
-        end_spawn(client, client->first, exit);
+    while (next_queued(client))
+        end_spawn(client, next_queued(client), exit);
 }
 
 void ph_spawn_start(struct ph_keeper_client *client, struct ph_spawn *spawn)
@@ -250,7 +258,7 @@ static bool fits(const struct ph_spawn *spawn)
 
 static bool pack_next(struct ph_keeper_client *client)
 {
-    struct ph_spawn *spawn = client->first;
+    struct ph_spawn *spawn = next_queued(client);
     struct ph_exit failure = {0};
     if (client->packed)
         return true;
@@ -283,18 +291,19 @@ static bool send_next(struct ph_keeper_client *client)
     dequeue(client, spawn);
     spawn->state = PH_SPAWN_SENT;
     spawn->forked = false;
+    client->urgent_was_last = spawn->urgent;
     client->in_flight++;
     return true;
 }
 
 void ph_keeper_client_pump(struct ph_keeper_client *client)
 {
-    if (client->first && !start_keeper(client))
+    if (next_queued(client) && !start_keeper(client))
         return;
     if (client->source.fd < 0 || !client->greeted || client->blocked || !send_leases(client) ||
         !send_holds(client) || !send_commands(client))
         return;
-    while (client->first && client->in_flight < PH_KEEPER_IN_FLIGHT) {
+    while (next_queued(client) && client->in_flight < PH_KEEPER_IN_FLIGHT) {
         if (pack_next(client) && !send_next(client))
             return;
     }
@@ -552,7 +561,8 @@ void ph_keeper_client_init(struct ph_keeper_client *client, struct ph_loop *loop
         .pidfd = -1,
         .sole_parent = sole_parent,
     };
-    client->last = &client->first;
+    for (size_t i = 0; i < PH_COUNT_OF(client->queues); i++)
+        client->queues[i].last = &client->queues[i].first;
     for (size_t lease = 0; lease < PH_KEEPER_LEASES; lease++)
         client->leases[lease] = client->leases_told[lease] = UINT64_MAX;
     for (size_t place = 0; place < PH_HOLDS; place++)

@@ -11,8 +11,8 @@
  *   runs    the program was executed; `spawned` was called
  *
  * At most PH_KEEPER_IN_FLIGHT are in state `sent` and not forked, so that commands for running ones
- * never wait long behind them. Every spawned process that was queued ends with exactly one call of
- * `ended`.
+ * never wait long behind them. The urgent ones have a queue of their own, and the two queues take
+ * turns. Every spawned process that was queued ends with exactly one call of `ended`.
  */
 #ifndef PH_ENGINE_CHILD_KEEPER_KEEPER_CLIENT_H
 #define PH_ENGINE_CHILD_KEEPER_KEEPER_CLIENT_H
@@ -38,7 +38,12 @@ struct ph_spawn {
     pid_t pid;                     /* pid of the program, while it runs */
     bool forked;                   /* while sent: the keeper has created its process */
     bool brief;                    /* ends soon: it may use descriptors that children may not */
+    bool urgent;                   /* its time runs while it is queued */
     struct ph_spawn *next, **link; /* list of the queued ones */
+};
+
+struct ph_spawn_queue {
+    struct ph_spawn *first, **last;
 };
 
 struct ph_spawn_calls {
@@ -71,7 +76,8 @@ struct ph_keeper_client {
     uint32_t *uses; /* number of uses of each slot */
     uint32_t *free_slots;
     size_t slot_count, free_count;
-    struct ph_spawn *first, **last; /* queue */
+    struct ph_spawn_queue queues[2]; /* by `urgent` */
+    bool urgent_was_last;
     size_t in_flight;
     bool sole_parent;        /* see struct ph_node_config */
     struct ph_packet packet; /* packet of `packed`, if that is not NULL */

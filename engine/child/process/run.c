@@ -223,6 +223,7 @@ struct ph_run *ph_run_create(struct ph_monitor *monitor, const struct ph_run_req
     run->monitor = monitor;
     run->spawn.calls = &run_calls;
     run->spawn.brief = true;
+    run->spawn.urgent = !request->child; /* a hook, whose hub counts the time from its request on */
     run->source = (struct ph_source){.fd = -1, .ready = output_ready};
     run->timeout.ring = time_is_over;
     run->request = *request;
