@@ -69,7 +69,7 @@ static uint64_t lease_among(const struct ph_hub *hub, bool all, uint64_t needed,
     for (uint16_t slot = 1; slot < cluster->count; slot++)
         if (counts(cluster, cluster->members[slot]) &&
             (all || (cluster->members[slot]->flags & PH_HEARTBEAT_IN_VIEW)))
-            echoed[count++] = cluster->members[slot]->echoed_ms;
+            echoed[count++] = cluster->members[slot]->leased_ms;
     if (count < needed - 1)
         return 0;
     qsort(echoed, count, sizeof *echoed, compare_newest);

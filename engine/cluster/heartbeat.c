@@ -221,6 +221,8 @@ void ph_cluster_read_heartbeat(struct ph_hub *hub, struct ph_member *member,
     member->heartbeat_heard_ms = hub->now_ms;
     if (echo_ms > member->echoed_ms && echo_ms <= hub->now_ms)
         member->echoed_ms = echo_ms;
+    if (member->echoed_ms > member->leased_ms)
+        member->leased_ms = member->echoed_ms;
     member->digest = digest;
     bool answers = !member->answered && echo_ms >= cluster->basis_ms;
     member->answered |= answers;

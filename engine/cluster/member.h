@@ -88,8 +88,10 @@ struct ph_member {
     /* By heartbeat.c: content of its newest heartbeat. */
     uint64_t heartbeat_sent_ms;  /* send time of that heartbeat, on its clock */
     uint64_t heartbeat_heard_ms; /* arrival of that heartbeat, on the own clock */
-    /* Send time of the newest own heartbeat that it has echoed, on the own clock. */
+    /* Send time of the newest own heartbeat that it has echoed in this session, on the own clock.
+     */
     uint64_t echoed_ms;
+    uint64_t leased_ms; /* the same, also in earlier sessions: a new one takes no lease back */
     uint64_t digest, wants_hash, view;
     unsigned flags;
     uint64_t fenced_ms; /* when it was fenced; valid while its heartbeats have that flag */

@@ -1,4 +1,4 @@
-#include "tests/lib/fakecluster.h"
+#include "tests/lib/fakecluster_quorum.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -49,6 +49,44 @@ static void broken_session_is_no_death(void **state)
     for (unsigned node = 0; node < 3; node++)
         assert_int_equal(fake_count_records(fc_hub(c, node), "node_down"), 0);
     fc_assert_listed_everywhere(c, "a-[1..30]");
+}
+
+/* The lease that a member gave in the former session lasts while the next one begins. */
+static void broken_session_fences_nobody(void **state)
+{
+    (void)state;
+    static const char *const strategies[] = {"partition=majority", "partition=static static.size=2",
+                                             "partition=dynamic dynamic.percent=60"};
+    for (unsigned round = 0; round < 2 * PH_COUNT_OF(strategies); round++) {
+        unsigned nodes = 2 + round % 2;
+        struct fake_cluster *c = fc_create_settled(nodes, strategies[round / 2]);
+        fc_start(c, 0, "a-[1..30]");
+        fc_settle(c);
+        for (unsigned i = 0; i < MOMENTS; i++) {
+            for (unsigned other = 1; other < nodes; other++)
+                fc_break(c, 0, other);
+            fc_run(c, 40 * i);
+        }
+        fc_settle(c);
+        for (unsigned node = 0; node < nodes; node++)
+            assert_int_equal(fake_count_records(fc_hub(c, node), "partitioned"), 0);
+        assert_int_equal(fc_starts(c), 30);
+        fc_destroy(c);
+    }
+}
+
+/* Sessions that begin again and again without an echo do not make that lease longer. */
+static void new_sessions_renew_no_lease(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "partition=majority");
+    c->drop[PH_FRAME_HEARTBEAT] = UINT32_MAX;
+    for (uint64_t ms = 0; ms < fc_hub(c, 0)->hub.cluster->lease_ms; ms += 100) {
+        fc_break(c, 0, 1);
+        fc_run(c, 100);
+    }
+    assert_true(fc_is_fenced(c, 0) && fc_is_fenced(c, 1));
+    fc_destroy(c);
 }
 
 /* A start under way is done and acknowledged, whenever the session breaks. */
@@ -249,6 +287,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         SESSION_TEST(broken_session_is_no_death),
+        cmocka_unit_test(broken_session_fences_nobody),
+        cmocka_unit_test(new_sessions_renew_no_lease),
         SESSION_TEST(start_survives_a_broken_session),
         SESSION_TEST(stop_survives_a_broken_session),
         SESSION_TEST(restart_is_answered_after_a_broken_session),
