@@ -105,6 +105,9 @@ void ph_cluster_want_since(struct ph_hub *hub, struct ph_entry *entry, struct ph
         .spec = spec,
         .setting = spec ? ph_titles_choose(hub, entry) : 0,
     };
+    /* No member holds it yet, however old its clock is: a new session has to push it again. */
+    if (clock && clock <= hub->cluster->push.held_clock)
+        hub->cluster->push.held_clock = clock - 1;
     write_intent(hub, entry, &intent);
 }
 

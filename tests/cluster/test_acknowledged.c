@@ -217,6 +217,32 @@ static void wait_for_the_disk_of_an_heir_has_a_limit(void **state)
     assert_int_equal(fc_wait(c, fc_leave(c, ASKED), limit_ms), 0);
 }
 
+/* A stop that sees an instance before its intent writes a tombstone with the clock of that
+ * instance, which is older than what the others are known to hold. */
+static void early_stop_is_pushed_again_in_a_new_session(void **state)
+{
+    struct fake_cluster *c = *state;
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, ASKED), "p", "on=n2"), 1000), 0);
+    fc_settle(c);
+    c->nodes[OTHER]->lingers = true;
+    c->pipes[ASKED][OTHER].stream_ms = 100;
+    (void)fake_stop(fc_hub(c, ASKED), "p");
+    fc_run(c, 10);
+    fc_crash(c, OTHER, "p");
+    c->pipes[ASKED][OTHER].stream_ms = 0;
+    fc_run(c, 200);
+    struct ph_op *op = fake_stop(fc_hub(c, ASKED), "p");
+    fc_run(c, 10);
+    c->drop[PH_FRAME_INTENTS] = 1;
+    fc_exit(c, OTHER, "p", 0);
+    assert_int_equal(fc_wait(c, op, 100), WAITS);
+    assert_int_equal(c->drop[PH_FRAME_INTENTS], 0);
+    fc_break(c, ASKED, OTHER);
+    assert_int_equal(fc_wait(c, op, 2000), 0);
+    assert_int_equal(ph_directory_find_rcu(fc_hub(c, OTHER)->hub.directory, "p", 1)->clock,
+                     ph_directory_find_rcu(fc_hub(c, ASKED)->hub.directory, "p", 1)->clock);
+}
+
 #define ORDER_TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void)
@@ -235,6 +261,7 @@ int main(void)
         ORDER_TEST(leave_waits_for_the_disk_of_an_heir),
         ORDER_TEST(leave_does_not_wait_for_later_changes),
         ORDER_TEST(wait_for_the_disk_of_an_heir_has_a_limit),
+        ORDER_TEST(early_stop_is_pushed_again_in_a_new_session),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
