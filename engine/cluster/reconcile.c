@@ -315,9 +315,11 @@ static bool waits_for_replica(const struct ph_hub *hub, struct ph_entry *entry, 
             (!is_sent_away(hub, entry, owner) && ph_replicas_await_recovery(hub, entry, owner)));
 }
 
+/* The end of the move does not prove that the child has run with the spec of a start that waits. */
 static void move(struct ph_hub *hub, struct ph_entry *entry, uint16_t owner)
 {
-    if (ph_child_state(ph_entry_child(entry)) == PH_STATE_STARTING)
+    const struct ph_child *child = ph_entry_child(entry);
+    if (ph_child_state(child) == PH_STATE_STARTING || ph_super_is_barred(child))
         ph_cluster_detach_starts(hub, entry);
     ph_move_begin(hub, entry, owner);
 }

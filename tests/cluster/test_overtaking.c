@@ -231,6 +231,24 @@ static void start_is_answered_after_a_move_that_is_put_off(void **state)
     assert_string_equal(args_of(c, last), "1");
 }
 
+/* The new rules send the child to another node, which replaces it before it is up there. That ends
+ * the move, but what the first request has asked for never ran. */
+static void replacement_that_is_replaced_on_its_way_fails(void **state)
+{
+    (void)state;
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    struct fake_cluster *c = fc_create_settled(2, "");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "p", "on=n1"), 1000), 0);
+    fc_settle(c);
+    c->nodes[1]->slow = true;
+    struct ph_op *first = fake_start_with(fc_hub(c, 0), "p", "on=n2", replace);
+    assert_int_equal(fc_wait(c, first, 100), 1);
+    struct ph_op *second = fake_start_with(fc_hub(c, 1), "p", "on=n1 args=new", replace);
+    assert_int_equal(fc_wait(c, first, 5000), PH_ESUPERSEDED);
+    assert_int_equal(fc_wait(c, second, 5000), 0);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -245,6 +263,7 @@ int main(void)
         TEST(rollback_restores_replaced_children),
         TEST(rollback_leaves_later_requests_alone),
         TEST(start_is_answered_after_a_move_that_is_put_off),
+        cmocka_unit_test(replacement_that_is_replaced_on_its_way_fails),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
