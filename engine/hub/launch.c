@@ -231,6 +231,14 @@ static void leave_queue(struct ph_hub *hub, struct ph_supervision *supervision)
     supervision->turn_ms = 0;
 }
 
+/* A child that was given up waits for another node, and is not `failed` any more. If it stays here
+ * its back-off begins anew: with the longest one it might never be given up again. */
+static void end_try(struct ph_supervision *supervision)
+{
+    supervision->retrying = false;
+    supervision->failures = supervision->restart_count = 0;
+}
+
 void ph_super_set_state(struct ph_hub *hub, struct ph_child *child, enum ph_state state)
 {
     hub->snapshot.by_state[ph_child_state(child)]--;
@@ -241,7 +249,8 @@ void ph_super_set_state(struct ph_hub *hub, struct ph_child *child, enum ph_stat
         ph_after_leave(hub, child->supervision);
         if (state != PH_STATE_BACKOFF)
             leave_queue(hub, child->supervision);
-        child->supervision->retrying &= state != PH_STATE_BACKOFF; /* it has no instance then */
+        else if (child->supervision->retrying)
+            end_try(child->supervision);
     }
     if (state == PH_STATE_RUNNING || state == PH_STATE_FAILED)
         ph_after_changed(hub, child->id, child->id_length);

@@ -102,6 +102,26 @@ static void child_returns_after_a_lack_of_processes(void **state)
     fc_destroy(c);
 }
 
+/* Its try is handed on in vain. With the longest back-off it would never reach max_restarts. */
+static void child_that_no_node_takes_in_a_try_is_given_up_again(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    enum ph_state listed;
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "p", "args=program retry=5m"), 1000), 0);
+    unsigned node = (unsigned)fc_where(c, "p");
+    c->nodes[0]->fails = c->nodes[1]->fails = "p";
+    fc_crash(c, node, "p");
+    fc_run(c, 2 * RETRY_MS);
+    int at = fc_listed(c, 0, "p", &listed);
+    assert_int_equal(listed, PH_STATE_FAILED);
+    (void)fc_pin(c, 0, "p", at ? "n1" : "n2"); /* the other node is asked again */
+    fc_run(c, 6 * RETRY_MS);
+    (void)fc_listed(c, 0, "p", &listed);
+    assert_int_equal(listed, PH_STATE_FAILED);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -111,6 +131,7 @@ int main(void)
         cmocka_unit_test(replicated_child_that_keeps_crashing_does_not_circle),
         cmocka_unit_test(node_ends_at_once_although_all_others_gave_up),
         cmocka_unit_test(child_returns_after_a_lack_of_processes),
+        cmocka_unit_test(child_that_no_node_takes_in_a_try_is_given_up_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
