@@ -249,14 +249,16 @@ static bool waits_itself(const struct ph_member *member)
     return (member->flags & PH_HEARTBEAT_HOLDS) && (member->flags & PH_HEARTBEAT_FENCED);
 }
 
-/* Is another node of the member's hub heard? Then that hub is not lost, and may accept this one. */
-static bool has_heir(const struct ph_hub *hub, const struct ph_member *member)
+/* Is another node of the member's hub, which had that size, heard? Then that hub is not lost, and
+ * may accept this one. */
+static bool has_heir(const struct ph_hub *hub, const struct ph_member *member,
+                     struct ph_quorum_size size)
 {
     const struct ph_cluster *cluster = hub->cluster;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *heir = cluster->members[slot];
         if (heir != member && hub->now_ms < silent_ms(cluster, heir) && !waits_itself(heir) &&
-            !is_newer(member->quorum, heir->quorum) && is_our_hub(cluster, heir))
+            !is_newer(size, heir->quorum) && is_our_hub(cluster, heir))
             return true;
     }
     return false;
@@ -290,7 +292,7 @@ static void learn_of_stranger(struct ph_hub *hub, struct ph_member *member)
     } else if (hub->now_ms < silent_ms(cluster, member)) {
         cluster->quorum.behind = true;
         ph_cluster_look_again(cluster, silent_ms(cluster, member));
-    } else if (!has_heir(hub, member)) {
+    } else if (!has_heir(hub, member, member->quorum)) {
         stay_apart(cluster, size_of(cluster, member));
     }
 }
@@ -553,8 +555,9 @@ static bool is_found(const struct ph_cluster *cluster, const struct ph_member *c
 /* A node of a hub that this one was joining has restarted, and does not remember that hub; or this
  * one has, and only its journal does. The others may have a majority, so this node waits for each
  * such hub. None is forgotten before all are judged, because contacts vouch for each other. */
-static void remember_lost(struct ph_cluster *cluster)
+static void remember_lost(struct ph_hub *hub)
 {
+    struct ph_cluster *cluster = hub->cluster;
     bool over[PH_MEMBERS_MAX] = {false};
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *contact = cluster->members[slot];
@@ -564,7 +567,7 @@ static void remember_lost(struct ph_cluster *cluster)
     for (uint16_t slot = 1; slot < cluster->count; slot++)
         if (over[slot])
             cluster->members[slot]->lost_hub = (struct ph_quorum_size){0};
-        else
+        else if (!has_heir(hub, cluster->members[slot], cluster->members[slot]->lost_hub))
             stay_apart(cluster, cluster->members[slot]->lost_hub);
 }
 
@@ -607,7 +610,7 @@ void ph_quorum_learn(struct ph_hub *hub, bool anew)
     if (!cluster->quorum.left.clock)
         learn_sizes(hub, anew);
     if (by_majority(hub))
-        remember_lost(cluster);
+        remember_lost(hub);
     if (anew)
         grow(hub);
     if (ph_rule_applies(&hub->options))

@@ -635,6 +635,28 @@ static void leaver_says_goodbye_to_a_node_it_has_only_greeted(void **state)
     fc_destroy(c);
 }
 
+/* A node that joins has not lost the hub while it hears other members. When it loses these, too, it
+ * stops. */
+static void restart_in_the_larger_hub_fences_no_joiner(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_hub(4, false);
+    begin_with(c, 4, 0);
+    fc_start(c, 4, "own");
+    fc_run_as_one(c, LONG_MS);
+    lock_first(c, 4);
+    fc_link_all(c);
+    fc_run_as_one(c, 1000);
+    restart_with(c, 0, ~0u);
+    fc_run_as_one(c, 1000);
+    assert_int_equal(fc_hub(c, 4)->hub.cluster->fences, 0);
+    assert_int_equal(fc_where(c, "own"), 4);
+    fc_split(c, 1 << 4);
+    fc_run_as_one(c, LONG_MS);
+    assert_true(fc_is_fenced(c, 4));
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -667,6 +689,7 @@ int main(void)
         cmocka_unit_test(node_that_left_without_a_quorum_keeps_its_seat),
         cmocka_unit_test(silent_member_is_no_other_hub),
         cmocka_unit_test(leaver_says_goodbye_to_a_node_it_has_only_greeted),
+        cmocka_unit_test(restart_in_the_larger_hub_fences_no_joiner),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
