@@ -381,6 +381,21 @@ static bool was_reset_to_view(const struct ph_cluster *cluster)
     return cluster->quorum_max <= ph_quorum_voters(cluster);
 }
 
+/* A member that was just lost amid its leave may have told only others that it wrote the size. */
+static bool guess_resigned(struct ph_hub *hub)
+{
+    for (uint16_t slot = 1; slot < hub->cluster->count; slot++) {
+        struct ph_member *member = hub->cluster->members[slot];
+        if (!member->info.in_view && !member->resigned && (member->flags & PH_HEARTBEAT_PARTS) &&
+            member->quorum.size == hub->cluster->quorum_max + 1 &&
+            hub->now_ms < member->heard_ms + 2 * hub->cluster->dead_after_ms) {
+            member->resigned = hub->cluster->quorum_clock;
+            return true;
+        }
+    }
+    return false;
+}
+
 /* This node adopts the size of other nodes, which may not count it yet. */
 static void become_guest(struct ph_hub *hub)
 {
@@ -412,7 +427,7 @@ static void learn_from(struct ph_hub *hub, const struct ph_member *member, bool 
         take(cluster, member->quorum);
         if (with_us && anew && (alone || !(member->flags & PH_HEARTBEAT_GUEST)))
             become_guest(hub);
-        else if (with_us && written && !anew && was_reset_to_view(cluster))
+        else if (with_us && written && !anew && was_reset_to_view(cluster) && !guess_resigned(hub))
             forget_absent(hub); /* or the next change of the view would count them again */
         else if (with_us && written)
             count_view(cluster);

@@ -657,6 +657,31 @@ static void restart_in_the_larger_hub_fences_no_joiner(void **state)
     fc_destroy(c);
 }
 
+/* A node crashes when it has told only one member that it gives up its vote. The other one gets the
+ * smaller size from there, and still keeps tombstones for the journal of that node. */
+static void resignation_heard_from_others_is_no_reset(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_hub(3, true);
+    const struct ph_member *leaver = ph_member_by_name(fc_hub(c, 2)->hub.cluster, "n2");
+    (void)fc_leave(c, 1);
+    for (unsigned ms = 0; ms < LONG_MS && !(leaver->flags & PH_HEARTBEAT_PARTS); ms++)
+        fc_run(c, 1);
+    fc_cut(c, 1, 2);
+    fc_cut(c, 0, 2);
+    for (unsigned ms = 0; ms < LONG_MS && fc_size(c, 0) == 3; ms++)
+        fc_run(c, 1);
+    fc_kill(c, 1, false);
+    fc_run(c, 10);
+    fc_heal(c);
+    expect_all_running(c);
+    fc_assert_sizes(c, 2);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 2), "a-1"), 1000), 0);
+    fc_run(c, 10 * LONG_MS);
+    assert_true(ph_cluster_was_stopped(&fc_hub(c, 2)->hub, "a-1", 3));
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -690,6 +715,7 @@ int main(void)
         cmocka_unit_test(silent_member_is_no_other_hub),
         cmocka_unit_test(leaver_says_goodbye_to_a_node_it_has_only_greeted),
         cmocka_unit_test(restart_in_the_larger_hub_fences_no_joiner),
+        cmocka_unit_test(resignation_heard_from_others_is_no_reset),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
