@@ -274,14 +274,15 @@ static void note_written(struct sim_hub *hub, const struct ph_entry *entry, unsi
         sim_check_unwanted(hub, id);
 }
 
-/* When it was: they stand in the order in which they were written. */
+/* When it was, from 1: they stand in the order in which they were written. The first one counts,
+ * since it is noted again when it comes back to a later life. 0: never. */
 static size_t written_at(const struct sim_oracle *oracle, unsigned id, struct ph_version version)
 {
-    size_t i = oracle->written_count;
-    while (i && (oracle->written[i - 1].id != id ||
-                 ph_version_compare(oracle->written[i - 1].version, version) != 0))
-        i--;
-    return i;
+    for (size_t i = 0; i < oracle->written_count; i++)
+        if (oracle->written[i].id == id &&
+            ph_version_compare(oracle->written[i].version, version) == 0)
+            return i + 1;
+    return 0;
 }
 
 static bool has_met(const struct sim_hub *hub, const struct sim_hub *other)
