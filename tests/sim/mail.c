@@ -121,6 +121,8 @@ static bool all_at_one(const struct sim *sim, unsigned id)
         if (entry && ph_entry_child(entry) &&
             ph_child_state(ph_entry_child(entry)) == PH_STATE_FAILED)
             return false; /* that takes no messages */
+        if (entry && ph_entry_child(entry) && hub->hub.cluster->killing)
+            return false; /* the fence has yet to reach it, in a later slice */
     }
     return only ? instances == 1 && !only->stopping : sim->oracle->saved[id].waits;
 }
