@@ -85,6 +85,17 @@ void sim_check_state(const struct sim_instance *instance)
                  instance->id);
 }
 
+/* One that resumes from `hot.retention` has to be younger than the instance on the lost target. Its
+ * age may then be its own epoch. */
+static bool is_just_younger(const struct ph_entry *entry)
+{
+    for (const struct ph_placement *at = ph_entry_first_rcu(entry); at;
+         at = ph_placement_next_rcu(at))
+        if (at->member && ph_placement_claim(at).born + 1 == ph_rivals_claim(entry).born)
+            return true;
+    return false;
+}
+
 /* Moves preserve the age of a child, also without a state, and also those that fail. */
 void sim_check_age(const struct sim_instance *instance)
 {
@@ -93,7 +104,9 @@ void sim_check_age(const struct sim_instance *instance)
     const struct ph_entry *entry = sim_entry_of(instance->hub, instance->id);
     if (!before || !before->up || sim_has_old(&sim->config) || instance->stopping ||
         instance->instance > (before->child == instance->child ? before->instance + 1 : 1) ||
-        ph_rivals_claim(entry).born < instance->epoch)
+        ph_rivals_claim(entry).born < instance->epoch ||
+        (before->node == instance->node && before->child != instance->child &&
+         is_just_younger(entry)))
         return;
     sim_fail(sim, "c%u counts as new on %s, and goes on with the work of epoch %llu on %s",
              instance->id, instance->node->name, (unsigned long long)before->epoch,
