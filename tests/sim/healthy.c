@@ -334,14 +334,28 @@ static uint64_t move_began_us(const struct sim_instance *instance)
     return now_us > ago_us ? now_us - ago_us : 0;
 }
 
+/* When the source began to move it to this node, which hears of a cold move only with the state.
+ * Now, if the source has that move no more. */
+static uint64_t source_began_us(const struct sim_instance *instance, const struct sim_hub *source)
+{
+    const struct ph_entry *entry = source ? sim_entry_of(source, instance->id) : NULL;
+    const struct ph_transfer *move = entry ? ph_entry_move(entry) : NULL;
+    bool ours =
+        move && !move->incoming &&
+        source->hub.cluster->members[move->member]->info.name_hash == instance->node->name_hash;
+    uint64_t ago_us = ours ? (source->hub.now_ms - move->began_ms) * 1000 : 0;
+    uint64_t now_us = instance->node->sim->now_us;
+    return now_us > ago_us ? now_us - ago_us : 0;
+}
+
 /* The latest time at which its move was decided. 0 for a replica that takes the child off a drained
  * node: that is the best running one, and the child may belong to another node. */
 static uint64_t decided_us(const struct sim_instance *instance, const struct sim_instance *from)
 {
     const struct sim_hub *source = from->node->hub;
-    uint64_t began_us = move_began_us(instance);
+    uint64_t began_us = move_began_us(instance), source_us = source_began_us(instance, source);
     if (began_us <= instance->started_us)
-        return began_us;
+        return began_us < source_us ? began_us : source_us;
     bool stopover = ph_hub_replicates(&instance->hub->hub, instance->spec) && source &&
                     source->hub.cluster->members[0]->info.draining;
     return stopover ? 0 : instance->started_us;
