@@ -40,7 +40,12 @@ for seed in 3103710 "720282 --nodes 9" 8002010 9002035 9002137 9004672 9100766 9
     "3105245 --world lines,jobs,grows" "21487 --world quiet,placed,unable" \
     "96484938 --world grows,leaves,dynamic,replicas,clogs" \
     "488 --world quiet,consent,clogs,busy,operators,slices" \
-    "7000578 --world quiet,consent,clogs,busy,operators,slices"; do
+    "7000578 --world quiet,consent,clogs,busy,operators,slices" \
+    "405 --world quiet,placed,alter,slices" "5829298 --world discards,leaves,placed,needs,clogs" \
+    "59382428 --world unable,grows,slices" "43089460 --world quiet,jobs,unable,grows,alter" \
+    "60599274 --world shrinks,replicas,placed,clogs,looks" "632 --world grows,leaves,operators" \
+    "20991610 --world quiet,balancer,placed,uneven,looks" "53647623 --world quiet,leaves,operators" \
+    "33952672 --world quiet,leaves,recovery,alter,clogs"; do
     read -ra words <<<"--seed $seed --quiet"
     "$sim" "${words[@]}" || fail "seed $seed"
 done
