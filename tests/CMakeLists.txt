@@ -600,6 +600,8 @@ if(NOT PH_SANITIZE STREQUAL "thread")
   endforeach()
   ph_test_command(sim goodbyes $<TARGET_FILE:prochub-sim> --seed 1 --seeds ${PH_SIM_RULE_SEEDS}
     --world quiet,busy)
+  ph_test_command(sim breaks $<TARGET_FILE:prochub-sim> --seed 1 --seeds ${PH_SIM_RULE_SEEDS}
+    --world quiet,breaks)
   ph_test_command(sim program ${CMAKE_CURRENT_SOURCE_DIR}/sim/test_program.sh)
   ph_test_command(sim costs ${CMAKE_CURRENT_SOURCE_DIR}/sim/test_costs.sh 30)
   ph_test_command(sim gossip ${CMAKE_CURRENT_SOURCE_DIR}/sim/test_gossip.sh 60)

@@ -3,6 +3,7 @@ add_executable(prochub-sim
   ../lib/ballast.c
   alter.c
   bounds.c
+  breaks.c
   checks.c
   children.c
   config.c

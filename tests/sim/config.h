@@ -44,7 +44,8 @@ struct sim_node;
     X(SIM_UNEVEN, "uneven", 0) /* some links are slow; some nodes are not told of an end */       \
     X(SIM_SLICES, "slices", 0) /* a step deals with one to three children */                      \
     X(SIM_LOOKS, "looks", 0)   /* no child waits for a look that nothing will cause */            \
-    X(SIM_TIMES, "times", 0)   /* nodes have heartbeats and leases of their own */
+    X(SIM_TIMES, "times", 0)   /* nodes have heartbeats and leases of their own */                \
+    X(SIM_BREAKS, "breaks", 0) /* sessions end while both nodes go on */
 
 /* Bytes of all their names, with commas. Those of the rules are fewer. */
 #define SIM_WORLD_NAME(name, text, chance) text ","

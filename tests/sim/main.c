@@ -8,6 +8,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "tests/sim/breaks.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/costs.h"
 #include "tests/sim/handover.h"
@@ -111,6 +112,7 @@ static void run(struct sim *sim)
 {
     sim_workload_begin(sim);
     sim_faults_begin(sim);
+    sim_breaks_begin(sim);
     if (!step_for(sim, sim->config.steps))
         return;
     if (sim->config.absence && !step_until(sim, sim_absence_begin(sim)))

@@ -5,6 +5,7 @@
 #include "engine/base/base.h"
 #include "engine/cluster/inside.h"
 #include "engine/spec/spec.h"
+#include "tests/sim/breaks.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/handover.h"
 #include "tests/sim/report.h"
@@ -124,29 +125,14 @@ static bool cut_off(struct sim_play *play, enum sim_place place)
     return true;
 }
 
-/* Their session ends; `from` sees it first. */
-static bool break_session(struct sim_play *play, enum sim_place from, enum sim_place to)
-{
-    struct sim_node *node = node_at(play, from);
-    const struct ph_member *member =
-        ph_member_by_name(node->hub->hub.cluster, node_at(play, to)->name);
-    if (!member || !member->info.peer)
-        return false;
-    uint64_t peer = member->info.peer;
-    ph_mesh_reset(node->mesh, peer, sim_local_ms(node));
-    sim_mesh_port.peer_down(node, peer, PH_PEER_LOST);
-    sim_touch(node);
-    return true;
-}
-
 static bool breaks_there(struct sim_play *play, enum sim_place place)
 {
-    return break_session(play, links[place].from, links[place].to);
+    return sim_break_session(node_at(play, links[place].from), node_at(play, links[place].to));
 }
 
 static bool breaks_back(struct sim_play *play, enum sim_place place)
 {
-    return break_session(play, links[place].to, links[place].from);
+    return sim_break_session(node_at(play, links[place].to), node_at(play, links[place].from));
 }
 
 /* ---- The child ----------------------------------------------------------------------------- */
