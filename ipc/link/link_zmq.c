@@ -36,7 +36,7 @@ enum {
     PROBE_AGAIN_MS = 2,      /* first pause between two probes; it doubles */
     PROBE_AGAIN_MAX_MS = 64, /* last pause; later the retries of libzmq tell */
     RECONNECT_MS = 100,      /* first pause of libzmq between two attempts; it doubles */
-    KEYS_AGAIN_MS = 1000,    /* pause after all keys were tried in vain */
+    KEYS_AGAIN_MS = 1000,    /* pause after a refusal, or after all keys were tried in vain */
     LOOKUP_AGAIN_MS = 1000,  /* shortest time between two lookups of a host */
     STOP_LINGER_MS = 200,
     /* Hubs send heartbeats all the time, so this finds a dead connection first. */
@@ -82,7 +82,7 @@ struct channel {
     uint64_t retry_ms;           /* when libzmq tries to connect again; 0: it does not pause */
     char name[PH_NAME_MAX + 1];  /* of the node that is probably there; "": unknown */
     unsigned keys_tried;         /* that did not fit */
-    /* None of that version of the list did: earliest time of the next attempt with it. */
+    /* No handshake succeeded with that version of the list: earliest time of the next one. */
     uint64_t keys_version, again_ms;
 };
 
@@ -334,13 +334,17 @@ static unsigned key_turn(const struct channel *channel)
     return tried % 2 ? tried / 2 + 1 : 0;
 }
 
+static uint64_t keys_version(const struct carrier *carrier)
+{
+    return carrier->curve.keys ? ph_keys_version(carrier->curve.keys) : 0;
+}
+
 /* Connects the channel. If there is no descriptor, socket or key left, the channel stays
  * unconnected and loses its frames. Each frame tries to connect again. */
 static void connect_channel(struct carrier *carrier, struct channel *channel)
 {
     char name[64], endpoint[PH_ENDPOINT_MAX + 1];
-    if (channel->again_ms > ph_now_ms() &&
-        channel->keys_version == ph_keys_version(carrier->curve.keys))
+    if (channel->again_ms > ph_now_ms() && channel->keys_version == keys_version(carrier))
         return;
     if (!channel->address.length) {
         look_up(carrier, channel);
@@ -364,6 +368,7 @@ static void connect_channel(struct carrier *carrier, struct channel *channel)
     if (!ph_curve_connect(&carrier->curve, channel->dealer, channel->name, key_turn(channel)) ||
         !channel->monitor || zmq_connect(channel->dealer, endpoint) != 0) {
         hang_up(carrier, channel, 0);
+        channel->keys_tried = 0; /* the list may have become shorter */
         return;
     }
     channel->fresh = carrier->fresh = true;
@@ -552,6 +557,18 @@ static int next_probe(const struct carrier *carrier)
     return next_ms;
 }
 
+/* Hangs up, and says why. The first frame after a pause connects again. */
+static void try_later(struct carrier *carrier, struct ph_mesh *mesh, struct channel *channel,
+                      const char *why)
+{
+    hang_up(carrier, channel, 0);
+    channel->again_ms = ph_now_ms() + KEYS_AGAIN_MS;
+    channel->keys_version = keys_version(carrier);
+    ph_mesh_explain(mesh, channel->number, why);
+    if (channel->named)
+        take_address(channel);
+}
+
 /* A node whose key is not the expected one ends the handshake without a word, so the next key is
  * tried. Only with keys; a node without them refuses nobody. */
 static void try_next_key(struct carrier *carrier, struct ph_mesh *mesh, struct channel *channel)
@@ -561,12 +578,7 @@ static void try_next_key(struct carrier *carrier, struct ph_mesh *mesh, struct c
     channel->keys_tried++;
     if (!ph_keys_candidate(carrier->curve.keys, channel->name, key_turn(channel), &next)) {
         channel->keys_tried = 0;
-        channel->again_ms = ph_now_ms() + KEYS_AGAIN_MS;
-        channel->keys_version = ph_keys_version(carrier->curve.keys);
-        ph_mesh_explain(mesh, channel->number,
-                        "none of the allowed keys is that of the node there");
-        if (channel->named)
-            take_address(channel);
+        try_later(carrier, mesh, channel, "none of the allowed keys is that of the node there");
         return;
     }
     connect_channel(carrier, channel);
@@ -619,12 +631,11 @@ static int take_lookups(struct carrier *carrier, struct ph_mesh *mesh)
     return carrier->lookups ? ph_lookups_turn(carrier->lookups, take_addresses, &answering) : -1;
 }
 
-static void explain_refusal(struct ph_mesh *mesh, const struct channel *channel, unsigned event)
+static const char *refusal_text(unsigned event)
 {
-    const char *text = event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH
-                           ? "the node there does not allow the key of this one"
-                           : "the node there has no keys, or this one has none";
-    ph_mesh_explain(mesh, channel->number, text);
+    return event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH
+               ? "the node there does not allow the key of this one"
+               : "the node there has no keys, or this one has none";
 }
 
 static void take_events(struct carrier *carrier, struct ph_mesh *mesh, uint32_t number)
@@ -647,8 +658,11 @@ static void take_events(struct carrier *carrier, struct ph_mesh *mesh, uint32_t 
         try_next_key(carrier, mesh, channel);
         return;
     }
-    if (failure && failure != ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL)
-        explain_refusal(mesh, channel, failure);
+    if (failure && failure != ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL) {
+        /* libzmq never connects a socket again that was refused. */
+        try_later(carrier, mesh, channel, refusal_text(failure));
+        return;
+    }
     ph_socket_refresh(channel->dealer);
     if (last != ZMQ_EVENT_HANDSHAKE_SUCCEEDED) {
         if (!try_next_address(carrier, mesh, channel))

@@ -1,0 +1,42 @@
+#!/usr/bin/env bash
+# Nodes with keys on one machine, whose operator makes mistakes and mends them.
+. "${BASH_SOURCE[0]%/*}/../lib/e2e.sh"
+
+cd "$DIR" || exit 1
+ANY='tcp://127.0.0.1:*'
+
+# says NODE COMMAND TEXT: the answer or a note has that text.
+says()
+{
+    local said
+    said=$(on "$1" "$2" 2>&1)
+    [[ $said == *"$3"* ]]
+}
+
+endpoint_of()
+{
+    grep 'is ready' "$1.log" | grep -oE 'tcp://127\.0\.0\.1:[0-9]+'
+}
+
+: >empty.conf
+"$PROCHUB" keygen k1 >/dev/null || fail "keygen"
+node n1 --keys k1 --listen "$ANY" -c empty.conf
+N1_AT=$(endpoint_of n1)
+
+# A node that was refused links once its key is allowed.
+KEY2=$("$PROCHUB" keygen k2)
+cp k1/node.pub k2/allowed/n1.pub
+node n2 --keys k2 --listen "$ANY" --join "$N1_AT"
+eventually says n2 nodes 'does not allow the key'
+expect_code 0 on n1 "key allow n2 $KEY2"
+eventually on n1 'assert nodes = 2'
+
+# A node without keys calls again after it has met one with keys.
+node wrong --keys k2 --listen "$ANY"
+WRONG=$LAST
+PLAIN_AT=$(endpoint_of wrong)
+node plain1 --listen "$ANY" --join "$PLAIN_AT"
+eventually says plain1 nodes 'this one has none'
+kill "$WRONG" && wait "$WRONG"
+node plain2 --listen "$PLAIN_AT"
+eventually on plain1 'assert nodes = 2'
