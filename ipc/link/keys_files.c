@@ -18,7 +18,7 @@
 
 enum { FILE_BYTES_MAX = 64 * 1024 };
 
-static const char revoked_word[] = "revoked ";
+static const char revoked_word[] = "revoked";
 
 /* ---- Files ----------------------------------------------------------------------------------- */
 
@@ -86,9 +86,9 @@ static int read_line(const char *path, unsigned number, char *line, struct ph_al
                      struct ph_error *error)
 {
     size_t length = strcspn(line, "\r \t#");
-    if (strncmp(line, revoked_word, strlen(revoked_word)) == 0) {
+    if (length == strlen(revoked_word) && strncmp(line, revoked_word, length) == 0) {
         allowed->revoked = true;
-        line += strlen(revoked_word);
+        line += length + strspn(line + length, " \t");
         length = strcspn(line, "\r \t#");
     }
     if (ph_key_read(line, length, &allowed->key))
@@ -110,7 +110,8 @@ static int read_allowed(const char *path, const char *name, struct ph_key_list *
         struct ph_allowed allowed = {0};
         memcpy(allowed.name, name, strlen(name));
         number++;
-        if (!line[strspn(line, "\r \t")] || *line == '#')
+        line += strspn(line, "\r \t");
+        if (!*line || *line == '#')
             continue;
         rc = read_line(path, number, line, &allowed, error);
         if (rc == 0 && list->count == PH_KEYS_MAX)
@@ -200,7 +201,7 @@ static bool next_unsaved(struct ph_keys *keys, char name[PH_NAME_MAX + 1], struc
             continue;
         list->all[i].unsaved = false;
         ph_key_write(&list->all[i].key, key);
-        ph_text_printf(text, "%s%s\n", list->all[i].revoked ? revoked_word : "", key);
+        ph_text_printf(text, "%s%s\n", list->all[i].revoked ? "revoked " : "", key);
     }
     pthread_mutex_unlock(&keys->lock);
     return found;

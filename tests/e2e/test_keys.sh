@@ -40,3 +40,10 @@ eventually says plain1 nodes 'this one has none'
 kill "$WRONG" && wait "$WRONG"
 node plain2 --listen "$PLAIN_AT"
 eventually on plain1 'assert nodes = 2'
+
+# A broken file of keys fails a reload that has a configuration, too.
+echo "revoke $KEY2" >k1/allowed/typo.pub
+expect_code 1 on n1 reload
+has 'typo.pub:1: that is no key' err
+rm k1/allowed/typo.pub
+expect_code 0 on n1 reload

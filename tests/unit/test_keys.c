@@ -75,6 +75,16 @@ static void put_line(const struct place *place, const char *name, const char *li
     assert_int_equal(fclose(file), 0);
 }
 
+/* Writes a file that has the key behind a text. */
+static void put_key(const struct place *place, const char *name, const char *before,
+                    const struct ph_key *key)
+{
+    char text[PH_KEY_TEXT + 1], line[256];
+    ph_key_write(key, text);
+    snprintf(line, sizeof line, "%s%s\n", before, text);
+    put_line(place, name, line);
+}
+
 struct allowed {
     char text[1024];
 };
@@ -215,6 +225,22 @@ static void files_are_the_list(void **state)
     ph_keys_close(keys);
 }
 
+/* Any blanks and tabs may stand before the words of a line. */
+static void blanks_in_a_line_do_not_count(void **state)
+{
+    static const char *const beginnings[] = {"revoked\t", "revoked  ", " # old\n revoked "};
+    struct ph_error error = {0};
+    struct ph_keys *keys = open_new(*state, "n1");
+    for (unsigned i = 0; i < PH_COUNT_OF(beginnings); i++) {
+        struct ph_key key = some_key((unsigned char)i);
+        char wanted[] = {'b', '-', '0', (char)('0' + i), '\0'};
+        put_key(*state, "n1/allowed/b.pub", beginnings[i], &key);
+        assert_int_equal(ph_keys_reload(keys, &error), 0);
+        assert_non_null(strstr(list_of(keys).text, wanted));
+    }
+    ph_keys_close(keys);
+}
+
 /* The keys of the expected name are tried first, then all others, each once. */
 static void expected_name_is_tried_first(void **state)
 {
@@ -244,6 +270,7 @@ int main(void)
         KEYS_TEST(invitation_makes_two_nodes_known_to_each_other),
         KEYS_TEST(lists_agree_in_any_order),
         KEYS_TEST(files_are_the_list),
+        KEYS_TEST(blanks_in_a_line_do_not_count),
         KEYS_TEST(expected_name_is_tried_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -59,6 +59,10 @@ static void read_again(void *arg, struct ph_reload *reload)
                         "reload: there is no configuration file (-c) to run again");
         reload->code = ph_run_exit_code(PH_EREFUSED);
     }
+    if (error.code) {
+        ph_text_printf(&reload->notes, "prochub: %s\n", error.text);
+        reload->code = reload->code ? reload->code : ph_run_exit_code(PH_EFAILED);
+    }
     ph_service_reloaded(program->service, error.code || (path.length && reload->code));
     ph_text_fini(&path);
 }
