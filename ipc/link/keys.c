@@ -57,6 +57,22 @@ void ph_key_list_add(struct ph_key_list *list, const struct ph_allowed *allowed)
     list->all[at] = *allowed;
 }
 
+void ph_key_list_unite(struct ph_key_list *list, const struct ph_allowed *allowed)
+{
+    struct ph_allowed added = *allowed;
+    bool has = false;
+    for (size_t i = 0; i < list->count; i++) {
+        struct ph_allowed *known = &list->all[i];
+        if (!is_same(&known->key, &added.key))
+            continue;
+        known->unsaved |= added.unsaved && added.revoked && !known->revoked;
+        known->revoked = added.revoked = known->revoked || added.revoked;
+        has |= strcmp(known->name, added.name) == 0;
+    }
+    if (!has)
+        ph_key_list_add(list, &added);
+}
+
 /* Revoking wins over allowing, whichever comes first: see keys.h. */
 static int set_locked(struct ph_keys *keys, const struct ph_allowed *wanted, struct ph_error *error)
 {

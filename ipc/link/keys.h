@@ -11,7 +11,8 @@
  * revoked key stays revoked: whatever order two lists arrive in, the result is the same. So who is
  * allowed can admit others, and can be revoked by each of them.
  *
- * Any thread: a lock is held briefly, and never while a file is written.
+ * Any thread: the lock of the list is held briefly. Only functions that use files wait for each
+ * other.
  */
 #ifndef PH_IPC_LINK_KEYS_H
 #define PH_IPC_LINK_KEYS_H
@@ -53,7 +54,8 @@ struct ph_keys;
 PH_MUST_CHECK int ph_keys_open(const char *directory, const char *name, struct ph_keys **,
                                struct ph_error *);
 void ph_keys_close(struct ph_keys *);
-/* Reads the list again. If a file is wrong, nothing changes. */
+/* Reads the list again. Revoked keys stay, and so do keys that are not written yet: call
+ * ph_keys_save afterwards. If a file is wrong, or allowed/ has gone, nothing changes. */
 PH_MUST_CHECK int ph_keys_reload(struct ph_keys *, struct ph_error *);
 /* Writes the files of names whose keys have changed since. */
 PH_MUST_CHECK int ph_keys_save(struct ph_keys *, struct ph_error *);

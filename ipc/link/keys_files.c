@@ -117,7 +117,7 @@ static int read_allowed(const char *path, const char *name, struct ph_key_list *
         if (rc == 0 && list->count == PH_KEYS_MAX)
             rc = ph_error_set(error, PH_ELIMIT, "%s: more than %d keys", path, PH_KEYS_MAX);
         if (rc == 0)
-            ph_key_list_add(list, &allowed);
+            ph_key_list_unite(list, &allowed);
     }
     ph_text_fini(&text);
     return rc;
@@ -135,11 +135,12 @@ static bool name_of_file(const char *file, char name[PH_NAME_MAX + 1])
     return ph_name_is_valid(name);
 }
 
-static int read_list(const char *directory, struct ph_key_list *list, struct ph_error *error)
+static int read_list(const char *directory, bool may_lack, struct ph_key_list *list,
+                     struct ph_error *error)
 {
     struct ph_text folder = path_of(directory, "allowed");
     DIR *dir = opendir(folder.data);
-    int rc = dir || errno == ENOENT ? 0 : -errno;
+    int rc = dir || (may_lack && errno == ENOENT) ? 0 : -errno;
     if (rc)
         ph_error_set(error, rc, "%s: %s", folder.data, strerror(-rc));
     for (const struct dirent *entry; dir && rc == 0 && (entry = readdir(dir));) {
@@ -167,19 +168,41 @@ static void add_own(const struct ph_keys *keys, struct ph_key_list *list)
     ph_key_list_add(list, &own);
 }
 
+/* Exchanges the list for one that was read. What no file may take away is carried over. */
+static int replace_locked(struct ph_keys *keys, struct ph_key_list *list, struct ph_error *error)
+{
+    struct ph_key_list before = keys->list;
+    for (size_t i = 0; i < before.count; i++) {
+        struct ph_allowed kept = before.all[i];
+        if (!kept.revoked && !kept.unsaved)
+            continue;
+        kept.unsaved = true;
+        ph_key_list_unite(list, &kept);
+    }
+    if (list->count > PH_KEYS_MAX)
+        return ph_error_set(error, PH_ELIMIT, "%s: more than %d keys, with the revoked ones",
+                            keys->directory, PH_KEYS_MAX);
+    add_own(keys, list);
+    keys->list = *list;
+    keys->version++;
+    *list = before;
+    return 0;
+}
+
 int ph_keys_reload(struct ph_keys *keys, struct ph_error *error)
 {
     struct ph_key_list list = {0};
-    int rc = read_list(keys->directory, &list, error);
+    pthread_mutex_lock(&keys->files);
+    pthread_mutex_lock(&keys->lock);
+    bool alone = keys->list.count <= 1;
+    pthread_mutex_unlock(&keys->lock);
+    int rc = read_list(keys->directory, alone, &list, error);
     if (rc == 0) {
-        add_own(keys, &list);
         pthread_mutex_lock(&keys->lock);
-        struct ph_key_list before = keys->list;
-        keys->list = list;
-        keys->version++;
+        rc = replace_locked(keys, &list, error);
         pthread_mutex_unlock(&keys->lock);
-        list = before;
     }
+    pthread_mutex_unlock(&keys->files);
     ph_free(list.all);
     return rc;
 }
@@ -212,6 +235,7 @@ int ph_keys_save(struct ph_keys *keys, struct ph_error *error)
     char name[PH_NAME_MAX + 1];
     struct ph_text text = PH_TEXT_INIT;
     int rc = 0;
+    pthread_mutex_lock(&keys->files);
     while (rc == 0 && next_unsaved(keys, name, &text)) {
         struct ph_text path = PH_TEXT_INIT;
         ph_text_printf(&path, "%s/allowed/%s.pub", keys->directory, name);
@@ -219,6 +243,7 @@ int ph_keys_save(struct ph_keys *keys, struct ph_error *error)
         ph_text_fini(&path);
         ph_text_clear(&text);
     }
+    pthread_mutex_unlock(&keys->files);
     ph_text_fini(&text);
     return rc;
 }
@@ -256,6 +281,7 @@ int ph_keys_open(const char *directory, const char *name, struct ph_keys **out,
                  struct ph_error *error)
 {
     struct ph_keys *keys = ph_alloc(sizeof *keys);
+    pthread_mutex_init(&keys->files, NULL);
     pthread_mutex_init(&keys->lock, NULL);
     keys->directory = ph_copy_text(directory, strlen(directory));
     snprintf(keys->name, sizeof keys->name, "%s", name);
@@ -277,6 +303,7 @@ void ph_keys_close(struct ph_keys *keys)
     if (!keys)
         return;
     pthread_mutex_destroy(&keys->lock);
+    pthread_mutex_destroy(&keys->files);
     sodium_memzero(&keys->secret, sizeof keys->secret);
     ph_free(keys->list.all);
     ph_free(keys->directory);

@@ -1,5 +1,6 @@
 #include "ipc/link/keys.h"
 
+#include <errno.h>
 #include <ftw.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -217,11 +218,12 @@ static void files_are_the_list(void **state)
     assert_int_equal(ph_keys_reload(keys, &error), PH_EUSAGE);
     assert_non_null(strstr(error.text, "allowed/b.pub:2"));
     assert_true(ph_keys_name_of(keys, &first, name));
-    ph_key_write(&second, line);
+    struct ph_key third = some_key(3);
+    ph_key_write(&third, line);
     put_line(*state, "n1/allowed/b.pub", line);
     assert_int_equal(ph_keys_reload(keys, &error), 0);
     assert_false(ph_keys_name_of(keys, &first, name));
-    assert_true(ph_keys_name_of(keys, &second, name));
+    assert_true(ph_keys_name_of(keys, &third, name));
     ph_keys_close(keys);
 }
 
@@ -238,6 +240,53 @@ static void blanks_in_a_line_do_not_count(void **state)
         assert_int_equal(ph_keys_reload(keys, &error), 0);
         assert_non_null(strstr(list_of(keys).text, wanted));
     }
+    ph_keys_close(keys);
+}
+
+/* A revoked key stays so if an older file is put back, under whatever name, or the file is removed;
+ * the next save mends the file. Of two lines for a key the one that revokes it counts. */
+static void revocation_outlasts_any_file(void **state)
+{
+    struct ph_error error = {0};
+    struct ph_keys *keys = open_new(*state, "n1");
+    struct ph_key key = some_key(1), other = some_key(2);
+    char name[PH_NAME_MAX + 1], text[PH_KEY_TEXT + 1], before[64];
+    assert_int_equal(ph_keys_set(keys, "b", &key, true, &error), 1);
+    assert_int_equal(ph_keys_save(keys, &error), 0);
+    assert_int_equal(unlink(inside(*state, "n1/allowed/b.pub")), 0);
+    assert_int_equal(ph_keys_reload(keys, &error), 0);
+    put_key(*state, "n1/allowed/a.pub", "", &key);
+    put_key(*state, "n1/allowed/b.pub", "", &key);
+    assert_int_equal(ph_keys_reload(keys, &error), 0);
+    assert_false(ph_keys_name_of(keys, &key, name));
+    assert_int_equal(ph_keys_save(keys, &error), 0);
+    ph_keys_close(keys);
+    ph_key_write(&other, text);
+    snprintf(before, sizeof before, "%s\nrevoked ", text);
+    put_key(*state, "n1/allowed/c.pub", before, &other);
+    assert_int_equal(ph_keys_open(inside(*state, "n1"), "n1", &keys, &error), 0);
+    assert_non_null(strstr(list_of(keys).text, "a-01 b-01 c-02 n1"));
+    ph_keys_close(keys);
+}
+
+/* A reload keeps a key that is not written yet, and refuses a directory that has gone. */
+static void reload_forgets_only_what_was_removed(void **state)
+{
+    struct ph_error error = {0};
+    struct ph_keys *keys = open_new(*state, "n1");
+    struct ph_key key = some_key(1);
+    char name[PH_NAME_MAX + 1];
+    assert_int_equal(rmdir(inside(*state, "n1/allowed")), 0);
+    assert_int_equal(ph_keys_reload(keys, &error), 0); /* there is nothing to lose */
+    assert_int_equal(ph_keys_set(keys, "b", &key, false, &error), 1);
+    assert_int_equal(ph_keys_reload(keys, &error), -ENOENT);
+    assert_int_equal(mkdir(inside(*state, "n1/allowed"), 0755), 0);
+    assert_int_equal(ph_keys_reload(keys, &error), 0);
+    assert_true(ph_keys_name_of(keys, &key, name));
+    assert_int_equal(ph_keys_save(keys, &error), 0);
+    assert_int_equal(unlink(inside(*state, "n1/allowed/b.pub")), 0);
+    assert_int_equal(ph_keys_reload(keys, &error), 0);
+    assert_false(ph_keys_name_of(keys, &key, name));
     ph_keys_close(keys);
 }
 
@@ -271,6 +320,8 @@ int main(void)
         KEYS_TEST(lists_agree_in_any_order),
         KEYS_TEST(files_are_the_list),
         KEYS_TEST(blanks_in_a_line_do_not_count),
+        KEYS_TEST(revocation_outlasts_any_file),
+        KEYS_TEST(reload_forgets_only_what_was_removed),
         KEYS_TEST(expected_name_is_tried_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
