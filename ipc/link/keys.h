@@ -57,8 +57,10 @@ void ph_keys_close(struct ph_keys *);
 /* Reads the list again. Revoked keys stay, and so do keys that are not written yet: call
  * ph_keys_save afterwards. If a file is wrong, or allowed/ has gone, nothing changes. */
 PH_MUST_CHECK int ph_keys_reload(struct ph_keys *, struct ph_error *);
-/* Writes the files of names whose keys have changed since. */
+/* Adds the changes of the list to the files, or to that of one name. Edits in them stay. What a
+ * file does not take, also because it is wrong, is left for the next call. */
 PH_MUST_CHECK int ph_keys_save(struct ph_keys *, struct ph_error *);
+PH_MUST_CHECK int ph_keys_save_name(struct ph_keys *, const char *name, struct ph_error *);
 
 /* ---- The list -------------------------------------------------------------------------------- */
 

@@ -207,45 +207,93 @@ int ph_keys_reload(struct ph_keys *keys, struct ph_error *error)
     return rc;
 }
 
-/* The text of the first file that lacks something, and its name. False: none does. */
-static bool next_unsaved(struct ph_keys *keys, char name[PH_NAME_MAX + 1], struct ph_text *text)
+/* The first name behind `name` whose file lacks something. False: there is none. */
+static bool next_unsaved(struct ph_keys *keys, char name[PH_NAME_MAX + 1])
 {
-    struct ph_key_list *list = &keys->list;
-    size_t i = 0;
+    bool found = false;
     pthread_mutex_lock(&keys->lock);
-    while (i < list->count && !list->all[i].unsaved)
-        i++;
-    bool found = i < list->count;
-    if (found)
-        memcpy(name, list->all[i].name, PH_NAME_MAX + 1);
-    for (i = 0; found && i < list->count; i++) {
-        char key[PH_KEY_TEXT + 1];
-        if (strcmp(list->all[i].name, name) != 0)
-            continue;
-        list->all[i].unsaved = false;
-        ph_key_write(&list->all[i].key, key);
-        ph_text_printf(text, "%s%s\n", list->all[i].revoked ? "revoked " : "", key);
+    for (size_t i = 0; i < keys->list.count && !found; i++) {
+        found = keys->list.all[i].unsaved && strcmp(keys->list.all[i].name, name) > 0;
+        if (found)
+            memcpy(name, keys->list.all[i].name, PH_NAME_MAX + 1);
     }
     pthread_mutex_unlock(&keys->lock);
     return found;
 }
 
+/* Copies the keys that the file of that name lacks. */
+static struct ph_key_list unsaved_of(struct ph_keys *keys, const char *name)
+{
+    struct ph_key_list news = {0};
+    pthread_mutex_lock(&keys->lock);
+    for (size_t i = 0; i < keys->list.count; i++)
+        if (keys->list.all[i].unsaved && strcmp(keys->list.all[i].name, name) == 0)
+            ph_key_list_add(&news, &keys->list.all[i]);
+    pthread_mutex_unlock(&keys->lock);
+    return news;
+}
+
+/* A key that was revoked while it was written is still unsaved. */
+static void mark_saved(struct ph_keys *keys, const struct ph_allowed *saved)
+{
+    pthread_mutex_lock(&keys->lock);
+    for (size_t i = 0; i < keys->list.count; i++) {
+        struct ph_allowed *known = &keys->list.all[i];
+        if (memcmp(&known->key, &saved->key, sizeof saved->key) == 0 &&
+            known->revoked == saved->revoked && strcmp(known->name, saved->name) == 0)
+            known->unsaved = false;
+    }
+    pthread_mutex_unlock(&keys->lock);
+}
+
+/* The file is read first, because it may have an edit that no reload has seen yet. */
+static int add_to_file(const char *directory, const char *name, const struct ph_key_list *news,
+                       struct ph_error *error)
+{
+    struct ph_key_list file = {0};
+    struct ph_text path = PH_TEXT_INIT, text = PH_TEXT_INIT;
+    bool lacks = false;
+    ph_text_printf(&path, "%s/allowed/%s.pub", directory, name);
+    int rc = access(path.data, F_OK) == 0 ? read_allowed(path.data, name, &file, error) : 0;
+    for (size_t i = 0; i < news->count; i++)
+        ph_key_list_unite(&file, &news->all[i]);
+    for (size_t i = 0; i < file.count; i++) {
+        char key[PH_KEY_TEXT + 1];
+        ph_key_write(&file.all[i].key, key);
+        if (file.all[i].revoked)
+            ph_text_printf(&text, "%s ", revoked_word);
+        ph_text_printf(&text, "%s\n", key);
+        lacks |= file.all[i].unsaved;
+    }
+    if (rc == 0 && lacks)
+        rc = write_file(path.data, text.data, text.length, 0644, error);
+    ph_free(file.all);
+    ph_text_fini(&text);
+    ph_text_fini(&path);
+    return rc;
+}
+
+int ph_keys_save_name(struct ph_keys *keys, const char *name, struct ph_error *error)
+{
+    pthread_mutex_lock(&keys->files);
+    struct ph_key_list news = unsaved_of(keys, name);
+    int rc = news.count ? add_to_file(keys->directory, name, &news, error) : 0;
+    for (size_t i = 0; rc == 0 && i < news.count; i++)
+        mark_saved(keys, &news.all[i]);
+    pthread_mutex_unlock(&keys->files);
+    ph_free(news.all);
+    return rc;
+}
+
 int ph_keys_save(struct ph_keys *keys, struct ph_error *error)
 {
-    char name[PH_NAME_MAX + 1];
-    struct ph_text text = PH_TEXT_INIT;
-    int rc = 0;
-    pthread_mutex_lock(&keys->files);
-    while (rc == 0 && next_unsaved(keys, name, &text)) {
-        struct ph_text path = PH_TEXT_INIT;
-        ph_text_printf(&path, "%s/allowed/%s.pub", keys->directory, name);
-        rc = write_file(path.data, text.data, text.length, 0644, error);
-        ph_text_fini(&path);
-        ph_text_clear(&text);
+    char name[PH_NAME_MAX + 1] = "";
+    int last = 0;
+    while (next_unsaved(keys, name)) {
+        int rc = ph_keys_save_name(keys, name, error);
+        last = rc ? rc : last;
     }
-    pthread_mutex_unlock(&keys->files);
-    ph_text_fini(&text);
-    return rc;
+    return last;
 }
 
 /* ---- The pair of this node ------------------------------------------------------------------- */

@@ -290,6 +290,28 @@ static void reload_forgets_only_what_was_removed(void **state)
     ph_keys_close(keys);
 }
 
+/* A save between an edit and its reload does not undo the edit. A file that is wrong is left alone,
+ * holds up no other one, and gets its key once it is mended. */
+static void saving_keeps_an_edit(void **state)
+{
+    struct ph_error error = {0};
+    struct ph_keys *keys = open_new(*state, "n1");
+    struct ph_key old = some_key(1), fresh = some_key(2), other = some_key(3);
+    assert_int_equal(ph_keys_set(keys, "b", &old, false, &error), 1);
+    assert_int_equal(ph_keys_save(keys, &error), 0);
+    put_key(*state, "n1/allowed/b.pub", "revoke ", &old);
+    assert_int_equal(ph_keys_set(keys, "b", &fresh, false, &error), 1);
+    assert_int_equal(ph_keys_set(keys, "c", &other, false, &error), 1);
+    assert_int_equal(ph_keys_save(keys, &error), PH_EUSAGE);
+    assert_int_equal(access(inside(*state, "n1/allowed/c.pub"), F_OK), 0);
+    put_key(*state, "n1/allowed/b.pub", "revoked ", &old);
+    assert_int_equal(ph_keys_save(keys, &error), 0);
+    ph_keys_close(keys);
+    assert_int_equal(ph_keys_open(inside(*state, "n1"), "n1", &keys, &error), 0);
+    assert_non_null(strstr(list_of(keys).text, "b-01 b+02 c+03 "));
+    ph_keys_close(keys);
+}
+
 /* The keys of the expected name are tried first, then all others, each once. */
 static void expected_name_is_tried_first(void **state)
 {
@@ -322,6 +344,7 @@ int main(void)
         KEYS_TEST(blanks_in_a_line_do_not_count),
         KEYS_TEST(revocation_outlasts_any_file),
         KEYS_TEST(reload_forgets_only_what_was_removed),
+        KEYS_TEST(saving_keeps_an_edit),
         KEYS_TEST(expected_name_is_tried_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
