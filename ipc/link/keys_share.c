@@ -1,6 +1,12 @@
 #include "ipc/link/keys_share.h"
 
 #include "engine/base/thread.h"
+#include "engine/node/host.h"
+
+enum {
+    LOOK_MS = 20,          /* pause between two looks whether the writer has ended */
+    WRITE_AGAIN_MS = 2000, /* pause after a write that has failed */
+};
 
 void ph_keys_share_put(const struct ph_keys_share *share, struct ph_text *frame)
 {
@@ -14,21 +20,62 @@ bool ph_keys_share_is(const struct ph_keys_share *share, const void *bytes, size
     return share->keys && length && *(const char *)bytes == PH_KEYS_FRAME;
 }
 
+bool ph_keys_share_take(struct ph_keys_share *share, const void *bytes, size_t length)
+{
+    return ph_keys_merge(share->keys, (const char *)bytes + 1, length - 1) > 0;
+}
+
+/* ---- Writing --------------------------------------------------------------------------------- */
+
+void ph_keys_share_changed(struct ph_keys_share *share)
+{
+    share->due = true;
+    share->again_ms = 0;
+}
+
 static void *write_list(void *arg)
 {
-    struct ph_error ignored; /* the list holds in memory, and is written with the next change */
-    int rc = ph_keys_save(arg, &ignored);
-    (void)rc;
+    struct ph_keys_share *share = arg;
+    share->rc = ph_keys_save(share->keys, &share->error);
+    atomic_store_explicit(&share->ended, true, memory_order_relaxed);
     return NULL;
 }
 
-bool ph_keys_share_take(struct ph_keys_share *share, const void *bytes, size_t length)
+static bool note_failure(void *text, struct ph_hub *hub)
 {
-    if (ph_keys_merge(share->keys, (const char *)bytes + 1, length - 1) <= 0)
-        return false;
-    ph_keys_share_fini(share); /* two writers would mix their files */
-    share->writes = ph_thread_start(&share->writer, "ph-keys", write_list, share->keys, 0) == 0;
+    ph_hub_note(hub, "keys_unsaved", text);
     return true;
+}
+
+/* Of failures in a row only the first one is said. */
+static void take_result(struct ph_keys_share *share, struct ph_node *node, uint64_t now_ms)
+{
+    if (share->rc && !share->failed)
+        ph_node_each_hub(node, note_failure, share->error.text);
+    share->failed = share->rc != 0;
+    if (share->failed && !share->due) {
+        share->due = true;
+        share->again_ms = now_ms + WRITE_AGAIN_MS;
+    }
+}
+
+int ph_keys_share_turn(struct ph_keys_share *share, struct ph_node *node, uint64_t now_ms)
+{
+    if (share->writes) {
+        if (!atomic_load_explicit(&share->ended, memory_order_relaxed))
+            return LOOK_MS;
+        pthread_join(share->writer, NULL);
+        share->writes = false;
+        take_result(share, node, now_ms);
+    }
+    if (!share->due)
+        return -1;
+    if (now_ms < share->again_ms)
+        return (int)(share->again_ms - now_ms);
+    atomic_store_explicit(&share->ended, false, memory_order_relaxed);
+    share->writes = ph_thread_start(&share->writer, "ph-keys", write_list, share, 0) == 0;
+    share->due = !share->writes;
+    return share->writes ? LOOK_MS : WRITE_AGAIN_MS;
 }
 
 void ph_keys_share_fini(struct ph_keys_share *share)
@@ -36,4 +83,6 @@ void ph_keys_share_fini(struct ph_keys_share *share)
     if (share->writes)
         pthread_join(share->writer, NULL);
     share->writes = false;
+    if (share->due || share->rc)
+        write_list(share);
 }

@@ -4,7 +4,8 @@
  * all.
  *
  * A frame is the byte PH_KEYS_FRAME and the packed list. A list with news is written to the disk by
- * a thread of its own, since a disk may take its time and the links' thread has none.
+ * a thread of its own, since a disk may take its time and the links' thread has none. A write that
+ * fails is said with the event `keys_unsaved`, and repeated until it succeeds.
  *
  * Only for the links' thread.
  */
@@ -12,6 +13,7 @@
 #define PH_IPC_LINK_KEYS_SHARE_H
 
 #include <pthread.h>
+#include <stdatomic.h>
 
 #include "ipc/link/keys.h"
 
@@ -20,7 +22,14 @@ enum { PH_KEYS_FRAME = 'K' };
 struct ph_keys_share {
     struct ph_keys *keys; /* NULL: links without keys */
     pthread_t writer;
-    bool writes; /* there is a thread to join */
+    bool writes;       /* there is a thread to join */
+    bool due;          /* the files may lack something */
+    bool failed;       /* the last write has failed */
+    uint64_t again_ms; /* earliest time of the next one */
+    /* Set by the writer. Relaxed, because the other two are read only after the join. */
+    atomic_bool ended;
+    int rc;
+    struct ph_error error;
 };
 
 void ph_keys_share_put(const struct ph_keys_share *, struct ph_text *frame);
@@ -28,6 +37,12 @@ void ph_keys_share_put(const struct ph_keys_share *, struct ph_text *frame);
 bool ph_keys_share_is(const struct ph_keys_share *, const void *bytes, size_t length);
 /* Reads a frame. Returns whether the list has changed: then the other nodes have to be told. */
 bool ph_keys_share_take(struct ph_keys_share *, const void *bytes, size_t length);
+
+/* The list has changed, so the next turn writes it. */
+void ph_keys_share_changed(struct ph_keys_share *);
+/* Never waits for the disk. Returns the milliseconds until the next turn; -1: none is needed. */
+int ph_keys_share_turn(struct ph_keys_share *, struct ph_node *, uint64_t now_ms);
+/* Tries once more to write what the files lack. */
 void ph_keys_share_fini(struct ph_keys_share *);
 
 #endif

@@ -43,10 +43,12 @@ static void send_keys(struct ph_links *links, uint64_t peer)
     ph_mesh_send(links->mesh, peer, "", PH_LINK_STREAM, &frame, ph_now_ms());
 }
 
-static void send_keys_to_all(struct ph_links *links)
+/* Passes a changed list on to the disk and to all peers. */
+static void spread_keys(struct ph_links *links)
 {
     uint64_t peers[PH_MESH_PEERS_MAX];
     size_t count = 0;
+    ph_keys_share_changed(&links->share);
     pthread_mutex_lock(&links->lock);
     for (; count < links->peer_count && count < PH_MESH_PEERS_MAX; count++)
         peers[count] = links->peers[count].peer.number;
@@ -126,7 +128,7 @@ static void mesh_frame(void *context, uint64_t peer, const char *hub, size_t hub
     size_t length = frame->length;
     if (ph_keys_share_is(&links->share, bytes, length)) {
         if (ph_keys_share_take(&links->share, bytes, length))
-            send_keys_to_all(links);
+            spread_keys(links);
         return;
     }
     pthread_mutex_lock(&links->lock);
@@ -213,7 +215,7 @@ static void do_command(struct ph_links *links, struct command *command, uint64_t
                      now_ms);
         break;
     case COMMAND_KEYS:
-        send_keys_to_all(links);
+        spread_keys(links);
         break;
     case COMMAND_LEAVE:
         ph_mesh_leave(links->mesh, now_ms);
@@ -297,6 +299,7 @@ static void turn(struct ph_links *links)
     if (links->discovery)
         wait_ms = ph_sooner_ms(wait_ms, ph_discovery_turn(links->discovery, links->mesh, now_ms));
     ph_mesh_tick(links->mesh, now_ms);
+    wait_ms = ph_sooner_ms(wait_ms, ph_keys_share_turn(&links->share, links->node, now_ms));
     wait_ms = ph_sooner_ms(wait_ms, publish(links, now_ms));
     wait_ms = links->quit ? 0 : ph_sooner_ms(wait_ms, mesh_wait(links, now_ms));
     if (wait_ms != 0) {

@@ -68,7 +68,8 @@ PH_MUST_CHECK int ph_links_join(struct ph_links *, const char *endpoint, struct 
 /* The peer with that name and an open session; 0: there is none. */
 uint64_t ph_links_find_peer(struct ph_links *, const char *name);
 
-/* The keys of the links, or NULL; and the list has changed: the peers are told. */
+/* The keys of the links, or NULL; and the list has changed: it is written, and the peers are told.
+ */
 struct ph_keys *ph_links_keys(const struct ph_links *);
 void ph_links_keys_changed(struct ph_links *);
 

@@ -47,3 +47,12 @@ expect_code 1 on n1 reload
 has 'typo.pub:1: that is no key' err
 rm k1/allowed/typo.pub
 expect_code 0 on n1 reload
+
+# A key from another node that cannot be written is said once, and written when that is possible.
+KEY3=$("$PROCHUB" keygen k3)
+mv k2/allowed k2/away
+expect_code 0 on n1 "key allow n3 $KEY3"
+eventually grep 'keys cannot be written: .*n3.pub' n2.log
+mv k2/away k2/allowed
+eventually grep -Fe "$KEY3" k2/allowed/n3.pub
+expect 1 grep -c 'keys cannot be written' n2.log
