@@ -69,9 +69,21 @@ int ph_command_invite(struct ph_session *session, const struct ph_args *args)
                              PH_VALUES(PH_STR("invitation", invitation), PH_STR("name", name)));
 }
 
+/* The other nodes are told also if the write fails, because the change holds here already. */
+static int save_and_tell(struct ph_session *session, const struct ph_word *name)
+{
+    struct ph_links *links = ph_session_links(session);
+    struct ph_error error = {0};
+    int rc = ph_keys_save_name(ph_links_keys(links), name->text, &error);
+    ph_links_keys_changed(links);
+    if (rc == 0)
+        return 0;
+    return ph_session_error(session, name, rc == PH_EUSAGE ? PH_EFAILED : rc,
+                            "the change holds, but this node has yet to write it: %s", error.text);
+}
+
 static int say_changed(struct ph_session *session, uint64_t changed)
 {
-    ph_links_keys_changed(ph_session_links(session));
     return ph_session_answer(session, NULL, "keys_changed",
                              PH_VALUES(PH_NUMBER("changed", UINT, changed)));
 }
@@ -89,13 +101,11 @@ int ph_command_key_allow(struct ph_session *session, const struct ph_args *args)
         return ph_session_error(session, text, PH_EUSAGE,
                                 "that is no key: write the %d characters of the node's node.pub",
                                 PH_KEY_TEXT);
-    rc = ph_keys_set(keys, args->words[0]->text, &key, false, &error);
-    int changed = rc;
-    if (rc > 0)
-        rc = ph_keys_save(keys, &error);
-    if (rc < 0)
-        return ph_session_error(session, args->words[0], rc, "%s", error.text);
-    return say_changed(session, (uint64_t)changed);
+    int changed = ph_keys_set(keys, args->words[0]->text, &key, false, &error);
+    if (changed < 0)
+        return ph_session_error(session, args->words[0], changed, "%s", error.text);
+    rc = save_and_tell(session, args->words[0]);
+    return rc < 0 ? rc : say_changed(session, (uint64_t)changed);
 }
 
 struct revocation {
@@ -120,14 +130,15 @@ int ph_command_key_revoke(struct ph_session *session, const struct ph_args *args
     if (!keys)
         return rc;
     ph_keys_each(keys, collect, &revocation);
+    for (size_t i = 0; i < revocation.count && rc >= 0; i++)
+        rc = ph_keys_set(keys, revocation.name, &revocation.keys[i], true, &error);
+    int saved = save_and_tell(session, args->words[0]);
+    if (saved < 0)
+        return saved;
+    if (rc < 0)
+        return ph_session_error(session, args->words[0], rc, "%s", error.text);
     if (!revocation.count)
         return ph_session_error(session, args->words[0], PH_ENOTFOUND,
                                 "no key is allowed for that name");
-    for (size_t i = 0; i < revocation.count && rc >= 0; i++)
-        rc = ph_keys_set(keys, revocation.name, &revocation.keys[i], true, &error);
-    if (rc >= 0)
-        rc = ph_keys_save(keys, &error);
-    if (rc < 0)
-        return ph_session_error(session, args->words[0], rc, "%s", error.text);
     return say_changed(session, revocation.count);
 }

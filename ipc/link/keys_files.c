@@ -365,6 +365,19 @@ static void make_pair(struct ph_key *secret, struct ph_key *open)
     crypto_box_keypair(open->bytes, secret->bytes);
 }
 
+static void forget(struct ph_keys *keys, const struct ph_key *key)
+{
+    struct ph_key_list *list = &keys->list;
+    size_t kept = 0;
+    pthread_mutex_lock(&keys->lock);
+    for (size_t i = 0; i < list->count; i++)
+        if (memcmp(&list->all[i].key, key, sizeof *key) != 0)
+            list->all[kept++] = list->all[i];
+    list->count = kept;
+    keys->version++;
+    pthread_mutex_unlock(&keys->lock);
+}
+
 int ph_keys_invite(struct ph_keys *keys, const char *name, const char *endpoint,
                    char invitation[PH_INVITATION_MAX + 1], struct ph_error *error)
 {
@@ -373,7 +386,9 @@ int ph_keys_invite(struct ph_keys *keys, const char *name, const char *endpoint,
     make_pair(&secret, &open);
     int rc = ph_keys_set(keys, name, &open, false, error);
     if (rc > 0)
-        rc = ph_keys_save(keys, error);
+        rc = ph_keys_save_name(keys, name, error);
+    if (rc < 0) /* nobody gets its secret */
+        forget(keys, &open);
     ph_key_write(&secret, guest);
     ph_key_write(&keys->open, host);
     snprintf(invitation, PH_INVITATION_MAX + 1, "%s:%s@%s:%s@%s", name, guest, keys->name, host,

@@ -56,3 +56,19 @@ eventually grep 'keys cannot be written: .*n3.pub' n2.log
 mv k2/away k2/allowed
 eventually grep -Fe "$KEY3" k2/allowed/n3.pub
 expect 1 grep -c 'keys cannot be written' n2.log
+
+# A command whose write fails says so each time, holds on all nodes, and is written later. An
+# invitation that fails leaves no key.
+KEY4=$("$PROCHUB" keygen k4)
+mv k1/allowed k1/away
+for command in 'key revoke n3' 'key revoke n3' "key allow n4 $KEY4" "key allow n4 $KEY4"; do
+    on n1 "$command" 2>err && fail "$command has not failed"
+    has 'the change holds' err
+done
+on n1 'invite n5' 2>err && fail "invite has not failed"
+eventually says n2 keys $'n3\trevoked'
+mv k1/away k1/allowed
+expect_code 0 on n1 "key allow n4 $KEY4"
+has "$KEY4" k1/allowed/n4.pub
+eventually grep revoked k1/allowed/n3.pub
+! says n1 keys $'n5\t' || fail "the key of an invitation that has failed is allowed"
