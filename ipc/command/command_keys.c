@@ -1,6 +1,7 @@
 /* The commands keys, invite, key allow and key revoke: who may link with this node. */
 #include <string.h>
 
+#include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "ipc/command/command_run.h"
@@ -110,15 +111,17 @@ int ph_command_key_allow(struct ph_session *session, const struct ph_args *args)
 
 struct revocation {
     const char *name;
-    struct ph_key keys[PH_KEYS_EACH_MAX];
+    struct ph_key *keys;
     size_t count;
 };
 
 static void collect(void *arg, const char *name, const struct ph_key *key, bool revoked)
 {
     struct revocation *revocation = arg;
-    if (!revoked && strcmp(name, revocation->name) == 0 && revocation->count < PH_KEYS_EACH_MAX)
-        revocation->keys[revocation->count++] = *key;
+    if (revoked || strcmp(name, revocation->name) != 0)
+        return;
+    revocation->keys = ph_realloc(revocation->keys, (revocation->count + 1) * sizeof *key);
+    revocation->keys[revocation->count++] = *key;
 }
 
 int ph_command_key_revoke(struct ph_session *session, const struct ph_args *args)
@@ -132,6 +135,7 @@ int ph_command_key_revoke(struct ph_session *session, const struct ph_args *args
     ph_keys_each(keys, collect, &revocation);
     for (size_t i = 0; i < revocation.count && rc >= 0; i++)
         rc = ph_keys_set(keys, revocation.name, &revocation.keys[i], true, &error);
+    ph_free(revocation.keys);
     int saved = save_and_tell(session, args->words[0]);
     if (saved < 0)
         return saved;

@@ -28,8 +28,7 @@
 enum {
     PH_KEY_BYTES = 32,
     PH_KEY_TEXT = 43,
-    PH_KEYS_MAX = 4096,    /* keys in a list, with revoked ones */
-    PH_KEYS_EACH_MAX = 16, /* keys of one name that are allowed at a time */
+    PH_KEYS_MAX = 4096, /* keys in a list, with revoked ones */
     PH_INVITATION_MAX = 2 * (PH_NAME_MAX + PH_KEY_TEXT + 2) + PH_ENDPOINT_MAX,
 };
 

@@ -72,3 +72,11 @@ expect_code 0 on n1 "key allow n4 $KEY4"
 has "$KEY4" k1/allowed/n4.pub
 eventually grep revoked k1/allowed/n3.pub
 ! says n1 keys $'n5\t' || fail "the key of an invitation that has failed is allowed"
+
+# All keys of a name are revoked, however many it has.
+for ((i = 0; i < 17; i++)); do
+    echo 'invite many'
+done >invitations
+expect_code 0 "$PROCHUB" attach --name n1 invitations
+expect_code 0 on n1 'key revoke many'
+expect 17 grep -c revoked k1/allowed/many.pub
