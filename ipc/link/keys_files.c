@@ -360,9 +360,14 @@ void ph_keys_close(struct ph_keys *keys)
 
 /* ---- New nodes ------------------------------------------------------------------------------- */
 
+/* Programs would take a key that begins with a dash for an option. */
 static void make_pair(struct ph_key *secret, struct ph_key *open)
 {
-    crypto_box_keypair(open->bytes, secret->bytes);
+    char text[PH_KEY_TEXT + 1];
+    do {
+        crypto_box_keypair(open->bytes, secret->bytes);
+        ph_key_write(open, text);
+    } while (text[0] == '-');
 }
 
 static void forget(struct ph_keys *keys, const struct ph_key *key)

@@ -80,3 +80,9 @@ done >invitations
 expect_code 0 "$PROCHUB" attach --name n1 invitations
 expect_code 0 on n1 'key revoke many'
 expect 17 grep -c revoked k1/allowed/many.pub
+
+# A key that begins with a dash is no option.
+for key in "-k${KEY4:2}" "--${KEY4:2}"; do
+    expect_code 0 "$PROCHUB" key allow dash "$key" --name n1
+    has "^$key\$" k1/allowed/dash.pub
+done

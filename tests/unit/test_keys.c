@@ -312,6 +312,22 @@ static void saving_keeps_an_edit(void **state)
     ph_keys_close(keys);
 }
 
+/* No new key begins with a dash, as one of 64 random ones does. */
+static void new_keys_do_not_begin_with_a_dash(void **state)
+{
+    struct ph_error error = {0};
+    struct ph_keys *keys = open_new(*state, "n1");
+    char invitation[PH_INVITATION_MAX + 1], text[PH_KEY_TEXT + 1];
+    for (unsigned i = 0; i < 300; i++) {
+        struct ph_key key;
+        assert_int_equal(ph_keys_invite(keys, "b", "tcp://127.0.0.1:1", invitation, &error), 0);
+        assert_true(ph_keys_candidate(keys, "b", i, &key));
+        ph_key_write(&key, text);
+        assert_int_not_equal(text[0], '-');
+    }
+    ph_keys_close(keys);
+}
+
 /* The keys of the expected name are tried first, then all others, each once. */
 static void expected_name_is_tried_first(void **state)
 {
@@ -345,6 +361,7 @@ int main(void)
         KEYS_TEST(revocation_outlasts_any_file),
         KEYS_TEST(reload_forgets_only_what_was_removed),
         KEYS_TEST(saving_keeps_an_edit),
+        KEYS_TEST(new_keys_do_not_begin_with_a_dash),
         KEYS_TEST(expected_name_is_tried_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

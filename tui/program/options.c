@@ -9,6 +9,7 @@
 #include "engine/base/nearest.h"
 #include "engine/base/text.h"
 #include "ipc/language/home.h"
+#include "ipc/prochub.h"
 #include "tui/program/verb.h"
 
 struct reader {
@@ -320,10 +321,21 @@ static void take_rest(struct reader *reader)
         ph_verb_put(&reader->verb, reader->argv[reader->at]);
 }
 
-/* -5 is no option, but may be a word of a verb. */
+/* Older versions have made keys that begin with a dash. */
+static bool is_key(const char *word)
+{
+    static const char letters[] =
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+    return strlen(word) == PH_PUBLIC_KEY_SIZE - 1 && !word[strspn(word, letters)];
+}
+
+/* -5 is no option, but may be a word of a verb. So may a key behind `key allow`. */
 static bool is_option(const struct reader *reader, const char *word)
 {
     bool number = word[0] == '-' && word[1] >= '0' && word[1] <= '9';
+    if (strncmp(ph_text_str(&reader->verb.line), "key allow ", strlen("key allow ")) == 0 &&
+        is_key(word))
+        return false;
     return word[0] == '-' && word[1] && !(number && reader->verb.line.length);
 }
 
