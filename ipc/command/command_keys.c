@@ -144,5 +144,8 @@ int ph_command_key_revoke(struct ph_session *session, const struct ph_args *args
     if (!revocation.count)
         return ph_session_error(session, args->words[0], PH_ENOTFOUND,
                                 "no key is allowed for that name");
+    if (strcmp(revocation.name, ph_node_name(session->node)) == 0)
+        ph_session_note(session,
+                        "that is this node: it needs new keys to link with the others again");
     return say_changed(session, revocation.count);
 }

@@ -86,3 +86,7 @@ for key in "-k${KEY4:2}" "--${KEY4:2}"; do
     expect_code 0 "$PROCHUB" key allow dash "$key" --name n1
     has "^$key\$" k1/allowed/dash.pub
 done
+
+# A node that revokes its own keys says what that means.
+expect_code 0 on n1 'key revoke n1'
+has 'that is this node' err
