@@ -583,6 +583,18 @@ bool ph_links_beacon_stats(struct ph_links *links, struct ph_discovery_stats *st
     return links->discovery != NULL;
 }
 
+/* The refusal of a key ends with that key. It is kept under the caller's address and not under an
+ * endpoint, so no session removes it. */
+static bool is_outdated(const struct ph_links *links, const char *text)
+{
+    size_t length = strlen(text);
+    char name[PH_NAME_MAX + 1];
+    struct ph_key key;
+    return links->share.keys && length > PH_KEY_TEXT &&
+           ph_key_read(text + length - PH_KEY_TEXT, PH_KEY_TEXT, &key) &&
+           ph_keys_name_of(links->share.keys, &key, name);
+}
+
 void ph_links_each_error(struct ph_links *links,
                          bool (*fn)(void *arg, const char *endpoint, const char *text), void *arg)
 {
@@ -590,8 +602,11 @@ void ph_links_each_error(struct ph_links *links,
     pthread_mutex_lock(&links->lock);
     *copy = links->errors;
     pthread_mutex_unlock(&links->lock);
-    for (size_t i = 0; i < copy->count && fn(arg, copy->list[i].endpoint, copy->list[i].text); i++)
-        continue;
+    for (size_t i = 0; i < copy->count; i++) {
+        const struct ph_link_error *error = &copy->list[i];
+        if (!is_outdated(links, error->text) && !fn(arg, error->endpoint, error->text))
+            break;
+    }
     ph_free(copy);
 }
 

@@ -30,6 +30,7 @@ node n2 --keys k2 --listen "$ANY" --join "$N1_AT"
 eventually says n2 nodes 'does not allow the key'
 expect_code 0 on n1 "key allow n2 $KEY2"
 eventually on n1 'assert nodes = 2'
+! says n1 nodes 'may not link' || fail "a key that is allowed is shown as refused"
 
 # A node without keys calls again after it has met one with keys.
 node wrong --keys k2 --listen "$ANY"
