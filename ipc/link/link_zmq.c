@@ -557,6 +557,10 @@ static int next_probe(const struct carrier *carrier)
     return next_ms;
 }
 
+/* One text for both, because a node without keys often hangs up before it is recognised as one. */
+static const char no_key_fits[] =
+    "none of the allowed keys is that of the node there, or it has no keys";
+
 /* Hangs up, and says why. The first frame after a pause connects again. */
 static void try_later(struct carrier *carrier, struct ph_mesh *mesh, struct channel *channel,
                       const char *why)
@@ -578,7 +582,7 @@ static void try_next_key(struct carrier *carrier, struct ph_mesh *mesh, struct c
     channel->keys_tried++;
     if (!ph_keys_candidate(carrier->curve.keys, channel->name, key_turn(channel), &next)) {
         channel->keys_tried = 0;
-        try_later(carrier, mesh, channel, "none of the allowed keys is that of the node there");
+        try_later(carrier, mesh, channel, no_key_fits);
         return;
     }
     connect_channel(carrier, channel);
@@ -631,11 +635,11 @@ static int take_lookups(struct carrier *carrier, struct ph_mesh *mesh)
     return carrier->lookups ? ph_lookups_turn(carrier->lookups, take_addresses, &answering) : -1;
 }
 
-static const char *refusal_text(unsigned event)
+static const char *refusal_text(const struct carrier *carrier, unsigned event)
 {
-    return event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH
-               ? "the node there does not allow the key of this one"
-               : "the node there has no keys, or this one has none";
+    if (event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH)
+        return "the node there does not allow the key of this one";
+    return carrier->curve.keys ? no_key_fits : "the node there has no keys, or this one has none";
 }
 
 static void take_events(struct carrier *carrier, struct ph_mesh *mesh, uint32_t number)
@@ -660,7 +664,7 @@ static void take_events(struct carrier *carrier, struct ph_mesh *mesh, uint32_t 
     }
     if (failure && failure != ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL) {
         /* libzmq never connects a socket again that was refused. */
-        try_later(carrier, mesh, channel, refusal_text(failure));
+        try_later(carrier, mesh, channel, refusal_text(carrier, failure));
         return;
     }
     ph_socket_refresh(channel->dealer);

@@ -41,6 +41,8 @@ eventually says plain1 nodes 'this one has none'
 kill "$WRONG" && wait "$WRONG"
 node plain2 --listen "$PLAIN_AT"
 eventually on plain1 'assert nodes = 2'
+expect_code 0 on n2 "join $PLAIN_AT"
+eventually says n2 nodes 'is that of the node there, or it has no keys'
 
 # A broken file of keys fails a reload that has a configuration, too.
 echo "revoke $KEY2" >k1/allowed/typo.pub
