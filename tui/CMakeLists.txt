@@ -57,6 +57,7 @@ add_executable(prochub
   program/node_log.c
   program/options.c
   program/output.c
+  program/predecessor.c
   program/program.c
   program/reloads.c
   program/service.c

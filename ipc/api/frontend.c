@@ -5,6 +5,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
+#include "engine/child/keeper/holder.h"
 #include "ipc/api/metrics_server.h"
 #include "ipc/command/settings.h"
 #include "ipc/control/control.h"
@@ -134,7 +135,8 @@ static void close_clients(struct ph_node_frontend *base)
     struct frontend *frontend = ph_container_of(base, struct frontend, base);
     ph_metrics_server_stop(frontend->metrics);
     frontend->metrics = NULL;
-    close_control(frontend);
+    ph_control_close(frontend->readers);
+    ph_control_close(frontend->control);
     ph_remote_stop(atomic_exchange_explicit(&frontend->linking.remote, NULL, memory_order_acq_rel));
 }
 
@@ -148,6 +150,7 @@ static void destroy(struct ph_node_frontend *base)
         ph_links_stop(links);
         ph_keys_close(keys);
     }
+    close_control(frontend);
     ph_text_fini(&frontend->control_endpoint);
     ph_text_fini(&frontend->metrics_endpoint);
     ph_free(frontend);
@@ -178,6 +181,22 @@ struct ph_session_place *ph_frontend_place(struct ph_node *node)
 struct ph_links *ph_frontend_links(struct ph_node *node)
 {
     return links_of(frontend_of(node));
+}
+
+void ph_frontend_note_end(struct ph_node *node)
+{
+    ph_control_note_end(frontend_of(node)->control);
+    if (node->state)
+        ph_holder_note_end(ph_state_dir_lock(node->state));
+}
+
+pid_t ph_frontend_ending(const char *state_dir)
+{
+    struct ph_text path = PH_TEXT_INIT;
+    ph_text_printf(&path, "%s/lock", state_dir);
+    pid_t holder = ph_holder_ending(path.data);
+    ph_text_fini(&path);
+    return holder;
 }
 
 /* ---- Ports ---------------------------------------------------------------------------------- */

@@ -8,6 +8,8 @@
 #ifndef PH_IPC_API_FRONTEND_H
 #define PH_IPC_API_FRONTEND_H
 
+#include <sys/types.h>
+
 #include "ipc/command/session.h"
 #include "ipc/prochub.h"
 
@@ -18,5 +20,11 @@ struct ph_session_place *ph_frontend_place(struct ph_node *);
 
 /* Any thread: the links, or NULL. */
 struct ph_links *ph_frontend_links(struct ph_node *);
+
+/* Lets a new start know that this node ends, by the locks of its control socket and state directory
+ * (holder.h). For the owner, and for a session of the node. */
+void ph_frontend_note_end(struct ph_node *);
+/* The process of a node that has said so, and still has that state directory; otherwise 0. */
+pid_t ph_frontend_ending(const char *state_dir);
 
 #endif

@@ -24,6 +24,7 @@
 #include "engine/base/error.h"
 #include "engine/base/fds.h"
 #include "engine/base/thread.h"
+#include "engine/child/keeper/holder.h"
 #include "engine/node/node.h"
 #include "ipc/command/client.h"
 #include "ipc/command/session.h"
@@ -76,7 +77,7 @@ struct ph_control {
     bool accepting;
     uint64_t look_at_ms; /* time of the next check of the socket's file */
     atomic_bool stop, renew;
-    pthread_mutex_t lock; /* guards the rest */
+    pthread_mutex_t lock; /* guards the rest, and changes of `socket` */
     struct ph_session_place place;
     void (*on_shutdown)(void *arg);
     void *shutdown_arg;
@@ -522,7 +523,9 @@ static void look_after_socket(struct ph_control *control)
     int lock_fd = control->socket.lock_fd;
     struct sockaddr_un before = control->socket.address;
     epoll_ctl(control->epoll_fd, EPOLL_CTL_DEL, control->socket.fd, NULL);
+    pthread_mutex_lock(&control->lock);
     int rc = ph_control_socket_renew(&control->socket, ph_node_name(control->node), &ignored);
+    pthread_mutex_unlock(&control->lock);
     if (control->socket.lock_fd != lock_fd)
         hold_lock(control);
     if (rc == 0)
@@ -536,7 +539,7 @@ static void *accept_clients(void *arg)
 {
     struct ph_control *control = arg;
     struct epoll_event events[EVENTS];
-    /* Acquire: pairs with the release in ph_control_stop. */
+    /* Acquire: pairs with the exchange in ph_control_close. */
     while (!atomic_load_explicit(&control->stop, memory_order_acquire)) {
         int count =
             epoll_wait(control->epoll_fd, events, EVENTS, control->accepting ? LOOK_MS : PAUSE_MS);
@@ -619,6 +622,7 @@ int ph_control_start(struct ph_node *node, const char *endpoint,
 err_close_socket:
     close_spare(control);
     ph_control_socket_close(&control->socket);
+    ph_control_socket_unlock(&control->socket);
 err_free:
     pthread_mutex_destroy(&control->lock);
     ph_free(control);
@@ -687,17 +691,33 @@ static void end_clients(struct ph_control *control)
     }
 }
 
+void ph_control_note_end(struct ph_control *control)
+{
+    if (!control)
+        return;
+    pthread_mutex_lock(&control->lock);
+    ph_holder_note_end(control->socket.lock_fd);
+    pthread_mutex_unlock(&control->lock);
+}
+
+void ph_control_close(struct ph_control *control)
+{
+    /* Release: pairs with the acquire in accept_clients. */
+    if (!control || atomic_exchange_explicit(&control->stop, true, memory_order_release))
+        return;
+    wake(control);
+    pthread_join(control->thread, NULL);
+    end_clients(control);
+    ph_control_socket_close(&control->socket);
+}
+
 void ph_control_stop(struct ph_control *control)
 {
     if (!control)
         return;
-    /* Release: pairs with the acquire in accept_clients. */
-    atomic_store_explicit(&control->stop, true, memory_order_release);
-    wake(control);
-    pthread_join(control->thread, NULL);
-    end_clients(control);
+    ph_control_close(control);
     ph_monitor_hold_any(control->node->monitor, PH_HOLD_CONTROL, -1);
-    ph_control_socket_close(&control->socket);
+    ph_control_socket_unlock(&control->socket);
     close(control->wake_fd);
     close(control->epoll_fd);
     close_spare(control);

@@ -49,7 +49,13 @@ void ph_control_set_place(struct ph_control *, const struct ph_session_place *);
  * gone, too. The server also checks that every few seconds.
  * Open connections are not affected. For any thread. */
 void ph_control_renew(struct ph_control *);
-/* Closes all connections and removes the socket. NULL is allowed. */
+/* Lets a new start of the node know that this one ends (holder.h). For any thread; NULL is allowed.
+ */
+void ph_control_note_end(struct ph_control *);
+/* Closes all connections and removes the socket, but keeps the lock, so that no other node takes
+ * the place while children of this one run. NULL is allowed, and so is a repetition. */
+void ph_control_close(struct ph_control *);
+/* The same, then releases the lock and frees the server. NULL is allowed. */
 void ph_control_stop(struct ph_control *);
 
 #endif

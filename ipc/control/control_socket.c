@@ -292,12 +292,38 @@ int ph_control_socket_renew(struct ph_control_socket *control, const char *name,
 
 void ph_control_socket_close(struct ph_control_socket *control)
 {
-    /* The lock is released last: until then no other node creates a socket here. A file that was
-     * replaced belongs to another node and is left alone. */
+    /* A file that was replaced belongs to another node and is left alone. */
     if (ph_control_socket_is_there(control))
         unlink(control->address.sun_path);
     close(control->fd);
+}
+
+void ph_control_socket_unlock(struct ph_control_socket *control)
+{
     if (is_same_file(control->lock_fd, control->lock_path))
         unlink(control->lock_path);
     close(control->lock_fd);
+}
+
+static pid_t ending_at(const char *endpoint)
+{
+    struct sockaddr_un address;
+    char lock_path[sizeof address.sun_path + 8];
+    if (ph_control_address(endpoint, &address, NULL) < 0)
+        return 0;
+    snprintf(lock_path, sizeof lock_path, "%s.lock", address.sun_path);
+    return ph_holder_ending(lock_path);
+}
+
+pid_t ph_control_socket_ending(const char *endpoint, const char *name)
+{
+    struct ph_text usual = PH_TEXT_INIT;
+    pid_t holder = 0;
+    if (endpoint)
+        return ending_at(endpoint);
+    for (unsigned place = 0; place < PLACES && !holder; place++)
+        if (put_place(place, name, &usual))
+            holder = ending_at(usual.data);
+    ph_text_fini(&usual);
+    return holder;
 }

@@ -6,7 +6,7 @@
  * of another user, as after `su`, does not count.
  *
  * The socket is for the node's user, and for others as control_access.h says. The node
- * holds a lock (flock) on PATH.lock as long as the socket exists. So a socket that was left by a
+ * holds a lock (flock) on PATH.lock until its last child has ended. So a socket that was left by a
  * killed node can be told from one in use without a race: only the holder of the lock may remove
  * it.
  */
@@ -44,7 +44,14 @@ struct ph_control_socket {
 PH_MUST_CHECK int ph_control_socket_open(struct ph_control_socket *, const char *endpoint,
                                          const char *name, const struct ph_control_access *,
                                          struct ph_error *);
+/* Removes the socket, and keeps the lock. */
 void ph_control_socket_close(struct ph_control_socket *);
+/* After that: lets another node have the place. */
+void ph_control_socket_unlock(struct ph_control_socket *);
+
+/* The process of a node that still has that place, and has begun to end; otherwise 0. `endpoint`
+ * NULL: any default place of the node `name`. */
+pid_t ph_control_socket_ending(const char *endpoint, const char *name);
 
 /* Does the file of the socket still exist? Jobs that clean /tmp and the end of a login session
  * remove the sockets of running nodes. */

@@ -21,6 +21,7 @@
 #include "tui/console/console.h"
 #include "tui/program/config_run.h"
 #include "tui/program/demo.h"
+#include "tui/program/predecessor.h"
 #include "tui/program/service.h"
 #include "tui/program/setup.h"
 
@@ -341,6 +342,8 @@ static int start_node(struct ph_program *program)
     if (code)
         return code;
     open_log(program);
+    if (!ph_predecessor_await(program))
+        return code_of(ph_program_signal(program));
     int rc = create_node(program, &error);
     raise_descriptors(); /* not before: children of a configuration get the limit of before */
     if (rc == 0)
@@ -353,6 +356,8 @@ static int start_node(struct ph_program *program)
 static void stop_node(struct ph_program *program)
 {
     struct ph_error uncopied = {0};
+    if (program->node)
+        ph_frontend_note_end(program->node);
     ph_reloads_end(&program->reloads);
     ph_demo_stop(program);
     int rc = program->node && program->lines

@@ -74,6 +74,7 @@ int ph_program_read(struct ph_program *program, const char *path, struct ph_scri
 void ph_program_on_shutdown(void *arg)
 {
     struct ph_program *program = arg;
+    ph_frontend_note_end(program->node); /* before the answer, after which a new start may come */
     atomic_store_explicit(&program->shutdown, true, memory_order_release);
     if (program->console) {
         ph_console_interrupt(SIGTERM);

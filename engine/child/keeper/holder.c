@@ -2,6 +2,7 @@
 #include "engine/child/keeper/holder.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -65,4 +66,24 @@ int ph_holder_take(int fd, const char *who)
         rc = ftruncate(fd, 0);
     (void)rc; /* the lock is what matters, also on a full disk */
     return 0;
+}
+
+/* Unlike a word in the file, a lock needs no room on the disk and does not outlive a crash. It is a
+ * read lock, because on NFS the flock itself appears as a write lock. */
+void ph_holder_note_end(int fd)
+{
+    struct flock mark = {.l_type = F_RDLCK, .l_whence = SEEK_SET, .l_len = 1};
+    (void)fcntl(fd, F_OFD_SETLK, &mark); /* without it a new start is refused, which is safe */
+}
+
+pid_t ph_holder_ending(const char *path)
+{
+    struct flock mark = {.l_type = F_WRLCK, .l_whence = SEEK_SET, .l_len = 1};
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (fd < 0)
+        return 0;
+    bool ends = fcntl(fd, F_OFD_GETLK, &mark) == 0 && mark.l_type == F_RDLCK;
+    pid_t holder = ends ? read_holder(fd) : 0;
+    close(fd);
+    return holder > 0 && !has_died(holder) ? holder : 0;
 }

@@ -1,0 +1,36 @@
+#!/usr/bin/env bash
+# A second start of a node runs nothing beside the first one.
+. "$PH_SOURCE_DIR/tests/lib/e2e.sh"
+
+# A start waits for the node that is ending, whose child ends when the test lets it. A signal ends the wait.
+mkfifo "$DIR/may_end"
+cat >"$DIR/slow" <<END
+trap 'read line <$DIR/may_end; exit' TERM
+echo >>$DIR/starts
+cat
+END
+echo "start slow stdin=open shutdown=1h -- sh $DIR/slow" >"$DIR/conf"
+has_started() { [ "$(wc -l <"$DIR/starts")" = "$1" ]; }
+# waits NAME OPTION...: such a start says that it waits.
+waits()
+{
+    background "$1" "$PROCHUB" node --name n1 -c "$DIR/conf" "${@:2}"
+    eventually grep -q . "$DIR/$1.log"
+    has "waits for the node of process $old," "$DIR/$1.log"
+}
+node n1 -c "$DIR/conf" --state "$DIR/state"
+old=$LAST
+eventually has_started 1
+expect_code 0 on n1 shutdown
+waits by_state --control none --state "$DIR/state"
+kill -TERM "$LAST"
+expect_code 0 wait "$LAST"
+waits by_socket
+expect_code 0 has_started 1
+echo >"$DIR/may_end"
+expect_code 0 wait "$old"
+eventually has_started 2
+kill -TERM "$LAST"
+echo >"$DIR/may_end"
+expect_code 0 wait "$LAST"
+expect '' ls "$DIR/prochub"
