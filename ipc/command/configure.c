@@ -26,18 +26,22 @@ static void end(struct ph_configure *configure, struct ph_run *run)
     ph_run_fini(run);
 }
 
-/* Reads and checks the file with its includes. Returns an exit code; errors are printed. */
-static int read_file(struct ph_configure *configure, const char *path, struct ph_script **script)
+/* Reads and checks the file with its includes. Returns an exit code; errors are printed. `again`:
+ * it was read before, so a pipe would look like a file without children. */
+static int read_file(struct ph_configure *configure, const char *path, bool again,
+                     struct ph_script **script)
 {
     struct ph_text text = PH_TEXT_INIT, why = PH_TEXT_INIT;
     struct ph_run run;
-    int rc = ph_include_read(path, &text);
+    bool spent = again && ph_include_is_stream(path);
+    int rc = spent ? PH_EREFUSED : ph_include_read(path, &text);
     int code = ph_run_exit_code(rc);
     begin(configure, &run, NULL);
     if (rc == 0) {
         code = ph_run_parse(&run, path, ph_text_str(&text), text.length, script);
     } else {
-        ph_text_printf(&why, "the configuration cannot be read: %s", ph_error_text(rc));
+        ph_text_printf(&why, "the configuration cannot be read: %s",
+                       spent ? "a pipe or terminal gives its text only once" : ph_error_text(rc));
         ph_say_error(&configure->sink.sink, configure->form, (struct ph_position){path, 1, 1}, rc,
                      why.data);
     }
@@ -143,7 +147,7 @@ void ph_configure_again(struct ph_configure *configure, const char *path, struct
     struct ph_script *script = NULL;
     configure->place.force = reload->force;
     configure->unchanged = (struct ph_unchanged){0};
-    reload->code = read_file(configure, path, &script);
+    reload->code = read_file(configure, path, !reload->file, &script);
     if (reload->code == 0 && reload->file)
         ph_configuration_set_file(lines, path);
     if (reload->code == 0 && (reload->code = look(configure, script, NULL)) && reload->file)
@@ -175,7 +179,7 @@ void ph_configure_compare(struct ph_configure *configure, const char *path,
     struct ph_configuration *copy = ph_configuration_copy(configure->place.lines);
     struct ph_script *script = NULL;
     configure->place.lines = copy;
-    reload->code = read_file(configure, path, &script);
+    reload->code = read_file(configure, path, !reload->file, &script);
     if (reload->code == 0)
         reload->code = look(configure, script, NULL);
     take_changes(copy, reload);

@@ -141,6 +141,16 @@ static int read_all(int fd, struct ph_text *text)
     }
 }
 
+bool ph_include_is_stream(const char *path)
+{
+    struct stat file, null;
+    if (stat(path, &file) < 0)
+        return false;
+    if (S_ISCHR(file.st_mode))
+        return stat("/dev/null", &null) < 0 || file.st_rdev != null.st_rdev;
+    return S_ISFIFO(file.st_mode) || S_ISSOCK(file.st_mode);
+}
+
 int ph_include_read(const char *path, struct ph_text *text)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);

@@ -27,6 +27,9 @@ PH_MUST_CHECK int ph_includes_find(struct ph_includes *, const char *script,
                                    const struct ph_word *path, struct ph_script_error *);
 void ph_includes_fini(struct ph_includes *);
 
+/* Is it a pipe, a terminal or the like, whose text is gone once it was read? Not /dev/null. */
+bool ph_include_is_stream(const char *path);
+
 /* Appends the bytes of the file. 0 or -errno. */
 PH_MUST_CHECK int ph_include_read(const char *path, struct ph_text *text);
 

@@ -278,6 +278,10 @@ static int source_file(struct ph_run *run, struct place *place, const struct ph_
                        const char *path)
 {
     struct ph_text text = PH_TEXT_INIT;
+    if (run->unchanged && ph_include_is_stream(path)) /* each pass reads the file */
+        return note_unread(run, fail(run, place, word, PH_EREFUSED,
+                                     "%s: a configuration cannot source a pipe or terminal",
+                                     ph_shown(path, strlen(path)).text));
     int rc = ph_include_read(path, &text), code;
     if (rc == 0) {
         run->depth++;

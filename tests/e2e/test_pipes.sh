@@ -1,0 +1,22 @@
+#!/usr/bin/env bash
+# A node between pipes and terminals: those that are read to their end, and those that nobody reads.
+. "$PH_SOURCE_DIR/tests/lib/e2e.sh"
+
+# A configuration from a pipe is not read again: it would be empty, and all children would be gone.
+node piped -c <(echo 'start a module=counter')
+expect_code 1 on piped reload
+has 'only once' "$DIR/err"
+expect_code 1 on piped diff
+expect 1 on piped count
+node empty -c /dev/null
+expect_code 0 on empty reload
+
+# Neither does a pipe that the file sources pass for an empty file.
+echo 'start a module=counter' >"$DIR/sources"
+exec {lines}< <(cat "$DIR/sources")
+node sources -c "$DIR/sources"
+echo "source /dev/fd/$lines" >"$DIR/sources"
+expect_code 1 on sources reload
+has 'cannot source a pipe' "$DIR/err"
+expect 1 on sources count
+expect hi "$PROCHUB" -e 'source /dev/stdin' < <(echo 'echo hi')
