@@ -20,3 +20,20 @@ expect_code 1 on sources reload
 has 'cannot source a pipe' "$DIR/err"
 expect 1 on sources count
 expect hi "$PROCHUB" -e 'source /dev/stdin' < <(echo 'echo hi')
+
+# A terminal that nobody reads holds up neither the hub nor the end. Each round makes a long line.
+background deaf python3 -c '
+import os, pty, sys
+master, slave = pty.openpty()
+os.set_inheritable(master, True)
+os.dup2(slave, 2)
+os.execv(sys.argv[1], sys.argv[1:])' "$PROCHUB" node --name deaf --log-format json
+deaf=$LAST
+eventually on deaf status
+long=$(printf 'x%.0s' {1..200})
+for round in {1..48}; do
+    expect_code 1 timeout "$SOON" "$PROCHUB" attach --name deaf -e "start $long$round -- /$long"
+done
+expect_code 0 timeout "$SOON" "$PROCHUB" attach --name deaf -e 'start a module=counter'
+kill -TERM "$deaf"
+eventually is_gone "$deaf"

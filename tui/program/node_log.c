@@ -1,7 +1,6 @@
 #include "tui/program/node_log.h"
 
 #include <limits.h>
-#include <poll.h>
 #include <pthread.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -13,6 +12,7 @@
 #include "engine/base/base.h"
 #include "engine/base/checksum.h"
 #include "engine/base/limits.h"
+#include "tui/program/output.h"
 
 enum {
     WINDOW_MS = 5000, /* in which like events are one line */
@@ -155,6 +155,7 @@ struct ph_node_log {
     struct slot slots[SLOTS];
     struct slot left_out; /* events without a slot, and lines that nobody read */
     uint64_t review_ms;   /* no window ends before */
+    bool torn;            /* a terminal took only the beginning of the last line */
 };
 
 /* ---- Lines ---------------------------------------------------------------------------------- */
@@ -208,12 +209,14 @@ static void put_line(enum form form, const struct line *line, struct ph_text *ou
     ph_text_put(out, "\n");
 }
 
-/* False if nobody reads: a pipe that is ready takes PIPE_BUF bytes without waiting. */
-static bool write_line(const struct ph_text *line)
+/* False if nobody reads, or the line is too long for a pipe to take it in one piece. */
+static bool write_line(struct ph_node_log *log, const struct ph_text *line)
 {
-    struct pollfd err = {.fd = STDERR_FILENO, .events = POLLOUT};
-    return line->length <= PIPE_BUF && poll(&err, 1, 0) == 1 && (err.revents & POLLOUT) &&
-           write(err.fd, line->data, line->length) == (ssize_t)line->length;
+    if (line->length > PIPE_BUF || (log->torn && ph_output_now(STDERR_FILENO, "\n", 1) != 1))
+        return false;
+    ssize_t written = ph_output_now(STDERR_FILENO, line->data, line->length);
+    log->torn = written > 0 && (size_t)written < line->length;
+    return written == (ssize_t)line->length;
 }
 
 /* ---- Events --------------------------------------------------------------------------------- */
@@ -248,7 +251,7 @@ static bool say_slot(struct ph_node_log *log, const struct slot *slot, const cha
         .plain = slot->row->plain,
     };
     put_line(log->form, &line, &out);
-    bool said = write_line(&out);
+    bool said = write_line(log, &out);
     ph_text_fini(&words);
     ph_text_fini(&out);
     return said;
@@ -450,7 +453,7 @@ void ph_node_log_say(struct ph_node_log *log, enum ph_log_level level, const cha
     struct line line = {.level = level, .type = "", .hub = "", .id = "", .text = words};
     put_line(log->form, &line, &out);
     pthread_mutex_lock(&log->lock);
-    if (!write_line(&out))
+    if (!write_line(log, &out))
         log->left_out.count++;
     pthread_mutex_unlock(&log->lock);
     ph_text_fini(&out);

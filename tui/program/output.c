@@ -7,10 +7,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "engine/base/base.h"
 #include "engine/base/error.h"
+#include "engine/base/waiter.h"
 #include "ipc/language/script.h"
 
 enum { READ_BYTES = 64 * 1024, PATIENCE_MS = 1000 };
@@ -35,21 +39,73 @@ static int write_all(int fd, const char *bytes, size_t length)
     return 0;
 }
 
+/* Opens a pipe or terminal again, since others share the flags of its descriptor and must not get
+ * O_NONBLOCK. -1: it is neither, or belongs to another user. */
+static int open_privately(int fd, mode_t mode)
+{
+    enum { FLAGS = O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC };
+    char path[32];
+    unsigned number;
+    /* The master side of a pseudo-terminal cannot be opened again: that would make a new one. */
+    bool terminal = S_ISCHR(mode) && isatty(fd) && ioctl(fd, TIOCGPTN, &number) < 0;
+    if (!terminal && !S_ISFIFO(mode))
+        return -1;
+    snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
+    int own = open(path, FLAGS);
+    /* After su the terminal is another user's, but still the controlling one. */
+    return own < 0 && terminal && tcgetpgrp(fd) >= 0 ? open("/dev/tty", FLAGS) : own;
+}
+
+/* POLLOUT alone is not enough: a terminal may have room for one byte, and another writer may fill a
+ * pipe first. */
+ssize_t ph_output_now(int fd, const char *bytes, size_t length)
+{
+    struct pollfd ready = {.fd = fd, .events = POLLOUT};
+    struct stat file;
+    if (poll(&ready, 1, 0) != 1)
+        return -EAGAIN;
+    if (fstat(fd, &file) < 0)
+        return -errno;
+    length = length < PIPE_BUF ? length : PIPE_BUF;
+    int own = open_privately(fd, file.st_mode);
+    ssize_t written = S_ISSOCK(file.st_mode) ? send(fd, bytes, length, MSG_DONTWAIT | MSG_NOSIGNAL)
+                                             : write(own < 0 ? fd : own, bytes, length);
+    if (written < 0)
+        written = -errno;
+    if (own >= 0)
+        close(own);
+    return written;
+}
+
+/* Writes all of it, unless the reader pauses for `patience_ms`: then -EAGAIN. `done` counts the
+ * bytes that are written. */
+static int write_within(int fd, const char *bytes, size_t length, int patience_ms, size_t *done)
+{
+    struct pollfd ready = {.fd = fd, .events = POLLOUT};
+    uint64_t until_ms = ph_now_ms() + (uint64_t)patience_ms;
+    while (*done < length) {
+        ssize_t written = ph_output_now(fd, bytes + *done, length - *done);
+        if (written > 0) {
+            *done += (size_t)written;
+            until_ms = ph_now_ms() + (uint64_t)patience_ms;
+        } else if (written < 0 && written != -EAGAIN && written != -EINTR) {
+            return (int)written;
+        } else if (ph_now_ms() >= until_ms || poll(&ready, 1, patience_ms) == 0) {
+            return -EAGAIN;
+        }
+    }
+    return 0;
+}
+
 static int output_note(struct ph_sink *sink, const char *bytes, size_t length)
 {
     struct ph_output_sink *output = ph_container_of(sink, struct ph_output_sink, sink);
-    struct pollfd ready = {.fd = STDERR_FILENO, .events = POLLOUT};
-    int rc = 0;
+    size_t done = 0;
     if (!output->serves)
         return write_all(STDERR_FILENO, bytes, length);
-    /* A pipe that is ready takes PIPE_BUF bytes without waiting. */
-    for (size_t at = 0; at < length && rc == 0; at += PIPE_BUF) {
-        output->unread = poll(&ready, 1, output->unread ? 0 : PATIENCE_MS) == 0;
-        if (output->unread)
-            break;
-        rc = write_all(STDERR_FILENO, bytes + at, length - at < PIPE_BUF ? length - at : PIPE_BUF);
-    }
-    return rc;
+    int rc = write_within(STDERR_FILENO, bytes, length, output->unread ? 0 : PATIENCE_MS, &done);
+    output->unread = rc == -EAGAIN;
+    return output->unread ? 0 : rc;
 }
 
 static void say_broken(struct ph_output_sink *output, int rc)

@@ -8,6 +8,7 @@
 #define PH_TUI_PROGRAM_OUTPUT_H
 
 #include <stdbool.h>
+#include <sys/types.h>
 
 #include "ipc/output/row.h"
 
@@ -19,6 +20,10 @@ struct ph_output_sink {
 };
 
 void ph_output_init(struct ph_output_sink *);
+
+/* Writes what a standard descriptor takes without waiting, at most PIPE_BUF bytes. Returns their
+ * number, or -errno: -EAGAIN if it is full. For any thread. */
+ssize_t ph_output_now(int fd, const char *bytes, size_t length);
 
 /* Reads all of a file (NULL or "-": standard input), up to the size that a script may have. */
 struct ph_error;

@@ -1,7 +1,6 @@
 #include "tui/program/program.h"
 
 #include <dirent.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -37,9 +36,7 @@ static void say_impatience(void)
 {
     static const char line[] =
         "prochub: a second signal: the node ends at once, and its processes are killed\n";
-    struct pollfd ready = {.fd = STDERR_FILENO, .events = POLLOUT};
-    if (poll(&ready, 1, 0) > 0)
-        (void)!write(STDERR_FILENO, line, sizeof line - 1);
+    (void)ph_output_now(STDERR_FILENO, line, sizeof line - 1);
 }
 
 static void on_signal(void *arg, int signal_number)
