@@ -37,3 +37,21 @@ done
 expect_code 0 timeout "$SOON" "$PROCHUB" attach --name deaf -e 'start a module=counter'
 kill -TERM "$deaf"
 eventually is_gone "$deaf"
+
+# A standard output that is full or closed holds up no reload. The output of -e waits, but not after SIGTERM.
+echo 'echo configured' >"$DIR/echoes"
+mkfifo "$DIR/full"
+background full sh -c 'exec "$0" node --name full -c "$1/echoes" >"$1/full"' "$PROCHUB" "$DIR"
+exec {full}<>"$DIR/full"
+eventually grep -q 'is ready' "$DIR/full.log"
+read -r _ <&"$full"
+head -c 65536 /dev/zero >&"$full"
+expect_code 0 timeout "$SOON" "$PROCHUB" attach --name full -e reload
+has 'is dropped: standard output: nobody reads it' "$DIR/full.log"
+background script sh -c 'exec "$0" node --name script -e "start a module=counter" -e "echo hi" >"$1/full"' \
+    "$PROCHUB" "$DIR"
+eventually on script 'assert count = 1'
+kill -TERM "$LAST"
+eventually is_gone "$LAST"
+exec {full}>&-
+expect_code 0 on full reload

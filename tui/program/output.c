@@ -114,14 +114,45 @@ static void say_broken(struct ph_output_sink *output, int rc)
     int length = snprintf(line, sizeof line, "prochub: failed: cannot write standard output: %s\n",
                           strerror(-rc));
     output->broken = true;
-    (void)output_note(&output->sink, line, (size_t)length);
+    (void)output->sink.note(&output->sink, line, (size_t)length);
+}
+
+/* A line of the configuration has done its work, whether or not anybody sees its output. */
+static void write_or_drop(struct ph_output_sink *output, const char *bytes, size_t length)
+{
+    char line[160];
+    size_t done = 0;
+    int rc = write_within(STDOUT_FILENO, bytes, length, output->broken ? 0 : PATIENCE_MS, &done);
+    if (rc < 0 && !output->broken) {
+        snprintf(line, sizeof line,
+                 "prochub: what the configuration prints is dropped: standard output: %s\n",
+                 rc == -EAGAIN ? "nobody reads it" : strerror(-rc));
+        (void)output->sink.note(&output->sink, line, strlen(line));
+    }
+    if (length)
+        output->broken = rc < 0;
+}
+
+static int write_until_canceled(struct ph_output_sink *output, const char *bytes, size_t length)
+{
+    size_t done = 0;
+    int rc;
+    while ((rc = write_within(STDOUT_FILENO, bytes, length, PATIENCE_MS, &done)) == -EAGAIN)
+        if (atomic_load_explicit(&output->canceled, memory_order_relaxed))
+            return PH_ECANCELED;
+    return rc;
 }
 
 static int output_data(struct ph_sink *sink, const char *bytes, size_t length)
 {
     struct ph_output_sink *output = ph_container_of(sink, struct ph_output_sink, sink);
-    int rc = write_all(STDOUT_FILENO, bytes, length);
-    if (rc < 0 && rc != -EPIPE && !output->broken)
+    if (output->serves && !output->scripted) {
+        write_or_drop(output, bytes, length);
+        return 0;
+    }
+    int rc = output->serves ? write_until_canceled(output, bytes, length)
+                            : write_all(STDOUT_FILENO, bytes, length);
+    if (rc < 0 && rc != -EPIPE && rc != PH_ECANCELED && !output->broken)
         say_broken(output, rc);
     return rc;
 }

@@ -2,11 +2,12 @@
  * The program's sink: standard output and standard error, without a buffer of its own.
  *
  * When nobody reads any more, the program ends quietly; why else nothing can be written is said
- * once.
+ * once. A node goes on in both cases, without what its configuration prints.
  */
 #ifndef PH_TUI_PROGRAM_OUTPUT_H
 #define PH_TUI_PROGRAM_OUTPUT_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <sys/types.h>
 
@@ -14,9 +15,11 @@
 
 struct ph_output_sink {
     struct ph_sink sink;
-    bool broken; /* it was said */
-    bool serves; /* a node has to hear its signals, so it drops notes that nobody reads */
-    bool unread; /* the last one was dropped, so the next one does not wait */
+    bool broken;          /* it was said */
+    bool serves;          /* a node has to hear its signals, so it drops notes that nobody reads */
+    bool unread;          /* the last one was dropped, so the next one does not wait */
+    bool scripted;        /* a node runs its -e, whose output waits for the reader … */
+    atomic_bool canceled; /* … until any thread sets this; relaxed, since it publishes nothing */
 };
 
 void ph_output_init(struct ph_output_sink *);

@@ -532,7 +532,9 @@ static int act(struct ph_program *program)
     if (code)
         return mode == PH_MODE_NODE && told ? 0 : code;
     if (mode == PH_MODE_NODE) {
+        program->output.scripted = true;
         code = program->script_count ? run_scripts(program) : 0;
+        program->output.scripted = false;
         if (code == 0 || (program->options->keep_going && !program->run.exited))
             serve(program);
         return ph_program_signal(program) ? 0 : code;

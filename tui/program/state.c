@@ -18,6 +18,7 @@ int ph_program_signal(struct ph_program *program)
 
 void ph_program_cancel(struct ph_program *program)
 {
+    atomic_store_explicit(&program->output.canceled, true, memory_order_relaxed);
     pthread_mutex_lock(&program->lock);
     if (program->running)
         ph_run_cancel(program->running);
