@@ -121,6 +121,7 @@ ph_test(unit script ph_test_lang)
 ph_test(unit settings ph_ipc)
 ph_test(unit hub_options ph_engine)
 ph_test(unit option_record ph_engine)
+ph_test(unit leftovers ph_engine)
 
 # Targets and the control socket, on a real node.
 ph_test(unit control ph_ipc)

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
+#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -32,24 +33,38 @@ static bool reap(pid_t pid)
     return waitid(P_PID, (id_t)pid, &info, WEXITED | WNOHANG) == 0 && info.si_pid == pid;
 }
 
-/* Kills and reaps the keeper's former children once. Returns how many there were. */
-static size_t round_of_kills(const struct ph_leftovers *leftovers, size_t *killed)
+/* Has one of them been reaped by another thread, as in process 1? It could not be recognised then,
+ * and its own children may have come after the list was read. */
+static bool has_lost_one(const struct ph_pids *before)
+{
+    struct ph_pids now = {0};
+    ph_proctree_children(getpid(), &now);
+    bool lost =
+        now.count < before->count ||
+        (before->count && memcmp(now.pid, before->pid, before->count * sizeof *now.pid) != 0);
+    ph_pids_fini(&now);
+    return lost;
+}
+
+/* Kills and reaps the keeper's former children once. Returns whether there may be more. */
+static bool round_of_kills(const struct ph_leftovers *leftovers, size_t *killed)
 {
     struct ph_pids children = {0};
-    size_t left = 0;
+    bool more = false;
     ph_proctree_children(getpid(), &children);
     for (size_t i = 0; i < children.count; i++) {
         pid_t pid = children.pid[i];
         if (!is_ours(pid, leftovers))
             continue;
-        left++; /* also if it is reaped now: its own children become visible in the next round */
+        more = true; /* also if it is reaped now: its own children appear in the next round */
         if (reap(pid))
             continue;
         if (kill(pid, SIGKILL) == 0)
             (*killed)++;
     }
+    more = more || has_lost_one(&children);
     ph_pids_fini(&children);
-    return left;
+    return more;
 }
 
 size_t ph_leftovers_kill(const struct ph_leftovers *leftovers)
