@@ -4,8 +4,10 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/error.h"
+#include "engine/spec/hub_options.h"
 #include "ipc/command/changes.h"
 #include "ipc/command/client.h"
+#include "ipc/command/command.h"
 #include "ipc/command/configuration.h"
 #include "ipc/command/include.h"
 #include "ipc/command/run.h"
@@ -114,6 +116,23 @@ static int apply(struct ph_configure *configure, const struct ph_script *script)
     int refusal = ph_client_end_configuration(pass.client, configure->form, &configure->sink.sink);
     end_pass(configure, &pass);
     return code ? code : ph_run_exit_code(refusal);
+}
+
+int ph_configure_check_hub(const struct ph_statement *statement, struct ph_script_error *error)
+{
+    struct ph_hub_options options;
+    struct ph_args args;
+    for (size_t i = 0; i < statement->count; i++)
+        if (statement->tolerated || statement->words[i].variable)
+            return 0;
+    int rc = ph_command_read(statement, false, &args, error);
+    if (rc)
+        return rc;
+    error->line = args.words[0]->line;
+    error->column = args.words[0]->column;
+    rc = ph_hub_options_parse(&options, args.keys, args.key_count, &error->error);
+    ph_args_fini(&args);
+    return rc ? rc : ph_hub_options_check(&options, &error->error);
 }
 
 int ph_configure_first(struct ph_configure *configure, const struct ph_script *script,

@@ -32,6 +32,10 @@ struct ph_first_hubs {
     void *arg;
 };
 
+/* Checks the options of a `hub create` line before there is a node. A line after `try` may fail,
+ * and one with variables is checked when it runs. */
+PH_MUST_CHECK int ph_configure_check_hub(const struct ph_statement *, struct ph_script_error *);
+
 /* At the start of a node that has no hub yet, with a file that was read. The hubs are created
  * after the first pass, which finds their handlers. A line that makes no sense only fails itself.
  * Returns an exit code if the node cannot go on: that of `create`, or of a cancellation. */

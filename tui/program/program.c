@@ -16,6 +16,7 @@
 #include "engine/base/waiter.h"
 #include "ipc/api/frontend.h"
 #include "ipc/command/configuration.h"
+#include "ipc/command/include.h"
 #include "ipc/control/control_find.h"
 #include "tui/console/console.h"
 #include "tui/program/config_run.h"
@@ -165,18 +166,40 @@ static void raise_descriptors(void)
     }
 }
 
+/* Would the node be of no use if the configuration created no hub? */
+static bool needs_hub_of_file(const struct ph_program *program)
+{
+    const struct ph_options *options = program->options;
+    return options->mode == PH_MODE_NODE && program->config_creates_hubs && !options->hub_count &&
+           !options->command_count && !options->keep_going;
+}
+
+/* --check wants all hubs right. A start goes on with those that are, as after other lines that
+ * fail. */
+static int check_hubs(struct ph_program *program, struct ph_text *file,
+                      struct ph_script_error *error)
+{
+    if (!program->options->check)
+        return needs_hub_of_file(program) ? ph_setup_check_some_hub(program->config, error) : 0;
+    int rc = ph_setup_check_hubs(program->config, error);
+    return rc ? rc : ph_includes_check(program->config, ph_setup_check_hubs, file, error);
+}
+
 static int read_setup(struct ph_program *program)
 {
     struct ph_script_error error = {0};
+    struct ph_text included = PH_TEXT_INIT;
     if (!program->config)
         return 0;
     int rc = ph_setup_read(program->config, &program->options->settings,
                            &program->config_creates_hubs, &error);
+    if (rc == 0)
+        rc = check_hubs(program, &included, &error);
+    const char *file = included.length ? included.data : ph_script_name(program->config);
     if (rc < 0)
-        ph_say_error(
-            &program->output.sink, program->run.form,
-            (struct ph_position){ph_script_name(program->config), error.line, error.column}, rc,
-            error.error.text);
+        ph_say_error(&program->output.sink, program->run.form,
+                     (struct ph_position){file, error.line, error.column}, rc, error.error.text);
+    ph_text_fini(&included);
     return ph_run_exit_code(rc);
 }
 
@@ -335,9 +358,6 @@ static int open_configured(struct ph_program *program)
 static int start_node(struct ph_program *program)
 {
     struct ph_error error = {0};
-    int code = read_setup(program);
-    if (code)
-        return code;
     open_log(program);
     if (!ph_predecessor_await(program))
         return code_of(ph_program_signal(program));
@@ -415,7 +435,12 @@ static void say_missing_hubs(struct ph_program *program)
             continue;
         char *missing = ph_copy_text(name, (size_t)(ending - name));
         struct ph_hub *hub = ph_hub_get(program->node, missing);
-        if (!hub)
+        if (!hub && ph_configuration_creates_hub(program->lines, missing))
+            ph_node_log_say(
+                program->log, PH_LOG_WARNING,
+                "hub %s does not run here: mend its `hub create` in the configuration, and reload",
+                missing);
+        else if (!hub)
             ph_node_log_say(
                 program->log, PH_LOG_WARNING,
                 "hub %s does not run here: add `hub create %s` at the end of the configuration, "
@@ -590,6 +615,8 @@ int ph_program_main(struct ph_options *options)
     init(&program, options);
     ph_signals_start(&program.signals, on_signal, &program);
     int code = read_scripts(&program);
+    if (code == 0 && options->mode != PH_MODE_ATTACH)
+        code = read_setup(&program);
     if (code == 0 && !options->check)
         code = act(&program);
     else if (code == 0 && options->verb) /* -n may have been meant for the command */

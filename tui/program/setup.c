@@ -8,6 +8,7 @@
 #include "engine/base/error.h"
 #include "engine/base/limits.h"
 #include "engine/base/text.h"
+#include "ipc/command/configure.h"
 #include "ipc/language/home.h"
 #include "ipc/prochub.h"
 
@@ -47,6 +48,12 @@ static int read_pair(const struct ph_statement *statement, size_t index,
     return rc;
 }
 
+static bool creates_hub(const struct ph_statement *statement)
+{
+    return statement->count > 1 && ph_word_is(&statement->words[0], "hub") &&
+           ph_word_is(&statement->words[1], "create");
+}
+
 int ph_setup_read(const struct ph_script *script, struct ph_settings *settings, bool *creates_hubs,
                   struct ph_script_error *error)
 {
@@ -55,7 +62,7 @@ int ph_setup_read(const struct ph_script *script, struct ph_settings *settings, 
     for (size_t i = 0; i < ph_script_count(script); i++) {
         const struct ph_statement *statement = ph_script_at(script, i);
         const struct ph_word *words = statement->words;
-        if (statement->count > 1 && ph_word_is(&words[0], "hub") && ph_word_is(&words[1], "create"))
+        if (creates_hub(statement))
             *creates_hubs = !uses_default;
         uses_default |= !*creates_hubs && ph_word_is(&words[0], "start");
         if (!ph_word_is(&words[0], "node"))
@@ -67,6 +74,24 @@ int ph_setup_read(const struct ph_script *script, struct ph_settings *settings, 
         }
     }
     return 0;
+}
+
+int ph_setup_check_hubs(const struct ph_script *script, struct ph_script_error *error)
+{
+    int rc = 0;
+    for (size_t i = 0; i < ph_script_count(script) && rc == 0; i++)
+        if (creates_hub(ph_script_at(script, i)))
+            rc = ph_configure_check_hub(ph_script_at(script, i), error);
+    return rc;
+}
+
+int ph_setup_check_some_hub(const struct ph_script *script, struct ph_script_error *error)
+{
+    for (size_t i = 0; i < ph_script_count(script); i++)
+        if (creates_hub(ph_script_at(script, i)) &&
+            ph_configure_check_hub(ph_script_at(script, i), error) == 0)
+            return 0;
+    return ph_setup_check_hubs(script, error);
 }
 
 int ph_setup_hub(struct ph_node *node, struct ph_configuration *lines, const char *text,

@@ -15,6 +15,11 @@
 PH_MUST_CHECK int ph_setup_read(const struct ph_script *, struct ph_settings *, bool *creates_hubs,
                                 struct ph_script_error *);
 
+/* Checks the options of the script's `hub create` lines, and returns the first error. */
+PH_MUST_CHECK int ph_setup_check_hubs(const struct ph_script *, struct ph_script_error *);
+/* The same, but there is no error if one of these lines may succeed. */
+PH_MUST_CHECK int ph_setup_check_some_hub(const struct ph_script *, struct ph_script_error *);
+
 /* Creates the hub that --hub NAME[:KEY=VALUE,…] describes, with the handlers that a configuration
  * has for it. That may be NULL. */
 PH_MUST_CHECK int ph_setup_hub(struct ph_node *, struct ph_configuration *, const char *text,
