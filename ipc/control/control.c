@@ -507,6 +507,15 @@ static void hold_lock(const struct ph_control *control)
         ph_monitor_hold_any(control->node->monitor, PH_HOLD_CONTROL, control->socket.lock_fd);
 }
 
+static void look_after_lock(struct ph_control *control)
+{
+    pthread_mutex_lock(&control->lock);
+    bool is_new = ph_control_socket_relock(&control->socket, ph_node_name(control->node));
+    pthread_mutex_unlock(&control->lock);
+    if (is_new)
+        hold_lock(control);
+}
+
 /* Creates the socket again if its file was removed. That may fail for some time, for example if the
  * directory belongs to a login session that has ended. Then the next check tries again. */
 static void look_after_socket(struct ph_control *control)
@@ -518,8 +527,10 @@ static void look_after_socket(struct ph_control *control)
         now < control->look_at_ms)
         return;
     control->look_at_ms = now + LOOK_MS;
-    if (ph_control_socket_is_there(&control->socket))
+    if (ph_control_socket_is_there(&control->socket)) {
+        look_after_lock(control);
         return;
+    }
     int lock_fd = control->socket.lock_fd;
     struct sockaddr_un before = control->socket.address;
     epoll_ctl(control->epoll_fd, EPOLL_CTL_DEL, control->socket.fd, NULL);

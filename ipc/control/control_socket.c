@@ -165,13 +165,31 @@ static int take_lock(struct ph_control_socket *socket, const char *name, struct 
     }
 }
 
-static int remove_stale(const char *path, struct ph_error *error)
+static bool is_listening(const struct sockaddr_un *address)
 {
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd < 0)
+        return false;
+    bool listens =
+        connect(fd, (const struct sockaddr *)address, sizeof *address) == 0 || errno == EAGAIN;
+    close(fd);
+    return listens;
+}
+
+/* The lock does not prove that the socket is stale: the lock file of its node may have been
+ * removed. */
+static int remove_stale(const struct sockaddr_un *address, struct ph_error *error)
+{
+    const char *path = address->sun_path;
     struct stat there;
     if (lstat(path, &there) < 0)
         return errno == ENOENT ? 0 : system_error(error, "cannot look at", path);
     if (!S_ISSOCK(there.st_mode))
         return ph_error_set(error, PH_EEXISTS, "%s is there and is no socket: it is left alone",
+                            path);
+    if (is_listening(address))
+        return ph_error_set(error, PH_EEXISTS,
+                            "%s belongs to a program that runs: choose another --name or --control",
                             path);
     return unlink(path) == 0 ? 0 : system_error(error, "cannot remove the old socket", path);
 }
@@ -212,7 +230,7 @@ static int open_at(struct ph_control_socket *control, const char *endpoint, cons
         rc = take_lock(control, name, error);
     if (rc < 0)
         return rc;
-    rc = remove_stale(control->address.sun_path, error);
+    rc = remove_stale(&control->address, error);
     if (rc == 0)
         rc = open_socket(control, error);
     if (rc == 0)
@@ -256,6 +274,15 @@ bool ph_control_socket_is_there(const struct ph_control_socket *control)
            there.st_dev == control->file.st_dev;
 }
 
+bool ph_control_socket_relock(struct ph_control_socket *control, const char *name)
+{
+    int before = control->lock_fd;
+    if (is_same_file(before, control->lock_path) || take_lock(control, name, NULL) < 0)
+        return false;
+    close(before);
+    return true;
+}
+
 static int renew_here(struct ph_control_socket *control, const char *name, struct ph_error *error)
 {
     struct ph_control_socket before = *control;
@@ -267,7 +294,7 @@ static int renew_here(struct ph_control_socket *control, const char *name, struc
         rc = take_lock(control, name, error);
     if (rc < 0)
         return rc;
-    rc = remove_stale(control->address.sun_path, error);
+    rc = remove_stale(&control->address, error);
     if (rc == 0)
         rc = open_socket(control, error);
     if (rc == 0)

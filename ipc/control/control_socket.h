@@ -56,6 +56,9 @@ pid_t ph_control_socket_ending(const char *endpoint, const char *name);
 /* Does the file of the socket still exist? Jobs that clean /tmp and the end of a login session
  * remove the sockets of running nodes. */
 bool ph_control_socket_is_there(const struct ph_control_socket *);
+/* For a socket that is there: makes its lock file again if that was removed. True: it has, and
+ * `lock_fd` is a new descriptor. */
+bool ph_control_socket_relock(struct ph_control_socket *, const char *name);
 /* Creates the socket again at its path, or at another default place if it is at one. `fd` is a new
  * descriptor, and also `lock_fd` if the lock file was removed; the old ones are closed. After an
  * error nothing has changed, and the call can be repeated. */

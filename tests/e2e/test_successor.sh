@@ -34,3 +34,11 @@ kill -TERM "$LAST"
 echo >"$DIR/may_end"
 expect_code 0 wait "$LAST"
 expect '' ls "$DIR/prochub"
+
+# A socket that answers is not taken although its lock file was removed, and its node makes that again.
+node n2
+rm "$DIR/prochub/n2.sock.lock"
+expect_code 4 timeout "$SOON" "$PROCHUB" node --name n2
+expect_code 0 on n2 status
+kill -HUP "$LAST"
+eventually grep -q "process $LAST" "$DIR/prochub/n2.sock.lock"
