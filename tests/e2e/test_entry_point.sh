@@ -103,3 +103,24 @@ eventually grep -q "node $long is ready" "$DIR/foreign.log"
 eventually grep -q 'another pid namespace' "$DIR/foreign.log"
 expect_code 1 grep 'pid namespace' "$DIR/entry.log"
 kill -TERM "$(pgrep -P "$LAST")"
+
+# SIGQUIT ends a node at once on a terminal, and as process 1. A shell's background job would ignore it.
+on_terminal='
+import os, pty, signal, sys
+signal.signal(signal.SIGQUIT, signal.SIG_DFL)
+master, slave = pty.openpty()
+os.set_inheritable(master, True)
+os.dup2(slave, 0)
+os.dup2(slave, 1)
+os.execv(sys.argv[1], sys.argv[1:])'
+ulimit -c 0
+background quit python3 -c "$on_terminal" "$PROCHUB" node --name quit
+eventually grep -q 'is ready' "$DIR/quit.log"
+kill -QUIT "$LAST"
+eventually is_gone "$LAST"
+background quit1 unshare --user --map-root-user --pid --fork --kill-child --mount-proc \
+    python3 -c "$on_terminal" "$PROCHUB" node --name quit1
+eventually grep -q 'is ready.*pid 1$' "$DIR/quit1.log"
+kill -QUIT "$(pgrep -P "$LAST")"
+eventually is_gone "$LAST"
+expect_code 131 wait "$LAST"

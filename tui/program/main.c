@@ -105,7 +105,7 @@ int main(int argc, char **argv)
         int rc = ph_keygen_main(argc - 1, argv + 1, &error);
         return rc < 0 ? complain(&error, rc) : 0;
     }
-    ph_signals_block(isatty(STDIN_FILENO) && isatty(STDOUT_FILENO));
+    ph_signals_block();
     int rc = ph_options_read(&options, argc, argv, &error);
     if (rc == 0 && options.demo)
         rc = ph_demo_prepare(&options, &error);

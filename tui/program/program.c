@@ -587,6 +587,8 @@ static void init(struct ph_program *program, struct ph_options *options)
         .thread = pthread_self(),
     };
     pthread_mutex_init(&program->lock, NULL);
+    if (program->console)
+        ph_signals_block_for_console();
     ph_signals_init(&program->signals, options->mode == PH_MODE_ATTACH);
     ph_reloads_init(&program->reloads);
     ph_output_init(&program->output);

@@ -5,6 +5,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "engine/base/thread.h"
 #include "engine/base/waiter.h"
 
 enum { ECHO_MS = 1000, PATIENCE_S = 2 };
@@ -22,6 +23,8 @@ static void fill_taken(sigset_t *set)
 {
     sigemptyset(set);
     add(set, taken, sizeof taken / sizeof taken[0]);
+    if (getpid() == 1 && !ph_signal_is_ignored(SIGQUIT)) /* the kernel would drop it */
+        sigaddset(set, SIGQUIT);
 }
 
 void ph_signals_init(struct ph_signals *signals, bool insists)
@@ -38,12 +41,18 @@ static void reap_orphans(const struct ph_signals *signals)
         continue;
 }
 
-void ph_signals_block(bool console)
+void ph_signals_block_for_console(void)
+{
+    sigset_t set;
+    sigemptyset(&set);
+    add(&set, of_console, sizeof of_console / sizeof of_console[0]);
+    pthread_sigmask(SIG_BLOCK, &set, NULL);
+}
+
+void ph_signals_block(void)
 {
     sigset_t set;
     fill_taken(&set);
-    if (console)
-        add(&set, of_console, sizeof of_console / sizeof of_console[0]);
     pthread_sigmask(SIG_BLOCK, &set, NULL);
     struct sigaction ignore = {.sa_handler = SIG_IGN};
     sigaction(SIGPIPE, &ignore, NULL);
@@ -78,6 +87,8 @@ static void *take_signals(void *arg)
         /* Acquire: pairs with the release in ph_signals_stop. */
         if (atomic_load_explicit(&signals->stop, memory_order_acquire))
             return NULL;
+        if (number == SIGQUIT)
+            _exit(128 + SIGQUIT);
         bool ends = number == SIGINT || number == SIGTERM;
         if (late)
             signals->fn(signals->arg, unanswered);

@@ -25,9 +25,11 @@ struct ph_signals {
     uint64_t last_ms;
 };
 
-/* Before any thread: blocks SIGINT SIGTERM SIGHUP SIGCHLD SIGUSR1 SIGUSR2, ignores SIGPIPE. With
- * `console` also those that the console takes: SIGWINCH SIGQUIT SIGTSTP SIGCONT. */
-void ph_signals_block(bool console);
+/* Before any thread: blocks SIGINT SIGTERM SIGHUP SIGCHLD SIGUSR1 SIGUSR2, ignores SIGPIPE. Process
+ * 1 also takes SIGQUIT, and exits at once. */
+void ph_signals_block(void);
+/* Before any thread, if a console will run: blocks SIGWINCH SIGQUIT SIGTSTP SIGCONT. */
+void ph_signals_block_for_console(void);
 
 /* Before the program starts a child. `insists`: SIGINT and SIGTERM are told again after 2 s, for a
  * client whose node or reader does not answer. */
