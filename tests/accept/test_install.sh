@@ -79,6 +79,7 @@ unit=$prefix/lib/systemd/system/prochub.service
 ok systemd-analyze verify "$unit"
 expect_code 1 grep prochub <<<"$(cat err)"
 has '^KillMode=mixed$' "$unit"
+has '^RestartSec=3$' "$unit"
 check=$(sed -n 's/^ExecReload=\(.*--check\)/\1/p' "$unit")
 sed -i 's/^#\([a-z]\)/\1/' "$conf"
 ok eval "$check"
