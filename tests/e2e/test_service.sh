@@ -79,3 +79,13 @@ expect_code 0 wait $outer
 SOON=60 eventually is_gone $two
 expect_code 0 wait $two
 eventually is_gone "$stubborn"
+
+# A node that is ended during its first configuration says so, and asks for time, too.
+printf '%s\n' 'start a module=counter' 'wait count = 2 timeout=1h' >"$DIR/waits"
+background early env NOTIFY_SOCKET="$DIR/notify" "$PROCHUB" node --name early -c "$DIR/waits"
+eventually on early 'assert count = 1'
+kill -TERM "$LAST"
+expect_code 0 wait "$LAST"
+has 'node early ends: Terminated' "$DIR/early.log"
+has 'node early has ended' "$DIR/early.log"
+eventually has_heard 3 EXTEND_TIMEOUT_USEC

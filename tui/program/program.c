@@ -397,9 +397,9 @@ static void close_log(struct ph_program *program)
 {
     if (program->log)
         ph_node_log_flush(program->log);
-    if (program->served)
-        ph_node_log_say(program->log, PH_LOG_NOTICE, "node %s has ended",
-                        ph_settings_get(&program->options->settings, PH_SETTING_NAME));
+    const char *name = ph_settings_get(&program->options->settings, PH_SETTING_NAME);
+    if (program->said_end && name) /* the default is known once the hubs are open */
+        ph_node_log_say(program->log, PH_LOG_NOTICE, "node %s has ended", name);
     ph_node_log_destroy(program->log);
 }
 
@@ -464,16 +464,28 @@ static void check_proc(struct ph_program *program)
             "that a child has started may outlive it");
 }
 
+/* Acquire: pairs with whoever set the flag and woke main. */
+static bool is_told_to_end(struct ph_program *program)
+{
+    return ph_program_signal(program) ||
+           atomic_load_explicit(&program->shutdown, memory_order_acquire);
+}
+
+static void say_end(struct ph_program *program)
+{
+    int signal_number = ph_program_signal(program);
+    program->said_end = true;
+    ph_node_log_say(program->log, PH_LOG_NOTICE, "node %s ends: %s", ph_node_name(program->node),
+                    signal_number ? strsignal(signal_number) : "it was asked to");
+}
+
 static void serve(struct ph_program *program)
 {
-    program->served = true;
     check_proc(program);
     say_missing_hubs(program);
     say_ready(program);
     program->service = ph_service_start(program->node);
-    /* Acquire: pairs with whoever set the flag and woke us. */
-    while (!atomic_load_explicit(&program->signal, memory_order_acquire) &&
-           !atomic_load_explicit(&program->shutdown, memory_order_acquire)) {
+    while (!is_told_to_end(program)) {
         if (ph_config_serve(program))
             continue;
         uint64_t retry_ms = ph_config_tick(program), log_ms = ph_node_log_tick(program->log);
@@ -482,9 +494,14 @@ static void serve(struct ph_program *program)
     }
     ph_service_stop(program->service);
     program->service = NULL;
-    int signal_number = ph_program_signal(program);
-    ph_node_log_say(program->log, PH_LOG_NOTICE, "node %s ends: %s", ph_node_name(program->node),
-                    signal_number ? strsignal(signal_number) : "it was asked to");
+    say_end(program);
+}
+
+/* Its children need their time to stop as much as those of a node that was ready. */
+static void end_unready(struct ph_program *program)
+{
+    ph_service_stop_unready(program->node);
+    say_end(program);
 }
 
 /* ---- The two ways to be used ----------------------------------------------------------------- */
@@ -546,24 +563,32 @@ static int run_console(struct ph_program *program)
     return atomic_load_explicit(&program->shutdown, memory_order_acquire) ? 0 : code;
 }
 
+static int run_node(struct ph_program *program)
+{
+    program->output.serves = true;
+    int code = start_node(program);
+    if (code) /* a node ends in order also while a line of its configuration waits */
+        return is_told_to_end(program) ? 0 : code;
+    program->output.scripted = true;
+    code = program->script_count ? run_scripts(program) : 0;
+    program->output.scripted = false;
+    if (code == 0 || (program->options->keep_going && !program->run.exited))
+        serve(program);
+    return ph_program_signal(program) ? 0 : code;
+}
+
 static int act(struct ph_program *program)
 {
     enum ph_mode mode = program->options->mode;
-    program->output.serves = mode == PH_MODE_NODE;
-    int code = mode == PH_MODE_ATTACH ? find_endpoint(program) : start_node(program);
-    /* A node ends in order also while a line of its configuration waits. Acquire: as above. */
-    bool told = ph_program_signal(program) ||
-                atomic_load_explicit(&program->shutdown, memory_order_acquire);
-    if (code)
-        return mode == PH_MODE_NODE && told ? 0 : code;
     if (mode == PH_MODE_NODE) {
-        program->output.scripted = true;
-        code = program->script_count ? run_scripts(program) : 0;
-        program->output.scripted = false;
-        if (code == 0 || (program->options->keep_going && !program->run.exited))
-            serve(program);
-        return ph_program_signal(program) ? 0 : code;
+        int code = run_node(program);
+        if (program->node && !program->said_end && is_told_to_end(program))
+            end_unready(program);
+        return code;
     }
+    int code = mode == PH_MODE_ATTACH ? find_endpoint(program) : start_node(program);
+    if (code)
+        return code;
     if (!program->console)
         return run_scripts(program);
     ph_signals_stop(&program->signals); /* they are the console's now */

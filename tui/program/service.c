@@ -157,18 +157,26 @@ static bool open_socket(struct ph_service *service)
     return true;
 }
 
-struct ph_service *ph_service_start(struct ph_node *node)
+static struct ph_service *create(struct ph_node *node)
 {
     struct ph_service *service = ph_alloc(sizeof *service);
-    uint64_t pid = (uint64_t)getpid();
     if (!open_socket(service)) {
         ph_free(service);
         return NULL;
     }
     service->node = node;
+    ph_waiter_init(&service->waiter);
+    return service;
+}
+
+struct ph_service *ph_service_start(struct ph_node *node)
+{
+    struct ph_service *service = create(node);
+    uint64_t pid = (uint64_t)getpid();
+    if (!service)
+        return NULL;
     if (number_of("WATCHDOG_PID", pid) == pid)
         service->watchdog_ms = (number_of("WATCHDOG_USEC", 0) + 999) / 1000;
-    ph_waiter_init(&service->waiter);
     say(service, "READY=1");
     service->has_thread = ph_thread_start(&service->thread, "ph-service", report, service, 0) == 0;
     return service;
@@ -201,4 +209,9 @@ void ph_service_stop(struct ph_service *service)
         (unsigned long long)(ph_node_stop_ms(service->node) + AFTER_HUBS_MS) * 1000);
     close(service->fd);
     ph_free(service);
+}
+
+void ph_service_stop_unready(struct ph_node *node)
+{
+    ph_service_stop(create(node));
 }

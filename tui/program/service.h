@@ -25,5 +25,7 @@ void ph_service_reloaded(struct ph_service *, bool failed);
 
 /* Says STOPPING, and frees the service. Before the node is stopped. */
 void ph_service_stop(struct ph_service *);
+/* The same for a node that is told to end before it was ready. */
+void ph_service_stop_unready(struct ph_node *);
 
 #endif
