@@ -97,3 +97,15 @@ expect 100 attach count
 # Nor does the answer to a reload, which the thread writes that hears the signals.
 expect_code 0 timeout -s KILL "$SOON" "$PROCHUB" attach --name n4 -e reload
 ends "$n4"
+
+# The form json also holds for a file that cannot be parsed, and for a second signal.
+echo "start 'x" >"$DIR/broken"
+expect_code 2 "$PROCHUB" node -c "$DIR/broken" --log-format json
+has '^\{.*"level":"error".*is not closed' "$DIR/err"
+node hasty --log-format json -e "start deaf shutdown=1h stdin=open -- sh -c 'trap \"\" TERM; : >$DIR/deaf; cat'"
+eventually test -e "$DIR/deaf"
+kill -TERM "$LAST"
+eventually grep -q 'hasty ends' "$DIR/hasty.log"
+insists() { kill -TERM "$LAST"; is_gone "$LAST"; }
+eventually insists
+has '^\{.*"text":"a second signal' "$DIR/hasty.log"

@@ -32,12 +32,18 @@ static int code_of(int signal_number)
     return 128 + signal_number;
 }
 
-/* Not by the log, whose thread would not get to it. */
-static void say_impatience(void)
+/* In the form of the log, but not under its lock, which a thread that hangs may hold. */
+static void say_impatience(struct ph_program *program)
 {
-    static const char line[] =
-        "prochub: a second signal: the node ends at once, and its processes are killed\n";
-    (void)ph_output_now(STDERR_FILENO, line, sizeof line - 1);
+    struct ph_text line = PH_TEXT_INIT;
+    pthread_mutex_lock(&program->lock);
+    if (program->log)
+        ph_node_log_line(program->log, PH_LOG_WARNING,
+                         "a second signal: the node ends at once, and its processes are killed",
+                         &line);
+    pthread_mutex_unlock(&program->lock);
+    (void)ph_output_now(STDERR_FILENO, ph_text_str(&line), line.length);
+    ph_text_fini(&line);
 }
 
 static void on_signal(void *arg, int signal_number)
@@ -57,7 +63,7 @@ static void on_signal(void *arg, int signal_number)
     bool first = atomic_compare_exchange_strong_explicit(
         &program->signal, &none, signal_number, memory_order_acq_rel, memory_order_acquire);
     if (!first && program->options->mode == PH_MODE_NODE)
-        say_impatience();
+        say_impatience(program);
     /* Nothing has begun, or somebody is tired of waiting for a graceful end. The keeper kills the
      * processes of a node that ends like this. */
     if (reading || !first)
@@ -214,12 +220,22 @@ static int note_error(struct ph_sink *sink, const char *bytes, size_t length)
     return 0;
 }
 
+/* Under the lock, because the thread of signals reads the form of the log. */
+static void replace_log(struct ph_program *program, struct ph_node_log *log)
+{
+    pthread_mutex_lock(&program->lock);
+    ph_node_log_destroy(program->log);
+    program->log = log;
+    pthread_mutex_unlock(&program->lock);
+}
+
+/* A node opens it twice: for the errors of its configuration, and with the settings from there. */
 static void open_log(struct ph_program *program)
 {
     bool full = program->options->mode == PH_MODE_NODE;
     if (program->console)
         return;
-    program->log = ph_node_log_create(&program->options->settings, full, program->waiter);
+    replace_log(program, ph_node_log_create(&program->options->settings, full, program->waiter));
     if (full && ph_node_log_is_strict(program->log))
         program->output.sink.note = note_error;
 }
@@ -400,7 +416,7 @@ static void close_log(struct ph_program *program)
     const char *name = ph_settings_get(&program->options->settings, PH_SETTING_NAME);
     if (program->said_end && name) /* the default is known once the hubs are open */
         ph_node_log_say(program->log, PH_LOG_NOTICE, "node %s has ended", name);
-    ph_node_log_destroy(program->log);
+    replace_log(program, NULL);
 }
 
 static void say_ready(struct ph_program *program)
@@ -640,6 +656,8 @@ int ph_program_main(struct ph_options *options)
 {
     struct ph_program program;
     init(&program, options);
+    if (options->mode == PH_MODE_NODE && !options->check)
+        open_log(&program);
     ph_signals_start(&program.signals, on_signal, &program);
     int code = read_scripts(&program);
     if (code == 0 && options->mode != PH_MODE_ATTACH)
