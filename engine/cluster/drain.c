@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "engine/base/base.h"
+#include "engine/base/error.h"
 #include "engine/base/op.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/requests.h"
@@ -11,23 +12,28 @@
 /* ---- Drains --------------------------------------------------------------------------------- */
 
 static int check_drain(struct ph_hub *hub, const struct ph_event *event, struct ph_member **member,
-                       const char **why)
+                       struct ph_error *why)
 {
     struct ph_cluster *cluster = hub->cluster;
     *member = cluster ? ph_member_by_name(cluster, event->place.node) : NULL;
-    *why = "no node of that name is known; `nodes` lists them";
     if (!*member) /* a drain outlives the memory of its node */
         return cluster && !event->place.on && ph_drain_holds_rcu(hub->directory, event->place.node)
                    ? 0
-                   : PH_ENOTFOUND;
-    *why = "that node is not up, or does not run the hub: it has no children to give away";
+                   : ph_error_set(why, PH_ENOTFOUND,
+                                  "no node of that name is known; `nodes` lists them");
     if (event->place.on && !(*member)->info.in_view)
-        return PH_EREFUSED;
-    *why = "there is no other node that could take its children";
+        return ph_error_set(
+            why, PH_EREFUSED,
+            "that node is not up, or does not run the hub: it has no children to give away");
     const struct ph_owners *owners = &ph_rcu_load(&cluster->published)->owners;
     bool last =
         owners->count == 0 || (owners->count == 1 && owners->nodes[0] == (*member)->info.name_hash);
-    return event->place.on && last ? PH_EREFUSED : 0;
+    if (!event->place.on || !last)
+        return 0;
+    return ph_cluster_blame_lock(hub, why)
+               ? PH_EREFUSED
+               : ph_error_set(why, PH_EREFUSED,
+                              "there is no other node that could take its children");
 }
 
 static void answer(struct ph_hub *hub, struct ph_member *member, int code, const char *why)
@@ -168,13 +174,13 @@ static void force(struct ph_hub *hub, struct ph_hub_timer *deadline)
 void ph_cluster_on_drain(struct ph_hub *hub, struct ph_event *event)
 {
     struct ph_member *member;
-    const char *why;
+    struct ph_error why = {0};
     int rc = check_drain(hub, event, &member, &why);
     struct ph_op *op = event->op;
     event->op = NULL;
     struct ph_entry *entry = rc ? NULL : setting_of(hub, event->place.node);
     if (!entry) {
-        ph_hub_finish_op(hub, op, rc ? rc : PH_ELIMIT, rc ? why : "the directory is full");
+        ph_hub_finish_op(hub, op, rc ? rc : PH_ELIMIT, rc ? why.text : "the directory is full");
         return;
     }
     bool overdue =

@@ -62,6 +62,10 @@ void ph_quorum_take_first(struct ph_cluster *, uint64_t before, uint64_t first);
 /* Something about the members may have changed: decides about the view, the fence and their
  * states. */
 void ph_cluster_review(struct ph_hub *);
+/* Does a view that brings new nodes wait at the gate? */
+bool ph_cluster_holds_a_join(const struct ph_hub *);
+/* If a lock is the reason of that, writes it to `why` and returns PH_EREFUSED. Otherwise 0. */
+int ph_cluster_blame_lock(const struct ph_hub *, struct ph_error *why);
 /* The nodes that may own children have changed: publishes them and compares all entries with
  * them. */
 void ph_cluster_owners_changed(struct ph_hub *);

@@ -51,6 +51,17 @@ static bool has_lost_members(const struct ph_cluster *cluster)
     return false;
 }
 
+static int check_leave(const struct ph_hub *hub, struct ph_error *why)
+{
+    if (hub->fenced)
+        return ph_error_set(why, PH_EREFUSED, "this node is partitioned: nobody takes over");
+    if (hub->cluster->in_view < 2)
+        return ph_cluster_blame_lock(hub, why)
+                   ? PH_EREFUSED
+                   : ph_error_set(why, PH_EREFUSED, "the other nodes are lost: nobody takes over");
+    return 0;
+}
+
 /* The event is for both commands: `join` (place.on) and `leave`. */
 void ph_cluster_on_leave(struct ph_hub *hub, struct ph_event *event)
 {
@@ -72,10 +83,9 @@ void ph_cluster_on_leave(struct ph_hub *hub, struct ph_event *event)
                          cluster && cluster->leaving ? "it is leaving already" : NULL);
         return;
     }
-    if (hub->fenced || cluster->in_view < 2) {
-        ph_hub_finish_op(hub, op, PH_EREFUSED,
-                         hub->fenced ? "this node is partitioned: nobody takes over"
-                                     : "the other nodes are lost: nobody takes over");
+    struct ph_error why = {0};
+    if (check_leave(hub, &why)) {
+        ph_hub_finish_op(hub, op, PH_EREFUSED, why.text);
         return;
     }
     cluster->leave_op = op;
@@ -88,11 +98,16 @@ void ph_cluster_on_leave(struct ph_hub *hub, struct ph_event *event)
 bool ph_cluster_hand_over(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    bool nobody = !cluster || hub->fenced || cluster->in_view < 2;
-    if (nobody && !hub->stopping)
-        return false;
     if (!cluster)
         return false;
+    bool admits = hub->stopping && ph_cluster_holds_a_join(hub);
+    bool nobody = hub->fenced || (cluster->in_view < 2 && !admits);
+    if (nobody && !hub->stopping)
+        return false;
+    if (admits) { /* from now on the view passes the locks */
+        ph_view_decide_at(cluster, hub->now_ms);
+        ph_due_at_end(cluster, PH_DUE_REVIEW);
+    }
     if (!cluster->leaving) {
         ph_move_windows_end_soon(hub);
         cluster->leaving_ms = hub->now_ms;
@@ -273,7 +288,8 @@ static void abandon(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     if (!hub->stopping || !cluster->leaving || cluster->abandoned ||
-        ph_members_rcu(hub)->owners.count || has_heir_to_come(cluster))
+        ph_members_rcu(hub)->owners.count || has_heir_to_come(cluster) ||
+        ph_cluster_holds_a_join(hub))
         return;
     if (hub->snapshot.children && does_anyone_stay(cluster))
         ph_hub_record(

@@ -18,6 +18,8 @@
  *                                  anything
  *   a node that joins has it       passes under partition=majority, since that node's quorum counts
  *                                  this one already, and its lease would end
+ *   this node ends                 all pass, since its locks end with it, and the nodes that wait
+ *                                  may be the only ones to take its children
  *   this node is fenced            all pass, since the lock is that of the fence, which only a new
  *                                  view ends
  */
@@ -26,6 +28,7 @@
 #include <string.h>
 
 #include "engine/base/base.h"
+#include "engine/base/error.h"
 #include "engine/cluster/decide.h"
 #include "engine/cluster/intents.h"
 #include "engine/cluster/options.h"
@@ -187,8 +190,9 @@ void ph_cluster_review(struct ph_hub *hub)
         if (ph_cluster_decide(hub, keep)) {
             cluster->view_wanted = !is_current(cluster, keep) && may_have(hub, keep);
             /* No lock delays a node that has not met the others, since it does nothing before. */
-            cluster->view_shared = cluster->view_wanted &&
-                                   (!cluster->met || is_shared(cluster, keep, by_majority(hub)));
+            cluster->view_shared =
+                cluster->view_wanted &&
+                (!cluster->met || hub->stopping || is_shared(cluster, keep, by_majority(hub)));
             cluster->loss_wanted = has_losses(cluster, keep);
         }
     }
@@ -196,6 +200,27 @@ void ph_cluster_review(struct ph_hub *hub)
     ph_cluster_review_fence(hub);
     review_states(hub);
     ph_cluster_agree(hub);
+}
+
+bool ph_cluster_holds_a_join(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    if (!cluster->view_wanted || !cluster->view_queued || hub->fenced)
+        return false;
+    for (uint16_t slot = 1; slot < cluster->count; slot++)
+        if (state_of(hub, cluster->members[slot]) == PH_MEMBER_JOINING)
+            return true;
+    return false;
+}
+
+int ph_cluster_blame_lock(const struct ph_hub *hub, struct ph_error *why)
+{
+    const struct ph_lock *lock = ph_gate_holder(&hub->gate);
+    if (!lock || !ph_cluster_holds_a_join(hub))
+        return 0;
+    return ph_error_set(why, PH_EREFUSED,
+                        "the nodes that could take over wait behind the lock '%s': release it",
+                        lock->name);
 }
 
 /* ---- A new view ---------------------------------------------------------------------------- */

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "engine/base/base.h"
 #include "engine/base/error.h"
 
 void ph_hub_report_level(struct ph_hub *hub, uint8_t before, uint64_t cause)
@@ -114,4 +115,14 @@ void ph_hub_expire_locks(struct ph_hub *hub)
         ph_hub_report_level(hub, before, seq);
         before = hub->gate.level;
     }
+}
+
+uint32_t ph_hub_count_held(const struct ph_hub *hub, bool custom)
+{
+    uint32_t count = 0;
+    for (struct ph_gated *at = hub->gate.held_first; at; at = at->next) {
+        enum ph_event_type type = ph_container_of(at, struct ph_event, gated)->type;
+        count += type != PH_EVENT_VIEW && (custom || type != PH_EVENT_DISPATCH);
+    }
+    return count;
 }

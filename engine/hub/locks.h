@@ -10,6 +10,8 @@ PH_MUST_CHECK int ph_hub_take_lock(struct ph_hub *, const struct ph_event *,
 void ph_hub_on_lock(struct ph_hub *, struct ph_event *);
 void ph_hub_on_unlock(struct ph_hub *, struct ph_event *);
 void ph_hub_expire_locks(struct ph_hub *);
+/* The number of requests that the gate holds. `custom`: and of custom events. */
+uint32_t ph_hub_count_held(const struct ph_hub *, bool custom);
 /* Records the change of the gate's level since `before`, and calls the hook for it. Does nothing if
  * the level is the same. */
 void ph_hub_report_level(struct ph_hub *, uint8_t before, uint64_t cause);

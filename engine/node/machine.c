@@ -438,9 +438,9 @@ static void check_stopped(struct ph_hub *hub)
         !ph_cluster_is_quiet(hub) || !ph_hooks_have_ended(hub))
         return;
     hub->stopped = true;
-    if (hub->gate.held_count)
-        ph_hub_record(hub, "gate_dropped", "", 0, "%u events that a lock has held",
-                      hub->gate.held_count);
+    uint32_t held = ph_hub_count_held(hub, true);
+    if (held)
+        ph_hub_record(hub, "gate_dropped", "", 0, "%u events that a lock has held", held);
     drop_held(hub);
     if (hub->cluster) {
         ph_cluster_goodbye(hub);

@@ -220,6 +220,112 @@ static void lock_holds_redistribution(void **state)
     assert_true(fc_local(c, 3) > there + 1);
 }
 
+/* The node ends in good order, and is taken away. */
+static void end_node(struct fake_cluster *c, unsigned node, struct ph_op *shutdown)
+{
+    assert_int_equal(fc_wait(c, shutdown, 5000), 0);
+    assert_int_equal(fake_count_records(fc_hub(c, node), "gate_dropped"), 0);
+    fc_kill(c, node, false);
+    fc_run(c, 1000);
+}
+
+static void assert_born_on_first(const struct fake_cluster *c)
+{
+    for (unsigned i = 0; i < 30; i++) {
+        char id[16];
+        snprintf(id, sizeof id, "a-%u", i);
+        assert_true(fc_where(c, id) >= 0);
+        assert_memory_equal(fc_state(c, id), "born n1", 7);
+    }
+    assert_int_equal(c->doubled, 0);
+}
+
+/* A hub of that many nodes, all locked, whose children began on the first. One more waits. */
+static struct fake_cluster *create_with_one_waiting(unsigned nodes, const char *options)
+{
+    struct fake_cluster *c = fc_create_settled(1, options);
+    fc_start(c, 0, "a-[0..29]");
+    for (unsigned node = 1; node < nodes; node++)
+        fc_begin(c, node, options);
+    fc_link_all(c);
+    fc_settle(c);
+    for (unsigned node = 0; node < nodes; node++)
+        lock_one(c, node, false);
+    fc_begin(c, nodes, options);
+    fc_link_all(c);
+    fc_run(c, 3000);
+    assert_int_equal(fc_members(c, 0)->in_view, nodes);
+    return c;
+}
+
+/* The last members end, alone or together: the node behind their locks gets the states. */
+static void end_hands_over_to_a_node_that_waits(void **state)
+{
+    (void)state;
+    for (unsigned round = 0; round < 4; round++) {
+        unsigned nodes = 1 + round % 2;
+        struct fake_cluster *c =
+            create_with_one_waiting(nodes, round < 2 ? "" : "partition=majority");
+        struct ph_op *ends[2];
+        for (unsigned node = 0; node < nodes; node++)
+            ends[node] = fake_shutdown(fc_hub(c, node));
+        for (unsigned node = 0; node < nodes; node++)
+            end_node(c, node, ends[node]);
+        assert_born_on_first(c);
+        fc_destroy(c);
+    }
+}
+
+/* Each node that returns waits behind the locks of those that have yet to restart. */
+static void rolling_restart_under_locks_keeps_states(void **state)
+{
+    (void)state;
+    for (unsigned round = 0; round < 2; round++) {
+        const char *options = round ? "partition=majority" : "";
+        struct fake_cluster *c = create_with_one_waiting(3, options);
+        fc_kill(c, 3, false);
+        for (unsigned node = 3; node-- > 0;) {
+            end_node(c, node, fake_shutdown(fc_hub(c, node)));
+            assert_born_on_first(c);
+            fc_begin(c, node, options);
+            fc_link_all(c);
+            fc_run(c, 2000);
+        }
+        fc_settle(c);
+        assert_born_on_first(c);
+        fc_destroy(c);
+    }
+}
+
+/* The node that waits dies just then: the end waits for it no longer. */
+static void end_outlives_the_node_that_waits(void **state)
+{
+    (void)state;
+    for (unsigned silent = 0; silent < 2; silent++) {
+        struct fake_cluster *c = create_with_one_waiting(1, "");
+        uint64_t dead_after_ms = fc_hub(c, 0)->hub.cluster->dead_after_ms;
+        fc_kill(c, 1, silent);
+        assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, 0)), dead_after_ms + 1000), 0);
+        fc_destroy(c);
+    }
+}
+
+static void assert_refused_for_lock(struct fake_cluster *c, struct ph_op *op, const char *lock)
+{
+    assert_int_equal(fc_wait(c, op, 1000), PH_EREFUSED);
+    assert_non_null(strstr(ph_op_result(op)->text, lock));
+}
+
+/* The lock outlasts a `leave` or `drain`, so it holds, and the operator learns what to release. */
+static void refusals_name_the_lock_that_holds_a_join(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_one_waiting(1, "");
+    assert_refused_for_lock(c, fc_leave(c, 0), "lock 'work'");
+    assert_refused_for_lock(c, fc_drain(c, 0, "n1", true), "lock 'work'");
+    fc_destroy(c);
+}
+
 #define LOCKS_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -234,6 +340,10 @@ int main(void)
         cmocka_unit_test(lock_of_a_newcomer_disturbs_no_hub),
         cmocka_unit_test(lock_of_a_majority_hub_holds_a_join),
         cmocka_unit_test(takeover_waits_for_no_restarted_asker),
+        cmocka_unit_test(end_hands_over_to_a_node_that_waits),
+        cmocka_unit_test(rolling_restart_under_locks_keeps_states),
+        cmocka_unit_test(end_outlives_the_node_that_waits),
+        cmocka_unit_test(refusals_name_the_lock_that_holds_a_join),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -249,6 +249,36 @@ static void majority_of_guests_ends_the_fence(void **state)
     fc_destroy(c);
 }
 
+/* The first node no longer hears the second, which it would let in at its end. */
+static void end_without_the_newcomer(struct fake_cluster *c)
+{
+    fc_cut(c, 1, 0);
+    fc_run_as_one(c, fc_hub(c, 0)->hub.cluster->dead_after_ms);
+    fc_end(c, 0);
+}
+
+/* It has handed its children to the node behind its lock, so alone it does not start them again. */
+static void hub_that_admits_at_its_end_does_not_return(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create(0, MAJORITY);
+    c->keeps = true;
+    fc_begin(c, 0, MAJORITY);
+    fc_settle(c);
+    fc_start(c, 0, "a-[1..12]");
+    fake_lock(fc_hub(c, 0), "people", 10, 20000);
+    fc_begin(c, 1, MAJORITY);
+    fc_link_all(c);
+    fc_run_as_one(c, 2000);
+    fc_end(c, 0);
+    fc_split(c, 1 << 0);
+    fc_begin(c, 0, MAJORITY);
+    fc_run_as_one(c, 15000);
+    assert_int_equal(fc_local(c, 0), 0);
+    assert_int_equal(fc_local(c, 1), 12);
+    fc_destroy(c);
+}
+
 /* A hub of one node ends while a new node waits to join it: with a journal it may return. */
 static void hub_that_may_return_is_not_taken_over(void **state)
 {
@@ -266,7 +296,7 @@ static void hub_that_may_return_is_not_taken_over(void **state)
         if (dies)
             fc_kill(c, 0, false);
         else
-            fc_end(c, 0);
+            end_without_the_newcomer(c);
         fc_run_as_one(c, 8000);
         assert_int_equal(fc_local(c, 1), 0);
         fc_split(c, 1 << 0);
@@ -295,7 +325,7 @@ static void hub_that_is_given_up_is_taken_over(void **state)
         if (dies)
             fc_kill(c, 0, false);
         else
-            fc_end(c, 0);
+            end_without_the_newcomer(c);
         fc_run_as_one(c, 8000);
         assert_int_equal(fc_local(c, 1), 0);
         fake_submit(fc_hub(c, 1), fake_event(fc_hub(c, 1), PH_EVENT_QUORUM, &op));
@@ -720,6 +750,7 @@ int main(void)
         cmocka_unit_test(newcomer_remembers_the_hub_of_who_left),
         cmocka_unit_test(newcomer_that_restarts_remembers_the_hub),
         cmocka_unit_test(majority_of_guests_ends_the_fence),
+        cmocka_unit_test(hub_that_admits_at_its_end_does_not_return),
         cmocka_unit_test(hub_that_may_return_is_not_taken_over),
         cmocka_unit_test(hub_that_is_given_up_is_taken_over),
         cmocka_unit_test(new_nodes_replace_nobody_after_a_restart),
