@@ -19,6 +19,7 @@
 #include "engine/cluster/inside.h"
 #include "engine/cluster/move.h"
 #include "engine/cluster/requests.h"
+#include "engine/hub/locks.h"
 
 /* Begins a session with each node that is linked. These may run what is asked for here next. */
 static void connect_all(struct ph_hub *hub)
@@ -59,6 +60,12 @@ static int check_leave(const struct ph_hub *hub, struct ph_error *why)
         return ph_cluster_blame_lock(hub, why)
                    ? PH_EREFUSED
                    : ph_error_set(why, PH_EREFUSED, "the other nodes are lost: nobody takes over");
+    /* They were meant for the whole hub, and would act on this node alone afterwards. */
+    const struct ph_lock *lock = ph_gate_holder(&hub->gate);
+    if (lock && ph_hub_count_held(hub, false))
+        return ph_error_set(why, PH_EREFUSED,
+                            "earlier requests wait behind the lock '%s': release it first",
+                            lock->name);
     return 0;
 }
 

@@ -326,6 +326,22 @@ static void refusals_name_the_lock_that_holds_a_join(void **state)
     fc_destroy(c);
 }
 
+/* After the leave a held `stop` would act on a hub of one, and the child would run on. */
+static void leave_overtakes_no_held_request(void **state)
+{
+    struct fake_cluster *c = *state;
+    fc_start(c, 0, "a-[0..29]");
+    fake_lock(fc_hub(c, 0), "high", 20, 60000);
+    struct ph_op *stop = fake_stop(fc_hub(c, 0), "a-1");
+    assert_refused_for_lock(c, fc_leave(c, 0), "lock 'high'");
+    fake_unlock(fc_hub(c, 0), "high");
+    assert_int_equal(fc_wait(c, stop, 1000), 0);
+    assert_int_equal(fc_where(c, "a-1"), FC_NOWHERE);
+    fake_lock(fc_hub(c, 0), "high", 20, 60000);
+    fake_dispatch(fc_hub(c, 0), "news", 0);
+    assert_int_equal(fc_wait(c, fc_leave(c, 0), 10000), 0);
+}
+
 #define LOCKS_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -344,6 +360,7 @@ int main(void)
         cmocka_unit_test(rolling_restart_under_locks_keeps_states),
         cmocka_unit_test(end_outlives_the_node_that_waits),
         cmocka_unit_test(refusals_name_the_lock_that_holds_a_join),
+        LOCKS_TEST(leave_overtakes_no_held_request),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
