@@ -124,7 +124,9 @@ static void follow_primary(struct ph_hub *hub, struct ph_entry *entry, struct ph
     ph_replica_set_rcu(ph_members_rcu(hub), entry, primary->member, &set);
     bool surplus = child && !set.has[0] && set.ready && !ph_replica_pauses(ph_child_state(child)) &&
                    ph_cluster_owner(hub->cluster, entry) == primary->member;
-    if (!child && set.has[0])
+    /* A node that a lock keeps out has the hub in its view already, but is in nobody's. */
+    bool admitted = hub->cluster->members[primary->member]->flags & PH_HEARTBEAT_IN_VIEW;
+    if (!child && set.has[0] && admitted)
         begin(hub, entry);
     else if (surplus || (child && has_old_instance(entry, child, primary)))
         end(hub, child);

@@ -342,6 +342,18 @@ static void leave_overtakes_no_held_request(void **state)
     assert_int_equal(fc_wait(c, fc_leave(c, 0), 10000), 0);
 }
 
+/* The members would not list a replica of a node that is not in their view. */
+static void node_that_waits_starts_no_replica(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_one_waiting(2, "redundancy=replica replica.factor=all");
+    assert_int_equal(fc_local(c, 2), 0);
+    unlock_all(c);
+    fc_settle(c);
+    assert_int_equal(fc_local(c, 2), 30);
+    fc_destroy(c);
+}
+
 #define LOCKS_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -361,6 +373,7 @@ int main(void)
         cmocka_unit_test(end_outlives_the_node_that_waits),
         cmocka_unit_test(refusals_name_the_lock_that_holds_a_join),
         LOCKS_TEST(leave_overtakes_no_held_request),
+        cmocka_unit_test(node_that_waits_starts_no_replica),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
