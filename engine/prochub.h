@@ -116,7 +116,7 @@ struct ph_record {
     bool custom; /* it was dispatched, whatever its name */
     const char *type;
     const char *id;   /* the child, or "" */
-    const char *text; /* for people, or "" */
+    const char *text; /* for people, a payload, or ""; cut to 4,000 bytes without a mark */
 };
 
 /* Creates a node and starts its threads. `config` is copied. */
