@@ -531,6 +531,8 @@ static int check_nodes(struct ph_hub *hub, const struct ph_dispatch_options *opt
 {
     if (options->members != PH_MEMBERS_NODES)
         return 0;
+    if (options->nodes && !*options->nodes)
+        return ph_error_set(error, PH_EUSAGE, "the list of nodes is empty: name at least one");
     for (const char *at = options->nodes; at && *at;) {
         char name[PH_NAME_MAX + 1] = "";
         size_t length = strcspn(at, ",");

@@ -45,6 +45,16 @@ static void lists_cover_the_whole_hub(void **state)
     end(&one);
 }
 
+/* As from `to=$N` with an empty variable. */
+static void dispatch_to_an_empty_name_is_refused(void **state)
+{
+    (void)state;
+    struct embedded one = embed("n1", NULL);
+    const struct ph_dispatch_options to = {.members = PH_MEMBERS_NODES, .nodes = ""};
+    assert_int_equal(ph_dispatch(one.hub, "news", NULL, &to, NULL, NULL), PH_EUSAGE);
+    end(&one);
+}
+
 /* Zero is the default of each member of the options. */
 static void dispatch_needs_no_names(void **state)
 {
@@ -344,6 +354,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(lists_cover_the_whole_hub),
         cmocka_unit_test(dispatch_needs_no_names),
+        cmocka_unit_test(dispatch_to_an_empty_name_is_refused),
         cmocka_unit_test(node_listens_after_a_refusal),
         cmocka_unit_test(instances_list_the_primary_first),
         cmocka_unit_test(own_strategies_decide),
