@@ -170,6 +170,7 @@ int ph_gate_lock(struct ph_gate *gate, const struct ph_lock_request *request, ui
     made->next = gate->locks;
     gate->locks = made;
     gate->lock_count++;
+    gate->discard_told = false;
     recompute(gate);
     if (lock)
         *lock = made;

@@ -67,6 +67,7 @@ struct ph_gate {
     uint32_t held_count;
     uint64_t held_total, discarded, refused, expired;
     uint64_t refused_in_a_row; /* since an event was last held */
+    bool discard_told;         /* the hub has recorded a discarded request since the last lock */
 };
 
 void ph_gate_init(struct ph_gate *);

@@ -514,6 +514,17 @@ static void answer_held(struct ph_hub *hub, struct ph_event *event)
     event->dispatch.lock = NULL;
 }
 
+/* Nobody may wait for the answer to a request. Only the first is recorded, as with `gate_full`. */
+static void tell_discarded(struct ph_hub *hub, const struct ph_event *event)
+{
+    if (event->type == PH_EVENT_DISPATCH || hub->gate.discard_told)
+        return;
+    hub->gate.discard_told = true;
+    hub->now_ms = event->now_ms;
+    ph_hub_record(hub, "gate_discarded", "", 0, "the first is `%s`; `status` counts them",
+                  ph_event_name(event->type));
+}
+
 static bool release_one(struct ph_hub *hub, uint64_t now_ms)
 {
     struct ph_gated *gated = ph_gate_next(&hub->gate);
@@ -543,6 +554,7 @@ static __attribute__((noinline)) void ask_gate(struct ph_hub *hub, struct ph_eve
         return;
     case PH_GATE_DISCARD:
         answer_verdict(hub, event, "discarded", PH_EREFUSED, "discarded by a lock of the gate");
+        tell_discarded(hub, event);
         break;
     case PH_GATE_REFUSED:
         snprintf(full, sizeof full, "%d events wait behind the gate already: release its locks",

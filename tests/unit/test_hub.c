@@ -243,6 +243,25 @@ static void full_gate_refuses(void **state)
     assert_int_equal(status_of(fake).held, 0);
 }
 
+/* Nobody may wait for the answer, so the first request that a lock discards is recorded. Custom
+ * events are not: to drop them is the purpose of such a lock. */
+static void discarded_request_is_recorded_once_a_lock(void **state)
+{
+    struct fake_hub *fake = *state;
+    for (size_t round = 0; round < 2; round++) {
+        struct ph_event *lock = ph_event_create(PH_EVENT_LOCK);
+        lock->lock.level = 20;
+        lock->lock.discard = true;
+        fake_submit(fake, lock);
+        fake_dispatch(fake, "e", 0);
+        assert_int_equal(fake_count_records(fake, "gate_discarded"), round);
+        assert_int_equal(fake_code(fake_stop(fake, "a")), PH_EREFUSED);
+        assert_int_equal(fake_code(fake_stop(fake, "b")), PH_EREFUSED);
+        assert_int_equal(fake_count_records(fake, "gate_discarded"), round + 1);
+        fake_unlock(fake, "");
+    }
+}
+
 /* Their senders were told `held`, and wait no longer. */
 static void end_tells_of_held_events(void **state)
 {
@@ -510,6 +529,7 @@ int main(void)
         NARRATIVE(unlock_tells_what_it_released),
         NARRATIVE(lock_without_a_time_ends_by_the_default),
         NARRATIVE(full_gate_refuses),
+        NARRATIVE(discarded_request_is_recorded_once_a_lock),
         NARRATIVE(end_tells_of_held_events),
         NARRATIVE(jobs_work_in_slices),
         NARRATIVE(jobs_keep_to_their_window),

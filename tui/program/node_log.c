@@ -67,6 +67,7 @@ static const struct row rows[] = {
     {.type = "copy_set_aside", .level = PH_LOG_WARNING, .said = ": "},
     {.type = "drain", .level = PH_LOG_NOTICE, .said = " empties node "},
     {.type = "drained", .level = PH_LOG_NOTICE, .said = " begins drained: "},
+    {.type = "gate_discarded", .level = PH_LOG_WARNING, .said = ": a lock discards requests: "},
     {.type = "gate_dropped", .level = PH_LOG_WARNING, .said = " ends, and drops "},
     {.type = "gate_expired", .level = PH_LOG_WARNING, .said = ": a lock has expired: "},
     {.type = "gate_full", .level = PH_LOG_WARNING, .said = " refuses events and requests: "},
