@@ -7,15 +7,24 @@
 #include "engine/base/extras.h"
 #include "engine/cluster/inside.h"
 
+/* A member whose session has broken gets as much time as a silent one. Other nodes would otherwise
+ * leave one of the two out while they begin the next session. */
+static bool is_listed(const struct ph_hub *hub, const struct ph_member *member)
+{
+    return ph_member_is_heard(hub->cluster, member, hub->now_ms) ||
+           (member->info.in_view && !member->gone && member->leased_ms &&
+            hub->now_ms - member->leased_ms < ph_cluster_suspect_ms(hub->cluster));
+}
+
 static void pack_own_row(const struct ph_hub *hub, struct ph_text *row)
 {
     const struct ph_cluster *cluster = hub->cluster;
     uint32_t heard = 0;
     for (uint16_t slot = 1; slot < cluster->count; slot++)
-        heard += ph_member_is_heard(cluster, cluster->members[slot], hub->now_ms);
+        heard += is_listed(hub, cluster->members[slot]);
     ph_pack_array(row, heard);
     for (uint16_t slot = 1; slot < cluster->count; slot++)
-        if (ph_member_is_heard(cluster, cluster->members[slot], hub->now_ms))
+        if (is_listed(hub, cluster->members[slot]))
             ph_pack_uint(row, cluster->members[slot]->info.name_hash);
 }
 

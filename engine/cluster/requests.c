@@ -22,6 +22,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/pool.h"
+#include "engine/cluster/ended_start.h"
 #include "engine/cluster/implied.h"
 #include "engine/cluster/intents.h"
 #include "engine/cluster/job_place.h"
@@ -32,8 +33,6 @@
 
 /* The verb of a start whose child runs, while its replicas do not yet. */
 #define AWAITS_REPLICAS PH_EVENT_CHILD_PREPARED
-
-enum { OUTCOME_WAIT_MS = 30 * 1000 }; /* a log that is always late proves nothing */
 
 static const char target_lost[] = "its target was lost: it moves when that is back";
 
@@ -168,59 +167,15 @@ static void settle_failed(struct ph_hub *hub, struct ph_pending *pending)
     ph_text_fini(&why);
 }
 
-/* Has the child ended by itself on a node that was lost? Its tombstone came by way of others then,
- * or from the node's journal, without the outcome of the start. */
-static bool has_ended_unheard(struct ph_cluster *cluster, const struct ph_pending *pending)
-{
-    struct ph_version version = ph_entry_version(pending->entry);
-    const struct ph_member *author = ph_member_by_hash(cluster, version.author);
-    if (ph_version_is_lifted(version))
-        return version.clock == pending->token + 1;
-    if (!author || author->info.self)
-        return false;
-    uint64_t generation = author->info.generation;
-    bool returned =
-        version.clock <= ph_incarnation_ms(generation) &&
-        (version.clock == pending->token + 1 ||
-         version.clock == ph_cluster_end_clock(pending->token, author->known_generation));
-    return returned || (!ph_member_is_linked(author) &&
-                        version.clock == ph_cluster_end_clock(pending->token, generation));
-}
-
-/* May the outcome of a start still come, although its child has ended by itself? A third node may
- * pass the tombstone on while the stream of the child's node is slow. In that stream the outcome
- * comes before the row of the end. */
-static bool outcome_may_follow(const struct ph_hub *hub, const struct ph_pending *pending)
-{
-    const struct ph_cluster *cluster = hub->cluster;
-    const struct ph_entry *entry = pending->entry;
-    if (hub->now_ms >= ph_tombstone_ms(entry) + OUTCOME_WAIT_MS)
-        return false;
-    for (uint16_t slot = 1; slot < cluster->count; slot++) {
-        const struct ph_member *member = cluster->members[slot];
-        struct ph_version end = {
-            .clock = ph_cluster_end_clock(pending->token, member->info.generation),
-            .author = member->info.name_hash,
-        };
-        bool may_be_its = ph_version_is_lifted(ph_entry_version(entry))
-                              ? entry->clock == pending->token + 1
-                              : ph_version_compare(ph_entry_version(entry), end) == 0;
-        if (may_be_its && member->info.in_view && ph_member_is_linked(member) &&
-            !ph_member_has_log_until(member, ph_tombstone_ms(entry)))
-            return true;
-    }
-    return false;
-}
-
 /* The child of a start is not wanted any more. The job of a line may have run for another node. */
 static void settle_unwanted(struct ph_hub *hub, struct ph_pending *pending)
 {
-    if (outcome_may_follow(hub, pending))
+    if (ph_ended_start_may_hear(hub, pending))
         hub->cluster->outcome_is_late = true;
     else if (pending->job->options.if_exists == PH_IF_EXISTS_KEEP && pending->spec &&
              ph_spec_is_job(pending->spec))
         settle(hub, pending, PH_OUTCOME_SAME, 0, NULL);
-    else if (has_ended_unheard(hub->cluster, pending))
+    else if (ph_ended_start_is_unheard(hub->cluster, pending))
         settle(hub, pending, PH_OUTCOME_FAILED, PH_ECONNECTION,
                "it has ended, and its node was lost before it said how");
     else
@@ -451,6 +406,7 @@ void ph_cluster_session_lost(struct ph_hub *hub, uint16_t member)
     struct ph_pending *after;
     for (struct ph_pending *pending = hub->cluster->pendings; pending; pending = after) {
         after = pending->after;
+        pending->lost_session = true;
         if (pending->member == member && pending->verb == PH_EVENT_START)
             pending->member = PH_NO_MEMBER; /* ask again in the next session */
         else if (pending->member == member && pending->token & PH_TO_ONE_NODE)

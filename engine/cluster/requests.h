@@ -35,6 +35,7 @@ struct ph_pending {
     uint64_t backoff_ms; /* start: since when that one was `backoff` or `starting`, or 0 */
     uint16_t member;     /* node that was asked, or target of a pin; PH_NO_MEMBER: none */
     bool replaces;       /* start: the child had another spec */
+    bool lost_session;   /* start: one has ended meanwhile, perhaps with the outcome in it */
 };
 
 /* The entry's intent or placements have changed: completes the requests that waited for that. */

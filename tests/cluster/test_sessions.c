@@ -89,6 +89,38 @@ static void new_sessions_renew_no_lease(void **state)
     fc_destroy(c);
 }
 
+/* The next session takes some heartbeats to begin. A third node leaves out neither of the two. */
+static void slow_new_session_drives_nobody_out(void **state)
+{
+    struct fake_cluster *c = *state;
+    fc_start(c, 0, "a-[1..30]");
+    fc_settle(c);
+    c->pipes[1][2].stream_ms = c->pipes[2][1].stream_ms = 600;
+    for (unsigned i = 0; i < MOMENTS; i++) {
+        fc_break(c, 1, 2);
+        fc_run(c, 5000 + 40 * i);
+    }
+    for (unsigned node = 0; node < 3; node++)
+        assert_int_equal(fake_count_records(fc_hub(c, node), "node_down"), 0);
+    assert_int_equal(fc_starts(c), 30);
+}
+
+/* A job ends, and the outcome of its start is lost with the session. The next one brings only the
+ * tombstone, which is not that of a stop. */
+static void lost_outcome_blames_no_request(void **state)
+{
+    struct fake_cluster *c = *state;
+    unsigned owner = (unsigned)fc_owner(c, 0, "job"), asker = (owner + 1) % 3;
+    fc_cut(c, owner, asker);
+    struct ph_op *op = fake_start(fc_hub(c, asker), "job", "restart=temporary");
+    fc_run_until_at(c, "job", (int)owner);
+    fc_exit(c, owner, "job", 0);
+    fc_run(c, 50);
+    fc_break(c, owner, asker);
+    fc_heal(c);
+    assert_int_equal(fc_wait(c, op, 10000), PH_ECONNECTION);
+}
+
 /* A start under way is done and acknowledged, whenever the session breaks. */
 static void start_survives_a_broken_session(void **state)
 {
@@ -289,6 +321,8 @@ int main(void)
         SESSION_TEST(broken_session_is_no_death),
         cmocka_unit_test(broken_session_fences_nobody),
         cmocka_unit_test(new_sessions_renew_no_lease),
+        SESSION_TEST(slow_new_session_drives_nobody_out),
+        SESSION_TEST(lost_outcome_blames_no_request),
         SESSION_TEST(start_survives_a_broken_session),
         SESSION_TEST(stop_survives_a_broken_session),
         SESSION_TEST(restart_is_answered_after_a_broken_session),

@@ -41,7 +41,7 @@ static void break_one(struct sim *sim, struct sim_item *item)
 
 void sim_breaks_begin(struct sim *sim)
 {
-    if (!sim_has(&sim->config, SIM_BREAKS))
+    if (!sim_has(&sim->config, SIM_BREAKS) || sim_has(&sim->config, SIM_CLOGS))
         return;
     struct sim_item *item = ph_alloc(sizeof *item);
     item->act = break_one;

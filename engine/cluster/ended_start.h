@@ -1,0 +1,23 @@
+/*
+ * A start that finds a tombstone before it has heard its outcome. Its child was stopped by another
+ * request, or has ended by itself. The hub's actor only.
+ */
+#ifndef PH_ENGINE_CLUSTER_ENDED_START_H
+#define PH_ENGINE_CLUSTER_ENDED_START_H
+
+#include <stdbool.h>
+
+struct ph_cluster;
+struct ph_hub;
+struct ph_pending;
+
+/* May the outcome still come, although the child has ended by itself? A third node may pass the
+ * tombstone on while the stream of the child's node is slow. In that stream the outcome comes
+ * before the row of the end. */
+bool ph_ended_start_may_hear(const struct ph_hub *, const struct ph_pending *);
+
+/* Has the child ended by itself on a node that was lost, if only for a moment? Its tombstone came
+ * by way of others then, in a new session or from the node's journal, without the outcome. */
+bool ph_ended_start_is_unheard(struct ph_cluster *, const struct ph_pending *);
+
+#endif
