@@ -249,6 +249,28 @@ static void replacement_that_is_replaced_on_its_way_fails(void **state)
     fc_destroy(c);
 }
 
+/* A restart waits for a child that comes up on no node. The child is stopped amid a move, whose end
+ * is no success of the restart. */
+static void restart_of_a_child_that_is_stopped_on_its_way_fails(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "");
+    fc_start(c, 0, "p");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "p", "n1"), 1000), 0);
+    c->nodes[0]->slow = c->nodes[1]->slow = true;
+    struct ph_op *restart = fake_restart(fc_hub(c, 0), "p");
+    assert_int_equal(fc_wait(c, restart, 100), 1);
+    uint64_t starts = c->nodes[1]->starts;
+    (void)fc_pin(c, 0, "p", "n2");
+    for (unsigned i = 0; i < 1000 && c->nodes[1]->starts == starts; i++)
+        fc_run(c, 100);
+    assert_int_equal(c->nodes[1]->starts, starts + 1);
+    assert_int_equal(fake_code(restart), 1);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 2), "p"), 20000), 0);
+    assert_int_equal(fc_wait(c, restart, 5000), PH_ESUPERSEDED);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -264,6 +286,7 @@ int main(void)
         TEST(rollback_leaves_later_requests_alone),
         TEST(start_is_answered_after_a_move_that_is_put_off),
         cmocka_unit_test(replacement_that_is_replaced_on_its_way_fails),
+        cmocka_unit_test(restart_of_a_child_that_is_stopped_on_its_way_fails),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
