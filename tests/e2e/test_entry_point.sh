@@ -108,6 +108,7 @@ kill -TERM "$(pgrep -P "$LAST")"
 on_terminal='
 import os, pty, signal, sys
 signal.signal(signal.SIGQUIT, signal.SIG_DFL)
+os.setpgid(0, 0)
 master, slave = pty.openpty()
 os.set_inheritable(master, True)
 os.dup2(slave, 0)
@@ -116,6 +117,8 @@ os.execv(sys.argv[1], sys.argv[1:])'
 ulimit -c 0
 background quit python3 -c "$on_terminal" "$PROCHUB" node --name quit
 eventually grep -q 'is ready' "$DIR/quit.log"
+kill -TSTP "$LAST" # Ctrl-Z does not suspend it, since it would lose its children
+expect_code 0 timeout "$SOON" "$PROCHUB" attach --name quit -e status
 kill -QUIT "$LAST"
 eventually is_gone "$LAST"
 background quit1 unshare --user --map-root-user --pid --fork --kill-child --mount-proc \

@@ -9,6 +9,12 @@ expect_code 2 timeout "$SOON" "$PROCHUB" node -c "$FILE"
 has "conf:1:12: usage: unknown hub option 'shutdown.timeut'" "$DIR/err"
 node going -k -c "$FILE"
 
+# A file that it sources may have one.
+echo 'hub create main' >"$DIR/main"
+printf '%s\n' 'hub create x bad=1' 'source main' >"$DIR/sources"
+node sources -c "$DIR/sources"
+expect_code 0 on sources 'use main'
+
 # --check finds that and wrong settings, also in a file that is sourced.
 echo 'hub create x nosuch=1' >"$DIR/more"
 for line in 'node heartbeat=abc' 'node nosuch=1' 'hub create x partition=static' 'source more'; do
@@ -19,6 +25,7 @@ has '/more:1:12: ' "$DIR/err"
 
 # It leaves alone what may fail, what has variables, and what an option of the command line may complete.
 printf '%s\n' 'try hub create x bad=1' 'let t 5s' 'hub create y lock.timeout=$t' 'node join=tcp://127.0.0.1:1' >"$FILE"
+printf '%s\n' exit 'hub create z bad=1' >>"$FILE"
 expect_code 0 "$PROCHUB" node -c "$FILE" --check
 
 # With another hub the node starts, and does not advise to remove the journal of the one that has failed.

@@ -7,9 +7,10 @@ mkfifo "$DIR/may_end"
 cat >"$DIR/slow" <<END
 trap 'read line <$DIR/may_end; exit' TERM
 echo >>$DIR/starts
-cat
+while :; do read line; done
 END
 echo "start slow stdin=open shutdown=1h -- sh $DIR/slow" >"$DIR/conf"
+let_end() { timeout "$SOON" sh -c 'echo >"$0"' "$DIR/may_end"; }
 has_started() { [ "$(wc -l <"$DIR/starts")" = "$1" ]; }
 # waits NAME OPTION...: such a start says that it waits.
 waits()
@@ -27,11 +28,11 @@ kill -TERM "$LAST"
 expect_code 0 wait "$LAST"
 waits by_socket
 expect_code 0 has_started 1
-echo >"$DIR/may_end"
+let_end
 expect_code 0 wait "$old"
 eventually has_started 2
 kill -TERM "$LAST"
-echo >"$DIR/may_end"
+let_end
 expect_code 0 wait "$LAST"
 expect '' ls "$DIR/prochub"
 

@@ -1,5 +1,6 @@
 #include "tui/program/predecessor.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -9,6 +10,8 @@
 #include "ipc/control/control_socket.h"
 
 enum { PAUSE_MS = 20 };
+
+#define WAITS "the start waits for the node of process %d, which is ending"
 
 static pid_t ending_at_control(const struct ph_options *options)
 {
@@ -33,8 +36,9 @@ bool ph_predecessor_await(struct ph_program *program)
 {
     pid_t holder = find(program->options);
     if (holder && program->log)
-        ph_node_log_say(program->log, PH_LOG_NOTICE,
-                        "the start waits for the node of process %d, which is ending", (int)holder);
+        ph_node_log_say(program->log, PH_LOG_NOTICE, WAITS, (int)holder);
+    else if (holder) /* the console has not begun yet */
+        dprintf(STDERR_FILENO, "prochub: " WAITS "\n", (int)holder);
     for (; holder; holder = find(program->options)) {
         if (ph_program_signal(program))
             return false;

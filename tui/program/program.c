@@ -630,6 +630,8 @@ static void init(struct ph_program *program, struct ph_options *options)
     pthread_mutex_init(&program->lock, NULL);
     if (program->console)
         ph_signals_block_for_console();
+    else if (options->mode != PH_MODE_ATTACH && isatty(STDIN_FILENO) && isatty(STDOUT_FILENO))
+        ph_signals_block_suspend();
     ph_signals_init(&program->signals, options->mode == PH_MODE_ATTACH);
     ph_reloads_init(&program->reloads);
     ph_output_init(&program->output);

@@ -79,18 +79,24 @@ int ph_setup_read(const struct ph_script *script, struct ph_settings *settings, 
 int ph_setup_check_hubs(const struct ph_script *script, struct ph_script_error *error)
 {
     int rc = 0;
-    for (size_t i = 0; i < ph_script_count(script) && rc == 0; i++)
-        if (creates_hub(ph_script_at(script, i)))
-            rc = ph_configure_check_hub(ph_script_at(script, i), error);
+    for (size_t i = 0; i < ph_script_count(script) && rc == 0; i++) {
+        const struct ph_statement *statement = ph_script_at(script, i);
+        if (ph_word_is(&statement->words[0], "exit"))
+            break;
+        if (creates_hub(statement))
+            rc = ph_configure_check_hub(statement, error);
+    }
     return rc;
 }
 
 int ph_setup_check_some_hub(const struct ph_script *script, struct ph_script_error *error)
 {
-    for (size_t i = 0; i < ph_script_count(script); i++)
-        if (creates_hub(ph_script_at(script, i)) &&
-            ph_configure_check_hub(ph_script_at(script, i), error) == 0)
+    for (size_t i = 0; i < ph_script_count(script); i++) {
+        const struct ph_statement *statement = ph_script_at(script, i);
+        if (ph_word_is(&statement->words[0], "source") ||
+            (creates_hub(statement) && ph_configure_check_hub(statement, error) == 0))
             return 0;
+    }
     return ph_setup_check_hubs(script, error);
 }
 

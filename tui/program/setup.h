@@ -17,7 +17,7 @@ PH_MUST_CHECK int ph_setup_read(const struct ph_script *, struct ph_settings *, 
 
 /* Checks the options of the script's `hub create` lines, and returns the first error. */
 PH_MUST_CHECK int ph_setup_check_hubs(const struct ph_script *, struct ph_script_error *);
-/* The same, but there is no error if one of these lines may succeed. */
+/* The same, but there is no error if one of these lines may succeed, or a `source` may have one. */
 PH_MUST_CHECK int ph_setup_check_some_hub(const struct ph_script *, struct ph_script_error *);
 
 /* Creates the hub that --hub NAME[:KEY=VALUE,…] describes, with the handlers that a configuration

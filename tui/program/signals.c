@@ -49,6 +49,14 @@ void ph_signals_block_for_console(void)
     pthread_sigmask(SIG_BLOCK, &set, NULL);
 }
 
+void ph_signals_block_suspend(void)
+{
+    sigset_t set;
+    sigemptyset(&set);
+    sigaddset(&set, SIGTSTP);
+    pthread_sigmask(SIG_BLOCK, &set, NULL);
+}
+
 void ph_signals_block(void)
 {
     sigset_t set;

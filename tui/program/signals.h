@@ -30,6 +30,8 @@ struct ph_signals {
 void ph_signals_block(void);
 /* Before any thread, if a console will run: blocks SIGWINCH SIGQUIT SIGTSTP SIGCONT. */
 void ph_signals_block_for_console(void);
+/* Before any thread: Ctrl-Z does nothing. A node that is stopped loses its children. */
+void ph_signals_block_suspend(void);
 
 /* Before the program starts a child. `insists`: SIGINT and SIGTERM are told again after 2 s, for a
  * client whose node or reader does not answer. */
