@@ -111,10 +111,6 @@ bool ph_cluster_hand_over(struct ph_hub *hub)
     bool nobody = hub->fenced || (cluster->in_view < 2 && !admits);
     if (nobody && !hub->stopping)
         return false;
-    if (admits) { /* from now on the view passes the locks */
-        ph_view_decide_at(cluster, hub->now_ms);
-        ph_due_at_end(cluster, PH_DUE_REVIEW);
-    }
     if (!cluster->leaving) {
         ph_move_windows_end_soon(hub);
         cluster->leaving_ms = hub->now_ms;

@@ -17,9 +17,10 @@
  *   another member has that view   passes, since that member waits for this node before it starts
  *                                  anything
  *   a node that joins has it       passes under partition=majority, since that node's quorum counts
- *                                  this one already, and its lease would end
- *   this node ends                 all pass, since its locks end with it, and the nodes that wait
- *                                  may be the only ones to take its children
+ *                                  this one already, and its lease would end; also if that node
+ *                                  leaves, since it waits to hand its children over
+ *   this node ends                 passes if only the nodes that wait can take its children, once
+ *                                  they have answered
  *   this node is fenced            all pass, since the lock is that of the fence, which only a new
  *                                  view ends
  */
@@ -80,6 +81,38 @@ static bool is_shared(const struct ph_cluster *cluster, const bool *keep, bool o
             return true;
     }
     return false;
+}
+
+/* Does a node that joins by this view have it already, and leave? */
+static bool is_awaited_by_leaver(const struct ph_cluster *cluster, const bool *keep)
+{
+    for (uint16_t slot = 1; slot < cluster->count; slot++)
+        if (keep[slot] && cluster->members[slot]->leaving &&
+            cluster->members[slot]->view == hash_view(cluster, keep))
+            return true;
+    return false;
+}
+
+/* Does this node end, and need the nodes that join to take its children? They must have answered
+ * since, because one that has just died would count for the quorum from now on. */
+static bool needs_heirs(const struct ph_hub *hub, const bool *keep)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    for (uint16_t slot = 1; hub->stopping && slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        if (keep[slot] && (member->info.in_view ? ph_member_may_own(member)
+                                                : member->echoed_ms < cluster->leaving_ms))
+            return false;
+    }
+    return hub->stopping;
+}
+
+/* No lock delays a node that has not met the others, since it does nothing before. */
+static bool passes_locks(const struct ph_hub *hub, const bool *keep)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    return !cluster->met || is_shared(cluster, keep, by_majority(hub)) ||
+           is_awaited_by_leaver(cluster, keep) || needs_heirs(hub, keep);
 }
 
 /* May `keep` become the view now? */
@@ -174,7 +207,8 @@ void ph_cluster_review(struct ph_hub *hub)
     }
     ph_options_review(hub);
     ph_session_review_departures(hub);
-    bool due = hub->now_ms >= cluster->decide_ms || cluster->quorum.waits;
+    bool due = hub->now_ms >= cluster->decide_ms || cluster->quorum.waits ||
+               (hub->stopping && ph_cluster_holds_a_join(hub));
     cluster->review_ms = PH_NEVER;
     uint64_t row = own_row(hub);
     if (row != cluster->row_hash || cluster->rows_version != cluster->rows_seen) {
@@ -189,10 +223,7 @@ void ph_cluster_review(struct ph_hub *hub)
         cluster->decide_ms = PH_NEVER;
         if (ph_cluster_decide(hub, keep)) {
             cluster->view_wanted = !is_current(cluster, keep) && may_have(hub, keep);
-            /* No lock delays a node that has not met the others, since it does nothing before. */
-            cluster->view_shared =
-                cluster->view_wanted &&
-                (!cluster->met || hub->stopping || is_shared(cluster, keep, by_majority(hub)));
+            cluster->view_shared = cluster->view_wanted && passes_locks(hub, keep);
             cluster->loss_wanted = has_losses(cluster, keep);
         }
     }

@@ -297,7 +297,8 @@ static void rolling_restart_under_locks_keeps_states(void **state)
     }
 }
 
-/* The node that waits dies just then: the end waits for it no longer. */
+/* The node that waits dies just then. The end waits `dead-after` for its answer at most, and as
+ * long for its last messages. */
 static void end_outlives_the_node_that_waits(void **state)
 {
     (void)state;
@@ -305,9 +306,50 @@ static void end_outlives_the_node_that_waits(void **state)
         struct fake_cluster *c = create_with_one_waiting(1, "");
         uint64_t dead_after_ms = fc_hub(c, 0)->hub.cluster->dead_after_ms;
         fc_kill(c, 1, silent);
-        assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, 0)), dead_after_ms + 1000), 0);
+        assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, 0)), 2 * dead_after_ms + 1000), 0);
         fc_destroy(c);
     }
+}
+
+/* A member that stays takes the children, and its lock goes on keeping the new node out. */
+static void end_lets_nobody_in_beside_a_member(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_one_waiting(2, "");
+    c->pipes[0][1].stream_ms = 600; /* so that the waiting node answers meanwhile */
+    end_node(c, 0, fake_shutdown(fc_hub(c, 0)));
+    assert_int_equal(fc_local(c, 1), 30);
+    assert_int_equal(fc_members(c, 1)->in_view, 1);
+    fc_destroy(c);
+}
+
+/* A waiting node that has fallen silent is not let in, since the quorum would need it. */
+static void end_lets_no_silent_node_in(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_one_waiting(1, "partition=majority");
+    fc_kill(c, 1, true);
+    assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, 0)), 5000), 0);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "node_up"), 0);
+    fc_destroy(c);
+}
+
+/* The waiting node has a lock of its own, which must not keep the end waiting. */
+static void end_hands_over_to_a_locked_node(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(1, "");
+    fc_start(c, 0, "a-[0..29]");
+    lock_one(c, 0, false);
+    fc_begin(c, 1, "");
+    fc_run(c, 1000);
+    lock_one(c, 1, false);
+    fc_link_all(c);
+    fc_run(c, 3000);
+    assert_int_equal(fc_members(c, 1)->in_view, 1);
+    end_node(c, 0, fake_shutdown(fc_hub(c, 0)));
+    assert_born_on_first(c);
+    fc_destroy(c);
 }
 
 static void assert_refused_for_lock(struct fake_cluster *c, struct ph_op *op, const char *lock)
@@ -371,6 +413,9 @@ int main(void)
         cmocka_unit_test(end_hands_over_to_a_node_that_waits),
         cmocka_unit_test(rolling_restart_under_locks_keeps_states),
         cmocka_unit_test(end_outlives_the_node_that_waits),
+        cmocka_unit_test(end_lets_nobody_in_beside_a_member),
+        cmocka_unit_test(end_lets_no_silent_node_in),
+        cmocka_unit_test(end_hands_over_to_a_locked_node),
         cmocka_unit_test(refusals_name_the_lock_that_holds_a_join),
         LOCKS_TEST(leave_overtakes_no_held_request),
         cmocka_unit_test(node_that_waits_starts_no_replica),
