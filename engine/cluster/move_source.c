@@ -69,8 +69,9 @@ static void cancel_late(struct ph_hub *hub, struct ph_hub_timer *timer)
 
 static void prepare_late(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
-    ph_move_cancel(hub, ph_container_of(timer, struct ph_transfer, deadline),
-                   "the target has not prepared it in time, or was cut off");
+    struct ph_transfer *move = ph_container_of(timer, struct ph_transfer, deadline);
+    ph_move_time_prepared(move, false);
+    ph_move_cancel(hub, move, "the target has not prepared it in time, or was cut off");
 }
 
 /* The child is not killed, because its state would be lost: it continues here once it is saved. */
@@ -233,7 +234,8 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
     move->left = last;
     move->places = places;
     move->spread_anew = ph_entry_spread_to(entry) && ph_move_follows_change(hub, entry);
-    move->hot = !last && ph_move_is_hot(hub, entry, target) && !would_disturb(entry, target);
+    move->hot = !last && ph_move_is_hot(hub, entry, target) && !would_disturb(entry, target) &&
+                ph_move_time_allows_standby(hub, entry);
     if (last || (!move->hot && !has_to_ask(hub, entry, cluster->members[target]))) {
         hold_still(hub, move);
         return;
@@ -249,6 +251,7 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
 void ph_move_queue(struct ph_hub *hub, struct ph_transfer *move)
 {
     ph_move_disarm(hub, move);
+    ph_move_time_prepared(move, true);
     if (cancel_if_pointless(hub, move))
         return;
     move->ready = true;

@@ -72,6 +72,19 @@ void ph_move_time_failed(const struct ph_hub *hub, const struct ph_transfer *mov
         ph_entry_edit(move->entry)->resumed_ms = hub->now_ms;
 }
 
+void ph_move_time_prepared(const struct ph_transfer *move, bool in_time)
+{
+    if (move->hot && ph_entry_rare(move->entry)->unprepared == in_time)
+        ph_entry_edit(move->entry)->unprepared = !in_time;
+}
+
+/* A standby instance may never come, as when it waits for a lock that the active one holds. */
+bool ph_move_time_allows_standby(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const struct ph_member *self = hub->cluster->members[0];
+    return !ph_entry_rare(entry)->unprepared || !(self->leaving || self->info.overdue);
+}
+
 void ph_move_time_up(const struct ph_hub *hub, struct ph_entry *entry)
 {
     if (!ph_entry_has_rare(entry))
@@ -94,4 +107,5 @@ void ph_move_time_forget(struct ph_entry *entry)
         return;
     struct ph_rare *rare = ph_entry_edit(entry);
     rare->save_ms = rare->start_ms = rare->resumed_ms = 0;
+    rare->unprepared = false;
 }

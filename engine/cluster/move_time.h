@@ -26,6 +26,10 @@ bool ph_move_time_remains(const struct ph_hub *, const struct ph_transfer *);
 
 /* The move has failed, and the child is about to be resumed. */
 void ph_move_time_failed(const struct ph_hub *, const struct ph_transfer *);
+/* The target is ready for the move, or has missed its time for that. */
+void ph_move_time_prepared(const struct ph_transfer *, bool in_time);
+/* False after a late standby instance, if the node leaves or the deadline of its drain is over. */
+bool ph_move_time_allows_standby(const struct ph_hub *, const struct ph_entry *);
 /* An instance here is up. Only one that resumes is timed; any other makes that time void. */
 void ph_move_time_up(const struct ph_hub *, struct ph_entry *);
 /* A move begins, perhaps before the instance that resumes is up. */

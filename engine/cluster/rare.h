@@ -60,6 +60,7 @@ struct ph_rare {
     /* By move_time.c, after a move that has missed a time-out: */
     uint64_t save_ms, start_ms; /* what the child has needed here; 0: not known */
     uint64_t resumed_ms;        /* when it came back, until it is up */
+    bool unprepared;            /* its last standby instance did not come in time */
 
     /* By replicas.c, replica_stream.c: */
     struct ph_child *replica; /* on this node, or NULL */

@@ -126,6 +126,41 @@ static void move_to_a_replica_is_not_called_off(void **state)
     fc_destroy(c);
 }
 
+/* Lets a standby instance on the second node miss hot.child_timeout. */
+static void prepare_late(struct fake_cluster *c)
+{
+    unsigned before = aborts(c);
+    c->nodes[1]->slow = true;
+    for (unsigned ms = 0; ms < 60000 && aborts(c) == before; ms += 10)
+        fc_run(c, 10);
+    assert_int_equal(aborts(c), before + 1);
+    c->nodes[1]->slow = false;
+}
+
+/* A standby instance may wait for a lock of the active one. Hot tries would use up the time of a
+ * node that ends or leaves, or outlast the deadline of a drain. Without haste they go on. */
+static void urgent_move_is_cold_after_a_late_standby(void **state)
+{
+    enum { ENDS, LEAVES, OVERDUE, DRAINED, WAYS };
+    char id[16];
+    (void)state;
+    for (unsigned way = 0; way < WAYS; way++) {
+        struct fake_cluster *c = fc_create_settled(2, "migration=hot hot.child_timeout=1s");
+        fc_start_one(c, id);
+        struct ph_op *op = way == ENDS     ? fc_begin_end(c, 0)
+                           : way == LEAVES ? fc_leave(c, 0)
+                                           : fc_drain(c, 0, "n1", true);
+        if (way == OVERDUE)
+            ph_container_of(c->nodes[0]->posts_last, struct fc_post, next)
+                ->event->place.deadline_ms = 500;
+        prepare_late(c);
+        assert_int_equal(fc_wait(c, op, PH_MOVE_RETRY_MS + SOON_MS), 0);
+        assert_int_equal(c->nodes[1]->prepares, way == DRAINED ? 2 : 1);
+        assert_string_equal(fc_state(c, id), "born n1 n2");
+        fc_destroy(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -134,6 +169,7 @@ int main(void)
         cmocka_unit_test(refusal_holds_for_no_other_target),
         cmocka_unit_test(prepared_move_is_called_off_for_another_target),
         cmocka_unit_test(move_to_a_replica_is_not_called_off),
+        cmocka_unit_test(urgent_move_is_cold_after_a_late_standby),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
