@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <netinet/in.h>
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -540,6 +541,33 @@ static void stop_wins_over_a_save(void **state)
     contract_free_child(stage);
 }
 
+/* A job that is done must not run again elsewhere. It has not read `save` if that still waits for
+ * an answer, or lies in its socket. */
+static void end_before_the_save_is_read_is_unasked(void **state)
+{
+    static const char *const ends[] = {"exit 0", "echo ok >&3; exit 0",
+                                       "echo ok >&3; read -rn 1 s <&3; exit 0",
+                                       "echo ok >&3; read -r save <&3; exit 0"};
+    struct contract_stage *stage = *state;
+    char script[256];
+    for (size_t i = 0; i < PH_COUNT_OF(ends); i++) {
+        snprintf(script, sizeof script,
+                 "exec bash -c 'trap \"%s\" USR1; read -r role <&3; echo ok >&3; read -r mail <&3; "
+                 "sleep 1000 3>&- & echo busy; wait'",
+                 ends[i]);
+        contract_make_child(stage, real_shell_spec(script, "socket=yes"));
+        contract_start(stage);
+        cast(stage, "finish");
+        assert_true(eventually(has_said_something, stage->child, REAL_SOON_MS));
+        contract_order(stage, PH_ORDER_SAVE);
+        ph_child_order(stage->child,
+                       (struct ph_order){.type = PH_ORDER_SIGNAL, .signal_number = SIGUSR1});
+        contract_wait_downs(stage, 1);
+        assert_int_equal(contract_reports(stage).exit.unasked, i + 1 < PH_COUNT_OF(ends));
+        contract_free_child(stage);
+    }
+}
+
 /* A move allows for that time on its target. */
 static void time_of_the_last_start_is_known(void **state)
 {
@@ -654,6 +682,7 @@ int main(void)
         KIND(half_a_state_is_none),
         KIND(state_that_was_not_loaded_comes_back),
         KIND(stop_wins_over_a_save),
+        KIND(end_before_the_save_is_read_is_unasked),
         KIND(time_of_the_last_start_is_known),
         KIND(nonsense_is_an_end_with_its_reason),
         KIND(refused_cast_is_noted),

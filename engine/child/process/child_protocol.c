@@ -146,6 +146,7 @@ static void ask(struct ph_child_protocol *protocol, enum ph_child_protocol_state
                 const char *verb, const char *text, size_t length)
 {
     protocol->state = state;
+    protocol->unread = false;
     ph_line_put(&protocol->out, verb, text, length);
     flush(protocol);
 }
@@ -192,7 +193,7 @@ static void ask_message(struct ph_child_protocol *protocol)
     if (!box)
         return;
     protocol->box = box;
-    protocol->box_begun = protocol->box_unread = false;
+    protocol->box_begun = false;
     ask(protocol, PH_CHILD_PROTOCOL_MESSAGE_ASKED, box->op ? "call" : "cast", box->data,
         box->length);
 }
@@ -474,7 +475,7 @@ static bool hear(struct ph_child_protocol *protocol)
         take_lines(protocol);
         return true;
     }
-    protocol->box_unread |= got < 0 && errno == ECONNRESET; /* see note_unread */
+    protocol->unread |= got < 0 && errno == ECONNRESET; /* see note_unread */
     if (got == 0 || (errno != EAGAIN && errno != EINTR))
         lose(protocol);
     return false;
@@ -542,16 +543,23 @@ void ph_child_protocol_hear_out(struct ph_child_protocol *protocol)
 static void note_unread(struct ph_child_protocol *protocol)
 {
     int error = 0;
-    if (protocol->box && protocol->source.fd >= 0 &&
-        getsockopt(protocol->source.fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof error}) ==
-            0)
-        protocol->box_unread |= error == ECONNRESET;
+    if (protocol->source.fd >= 0 && getsockopt(protocol->source.fd, SOL_SOCKET, SO_ERROR, &error,
+                                               &(socklen_t){sizeof error}) == 0)
+        protocol->unread |= error == ECONNRESET;
+}
+
+bool ph_child_protocol_missed_save(struct ph_child_protocol *protocol)
+{
+    if (protocol->state != PH_CHILD_PROTOCOL_SAVE_ASKED)
+        return protocol->wants_save;
+    note_unread(protocol);
+    return protocol->unread || has_more(protocol);
 }
 
 /* Only once, because reading that very message may be what ends the program. */
 static bool may_repeat(struct ph_child_protocol *protocol)
 {
-    protocol->box_returned = protocol->box_unread && !protocol->box_returned;
+    protocol->box_returned = protocol->unread && !protocol->box_returned;
     return protocol->box_returned;
 }
 

@@ -70,6 +70,7 @@ struct ph_child_protocol {
     bool wants_copy;       /* the same for "copy" */
     bool forced, insists;  /* that save may not be put off; the program was told so */
     bool defers;           /* it has put a save off, and not consented since */
+    bool unread;           /* the program has ended without reading all of the last request */
     bool ending;           /* no more requests are sent */
     bool dismissed;        /* it has got its stop signal */
     struct ph_alarm hung;  /* timeout for the exit of a program that has closed its end */
@@ -78,8 +79,7 @@ struct ph_child_protocol {
 
     struct ph_message_box *box; /* the message that was not answered yet */
     bool box_begun;             /* a part of it was sent */
-    bool box_unread;            /* the program has ended without reading all of it */
-    bool box_returned;          /* so has the instance before */
+    bool box_returned;          /* the instance before has left it unread */
     struct ph_text out;         /* lines to send, from out_at on */
     size_t out_at;
     bool blocked;         /* the socket is full: wait for EPOLLOUT */
@@ -120,6 +120,8 @@ void ph_child_protocol_copy(struct ph_child_protocol *);
 void ph_child_protocol_merge(struct ph_child_protocol *, const void *state, size_t length);
 /* The program has ended: reads its last answers, and sends no more requests. */
 void ph_child_protocol_hear_out(struct ph_child_protocol *);
+/* The program has ended: was a save requested that it has not read? */
+bool ph_child_protocol_missed_save(struct ph_child_protocol *);
 /* Closes the connection. An open message is returned if the program has not read it, and
  * otherwise failed. NULL: there is none to return. `saved` stays. */
 struct ph_message_box *ph_child_protocol_close(struct ph_child_protocol *);

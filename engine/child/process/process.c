@@ -303,7 +303,8 @@ static void ended(struct ph_spawn *spawn, const struct ph_exit *exit)
         process->exit = (struct ph_exit){.how = process->failed_how, .value = PH_EFAILED};
         memcpy(process->exit.text, process->failed, sizeof process->failed);
     }
-    process->exit.unasked = !process->dismissed && !process->saving;
+    process->exit.unasked = !process->dismissed &&
+                            (!process->saving || ph_child_protocol_missed_save(&process->protocol));
     process->exit.unloadable = process->exit.unasked && fails_to_load(process);
     release(process);
     if (too_early)
