@@ -564,6 +564,20 @@ static void closed_socket_fails_the_program_later(void **state)
     assert_string_equal(stage->heard, "failed:PROCHUB_SOCKET: it closed it and goes on");
 }
 
+/* A line that came before a request was sent cannot answer it. `consent` may stand there. */
+static void surplus_answer_is_not_that_of_the_next_request(void **state)
+{
+    struct stage *stage = *state;
+    work(stage);
+    send_message(stage, PH_MESSAGE_CAST, "one");
+    send_message(stage, PH_MESSAGE_CAST, "two");
+    say_text(stage, "ok\nconsent\ncons");
+    assert_asked(stage, "cast one\ncast two\n");
+    assert_true(ph_child_protocol_save(&stage->protocol, false));
+    say_text(stage, "ent\nok\nok stray\n");
+    assert_string_equal(stage->heard, UNASKED("ok stray"));
+}
+
 #define PROTOCOL(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -583,6 +597,7 @@ int main(void)
         PROTOCOL(nonsense_fails_the_program),
         PROTOCOL(floods_are_bounded),
         PROTOCOL(closed_socket_fails_the_program_later),
+        PROTOCOL(surplus_answer_is_not_that_of_the_next_request),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -146,6 +146,7 @@ static void ask(struct ph_child_protocol *protocol, enum ph_child_protocol_state
                 const char *verb, const char *text, size_t length)
 {
     protocol->state = state;
+    protocol->just_asked = true;
     protocol->unread = false;
     ph_line_put(&protocol->out, verb, text, length);
     flush(protocol);
@@ -155,6 +156,7 @@ static void ask_with_state(struct ph_child_protocol *protocol, enum ph_child_pro
                            const char *verb, const char *bytes, size_t length)
 {
     protocol->state = state;
+    protocol->just_asked = true;
     protocol->state_verb = verb;
     protocol->state_at = bytes;
     protocol->state_left = length;
@@ -435,7 +437,7 @@ static void take_line(struct ph_child_protocol *protocol, char *bytes, size_t le
     protocol->unasked = unasked ? protocol->unasked + 1 : 0;
     if (unasked)
         consents(protocol);
-    else if (act && !has_more(protocol)) /* an answer must follow the whole request */
+    else if (act && !protocol->just_asked && !has_more(protocol)) /* it follows the whole request */
         act(protocol, &line);
     else
         fail_line(protocol, why ? why : "it answers what it was not asked", begin, shown);
@@ -471,6 +473,7 @@ static bool hear(struct ph_child_protocol *protocol)
     char bytes[READ_BYTES];
     ssize_t got = recv(protocol->source.fd, bytes, sizeof bytes, MSG_DONTWAIT);
     if (got > 0) {
+        protocol->just_asked = false;
         ph_text_append(&protocol->in, bytes, (size_t)got);
         take_lines(protocol);
         return true;

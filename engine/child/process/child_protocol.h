@@ -70,6 +70,7 @@ struct ph_child_protocol {
     bool wants_copy;       /* the same for "copy" */
     bool forced, insists;  /* that save may not be put off; the program was told so */
     bool defers;           /* it has put a save off, and not consented since */
+    bool just_asked;       /* nothing was read since the last request, so no line answers it */
     bool unread;           /* the program has ended without reading all of the last request */
     bool ending;           /* no more requests are sent */
     bool dismissed;        /* it has got its stop signal */
