@@ -568,6 +568,58 @@ static void end_before_the_save_is_read_is_unasked(void **state)
     }
 }
 
+static void start_with(struct contract_stage *stage, struct ph_text *state)
+{
+    contract_order_state(stage, PH_ORDER_LOAD, state);
+    contract_start(stage);
+}
+
+/* One that is to be saved before it has taken its role is stopped, and is not asked for its state.
+ * That holds also if it takes the role while it ends. */
+static void loaded_state_comes_back_until_it_works(void **state)
+{
+    static const char *const ends[] = {"exit 0", "echo ok >&3; exit 0"};
+    struct contract_stage *stage = *state;
+    char script[256];
+    for (size_t i = 0; i < PH_COUNT_OF(ends); i++) {
+        struct ph_text text = PH_TEXT_INIT;
+        snprintf(script, sizeof script,
+                 "trap '%s' TERM; while read -r verb text; do case $verb in load) echo ok >&3 ;; "
+                 "role) echo hangs ;; esac; done <&3",
+                 ends[i]);
+        ph_text_put(&text, "precious");
+        contract_make_child(stage, real_shell_spec(script, "socket=yes"));
+        start_with(stage, &text);
+        assert_true(eventually(has_said_something, stage->child, REAL_SOON_MS));
+        contract_order(stage, PH_ORDER_SAVE);
+        contract_wait_downs(stage, 1);
+        text = contract_take_saved(stage);
+        assert_string_equal(ph_text_str(&text), "precious");
+        ph_text_fini(&text);
+        contract_free_child(stage);
+    }
+}
+
+/* The next instance gets the state. If that one fails in the same way, the loss is noted. */
+static void state_outlives_one_failed_role(void **state)
+{
+    static const char script[] = "while read -r verb text; do case $verb in load) echo ok ;; "
+                                 "role) exit 1 ;; esac; done <&3 >&3";
+    struct contract_stage *stage = *state;
+    struct ph_text text = PH_TEXT_INIT;
+    ph_text_put(&text, "precious");
+    contract_make_child(stage, real_shell_spec(script, "socket=yes"));
+    for (unsigned life = 1; life <= 2; life++) {
+        start_with(stage, &text);
+        contract_wait_downs(stage, life);
+        text = contract_take_saved(stage);
+        assert_string_equal(ph_text_str(&text), life == 1 ? "precious" : "");
+        assert_int_equal(contract_reports(stage).notes, life - 1);
+        assert_false(contract_reports(stage).exit.unloadable);
+    }
+    contract_free_child(stage);
+}
+
 /* A move allows for that time on its target. */
 static void time_of_the_last_start_is_known(void **state)
 {
@@ -683,6 +735,8 @@ int main(void)
         KIND(state_that_was_not_loaded_comes_back),
         KIND(stop_wins_over_a_save),
         KIND(end_before_the_save_is_read_is_unasked),
+        KIND(loaded_state_comes_back_until_it_works),
+        KIND(state_outlives_one_failed_role),
         KIND(time_of_the_last_start_is_known),
         KIND(nonsense_is_an_end_with_its_reason),
         KIND(refused_cast_is_noted),

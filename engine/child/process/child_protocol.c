@@ -264,6 +264,8 @@ static void standby(struct ph_child_protocol *protocol, const struct ph_line *li
 static void works(struct ph_child_protocol *protocol, const struct ph_line *line)
 {
     (void)line;
+    if (!protocol->dismissed) /* otherwise it will not be asked for its state */
+        ph_text_fini(&protocol->load);
     protocol->state = PH_CHILD_PROTOCOL_WORKS;
     protocol->calls->works(protocol);
     ph_child_protocol_pump(protocol);
@@ -287,7 +289,7 @@ static void refuses_role(struct ph_child_protocol *protocol, const struct ph_lin
 static void loaded(struct ph_child_protocol *protocol, const struct ph_line *line)
 {
     (void)line;
-    ph_text_fini(&protocol->load);
+    protocol->loaded = true;
     ask_active(protocol, PH_CHILD_PROTOCOL_WORK_ASKED);
 }
 
@@ -527,7 +529,7 @@ int ph_child_protocol_open(struct ph_child_protocol *protocol, int fd)
 {
     ph_assert(protocol->state == PH_CHILD_PROTOCOL_CLOSED);
     protocol->wants_save = protocol->wants_copy = protocol->defers = false;
-    protocol->ending = protocol->dismissed = protocol->blocked = false;
+    protocol->ending = protocol->dismissed = protocol->blocked = protocol->loaded = false;
     protocol->unasked = 0;
     ph_text_fini(&protocol->saved);
     return ph_loop_add(protocol->loop, &protocol->source, fd, EPOLLIN);
