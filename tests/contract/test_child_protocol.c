@@ -578,6 +578,22 @@ static void surplus_answer_is_not_that_of_the_next_request(void **state)
     assert_string_equal(stage->heard, UNASKED("ok stray"));
 }
 
+/* A socket that was shut down for reading is always writable, and takes nothing. The node must not
+ * wait for room in it. The message is left for the next instance. */
+static void program_that_reads_no_more_is_failed(void **state)
+{
+    struct stage *stage = *state;
+    work(stage);
+    assert_int_equal(shutdown(stage->program, SHUT_RD), 0);
+    send_message(stage, PH_MESSAGE_CAST, "one");
+    for (int i = 0; i < TURNS && !*stage->heard; i++)
+        ph_loop_turn(&stage->loop, 100);
+    assert_string_equal(stage->heard, "failed:PROCHUB_SOCKET: it closed it and goes on");
+    struct ph_message_box *back = ph_child_protocol_close(&stage->protocol);
+    assert_non_null(back);
+    ph_message_box_destroy(back, 0, NULL);
+}
+
 #define PROTOCOL(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -598,6 +614,7 @@ int main(void)
         PROTOCOL(floods_are_bounded),
         PROTOCOL(closed_socket_fails_the_program_later),
         PROTOCOL(surplus_answer_is_not_that_of_the_next_request),
+        PROTOCOL(program_that_reads_no_more_is_failed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

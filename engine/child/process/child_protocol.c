@@ -60,10 +60,10 @@ static void hung(struct ph_alarm *alarm)
                  "it closed it and goes on");
 }
 
-/* The program has closed its end. Unless it is ending already, it must exit soon. */
-static void lose(struct ph_child_protocol *protocol)
+/* The program has closed its end, or one direction of it. Unless it is ending already, it must exit
+ * soon. */
+static void await_exit(struct ph_child_protocol *protocol)
 {
-    ph_loop_remove(protocol->loop, &protocol->source);
     if (!protocol->ending && !protocol->dismissed)
         ph_alarm_limit(protocol->loop, &protocol->hung, HUNG_MS, HUNG_MS);
 }
@@ -105,20 +105,20 @@ static void fill(struct ph_child_protocol *protocol)
     protocol->state_verb = NULL;
 }
 
-/* Sends what the socket takes. Returns false if it takes nothing. */
-static bool send_some(struct ph_child_protocol *protocol)
+/* Sends what the socket takes. Returns 0 or -errno. */
+static int send_some(struct ph_child_protocol *protocol)
 {
     ssize_t sent = send(protocol->source.fd, protocol->out.data + protocol->out_at,
                         protocol->out.length - protocol->out_at, MSG_NOSIGNAL | MSG_DONTWAIT);
-    if (sent <= 0)
-        return sent < 0 && errno == EINTR;
+    if (sent < 0)
+        return errno == EINTR ? 0 : -errno;
     protocol->box_begun = true;
     protocol->out_at += (size_t)sent;
     if (protocol->out_at == protocol->out.length) {
         empty(&protocol->out);
         protocol->out_at = 0;
     }
-    return true;
+    return 0;
 }
 
 static uint32_t events_of(const struct ph_child_protocol *protocol)
@@ -128,14 +128,16 @@ static uint32_t events_of(const struct ph_child_protocol *protocol)
 
 static void flush(struct ph_child_protocol *protocol)
 {
+    int rc = 0;
     if (protocol->source.fd < 0)
         return;
-    for (int i = 0; i < SENDS_PER_TURN && has_more(protocol); i++) {
+    for (int i = 0; i < SENDS_PER_TURN && rc == 0 && has_more(protocol); i++) {
         fill(protocol);
-        if (!send_some(protocol))
-            break;
+        rc = send_some(protocol);
     }
-    if (protocol->blocked != has_more(protocol)) {
+    if (rc == -EPIPE) /* such a socket is always writable, so EPOLLOUT would come without end */
+        await_exit(protocol);
+    if (protocol->blocked != (has_more(protocol) && rc != -EPIPE)) {
         protocol->blocked = !protocol->blocked;
         if (!protocol->pause.link)
             ph_loop_modify(protocol->loop, &protocol->source, events_of(protocol));
@@ -481,8 +483,10 @@ static bool hear(struct ph_child_protocol *protocol)
         return true;
     }
     protocol->unread |= got < 0 && errno == ECONNRESET; /* see note_unread */
-    if (got == 0 || (errno != EAGAIN && errno != EINTR))
-        lose(protocol);
+    if (got == 0 || (errno != EAGAIN && errno != EINTR)) {
+        ph_loop_remove(protocol->loop, &protocol->source);
+        await_exit(protocol);
+    }
     return false;
 }
 
