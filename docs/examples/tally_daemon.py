@@ -9,6 +9,7 @@ Each client sends a line and gets the number of lines so far. The number is kept
 stored with the node under the name `state`.
 """
 import array
+import contextlib
 import os
 import signal
 import socket
@@ -44,7 +45,8 @@ def main():
     notify("READY=1\nSTATUS=at %d" % count)
     while True:
         client, _ = listener.accept()
-        with client, client.makefile("rwb") as lines:
+        # A client may leave without reading its answers.
+        with contextlib.suppress(ConnectionError), client, client.makefile("rwb") as lines:
             for _ in lines:
                 count += 1
                 os.pwrite(state, b"%d" % count, 0)

@@ -85,6 +85,19 @@ wait "$CLIENT" || fail "the client: $(cat "$DIR/client.log")"
 has '^refused 0 last [1-9]' "$DIR/client.out"
 LAST_COUNT=$(sed 's/.* //' "$DIR/client.out")
 
+# A client that resets its connection does not end the daemon.
+RESTARTED=$(on n1 'history t' | grep -c child_exited)
+python3 - "$PORT" <<'END' || fail "no answer after a client that left early"
+import socket, struct, sys
+address = ("127.0.0.1", int(sys.argv[1]))
+with socket.create_connection(address) as early:
+    early.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+with socket.create_connection(address, 30) as client:
+    client.shutdown(socket.SHUT_WR)
+    client.recv(1)
+END
+expect "$RESTARTED" grep -c child_exited <(on n1 'history t')
+
 # On another node of the same machine: what was saved here is loaded there.
 node n2 --listen 'tcp://127.0.0.1:*' --join "$SEED"
 expect_code 0 on n1 'wait nodes = 2' 'wait settled = true'
