@@ -620,6 +620,22 @@ static void state_outlives_one_failed_role(void **state)
     contract_free_child(stage);
 }
 
+/* The limit for notes that a program can cause at will does not hold for the reason of its end. */
+static void refused_casts_do_not_hide_a_failure(void **state)
+{
+    static const char script[] = "while read -r verb text; do case $verb in role) echo ok ;; "
+                                 "cast) echo error no ;; *) echo hello ;; esac; done <&3 >&3";
+    struct contract_stage *stage = *state;
+    contract_make_child(stage, real_shell_spec(script, "socket=yes"));
+    contract_start(stage);
+    for (unsigned i = 0; i < 2 * PH_PROCESS_NOTES_MAX; i++)
+        cast(stage, "dance");
+    assert_answer(call(stage, "get"), PH_EFAILED, "the child ended before it answered");
+    contract_wait_downs(stage, 1);
+    assert_int_equal(contract_reports(stage).notes, PH_PROCESS_NOTES_MAX + 1);
+    contract_free_child(stage);
+}
+
 /* A move allows for that time on its target. */
 static void time_of_the_last_start_is_known(void **state)
 {
@@ -737,6 +753,7 @@ int main(void)
         KIND(end_before_the_save_is_read_is_unasked),
         KIND(loaded_state_comes_back_until_it_works),
         KIND(state_outlives_one_failed_role),
+        KIND(refused_casts_do_not_hide_a_failure),
         KIND(time_of_the_last_start_is_known),
         KIND(nonsense_is_an_end_with_its_reason),
         KIND(refused_cast_is_noted),

@@ -247,9 +247,9 @@ static void tell_end(struct ph_process *process)
     struct ph_text state;
     if (process->saves && process->speaks && ph_process_protocol_take_saved(process, &state)) {
         if (!state.length && ph_fdstore_find(&process->store, PH_FD_STATE) >= 0)
-            ph_process_note(process, "state_lost",
-                            "the descriptor 'state' does not move: with socket=yes a program "
-                            "answers `save` with its state");
+            ph_kind_note(process->child, "state_lost",
+                         "the descriptor 'state' does not move: with socket=yes a program "
+                         "answers `save` with its state");
         ph_process_fds_drop(process);
         told_saved(process, &state);
     } else if (process->saves && !process->speaks) {

@@ -77,7 +77,7 @@ int ph_process_listen(struct ph_process *process, struct ph_exit *failure)
         return ph_exec_failure(failure, -rc, "cannot listen on '%.100s': %s", process->spec->listen,
                                strerror(-rc));
     ph_listen_describe(&process->listener, where);
-    ph_process_note(process, "listening", "%s", where);
+    ph_kind_note(process->child, "listening", where);
     return 0;
 }
 

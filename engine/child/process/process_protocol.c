@@ -123,7 +123,7 @@ static void protocol_failed(struct ph_child_protocol *protocol, enum ph_exit_how
                             const char *why)
 {
     if (how == PH_EXIT_FAILED)
-        ph_process_note(of_protocol(protocol), "socket_failed", "%s", why);
+        ph_kind_note(of_protocol(protocol)->child, "socket_failed", why);
     ph_process_fail(of_protocol(protocol), how, "%s", why);
 }
 

@@ -7,6 +7,8 @@
 #include "engine/child/process/monitor_inside.h"
 #include "engine/child/process/process.h"
 
+/* For notes that an instance can cause again and again. Those that it causes only once go by
+ * ph_kind_note, so that the limit does not hide them. */
 void ph_process_note(struct ph_process *process, const char *type, const char *format, ...)
 {
     uint64_t now_ms = ph_now_ms();

@@ -59,7 +59,9 @@ static const char *why_not(int rc)
 
 static enum ph_process_copy cannot_save(struct ph_process *process, int rc)
 {
-    ph_process_note(process, "state_lost", "the stored state cannot be read: %s", why_not(rc));
+    char why[200];
+    snprintf(why, sizeof why, "the stored state cannot be read: %s", why_not(rc));
+    ph_kind_note(process->child, "state_lost", why);
     ph_memcopy_end(&process->copy);
     return PH_PROCESS_COPY_FAILED;
 }
