@@ -636,6 +636,25 @@ static void refused_casts_do_not_hide_a_failure(void **state)
     contract_free_child(stage);
 }
 
+/* Otherwise a later instance that is saved before it is executed would report that old state. */
+static void state_of_a_stopped_save_is_dropped(void **state)
+{
+    static const char script[] = "trap '' TERM; while read -r verb text; do "
+                                 "[ $verb != save ] || echo state old; echo ok; "
+                                 "done <&3 >&3; echo over; exec sleep 1000";
+    struct contract_stage *stage = *state;
+    contract_make_child(stage, real_shell_spec(script, "socket=yes"));
+    contract_start(stage);
+    contract_wait_ups(stage, 1);
+    contract_order(stage, PH_ORDER_SAVE);
+    assert_true(eventually(has_said_something, stage->child, REAL_SOON_MS));
+    contract_order(stage, PH_ORDER_STOP);
+    contract_order(stage, PH_ORDER_KILL);
+    contract_wait_downs(stage, 1);
+    assert_null(ph_child_process_rcu(stage->child)->protocol.saved.data);
+    contract_free_child(stage);
+}
+
 /* A move allows for that time on its target. */
 static void time_of_the_last_start_is_known(void **state)
 {
@@ -754,6 +773,7 @@ int main(void)
         KIND(loaded_state_comes_back_until_it_works),
         KIND(state_outlives_one_failed_role),
         KIND(refused_casts_do_not_hide_a_failure),
+        KIND(state_of_a_stopped_save_is_dropped),
         KIND(time_of_the_last_start_is_known),
         KIND(nonsense_is_an_end_with_its_reason),
         KIND(refused_cast_is_noted),

@@ -160,6 +160,7 @@ static void told_saved(struct ph_process *process, struct ph_text *state)
 static void told_down(struct ph_process *process)
 {
     process->stage = PH_PROCESS_IDLE;
+    ph_text_fini(&process->protocol.saved); /* a stop has overtaken the save */
     struct ph_text unused = ph_text_take(&process->load);
     ph_kind_down(process->child, process->instance, &process->exit, &unused);
 }
