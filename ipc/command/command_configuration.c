@@ -110,6 +110,8 @@ int ph_command_reload(struct ph_session *session, const struct ph_args *args)
     if (rc < 0)
         return rc;
     session->place.reload(session->place.reload_arg, &reload);
+    if (reload.code && reload.keys.code) /* a command has only one error */
+        ph_text_printf(&reload.notes, "prochub: %s\n", reload.keys.text);
     say_notes(session, &reload);
     if (reload.code && !ph_session_is_json(session))
         (void)!answer_reload(session, &reload); /* the other lines were applied */
@@ -119,6 +121,8 @@ int ph_command_reload(struct ph_session *session, const struct ph_args *args)
                                              : "not all of the configuration was applied");
     else
         rc = answer_reload(session, &reload);
+    if (rc >= 0 && reload.keys.code)
+        rc = ph_session_error(session, NULL, PH_EFAILED, "%s", reload.keys.text);
     ph_text_fini(&reload.notes);
     ph_text_fini(&reload.changes);
     return rc;

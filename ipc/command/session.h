@@ -36,6 +36,7 @@ struct ph_reload {
     bool refused;           /* nothing was changed */
     struct ph_text notes;   /* the errors, as they were printed */
     struct ph_text changes; /* rows (changes.h) */
+    struct ph_error keys;   /* why the keys were not read again; `code` is not about them */
 };
 
 /* The links of the node of a program, which may start while there are sessions. They stay until the

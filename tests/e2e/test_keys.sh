@@ -44,10 +44,18 @@ eventually on plain1 'assert nodes = 2'
 expect_code 0 on n2 "join $PLAIN_AT"
 eventually says n2 nodes 'is that of the node there, or it has no keys'
 
-# A broken file of keys fails a reload that has a configuration, too.
+# A broken file of keys fails a reload that has a configuration, too. The configuration is
+# applied and answered as usual; if it is broken as well, both are said.
 echo "revoke $KEY2" >k1/allowed/typo.pub
 expect_code 1 on n1 reload
+has 'failed: .*typo.pub:1: that is no key' err
+expect_code 1 "$PROCHUB" attach --name n1 -o jsonl -e reload
+has '"t":"reloaded"' out
+echo nonsense >empty.conf
+expect_code 1 on n1 reload
 has 'typo.pub:1: that is no key' err
+has 'the configuration is broken' err
+: >empty.conf
 rm k1/allowed/typo.pub
 expect_code 0 on n1 reload
 

@@ -45,10 +45,9 @@ static void read_again(void *arg, struct ph_reload *reload)
     struct ph_program *program = arg;
     struct ph_configure configure = configure_of(program, &reload->notes);
     struct ph_text path = PH_TEXT_INIT;
-    struct ph_error error = {0};
     ph_service_reloading(program->service);
-    if (ph_node_refresh(program->node, &error) < 0)
-        ph_program_note(program, PH_LOG_ERROR, error.text);
+    if (ph_node_refresh(program->node, &reload->keys) < 0)
+        ph_program_note(program, PH_LOG_ERROR, reload->keys.text);
     if (reload->file)
         ph_text_put(&path, reload->file);
     if (reload->file || ph_configuration_file(program->lines, &path)) {
@@ -59,11 +58,7 @@ static void read_again(void *arg, struct ph_reload *reload)
                         "reload: there is no configuration file (-c) to run again");
         reload->code = ph_run_exit_code(PH_EREFUSED);
     }
-    if (error.code) {
-        ph_text_printf(&reload->notes, "prochub: %s\n", error.text);
-        reload->code = reload->code ? reload->code : ph_run_exit_code(PH_EFAILED);
-    }
-    ph_service_reloaded(program->service, error.code || (path.length && reload->code));
+    ph_service_reloaded(program->service, reload->keys.code || (path.length && reload->code));
     ph_text_fini(&path);
 }
 
