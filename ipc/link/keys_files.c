@@ -16,7 +16,10 @@
 #include "ipc/link/keys.h"
 #include "ipc/link/keys_inside.h"
 
-enum { FILE_BYTES_MAX = 64 * 1024 };
+enum {
+    FIRST_READ_BYTES = 4096,
+    FILE_BYTES_MAX = 256 * PH_KEYS_MAX, /* one name may have all keys, each with a comment */
+};
 
 static const char revoked_word[] = "revoked";
 
@@ -50,20 +53,26 @@ static int write_file(const char *path, const char *text, size_t length, mode_t 
     return rc ? ph_error_set(error, rc, "%s: %s", path, strerror(-rc)) : 0;
 }
 
+/* The text grows only when it is full, so that no copy of a secret key stays in freed memory. */
 static int read_file(const char *path, struct ph_text *text, struct ph_error *error)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t got = -1;
-    if (fd >= 0) {
-        ph_text_resize(text, FILE_BYTES_MAX);
-        got = read(fd, text->data, FILE_BYTES_MAX);
+    ssize_t got = fd < 0 ? -1 : 1;
+    size_t length = 0;
+    while (got > 0 && length <= FILE_BYTES_MAX) {
+        if (length == text->length)
+            ph_text_resize(text, 2 * length + FIRST_READ_BYTES);
+        got = read(fd, text->data + length, text->length - length);
+        length += got > 0 ? (size_t)got : 0;
     }
     int rc = got < 0 ? -errno : 0;
     if (fd >= 0)
         close(fd);
     if (rc)
         return ph_error_set(error, rc, "%s: %s", path, strerror(-rc));
-    ph_text_resize(text, (size_t)got);
+    if (length > FILE_BYTES_MAX)
+        return ph_error_set(error, PH_ELIMIT, "%s: more than %d bytes", path, FILE_BYTES_MAX);
+    ph_text_resize(text, length);
     return 0;
 }
 

@@ -101,3 +101,14 @@ done
 # A node that revokes its own keys says what that means.
 expect_code 0 on n1 'key revoke n1'
 has 'that is this node' err
+
+# One file can have the whole list, also when it is revoked. A file that is too long is not cut.
+"$PROCHUB" keygen full >/dev/null || fail "keygen"
+printf '%042dA\n' {1..4095} >full/allowed/w.pub
+node full --keys full --listen "$ANY"
+expect_code 0 on full 'key revoke w'
+expect 4095 grep -c revoked full/allowed/w.pub
+expect_code 0 on full reload
+printf "%1048576s\nrevoked $KEY4\n" '' >full/allowed/long.pub
+expect_code 1 on full reload
+has 'long.pub: more than 1048576 bytes' err
