@@ -70,16 +70,17 @@ int ph_command_invite(struct ph_session *session, const struct ph_args *args)
                              PH_VALUES(PH_STR("invitation", invitation), PH_STR("name", name)));
 }
 
-/* The other nodes are told also if the write fails, because the change holds here already. */
-static int save_and_tell(struct ph_session *session, const struct ph_word *name)
+/* The other nodes are told also if the write fails, because the change holds here already.
+ * `known`: the command has changed nothing, and so a node that may not write has nothing to do. */
+static int save_and_tell(struct ph_session *session, const struct ph_word *name, bool known)
 {
     struct ph_links *links = ph_session_links(session);
     struct ph_error error = {0};
     int rc = ph_keys_save_name(ph_links_keys(links), name->text, &error);
     ph_links_keys_changed(links);
-    if (rc == 0)
+    if (rc == 0 || (known && ph_keys_is_denied(rc)))
         return 0;
-    return ph_session_error(session, name, rc == PH_EUSAGE ? PH_EFAILED : rc,
+    return ph_session_error(session, name, PH_EFAILED,
                             "the change holds, but this node has yet to write it: %s", error.text);
 }
 
@@ -105,7 +106,7 @@ int ph_command_key_allow(struct ph_session *session, const struct ph_args *args)
     int changed = ph_keys_set(keys, args->words[0]->text, &key, false, &error);
     if (changed < 0)
         return ph_session_error(session, args->words[0], changed, "%s", error.text);
-    rc = save_and_tell(session, args->words[0]);
+    rc = save_and_tell(session, args->words[0], changed == 0);
     return rc < 0 ? rc : say_changed(session, (uint64_t)changed);
 }
 
@@ -136,7 +137,7 @@ int ph_command_key_revoke(struct ph_session *session, const struct ph_args *args
     for (size_t i = 0; i < revocation.count && rc >= 0; i++)
         rc = ph_keys_set(keys, revocation.name, &revocation.keys[i], true, &error);
     ph_free(revocation.keys);
-    int saved = save_and_tell(session, args->words[0]);
+    int saved = save_and_tell(session, args->words[0], false);
     if (saved < 0)
         return saved;
     if (rc < 0)

@@ -53,13 +53,18 @@ struct ph_keys;
 PH_MUST_CHECK int ph_keys_open(const char *directory, const char *name, struct ph_keys **,
                                struct ph_error *);
 void ph_keys_close(struct ph_keys *);
-/* Reads the list again. Revoked keys stay, and so do keys that are not written yet: call
- * ph_keys_save afterwards. If a file is wrong, or allowed/ has gone, nothing changes. */
+/* Reads the list again. Revoked keys stay, and so do keys that are not written yet, unless their
+ * write was denied: call ph_keys_save afterwards. If a file is wrong, or allowed/ has gone, nothing
+ * changes. */
 PH_MUST_CHECK int ph_keys_reload(struct ph_keys *, struct ph_error *);
 /* Adds the changes of the list to the files, or to that of one name. Edits in them stay. What a
- * file does not take, also because it is wrong, is left for the next call. */
+ * file does not take, also because it is wrong, is left for the next call. The result is a denial
+ * only if all failures are. */
 PH_MUST_CHECK int ph_keys_save(struct ph_keys *, struct ph_error *);
 PH_MUST_CHECK int ph_keys_save_name(struct ph_keys *, const char *name, struct ph_error *);
+/* Does that result of a save mean that the node may not write? Then somebody else keeps the files.
+ */
+bool ph_keys_is_denied(int rc);
 
 /* ---- The list -------------------------------------------------------------------------------- */
 

@@ -183,7 +183,7 @@ static int replace_locked(struct ph_keys *keys, struct ph_key_list *list, struct
     struct ph_key_list before = keys->list;
     for (size_t i = 0; i < before.count; i++) {
         struct ph_allowed kept = before.all[i];
-        if (!kept.revoked && !kept.unsaved)
+        if (!kept.revoked && (!kept.unsaved || kept.denied))
             continue;
         kept.unsaved = true;
         ph_key_list_unite(list, &kept);
@@ -242,15 +242,22 @@ static struct ph_key_list unsaved_of(struct ph_keys *keys, const char *name)
     return news;
 }
 
+bool ph_keys_is_denied(int rc)
+{
+    return rc == -EACCES || rc == -EPERM || rc == -EROFS;
+}
+
 /* A key that was revoked while it was written is still unsaved. */
-static void mark_saved(struct ph_keys *keys, const struct ph_allowed *saved)
+static void mark_result(struct ph_keys *keys, const struct ph_allowed *saved, int rc)
 {
     pthread_mutex_lock(&keys->lock);
     for (size_t i = 0; i < keys->list.count; i++) {
         struct ph_allowed *known = &keys->list.all[i];
         if (memcmp(&known->key, &saved->key, sizeof saved->key) == 0 &&
-            known->revoked == saved->revoked && strcmp(known->name, saved->name) == 0)
-            known->unsaved = false;
+            known->revoked == saved->revoked && strcmp(known->name, saved->name) == 0) {
+            known->unsaved = rc != 0;
+            known->denied = ph_keys_is_denied(rc);
+        }
     }
     pthread_mutex_unlock(&keys->lock);
 }
@@ -287,8 +294,8 @@ int ph_keys_save_name(struct ph_keys *keys, const char *name, struct ph_error *e
     pthread_mutex_lock(&keys->files);
     struct ph_key_list news = unsaved_of(keys, name);
     int rc = news.count ? add_to_file(keys->directory, name, &news, error) : 0;
-    for (size_t i = 0; rc == 0 && i < news.count; i++)
-        mark_saved(keys, &news.all[i]);
+    for (size_t i = 0; i < news.count; i++)
+        mark_result(keys, &news.all[i], rc);
     pthread_mutex_unlock(&keys->files);
     ph_free(news.all);
     return rc;
@@ -299,8 +306,9 @@ int ph_keys_save(struct ph_keys *keys, struct ph_error *error)
     char name[PH_NAME_MAX + 1] = "";
     int last = 0;
     while (next_unsaved(keys, name)) {
-        int rc = ph_keys_save_name(keys, name, error);
-        last = rc ? rc : last;
+        bool stands = last && !ph_keys_is_denied(last);
+        int rc = ph_keys_save_name(keys, name, stands ? NULL : error);
+        last = rc && !stands ? rc : last;
     }
     return last;
 }

@@ -11,6 +11,7 @@ struct ph_allowed {
     struct ph_key key;
     bool revoked;
     bool unsaved; /* the file of that name lacks this */
+    bool denied;  /* the last attempt to add it there has failed with ph_keys_is_denied */
 };
 
 struct ph_key_list {

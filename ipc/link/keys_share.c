@@ -53,7 +53,7 @@ static void take_result(struct ph_keys_share *share, struct ph_node *node, uint6
     if (share->rc && !share->failed)
         ph_node_each_hub(node, note_failure, share->error.text);
     share->failed = share->rc != 0;
-    if (share->failed && !share->due) {
+    if (share->failed && !ph_keys_is_denied(share->rc) && !share->due) {
         share->due = true;
         share->again_ms = now_ms + WRITE_AGAIN_MS;
     }

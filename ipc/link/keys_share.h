@@ -5,7 +5,8 @@
  *
  * A frame is the byte PH_KEYS_FRAME and the packed list. A list with news is written to the disk by
  * a thread of its own, since a disk may take its time and the links' thread has none. A write that
- * fails is said with the event `keys_unsaved`, and repeated until it succeeds.
+ * fails is said with the event `keys_unsaved`, and repeated until it succeeds. One that is denied
+ * waits for the next change.
  *
  * Only for the links' thread.
  */

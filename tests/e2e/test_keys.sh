@@ -112,3 +112,35 @@ expect_code 0 on full reload
 printf "%1048576s\nrevoked $KEY4\n" '' >full/allowed/long.pub
 expect_code 1 on full reload
 has 'long.pub: more than 1048576 bytes' err
+
+# read_only NAME OPTIONS...: a node that links with `source`, and may not write to its allowed/.
+read_only()
+{
+    local name=$1 weak=()
+    shift
+    [ "$(id -u)" != 0 ] || weak=(setpriv --bounding-set -dac_override)
+    "$PROCHUB" keygen "$name" "$(on source "invite $name" 2>/dev/null)" >/dev/null || fail "keygen"
+    chmod a-w "$name/allowed"
+    background "$name" "${weak[@]}" "$PROCHUB" node --name "$name" --keys "$name" --listen "$ANY" \
+        --join "$(endpoint_of source)" "$@"
+}
+
+# Where a node may not write, a reload forgets allowed keys that are in no file, but no revoked one.
+# Allowing a key that it knows succeeds; a change fails, and is not called refused.
+"$PROCHUB" keygen source >/dev/null || fail "keygen"
+node source --keys source --listen "$ANY"
+read_only fixed
+expect_code 0 on source "key allow n3 $KEY3" "key allow n4 $KEY4"
+eventually says fixed keys $'n4\tallowed'
+expect_code 0 on fixed "key allow n3 $KEY3"
+expect_code 1 on fixed 'key revoke n4'
+has 'failed: the change holds' err
+eventually grep revoked source/allowed/n4.pub
+rm source/allowed/n3.pub
+expect_code 0 on source reload
+expect_code 0 on fixed reload
+! says fixed keys $'n3\t' || fail "a key that is in no file is still allowed"
+says fixed keys $'n4\trevoked' || fail "a revocation is forgotten"
+chmod u+w fixed/allowed
+expect_code 0 on fixed reload
+eventually grep revoked fixed/allowed/n4.pub
