@@ -47,13 +47,14 @@ static bool note_failure(void *text, struct ph_hub *hub)
     return true;
 }
 
-/* Of failures in a row only the first one is said. */
+/* A failure is said once for each version of the list, since the next may have a revocation. */
 static void take_result(struct ph_keys_share *share, struct ph_node *node, uint64_t now_ms)
 {
-    if (share->rc && !share->failed)
+    if (share->rc && share->said != share->version) {
         ph_node_each_hub(node, note_failure, share->error.text);
-    share->failed = share->rc != 0;
-    if (share->failed && !ph_keys_is_denied(share->rc) && !share->due) {
+        share->said = share->version;
+    }
+    if (share->rc && !ph_keys_is_denied(share->rc) && !share->due) {
         share->due = true;
         share->again_ms = now_ms + WRITE_AGAIN_MS;
     }
@@ -72,6 +73,7 @@ int ph_keys_share_turn(struct ph_keys_share *share, struct ph_node *node, uint64
         return -1;
     if (now_ms < share->again_ms)
         return (int)(share->again_ms - now_ms);
+    share->version = ph_keys_version(share->keys);
     atomic_store_explicit(&share->ended, false, memory_order_relaxed);
     share->writes = ph_thread_start(&share->writer, "ph-keys", write_list, share, 0) == 0;
     share->due = !share->writes;

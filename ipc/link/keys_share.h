@@ -25,8 +25,9 @@ struct ph_keys_share {
     pthread_t writer;
     bool writes;       /* there is a thread to join */
     bool due;          /* the files may lack something */
-    bool failed;       /* the last write has failed */
-    uint64_t again_ms; /* earliest time of the next one */
+    uint64_t again_ms; /* earliest time of the next write */
+    uint64_t version;  /* of the list when the last one began */
+    uint64_t said;     /* the last version whose failure was said */
     /* Set by the writer. Relaxed, because the other two are read only after the join. */
     atomic_bool ended;
     int rc;

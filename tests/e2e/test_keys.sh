@@ -144,3 +144,14 @@ says fixed keys $'n4\trevoked' || fail "a revocation is forgotten"
 chmod u+w fixed/allowed
 expect_code 0 on fixed reload
 eventually grep revoked fixed/allowed/n4.pub
+
+# A failed write does not hide that a later revocation cannot be written either.
+read_only later
+eventually grep 'keys cannot be written' later.log
+expect_code 0 on source 'key revoke fixed'
+unsaved_twice()
+{
+    [ "$(on later events | grep -c keys_unsaved)" -ge 2 ]
+}
+eventually unsaved_twice
+chmod u+w later/allowed
