@@ -155,3 +155,9 @@ unsaved_twice()
 }
 eventually unsaved_twice
 chmod u+w later/allowed
+
+# A write that fails before the node has a hub is said once there is one.
+printf 'sleep 1s\nhub create x\n' >early.conf
+read_only early -c early.conf
+eventually grep 'keys cannot be written' early.log
+chmod u+w early/allowed
