@@ -43,12 +43,13 @@ static void *write_list(void *arg)
     return NULL;
 }
 
+/* The keys belong to the node, so one hub says it. */
 static bool note_failure(void *arg, struct ph_hub *hub)
 {
     struct ph_keys_share *share = arg;
     ph_hub_note(hub, "keys_unsaved", share->error.text);
     share->said = share->version;
-    return true;
+    return false;
 }
 
 /* A failure is said once for each version of the list, since the next may have a revocation. */

@@ -161,3 +161,12 @@ printf 'sleep 1s\nhub create x\n' >early.conf
 read_only early -c early.conf
 eventually grep 'keys cannot be written' early.log
 chmod u+w early/allowed
+
+# A node with several hubs says a failed write in one line, which is a warning.
+read_only hubs --hub a --hub b
+eventually grep 'keys cannot be written' hubs.log
+expect_code 0 on hubs shutdown
+eventually is_gone "$LAST"
+expect 1 grep -c 'keys cannot be written' hubs.log
+has 'warning .*keys cannot be written' hubs.log
+chmod u+w hubs/allowed

@@ -84,7 +84,7 @@ static const struct row rows[] = {
     {.type = "journal_torn",
      .level = PH_LOG_WARNING,
      .said = ": the journal had an incomplete end: "},
-    {.type = "keys_unsaved", .level = PH_LOG_ERROR, .said = ": keys cannot be written: "},
+    {.type = "keys_unsaved", .level = PH_LOG_WARNING, .said = ": keys cannot be written: "},
     {.type = "leader_elected", .level = PH_LOG_INFO, .said = " is balanced by node "},
     {.type = "leave_aborted", .level = PH_LOG_WARNING, .said = " does not leave: "},
     {.type = "leave_late", .level = PH_LOG_WARNING, .said = " leaves, but "},
