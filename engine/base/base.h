@@ -47,4 +47,17 @@ static inline __attribute__((always_inline)) void ph_prefetch_bytes(const void *
     ph_prefetch((const char *)memory + bytes - 1); /* few records begin with a line */
 }
 
+/* For bytes that another processor has had. A store to a line that is only shared waits until that
+ * one gives it up, and holds up all later stores. */
+static inline __attribute__((always_inline)) void ph_prefetch_bytes_to_write(const void *memory,
+                                                                             size_t bytes)
+{
+    if (!memory)
+        return;
+#pragma GCC unroll 8
+    for (size_t at = 0; at < bytes; at += PH_CACHE_LINE)
+        ph_prefetch_to_write((const char *)memory + at);
+    ph_prefetch_to_write((const char *)memory + bytes - 1);
+}
+
 #endif

@@ -157,7 +157,7 @@ static inline void *ph_child_tail(const struct ph_child *child)
 /* Has the memory load as much as a module child with a short id takes. NULL is allowed. */
 static inline void ph_child_prefetch(const struct ph_child *child)
 {
-    ph_prefetch_bytes(child, 2 * sizeof *child);
+    ph_prefetch_bytes_to_write(child, 2 * sizeof *child);
 }
 
 /* Fills in what the child and its kind know. In a read section. */
