@@ -74,19 +74,19 @@ struct ph_transfer {
     uint64_t began_clock;        /* source: at least the epoch of any instance before the move */
     struct ph_version version;   /* version of the intent when the child was saved */
     uint64_t began_ms, ended_ms, bytes;
-    uint64_t taken_ms;        /* when the state arrived; source: its last request */
-    uint64_t last_bytes;      /* target: bytes sent during the pause */
-    uint64_t reserved;        /* counted in moves.bytes or moves.copies_bytes */
-    struct ph_precopy *copy;  /* copy of a large state, or NULL */
-    uint16_t member;          /* slot of the other side */
-    uint32_t losses;          /* its `losses` when the move began, see ph_move_is_lost */
-    uint32_t asked_session;   /* session of the last request; 0: none */
-    uint32_t sent_session;    /* session in which the state was sent */
-    uint64_t sent_generation; /* the target's generation then; on the target the source's */
-    uint64_t grace;           /* the grace period that began after it, see parting.h */
-    uint64_t fences;          /* this node's fence count when the move began */
-    uint64_t serial;          /* source: its number in the target's `window`; 0: not counted */
-    bool incoming, hot;
+    uint64_t taken_ms;           /* when the state arrived; source: its last request */
+    uint64_t last_bytes;         /* target: bytes sent during the pause */
+    uint64_t reserved;           /* counted in moves.bytes or moves.copies_bytes */
+    struct ph_precopy *copy;     /* copy of a large state, or NULL */
+    uint16_t member;             /* slot of the other side */
+    uint32_t losses;             /* its `losses` when the move began, see ph_move_is_lost */
+    uint32_t asked_session;      /* session of the last request; 0: none */
+    uint32_t sent_session;       /* session in which the state was sent */
+    uint64_t sent_generation;    /* the target's generation then; on the target the source's */
+    uint64_t grace;              /* the grace period that began after it, see parting.h */
+    uint64_t fences;             /* this node's fence count when the move began */
+    uint64_t serial;             /* source: its number in the target's `window`; 0: not counted */
+    bool incoming, hot, patient; /* patient: it saves as a hot one, also without a standby */
     /* After a change of the nodes the assignments of spread.h often differ for a moment. So even
      * with an embedder's quotas the target trusts the source, but only once for each change. */
     bool spread_anew;

@@ -143,7 +143,7 @@ static void hold_still(struct ph_hub *hub, struct ph_transfer *move)
 {
     struct ph_entry *entry = move->entry;
     struct ph_text room = PH_TEXT_INIT;
-    struct ph_super_call call = {.event = PH_SUPER_MOVE, .hot = move->hot, .room = &room};
+    struct ph_super_call call = {.event = PH_SUPER_MOVE, .hot = move->patient, .room = &room};
     call.copy_from = copies_from(hub, move, &room);
     call.forced = ph_consent_forces(hub, entry);
     ph_move_disarm(hub, move);
@@ -153,7 +153,7 @@ static void hold_still(struct ph_hub *hub, struct ph_transfer *move)
     hub->cluster->moves.saving += move->counted;
     ph_in_transit_set(&hub->child_host.in_transit, hub->cluster->moves.bytes);
     ph_mail_look(hub, entry); /* closes the route: messages wait from now on */
-    if (move->hot)
+    if (move->patient)
         ph_move_arm(hub, move, ph_move_time_to_save_ms(hub, entry), save_late);
     ph_super_handle(hub, ph_entry_child(entry), &call);
 }
@@ -234,8 +234,8 @@ void ph_move_begin(struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
     move->left = last;
     move->places = places;
     move->spread_anew = ph_entry_spread_to(entry) && ph_move_follows_change(hub, entry);
-    move->hot = !last && ph_move_is_hot(hub, entry, target) && !would_disturb(entry, target) &&
-                ph_move_time_allows_standby(hub, entry);
+    move->patient = !last && ph_move_is_hot(hub, entry, target) && !would_disturb(entry, target);
+    move->hot = move->patient && ph_move_time_allows_standby(hub, entry);
     if (last || (!move->hot && !has_to_ask(hub, entry, cluster->members[target]))) {
         hold_still(hub, move);
         return;

@@ -3,6 +3,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -161,6 +162,27 @@ static void urgent_move_is_cold_after_a_late_standby(void **state)
     }
 }
 
+/* Such a move does not kill the child after shutdown=, as a cold one would. */
+static void slow_save_after_a_late_standby_is_not_killed(void **state)
+{
+    char id[16];
+    (void)state;
+    struct fake_cluster *c =
+        fc_create_settled(2, "migration=hot hot.child_timeout=1s hot.state_timeout=20s");
+    fc_start_one(c, id);
+    struct ph_op *end = fc_begin_end(c, 0);
+    prepare_late(c);
+    c->nodes[0]->busy = true;
+    fc_run(c, 15000);
+    assert_int_equal(fake_code(end), 1);
+    c->nodes[0]->busy = false;
+    ph_child_order(ph_registry_find_rcu(fc_hub(c, 0)->hub.registry, id, strlen(id)),
+                   (struct ph_order){.type = PH_ORDER_SAVE});
+    assert_int_equal(fc_wait(c, end, SOON_MS), 0);
+    assert_string_equal(fc_state(c, id), "born n1 n2");
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -170,6 +192,7 @@ int main(void)
         cmocka_unit_test(prepared_move_is_called_off_for_another_target),
         cmocka_unit_test(move_to_a_replica_is_not_called_off),
         cmocka_unit_test(urgent_move_is_cold_after_a_late_standby),
+        cmocka_unit_test(slow_save_after_a_late_standby_is_not_killed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
