@@ -600,8 +600,8 @@ static void loaded_state_comes_back_until_it_works(void **state)
     }
 }
 
-/* The next instance gets the state. If that one fails in the same way, the loss is noted. */
-static void state_outlives_one_failed_role(void **state)
+/* The next instance does not get a state that may have ended this one. */
+static void failed_role_is_a_crash(void **state)
 {
     static const char script[] = "while read -r verb text; do case $verb in load) echo ok ;; "
                                  "role) exit 1 ;; esac; done <&3 >&3";
@@ -609,14 +609,10 @@ static void state_outlives_one_failed_role(void **state)
     struct ph_text text = PH_TEXT_INIT;
     ph_text_put(&text, "precious");
     contract_make_child(stage, real_shell_spec(script, "socket=yes"));
-    for (unsigned life = 1; life <= 2; life++) {
-        start_with(stage, &text);
-        contract_wait_downs(stage, life);
-        text = contract_take_saved(stage);
-        assert_string_equal(ph_text_str(&text), life == 1 ? "precious" : "");
-        assert_int_equal(contract_reports(stage).notes, life - 1);
-        assert_false(contract_reports(stage).exit.unloadable);
-    }
+    start_with(stage, &text);
+    contract_wait_downs(stage, 1);
+    assert_null(contract_take_saved(stage).data);
+    assert_false(contract_reports(stage).exit.unloadable);
     contract_free_child(stage);
 }
 
@@ -771,7 +767,7 @@ int main(void)
         KIND(stop_wins_over_a_save),
         KIND(end_before_the_save_is_read_is_unasked),
         KIND(loaded_state_comes_back_until_it_works),
-        KIND(state_outlives_one_failed_role),
+        KIND(failed_role_is_a_crash),
         KIND(refused_casts_do_not_hide_a_failure),
         KIND(state_of_a_stopped_save_is_dropped),
         KIND(time_of_the_last_start_is_known),

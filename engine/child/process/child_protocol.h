@@ -86,7 +86,6 @@ struct ph_child_protocol {
     bool blocked;         /* the socket is full: wait for EPOLLOUT */
     struct ph_text load;  /* state to load, until the program has taken the active role */
     bool loaded;          /* it has accepted `load` */
-    bool load_returned;   /* so has the instance before, which then failed to take the role */
     const char *state_at; /* rest of a state that is sent in pieces … */
     size_t state_left;
     const char *state_verb; /* … and the verb that follows it; NULL: none is sent */

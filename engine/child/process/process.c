@@ -290,21 +290,6 @@ static bool fails_to_load(const struct ph_process *process)
     return process->protocol.load.length && !process->protocol.loaded;
 }
 
-/* Returns the state of an instance that has loaded it and then failed to take its role, for the
- * next one. Only once in a row, because that very state may be what ends the program. */
-static struct ph_text take_back_load(struct ph_process *process)
-{
-    struct ph_child_protocol *protocol = &process->protocol;
-    bool in_vain = process->exit.unasked && protocol->loaded && protocol->load.length;
-    protocol->load_returned = in_vain && !protocol->load_returned;
-    if (protocol->load_returned)
-        return ph_text_take(&protocol->load);
-    if (in_vain)
-        ph_kind_note(process->child, "state_lost",
-                     "two instances have loaded it, and ended before they took their role");
-    return PH_TEXT_INIT;
-}
-
 static void ended(struct ph_spawn *spawn, const struct ph_exit *exit)
 {
     struct ph_process *process = of_spawn(spawn);
@@ -322,10 +307,7 @@ static void ended(struct ph_spawn *spawn, const struct ph_exit *exit)
     process->exit.unasked = !process->dismissed &&
                             (!process->saving || ph_child_protocol_missed_save(&process->protocol));
     process->exit.unloadable = process->exit.unasked && fails_to_load(process);
-    struct ph_text again = take_back_load(process);
     release(process);
-    if (again.data)
-        load(process, &again);
     if (too_early)
         ph_process_last_words(process, &process->exit);
     if (!process->log) {
