@@ -259,6 +259,8 @@ void ph_cluster_read_heartbeat(struct ph_hub *hub, struct ph_member *member,
         ph_member_set_leaving(member, leaving);
         member->leaving_noted = cluster->journal.noted;
         ph_due_at_end(hub->cluster, PH_DUE_OWNERS);
+        if (leaving && cluster->view_wanted) /* its view may pass the locks now */
+            ph_view_decide_at(cluster, hub->now_ms);
     }
     ph_due_at_end(hub->cluster, PH_DUE_REVIEW);
 }

@@ -83,11 +83,12 @@ static bool is_shared(const struct ph_cluster *cluster, const bool *keep, bool o
     return false;
 }
 
-/* Does a node that joins by this view have it already, and leave? */
+/* Does a node that joins by this view have it already, and leave with children? */
 static bool is_awaited_by_leaver(const struct ph_cluster *cluster, const bool *keep)
 {
     for (uint16_t slot = 1; slot < cluster->count; slot++)
         if (keep[slot] && cluster->members[slot]->leaving &&
+            ph_directory_placed(cluster->directory, slot) &&
             cluster->members[slot]->view == hash_view(cluster, keep))
             return true;
     return false;

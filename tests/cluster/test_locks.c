@@ -352,6 +352,36 @@ static void end_hands_over_to_a_locked_node(void **state)
     fc_destroy(c);
 }
 
+/* It is the waiting node that ends, long after it has taken the view that the lock holds up. */
+static void waiting_node_hands_over_at_its_end(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(1, "");
+    fc_start(c, 0, "a-[0..29]");
+    fc_begin(c, 1, "");
+    fc_run(c, 1000);
+    lock_one(c, 1, false);
+    fc_link_all(c);
+    fc_run(c, 5000);
+    assert_int_equal(fc_members(c, 1)->in_view, 1);
+    end_node(c, 0, fake_shutdown(fc_hub(c, 0)));
+    assert_born_on_first(c);
+    fc_destroy(c);
+}
+
+/* One without children needs nobody, so the lock goes on keeping the other new node out. */
+static void empty_waiting_node_lets_nobody_in(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_one_waiting(1, "");
+    fc_begin(c, 2, "");
+    fc_link_all(c);
+    fc_run(c, 3000);
+    end_node(c, 2, fake_shutdown(fc_hub(c, 2)));
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "node_up"), 0);
+    fc_destroy(c);
+}
+
 static void assert_refused_for_lock(struct fake_cluster *c, struct ph_op *op, const char *lock)
 {
     assert_int_equal(fc_wait(c, op, 1000), PH_EREFUSED);
@@ -416,6 +446,8 @@ int main(void)
         cmocka_unit_test(end_lets_nobody_in_beside_a_member),
         cmocka_unit_test(end_lets_no_silent_node_in),
         cmocka_unit_test(end_hands_over_to_a_locked_node),
+        cmocka_unit_test(empty_waiting_node_lets_nobody_in),
+        cmocka_unit_test(waiting_node_hands_over_at_its_end),
         cmocka_unit_test(refusals_name_the_lock_that_holds_a_join),
         LOCKS_TEST(leave_overtakes_no_held_request),
         cmocka_unit_test(node_that_waits_starts_no_replica),
