@@ -18,7 +18,7 @@
  *                                  anything
  *   a node that joins has it       passes under partition=majority, since that node's quorum counts
  *                                  this one already, and its lease would end; also if that node
- *                                  leaves, since it waits to hand its children over
+ *                                  leaves with children, since it waits to hand them over
  *   this node ends                 passes if only the nodes that wait can take its children, once
  *                                  they have answered
  *   this node is fenced            all pass, since the lock is that of the fence, which only a new

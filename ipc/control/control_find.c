@@ -2,10 +2,8 @@
 #include "ipc/control/control_find.h"
 
 #include <dirent.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -25,19 +23,6 @@ struct search {
     struct ph_text list;  /* all endpoints, as far as they fit into a message */
     unsigned count;
 };
-
-/* Does a node accept connections at the address? */
-static bool answers_at(const struct sockaddr_un *address)
-{
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0)
-        return false;
-    /* EAGAIN: the node is alive, but has many waiting connections. */
-    bool answers =
-        connect(fd, (const struct sockaddr *)address, sizeof *address) == 0 || errno == EAGAIN;
-    close(fd);
-    return answers;
-}
 
 static bool ends_with(const char *text, const char *end)
 {
@@ -65,7 +50,8 @@ static bool is_spare(const char *directory, const char *file)
         return false;
     ph_text_printf(&endpoint, "ipc://%s/%.*s.sock", directory,
                    (int)(strlen(file) - strlen(readers_end)), file);
-    bool spare = ph_control_address(endpoint.data, &address, &ignored) == 0 && answers_at(&address);
+    bool spare =
+        ph_control_address(endpoint.data, &address, &ignored) == 0 && ph_control_answers(&address);
     ph_text_fini(&endpoint);
     return spare;
 }
@@ -76,7 +62,8 @@ static void look_at_socket(struct search *search, const char *directory, const c
     struct ph_error ignored;
     struct ph_text endpoint = PH_TEXT_INIT;
     ph_text_printf(&endpoint, "ipc://%s/%s", directory, file);
-    if (ph_control_address(endpoint.data, &address, &ignored) == 0 && answers_at(&address)) {
+    if (ph_control_address(endpoint.data, &address, &ignored) == 0 &&
+        ph_control_answers(&address)) {
         if (search->count++ == 0)
             ph_text_put(&search->first, endpoint.data);
         if (search->list.length + endpoint.length < LIST_MAX)

@@ -165,11 +165,12 @@ static int take_lock(struct ph_control_socket *socket, const char *name, struct 
     }
 }
 
-static bool is_listening(const struct sockaddr_un *address)
+bool ph_control_answers(const struct sockaddr_un *address)
 {
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)
         return false;
+    /* EAGAIN: the node is alive, but has many waiting connections. */
     bool listens =
         connect(fd, (const struct sockaddr *)address, sizeof *address) == 0 || errno == EAGAIN;
     close(fd);
@@ -187,7 +188,7 @@ static int remove_stale(const struct sockaddr_un *address, struct ph_error *erro
     if (!S_ISSOCK(there.st_mode))
         return ph_error_set(error, PH_EEXISTS, "%s is there and is no socket: it is left alone",
                             path);
-    if (is_listening(address))
+    if (ph_control_answers(address))
         return ph_error_set(error, PH_EEXISTS,
                             "%s belongs to a program that runs: choose another --name or --control",
                             path);

@@ -49,6 +49,9 @@ void ph_control_socket_close(struct ph_control_socket *);
 /* After that: lets another node have the place. */
 void ph_control_socket_unlock(struct ph_control_socket *);
 
+/* Does a program accept connections at the address? */
+bool ph_control_answers(const struct sockaddr_un *);
+
 /* The process of a node that still has that place, and has begun to end; otherwise 0. `endpoint`
  * NULL: any default place of the node `name`. */
 pid_t ph_control_socket_ending(const char *endpoint, const char *name);

@@ -334,30 +334,13 @@ static void end_lets_no_silent_node_in(void **state)
     fc_destroy(c);
 }
 
-/* The waiting node has a lock of its own, which must not keep the end waiting. */
-static void end_hands_over_to_a_locked_node(void **state)
+/* The first node has the children and ends. A lock keeps the second one from joining it. */
+static void assert_hands_over_to_a_locked_node(bool both_locked)
 {
-    (void)state;
     struct fake_cluster *c = fc_create_settled(1, "");
     fc_start(c, 0, "a-[0..29]");
-    lock_one(c, 0, false);
-    fc_begin(c, 1, "");
-    fc_run(c, 1000);
-    lock_one(c, 1, false);
-    fc_link_all(c);
-    fc_run(c, 3000);
-    assert_int_equal(fc_members(c, 1)->in_view, 1);
-    end_node(c, 0, fake_shutdown(fc_hub(c, 0)));
-    assert_born_on_first(c);
-    fc_destroy(c);
-}
-
-/* It is the waiting node that ends, long after it has taken the view that the lock holds up. */
-static void waiting_node_hands_over_at_its_end(void **state)
-{
-    (void)state;
-    struct fake_cluster *c = fc_create_settled(1, "");
-    fc_start(c, 0, "a-[0..29]");
+    if (both_locked)
+        lock_one(c, 0, false);
     fc_begin(c, 1, "");
     fc_run(c, 1000);
     lock_one(c, 1, false);
@@ -367,6 +350,20 @@ static void waiting_node_hands_over_at_its_end(void **state)
     end_node(c, 0, fake_shutdown(fc_hub(c, 0)));
     assert_born_on_first(c);
     fc_destroy(c);
+}
+
+/* The waiting node has a lock of its own, which must not keep the end waiting. */
+static void end_hands_over_to_a_locked_node(void **state)
+{
+    (void)state;
+    assert_hands_over_to_a_locked_node(true);
+}
+
+/* It is the waiting node that ends, long after it has taken the view that the lock holds up. */
+static void waiting_node_hands_over_at_its_end(void **state)
+{
+    (void)state;
+    assert_hands_over_to_a_locked_node(false);
 }
 
 /* One without children needs nobody, so the lock goes on keeping the other new node out. */
