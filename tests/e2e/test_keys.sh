@@ -157,8 +157,11 @@ eventually unsaved_twice
 chmod u+w later/allowed
 
 # A write that fails before the node has a hub is said once there is one.
-printf 'sleep 1s\nhub create x\n' >early.conf
+echo 'try hub create x bad=1' >early.conf
 read_only early -c early.conf
+eventually says early keys $'n4\trevoked'
+expect_code 1 grep 'keys cannot be written' early.log
+expect_code 0 on early 'hub create x'
 eventually grep 'keys cannot be written' early.log
 chmod u+w early/allowed
 
