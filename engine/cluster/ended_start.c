@@ -6,6 +6,17 @@
 
 enum { OUTCOME_WAIT_MS = 30 * 1000 }; /* a log that is always late proves nothing */
 
+bool ph_ended_on(const struct ph_entry *entry, uint64_t intent, const struct ph_member *member)
+{
+    struct ph_version end = {
+        .clock = ph_cluster_end_clock(intent, member->info.generation),
+        .author = member->info.name_hash,
+    };
+    return ph_version_is_lifted(ph_entry_version(entry))
+               ? entry->clock == intent + 1
+               : ph_version_compare(ph_entry_version(entry), end) == 0;
+}
+
 bool ph_ended_start_is_unheard(struct ph_cluster *cluster, const struct ph_pending *pending)
 {
     struct ph_version version = ph_entry_version(pending->entry);
@@ -31,15 +42,8 @@ bool ph_ended_start_may_hear(const struct ph_hub *hub, const struct ph_pending *
         return false;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
-        struct ph_version end = {
-            .clock = ph_cluster_end_clock(pending->token, member->info.generation),
-            .author = member->info.name_hash,
-        };
-        bool may_be_its = ph_version_is_lifted(ph_entry_version(entry))
-                              ? entry->clock == pending->token + 1
-                              : ph_version_compare(ph_entry_version(entry), end) == 0;
-        if (may_be_its && member->info.in_view && ph_member_is_linked(member) &&
-            !ph_member_has_log_until(member, ph_tombstone_ms(entry)))
+        if (ph_ended_on(entry, pending->token, member) && member->info.in_view &&
+            ph_member_is_linked(member) && !ph_member_has_log_until(member, ph_tombstone_ms(entry)))
             return true;
     }
     return false;

@@ -6,10 +6,17 @@
 #define PH_ENGINE_CLUSTER_ENDED_START_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct ph_cluster;
+struct ph_entry;
 struct ph_hub;
+struct ph_member;
 struct ph_pending;
+
+/* Is the entry's tombstone the one that the member writes when the child of the intent with that
+ * clock ends by itself? */
+bool ph_ended_on(const struct ph_entry *, uint64_t intent, const struct ph_member *);
 
 /* May the outcome still come, although the child has ended by itself? A third node may pass the
  * tombstone on while the stream of the child's node is slow. In that stream the outcome comes

@@ -18,6 +18,7 @@
 #include "engine/base/extras.h"
 #include "engine/cluster/consent.h"
 #include "engine/cluster/directory_ahead.h"
+#include "engine/cluster/ended_start.h"
 #include "engine/cluster/fit.h"
 #include "engine/cluster/move_batch.h"
 #include "engine/cluster/move_copy.h"
@@ -620,7 +621,11 @@ void ph_move_abandon(struct ph_hub *hub, struct ph_transfer *move)
 void ph_move_discard(struct ph_hub *hub, struct ph_transfer *move, const char *why)
 {
     struct ph_entry *entry = move->entry;
-    struct ph_super_call call = {.event = PH_SUPER_MOVED, .unwanted = !ph_entry_spec_rcu(entry)};
+    /* A short job can run and end on the target before its answer is here. */
+    bool ran = move->sent_session &&
+               ph_ended_on(entry, move->version.clock, hub->cluster->members[move->member]);
+    struct ph_super_call call = {.event = PH_SUPER_MOVED,
+                                 .unwanted = !ph_entry_spec_rcu(entry) && !ran};
     ph_mail_give_back(hub, entry, NULL, &move->unread);
     ph_move_finish(hub, move, PH_MOVE_FAILED, why);
     ph_super_handle(hub, ph_entry_child(entry), &call);

@@ -106,6 +106,22 @@ static void start_elsewhere_is_told(void **state)
                         "n3 is to run it: no such program");
 }
 
+/* The job has run and ended on the next node, whose answer is lost with its session. */
+static void job_ends_before_its_move(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    fc_run(c, 1000); /* once the members agree, a start waits at the child itself */
+    c->nodes[0]->fails = id_of(c, 0, 1, id);
+    c->pipes[1][0].stream_ms = 300;
+    struct ph_op *op = fake_start(fc_hub(c, 0), id, "restart=temporary");
+    fc_run_until_at(c, id, 1);
+    fc_exit(c, 1, id, 0);
+    fc_break(c, 0, 1);
+    assert_int_equal(fc_wait(c, op, 5000), 0);
+    assert_int_equal(c->nodes[1]->starts, 1);
+}
+
 /* Only when none can it fails, with the reason, and nothing is left. */
 static void start_fails_when_no_node_can(void **state)
 {
@@ -741,6 +757,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(start_succeeds_when_any_node_can),
         FIT_TEST(start_elsewhere_is_told),
+        FIT_TEST(job_ends_before_its_move),
         FIT_TEST(start_fails_when_no_node_can),
         FIT_TEST(nothing_is_stopped_for_a_node_that_cannot_run_it),
         FIT_TEST(child_comes_back_when_its_owner_can),
