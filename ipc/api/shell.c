@@ -93,7 +93,7 @@ int ph_shell_run(struct ph_shell *shell, const char *script, const struct ph_she
     shell->options = options;
     shell->enough = false;
     run->keep_going = options.keep_going;
-    run->exited = run->exit_given = false;
+    run->exited = run->exit_given = run->lacks_hub = false;
     run->exit_code = 0;
     int code = code_of(ph_run_text(run, "script", script, strlen(script)));
     code = shell->enough ? PH_ECANCELED : code;

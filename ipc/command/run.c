@@ -522,15 +522,17 @@ static int run_client(struct ph_run *run, struct place *place, const struct ph_s
     return code;
 }
 
-static bool is_looked_at(const struct ph_command *row)
+static bool is_among(const struct ph_command *row, const char *const *names)
 {
-    static const char *const names[] = {"let", "source", "hub create", "hub set",
-                                        "use", "start",  "exit",       "node"};
-    for (size_t i = 0; i < PH_COUNT_OF(names); i++)
-        if (strcmp(row->name, names[i]) == 0)
-            return true;
-    return false;
+    while (*names && strcmp(row->name, *names) != 0)
+        names++;
+    return *names != NULL;
 }
+
+static const char *const looked_at[] = {"let",   "source", "hub create", "hub set", "use",
+                                        "start", "exit",   "node",       NULL};
+static const char *const after_failed_use[] = {"use",      "hubs",     "hub create",
+                                               "hub stop", "shutdown", NULL};
 
 static int run_statement(struct ph_run *run, struct place *place,
                          const struct ph_statement *statement)
@@ -540,10 +542,13 @@ static int run_statement(struct ph_run *run, struct place *place,
     place->shown = false;
     if (!row)
         return say(run, place, PH_EUSAGE, &error);
-    if (run->looks && !(row->flags & PH_COMMAND_ACTS) && !is_looked_at(row))
+    if (run->looks && !(row->flags & PH_COMMAND_ACTS) && !is_among(row, looked_at))
         return 0;
     if (row->flags & PH_COMMAND_CLIENT)
         return run_client(run, place, statement);
+    if (run->lacks_hub && !is_among(row, after_failed_use))
+        return fail(run, place, &statement->words[0], PH_ENOTFOUND,
+                    "not run, since the last `use` has failed");
     struct ph_path_words words = ph_path_words(row, statement);
     int code = ph_run_exit_code(
         run->client->run(run->client, place->script, &words.statement, run->form, &place->sink));
@@ -588,6 +593,14 @@ static int run_or_pass(struct ph_run *run, struct place *place,
     return code;
 }
 
+/* What follows a failed `use` was not meant for the former hub. The session of a configuration sees
+ * to that itself, since the file may yet create the hub. */
+static void note_use(struct ph_run *run, const struct ph_statement *statement, int code)
+{
+    if (code == 0 || (!statement->tolerated && run->keep_going && !run->unchanged))
+        run->lacks_hub = code != 0;
+}
+
 static int run_all(struct ph_run *run, struct place *place, const struct ph_script *script)
 {
     int first = 0;
@@ -596,6 +609,8 @@ static int run_all(struct ph_run *run, struct place *place, const struct ph_scri
         int code = is_canceled(run) ? EXIT_INTERRUPTED : run_or_pass(run, place, statement);
         if (code == EXIT_INTERRUPTED)
             return code;
+        if (ph_word_is(&statement->words[0], "use"))
+            note_use(run, statement, code);
         if (code == 0 || statement->tolerated)
             continue;
         first = first ? first : code;
