@@ -121,6 +121,7 @@ add_library(ph_ipc STATIC
   link/link_socket.c
   link/link_zmq.c
   link/link_errors.c
+  link/link_notes.c
   link/links.c
   link/links_port.c
   link/lookups.c

@@ -545,6 +545,7 @@ ph_test(unit discover ph_simwire ph_realnode)
 ph_test(unit links ph_simwire)
 ph_test(unit keys ph_ipc)
 ph_test(unit link_guard ph_ipc)
+ph_test(unit link_notes ph_ipc)
 
 # One contract for all that carries links. libzmq does not run under ThreadSanitizer: it reports the
 # library's own synchronisation as races.

@@ -139,9 +139,11 @@ static void mesh_frame(void *context, uint64_t peer, const char *hub, size_t hub
         service(arg, peer, bytes, length);
 }
 
-static void mesh_error(void *context, const char *endpoint, const char *text)
+static void mesh_error(void *context, const char *endpoint, const char *text, bool usual)
 {
     struct ph_links *links = context;
+    if (!usual)
+        ph_link_notes_add(&links->notes, endpoint, text, ph_now_ms());
     pthread_mutex_lock(&links->lock);
     ph_link_errors_set(&links->errors, endpoint, text);
     pthread_mutex_unlock(&links->lock);
@@ -152,7 +154,7 @@ static void mesh_name_conflict(void *context, const char *name, const char *endp
     struct ph_links *links = context;
     char text[2 * PH_ENDPOINT_MAX];
     snprintf(text, sizeof text, "another node named '%s' answers at %s", name, endpoint);
-    mesh_error(context, endpoint, text);
+    mesh_error(context, endpoint, text, false);
     if (refused)
         ph_node_name_taken(links->node);
 }
@@ -208,7 +210,7 @@ static void do_command(struct ph_links *links, struct command *command, uint64_t
         break;
     case COMMAND_JOIN:
         if (ph_mesh_join(links->mesh, command->text, now_ms) != 0)
-            mesh_error(links, command->text, "too many nodes");
+            mesh_error(links, command->text, "too many nodes", false);
         break;
     case COMMAND_CALL:
         ph_mesh_meet(links->mesh, ph_text_str(&command->frame), command->text, PH_MESH_FORGET_MS,
@@ -300,6 +302,7 @@ static void turn(struct ph_links *links)
         wait_ms = ph_sooner_ms(wait_ms, ph_discovery_turn(links->discovery, links->mesh, now_ms));
     ph_mesh_tick(links->mesh, now_ms);
     wait_ms = ph_sooner_ms(wait_ms, ph_keys_share_turn(&links->share, links->node, now_ms));
+    wait_ms = ph_sooner_ms(wait_ms, ph_link_notes_turn(&links->notes, links->node));
     wait_ms = ph_sooner_ms(wait_ms, publish(links, now_ms));
     wait_ms = links->quit ? 0 : ph_sooner_ms(wait_ms, mesh_wait(links, now_ms));
     if (wait_ms != 0) {

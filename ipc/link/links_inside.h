@@ -8,7 +8,7 @@
 #include "engine/base/queue.h"
 #include "ipc/link/discovery.h"
 #include "ipc/link/keys_share.h"
-#include "ipc/link/link_errors.h"
+#include "ipc/link/link_notes.h"
 #include "ipc/link/links.h"
 #include "ipc/link/seed_set.h"
 #include "ipc/link/transport.h"
@@ -73,6 +73,7 @@ struct ph_links {
     struct ph_mesh *mesh;
     struct ph_discovery *discovery; /* NULL: there is none */
     struct ph_keys_share share;
+    struct ph_link_notes notes;
     uint64_t told_ms;  /* when the figures were published last */
     uint64_t paced_ms; /* when the options of the hubs were read last */
     bool quit;

@@ -317,7 +317,7 @@ void ph_mesh_refused(struct ph_mesh *mesh, uint32_t channel, uint64_t now_ms)
         link->hello_at = now_ms + link->pause_ms;
     } else if (link->state == PH_MESH_CALLING && link->seed && mesh->setup.port->link_error) {
         mesh->setup.port->link_error(mesh->setup.context, link->peer.endpoint,
-                                     "nothing listens there");
+                                     "nothing listens there", true);
     }
 }
 

@@ -57,9 +57,9 @@ struct ph_mesh_port {
      * one, which was refused; repeated with each attempt to connect. Otherwise this node has
      * refused the one at `endpoint`. */
     void (*name_conflict)(void *context, const char *name, const char *endpoint, bool refused);
-    /* Tells the operator why there is no session with the endpoint; "" once there is one. May be
-     * NULL. */
-    void (*link_error)(void *context, const char *endpoint, const char *text);
+    /* Tells the operator why there is no session with the endpoint; "" once there is one. `usual`:
+     * a sound cluster has that reason, too. May be NULL. */
+    void (*link_error)(void *context, const char *endpoint, const char *text, bool usual);
 };
 
 struct ph_mesh_setup {

@@ -37,10 +37,15 @@ static void set_name(struct ph_mesh_link *link, const char *name)
     memcpy(link->peer.name, name, strnlen(name, PH_NAME_MAX));
 }
 
-static void tell_error(struct ph_mesh *mesh, const char *endpoint, const char *text)
+static void tell(struct ph_mesh *mesh, const char *endpoint, const char *text, bool usual)
 {
     if (mesh->setup.port->link_error)
-        mesh->setup.port->link_error(mesh->setup.context, endpoint, text);
+        mesh->setup.port->link_error(mesh->setup.context, endpoint, text, usual);
+}
+
+static void tell_error(struct ph_mesh *mesh, const char *endpoint, const char *text)
+{
+    tell(mesh, endpoint, text, false);
 }
 
 void ph_mesh_say_hello(struct ph_mesh *mesh, struct ph_mesh_link *link, bool asks)
@@ -447,7 +452,7 @@ static void meet_ourselves(struct ph_mesh *mesh, const struct ph_wire_hello *hel
     struct ph_mesh_link *link = ph_mesh_link_by_token(mesh, hello->token);
     if (!link || link->state != PH_MESH_CALLING)
         return;
-    tell_error(mesh, link->peer.endpoint, "that is this node itself");
+    tell(mesh, link->peer.endpoint, "that is this node itself", true);
     link->state = PH_MESH_ALIAS;
     ph_mesh_link_set_nonce(mesh, link, mesh->setup.nonce);
     mesh->setup.port->close(mesh->setup.context, link->channel);

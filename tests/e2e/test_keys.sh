@@ -23,11 +23,13 @@ endpoint_of()
 node n1 --keys k1 --listen "$ANY" -c empty.conf
 N1_AT=$(endpoint_of n1)
 
-# A node that was refused links once its key is allowed.
+# A node that was refused links once its key is allowed. The logs of both have the reason.
 KEY2=$("$PROCHUB" keygen k2)
 cp k1/node.pub k2/allowed/n1.pub
 node n2 --keys k2 --listen "$ANY" --join "$N1_AT"
 eventually says n2 nodes 'does not allow the key'
+eventually grep -Fe "has no link with $N1_AT: the node there does not allow the key" n2.log
+eventually grep -Fe "has no link with 127.0.0.1: its key may not link here: $KEY2" n1.log
 expect_code 0 on n1 "key allow n2 $KEY2"
 eventually on n1 'assert nodes = 2'
 ! says n1 nodes 'may not link' || fail "a key that is allowed is shown as refused"

@@ -80,16 +80,11 @@ static void fuzz_frame(void *context, uint64_t peer, const char *hub, size_t hub
     ph_assert(peer && sum < UINT32_MAX);
 }
 
-static void fuzz_text(void *context, const char *a, const char *b)
+static void fuzz_text(void *context, const char *a, const char *b, bool flag)
 {
     (void)context;
+    (void)flag;
     ph_assert(strlen(a) + strlen(b) < 4096);
-}
-
-static void fuzz_clash(void *context, const char *name, const char *endpoint, bool refused)
-{
-    (void)refused;
-    fuzz_text(context, name, endpoint);
 }
 
 static const struct ph_mesh_port port = {
@@ -99,7 +94,7 @@ static const struct ph_mesh_port port = {
     .peer_up = fuzz_up,
     .peer_down = fuzz_down,
     .frame = fuzz_frame,
-    .name_conflict = fuzz_clash,
+    .name_conflict = fuzz_text,
     .link_error = fuzz_text,
 };
 

@@ -184,9 +184,10 @@ static void sim_clash(void *context, const char *name, const char *endpoint, boo
     snprintf(node->clash_name, sizeof node->clash_name, "%s", name);
 }
 
-static void sim_trouble(void *context, const char *endpoint, const char *text)
+static void sim_trouble(void *context, const char *endpoint, const char *text, bool usual)
 {
     struct sim_node *node = context;
+    (void)usual;
     assert_true(endpoint[0]);
     snprintf(node->trouble, sizeof node->trouble, "%s", text);
 }

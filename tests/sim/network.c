@@ -355,9 +355,10 @@ static void port_clash(void *context, const char *name, const char *endpoint, bo
         sim_post(node->hub, ph_event_create(PH_EVENT_NAME_TAKEN));
 }
 
-static void port_trouble(void *context, const char *endpoint, const char *text)
+static void port_trouble(void *context, const char *endpoint, const char *text, bool usual)
 {
     struct sim_node *node = context;
+    (void)usual;
     sim_note(node->sim, node, "trouble", "%s: %s", endpoint, text);
 }
 

@@ -89,6 +89,7 @@ static const struct row rows[] = {
     {.type = "leave_aborted", .level = PH_LOG_WARNING, .said = " does not leave: "},
     {.type = "leave_late", .level = PH_LOG_WARNING, .said = " leaves, but "},
     {.type = "leaving", .level = PH_LOG_NOTICE, .said = " leaves the others: "},
+    {.type = "link_failed", .level = PH_LOG_WARNING, .said = " has no link with "},
     {.type = "log_failed", .level = PH_LOG_WARNING, .said = "has trouble with its log: "},
     {.type = "member_refused", .level = PH_LOG_ERROR, .said = " refuses a node: "},
     {.type = "move_aborted", .level = PH_LOG_WARNING, .said = "was not moved "},
