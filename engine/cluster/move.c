@@ -71,7 +71,7 @@ void ph_move_arm(struct ph_hub *hub, struct ph_transfer *move, uint64_t after_ms
                  void (*fire)(struct ph_hub *, struct ph_hub_timer *))
 {
     move->deadline.fire = fire;
-    ph_wheel_add(&hub->wheel, &move->deadline.timer, hub->now_ms + after_ms);
+    ph_wheel_add(&hub->wheel, &move->deadline.timer, ph_deadline(hub->now_ms, after_ms));
 }
 
 void ph_move_disarm(struct ph_hub *hub, struct ph_transfer *move)

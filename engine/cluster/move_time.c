@@ -21,7 +21,9 @@ uint64_t ph_move_time_to_prepare_ms(const struct ph_hub *hub, const struct ph_en
 
 uint64_t ph_move_time_to_save_ms(const struct ph_hub *hub, const struct ph_entry *entry)
 {
-    return allow_for(ph_entry_rare(entry)->save_ms, hub->options.hot_state_timeout_ms);
+    uint64_t time_ms = allow_for(ph_entry_rare(entry)->save_ms, hub->options.hot_state_timeout_ms);
+    uint64_t cold_ms = ph_child_spec_rcu(ph_entry_child(entry))->shutdown_ms;
+    return ph_entry_move(entry)->hot || time_ms > cold_ms ? time_ms : cold_ms;
 }
 
 /* A node that leaves keeps half of its time for the child's return and another try. The source

@@ -162,14 +162,13 @@ static void urgent_move_is_cold_after_a_late_standby(void **state)
     }
 }
 
-/* Such a move does not kill the child after shutdown=, as a cold one would. */
-static void slow_save_after_a_late_standby_is_not_killed(void **state)
+/* A save of 15 s after a late standby instance. */
+static void assert_slow_save_is_taken(const char *options, const char *spec)
 {
     char id[16];
-    (void)state;
-    struct fake_cluster *c =
-        fc_create_settled(2, "migration=hot hot.child_timeout=1s hot.state_timeout=20s");
-    fc_start_one(c, id);
+    struct fake_cluster *c = fc_create_settled(2, options);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), fc_start_one(c, id)), SOON_MS), 0);
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), id, spec), SOON_MS), 0);
     struct ph_op *end = fc_begin_end(c, 0);
     prepare_late(c);
     c->nodes[0]->busy = true;
@@ -181,6 +180,14 @@ static void slow_save_after_a_late_standby_is_not_killed(void **state)
     assert_int_equal(fc_wait(c, end, SOON_MS), 0);
     assert_string_equal(fc_state(c, id), "born n1 n2");
     fc_destroy(c);
+}
+
+/* Such a move gives the save the time of a hot move or of a cold one, whichever is longer. */
+static void slow_save_after_a_late_standby_is_not_killed(void **state)
+{
+    (void)state;
+    assert_slow_save_is_taken("migration=hot hot.child_timeout=1s hot.state_timeout=20s", "");
+    assert_slow_save_is_taken("migration=hot hot.child_timeout=1s", "shutdown=20s");
 }
 
 int main(void)
