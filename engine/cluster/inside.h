@@ -62,8 +62,9 @@ void ph_quorum_take_first(struct ph_cluster *, uint64_t before, uint64_t first);
 /* Something about the members may have changed: decides about the view, the fence and their
  * states. */
 void ph_cluster_review(struct ph_hub *);
-/* Does a view that brings new nodes wait at the gate? */
+/* Does a view that brings new nodes wait at the gate? / Until a larger hub lets this node in? */
 bool ph_cluster_holds_a_join(const struct ph_hub *);
+bool ph_cluster_awaits_admission(const struct ph_hub *);
 /* If a lock is the reason of that, writes it to `why` and returns PH_EREFUSED. Otherwise 0. */
 int ph_cluster_blame_lock(const struct ph_hub *, struct ph_error *why);
 /* The nodes that may own children have changed: publishes them and compares all entries with

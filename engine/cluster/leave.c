@@ -56,10 +56,13 @@ static int check_leave(const struct ph_hub *hub, struct ph_error *why)
 {
     if (hub->fenced)
         return ph_error_set(why, PH_EREFUSED, "this node is partitioned: nobody takes over");
+    if (hub->cluster->in_view < 2 && ph_cluster_blame_lock(hub, why))
+        return PH_EREFUSED;
     if (hub->cluster->in_view < 2)
-        return ph_cluster_blame_lock(hub, why)
-                   ? PH_EREFUSED
-                   : ph_error_set(why, PH_EREFUSED, "the other nodes are lost: nobody takes over");
+        return ph_error_set(why, PH_EREFUSED, "the other nodes %s: nobody takes over",
+                            ph_cluster_awaits_admission(hub)
+                                ? "have not let this one in, maybe because of a lock"
+                                : "are lost");
     /* They were meant for the whole hub, and would act on this node alone afterwards. */
     const struct ph_lock *lock = ph_gate_holder(&hub->gate);
     if (lock && ph_hub_count_held(hub, false))
@@ -102,12 +105,19 @@ void ph_cluster_on_leave(struct ph_hub *hub, struct ph_event *event)
     (void)ph_cluster_hand_over(hub);
 }
 
+/* May nodes that could take the children yet come into the view? */
+static bool awaits_a_join(const struct ph_hub *hub)
+{
+    return ph_cluster_holds_a_join(hub) ||
+           (hub->snapshot.children && ph_cluster_awaits_admission(hub));
+}
+
 bool ph_cluster_hand_over(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     if (!cluster)
         return false;
-    bool admits = hub->stopping && ph_cluster_holds_a_join(hub);
+    bool admits = hub->stopping && awaits_a_join(hub);
     bool nobody = hub->fenced || (cluster->in_view < 2 && !admits);
     if (nobody && !hub->stopping)
         return false;
@@ -291,8 +301,7 @@ static void abandon(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
     if (!hub->stopping || !cluster->leaving || cluster->abandoned ||
-        ph_members_rcu(hub)->owners.count || has_heir_to_come(cluster) ||
-        ph_cluster_holds_a_join(hub))
+        ph_members_rcu(hub)->owners.count || has_heir_to_come(cluster) || awaits_a_join(hub))
         return;
     if (hub->snapshot.children && does_anyone_stay(cluster))
         ph_hub_record(

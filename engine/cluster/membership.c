@@ -83,14 +83,20 @@ static bool is_shared(const struct ph_cluster *cluster, const bool *keep, bool o
     return false;
 }
 
-/* Does a node that joins by this view have it already, and leave with children? */
-static bool is_awaited_by_leaver(const struct ph_cluster *cluster, const bool *keep)
+/* Does a node that joins by this view leave with children? It has the view already, except under
+ * `majority`, where it waits to be taken in first. */
+static bool is_awaited_by_leaver(const struct ph_hub *hub, const bool *keep)
 {
-    for (uint16_t slot = 1; slot < cluster->count; slot++)
-        if (keep[slot] && cluster->members[slot]->leaving &&
-            ph_directory_placed(cluster->directory, slot) &&
-            cluster->members[slot]->view == hash_view(cluster, keep))
+    const struct ph_cluster *cluster = hub->cluster;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        if (!keep[slot] || !member->leaving || !ph_directory_placed(cluster->directory, slot))
+            continue;
+        bool waits =
+            by_majority(hub) && !member->info.in_view && !(member->flags & PH_HEARTBEAT_FENCED);
+        if (waits || member->view == hash_view(cluster, keep))
             return true;
+    }
     return false;
 }
 
@@ -113,7 +119,7 @@ static bool passes_locks(const struct ph_hub *hub, const bool *keep)
 {
     const struct ph_cluster *cluster = hub->cluster;
     return !cluster->met || is_shared(cluster, keep, by_majority(hub)) ||
-           is_awaited_by_leaver(cluster, keep) || needs_heirs(hub, keep);
+           is_awaited_by_leaver(hub, keep) || needs_heirs(hub, keep);
 }
 
 /* May `keep` become the view now? */
@@ -241,6 +247,18 @@ bool ph_cluster_holds_a_join(const struct ph_hub *hub)
         return false;
     for (uint16_t slot = 1; slot < cluster->count; slot++)
         if (state_of(hub, cluster->members[slot]) == PH_MEMBER_JOINING)
+            return true;
+    return false;
+}
+
+bool ph_cluster_awaits_admission(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    /* Once it is taken in, the view still needs a step. */
+    bool waits = by_majority(hub) && (cluster->quorum.waits || cluster->view_wanted);
+    for (uint16_t slot = 1; waits && !hub->fenced && slot < cluster->count; slot++)
+        if (state_of(hub, cluster->members[slot]) == PH_MEMBER_JOINING &&
+            !(cluster->members[slot]->flags & PH_HEARTBEAT_FENCED))
             return true;
     return false;
 }

@@ -366,6 +366,47 @@ static void waiting_node_hands_over_at_its_end(void **state)
     assert_hands_over_to_a_locked_node(false);
 }
 
+/* Under `majority` the younger hub takes no view before it is let in, which a lock delays. */
+static struct fake_cluster *create_with_younger_hub_waiting(void)
+{
+    struct fake_cluster *c = fc_create_settled(1, "partition=majority");
+    lock_one(c, 0, false);
+    fc_begin(c, 1, "partition=majority");
+    fc_run(c, 1000);
+    fc_start(c, 1, "a-[0..29]");
+    fc_link_all(c);
+    fc_run(c, 5000);
+    return c;
+}
+
+/* It is let in at its end. Its `leave` is refused, with the reason. */
+static void node_that_is_not_taken_in_hands_over_at_its_end(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_younger_hub_waiting();
+    struct ph_op *leave = fc_leave(c, 1);
+    assert_int_equal(fc_wait(c, leave, 1000), PH_EREFUSED);
+    assert_non_null(strstr(ph_op_result(leave)->text, "have not let this one in"));
+    end_node(c, 1, fake_shutdown(fc_hub(c, 1)));
+    fc_run(c, 2 * fc_hub(c, 0)->hub.cluster->dead_after_ms);
+    assert_int_equal(fc_local(c, 0), 30);
+    assert_string_equal(fc_state(c, "a-0"), "born n2 n1");
+    fc_destroy(c);
+}
+
+/* The other node dies just then, so the end does not wait until its time is up. */
+static void end_outlives_the_hub_that_is_awaited(void **state)
+{
+    (void)state;
+    for (unsigned silent = 0; silent < 2; silent++) {
+        struct fake_cluster *c = create_with_younger_hub_waiting();
+        uint64_t dead_after_ms = fc_hub(c, 1)->hub.cluster->dead_after_ms;
+        fc_kill(c, 0, silent);
+        assert_int_equal(fc_wait(c, fake_shutdown(fc_hub(c, 1)), 2 * dead_after_ms + 1000), 0);
+        fc_destroy(c);
+    }
+}
+
 /* One without children needs nobody, so the lock goes on keeping the other new node out. */
 static void empty_waiting_node_lets_nobody_in(void **state)
 {
@@ -445,6 +486,8 @@ int main(void)
         cmocka_unit_test(end_hands_over_to_a_locked_node),
         cmocka_unit_test(empty_waiting_node_lets_nobody_in),
         cmocka_unit_test(waiting_node_hands_over_at_its_end),
+        cmocka_unit_test(node_that_is_not_taken_in_hands_over_at_its_end),
+        cmocka_unit_test(end_outlives_the_hub_that_is_awaited),
         cmocka_unit_test(refusals_name_the_lock_that_holds_a_join),
         LOCKS_TEST(leave_overtakes_no_held_request),
         cmocka_unit_test(node_that_waits_starts_no_replica),
