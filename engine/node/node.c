@@ -470,12 +470,7 @@ int ph_hub_create_from(struct ph_node *node, const struct ph_new_hub *wanted, st
     const char *name = wanted->name;
     struct ph_hub_options options;
     struct ph_host *host;
-    if (!ph_name_is_valid(name))
-        return ph_error_set(error, PH_EUSAGE,
-                            "hub name '%s': use 1 to 64 characters of A-Z a-z 0-9 . _ -", name);
-    int rc = ph_hub_options_parse(&options, wanted->options, wanted->option_count, error);
-    if (rc == 0)
-        rc = ph_hub_options_check(&options, error);
+    int rc = ph_hub_options_read(&options, name, wanted->options, wanted->option_count, error);
     if (rc)
         return rc;
     pthread_mutex_lock(&node->creating);

@@ -15,6 +15,7 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/limits.h"
+#include "engine/spec/spec.h"
 #include "engine/spec/spec_field.h"
 
 /* One key of the hub options. */
@@ -397,4 +398,14 @@ unsigned ph_hub_options_differ(const struct ph_hub_options *now,
 const struct ph_spec_key *ph_hub_option_at(size_t index)
 {
     return index < PH_COUNT_OF(options) ? &options[index].key : NULL;
+}
+
+int ph_hub_options_read(struct ph_hub_options *out, const char *name, const char *const *texts,
+                        size_t count, struct ph_error *error)
+{
+    if (!ph_name_is_valid(name))
+        return ph_error_set(error, PH_EUSAGE,
+                            "hub name '%s': use 1 to 64 characters of A-Z a-z 0-9 . _ -", name);
+    int rc = ph_hub_options_parse(out, texts, count, error);
+    return rc ? rc : ph_hub_options_check(out, error);
 }

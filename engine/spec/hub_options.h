@@ -92,6 +92,9 @@ PH_MUST_CHECK int ph_hub_options_parse(struct ph_hub_options *, const char *cons
                                        size_t count, struct ph_error *error);
 /* Are these the complete options of a hub? PH_EUSAGE names the one that a strategy lacks. */
 PH_MUST_CHECK int ph_hub_options_check(const struct ph_hub_options *, struct ph_error *error);
+/* For a new hub: checks its name, and parses and checks its options. */
+PH_MUST_CHECK int ph_hub_options_read(struct ph_hub_options *, const char *name,
+                                      const char *const *texts, size_t count, struct ph_error *);
 const char *ph_partition_name(enum ph_partition);
 
 /* ---- Options of a running hub; any thread ---------------------------------------------------- */

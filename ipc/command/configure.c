@@ -130,9 +130,10 @@ int ph_configure_check_hub(const struct ph_statement *statement, struct ph_scrip
         return rc;
     error->line = args.words[0]->line;
     error->column = args.words[0]->column;
-    rc = ph_hub_options_parse(&options, args.keys, args.key_count, &error->error);
+    rc = ph_hub_options_read(&options, args.words[0]->text, args.keys, args.key_count,
+                             &error->error);
     ph_args_fini(&args);
-    return rc ? rc : ph_hub_options_check(&options, &error->error);
+    return rc;
 }
 
 int ph_configure_first(struct ph_configure *configure, const struct ph_script *script,

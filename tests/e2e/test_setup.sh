@@ -17,7 +17,8 @@ expect_code 0 on sources 'use main'
 
 # --check finds that and wrong settings, also in a file that is sourced.
 echo 'hub create x nosuch=1' >"$DIR/more"
-for line in 'node heartbeat=abc' 'node nosuch=1' 'hub create x partition=static' 'source more'; do
+for line in 'node heartbeat=abc' 'node nosuch=1' 'hub create x partition=static' 'hub create a/b' \
+    'source more'; do
     echo "$line" >"$FILE"
     expect_code 2 "$PROCHUB" node -c "$FILE" --check
 done
