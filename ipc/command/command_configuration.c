@@ -32,6 +32,18 @@ static int refuse_without_file(struct ph_session *session, const char *verb)
                             verb);
 }
 
+/* The node opens the file, so it would read a descriptor of its own, not that of the caller. */
+static int refuse_descriptor(struct ph_session *session, const struct ph_word *path)
+{
+    static const char *const prefixes[] = {"/dev/stdin", "/dev/fd/", "/proc/self/fd/"};
+    for (size_t i = 0; i < PH_COUNT_OF(prefixes); i++)
+        if (strncmp(path->text, prefixes[i], strlen(prefixes[i])) == 0)
+            return ph_session_error(session, path, PH_EREFUSED,
+                                    "the node cannot read the input or a pipe of the caller: write "
+                                    "the text to a file, and name that");
+    return 0;
+}
+
 static void say_notes(struct ph_session *session, const struct ph_reload *reload)
 {
     if (reload->notes.length)
@@ -65,7 +77,9 @@ static int choose_file(struct ph_session *session, const struct ph_args *args, c
     bool known = ph_configuration_file(session->place.lines, &has);
     if (!known && !word)
         rc = refuse_without_file(session, "reload");
-    else if (known && word && !ph_is_same_file(ph_text_str(&has), word->text))
+    else if (!known)
+        rc = refuse_descriptor(session, word);
+    else if (word && !ph_is_same_file(ph_text_str(&has), word->text))
         rc =
             ph_session_error(session, word, PH_EREFUSED,
                              "the configuration of this node is %s: edit that file, or restart the "
@@ -137,6 +151,9 @@ int ph_command_diff(struct ph_session *session, const struct ph_args *args)
     if (session->place.configuration || !session->place.reload)
         return ph_session_error(session, NULL, PH_EREFUSED,
                                 "only `prochub node` can compare a configuration, and not in one");
+    int rc = args->word_count ? refuse_descriptor(session, args->words[0]) : 0;
+    if (rc < 0)
+        return rc;
     if (args->word_count)
         diff.file = args->words[0]->text;
     else if (!ph_configuration_file(session->place.lines, &known))
@@ -144,10 +161,10 @@ int ph_command_diff(struct ph_session *session, const struct ph_args *args)
     ph_text_fini(&known);
     session->place.reload(session->place.reload_arg, &diff);
     say_notes(session, &diff);
-    int rc = diff.code ? ph_session_error(session, NULL, PH_EFAILED,
-                                          "the configuration is broken: `reload` would change "
-                                          "nothing")
-                       : ph_changes_print(&diff.changes, session->sink, session->form);
+    rc = diff.code ? ph_session_error(session, NULL, PH_EFAILED,
+                                      "the configuration is broken: `reload` would change "
+                                      "nothing")
+                   : ph_changes_print(&diff.changes, session->sink, session->form);
     ph_text_fini(&diff.notes);
     ph_text_fini(&diff.changes);
     return rc;

@@ -11,6 +11,14 @@ expect 1 on piped count
 node empty -c /dev/null
 expect_code 0 on empty reload
 
+# The node would open its own input for that of the caller, and find all children gone.
+node bare
+for command in diff reload; do
+    expect_code 4 on bare "$command /dev/stdin"
+    has 'write the text to a file' "$DIR/err"
+done
+expect_code 4 "$PROCHUB" diff --name piped <(echo 'start a module=counter')
+
 # Neither does a pipe that the file sources pass for an empty file.
 echo 'start a module=counter' >"$DIR/sources"
 exec {lines}< <(cat "$DIR/sources")
