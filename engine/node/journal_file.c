@@ -26,6 +26,7 @@ enum {
     HEAD_BYTES = PH_JOURNAL_HEAD_BYTES,
     FAMILY_BYTES = 6, /* the part of the magic that all formats share */
     FILE_MODE = 0600,
+    STAMPED_BYTES = 4096,
 };
 
 /* ---- Bytes ----------------------------------------------------------------------------------- */
@@ -340,11 +341,19 @@ void ph_journal_file_close(struct ph_journal_file *file)
 
 /* ---- Writing --------------------------------------------------------------------------------- */
 
+static bool is_resized(const struct ph_journal_file *file)
+{
+    struct stat status;
+    return fstat(file->fd, &status) == 0 && (uint64_t)status.st_size != file->bytes;
+}
+
+/* Records without the magic before them would keep the node from starting. So the size is checked
+ * before the first one after a sync. */
 static int append(struct ph_journal_file *file, const struct ph_text *record)
 {
     int rc = file->fault;
     if (!rc)
-        rc = write_record(file->fd, record);
+        rc = !file->unsynced && is_resized(file) ? PH_EREFUSED : write_record(file->fd, record);
     else if (file->new_fd >= 0)
         rc = 0; /* the new file will contain the record */
     if (rc)
@@ -362,7 +371,7 @@ static int renew(struct ph_journal_file *file)
     char *path = beside(file->path, ".new");
     if (file->new_fd >= 0)
         close(file->new_fd);
-    file->new_fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, FILE_MODE);
+    file->new_fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, FILE_MODE);
     int rc = file->new_fd < 0 ? -errno : write_whole(file->new_fd, magic, sizeof magic);
     file->new_bytes = sizeof magic;
     ph_free(path);
@@ -399,6 +408,7 @@ static int replace(struct ph_journal_file *file)
 
 static int empty(struct ph_journal_file *file)
 {
+    bool may_lack_magic = is_resized(file);
     if (file->new_fd >= 0)
         close(file->new_fd);
     file->new_fd = -1;
@@ -406,6 +416,8 @@ static int empty(struct ph_journal_file *file)
     file->unsynced = true;
     if (file->fault)
         return file->fault;
+    if (may_lack_magic)
+        return begin(file->fd, file->path);
     return ftruncate(file->fd, sizeof magic) < 0 ? -errno : 0;
 }
 
@@ -414,6 +426,8 @@ static int check_place(struct ph_journal_file *file)
     if (!file->fault &&
         ph_journal_is_removed(file->fd, base_of(file->path) == file->base ? file->path : NULL))
         file->fault = -ENOENT;
+    if (!file->fault && is_resized(file))
+        file->fault = PH_EREFUSED;
     return file->fault;
 }
 
@@ -447,4 +461,27 @@ int ph_journal_file_sync(struct ph_journal_file *file)
     if (fdatasync(file->fd) < 0)
         return -errno;
     return check_place(file);
+}
+
+/* ---- Stamps ---------------------------------------------------------------------------------- */
+
+/* 0: there are no such bytes. */
+static uint64_t hash_before(int fd, uint64_t end)
+{
+    char piece[STAMPED_BYTES];
+    size_t length = end < sizeof piece ? (size_t)end : sizeof piece;
+    ssize_t got = pread(fd, piece, length, (off_t)(end - length));
+    return got > 0 ? XXH3_64bits(piece, (size_t)got) : 0;
+}
+
+void ph_journal_file_stamp(const struct ph_journal_file *file, struct ph_journal_stamp *stamp)
+{
+    uint64_t end_hash = hash_before(file->fd, file->bytes);
+    if (!file->fault && !is_resized(file))
+        *stamp = (struct ph_journal_stamp){.bytes = file->bytes, .end_hash = end_hash};
+}
+
+bool ph_journal_matches_stamp(int fd, const struct ph_journal_stamp *stamp)
+{
+    return hash_before(fd, stamp->bytes) == stamp->end_hash;
 }

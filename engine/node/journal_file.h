@@ -32,6 +32,13 @@ struct ph_journal_file {
     bool damaged; /* damage was found, and the file has its second name */
 };
 
+/* What tells a journal's file, also after it has grown, from one that was cut or overwritten. All
+ * files match a stamp of zeros. */
+struct ph_journal_stamp {
+    uint64_t bytes;
+    uint64_t end_hash; /* of the last of these bytes */
+};
+
 /* Gets the contents of a journal, in their order. */
 struct ph_journal_reader {
     void (*record)(void *arg, struct ph_text *record); /* moved */
@@ -48,12 +55,18 @@ PH_MUST_CHECK int ph_journal_file_open(struct ph_journal_file *, const char *pat
                                        const struct ph_journal_reader *, struct ph_error *);
 void ph_journal_file_close(struct ph_journal_file *);
 
-/* Does what `verb` says. An APPEND is durable after the next sync. Returns 0 or -errno. After an
- * error only a RENEW is possible. */
+/* Does what `verb` says. An APPEND is durable after the next sync. Returns 0, -errno, or
+ * PH_EREFUSED if somebody has changed the file's size. After an error only a RENEW is possible. */
 PH_MUST_CHECK int ph_journal_file_call(struct ph_journal_file *, enum ph_journal_verb,
                                        const struct ph_text *record);
-/* -ENOENT: somebody has removed or moved the file, so no restart would find the records. */
+/* -ENOENT: somebody has removed or moved the file, so no restart would find the records.
+ * PH_EREFUSED as above. */
 PH_MUST_CHECK int ph_journal_file_sync(struct ph_journal_file *);
+
+/* Leaves the stamp as it is if the file has a fault, or a size other than what was written. */
+void ph_journal_file_stamp(const struct ph_journal_file *, struct ph_journal_stamp *);
+/* Any thread. */
+bool ph_journal_matches_stamp(int fd, const struct ph_journal_stamp *);
 
 /* Syncs the directory of a path, without which a new name may be lost in a crash. Returns 0 or
  * -errno. */

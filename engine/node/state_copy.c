@@ -15,7 +15,6 @@
 #include "engine/base/text.h"
 #include "engine/base/thread.h"
 #include "engine/base/waiter.h"
-#include "engine/node/journal_file.h"
 
 enum { PAUSE_MS_MIN = 1000, PAUSE_MS_MAX = 60000, PAUSE_FACTOR = 10 };
 enum { ORIGIN_BYTES = 64, PIECE_BYTES = 1 << 24, COMPARED_BYTES = 1 << 16 };
@@ -26,9 +25,11 @@ struct ph_copied_journal {
     char name[sizeof "hub-.journal" + PH_NAME_MAX];
     ph_copy_news_fn news; /* NULL: removed; the thread frees it */
     void *arg;
+    struct ph_journal_stamp stamp;
     bool due;
-    FILE *found; /* as the hub found it, until it is compared with the former copy; or NULL */
-    int fault;   /* of its last copy */
+    bool rewriting; /* the stamp may be outdated */
+    FILE *found;    /* as the hub found it, until it is compared with the former copy; or NULL */
+    int fault;      /* of its last copy */
 };
 
 struct ph_state_copy {
@@ -64,11 +65,10 @@ static int pour(int from, int to)
     return done < 0 ? -errno : 0;
 }
 
-/* Writes a file so that a crash leaves the old or the new one: `text`, or else what `from` has. */
-static int put_file(const char *dir, const char *name, const char *text, int from,
-                    struct ph_error *error)
+/* Writes NAME.new: `text`, or else what `from` has. end_file must follow. */
+static int begin_file(const char *dir, const char *name, const char *text, int from)
 {
-    char *path = path_of(dir, name, ""), *new_path = path_of(dir, name, ".new");
+    char *new_path = path_of(dir, name, ".new");
     int fd = open(new_path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     int rc = fd < 0 ? -errno : 0;
     if (rc == 0)
@@ -77,6 +77,15 @@ static int put_file(const char *dir, const char *name, const char *text, int fro
         rc = -errno;
     if (fd >= 0 && close(fd) < 0 && rc == 0) /* a network file system may fail only now */
         rc = -errno;
+    ph_free(new_path);
+    return rc;
+}
+
+/* Gives it its name, so that a crash leaves the old or the new file. Removes it instead if there
+ * has been an error (`rc`). */
+static int end_file(const char *dir, const char *name, int rc, struct ph_error *error)
+{
+    char *path = path_of(dir, name, ""), *new_path = path_of(dir, name, ".new");
     if (rc == 0)
         rc = rename(new_path, path) < 0 ? -errno : ph_journal_sync_directory(path);
     if (rc) {
@@ -86,6 +95,12 @@ static int put_file(const char *dir, const char *name, const char *text, int fro
     ph_free(new_path);
     ph_free(path);
     return rc;
+}
+
+static int put_file(const char *dir, const char *name, const char *text, int from,
+                    struct ph_error *error)
+{
+    return end_file(dir, name, begin_file(dir, name, text, from), error);
 }
 
 /* The text is empty if the directory has no origin. */
@@ -217,16 +232,22 @@ static void free_journal(struct ph_copied_journal *journal)
     ph_free(journal);
 }
 
-/* A journal only grows or is replaced, and an incomplete end does no harm. So it is read without a
- * lock. One that is emptied meanwhile is due again. */
-static int copy_journal(const struct ph_state_copy *copy, const char *name, struct ph_error *error)
+/* A journal grows, and an incomplete end does no harm. So it is read without a lock, and the stamp
+ * tells afterwards whether anything else has happened to it: PH_ENOTFOUND. */
+static int copy_journal(const struct ph_state_copy *copy, const char *name,
+                        const struct ph_journal_stamp *stamp, struct ph_error *error)
 {
     char *path = path_of(copy->from, name, "");
     int rc, fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0) {
         rc = ph_error_set(error, -errno, "%s: %s", path, ph_error_text(-errno));
     } else {
-        rc = put_file(copy->to, name, NULL, fd, error);
+        rc = begin_file(copy->to, name, NULL, fd);
+        if (rc == 0 && !ph_journal_matches_stamp(fd, stamp))
+            rc = PH_ENOTFOUND;
+        rc = end_file(copy->to, name, rc, error);
+        if (rc == PH_ENOTFOUND)
+            ph_error_set(error, rc, "%s is not as the node has written it", path);
         close(fd);
     }
     ph_free(path);
@@ -267,6 +288,7 @@ static void copy_locked(struct ph_state_copy *copy, struct ph_copied_journal *jo
 {
     struct ph_error error = {0};
     struct ph_text aside = PH_TEXT_INIT;
+    const struct ph_journal_stamp stamp = journal->stamp;
     journal->due = false;
     copy->present = journal;
     copy->late_ms = ph_now_ms() + copy->patience_ms;
@@ -277,7 +299,7 @@ static void copy_locked(struct ph_state_copy *copy, struct ph_copied_journal *jo
     rc = rc ? rc : spare_former(copy, journal, &aside, &error);
     bool spared = rc == 0;
     if (rc == 0 && (journal != copy->configuration || has_file(copy->from, journal->name)))
-        rc = copy_journal(copy, journal->name, &error);
+        rc = copy_journal(copy, journal->name, &stamp, &error);
     pthread_mutex_lock(&copy->lock);
     copy->present = NULL;
     if (spared)
@@ -287,7 +309,8 @@ static void copy_locked(struct ph_state_copy *copy, struct ph_copied_journal *jo
     if (aside.length)
         tell_aside_locked(journal, aside.data);
     ph_text_fini(&aside);
-    tell_locked(journal, &error);
+    if (rc != PH_ENOTFOUND || !(journal->rewriting || journal->due)) /* else its writer did that */
+        tell_locked(journal, &error);
     journal->due |= rc && journal->news;
     if (rc && !journal->due)
         copy->behind = error;
@@ -456,14 +479,16 @@ void ph_state_copy_end(struct ph_state_copy *copy, struct ph_error *error)
 
 void ph_state_copy_note_configuration(struct ph_state_copy *copy)
 {
-    ph_state_copy_note_change(copy->configuration);
+    ph_state_copy_note_change(copy->configuration, (struct ph_journal_stamp){0});
 }
 
 struct ph_copied_journal *ph_state_copy_add(struct ph_state_copy *copy, const char *hub,
-                                            ph_copy_news_fn news, void *arg)
+                                            struct ph_journal_stamp stamp, ph_copy_news_fn news,
+                                            void *arg)
 {
     struct ph_copied_journal *journal = ph_alloc(sizeof *journal);
-    *journal = (struct ph_copied_journal){.copy = copy, .news = news, .arg = arg, .due = true};
+    *journal = (struct ph_copied_journal){
+        .copy = copy, .news = news, .arg = arg, .stamp = stamp, .due = true};
     snprintf(journal->name, sizeof journal->name, "hub-%s.journal", hub);
     journal->found = open_found(copy, journal->name);
     pthread_mutex_lock(&copy->lock);
@@ -476,10 +501,19 @@ struct ph_copied_journal *ph_state_copy_add(struct ph_state_copy *copy, const ch
     return journal;
 }
 
-void ph_state_copy_note_change(struct ph_copied_journal *journal)
+void ph_state_copy_expect_rewrite(struct ph_copied_journal *journal)
+{
+    pthread_mutex_lock(&journal->copy->lock);
+    journal->rewriting = true;
+    pthread_mutex_unlock(&journal->copy->lock);
+}
+
+void ph_state_copy_note_change(struct ph_copied_journal *journal, struct ph_journal_stamp stamp)
 {
     struct ph_state_copy *copy = journal->copy;
     pthread_mutex_lock(&copy->lock);
+    journal->stamp = stamp;
+    journal->rewriting = false;
     if (!journal->due)
         pthread_cond_broadcast(&copy->changed);
     journal->due = true;

@@ -9,7 +9,8 @@
  * The file `origin` has the same random text in both places. Copies with another origin are never
  * replaced: a node that has lost its disk would otherwise destroy them with an empty journal.
  * Nor is a copy that the journal does not begin with at the node's start, as after damage or with
- * an older directory: it gets the ending .1, .2 and so on.
+ * an older directory: it gets the ending .1, .2 and so on. A file that does not match the stamp
+ * which its writer gave last is not copied.
  */
 #ifndef PH_ENGINE_NODE_STATE_COPY_H
 #define PH_ENGINE_NODE_STATE_COPY_H
@@ -18,6 +19,7 @@
 #include <stdint.h>
 
 #include "engine/hub/ports.h"
+#include "engine/node/journal_file.h"
 #include "engine/prochub.h"
 
 struct ph_state_copy;
@@ -44,8 +46,10 @@ void ph_state_copy_note_configuration(struct ph_state_copy *);
 /* The journal of that hub is copied from now on, the first time at once. Before the hub writes to
  * it, because it is compared with its former copy as it is now. */
 struct ph_copied_journal *ph_state_copy_add(struct ph_state_copy *, const char *hub,
-                                            ph_copy_news_fn, void *arg);
-void ph_state_copy_note_change(struct ph_copied_journal *);
+                                            struct ph_journal_stamp, ph_copy_news_fn, void *arg);
+/* Before the journal is replaced or emptied: its stamp may be outdated until the next change. */
+void ph_state_copy_expect_rewrite(struct ph_copied_journal *);
+void ph_state_copy_note_change(struct ph_copied_journal *, struct ph_journal_stamp);
 /* There are no news after this, but a last copy if one is due. */
 void ph_state_copy_remove(struct ph_copied_journal *);
 

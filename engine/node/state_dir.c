@@ -42,6 +42,7 @@ struct ph_journal_writer {
     struct ph_journal_file file;        /* only for the thread, once the journal is open */
     struct ph_journal_storage *storage; /* in the place of `file`; or NULL */
     struct ph_copied_journal *copied;   /* NULL: it has no copies */
+    struct ph_journal_stamp stamp;      /* for those: the file when it was last sound */
     struct ph_journal_writer *next_touched;
     bool touched, failed; /* only for the thread; failed: drop all calls before a RENEW */
     struct ph_journal_answer answer;
@@ -80,6 +81,8 @@ static int write_node(const struct ph_state_dir *dir);
 
 static int call_file(struct ph_journal_writer *writer, const struct call *call)
 {
+    if (writer->copied && (call->verb == PH_JOURNAL_REPLACE || call->verb == PH_JOURNAL_EMPTY))
+        ph_state_copy_expect_rewrite(writer->copied);
     int rc = call->verb == PH_JOURNAL_RENEW ? reclaim(writer->dir) : 0;
     return rc ? rc : ph_journal_file_call(&writer->file, call->verb, &call->record);
 }
@@ -117,12 +120,15 @@ static void answer(struct ph_journal_writer *writer)
         answer->code = writer->storage ? ph_journal_storage_sync(writer->storage)
                                        : ph_journal_file_sync(&writer->file);
     answer->bytes = ph_journal_bytes(writer);
-    if (answer->code == 0 && writer->copied)
-        ph_state_copy_note_change(writer->copied);
+    if (answer->code == 0 && writer->copied) {
+        ph_journal_file_stamp(&writer->file, &writer->stamp);
+        ph_state_copy_note_change(writer->copied, writer->stamp);
+    }
     if (answer->code) {
+        bool resized = !writer->storage && answer->code == PH_EREFUSED;
         writer->failed = true;
         snprintf(text, sizeof text, "%s: %s", writer->storage ? "the storage" : writer->file.path,
-                 ph_error_text(answer->code));
+                 resized ? "another program has changed it" : ph_error_text(answer->code));
         answer->text = text;
     } else if (writer->dir->unwritten) {
         writer->dir->unwritten = write_node(writer->dir) != 0;
@@ -559,8 +565,11 @@ int ph_journal_open(struct ph_state_dir *dir, const char *hub, const struct ph_j
 void ph_journal_begin_copies(struct ph_journal_writer *writer, const char *hub)
 {
     const struct ph_journal_owner *owner = &writer->owner;
-    if (writer->dir->copy)
-        writer->copied = ph_state_copy_add(writer->dir->copy, hub, owner->copied, owner->arg);
+    if (!writer->dir->copy)
+        return;
+    ph_journal_file_stamp(&writer->file, &writer->stamp);
+    writer->copied =
+        ph_state_copy_add(writer->dir->copy, hub, writer->stamp, owner->copied, owner->arg);
 }
 
 uint64_t ph_journal_bytes(const struct ph_journal_writer *writer)

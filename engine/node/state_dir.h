@@ -16,8 +16,8 @@
  * by the hubs (cluster/journal.c). `lock` is held only briefly, never during a call.
  *
  * A full or read-only disk does not prevent a node from starting with what can be read. What could
- * not be written is written when the disk has space. A journal that is removed or moved counts as a
- * fault of the disk at its next change.
+ * not be written is written when the disk has space. A journal that is removed, moved or resized
+ * counts as a fault of the disk at its next change.
  */
 #ifndef PH_ENGINE_NODE_STATE_DIR_H
 #define PH_ENGINE_NODE_STATE_DIR_H

@@ -394,6 +394,27 @@ static void emptied_journal_begins_anew(void **state)
     assert_reads(f, "new,");
 }
 
+/* A file that somebody has cut fails at the next look, sync or record, and can still be emptied. */
+static void resized_file_is_a_fault(void **state)
+{
+    struct fixture *f = *state;
+    assert_reads(f, "");
+    assert_int_equal(truncate(f->path, 0), 0);
+    assert_int_equal(do_call(f, PH_JOURNAL_LOOK, ""), PH_EREFUSED);
+    assert_reads(f, "");
+    append(f, "one");
+    assert_int_equal(truncate(f->path, 0), 0);
+    assert_int_equal(ph_journal_file_sync(&f->file), PH_EREFUSED);
+    assert_reads(f, "");
+    assert_int_equal(truncate(f->path, 0), 0);
+    assert_int_equal(do_call(f, PH_JOURNAL_APPEND, "two"), PH_EREFUSED);
+    assert_reads(f, "");
+    assert_int_equal(truncate(f->path, 0), 0);
+    assert_int_equal(do_call(f, PH_JOURNAL_EMPTY, ""), 0);
+    append(f, "three");
+    assert_reads(f, "three,");
+}
+
 /* For root nothing is read-only: it becomes nobody for a while. */
 static void become_nobody(const struct fixture *f)
 {
@@ -745,6 +766,7 @@ int main(void)
         TEST(new_journal_takes_the_place_of_the_old),
         TEST(unfinished_new_journal_counts_for_nothing),
         TEST(emptied_journal_begins_anew),
+        TEST(resized_file_is_a_fault),
         TEST(journal_that_cannot_be_written_is_read),
         TEST(other_files_are_refused),
         TEST(journal_of_another_format_is_left_alone),

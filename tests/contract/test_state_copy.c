@@ -16,6 +16,7 @@
 
 enum { SOON_MS = 20000 };
 
+static const struct ph_journal_stamp any_file;
 static atomic_uint failures, successes;
 
 static void count_news(void *arg, enum ph_copy_news news, const char *text)
@@ -72,9 +73,9 @@ static void hanging_copy_is_reported(void **state)
 {
     (void)state;
     struct ph_state_copy *copy = start_hanging("n1");
-    struct ph_copied_journal *journal = ph_state_copy_add(copy, "a", count_news, NULL);
+    struct ph_copied_journal *journal = ph_state_copy_add(copy, "a", any_file, count_news, NULL);
     assert_true(eventually(has_failed, NULL, SOON_MS));
-    ph_state_copy_note_change(journal);
+    ph_state_copy_note_change(journal, any_file);
     assert_int_equal(atomic_load(&failures), 1);
     release("n1/origin");
     assert_true(eventually(has_succeeded, NULL, SOON_MS));
@@ -94,9 +95,9 @@ static void journal_behind_a_hanging_one_is_reported(void **state)
 {
     (void)state;
     struct ph_state_copy *copy = start_hanging("n3");
-    struct ph_copied_journal *first = ph_state_copy_add(copy, "a", count_news, NULL);
+    struct ph_copied_journal *first = ph_state_copy_add(copy, "a", any_file, count_news, NULL);
     assert_true(eventually(has_failed, NULL, SOON_MS));
-    struct ph_copied_journal *second = ph_state_copy_add(copy, "b", count_news, NULL);
+    struct ph_copied_journal *second = ph_state_copy_add(copy, "b", any_file, count_news, NULL);
     assert_true(eventually(both_have_failed, NULL, SOON_MS));
     ph_state_copy_remove(first);
     ph_state_copy_remove(second);
@@ -109,10 +110,10 @@ static void hub_that_is_created_again_sets_nothing_aside(void **state)
 {
     (void)state;
     struct ph_state_copy *copy = start_hanging("n4");
-    struct ph_copied_journal *journal = ph_state_copy_add(copy, "a", count_news, NULL);
+    struct ph_copied_journal *journal = ph_state_copy_add(copy, "a", any_file, count_news, NULL);
     assert_true(eventually(has_failed, NULL, SOON_MS));
     ph_state_copy_remove(journal);
-    journal = ph_state_copy_add(copy, "a", count_news, NULL);
+    journal = ph_state_copy_add(copy, "a", any_file, count_news, NULL);
     FILE *renewed = fopen("renewed", "we");
     assert_int_equal(fputc('x', renewed), 'x');
     assert_int_equal(fclose(renewed), 0);
@@ -130,7 +131,7 @@ static void end_does_not_wait_for_a_hanging_copy(void **state)
 {
     (void)state;
     struct ph_state_copy *copy = start_hanging("n2");
-    struct ph_copied_journal *journal = ph_state_copy_add(copy, "a", count_news, NULL);
+    struct ph_copied_journal *journal = ph_state_copy_add(copy, "a", any_file, count_news, NULL);
     assert_true(eventually(has_failed, NULL, SOON_MS));
     ph_state_copy_remove(journal);
     struct ph_error error = {0};
@@ -141,6 +142,34 @@ static void end_does_not_wait_for_a_hanging_copy(void **state)
     assert_int_equal(atomic_load(&successes), 0);
 }
 
+/* A file that does not match its stamp is no failure while its writer replaces it. */
+static void rewritten_journal_is_not_reported(void **state)
+{
+    (void)state;
+    const struct ph_state_copy_setup setup = {
+        .state_dir = ".", .copy_dir = ".", .node = "n5", .patience_ms = SOON_MS};
+    struct ph_state_copy *copy;
+    atomic_store(&failures, 0);
+    assert_int_equal(mkdir("n5", 0700), 0);
+    assert_int_equal(mkfifo("n5/origin", 0600), 0);
+    assert_int_equal(close(open("hub-a.journal", O_WRONLY | O_CREAT | O_CLOEXEC, 0600)), 0);
+    assert_int_equal(close(open("hub-b.journal", O_WRONLY | O_CREAT | O_CLOEXEC, 0600)), 0);
+    assert_int_equal(ph_state_copy_start(&setup, &copy), 0);
+    const struct ph_journal_stamp outdated = {.bytes = 1, .end_hash = 1};
+    struct ph_copied_journal *first = ph_state_copy_add(copy, "a", outdated, count_news, NULL);
+    struct ph_copied_journal *second = ph_state_copy_add(copy, "b", any_file, count_news, NULL);
+    ph_state_copy_expect_rewrite(first);
+    release("n5/origin");
+    assert_true(eventually(exists, (char[]){"n5/hub-b.journal"}, SOON_MS));
+    assert_int_equal(access("n5/hub-a.journal", F_OK), -1);
+    ph_state_copy_note_change(first, any_file);
+    ph_state_copy_remove(first);
+    ph_state_copy_remove(second);
+    ph_state_copy_end(copy, NULL);
+    assert_int_equal(access("n5/hub-a.journal", F_OK), 0);
+    assert_int_equal(atomic_load(&failures), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -148,6 +177,7 @@ int main(void)
         cmocka_unit_test(journal_behind_a_hanging_one_is_reported),
         cmocka_unit_test(hub_that_is_created_again_sets_nothing_aside),
         cmocka_unit_test(end_does_not_wait_for_a_hanging_copy),
+        cmocka_unit_test(rewritten_journal_is_not_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

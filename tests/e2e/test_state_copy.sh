@@ -26,6 +26,13 @@ end_by()
     wait "$LAST" 2>/dev/null
 }
 
+# Without what earlier cases have left.
+begin_anew()
+{
+    rm -rf "$state" "$copy"
+    node n1 --state "$state" --state-copy "$DIR/mount" "$@"
+}
+
 expect_code 2 "$PROCHUB" --state-copy "$DIR/mount" -e count
 has 'state-copy without state' "$DIR/err"
 
@@ -139,3 +146,25 @@ end_by TERM
 node n1 --state "$copy" --state-copy "$DIR/mount"
 eventually has_event copy_failed 'is a state directory'
 expect 4 attach count
+end_by TERM
+
+# A journal that is overwritten in place, by less or by more, is not copied. The next change writes it again.
+for size in 0 9000; do
+    begin_anew
+    expect_code 0 attach 'start c-[1..3] module=counter'
+    eventually is_copied
+    cp "$copy/hub-default.journal" "$DIR/good"
+    mv "$DIR/mount" "$DIR/away"
+    expect_code 0 attach 'stop c-3'
+    head -c "$size" /dev/zero >"$state/hub-default.journal"
+    mv "$DIR/away" "$DIR/mount"
+    eventually has_event copy_failed 'not as the node has written it'
+    expect_code 0 cmp -n "$(stat -c %s "$DIR/good")" "$DIR/good" "$copy/hub-default.journal"
+    expect_code 1 attach 'stop c-2'
+    expect_code 0 has_event journal_failed 'another program has changed it'
+    end_by TERM
+    expect_code 0 is_copied
+    begin
+    expect_code 0 attach 'wait count = 1' 'child c-1'
+    end_by TERM
+done
