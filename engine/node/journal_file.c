@@ -414,6 +414,7 @@ static int empty(struct ph_journal_file *file)
     file->new_fd = -1;
     file->bytes = sizeof magic;
     file->unsynced = true;
+    file->emptyings++;
     if (file->fault)
         return file->fault;
     if (may_lack_magic)
@@ -478,7 +479,8 @@ void ph_journal_file_stamp(const struct ph_journal_file *file, struct ph_journal
 {
     uint64_t end_hash = hash_before(file->fd, file->bytes);
     if (!file->fault && !is_resized(file))
-        *stamp = (struct ph_journal_stamp){.bytes = file->bytes, .end_hash = end_hash};
+        *stamp = (struct ph_journal_stamp){
+            .bytes = file->bytes, .end_hash = end_hash, .emptyings = file->emptyings};
 }
 
 bool ph_journal_matches_stamp(int fd, const struct ph_journal_stamp *stamp)

@@ -27,7 +27,8 @@ struct ph_journal_file {
     uint64_t base;  /* of a relative path, which means nothing after an embedder's chdir */
     int fd, new_fd; /* new_fd -1: the file is not being replaced */
     uint64_t bytes, new_bytes;
-    int fault; /* error that prevents writing, or 0 */
+    uint64_t emptyings; /* since it was opened */
+    int fault;          /* error that prevents writing, or 0 */
     bool unsynced;
     bool damaged; /* damage was found, and the file has its second name */
 };
@@ -37,6 +38,7 @@ struct ph_journal_file {
 struct ph_journal_stamp {
     uint64_t bytes;
     uint64_t end_hash; /* of the last of these bytes */
+    uint64_t emptyings;
 };
 
 /* Gets the contents of a journal, in their order. */

@@ -26,6 +26,7 @@ struct ph_copied_journal {
     ph_copy_news_fn news; /* NULL: removed; the thread frees it */
     void *arg;
     struct ph_journal_stamp stamp;
+    uint64_t emptyings; /* those that its copy has followed; only for the thread */
     bool due;
     bool rewriting; /* the stamp may be outdated */
     FILE *found;    /* as the hub found it, until it is compared with the former copy; or NULL */
@@ -232,11 +233,21 @@ static void free_journal(struct ph_copied_journal *journal)
     ph_free(journal);
 }
 
+static int keep_handed_over(const char *dir, const char *name)
+{
+    char *path = path_of(dir, name, ""), *kept = path_of(dir, name, ".handed-over");
+    int rc = rename(path, kept) < 0 && errno != ENOENT ? -errno : 0;
+    ph_free(kept);
+    ph_free(path);
+    return rc;
+}
+
 /* A journal grows, and an incomplete end does no harm. So it is read without a lock, and the stamp
  * tells afterwards whether anything else has happened to it: PH_ENOTFOUND. */
-static int copy_journal(const struct ph_state_copy *copy, const char *name,
+static int copy_journal(const struct ph_state_copy *copy, struct ph_copied_journal *journal,
                         const struct ph_journal_stamp *stamp, struct ph_error *error)
 {
+    const char *name = journal->name;
     char *path = path_of(copy->from, name, "");
     int rc, fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0) {
@@ -245,6 +256,10 @@ static int copy_journal(const struct ph_state_copy *copy, const char *name,
         rc = begin_file(copy->to, name, NULL, fd);
         if (rc == 0 && !ph_journal_matches_stamp(fd, stamp))
             rc = PH_ENOTFOUND;
+        if (rc == 0 && journal->emptyings != stamp->emptyings)
+            rc = keep_handed_over(copy->to, name);
+        if (rc == 0)
+            journal->emptyings = stamp->emptyings;
         rc = end_file(copy->to, name, rc, error);
         if (rc == PH_ENOTFOUND)
             ph_error_set(error, rc, "%s is not as the node has written it", path);
@@ -299,7 +314,7 @@ static void copy_locked(struct ph_state_copy *copy, struct ph_copied_journal *jo
     rc = rc ? rc : spare_former(copy, journal, &aside, &error);
     bool spared = rc == 0;
     if (rc == 0 && (journal != copy->configuration || has_file(copy->from, journal->name)))
-        rc = copy_journal(copy, journal->name, &stamp, &error);
+        rc = copy_journal(copy, journal, &stamp, &error);
     pthread_mutex_lock(&copy->lock);
     copy->present = NULL;
     if (spared)

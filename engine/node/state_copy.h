@@ -11,6 +11,9 @@
  * Nor is a copy that the journal does not begin with at the node's start, as after damage or with
  * an older directory: it gets the ending .1, .2 and so on. A file that does not match the stamp
  * which its writer gave last is not copied.
+ *
+ * When a journal was emptied, the copies of the nodes that have its children may be late or fail.
+ * So its former copy gets the ending .handed-over, and stays until the next time.
  */
 #ifndef PH_ENGINE_NODE_STATE_COPY_H
 #define PH_ENGINE_NODE_STATE_COPY_H

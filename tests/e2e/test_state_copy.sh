@@ -168,3 +168,19 @@ for size in 0 9000; do
     expect_code 0 attach 'wait count = 1' 'child c-1'
     end_by TERM
 done
+
+# The only node with a copy hands its children over and ends. They can be restored when the heir is lost.
+begin_anew --listen 'tcp://127.0.0.1:*'
+first=$LAST
+expect_code 0 attach 'start c-[1..3] module=counter'
+expect_code 1 test -e "$copy/hub-default.journal.handed-over"
+node n2 --state "$DIR/heir" --listen 'tcp://127.0.0.1:*' --join "$(grep -om1 'tcp://[0-9.:]*' "$DIR/n1.log")"
+expect_code 0 on n1 'wait nodes = 2' 'wait settled = true'
+eventually is_copied
+LAST=$first end_by TERM
+expect_code 0 is_copied
+end_by KILL
+expect_code 0 cp "$copy/hub-default.journal.handed-over" "$state/hub-default.journal"
+begin
+expect_code 0 on n1 'wait count(where state = running) = 3'
+end_by TERM
