@@ -23,14 +23,15 @@ struct ph_copied_journal {
     struct ph_copied_journal *next;
     struct ph_state_copy *copy;
     char name[sizeof "hub-.journal" + PH_NAME_MAX];
-    ph_copy_news_fn news; /* NULL: removed; the thread frees it */
+    ph_copy_news_fn news; /* NULL: removed; the thread frees it when nothing is left to do or say */
     void *arg;
     struct ph_journal_stamp stamp;
     uint64_t emptyings; /* those that its copy has followed; only for the thread */
     bool due;
     bool rewriting; /* the stamp may be outdated */
     FILE *found;    /* as the hub found it, until it is compared with the former copy; or NULL */
-    int fault;      /* of its last copy */
+    struct ph_error error; /* of its last copy */
+    int told;              /* the code that its last news had */
 };
 
 struct ph_state_copy {
@@ -43,7 +44,6 @@ struct ph_state_copy {
     struct ph_copied_journal *configuration; /* among them, although it is no journal */
     struct ph_copied_journal *present;       /* the one that is being copied, or NULL */
     uint64_t late_ms;                        /* from then on that is late */
-    struct ph_error behind;                  /* why the last copy of some journal has failed */
     bool ending, ended;
     bool abandoned; /* the node has not waited for the thread, which frees this */
 };
@@ -273,10 +273,10 @@ static int copy_journal(const struct ph_state_copy *copy, struct ph_copied_journ
 
 static void tell_locked(struct ph_copied_journal *journal, const struct ph_error *error)
 {
-    if (journal->news && error->code != journal->fault)
+    if (journal->news && error->code != journal->told)
         journal->news(journal->arg, error->code ? PH_COPY_FAILS : PH_COPY_WORKS,
                       error->code ? error->text : "the journal is copied again");
-    journal->fault = error->code;
+    journal->told = error->code;
 }
 
 static void tell_aside_locked(const struct ph_copied_journal *journal, const char *path)
@@ -288,14 +288,28 @@ static void tell_aside_locked(const struct ph_copied_journal *journal, const cha
     ph_text_fini(&text);
 }
 
+static void end_comparison_locked(struct ph_copied_journal *journal)
+{
+    if (journal->found)
+        fclose(journal->found);
+    journal->found = NULL;
+}
+
 /* The copy of that name is this run's from now on, also for a hub that was created again. */
 static void end_comparisons_locked(struct ph_state_copy *copy, const char *name)
 {
     for (struct ph_copied_journal *at = copy->journals; at; at = at->next)
-        if (at->found && strcmp(at->name, name) == 0) {
-            fclose(at->found);
-            at->found = NULL;
-        }
+        if (strcmp(at->name, name) == 0)
+            end_comparison_locked(at);
+}
+
+/* Was its hub stopped and created again? */
+static bool has_successor_locked(const struct ph_copied_journal *journal)
+{
+    for (const struct ph_copied_journal *at = journal->next; at; at = at->next)
+        if (strcmp(at->name, journal->name) == 0)
+            return true;
+    return false;
 }
 
 /* Releases the lock meanwhile. */
@@ -315,9 +329,12 @@ static void copy_locked(struct ph_state_copy *copy, struct ph_copied_journal *jo
     bool spared = rc == 0;
     if (rc == 0 && (journal != copy->configuration || has_file(copy->from, journal->name)))
         rc = copy_journal(copy, journal, &stamp, &error);
+    bool is_lost = rc == PH_ENOTFOUND || (rc && !has_file(copy->from, journal->name));
     pthread_mutex_lock(&copy->lock);
     copy->present = NULL;
     if (spared)
+        end_comparison_locked(journal);
+    if (rc == 0)
         end_comparisons_locked(copy, journal->name);
     for (struct ph_copied_journal *at = copy->journals; is_new && at; at = at->next)
         at->due |= at != journal;
@@ -326,9 +343,9 @@ static void copy_locked(struct ph_state_copy *copy, struct ph_copied_journal *jo
     ph_text_fini(&aside);
     if (rc != PH_ENOTFOUND || !(journal->rewriting || journal->due)) /* else its writer did that */
         tell_locked(journal, &error);
-    journal->due |= rc && journal->news;
-    if (rc && !journal->due)
-        copy->behind = error;
+    journal->error = error;
+    /* Without its hub nobody writes a lost journal again. */
+    journal->due |= rc && (journal->news || !(is_lost || has_successor_locked(journal)));
 }
 
 /* Copies what is due, and frees what is removed and done. */
@@ -338,7 +355,7 @@ static void do_round_locked(struct ph_state_copy *copy)
         if (at->due)
             copy_locked(copy, at);
     for (struct ph_copied_journal **link = &copy->journals, *at; (at = *link);) {
-        bool done = !at->news && !at->due;
+        bool done = !at->news && !at->due && (!at->error.code || has_successor_locked(at));
         link = done ? link : &at->next;
         if (done) {
             *link = at->next;
@@ -477,10 +494,11 @@ void ph_state_copy_end(struct ph_state_copy *copy, struct ph_error *error)
     while (!copy->ended && ph_now_ms() < deadline_ms)
         ph_cond_wait_until(&copy->changed, &copy->lock, deadline_ms);
     bool abandoned = copy->abandoned = !copy->ended;
+    for (const struct ph_copied_journal *at = copy->journals; error && at; at = at->next)
+        if (at->error.code)
+            *error = at->error;
     if (abandoned)
         set_late(copy, error);
-    else if (error && copy->behind.code)
-        *error = copy->behind;
     pthread_mutex_unlock(&copy->lock);
     if (abandoned) {
         pthread_detach(thread);

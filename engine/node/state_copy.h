@@ -53,7 +53,8 @@ struct ph_copied_journal *ph_state_copy_add(struct ph_state_copy *, const char *
 /* Before the journal is replaced or emptied: its stamp may be outdated until the next change. */
 void ph_state_copy_expect_rewrite(struct ph_copied_journal *);
 void ph_state_copy_note_change(struct ph_copied_journal *, struct ph_journal_stamp);
-/* There are no news after this, but a last copy if one is due. */
+/* There are no news after this, but a last copy if one is due. That is tried until it works, the
+ * journal is lost, or the hub is added again. */
 void ph_state_copy_remove(struct ph_copied_journal *);
 
 #endif

@@ -184,3 +184,16 @@ expect_code 0 cp "$copy/hub-default.journal.handed-over" "$state/hub-default.jou
 begin
 expect_code 0 on n1 'wait count(where state = running) = 3'
 end_by TERM
+
+# The last copy of a stopped hub is made when the mount is back, and the failure is then not reported at the end.
+begin_anew
+expect_code 0 attach 'hub create b'
+eventually is_copied
+mv "$DIR/mount" "$DIR/away"
+expect_code 0 attach 'use b' 'start late module=counter' 'use default' 'hub stop b'
+expect_code 0 attach 'hub create c'
+eventually grep -q 'hub c: the journal is not copied' "$DIR/n1.log" # its turn is after that of b
+mv "$DIR/away" "$DIR/mount"
+eventually cmp "$state/hub-b.journal" "$copy/hub-b.journal"
+end_by TERM
+expect_code 1 grep 'may lack' "$DIR/n1.log"
