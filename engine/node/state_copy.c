@@ -41,7 +41,7 @@ struct ph_state_copy {
     pthread_mutex_t lock; /* protects what follows and the journals; never held over a file call */
     pthread_cond_t changed;
     struct ph_copied_journal *journals;
-    struct ph_copied_journal *configuration; /* among them, although it is no journal */
+    struct ph_copied_journal *configuration; /* the first of them, although it is no journal */
     struct ph_copied_journal *present;       /* the one that is being copied, or NULL */
     uint64_t late_ms;                        /* from then on that is late */
     bool ending, ended;
@@ -312,6 +312,24 @@ static bool has_successor_locked(const struct ph_copied_journal *journal)
     return false;
 }
 
+/* Until end_work the lock is free, and the time is watched. */
+static void begin_work_locked(struct ph_state_copy *copy, struct ph_copied_journal *journal)
+{
+    copy->present = journal;
+    copy->late_ms = ph_now_ms() + copy->patience_ms;
+    pthread_cond_broadcast(&copy->changed);
+    pthread_mutex_unlock(&copy->lock);
+}
+
+/* Takes the lock again. A new folder lacks all other files. */
+static void end_work(struct ph_state_copy *copy, bool is_new)
+{
+    pthread_mutex_lock(&copy->lock);
+    for (struct ph_copied_journal *at = copy->journals; is_new && at; at = at->next)
+        at->due |= at != copy->present;
+    copy->present = NULL;
+}
+
 /* Releases the lock meanwhile. */
 static void copy_locked(struct ph_state_copy *copy, struct ph_copied_journal *journal)
 {
@@ -319,41 +337,91 @@ static void copy_locked(struct ph_state_copy *copy, struct ph_copied_journal *jo
     struct ph_text aside = PH_TEXT_INIT;
     const struct ph_journal_stamp stamp = journal->stamp;
     journal->due = false;
-    copy->present = journal;
-    copy->late_ms = ph_now_ms() + copy->patience_ms;
-    pthread_cond_broadcast(&copy->changed);
-    pthread_mutex_unlock(&copy->lock);
+    begin_work_locked(copy, journal);
     bool is_new = false;
     int rc = claim_folder(copy, &is_new, &error);
     rc = rc ? rc : spare_former(copy, journal, &aside, &error);
     bool spared = rc == 0;
-    if (rc == 0 && (journal != copy->configuration || has_file(copy->from, journal->name)))
+    if (rc == 0)
         rc = copy_journal(copy, journal, &stamp, &error);
     bool is_lost = rc == PH_ENOTFOUND || (rc && !has_file(copy->from, journal->name));
-    pthread_mutex_lock(&copy->lock);
-    copy->present = NULL;
+    end_work(copy, is_new);
     if (spared)
         end_comparison_locked(journal);
     if (rc == 0)
         end_comparisons_locked(copy, journal->name);
-    for (struct ph_copied_journal *at = copy->journals; is_new && at; at = at->next)
-        at->due |= at != journal;
     if (aside.length)
         tell_aside_locked(journal, aside.data);
     ph_text_fini(&aside);
     if (rc != PH_ENOTFOUND || !(journal->rewriting || journal->due)) /* else its writer did that */
-        tell_locked(journal, &error);
+        tell_locked(journal, rc ? &error : &copy->configuration->error);
     journal->error = error;
     /* Without its hub nobody writes a lost journal again. */
     journal->due |= rc && (journal->news || !(is_lost || has_successor_locked(journal)));
 }
 
+/* Returns the descriptor or -errno. Releases the lock meanwhile. */
+static int open_list_locked(struct ph_state_copy *copy)
+{
+    char *path = path_of(copy->from, copy->configuration->name, "");
+    copy->configuration->due = false;
+    pthread_mutex_unlock(&copy->lock);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    fd = fd < 0 ? -errno : fd;
+    ph_free(path);
+    pthread_mutex_lock(&copy->lock);
+    return fd;
+}
+
+/* The list has no hub, so all hubs get its news; one that is due, with its own next copy. Releases
+ * the lock meanwhile. */
+static void copy_list_locked(struct ph_state_copy *copy, int fd)
+{
+    struct ph_copied_journal *list = copy->configuration;
+    struct ph_error error = {0};
+    bool is_new = false;
+    begin_work_locked(copy, list);
+    int rc = claim_folder(copy, &is_new, &error);
+    if (rc == 0 && fd < 0 && fd != -ENOENT)
+        rc = ph_error_set(&error, fd, "%s/%s: %s", copy->from, list->name, ph_error_text(fd));
+    if (rc == 0 && fd >= 0 && !is_new)
+        rc = put_file(copy->to, list->name, NULL, fd, &error);
+    end_work(copy, is_new);
+    list->error = error;
+    list->due |= rc || is_new;
+    for (struct ph_copied_journal *at = list->next; at; at = at->next)
+        if (!at->due)
+            tell_locked(at, &error);
+}
+
+/* A restored list that is newer than a journal would pass edits off as applied. So it is opened
+ * before the journals, which its writer's rename does not disturb, and copied only after them. */
+static void copy_due_locked(struct ph_state_copy *copy)
+{
+    bool has_list = copy->configuration->due, behind = false;
+    int fd = has_list ? open_list_locked(copy) : -1;
+    for (struct ph_copied_journal *at = copy->configuration->next; at && !copy->abandoned;
+         at = at->next)
+        if (at->due) {
+            copy_locked(copy, at);
+            behind |= at->due && at->error.code;
+        }
+    behind |= copy->configuration->due; /* the folder may be new, and lack the first journals */
+    if (has_list && (behind || copy->abandoned))
+        copy->configuration->due = true;
+    else if (has_list)
+        copy_list_locked(copy, fd);
+    if (fd < 0)
+        return;
+    pthread_mutex_unlock(&copy->lock);
+    close(fd);
+    pthread_mutex_lock(&copy->lock);
+}
+
 /* Copies what is due, and frees what is removed and done. */
 static void do_round_locked(struct ph_state_copy *copy)
 {
-    for (struct ph_copied_journal *at = copy->journals; at && !copy->abandoned; at = at->next)
-        if (at->due)
-            copy_locked(copy, at);
+    copy_due_locked(copy);
     for (struct ph_copied_journal **link = &copy->journals, *at; (at = *link);) {
         bool done = !at->news && !at->due && (!at->error.code || has_successor_locked(at));
         link = done ? link : &at->next;
@@ -434,7 +502,7 @@ static void *watch(void *arg)
     while (!copy->ending) {
         bool late = copy->present && ph_now_ms() >= copy->late_ms;
         for (struct ph_copied_journal *at = copy->journals; late && at; at = at->next)
-            if (at == copy->present || at->due)
+            if (at == copy->present || at->due || copy->present == copy->configuration)
                 tell_locked(at, &error);
         ph_cond_wait_until(&copy->changed, &copy->lock,
                            copy->present && !late ? copy->late_ms : UINT64_MAX);

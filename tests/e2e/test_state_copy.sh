@@ -197,3 +197,27 @@ mv "$DIR/away" "$DIR/mount"
 eventually cmp "$state/hub-b.journal" "$copy/hub-b.journal"
 end_by TERM
 expect_code 1 grep 'may lack' "$DIR/n1.log"
+
+# The list of configured children is not copied ahead of the journal, so an edit applies after a restore.
+printf 'start kept module=counter\nstart dropped module=counter\n' >"$DIR/conf"
+begin_anew -c "$DIR/conf"
+eventually grep -q default/dropped "$copy/configuration"
+eventually is_copied
+eventually mkdir "$copy/hub-default.journal.new"
+echo 'start kept module=counter' >"$DIR/conf"
+expect_code 0 attach reload
+end_by TERM
+rmdir "$copy/hub-default.journal.new"
+rm "$state"/* && cp "$copy"/* "$state"
+node n1 --state "$state" --state-copy "$DIR/mount" -c "$DIR/conf"
+expect_code 0 attach 'wait count(dropped) = 0' 'child kept'
+
+# A failed copy of that list is reported, and tried again.
+eventually mkdir "$copy/configuration.new"
+echo 'start added module=counter' >>"$DIR/conf"
+expect_code 0 attach reload
+eventually has_event copy_failed "$copy/configuration"
+rmdir "$copy/configuration.new"
+eventually has_event copy_kept again
+has default/added "$copy/configuration"
+end_by TERM
