@@ -263,6 +263,21 @@ static void files_are_rotated_between_lines(void **state)
     end(&logged);
 }
 
+/* A rotation whose last rename has failed leaves such a gap. The next try drops no further file. */
+static void rotation_fills_a_gap_and_keeps_what_is_older(void **state)
+{
+    struct logged logged;
+    begin(&logged, *state, 4, 3);
+    put(&logged, "one\ntwo\nsix\nten\n");
+    assert_string_equal(take(&logged, 1), "six\n");
+    put(&logged, "end\n");
+    assert_string_equal(take(&logged, 3), "one\n");
+    assert_string_equal(take(&logged, 2), "two\n");
+    assert_string_equal(take(&logged, 1), "ten\n");
+    assert_string_equal(take(&logged, 0), "end\n");
+    end(&logged);
+}
+
 /* A private log stays private, after a rotation and after its removal. */
 static void new_files_keep_owner_and_mode(void **state)
 {
@@ -339,6 +354,7 @@ int main(void)
         TEST(rotation_without_a_directory_goes_on),
         TEST(line_that_a_full_disk_cut_is_ended),
         TEST(files_are_rotated_between_lines),
+        TEST(rotation_fills_a_gap_and_keeps_what_is_older),
         TEST(writers_share_a_rotated_file),
         TEST(new_files_keep_owner_and_mode),
         TEST(endless_lines_are_cut),

@@ -163,6 +163,20 @@ static void name_older(const struct ph_log_file *log, uint64_t number, char name
         snprintf(name + used, (size_t)(PATH_MAX - used), ".%llu", (unsigned long long)number);
 }
 
+/* The first number without a file, or else the last one. Files behind a gap stay, or each try of a
+ * rotation that fails halfway would drop one more of them. */
+static uint64_t free_number(const struct ph_log_file *log)
+{
+    char name[PATH_MAX];
+    struct stat status;
+    for (uint64_t number = 1; number < log->keep; number++) {
+        name_older(log, number, name);
+        if (lstat(name, &status) < 0)
+            return number;
+    }
+    return log->keep;
+}
+
 /* Renames FILE.2 to FILE.3, FILE.1 to FILE.2 and FILE to FILE.1. The oldest file is replaced. */
 static void shift_files(struct ph_log_file *log)
 {
@@ -172,7 +186,7 @@ static void shift_files(struct ph_log_file *log)
         ph_log_file_look(log);
         return;
     }
-    for (uint64_t number = log->keep; number > 0 && rc == 0; number--) {
+    for (uint64_t number = free_number(log); number > 0 && rc == 0; number--) {
         name_older(log, number - 1, from);
         name_older(log, number, to);
         rc = rename(from, to) < 0 && errno != ENOENT ? -errno : 0;
