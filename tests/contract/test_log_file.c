@@ -213,6 +213,42 @@ static void old_file_goes_on_while_there_is_no_new_one(void **state)
     end(&logged);
 }
 
+/* A file that came back and is lost again is a new failure. */
+static void each_loss_of_the_file_is_reported(void **state)
+{
+    struct logged logged;
+    struct fixture *fixture = *state;
+    char away[96];
+    snprintf(away, sizeof away, "%s-away", fixture->dir);
+    begin(&logged, fixture, 0, 5);
+    for (int loss = 1; loss <= 2; loss++) {
+        assert_int_equal(rename(fixture->dir, away), 0);
+        look(&logged);
+        assert_int_equal(rename(away, fixture->dir), 0);
+        look(&logged);
+        assert_int_equal(logged.failures, loss);
+    }
+    take(&logged, 0);
+    end(&logged);
+}
+
+/* A rotation that fails again and again is one failure, although the file is in its place. */
+static void lasting_failure_to_rotate_is_reported_once(void **state)
+{
+    struct logged logged;
+    char older[160];
+    begin(&logged, *state, 4, 1);
+    snprintf(older, sizeof older, "%s.1", logged.path);
+    assert_int_equal(mkdir(older, 0700), 0);
+    put(&logged, "one\ntwo\n");
+    look(&logged);
+    put(&logged, "six\nten\n");
+    assert_int_equal(rmdir(older), 0);
+    assert_int_equal(logged.failures, 1);
+    assert_string_equal(take(&logged, 0), "one\ntwo\nsix\nten\n");
+    end(&logged);
+}
+
 /* A rotation that finds the directory gone does not hold the output up, however often it is due. */
 static void rotation_without_a_directory_goes_on(void **state)
 {
@@ -351,6 +387,8 @@ int main(void)
         TEST(threads_that_share_a_file_lose_none_of_it),
         TEST(removed_files_come_back_by_themselves),
         TEST(old_file_goes_on_while_there_is_no_new_one),
+        TEST(each_loss_of_the_file_is_reported),
+        TEST(lasting_failure_to_rotate_is_reported_once),
         TEST(rotation_without_a_directory_goes_on),
         TEST(line_that_a_full_disk_cut_is_ended),
         TEST(files_are_rotated_between_lines),

@@ -90,7 +90,7 @@ static int open_again(struct ph_log_file *log)
     /* Only regular files are rotated, not devices and links such as /dev/stdout. */
     log->rotates = log->max && lstat(log->path, &status) == 0 && S_ISREG(status.st_mode);
     log->size = log->rotates ? (uint64_t)status.st_size : 0;
-    log->in_line = log->broken = log->stale = false;
+    log->in_line = log->broken = log->stale = log->stuck = false;
     return 0;
 }
 
@@ -103,8 +103,10 @@ static bool is_in_place(const struct ph_log_file *log)
 
 void ph_log_file_look(struct ph_log_file *log)
 {
-    if (is_in_place(log))
+    if (is_in_place(log)) {
+        log->stale = false;
         return;
+    }
     int rc = open_again(log);
     if (rc < 0 && rc != -ENXIO)
         fail(log, &log->stale, "open", -rc);
@@ -193,9 +195,9 @@ static void shift_files(struct ph_log_file *log)
     }
     if (log->keep == 0)
         rc = unlink(log->path) < 0 && errno != ENOENT ? -errno : 0;
-    if (rc == 0)
-        rc = open_again(log);
     if (rc < 0)
+        fail(log, &log->stuck, "rotate", -rc);
+    else if ((rc = open_again(log)) < 0)
         fail(log, &log->stale, "rotate", -rc);
 }
 
@@ -241,7 +243,7 @@ static void catch_up(struct ph_log_file *log)
 {
     struct stat status;
     ph_log_file_look(log);
-    if (!log->stale && fstat(log->fd, &status) == 0)
+    if (!log->stale && !log->stuck && fstat(log->fd, &status) == 0)
         log->size = (uint64_t)status.st_size;
 }
 

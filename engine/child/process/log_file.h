@@ -28,8 +28,9 @@ struct ph_log_file {
     bool is_pipe; /* or one of those */
     uint64_t size;
     bool in_line; /* the last line has no line feed yet */
-    /* The last write has failed; no new file could be made. Each is noted once while it lasts. */
-    bool broken, stale;
+    /* The last write has failed; no new file could be made; the full file could not be renamed.
+     * Each is noted once while it lasts. */
+    bool broken, stale, stuck;
     /* The last noted failure, for the caller to report and to clear. */
     const char *failed; /* what failed: "open", "write", "rotate"; or NULL */
     int error;
