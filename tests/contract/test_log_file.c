@@ -175,6 +175,24 @@ static void moved_files_are_made_again(void **state)
     end(&logged);
 }
 
+/* logrotate removes the old file once it has compressed it, with all that was added meanwhile. */
+static void output_leaves_a_replaced_or_removed_file_at_once(void **state)
+{
+    struct logged logged;
+    char moved[160];
+    begin(&logged, *state, 0, 5);
+    snprintf(moved, sizeof moved, "%s.1", logged.path);
+    put(&logged, "one\n");
+    assert_int_equal(rename(logged.path, moved), 0);
+    assert_int_equal(mknod(logged.path, S_IFREG | 0600, 0), 0);
+    put(&logged, "two\n");
+    assert_string_equal(take(&logged, 1), "one\n");
+    assert_string_equal(take(&logged, 0), "two\n");
+    put(&logged, "three\n");
+    assert_string_equal(take(&logged, 0), "three\n");
+    end(&logged);
+}
+
 static bool is_back(void *arg)
 {
     struct logged *logged = arg;
@@ -383,6 +401,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(moved_files_are_made_again),
+        TEST(output_leaves_a_replaced_or_removed_file_at_once),
         TEST(foreign_lock_stops_no_rotation),
         TEST(threads_that_share_a_file_lose_none_of_it),
         TEST(removed_files_come_back_by_themselves),
