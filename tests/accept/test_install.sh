@@ -105,6 +105,7 @@ lists prochub --
 lists prochub-commands help ''
 lists prochub-commands start ''
 lists prochub-config hub create ''
+has '^BUILT-IN MODULES$' prochub-commands.txt
 has 'metrics=' prochub-config.txt
 has 'void ph_reply\(' prochub-module.txt
 
