@@ -377,6 +377,22 @@ void ph_hub_options_print(const struct ph_hub_options *source, struct ph_text *o
     }
 }
 
+void ph_hub_options_help(struct ph_text *out)
+{
+    enum { FORM_WIDTH = 44 };
+    for (const struct option *option = options; option < options + PH_COUNT_OF(options); option++) {
+        size_t start = out->length;
+        ph_spec_key_form(&option->key, out);
+        ph_text_put(out, option->or_all ? "|all" : "");
+        while (out->length - start < FORM_WIDTH)
+            ph_text_put(out, " ");
+        ph_text_printf(out, "  default %s", option->initial);
+        if (option->unit && option->key.type == PH_KEY_NUMBER)
+            ph_text_printf(out, "  (%s)", option->unit);
+        ph_text_put(out, "\n");
+    }
+}
+
 unsigned ph_hub_options_differ(const struct ph_hub_options *now,
                                const struct ph_hub_options *before, struct ph_text *out)
 {

@@ -131,6 +131,8 @@ unsigned ph_hub_options_differ(const struct ph_hub_options *, const struct ph_hu
 /* Appends all options for the command `config`. Each row has the key, value, default and unit,
  * separated by \x1f, and ends in \x1e. */
 void ph_hub_options_print(const struct ph_hub_options *, struct ph_text *out);
+/* Appends a line for each option with its form and default, for `help`. */
+void ph_hub_options_help(struct ph_text *out);
 
 /* The key of a row of the table, or NULL behind the last one. */
 const struct ph_spec_key *ph_hub_option_at(size_t index);

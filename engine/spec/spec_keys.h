@@ -80,6 +80,9 @@ bool ph_spec_key_read(const struct ph_spec_key *, const char *value, uint64_t *n
 /* Appends a number in a form that ph_spec_key_read can read. */
 void ph_spec_key_write(const struct ph_spec_key *, uint64_t number, struct ph_text *out);
 
+/* Begins the key's line of a help text: "  shutdown=D". */
+void ph_spec_key_form(const struct ph_spec_key *, struct ph_text *out);
+
 /* Makes the error for a wrong value: "restart=sometimes: use permanent, transient or temporary". */
 int ph_spec_key_refuse(const struct ph_spec_key *, const char *key, const char *value,
                        struct ph_error *error);

@@ -153,7 +153,7 @@ void ph_spec_print(const struct ph_spec *spec, bool secrets, struct ph_text *out
 
 /* ---- Help ------------------------------------------------------------------------------------ */
 
-static void put_form(const struct ph_spec_key *row, struct ph_text *out)
+void ph_spec_key_form(const struct ph_spec_key *row, struct ph_text *out)
 {
     static const char *const forms[] = {
         [PH_KEY_TEXT] = "TEXT", [PH_KEY_NUMBER] = "N",   [PH_KEY_DURATION] = "D",
@@ -187,7 +187,7 @@ void ph_spec_help(struct ph_text *out)
         if (row->aside)
             continue;
         size_t start = out->length;
-        put_form(row, out);
+        ph_spec_key_form(row, out);
         bool more = has_default(row) || row->kind != PH_KEY_ANY;
         while (more && out->length - start < 42)
             ph_text_put(out, " ");

@@ -118,6 +118,9 @@ extern const size_t ph_command_count;
 /* The fields that EXPR may use in this row. */
 const struct ph_resolver *ph_command_resolver(const struct ph_command *);
 
+/* Are the KEY=VALUE words of this row options of a hub? */
+bool ph_command_takes_hub_options(const struct ph_command *);
+
 /* Reads a statement after its variables were replaced. `check`: they are not replaced yet, so words
  * with variables are not checked; if they hide the name of the command, `command` is NULL. `args`
  * points into the statement. After an error there is nothing to free. */

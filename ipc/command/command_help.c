@@ -6,6 +6,7 @@
 #include "engine/base/error.h"
 #include "engine/base/nearest.h"
 #include "engine/base/text.h"
+#include "engine/spec/hub_options.h"
 #include "engine/spec/spec.h"
 #include "ipc/command/command.h"
 #include "ipc/command/condition.h"
@@ -92,6 +93,11 @@ const struct ph_resolver *ph_command_resolver(const struct ph_command *row)
     if (row->resolver)
         return row->resolver;
     return row->flags & PH_COMMAND_EXPR ? &ph_condition_resolver : &ph_child_resolver;
+}
+
+bool ph_command_takes_hub_options(const struct ph_command *row)
+{
+    return row->flags & PH_COMMAND_KEYS && strncmp(row->name, "hub ", 4) == 0;
 }
 
 /* ---- Help ---------------------------------------------------------------------------------- */
@@ -181,6 +187,10 @@ static void describe(const struct ph_command *row, struct ph_text *out)
         ph_text_put(out, "\n");
     for (size_t i = 0; i < PH_OPTIONS_MAX && row->options[i].name; i++)
         describe_option(&row->options[i], out);
+    if (ph_command_takes_hub_options(row)) {
+        ph_text_put(out, "\nKEY=VALUE: the options of a hub, see prochub-config(5)\n");
+        ph_hub_options_help(out);
+    }
     describe_words(row->flags, out);
     describe_fields(row, out);
 }

@@ -1,7 +1,6 @@
 #include "ipc/command/key_list.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "engine/spec/hub_options.h"
 #include "engine/spec/spec_keys.h"
@@ -25,7 +24,7 @@ static void tell_row(const struct ph_spec_key *key, ph_key_list_fn *fn, void *ar
 
 void ph_key_list(const struct ph_command *command, ph_key_list_fn *fn, void *arg)
 {
-    bool of_hub = command->flags & PH_COMMAND_KEYS && strncmp(command->name, "hub ", 4) == 0;
+    bool of_hub = ph_command_takes_hub_options(command);
     for (size_t i = 0; i < PH_OPTIONS_MAX && command->options[i].name; i++) {
         const struct ph_option *option = &command->options[i];
         tell(option->name, option->type != PH_OPTION_FLAG, option->choices, fn, arg);
