@@ -92,3 +92,9 @@ for command in set create; do
     has '^  replica.factor=N\|all +default 2  \(instances\)$' "$DIR/out"
     has '^  lock.timeout=D +default 60s$' "$DIR/out"
 done
+
+# `help` also knows the modes of the program that are no commands.
+for mode in attach keygen bench; do
+    expect_code 0 "$PROCHUB" help $mode
+    has "prochub $mode" "$DIR/out"
+done

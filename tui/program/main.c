@@ -85,12 +85,25 @@ static void open_standard_descriptors(void)
     }
 }
 
+/* Is it `prochub help MODE`, for a mode that the command language does not know? */
+static bool asks_for_mode(int argc, char **argv)
+{
+    return argc == 3 && strcmp(argv[1], "help") == 0 &&
+           (strcmp(argv[2], "attach") == 0 || strcmp(argv[2], "keygen") == 0 ||
+            strcmp(argv[2], "bench") == 0);
+}
+
 int main(int argc, char **argv)
 {
     struct ph_options options;
     struct ph_error error = {0};
+    char help_option[] = "--help";
     open_standard_descriptors();
     setlocale(LC_CTYPE, "");
+    if (asks_for_mode(argc, argv)) {
+        argv[1] = argv[2];
+        argv[2] = help_option;
+    }
     if (argc == 2 && strcmp(argv[1], "--tables") == 0)
         return write_made(ph_usage_tables);
     if (argc > 2 && strcmp(argv[1], "--complete") == 0)
