@@ -138,3 +138,9 @@ bool ph_target_word_matches(const struct ph_target_word *target, const char *id,
     }
     return false;
 }
+
+bool ph_target_word_is_reserved(const char *id)
+{
+    return strcmp(id, "all") == 0 || strcmp(id, "where") == 0 || strncmp(id, "tag:", 4) == 0 ||
+           strncmp(id, "node:", 5) == 0 || strchr(id, '=');
+}

@@ -39,4 +39,8 @@ PH_MUST_CHECK int ph_target_word_read(const struct ph_word *, struct ph_target_w
 /* Does the word select `id`? False for TAG and NODE, which need more than the id. */
 bool ph_target_word_matches(const struct ph_target_word *, const char *id, size_t length);
 
+/* Is the id, written without quotes, a keyword, a selector or an option? For completions, which
+ * check for the characters of globs and ranges themselves. */
+bool ph_target_word_is_reserved(const char *id);
+
 #endif

@@ -23,6 +23,14 @@ eventually eval '[ "$(offers migrate web-1 to "")" = n1 ]'
 expect '' offers stop 'x ; stop all ; children '
 expect 4 "$PROCHUB" count --control "ipc://$DIR/control"
 
+# An id that would mean something else without quotes is left out: `stop all` stops every child.
+control() { "$PROCHUB" attach --control "ipc://$DIR/control" "$@"; }
+expect_code 0 control -e "start 'all' 'where' '-k' 'follow' module=echo"
+expect '' offers stop al
+expect '' offers stop wh
+expect 'wait= timeout= request= follow web-1 web-2' offers stop ''
+expect follow offers logs fo
+
 kill -STOP "$LAST"
 expect 'wait=' offers stop w
 kill -CONT "$LAST"

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "ipc/command/command.h"
+#include "ipc/language/target_word.h"
 #include "tui/view/page.h"
 
 #define OPERATORS "=<>!~"
@@ -32,8 +33,7 @@ static void add(struct offer *offer, const char *name, size_t length)
 /* Without quotes some ids would select other children, or be an option. */
 static void add_id(struct offer *offer, const char *id)
 {
-    if (strcmp(id, "all") != 0 && strcmp(id, "where") != 0 && strncmp(id, "tag:", 4) != 0 &&
-        strncmp(id, "node:", 5) != 0 && !strchr(id, '='))
+    if (!ph_target_word_is_reserved(id))
         add(offer, id, strlen(id));
 }
 

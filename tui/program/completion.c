@@ -8,6 +8,7 @@
 #include "engine/base/text.h"
 #include "ipc/command/key_list.h"
 #include "ipc/control/control_find.h"
+#include "ipc/language/target_word.h"
 #include "ipc/prochub.h"
 #include "tui/program/options.h"
 
@@ -55,44 +56,68 @@ static bool collect(void *rows, const char *bytes, size_t length)
     return true;
 }
 
+/* Appends the rows. SIGALRM ends the process, so that a hanging node cannot hold a shell. */
 static void ask_node(const struct typed *typed, const char *script, struct ph_text *rows)
 {
     const struct ph_shell_options options = {.form = "tsv", .output = collect, .arg = rows};
     struct ph_text endpoint = PH_TEXT_INIT;
     struct ph_shell *shell = NULL;
+    fflush(stdout);
+    alarm(1);
     int rc = typed->control ? 0 : ph_control_find(typed->name, &endpoint, NULL);
     if (rc == 0)
         rc = ph_shell_connect(typed->control ? typed->control : endpoint.data, &shell, NULL);
     if (rc == 0 && ph_shell_run(shell, script, &options, NULL) < 0)
         ph_text_clear(rows);
     ph_shell_close(shell);
+    alarm(0);
     ph_text_fini(&endpoint);
 }
 
-/* Offers the first column. SIGALRM ends the process, so that a hanging node cannot hold a shell. */
+/* Would the command take that id, without quotes, for something else? */
+static bool is_misread(const struct ph_command *command, const char *id)
+{
+    for (size_t i = 0; i < PH_OPTIONS_MAX && command->options[i].name; i++)
+        if (command->options[i].type == PH_OPTION_FLAG && strcmp(command->options[i].name, id) == 0)
+            return true;
+    return ph_target_word_is_reserved(id);
+}
+
+/* Offers the first column, and frees the rows. `command` is given if they are children. */
+static void offer_rows(const struct typed *typed, struct ph_text *rows, const char *meaning,
+                       const struct ph_command *command)
+{
+    char *state = NULL;
+    for (char *row = rows->length ? strtok_r(rows->data, "\n", &state) : NULL; row;
+         row = strtok_r(NULL, "\n", &state)) {
+        char *end = row + strspn(row, harmless);
+        if (*end != '\t' || *row == '-')
+            continue;
+        *end = '\0';
+        if (!command || !is_misread(command, row))
+            offer(typed, "", row, "", meaning);
+    }
+    ph_text_fini(rows);
+}
+
 static void offer_names(const struct typed *typed, const char *script, const char *meaning)
 {
     struct ph_text rows = PH_TEXT_INIT;
-    char *state = NULL;
-    fflush(stdout);
-    alarm(1);
     ask_node(typed, script, &rows);
-    alarm(0);
-    for (char *row = rows.length ? strtok_r(rows.data, "\n", &state) : NULL; row;
-         row = strtok_r(NULL, "\n", &state))
-        if (row[strspn(row, harmless)] == '\t')
-            offer(typed, "", row, "\t", meaning);
-    ph_text_fini(&rows);
+    offer_rows(typed, &rows, meaning, NULL);
 }
 
-static void offer_children(const struct typed *typed, bool ended)
+static void offer_children(const struct typed *typed, const struct ph_command *command)
 {
+    bool ended = command->flags & PH_COMMAND_SPEC || begins(command->name, "forget");
+    struct ph_text rows = PH_TEXT_INIT;
     char script[400];
     if (typed->begun[strspn(typed->begun, harmless)])
         return;
     snprintf(script, sizeof script, "children %.255s* limit=1000%s", typed->begun,
              ended ? " where state = stopped or state = done" : "");
-    offer_names(typed, script, "child");
+    ask_node(typed, script, &rows);
+    offer_rows(typed, &rows, "child", command);
 }
 
 /* ---- Commands ------------------------------------------------------------------------------- */
@@ -117,7 +142,7 @@ static void offer_arguments(struct typed *typed, const struct ph_command *comman
     if (strstr(takes, "FILE") || begins(takes, " PATH"))
         puts(":files");
     if (strstr(takes, "TARGET") || begins(takes, " ID"))
-        offer_children(typed, command->flags & PH_COMMAND_SPEC || begins(command->name, "forget"));
+        offer_children(typed, command);
 }
 
 static void offer_verbs(const struct typed *typed)
