@@ -31,6 +31,16 @@ expect '' offers stop wh
 expect 'wait= timeout= request= follow web-1 web-2' offers stop ''
 expect follow offers logs fo
 
+# Names come from the node and the hub that the command will speak to.
+expect_code 0 control -e 'hub create b' -e 'use b' -e 'start web-b module=echo'
+expect web-b offers --hub b stop web
+expect web-b offers stop --hub=b --hub default web
+expect '' offers --hub "b' ; stop all ; use 'b" stop web
+expect '' offers --control="ipc://$DIR/nobody" stop web
+expect --hub=b offers --hub=b
+expect '--output=json --output=jsonl' offers --output=js
+expect :files offers --config=pl
+
 kill -STOP "$LAST"
 expect 'wait=' offers stop w
 kill -CONT "$LAST"

@@ -20,7 +20,8 @@ static const char harmless[] =
 struct typed {
     const char *begun;
     const char *first, *second, *last; /* words that are no options, or "" */
-    const char *name, *control;        /* of the node that is meant, or NULL */
+    const char *lead;                  /* the "--NAME=" that `begun` begins with, or "" */
+    const char *name, *control, *hub;  /* of the node that is meant, or NULL */
     const struct ph_usage *option;     /* waits for its value */
     bool program;                      /* there was a `--` */
 };
@@ -62,11 +63,17 @@ static void ask_node(const struct typed *typed, const char *script, struct ph_te
     const struct ph_shell_options options = {.form = "tsv", .output = collect, .arg = rows};
     struct ph_text endpoint = PH_TEXT_INIT;
     struct ph_shell *shell = NULL;
+    char use[96];
+    if (typed->hub && typed->hub[strspn(typed->hub, harmless)])
+        return;
+    snprintf(use, sizeof use, "use '%.80s'", typed->hub ? typed->hub : "");
     fflush(stdout);
     alarm(1);
     int rc = typed->control ? 0 : ph_control_find(typed->name, &endpoint, NULL);
     if (rc == 0)
         rc = ph_shell_connect(typed->control ? typed->control : endpoint.data, &shell, NULL);
+    if (rc == 0 && typed->hub)
+        rc = ph_shell_run(shell, use, &(struct ph_shell_options){0}, NULL);
     if (rc == 0 && ph_shell_run(shell, script, &options, NULL) < 0)
         ph_text_clear(rows);
     ph_shell_close(shell);
@@ -95,7 +102,7 @@ static void offer_rows(const struct typed *typed, struct ph_text *rows, const ch
             continue;
         *end = '\0';
         if (!command || !is_misread(command, row))
-            offer(typed, "", row, "", meaning);
+            offer(typed, typed->lead, row, "", meaning);
     }
     ph_text_fini(rows);
 }
@@ -172,12 +179,14 @@ static void continue_command(struct typed *typed)
 
 /* ---- The command line ----------------------------------------------------------------------- */
 
+/* The option of -L, --NAME or --NAME=VALUE, if it takes a value. */
 static const struct ph_usage *option_with_value(const char *word)
 {
     const struct ph_usage *option;
     for (size_t i = 0; (option = ph_options_at(i)); i++) {
         const char letter[] = {'-', option->letter, '\0'};
-        bool named = begins(word, "--") ? strcmp(word + 2, option->name) == 0
+        bool named = begins(word, "--") ? begins(word + 2, option->name) &&
+                                              strcspn(word + 2, "=") == strlen(option->name)
                                         : option->letter && strcmp(word, letter) == 0;
         if (named && option->value)
             break;
@@ -185,17 +194,26 @@ static const struct ph_usage *option_with_value(const char *word)
     return option;
 }
 
+static void read_value(struct typed *typed, const char *value)
+{
+    if (strcmp(typed->option->name, "name") == 0)
+        typed->name = value;
+    else if (strcmp(typed->option->name, "control") == 0)
+        typed->control = value;
+    else if (strcmp(typed->option->name, "hub") == 0 && !typed->hub)
+        typed->hub = value;
+    typed->option = NULL;
+}
+
 static void read_word(struct typed *typed, const char *word)
 {
     if (typed->option) {
-        if (strcmp(typed->option->name, "name") == 0)
-            typed->name = word;
-        else if (strcmp(typed->option->name, "control") == 0)
-            typed->control = word;
-        typed->option = NULL;
+        read_value(typed, word);
     } else if (*word == '-') {
         typed->program |= strcmp(word, "--") == 0;
         typed->option = option_with_value(word);
+        if (typed->option && strchr(word, '='))
+            read_value(typed, strchr(word, '=') + 1);
     } else {
         typed->second = *typed->first && !*typed->second ? word : typed->second;
         typed->first = *typed->first ? typed->first : word;
@@ -205,7 +223,7 @@ static void read_word(struct typed *typed, const char *word)
 
 static void offer_value(const struct typed *typed, const struct ph_usage *option)
 {
-    offer_choices(typed, "", option->value);
+    offer_choices(typed, typed->lead, option->value);
     if (strstr("FILE DIR PATH", option->value) && option->value[1])
         puts(":files");
     if (strcmp(option->name, "hub") == 0)
@@ -233,9 +251,14 @@ static void offer_word(struct typed *typed)
 
 int ph_completion_main(int count, char **words)
 {
-    struct typed typed = {.begun = words[count - 1], .first = "", .second = "", .last = ""};
+    char lead[64] = "";
+    struct typed typed = {
+        .begun = words[count - 1], .lead = lead, .first = "", .second = "", .last = ""};
     for (int i = 0; i < count - 1; i++)
         read_word(&typed, words[i]);
+    if (!typed.option && strchr(typed.begun, '=') &&
+        (typed.option = option_with_value(typed.begun)))
+        snprintf(lead, sizeof lead, "--%s=", typed.option->name);
     if (typed.program || (*typed.begun && strchr("./~", *typed.begun)))
         puts(":files");
     else if (typed.option)

@@ -1,7 +1,7 @@
 /*
  * `prochub --complete WORD… BEGUN`: what bash, zsh and fish offer for the word that is being typed
  * (script/install/completion). It prints a line for each word, with a tab before its meaning. The
- * line ":files" asks the shell to offer names of files, too.
+ * line ":files" asks the shell to offer names of files, too, also behind "--NAME=".
  *
  * Words come from the tables of options and commands. Names of children, nodes and hubs come from
  * the running node: at most 1,000 children, and none if it does not answer within a second.

@@ -4,7 +4,10 @@ function __prochub_complete
     set -l begun (commandline -ct)
     for line in (command $words[1] --complete $words[2..] "$begun" 2>/dev/null)
         if test "$line" = :files
-            __fish_complete_path "$begun"
+            set -l lead (string match -r -- '^--[^=]*=' "$begun")
+            for path in (__fish_complete_path (string replace -r -- '^--[^=]*=' '' "$begun"))
+                printf '%s\n' "$lead$path"
+            end
         else
             printf '%s\n' $line
         end

@@ -6,7 +6,10 @@ for line in ${(f)"$($words[1] --complete "${(@Q)words[2,CURRENT]}" 2>/dev/null)"
     word=${line%%$'\t'*}
     line=${${line/$'\t'/:}%:}
     case $word in
-    :files) _files && result=0 ;;
+    :files)
+        compset -P 1 '--*='
+        _files && result=0
+        ;;
     *[=.]) keys+=($line) ;;
     *) whole+=($line) ;;
     esac
