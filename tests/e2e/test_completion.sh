@@ -41,6 +41,22 @@ expect --hub=b offers --hub=b
 expect '--output=json --output=jsonl' offers --output=js
 expect :files offers --config=pl
 
+# The fixed words of a command, and its keys, are offered where they belong.
+expect_code 0 control -e 'start pump module=echo'
+expect pause offers migrations p
+expect pump offers migrations retry p
+expect '' offers migrations pause p
+expect 'timeout=' offers migrate t
+expect 'timeout= to' offers migrate web-1 t
+expect 'timeout=' offers migrate web-1 to n1 t
+expect n1 offers drain ''
+expect 'deadline=' offers drain n1 ''
+expect n1 offers undrain timeout=1s ''
+expect 'timeout=' offers undrain n1 ''
+expect drain offers plan d
+expect n1 offers plan drain ''
+expect reset offers quorum r
+
 kill -STOP "$LAST"
 expect 'wait=' offers stop w
 kill -CONT "$LAST"

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "engine/base/base.h"
 #include "engine/base/text.h"
 #include "ipc/command/key_list.h"
 #include "ipc/control/control_find.h"
@@ -24,6 +25,7 @@ struct typed {
     const char *name, *control, *hub;  /* of the node that is meant, or NULL */
     const struct ph_usage *option;     /* waits for its value */
     bool program;                      /* there was a `--` */
+    bool to;                           /* there was the word `to` */
 };
 
 static bool begins(const char *text, const char *begin)
@@ -138,17 +140,55 @@ static void offer_key(void *arg, const char *key, const char *choices)
         offer(typed, "", key, "", choices);
 }
 
+/* The words of which one comes first behind the name of the command, or "". */
+static const char *actions_of(const struct ph_command *command)
+{
+    static const struct {
+        const char *command, *actions;
+    } rows[] = {
+        {.command = "migrations", .actions = "pause|resume|cancel|retry|abort"},
+        {.command = "plan", .actions = "join|leave|drain"},
+        {.command = "quorum", .actions = "reset"},
+    };
+    for (size_t i = 0; i < PH_COUNT_OF(rows); i++)
+        if (strcmp(rows[i].command, command->name) == 0)
+            return rows[i].actions;
+    return "";
+}
+
+/* Does the usage have NODE right behind the last word, as in "to NODE" and "drain NODE"? */
+static bool takes_node(const struct typed *typed, const struct ph_command *command)
+{
+    char pair[80];
+    snprintf(pair, sizeof pair, " %.32s NODE", typed->last);
+    return begins(command->usage, pair + 1) || strstr(command->usage, pair);
+}
+
+static bool takes_child(const struct typed *typed, const struct ph_command *command)
+{
+    const char *takes = command->usage + strlen(command->name);
+    if (*actions_of(command))
+        return strcmp(typed->second, "retry") == 0 || strcmp(typed->second, "abort") == 0;
+    if (strstr(takes, " to "))
+        return !typed->to;
+    return strstr(takes, "TARGET") || begins(takes, " ID");
+}
+
 static void offer_arguments(struct typed *typed, const struct ph_command *command)
 {
     const char *takes = command->usage + strlen(command->name);
-    if (strcmp(typed->last, "to") == 0 || begins(takes, " NODE")) {
+    if (takes_node(typed, command)) {
         offer_names(typed, "nodes", "node");
         return;
     }
     ph_key_list(command, offer_key, typed);
+    if (!*typed->second)
+        offer_choices(typed, "", actions_of(command));
+    else if (strstr(takes, " to ") && !typed->to)
+        offer(typed, "", "to", "", "");
     if (strstr(takes, "FILE") || begins(takes, " PATH"))
         puts(":files");
-    if (strstr(takes, "TARGET") || begins(takes, " ID"))
+    if (takes_child(typed, command))
         offer_children(typed, command);
 }
 
@@ -214,7 +254,8 @@ static void read_word(struct typed *typed, const char *word)
         typed->option = option_with_value(word);
         if (typed->option && strchr(word, '='))
             read_value(typed, strchr(word, '=') + 1);
-    } else {
+    } else if (!*typed->first || !strchr(word, '=')) {
+        typed->to |= strcmp(word, "to") == 0;
         typed->second = *typed->first && !*typed->second ? word : typed->second;
         typed->first = *typed->first ? typed->first : word;
         typed->last = word;
