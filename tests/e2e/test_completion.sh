@@ -57,6 +57,12 @@ expect drain offers plan d
 expect n1 offers plan drain ''
 expect reset offers quorum r
 
+# A shell inserts what all offers begin with, so a list that is cut shares no more than the whole.
+expect_code 0 control -e 'start n+[10000..11999] n+20000 worker-[1..1200] module=echo'
+begins_of() { offers child "$1" | tr ' ' '\n' | cut -c "1-$2" | sort -u | paste -sd' '; }
+eventually eval '[ "$(begins_of n 3)" = "n+1 n+2" ]'
+eventually eval '[ "$(begins_of wo 7)" = worker- ]'
+
 kill -STOP "$LAST"
 expect 'wait=' offers stop w
 kill -CONT "$LAST"

@@ -17,6 +17,8 @@
 static const char harmless[] =
     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-+@/";
 
+enum { CHILDREN_MAX = 1000 }; /* in one answer of the node */
+
 /* The command line so far. */
 struct typed {
     const char *begun;
@@ -116,16 +118,48 @@ static void offer_names(const struct typed *typed, const char *script, const cha
     offer_rows(typed, &rows, meaning, NULL);
 }
 
+/* How many harmless bytes all rows begin with. */
+static size_t shared_length(const struct ph_text *rows, size_t *count)
+{
+    const char *first = ph_text_str(rows);
+    size_t shared = strspn(first, harmless);
+    *count = 0;
+    for (const char *row = first; strchr(row, '\n'); row = strchr(row, '\n') + 1, ++*count)
+        while (strncmp(row, first, shared) != 0)
+            shared--;
+    return shared;
+}
+
+/* Appends children that continue the begun word, but not the first `shared` bytes of the rows. */
+static void ask_children(const struct typed *typed, bool ended, size_t shared, struct ph_text *rows)
+{
+    struct ph_text script = PH_TEXT_INIT;
+    ph_text_printf(&script, "children %.255s* limit=%d", typed->begun, CHILDREN_MAX);
+    ph_text_put(&script, ended ? " where (state = stopped or state = done)" : "");
+    if (shared) {
+        ph_text_printf(&script, " %s not id =~ '^", ended ? "and" : "where");
+        for (size_t i = 0; i < shared; i++)
+            ph_text_printf(&script, "[%c]", rows->data[i]);
+        ph_text_put(&script, "'");
+    }
+    ask_node(typed, script.data, rows);
+    ph_text_fini(&script);
+}
+
+/* Shells insert what all offers begin with. So a list that was cut gets the children that begin
+ * otherwise, too. */
 static void offer_children(const struct typed *typed, const struct ph_command *command)
 {
     bool ended = command->flags & PH_COMMAND_SPEC || begins(command->name, "forget");
     struct ph_text rows = PH_TEXT_INIT;
-    char script[400];
+    size_t shared = 0, count = 0, before;
     if (typed->begun[strspn(typed->begun, harmless)])
         return;
-    snprintf(script, sizeof script, "children %.255s* limit=1000%s", typed->begun,
-             ended ? " where state = stopped or state = done" : "");
-    ask_node(typed, script, &rows);
+    do {
+        before = count;
+        ask_children(typed, ended, shared, &rows);
+        shared = shared_length(&rows, &count);
+    } while (count == before + CHILDREN_MAX && shared > strlen(typed->begun));
     offer_rows(typed, &rows, "child", command);
 }
 

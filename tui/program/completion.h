@@ -4,7 +4,8 @@
  * line ":files" asks the shell to offer names of files, too, also behind "--NAME=".
  *
  * Words come from the tables of options and commands. Names of children, nodes and hubs come from
- * the running node: at most 1,000 children, and none if it does not answer within a second.
+ * the running node: none if it does not answer within a second. Of many children it offers the
+ * first 1,000, and more only to show where their ids begin to differ.
  */
 #ifndef PH_TUI_PROGRAM_COMPLETION_H
 #define PH_TUI_PROGRAM_COMPLETION_H
