@@ -63,6 +63,19 @@ begins_of() { offers child "$1" | tr ' ' '\n' | cut -c "1-$2" | sort -u | paste 
 eventually eval '[ "$(begins_of n 3)" = "n+1 n+2" ]'
 eventually eval '[ "$(begins_of wo 7)" = worker- ]'
 
+# The script of each shell finds a program that is written with a tilde.
+scripts=$PH_SOURCE_DIR/script/install/completion
+ln -s "$PH_BUILD_DIR" "$HOME/bin"
+expect migrations bash -c 'source "$0"; COMP_LINE="~/bin/prochub migrati" COMP_POINT=99
+    _prochub "~/bin/prochub" migrati; echo "$COMPREPLY"' "$scripts/prochub.bash"
+if command -v zsh >/dev/null; then
+    expect migrations zsh -fc '_describe() { print ${whole%%:*} }
+        words=("~/bin/prochub" migrati) CURRENT=2; source $0' "$scripts/prochub.zsh"
+fi
+if command -v fish >/dev/null; then
+    expect migrations fish -Nc 'source $argv; complete -C "~/bin/prochub migrati" | cut -f1' "$scripts/prochub.fish"
+fi
+
 kill -STOP "$LAST"
 expect 'wait=' offers stop w
 kill -CONT "$LAST"

@@ -1,7 +1,7 @@
 # bash completion for prochub(1). The program itself knows what may follow.
 _prochub()
 {
-    local line=${COMP_LINE:0:COMP_POINT} words word
+    local line=${COMP_LINE:0:COMP_POINT} program=${1/#\~\//"$HOME"/} words word
     read -ra words <<<"$line"
     [[ $line != *[[:space:]] ]] || words+=("")
     # bash replaces only what stands behind the last '=' or ':'.
@@ -12,7 +12,7 @@ _prochub()
         :files) compopt -o default 2>/dev/null ;;
         *) COMPREPLY+=("${word#"$kept"}") ;;
         esac
-    done < <("$1" --complete "${words[@]:1}" 2>/dev/null)
+    done < <("$program" --complete "${words[@]:1}" 2>/dev/null)
     [[ ${COMPREPLY[0]-} != *[=.] ]] || compopt -o nospace 2>/dev/null
     return 0
 }

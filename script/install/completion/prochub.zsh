@@ -1,8 +1,8 @@
 #compdef prochub
 # zsh completion for prochub(1). The program itself knows what may follow.
-local line word result=1
+local program=${words[1]/#\~\//$HOME/} line word result=1
 local -a whole keys
-for line in ${(f)"$($words[1] --complete "${(@Q)words[2,CURRENT]}" 2>/dev/null)"}; do
+for line in ${(f)"$($program --complete "${(@Q)words[2,CURRENT]}" 2>/dev/null)"}; do
     word=${line%%$'\t'*}
     line=${${line/$'\t'/:}%:}
     case $word in
