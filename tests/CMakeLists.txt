@@ -177,6 +177,7 @@ ph_test(contract monitor ph_test_place)
 ph_test(contract process_fds ph_test_place)
 ph_test(contract log_file ph_test_place)
 ph_test(contract process_settings ph_test_place)
+ph_test(contract process_store ph_test_place)
 ph_test(contract process_systemd ph_test_place)
 ph_test(contract process_tree ph_test_place)
 

@@ -1,8 +1,10 @@
 #include "engine/child/process/fdstore.h"
 
+#include <fcntl.h>
 #include <linux/kcmp.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -20,7 +22,7 @@ bool ph_fdstore_name_is_valid(const char *name)
 
 static void drop(struct ph_fdstore *store, size_t at)
 {
-    close(store->stored[at].fd);
+    ph_foreign_fd_close(store->closers, store->stored[at].fd);
     ph_free(store->stored[at].name);
     store->count--;
     memmove(&store->stored[at], &store->stored[at + 1],
@@ -57,6 +59,14 @@ static bool has(const struct ph_fdstore *store, const char *name, int fd)
     return false;
 }
 
+/* A file has no peer, and a poll of it may wait for its mount. */
+static bool is_file(int fd)
+{
+    struct statx status;
+    return statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE, &status) == 0 &&
+           S_ISREG(status.stx_mode);
+}
+
 static void append(struct ph_fdstore *store, const char *name, int fd, bool watched)
 {
     store->stored = ph_realloc(store->stored, (store->count + 1) * sizeof *store->stored);
@@ -68,7 +78,7 @@ const char *ph_fdstore_put(struct ph_fdstore *store, size_t limit, const char *n
                            bool watched)
 {
     if (limit && has(store, name, fd)) {
-        close(fd);
+        ph_foreign_fd_close(store->closers, fd);
         return NULL;
     }
     if (limit && strcmp(name, PH_FD_STATE) == 0)
@@ -76,10 +86,10 @@ const char *ph_fdstore_put(struct ph_fdstore *store, size_t limit, const char *n
     if (store->count >= limit)
         sweep(store);
     if (store->count >= limit) {
-        close(fd);
+        ph_foreign_fd_close(store->closers, fd);
         return limit ? "the store is full" : "its spec has no fdstore=N";
     }
-    append(store, name, fd, watched);
+    append(store, name, fd, watched && !is_file(fd));
     return NULL;
 }
 

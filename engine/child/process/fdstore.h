@@ -11,6 +11,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "engine/child/process/foreign_fd.h"
+
 #define PH_FD_STATE "state" /* name of the descriptor whose content is the state */
 
 enum { PH_FD_NAME_MAX = 255 };
@@ -22,6 +24,7 @@ struct ph_stored {
 };
 
 struct ph_fdstore {
+    struct ph_blocking *closers;
     struct ph_stored *stored;
     size_t count;
 };

@@ -135,6 +135,7 @@ static void *monitor_main(void *arg)
         /* Commands that are queued, and those of owners whose processes have just ended. */
     }
     ph_run_free_finished(monitor);
+    ph_blocking_finish(monitor->closers, PH_PROCESS_CLOSE_MS);
     ph_memory_groups_fini(&monitor->groups);
     ph_thread_leave(); /* the callbacks may have used RCU */
     return NULL;
@@ -240,6 +241,8 @@ static void close_loop(struct ph_monitor *monitor)
 {
     if (monitor->files)
         ph_blocking_close(monitor->files);
+    if (monitor->closers)
+        ph_blocking_close(monitor->closers);
     ph_loop_remove(&monitor->loop, &monitor->wake);
     ph_loop_fini(&monitor->loop);
 }
@@ -255,6 +258,8 @@ static int open_loop(struct ph_monitor *monitor)
         rc = ph_loop_add(&monitor->loop, &monitor->wake, fd, EPOLLIN);
     if (rc == 0)
         rc = ph_blocking_create(&monitor->loop, &monitor->files);
+    if (rc == 0)
+        rc = ph_blocking_create(&monitor->loop, &monitor->closers);
     if (rc < 0)
         close_loop(monitor);
     return rc;

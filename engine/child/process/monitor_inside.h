@@ -33,7 +33,8 @@ struct ph_monitor {
     /* Monitor's thread. */
     struct ph_loop loop;
     struct ph_keeper_client keeper;
-    struct ph_blocking *files; /* threads for work on files, which may hang */
+    struct ph_blocking *files;   /* threads for work on files, which may hang */
+    struct ph_blocking *closers; /* those of foreign_fd.h, which must not use up the former */
     struct ph_logs logs;
     struct ph_memory_groups groups;
     struct ph_source wake;

@@ -168,10 +168,10 @@ int ph_notify_open(uint64_t mark, char address[PH_NOTIFY_ADDRESS_BYTES])
     return fd;
 }
 
-void ph_notify_close_fds(struct ph_notify_sender *sender)
+void ph_notify_close_fds(struct ph_notify_sender *sender, struct ph_blocking *closers)
 {
     while (sender->fd_count)
-        close(sender->fds[--sender->fd_count]);
+        ph_foreign_fd_close(closers, sender->fds[--sender->fd_count]);
 }
 
 /* The kernel passes all descriptors in one header, and no more than fit. */

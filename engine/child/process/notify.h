@@ -56,7 +56,7 @@ struct ph_notify_sender {
 };
 
 /* Closes the remaining descriptors. */
-void ph_notify_close_fds(struct ph_notify_sender *);
+void ph_notify_close_fds(struct ph_notify_sender *, struct ph_blocking *closers);
 
 /* Receives one datagram into `bytes` (PH_NOTIFY_BYTES). Returns its length, which is larger than
  * PH_NOTIFY_BYTES if it was cut, or -errno (-EAGAIN: there is none). */

@@ -606,6 +606,7 @@ struct ph_process *ph_process_create(struct ph_child *child)
     process->spawn.calls = &process_calls;
     process->notify.fd = -1;
     process->listener.fd = -1;
+    process->store.closers = process->monitor->closers;
     process->copy.fd = -1;
     process->copying.ring = copy_piece;
     process->closing.ring = closes_too_long;

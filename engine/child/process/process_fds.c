@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "engine/base/fds.h"
 #include "engine/child/process/process.h"
@@ -22,7 +21,7 @@ static void store_fds(struct ph_process *process, const struct ph_notify *notify
                                                 sender->fds[i], !notify->unwatched)
                                : "the node has none to spare: " PH_FDS_CURE;
         if (!fits)
-            close(sender->fds[i]);
+            ph_foreign_fd_close(process->store.closers, sender->fds[i]);
         refused = why ? why : refused;
         count += why != NULL;
     }

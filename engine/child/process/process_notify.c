@@ -109,7 +109,7 @@ static bool receive(struct ph_process *process)
         refuse(process, &sender, "line", notify.skipped);
     if (!why)
         take_datagram(process, &notify, &sender);
-    ph_notify_close_fds(&sender);
+    ph_notify_close_fds(&sender, process->monitor->closers);
     return true;
 }
 
@@ -157,7 +157,11 @@ int ph_process_notify_open(struct ph_process *process, struct ph_exit *failure)
 
 void ph_process_notify_close(struct ph_process *process)
 {
-    if (process->notify.fd >= 0 && process->notify_address[0] == '/')
+    if (process->notify.fd < 0)
+        return;
+    if (process->notify_address[0] == '/')
         ph_socket_path_remove(process->notify_address, &process->notify_file);
-    ph_loop_remove(&process->monitor->loop, &process->notify);
+    ph_loop_pause(&process->monitor->loop, &process->notify);
+    ph_foreign_fd_close(process->monitor->closers, process->notify.fd);
+    process->notify.fd = -1;
 }

@@ -1,0 +1,108 @@
+#include <arpa/inet.h>
+#include <netinet/in.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "engine/base/base.h"
+#include "tests/lib/eventually.h"
+#include "tests/lib/fd_victim.h"
+#include "tests/lib/place.h"
+
+/* What programs send to the notify socket at awkward moments, and what the store lets go of. */
+
+/* In a program: it is ready, and waits for SIGUSR1. */
+static void await_cue(void)
+{
+    sigset_t cue;
+    sigemptyset(&cue);
+    sigaddset(&cue, SIGUSR1);
+    sigprocmask(SIG_BLOCK, &cue, NULL);
+    victim_text("READY=1");
+    while (sigwaitinfo(&cue, NULL) < 0)
+        continue;
+}
+
+/* In a program: the note of STOPPING=1 holds the monitor, see act_unheard. */
+static void hold_monitor(void)
+{
+    await_cue();
+    victim_text("STOPPING=1");
+}
+
+/* The monitor reads what the program sends after hold_monitor only when that has halted itself. */
+static void act_unheard(struct place *place)
+{
+    place_await_up(place);
+    int pid = place_pid(place);
+    pthread_mutex_lock(&place->lock);
+    kill(pid, SIGUSR1);
+    bool halted = eventually(is_stopped, &pid, SOON_MS);
+    pthread_mutex_unlock(&place->lock);
+    assert_true(halted);
+}
+
+static struct sockaddr_in loopback(int port)
+{
+    return (struct sockaddr_in){.sin_family = AF_INET,
+                                .sin_port = htons((uint16_t)port),
+                                .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+}
+
+/* lingers PORT DATAGRAM: gives away a connection whose last close waits for its peer to read. */
+static void lingers(char **argv)
+{
+    static const char bytes[64 * 1024];
+    const struct linger linger = {.l_onoff = 1, .l_linger = SOON_MS / 1000 + 5};
+    struct sockaddr_in address = loopback(atoi(argv[2]));
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    if (connect(fd, (struct sockaddr *)&address, sizeof address) < 0 ||
+        setsockopt(fd, SOL_SOCKET, SO_LINGER, &linger, sizeof linger) < 0)
+        _exit(92);
+    while (send(fd, bytes, sizeof bytes, MSG_DONTWAIT) > 0)
+        continue;
+    hold_monitor();
+    fd_victim_store(argv[3], fd, 1);
+    close(fd);
+    raise(SIGSTOP);
+    victim_wait();
+}
+
+/* Other children start while a socket lingers that was stored, refused, or not meant to be kept. */
+static void lingering_socket_holds_nobody_up(void **state)
+{
+    static const char *const cases[][2] = {
+        {"fdstore=1", "FDSTORE=1"}, {"fdstore=0", "FDSTORE=1"}, {"fdstore=1", "BARRIER=1"}};
+    struct fixture *fixture = *state;
+    struct sockaddr_in address = loopback(0);
+    char port[8];
+    int deaf = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    assert_int_equal(bind(deaf, (struct sockaddr *)&address, sizeof address), 0);
+    assert_int_equal(listen(deaf, 8), 0);
+    getsockname(deaf, (struct sockaddr *)&address, &(socklen_t){sizeof address});
+    snprintf(port, sizeof port, "%u", ntohs(address.sin_port));
+    for (size_t i = 0; i < PH_COUNT_OF(cases); i++) {
+        struct place place, other;
+        place_init(&place, fixture);
+        place_init(&other, fixture);
+        LAUNCH(&place, cases[i][0], "ready=notify", "--", fixture->self, "lingers", port,
+               cases[i][1]);
+        act_unheard(&place);
+        place_end(&place);
+        LAUNCH(&other, "--", "true");
+        place_await_down(&other);
+        place_destroy(&other);
+    }
+    close(deaf);
+}
+
+int main(int argc, char **argv)
+{
+    if (argc > 1 && strcmp(argv[1], "lingers") == 0)
+        lingers(argv);
+    fd_victim_main(argc, argv);
+    const struct CMUnitTest tests[] = {
+        TEST(lingering_socket_holds_nobody_up),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
