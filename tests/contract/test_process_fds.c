@@ -532,6 +532,64 @@ static void ends_may_cross_the_copying(void **state)
     place_destroy(&place);
 }
 
+/* Orders `type` while the start is being prepared, or after `turns` of another program, when a
+ * large state is being copied. */
+static void interrupt_load(struct place *place, struct fixture *fixture, int turns,
+                           enum ph_order_type type)
+{
+    struct ph_text large = PH_TEXT_INIT;
+    struct place other;
+    ph_text_put(&large, "41");
+    while (large.length < (size_t)64 * 1024 * 1024)
+        ph_text_append(&large, (char[4096]){0}, 4096);
+    place_init(&other, fixture);
+    place_load(place, &large);
+    LAUNCH(place, "fdstore=1", "--", "sleep", "1000");
+    for (int i = 0; i < turns; i++) {
+        LAUNCH(&other, "--", "true");
+        place_await_down(&other);
+    }
+    place_order(place, type);
+    place_await_down(place);
+    place_destroy(&other);
+}
+
+/* An instance that is stopped before it runs leaves its state to the next one. */
+static void state_outlasts_a_restart_while_it_is_loaded(void **state)
+{
+    struct fixture *fixture = *state;
+    for (int turns = 0; turns < 2; turns++) {
+        struct place place;
+        place_init(&place, fixture);
+        interrupt_load(&place, fixture, turns, PH_ORDER_STOP);
+        LAUNCH(&place, "fdstore=1", "--", fixture->self, "list");
+        place_await_down(&place);
+        assert_string_equal(place_output(&place).text, "1 mine state\n0: 41\nnext free\n");
+        place_destroy(&place);
+    }
+}
+
+static bool is_unloaded(void *arg)
+{
+    return place_snapshot(arg).downs == 2;
+}
+
+/* A move gets that state, whether it ends the instance or comes after its stop. */
+static void state_moves_while_it_is_loaded(void **state)
+{
+    for (int i = 0; i < 4; i++) {
+        struct place place;
+        place_init(&place, *state);
+        interrupt_load(&place, *state, i & 1, i & 2 ? PH_ORDER_STOP : PH_ORDER_SAVE);
+        if (i & 2 || (!place.unused.data && !place.saved.data)) {
+            place_order(&place, PH_ORDER_UNLOAD);
+            assert_true(eventually(is_unloaded, &place, SOON_MS));
+        }
+        assert_string_equal(ph_text_str(place.saves ? &place.saved : &place.unused), "41");
+        place_destroy(&place);
+    }
+}
+
 int main(int argc, char **argv)
 {
     fd_victim_main(argc, argv);
@@ -555,6 +613,8 @@ int main(int argc, char **argv)
         TEST(large_states_are_carried),
         TEST(unreadable_state_is_not_saved),
         TEST(ends_may_cross_the_copying),
+        TEST(state_outlasts_a_restart_while_it_is_loaded),
+        TEST(state_moves_while_it_is_loaded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

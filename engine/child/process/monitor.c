@@ -58,6 +58,7 @@ static void do_retire(struct ph_monitor *monitor, struct command *command)
 {
     (void)monitor;
     ph_process_fds_drop(command->process);
+    ph_text_fini(&command->process->load);
 }
 
 static void do_destroy(struct ph_monitor *monitor, struct command *command)

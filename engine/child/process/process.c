@@ -165,9 +165,19 @@ static void told_down(struct ph_process *process)
     ph_kind_down(process->child, process->instance, &process->exit, &unused);
 }
 
+/* Gives up the copy into a memfd, if there is one, and keeps the state. */
+static void end_loading(struct ph_process *process)
+{
+    if (process->copy.writes)
+        load(process, &process->copy.text);
+    ph_alarm_cancel(&process->copying);
+    ph_memcopy_end(&process->copy);
+}
+
 /* Ends an instance that never ran. */
 static void end(struct ph_process *process, const struct ph_exit *exit)
 {
+    end_loading(process);
     process->exit = *exit;
     release(process);
     ph_process_log_leave(process);
@@ -416,14 +426,17 @@ static bool is_not_yet_run(const struct ph_process *process)
     return process->stage == PH_PROCESS_PREPARES || process->stage == PH_PROCESS_LOADS;
 }
 
-/* Ends an instance that is stopped before it runs. It never does. */
+/* Ends an instance that is stopped before it runs. It never does. A state that was to be stored
+ * stays for the next one, as the memfd would, unless a save takes it. */
 static void call_off(struct ph_process *process, int signal_number)
 {
     const struct ph_exit exit = {
         .how = PH_EXIT_SIGNAL, .value = signal_number, .text = "stopped before it was started"};
-    ph_alarm_cancel(&process->copying);
-    ph_memcopy_end(&process->copy);
+    bool stays = process->spec->fdstore && !process->speaks && !process->saving;
+    end_loading(process);
+    struct ph_text state = stays ? ph_text_take(&process->load) : PH_TEXT_INIT;
     end(process, &exit);
+    load(process, &state);
 }
 
 static void stop(struct ph_process *process)
@@ -459,7 +472,7 @@ static void save(struct ph_process *process, bool forced)
 {
     char why[200];
     bool runs = process->stage == PH_PROCESS_RUNS;
-    if (process->stage == PH_PROCESS_PREPARES) {
+    if (is_not_yet_run(process)) {
         process->saving = true;
         call_off(process, process->spec->stop_signal);
         return;
@@ -483,6 +496,8 @@ static void unload(struct ph_process *process)
     ph_assert(process->stage == PH_PROCESS_IDLE);
     if (process->speaks)
         told_down(process);
+    else if (process->load.data) /* see call_off */
+        go_on_saving(process, PH_PROCESS_COPY_DONE, &process->load);
     else
         save_stored(process);
 }

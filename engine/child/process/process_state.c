@@ -9,10 +9,9 @@
 
 /* ---- Loading --------------------------------------------------------------------------------- */
 
-static enum ph_process_copy cannot_load(struct ph_process *process, int rc, struct ph_exit *failure)
+static enum ph_process_copy cannot_load(int rc, struct ph_exit *failure)
 {
     ph_exec_failure(failure, -rc, "cannot make a memfd of its state: %s", strerror(-rc));
-    ph_memcopy_end(&process->copy);
     return PH_PROCESS_COPY_FAILED;
 }
 
@@ -34,7 +33,7 @@ enum ph_process_copy ph_process_state_load_piece(struct ph_process *process,
     if (rc > 0)
         return PH_PROCESS_COPY_GOES_ON;
     if (rc < 0)
-        return cannot_load(process, rc, failure);
+        return cannot_load(rc, failure);
     store(process);
     return PH_PROCESS_COPY_DONE;
 }
@@ -44,8 +43,7 @@ enum ph_process_copy ph_process_state_load(struct ph_process *process, struct ph
     if (!process->load.data || !process->spec->fdstore || process->spec->socket)
         return PH_PROCESS_COPY_NONE;
     int rc = ph_memcopy_write(&process->copy, PH_FD_STATE, &process->load);
-    return rc < 0 ? cannot_load(process, rc, failure)
-                  : ph_process_state_load_piece(process, failure);
+    return rc < 0 ? cannot_load(rc, failure) : ph_process_state_load_piece(process, failure);
 }
 
 /* ---- Saving ---------------------------------------------------------------------------------- */
