@@ -96,13 +96,72 @@ static void lingering_socket_holds_nobody_up(void **state)
     close(deaf);
 }
 
+/* stores DATAGRAM: stores a memfd on its cue, and ends. */
+static void stores(char **argv)
+{
+    await_cue();
+    fd_victim_store(argv[2], fd_victim_memfd("last"), 1);
+    _exit(0);
+}
+
+/* A place whose program ends while the monitor reports that it is unhealthy. */
+struct hasty {
+    void (*report)(struct ph_child *, struct ph_child_report *);
+    atomic_int pid;
+    struct place place;
+};
+
+static bool is_reaped(void *arg)
+{
+    return kill(*(int *)arg, 0) < 0;
+}
+
+static void report_late(struct ph_child *child, struct ph_child_report *report)
+{
+    struct hasty *hasty = ph_container_of(child->host, struct hasty, place.host);
+    int pid = atomic_load(&hasty->pid);
+    bool unhealthy = report->type == PH_REPORT_NOTE && strcmp(report->note, "child_unhealthy") == 0;
+    if (unhealthy && pid > 0 && kill(pid, SIGUSR1) == 0)
+        eventually(is_reaped, &pid, SOON_MS);
+    hasty->report(child, report);
+}
+
+/* What a program stores after failed checks is kept, even if its end is heard of first. */
+static void last_state_of_an_unhealthy_program_is_kept(void **state)
+{
+    struct fixture *fixture = *state;
+    char check[160];
+    snprintf(check, sizeof check, "check=exec:test ! -e %s", fixture->file);
+    for (int round = 0; round < 5; round++) {
+        struct hasty hasty = {0};
+        struct place *place = &hasty.place;
+        place_init(place, fixture);
+        hasty.report = place->host.report;
+        place->host.report = report_late;
+        LAUNCH(place, "fdstore=1", "ready=notify", check, "check.every=100ms", "check.failures=1",
+               "--", fixture->self, "stores", "FDSTORE=1\nFDNAME=state");
+        place_await_up(place);
+        atomic_store(&hasty.pid, place_pid(place));
+        close(open(fixture->file, O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+        assert_int_equal(place_await_down(place).exit.how, PH_EXIT_FAILED);
+        assert_int_equal(unlink(fixture->file), 0);
+        LAUNCH(place, "fdstore=1", "--", fixture->self, "list");
+        place_await_down(place);
+        assert_string_equal(place_output(place).text, "1 mine state\n0: last\nnext free\n");
+        place_destroy(place);
+    }
+}
+
 int main(int argc, char **argv)
 {
     if (argc > 1 && strcmp(argv[1], "lingers") == 0)
         lingers(argv);
+    if (argc > 1 && strcmp(argv[1], "stores") == 0)
+        stores(argv);
     fd_victim_main(argc, argv);
     const struct CMUnitTest tests[] = {
         TEST(lingering_socket_holds_nobody_up),
+        TEST(last_state_of_an_unhealthy_program_is_kept),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -16,7 +16,7 @@
 #include "engine/child/process/process_output.h"
 #include "engine/child/saved_state.h"
 
-enum { LAST_DATAGRAMS = 64 };
+enum { LAST_DATAGRAMS = 1024 }; /* more than a socket holds: systemd sets max_dgram_qlen to 512 */
 
 /* ---- The keeper's calls ---------------------------------------------------------------------- */
 
@@ -331,10 +331,10 @@ static void ended(struct ph_spawn *spawn, const struct ph_exit *exit)
 static void before_end(struct ph_spawn *spawn)
 {
     struct ph_process *process = of_spawn(spawn);
-    if (*process->failed)
-        return;
-    ph_process_notify_drain(process, LAST_DATAGRAMS);
-    ph_child_protocol_hear_out(&process->protocol);
+    bool failed = *process->failed;
+    ph_process_notify_drain(process, LAST_DATAGRAMS); /* one that has failed may store, too */
+    if (!failed)
+        ph_child_protocol_hear_out(&process->protocol);
 }
 
 static const struct ph_spawn_calls process_calls = {
