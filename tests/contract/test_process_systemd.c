@@ -232,6 +232,46 @@ static void listening_socket_blocks_again(void **state)
     place_destroy(&place);
 }
 
+/* More time holds if it is asked for before the program is up, or before STOPPING=1. */
+static void more_time_is_not_forgotten(void **state)
+{
+    struct fixture *fixture = *state;
+    struct place early, stopping, other;
+    place_init(&early, fixture);
+    place_init(&stopping, fixture);
+    place_init(&other, fixture);
+    LAUNCH(&early, "watchdog=300ms", "ready=notify", "--", fixture->self, "speaks",
+           "EXTEND_TIMEOUT_USEC=60000000", "READY=1");
+    LAUNCH(&stopping, "watchdog=300ms", "shutdown=400ms", "ready=notify", "--", fixture->self,
+           "speaks", "READY=1\nEXTEND_TIMEOUT_USEC=60000000", "STOPPING=1");
+    place_await_up(&early);
+    assert_true(eventually(place_has_note, &stopping, SOON_MS));
+    LAUNCH(&other, "watchdog=800ms", "--", "sleep", "1000");
+    place_await_down(&other); /* its timeout has passed, and theirs long before */
+    assert_false(place_is_down(&early));
+    assert_false(place_is_down(&stopping));
+    place_destroy(&other);
+    place_end(&early);
+    place_end(&stopping);
+}
+
+/* More time ends with the next WATCHDOG=1, and with the instance. */
+static void more_time_is_used_up(void **state)
+{
+    struct fixture *fixture = *state;
+    struct place place;
+    place_init(&place, fixture);
+    LAUNCH(&place, "watchdog=100ms", "ready=notify", "--", fixture->self, "speaks",
+           "READY=1\nEXTEND_TIMEOUT_USEC=60000000", "WATCHDOG=1");
+    assert_int_equal(place_await_down(&place).exit.how, PH_EXIT_FAILED);
+    LAUNCH(&place, "ready=notify", "--", fixture->self, "speaks", "EXTEND_TIMEOUT_USEC=60000000",
+           "WATCHDOG=trigger");
+    place_await_down(&place);
+    LAUNCH(&place, "watchdog=100ms", "--", "sleep", "1000");
+    assert_int_equal(place_await_down(&place).exit.how, PH_EXIT_FAILED);
+    place_destroy(&place);
+}
+
 int main(int argc, char **argv)
 {
     daemon_victim_main(argc, argv);
@@ -248,6 +288,8 @@ int main(int argc, char **argv)
         TEST(sigpipe_is_as_the_spec_says),
         TEST(no_signal_is_ignored),
         TEST(listening_socket_blocks_again),
+        TEST(more_time_is_not_forgotten),
+        TEST(more_time_is_used_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

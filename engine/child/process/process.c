@@ -403,6 +403,7 @@ static void start(struct ph_process *process, const struct ph_order *order, stru
     process->up = process->dismissed = process->well = false;
     process->log_before = ph_logring_last(&process->ring);
     process->watchdog_ms = spec->watchdog_ms;
+    process->extended_ms = 0;
     process->ending = PH_PROCESS_STAYS;
     process->failed[0] = '\0';
     process->saving = false;

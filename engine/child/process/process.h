@@ -96,7 +96,7 @@ struct ph_process {
     bool well;            /* a health check has succeeded */
     struct ph_alarm kill; /* kills a program that does not stop after failed checks */
     bool excused;         /* a copy has put the watchdog off, and no sign of life came since */
-    uint64_t watchdog_ms;
+    uint64_t watchdog_ms, extended_ms; /* the interval; the time before which it does not ring */
     struct ph_alarm watchdog;
     enum ph_process_ending ending;
     char failed[200]; /* why the monitor kills the program; "": it does not */

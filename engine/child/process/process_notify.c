@@ -56,6 +56,8 @@ static void take_watchdog(struct ph_process *process, const struct ph_notify *no
 {
     if (notify->has_watchdog_usec)
         process->watchdog_ms = (notify->watchdog_usec + 999) / 1000;
+    if (notify->watchdog)
+        process->extended_ms = 0;
     if (notify->has_watchdog_usec || notify->watchdog)
         ph_process_watchdog_arm(process);
     if (notify->trigger && !*process->failed)

@@ -59,6 +59,10 @@ void ph_process_watchdog_ring(struct ph_alarm *alarm)
 {
     struct ph_process *process = ph_container_of(alarm, struct ph_process, watchdog);
     uint64_t shutdown_ms = process->spec->shutdown_ms, silent_ms = patience_ms(process);
+    if (ph_now_ms() < process->extended_ms) {
+        ph_alarm_set(&process->monitor->loop, alarm, process->extended_ms);
+        return;
+    }
     /* It is excused only once in each silence, or frequent copies would keep it alive. */
     if (process->protocol.state == PH_CHILD_PROTOCOL_COPY_ASKED && !process->excused &&
         shutdown_ms > silent_ms) {
@@ -92,8 +96,8 @@ void ph_process_watchdog_ease(struct ph_process *process, enum ph_process_ending
 void ph_process_watchdog_extend(struct ph_process *process, uint64_t more_ms)
 {
     uint64_t until_ms = ph_now_ms() + more_ms;
-    if (process->watchdog.link && process->watchdog.deadline_ms < until_ms)
-        ph_alarm_set(&process->monitor->loop, &process->watchdog, until_ms);
+    if (process->extended_ms < until_ms)
+        process->extended_ms = until_ms;
 }
 
 void ph_process_ask_time(struct ph_process *process, uint64_t more_ms)
