@@ -152,6 +152,28 @@ static void last_state_of_an_unhealthy_program_is_kept(void **state)
     }
 }
 
+/* A lower `fdstore=` drops the newest descriptors, the state last, and reports each loss. */
+static void smaller_store_drops_the_state_last(void **state)
+{
+    struct fixture *fixture = *state;
+    struct place place;
+    place_init(&place, fixture);
+    LAUNCH(&place, "fdstore=4", "ready=notify", "--", fixture->self, "keep", "FDSTORE=1\nFDNAME=a",
+           "1", "x", "FDSTORE=1\nFDNAME=b", "1", "y", "FDSTORE=1\nFDNAME=c", "1", "z",
+           "FDSTORE=1\nFDNAME=state", "1", "41");
+    place_await_up(&place);
+    place_order(&place, PH_ORDER_KILL);
+    place_await_down(&place);
+    LAUNCH(&place, "fdstore=2", "--", fixture->self, "list");
+    struct place now = place_await_down(&place);
+    assert_string_equal(place_output(&place).text, "2 mine a:state\n0: x\n1: 41\nnext free\n");
+    assert_string_equal(now.note_type, "fd_dropped");
+    assert_string_equal(now.note_text, "fdstore=2 has no room for 2 stored descriptors: c:b");
+    LAUNCH(&place, "--", "true");
+    assert_string_equal(place_await_down(&place).note_type, "state_lost");
+    place_destroy(&place);
+}
+
 int main(int argc, char **argv)
 {
     if (argc > 1 && strcmp(argv[1], "lingers") == 0)
@@ -162,6 +184,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         TEST(lingering_socket_holds_nobody_up),
         TEST(last_state_of_an_unhealthy_program_is_kept),
+        TEST(smaller_store_drops_the_state_last),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

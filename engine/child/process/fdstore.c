@@ -101,11 +101,18 @@ void ph_fdstore_remove(struct ph_fdstore *store, const char *name)
     }
 }
 
-void ph_fdstore_trim(struct ph_fdstore *store, size_t limit)
+size_t ph_fdstore_trim(struct ph_fdstore *store, size_t limit, struct ph_text *names)
 {
+    size_t dropped = 0;
     sweep(store);
-    while (store->count > limit)
-        drop(store, store->count - 1);
+    while (store->count > limit) {
+        size_t at = store->count - 1;
+        if (at > 0 && strcmp(store->stored[at].name, PH_FD_STATE) == 0)
+            at--;
+        ph_text_printf(names, "%s%s", dropped++ ? ":" : "", store->stored[at].name);
+        drop(store, at);
+    }
+    return dropped;
 }
 
 int ph_fdstore_find(const struct ph_fdstore *store, const char *name)

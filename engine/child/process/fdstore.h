@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "engine/base/text.h"
 #include "engine/child/process/foreign_fd.h"
 
 #define PH_FD_STATE "state" /* name of the descriptor whose content is the state */
@@ -40,8 +41,9 @@ const char *ph_fdstore_put(struct ph_fdstore *, size_t limit, const char *name, 
 /* Drops the descriptors with that name. */
 void ph_fdstore_remove(struct ph_fdstore *, const char *name);
 
-/* Drops the descriptors whose peer is gone, then the newest ones beyond `limit`. */
-void ph_fdstore_trim(struct ph_fdstore *, size_t limit);
+/* Drops the descriptors whose peer is gone, then the newest ones beyond `limit`, the state last.
+ * Returns the number of the latter, and appends their names to `names`, with colons between. */
+size_t ph_fdstore_trim(struct ph_fdstore *, size_t limit, struct ph_text *names);
 
 /* The newest descriptor with that name, which the store still owns; -1: none. */
 int ph_fdstore_find(const struct ph_fdstore *, const char *name);

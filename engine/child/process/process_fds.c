@@ -2,6 +2,7 @@
  * restarts, and are passed to each instance. */
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "engine/base/fds.h"
@@ -94,12 +95,29 @@ static int make_listener(struct ph_process *process, struct ph_exit *failure)
     return process->passive && process->speaks ? 0 : ph_process_listen(process, failure);
 }
 
+static void trim_store(struct ph_process *process)
+{
+    struct ph_text names = PH_TEXT_INIT;
+    char why[300];
+    size_t limit = process->spec->fdstore;
+    bool had_state = ph_fdstore_find(&process->store, PH_FD_STATE) >= 0;
+    size_t count = ph_fdstore_trim(&process->store, limit, &names);
+    if (count) {
+        snprintf(why, sizeof why, "fdstore=%zu has no room for %zu stored descriptor%s: %.200s",
+                 limit, count, count == 1 ? "" : "s", ph_text_str(&names));
+        ph_kind_note(process->child, "fd_dropped", why);
+    }
+    if (had_state && !limit)
+        ph_kind_note(process->child, "state_lost", "its spec has no fdstore=N any more");
+    ph_text_fini(&names);
+}
+
 int ph_process_fds_open(struct ph_process *process, struct ph_packet *packet,
                         struct ph_exit *failure)
 {
     ph_text_clear(&process->fd_names);
     process->fd_count = 0;
-    ph_fdstore_trim(&process->store, process->spec->fdstore);
+    trim_store(process);
     int rc = make_listener(process, failure);
     if (rc < 0)
         return rc;

@@ -17,11 +17,8 @@ static enum ph_process_copy cannot_load(int rc, struct ph_exit *failure)
 
 static void store(struct ph_process *process)
 {
-    ph_fdstore_remove(&process->store, PH_FD_STATE);
-    ph_fdstore_trim(&process->store, process->spec->fdstore - 1);
-    /* This cannot fail, because there is room. */
-    (void)ph_fdstore_put(&process->store, process->spec->fdstore, PH_FD_STATE, process->copy.fd,
-                         true);
+    /* Without a limit this cannot fail. The start makes room, see ph_process_fds_open. */
+    (void)ph_fdstore_put(&process->store, SIZE_MAX, PH_FD_STATE, process->copy.fd, true);
     process->copy.fd = -1;
     ph_memcopy_end(&process->copy);
 }
