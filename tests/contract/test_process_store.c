@@ -174,17 +174,50 @@ static void smaller_store_drops_the_state_last(void **state)
     place_destroy(&place);
 }
 
+/* forsakes: stores a pipe, closes its other end on its cue, and stores another descriptor. */
+static void forsakes(char **argv)
+{
+    (void)argv;
+    int ends[2];
+    if (pipe(ends) < 0)
+        _exit(93);
+    fd_victim_store("FDSTORE=1", ends[0], 1);
+    await_cue();
+    close(ends[1]);
+    fd_victim_store("FDSTORE=1\nSTOPPING=1", fd_victim_memfd("x"), 1);
+    victim_wait();
+}
+
+/* A descriptor whose peer is gone is closed when the next one is stored, although there is room. */
+static void storing_drops_dead_descriptors(void **state)
+{
+    struct fixture *fixture = *state;
+    struct place place;
+    place_init(&place, fixture);
+    LAUNCH(&place, "fdstore=9", "ready=notify", "--", fixture->self, "forsakes");
+    place_await_up(&place);
+    size_t fds = count_fds();
+    place_signal(&place, SIGUSR1);
+    assert_true(eventually(place_has_note, &place, SOON_MS));
+    size_t after = count_fds();
+    place_end(&place);
+    assert_int_equal(after, fds);
+}
+
 int main(int argc, char **argv)
 {
     if (argc > 1 && strcmp(argv[1], "lingers") == 0)
         lingers(argv);
     if (argc > 1 && strcmp(argv[1], "stores") == 0)
         stores(argv);
+    if (argc > 1 && strcmp(argv[1], "forsakes") == 0)
+        forsakes(argv);
     fd_victim_main(argc, argv);
     const struct CMUnitTest tests[] = {
         TEST(lingering_socket_holds_nobody_up),
         TEST(last_state_of_an_unhealthy_program_is_kept),
         TEST(smaller_store_drops_the_state_last),
+        TEST(storing_drops_dead_descriptors),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

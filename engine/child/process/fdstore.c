@@ -29,18 +29,18 @@ static void drop(struct ph_fdstore *store, size_t at)
             (store->count - at) * sizeof *store->stored);
 }
 
-static bool is_dead(const struct ph_stored *stored)
+void ph_fdstore_sweep(struct ph_fdstore *store)
 {
-    struct pollfd polled = {.fd = stored->fd};
-    return stored->watched && poll(&polled, 1, 0) > 0 && polled.revents & (POLLHUP | POLLERR);
-}
-
-static void sweep(struct ph_fdstore *store)
-{
-    for (size_t i = store->count; i > 0; i--) {
-        if (is_dead(&store->stored[i - 1]))
+    if (!store->count)
+        return;
+    struct pollfd *polled = ph_alloc(store->count * sizeof *polled);
+    for (size_t i = 0; i < store->count; i++)
+        polled[i].fd = store->stored[i].watched ? store->stored[i].fd : -1;
+    for (size_t i = poll(polled, store->count, 0) > 0 ? store->count : 0; i > 0; i--) {
+        if (polled[i - 1].revents & (POLLHUP | POLLERR))
             drop(store, i - 1);
     }
+    ph_free(polled);
 }
 
 /* Do both refer to the same open file? False if the kernel does not support kcmp. */
@@ -83,8 +83,6 @@ const char *ph_fdstore_put(struct ph_fdstore *store, size_t limit, const char *n
     }
     if (limit && strcmp(name, PH_FD_STATE) == 0)
         ph_fdstore_remove(store, name);
-    if (store->count >= limit)
-        sweep(store);
     if (store->count >= limit) {
         ph_foreign_fd_close(store->closers, fd);
         return limit ? "the store is full" : "its spec has no fdstore=N";
@@ -104,7 +102,7 @@ void ph_fdstore_remove(struct ph_fdstore *store, const char *name)
 size_t ph_fdstore_trim(struct ph_fdstore *store, size_t limit, struct ph_text *names)
 {
     size_t dropped = 0;
-    sweep(store);
+    ph_fdstore_sweep(store);
     while (store->count > limit) {
         size_t at = store->count - 1;
         if (at > 0 && strcmp(store->stored[at].name, PH_FD_STATE) == 0)

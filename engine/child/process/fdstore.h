@@ -3,7 +3,7 @@
  *
  * They outlive the program and are passed to its next instance. The spec's fdstore=N limits their
  * number. Of the name "state" only the newest is kept. Like systemd, the store drops a descriptor
- * whose peer is gone, when it needs the room or before an instance starts. Monitor's thread only.
+ * whose peer is gone, at each FDSTORE=1 and before an instance starts. Monitor's thread only.
  */
 #ifndef PH_ENGINE_CHILD_PROCESS_FDSTORE_H
 #define PH_ENGINE_CHILD_PROCESS_FDSTORE_H
@@ -32,6 +32,9 @@ struct ph_fdstore {
 
 /* A valid name has 1 to 255 printable ASCII characters and no colon. */
 bool ph_fdstore_name_is_valid(const char *name);
+
+/* Drops the descriptors whose peer is gone. One poll looks at all. */
+void ph_fdstore_sweep(struct ph_fdstore *);
 
 /* Stores `fd`, or closes it. Returns NULL, also if the same descriptor is already stored, or the
  * reason for a refusal (static text). */

@@ -16,6 +16,7 @@ static void store_fds(struct ph_process *process, const struct ph_notify *notify
     const char *name = *notify->fd_name ? notify->fd_name : "stored";
     const char *refused = NULL;
     size_t count = 0;
+    ph_fdstore_sweep(&process->store);
     for (size_t i = 0; i < sender->fd_count; i++) {
         bool fits = ph_fds_fit(sender->fds[i], PH_FDS_CHILDREN);
         const char *why = fits ? ph_fdstore_put(&process->store, process->spec->fdstore, name,
