@@ -204,6 +204,28 @@ static void storing_drops_dead_descriptors(void **state)
     assert_int_equal(after, fds);
 }
 
+/* returns: stores the listening socket that it was given, and ends. */
+static void returns(char **argv)
+{
+    (void)argv;
+    fd_victim_store("FDSTORE=1\nFDNAME=http", 3, 1);
+    _exit(0);
+}
+
+/* The socket of `listen=` is not stored, so it is passed once, and goes with its key. */
+static void listening_socket_is_not_stored(void **state)
+{
+    struct fixture *fixture = *state;
+    struct place place;
+    place_init(&place, fixture);
+    LAUNCH(&place, "fdstore=2", "listen=tcp://127.0.0.1:*", "--", fixture->self, "returns");
+    assert_int_equal(place_await_down(&place).exit.value, 0);
+    LAUNCH(&place, "fdstore=2", "--", fixture->self, "list");
+    place_await_down(&place);
+    assert_string_equal(place_output(&place).text, "0 not mine -\nnext free\n");
+    place_destroy(&place);
+}
+
 int main(int argc, char **argv)
 {
     if (argc > 1 && strcmp(argv[1], "lingers") == 0)
@@ -212,12 +234,13 @@ int main(int argc, char **argv)
         stores(argv);
     if (argc > 1 && strcmp(argv[1], "forsakes") == 0)
         forsakes(argv);
+    if (argc > 1 && strcmp(argv[1], "returns") == 0)
+        returns(argv);
     fd_victim_main(argc, argv);
     const struct CMUnitTest tests[] = {
-        TEST(lingering_socket_holds_nobody_up),
-        TEST(last_state_of_an_unhealthy_program_is_kept),
-        TEST(smaller_store_drops_the_state_last),
-        TEST(storing_drops_dead_descriptors),
+        TEST(lingering_socket_holds_nobody_up),   TEST(last_state_of_an_unhealthy_program_is_kept),
+        TEST(smaller_store_drops_the_state_last), TEST(storing_drops_dead_descriptors),
+        TEST(listening_socket_is_not_stored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -30,6 +30,20 @@ bool ph_listen_is_for(const struct ph_listen *listener, const char *endpoint)
     return listener->fd >= 0 && endpoint && strcmp(listener->endpoint, endpoint) == 0;
 }
 
+/* The number by which the kernel knows a socket; 0: it is none. */
+static uint64_t cookie_of(int fd)
+{
+    uint64_t cookie = 0;
+    getsockopt(fd, SOL_SOCKET, SO_COOKIE, &cookie, &(socklen_t){sizeof cookie});
+    return cookie;
+}
+
+bool ph_listen_is(const struct ph_listen *listener, int fd)
+{
+    uint64_t cookie = listener->fd < 0 ? 0 : cookie_of(listener->fd);
+    return cookie && cookie == cookie_of(fd);
+}
+
 int ph_listen_make(struct ph_listen *listener, const char *endpoint)
 {
     struct ph_endpoint parsed;

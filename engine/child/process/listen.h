@@ -27,6 +27,9 @@ struct ph_listen {
 /* Is there a socket for that endpoint, which may be NULL? */
 bool ph_listen_is_for(const struct ph_listen *, const char *endpoint);
 
+/* Is `fd` a copy of the socket? */
+bool ph_listen_is(const struct ph_listen *, int fd);
+
 /* Creates the socket, unless it exists; closes one that is for another endpoint, or was shut down.
  * Returns 0 or -errno. */
 PH_MUST_CHECK int ph_listen_make(struct ph_listen *, const char *endpoint);

@@ -18,6 +18,10 @@ static void store_fds(struct ph_process *process, const struct ph_notify *notify
     size_t count = 0;
     ph_fdstore_sweep(&process->store);
     for (size_t i = 0; i < sender->fd_count; i++) {
+        if (ph_listen_is(&process->listener, sender->fds[i])) { /* the node keeps it anyway */
+            ph_foreign_fd_close(process->store.closers, sender->fds[i]);
+            continue;
+        }
         bool fits = ph_fds_fit(sender->fds[i], PH_FDS_CHILDREN);
         const char *why = fits ? ph_fdstore_put(&process->store, process->spec->fdstore, name,
                                                 sender->fds[i], !notify->unwatched)
