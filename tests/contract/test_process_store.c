@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/resource.h>
 
 #include "engine/base/base.h"
 #include "tests/lib/eventually.h"
@@ -226,6 +227,25 @@ static void listening_socket_is_not_stored(void **state)
     place_destroy(&place);
 }
 
+/* A descriptor that the kernel cannot give to the node is reported as refused, too. */
+static void descriptor_beyond_the_limit_is_reported(void **state)
+{
+    struct fixture *fixture = *state;
+    struct place place;
+    struct rlimit before;
+    place_init(&place, fixture);
+    LAUNCH(&place, "fdstore=1", "ready=notify", "--", fixture->self, "stores", "FDSTORE=1");
+    place_await_up(&place);
+    getrlimit(RLIMIT_NOFILE, &before);
+    setrlimit(RLIMIT_NOFILE, &(struct rlimit){.rlim_cur = 0, .rlim_max = before.rlim_max});
+    place_signal(&place, SIGUSR1);
+    bool ended = eventually(place_is_down, &place, SOON_MS);
+    setrlimit(RLIMIT_NOFILE, &before);
+    assert_true(ended);
+    assert_string_equal(place_snapshot(&place).note_type, "fd_refused");
+    place_destroy(&place);
+}
+
 int main(int argc, char **argv)
 {
     if (argc > 1 && strcmp(argv[1], "lingers") == 0)
@@ -240,7 +260,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         TEST(lingering_socket_holds_nobody_up),   TEST(last_state_of_an_unhealthy_program_is_kept),
         TEST(smaller_store_drops_the_state_last), TEST(storing_drops_dead_descriptors),
-        TEST(listening_socket_is_not_stored),
+        TEST(listening_socket_is_not_stored),     TEST(descriptor_beyond_the_limit_is_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

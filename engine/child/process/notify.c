@@ -216,5 +216,6 @@ ssize_t ph_notify_receive(int fd, char *bytes, struct ph_notify_sender *sender)
     if (got < 0)
         return -errno;
     read_control(&message, sender);
+    sender->fds_cut = message.msg_flags & MSG_CTRUNC;
     return got;
 }

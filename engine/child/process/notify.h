@@ -53,6 +53,7 @@ struct ph_notify_sender {
     uid_t uid;
     int fds[PH_NOTIFY_FDS_MAX]; /* received descriptors, which the caller must close */
     size_t fd_count;
+    bool fds_cut; /* it has sent more, which the kernel has closed */
 };
 
 /* Closes the remaining descriptors. */

@@ -35,6 +35,10 @@ static void store_fds(struct ph_process *process, const struct ph_notify *notify
     if (refused)
         ph_process_note(process, "fd_refused", "%zu descriptor%s '%.100s' refused: %s", count,
                         count == 1 ? "" : "s", name, refused);
+    if (sender->fds_cut)
+        ph_process_note(process, "fd_refused",
+                        "descriptors '%.100s' refused: the node could not receive them: %s", name,
+                        PH_FDS_CURE);
 }
 
 void ph_process_fds_take(struct ph_process *process, const struct ph_notify *notify,
