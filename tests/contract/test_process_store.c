@@ -246,6 +246,45 @@ static void descriptor_beyond_the_limit_is_reported(void **state)
     place_destroy(&place);
 }
 
+/* delegates: changes its user. Then a process of it sends a status, and is gone at once. */
+static void delegates(char **argv)
+{
+    (void)argv;
+    if (setuid(65534) < 0)
+        _exit(91);
+    hold_monitor();
+    pid_t sender = fork();
+    if (sender == 0) {
+        victim_text("STATUS=heard");
+        _exit(0);
+    }
+    waitpid(sender, NULL, 0);
+    raise(SIGSTOP);
+    victim_wait();
+}
+
+static bool is_heard(void *arg)
+{
+    struct ph_process_info info;
+    ph_process_inspect_any(((struct place *)arg)->process, &info);
+    return strcmp(info.status, "heard") == 0;
+}
+
+/* A sender that has ended counts if it had the user that the program has changed to. */
+static void ended_sender_may_have_the_present_user(void **state)
+{
+    struct fixture *fixture = *state;
+    struct place place;
+    if (geteuid() != 0)
+        return; /* only root can change its user */
+    place_init(&place, fixture);
+    LAUNCH(&place, "ready=notify", "--", fixture->self, "delegates");
+    act_unheard(&place);
+    bool heard = eventually(is_heard, &place, SOON_MS);
+    place_end(&place);
+    assert_true(heard);
+}
+
 int main(int argc, char **argv)
 {
     if (argc > 1 && strcmp(argv[1], "lingers") == 0)
@@ -256,11 +295,17 @@ int main(int argc, char **argv)
         forsakes(argv);
     if (argc > 1 && strcmp(argv[1], "returns") == 0)
         returns(argv);
+    if (argc > 1 && strcmp(argv[1], "delegates") == 0)
+        delegates(argv);
     fd_victim_main(argc, argv);
     const struct CMUnitTest tests[] = {
-        TEST(lingering_socket_holds_nobody_up),   TEST(last_state_of_an_unhealthy_program_is_kept),
-        TEST(smaller_store_drops_the_state_last), TEST(storing_drops_dead_descriptors),
-        TEST(listening_socket_is_not_stored),     TEST(descriptor_beyond_the_limit_is_reported),
+        TEST(lingering_socket_holds_nobody_up),
+        TEST(last_state_of_an_unhealthy_program_is_kept),
+        TEST(smaller_store_drops_the_state_last),
+        TEST(storing_drops_dead_descriptors),
+        TEST(listening_socket_is_not_stored),
+        TEST(descriptor_beyond_the_limit_is_reported),
+        TEST(ended_sender_may_have_the_present_user),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

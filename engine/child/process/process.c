@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <unistd.h>
 
 #include "engine/base/alloc.h"
@@ -103,6 +104,7 @@ static void spawned(struct ph_spawn *spawn)
     atomic_store_explicit(&process->pid, spawn->pid, memory_order_relaxed);
     for (; process->signals; process->signals &= process->signals - 1)
         ph_spawn_signal(&process->monitor->keeper, spawn, __builtin_ctzll(process->signals) + 1);
+    ph_loop_resume(&process->monitor->loop, &process->notify, EPOLLIN);
     ph_process_alive_begin(process);
     ph_process_check_ready(process);
 }

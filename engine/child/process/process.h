@@ -88,7 +88,7 @@ struct ph_process {
     uint64_t group;          /* mark of its memory_group.h; 0: none */
     uid_t uid;               /* user of the program */
     uint64_t signals;        /* for a program that is not executed yet: bit N - 1 for signal N */
-    bool said_ready, up;     /* READY=1 came, maybe before the keeper's report; told to the hub */
+    bool said_ready, up;     /* READY=1 came; that it is up was told to the hub */
     struct ph_alarm alive;   /* until it rings the program does not count as started (`alive=`) */
     uint64_t log_before;     /* last seq of the previous instance */
     bool dismissed;          /* the owner has ordered its end */

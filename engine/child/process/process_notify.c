@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "engine/base/base.h"
@@ -20,6 +21,15 @@ static bool descends_from(pid_t pid, pid_t main)
     return pid == main;
 }
 
+/* The program may have changed its user since its start, as setpriv does. */
+static bool runs_as(pid_t pid, uid_t uid)
+{
+    char path[32];
+    struct stat status;
+    snprintf(path, sizeof path, "/proc/%d", (int)pid);
+    return stat(path, &status) == 0 && status.st_uid == uid;
+}
+
 /* Does the sender belong to the process tree? If it has already ended (systemd-notify in a shell
  * script), only its user is checked. */
 static bool is_of_tree(const struct ph_process *process, const struct ph_notify_sender *sender)
@@ -34,7 +44,8 @@ static bool is_of_tree(const struct ph_process *process, const struct ph_notify_
     if (process->spawn.pid > 0 && descends_from(sender->pid, process->spawn.pid))
         return true;
     return kill(sender->pid, 0) < 0 && errno == ESRCH &&
-           (sender->uid == process->uid || sender->uid == 0);
+           (sender->uid == process->uid || sender->uid == 0 ||
+            runs_as(process->spawn.pid, sender->uid));
 }
 
 static void refuse(struct ph_process *process, const struct ph_notify_sender *sender,
@@ -154,6 +165,8 @@ int ph_process_notify_open(struct ph_process *process, struct ph_exit *failure)
         return ph_exec_failure(failure, -rc, "cannot make a notify socket%s%.100s for '%.60s': %s",
                                path ? " " : "", path ? path : "", process->spec->argv[0],
                                strerror(-rc));
+    /* Senders cannot be judged before the keeper has told the pid of the program. */
+    ph_loop_pause(&process->monitor->loop, &process->notify);
     return 0;
 }
 
