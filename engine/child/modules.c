@@ -1,15 +1,8 @@
-/* Finds, checks and loads modules. A shared object is checked before dlopen, because a broken one
- * could end the process. */
+/* Finds, checks and loads modules. */
 #include "engine/child/modules.h"
 
-#include <dlfcn.h>
-#include <elf.h>
-#include <errno.h>
-#include <fcntl.h>
-#include <link.h>
 #include <pthread.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "engine/base/alloc.h"
@@ -17,9 +10,10 @@
 #include "engine/base/error.h"
 #include "engine/base/limits.h"
 #include "engine/base/text.h"
+#include "engine/child/shared_object.h"
 #include "engine/spec/spec.h"
 
-enum { MODULES_MAX = 256, HEADERS_MAX = 128 };
+enum { MODULES_MAX = 256 };
 
 _Static_assert(MODULES_MAX - 1 <= UINT8_MAX, "a child keeps the number of its module in a byte");
 
@@ -140,86 +134,18 @@ static int add_locked(struct ph_modules *modules, const struct ph_module *module
     return 0;
 }
 
-/* ---- Is a file a whole shared object? ------------------------------------------------------- */
-
-/* dlopen maps and reads what the program headers describe. If the file is shorter, because it is
- * still being copied, this ends the process with SIGBUS. So the headers are checked first. This is
- * no guarantee: a file that changes while it is loaded still causes a crash. */
-
-static bool read_at(int fd, void *bytes, size_t length, uint64_t offset)
-{
-    return offset <= INT64_MAX && pread(fd, bytes, length, (off_t)offset) == (ssize_t)length;
-}
-
-static bool is_shared_object(const ElfW(Ehdr) * header)
-{
-    return memcmp(header->e_ident, ELFMAG, SELFMAG) == 0 &&
-           header->e_ident[EI_CLASS] == (sizeof(void *) == 8 ? ELFCLASS64 : ELFCLASS32) &&
-           header->e_type == ET_DYN && header->e_phentsize == sizeof(ElfW(Phdr)) &&
-           header->e_phnum > 0 && header->e_phnum <= HEADERS_MAX;
-}
-
-/* Are all segments within the file? */
-static bool is_whole(int fd, const ElfW(Ehdr) * header, uint64_t size)
-{
-    ElfW(Phdr) segments[HEADERS_MAX];
-    if (!read_at(fd, segments, header->e_phnum * sizeof segments[0], header->e_phoff))
-        return false;
-    for (size_t i = 0; i < header->e_phnum; i++) {
-        const ElfW(Phdr) *segment = &segments[i];
-        if (segment->p_type == PT_LOAD &&
-            (segment->p_offset > size || segment->p_filesz > size - segment->p_offset))
-            return false;
-    }
-    return true;
-}
-
-static int check_file(int fd, const char *path, struct ph_error *error)
-{
-    struct stat info;
-    ElfW(Ehdr) header;
-    if (fstat(fd, &info) < 0 || !S_ISREG(info.st_mode))
-        return ph_error_set(error, PH_EFAILED, "%s: not a regular file", path);
-    if (!read_at(fd, &header, sizeof header, 0) || !is_shared_object(&header))
-        return ph_error_set(error, PH_EFAILED, "%s: not a shared object of this machine", path);
-    if (!is_whole(fd, &header, (uint64_t)info.st_size))
-        return ph_error_set(error, PH_EFAILED,
-                            "%s: its end is missing (is it still being written?)", path);
-    return 0;
-}
-
-/* Checks a file without ever waiting, not even for a FIFO. */
-static int check_path(const char *path, struct ph_error *error)
-{
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    if (fd < 0 && errno == ENOENT)
-        return ph_error_set(error, PH_ENOTFOUND, "%s: no such module file", path);
-    if (fd < 0)
-        return ph_error_set(error, PH_EFAILED, "%s: %s", path, strerror(errno));
-    int rc = check_file(fd, path, error);
-    close(fd);
-    return rc;
-}
-
 /* ---- Loading --------------------------------------------------------------------------------- */
 
-static int open_object(const char *path, void **object, const struct ph_module **module,
-                       struct ph_error *error)
+static int open_object(const char *path, struct ph_shared_object **object,
+                       const struct ph_module **module, struct ph_error *error)
 {
-    int rc = check_path(path, error);
+    int rc = ph_shared_object_open(path, object, error);
     if (rc)
         return rc;
-    /* Without a '/' dlopen would search the system's directories. */
-    struct ph_text place = PH_TEXT_INIT;
-    ph_text_printf(&place, "%s%s", strchr(path, '/') ? "" : "./", path);
-    *object = dlopen(ph_text_str(&place), RTLD_NOW | RTLD_LOCAL);
-    ph_text_fini(&place);
-    if (!*object)
-        return ph_error_set(error, PH_EFAILED, "cannot load a module: %s", dlerror());
-    *module = dlsym(*object, "prochub_module");
+    *module = ph_shared_object_symbol(*object, "prochub_module");
     if (*module)
         return 0;
-    dlclose(*object);
+    ph_shared_object_close(*object);
     return ph_error_set(error, PH_EABI, "%s: exports no `prochub_module`", path);
 }
 
@@ -244,7 +170,7 @@ int ph_modules_add(struct ph_modules *modules, const struct ph_module *module,
 
 int ph_modules_load(struct ph_modules *modules, const char *path, struct ph_error *error)
 {
-    void *object = NULL;
+    struct ph_shared_object *object = NULL;
     const struct ph_module *module;
     int rc = open_object(path, &object, &module, error);
     if (rc)
@@ -252,7 +178,7 @@ int ph_modules_load(struct ph_modules *modules, const char *path, struct ph_erro
     rc = admit(modules, module, path, error);
     if (rc)
         /* Only if it was not added: otherwise its code may run as long as the node exists. */
-        dlclose(object);
+        ph_shared_object_close(object);
     return rc;
 }
 
@@ -313,7 +239,7 @@ const char *ph_modules_directory(const struct ph_modules *modules)
 
 static int try_object(const char *path, const char *name, struct ph_error *error)
 {
-    void *object = NULL;
+    struct ph_shared_object *object = NULL;
     const struct ph_module *module;
     int rc = open_object(path, &object, &module, error);
     if (rc)
@@ -321,7 +247,7 @@ static int try_object(const char *path, const char *name, struct ph_error *error
     rc = check_module(module, path, error);
     if (rc == 0 && strcmp(module->name, name) != 0)
         rc = ph_error_set(error, PH_ENOTFOUND, "%s: its module is called %s", path, module->name);
-    dlclose(object);
+    ph_shared_object_close(object);
     return rc;
 }
 

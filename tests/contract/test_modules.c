@@ -1,3 +1,4 @@
+#include <link.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -7,6 +8,7 @@
 
 #include "engine/base/base.h"
 #include "engine/child/modules.h"
+#include "engine/spec/spec.h"
 #include "tests/lib/realnode.h"
 
 static const char *path_of(const char *name)
@@ -195,6 +197,121 @@ static void file_with_a_module_of_another_name_is_not_found(void **state)
     real_end(hub, node);
 }
 
+struct census {
+    const char *name;
+    unsigned count;
+};
+
+static int count_object(struct dl_phdr_info *object, size_t size, void *arg)
+{
+    struct census *census = arg;
+    (void)size;
+    census->count += strstr(object->dlpi_name, census->name) != NULL;
+    return 0;
+}
+
+/* How many objects of this process have that in their path? */
+static unsigned mapped(const char *name)
+{
+    struct census census = {.name = name};
+    dl_iterate_phdr(count_object, &census);
+    return census.count;
+}
+
+/* As `cp` does: a file that exists is written into. */
+static void copy_module(const char *name, const char *to)
+{
+    FILE *in = fopen(path_of(name), "rb"), *out = fopen(to, "wb");
+    assert_non_null(in);
+    assert_non_null(out);
+    for (int byte; (byte = fgetc(in)) != EOF;)
+        fputc(byte, out);
+    assert_int_equal(fclose(in), 0);
+    assert_int_equal(fclose(out), 0);
+}
+
+static void install_module(const char *name, const char *to)
+{
+    copy_module(name, "next");
+    assert_int_equal(rename("next", to), 0);
+}
+
+static int look_at(const char *module, const char *directory)
+{
+    char words[128];
+    snprintf(words, sizeof words, "module=%s", module);
+    struct ph_spec *spec = real_spec(words);
+    int rc = ph_module_look(spec, directory, NULL);
+    ph_spec_put(spec);
+    return rc;
+}
+
+/* A thread runs in the code of these objects, whether they were looked at or refused. */
+static void object_whose_constructor_has_run_stays_mapped(void **state)
+{
+    (void)state;
+    struct ph_node *node = node_without_directory();
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(look_at("threaded", PH_TEST_MODULES_DIR), 0);
+        assert_int_equal(mapped("/threaded.so"), 1);
+        assert_int_equal(ph_module_load(node, path_of("threaded_abi"), NULL), PH_EABI);
+        assert_int_equal(mapped("/threaded_abi.so"), 1);
+    }
+    assert_int_equal(ph_module_load(node, path_of("threaded"), NULL), 0);
+    assert_int_equal(mapped("/threaded.so"), 1);
+    ph_node_destroy(node);
+}
+
+/* The new file is used although the old one stays. It finds its library through $ORIGIN, and the
+ * thread of that library keeps its code. */
+static void refused_file_can_be_replaced(void **state)
+{
+    (void)state;
+    install_module("threaded_library", "threaded_library.so");
+    install_module("threaded_abi", "linked.so");
+    assert_int_equal(look_at("linked", "."), PH_EABI);
+    install_module("linked", "linked.so");
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(look_at("linked", "."), 0);
+        assert_int_equal(mapped("/linked.so"), 2);
+        assert_int_equal(mapped("/threaded_library.so"), 1);
+    }
+    struct ph_modules *modules = ph_modules_create(".");
+    const struct ph_module *module;
+    assert_int_equal(ph_modules_find(modules, "linked", &module, NULL), 0);
+    ph_modules_destroy(modules);
+}
+
+/* It is unmapped, so that `cp` may write into it. */
+static void refused_file_without_a_constructor_can_be_overwritten(void **state)
+{
+    (void)state;
+    struct ph_node *node = node_without_directory();
+    copy_module("wrong_abi", "plain.so");
+    assert_int_equal(ph_module_load(node, "plain.so", NULL), PH_EABI);
+    assert_int_equal(mapped("/plain.so"), 0);
+    copy_module("good", "plain.so");
+    assert_int_equal(ph_module_load(node, "plain.so", NULL), 0);
+    ph_node_destroy(node);
+}
+
+/* The loader would take it for the object that it has, and read what was written into that. */
+static void mapped_file_that_was_written_to_is_refused(void **state)
+{
+    (void)state;
+    struct ph_node *node = node_without_directory();
+    struct ph_error error = {0};
+    install_module("threaded_abi", "grown.so");
+    assert_int_equal(ph_module_load(node, "grown.so", NULL), PH_EABI);
+    FILE *file = fopen("grown.so", "ab");
+    assert_non_null(file);
+    fputc(0, file);
+    assert_int_equal(fclose(file), 0);
+    assert_int_equal(ph_module_load(node, "grown.so", &error), PH_EFAILED);
+    assert_non_null(strstr(error.text, "by mv or install"));
+    ph_node_destroy(node);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -206,6 +323,10 @@ int main(void)
         cmocka_unit_test(files_that_are_no_objects_are_refused),
         cmocka_unit_test(start_tells_why_a_module_is_refused),
         cmocka_unit_test(file_with_a_module_of_another_name_is_not_found),
+        cmocka_unit_test(object_whose_constructor_has_run_stays_mapped),
+        cmocka_unit_test(refused_file_can_be_replaced),
+        cmocka_unit_test(refused_file_without_a_constructor_can_be_overwritten),
+        cmocka_unit_test(mapped_file_that_was_written_to_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,7 +1,11 @@
 /*
  * A module with one fault. Compiled once per fault: VARIANT_SYMBOL, VARIANT_ABI, VARIANT_SIZE,
- * VARIANT_NAME, VARIANT_INIT and VARIANT_HANDLE replace what would be right.
+ * VARIANT_NAME, VARIANT_INIT and VARIANT_HANDLE replace what would be right. With VARIANT_THREAD
+ * its constructor starts a thread.
  */
+#include <pthread.h>
+#include <unistd.h>
+
 #include "engine/prochub.h"
 
 #ifndef VARIANT_SYMBOL
@@ -21,6 +25,21 @@
 #endif
 #ifndef VARIANT_HANDLE
 #define VARIANT_HANDLE handle
+#endif
+
+#ifdef VARIANT_THREAD
+static void *idle(void *arg)
+{
+    pause();
+    return arg;
+}
+
+__attribute__((constructor)) static void begin(void)
+{
+    pthread_t thread;
+    if (pthread_create(&thread, NULL, idle, NULL) == 0)
+        pthread_detach(thread);
+}
 #endif
 
 __attribute__((unused)) static int init(struct ph_context *context, const char *args, void **state)
