@@ -136,28 +136,37 @@ static int add_locked(struct ph_modules *modules, const struct ph_module *module
 
 /* ---- Loading --------------------------------------------------------------------------------- */
 
-static int open_object(const char *path, struct ph_shared_object **object,
+static int check_export(const struct ph_module *module, const char *path, const char *name,
+                        struct ph_error *error)
+{
+    if (!module)
+        return ph_error_set(error, PH_EABI, "%s: exports no `prochub_module`", path);
+    int rc = check_module(module, path, error);
+    if (rc == 0 && name && strcmp(module->name, name) != 0)
+        rc = ph_error_set(error, PH_ENOTFOUND, "%s: its module is called %s", path, module->name);
+    return rc;
+}
+
+/* Opens a file with a sound module of that name; NULL: of any name. */
+static int open_object(const char *path, const char *name, struct ph_shared_object **object,
                        const struct ph_module **module, struct ph_error *error)
 {
     int rc = ph_shared_object_open(path, object, error);
     if (rc)
         return rc;
     *module = ph_shared_object_symbol(*object, "prochub_module");
-    if (*module)
-        return 0;
-    ph_shared_object_close(*object);
-    return ph_error_set(error, PH_EABI, "%s: exports no `prochub_module`", path);
+    rc = check_export(*module, path, name, error);
+    if (rc)
+        ph_shared_object_close(*object);
+    return rc;
 }
 
-/* Checks a module and adds it. `path` is "" for a module of the program itself. */
+/* Adds a module that was checked. `path` is "" for a module of the program itself. */
 static int admit(struct ph_modules *modules, const struct ph_module *module, const char *path,
                  struct ph_error *error)
 {
-    int rc = check_module(module, *path ? path : own_module, error);
-    if (rc)
-        return rc;
     pthread_mutex_lock(&modules->lock);
-    rc = add_locked(modules, module, path, error);
+    int rc = add_locked(modules, module, path, error);
     pthread_mutex_unlock(&modules->lock);
     return rc;
 }
@@ -165,14 +174,16 @@ static int admit(struct ph_modules *modules, const struct ph_module *module, con
 int ph_modules_add(struct ph_modules *modules, const struct ph_module *module,
                    struct ph_error *error)
 {
-    return admit(modules, module, "", error);
+    int rc = check_module(module, own_module, error);
+    return rc ? rc : admit(modules, module, "", error);
 }
 
-int ph_modules_load(struct ph_modules *modules, const char *path, struct ph_error *error)
+static int load(struct ph_modules *modules, const char *path, const char *name,
+                struct ph_error *error)
 {
     struct ph_shared_object *object = NULL;
     const struct ph_module *module;
-    int rc = open_object(path, &object, &module, error);
+    int rc = open_object(path, name, &object, &module, error);
     if (rc)
         return rc;
     rc = admit(modules, module, path, error);
@@ -180,6 +191,11 @@ int ph_modules_load(struct ph_modules *modules, const char *path, struct ph_erro
         /* Only if it was not added: otherwise its code may run as long as the node exists. */
         ph_shared_object_close(object);
     return rc;
+}
+
+int ph_modules_load(struct ph_modules *modules, const char *path, struct ph_error *error)
+{
+    return load(modules, path, NULL, error);
 }
 
 /* ---- Looking up ------------------------------------------------------------------------------ */
@@ -209,10 +225,11 @@ int ph_modules_find(struct ph_modules *modules, const char *name, const struct p
         struct ph_text path = PH_TEXT_INIT;
         ph_text_printf(&path, "%s/%s.so", modules->directory, name);
         int rc = access(ph_text_str(&path), F_OK) == 0
-                     ? ph_modules_load(modules, ph_text_str(&path), error)
+                     ? load(modules, ph_text_str(&path), name, error)
                      : 0;
         ph_text_fini(&path);
-        if (rc && rc != PH_EEXISTS) /* another thread may just have loaded it */
+        /* PH_EEXISTS: another thread may just have loaded it. */
+        if (rc && rc != PH_EEXISTS && rc != PH_ENOTFOUND)
             return rc;
         pthread_mutex_lock(&modules->lock);
         found = find_locked(modules, name);
@@ -237,20 +254,6 @@ const char *ph_modules_directory(const struct ph_modules *modules)
     return modules->directory;
 }
 
-static int try_object(const char *path, const char *name, struct ph_error *error)
-{
-    struct ph_shared_object *object = NULL;
-    const struct ph_module *module;
-    int rc = open_object(path, &object, &module, error);
-    if (rc)
-        return rc;
-    rc = check_module(module, path, error);
-    if (rc == 0 && strcmp(module->name, name) != 0)
-        rc = ph_error_set(error, PH_ENOTFOUND, "%s: its module is called %s", path, module->name);
-    ph_shared_object_close(object);
-    return rc;
-}
-
 bool ph_module_may_lack(const struct ph_spec *spec)
 {
     for (size_t i = 0; i < PH_COUNT_OF(built_in); i++)
@@ -265,7 +268,11 @@ int ph_module_look(const struct ph_spec *spec, const char *directory, struct ph_
         return ph_error_set(error, PH_ENOTFOUND, "no module named '%s'", spec->module);
     struct ph_text path = PH_TEXT_INIT;
     ph_text_printf(&path, "%s/%s.so", directory, spec->module);
-    int rc = try_object(ph_text_str(&path), spec->module, error);
+    struct ph_shared_object *object = NULL;
+    const struct ph_module *module;
+    int rc = open_object(ph_text_str(&path), spec->module, &object, &module, error);
+    if (rc == 0)
+        ph_shared_object_close(object);
     ph_text_fini(&path);
     return rc;
 }

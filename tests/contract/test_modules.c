@@ -312,6 +312,17 @@ static void mapped_file_that_was_written_to_is_refused(void **state)
     ph_node_destroy(node);
 }
 
+/* Otherwise a copy such as NAME-old.so would take the name from NAME.so for good. */
+static void file_of_another_name_adds_no_module(void **state)
+{
+    (void)state;
+    struct ph_modules *modules = ph_modules_create(PH_TEST_MODULES_DIR);
+    const struct ph_module *module;
+    assert_int_equal(ph_modules_find(modules, "other_name", &module, NULL), PH_ENOTFOUND);
+    assert_int_equal(ph_modules_have(modules, "variant", NULL), 0);
+    ph_modules_destroy(modules);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -327,6 +338,7 @@ int main(void)
         cmocka_unit_test(refused_file_can_be_replaced),
         cmocka_unit_test(refused_file_without_a_constructor_can_be_overwritten),
         cmocka_unit_test(mapped_file_that_was_written_to_is_refused),
+        cmocka_unit_test(file_of_another_name_adds_no_module),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
