@@ -158,6 +158,11 @@ void ph_kind_no_snapshot(struct ph_child *child, uint32_t instance, const char *
     report_reason(child, PH_REPORT_SNAPSHOT, instance, 0, why);
 }
 
+void ph_kind_snapshot_too_large(struct ph_child *child, uint32_t instance, const char *why)
+{
+    report_reason(child, PH_REPORT_SNAPSHOT, instance, PH_ELIMIT, why);
+}
+
 bool ph_exit_is_normal(const struct ph_exit *exit, const struct ph_spec *spec)
 {
     bool by_signal = exit && exit->how == PH_EXIT_SIGNAL;

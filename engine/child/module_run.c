@@ -255,10 +255,12 @@ static void snapshot(struct ph_module_child *self)
     init_context(&context, self, NULL);
     context.saved = &state;
     context.forced = true;
-    if (write_state(&context, &exit))
-        ph_kind_no_snapshot(ph_module_child_of(self), instance_of(self), exit.text);
-    else
+    if (write_state(&context, &exit) == 0)
         ph_kind_snapshot(ph_module_child_of(self), instance_of(self), &state);
+    else if (context.overflow)
+        ph_kind_snapshot_too_large(ph_module_child_of(self), instance_of(self), exit.text);
+    else
+        ph_kind_no_snapshot(ph_module_child_of(self), instance_of(self), exit.text);
     ph_text_fini(&state);
 }
 

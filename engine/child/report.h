@@ -69,6 +69,7 @@ void ph_kind_copied(struct ph_child *, uint32_t instance, struct ph_text *state)
 /* The answer to a SNAPSHOT: the state, which is moved, or why there is none. */
 void ph_kind_snapshot(struct ph_child *, uint32_t instance, struct ph_text *state);
 void ph_kind_no_snapshot(struct ph_child *, uint32_t instance, const char *why);
+void ph_kind_snapshot_too_large(struct ph_child *, uint32_t instance, const char *why);
 /* The instance could not be saved, and continues. */
 void ph_kind_not_saved(struct ph_child *, uint32_t instance, const char *why);
 void ph_kind_deferred(struct ph_child *, uint32_t instance, const char *why);

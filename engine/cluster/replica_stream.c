@@ -117,10 +117,12 @@ static void ask(struct ph_hub *hub, struct ph_stream *stream)
 }
 
 /* A replica that still lacks the state is sent it after 1, 2, 4 … intervals. In a busy hub its
- * report is only late, and states for all such replicas would make it later. */
+ * report is only late, and states for all such replicas would make it later. A save that has failed
+ * is repeated at the same times. */
 static bool is_time_to_repeat(const struct ph_hub *hub, struct ph_stream *stream)
 {
-    uint32_t waited = stream->cold_for = has_cold(hub, stream->entry) ? stream->cold_for + 1 : 0;
+    bool lacks = stream->retries || has_cold(hub, stream->entry);
+    uint32_t waited = stream->lacked_for = lacks ? stream->lacked_for + 1 : 0;
     return waited && ((waited & (waited - 1)) == 0 || waited % REPEAT_INTERVALS_MAX == 0);
 }
 
@@ -280,10 +282,12 @@ void ph_stream_review(struct ph_hub *hub, struct ph_entry *entry)
     }
 }
 
-/* Without a new state the last one stays, if it is still valid. It is told once. */
+/* Without a new state the last one stays, if it is still valid. It is told once. A state that is
+ * too large shrinks only by work, so that save is not repeated. */
 static void keep(struct ph_hub *hub, struct ph_stream *stream, struct ph_event *event)
 {
     const char *why = event->child.exit ? event->child.exit->text : NULL;
+    stream->retries = why && event->child.exit->value != PH_ELIMIT;
     if (event->child.saved.length > PH_STREAM_BYTES_MAX)
         why = "its state is larger than 4 MiB";
     if (why && !stream->failing)

@@ -30,9 +30,9 @@ struct ph_stream {
     uint64_t full_ms;        /* since when one of them has had no room; 0: all had */
     uint64_t due_ms;         /* of the next save */
     uint64_t replicated_ms;  /* until when it had a passive replica, or PH_NEVER; 0: it had none */
-    uint32_t cold_for;       /* intervals for which a replica has lacked it */
+    uint32_t lacked_for;     /* intervals for which a replica has lacked it */
     bool again;              /* the next save is due also without news */
-    bool failing;
+    bool failing, retries;   /* the last save has failed; and another one may succeed */
 };
 
 static inline void ph_stream_free(struct ph_stream *stream)

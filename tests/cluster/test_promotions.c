@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "engine/base/extras.h"
+#include "engine/cluster/replicas.h"
 
 #define WARM "redundancy=replica replica.model=active_passive replica.stream=1s "
 
@@ -343,6 +344,49 @@ static void replica_that_was_cut_off_catches_up(void **state)
     }
 }
 
+/* Two nodes, and the module c-1 with the streamed state "old" and the present one "new". */
+static struct fake_cluster *create_with_news(void)
+{
+    struct fake_cluster *c = create_warm("args=module");
+    snprintf(primary_kid(c, 1)->state, sizeof primary_kid(c, 1)->state, "new");
+    fc_send(c, primary_of(c), "c-1", "work");
+    return c;
+}
+
+/* Also if the child handles nothing more: at growing intervals, and the failure is told once. */
+static void failed_save_of_an_idle_child_is_repeated(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_news();
+    unsigned primary = primary_of(c);
+    struct fc_node *node = c->nodes[primary];
+    node->snapshots = 0;
+    node->save_fails = "out of paper";
+    fc_run(c, 20000);
+    assert_in_range(node->snapshots, 2, 6);
+    assert_int_equal(fake_count_records(fc_hub(c, primary), "stream_failed"), 1);
+    node->save_fails = NULL;
+    node->snapshots = 0;
+    fc_run(c, 70000);
+    assert_int_equal(node->snapshots, 1);
+    fc_kill(c, primary, false);
+    fc_settle(c);
+    assert_state_begins(c, "new");
+    fc_destroy(c);
+}
+
+/* It can only shrink by a message. */
+static void state_that_is_too_large_is_not_saved_again(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_with_news();
+    c->ballast = PH_STREAM_BYTES_MAX;
+    c->nodes[primary_of(c)]->snapshots = 0;
+    fc_run(c, 10000);
+    assert_int_equal(c->nodes[primary_of(c)]->snapshots, 1);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -358,6 +402,8 @@ int main(void)
         cmocka_unit_test(node_that_is_emptied_relays_its_states),
         cmocka_unit_test(successor_that_hangs_holds_up_no_end),
         cmocka_unit_test(replica_that_was_cut_off_catches_up),
+        cmocka_unit_test(failed_save_of_an_idle_child_is_repeated),
+        cmocka_unit_test(state_that_is_too_large_is_not_saved_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
