@@ -89,6 +89,14 @@ static void child_crashed(struct ph_hub *hub, struct ph_child *child)
     ph_stream_restore(hub, child);
 }
 
+/* The streamed state takes the place of the one that was not saved, as after a crash at rest. */
+static bool moves_streamed(struct ph_hub *hub, const struct ph_child *child,
+                           struct ph_transfer *move)
+{
+    return move && (!move->hot || hub->options.hot_handover) && !ph_super_begins_anew(child) &&
+           ph_stream_copy(hub, move->entry, ph_lendable_own(&move->state));
+}
+
 /* An instance that has not worked has only the state that it began with. */
 static void child_unsaved(struct ph_hub *hub, struct ph_child *child, bool killed)
 {
@@ -97,11 +105,11 @@ static void child_unsaved(struct ph_hub *hub, struct ph_child *child, bool kille
     struct ph_child_info info;
     ph_child_figures_rcu(child, &info);
     bool worked = !(move && move->unready) && (info.handled || !ph_child_kind(child)->counts_work);
-    if (worked || entry->has_state)
+    if (!moves_streamed(hub, child, move) && (worked || entry->has_state))
         ph_hub_record(hub, "state_lost", child->id, child->cause, "it %s before it had saved it",
                       killed ? "was killed" : "has ended");
     if (move)
-        move->idle = true; /* so a replica there begins with the streamed state */
+        move->idle = true; /* so without a state a replica there begins with its own */
 }
 
 static bool child_saves_in_vain(const struct ph_child *child)

@@ -511,7 +511,8 @@ void ph_move_saved(struct ph_hub *hub, struct ph_child *child, struct ph_text *s
     const char *why;
     if (ph_merge_saved(hub, child, state) || !move)
         return;
-    move->state.text = ph_text_take(state);
+    if (!move->state.text.length) /* else it has the streamed state, see child_unsaved */
+        move->state.text = ph_text_take(state);
     if (move->unready) /* to call it back would gain nothing */
         move->places = !move->state.text.length && !move->left;
     move->version = ph_entry_version(ph_child_entry(child));

@@ -46,19 +46,28 @@ bool ph_stream_is_replicated(const struct ph_hub *hub, const struct ph_entry *en
            ph_deadline(stream->replicated_ms, 2 * cluster->dead_after_ms) > cluster->excluded_ms;
 }
 
+static bool has_state(const struct ph_entry *entry)
+{
+    return ph_stream_is_warm(entry) && ph_entry_rare(entry)->stream->state.length;
+}
+
+bool ph_stream_copy(struct ph_hub *hub, const struct ph_entry *entry, struct ph_text *copy)
+{
+    if (!has_state(entry))
+        return false;
+    const struct ph_stream *stream = ph_entry_rare(entry)->stream;
+    ph_text_append(copy, stream->state.data, stream->state.length);
+    ph_hub_record(hub, "child_restored", entry->id, 0, "with its last streamed state, %zu bytes",
+                  stream->state.length);
+    return true;
+}
+
 void ph_stream_restore(struct ph_hub *hub, struct ph_child *child)
 {
     struct ph_entry *entry = ph_child_entry(child);
     struct ph_text copy = PH_TEXT_INIT;
-    if (!entry || !ph_stream_is_warm(entry) || ph_super_keeps_state(child))
-        return;
-    const struct ph_stream *stream = ph_entry_rare(entry)->stream;
-    if (!stream->state.length)
-        return;
-    ph_text_append(&copy, stream->state.data, stream->state.length);
-    ph_super_keep_state(child, &copy);
-    ph_hub_record(hub, "child_restored", entry->id, 0, "with its last streamed state, %zu bytes",
-                  stream->state.length);
+    if (entry && !ph_super_keeps_state(child) && ph_stream_copy(hub, entry, &copy))
+        ph_super_keep_state(child, &copy);
 }
 
 void ph_stream_note_change(struct ph_entry *entry)

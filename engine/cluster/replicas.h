@@ -109,6 +109,8 @@ bool ph_stream_is_replicated(const struct ph_hub *, const struct ph_entry *);
 /* This node is about to start a child that runs nowhere. Should it wait, since another node will
  * relay the state? It waits for migrate.timeout at most, and the next look is planned for then. */
 bool ph_stream_is_awaited(struct ph_hub *, struct ph_entry *);
+/* If this node has such a state, appends it to `copy` and records that the child is restored. */
+bool ph_stream_copy(struct ph_hub *, const struct ph_entry *, struct ph_text *copy);
 /* If this node has such a state, the next instance of the child here begins with it. */
 void ph_stream_restore(struct ph_hub *, struct ph_child *);
 /* The state of the primary has changed, although it has handled no message. */

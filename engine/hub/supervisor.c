@@ -254,7 +254,7 @@ static void starting_down(struct ph_hub *hub, struct ph_child *child, struct ph_
         record_unloadable(hub, child, exit);
     if (!never_ran && !hub->watch->arrives(child)) {
         keep_unused(child, call->saved);
-        if (!exit->unloadable && !(child->supervision && child->supervision->anew))
+        if (!exit->unloadable && !ph_super_begins_anew(child))
             note_crash(hub, child);
         ph_restart_recover(hub, child, exit, 0);
         return;
@@ -560,6 +560,11 @@ bool ph_super_has_next_spec(const struct ph_child *child, const struct ph_spec *
 bool ph_super_keeps_state(const struct ph_child *child)
 {
     return child->supervision && child->supervision->unused.data;
+}
+
+bool ph_super_begins_anew(const struct ph_child *child)
+{
+    return child->supervision && child->supervision->anew;
 }
 
 /* Missing entries are events that cannot happen in that state (DOWN without an instance), or that

@@ -144,6 +144,8 @@ bool ph_super_would_wait(const struct ph_child *);
 
 /* Is there a state that the last instance could not load, and that waits for the next one? */
 bool ph_super_keeps_state(const struct ph_child *);
+/* Has no instance come up since a `restart`, which begins without a state? */
+bool ph_super_begins_anew(const struct ph_child *);
 
 /* Frees the supervision record of a child that still exists when the hub is freed. */
 void ph_super_forget(struct ph_child *);

@@ -21,7 +21,8 @@ static unsigned primary_of(const struct fake_cluster *c)
 
 static const char *name_of(unsigned node)
 {
-    return node ? "n2" : "n1";
+    static const char *const names[] = {"n1", "n2", "n3"};
+    return names[node];
 }
 
 /* Two nodes, and c-1 with the streamed state "old". */
@@ -387,6 +388,58 @@ static void state_that_is_too_large_is_not_saved_again(void **state)
     fc_destroy(c);
 }
 
+/* With three nodes, and the streamed state "old". Returns the node without an instance. */
+static unsigned create_warm_of_three(struct fake_cluster **result)
+{
+    struct fake_cluster *c = *result = fc_create_settled(3, WARM);
+    fc_start_many(c, 1, "shutdown=1s");
+    snprintf(primary_kid(c, 1)->state, sizeof primary_kid(c, 1)->state, "old");
+    fc_run(c, 1010);
+    unsigned spare = 0;
+    while (fc_hub(c, spare)->hub.snapshot.children)
+        spare++;
+    return spare;
+}
+
+/* Whether it crashes or is killed, in a hot or a cold move, and with or without a replica there. */
+static void child_that_ends_unsaved_moves_with_the_streamed_state(void **state)
+{
+    (void)state;
+    for (unsigned way = 0; way < 6; way++) {
+        struct fake_cluster *c;
+        unsigned spare = create_warm_of_three(&c), source = primary_of(c);
+        unsigned target = way & 1 ? 3 - spare - source : spare;
+        c->nodes[source]->busy = true;
+        struct ph_op *move =
+            fc_pin_mode(c, 0, "c-1", name_of(target), way < 2 ? PH_MOVE_HOT : PH_MOVE_COLD);
+        fc_run(c, 100);
+        if (way < 4)
+            fc_crash(c, source, "c-1");
+        assert_int_equal(fc_wait(c, move, 5000), 0);
+        assert_int_equal(primary_of(c), target);
+        assert_state_begins(c, "old n");
+        assert_int_equal(fake_count_records(fc_hub(c, source), "state_lost"), 0);
+        assert_int_equal(fake_count_records(fc_hub(c, source), "child_restored"), 1);
+        fc_destroy(c);
+    }
+}
+
+/* The instance of a `restart` is moved before it is up, and is killed. */
+static void restart_stays_without_the_state_in_a_move(void **state)
+{
+    (void)state;
+    struct fake_cluster *c;
+    unsigned spare = create_warm_of_three(&c), source = primary_of(c);
+    c->nodes[source]->slow = c->nodes[source]->busy = true;
+    (void)fake_restart(fc_hub(c, source), "c-1");
+    fc_run(c, 10);
+    (void)fc_pin_mode(c, 0, "c-1", name_of(spare), PH_MOVE_COLD);
+    fc_run(c, 60000);
+    assert_int_equal(primary_of(c), spare);
+    assert_state_begins(c, "born");
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -404,6 +457,8 @@ int main(void)
         cmocka_unit_test(replica_that_was_cut_off_catches_up),
         cmocka_unit_test(failed_save_of_an_idle_child_is_repeated),
         cmocka_unit_test(state_that_is_too_large_is_not_saved_again),
+        cmocka_unit_test(child_that_ends_unsaved_moves_with_the_streamed_state),
+        cmocka_unit_test(restart_stays_without_the_state_in_a_move),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
