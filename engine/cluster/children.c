@@ -235,6 +235,7 @@ const struct ph_child_watch ph_cluster_watch = {
     .has_failed = ph_failed_jobs_has,
     .failed_start = child_failed_start,
     .crashed = child_crashed,
+    .passes_state_on = ph_stream_pass_on,
     .ended = child_ended,
     .gone = child_gone,
     .ending = ph_move_ending,

@@ -70,6 +70,27 @@ void ph_stream_restore(struct ph_hub *hub, struct ph_child *child)
         ph_super_keep_state(child, &copy);
 }
 
+static bool has_other_node(const struct ph_cluster *cluster, const struct ph_entry *entry)
+{
+    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
+    for (uint16_t slot = 1; spec && slot < cluster->count; slot++)
+        if (ph_member_may_own(cluster->members[slot]) &&
+            ph_member_may_run(&cluster->members[slot]->info, spec, entry))
+            return true;
+    return false;
+}
+
+/* Once for each state: a node that cannot load it either sends the child back here. */
+bool ph_stream_pass_on(struct ph_hub *hub, const struct ph_child *child)
+{
+    const struct ph_entry *entry = ph_child_entry(child);
+    if (!entry || !has_state(entry) || ph_entry_rare(entry)->stream->passed_on ||
+        !has_other_node(hub->cluster, entry))
+        return false;
+    ph_entry_rare(entry)->stream->passed_on = true;
+    return true;
+}
+
 void ph_stream_note_change(struct ph_entry *entry)
 {
     if (ph_entry_rare(entry)->stream)
@@ -304,8 +325,10 @@ static void keep(struct ph_hub *hub, struct ph_stream *stream, struct ph_event *
     stream->failing = why != NULL;
     if (!why || !ph_stream_is_warm(stream->entry))
         ph_text_fini(&stream->state);
-    if (!why)
+    if (!why) {
         stream->state = ph_text_take(&event->child.saved);
+        stream->passed_on = false;
+    }
     stream->clock = stream->entry->clock;
     stream->epoch = atomic_load_explicit(&event->child.child->epoch, memory_order_relaxed);
 }
@@ -432,6 +455,7 @@ void ph_cluster_read_state(struct ph_hub *hub, struct ph_member *from, struct ph
         ph_cluster_touch(hub, entry);
     stream->clock = clock;
     stream->epoch = epoch;
+    stream->passed_on = false;
     ph_text_fini(&stream->state);
     ph_text_append(&stream->state, state, length);
 }

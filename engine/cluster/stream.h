@@ -12,6 +12,7 @@ struct ph_stream {
     struct ph_text state;
     uint64_t clock; /* of the intent that the state is of; 0: none was told yet */
     uint64_t epoch; /* of the primary that saved it */
+    bool passed_on; /* it could not be loaded here, and was kept for another node */
 
     struct ph_hub_timer timer; /* of the next save, or the next relay */
 

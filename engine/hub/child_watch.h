@@ -51,6 +51,9 @@ struct ph_child_watch {
     void (*failed_start)(struct ph_hub *, struct ph_child *, int code, const char *why);
     /* An instance has ended by itself. Its successor may be given a state. */
     void (*crashed)(struct ph_hub *, struct ph_child *);
+    /* An instance could not load its state, so the child is about to be handed on. True: another
+     * node gets a try with the state that `crashed` brings back. */
+    bool (*passes_state_on)(struct ph_hub *, const struct ph_child *);
     /* It has ended by itself, is not restarted, and is about to be removed. */
     void (*ended)(struct ph_hub *, struct ph_child *, const char *why);
     /* It is being removed. Returns true if the cluster half releases it later. */

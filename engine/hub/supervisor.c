@@ -221,6 +221,16 @@ static int code_of(const struct ph_exit *exit)
     return exit->how == PH_EXIT_EXEC && exit->value == PH_ENOTFOUND ? PH_ENOTFOUND : PH_EFAILED;
 }
 
+/* Is the state gone with an instance that could not load it? A process that ends while it loads is
+ * not handed on. */
+static bool drops_state(struct ph_hub *hub, const struct ph_child *child,
+                        const struct ph_exit *exit)
+{
+    return exit->unloadable &&
+           (exit->how != PH_EXIT_EXEC || hub->watch->arrives(child) ||
+            ph_super_begins_anew(child) || !hub->watch->passes_state_on(hub, child));
+}
+
 /* The source of a child that arrives still has the state, and so has a replica's primary. */
 static void record_unloadable(struct ph_hub *hub, const struct ph_child *child,
                               const struct ph_exit *exit)
@@ -250,11 +260,12 @@ static void starting_down(struct ph_hub *hub, struct ph_child *child, struct ph_
     if (child->supervision)
         child->supervision->resumes = false;
     count_restart(hub, child);
-    if (exit->unloadable && !left)
+    bool dropped = left || never_ran ? exit->unloadable : drops_state(hub, child, exit);
+    if (dropped && !left)
         record_unloadable(hub, child, exit);
     if (!never_ran && !hub->watch->arrives(child)) {
         keep_unused(child, call->saved);
-        if (!exit->unloadable && !ph_super_begins_anew(child))
+        if (!dropped && !ph_super_begins_anew(child))
             note_crash(hub, child);
         ph_restart_recover(hub, child, exit, 0);
         return;

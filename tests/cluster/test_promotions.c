@@ -440,6 +440,45 @@ static void restart_stays_without_the_state_in_a_move(void **state)
     fc_destroy(c);
 }
 
+/* The replica cannot load the state at its promotion, and the next node has no replica yet. */
+static void child_that_is_handed_on_takes_the_streamed_state_along(void **state)
+{
+    (void)state;
+    struct fake_cluster *c;
+    unsigned spare = create_warm_of_three(&c), primary = primary_of(c);
+    unsigned replica = 3 - spare - primary;
+    c->nodes[replica]->loads_not = true;
+    fc_kill(c, primary, false);
+    fc_run(c, 30000);
+    assert_int_equal(primary_of(c), spare);
+    assert_state_begins(c, "old n");
+    assert_int_equal(fake_count_records(fc_hub(c, replica), "state_lost"), 0);
+    fc_destroy(c);
+}
+
+/* One other node tries it, then its loss is told: after the loss of the primary's node, or a crash.
+ */
+static void streamed_state_that_no_node_loads_does_not_circle(void **state)
+{
+    (void)state;
+    for (unsigned crash = 0; crash < 2; crash++) {
+        struct fake_cluster *c;
+        unsigned spare = create_warm_of_three(&c), primary = primary_of(c);
+        unsigned holder = crash ? primary : 3 - spare - primary;
+        for (unsigned node = 0; node < 3; node++)
+            c->nodes[node]->loads_not = true;
+        if (crash)
+            fc_crash(c, primary, "c-1");
+        else
+            fc_kill(c, primary, false);
+        fc_run(c, 1500);
+        assert_state_begins(c, "born");
+        assert_int_equal(fake_count_records(fc_hub(c, holder), "state_lost"), 1);
+        assert_int_equal(fake_count_records(fc_hub(c, holder), "move_aborted"), 1);
+        fc_destroy(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -459,6 +498,8 @@ int main(void)
         cmocka_unit_test(state_that_is_too_large_is_not_saved_again),
         cmocka_unit_test(child_that_ends_unsaved_moves_with_the_streamed_state),
         cmocka_unit_test(restart_stays_without_the_state_in_a_move),
+        cmocka_unit_test(child_that_is_handed_on_takes_the_streamed_state_along),
+        cmocka_unit_test(streamed_state_that_no_node_loads_does_not_circle),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

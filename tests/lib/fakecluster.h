@@ -44,7 +44,7 @@ struct fc_node {
     struct fc_post *posts, **posts_last; /* events that were posted in steps */
     const char *fails;                   /* id that cannot be started here; NULL: none … */
     bool fails_all;                      /* … but all */
-    bool starves;                        /* none can be forked, which no look finds */
+    bool starves, loads_not;             /* none can be forked / load a state; no look finds it */
     bool hangs;                          /* looks and hooks are not answered */
     size_t looks;                        /* how many there were */
     bool mute;                           /* children read no messages */

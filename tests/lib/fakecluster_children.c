@@ -91,9 +91,24 @@ static bool fails(const struct fc_node *node, struct ph_child *child)
     return true;
 }
 
+/* The state is gone then. */
+static bool fails_to_load(const struct fc_node *node, struct ph_child *child)
+{
+    struct fc_kid *kid = ph_child_tail(child);
+    if (!node->loads_not || !*kid->state)
+        return false;
+    struct ph_exit *exit = ph_alloc(sizeof *exit);
+    *exit = (struct ph_exit){.how = PH_EXIT_EXEC, .unloadable = true, .text = "load failed"};
+    report(child, PH_EVENT_CHILD_DOWN)->child.exit = exit;
+    *kid->state = '\0';
+    return true;
+}
+
 static void run(struct fc_node *node, struct ph_child *child)
 {
     struct fc_kid *kid = ph_child_tail(child);
+    if (fails_to_load(node, child))
+        return;
     node->cluster->doubled += !ph_child_is_replica(child) && is_elsewhere(node, child);
     kid->runs = true;
     if (!*kid->state)
