@@ -360,8 +360,6 @@ ph_test_module(stubborn stubborn)
 ph_test_module(good good)
 ph_test_module(note note)
 ph_test_module(ledger ledger)
-# A sanitizer would give each variant a constructor, and so keep it mapped.
-set_source_files_properties(modules/variant.c PROPERTIES COMPILE_OPTIONS -fno-sanitize=all)
 ph_test_module(wrong_abi variant VARIANT_ABI=99)
 ph_test_module(wrong_size variant VARIANT_SIZE=8)
 ph_test_module(no_symbol variant VARIANT_SYMBOL=another_symbol)

@@ -1,6 +1,7 @@
 /* Finds, checks and loads modules. */
 #include "engine/child/modules.h"
 
+#include <dlfcn.h>
 #include <pthread.h>
 #include <string.h>
 #include <unistd.h>
@@ -148,16 +149,16 @@ static int check_export(const struct ph_module *module, const char *path, const 
 }
 
 /* Opens a file with a sound module of that name; NULL: of any name. */
-static int open_object(const char *path, const char *name, struct ph_shared_object **object,
+static int open_object(const char *path, const char *name, struct ph_shared_object *object,
                        const struct ph_module **module, struct ph_error *error)
 {
     int rc = ph_shared_object_open(path, object, error);
     if (rc)
         return rc;
-    *module = ph_shared_object_symbol(*object, "prochub_module");
+    *module = dlsym(object->handle, "prochub_module");
     rc = check_export(*module, path, name, error);
     if (rc)
-        ph_shared_object_close(*object);
+        ph_shared_object_close(object);
     return rc;
 }
 
@@ -181,7 +182,7 @@ int ph_modules_add(struct ph_modules *modules, const struct ph_module *module,
 static int load(struct ph_modules *modules, const char *path, const char *name,
                 struct ph_error *error)
 {
-    struct ph_shared_object *object = NULL;
+    struct ph_shared_object object;
     const struct ph_module *module;
     int rc = open_object(path, name, &object, &module, error);
     if (rc)
@@ -189,7 +190,7 @@ static int load(struct ph_modules *modules, const char *path, const char *name,
     rc = admit(modules, module, path, error);
     if (rc)
         /* Only if it was not added: otherwise its code may run as long as the node exists. */
-        ph_shared_object_close(object);
+        ph_shared_object_close(&object);
     return rc;
 }
 
@@ -268,11 +269,11 @@ int ph_module_look(const struct ph_spec *spec, const char *directory, struct ph_
         return ph_error_set(error, PH_ENOTFOUND, "no module named '%s'", spec->module);
     struct ph_text path = PH_TEXT_INIT;
     ph_text_printf(&path, "%s/%s.so", directory, spec->module);
-    struct ph_shared_object *object = NULL;
+    struct ph_shared_object object;
     const struct ph_module *module;
     int rc = open_object(ph_text_str(&path), spec->module, &object, &module, error);
     if (rc == 0)
-        ph_shared_object_close(object);
+        ph_shared_object_close(&object);
     ph_text_fini(&path);
     return rc;
 }

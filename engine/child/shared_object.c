@@ -2,35 +2,22 @@
  * the process. */
 #include "engine/child/shared_object.h"
 
+#include <dirent.h>
 #include <dlfcn.h>
 #include <elf.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <link.h>
-#include <pthread.h>
+#include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "engine/base/alloc.h"
 #include "engine/base/error.h"
 #include "engine/base/text.h"
 
 enum { HEADERS_MAX = 128 };
-
-struct ph_shared_object {
-    struct ph_shared_object *next;
-    void *handle;
-    struct stat file; /* when it was opened */
-    uint64_t users;
-    bool stays;
-    char name[]; /* that dlopen was given */
-};
-
-static struct {
-    pthread_mutex_t lock; /* held during dlopen and dlclose, as the loader's own lock is */
-    struct ph_shared_object *first;
-} objects = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
 /* ---- Is a file a whole shared object? ------------------------------------------------------- */
 
@@ -66,152 +53,108 @@ static bool is_whole(int fd, const ElfW(Ehdr) * header, uint64_t size)
     return true;
 }
 
-static int check_file(int fd, const char *path, struct stat *info, struct ph_error *error)
+static int check_file(int fd, const char *path, struct ph_error *error)
 {
+    struct stat info;
     ElfW(Ehdr) header;
-    if (fstat(fd, info) < 0 || !S_ISREG(info->st_mode))
+    if (fstat(fd, &info) < 0 || !S_ISREG(info.st_mode))
         return ph_error_set(error, PH_EFAILED, "%s: not a regular file", path);
     if (!read_at(fd, &header, sizeof header, 0) || !is_shared_object(&header))
         return ph_error_set(error, PH_EFAILED, "%s: not a shared object of this machine", path);
-    if (!is_whole(fd, &header, (uint64_t)info->st_size))
+    if (!is_whole(fd, &header, (uint64_t)info.st_size))
         return ph_error_set(error, PH_EFAILED,
                             "%s: its end is missing (is it still being written?)", path);
     return 0;
 }
 
 /* Checks a file without ever waiting, not even for a FIFO. */
-static int check_path(const char *path, struct stat *info, struct ph_error *error)
+static int check_path(const char *path, struct ph_error *error)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0 && errno == ENOENT)
         return ph_error_set(error, PH_ENOTFOUND, "%s: no such module file", path);
     if (fd < 0)
         return ph_error_set(error, PH_EFAILED, "%s: %s", path, strerror(errno));
-    int rc = check_file(fd, path, info, error);
+    int rc = check_file(fd, path, error);
     close(fd);
     return rc;
 }
 
-/* ---- The objects that are mapped ------------------------------------------------------------- */
+/* ---- Has it started a thread? ---------------------------------------------------------------- */
 
-static struct ph_shared_object *find_locked(const struct stat *file)
+/* The ids of the threads of this process, each between blanks. Without /proc there are none. */
+static void list_threads(struct ph_text *ids)
 {
-    struct ph_shared_object *at = objects.first;
-    while (at && (at->file.st_dev != file->st_dev || at->file.st_ino != file->st_ino))
-        at = at->next;
-    return at;
+    DIR *threads = opendir("/proc/self/task");
+    if (!threads)
+        return;
+    for (const struct dirent *thread; (thread = readdir(threads));)
+        ph_text_printf(ids, " %s ", thread->d_name);
+    closedir(threads);
 }
 
-static bool was_written_to(const struct ph_shared_object *object, const struct stat *file)
+/* The node may start threads of its own at any time. Their names begin with "ph-". */
+static bool is_foreign(const char *id)
 {
-    return object->file.st_size != file->st_size ||
-           object->file.st_mtim.tv_sec != file->st_mtim.tv_sec ||
-           object->file.st_mtim.tv_nsec != file->st_mtim.tv_nsec;
+    char path[64], name[sizeof "ph-"] = "";
+    snprintf(path, sizeof path, "/proc/self/task/%s/comm", id);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    bool named = read(fd, name, sizeof name - 1) > 0;
+    close(fd);
+    return named && strcmp(name, "ph-") != 0;
 }
 
-static bool is_taken_locked(const char *name)
+static bool has_new_thread(const struct ph_text *before)
 {
-    const struct ph_shared_object *at = objects.first;
-    while (at && strcmp(at->name, name) != 0)
-        at = at->next;
-    return at != NULL;
-}
-
-/* For a name that it knows, dlopen returns the old object without a look at the file. So the path
- * is spelled anew, as DIR/./NAME.so, which is as good for $ORIGIN and for a debugger. Without any
- * '/' dlopen would search the system's directories. */
-static void spell_locked(const char *path, struct ph_text *name)
-{
-    const char *slash = strrchr(path, '/'), *base = slash ? slash + 1 : path;
-    unsigned dots = !slash;
-    do {
-        ph_text_clear(name);
-        ph_text_append(name, path, (size_t)(base - path));
-        for (unsigned i = 0; i < dots; i++)
-            ph_text_put(name, "./");
-        ph_text_put(name, base);
-        dots++;
-    } while (is_taken_locked(ph_text_str(name)));
-}
-
-/* Of an object that was just opened. The libraries that it has brought along follow it in the
- * loader's list. One constructor is that of the compiler's start files. */
-static bool may_have_run_code(void *handle)
-{
-    const struct link_map *map;
-    if (dlinfo(handle, RTLD_DI_LINKMAP, (void *)&map) != 0 || map->l_next)
-        return true;
-    const ElfW(Dyn) *at = map->l_ld;
-    while (at->d_tag != DT_NULL && at->d_tag != DT_INIT_ARRAYSZ)
-        at++;
-    return at->d_tag == DT_NULL || at->d_un.d_val != sizeof(ElfW(Addr));
-}
-
-/* NULL: see dlerror. */
-static struct ph_shared_object *add_locked(const char *path, const struct stat *file)
-{
-    struct ph_text name = PH_TEXT_INIT;
-    struct ph_shared_object *object = NULL;
-    spell_locked(path, &name);
-    void *handle = dlopen(ph_text_str(&name), RTLD_NOW | RTLD_LOCAL);
-    if (handle) {
-        object = ph_alloc(sizeof *object + name.length + 1);
-        object->next = objects.first;
-        object->handle = handle;
-        object->file = *file;
-        object->stays = may_have_run_code(handle);
-        memcpy(object->name, ph_text_str(&name), name.length + 1);
-        objects.first = object;
+    struct ph_text now = PH_TEXT_INIT;
+    bool found = false;
+    char *rest = NULL, word[32];
+    list_threads(&now);
+    for (char *id = now.data ? strtok_r(now.data, " ", &rest) : NULL; id && !found;
+         id = strtok_r(NULL, " ", &rest)) {
+        snprintf(word, sizeof word, " %s ", id);
+        found = !strstr(ph_text_str(before), word) && is_foreign(id);
     }
-    ph_text_fini(&name);
-    return object;
+    ph_text_fini(&now);
+    return found;
 }
 
-static int open_locked(const char *path, const struct stat *file, struct ph_shared_object **result,
-                       struct ph_error *error)
+/* ---- Opening --------------------------------------------------------------------------------- */
+
+/* A new thread inherits the name of this one, which must not make it pass for one of the node. */
+static void *open_under_other_name(const char *path)
 {
-    struct ph_shared_object *object = find_locked(file);
-    if (object && was_written_to(object, file))
-        return ph_error_set(error, PH_EFAILED,
-                            "%s: was changed while it is in use: replace it by mv or install",
-                            path);
-    if (!object)
-        object = add_locked(path, file);
-    if (!object)
-        return ph_error_set(error, PH_EFAILED, "cannot load a module: %s", dlerror());
-    object->users++;
-    *result = object;
-    return 0;
+    char name[16] = "";
+    prctl(PR_GET_NAME, name);
+    prctl(PR_SET_NAME, "module");
+    void *handle = dlopen(path, RTLD_NOW | RTLD_LOCAL);
+    prctl(PR_SET_NAME, name);
+    return handle;
 }
 
-int ph_shared_object_open(const char *path, struct ph_shared_object **object,
-                          struct ph_error *error)
+int ph_shared_object_open(const char *path, struct ph_shared_object *object, struct ph_error *error)
 {
-    struct stat file = {0};
-    int rc = check_path(path, &file, error);
+    struct ph_text place = PH_TEXT_INIT, threads = PH_TEXT_INIT;
+    int rc = check_path(path, error);
     if (rc)
         return rc;
-    pthread_mutex_lock(&objects.lock);
-    rc = open_locked(path, &file, object, error);
-    pthread_mutex_unlock(&objects.lock);
+    /* Without a '/' dlopen would search the system's directories. */
+    ph_text_printf(&place, "%s%s", strchr(path, '/') ? "" : "./", path);
+    list_threads(&threads);
+    object->handle = open_under_other_name(ph_text_str(&place));
+    if (object->handle)
+        object->stays = has_new_thread(&threads);
+    else
+        rc = ph_error_set(error, PH_EFAILED, "cannot load a module: %s", dlerror());
+    ph_text_fini(&place);
+    ph_text_fini(&threads);
     return rc;
 }
 
-const void *ph_shared_object_symbol(const struct ph_shared_object *object, const char *name)
+void ph_shared_object_close(const struct ph_shared_object *object)
 {
-    return dlsym(object->handle, name);
-}
-
-void ph_shared_object_close(struct ph_shared_object *object)
-{
-    pthread_mutex_lock(&objects.lock);
-    if (--object->users == 0 && !object->stays) {
-        struct ph_shared_object **link = &objects.first;
-        while (*link != object)
-            link = &(*link)->next;
-        *link = object->next;
+    if (!object->stays)
         dlclose(object->handle);
-        ph_free(object);
-    }
-    pthread_mutex_unlock(&objects.lock);
 }

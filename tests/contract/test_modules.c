@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
 
 #include <cmocka.h>
 
@@ -230,12 +231,6 @@ static void copy_module(const char *name, const char *to)
     assert_int_equal(fclose(out), 0);
 }
 
-static void install_module(const char *name, const char *to)
-{
-    copy_module(name, "next");
-    assert_int_equal(rename("next", to), 0);
-}
-
 static int look_at(const char *module, const char *directory)
 {
     char words[128];
@@ -246,10 +241,12 @@ static int look_at(const char *module, const char *directory)
     return rc;
 }
 
-/* A thread runs in the code of these objects, whether they were looked at or refused. */
-static void object_whose_constructor_has_run_stays_mapped(void **state)
+/* A thread runs in the code of these objects, whether they were looked at or refused. The node
+ * opens them on threads of its own, whose names the new one must not inherit. */
+static void object_with_a_thread_stays_mapped(void **state)
 {
     (void)state;
+    prctl(PR_SET_NAME, "ph-test");
     struct ph_node *node = node_without_directory();
     for (unsigned i = 0; i < 3; i++) {
         assert_int_equal(look_at("threaded", PH_TEST_MODULES_DIR), 0);
@@ -257,33 +254,15 @@ static void object_whose_constructor_has_run_stays_mapped(void **state)
         assert_int_equal(ph_module_load(node, path_of("threaded_abi"), NULL), PH_EABI);
         assert_int_equal(mapped("/threaded_abi.so"), 1);
     }
+    assert_int_equal(look_at("linked", PH_TEST_MODULES_DIR), 0);
+    assert_int_equal(mapped("/threaded_library.so"), 1);
     assert_int_equal(ph_module_load(node, path_of("threaded"), NULL), 0);
     assert_int_equal(mapped("/threaded.so"), 1);
     ph_node_destroy(node);
 }
 
-/* The new file is used although the old one stays. It finds its library through $ORIGIN, and the
- * thread of that library keeps its code. */
-static void refused_file_can_be_replaced(void **state)
-{
-    (void)state;
-    install_module("threaded_library", "threaded_library.so");
-    install_module("threaded_abi", "linked.so");
-    assert_int_equal(look_at("linked", "."), PH_EABI);
-    install_module("linked", "linked.so");
-    for (unsigned i = 0; i < 3; i++) {
-        assert_int_equal(look_at("linked", "."), 0);
-        assert_int_equal(mapped("/linked.so"), 2);
-        assert_int_equal(mapped("/threaded_library.so"), 1);
-    }
-    struct ph_modules *modules = ph_modules_create(".");
-    const struct ph_module *module;
-    assert_int_equal(ph_modules_find(modules, "linked", &module, NULL), 0);
-    ph_modules_destroy(modules);
-}
-
-/* It is unmapped, so that `cp` may write into it. */
-static void refused_file_without_a_constructor_can_be_overwritten(void **state)
+/* It is unmapped, although it has a constructor, so that `cp` may write into it. */
+static void refused_file_without_a_thread_can_be_overwritten(void **state)
 {
     (void)state;
     struct ph_node *node = node_without_directory();
@@ -292,23 +271,6 @@ static void refused_file_without_a_constructor_can_be_overwritten(void **state)
     assert_int_equal(mapped("/plain.so"), 0);
     copy_module("good", "plain.so");
     assert_int_equal(ph_module_load(node, "plain.so", NULL), 0);
-    ph_node_destroy(node);
-}
-
-/* The loader would take it for the object that it has, and read what was written into that. */
-static void mapped_file_that_was_written_to_is_refused(void **state)
-{
-    (void)state;
-    struct ph_node *node = node_without_directory();
-    struct ph_error error = {0};
-    install_module("threaded_abi", "grown.so");
-    assert_int_equal(ph_module_load(node, "grown.so", NULL), PH_EABI);
-    FILE *file = fopen("grown.so", "ab");
-    assert_non_null(file);
-    fputc(0, file);
-    assert_int_equal(fclose(file), 0);
-    assert_int_equal(ph_module_load(node, "grown.so", &error), PH_EFAILED);
-    assert_non_null(strstr(error.text, "by mv or install"));
     ph_node_destroy(node);
 }
 
@@ -334,10 +296,8 @@ int main(void)
         cmocka_unit_test(files_that_are_no_objects_are_refused),
         cmocka_unit_test(start_tells_why_a_module_is_refused),
         cmocka_unit_test(file_with_a_module_of_another_name_is_not_found),
-        cmocka_unit_test(object_whose_constructor_has_run_stays_mapped),
-        cmocka_unit_test(refused_file_can_be_replaced),
-        cmocka_unit_test(refused_file_without_a_constructor_can_be_overwritten),
-        cmocka_unit_test(mapped_file_that_was_written_to_is_refused),
+        cmocka_unit_test(object_with_a_thread_stays_mapped),
+        cmocka_unit_test(refused_file_without_a_thread_can_be_overwritten),
         cmocka_unit_test(file_of_another_name_adds_no_module),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -40,6 +40,11 @@ __attribute__((constructor)) static void begin(void)
     if (pthread_create(&thread, NULL, idle, NULL) == 0)
         pthread_detach(thread);
 }
+#else
+__attribute__((constructor)) static void begin(void)
+{
+    (void)getpid();
+}
 #endif
 
 __attribute__((unused)) static int init(struct ph_context *context, const char *args, void **state)
