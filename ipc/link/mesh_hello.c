@@ -276,6 +276,10 @@ static void follow_endpoint(struct ph_mesh *mesh, struct ph_mesh_link *link, uin
         real = ph_mesh_link_create(mesh, hello->endpoint, hello->name);
         real->expires_at = mesh->now_ms + PH_MESH_FORGET_MS;
     }
+    /* If it only answers a caller, that may be an alias of the other node, which falls silent. */
+    if (real && real->state == PH_MESH_CALLING && real->hello_at == UINT64_MAX)
+        real->hello_at = mesh->now_ms;
+    tell_error(mesh, link->peer.endpoint, "");
     if (!link->seed) {
         ph_mesh_link_drop(mesh, link);
         return;
@@ -319,8 +323,6 @@ static bool clear_rivals(struct ph_mesh *mesh, struct ph_mesh_link *link,
 static struct ph_mesh_link *link_of_answer(struct ph_mesh *mesh, struct ph_mesh_link *link,
                                            uint64_t nonce, const struct ph_wire_hello *hello)
 {
-    if (link->state > PH_MESH_UP)
-        return NULL;
     if (!same(link->peer.endpoint, hello->endpoint)) {
         follow_endpoint(mesh, link, nonce, hello);
         return NULL;
@@ -514,6 +516,10 @@ void ph_mesh_take_hello(struct ph_mesh *mesh, const struct ph_wire_header *heade
     struct ph_mesh_link *asked = hello.echo ? ph_mesh_link_by_token(mesh, hello.echo) : NULL;
     if (hello.echo && !asked)
         ph_mesh_refuse(mesh, PH_MESH_TOKEN);
+    /* The peer echoes the last token that it saw, maybe that of a link which is an ALIAS by now.
+     * Its own question still needs an answer, or two such nodes would wait for each other. */
+    if (asked && asked->state > PH_MESH_UP)
+        asked = NULL;
     struct ph_mesh_link *link = asked        ? link_of_answer(mesh, asked, header->source, &hello)
                                 : hello.asks ? link_of_caller(mesh, header->source, &hello)
                                              : NULL;

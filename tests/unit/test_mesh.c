@@ -322,48 +322,6 @@ static void own_name_and_own_endpoint_are_no_peers(void **state)
     sim_destroy(net);
 }
 
-/* A seed that leads to ourselves by another name is called no more; operators are told. */
-static void seed_that_leads_to_ourselves_is_given_up(void **state)
-{
-    (void)state;
-    struct sim_net *net = sim_create(15);
-    sim_start(net, 0, NULL, NULL);
-    snprintf(net->alias, sizeof net->alias, "tcp://127.0.0.1:1001");
-    sim_join(net, 0, 1);
-    sim_run(net, 1000);
-    assert_string_equal(net->nodes[0].trouble, "that is this node itself");
-    assert_int_equal(sim_refused(net, 0, PH_MESH_OWN), 1);
-    assert_int_equal(ph_mesh_next_deadline(net->nodes[0].mesh), UINT64_MAX);
-    sim_destroy(net);
-}
-
-/* A seed that is another name of a node's endpoint brings one session, over the endpoint that the
- * node gives; when the node has moved, the seed is called again. */
-static void seed_by_another_name_finds_the_node_again(void **state)
-{
-    (void)state;
-    struct sim_net *net = sim_create(26);
-    snprintf(net->alias, sizeof net->alias, "tcp://127.0.0.1:1005");
-    net->alias_to = 1;
-    sim_start(net, 0, NULL, NULL);
-    sim_start(net, 1, NULL, NULL);
-    sim_join(net, 0, 5);
-    sim_run(net, 100);
-    assert_string_equal(sim_told(net, 0, sim_peer(net, 0, "n1"))->peer.endpoint,
-                        "tcp://127.0.0.1:1001");
-    assert_int_equal(net->nodes[0].peer_count, 1);
-    uint64_t old = sim_peer(net, 0, "n1");
-    sim_kill(net, 1);
-    numbered_heartbeat(net, 0, old);
-    sim_run(net, 1000);
-    sim_start_at(net, 1, "n1", NULL, "tcp://127.0.0.1:1006");
-    sim_run(net, 12000);
-    assert_string_equal(sim_told(net, 0, sim_peer(net, 0, "n1"))->peer.endpoint,
-                        "tcp://127.0.0.1:1006");
-    assert_int_equal(sim_live(net, 0), 1);
-    sim_destroy(net);
-}
-
 /* ---- Streams -------------------------------------------------------------------------------- */
 
 /* Messages of any size arrive exactly once, in order and whole, on a bad wire. */
@@ -768,8 +726,6 @@ int main(void)
         cmocka_unit_test(holder_keeps_its_name_between_two_sessions),
         cmocka_unit_test(moved_node_has_its_name_once_the_old_place_is_silent),
         cmocka_unit_test(own_name_and_own_endpoint_are_no_peers),
-        cmocka_unit_test(seed_that_leads_to_ourselves_is_given_up),
-        cmocka_unit_test(seed_by_another_name_finds_the_node_again),
         cmocka_unit_test(streams_survive_loss_doubles_and_reordering),
         cmocka_unit_test(heartbeats_pass_a_large_message),
         cmocka_unit_test(small_messages_do_not_widen_the_window),

@@ -1,0 +1,90 @@
+/* Seeds that are other names of a node's endpoint. */
+#include "ipc/link/mesh.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "tests/lib/numbered.h"
+#include "tests/lib/simwire.h"
+
+/* A seed that leads to ourselves by another name is called no more; operators are told. */
+static void seed_that_leads_to_ourselves_is_given_up(void **state)
+{
+    (void)state;
+    struct sim_net *net = sim_create(15);
+    sim_start(net, 0, NULL, NULL);
+    net->aliases[0] = "tcp://127.0.0.1:1001";
+    sim_join(net, 0, 1);
+    sim_run(net, 1000);
+    assert_string_equal(net->nodes[0].trouble, "that is this node itself");
+    assert_int_equal(sim_refused(net, 0, PH_MESH_OWN), 1);
+    assert_int_equal(ph_mesh_next_deadline(net->nodes[0].mesh), UINT64_MAX);
+    sim_destroy(net);
+}
+
+static bool are_linked(void *net)
+{
+    return sim_live(net, 0) == 1 && sim_live(net, 1) == 1;
+}
+
+/* Two nodes call each other by other names at about the same time, as with host names in --join.
+ * Without losses they link at once. */
+static void nodes_that_call_each_other_by_other_names_link(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 400; seed++) {
+        struct sim_net *net = sim_create(seed);
+        net->aliases[0] = "tcp://127.0.0.1:1004";
+        net->aliases[1] = "tcp://127.0.0.1:1005";
+        net->late = seed % 2 ? 300 : 0;
+        net->late_ms = 5;
+        net->loss = seed % 3 ? 0 : 200;
+        sim_start(net, 0, NULL, NULL);
+        sim_start(net, 1, NULL, NULL);
+        sim_join(net, 0, 5);
+        sim_run(net, seed % 5);
+        sim_join(net, 1, 4);
+        if (!sim_until(net, net->loss ? 60000 : 500, are_linked, net))
+            fail_msg("seed %u: no session", (unsigned)seed);
+        sim_destroy(net);
+    }
+}
+
+/* A seed that is another name of a node's endpoint brings one session, over the endpoint that the
+ * node gives; when the node has moved, the seed is called again. */
+static void seed_by_another_name_finds_the_node_again(void **state)
+{
+    (void)state;
+    struct sim_net *net = sim_create(26);
+    net->aliases[1] = "tcp://127.0.0.1:1005";
+    sim_start(net, 0, NULL, NULL);
+    sim_start(net, 1, NULL, NULL);
+    sim_join(net, 0, 5);
+    sim_run(net, 100);
+    assert_string_equal(sim_told(net, 0, sim_peer(net, 0, "n1"))->peer.endpoint,
+                        "tcp://127.0.0.1:1001");
+    assert_int_equal(net->nodes[0].peer_count, 1);
+    uint64_t old = sim_peer(net, 0, "n1");
+    sim_kill(net, 1);
+    numbered_heartbeat(net, 0, old);
+    sim_run(net, 1000);
+    sim_start_at(net, 1, "n1", NULL, "tcp://127.0.0.1:1006");
+    sim_run(net, 12000);
+    assert_string_equal(sim_told(net, 0, sim_peer(net, 0, "n1"))->peer.endpoint,
+                        "tcp://127.0.0.1:1006");
+    assert_int_equal(sim_live(net, 0), 1);
+    sim_destroy(net);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(seed_that_leads_to_ourselves_is_given_up),
+        cmocka_unit_test(nodes_that_call_each_other_by_other_names_link),
+        cmocka_unit_test(seed_by_another_name_finds_the_node_again),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
