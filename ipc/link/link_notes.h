@@ -1,9 +1,9 @@
 /*
  * Says with the event `link_failed` why nodes do not link, so that the node's log has it.
  *
- * A call is repeated every few seconds, so each reason is said once for an endpoint, until that has
- * had a session. Anybody on the network can cause new ones, so at most PH_LINK_NOTES_MAX are said
- * in ten minutes.
+ * A call is repeated every few seconds. A reason is said when it comes again, since one refusal is
+ * usual while keys spread; and only once for an endpoint, until that has had a session. Anybody on
+ * the network can cause new ones, so at most PH_LINK_NOTES_MAX are said in ten minutes.
  *
  * Only for the links' thread.
  */
@@ -17,10 +17,10 @@ enum { PH_LINK_NOTES_MAX = 32 };
 struct ph_link_notes {
     struct ph_link_note {
         struct ph_link_error error;
-        uint64_t until_ms; /* its place is not given to another one before that; 0: it is free */
-        bool unsaid;
+        uint64_t since_ms;
+        enum { PH_LINK_NOTE_FREE, PH_LINK_NOTE_SEEN, PH_LINK_NOTE_DUE, PH_LINK_NOTE_SAID } state;
     } list[PH_LINK_NOTES_MAX];
-    size_t unsaid;
+    bool has_due;
 };
 
 /* `text` is "" once there is a session. */
