@@ -556,16 +556,24 @@ static int run_statement(struct ph_run *run, struct place *place,
     return code;
 }
 
+/* What follows a failed `use` was not meant for the former hub. The session of a configuration sees
+ * to that itself, since the file may yet create the hub. Returns `code`. */
+static int note_use(struct ph_run *run, const struct ph_statement *statement, int code)
+{
+    if (strcmp(statement->words[0].text, "use") == 0)
+        run->lacks_hub = code && run->keep_going && !run->unchanged;
+    return code;
+}
+
 static int replace_and_run(struct ph_run *run, struct place *place,
                            const struct ph_statement *statement)
 {
     struct ph_script_error error = {.line = 1, .column = 1};
     struct ph_replaced replaced;
-    place->shown = false;
     int rc = ph_statement_replace(statement, run->variables, &replaced, &error);
     if (rc)
-        return say(run, place, rc, &error);
-    int code = run_statement(run, place, &replaced.statement);
+        return note_use(run, statement, say(run, place, rc, &error));
+    int code = note_use(run, &replaced.statement, run_statement(run, place, &replaced.statement));
     ph_replaced_fini(&replaced);
     return code;
 }
@@ -593,24 +601,17 @@ static int run_or_pass(struct ph_run *run, struct place *place,
     return code;
 }
 
-/* What follows a failed `use` was not meant for the former hub. The session of a configuration sees
- * to that itself, since the file may yet create the hub. */
-static void note_use(struct ph_run *run, const struct ph_statement *statement, int code)
-{
-    if (code == 0 || (!statement->tolerated && run->keep_going && !run->unchanged))
-        run->lacks_hub = code != 0;
-}
-
 static int run_all(struct ph_run *run, struct place *place, const struct ph_script *script)
 {
     int first = 0;
     for (size_t i = 0; i < ph_script_count(script) && !run->exited; i++) {
         const struct ph_statement *statement = ph_script_at(script, i);
+        bool lacked_hub = run->lacks_hub;
         int code = is_canceled(run) ? EXIT_INTERRUPTED : run_or_pass(run, place, statement);
         if (code == EXIT_INTERRUPTED)
             return code;
-        if (ph_word_is(&statement->words[0], "use"))
-            note_use(run, statement, code);
+        if (statement->tolerated) /* also a `use` in a file that it sources */
+            run->lacks_hub &= lacked_hub;
         if (code == 0 || statement->tolerated)
             continue;
         first = first ? first : code;

@@ -22,12 +22,14 @@ expect "$before" pid_of n1 b web
 expect_code 3 "$PROCHUB" attach --name n1 --hub nosuch -k -e 'start stray module=kv'
 expect_code 3 "$PROCHUB" attach --name n1 -k -e 'use nosuch' -e 'start stray module=kv' \
     -e 'hub set remember=7777' -e 'use b' -e 'start meant module=kv' \
-    -e 'use $UNDEFINED' -e 'stop meant'
+    -e 'use $UNDEFINED' -e 'stop meant' -e 'use b' -e 'let c use' -e '$c nosuch' -e 'stop meant'
 expect_code 0 on n1 'use a' 'assert count(stray) = 0' 'use b' 'assert count(stray) = 0' 'stop meant'
 for hub in a b; do
     ! on n1 "use $hub" config | grep 7777 || fail "the options of $hub have changed"
 done
-expect_code 0 "$PROCHUB" attach --name n1 -k -e 'use b' -e 'try use nosuch' -e 'assert count(web) = 1'
+echo 'use nosuch' >"$DIR/elsewhere"
+expect_code 0 "$PROCHUB" attach --name n1 -k -e 'use b' -e 'try use nosuch' \
+    -e "try source $DIR/elsewhere" -e 'assert count(web) = 1'
 
 # A request that the gate holds fails when its hub ends.
 expect_code 0 on n1 'use b' 'lock priority=50'
