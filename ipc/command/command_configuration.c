@@ -36,7 +36,7 @@ static int refuse_without_file(struct ph_session *session, const char *verb)
 static int refuse_descriptor(struct ph_session *session, const struct ph_word *path)
 {
     static const char *const prefixes[] = {"/dev/stdin", "/dev/fd/", "/proc/self/fd/"};
-    for (size_t i = 0; i < PH_COUNT_OF(prefixes); i++)
+    for (size_t i = 0; session->place.attached && i < PH_COUNT_OF(prefixes); i++)
         if (strncmp(path->text, prefixes[i], strlen(prefixes[i])) == 0)
             return ph_session_error(session, path, PH_EREFUSED,
                                     "the node cannot read the input or a pipe of the caller: write "

@@ -62,6 +62,7 @@ struct ph_session_place {
     bool looks;                     /* its first pass (configuration.h) */
     bool again;                     /* the configuration has run before */
     bool force;                     /* of struct ph_reload */
+    bool attached;                  /* the statements come from another process */
     bool reads; /* only commands with PH_COMMAND_READS, and no values of env. variables */
     /* Applies the configuration again, or compares it, and waits for that. NULL: it cannot. */
     void (*reload)(void *arg, struct ph_reload *);

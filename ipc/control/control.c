@@ -615,7 +615,7 @@ int ph_control_start(struct ph_node *node, const char *endpoint,
     control->accepting = true;
     control->look_at_ms = ph_now_ms() + LOOK_MS;
     control->place = (struct ph_session_place){
-        .shutdown = shutdown_once, .arg = control, .reads = access->reads};
+        .shutdown = shutdown_once, .arg = control, .reads = access->reads, .attached = true};
     pthread_mutex_init(&control->lock, NULL);
     int rc = ph_control_socket_open(&control->socket, endpoint, ph_node_name(node), access, error);
     if (rc < 0)

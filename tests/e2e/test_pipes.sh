@@ -18,6 +18,8 @@ for command in diff reload; do
     has 'write the text to a file' "$DIR/err"
 done
 expect_code 4 "$PROCHUB" diff --name piped <(echo 'start a module=counter')
+expect_code 0 "$PROCHUB" node --name own -e 'reload /dev/stdin' -e 'assert count(a) = 1' -e shutdown \
+    <<<'start a module=counter'
 
 # Neither does a pipe that the file sources pass for an empty file.
 echo 'start a module=counter' >"$DIR/sources"
