@@ -3,9 +3,11 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/resource.h>
 
 #include "engine/base/base.h"
+#include "engine/child/process/foreign_fd.h"
 #include "tests/lib/eventually.h"
 #include "tests/lib/fd_victim.h"
 #include "tests/lib/place.h"
@@ -95,6 +97,30 @@ static void lingering_socket_holds_nobody_up(void **state)
         place_destroy(&other);
     }
     close(deaf);
+}
+
+/* A lock is free once its descriptor is closed, so the next program can take it. */
+static void lock_ends_with_the_close(void **state)
+{
+    struct fixture *fixture = *state;
+    struct ph_loop loop;
+    struct ph_blocking *closers;
+    int busy = 0, other = open(fixture->file, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    assert_int_equal(ph_loop_init(&loop), 0);
+    assert_int_equal(ph_blocking_create(&loop, &closers), 0);
+    for (int i = 0; i < 100; i++) {
+        int fd = open(fixture->file, O_RDWR | O_CLOEXEC);
+        assert_int_equal(flock(fd, LOCK_EX), 0);
+        ph_foreign_fd_close(closers, fd);
+        busy += flock(other, LOCK_EX | LOCK_NB) < 0;
+        flock(other, LOCK_UN);
+    }
+    ph_blocking_finish(closers, SOON_MS);
+    ph_blocking_close(closers);
+    ph_loop_fini(&loop);
+    close(other);
+    unlink(fixture->file);
+    assert_int_equal(busy, 0);
 }
 
 /* stores DATAGRAM: stores a memfd on its cue, and ends. */
@@ -300,6 +326,7 @@ int main(int argc, char **argv)
     fd_victim_main(argc, argv);
     const struct CMUnitTest tests[] = {
         TEST(lingering_socket_holds_nobody_up),
+        TEST(lock_ends_with_the_close),
         TEST(last_state_of_an_unhealthy_program_is_kept),
         TEST(smaller_store_drops_the_state_last),
         TEST(storing_drops_dead_descriptors),

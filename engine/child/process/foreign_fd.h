@@ -1,10 +1,9 @@
 /*
- * Closes descriptors that came from a program, without blocking the monitor.
+ * Closes descriptors that came from a program.
  *
- * A close waits for the peer of a socket with SO_LINGER, for a terminal to drain, or for a mount
- * that does not answer. So a thread closes all that are not known to close at once. The others are
- * closed on the spot: the address of a listening socket is free for the next program, and BARRIER=1
- * has its answer. Monitor's thread only.
+ * The close of a connection with SO_LINGER waits for its peer, so a thread does it. All others are
+ * closed on the spot, even a file or a terminal that may wait: a lock or an address must be free
+ * for the next program, and when BARRIER=1 has its answer. Monitor's thread only.
  */
 #ifndef PH_ENGINE_CHILD_PROCESS_FOREIGN_FD_H
 #define PH_ENGINE_CHILD_PROCESS_FOREIGN_FD_H

@@ -172,11 +172,7 @@ int ph_process_notify_open(struct ph_process *process, struct ph_exit *failure)
 
 void ph_process_notify_close(struct ph_process *process)
 {
-    if (process->notify.fd < 0)
-        return;
-    if (process->notify_address[0] == '/')
+    if (process->notify.fd >= 0 && process->notify_address[0] == '/')
         ph_socket_path_remove(process->notify_address, &process->notify_file);
-    ph_loop_pause(&process->monitor->loop, &process->notify);
-    ph_foreign_fd_close(process->monitor->closers, process->notify.fd);
-    process->notify.fd = -1;
+    ph_loop_remove(&process->monitor->loop, &process->notify);
 }
