@@ -7,6 +7,7 @@
 #include <sys/resource.h>
 
 #include "engine/base/base.h"
+#include "engine/base/fds.h"
 #include "engine/child/process/foreign_fd.h"
 #include "tests/lib/eventually.h"
 #include "tests/lib/fd_victim.h"
@@ -201,34 +202,73 @@ static void smaller_store_drops_the_state_last(void **state)
     place_destroy(&place);
 }
 
-/* forsakes: stores a pipe, closes its other end on its cue, and stores another descriptor. */
-static void forsakes(char **argv)
+/* listens: stores a TCP socket and another descriptor, and only on its cue listens and ends. */
+static void listens(void)
 {
-    (void)argv;
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    struct sockaddr_in address = loopback(0);
+    if (bind(fd, (struct sockaddr *)&address, sizeof address) < 0)
+        _exit(92);
+    fd_victim_store("FDSTORE=1\nFDNAME=early", fd, 1);
+    fd_victim_store("FDSTORE=1", fd_victim_memfd("x"), 1);
+    await_cue();
+    _exit(listen(fd, 1) < 0);
+}
+
+/* While there is room, a descriptor outlasts a POLLHUP that passes. */
+static void passing_hangup_drops_nothing(void **state)
+{
+    struct fixture *fixture = *state;
+    struct place place;
+    place_init(&place, fixture);
+    LAUNCH(&place, "fdstore=9", "ready=notify", "--", fixture->self, "listens");
+    place_await_up(&place);
+    place_signal(&place, SIGUSR1);
+    place_await_down(&place);
+    LAUNCH(&place, "fdstore=9", "--", "printenv", "LISTEN_FDNAMES");
+    place_await_down(&place);
+    assert_string_equal(place_output(&place).text, "early:stored\n");
+    place_destroy(&place);
+}
+
+/* forsakes: stores a pipe. On its cue it closes the other end, stores a memfd, and ends. */
+static void forsakes(void)
+{
     int ends[2];
     if (pipe(ends) < 0)
         _exit(93);
     fd_victim_store("FDSTORE=1", ends[0], 1);
     await_cue();
     close(ends[1]);
-    fd_victim_store("FDSTORE=1\nSTOPPING=1", fd_victim_memfd("x"), 1);
-    victim_wait();
+    fd_victim_store("FDSTORE=1\nFDNAME=new", fd_victim_memfd("x"), 1);
+    _exit(0);
 }
 
-/* A descriptor whose peer is gone is closed when the next one is stored, although there is room. */
-static void storing_drops_dead_descriptors(void **state)
+/* A descriptor whose peer is gone makes room when the node has none to spare. */
+static void dead_descriptor_makes_room_on_the_node(void **state)
 {
+    enum { LIMIT = 256 };
     struct fixture *fixture = *state;
     struct place place;
+    struct rlimit before;
+    int fillers[LIMIT], count = 0;
     place_init(&place, fixture);
     LAUNCH(&place, "fdstore=9", "ready=notify", "--", fixture->self, "forsakes");
     place_await_up(&place);
-    size_t fds = count_fds();
+    getrlimit(RLIMIT_NOFILE, &before);
+    setrlimit(RLIMIT_NOFILE, &(struct rlimit){.rlim_cur = LIMIT, .rlim_max = before.rlim_max});
+    while (ph_fds_have_room(PH_FDS_CHILDREN))
+        fillers[count++] = ph_fds_spare();
     place_signal(&place, SIGUSR1);
-    assert_true(eventually(place_has_note, &place, SOON_MS));
-    size_t after = count_fds();
-    place_end(&place);
-    assert_int_equal(after, fds);
+    bool ended = eventually(place_is_down, &place, SOON_MS);
+    setrlimit(RLIMIT_NOFILE, &before);
+    while (count)
+        close(fillers[--count]);
+    assert_true(ended);
+    LAUNCH(&place, "fdstore=9", "--", fixture->self, "list");
+    place_await_down(&place);
+    assert_string_equal(place_output(&place).text, "1 mine new\n0: x\nnext free\n");
+    place_destroy(&place);
 }
 
 /* returns: stores the listening socket that it was given, and ends. */
@@ -318,7 +358,9 @@ int main(int argc, char **argv)
     if (argc > 1 && strcmp(argv[1], "stores") == 0)
         stores(argv);
     if (argc > 1 && strcmp(argv[1], "forsakes") == 0)
-        forsakes(argv);
+        forsakes();
+    if (argc > 1 && strcmp(argv[1], "listens") == 0)
+        listens();
     if (argc > 1 && strcmp(argv[1], "returns") == 0)
         returns(argv);
     if (argc > 1 && strcmp(argv[1], "delegates") == 0)
@@ -329,7 +371,8 @@ int main(int argc, char **argv)
         TEST(lock_ends_with_the_close),
         TEST(last_state_of_an_unhealthy_program_is_kept),
         TEST(smaller_store_drops_the_state_last),
-        TEST(storing_drops_dead_descriptors),
+        TEST(passing_hangup_drops_nothing),
+        TEST(dead_descriptor_makes_room_on_the_node),
         TEST(listening_socket_is_not_stored),
         TEST(descriptor_beyond_the_limit_is_reported),
         TEST(ended_sender_may_have_the_present_user),

@@ -83,6 +83,8 @@ const char *ph_fdstore_put(struct ph_fdstore *store, size_t limit, const char *n
     }
     if (limit && strcmp(name, PH_FD_STATE) == 0)
         ph_fdstore_remove(store, name);
+    if (store->count >= limit)
+        ph_fdstore_sweep(store);
     if (store->count >= limit) {
         ph_foreign_fd_close(store->closers, fd);
         return limit ? "the store is full" : "its spec has no fdstore=N";

@@ -3,7 +3,8 @@
  *
  * They outlive the program and are passed to its next instance. The spec's fdstore=N limits their
  * number. Of the name "state" only the newest is kept. Like systemd, the store drops a descriptor
- * whose peer is gone, at each FDSTORE=1 and before an instance starts. Monitor's thread only.
+ * whose peer is gone, but only when room is needed or before an instance starts: a hangup may
+ * pass, as that of a FIFO between two writers does. Monitor's thread only.
  */
 #ifndef PH_ENGINE_CHILD_PROCESS_FDSTORE_H
 #define PH_ENGINE_CHILD_PROCESS_FDSTORE_H

@@ -4,11 +4,26 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "engine/base/fds.h"
 #include "engine/child/process/process.h"
 
 /* ---- From the program ------------------------------------------------------------------------ */
+
+/* May the node keep `fd`? That depends on its number, so it takes over that of a dead one. */
+static bool find_room(struct ph_fdstore *store, int *fd)
+{
+    if (ph_fds_fit(*fd, PH_FDS_CHILDREN))
+        return true;
+    ph_fdstore_sweep(store);
+    int lowest = fcntl(*fd, F_DUPFD_CLOEXEC, 0);
+    if (lowest >= 0) {
+        close(*fd);
+        *fd = lowest;
+    }
+    return ph_fds_fit(*fd, PH_FDS_CHILDREN);
+}
 
 static void store_fds(struct ph_process *process, const struct ph_notify *notify,
                       struct ph_notify_sender *sender)
@@ -16,13 +31,12 @@ static void store_fds(struct ph_process *process, const struct ph_notify *notify
     const char *name = *notify->fd_name ? notify->fd_name : "stored";
     const char *refused = NULL;
     size_t count = 0;
-    ph_fdstore_sweep(&process->store);
     for (size_t i = 0; i < sender->fd_count; i++) {
         if (ph_listen_is(&process->listener, sender->fds[i])) { /* the node keeps it anyway */
             ph_foreign_fd_close(process->store.closers, sender->fds[i]);
             continue;
         }
-        bool fits = ph_fds_fit(sender->fds[i], PH_FDS_CHILDREN);
+        bool fits = find_room(&process->store, &sender->fds[i]);
         const char *why = fits ? ph_fdstore_put(&process->store, process->spec->fdstore, name,
                                                 sender->fds[i], !notify->unwatched)
                                : "the node has none to spare: " PH_FDS_CURE;
