@@ -240,8 +240,8 @@ static void more_time_is_not_forgotten(void **state)
     place_init(&early, fixture);
     place_init(&stopping, fixture);
     place_init(&other, fixture);
-    LAUNCH(&early, "watchdog=300ms", "ready=notify", "--", fixture->self, "speaks",
-           "EXTEND_TIMEOUT_USEC=60000000", "READY=1");
+    LAUNCH(&early, "watchdog=300ms", "ready=notify", "alive=200ms", "--", fixture->self, "speaks",
+           "READY=1\nEXTEND_TIMEOUT_USEC=60000000", "READY=1");
     LAUNCH(&stopping, "watchdog=300ms", "shutdown=400ms", "ready=notify", "--", fixture->self,
            "speaks", "READY=1\nEXTEND_TIMEOUT_USEC=60000000", "STOPPING=1");
     place_await_up(&early);
@@ -272,6 +272,21 @@ static void more_time_is_used_up(void **state)
     place_destroy(&place);
 }
 
+/* Time for the start ends with the first READY=1, and any extension with a new interval. */
+static void more_time_ends_with_the_start_or_a_new_interval(void **state)
+{
+    struct fixture *fixture = *state;
+    struct place place;
+    place_init(&place, fixture);
+    LAUNCH(&place, "watchdog=100ms", "ready=notify", "--", fixture->self, "speaks",
+           "EXTEND_TIMEOUT_USEC=600000000", "READY=1");
+    assert_int_equal(place_await_down(&place).exit.how, PH_EXIT_FAILED);
+    LAUNCH(&place, "ready=notify", "--", fixture->self, "speaks",
+           "READY=1\nEXTEND_TIMEOUT_USEC=600000000", "WATCHDOG_USEC=100000");
+    assert_int_equal(place_await_down(&place).exit.how, PH_EXIT_FAILED);
+    place_destroy(&place);
+}
+
 int main(int argc, char **argv)
 {
     daemon_victim_main(argc, argv);
@@ -290,6 +305,7 @@ int main(int argc, char **argv)
         TEST(listening_socket_blocks_again),
         TEST(more_time_is_not_forgotten),
         TEST(more_time_is_used_up),
+        TEST(more_time_ends_with_the_start_or_a_new_interval),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -63,14 +63,18 @@ static void take_status(struct ph_process *process, const char *status)
     pthread_mutex_unlock(&process->lock);
 }
 
+static void restart_watchdog(struct ph_process *process)
+{
+    process->extended_ms = 0;
+    ph_process_watchdog_arm(process);
+}
+
 static void take_watchdog(struct ph_process *process, const struct ph_notify *notify)
 {
     if (notify->has_watchdog_usec)
         process->watchdog_ms = (notify->watchdog_usec + 999) / 1000;
-    if (notify->watchdog)
-        process->extended_ms = 0;
     if (notify->has_watchdog_usec || notify->watchdog)
-        ph_process_watchdog_arm(process);
+        restart_watchdog(process);
     if (notify->trigger && !*process->failed)
         ph_process_fail(process, PH_EXIT_FAILED,
                         "watchdog: the program asked for it (WATCHDOG=trigger)");
@@ -90,6 +94,8 @@ static void take_datagram(struct ph_process *process, const struct ph_notify *no
     ph_process_fds_take(process, notify, sender);
     if (notify->has_status)
         take_status(process, notify->status);
+    if (notify->ready && !process->said_ready && process->extended_ms)
+        restart_watchdog(process); /* that time was meant for the start */
     process->said_ready |= notify->ready;
     if (process->said_ready)
         ph_process_check_ready(process);
