@@ -279,18 +279,23 @@ static void returns(char **argv)
     _exit(0);
 }
 
-/* The socket of `listen=` is not stored, so it is passed once, and goes with its key. */
-static void listening_socket_is_not_stored(void **state)
+/* A stored copy of the socket of `listen=` comes back, until that key is changed or removed. */
+static void stored_listener_goes_with_its_key(void **state)
 {
+    static const char *const cases[][2] = {{"listen=tcp://127.0.0.1:*", "listen:http\n"},
+                                           {"listen=tcp://localhost:*", "listen\n"},
+                                           {"shutdown=5s", ""}};
     struct fixture *fixture = *state;
-    struct place place;
-    place_init(&place, fixture);
-    LAUNCH(&place, "fdstore=2", "listen=tcp://127.0.0.1:*", "--", fixture->self, "returns");
-    assert_int_equal(place_await_down(&place).exit.value, 0);
-    LAUNCH(&place, "fdstore=2", "--", fixture->self, "list");
-    place_await_down(&place);
-    assert_string_equal(place_output(&place).text, "0 not mine -\nnext free\n");
-    place_destroy(&place);
+    for (size_t i = 0; i < PH_COUNT_OF(cases); i++) {
+        struct place place;
+        place_init(&place, fixture);
+        LAUNCH(&place, "fdstore=2", cases[0][0], "--", fixture->self, "returns");
+        assert_int_equal(place_await_down(&place).exit.value, 0);
+        LAUNCH(&place, "fdstore=2", cases[i][0], "--", "printenv", "LISTEN_FDNAMES");
+        place_await_down(&place);
+        assert_string_equal(place_output(&place).text, cases[i][1]);
+        place_destroy(&place);
+    }
 }
 
 /* A descriptor that the kernel cannot give to the node is reported as refused, too. */
@@ -373,7 +378,7 @@ int main(int argc, char **argv)
         TEST(smaller_store_drops_the_state_last),
         TEST(passing_hangup_drops_nothing),
         TEST(dead_descriptor_makes_room_on_the_node),
-        TEST(listening_socket_is_not_stored),
+        TEST(stored_listener_goes_with_its_key),
         TEST(descriptor_beyond_the_limit_is_reported),
         TEST(ended_sender_may_have_the_present_user),
     };

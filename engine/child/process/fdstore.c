@@ -4,6 +4,7 @@
 #include <linux/kcmp.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -97,6 +98,23 @@ void ph_fdstore_remove(struct ph_fdstore *store, const char *name)
 {
     for (size_t i = store->count; i > 0; i--) {
         if (strcmp(store->stored[i - 1].name, name) == 0)
+            drop(store, i - 1);
+    }
+}
+
+/* The number by which the kernel knows a socket, also without kcmp; 0: it is none. */
+static uint64_t cookie_of(int fd)
+{
+    uint64_t cookie = 0;
+    getsockopt(fd, SOL_SOCKET, SO_COOKIE, &cookie, &(socklen_t){sizeof cookie});
+    return cookie;
+}
+
+void ph_fdstore_remove_socket(struct ph_fdstore *store, int fd)
+{
+    uint64_t cookie = fd < 0 ? 0 : cookie_of(fd);
+    for (size_t i = cookie ? store->count : 0; i > 0; i--) {
+        if (cookie_of(store->stored[i - 1].fd) == cookie)
             drop(store, i - 1);
     }
 }

@@ -45,6 +45,9 @@ const char *ph_fdstore_put(struct ph_fdstore *, size_t limit, const char *name, 
 /* Drops the descriptors with that name. */
 void ph_fdstore_remove(struct ph_fdstore *, const char *name);
 
+/* Drops the copies of the socket `fd`, which may be -1. */
+void ph_fdstore_remove_socket(struct ph_fdstore *, int fd);
+
 /* Drops the descriptors whose peer is gone, then the newest ones beyond `limit`, the state last.
  * Returns the number of the latter, and appends their names to `names`, with colons between. */
 size_t ph_fdstore_trim(struct ph_fdstore *, size_t limit, struct ph_text *names);

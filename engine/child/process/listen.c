@@ -30,26 +30,17 @@ bool ph_listen_is_for(const struct ph_listen *listener, const char *endpoint)
     return listener->fd >= 0 && endpoint && strcmp(listener->endpoint, endpoint) == 0;
 }
 
-/* The number by which the kernel knows a socket; 0: it is none. */
-static uint64_t cookie_of(int fd)
+bool ph_listen_serves(const struct ph_listen *listener, const char *endpoint)
 {
-    uint64_t cookie = 0;
-    getsockopt(fd, SOL_SOCKET, SO_COOKIE, &cookie, &(socklen_t){sizeof cookie});
-    return cookie;
-}
-
-bool ph_listen_is(const struct ph_listen *listener, int fd)
-{
-    uint64_t cookie = listener->fd < 0 ? 0 : cookie_of(listener->fd);
-    return cookie && cookie == cookie_of(fd);
+    return ph_listen_is_for(listener, endpoint) && !is_shut_down(listener) &&
+           !has_lost_file(listener);
 }
 
 int ph_listen_make(struct ph_listen *listener, const char *endpoint)
 {
     struct ph_endpoint parsed;
-    if (ph_listen_is_for(listener, endpoint) && !is_shut_down(listener) && !has_lost_file(listener))
+    if (listener->fd >= 0)
         return 0;
-    ph_listen_close(listener);
     int family = AF_UNIX, on = 1;
     if (!ph_endpoint_path(endpoint)) {
         if (ph_endpoint_parse(endpoint, true, &parsed, NULL) < 0)

@@ -27,11 +27,10 @@ struct ph_listen {
 /* Is there a socket for that endpoint, which may be NULL? */
 bool ph_listen_is_for(const struct ph_listen *, const char *endpoint);
 
-/* Is `fd` a copy of the socket? */
-bool ph_listen_is(const struct ph_listen *, int fd);
+/* The same, and it was not shut down, nor its path removed. */
+bool ph_listen_serves(const struct ph_listen *, const char *endpoint);
 
-/* Creates the socket, unless it exists; closes one that is for another endpoint, or was shut down.
- * Returns 0 or -errno. */
+/* Creates the socket, unless there is one. Returns 0 or -errno. */
 PH_MUST_CHECK int ph_listen_make(struct ph_listen *, const char *endpoint);
 
 /* Binds the socket and listens, unless it does already. Replaces a path on which nobody listens.

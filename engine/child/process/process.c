@@ -553,7 +553,7 @@ static void update(struct ph_process *process, struct ph_spec *spec)
     struct ph_spec *old = process->spec;
     if (!old) {
         if (!ph_listen_is_for(&process->listener, spec->listen))
-            ph_listen_close(&process->listener);
+            ph_process_unlisten(process);
         ph_spec_put(spec);
         return;
     }

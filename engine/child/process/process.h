@@ -169,8 +169,8 @@ void ph_process_fds_take(struct ph_process *, const struct ph_notify *, struct p
 PH_MUST_CHECK int ph_process_fds_open(struct ph_process *, struct ph_packet *,
                                       struct ph_exit *failure);
 PH_MUST_CHECK int ph_process_listen(struct ph_process *, struct ph_exit *failure);
-/* Closes the listening socket and the stored descriptors. */
-void ph_process_fds_drop(struct ph_process *);
+void ph_process_unlisten(struct ph_process *); /* closes the listening socket and stored copies */
+void ph_process_fds_drop(struct ph_process *); /* closes it and all stored descriptors */
 
 /* process_protocol.c: with socket=yes, adds the program's end of a new socket to the packet, after
  * all others, and sends the first request. */

@@ -32,10 +32,6 @@ static void store_fds(struct ph_process *process, const struct ph_notify *notify
     const char *refused = NULL;
     size_t count = 0;
     for (size_t i = 0; i < sender->fd_count; i++) {
-        if (ph_listen_is(&process->listener, sender->fds[i])) { /* the node keeps it anyway */
-            ph_foreign_fd_close(process->store.closers, sender->fds[i]);
-            continue;
-        }
         bool fits = find_room(&process->store, &sender->fds[i]);
         const char *why = fits ? ph_fdstore_put(&process->store, process->spec->fdstore, name,
                                                 sender->fds[i], !notify->unwatched)
@@ -104,13 +100,17 @@ int ph_process_listen(struct ph_process *process, struct ph_exit *failure)
     return 0;
 }
 
+void ph_process_unlisten(struct ph_process *process)
+{
+    ph_fdstore_remove_socket(&process->store, process->listener.fd);
+    ph_listen_close(&process->listener);
+}
+
 static int make_listener(struct ph_process *process, struct ph_exit *failure)
 {
     const char *endpoint = process->spec->listen;
-    if (!endpoint) {
-        ph_listen_close(&process->listener);
+    if (!endpoint)
         return 0;
-    }
     int rc = ph_listen_make(&process->listener, endpoint);
     if (rc < 0)
         return ph_exec_failure(failure, -rc, "cannot make a socket for '%.100s': %s", endpoint,
@@ -140,6 +140,8 @@ int ph_process_fds_open(struct ph_process *process, struct ph_packet *packet,
 {
     ph_text_clear(&process->fd_names);
     process->fd_count = 0;
+    if (!ph_listen_serves(&process->listener, process->spec->listen))
+        ph_process_unlisten(process);
     trim_store(process);
     int rc = make_listener(process, failure);
     if (rc < 0)
