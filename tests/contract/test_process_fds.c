@@ -569,6 +569,24 @@ static void state_outlasts_a_restart_while_it_is_loaded(void **state)
     }
 }
 
+/* If the next instance that runs has no store, the loss of that state is reported. */
+static void state_that_finds_no_store_is_reported(void **state)
+{
+    for (int stops = 0; stops < 2; stops++) {
+        struct place place;
+        place_init(&place, *state);
+        interrupt_load(&place, *state, 0, PH_ORDER_STOP);
+        if (stops) {
+            LAUNCH(&place, "--", "sleep", "1000");
+            place_order(&place, PH_ORDER_STOP);
+            place_await_down(&place);
+        }
+        LAUNCH(&place, "--", "true");
+        assert_string_equal(place_await_down(&place).note_type, "state_lost");
+        place_destroy(&place);
+    }
+}
+
 static bool is_unloaded(void *arg)
 {
     return place_snapshot(arg).downs == 2;
@@ -614,6 +632,7 @@ int main(int argc, char **argv)
         TEST(unreadable_state_is_not_saved),
         TEST(ends_may_cross_the_copying),
         TEST(state_outlasts_a_restart_while_it_is_loaded),
+        TEST(state_that_finds_no_store_is_reported),
         TEST(state_moves_while_it_is_loaded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

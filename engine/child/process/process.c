@@ -197,8 +197,11 @@ static void next_piece(struct ph_process *process)
 static void run(struct ph_process *process)
 {
     process->stage = PH_PROCESS_RUNS;
-    if (!process->spec->socket)
-        ph_text_fini(&process->load); /* already copied, or not wanted by the spec */
+    if (!process->spec->socket) {
+        if (process->load.length) /* it would have been copied into a store */
+            ph_kind_note(process->child, "state_lost", "its spec has no fdstore=N any more");
+        ph_text_fini(&process->load);
+    }
     ph_spawn_start(&process->monitor->keeper, &process->spawn);
 }
 
@@ -435,7 +438,8 @@ static void call_off(struct ph_process *process, int signal_number)
 {
     const struct ph_exit exit = {
         .how = PH_EXIT_SIGNAL, .value = signal_number, .text = "stopped before it was started"};
-    bool stays = process->spec->fdstore && !process->speaks && !process->saving;
+    bool stays =
+        (process->spec->fdstore || process->load.length) && !process->speaks && !process->saving;
     end_loading(process);
     struct ph_text state = stays ? ph_text_take(&process->load) : PH_TEXT_INIT;
     end(process, &exit);
