@@ -175,8 +175,9 @@ static void moved_files_are_made_again(void **state)
     end(&logged);
 }
 
-/* logrotate removes the old file once it has compressed it, with all that was added meanwhile. */
-static void output_leaves_a_replaced_or_removed_file_at_once(void **state)
+/* logrotate removes the old file once it has compressed it, with all that was added meanwhile.
+ * But a write does not create a removed file, or `rm -r` of its directory would fail. */
+static void output_leaves_only_a_replaced_file_at_once(void **state)
 {
     struct logged logged;
     char moved[160];
@@ -189,7 +190,7 @@ static void output_leaves_a_replaced_or_removed_file_at_once(void **state)
     assert_string_equal(take(&logged, 1), "one\n");
     assert_string_equal(take(&logged, 0), "two\n");
     put(&logged, "three\n");
-    assert_string_equal(take(&logged, 0), "three\n");
+    assert_int_equal(access(logged.path, F_OK), -1);
     end(&logged);
 }
 
@@ -401,7 +402,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(moved_files_are_made_again),
-        TEST(output_leaves_a_replaced_or_removed_file_at_once),
+        TEST(output_leaves_only_a_replaced_file_at_once),
         TEST(foreign_lock_stops_no_rotation),
         TEST(threads_that_share_a_file_lose_none_of_it),
         TEST(removed_files_come_back_by_themselves),

@@ -247,23 +247,22 @@ static void catch_up(struct ph_log_file *log)
         log->size = (uint64_t)status.st_size;
 }
 
-/* Has another file taken the path, or was this one removed? A file that was only moved goes on
- * until the next look: logrotate fails if somebody else creates the new one before it. */
-static bool is_superseded(const struct ph_log_file *log)
+/* Has another file taken the path? An empty path waits for the next look: logrotate and `rm -r`
+ * fail if the file is created amid their work. */
+static bool is_replaced(const struct ph_log_file *log)
 {
     struct stat there, here;
     if (log->is_pipe || fstat(log->fd, &here) < 0 || !S_ISREG(here.st_mode))
         return false;
-    if (stat(log->path, &there) < 0)
-        return here.st_nlink == 0;
-    return there.st_dev != here.st_dev || there.st_ino != here.st_ino;
+    return stat(log->path, &there) == 0 &&
+           (there.st_dev != here.st_dev || there.st_ino != here.st_ino);
 }
 
 void ph_log_file_write(struct ph_log_file *log, const char *bytes, size_t length)
 {
     if (length > 0 && log->rotates && !log->stale)
         catch_up(log);
-    else if (length > 0 && !log->stale && is_superseded(log))
+    else if (length > 0 && !log->stale && is_replaced(log))
         (void)open_again(log); /* the file may not have its owner yet; a look reports what lasts */
     if (length > 0 && log->broken && log->in_line)
         write_all(log, "\n", 1); /* the rest of that line was lost */

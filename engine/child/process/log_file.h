@@ -2,10 +2,10 @@
  * The log file of an OS process (log=FILE): writing, rotating and reopening it.
  *
  * If the path leads to another file or to none, because logrotate has moved it or somebody has
- * removed it, ph_log_file_look opens the path again. So does a write, if the file was replaced or
- * removed. As long as that fails, output goes to the old file. With a size limit FILE is renamed to
- * FILE.1, FILE.1 to FILE.2 …, between two lines. A line that is larger than the limit is cut at
- * twice the limit. A new file gets the owner and mode of the one before.
+ * removed it, ph_log_file_look opens the path again. So does a write, if another file is there. As
+ * long as that fails, output goes to the old file. With a size limit FILE is renamed to FILE.1,
+ * FILE.1 to FILE.2 …, between two lines. A line that is larger than the limit is cut at twice the
+ * limit. A new file gets the owner and mode of the one before.
  *
  * Every call may wait for the disk, and for ever on a mount that does not answer. So logs.h makes
  * them on threads, one at a time for each file.
