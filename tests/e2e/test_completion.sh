@@ -30,6 +30,8 @@ expect '' offers stop al
 expect '' offers stop wh
 expect 'wait= timeout= request= follow web-1 web-2' offers stop ''
 expect follow offers logs fo
+expect all offers child al
+expect where offers call wh
 
 # Names come from the node and the hub that the command will speak to.
 expect_code 0 control -e 'hub create b' -e 'use b' -e 'start web-b module=echo'
@@ -38,6 +40,7 @@ expect web-b offers stop --hub=b --hub default web
 expect '' offers --hub "b' ; stop all ; use 'b" stop web
 expect '' offers --control="ipc://$DIR/nobody" stop web
 expect --hub=b offers --hub=b
+expect b offers --hub no --hub b
 expect '--output=json --output=jsonl' offers --output=js
 expect :files offers --config=pl
 
@@ -62,6 +65,9 @@ expect_code 0 control -e 'start n+[10000..11999] n+20000 worker-[1..1200] module
 begins_of() { offers child "$1" | tr ' ' '\n' | cut -c "1-$2" | sort -u | paste -sd' '; }
 eventually eval '[ "$(begins_of n 3)" = "n+1 n+2" ]'
 eventually eval '[ "$(begins_of wo 7)" = worker- ]'
+# Ids that are not offered do not count for that.
+expect_code 0 control -e "start 'n+0;x' module=echo"
+eventually eval '[ "$(begins_of n 3)" = "n+1 n+2" ]'
 
 # The script of each shell finds a program that is written with a tilde.
 scripts=$PH_SOURCE_DIR/script/install/completion

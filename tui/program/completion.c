@@ -18,6 +18,7 @@ static const char harmless[] =
     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-+@/";
 
 enum { CHILDREN_MAX = 1000 }; /* in one answer of the node */
+enum { NAME_BYTES = PH_ID_MAX + 1 };
 
 /* The command line so far. */
 struct typed {
@@ -91,22 +92,28 @@ static bool is_misread(const struct ph_command *command, const char *id)
     for (size_t i = 0; i < PH_OPTIONS_MAX && command->options[i].name; i++)
         if (command->options[i].type == PH_OPTION_FLAG && strcmp(command->options[i].name, id) == 0)
             return true;
-    return ph_target_word_is_reserved(id);
+    bool takes_id = begins(command->usage + strlen(command->name), " ID") &&
+                    !(command->flags & PH_COMMAND_SPEC);
+    return !takes_id && ph_target_word_is_reserved(id);
+}
+
+/* Copies the first column of the row. False: it is not to be offered. */
+static bool read_name(const char *row, const struct ph_command *command, char name[NAME_BYTES])
+{
+    size_t length = strspn(row, harmless);
+    snprintf(name, NAME_BYTES, "%.*s", (int)length, row);
+    return row[length] == '\t' && *row != '-' && !(command && is_misread(command, name));
 }
 
 /* Offers the first column, and frees the rows. `command` is given if they are children. */
 static void offer_rows(const struct typed *typed, struct ph_text *rows, const char *meaning,
                        const struct ph_command *command)
 {
-    char *state = NULL;
+    char *state = NULL, name[NAME_BYTES];
     for (char *row = rows->length ? strtok_r(rows->data, "\n", &state) : NULL; row;
          row = strtok_r(NULL, "\n", &state)) {
-        char *end = row + strspn(row, harmless);
-        if (*end != '\t' || *row == '-')
-            continue;
-        *end = '\0';
-        if (!command || !is_misread(command, row))
-            offer(typed, typed->lead, row, "", meaning);
+        if (read_name(row, command, name))
+            offer(typed, typed->lead, name, "", meaning);
     }
     ph_text_fini(rows);
 }
@@ -118,28 +125,36 @@ static void offer_names(const struct typed *typed, const char *script, const cha
     offer_rows(typed, &rows, meaning, NULL);
 }
 
-/* How many harmless bytes all rows begin with. */
-static size_t shared_length(const struct ph_text *rows, size_t *count)
+/* Finds what all children that will be offered begin with. Returns the number of all rows. */
+static size_t find_shared(const struct ph_text *rows, const struct ph_command *command,
+                          char shared[NAME_BYTES])
 {
-    const char *first = ph_text_str(rows);
-    size_t shared = strspn(first, harmless);
-    *count = 0;
-    for (const char *row = first; strchr(row, '\n'); row = strchr(row, '\n') + 1, ++*count)
-        while (strncmp(row, first, shared) != 0)
-            shared--;
-    return shared;
+    char name[NAME_BYTES];
+    size_t count = 0, offered = 0;
+    *shared = '\0';
+    for (const char *row = ph_text_str(rows); strchr(row, '\n'); row = strchr(row, '\n') + 1) {
+        count++;
+        if (!read_name(row, command, name))
+            continue;
+        if (!offered++)
+            memcpy(shared, name, sizeof name);
+        while (!begins(name, shared))
+            shared[strlen(shared) - 1] = '\0';
+    }
+    return count;
 }
 
-/* Appends children that continue the begun word, but not the first `shared` bytes of the rows. */
-static void ask_children(const struct typed *typed, bool ended, size_t shared, struct ph_text *rows)
+/* Appends children that continue the begun word, but not `shared`, unless that is empty. */
+static void ask_children(const struct typed *typed, bool ended, const char *shared,
+                         struct ph_text *rows)
 {
     struct ph_text script = PH_TEXT_INIT;
     ph_text_printf(&script, "children %.255s* limit=%d", typed->begun, CHILDREN_MAX);
     ph_text_put(&script, ended ? " where (state = stopped or state = done)" : "");
-    if (shared) {
+    if (*shared) {
         ph_text_printf(&script, " %s not id =~ '^", ended ? "and" : "where");
-        for (size_t i = 0; i < shared; i++)
-            ph_text_printf(&script, "[%c]", rows->data[i]);
+        for (size_t i = 0; shared[i]; i++)
+            ph_text_printf(&script, "[%c]", shared[i]);
         ph_text_put(&script, "'");
     }
     ask_node(typed, script.data, rows);
@@ -152,14 +167,17 @@ static void offer_children(const struct typed *typed, const struct ph_command *c
 {
     bool ended = command->flags & PH_COMMAND_SPEC || begins(command->name, "forget");
     struct ph_text rows = PH_TEXT_INIT;
-    size_t shared = 0, count = 0, before;
+    char shared[NAME_BYTES] = "";
+    size_t count = 0, before, asked;
     if (typed->begun[strspn(typed->begun, harmless)])
         return;
     do {
         before = count;
+        asked = strlen(shared);
         ask_children(typed, ended, shared, &rows);
-        shared = shared_length(&rows, &count);
-    } while (count == before + CHILDREN_MAX && shared > strlen(typed->begun));
+        count = find_shared(&rows, command, shared);
+    } while (count == before + CHILDREN_MAX && strlen(shared) > strlen(typed->begun) &&
+             strlen(shared) != asked);
     offer_rows(typed, &rows, "child", command);
 }
 
@@ -301,8 +319,11 @@ static void offer_value(const struct typed *typed, const struct ph_usage *option
     offer_choices(typed, typed->lead, option->value);
     if (strstr("FILE DIR PATH", option->value) && option->value[1])
         puts(":files");
-    if (strcmp(option->name, "hub") == 0)
-        offer_names(typed, "hubs", "hub");
+    if (strcmp(option->name, "hub") == 0) {
+        struct typed of_node = *typed;
+        of_node.hub = NULL; /* an earlier --hub may name one that does not exist */
+        offer_names(&of_node, "hubs", "hub");
+    }
 }
 
 static void offer_usages(const struct typed *typed, const char *before,
