@@ -330,12 +330,36 @@ static void end_work(struct ph_state_copy *copy, bool is_new)
     copy->present = NULL;
 }
 
+/* Takes the newest stamp. False: there has been no change since the last one was taken. */
+static bool take_stamp(struct ph_copied_journal *journal, struct ph_journal_stamp *stamp)
+{
+    pthread_mutex_lock(&journal->copy->lock);
+    bool changed = journal->due;
+    journal->due = false;
+    *stamp = journal->stamp;
+    pthread_mutex_unlock(&journal->copy->lock);
+    return changed;
+}
+
+/* No call to the mount lies between the stamp and the open, because on a slow one each stamp could
+ * be outdated by then. */
+static int copy_newest(struct ph_copied_journal *journal, struct ph_error *error)
+{
+    struct ph_journal_stamp stamp;
+    int rc;
+    take_stamp(journal, &stamp);
+    do {
+        *error = (struct ph_error){0};
+        rc = copy_journal(journal->copy, journal, &stamp, error);
+    } while (rc == PH_ENOTFOUND && take_stamp(journal, &stamp));
+    return rc;
+}
+
 /* Releases the lock meanwhile. */
 static void copy_locked(struct ph_state_copy *copy, struct ph_copied_journal *journal)
 {
     struct ph_error error = {0};
     struct ph_text aside = PH_TEXT_INIT;
-    const struct ph_journal_stamp stamp = journal->stamp;
     journal->due = false;
     begin_work_locked(copy, journal);
     bool is_new = false;
@@ -343,7 +367,7 @@ static void copy_locked(struct ph_state_copy *copy, struct ph_copied_journal *jo
     rc = rc ? rc : spare_former(copy, journal, &aside, &error);
     bool spared = rc == 0;
     if (rc == 0)
-        rc = copy_journal(copy, journal, &stamp, &error);
+        rc = copy_newest(journal, &error);
     bool is_lost = rc == PH_ENOTFOUND || (rc && !has_file(copy->from, journal->name));
     end_work(copy, is_new);
     if (spared)

@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -142,19 +143,25 @@ static void end_does_not_wait_for_a_hanging_copy(void **state)
     assert_int_equal(atomic_load(&successes), 0);
 }
 
+static struct ph_state_copy *start_patient(const char *node)
+{
+    const struct ph_state_copy_setup setup = {
+        .state_dir = ".", .copy_dir = ".", .node = node, .patience_ms = SOON_MS};
+    struct ph_state_copy *copy;
+    assert_int_equal(mkdir(node, 0700), 0);
+    assert_int_equal(close(open("hub-a.journal", O_WRONLY | O_CREAT | O_CLOEXEC, 0600)), 0);
+    assert_int_equal(close(open("hub-b.journal", O_WRONLY | O_CREAT | O_CLOEXEC, 0600)), 0);
+    assert_int_equal(ph_state_copy_start(&setup, &copy), 0);
+    atomic_store(&failures, 0);
+    return copy;
+}
+
 /* A file that does not match its stamp is no failure while its writer replaces it. */
 static void rewritten_journal_is_not_reported(void **state)
 {
     (void)state;
-    const struct ph_state_copy_setup setup = {
-        .state_dir = ".", .copy_dir = ".", .node = "n5", .patience_ms = SOON_MS};
-    struct ph_state_copy *copy;
-    atomic_store(&failures, 0);
-    assert_int_equal(mkdir("n5", 0700), 0);
+    struct ph_state_copy *copy = start_patient("n5");
     assert_int_equal(mkfifo("n5/origin", 0600), 0);
-    assert_int_equal(close(open("hub-a.journal", O_WRONLY | O_CREAT | O_CLOEXEC, 0600)), 0);
-    assert_int_equal(close(open("hub-b.journal", O_WRONLY | O_CREAT | O_CLOEXEC, 0600)), 0);
-    assert_int_equal(ph_state_copy_start(&setup, &copy), 0);
     const struct ph_journal_stamp outdated = {.bytes = 1, .end_hash = 1};
     struct ph_copied_journal *first = ph_state_copy_add(copy, "a", outdated, count_news, NULL);
     struct ph_copied_journal *second = ph_state_copy_add(copy, "b", any_file, count_news, NULL);
@@ -170,6 +177,42 @@ static void rewritten_journal_is_not_reported(void **state)
     assert_int_equal(atomic_load(&failures), 0);
 }
 
+/* Whoever opens that file to write waits until the descriptor is closed, as on a slow mount. */
+static int hold(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
+    assert_true(signal(SIGIO, SIG_IGN) != SIG_ERR);
+    assert_int_equal(fcntl(fd, F_SETLEASE, F_RDLCK), 0);
+    return fd;
+}
+
+static bool is_awaited(void *held)
+{
+    return fcntl(*(int *)held, F_GETLEASE) == F_UNLCK;
+}
+
+/* A journal that is rewritten during its copy does not wait for the next round, in which the same
+ * could happen again. */
+static void rewritten_journal_is_copied_in_the_same_round(void **state)
+{
+    (void)state;
+    struct ph_state_copy *copy = start_patient("n6");
+    int held_a = hold("n6/hub-a.journal.new"), held_b = hold("n6/hub-b.journal.new");
+    const struct ph_journal_stamp outdated = {.bytes = 1, .end_hash = 1};
+    struct ph_copied_journal *first = ph_state_copy_add(copy, "a", outdated, count_news, NULL);
+    struct ph_copied_journal *second = ph_state_copy_add(copy, "b", any_file, count_news, NULL);
+    assert_true(eventually(is_awaited, &held_a, SOON_MS));
+    ph_state_copy_note_change(first, any_file);
+    assert_int_equal(close(held_a), 0);
+    assert_true(eventually(is_awaited, &held_b, SOON_MS));
+    assert_int_equal(access("n6/hub-a.journal", F_OK), 0);
+    assert_int_equal(close(held_b), 0);
+    ph_state_copy_remove(first);
+    ph_state_copy_remove(second);
+    ph_state_copy_end(copy, NULL);
+    assert_int_equal(atomic_load(&failures), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -178,6 +221,7 @@ int main(void)
         cmocka_unit_test(hub_that_is_created_again_sets_nothing_aside),
         cmocka_unit_test(end_does_not_wait_for_a_hanging_copy),
         cmocka_unit_test(rewritten_journal_is_not_reported),
+        cmocka_unit_test(rewritten_journal_is_copied_in_the_same_round),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
