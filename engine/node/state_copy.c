@@ -355,8 +355,8 @@ static int copy_newest(struct ph_copied_journal *journal, struct ph_error *error
     return rc;
 }
 
-/* Releases the lock meanwhile. */
-static void copy_locked(struct ph_state_copy *copy, struct ph_copied_journal *journal)
+/* True: the folder was new, and so lacks the other journals. Releases the lock meanwhile. */
+static bool copy_locked(struct ph_state_copy *copy, struct ph_copied_journal *journal)
 {
     struct ph_error error = {0};
     struct ph_text aside = PH_TEXT_INIT;
@@ -382,6 +382,7 @@ static void copy_locked(struct ph_state_copy *copy, struct ph_copied_journal *jo
     journal->error = error;
     /* Without its hub nobody writes a lost journal again. */
     journal->due |= rc && (journal->news || !(is_lost || has_successor_locked(journal)));
+    return is_new;
 }
 
 /* Returns the descriptor or -errno. Releases the lock meanwhile. */
@@ -427,10 +428,9 @@ static void copy_due_locked(struct ph_state_copy *copy)
     for (struct ph_copied_journal *at = copy->configuration->next; at && !copy->abandoned;
          at = at->next)
         if (at->due) {
-            copy_locked(copy, at);
+            behind |= copy_locked(copy, at);
             behind |= at->due && at->error.code;
         }
-    behind |= copy->configuration->due; /* the folder may be new, and lack the first journals */
     if (has_list && (behind || copy->abandoned))
         copy->configuration->due = true;
     else if (has_list)

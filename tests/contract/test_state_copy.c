@@ -213,6 +213,38 @@ static void rewritten_journal_is_copied_in_the_same_round(void **state)
     assert_int_equal(atomic_load(&failures), 0);
 }
 
+/* A list that is saved again during each round is copied all the same. */
+static void new_save_does_not_hold_the_list_back(void **state)
+{
+    (void)state;
+    struct ph_state_copy *copy = start_patient("n7");
+    struct ph_copied_journal *first = ph_state_copy_add(copy, "a", any_file, count_news, NULL);
+    assert_true(eventually(exists, (char[]){"n7/hub-a.journal"}, SOON_MS));
+    int held_b = hold("n7/hub-b.journal.new"), held_a = hold("n7/hub-a.journal.new");
+    assert_int_equal(close(open("configuration", O_WRONLY | O_CREAT | O_CLOEXEC, 0600)), 0);
+    ph_state_copy_note_configuration(copy);
+    struct ph_copied_journal *second = ph_state_copy_add(copy, "b", any_file, count_news, NULL);
+    assert_true(eventually(is_awaited, &held_b, SOON_MS));
+    for (unsigned round = 0; round < 2; round++) { /* the first may have found the folder new */
+        ph_state_copy_note_configuration(copy);
+        ph_state_copy_note_change(first, any_file);
+        assert_int_equal(close(held_b), 0);
+        assert_true(eventually(is_awaited, &held_a, SOON_MS));
+        held_b = hold("n7/hub-b.journal.new");
+        ph_state_copy_note_change(second, any_file);
+        assert_int_equal(close(held_a), 0);
+        assert_true(eventually(is_awaited, &held_b, SOON_MS));
+        held_a = hold("n7/hub-a.journal.new");
+    }
+    assert_int_equal(access("n7/configuration", F_OK), 0);
+    assert_int_equal(close(held_a), 0);
+    assert_int_equal(close(held_b), 0);
+    ph_state_copy_remove(first);
+    ph_state_copy_remove(second);
+    ph_state_copy_end(copy, NULL);
+    assert_int_equal(unlink("configuration"), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -222,6 +254,7 @@ int main(void)
         cmocka_unit_test(end_does_not_wait_for_a_hanging_copy),
         cmocka_unit_test(rewritten_journal_is_not_reported),
         cmocka_unit_test(rewritten_journal_is_copied_in_the_same_round),
+        cmocka_unit_test(new_save_does_not_hold_the_list_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
