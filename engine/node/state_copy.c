@@ -398,8 +398,16 @@ static int open_list_locked(struct ph_state_copy *copy)
     return fd;
 }
 
-/* The list has no hub, so all hubs get its news; one that is due, with its own next copy. Releases
- * the lock meanwhile. */
+/* The list has no hub, so all hubs get its news; one that is due, with its own next copy. */
+static void tell_of_list_locked(struct ph_copied_journal *list, const struct ph_error *error)
+{
+    list->error = *error;
+    for (struct ph_copied_journal *at = list->next; at; at = at->next)
+        if (!at->due)
+            tell_locked(at, error);
+}
+
+/* Releases the lock meanwhile. */
 static void copy_list_locked(struct ph_state_copy *copy, int fd)
 {
     struct ph_copied_journal *list = copy->configuration;
@@ -412,11 +420,8 @@ static void copy_list_locked(struct ph_state_copy *copy, int fd)
     if (rc == 0 && fd >= 0 && !is_new)
         rc = put_file(copy->to, list->name, NULL, fd, &error);
     end_work(copy, is_new);
-    list->error = error;
     list->due |= rc || is_new;
-    for (struct ph_copied_journal *at = list->next; at; at = at->next)
-        if (!at->due)
-            tell_locked(at, &error);
+    tell_of_list_locked(list, &error);
 }
 
 /* A restored list that is newer than a journal would pass edits off as applied. So it is opened
@@ -424,12 +429,17 @@ static void copy_list_locked(struct ph_state_copy *copy, int fd)
 static void copy_due_locked(struct ph_state_copy *copy)
 {
     bool has_list = copy->configuration->due, behind = false;
+    struct ph_error held = {0}; /* by a stopped hub, which has no events of its own */
     int fd = has_list ? open_list_locked(copy) : -1;
     for (struct ph_copied_journal *at = copy->configuration->next; at && !copy->abandoned;
          at = at->next)
         if (at->due) {
             behind |= copy_locked(copy, at);
             behind |= at->due && at->error.code;
+            if (at->due && at->error.code && !at->news)
+                ph_error_set(&held, at->error.code,
+                             "the list of configured children waits for a stopped hub: %s",
+                             at->error.text);
         }
     if (has_list && (behind || copy->abandoned))
         copy->configuration->due = true;
@@ -437,6 +447,8 @@ static void copy_due_locked(struct ph_state_copy *copy)
         copy_list_locked(copy, fd);
     if (fd < 0)
         return;
+    if (held.code)
+        tell_of_list_locked(copy->configuration, &held);
     pthread_mutex_unlock(&copy->lock);
     close(fd);
     pthread_mutex_lock(&copy->lock);

@@ -44,7 +44,7 @@ void ph_state_copy_end(struct ph_state_copy *, struct ph_error *);
 typedef void (*ph_copy_news_fn)(void *arg, enum ph_copy_news, const char *text);
 
 /* The file `configuration` is copied, too, if there is one, but never ahead of a journal. Its
- * failures are news for all journals. */
+ * failures are news for all journals, and so is a removed journal that holds it back. */
 void ph_state_copy_note_configuration(struct ph_state_copy *);
 
 /* The journal of that hub is copied from now on, the first time at once. Before the hub writes to

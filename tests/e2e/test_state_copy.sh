@@ -220,4 +220,18 @@ eventually has_event copy_failed "$copy/configuration"
 rmdir "$copy/configuration.new"
 eventually has_event copy_kept again
 has default/added "$copy/configuration"
+
+# A stopped hub cannot say that its copy fails and holds the list back, so the other hubs do.
+expect_code 0 attach 'hub create b'
+eventually test -e "$copy/hub-b.journal"
+eventually mkdir "$copy/hub-b.journal.new"
+expect_code 0 attach 'use b' 'start late module=counter' 'use default' 'hub stop b'
+echo 'start held module=counter' >>"$DIR/conf"
+expect_code 0 attach reload
+eventually has_event copy_failed "configured children waits for a stopped hub: $copy/hub-b.journal"
+expect_code 1 grep default/held "$copy/configuration"
+rmdir "$copy/hub-b.journal.new"
+eventually grep -q default/held "$copy/configuration"
+copy_works() { "$PROCHUB" attach -o json -e stats | grep -q '"journal_copy_failed":0'; }
+eventually copy_works
 end_by TERM
