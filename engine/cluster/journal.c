@@ -42,6 +42,11 @@ enum {
 /* Kinds of records. The numbers are fixed. */
 enum { RECORD_INTENTS = 0, RECORD_HUB = 1, RECORD_OPTIONS = 2, RECORD_PAST = 3, RECORD_HEIRS = 4 };
 
+bool ph_journal_is_of_intents(const struct ph_text *record)
+{
+    return record->length && record->data[0] == RECORD_INTENTS; /* packed as one byte */
+}
+
 /* ---- Calls of the port ----------------------------------------------------------------------- */
 
 static void call(struct ph_hub *hub, enum ph_journal_verb verb, struct ph_text *record)

@@ -92,6 +92,9 @@ struct ph_journal {
 void ph_journal_begin(struct ph_hub *, bool on);
 void ph_journal_fini(struct ph_journal *);
 
+/* Does the record say what is wanted of children? Any thread. */
+bool ph_journal_is_of_intents(const struct ph_text *record);
+
 /* The intent of that entry has changed. */
 void ph_journal_note(struct ph_hub *, struct ph_entry *);
 /* Are all changes up to that number on the disk? Also true if waiting is pointless, because the

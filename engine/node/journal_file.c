@@ -129,6 +129,29 @@ static void tell(const struct ph_journal_reader *reader, enum ph_journal_flaw fl
     reader->flaw(reader->arg, flaw, bytes, text);
 }
 
+int ph_journal_find(const char *path, bool (*test)(const struct ph_text *record))
+{
+    struct ph_journal_scan scan;
+    struct stat status;
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return -errno;
+    int rc = fstat(fd, &status) < 0 ? -errno : 0;
+    uint64_t size = rc ? 0 : (uint64_t)status.st_size, place;
+    ph_journal_scan_init(&scan, fd, sizeof magic, size);
+    while (rc == 0 && scan.at < size) {
+        struct ph_text record = PH_TEXT_INIT;
+        enum ph_journal_found found = ph_journal_scan_next(&scan, &record, &place);
+        rc = found == PH_FOUND_RECORD || found == PH_FOUND_MENDED ? test(&record) : scan.code;
+        ph_text_fini(&record);
+        if (found == PH_FOUND_TAIL)
+            break;
+    }
+    ph_journal_scan_fini(&scan);
+    close(fd);
+    return rc;
+}
+
 static int copy_tail(const struct ph_journal_file *file, uint64_t size, const char *path)
 {
     char piece[65536];

@@ -70,6 +70,9 @@ void ph_journal_file_stamp(const struct ph_journal_file *, struct ph_journal_sta
 /* Any thread. */
 bool ph_journal_matches_stamp(int fd, const struct ph_journal_stamp *);
 
+/* Only reads. Returns 1 if the journal has a record that passes the test, 0, or an error. */
+int ph_journal_find(const char *path, bool (*test)(const struct ph_text *record));
+
 /* Syncs the directory of a path, without which a new name may be lost in a crash. Returns 0 or
  * -errno. */
 PH_MUST_CHECK int ph_journal_sync_directory(const char *path);

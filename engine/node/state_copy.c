@@ -15,6 +15,7 @@
 #include "engine/base/text.h"
 #include "engine/base/thread.h"
 #include "engine/base/waiter.h"
+#include "engine/cluster/journal.h"
 
 enum { PAUSE_MS_MIN = 1000, PAUSE_MS_MAX = 60000, PAUSE_FACTOR = 10 };
 enum { ORIGIN_BYTES = 64, PIECE_BYTES = 1 << 24, COMPARED_BYTES = 1 << 16 };
@@ -233,10 +234,13 @@ static void free_journal(struct ph_copied_journal *journal)
     ph_free(journal);
 }
 
+/* A copy without children, like that of the journal which was emptied last time, does not replace
+ * the kept one. One that cannot be read may have some. */
 static int keep_handed_over(const char *dir, const char *name)
 {
     char *path = path_of(dir, name, ""), *kept = path_of(dir, name, ".handed-over");
-    int rc = rename(path, kept) < 0 && errno != ENOENT ? -errno : 0;
+    bool stays = access(kept, F_OK) == 0 && ph_journal_find(path, ph_journal_is_of_intents) == 0;
+    int rc = !stays && rename(path, kept) < 0 && errno != ENOENT ? -errno : 0;
     ph_free(kept);
     ph_free(path);
     return rc;

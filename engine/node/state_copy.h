@@ -13,7 +13,8 @@
  * which its writer gave last is not copied.
  *
  * When a journal was emptied, the copies of the nodes that have its children may be late or fail.
- * So its former copy gets the ending .handed-over, and stays until the next time.
+ * So its former copy gets the ending .handed-over, and stays until a later one with children gets
+ * it.
  */
 #ifndef PH_ENGINE_NODE_STATE_COPY_H
 #define PH_ENGINE_NODE_STATE_COPY_H

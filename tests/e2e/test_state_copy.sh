@@ -179,7 +179,17 @@ expect_code 0 on n1 'wait nodes = 2' 'wait settled = true'
 eventually is_copied
 LAST=$first end_by TERM
 expect_code 0 is_copied
-end_by KILL
+
+# That holds after a second handover, too, before which no copy with the children was made.
+heir=$LAST
+mv "$DIR/mount" "$DIR/away"
+node n1 --state "$state" --state-copy "$DIR/mount" --listen 'tcp://127.0.0.1:*'
+expect_code 0 on n1 'wait nodes = 2' 'wait settled = true'
+eventually grep -q "cannot make $copy" "$DIR/n1.log"
+mv "$DIR/away" "$DIR/mount"
+end_by TERM
+expect_code 0 is_copied
+LAST=$heir end_by KILL
 expect_code 0 cp "$copy/hub-default.journal.handed-over" "$state/hub-default.journal"
 begin
 expect_code 0 on n1 'wait count(where state = running) = 3'
