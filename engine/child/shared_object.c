@@ -121,6 +121,19 @@ static bool has_new_thread(const struct ph_text *before)
     return found;
 }
 
+/* Of an object that was just opened. The libraries that it has brought along follow it in the
+ * loader's list. One constructor is that of the compiler's start files. */
+static bool may_have_run_code(void *handle)
+{
+    const struct link_map *map;
+    if (dlinfo(handle, RTLD_DI_LINKMAP, (void *)&map) != 0 || map->l_next)
+        return true;
+    const ElfW(Dyn) *at = map->l_ld;
+    while (at->d_tag != DT_NULL && at->d_tag != DT_INIT_ARRAYSZ)
+        at++;
+    return at->d_tag == DT_NULL || at->d_un.d_val != sizeof(ElfW(Addr));
+}
+
 /* ---- Opening --------------------------------------------------------------------------------- */
 
 /* A new thread inherits the name of this one, which must not make it pass for one of the node. */
@@ -144,8 +157,8 @@ int ph_shared_object_open(const char *path, struct ph_shared_object *object, str
     ph_text_printf(&place, "%s%s", strchr(path, '/') ? "" : "./", path);
     list_threads(&threads);
     object->handle = open_under_other_name(ph_text_str(&place));
-    if (object->handle)
-        object->stays = has_new_thread(&threads);
+    if (object->handle) /* other code may have started the thread */
+        object->stays = may_have_run_code(object->handle) && has_new_thread(&threads);
     else
         rc = ph_error_set(error, PH_EFAILED, "cannot load a module: %s", dlerror());
     ph_text_fini(&place);
