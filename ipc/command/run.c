@@ -570,6 +570,7 @@ static int replace_and_run(struct ph_run *run, struct place *place,
 {
     struct ph_script_error error = {.line = 1, .column = 1};
     struct ph_replaced replaced;
+    place->shown = false;
     int rc = ph_statement_replace(statement, run->variables, &replaced, &error);
     if (rc)
         return note_use(run, statement, say(run, place, rc, &error));

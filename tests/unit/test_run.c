@@ -247,6 +247,9 @@ static void carets_show_the_place(void **state)
     assert_string_equal(ph_text_str(&bench->notes),
                         "s:1:6: usage: the quote ' is not closed before the end of the line\n"
                         "  stop 'a\n       ^\n");
+    ph_text_clear(&bench->notes);
+    assert_int_equal(run_text(bench, "try stop missing\necho $unset"), 2);
+    assert_non_null(strstr(ph_text_str(&bench->notes), "  echo $unset\n       ^\n"));
     end_bench(bench);
 }
 
