@@ -4,6 +4,7 @@ add_library(ph_mesh STATIC
   link/mesh_hello.c
   link/mesh_links.c
   link/mesh_stream.c
+  link/named_host.c
   link/wire.c
 )
 target_link_libraries(ph_mesh PUBLIC ph_engine)
@@ -122,6 +123,7 @@ add_library(ph_ipc STATIC
   link/link_zmq.c
   link/link_errors.c
   link/link_notes.c
+  link/link_probe.c
   link/links.c
   link/links_port.c
   link/lookups.c

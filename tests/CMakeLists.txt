@@ -472,6 +472,7 @@ if(NOT PH_SANITIZE STREQUAL "thread")
   ph_scaled(accept cluster_stack)
   ph_scaled(accept cluster_hubs)
   ph_scaled(accept hosts)
+  ph_scaled(accept host_groups)
   ph_scaled(accept host_names)
   ph_scaled(accept host_faults)
   ph_scaled(accept host_nat)
@@ -556,6 +557,7 @@ ph_test(unit links ph_simwire)
 ph_test(unit keys ph_ipc)
 ph_test(unit link_guard ph_ipc)
 ph_test(unit link_notes ph_ipc)
+ph_test(unit named_host ph_ipc)
 
 # One contract for all that carries links. libzmq does not run under ThreadSanitizer: it reports the
 # library's own synchronisation as races.

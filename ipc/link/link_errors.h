@@ -8,6 +8,7 @@
 struct ph_link_error {
     char endpoint[PH_ENDPOINT_MAX + 1];
     char text[2 * PH_ENDPOINT_MAX];
+    uint64_t until_ms; /* a reason that lasts is told again before that */
 };
 
 struct ph_link_errors {
@@ -16,6 +17,7 @@ struct ph_link_errors {
 };
 
 /* Replaces the text of the endpoint; "" removes it. A full list drops its oldest one. */
-void ph_link_errors_set(struct ph_link_errors *, const char *endpoint, const char *text);
+void ph_link_errors_set(struct ph_link_errors *, const char *endpoint, const char *text,
+                        uint64_t now_ms);
 
 #endif

@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
-#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/epoll.h>
@@ -22,8 +21,9 @@
 #include "ipc/link/link_curve.h"
 #include "ipc/link/link_guard.h"
 #include "ipc/link/link_listen.h"
+#include "ipc/link/link_probe.h"
 #include "ipc/link/link_socket.h"
-#include "ipc/link/lookups.h"
+#include "ipc/link/named_host.h"
 
 enum {
     FRAME_BYTES_MAX = 128 * 1024, /* largest part; the frames of the mesh are shorter */
@@ -32,7 +32,6 @@ enum {
     SOCKETS_MAX = 4096, /* each channel needs three */
     FRAMES_PER_WAIT = 256,
     EVENTS_PER_WAIT = 32,
-    PROBE_MS = 3,            /* longest wait for the result of a probe */
     PROBE_AGAIN_MS = 2,      /* first pause between two probes; it doubles */
     PROBE_AGAIN_MAX_MS = 64, /* last pause; later the retries of libzmq tell */
     RECONNECT_MS = 100,      /* first pause of libzmq between two attempts; it doubles */
@@ -61,21 +60,10 @@ enum {
     (ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL)
 #define HANDSHAKE_FAILURES (BROKEN_HANDSHAKE | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH)
 
-/* An endpoint with the name of a host. Its addresses are tried in turn, and looked up again after
- * the last one: the host may have moved. */
-struct named {
-    char endpoint[PH_ENDPOINT_MAX + 1];
-    struct ph_addresses addresses;
-    unsigned next;    /* the one that is tried after the present one */
-    bool asked;       /* the answer has not come yet */
-    bool reached;     /* the channel was connected to the present one */
-    uint64_t look_ms; /* earliest time of the next lookup */
-};
-
 struct channel {
     uint32_t number;
-    struct ph_endpoint address; /* length 0: not known yet */
-    struct named *named;        /* NULL: the endpoint has a numeric address */
+    struct ph_endpoint address;  /* length 0: not known yet */
+    struct ph_named_host *named; /* NULL: the endpoint has a numeric address */
     void *dealer, *monitor;
     bool fresh;                  /* its monitor was not read yet, and signals nothing before that */
     uint64_t probe_ms, pause_ms; /* probe_ms: time of the next probe; 0: none */
@@ -99,7 +87,8 @@ struct carrier {
     bool probing;      /* a channel has a probe_ms */
     unsigned monitors; /* created so far, for their names */
     struct ph_lookups *lookups; /* NULL: no name was looked up yet */
-    struct channel *channels;   /* sorted by number */
+    struct ph_known_hosts known;
+    struct channel *channels; /* sorted by number */
     size_t count, room;
 };
 
@@ -207,6 +196,7 @@ static void zmq_transport_stop(void *transport)
         ph_free(carrier->channels[i].named);
     }
     ph_lookups_close(carrier->lookups);
+    ph_known_hosts_fini(&carrier->known);
     if (carrier->accepts)
         zmq_close(carrier->accepts);
     if (carrier->router)
@@ -300,7 +290,7 @@ static struct channel *find_channel(struct carrier *carrier, uint32_t number)
 /* Has the host of the channel looked up, at most once a second. */
 static void look_up(struct carrier *carrier, struct channel *channel)
 {
-    struct named *named = channel->named;
+    struct ph_named_host *named = channel->named;
     if (named->asked || ph_now_ms() < named->look_ms)
         return;
     if (!carrier->lookups) {
@@ -313,14 +303,19 @@ static void look_up(struct carrier *carrier, struct channel *channel)
     ph_lookups_ask(carrier->lookups, channel->number, named->endpoint);
 }
 
-/* Sets the next address of the host; length 0: all were tried. */
-static void take_address(struct channel *channel)
+/* With keys the node would refuse itself, and could not tell that from a wrong key. Without them
+ * the mesh finds it out. */
+static bool leads_here(const struct carrier *carrier, const struct ph_endpoint *address)
 {
-    struct named *named = channel->named;
-    bool left = named->next < named->addresses.count;
-    channel->address =
-        left ? named->addresses.list[named->next++] : (struct ph_endpoint){.length = 0};
-    named->reached = false;
+    return carrier->curve.keys && address->length && ph_probe_is_own(address, carrier->listener);
+}
+
+/* Sets the next address of the host; length 0: all were tried. */
+static void take_address(const struct carrier *carrier, struct channel *channel)
+{
+    do
+        channel->address = ph_named_host_next(channel->named);
+    while (leads_here(carrier, &channel->address));
     channel->probe_ms = channel->pause_ms = 0;
 }
 
@@ -350,6 +345,8 @@ static void connect_channel(struct carrier *carrier, struct channel *channel)
         look_up(carrier, channel);
         return;
     }
+    if (!channel->named && leads_here(carrier, &channel->address))
+        return;
     ph_endpoint_format(&channel->address, endpoint);
     snprintf(name, sizeof name, "inproc://monitor-%u", carrier->monitors++);
     channel->dealer = zmq_socket(carrier->context, ZMQ_DEALER);
@@ -359,7 +356,8 @@ static void connect_channel(struct carrier *carrier, struct channel *channel)
     ph_socket_set(channel->dealer, ZMQ_IMMEDIATE, 1);
     ph_socket_set(channel->dealer, ZMQ_RECONNECT_IVL, RECONNECT_MS);
     ph_socket_set(channel->dealer, ZMQ_RECONNECT_IVL_MAX, 2000);
-    ph_socket_set(channel->dealer, ZMQ_CONNECT_TIMEOUT, 3000);
+    ph_socket_set(channel->dealer, ZMQ_CONNECT_TIMEOUT,
+                  channel->named ? ph_named_host_connect_ms(channel->named) : PH_CONNECT_MS);
     ph_socket_set(channel->dealer, ZMQ_TCP_MAXRT, UNACKNOWLEDGED_MS);
     int events = ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_DISCONNECTED |
                  ZMQ_EVENT_CONNECT_RETRIED | ZMQ_EVENT_CLOSED | HANDSHAKE_FAILURES;
@@ -385,9 +383,9 @@ static void zmq_transport_open(void *transport, uint32_t number, const char *end
     if (!numeric && !ph_endpoint_split(endpoint, host, port))
         return;
     if (!numeric) {
-        channel.named = ph_alloc(sizeof *channel.named);
-        memcpy(channel.named->endpoint, endpoint, strnlen(endpoint, PH_ENDPOINT_MAX));
-        channel.address.length = 0;
+        channel.named = ph_named_host_create(&carrier->known, endpoint);
+        take_address(carrier, &channel);
+        look_up(carrier, &channel);
     }
     if (carrier->count == carrier->room) {
         carrier->room = carrier->room ? 2 * carrier->room : 16;
@@ -409,6 +407,14 @@ static void zmq_transport_close(void *transport, uint32_t number)
     size_t after = carrier->count - (size_t)(channel - carrier->channels) - 1;
     memmove(channel, channel + 1, after * sizeof *channel);
     carrier->count--;
+}
+
+/* The name may have led to another node for a while, which keeps the connection open. */
+static void zmq_transport_doubt(void *transport, uint32_t number)
+{
+    struct channel *channel = find_channel(transport, number);
+    if (channel && channel->named && channel->named->reached)
+        look_up(transport, channel);
 }
 
 /* A frame may answer a node that has just returned, and has reached all others already. If this one
@@ -440,33 +446,6 @@ static void zmq_transport_transmit(void *transport, uint32_t number, const void 
 }
 
 /* ---- Waiting -------------------------------------------------------------------------------- */
-
-/* Result of a connect in progress, after a short wait; 0: not known yet, or connected. */
-static int connect_error(int fd)
-{
-    struct pollfd polled = {.fd = fd, .events = POLLOUT};
-    int error = 0;
-    socklen_t size = sizeof error;
-    if (poll(&polled, 1, PROBE_MS) == 1)
-        getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size);
-    return error;
-}
-
-/* Does nothing listen at the address? True only if that is certain at once. */
-static bool is_refused(const struct ph_endpoint *address)
-{
-    int fd = socket(address->address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0)
-        return false;
-    const struct linger abort = {.l_onoff = 1};
-    int rc = setsockopt(fd, SOL_SOCKET, SO_LINGER, &abort, sizeof abort);
-    (void)rc;
-    int error = 0;
-    if (connect(fd, (const struct sockaddr *)&address->address, address->length) < 0)
-        error = errno == EINPROGRESS ? connect_error(fd) : errno;
-    close(fd);
-    return error == ECONNREFUSED;
-}
 
 /* Accepts and closes one waiting connection for which there is no descriptor. Otherwise libzmq
  * would try to accept it again and again without a pause. The spare descriptor makes room for
@@ -521,7 +500,7 @@ static void probe(struct carrier *carrier, struct ph_mesh *mesh, struct channel 
 {
     uint64_t now_ms = ph_now_ms();
     bool again = channel->pause_ms && channel->pause_ms <= PROBE_AGAIN_MAX_MS;
-    bool refused = is_refused(&channel->address);
+    bool refused = ph_probe_is_refused(&channel->address);
     channel->probe_ms = again && !refused ? now_ms + channel->pause_ms : 0;
     channel->pause_ms = channel->probe_ms ? 2 * channel->pause_ms : 0;
     carrier->probing |= channel->probe_ms != 0;
@@ -557,9 +536,10 @@ static int next_probe(const struct carrier *carrier)
     return next_ms;
 }
 
-/* One text for both, because a node without keys often hangs up before it is recognised as one. */
+/* A handshake that ends without a word looks the same for each of these reasons. */
 static const char no_key_fits[] =
-    "none of the allowed keys is that of the node there, or it has no keys";
+    "none of the allowed keys is that of the node there, or it has no keys, or hangs";
+static const char has_keys[] = "the node there has keys and this one has none, or it hangs";
 
 /* Hangs up, and says why. The first frame after a pause connects again. */
 static void try_later(struct carrier *carrier, struct ph_mesh *mesh, struct channel *channel,
@@ -568,9 +548,9 @@ static void try_later(struct carrier *carrier, struct ph_mesh *mesh, struct chan
     hang_up(carrier, channel, 0);
     channel->again_ms = ph_now_ms() + KEYS_AGAIN_MS;
     channel->keys_version = keys_version(carrier);
-    ph_mesh_explain(mesh, channel->number, why);
+    ph_mesh_explain(mesh, channel->number, why, false);
     if (channel->named)
-        take_address(channel);
+        take_address(carrier, channel);
 }
 
 /* A node whose key is not the expected one ends the handshake without a word, so the next key is
@@ -588,23 +568,25 @@ static void try_next_key(struct carrier *carrier, struct ph_mesh *mesh, struct c
     connect_channel(carrier, channel);
 }
 
-/* The host cannot be reached at the present address. One that was connected there a moment ago gets
- * another chance: its node may have restarted, or ended, which the probe finds out. Returns whether
- * another address is tried instead. */
-static bool try_next_address(struct carrier *carrier, struct ph_mesh *mesh, struct channel *channel)
+/* The channel has no connection. A host goes on to its next address, but from one that it has
+ * reached only after a new attempt has `failed`: its node may have restarted, or ended, which the
+ * probe finds out. */
+static void note_unconnected(struct carrier *carrier, struct ph_mesh *mesh, struct channel *channel,
+                             bool failed)
 {
-    if (!channel->named)
-        return false;
-    if (channel->named->reached) {
-        channel->named->reached = false;
-        return false;
-    }
+    uint32_t number = channel->number;
+    bool probes = !channel->named || channel->named->reached;
+    bool goes_on = channel->named && (failed || !channel->named->reached);
+    if (probes)
+        probe(carrier, mesh, channel); /* may close channels */
+    channel = goes_on ? find_channel(carrier, number) : NULL;
+    if (!channel)
+        return;
     hang_up(carrier, channel, 0);
-    take_address(channel);
+    take_address(carrier, channel);
     if (!channel->address.length)
-        ph_mesh_explain(mesh, channel->number, "no address of that host answers");
+        ph_mesh_explain(mesh, number, "no address of that host answers", true);
     connect_channel(carrier, channel);
-    return true;
 }
 
 struct answering {
@@ -615,17 +597,25 @@ struct answering {
 static void take_addresses(void *arg, uint32_t number, const struct ph_addresses *addresses)
 {
     const struct answering *answering = arg;
-    struct channel *channel = find_channel(answering->carrier, number);
+    struct carrier *carrier = answering->carrier;
+    struct channel *channel = find_channel(carrier, number);
     if (!channel)
         return;
-    channel->named->addresses = *addresses;
-    channel->named->next = 0;
-    channel->named->asked = false;
-    take_address(channel);
-    if (addresses->count)
-        connect_channel(answering->carrier, channel);
-    else
-        ph_mesh_explain(answering->mesh, number, addresses->why);
+    if (!addresses->count)
+        ph_mesh_explain(answering->mesh, number, addresses->why, false);
+    if (!ph_named_host_learn(channel->named, addresses, &channel->address)) {
+        hang_up(carrier, channel, 0);
+        take_address(carrier, channel);
+        if (channel->address.length)
+            connect_channel(carrier, channel);
+        else if (addresses->count)
+            ph_mesh_explain(answering->mesh, number, "that is this node itself", true);
+    }
+    for (unsigned i = 0; addresses->count > 1 && i < addresses->count; i++) {
+        char endpoint[PH_ENDPOINT_MAX + 1];
+        ph_endpoint_format(&addresses->list[i], endpoint);
+        ph_mesh_resolved(answering->mesh, number, endpoint, ph_now_ms());
+    }
 }
 
 /* Returns the milliseconds until the next look at the lookups; -1: there are none. */
@@ -639,7 +629,7 @@ static const char *refusal_text(const struct carrier *carrier, unsigned event)
 {
     if (event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH)
         return "the node there does not allow the key of this one";
-    return carrier->curve.keys ? no_key_fits : "the node there has no keys, or this one has none";
+    return carrier->curve.keys ? no_key_fits : has_keys;
 }
 
 static void take_events(struct carrier *carrier, struct ph_mesh *mesh, uint32_t number)
@@ -648,12 +638,14 @@ static void take_events(struct carrier *carrier, struct ph_mesh *mesh, uint32_t 
     if (!channel || !channel->monitor)
         return;
     unsigned last = 0, failure = 0;
+    bool failed = false;
     int value;
     for (unsigned event; (event = ph_socket_next_event(channel->monitor, &value)); last = event) {
         if (event == ZMQ_EVENT_DISCONNECTED)
             channel->pause_ms = PROBE_AGAIN_MS;
         if (event & HANDSHAKE_FAILURES)
             failure = event;
+        failed = event == ZMQ_EVENT_CLOSED || (failed && event != ZMQ_EVENT_HANDSHAKE_SUCCEEDED);
         channel->retry_ms = event == ZMQ_EVENT_CONNECT_RETRIED ? ph_now_ms() + (unsigned)value : 0;
     }
     if (!last)
@@ -667,14 +659,15 @@ static void take_events(struct carrier *carrier, struct ph_mesh *mesh, uint32_t 
         try_later(carrier, mesh, channel, refusal_text(carrier, failure));
         return;
     }
+    if (failure)
+        ph_mesh_explain(mesh, number, has_keys, false);
     ph_socket_refresh(channel->dealer);
     if (last != ZMQ_EVENT_HANDSHAKE_SUCCEEDED) {
-        if (!try_next_address(carrier, mesh, channel))
-            probe(carrier, mesh, channel);
+        note_unconnected(carrier, mesh, channel, failed);
         return;
     }
     if (channel->named)
-        channel->named->reached = true;
+        ph_named_host_reached(channel->named, &carrier->known, &channel->address);
     channel->probe_ms = channel->pause_ms = 0;
     ph_mesh_connected(mesh, number, ph_now_ms());
 }
@@ -781,6 +774,7 @@ const struct ph_transport *ph_link_zmq(void)
         .check = zmq_transport_check,
         .open = zmq_transport_open,
         .close = zmq_transport_close,
+        .doubt = zmq_transport_doubt,
         .transmit = zmq_transport_transmit,
         .wait = zmq_transport_wait,
         .listener = zmq_transport_listener,

@@ -74,6 +74,13 @@ static void mesh_close(void *context, uint32_t channel)
     links->transport->close(links->carrier, channel);
 }
 
+static void mesh_doubt(void *context, uint32_t channel)
+{
+    struct ph_links *links = context;
+    if (links->transport->doubt)
+        links->transport->doubt(links->carrier, channel);
+}
+
 static void mesh_transmit(void *context, uint32_t channel, const void *bytes, size_t length)
 {
     struct ph_links *links = context;
@@ -142,10 +149,11 @@ static void mesh_frame(void *context, uint64_t peer, const char *hub, size_t hub
 static void mesh_error(void *context, const char *endpoint, const char *text, bool usual)
 {
     struct ph_links *links = context;
+    uint64_t now_ms = ph_now_ms();
     if (!usual)
-        ph_link_notes_add(&links->notes, endpoint, text, ph_now_ms());
+        ph_link_notes_add(&links->notes, endpoint, text, now_ms);
     pthread_mutex_lock(&links->lock);
-    ph_link_errors_set(&links->errors, endpoint, text);
+    ph_link_errors_set(&links->errors, endpoint, text, now_ms);
     pthread_mutex_unlock(&links->lock);
 }
 
@@ -162,6 +170,7 @@ static void mesh_name_conflict(void *context, const char *name, const char *endp
 static const struct ph_mesh_port mesh_port = {
     .open = mesh_open,
     .close = mesh_close,
+    .doubt = mesh_doubt,
     .transmit = mesh_transmit,
     .peer_up = mesh_peer_up,
     .peer_down = mesh_peer_down,
@@ -607,7 +616,8 @@ void ph_links_each_error(struct ph_links *links,
     pthread_mutex_unlock(&links->lock);
     for (size_t i = 0; i < copy->count; i++) {
         const struct ph_link_error *error = &copy->list[i];
-        if (!is_outdated(links, error->text) && !fn(arg, error->endpoint, error->text))
+        if (ph_now_ms() < error->until_ms && !is_outdated(links, error->text) &&
+            !fn(arg, error->endpoint, error->text))
             break;
     }
     ph_free(copy);

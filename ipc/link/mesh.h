@@ -30,6 +30,7 @@
 #include "engine/base/limits.h"
 #include "engine/base/text.h"
 #include "engine/node/link_port.h"
+#include "ipc/link/mesh_stats.h"
 
 enum {
     PH_MESH_PEERS_MAX = 4 * PH_MEMBERS_MAX,
@@ -45,6 +46,8 @@ struct ph_mesh_port {
      * the node that is probably there; "": unknown. */
     void (*open)(void *context, uint32_t channel, const char *endpoint, const char *name);
     void (*close)(void *context, uint32_t channel);
+    /* Hellos on the channel go unanswered: it may not lead where its endpoint says. May be NULL. */
+    void (*doubt)(void *context, uint32_t channel);
     /* Sends the frame or drops it, but never waits. Copies the bytes. */
     void (*transmit)(void *context, uint32_t channel, const void *bytes, size_t length);
     void (*peer_up)(void *context, const struct ph_peer *);
@@ -114,7 +117,10 @@ void ph_mesh_refuse_key(struct ph_mesh *, const char *address, const char *key);
 /* The transport has found that nothing listens at the channel's endpoint. */
 void ph_mesh_refused(struct ph_mesh *, uint32_t channel, uint64_t now_ms);
 /* Tells the operator why the transport cannot reach the channel's endpoint. */
-void ph_mesh_explain(struct ph_mesh *, uint32_t channel, const char *text);
+void ph_mesh_explain(struct ph_mesh *, uint32_t channel, const char *text, bool usual);
+/* The name in the channel's endpoint has this address among others. Each address of a seed is
+ * called for a while, because the name may stand for several nodes. */
+void ph_mesh_resolved(struct ph_mesh *, uint32_t channel, const char *endpoint, uint64_t now_ms);
 
 /* The transport has connected the channel, for the first time or again. Sends a hello, and what is
  * not acknowledged, at once instead of at the next retry. */
@@ -153,46 +159,8 @@ void ph_mesh_call_every(struct ph_mesh *, uint64_t ms);
 void ph_mesh_each_peer(const struct ph_mesh *, bool (*fn)(void *arg, const struct ph_peer *),
                        void *arg);
 
-/* Why a frame was dropped. */
-#define PH_MESH_REFUSAL_MAP(X)                                                                \
-    X(MALFORMED, "malformed") /* no header, or an invalid body */                             \
-    X(VERSION, "version")     /* another version of the protocol */                           \
-    X(CHECKSUM, "checksum")                                                                   \
-    X(UNVERIFIED, "stranger") /* there is no session with its source */                       \
-    X(NONCE, "nonce")         /* for another incarnation of this node */                      \
-    X(SESSION, "session")     /* for another session, or one that is not open yet */          \
-    X(WINDOW, "window")       /* more than may be in flight */                                \
-    X(GAP, "gap")             /* an earlier frame is missing; both are sent again */          \
-    X(DUPLICATE, "duplicate")                                                                 \
-    X(TOKEN, "token") /* does not answer a token of this node */                              \
-    X(OWN, "own")     /* sent by this node, or with its endpoint */                           \
-    X(CLUSTER, "cluster")                                                                     \
-    X(NAME_CONFLICT, "clash")                                                                 \
-    X(LIMIT, "limit")         /* too many peers, unverified peers or bytes */                 \
-    X(KEY, "key")             /* the sender's key may not link, or belongs to another name */ \
-    X(HANDSHAKE, "handshake") /* a connection ended before its handshake was complete */
-
-enum ph_mesh_refusal {
-#define PH_MESH_REFUSAL_ENUM(name, text) PH_MESH_##name,
-    PH_MESH_REFUSAL_MAP(PH_MESH_REFUSAL_ENUM)
-#undef PH_MESH_REFUSAL_ENUM
-        PH_MESH_REFUSALS,
-};
-
 /* The transport has closed that many connections for that reason. */
 void ph_mesh_cut_off(struct ph_mesh *, enum ph_mesh_refusal, uint64_t connections);
-
-const char *ph_mesh_refusal_name(enum ph_mesh_refusal);
-
-struct ph_mesh_stats {
-    uint64_t bytes_in, bytes_out, frames_in, frames_out;
-    uint64_t messages_in, messages_out; /* whole stream messages and heartbeats */
-    uint64_t retransmits;               /* frames that were sent again */
-    uint64_t refused[PH_MESH_REFUSALS]; /* totals only */
-    uint64_t queued_bytes, lent_bytes; /* with those in flight; of one peer: those of attachments */
-    uint64_t rtt_ms;                   /* only for a single peer */
-    uint64_t peers;                    /* totals only: peers with an open session */
-};
 
 /* The figures of one peer, or with 0 the totals since the start. All are 0 if the peer is gone. */
 void ph_mesh_stats(const struct ph_mesh *, uint64_t peer, struct ph_mesh_stats *);

@@ -24,7 +24,11 @@
 #include "engine/node/node.h"
 #include "ipc/link/mesh_inside.h"
 
-enum { STATES_CALLED = 1U << PH_MESH_CALLING | 1U << PH_MESH_UP, REFUSING_MS = 5000 };
+enum {
+    STATES_CALLED = 1U << PH_MESH_CALLING | 1U << PH_MESH_UP,
+    REFUSING_MS = 5000,
+    RESOLVED_MS = 30000
+};
 
 static bool same(const char *a, const char *b)
 {
@@ -391,7 +395,8 @@ static void learn_node(struct ph_mesh *mesh, const char *name, const char *endpo
     if (same(name, mesh->name) || same(endpoint, mesh->endpoint) || mesh->leaving ||
         mesh->count >= PH_MESH_PEERS_MAX - PH_MESH_UNVERIFIED_MAX)
         return;
-    if (ph_mesh_link_by_endpoint(mesh, endpoint, ~0U))
+    /* A seed with the endpoint of that node is an ALIAS if its name has led to another one. */
+    if (ph_mesh_link_by_endpoint(mesh, endpoint, *name ? ~(1U << PH_MESH_ALIAS) : ~0U))
         return;
     for (struct ph_mesh_link *link = mesh->links; link; link = link->next)
         if (!link->gone && link->state == PH_MESH_UP && same(link->peer.name, name))
@@ -406,6 +411,13 @@ void ph_mesh_meet(struct ph_mesh *mesh, const char *name, const char *endpoint, 
     mesh->now_ms = now_ms;
     if ((!*name || ph_name_is_valid(name)) && ph_wire_endpoint_is_valid(endpoint))
         learn_node(mesh, name, endpoint, ms);
+}
+
+void ph_mesh_resolved(struct ph_mesh *mesh, uint32_t channel, const char *endpoint, uint64_t now_ms)
+{
+    const struct ph_mesh_link *link = ph_mesh_link_by_channel(mesh, channel);
+    if (link && link->seed)
+        ph_mesh_meet(mesh, "", endpoint, RESOLVED_MS, now_ms);
 }
 
 void ph_mesh_take_nodes(struct ph_mesh *mesh, struct ph_mesh_link *from, const void *bytes,
@@ -483,11 +495,11 @@ void ph_mesh_refuse_key(struct ph_mesh *mesh, const char *address, const char *k
         tell_error(mesh, address, text);
 }
 
-void ph_mesh_explain(struct ph_mesh *mesh, uint32_t channel, const char *text)
+void ph_mesh_explain(struct ph_mesh *mesh, uint32_t channel, const char *text, bool usual)
 {
     const struct ph_mesh_link *link = ph_mesh_link_by_channel(mesh, channel);
-    if (link)
-        tell_error(mesh, link->peer.endpoint, text);
+    if (link && link->state != PH_MESH_UP)
+        tell(mesh, link->peer.endpoint, text, usual);
 }
 
 static uint32_t common_protocol(const struct ph_wire_hello *hello)
@@ -593,9 +605,14 @@ void ph_mesh_hello_tick(struct ph_mesh *mesh, struct ph_mesh_link *link)
         return;
     case PH_MESH_CALLING:
         if (link->expires_at <= mesh->now_ms) {
+            if (link->unverified)
+                tell_error(mesh, link->peer.endpoint,
+                           "a node calls from there, but does not answer: check its --advertise");
             ph_mesh_link_drop(mesh, link);
             return;
         }
+        if (link->spoken_ms && mesh->setup.port->doubt)
+            mesh->setup.port->doubt(mesh->setup.context, link->channel);
         ph_mesh_say_hello(mesh, link, true);
         pause_hello(mesh, link);
         return;

@@ -9,20 +9,9 @@ fi
 . "$PH_SOURCE_DIR/tests/lib/cluster.sh"
 . "$PH_SOURCE_DIR/tests/lib/hosts.sh"
 
-# names LINE…: what the names stand for from now on, for all hosts. The file stays the same one, because
-# it is mounted.
-names()
-{
-    printf '%s\n' '127.0.0.1 localhost' "$@" >"$dir/hosts"
-}
-
 network 2
+own_names 'files dns'
 names 'fd00::1 n1.test'
-echo 'hosts: files dns' >"$dir/nsswitch.conf"
-echo 'nameserver 10.0.0.99' >"$dir/resolv.conf" # there is no such host
-for file in hosts nsswitch.conf resolv.conf; do
-    mount --bind "$dir/$file" "/etc/$file"
-done
 for host in 1 2; do
     on_host $host ip addr add fd00::$host/64 dev eth0 nodad
 done

@@ -22,6 +22,26 @@ network()
     done
 }
 
+# own_names SOURCES: the hosts look names up there, as in nsswitch.conf. Their name server never answers.
+own_names()
+{
+    local file
+    names
+    echo "hosts: $1" >"$dir/nsswitch.conf"
+    echo 'nameserver 10.0.0.99' >"$dir/resolv.conf"
+    for file in hosts nsswitch.conf resolv.conf; do
+        mount --bind "$dir/$file" "/etc/$file"
+    done
+    export RESOLV_MULTI=on # all lines of a name count
+}
+
+# names LINE…: what the names stand for from now on, for all hosts. The file stays the same one, because
+# it is mounted.
+names()
+{
+    printf '%s\n' '127.0.0.1 localhost' "$@" >"$dir/hosts"
+}
+
 # on_host N COMMAND…
 on_host()
 {

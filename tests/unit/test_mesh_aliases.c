@@ -4,6 +4,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -79,12 +80,46 @@ static void seed_by_another_name_finds_the_node_again(void **state)
     sim_destroy(net);
 }
 
+/* The seed has led to n2 for a while. Then somebody says that n1 is there. */
+static void seed_that_has_led_to_another_node_hides_none(void **state)
+{
+    (void)state;
+    struct sim_net *net = sim_create(27);
+    net->aliases[2] = "tcp://127.0.0.1:1001";
+    sim_start(net, 0, NULL, NULL);
+    sim_start(net, 2, NULL, NULL);
+    sim_join(net, 0, 1);
+    sim_run(net, 100);
+    net->aliases[2] = NULL;
+    sim_start(net, 1, NULL, NULL);
+    ph_mesh_meet(net->nodes[0].mesh, "n1", "tcp://127.0.0.1:1001", 1000, net->now_ms);
+    sim_run(net, 100);
+    assert_int_not_equal(sim_peer(net, 0, "n1"), 0);
+    sim_destroy(net);
+}
+
+/* The answers to n1 go astray, as with a wrong --advertise. */
+static void caller_that_does_not_answer_is_told_of(void **state)
+{
+    (void)state;
+    struct sim_net *net = sim_create(28);
+    sim_start(net, 0, NULL, NULL);
+    sim_start(net, 1, NULL, NULL);
+    net->cut[0][1] = true;
+    sim_join(net, 1, 0);
+    sim_run(net, 11000);
+    assert_non_null(strstr(net->nodes[0].trouble, "--advertise"));
+    sim_destroy(net);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(seed_that_leads_to_ourselves_is_given_up),
         cmocka_unit_test(nodes_that_call_each_other_by_other_names_link),
         cmocka_unit_test(seed_by_another_name_finds_the_node_again),
+        cmocka_unit_test(seed_that_has_led_to_another_node_hides_none),
+        cmocka_unit_test(caller_that_does_not_answer_is_told_of),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
