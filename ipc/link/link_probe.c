@@ -1,8 +1,10 @@
 #include "ipc/link/link_probe.h"
 
 #include <errno.h>
+#include <ifaddrs.h>
 #include <netinet/in.h>
 #include <poll.h>
+#include <string.h>
 #include <unistd.h>
 
 enum { PROBE_MS = 3 }; /* longest wait for the result of a connect */
@@ -58,31 +60,28 @@ static bool is_same_host(const struct ph_endpoint *a, const struct ph_endpoint *
     return IN6_ARE_ADDR_EQUAL(&one, &other);
 }
 
-/* Length 0: it cannot be told. */
-static struct ph_endpoint name_of(int fd)
-{
-    struct ph_endpoint name = {.length = sizeof name.address};
-    if (getsockname(fd, (struct sockaddr *)&name.address, &name.length) < 0)
-        name.length = 0;
-    return name;
-}
-
-/* The way to an address of this machine begins at that address. Nothing is sent. */
 static bool is_local(const struct ph_endpoint *address)
 {
-    int fd = socket(address->address.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    if (fd < 0)
+    struct ifaddrs *all;
+    bool found = false;
+    if (getifaddrs(&all) < 0)
         return false;
-    bool routed = connect(fd, (const struct sockaddr *)&address->address, address->length) == 0;
-    struct ph_endpoint source = name_of(fd);
-    close(fd);
-    return routed && source.length && is_same_host(&source, address);
+    for (const struct ifaddrs *at = all; at && !found; at = at->ifa_next) {
+        struct ph_endpoint local = {0};
+        if (!at->ifa_addr || at->ifa_addr->sa_family != address->address.ss_family)
+            continue;
+        memcpy(&local.address, at->ifa_addr, address->length);
+        found = is_same_host(&local, address);
+    }
+    freeifaddrs(all);
+    return found;
 }
 
 bool ph_probe_is_own(const struct ph_endpoint *address, int listener)
 {
-    struct ph_endpoint own = name_of(listener);
-    if (!own.length || port_of(&own) != port_of(address))
+    struct ph_endpoint own = {.length = sizeof own.address};
+    if (getsockname(listener, (struct sockaddr *)&own.address, &own.length) < 0 ||
+        port_of(&own) != port_of(address))
         return false;
     struct in6_addr host = host_of(&own);
     bool takes_any = own.address.ss_family == AF_INET6

@@ -6,7 +6,7 @@
 
 /* Does nothing listen there? True only if that is certain within 3 ms. */
 bool ph_probe_is_refused(const struct ph_endpoint *);
-/* Would a connection to it arrive at that listening socket? */
+/* Would a connection to it arrive at that listening socket, unless a firewall forwards it? */
 bool ph_probe_is_own(const struct ph_endpoint *, int listener);
 
 #endif

@@ -303,19 +303,10 @@ static void look_up(struct carrier *carrier, struct channel *channel)
     ph_lookups_ask(carrier->lookups, channel->number, named->endpoint);
 }
 
-/* With keys the node would refuse itself, and could not tell that from a wrong key. Without them
- * the mesh finds it out. */
-static bool leads_here(const struct carrier *carrier, const struct ph_endpoint *address)
-{
-    return carrier->curve.keys && address->length && ph_probe_is_own(address, carrier->listener);
-}
-
 /* Sets the next address of the host; length 0: all were tried. */
-static void take_address(const struct carrier *carrier, struct channel *channel)
+static void take_address(struct channel *channel)
 {
-    do
-        channel->address = ph_named_host_next(channel->named);
-    while (leads_here(carrier, &channel->address));
+    channel->address = ph_named_host_next(channel->named);
     channel->probe_ms = channel->pause_ms = 0;
 }
 
@@ -345,8 +336,6 @@ static void connect_channel(struct carrier *carrier, struct channel *channel)
         look_up(carrier, channel);
         return;
     }
-    if (!channel->named && leads_here(carrier, &channel->address))
-        return;
     ph_endpoint_format(&channel->address, endpoint);
     snprintf(name, sizeof name, "inproc://monitor-%u", carrier->monitors++);
     channel->dealer = zmq_socket(carrier->context, ZMQ_DEALER);
@@ -384,8 +373,7 @@ static void zmq_transport_open(void *transport, uint32_t number, const char *end
         return;
     if (!numeric) {
         channel.named = ph_named_host_create(&carrier->known, endpoint);
-        take_address(carrier, &channel);
-        look_up(carrier, &channel);
+        channel.address.length = 0;
     }
     if (carrier->count == carrier->room) {
         carrier->room = carrier->room ? 2 * carrier->room : 16;
@@ -548,9 +536,11 @@ static void try_later(struct carrier *carrier, struct ph_mesh *mesh, struct chan
     hang_up(carrier, channel, 0);
     channel->again_ms = ph_now_ms() + KEYS_AGAIN_MS;
     channel->keys_version = keys_version(carrier);
-    ph_mesh_explain(mesh, channel->number, why, false);
+    /* A node does not try its own key. */
+    bool own = why == no_key_fits && ph_probe_is_own(&channel->address, carrier->listener);
+    ph_mesh_explain(mesh, channel->number, own ? "that is this node itself" : why, own);
     if (channel->named)
-        take_address(carrier, channel);
+        take_address(channel);
 }
 
 /* A node whose key is not the expected one ends the handshake without a word, so the next key is
@@ -583,7 +573,7 @@ static void note_unconnected(struct carrier *carrier, struct ph_mesh *mesh, stru
     if (!channel)
         return;
     hang_up(carrier, channel, 0);
-    take_address(carrier, channel);
+    take_address(channel);
     if (!channel->address.length)
         ph_mesh_explain(mesh, number, "no address of that host answers", true);
     connect_channel(carrier, channel);
@@ -605,13 +595,11 @@ static void take_addresses(void *arg, uint32_t number, const struct ph_addresses
         ph_mesh_explain(answering->mesh, number, addresses->why, false);
     if (!ph_named_host_learn(channel->named, addresses, &channel->address)) {
         hang_up(carrier, channel, 0);
-        take_address(carrier, channel);
+        take_address(channel);
         if (channel->address.length)
             connect_channel(carrier, channel);
-        else if (addresses->count)
-            ph_mesh_explain(answering->mesh, number, "that is this node itself", true);
     }
-    for (unsigned i = 0; addresses->count > 1 && i < addresses->count; i++) {
+    for (unsigned i = 0; ph_addresses_may_be_shared(addresses) && i < addresses->count; i++) {
         char endpoint[PH_ENDPOINT_MAX + 1];
         ph_endpoint_format(&addresses->list[i], endpoint);
         ph_mesh_resolved(answering->mesh, number, endpoint, ph_now_ms());
@@ -666,8 +654,9 @@ static void take_events(struct carrier *carrier, struct ph_mesh *mesh, uint32_t 
         note_unconnected(carrier, mesh, channel, failed);
         return;
     }
+    bool expected = !channel->name[0] || key_turn(channel) == 0;
     if (channel->named)
-        ph_named_host_reached(channel->named, &carrier->known, &channel->address);
+        ph_named_host_reached(channel->named, &carrier->known, &channel->address, expected);
     channel->probe_ms = channel->pause_ms = 0;
     ph_mesh_connected(mesh, number, ph_now_ms());
 }

@@ -27,7 +27,8 @@
 enum {
     STATES_CALLED = 1U << PH_MESH_CALLING | 1U << PH_MESH_UP,
     REFUSING_MS = 5000,
-    RESOLVED_MS = 30000
+    RESOLVED_MS = 30000,
+    SHARED_MS = 60000
 };
 
 static bool same(const char *a, const char *b)
@@ -266,6 +267,13 @@ static void merge_into(struct ph_mesh *mesh, struct ph_mesh_link *link, struct p
     ph_mesh_link_drop(mesh, link);
 }
 
+/* A link that this node calls of its own accord does not expire before that time. */
+static void call_for(const struct ph_mesh *mesh, struct ph_mesh_link *link, uint64_t ms)
+{
+    if (link->state == PH_MESH_CALLING && !link->unverified && link->expires_at < mesh->now_ms + ms)
+        link->expires_at = mesh->now_ms + ms;
+}
+
 /* The node at the endpoint of `link` wants to be reached at another one. Uses or creates a link for
  * that endpoint, and keeps `link` as an ALIAS if it is a seed. */
 static void follow_endpoint(struct ph_mesh *mesh, struct ph_mesh_link *link, uint64_t nonce,
@@ -280,9 +288,13 @@ static void follow_endpoint(struct ph_mesh *mesh, struct ph_mesh_link *link, uin
         real = ph_mesh_link_create(mesh, hello->endpoint, hello->name);
         real->expires_at = mesh->now_ms + PH_MESH_FORGET_MS;
     }
-    /* If it only answers a caller, that may be an alias of the other node, which falls silent. */
-    if (real && real->state == PH_MESH_CALLING && real->hello_at == UINT64_MAX)
+    /* It may only be answering a caller, which falls silent if that is an alias of the other node.
+     */
+    if (real && real->state == PH_MESH_CALLING) {
+        call_for(mesh, real, PH_MESH_FORGET_MS);
+        real->question = hello->token;
         real->hello_at = mesh->now_ms;
+    }
     tell_error(mesh, link->peer.endpoint, "");
     if (!link->seed) {
         ph_mesh_link_drop(mesh, link);
@@ -396,8 +408,12 @@ static void learn_node(struct ph_mesh *mesh, const char *name, const char *endpo
         mesh->count >= PH_MESH_PEERS_MAX - PH_MESH_UNVERIFIED_MAX)
         return;
     /* A seed with the endpoint of that node is an ALIAS if its name has led to another one. */
-    if (ph_mesh_link_by_endpoint(mesh, endpoint, *name ? ~(1U << PH_MESH_ALIAS) : ~0U))
+    struct ph_mesh_link *known =
+        ph_mesh_link_by_endpoint(mesh, endpoint, *name ? ~(1U << PH_MESH_ALIAS) : ~0U);
+    if (known) {
+        call_for(mesh, known, ms);
         return;
+    }
     for (struct ph_mesh_link *link = mesh->links; link; link = link->next)
         if (!link->gone && link->state == PH_MESH_UP && same(link->peer.name, name))
             return;
@@ -415,9 +431,11 @@ void ph_mesh_meet(struct ph_mesh *mesh, const char *name, const char *endpoint, 
 
 void ph_mesh_resolved(struct ph_mesh *mesh, uint32_t channel, const char *endpoint, uint64_t now_ms)
 {
-    const struct ph_mesh_link *link = ph_mesh_link_by_channel(mesh, channel);
-    if (link && link->seed)
-        ph_mesh_meet(mesh, "", endpoint, RESOLVED_MS, now_ms);
+    struct ph_mesh_link *link = ph_mesh_link_by_channel(mesh, channel);
+    if (!link || !link->seed || link->peer.name[0]) /* with a name it is the endpoint of one node */
+        return;
+    link->shared = true;
+    ph_mesh_meet(mesh, "", endpoint, RESOLVED_MS, now_ms);
 }
 
 void ph_mesh_take_nodes(struct ph_mesh *mesh, struct ph_mesh_link *from, const void *bytes,
@@ -578,7 +596,7 @@ uint64_t ph_mesh_hello_deadline(const struct ph_mesh *mesh, const struct ph_mesh
             return UINT64_MAX;
         for (const struct ph_mesh_link *other = mesh->links; other; other = other->next)
             if (other->nonce == link->nonce && other->state == PH_MESH_UP && !other->gone)
-                return UINT64_MAX;
+                return link->shared ? link->hello_at + SHARED_MS : UINT64_MAX;
         return link->hello_at;
     case PH_MESH_REFUSING:
         return link->expires_at;

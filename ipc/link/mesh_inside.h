@@ -45,12 +45,12 @@ enum ph_mesh_index { PH_MESH_BY_NONCE, PH_MESH_BY_ENDPOINT, PH_MESH_INDEXES };
 struct ph_mesh_link {
     struct ph_mesh_link *next, *chain[PH_MESH_INDEXES];
     enum ph_mesh_state state;
-    bool seed;
-    bool unverified; /* the node has called, but not answered a token yet */
-    bool gone;       /* freed by ph_mesh_sweep, because a loop may still use it */
-    bool broken;     /* the session ends with the next tick */
-    bool parted;     /* the goodbye is sent */
-    bool lost;       /* the last session has ended, but the peer's process may still run */
+    bool seed, shared; /* see ph_mesh_resolved */
+    bool unverified;   /* the node has called, but not answered a token yet */
+    bool gone;         /* freed by ph_mesh_sweep, because a loop may still use it */
+    bool broken;       /* the session ends with the next tick */
+    bool parted;       /* the goodbye is sent */
+    bool lost;         /* the last session has ended, but the peer's process may still run */
     uint32_t channel;
     uint64_t token;               /* token that this node has sent */
     uint64_t question;            /* token of the peer, to be answered; 0: none yet */

@@ -5,7 +5,7 @@
 #include "engine/base/alloc.h"
 #include "engine/strategy/rendezvous.h"
 
-enum { HURRIED_MS = 500 };
+enum { HURRIED_MS = 1500 }; /* the kernel repeats a lost SYN after a second */
 
 static uint64_t hash_of(const char *endpoint)
 {
@@ -26,13 +26,22 @@ void ph_known_hosts_fini(struct ph_known_hosts *known)
     ph_free(known->list);
 }
 
+bool ph_addresses_may_be_shared(const struct ph_addresses *addresses)
+{
+    return addresses->count > 2 ||
+           (addresses->count == 2 &&
+            addresses->list[0].address.ss_family == addresses->list[1].address.ss_family);
+}
+
 struct ph_named_host *ph_named_host_create(const struct ph_known_hosts *known, const char *endpoint)
 {
     struct ph_named_host *host = ph_alloc(sizeof *host);
     const struct ph_known_host *before = find_known(known, endpoint);
     memcpy(host->endpoint, endpoint, strnlen(endpoint, PH_ENDPOINT_MAX));
-    if (before)
-        host->good = host->addresses.list[host->addresses.count++] = before->address;
+    if (before && before->address.length) {
+        host->good = host->addresses.list[0] = before->address;
+        host->next = host->addresses.count = 1;
+    }
     return host;
 }
 
@@ -51,15 +60,16 @@ int ph_named_host_connect_ms(const struct ph_named_host *host)
 }
 
 void ph_named_host_reached(struct ph_named_host *host, struct ph_known_hosts *known,
-                           const struct ph_endpoint *address)
+                           const struct ph_endpoint *address, bool expected)
 {
     struct ph_known_host *place = find_known(known, host->endpoint);
     if (!known->list)
         known->list = ph_alloc(PH_KNOWN_HOSTS_MAX * sizeof *known->list);
     if (!place)
         place = &known->list[known->added++ % PH_KNOWN_HOSTS_MAX];
-    *place = (struct ph_known_host){.endpoint_hash = hash_of(host->endpoint), .address = *address};
-    host->good = *address;
+    host->good = expected ? *address : (struct ph_endpoint){.length = 0};
+    *place =
+        (struct ph_known_host){.endpoint_hash = hash_of(host->endpoint), .address = host->good};
     host->reached = true;
 }
 

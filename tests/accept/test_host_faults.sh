@@ -2,13 +2,7 @@
 # Three hosts under constant traffic, while their links are cut, slowed and mended at random. The nodes
 # have two hubs: `default` goes on on both sides of a cut, and has counters that merge; `strict` needs a
 # majority, and has processes. PH_SECONDS=600 is the long form; PH_SEED chooses the faults.
-if [ -z "${PH_HOSTS:-}" ]; then
-    [ "$(id -u)" = 0 ] || as_root=--map-root-user
-    exec env PH_HOSTS=1 unshare --net --mount ${as_root:-} --fork --kill-child bash "$0"
-fi
-. "${PH_SOURCE_DIR:?}/tests/lib/accept.sh"
-. "$PH_SOURCE_DIR/tests/lib/cluster.sh"
-. "$PH_SOURCE_DIR/tests/lib/hosts.sh"
+. "${PH_SOURCE_DIR:?}/tests/lib/own_network.sh"
 . "$PH_SOURCE_DIR/tests/lib/host_faults.sh"
 
 hosts=(1 2 3)

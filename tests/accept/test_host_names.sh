@@ -1,13 +1,7 @@
 #!/usr/bin/env bash
 # Nodes that name each other's hosts: names with several addresses, a host that moves to another address,
 # and a name server that does not answer. Each host is a network namespace, as in test_hosts.sh.
-if [ -z "${PH_HOSTS:-}" ]; then
-    [ "$(id -u)" = 0 ] || as_root=--map-root-user
-    exec env PH_HOSTS=1 unshare --net --mount ${as_root:-} --fork --kill-child bash "$0"
-fi
-. "${PH_SOURCE_DIR:?}/tests/lib/accept.sh"
-. "$PH_SOURCE_DIR/tests/lib/cluster.sh"
-. "$PH_SOURCE_DIR/tests/lib/hosts.sh"
+. "${PH_SOURCE_DIR:?}/tests/lib/own_network.sh"
 
 network 2
 own_names 'files dns'

@@ -1,13 +1,7 @@
 #!/usr/bin/env bash
 # A node behind a router that translates addresses, and new keys for it while the hub runs. Each host is a
 # network namespace, as in test_hosts.sh.
-if [ -z "${PH_HOSTS:-}" ]; then
-    [ "$(id -u)" = 0 ] || as_root=--map-root-user
-    exec env PH_HOSTS=1 unshare --net --mount ${as_root:-} --fork --kill-child bash "$0"
-fi
-. "${PH_SOURCE_DIR:?}/tests/lib/accept.sh"
-. "$PH_SOURCE_DIR/tests/lib/cluster.sh"
-. "$PH_SOURCE_DIR/tests/lib/hosts.sh"
+. "${PH_SOURCE_DIR:?}/tests/lib/own_network.sh"
 need nft
 
 # Host 3 is the router. Host 2 is behind it, at an address to which host 1 has no route.

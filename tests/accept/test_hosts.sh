@@ -1,14 +1,7 @@
 #!/usr/bin/env bash
 # Three hosts with addresses of their own on one network, each a network namespace: two of them linked by
 # what the README says, then what only happens between machines.
-if [ -z "${PH_HOSTS:-}" ]; then
-    # All of it lives in a network of the test's own, as root of a user namespace if it has to.
-    [ "$(id -u)" = 0 ] || as_root=--map-root-user
-    exec env PH_HOSTS=1 unshare --net --mount ${as_root:-} --fork --kill-child bash "$0"
-fi
-. "${PH_SOURCE_DIR:?}/tests/lib/accept.sh"
-. "$PH_SOURCE_DIR/tests/lib/cluster.sh"
-. "$PH_SOURCE_DIR/tests/lib/hosts.sh"
+. "${PH_SOURCE_DIR:?}/tests/lib/own_network.sh"
 . "$PH_SOURCE_DIR/tests/lib/host_faults.sh"
 
 network 3

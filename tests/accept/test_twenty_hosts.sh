@@ -1,12 +1,6 @@
 #!/usr/bin/env bash
 # Twenty nodes with keys on twenty hosts, each a network namespace as in test_hosts.sh.
-if [ -z "${PH_HOSTS:-}" ]; then
-    [ "$(id -u)" = 0 ] || as_root=--map-root-user
-    exec env PH_HOSTS=1 unshare --net --mount ${as_root:-} --fork --kill-child bash "$0"
-fi
-. "${PH_SOURCE_DIR:?}/tests/lib/accept.sh"
-. "$PH_SOURCE_DIR/tests/lib/cluster.sh"
-. "$PH_SOURCE_DIR/tests/lib/hosts.sh"
+. "${PH_SOURCE_DIR:?}/tests/lib/own_network.sh"
 
 hosts=({1..20})
 counters=200

@@ -98,6 +98,40 @@ static void seed_that_has_led_to_another_node_hides_none(void **state)
     sim_destroy(net);
 }
 
+/* It was called for a short while as an address of a seed, and then a peer has named it. */
+static void node_that_is_named_later_is_called_on(void **state)
+{
+    (void)state;
+    struct sim_net *net = sim_create(29);
+    sim_start(net, 0, NULL, NULL);
+    ph_mesh_meet(net->nodes[0].mesh, "", "tcp://127.0.0.1:1001", 1000, net->now_ms);
+    ph_mesh_meet(net->nodes[0].mesh, "n1", "tcp://127.0.0.1:1001", 60000, net->now_ms);
+    sim_run(net, 10000);
+    sim_start(net, 1, NULL, NULL);
+    assert_true(sim_until(net, 10000, are_linked, net));
+    sim_destroy(net);
+}
+
+/* A name for several nodes leads to n1 at first, and to n2 later. Its channel is the first one. */
+static void shared_seed_is_called_again(void **state)
+{
+    (void)state;
+    struct sim_net *net = sim_create(30);
+    net->aliases[1] = "tcp://127.0.0.1:1005";
+    for (unsigned node = 0; node < 3; node++)
+        sim_start(net, node, NULL, NULL);
+    sim_join(net, 0, 5);
+    ph_mesh_resolved(net->nodes[0].mesh, 1, "tcp://127.0.0.1:1001", net->now_ms);
+    sim_run(net, 200000);
+    assert_int_equal(net->nodes[0].peer_count, 1);
+    net->aliases[2] = net->aliases[1];
+    net->aliases[1] = NULL;
+    sim_run(net, 70000);
+    assert_int_equal(sim_live(net, 0), 2);
+    assert_int_equal(net->nodes[0].peer_count, 2);
+    sim_destroy(net);
+}
+
 /* The answers to n1 go astray, as with a wrong --advertise. */
 static void caller_that_does_not_answer_is_told_of(void **state)
 {
@@ -119,6 +153,8 @@ int main(void)
         cmocka_unit_test(nodes_that_call_each_other_by_other_names_link),
         cmocka_unit_test(seed_by_another_name_finds_the_node_again),
         cmocka_unit_test(seed_that_has_led_to_another_node_hides_none),
+        cmocka_unit_test(node_that_is_named_later_is_called_on),
+        cmocka_unit_test(shared_seed_is_called_again),
         cmocka_unit_test(caller_that_does_not_answer_is_told_of),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

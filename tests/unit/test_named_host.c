@@ -40,7 +40,7 @@ static void assert_rest_of_round(struct ph_named_host *host, const char *digits)
     assert_int_equal(ph_named_host_next(host).length, 0);
 }
 
-/* Also for the next channel, and if a lookup fails. */
+/* Also for the next channel, but only after its lookup; not if another node has answered there. */
 static void address_that_has_worked_comes_first(void **state)
 {
     (void)state;
@@ -49,16 +49,24 @@ static void address_that_has_worked_comes_first(void **state)
     struct ph_endpoint third = address('3');
     assert_false(learn(host, "123", none));
     assert_rest_of_round(host, "123");
-    ph_named_host_reached(host, &known, &third);
+    ph_named_host_reached(host, &known, &third, true);
     assert_false(learn(host, "123", none));
     assert_rest_of_round(host, "312");
     assert_false(learn(host, "", none));
     assert_rest_of_round(host, "312");
     ph_free(host);
     host = ph_named_host_create(&known, name);
+    assert_rest_of_round(host, "");
+    assert_false(learn(host, "", none));
     assert_rest_of_round(host, "3");
+    ph_named_host_reached(host, &known, &third, false);
+    ph_free(host);
+    host = ph_named_host_create(&known, name);
+    assert_false(learn(host, "123", none));
+    assert_rest_of_round(host, "123");
     ph_free(host);
     host = ph_named_host_create(&known, "tcp://other.test:7600");
+    assert_false(learn(host, "", none));
     assert_rest_of_round(host, "");
     ph_free(host);
     ph_known_hosts_fini(&known);
