@@ -118,8 +118,9 @@ void ph_mesh_refuse_key(struct ph_mesh *, const char *address, const char *key);
 void ph_mesh_refused(struct ph_mesh *, uint32_t channel, uint64_t now_ms);
 /* Tells the operator why the transport cannot reach the channel's endpoint. */
 void ph_mesh_explain(struct ph_mesh *, uint32_t channel, const char *text, bool usual);
-/* The name in the channel's endpoint may stand for several nodes, and has this address. For a seed
- * that is called for a while, and the seed again once a minute even while its node is linked. */
+/* The name in the channel's endpoint may stand for several nodes, and has this address. If the
+ * channel is that of a seed, the address is called for 30 s. The seed is then called again once a
+ * minute, even while its node is linked. */
 void ph_mesh_resolved(struct ph_mesh *, uint32_t channel, const char *endpoint, uint64_t now_ms);
 
 /* The transport has connected the channel, for the first time or again. Sends a hello, and what is

@@ -267,10 +267,16 @@ static void merge_into(struct ph_mesh *mesh, struct ph_mesh_link *link, struct p
     ph_mesh_link_drop(mesh, link);
 }
 
-/* A link that this node calls of its own accord does not expire before that time. */
-static void call_for(const struct ph_mesh *mesh, struct ph_mesh_link *link, uint64_t ms)
+/* The node `name` ("": some node) is said to be at the endpoint of a link that exists. If this node
+ * calls it of its own accord, it does so for at least that time. */
+static void call_for(const struct ph_mesh *mesh, struct ph_mesh_link *link, const char *name,
+                     uint64_t ms)
 {
-    if (link->state == PH_MESH_CALLING && !link->unverified && link->expires_at < mesh->now_ms + ms)
+    if (link->state != PH_MESH_CALLING || link->unverified)
+        return;
+    if (!link->hint[0])
+        memcpy(link->hint, name, strnlen(name, PH_NAME_MAX));
+    if (link->expires_at < mesh->now_ms + ms)
         link->expires_at = mesh->now_ms + ms;
 }
 
@@ -291,7 +297,7 @@ static void follow_endpoint(struct ph_mesh *mesh, struct ph_mesh_link *link, uin
     /* It may only be answering a caller, which falls silent if that is an alias of the other node.
      */
     if (real && real->state == PH_MESH_CALLING) {
-        call_for(mesh, real, PH_MESH_FORGET_MS);
+        call_for(mesh, real, hello->name, PH_MESH_FORGET_MS);
         real->question = hello->token;
         real->hello_at = mesh->now_ms;
     }
@@ -411,7 +417,7 @@ static void learn_node(struct ph_mesh *mesh, const char *name, const char *endpo
     struct ph_mesh_link *known =
         ph_mesh_link_by_endpoint(mesh, endpoint, *name ? ~(1U << PH_MESH_ALIAS) : ~0U);
     if (known) {
-        call_for(mesh, known, ms);
+        call_for(mesh, known, name, ms);
         return;
     }
     for (struct ph_mesh_link *link = mesh->links; link; link = link->next)
@@ -515,9 +521,15 @@ void ph_mesh_refuse_key(struct ph_mesh *mesh, const char *address, const char *k
 
 void ph_mesh_explain(struct ph_mesh *mesh, uint32_t channel, const char *text, bool usual)
 {
-    const struct ph_mesh_link *link = ph_mesh_link_by_channel(mesh, channel);
-    if (link && link->state != PH_MESH_UP)
-        tell(mesh, link->peer.endpoint, text, usual);
+    struct ph_mesh_link *link = ph_mesh_link_by_channel(mesh, channel);
+    if (!link || link->state == PH_MESH_UP)
+        return;
+    /* Only an address of a shared seed, maybe this node's own: it has had its try for this round.
+     */
+    bool guessed = !link->seed && !link->hint[0] && !link->peer.name[0];
+    if (guessed)
+        link->expires_at = mesh->now_ms;
+    tell(mesh, link->peer.endpoint, text, usual || guessed);
 }
 
 static uint32_t common_protocol(const struct ph_wire_hello *hello)

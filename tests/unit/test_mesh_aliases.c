@@ -132,6 +132,26 @@ static void shared_seed_is_called_again(void **state)
     sim_destroy(net);
 }
 
+/* An address of a shared seed that fails is not called on, unless a node is known to be there. */
+static void guessed_address_has_one_try(void **state)
+{
+    (void)state;
+    for (unsigned named = 0; named < 2; named++) {
+        struct sim_net *net = sim_create(31);
+        sim_start(net, 0, NULL, NULL);
+        struct ph_mesh *mesh = net->nodes[0].mesh;
+        sim_join(net, 0, 5);
+        ph_mesh_resolved(mesh, 1, "tcp://127.0.0.1:1001", net->now_ms);
+        if (named)
+            ph_mesh_meet(mesh, "n1", "tcp://127.0.0.1:1001", 1000, net->now_ms);
+        ph_mesh_explain(mesh, 2, "no key fits", false);
+        sim_run(net, 10);
+        sim_start(net, 1, NULL, NULL);
+        assert_int_equal(sim_until(net, 20000, are_linked, net), named);
+        sim_destroy(net);
+    }
+}
+
 /* The answers to n1 go astray, as with a wrong --advertise. */
 static void caller_that_does_not_answer_is_told_of(void **state)
 {
@@ -155,6 +175,7 @@ int main(void)
         cmocka_unit_test(seed_that_has_led_to_another_node_hides_none),
         cmocka_unit_test(node_that_is_named_later_is_called_on),
         cmocka_unit_test(shared_seed_is_called_again),
+        cmocka_unit_test(guessed_address_has_one_try),
         cmocka_unit_test(caller_that_does_not_answer_is_told_of),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
