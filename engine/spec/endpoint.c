@@ -133,6 +133,14 @@ int ph_endpoint_parse_http(const char *text, struct ph_endpoint *endpoint, const
     return rc;
 }
 
+uint16_t ph_endpoint_port(const struct ph_endpoint *endpoint)
+{
+    const void *address = &endpoint->address;
+    return endpoint->address.ss_family == AF_INET
+               ? ((const struct sockaddr_in *)address)->sin_port
+               : ((const struct sockaddr_in6 *)address)->sin6_port;
+}
+
 bool ph_endpoint_is_loopback(const struct ph_endpoint *endpoint)
 {
     if (endpoint->address.ss_family == AF_INET) {

@@ -46,6 +46,8 @@ const char *ph_endpoint_path(const char *text);
 /* Is the text valid for a child's `listen=ENDPOINT`: a TCP endpoint or a path? */
 bool ph_endpoint_may_listen(const char *text);
 
+uint16_t ph_endpoint_port(const struct ph_endpoint *); /* in network byte order */
+
 /* Is the address in 127.0.0.0/8, or ::1? */
 bool ph_endpoint_is_loopback(const struct ph_endpoint *);
 

@@ -35,15 +35,6 @@ bool ph_probe_is_refused(const struct ph_endpoint *address)
     return error == ECONNREFUSED;
 }
 
-/* In network byte order. */
-static uint16_t port_of(const struct ph_endpoint *endpoint)
-{
-    const void *address = &endpoint->address;
-    return endpoint->address.ss_family == AF_INET
-               ? ((const struct sockaddr_in *)address)->sin_port
-               : ((const struct sockaddr_in6 *)address)->sin6_port;
-}
-
 /* An IPv4 address is mapped, so that both kinds compare. */
 static struct in6_addr host_of(const struct ph_endpoint *endpoint)
 {
@@ -81,7 +72,7 @@ bool ph_probe_is_own(const struct ph_endpoint *address, int listener)
 {
     struct ph_endpoint own = {.length = sizeof own.address};
     if (getsockname(listener, (struct sockaddr *)&own.address, &own.length) < 0 ||
-        port_of(&own) != port_of(address))
+        ph_endpoint_port(&own) != ph_endpoint_port(address))
         return false;
     struct in6_addr host = host_of(&own);
     bool takes_any = own.address.ss_family == AF_INET6

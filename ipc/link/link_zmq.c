@@ -138,11 +138,7 @@ static void *monitor_of(struct carrier *carrier, void *socket, const char *name,
 static uint16_t port_of(const char *endpoint)
 {
     struct ph_endpoint parsed;
-    if (ph_endpoint_parse(endpoint, false, &parsed, NULL) != 0)
-        return 0;
-    return parsed.address.ss_family == AF_INET
-               ? ((struct sockaddr_in *)&parsed.address)->sin_port
-               : ((struct sockaddr_in6 *)&parsed.address)->sin6_port;
+    return ph_endpoint_parse(endpoint, false, &parsed, NULL) == 0 ? ph_endpoint_port(&parsed) : 0;
 }
 
 static int bind_router(struct carrier *carrier, const struct ph_endpoint *address,
@@ -559,14 +555,14 @@ static void try_next_key(struct carrier *carrier, struct ph_mesh *mesh, struct c
 }
 
 /* The channel has no connection. A host goes on to its next address, but from one that it has
- * reached only after a new attempt has `failed`: its node may have restarted, or ended, which the
+ * reached only after a new attempt has failed: its node may have restarted, or ended, which the
  * probe finds out. */
 static void note_unconnected(struct carrier *carrier, struct ph_mesh *mesh, struct channel *channel,
-                             bool failed)
+                             bool attempt_failed)
 {
     uint32_t number = channel->number;
     bool probes = !channel->named || channel->named->reached;
-    bool goes_on = channel->named && (failed || !channel->named->reached);
+    bool goes_on = channel->named && (attempt_failed || !channel->named->reached);
     if (probes)
         probe(carrier, mesh, channel); /* may close channels */
     channel = goes_on ? find_channel(carrier, number) : NULL;
@@ -626,14 +622,15 @@ static void take_events(struct carrier *carrier, struct ph_mesh *mesh, uint32_t 
     if (!channel || !channel->monitor)
         return;
     unsigned last = 0, failure = 0;
-    bool failed = false;
+    bool attempt_failed = false;
     int value;
     for (unsigned event; (event = ph_socket_next_event(channel->monitor, &value)); last = event) {
         if (event == ZMQ_EVENT_DISCONNECTED)
             channel->pause_ms = PROBE_AGAIN_MS;
         if (event & HANDSHAKE_FAILURES)
             failure = event;
-        failed = event == ZMQ_EVENT_CLOSED || (failed && event != ZMQ_EVENT_HANDSHAKE_SUCCEEDED);
+        if (event & (ZMQ_EVENT_CLOSED | ZMQ_EVENT_HANDSHAKE_SUCCEEDED))
+            attempt_failed = event == ZMQ_EVENT_CLOSED;
         channel->retry_ms = event == ZMQ_EVENT_CONNECT_RETRIED ? ph_now_ms() + (unsigned)value : 0;
     }
     if (!last)
@@ -651,7 +648,7 @@ static void take_events(struct carrier *carrier, struct ph_mesh *mesh, uint32_t 
         ph_mesh_explain(mesh, number, has_keys, false);
     ph_socket_refresh(channel->dealer);
     if (last != ZMQ_EVENT_HANDSHAKE_SUCCEEDED) {
-        note_unconnected(carrier, mesh, channel, failed);
+        note_unconnected(carrier, mesh, channel, attempt_failed);
         return;
     }
     bool expected = !channel->name[0] || key_turn(channel) == 0;

@@ -27,8 +27,8 @@
 enum {
     STATES_CALLED = 1U << PH_MESH_CALLING | 1U << PH_MESH_UP,
     REFUSING_MS = 5000,
-    RESOLVED_MS = 30000,
-    SHARED_MS = 60000
+    RESOLVED_MS = 30000, /* see ph_mesh_resolved */
+    SHARED_MS = 60000,
 };
 
 static bool same(const char *a, const char *b)
@@ -294,8 +294,7 @@ static void follow_endpoint(struct ph_mesh *mesh, struct ph_mesh_link *link, uin
         real = ph_mesh_link_create(mesh, hello->endpoint, hello->name);
         real->expires_at = mesh->now_ms + PH_MESH_FORGET_MS;
     }
-    /* It may only be answering a caller, which falls silent if that is an alias of the other node.
-     */
+    /* Else it might only answer a caller, and one that is an alias falls silent. */
     if (real && real->state == PH_MESH_CALLING) {
         call_for(mesh, real, hello->name, PH_MESH_FORGET_MS);
         real->question = hello->token;
@@ -524,8 +523,7 @@ void ph_mesh_explain(struct ph_mesh *mesh, uint32_t channel, const char *text, b
     struct ph_mesh_link *link = ph_mesh_link_by_channel(mesh, channel);
     if (!link || link->state == PH_MESH_UP)
         return;
-    /* Only an address of a shared seed, maybe this node's own: it has had its try for this round.
-     */
+    /* An address of a shared seed may be this node's own, so it has one try a round. */
     bool guessed = !link->seed && !link->hint[0] && !link->peer.name[0];
     if (guessed)
         link->expires_at = mesh->now_ms;

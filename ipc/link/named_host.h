@@ -47,8 +47,7 @@ struct ph_endpoint ph_named_host_next(struct ph_named_host *);
 /* How long to wait for a connection to the address that was taken last. In the first round that is
  * short while others are left, since a node that starts waits only so long for its seeds. */
 int ph_named_host_connect_ms(const struct ph_named_host *);
-/* The channel is connected to that address. Not `expected`: the key there is that of another node.
- */
+/* The channel is connected to that address. Not `expected`: another node has answered. */
 void ph_named_host_reached(struct ph_named_host *, struct ph_known_hosts *,
                            const struct ph_endpoint *, bool expected);
 /* Takes the answer of a lookup; the addresses stay if that has failed. Returns whether the channel
