@@ -47,6 +47,7 @@ void ph_cluster_create(struct ph_hub *hub, const struct ph_cluster_setup *setup)
     ph_times_init(cluster,
                   (struct ph_times){setup->heartbeat_ms, setup->lease_ms, setup->dead_after_ms});
     cluster->meets_until_ms = setup->meets_until_ms;
+    cluster->expects = setup->expects;
     cluster->moves.attached_from = PH_ATTACHED_FROM_BYTES;
     cluster->moves.window_base = PH_MOVE_WINDOW_BASE;
     cluster->mail.unread_max = PH_UNREAD_BYTES_MAX;

@@ -34,12 +34,14 @@ static bool anyone_is_established(const struct ph_hub *hub)
     return false;
 }
 
-/* Until when the hello of a linked node is waited for; 0: none is. A node without this hub never
- * sends one, so it has only a heartbeat. */
+/* Until when a hello is waited for; 0: none is. A linked node without this hub never sends one, and
+ * a seed that is not linked yet may be down. So each has only a heartbeat. */
 static uint64_t hellos_due_ms(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
     uint64_t due_ms = 0;
+    if (cluster->in_view <= cluster->expects)
+        due_ms = cluster->members[0]->info.started_ms + cluster->heartbeat_ms;
     for (uint16_t slot = 1; slot < cluster->count; slot++) {
         const struct ph_member *member = cluster->members[slot];
         if (member->info.peer && !member->connected &&

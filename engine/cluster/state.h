@@ -59,6 +59,7 @@ struct ph_cluster {
     bool meeting_told;       /* the wait for them was reported */
     bool meets_again;        /* the wait follows a leave */
     uint64_t meets_until_ms; /* end of the wait for other nodes; 0: it starts alone */
+    uint16_t expects;        /* how many of them it was told of */
 
     /* By held_orders.c: */
     struct ph_held_orders orders;

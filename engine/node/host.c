@@ -662,6 +662,7 @@ void ph_host_create(struct ph_node *node, const char *name, const struct ph_hub_
     host->directory = spans ? ph_directory_create(registry) : NULL;
     struct ph_cluster_setup cluster = cluster_setup(host);
     cluster.meets_until_ms = meets_until_ms(node);
+    cluster.expects = node->links.expects;
     const struct ph_hub_setup setup = {
         .name = name,
         .options = *options,

@@ -45,8 +45,9 @@ struct ph_links_port {
 struct ph_links_port_binding {
     const struct ph_links_port *port; /* NULL: this node has no links */
     void *context;
-    /* There are or may be other nodes, which may run the children that this one would start. */
-    bool expects;
+    /* How many other nodes it was told of, which may run the children that this one would start.
+     * PH_MEMBERS_MAX: there may be any number. */
+    uint16_t expects;
     uint64_t seeds; /* hash of where it was told to look for them; not 0 */
 };
 

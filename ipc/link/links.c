@@ -17,6 +17,7 @@
 #include "engine/base/thread.h"
 #include "engine/base/waiter.h"
 #include "engine/node/node.h"
+#include "engine/spec/endpoint.h"
 #include "engine/strategy/rendezvous.h"
 #include "ipc/link/link_zmq.h"
 #include "ipc/link/links_inside.h"
@@ -347,15 +348,19 @@ static uint64_t random_number(void)
     return number ? number : 1;
 }
 
-/* Does the node expect others? Its own endpoint does not count, so all nodes can have the same list
- * of seeds. */
-static bool expects_others(const struct ph_links *links, const struct ph_links_config *config)
+/* The node's own endpoint does not count, so all nodes can have the same list of seeds. A host name
+ * may stand for any number of nodes, like a beacon. */
+static uint16_t count_expected(const struct ph_links *links, const struct ph_links_config *config)
 {
-    bool others = config->beacon != NULL;
-    for (size_t i = 0; i < config->join_count; i++)
-        others |= strcmp(config->joins[i], links->endpoint) != 0 &&
-                  (!config->listen || strcmp(config->joins[i], config->listen) != 0);
-    return others;
+    char host[PH_ENDPOINT_MAX + 1], port[PH_PORT_TEXT];
+    size_t count = config->beacon ? PH_MEMBERS_MAX : 0;
+    for (size_t i = 0; i < config->join_count; i++) {
+        const char *seed = config->joins[i];
+        if (strcmp(seed, links->endpoint) != 0 &&
+            (!config->listen || strcmp(seed, config->listen) != 0))
+            count += ph_endpoint_split(seed, host, port) ? PH_MEMBERS_MAX : 1;
+    }
+    return count < PH_MEMBERS_MAX ? (uint16_t)count : PH_MEMBERS_MAX;
 }
 
 /* The order of the seeds does not count. */
@@ -448,7 +453,7 @@ static int start_thread(struct ph_links *links, const struct ph_links_config *co
     const struct ph_links_port_binding binding = {
         .port = &ph_links_port_calls,
         .context = links,
-        .expects = expects_others(links, config),
+        .expects = count_expected(links, config),
         .seeds = hash_seeds(config),
     };
     uint64_t incarnation = incarnation_of(links, config);

@@ -17,7 +17,7 @@ static struct fake_cluster *create_running(unsigned nodes, const char *options, 
         fc_begin(c, node, options);
     fc_link_all(c);
     fc_settle(c);
-    c->expects = true;
+    c->expects = 1;
     fc_start(c, 0, "a-[1..30]");
     fc_settle(c);
     fc_run(c, 5000);

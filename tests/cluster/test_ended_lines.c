@@ -19,7 +19,8 @@ enum { NODES = 3, TOMBSTONE_MS = 70000 };
 static int set_up(void **state)
 {
     struct fake_cluster *c = fc_create(0, "");
-    c->keeps = c->expects = true;
+    c->keeps = true;
+    c->expects = 1;
     for (unsigned node = 0; node < NODES; node++)
         fc_begin(c, node, "");
     fc_link_all(c);

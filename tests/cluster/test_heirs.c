@@ -104,7 +104,7 @@ static void node_begins_without_its_heirs(void **state)
     begin(c, 0);
     assert_int_equal(fc_wait(c, apply(c, 0, PH_APPLIED_ENDED), wait_ms(c) + 100), 0);
     assert_int_equal(fake_count_records(fc_hub(c, 0), "heir_missing"), 2);
-    c->expects = true;
+    c->expects = 1;
     begin(c, NODES);
     fc_link_all(c);
     assert_int_equal(fc_wait(c, apply(c, NODES, 0), 1000), 0);

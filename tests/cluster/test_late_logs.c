@@ -25,7 +25,7 @@ static struct fake_cluster *create_large(unsigned nodes, const char *options)
 
 static void begin_slow_newcomer(struct fake_cluster *c, unsigned node, const char *options)
 {
-    c->expects = true;
+    c->expects = 1;
     narrow_begin(c, 1u << node);
     fc_begin(c, node, options);
     fc_link_all(c);
@@ -80,7 +80,7 @@ static void node_that_is_found_doubles_no_child(void **state)
     (void)state;
     struct fake_cluster *c = create_large(2, "");
     begin_slow_newcomer(c, N4, "");
-    c->expects = false;
+    c->expects = 0;
     fc_begin(c, N3, "");
     fc_link_all(c);
     narrow_run(c, LONG_MS);

@@ -34,7 +34,7 @@ static void two_newcomers_with_requests_wait_for_all_placements(void **state)
     fc_start(c, N1, "a-[1..8192]");
     fc_kill(c, N2, false);
     fc_settle(c);
-    c->expects = true;
+    c->expects = 1;
     fc_begin(c, N3, "");
     fc_begin(c, N4, "");
     narrow_begin(c, 1 << N3 | 1 << N4);

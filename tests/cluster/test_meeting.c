@@ -14,7 +14,7 @@
 static int set_up(void **state)
 {
     *state = fc_create_settled(2, "");
-    ((struct fake_cluster *)*state)->expects = true;
+    ((struct fake_cluster *)*state)->expects = 1;
     return 0;
 }
 
@@ -133,7 +133,7 @@ static void former_life_starts_nothing(void **state)
     fc_link_all(c);
     fc_settle(c);
     uint64_t starts = fc_starts(c);
-    c->expects = false; /* the others call it back */
+    c->expects = 0; /* the others call it back */
     fc_begin(c, 0, "");
     fc_link_all(c);
     fc_settle(c);
@@ -167,7 +167,7 @@ static void nodes_that_begin_together_wait_for_the_rest(void **state)
         struct ph_op *ops[2];
         fc_start(c, 0, "a-[0..29]");
         fc_settle(c);
-        c->expects = true;
+        c->expects = 1;
         begin_two_far_away(c, late_ms, ops);
         for (unsigned i = 0; i < 2; i++) {
             assert_int_equal(fc_wait(c, ops[i], 5000), 0);
@@ -208,12 +208,52 @@ static void cold_start_waits_only_for_answers(void **state)
 {
     (void)state;
     struct fake_cluster *c = fc_create(0, "");
-    c->expects = true;
+    c->expects = FC_NODES - 1;
     for (unsigned node = 0; node < FC_NODES; node++)
         fc_begin(c, node, "");
     fc_link_all(c);
     assert_in_range(ms_until_met(c, 0), 1, 50);
     fc_destroy(c);
+}
+
+/* Four nodes with one configuration link in pairs first. No child begins twice. */
+static void cold_start_waits_for_seeds_that_link_later(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create(0, "");
+    struct ph_op *ops[4];
+    c->expects = 3;
+    for (unsigned node = 0; node < 4; node++) {
+        fc_begin(c, node, "");
+        ops[node] = fake_start(fc_hub(c, node), "a-[0..29]", "");
+    }
+    fc_link(c, 0, 1);
+    fc_link(c, 2, 3);
+    fc_run(c, fc_hub(c, 0)->hub.cluster->heartbeat_ms / 2);
+    for (unsigned node = 0; node < 2; node++) {
+        fc_link(c, node, 2);
+        fc_link(c, node, 3);
+    }
+    for (unsigned node = 0; node < 4; node++)
+        assert_int_equal(fc_wait(c, ops[node], 1000), 0);
+    fc_settle(c);
+    assert_int_equal(c->doubled, 0);
+    fc_destroy(c);
+}
+
+/* A seed that is down delays new nodes by a heartbeat, and none that meets an older member. */
+static void missing_seed_delays_little(void **state)
+{
+    struct fake_cluster *c = *state;
+    uint64_t heartbeat_ms = fc_hub(c, 0)->hub.cluster->heartbeat_ms;
+    c->expects = FC_NODES;
+    fc_begin(c, 2, "");
+    fc_link_all(c);
+    assert_in_range(ms_until_met(c, 2), heartbeat_ms - 20, heartbeat_ms + 20);
+    fc_run(c, 2 * fc_hub(c, 0)->hub.cluster->dead_after_ms);
+    fc_begin(c, 3, "");
+    fc_link_all(c);
+    assert_in_range(ms_until_met(c, 3), 1, 50);
 }
 
 /* A linked node without the hub never says hello. It delays no node that joins an older member, and
@@ -270,7 +310,7 @@ static void set_on_a_new_node_keeps_the_other_options(void **state)
 static void set_after_a_join_keeps_the_other_options(void **state)
 {
     struct fake_cluster *c = *state;
-    c->expects = false;
+    c->expects = 0;
     fc_begin(c, 2, "");
     expect_others(c, 2);
     set_before_the_link(c);
@@ -280,7 +320,7 @@ static void set_after_a_join_keeps_the_other_options(void **state)
 static void set_on_a_returning_node_keeps_the_other_options(void **state)
 {
     struct fake_cluster *c = *state;
-    c->expects = false;
+    c->expects = 0;
     c->keeps = true;
     fc_begin(c, 2, "");
     fc_link_all(c);
@@ -371,6 +411,8 @@ int main(void)
         cmocka_unit_test(nodes_that_begin_together_wait_for_the_rest),
         MEETING_TEST(wait_for_the_rest_has_the_same_deadline),
         cmocka_unit_test(cold_start_waits_only_for_answers),
+        cmocka_unit_test(cold_start_waits_for_seeds_that_link_later),
+        MEETING_TEST(missing_seed_delays_little),
         MEETING_TEST(node_without_the_hub_delays_little),
         MEETING_TEST(set_on_a_new_node_keeps_the_other_options),
         MEETING_TEST(set_after_a_join_keeps_the_other_options),

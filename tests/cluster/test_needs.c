@@ -145,7 +145,8 @@ static void failed_job_holds_a_child_on_another_node(void **state)
     (void)state;
     struct fake_cluster *c = fc_create(0, "");
     char job[16], app[16];
-    c->keeps = c->expects = true;
+    c->keeps = true;
+    c->expects = 1;
     for (unsigned life = 0; life < 2; life++) {
         for (unsigned node = 0; node < 3; node++)
             fc_begin(c, node, "");

@@ -193,7 +193,7 @@ static void option_of_the_joined_hub_holds_too(void **state)
     (void)state;
     struct fake_cluster *c = fc_create_settled(2, "");
     assert_int_equal(fc_set(c, 0, "recovery.wait=30s\n"), 0);
-    c->expects = true;
+    c->expects = 1;
     fc_add(c, 2);
     fake_start(fc_hub(c, 0), "c", "on=n3");
     fc_run(c, 10000);

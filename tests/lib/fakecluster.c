@@ -323,6 +323,7 @@ void fc_begin(struct fake_cluster *cluster, unsigned index, const char *options)
         .dead_after_ms = DEAD_AFTER_MS,
         .lease_ms = LEASE_MS,
         .meets_until_ms = cluster->expects ? cluster->now_ms + 2 * DEAD_AFTER_MS : 0,
+        .expects = cluster->expects,
         .journal = cluster->keeps,
     };
     const struct ph_hub_setup setup = {

@@ -88,7 +88,7 @@ struct fc_pipe {
 struct fake_cluster {
     uint64_t now_ms, numbers, hearings, turns;
     const char *options;
-    bool expects;                    /* nodes that begin were told of others */
+    uint16_t expects;                /* nodes that begin were told of so many others */
     bool merges;                     /* children join states; else they refuse */
     struct fc_node *nodes[FC_NODES]; /* NULL: dead */
     struct fc_pipe pipes[FC_NODES][FC_NODES];
