@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "engine/base/text.h"
+
 enum ph_class ph_error_class(int code)
 {
     switch (code) {
@@ -84,6 +86,6 @@ int ph_error_set(struct ph_error *error, int code, const char *format, ...)
     int length = vsnprintf(error->text, sizeof error->text, format, args);
     va_end(args);
     if (length >= (int)sizeof error->text)
-        memcpy(error->text + sizeof error->text - 4, "...", 4);
+        memcpy(error->text + ph_utf8_cut(error->text, sizeof error->text - 4), "...", 4);
     return code;
 }

@@ -303,6 +303,14 @@ size_t ph_utf8_next(const char *text, size_t length, uint32_t *rune)
     return bytes;
 }
 
+size_t ph_utf8_cut(const char *text, size_t most)
+{
+    size_t length = most;
+    while (length && most - length < 3 && ((unsigned char)text[length] & 0xc0) == 0x80)
+        length--;
+    return length;
+}
+
 size_t ph_utf8_put(char bytes[4], uint32_t rune)
 {
     if (rune < 0x80) {

@@ -143,6 +143,9 @@ void ph_text_duration(struct ph_text *, uint64_t ms);
  * NULL. Returns 0 if the sequence is malformed, overlong, a surrogate or cut off by `length`. */
 size_t ph_utf8_next(const char *text, size_t length, uint32_t *rune);
 
+/* The length to which a text of more than `most` bytes is cut, so that no character is split. */
+size_t ph_utf8_cut(const char *text, size_t most);
+
 /* Writes a code point (up to 0x10ffff) as UTF-8 and returns the number of bytes. */
 size_t ph_utf8_put(char bytes[4], uint32_t rune);
 

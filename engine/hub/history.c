@@ -97,19 +97,10 @@ static __attribute__((noinline)) void turn_over(struct ph_history *history, uint
     ph_rcu_free(oldest);
 }
 
-/* The length to which a longer text is cut: at most `most` bytes, and not within a character. */
-static __attribute__((noinline)) size_t cut_length(const char *text, size_t most)
-{
-    size_t length = most;
-    while (length > most - 4 && ((unsigned char)text[length] & 0xc0) == 0x80)
-        length--;
-    return length;
-}
-
 static inline size_t kept_length(const char *text, size_t most)
 {
     size_t length = text && *text ? strlen(text) : 0;
-    return length <= most ? length : cut_length(text, most);
+    return length <= most ? length : ph_utf8_cut(text, most);
 }
 
 static inline __attribute__((always_inline)) char *put_text(char *at, const char *text,
@@ -140,7 +131,7 @@ uint64_t ph_history_append_sized(struct ph_history *history, const struct ph_rec
                                  struct ph_record_sizes sizes)
 {
     size_t type_length = sizes.type, id_length = sizes.id;
-    size_t text_length = sizes.text <= TEXT_MAX ? sizes.text : cut_length(record->text, TEXT_MAX);
+    size_t text_length = sizes.text <= TEXT_MAX ? sizes.text : ph_utf8_cut(record->text, TEXT_MAX);
     size_t bytes = entry_bytes(type_length + id_length + text_length);
     size_t used = atomic_load_explicit(&history->newest->committed, memory_order_relaxed);
     /* A time before that of the chunk wraps around, so it does not fit 32 bits either. */

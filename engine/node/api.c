@@ -336,8 +336,8 @@ int ph_call(struct ph_hub *hub, const char *id, const void *data, size_t length,
 static void copy_name(char *to, const char *from)
 {
     size_t length = from ? strnlen(from, PH_NAME_MAX) : 0;
-    while (length && ((unsigned char)from[length] & 0xc0) == 0x80) /* not within a character */
-        length--;
+    if (length == PH_NAME_MAX)
+        length = ph_utf8_cut(from, length);
     if (length)
         memcpy(to, from, length);
     to[length] = 0;

@@ -7,6 +7,7 @@
 
 #include "engine/base/base.h"
 #include "engine/base/waiter.h"
+#include "engine/child/process/notify.h"
 #include "tests/lib/daemon_victim.h"
 #include "tests/lib/eventually.h"
 #include "tests/lib/place.h"
@@ -155,6 +156,17 @@ static bool says_quiet(void *arg)
     return strcmp(info.status, "quiet") == 0;
 }
 
+/* A long status is cut between two characters. */
+static void long_status_keeps_whole_characters(void **state)
+{
+    (void)state;
+    char message[PH_NOTIFY_BYTES];
+    struct ph_notify notify;
+    int length = snprintf(message, sizeof message, "STATUS=%*s€", PH_NOTIFY_STATUS_MAX - 2, "");
+    assert_null(ph_notify_parse(message, (size_t)length, &notify));
+    assert_int_equal(strlen(notify.status), PH_NOTIFY_STATUS_MAX - 2);
+}
+
 /* WATCHDOG_USEC=0 ends the watchdog. */
 static void watchdog_can_be_switched_off(void **state)
 {
@@ -298,6 +310,7 @@ int main(int argc, char **argv)
         TEST(trigger_needs_no_watchdog),
         TEST(spec_may_name_the_socket),
         TEST(odd_lines_are_skipped_alone),
+        cmocka_unit_test(long_status_keeps_whole_characters),
         TEST(watchdog_can_be_switched_off),
         TEST(halted_programs_go_on_to_end),
         TEST(sigpipe_is_as_the_spec_says),

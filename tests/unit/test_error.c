@@ -67,6 +67,9 @@ static void long_message_ends_in_dots(void **state)
     assert_int_equal(error.code, PH_EUSAGE);
     assert_int_equal(strlen(error.text), sizeof error.text - 1);
     assert_string_equal(error.text + sizeof error.text - 4, "...");
+    snprintf(word + sizeof error.text - 6, 8, "€€"); /* the cut would be within it */
+    assert_int_equal(ph_error_set(&error, PH_EUSAGE, "%s", word), PH_EUSAGE);
+    assert_string_equal(error.text + sizeof error.text - 7, "x...");
 }
 
 /* Who does not want the message passes NULL and still gets the code. */

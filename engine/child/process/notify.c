@@ -41,7 +41,7 @@ static void take_status(struct ph_notify *notify, const char *value)
 {
     size_t length = strlen(value);
     if (length > PH_NOTIFY_STATUS_MAX)
-        length = PH_NOTIFY_STATUS_MAX;
+        length = ph_utf8_cut(value, PH_NOTIFY_STATUS_MAX);
     memcpy(notify->status, value, length);
     notify->status[length] = '\0';
     notify->has_status = true;
