@@ -421,6 +421,8 @@ static void an_environment_comes_from_a_file(void **state)
                               "C=\"say \\\"hi\\\" $A\"\nD='a #b'\nE=5\nE=6=7");
     ASSERT_PRINTS(&place, "1|two words|say \"hi\" $A|a #b|6=7\n", script, key);
     ASSERT_PRINTS(&place, "0|two words|say \"hi\" $A|a #b|6=7\n", script, key, "env.A=0");
+    write_file(fixture->file, "\ufeffA=saved on Windows\r\n");
+    ASSERT_PRINTS(&place, "saved on Windows||||\n", script, key);
     write_file(fixture->file, "A=1\nB\n");
     snprintf(why, sizeof why, "environment file '%s', line 2: write NAME=VALUE", fixture->file);
     LAUNCH(&place, key, "--", "true");

@@ -155,8 +155,9 @@ static int read_text(const char *path, char *text, size_t *length)
 
 static int take_lines(struct ph_environ *all, const char *path, char *text, struct ph_exit *failure)
 {
+    static const char mark[] = "\xef\xbb\xbf"; /* which some editors put before UTF-8 */
     int number = 0;
-    char *rest = text;
+    char *rest = strncmp(text, mark, strlen(mark)) == 0 ? text + strlen(mark) : text;
     for (char *line = strsep(&rest, "\n"); line; line = strsep(&rest, "\n")) {
         const char *why = take_line(all, line);
         number++;
