@@ -130,5 +130,7 @@ void ph_args_fini(struct ph_args *);
 
 /* The text of `help` for one command, or for all (NULL). */
 void ph_command_help(const struct ph_command *, struct ph_text *out);
+/* The same for all commands with that first word. Returns how many there are. */
+size_t ph_command_help_begun(const char *word, struct ph_text *out);
 
 #endif

@@ -34,13 +34,18 @@ const char *ph_command_known_as(const char *word)
     return NULL;
 }
 
+static bool is_begun(const char *name, const char *word)
+{
+    size_t length = strlen(word);
+    return strncmp(name, word, length) == 0 && name[length] == ' ';
+}
+
 /* Lists the commands that begin with `word`: "hub create, hub stop". */
 static void list_begun(const char *word, struct ph_text *out)
 {
-    size_t length = strlen(word);
     for (size_t i = 0; i < ph_command_count; i++) {
         const char *name = ph_commands[i].name;
-        if (strncmp(name, word, length) == 0 && name[length] == ' ')
+        if (is_begun(name, word))
             ph_text_printf(out, "%s%s", out->length ? ", " : "", name);
     }
 }
@@ -187,18 +192,39 @@ static void describe(const struct ph_command *row, struct ph_text *out)
         ph_text_put(out, "\n");
     for (size_t i = 0; i < PH_OPTIONS_MAX && row->options[i].name; i++)
         describe_option(&row->options[i], out);
-    if (ph_command_takes_hub_options(row)) {
-        ph_text_put(out, "\nKEY=VALUE: the options of a hub, see prochub-config(5)\n");
-        ph_hub_options_help(out);
-    }
     describe_words(row->flags, out);
     describe_fields(row, out);
 }
 
+static void describe_hub_options(struct ph_text *out)
+{
+    ph_text_put(out, "\nKEY=VALUE: the options of a hub, see prochub-config(5)\n");
+    ph_hub_options_help(out);
+}
+
 void ph_command_help(const struct ph_command *row, struct ph_text *out)
 {
-    if (row)
-        describe(row, out);
-    else
+    if (!row) {
         list_commands(out);
+        return;
+    }
+    describe(row, out);
+    if (ph_command_takes_hub_options(row))
+        describe_hub_options(out);
+}
+
+size_t ph_command_help_begun(const char *word, struct ph_text *out)
+{
+    size_t count = 0;
+    bool hub_options = false;
+    for (size_t i = 0; i < ph_command_count; i++) {
+        if (!is_begun(ph_commands[i].name, word))
+            continue;
+        ph_text_put(out, count++ ? "\n" : "");
+        describe(&ph_commands[i], out);
+        hub_options |= ph_command_takes_hub_options(&ph_commands[i]);
+    }
+    if (hub_options)
+        describe_hub_options(out);
+    return count;
 }

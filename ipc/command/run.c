@@ -389,24 +389,6 @@ static struct ph_statement words_behind(const struct ph_args *args)
 }
 
 /* `help hub`: is it the first word of commands of two? */
-static bool is_begun(const char *name, const char *word)
-{
-    size_t length = strlen(word);
-    return strncmp(name, word, length) == 0 && name[length] == ' ';
-}
-
-static size_t help_begun(const char *word, struct ph_text *out)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < ph_command_count; i++) {
-        if (!is_begun(ph_commands[i].name, word))
-            continue;
-        ph_text_put(out, count++ ? "\n" : "");
-        ph_command_help(&ph_commands[i], out);
-    }
-    return count;
-}
-
 /* The help that the words ask for. */
 static int find_help(const struct ph_args *args, struct ph_text *out, struct ph_script_error *error)
 {
@@ -421,7 +403,7 @@ static int find_help(const struct ph_args *args, struct ph_text *out, struct ph_
                               ph_word_shown(args->words[1]).text, row->name);
     if (row)
         ph_command_help(row, out);
-    else if (args->word_count > 1 || help_begun(args->words[0]->text, out) == 0)
+    else if (args->word_count > 1 || ph_command_help_begun(args->words[0]->text, out) == 0)
         return PH_EUSAGE;
     return 0;
 }

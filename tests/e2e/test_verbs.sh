@@ -85,12 +85,13 @@ has '"x":"~/m"' <("$PROCHUB" child tool -o json)
 expect_code 1 "$PROCHUB" attach -e "start other cwd='~/bin' -- sleep 1"
 expect "$DIR/x ~/x" "$PROCHUB" attach -e 'let D ~/x' -e 'echo $D ~/x'
 
-# The help of the commands that take hub options lists them.
-for command in set create; do
+# The help of the commands that take hub options lists them, once.
+for command in set create ''; do
     expect_code 0 "$PROCHUB" help hub $command
     has '^  partition=diverge\|majority\|static\|dynamic +default diverge$' "$DIR/out"
     has '^  replica.factor=N\|all +default 2  \(instances\)$' "$DIR/out"
-    has '^  lock.timeout=D +default 60s$' "$DIR/out"
+    [[ $(grep -Ec '^  lock.timeout=D +default 60s$' "$DIR/out") == 1 ]] ||
+        fail "help hub $command: not one list of options"
 done
 
 # `help` also knows the modes of the program that are no commands.
