@@ -6,37 +6,13 @@
  * how long a child with more state does not answer, and what many of them need (blobs.h).
  */
 #include <stdio.h>
-#include <string.h>
 
 #include "bench/blobs.h"
 #include "bench/peers.h"
 #include "bench/pipeline.h"
 #include "engine/base/base.h"
 #include "engine/base/op.h"
-#include "engine/base/prng.h"
 #include "engine/base/waiter.h"
-
-enum { CALLS = 64 }; /* at a time */
-
-/* Sends a text to the same CALLS children each time for one seed. Returns a digest of the replies,
- * which have the checksums of their states. */
-static uint64_t call_some(struct ph_stage *stage, uint64_t seed, const char *text)
-{
-    struct ph_op *calls[CALLS];
-    uint64_t digest = 0;
-    for (unsigned i = 0; i < CALLS; i++) {
-        char id[PH_STAGE_ID_BYTES];
-        snprintf(id, sizeof id, "w-%u", 1 + (unsigned)(ph_mix(seed, i) % stage->setup->children));
-        ph_bench_check(stage->setup, ph_call(stage->hub, id, text, strlen(text), &calls[i]), NULL);
-    }
-    for (unsigned i = 0; i < CALLS; i++) {
-        ph_stage_wait(stage, ph_op_get(calls[i]));
-        for (const char *at = ph_op_result(calls[i])->reply; *at; at++)
-            digest = ph_mix(digest, (uint64_t)*at);
-        ph_op_put(calls[i]);
-    }
-    return digest;
-}
 
 /* The children that go to one of the other nodes. */
 static struct ph_ids share_of(const struct ph_peers *peers, unsigned other)
@@ -68,7 +44,7 @@ static double move_all(struct ph_peers *peers, enum ph_move_mode mode)
     }
     for (unsigned i = 0; i < targets; i++) {
         while (peers->stage.setup->move.load && !ph_op_is_done(moves[i]))
-            call_some(&peers->stage, ++seed, "check");
+            ph_blobs_call_some(&peers->stage, ++seed, "check");
         ph_stage_wait(&peers->stage, moves[i]);
     }
     return ph_stage_since(start_ns);
@@ -88,11 +64,9 @@ static void measure(const struct ph_bench_setup *setup, enum ph_move_mode mode, 
     /* Some start on the others: all of them are here before the clock starts. */
     ph_peers_migrate(&peers, setup->children, "a", mode);
     ph_peers_settle(&peers);
-    call_some(&peers.stage, 0, "stir 8"); /* so that a child that began anew would differ */
-    uint64_t before = call_some(&peers.stage, 0, "check");
+    uint64_t states = ph_blobs_stir(&peers.stage);
     values[0] = (double)setup->children / move_all(&peers, mode);
-    if (call_some(&peers.stage, 0, "check") != before)
-        ph_bench_fail(setup, PH_EFAILED, "children have not kept their state");
+    ph_blobs_verify(&peers.stage, states);
 }
 
 static void measure_cold(const struct ph_bench_setup *setup, double *values)

@@ -1,5 +1,6 @@
 #include "bench/blobs.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "bench/peers.h"
@@ -7,10 +8,44 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
+#include "engine/base/op.h"
+#include "engine/base/prng.h"
 #include "engine/base/text.h"
 #include "engine/base/waiter.h"
 
 enum { MIB = 1024 * 1024, UNDER_WAY_MIB = 64, ANSWER_MAX = 64, PATIENCE_MS = 60000 };
+
+enum { CALLS = 64 }; /* at a time */
+
+uint64_t ph_blobs_call_some(struct ph_stage *stage, uint64_t seed, const char *text)
+{
+    struct ph_op *calls[CALLS];
+    uint64_t digest = 0;
+    for (unsigned i = 0; i < CALLS; i++) {
+        char id[PH_STAGE_ID_BYTES];
+        snprintf(id, sizeof id, "w-%u", 1 + (unsigned)(ph_mix(seed, i) % stage->setup->children));
+        ph_bench_check(stage->setup, ph_call(stage->hub, id, text, strlen(text), &calls[i]), NULL);
+    }
+    for (unsigned i = 0; i < CALLS; i++) {
+        ph_stage_wait(stage, ph_op_get(calls[i]));
+        for (const char *at = ph_op_result(calls[i])->reply; *at; at++)
+            digest = ph_mix(digest, (uint64_t)*at);
+        ph_op_put(calls[i]);
+    }
+    return digest;
+}
+
+uint64_t ph_blobs_stir(struct ph_stage *stage)
+{
+    ph_blobs_call_some(stage, 0, "stir 8");
+    return ph_blobs_call_some(stage, 0, "check");
+}
+
+void ph_blobs_verify(struct ph_stage *stage, uint64_t states)
+{
+    if (ph_blobs_call_some(stage, 0, "check") != states)
+        ph_bench_fail(stage->setup, PH_EFAILED, "children have not kept their state");
+}
 
 /* Two nodes, and so many blobs, all of them on "a"; "b" never had any. */
 static void open_blobs(struct ph_peers *peers, const struct ph_bench_setup *setup,
@@ -89,6 +124,8 @@ void ph_blobs_gap(const struct ph_bench_setup *setup, const char *size, double *
     uint64_t count = setup->children;
     double *ms = ph_alloc(count * sizeof *ms);
     open_blobs(&peers, setup, 1, size);
+    /* A blob that began anew then answers differently. */
+    ph_bench_check(setup, ph_send(peers.stage.hub, "w-1", "stir 8", strlen("stir 8")), NULL);
     struct caller caller = {.setup = setup, .hub = peers.stage.hub};
     for (uint64_t i = 0; i < count; i++)
         ms[i] = move_under_calls(&peers, &caller, i % 2 ? "a" : "b");
@@ -112,6 +149,7 @@ void ph_blobs_mass(const struct ph_bench_setup *setup, double *values)
 {
     struct ph_peers peers;
     open_blobs(&peers, setup, setup->children, "1M");
+    uint64_t states = ph_blobs_stir(&peers.stage);
     pid_t target = peers.others[0].pid;
     double before = ph_peers_resident_bytes(0), target_before = ph_peers_resident_bytes(target);
     ph_peers_forget_peak(setup, 0);
@@ -122,6 +160,7 @@ void ph_blobs_mass(const struct ph_bench_setup *setup, double *values)
     values[PH_BLOBS_SOURCE] = (ph_peers_peak_bytes(0) - before) / MIB;
     values[PH_BLOBS_TARGET] =
         (ph_peers_peak_bytes(target) - target_before) / MIB - (double)setup->children;
+    ph_blobs_verify(&peers.stage, states);
 }
 
 void ph_blobs_bare_mass(const struct ph_bench_setup *setup, double *values)

@@ -8,7 +8,16 @@
 #ifndef PH_BENCH_BLOBS_H
 #define PH_BENCH_BLOBS_H
 
-#include "bench/suite.h"
+#include "bench/stage.h"
+
+/* Calls 64 of the stage's blobs, the same ones for one seed. Returns a digest of the replies, which
+ * have the checksums of their states. */
+uint64_t ph_blobs_call_some(struct ph_stage *, uint64_t seed, const char *text);
+/* Changes some blobs, so that one that began anew would differ. Returns a digest of their states.
+ */
+uint64_t ph_blobs_stir(struct ph_stage *);
+/* Fails unless they still have these states. */
+void ph_blobs_verify(struct ph_stage *, uint64_t states);
 
 /* Values of ph_blobs_gap, in ms. */
 enum { PH_BLOBS_P50, PH_BLOBS_P99, PH_BLOBS_MAX };
