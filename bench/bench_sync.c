@@ -31,6 +31,13 @@ static void put_percentiles(double *us, uint64_t count, double *values)
     values[P99] = us[count * 99 / 100];
 }
 
+/* All children are to run here: the other node only looks on. */
+static void open_watched(struct ph_peers *peers, const struct ph_bench_setup *setup)
+{
+    ph_peers_open(peers, setup, 1, NULL);
+    ph_peers_drain(peers, "b", true);
+}
+
 /* ---- One change ------------------------------------------------------------------------------ */
 
 /* Starts child number `number` and returns how many microseconds the other node took to
@@ -56,7 +63,7 @@ static void measure_change(const struct ph_bench_setup *setup, double *values)
 {
     struct ph_peers peers;
     double *us = ph_alloc(setup->children * sizeof *us);
-    ph_peers_open(&peers, setup, 1, NULL);
+    open_watched(&peers, setup);
     struct ph_spec *spec = ph_stage_spec(setup, ph_stage_counter, NULL);
     for (uint64_t i = 0; i < setup->children; i++)
         us[i] = start_one(&peers, spec, i + 1);
@@ -121,8 +128,7 @@ static void measure_round_trip(const struct ph_bench_setup *setup, double *value
 static void measure_rows(const struct ph_bench_setup *setup, double *values)
 {
     struct ph_peers peers;
-    ph_peers_open(&peers, setup, 1, NULL);
-    ph_peers_drain(&peers, "b", true); /* all are to run here: the other node only looks on */
+    open_watched(&peers, setup);
     struct ph_spec *spec = ph_stage_spec(setup, ph_stage_counter, NULL);
     struct ph_ids ids = ph_stage_ids(setup, setup->children);
     ph_peers_ask(&peers, 0, setup->children);
