@@ -2,8 +2,8 @@
  * gate: events through a hub's gate, and from other threads into its queue.
  *
  * The hub is a real one, with a history and without listeners; its ports lead nowhere. The ceiling
- * of each figure is liburcu's queue with events of 64 bytes that are used again and again: enqueue,
- * drain, look at each.
+ * of each figure is liburcu's queue with events of 64 bytes that lie ready: enqueue, drain, look at
+ * each.
  */
 #include <pthread.h>
 #include <sched.h>
@@ -211,7 +211,7 @@ static void bare_threads(const struct ph_bench_setup *setup, double *values)
 {
     pthread_t thread;
     struct consumer consumer = {
-        .wanted = 1 + (uint64_t)(setup->seconds * 10 * POSTED_PER_SECOND),
+        .wanted = 1 + (uint64_t)(ph_stage_short_seconds(setup) * 10 * POSTED_PER_SECOND),
     };
     struct bare_event *events = ph_alloc(consumer.wanted * sizeof *events);
     memset(events, 1, consumer.wanted * sizeof *events); /* page faults are not what is measured */

@@ -25,6 +25,7 @@ enum {
     BYTES_PER_SECOND = 400 * 1000 * 1000, /* about what is expected, for the length of a run */
     FRAMES_PER_SECOND = 500 * 1000,
     TURNS_PER_SECOND = 5 * 1000,
+    SLOWEST_TURN_MS = 10,
     WAIT_MS = 60000,
 };
 
@@ -104,13 +105,14 @@ static void measure_rate(const struct ph_bench_setup *setup, double *values)
     open_lane(&lane, setup);
     ph_links_on_service(lane.links[1], count_frame, &lane);
     const struct ph_links_port_binding *port = &lane.nodes[0]->links;
-    uint64_t start_ns = ph_now_ns(), until_ms = ph_now_ms() + WAIT_MS;
+    uint64_t start_ns = ph_now_ns();
     for (uint64_t i = 0; i < frames; i++) {
         /* As a hub does it: nothing more while there is no room. */
         while (i % 64 == 0 && port->port->room(port->context, lane.peer) < 64 * length)
             sched_yield();
         say(lane.links[0], lane.peer, bytes, length);
     }
+    uint64_t until_ms = ph_now_ms() + WAIT_MS;
     while (atomic_load_explicit(&lane.arrived, memory_order_relaxed) < frames) {
         if (ph_now_ms() > until_ms)
             ph_bench_fail(setup, PH_ETIMEOUT, "frames were lost");
@@ -143,7 +145,7 @@ static void measure_turns(const struct ph_bench_setup *setup, double *values)
     open_lane(&lane, setup);
     ph_links_on_service(lane.links[0], play_on, &lane);
     ph_links_on_service(lane.links[1], send_back, &lane);
-    uint64_t start_ns = ph_now_ns(), until_ms = ph_now_ms() + WAIT_MS;
+    uint64_t start_ns = ph_now_ns(), until_ms = ph_now_ms() + WAIT_MS + turns * SLOWEST_TURN_MS;
     say(lane.links[0], lane.peer, bytes, length);
     const struct timespec pause = {.tv_nsec = 1000000};
     while (!atomic_load(&lane.over)) {

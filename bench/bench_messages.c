@@ -16,6 +16,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
+#include "engine/base/op.h"
 #include "engine/base/waiter.h"
 
 enum {
@@ -200,20 +201,25 @@ static void send_all(struct ph_stage *stage, const char *ids, uint64_t count)
     }
 }
 
-/* Every call stands behind the messages sent before it. */
+/* Every call stands behind the messages sent before it. The clock still runs, so no call waits for
+ * the answer to the one before. */
 static void check_counts(struct ph_stage *stage, const char *ids, uint64_t count)
 {
-    uint64_t sum = 0;
-    for (uint64_t i = 0; i < stage->setup->children; i++) {
-        struct ph_op *op;
-        int rc = ph_call(stage->hub, ids + i * PH_STAGE_ID_BYTES, "get", 3, &op);
-        if (rc == 0)
-            rc = ph_op_wait(op, 60000, NULL);
-        if (rc)
-            ph_bench_fail(stage->setup, rc, "a counter does not answer");
-        sum += strtoull(ph_op_result(op)->reply, NULL, 10);
-        ph_op_put(op);
+    uint64_t sum = 0, children = stage->setup->children;
+    struct ph_op **calls = ph_alloc(children * sizeof(struct ph_op *));
+    for (uint64_t i = 0; i < children; i++) {
+        int rc;
+        while ((rc = ph_call(stage->hub, ids + i * PH_STAGE_ID_BYTES, "get", 3, &calls[i])) ==
+               PH_ELIMIT)
+            sched_yield();
+        ph_bench_check(stage->setup, rc, NULL);
     }
+    for (uint64_t i = 0; i < children; i++) {
+        ph_stage_wait(stage, ph_op_get(calls[i]));
+        sum += strtoull(ph_op_result(calls[i])->reply, NULL, 10);
+        ph_op_put(calls[i]);
+    }
+    ph_free(calls);
     if (sum != count)
         ph_bench_fail(stage->setup, PH_EFAILED, "messages were lost");
 }
@@ -324,7 +330,7 @@ static void bare_foreign(const struct ph_bench_setup *setup, double *values)
 {
     pthread_t thread;
     struct ph_bare_actors actors;
-    uint64_t count = 1 + (uint64_t)(setup->seconds * SENT_PER_SECOND);
+    uint64_t count = 1 + (uint64_t)(ph_stage_short_seconds(setup) * SENT_PER_SECOND);
     struct ph_bare_message *messages = ph_alloc(count * sizeof *messages);
     memset(messages, 1, count * sizeof *messages);
     ph_bare_actors_init(&actors, setup->children);

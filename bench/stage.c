@@ -128,6 +128,11 @@ double ph_stage_since(uint64_t start_ns)
     return (double)(ph_now_ns() - start_ns) / 1e9;
 }
 
+double ph_stage_short_seconds(const struct ph_bench_setup *setup)
+{
+    return setup->seconds < 0.5 ? setup->seconds : 0.5;
+}
+
 double ph_stage_resident_bytes(void)
 {
     unsigned long long total, resident = 0;

@@ -46,6 +46,10 @@ struct ph_ids ph_stage_ids(const struct ph_bench_setup *, uint64_t count);
 /* Seconds since `start_ns` of ph_now_ns(). */
 double ph_stage_since(uint64_t start_ns);
 
+/* The length of a ceiling that needs fresh memory for each item: --seconds, but half a second at
+ * most. */
+double ph_stage_short_seconds(const struct ph_bench_setup *);
+
 /* Memory of this process that is resident. */
 double ph_stage_resident_bytes(void);
 
