@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -132,6 +133,7 @@ static int bare_spawn(const char *const *argv, pid_t *result)
 {
     pid_t pid = vfork();
     if (pid == 0) {
+        prctl(PR_SET_PDEATHSIG, SIGKILL); /* a signal may end the measurement */
         execve(argv[0], (char *const *)(uintptr_t)argv, environ);
         _exit(127);
     }

@@ -8,6 +8,7 @@
 #ifndef PH_BENCH_PEERS_H
 #define PH_BENCH_PEERS_H
 
+#include <pthread.h>
 #include <sys/types.h>
 
 #include "bench/stage.h"
@@ -24,6 +25,7 @@ struct ph_peers {
         int fd;
     } others[PH_PEERS_OTHERS_MAX]; /* nodes "b", "c", … */
     unsigned count;
+    pthread_t watcher; /* fails the measurement if one of them ends */
 };
 
 /* What node "a" does besides; its trace is called as in struct ph_node_config. */
@@ -45,7 +47,7 @@ void ph_peers_settle(struct ph_peers *);
 void ph_peers_ask(struct ph_peers *, unsigned other, uint64_t running);
 uint64_t ph_peers_answer(struct ph_peers *, unsigned other);
 
-/* SIGKILL; returns when the process is gone. */
+/* SIGKILL; returns when the process is gone. Only once. */
 void ph_peers_kill(struct ph_peers *, unsigned other);
 
 /* Lets nothing run on that node, or lets it again. */

@@ -65,6 +65,40 @@ TERM prochub-bench.*/node console --children 20
 TERM prochub-bench.* link --keys yes
 END
 
+# descendants PID DEPTH: the processes so many levels below it.
+descendants()
+{
+    local pids=$1
+    for _ in $(seq "$2"); do pids=$(pgrep -d, -P "$pids") || return; done
+    echo "${pids//,/ }"
+}
+
+# A signal leaves none of the ceiling's processes behind. A run whose moment is missed is repeated.
+stop_amid_sleeps()
+{
+    local measurer
+    if is_gone "$LAST"; then background spawner "$PROCHUB" bench spawn --children 100 --rounds 1; fi
+    measurer=$(descendants "$LAST" 1) && pgrep -x sleep -P "$measurer" || return
+    kill -STOP "$measurer"
+    pgrep -x sleep -P "$measurer" >sleeps || ! kill -CONT "$measurer"
+}
+SOON=60 PAUSE_MS_MAX=10 eventually stop_amid_sleeps
+kill -TERM "$LAST"
+expect_code 143 wait "$LAST"
+own=("${PIDS[@]}")
+PIDS+=($(<sleeps)) # a test that fails ends them
+for pid in $(<sleeps); do eventually is_gone "$pid"; done
+PIDS=("${own[@]}")
+
+# A node that dies fails its measurement at once.
+background widow "$PROCHUB" bench migrate --quick --children 1000000
+has_grown() { other=$(descendants "$LAST" 2) && (($(ps -o rss= -p "$other") > 60000)); }
+eventually has_grown
+kill -KILL "$other"
+eventually is_gone "$LAST"
+expect_code 1 wait "$LAST"
+has 'another node of the benchmark has ended' widow.log
+
 # The rows of complete cases are printed before such an end.
 background cut env --default-signal=INT "$PROCHUB" bench gate --rounds 1 --seconds 1
 eventually sh -c '[ "$(grep -c ^measuring cut.log)" -ge 2 ]'
