@@ -306,20 +306,30 @@ static int read_setting(const char *name, const char *value, enum ph_setting_key
     return 0;
 }
 
-/* Labels add up within one source. */
-static void add_labels(struct ph_setting *setting, const char *labels)
+/* The items of a list are parted by commas, and add up within one source. */
+static bool is_list(enum ph_setting_key key)
 {
-    struct ph_text all = PH_TEXT_INIT;
-    ph_text_printf(&all, "%s,%s", setting->value, labels);
-    ph_free(setting->value);
-    setting->value = ph_copy_text(all.data, all.length);
-    ph_text_fini(&all);
+    return key == PH_SETTING_LABEL || key == PH_SETTING_JOIN;
 }
 
-static bool has_labels(const char *all, const char *labels)
+static int add_items(struct ph_setting *setting, enum ph_setting_key key, const char *items,
+                     struct ph_error *error)
 {
-    size_t length = strlen(labels);
-    for (const char *at = all; (at = strstr(at, labels)); at++)
+    struct ph_text all = PH_TEXT_INIT;
+    ph_text_printf(&all, "%s,%s", setting->value, items);
+    int rc = key == PH_SETTING_JOIN ? check_join(keys[key].name, all.data, error) : 0;
+    if (rc == 0) {
+        ph_free(setting->value);
+        setting->value = ph_copy_text(all.data, all.length);
+    }
+    ph_text_fini(&all);
+    return rc;
+}
+
+static bool has_items(const char *all, const char *items)
+{
+    size_t length = strlen(items);
+    for (const char *at = all; (at = strstr(at, items)); at++)
         if ((at == all || at[-1] == ',') && (at[length] == ',' || !at[length]))
             return true;
     return false;
@@ -334,8 +344,8 @@ int ph_settings_set(struct ph_settings *settings, const char *name, const char *
     if (rc == 0 && !settings->list[key].value)
         settings->list[key] =
             (struct ph_setting){.value = ph_copy_text(kept.data, kept.length), .source = source};
-    else if (rc == 0 && key == PH_SETTING_LABEL && strcmp(settings->list[key].source, source) == 0)
-        add_labels(&settings->list[key], value);
+    else if (rc == 0 && is_list(key) && strcmp(settings->list[key].source, source) == 0)
+        rc = add_items(&settings->list[key], key, value, error);
     ph_text_fini(&kept);
     return rc;
 }
@@ -350,21 +360,20 @@ int ph_settings_differ(const struct ph_settings *settings, const char *name, con
         const struct ph_setting *setting = &settings->list[key];
         bool overruled = setting->source && strcmp(setting->source, "option") == 0;
         *have = setting->value;
-        bool same =
-            setting->value && (key == PH_SETTING_LABEL ? has_labels(setting->value, value)
-                                                       : strcmp(setting->value, kept.data) == 0);
+        bool same = setting->value && (is_list(key) ? has_items(setting->value, value)
+                                                    : strcmp(setting->value, kept.data) == 0);
         *differ = !overruled && !same;
     }
     ph_text_fini(&kept);
     return rc;
 }
 
-static bool has_each_label(const char *all, const char *labels)
+static bool has_each_item(const char *all, const char *items)
 {
-    char *copy = ph_copy_text(labels, strlen(labels)), *rest = copy;
+    char *copy = ph_copy_text(items, strlen(items)), *rest = copy;
     bool has = true;
-    for (const char *label; has && (label = strsep(&rest, ","));)
-        has = !*label || has_labels(all, label);
+    for (const char *item; has && (item = strsep(&rest, ","));)
+        has = !*item || has_items(all, item);
     ph_free(copy);
     return has;
 }
@@ -380,8 +389,8 @@ bool ph_settings_are_edited(const struct ph_settings *settings, const struct ph_
         return strcmp(has->source, "config") == 0;
     if (strcmp(has->source, "option") == 0)
         return false;
-    if (key == PH_SETTING_LABEL)
-        return !has_each_label(has->value, value) || !has_each_label(value, has->value);
+    if (is_list(key))
+        return !has_each_item(has->value, value) || !has_each_item(value, has->value);
     return strcmp(has->value, value) != 0;
 }
 

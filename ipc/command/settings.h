@@ -61,8 +61,8 @@ void ph_settings_fini(struct ph_settings *);
 const char *ph_setting_name(enum ph_setting_key);
 const char *ph_setting_unit(enum ph_setting_key);
 
-/* Sets a key unless it is set already; labels of one source add up. Copies the value, and stores
- * durations as milliseconds. PH_EUSAGE with a message that says which values are valid. */
+/* Sets a key unless it is set already; labels and seeds of one source add up. Copies the value, and
+ * stores durations as milliseconds. PH_EUSAGE with a message that says which values are valid. */
 PH_MUST_CHECK int ph_settings_set(struct ph_settings *, const char *key, const char *value,
                                   const char *source, struct ph_error *);
 

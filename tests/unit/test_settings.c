@@ -165,6 +165,23 @@ static void labels_add_up_and_none_is_empty(void **state)
     ph_settings_fini(&settings);
 }
 
+/* A second --join adds its seeds, up to the limit of all. A configuration adds none to them. */
+static void seeds_add_up(void **state)
+{
+    (void)state;
+    struct ph_settings settings = {0};
+    struct ph_error error = {0};
+    assert_int_equal(ph_settings_set(&settings, "join", "tcp://a:1", "option", &error), 0);
+    assert_int_equal(ph_settings_set(&settings, "join", "tcp://b:1", "option", &error), 0);
+    assert_int_equal(ph_settings_set(&settings, "join", "tcp://c:1", "config", &error), 0);
+    assert_string_equal(ph_settings_get(&settings, PH_SETTING_JOIN), "tcp://a:1,tcp://b:1");
+    for (int count = 2; count < 64; count++)
+        assert_int_equal(ph_settings_set(&settings, "join", "tcp://d:1", "option", &error), 0);
+    assert_int_equal(ph_settings_set(&settings, "join", "tcp://e:1", "option", &error), PH_EUSAGE);
+    assert_string_equal(error.text, "join: at most 64 endpoints");
+    ph_settings_fini(&settings);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -174,6 +191,7 @@ int main(void)
         cmocka_unit_test(address_for_all_needs_one_for_others),
         cmocka_unit_test(differences_are_those_of_meaning),
         cmocka_unit_test(labels_add_up_and_none_is_empty),
+        cmocka_unit_test(seeds_add_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
