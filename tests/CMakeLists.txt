@@ -173,6 +173,8 @@ target_compile_definitions(ph_test_place PUBLIC PH_KEEPER_PATH="$<TARGET_FILE:pr
 add_dependencies(ph_test_place prochub-keeper)
 ph_test(contract check ph_test_place)
 ph_test(contract dead_mount ph_test_place)
+ph_test(contract identity ph_test_place)
+target_link_options(test_contract_identity PRIVATE -Wl,--wrap=getpwnam_r)
 ph_test(contract monitor ph_test_place)
 ph_test(contract process_fds ph_test_place)
 ph_test(contract log_file ph_test_place)

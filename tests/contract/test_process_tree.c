@@ -11,6 +11,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "engine/child/process/preparation.h"
 #include "tests/lib/eventually.h"
 #include "tests/lib/place.h"
 #include "tests/lib/victim.h"
@@ -366,7 +367,7 @@ static void a_hook_does_not_wait_for_a_mass_start(void **state)
     check.path = "echo $$";
     check.child = &place.child;
     check.spec = ph_child_spec_rcu(&place.child);
-    check.environ = &(struct ph_environ){0};
+    check.prepared = &(struct ph_prepared){0};
     int keeper = keeper_pid();
     assert_true(keeper > 0);
     kill(keeper, SIGSTOP);

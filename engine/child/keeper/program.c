@@ -3,10 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <grp.h>
 #include <inttypes.h>
-#include <pwd.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -25,7 +22,6 @@ _Static_assert(1 + PH_FDSTORE_MAX + 1 <= PH_KEEPER_EXTRA_FDS,
 
 enum {
     PATH_BYTES = 4096,
-    USER_BYTES = 64 * 1024,
     LINE_BYTES = 256 /* the kernel reads no more of a script's first line */
 };
 
@@ -33,16 +29,6 @@ enum {
 static struct ph_keeper_spawn *head_of(struct ph_packet *packet)
 {
     return (struct ph_keeper_spawn *)(void *)packet->bytes;
-}
-
-int ph_exec_failure(struct ph_exit *failure, int code, const char *format, ...)
-{
-    va_list args;
-    *failure = (struct ph_exit){.how = PH_EXIT_EXEC, .value = code};
-    va_start(args, format);
-    vsnprintf(failure->text, sizeof failure->text, format, args);
-    va_end(args);
-    return code > 0 ? -code : code;
 }
 
 static const char *find_pair(const struct ph_pair *pairs, size_t count, const char *key)
@@ -112,89 +98,17 @@ static void put_pair(struct ph_packet *packet, const char *key, const char *valu
     head_of(packet)->envc++;
 }
 
-/* ---- The user -------------------------------------------------------------------------------- */
-
-struct user {
-    struct passwd entry;
-    bool known;
-    const char *group; /* NULL: the user's own */
-    gid_t gid;
-    gid_t groups[PH_KEEPER_GROUPS_MAX];
-    int group_count;
-    char *bytes; /* memory for the texts of `entry` */
-};
-
-static int find_user(const char *name, struct user *user, struct ph_exit *failure)
-{
-    struct passwd *found = NULL;
-    uint64_t number;
-    int error = getpwnam_r(name, &user->entry, user->bytes, USER_BYTES, &found);
-    if (!found && ph_parse_uint(name, UINT32_MAX - 1, &number))
-        error = getpwuid_r((uid_t)number, &user->entry, user->bytes, USER_BYTES, &found);
-    if (!found)
-        return ph_exec_failure(failure, error ? error : PH_ENOTFOUND, "no user '%s'%s%s", name,
-                               error ? ": " : "", error ? strerror(error) : "");
-    user->known = true;
-    user->gid = user->entry.pw_gid;
-    return 0;
-}
-
-/* Finds a group by name or by number, because in containers a group may have no name. */
-static int find_group(const char *name, struct user *user, struct ph_exit *failure)
-{
-    struct group entry, *found = NULL;
-    uint64_t number;
-    char *bytes = ph_alloc(USER_BYTES);
-    int error = getgrnam_r(name, &entry, bytes, USER_BYTES, &found);
-    bool known = found || ph_parse_uint(name, UINT32_MAX - 1, &number);
-    user->gid = found ? entry.gr_gid : (gid_t)number;
-    user->group = name;
-    ph_free(bytes);
-    if (known)
-        return 0;
-    return ph_exec_failure(failure, error ? error : PH_ENOTFOUND, "no group '%.100s'%s%s", name,
-                           error ? ": " : "", error ? strerror(error) : "");
-}
-
-/* Finds the user and groups of a program. A `group` without `user` becomes its only group. */
-static int find_identity(const struct ph_program *program, struct user *user,
-                         struct ph_exit *failure)
-{
-    user->bytes = ph_alloc(USER_BYTES);
-    int rc = program->user ? find_user(program->user, user, failure) : 0;
-    if (rc == 0 && program->group)
-        rc = find_group(program->group, user, failure);
-    if (rc < 0)
-        return rc;
-    user->groups[0] = user->gid;
-    user->group_count = user->known ? PH_KEEPER_GROUPS_MAX : 1;
-    if (user->known &&
-        getgrouplist(user->entry.pw_name, user->gid, user->groups, &user->group_count) < 0)
-        return ph_exec_failure(failure, PH_ELIMIT, "user '%s' is in more than %d groups",
-                               program->user, PH_KEEPER_GROUPS_MAX);
-    return 0;
-}
-
-/* Must the user or groups be changed? Root always sets them. Any other user may not, and need not
- * if the node already runs as them. */
-static bool changes(const struct user *user)
-{
-    bool other_user = user->known && geteuid() != user->entry.pw_uid;
-    bool other_group = user->group && getegid() != user->gid;
-    return other_user || other_group || (geteuid() == 0 && (user->known || user->group));
-}
-
-static void put_user(struct ph_packet *packet, const struct user *user)
+static void put_user(struct ph_packet *packet, const struct ph_identity *identity)
 {
     struct ph_keeper_spawn *head = head_of(packet);
-    if (!changes(user))
+    if (!identity->changes)
         return;
     head->flags |= PH_KEEPER_USER;
-    head->uid = user->known ? user->entry.pw_uid : geteuid();
-    head->gid = user->gid;
-    head->groups = (uint32_t)user->group_count;
-    for (int i = 0; i < user->group_count; i++) {
-        uint32_t group = user->groups[i];
+    head->uid = identity->uid;
+    head->gid = identity->gid;
+    head->groups = identity->group_count;
+    for (uint32_t i = 0; i < identity->group_count; i++) {
+        uint32_t group = identity->groups[i];
         put_bytes(packet, &group, sizeof group);
     }
 }
@@ -282,31 +196,18 @@ static bool is_ours(const struct ph_program *program, const char *key)
     return (!strcmp(key, "WATCHDOG_USEC") || !strcmp(key, "WATCHDOG_PID")) && program->watchdog_ms;
 }
 
-static const char *user_value(const struct user *user, const char *key)
+static void put_base(struct ph_packet *packet, const struct ph_program *program)
 {
-    if (!user->known)
-        return NULL;
-    if (!strcmp(key, "HOME"))
-        return user->entry.pw_dir;
-    if (!strcmp(key, "USER") || !strcmp(key, "LOGNAME"))
-        return user->entry.pw_name;
-    return !strcmp(key, "SHELL") ? user->entry.pw_shell : NULL;
-}
-
-static void put_base(struct ph_packet *packet, const struct ph_program *program,
-                     const struct user *user)
-{
-    static const char *const of_user[] = {"HOME", "USER", "LOGNAME", "SHELL"};
-    const struct ph_environ *base = program->base;
+    const struct ph_environ *base = program->base, *user = &program->identity.variables;
     for (size_t i = 0; i < base->count; i++) {
         const char *key = base->pairs[i].key;
-        if (!find_pair(program->env, program->env_count, key) && !user_value(user, key))
+        if (!find_pair(program->env, program->env_count, key) &&
+            !find_pair(user->pairs, user->count, key))
             put_pair(packet, key, base->pairs[i].value);
     }
-    for (size_t i = 0; i < PH_COUNT_OF(of_user); i++) {
-        if (!find_pair(program->env, program->env_count, of_user[i]) &&
-            user_value(user, of_user[i]))
-            put_pair(packet, of_user[i], user_value(user, of_user[i]));
+    for (size_t i = 0; i < user->count; i++) {
+        if (!find_pair(program->env, program->env_count, user->pairs[i].key))
+            put_pair(packet, user->pairs[i].key, user->pairs[i].value);
     }
     if (!find_pair(base->pairs, base->count, "PATH") &&
         !find_pair(program->env, program->env_count, "PATH"))
@@ -345,10 +246,9 @@ static void put_ours(struct ph_packet *packet, const struct ph_program *program,
         put_number(packet, "PROCHUB_SOCKET", PH_KEEPER_STANDARD_FDS + program->listen_fds);
 }
 
-static void put_environ(struct ph_packet *packet, const struct ph_program *program,
-                        const struct user *user, uint64_t mark)
+static void put_environ(struct ph_packet *packet, const struct ph_program *program, uint64_t mark)
 {
-    put_base(packet, program, user);
+    put_base(packet, program);
     for (size_t i = 0; i < program->env_count; i++) {
         if (!is_ours(program, program->env[i].key))
             put_pair(packet, program->env[i].key, program->env[i].value);
@@ -358,28 +258,25 @@ static void put_environ(struct ph_packet *packet, const struct ph_program *progr
 
 /* ---- All together ---------------------------------------------------------------------------- */
 
-static int build(struct ph_packet *packet, const struct ph_program *program, uint64_t mark,
-                 struct user *user, struct ph_exit *failure)
+int ph_packet_build(struct ph_packet *packet, const struct ph_program *program, uint64_t mark,
+                    struct ph_exit *failure)
 {
     struct ph_keeper_spawn *head = head_of(packet);
-    int rc = find_identity(program, user, failure);
-    if (rc < 0)
-        return rc;
     head->command = (struct ph_keeper_command){.type = PH_KEEPER_SPAWN, .mark = mark};
     head->lease = program->lease;
     head->bounds = program->bounds;
     head->flags |= program->ignore_pipe ? PH_KEEPER_IGNORE_PIPE : 0;
     packet->length = sizeof *head;
-    put_user(packet, user);
+    put_user(packet, &program->identity);
     size_t texts = packet->length;
-    rc = put_path(packet, program, failure);
+    int rc = put_path(packet, program, failure);
     if (rc < 0)
         return rc;
     put_text(packet, program->cwd ? program->cwd : "");
     for (size_t i = 0; i < program->argc; i++)
         put_text(packet, program->argv[i]);
     head->argc = (uint32_t)program->argc;
-    put_environ(packet, program, user, mark);
+    put_environ(packet, program, mark);
     head->bytes = (uint32_t)(packet->length - texts);
     if (packet->length > PH_KEEPER_PACKET_MAX)
         return ph_exec_failure(failure, E2BIG,
@@ -387,16 +284,6 @@ static int build(struct ph_packet *packet, const struct ph_program *program, uin
                                "than %d bytes",
                                program->argv[0], PH_KEEPER_PACKET_MAX);
     return 0;
-}
-
-int ph_packet_build(struct ph_packet *packet, const struct ph_program *program, uint64_t mark,
-                    struct ph_exit *failure)
-{
-    struct user *user = ph_alloc(sizeof *user);
-    int rc = build(packet, program, mark, user, failure);
-    ph_free(user->bytes);
-    ph_free(user);
-    return rc;
 }
 
 uid_t ph_packet_uid(const struct ph_packet *packet)
@@ -427,13 +314,7 @@ static int not_allowed(const struct ph_program *program, int error, struct ph_ex
 
 static int look_for_user(const struct ph_program *program, struct ph_exit *failure)
 {
-    struct user *user = ph_alloc(sizeof *user);
-    int rc = find_identity(program, user, failure);
-    if (rc == 0 && geteuid() != 0 && changes(user))
-        rc = not_allowed(program, EPERM, failure);
-    ph_free(user->bytes);
-    ph_free(user);
-    return rc;
+    return geteuid() != 0 && program->identity.changes ? not_allowed(program, EPERM, failure) : 0;
 }
 
 /* Checks a program whose name has a '/'. */
@@ -450,7 +331,7 @@ static int look_for_path(const struct ph_program *program, struct ph_exit *failu
 int ph_program_look(const struct ph_program *program, struct ph_exit *failure)
 {
     char found[PATH_BYTES];
-    int rc = program->user || program->group ? look_for_user(program, failure) : 0;
+    int rc = look_for_user(program, failure);
     if (rc < 0)
         return rc;
     if (program->cwd) {

@@ -2,8 +2,8 @@
  * Builds the packet that asks the keeper to start a program: path, arguments, environment, user and
  * descriptors.
  *
- * Everything that can fail early or needs tables of the C library is done here, on the monitor's
- * thread: the search in PATH, the user's name. The new process then needs only plain system calls.
+ * The user (identity.h) and the program's place in PATH are found before, since that may wait. So
+ * the monitor's thread only copies, and the new process needs only plain system calls.
  * Its environment consists of some variables of the node (environ.h), those of the spec, and
  * prochub's own.
  */
@@ -16,6 +16,8 @@
 #include <sys/types.h>
 
 #include "engine/child/keeper/environ.h"
+#include "engine/child/keeper/exec_failure.h"
+#include "engine/child/keeper/identity.h"
 #include "engine/child/keeper/keeper_wire.h"
 #include "engine/child/kind.h"
 #include "engine/spec/spec.h"
@@ -26,6 +28,7 @@ struct ph_program {
     size_t argc;
     const char *path;               /* where ph_program_find has found it; NULL: it is looked for */
     const char *cwd, *user, *group; /* or NULL */
+    struct ph_identity identity;    /* of `user` and `group` */
     const struct ph_pair *env;
     size_t env_count;
     const struct ph_environ *base;
@@ -71,8 +74,8 @@ PH_MUST_CHECK int ph_packet_build(struct ph_packet *, const struct ph_program *,
 PH_MUST_CHECK int ph_program_find(const struct ph_program *, char *found, size_t size,
                                   struct ph_exit *failure);
 
-/* Checks whether user, group, directory and program exist, as far as possible without starting the
- * program. Any thread; may wait for files and the user database. Errors as above. */
+/* Checks whether the node may take on the identity, and whether directory and program exist, as far
+ * as possible without starting the program. Any thread; may wait for files. Errors as above. */
 PH_MUST_CHECK int ph_program_look(const struct ph_program *, struct ph_exit *failure);
 
 /* The user as which the program of a packet will run. */
@@ -80,10 +83,6 @@ uid_t ph_packet_uid(const struct ph_packet *);
 /* Makes that user the owner of the program's standard pipes, so that it can open them by name, as
  * /dev/stdin, /dev/stdout and /dev/stderr. */
 void ph_packet_own_pipes(const struct ph_packet *);
-
-/* Fills `failure` (PH_EXIT_EXEC with the value `code`) with a formatted text, and returns -code. */
-int ph_exec_failure(struct ph_exit *failure, int code, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
 
 /* Fills `failure` from the keeper's report of a failed start. */
 void ph_program_explain(const struct ph_program *, enum ph_keeper_stage stage, int error,

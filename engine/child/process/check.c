@@ -159,7 +159,7 @@ static void run_command(struct ph_check *check, const char *text)
         .path = text,
         .child = check->child,
         .spec = check->spec,
-        .environ = check->environ,
+        .prepared = check->prepared,
         .passive = *check->passive,
         .input = "",
         .timeout_ms = check->spec->check_timeout_ms,
@@ -195,12 +195,12 @@ static void ask(struct ph_alarm *alarm)
 }
 
 void ph_check_init(struct ph_check *check, struct ph_monitor *monitor, const struct ph_child *child,
-                   const struct ph_environ *variables, const bool *passive,
+                   const struct ph_prepared *prepared, const bool *passive,
                    const struct ph_check_calls *calls)
 {
     *check = (struct ph_check){.monitor = monitor,
                                .child = child,
-                               .environ = variables,
+                               .prepared = prepared,
                                .passive = passive,
                                .calls = calls,
                                .next = {.ring = ask}};

@@ -19,8 +19,8 @@
 struct ph_check;
 struct ph_check_command;
 struct ph_child;
-struct ph_environ;
 struct ph_monitor;
+struct ph_prepared;
 struct ph_spec;
 
 struct ph_check_calls {
@@ -33,7 +33,7 @@ struct ph_check_calls {
 struct ph_check {
     struct ph_monitor *monitor;
     const struct ph_child *child;
-    const struct ph_environ *environ;
+    const struct ph_prepared *prepared;
     const bool *passive;
     const struct ph_check_calls *calls;
     struct ph_spec *spec; /* borrowed until ph_check_end; NULL: no checks */
@@ -47,10 +47,9 @@ struct ph_check {
     bool late;                   /* the last command did not end in time */
 };
 
-/* Commands get these `variables`, which may change between two instances, and the present role. */
+/* Commands get the variables and the identity of the present instance, and its present role. */
 void ph_check_init(struct ph_check *, struct ph_monitor *, const struct ph_child *,
-                   const struct ph_environ *variables, const bool *passive,
-                   const struct ph_check_calls *);
+                   const struct ph_prepared *, const bool *passive, const struct ph_check_calls *);
 /* Begins the checks of an instance, unless its spec has no check or they have begun. */
 void ph_check_begin(struct ph_check *, struct ph_spec *);
 /* The spec of the instance changes. The same check goes on, with its failures. Another one has to

@@ -31,8 +31,8 @@
 #include "engine/prochub.h"
 #include "engine/spec/spec.h"
 
-struct ph_environ;
 struct ph_monitor;
+struct ph_prepared;
 struct ph_process; /* the record of a child's OS process, for all its instances */
 
 /* `sole_parent`: see struct ph_node_config. `keeper_path` NULL: prochub-keeper beside the running
@@ -135,9 +135,9 @@ struct ph_run_request {
      * child's program. Then the output includes stderr. */
     const struct ph_child *child;
     struct ph_spec *spec;
-    const struct ph_environ *environ; /* with `child`: its variables */
-    bool passive;                     /* with `child`: its role */
-    const char *input;                /* `length` bytes on its standard input */
+    const struct ph_prepared *prepared; /* with `child`: its variables and identity */
+    bool passive;                       /* with `child`: its role */
+    const char *input;                  /* `length` bytes on its standard input */
     size_t length;
     uint64_t timeout_ms;
     /* Called once, on the monitor's thread; the result is valid during the call. */

@@ -23,6 +23,7 @@ void ph_prepared_fini(struct ph_prepared *prepared)
 {
     ph_environ_fini(&prepared->environ);
     ph_free(prepared->path);
+    ph_identity_fini(&prepared->identity);
     *prepared = (struct ph_prepared){0};
 }
 
@@ -74,6 +75,9 @@ static void run(struct ph_blocking_job *job)
     preparation->rc = read_environ(preparation);
     if (preparation->rc == 0)
         preparation->rc = find_program(preparation);
+    if (preparation->rc == 0)
+        preparation->rc = ph_identity_find(preparation->spec->user, preparation->spec->group,
+                                           &preparation->result.identity, &preparation->failure);
 }
 
 static void done(struct ph_blocking_job *job)

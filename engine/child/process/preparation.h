@@ -1,15 +1,16 @@
 /*
- * What an instance needs from files before it starts: the variables of its env_file= and its
- * program's place in PATH.
+ * What an instance needs before it starts: the variables of its env_file=, its program's place in
+ * PATH, and its user and groups.
  *
- * Either may lie on a mount that does not answer, so a thread looks for them (blocking.h). It may
- * end later than the instance, and even than the monitor. Monitor's thread only.
+ * A mount or the user database may not answer, so a thread looks for them (blocking.h). It may end
+ * later than the instance, and even than the monitor. Monitor's thread only.
  */
 #ifndef PH_ENGINE_CHILD_PROCESS_PREPARATION_H
 #define PH_ENGINE_CHILD_PROCESS_PREPARATION_H
 
 #include "engine/base/blocking.h"
 #include "engine/child/keeper/environ.h"
+#include "engine/child/keeper/identity.h"
 #include "engine/child/kind.h"
 #include "engine/spec/spec.h"
 
@@ -18,6 +19,7 @@ struct ph_preparation;
 struct ph_prepared {
     struct ph_environ environ; /* variables of the file and the spec; those of the spec win */
     char *path;                /* of the program, if it was found in PATH; or NULL */
+    struct ph_identity identity;
 };
 
 /* Called once, unless the preparation was called off. `failure` NULL: the result may be taken out

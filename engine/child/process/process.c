@@ -36,6 +36,7 @@ static struct ph_program program_of(const struct ph_process *process)
         .cwd = spec->cwd,
         .user = spec->user,
         .group = spec->group,
+        .identity = process->prepared.identity,
         .env = process->prepared.environ.pairs,
         .env_count = process->prepared.environ.count,
         .base = &process->monitor->environ,
@@ -638,8 +639,8 @@ struct ph_process *ph_process_create(struct ph_child *child)
     process->alive.ring = ph_process_alive_ring;
     process->watchdog.ring = ph_process_watchdog_ring;
     process->kill.ring = ph_process_kill_ring;
-    ph_check_init(&process->check, process->monitor, child, &process->prepared.environ,
-                  &process->passive, &ph_process_check_calls);
+    ph_check_init(&process->check, process->monitor, child, &process->prepared, &process->passive,
+                  &ph_process_check_calls);
     ph_child_protocol_init(&process->protocol, &process->monitor->loop, &ph_process_protocol_calls);
     pthread_mutex_init(&process->lock, NULL);
     ph_waitlist_init(&process->log_waiters);

@@ -70,7 +70,7 @@ static int kind_look(const struct ph_spec *spec, const char *modules_dir, struct
     if (!ph_fds_are_free(PH_FDS_CHILDREN, START_FDS))
         return ph_error_set(error, PH_EFAILED, PH_FDS_NONE_FOR_CHILD, ph_fds_limit());
     ph_environ_init(&base);
-    const struct ph_program program = {
+    struct ph_program program = {
         .argv = spec->argv,
         .argc = spec->argc,
         .cwd = spec->cwd,
@@ -82,9 +82,12 @@ static int kind_look(const struct ph_spec *spec, const char *modules_dir, struct
     };
     int rc = spec->env_file ? ph_environ_read(&base, spec->env_file, &failure) : 0;
     if (rc == 0)
+        rc = ph_identity_find(spec->user, spec->group, &program.identity, &failure);
+    if (rc == 0)
         rc = ph_program_look(&program, &failure);
     if (rc == 0 && spec->log)
         rc = look_at_log(spec->log, &failure);
+    ph_identity_fini(&program.identity);
     ph_environ_fini(&base);
     if (rc == 0 && ph_bounds_memory(spec) != UINT64_MAX)
         return ph_memory_groups_look(error);

@@ -12,6 +12,7 @@
 #include "engine/child/child.h"
 #include "engine/child/keeper/bounds.h"
 #include "engine/child/process/monitor_inside.h"
+#include "engine/child/process/preparation.h"
 
 enum { OUTPUT_MAX = 64 * 1024, DRAIN_READS = 64 };
 
@@ -26,6 +27,7 @@ struct ph_run {
     char shell[8], option[3];
     char *id; /* id of the request's child, or NULL */
     struct ph_environ environ;
+    struct ph_identity identity;
     uint64_t epoch;
     struct ph_run_request request; /* its texts are `path` and `input` */
     uint64_t began_ms;
@@ -121,6 +123,7 @@ static struct ph_program program_of(struct ph_run *run)
     program.cwd = spec->cwd;
     program.user = spec->user;
     program.group = spec->group;
+    program.identity = run->identity;
     program.env = run->environ.pairs;
     program.env_count = run->environ.count;
     program.ignore_pipe = ph_spec_ignores_pipe(spec);
@@ -209,9 +212,11 @@ static void set_command(struct ph_run *run)
     run->argv[run->argc++] = run->option;
     run->argv[run->argc++] = run->path;
     ph_spec_get(run->request.spec);
-    for (size_t i = 0; i < run->request.environ->count; i++)
-        ph_environ_set(&run->environ, run->request.environ->pairs[i].key,
-                       run->request.environ->pairs[i].value);
+    const struct ph_prepared *prepared = run->request.prepared;
+    for (size_t i = 0; i < prepared->environ.count; i++)
+        ph_environ_set(&run->environ, prepared->environ.pairs[i].key,
+                       prepared->environ.pairs[i].value);
+    run->identity = ph_identity_copy(&prepared->identity);
     run->id = ph_copy_text(child->id, strlen(child->id));
     run->epoch =
         atomic_load_explicit(&((struct ph_child *)(uintptr_t)child)->epoch, memory_order_relaxed);
@@ -252,6 +257,7 @@ void ph_run_free_finished(struct ph_monitor *monitor)
         ph_free(run->path);
         ph_free(run->id);
         ph_environ_fini(&run->environ);
+        ph_identity_fini(&run->identity);
         ph_spec_put(run->request.spec);
         ph_free(run->input);
         ph_free(run->output);
