@@ -154,6 +154,7 @@ enum ph_keeper_stage {
     PH_STAGE_USER,
     PH_STAGE_DIRECTORY,
     PH_STAGE_EXEC,
+    PH_STAGE_SIGNALS, /* the keeper could send none to a program of that user */
     PH_STAGES,
 };
 

@@ -13,7 +13,7 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/limits.h"
-#include "engine/base/text.h"
+#include "engine/child/keeper/capability.h"
 
 static const char default_path[] = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
@@ -312,9 +312,22 @@ static int not_allowed(const struct ph_program *program, int error, struct ph_ex
         group && program->user ? "'" : "", strerror(error));
 }
 
+static int out_of_reach(const struct ph_program *program, struct ph_exit *failure)
+{
+    return ph_exec_failure(failure, EPERM,
+                           "cannot stop a program of user '%.60s', so it is not started: give the "
+                           "node CAP_KILL (AmbientCapabilities= of its service)",
+                           program->user ? program->user : "");
+}
+
 static int look_for_user(const struct ph_program *program, struct ph_exit *failure)
 {
-    return geteuid() != 0 && program->identity.changes ? not_allowed(program, EPERM, failure) : 0;
+    if (!program->identity.changes)
+        return 0;
+    bool other = ph_capability_needed_for(program->identity.uid);
+    if (ph_capability_lacks(CAP_SETGID) || (other && ph_capability_lacks(CAP_SETUID)))
+        return not_allowed(program, EPERM, failure);
+    return other && ph_capability_lacks(CAP_KILL) ? out_of_reach(program, failure) : 0;
 }
 
 /* Checks a program whose name has a '/'. */
@@ -393,6 +406,9 @@ void ph_program_explain(const struct ph_program *program, enum ph_keeper_stage s
         return;
     case PH_STAGE_USER:
         not_allowed(program, error, failure);
+        return;
+    case PH_STAGE_SIGNALS:
+        out_of_reach(program, failure);
         return;
     case PH_STAGE_BOUNDS:
         ph_exec_failure(failure, error,
