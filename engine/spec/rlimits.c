@@ -59,6 +59,14 @@ bool ph_rlimit_is_name(const char *name)
     return find(name) < PH_COUNT_OF(names);
 }
 
+const char *ph_rlimit_name(int resource)
+{
+    for (size_t i = 0; i < PH_COUNT_OF(names); i++)
+        if (names[i].resource == resource)
+            return names[i].name;
+    return "";
+}
+
 bool ph_rlimit_parse(const char *name, const char *value, struct ph_rlimit *limit)
 {
     size_t i = find(name), length = strcspn(value, ":");

@@ -28,6 +28,8 @@ struct ph_rlimit {
 };
 
 bool ph_rlimit_is_name(const char *name);
+/* The name of a RLIMIT_…; "" if it has none. */
+const char *ph_rlimit_name(int resource);
 
 /* Returns false if the name or value is invalid, or if the soft limit is above the hard one. */
 PH_MUST_CHECK bool ph_rlimit_parse(const char *name, const char *value, struct ph_rlimit *);

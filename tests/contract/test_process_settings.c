@@ -1,11 +1,13 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 
 #include "engine/base/base.h"
+#include "engine/child/keeper/bounds.h"
 #include "engine/child/keeper/proctree.h"
 #include "tests/lib/daemon_victim.h"
 #include "tests/lib/eventually.h"
@@ -343,7 +345,7 @@ static void stop_signal_comes_once(void **state)
     place_destroy(&place);
 }
 
-/* umask, niceness and limits are set. A limit that cannot be set fails the start. */
+/* umask, niceness and limits are set. A limit that cannot be set fails the start, and is named. */
 static void bounds_are_set(void **state)
 {
     static const char script[] = "umask; nice; ulimit -Sn; ulimit -Hn; ulimit -c";
@@ -351,11 +353,28 @@ static void bounds_are_set(void **state)
     place_init(&place, *state);
     ASSERT_PRINTS(&place, "0027\n7\n500\n600\n0\n", script, "umask=027", "nice=7",
                   "limit.nofile=500:600", "limit.core=0");
-    LAUNCH(&place, "limit.nofile=infinity", "--", "true"); /* more than the kernel allows */
+    LAUNCH(&place, "limit.core=0", "limit.nofile=4000000000", "--", "true");
     struct place now = place_await_down(&place);
     assert_int_equal(now.exit.how, PH_EXIT_EXEC);
-    assert_non_null(strstr(now.exit.text, "cannot set nice= or a limit. of 'true'"));
+    assert_non_null(strstr(now.exit.text, "cannot set limit.nofile=4000000000: fs.nr_open is "));
     place_destroy(&place);
+}
+
+/* The kernel refuses an infinite number of descriptors, so its maximum is asked for. */
+static void infinite_descriptors_are_the_most_of_the_kernel(void **state)
+{
+    char most[24];
+    (void)state;
+    FILE *file = fopen("/proc/sys/fs/nr_open", "re");
+    assert_non_null(file);
+    assert_non_null(fgets(most, sizeof most, file));
+    fclose(file);
+    struct ph_spec *spec = ph_spec_create();
+    assert_int_equal(ph_spec_set(spec, "limit.nofile", "infinity", NULL), 0);
+    struct ph_keeper_bounds bounds = ph_bounds_of(spec, 0);
+    ph_spec_put(spec);
+    assert_int_equal(bounds.limit[RLIMIT_NOFILE].soft, strtoull(most, NULL, 10));
+    assert_int_equal(bounds.limit[RLIMIT_NOFILE].hard, strtoull(most, NULL, 10));
 }
 
 /* A child of a configuration inherits from the node what its spec does not set. */
@@ -482,6 +501,7 @@ int main(int argc, char **argv)
         TEST(rest_of_a_group_is_killed),
         TEST(stop_signal_comes_once),
         TEST(bounds_are_set),
+        cmocka_unit_test(infinite_descriptors_are_the_most_of_the_kernel),
         TEST(configured_children_have_the_bounds_of_the_node),
         TEST(a_group_is_taken_on),
         TEST(an_environment_comes_from_a_file),

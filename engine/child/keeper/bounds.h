@@ -10,6 +10,7 @@
 #define PH_ENGINE_CHILD_KEEPER_BOUNDS_H
 
 #include "engine/child/keeper/keeper_wire.h"
+#include "engine/child/kind.h"
 #include "engine/spec/spec.h"
 
 /* `own_nofile`: the soft limit of descriptors with which this process was started. */
@@ -20,5 +21,12 @@ uint64_t ph_bounds_memory(const struct ph_spec *);
 
 /* The bounds of a program without a spec. */
 struct ph_keeper_bounds ph_bounds_usual(void);
+
+/* Checks whether the node can grant them. If it certainly cannot, returns a negative code and fills
+ * `failure` as PH_EXIT_EXEC with the setting and the reason. */
+PH_MUST_CHECK int ph_bounds_look(const struct ph_keeper_bounds *, struct ph_exit *failure);
+
+/* Fills `failure` for a start in which setting them has failed with that errno. */
+void ph_bounds_explain(const struct ph_keeper_bounds *, int error, struct ph_exit *failure);
 
 #endif

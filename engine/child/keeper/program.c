@@ -13,6 +13,7 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/limits.h"
+#include "engine/child/keeper/bounds.h"
 #include "engine/child/keeper/capability.h"
 
 static const char default_path[] = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -411,10 +412,7 @@ void ph_program_explain(const struct ph_program *program, enum ph_keeper_stage s
         out_of_reach(program, failure);
         return;
     case PH_STAGE_BOUNDS:
-        ph_exec_failure(failure, error,
-                        "cannot set nice= or a limit. of '%.100s': %s; only root may go beyond the "
-                        "node's own",
-                        path, why);
+        ph_bounds_explain(&program->bounds, error, failure);
         return;
     case PH_STAGE_GROUP:
         ph_exec_failure(failure, error, "cannot put '%.100s' into its cgroup: %s", path, why);
