@@ -5,15 +5,20 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
+#include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/fds.h"
 #include "engine/base/waiter.h"
+#include "engine/child/keeper/identity.h"
 #include "engine/spec/spec.h"
 
 /* ---- What a look says ------------------------------------------------------------------------ */
@@ -71,6 +76,101 @@ static void look_needs_free_descriptors(void **state)
     setrlimit(RLIMIT_NOFILE, &(struct rlimit){32, before.rlim_max});
     assert_look("/bin/sh", NULL, NULL, NULL);
     setrlimit(RLIMIT_NOFILE, &before);
+}
+
+/* A program is not stopped for a node that cannot grant its bounds. */
+static void look_knows_the_bounds_that_the_node_can_grant(void **state)
+{
+    char says[200];
+    struct rlimit before;
+    (void)state;
+    assert_int_equal(setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0}), 0);
+    assert_int_equal(getrlimit(RLIMIT_NICE, &before), 0);
+    assert_int_equal(setrlimit(RLIMIT_NICE, &(struct rlimit){0, before.rlim_max}), 0);
+    assert_look("sh", "limit.core", "0", NULL);
+    assert_look("sh", "limit.core", "0:1",
+                "cannot set limit.core: the node's hard limit is 0, and it needs CAP_SYS_RESOURCE "
+                "to go beyond it");
+    snprintf(says, sizeof says,
+             "cannot set nice=-20: the node has %d, and needs CAP_SYS_NICE to go below it",
+             getpriority(PRIO_PROCESS, 0));
+    assert_look("sh", "nice", "19", NULL);
+    assert_look("sh", "nice", "-20", says);
+}
+
+/* A node that may not write the log file is unfit. A link may be the node's own output. */
+static void look_needs_a_log_file_that_can_be_written(void **state)
+{
+    (void)state;
+    assert_look("sh", "log", "/proc/version",
+                "cannot open log file '/proc/version': Permission denied");
+    assert_look("sh", "log", "/proc/mounts", NULL);
+}
+
+static int become_nobody(void **state)
+{
+    (void)state;
+    return getuid() == 0 ? seteuid(65534) : 0;
+}
+
+static int become_oneself(void **state)
+{
+    (void)state;
+    return seteuid(getuid());
+}
+
+/* Modes bar a user at any step of a path, unless it is the owner or in the group, or an ACL exists.
+ */
+static void modes_bar_another_user(void **state)
+{
+    static const uint16_t acl[] = {2,  0,          /* version; then tag, rights and id of each */
+                                   1,  7, 0,    0, /* owner */
+                                   2,  1, 4711, 0, /* a named user */
+                                   4,  0, 0,    0, /* group */
+                                   16, 1, 0,    0, /* mask */
+                                   32, 0, 0,    0 /* others */};
+    char dir[] = "/dev/shm/ph-look.XXXXXX", below[64];
+    gid_t group = getegid() + 1;
+    const struct ph_identity other = {
+        .changes = true, .uid = 4711, .groups = &group, .group_count = 1};
+    (void)state;
+    assert_non_null(mkdtemp(dir));
+    snprintf(below, sizeof below, "%s/program", dir);
+    assert_true(ph_identity_is_barred(&other, dir));
+    assert_true(ph_identity_is_barred(&other, below));
+    assert_false(ph_identity_is_barred(&(struct ph_identity){.changes = true}, dir));
+    assert_int_equal(chmod(dir, 0701), 0);
+    assert_false(ph_identity_is_barred(&other, below));
+    assert_int_equal(chmod(dir, 0710), 0);
+    assert_true(ph_identity_is_barred(&other, dir));
+    bool has_acl = setxattr(dir, "system.posix_acl_access", acl, sizeof acl, 0) == 0;
+    assert_int_equal(ph_identity_is_barred(&other, dir), !has_acl);
+    removexattr(dir, "system.posix_acl_access");
+    assert_int_equal(chmod(dir, 0710), 0);
+    group = getegid();
+    assert_false(ph_identity_is_barred(&other, dir));
+    assert_int_equal(rmdir(dir), 0);
+}
+
+/* The directory and the program are looked at with the rights of the child's user. */
+static void look_has_the_rights_of_the_user(void **state)
+{
+    char dir[] = "/dev/shm/ph-look.XXXXXX", program[64], says[200];
+    struct ph_error errors[2] = {0};
+    (void)state;
+    assert_non_null(mkdtemp(dir));
+    snprintf(program, sizeof program, "%s/sh", dir);
+    assert_int_equal(symlink("/bin/sh", program), 0);
+    struct ph_spec *specs[] = {spec_of("sh", "cwd", dir), spec_of(program, NULL, NULL)};
+    for (size_t i = 0; i < PH_COUNT_OF(specs); i++) {
+        assert_int_equal(ph_spec_set(specs[i], "user", "daemon", NULL), 0);
+        assert_int_equal(ph_kind_process.look(specs[i], NULL, &errors[i]), PH_EFAILED);
+        ph_spec_put(specs[i]);
+        snprintf(says, sizeof says, "'%s': Permission denied", i ? program : dir);
+        assert_non_null(strstr(errors[i].text, geteuid() == 0 ? says : "cannot become user"));
+    }
+    assert_int_equal(unlink(program), 0);
+    assert_int_equal(rmdir(dir), 0);
 }
 
 static void assert_module(const char *module, const char *directory, const char *says)
@@ -249,6 +349,12 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(look_says_what_a_start_would),
         cmocka_unit_test(look_needs_free_descriptors),
+        cmocka_unit_test_setup_teardown(look_knows_the_bounds_that_the_node_can_grant,
+                                        become_nobody, become_oneself),
+        cmocka_unit_test_setup_teardown(look_needs_a_log_file_that_can_be_written, become_nobody,
+                                        become_oneself),
+        cmocka_unit_test(modes_bar_another_user),
+        cmocka_unit_test(look_has_the_rights_of_the_user),
         cmocka_unit_test(module_is_looked_for_in_its_directory),
         cmocka_unit_test(look_that_hangs_holds_up_no_other),
         cmocka_unit_test(children_of_one_spec_share_a_look),

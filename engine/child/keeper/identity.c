@@ -1,14 +1,20 @@
 #include "engine/child/keeper/identity.h"
 
+#include <errno.h>
 #include <grp.h>
+#include <linux/magic.h>
 #include <pwd.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/text.h"
+#include "engine/child/keeper/capability.h"
 #include "engine/child/keeper/exec_failure.h"
 #include "engine/child/keeper/keeper_wire.h"
 
@@ -136,4 +142,47 @@ void ph_identity_fini(struct ph_identity *identity)
     ph_free(identity->groups);
     ph_environ_fini(&identity->variables);
     *identity = (struct ph_identity){0};
+}
+
+/* ---- Files ----------------------------------------------------------------------------------- */
+
+/* A file server or a FUSE program may allow more than the mode says, and so may an ACL. */
+static bool mode_decides(const char *path)
+{
+    static const uint32_t local[] = {EXT4_SUPER_MAGIC, XFS_SUPER_MAGIC, BTRFS_SUPER_MAGIC,
+                                     F2FS_SUPER_MAGIC, TMPFS_MAGIC,     OVERLAYFS_SUPER_MAGIC};
+    struct statfs system;
+    if (getxattr(path, "system.posix_acl_access", NULL, 0) >= 0 ||
+        (errno != ENODATA && errno != EOPNOTSUPP) || statfs(path, &system) < 0)
+        return false;
+    for (size_t i = 0; i < PH_COUNT_OF(local); i++)
+        if ((uint32_t)system.f_type == local[i])
+            return true;
+    return false;
+}
+
+static bool mode_bars(const struct ph_identity *identity, const char *path)
+{
+    struct stat status;
+    if (stat(path, &status) < 0)
+        return false;
+    mode_t allowing = S_IXOTH | (status.st_uid == identity->uid ? S_IXUSR : 0);
+    for (uint32_t i = 0; i < identity->group_count; i++) /* its own group is among them */
+        allowing |= status.st_gid == identity->groups[i] ? S_IXGRP : 0;
+    return !(status.st_mode & allowing) && mode_decides(path);
+}
+
+/* The names on the way are checked as they are written. What a link leads through is left out. */
+bool ph_identity_is_barred(const struct ph_identity *identity, const char *path)
+{
+    if (!identity->changes || identity->uid == 0 || !ph_capability_needed_for(identity->uid))
+        return false;
+    char *way = ph_copy_text(path, strlen(path));
+    bool barred = *path != '/' && mode_bars(identity, ".");
+    for (char *end = way + strlen(way); end && !barred; end = strrchr(way, '/')) {
+        *end = '\0';
+        barred = mode_bars(identity, way);
+    }
+    ph_free(way);
+    return barred;
 }

@@ -32,4 +32,9 @@ PH_MUST_CHECK int ph_identity_find(const char *user, const char *group, struct p
 struct ph_identity ph_identity_copy(const struct ph_identity *);
 void ph_identity_fini(struct ph_identity *);
 
+/* Is it certain that a program of another user than the node's may not enter that directory, or
+ * execute that file? Only modes on local file systems are certain, and only without an access
+ * control list. May wait for files. */
+bool ph_identity_is_barred(const struct ph_identity *, const char *path);
+
 #endif

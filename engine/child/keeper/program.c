@@ -331,32 +331,49 @@ static int look_for_user(const struct ph_program *program, struct ph_exit *failu
     return other && ph_capability_lacks(CAP_KILL) ? out_of_reach(program, failure) : 0;
 }
 
-/* Checks a program whose name has a '/'. */
-static int look_for_path(const struct ph_program *program, struct ph_exit *failure)
+/* Why the program may not enter that directory or execute that file: an errno; 0 if it may, or if
+ * only a start can tell. */
+static int refusal(const struct ph_program *program, const char *path)
 {
-    const char *name = program->argv[0];
+    if (ph_identity_is_barred(&program->identity, path))
+        return EACCES;
+    int error = access(path, X_OK) < 0 ? errno : 0;
+    /* Another user may have rights that the node lacks. */
+    return error == EACCES && program->identity.changes && geteuid() != 0 ? 0 : error;
+}
+
+static int look_for_directory(const struct ph_program *program, struct ph_exit *failure)
+{
     char path[PATH_BYTES];
-    if (!resolve(program, name, path) || is_executable(path))
-        return 0; /* if the path is too long, only a start can tell */
-    int error = access(path, X_OK) < 0 ? errno : EACCES;
-    return ph_exec_failure(failure, error, "cannot execute '%.120s': %s", name, strerror(error));
+    snprintf(path, sizeof path, "%s/.", program->cwd); /* "/." makes sure that it is a directory */
+    int error = refusal(program, path);
+    return error ? ph_exec_failure(failure, error, "cannot change to directory '%.120s': %s",
+                                   program->cwd, strerror(error))
+                 : 0;
+}
+
+static int look_for_file(const struct ph_program *program, struct ph_exit *failure)
+{
+    char found[PATH_BYTES], path[PATH_BYTES];
+    struct stat status;
+    int rc = ph_program_find(program, found, sizeof found, failure);
+    if (rc < 0 || strlen(program->argv[0]) >= sizeof found || !resolve(program, found, path))
+        return rc; /* if the path is too long, only a start can tell */
+    int error =
+        stat(path, &status) == 0 && !S_ISREG(status.st_mode) ? EACCES : refusal(program, path);
+    return error ? ph_exec_failure(failure, error, "cannot execute '%.120s': %s", program->argv[0],
+                                   strerror(error))
+                 : 0;
 }
 
 int ph_program_look(const struct ph_program *program, struct ph_exit *failure)
 {
-    char found[PATH_BYTES];
-    int rc = look_for_user(program, failure);
-    if (rc < 0)
-        return rc;
-    if (program->cwd) {
-        /* "/." makes sure that it is a directory. */
-        snprintf(found, sizeof found, "%s/.", program->cwd);
-        if (access(found, X_OK) < 0)
-            return ph_exec_failure(failure, errno, "cannot change to directory '%.120s': %s",
-                                   program->cwd, strerror(errno));
-    }
-    return strchr(program->argv[0], '/') ? look_for_path(program, failure)
-                                         : ph_program_find(program, found, sizeof found, failure);
+    int rc = ph_bounds_look(&program->bounds, failure);
+    if (rc == 0)
+        rc = look_for_user(program, failure);
+    if (rc == 0 && program->cwd)
+        rc = look_for_directory(program, failure);
+    return rc < 0 ? rc : look_for_file(program, failure);
 }
 
 /* Reads which interpreter the first line of a script names. As for the kernel, the name ends at a

@@ -74,8 +74,8 @@ PH_MUST_CHECK int ph_packet_build(struct ph_packet *, const struct ph_program *,
 PH_MUST_CHECK int ph_program_find(const struct ph_program *, char *found, size_t size,
                                   struct ph_exit *failure);
 
-/* Checks whether the node may take on the identity, and whether directory and program exist, as far
- * as possible without starting the program. Any thread; may wait for files. Errors as above. */
+/* Checks bounds, identity, directory and program without starting it. Fails only if a start
+ * certainly would. Any thread; may wait for files. Errors as above. */
 PH_MUST_CHECK int ph_program_look(const struct ph_program *, struct ph_exit *failure);
 
 /* The user as which the program of a packet will run. */

@@ -45,14 +45,17 @@ static bool kind_may_lack(const struct ph_spec *spec)
     return true;
 }
 
-/* The file itself is made by the start. */
+/* The file itself is made by the start. The rights behind a link prove nothing, since it may be
+ * /dev/stdout, which the node shares. */
 static int look_at_log(const char *path, struct ph_exit *failure)
 {
     struct stat status;
     const char *slash = strrchr(path, '/');
     char *directory = slash ? ph_copy_text(path, (size_t)(slash - path) + 1) : NULL;
     int code = 0;
-    if (stat(path, &status) == 0)
+    if (lstat(path, &status) == 0 && S_ISREG(status.st_mode))
+        code = faccessat(AT_FDCWD, path, W_OK, AT_EACCESS) < 0 ? errno : 0;
+    else if (stat(path, &status) == 0)
         code = S_ISDIR(status.st_mode) ? EISDIR : 0;
     else if (faccessat(AT_FDCWD, directory ? directory : ".", W_OK | X_OK, AT_EACCESS) < 0)
         code = errno;
@@ -79,6 +82,7 @@ static int kind_look(const struct ph_spec *spec, const char *modules_dir, struct
         .env = spec->env,
         .env_count = spec->env_count,
         .base = &base,
+        .bounds = ph_bounds_of(spec, 0),
     };
     int rc = spec->env_file ? ph_environ_read(&base, spec->env_file, &failure) : 0;
     if (rc == 0)
