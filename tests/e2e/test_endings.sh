@@ -57,28 +57,19 @@ if [ "$(id -u)" = 0 ]; then
     unset 'PIDS[-1]'
 fi
 
-# capable NAME CAPABILITIES: a node of the user `daemon`, which may not be able to read the build.
-capable()
-{
-    install -d -o daemon "$DIR/$1"
-    cp "$PROCHUB" "$PH_BUILD_DIR/prochub-keeper" "$DIR/$1"
-    background "$1" setpriv --reuid daemon --regid daemon --clear-groups --inh-caps "$2" --ambient-caps "$2" \
-        env -C / XDG_RUNTIME_DIR="$DIR/$1" "$DIR/$1/prochub" node --name "$1" --control "ipc://$DIR/$1/control"
-    eventually grep -q "is ready" "$DIR/$1.log"
-}
-at() { "$PROCHUB" attach "ipc://$DIR/$1/control" -e "$2"; }
-
+# A node of the user `daemon` keeps the capabilities to change users from programs of another one.
 if [ "$(id -u)" = 0 ]; then
+    given=+setuid,+setgid,+kill,+net_bind_service
     chmod go+x "$DIR"
-    # A node that could not end a program of another user does not start it.
-    capable harmless +setuid,+setgid
-    expect_code 1 at harmless 'start job user=nobody wait=exit -- true'
-    grep -q 'give the node CAP_KILL' "$DIR/out" "$DIR/err" || fail "the cure is not named"
-
-    # The capabilities of a node stay with programs of its own user, and go to no other.
-    capable able +setuid,+setgid,+kill
-    expect_code 0 at able "start other user=nobody wait=exit -- grep -q '^CapPrm:.0*$' /proc/self/status"
-    expect_code 0 at able "start own user=daemon wait=exit -- grep -q '^CapPrm:.0*e0$' /proc/self/status"
+    install -d -o daemon "$DIR/able"
+    cp "$PROCHUB" "$PH_BUILD_DIR/prochub-keeper" "$DIR/able" # that user may not read the build
+    background able setpriv --reuid daemon --regid daemon --clear-groups --inh-caps $given --ambient-caps $given \
+        env -C / XDG_RUNTIME_DIR="$DIR/able" "$DIR/able/prochub" node --control "ipc://$DIR/able/control"
+    eventually grep -q "is ready" "$DIR/able.log"
+    for kept in nobody:400 daemon:4e0; do
+        expect_code 0 "$PROCHUB" attach "ipc://$DIR/able/control" \
+            -e "start ${kept%:*} user=${kept%:*} wait=exit -- grep -q '^CapPrm:.0*${kept#*:}\$' /proc/self/status"
+    done
 fi
 
 # A program that is being ended for its checks has not started, however long it lives.

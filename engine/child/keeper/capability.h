@@ -17,7 +17,7 @@ bool ph_capability_lacks(int capability);
 /* Does it take capabilities to become that user, and to send signals to its processes? */
 bool ph_capability_needed_for(uid_t);
 
-/* Gives up all that are permitted, and with them the ambient ones. Returns 0, or -1 and errno. */
-PH_MUST_CHECK int ph_capability_drop_all(void);
+/* Keeps an ambient one from the program that is executed next. Returns 0, or -1 and errno. */
+PH_MUST_CHECK int ph_capability_withhold(int capability);
 
 #endif

@@ -57,24 +57,22 @@ static void reset_signals(const struct launch *launch)
         sigaction(SIGPIPE, &ignored, NULL);
 }
 
-static enum ph_keeper_stage take_user(const struct launch *launch)
+static int take_user(const struct launch *launch)
 {
+    static const int for_the_node[] = {CAP_SETUID, CAP_SETGID, CAP_KILL};
     const struct ph_keeper_spawn *spawn = &launch->spawn;
     if (!(spawn->flags & PH_KEEPER_USER))
-        return PH_STAGE_NONE;
-    bool other = ph_capability_needed_for(spawn->uid);
-    bool out_of_reach = other && ph_capability_lacks(CAP_KILL);
+        return 0;
+    /* The kernel takes capabilities away only from a process that was root's. */
+    for (size_t i = 0; i < PH_COUNT_OF(for_the_node); i++)
+        if (ph_capability_needed_for(spawn->uid) && ph_capability_withhold(for_the_node[i]) < 0)
+            return -1;
     /* Direct system calls, because the C library would also handle other threads. */
     if (syscall(SYS_setgroups, (size_t)spawn->groups, launch->groups) < 0 ||
         syscall(SYS_setresgid, spawn->gid, spawn->gid, spawn->gid) < 0 ||
         syscall(SYS_setresuid, spawn->uid, spawn->uid, spawn->uid) < 0)
-        return PH_STAGE_USER;
-    if (out_of_reach) { /* neither a stop nor the end of a lease could end the program */
-        errno = EPERM;
-        return PH_STAGE_SIGNALS;
-    }
-    /* The kernel takes the capabilities away only from a process that was root's. */
-    return other && spawn->uid != 0 && ph_capability_drop_all() < 0 ? PH_STAGE_USER : PH_STAGE_NONE;
+        return -1;
+    return 0;
 }
 
 static int set_limits(const struct launch *launch)
@@ -160,9 +158,8 @@ static enum ph_keeper_stage become(struct launch *launch)
         return PH_STAGE_OUTPUT;
     if (set_bounds(launch) < 0)
         return PH_STAGE_BOUNDS;
-    enum ph_keeper_stage failed = take_user(launch);
-    if (failed != PH_STAGE_NONE)
-        return failed;
+    if (take_user(launch) < 0)
+        return PH_STAGE_USER;
     /* After the change of user, which clears the setting. The keeper may have died just before, so
      * its pid is checked, too. */
     prctl(PR_SET_PDEATHSIG, SIGKILL);

@@ -154,7 +154,6 @@ enum ph_keeper_stage {
     PH_STAGE_USER,
     PH_STAGE_DIRECTORY,
     PH_STAGE_EXEC,
-    PH_STAGE_SIGNALS, /* the keeper could send none to a program of that user */
     PH_STAGES,
 };
 

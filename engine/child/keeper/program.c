@@ -313,22 +313,14 @@ static int not_allowed(const struct ph_program *program, int error, struct ph_ex
         group && program->user ? "'" : "", strerror(error));
 }
 
-static int out_of_reach(const struct ph_program *program, struct ph_exit *failure)
-{
-    return ph_exec_failure(failure, EPERM,
-                           "cannot stop a program of user '%.60s', so it is not started: give the "
-                           "node CAP_KILL (AmbientCapabilities= of its service)",
-                           program->user ? program->user : "");
-}
-
 static int look_for_user(const struct ph_program *program, struct ph_exit *failure)
 {
-    if (!program->identity.changes)
+    if (!program->identity.changes || geteuid() == 0)
         return 0;
-    bool other = ph_capability_needed_for(program->identity.uid);
-    if (ph_capability_lacks(CAP_SETGID) || (other && ph_capability_lacks(CAP_SETUID)))
-        return not_allowed(program, EPERM, failure);
-    return other && ph_capability_lacks(CAP_KILL) ? out_of_reach(program, failure) : 0;
+    bool lacks = ph_capability_lacks(CAP_SETGID) ||
+                 (ph_capability_needed_for(program->identity.uid) &&
+                  (ph_capability_lacks(CAP_SETUID) || ph_capability_lacks(CAP_KILL)));
+    return lacks ? not_allowed(program, EPERM, failure) : 0;
 }
 
 /* Why the program may not enter that directory or execute that file: an errno; 0 if it may, or if
@@ -424,9 +416,6 @@ void ph_program_explain(const struct ph_program *program, enum ph_keeper_stage s
         return;
     case PH_STAGE_USER:
         not_allowed(program, error, failure);
-        return;
-    case PH_STAGE_SIGNALS:
-        out_of_reach(program, failure);
         return;
     case PH_STAGE_BOUNDS:
         ph_bounds_explain(&program->bounds, error, failure);
