@@ -6,8 +6,9 @@
  *   CALLING   sends hellos until both sides have verified each other (mesh_hello.c)
  *   UP        the session is open; when it ends, the link is CALLING again
  *   ALIAS     the endpoint of a seed leads to a node that has a link under its own endpoint, or to
- *             this node itself; called again when that session has ended, and once a minute if it
- * is `shared` REFUSING  only sends a refusal to a node that has no link
+ *             this node itself; called again when that session has ended, and once a minute if
+ *             it is `shared`
+ *   REFUSING  only sends a refusal to a node that has no link
  *
  * A seed is an endpoint that the operator has configured. Its link is never removed, while others
  * expire when their node does not answer.
