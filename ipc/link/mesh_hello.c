@@ -293,6 +293,13 @@ static void follow_endpoint(struct ph_mesh *mesh, struct ph_mesh_link *link, uin
     if (!real && mesh->count < PH_MESH_PEERS_MAX) {
         real = ph_mesh_link_create(mesh, hello->endpoint, hello->name);
         real->expires_at = mesh->now_ms + PH_MESH_FORGET_MS;
+        real->announced = true;
+    }
+    /* Announcements may lead in a circle, so this link stays, and both keep their pauses. */
+    if (link->announced && !link->seed && real && real->state != PH_MESH_UP) {
+        tell_error(mesh, link->peer.endpoint,
+                   "one node announces it, but another one answers there: check their --advertise");
+        return;
     }
     /* Else it might only answer a caller, and one that is an alias falls silent. */
     if (real && real->state == PH_MESH_CALLING) {
@@ -470,6 +477,7 @@ static void go_up(struct ph_mesh *mesh, struct ph_mesh_link *link)
 {
     ph_mesh_link_prove(mesh, link);
     link->state = PH_MESH_UP;
+    link->announced = false;
     link->expires_at = UINT64_MAX;
     link->token = ph_prng_next(&mesh->prng) | 1; /* makes late answers invalid */
     link->hello_at = mesh->now_ms;
@@ -635,7 +643,8 @@ void ph_mesh_hello_tick(struct ph_mesh *mesh, struct ph_mesh_link *link)
         if (link->expires_at <= mesh->now_ms) {
             if (link->unverified)
                 tell_error(mesh, link->peer.endpoint,
-                           "a node calls from there, but does not answer: check its --advertise");
+                           "a node calls from there, but does not answer: check its --advertise, "
+                           "and that of this node");
             ph_mesh_link_drop(mesh, link);
             return;
         }

@@ -166,6 +166,40 @@ static void caller_that_does_not_answer_is_told_of(void **state)
     sim_destroy(net);
 }
 
+static bool count_frames_of_n0(void *count, struct sim_node *from, unsigned to, void *bytes,
+                               size_t length)
+{
+    (void)to, (void)bytes, (void)length;
+    *(unsigned *)count += from->index == 0;
+    return true;
+}
+
+/* Two nodes that announce each other's endpoint are called at the usual pace, and linked once that
+ * is mended. */
+static void announcements_in_a_circle_are_followed_with_pauses(void **state)
+{
+    (void)state;
+    for (unsigned seeds = 1; seeds <= 2; seeds++) {
+        unsigned frames = 0;
+        struct sim_net *net = sim_create(32);
+        net->aliases[1] = "tcp://127.0.0.1:1002";
+        net->aliases[2] = "tcp://127.0.0.1:1001";
+        net->delay_ms = 1;
+        net->tap = count_frames_of_n0;
+        net->arg = &frames;
+        for (unsigned node = 0; node < 3; node++)
+            sim_start(net, node, NULL, NULL);
+        for (unsigned seed = 1; seed <= seeds; seed++)
+            sim_join(net, 0, seed);
+        sim_run(net, 60000);
+        assert_in_range(frames, 20, 150);
+        net->aliases[1] = net->aliases[2] = NULL;
+        sim_run(net, 12000);
+        assert_int_equal(sim_live(net, 0), 2);
+        sim_destroy(net);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -177,6 +211,7 @@ int main(void)
         cmocka_unit_test(shared_seed_is_called_again),
         cmocka_unit_test(guessed_address_has_one_try),
         cmocka_unit_test(caller_that_does_not_answer_is_told_of),
+        cmocka_unit_test(announcements_in_a_circle_are_followed_with_pauses),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
