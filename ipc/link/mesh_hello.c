@@ -414,7 +414,8 @@ static void send_nodes(struct ph_mesh *mesh, struct ph_mesh_link *to)
 }
 
 /* Calls a node that was named by others, for `ms` at most, unless it is known. */
-static void learn_node(struct ph_mesh *mesh, const char *name, const char *endpoint, uint64_t ms)
+static void learn_node(struct ph_mesh *mesh, const char *name, const char *endpoint, uint64_t ms,
+                       bool guessed)
 {
     if (same(name, mesh->name) || same(endpoint, mesh->endpoint) || mesh->leaving ||
         mesh->count >= PH_MESH_PEERS_MAX - PH_MESH_UNVERIFIED_MAX)
@@ -423,6 +424,7 @@ static void learn_node(struct ph_mesh *mesh, const char *name, const char *endpo
     struct ph_mesh_link *known =
         ph_mesh_link_by_endpoint(mesh, endpoint, *name ? ~(1U << PH_MESH_ALIAS) : ~0U);
     if (known) {
+        known->guessed &= guessed;
         call_for(mesh, known, name, ms);
         return;
     }
@@ -431,6 +433,7 @@ static void learn_node(struct ph_mesh *mesh, const char *name, const char *endpo
             return;
     struct ph_mesh_link *link = ph_mesh_link_create(mesh, endpoint, name);
     link->expires_at = mesh->now_ms + ms;
+    link->guessed = guessed;
 }
 
 void ph_mesh_meet(struct ph_mesh *mesh, const char *name, const char *endpoint, uint64_t ms,
@@ -438,7 +441,7 @@ void ph_mesh_meet(struct ph_mesh *mesh, const char *name, const char *endpoint, 
 {
     mesh->now_ms = now_ms;
     if ((!*name || ph_name_is_valid(name)) && ph_wire_endpoint_is_valid(endpoint))
-        learn_node(mesh, name, endpoint, ms);
+        learn_node(mesh, name, endpoint, ms, false);
 }
 
 void ph_mesh_resolved(struct ph_mesh *mesh, uint32_t channel, const char *endpoint, uint64_t now_ms)
@@ -447,7 +450,9 @@ void ph_mesh_resolved(struct ph_mesh *mesh, uint32_t channel, const char *endpoi
     if (!link || !link->seed || link->peer.name[0]) /* with a name it is the endpoint of one node */
         return;
     link->shared = true;
-    ph_mesh_meet(mesh, "", endpoint, RESOLVED_MS, now_ms);
+    mesh->now_ms = now_ms;
+    if (ph_wire_endpoint_is_valid(endpoint))
+        learn_node(mesh, "", endpoint, RESOLVED_MS, true);
 }
 
 void ph_mesh_take_nodes(struct ph_mesh *mesh, struct ph_mesh_link *from, const void *bytes,
@@ -465,7 +470,7 @@ void ph_mesh_take_nodes(struct ph_mesh *mesh, struct ph_mesh_link *from, const v
         if (!ph_name_is_valid(name) || !ph_wire_endpoint_is_valid(endpoint))
             ph_unpack_fail(&in);
         else if (!in.broken)
-            learn_node(mesh, name, endpoint, PH_MESH_FORGET_MS);
+            learn_node(mesh, name, endpoint, PH_MESH_FORGET_MS, false);
     }
     if (ph_unpack_end(&in) != 0) {
         ph_mesh_refuse(mesh, PH_MESH_MALFORMED);
@@ -532,7 +537,7 @@ void ph_mesh_explain(struct ph_mesh *mesh, uint32_t channel, const char *text, b
     if (!link || link->state == PH_MESH_UP)
         return;
     /* An address of a shared seed may be this node's own, so it has one try a round. */
-    bool guessed = !link->seed && !link->hint[0] && !link->peer.name[0];
+    bool guessed = link->guessed && !link->seed && !link->hint[0] && !link->peer.name[0];
     if (guessed)
         link->expires_at = mesh->now_ms;
     tell(mesh, link->peer.endpoint, text, usual || guessed);

@@ -53,6 +53,7 @@ struct ph_mesh_link {
     bool parted;       /* the goodbye is sent */
     bool lost;         /* the last session has ended, but the peer's process may still run */
     bool announced;    /* made for the endpoint in an answer, and without a session so far */
+    bool guessed;      /* only ph_mesh_resolved has named the endpoint */
     uint32_t channel;
     uint64_t token;               /* token that this node has sent */
     uint64_t question;            /* token of the peer, to be answered; 0: none yet */

@@ -200,6 +200,29 @@ static void announcements_in_a_circle_are_followed_with_pauses(void **state)
     }
 }
 
+/* A `join` beyond the seeds is called on after a failure, also if a shared seed has its address. */
+static void endpoint_that_was_asked_for_outlasts_a_failure(void **state)
+{
+    (void)state;
+    enum { NEVER, BEFORE, AFTER };
+    for (unsigned guessed = NEVER; guessed <= AFTER; guessed++) {
+        struct sim_net *net = sim_create(33);
+        sim_start(net, 0, NULL, NULL);
+        struct ph_mesh *mesh = net->nodes[0].mesh;
+        sim_join(net, 0, 5);
+        if (guessed == BEFORE)
+            ph_mesh_resolved(mesh, 1, "tcp://127.0.0.1:1001", net->now_ms);
+        ph_mesh_meet(mesh, "", "tcp://127.0.0.1:1001", PH_MESH_FORGET_MS, net->now_ms);
+        if (guessed == AFTER)
+            ph_mesh_resolved(mesh, 1, "tcp://127.0.0.1:1001", net->now_ms);
+        ph_mesh_explain(mesh, 2, "no key fits", false);
+        sim_run(net, 10);
+        sim_start(net, 1, NULL, NULL);
+        assert_true(sim_until(net, 20000, are_linked, net));
+        sim_destroy(net);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -212,6 +235,7 @@ int main(void)
         cmocka_unit_test(guessed_address_has_one_try),
         cmocka_unit_test(caller_that_does_not_answer_is_told_of),
         cmocka_unit_test(announcements_in_a_circle_are_followed_with_pauses),
+        cmocka_unit_test(endpoint_that_was_asked_for_outlasts_a_failure),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
