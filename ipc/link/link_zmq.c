@@ -479,8 +479,8 @@ static void take_callers(struct carrier *carrier, struct ph_mesh *mesh)
 
 /* Checks whether something still listens at the channel's endpoint. A dying process may close its
  * connections before it stops listening, so after a lost connection the check is repeated a few
- * times. */
-static void probe(struct carrier *carrier, struct ph_mesh *mesh, struct channel *channel)
+ * times. True: nothing does. */
+static bool probe(struct carrier *carrier, struct ph_mesh *mesh, struct channel *channel)
 {
     uint64_t now_ms = ph_now_ms();
     bool again = channel->pause_ms && channel->pause_ms <= PROBE_AGAIN_MAX_MS;
@@ -490,6 +490,7 @@ static void probe(struct carrier *carrier, struct ph_mesh *mesh, struct channel 
     carrier->probing |= channel->probe_ms != 0;
     if (refused)
         ph_mesh_refused(mesh, channel->number, now_ms);
+    return refused;
 }
 
 static void probe_again(struct carrier *carrier, struct ph_mesh *mesh)
@@ -563,8 +564,9 @@ static void note_unconnected(struct carrier *carrier, struct ph_mesh *mesh, stru
     uint32_t number = channel->number;
     bool probes = !channel->named || channel->named->reached;
     bool goes_on = channel->named && (attempt_failed || !channel->named->reached);
-    if (probes)
-        probe(carrier, mesh, channel); /* may close channels */
+    bool refused = probes && probe(carrier, mesh, channel); /* may close channels */
+    if (attempt_failed && !refused && !goes_on)
+        ph_mesh_unanswered(mesh, number);
     channel = goes_on ? find_channel(carrier, number) : NULL;
     if (!channel)
         return;

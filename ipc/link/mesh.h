@@ -116,6 +116,8 @@ void ph_mesh_refuse_key(struct ph_mesh *, const char *address, const char *key);
 
 /* The transport has found that nothing listens at the channel's endpoint. */
 void ph_mesh_refused(struct ph_mesh *, uint32_t channel, uint64_t now_ms);
+/* The transport could not connect the channel, and does not know why. Only told of a seed. */
+void ph_mesh_unanswered(struct ph_mesh *, uint32_t channel);
 /* Tells the operator why the transport cannot reach the channel's endpoint. One that only
  * ph_mesh_resolved has named is given up. */
 void ph_mesh_explain(struct ph_mesh *, uint32_t channel, const char *text, bool usual);

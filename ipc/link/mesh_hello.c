@@ -531,6 +531,13 @@ void ph_mesh_refuse_key(struct ph_mesh *mesh, const char *address, const char *k
         tell_error(mesh, address, text);
 }
 
+void ph_mesh_unanswered(struct ph_mesh *mesh, uint32_t channel)
+{
+    const struct ph_mesh_link *link = ph_mesh_link_by_channel(mesh, channel);
+    if (link && link->seed && link->state == PH_MESH_CALLING)
+        tell(mesh, link->peer.endpoint, "nothing answers there", true);
+}
+
 void ph_mesh_explain(struct ph_mesh *mesh, uint32_t channel, const char *text, bool usual)
 {
     struct ph_mesh_link *link = ph_mesh_link_by_channel(mesh, channel);
