@@ -70,6 +70,7 @@ struct channel {
     uint64_t retry_ms;           /* when libzmq tries to connect again; 0: it does not pause */
     char name[PH_NAME_MAX + 1];  /* of the node that is probably there; "": unknown */
     unsigned keys_tried;         /* that did not fit */
+    bool lacks_key; /* the last attempt found no key to try; such a channel is `fresh` */
     /* No handshake succeeded with that version of the list: earliest time of the next one. */
     uint64_t keys_version, again_ms;
 };
@@ -348,13 +349,15 @@ static void connect_channel(struct carrier *carrier, struct channel *channel)
                  ZMQ_EVENT_CONNECT_RETRIED | ZMQ_EVENT_CLOSED | HANDSHAKE_FAILURES;
     channel->monitor =
         monitor_of(carrier, channel->dealer, name, events, ABOUT_CHANNEL + channel->number);
-    if (!ph_curve_connect(&carrier->curve, channel->dealer, channel->name, key_turn(channel)) ||
-        !channel->monitor || zmq_connect(channel->dealer, endpoint) != 0) {
+    bool has_key =
+        ph_curve_connect(&carrier->curve, channel->dealer, channel->name, key_turn(channel));
+    channel->lacks_key = !has_key && !channel->keys_tried;
+    if (!has_key || !channel->monitor || zmq_connect(channel->dealer, endpoint) != 0) {
         hang_up(carrier, channel, 0);
         channel->keys_tried = 0; /* the list may have become shorter */
-        return;
     }
-    channel->fresh = carrier->fresh = true;
+    if (channel->dealer || channel->lacks_key)
+        channel->fresh = carrier->fresh = true;
 }
 
 static void zmq_transport_open(void *transport, uint32_t number, const char *endpoint,
@@ -525,6 +528,7 @@ static int next_probe(const struct carrier *carrier)
 static const char no_key_fits[] =
     "none of the allowed keys is that of the node there, or it has no keys, or hangs";
 static const char has_keys[] = "the node there has keys and this one has none, or it hangs";
+static const char no_key[] = "this node allows the key of no other one: see `key allow`";
 
 /* Hangs up, and says why. The first frame after a pause connects again. */
 static void try_later(struct carrier *carrier, struct ph_mesh *mesh, struct channel *channel,
@@ -534,7 +538,8 @@ static void try_later(struct carrier *carrier, struct ph_mesh *mesh, struct chan
     channel->again_ms = ph_now_ms() + KEYS_AGAIN_MS;
     channel->keys_version = keys_version(carrier);
     /* A node does not try its own key. */
-    bool own = why == no_key_fits && ph_probe_is_own(&channel->address, carrier->listener);
+    bool own = (why == no_key_fits || why == no_key) &&
+               ph_probe_is_own(&channel->address, carrier->listener);
     ph_mesh_explain(mesh, channel->number, own ? "that is this node itself" : why, own);
     if (channel->named)
         take_address(channel);
@@ -621,6 +626,11 @@ static const char *refusal_text(const struct carrier *carrier, unsigned event)
 static void take_events(struct carrier *carrier, struct ph_mesh *mesh, uint32_t number)
 {
     struct channel *channel = find_channel(carrier, number);
+    if (channel && channel->lacks_key) {
+        channel->lacks_key = false;
+        try_later(carrier, mesh, channel, no_key);
+        return;
+    }
     if (!channel || !channel->monitor)
         return;
     unsigned last = 0, failure = 0;
