@@ -5,6 +5,7 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netinet/in.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -31,8 +32,14 @@ enum {
 static const char magic[] = "prochub";
 
 struct ph_discovery {
-    int fd;
+    int fd, former_fd; /* the former one stays open until the transport has stopped watching it */
+    int device;        /* for which `fd` was opened */
+    bool failing;      /* the last datagram could not be sent */
+    unsigned early;    /* datagrams that are still to be sent after the short pause */
     struct ph_endpoint to;
+    char address[PH_ENDPOINT_MAX + 1]; /* `to` as the operator has written it */
+    void (*link_error)(void *context, const char *endpoint, const char *text, bool usual);
+    void *context;
     char cluster[PH_NAME_MAX + 1], name[PH_NAME_MAX + 1];
     char endpoint[PH_ENDPOINT_MAX + 1], listen[PH_ENDPOINT_MAX + 1];
     struct ph_text beacon;
@@ -193,28 +200,54 @@ static int try_route(const struct ph_endpoint *to, int device)
     return rc;
 }
 
+/* Puts a socket for that device in place of the present one, which stays if that fails. The old one
+ * cannot be changed: an IPv6 address of the link binds it to its device. */
 static int open_socket(struct ph_discovery *discovery, int device)
 {
-    int family = discovery->to.address.ss_family;
-    discovery->fd = socket(family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (discovery->fd < 0)
+    struct ph_endpoint to = discovery->to;
+    int fd = socket(to.address.ss_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd < 0)
         return -errno;
-    int rc = set_options(discovery->fd, &discovery->to, device);
+    int rc = set_options(fd, &to, device);
     if (rc == 0)
-        rc = try_route(&discovery->to, device);
-    if (rc != 0)
+        rc = try_route(&to, device);
+    if (rc == 0 && bind(fd, (const struct sockaddr *)&to.address, to.length) < 0)
+        rc = -errno;
+    if (rc != 0) {
+        close(fd);
         return rc;
-    return bind(discovery->fd, (const struct sockaddr *)&discovery->to.address,
-                discovery->to.length) < 0
-               ? -errno
-               : 0;
+    }
+    if (discovery->fd < 0 || device != discovery->device)
+        discovery->early = EARLY_BEACONS;
+    discovery->former_fd = discovery->fd;
+    discovery->fd = fd;
+    discovery->to = to;
+    discovery->device = device;
+    return 0;
+}
+
+static void close_former(struct ph_discovery *discovery)
+{
+    if (discovery->former_fd >= 0)
+        close(discovery->former_fd);
+    discovery->former_fd = -1;
+}
+
+/* A device may be made anew, or get its address late. One that has failed may be a new one with the
+ * old number. While no device has the address, the present one stays. */
+static int follow_device(struct ph_discovery *discovery)
+{
+    int device = device_of(discovery);
+    if (!device)
+        device = discovery->device;
+    return device != discovery->device || discovery->failing ? open_socket(discovery, device) : 0;
 }
 
 int ph_discovery_create(const struct ph_discovery_setup *setup, struct ph_discovery **out,
                         struct ph_error *error)
 {
     struct ph_discovery *discovery = ph_alloc(sizeof *discovery);
-    discovery->fd = -1;
+    discovery->fd = discovery->former_fd = -1;
     memcpy(discovery->endpoint, setup->endpoint, strnlen(setup->endpoint, PH_ENDPOINT_MAX));
     if (setup->listen)
         memcpy(discovery->listen, setup->listen, strnlen(setup->listen, PH_ENDPOINT_MAX));
@@ -237,6 +270,9 @@ int ph_discovery_create(const struct ph_discovery_setup *setup, struct ph_discov
     memcpy(discovery->name, setup->name, strnlen(setup->name, PH_NAME_MAX));
     ph_discovery_write(&discovery->beacon, discovery->cluster, discovery->name, setup->endpoint);
     ph_prng_init(&discovery->prng, setup->seed);
+    memcpy(discovery->address, setup->address, strnlen(setup->address, PH_ENDPOINT_MAX));
+    discovery->link_error = setup->link_error;
+    discovery->context = setup->context;
     discovery->pause_ms = LATER_MS;
     *out = discovery;
     return 0;
@@ -248,6 +284,7 @@ void ph_discovery_destroy(struct ph_discovery *discovery)
         return;
     if (discovery->fd >= 0)
         close(discovery->fd);
+    close_former(discovery);
     ph_text_fini(&discovery->beacon);
     ph_free(discovery);
 }
@@ -301,15 +338,40 @@ static void hear(struct ph_discovery *discovery, struct ph_mesh *mesh, uint64_t 
     }
 }
 
+static void say(struct ph_discovery *discovery)
+{
+    char text[PH_ENDPOINT_MAX] = "";
+    int rc = follow_device(discovery);
+    if (sendto(discovery->fd, discovery->beacon.data, discovery->beacon.length, 0,
+               (const struct sockaddr *)&discovery->to.address, discovery->to.length) < 0)
+        rc = -errno;
+    else
+        discovery->stats.sent++;
+    if (rc != 0)
+        snprintf(text, sizeof text, "beacons cannot be sent there: %s", ph_error_text(rc));
+    if (rc != 0 || discovery->failing)
+        discovery->link_error(discovery->context, discovery->address, text, false);
+    discovery->failing = rc != 0;
+}
+
+/* A failure is tried again soon, so that its end is noticed, and one that lasts is told. */
+static uint64_t take_pause(struct ph_discovery *discovery)
+{
+    if (discovery->failing)
+        return EARLY_MS;
+    if (!discovery->early)
+        return discovery->pause_ms;
+    discovery->early--;
+    return EARLY_MS;
+}
+
 int ph_discovery_turn(struct ph_discovery *discovery, struct ph_mesh *mesh, uint64_t now_ms)
 {
+    close_former(discovery);
     hear(discovery, mesh, now_ms);
     if (now_ms >= discovery->beacon_at) {
-        ssize_t sent =
-            sendto(discovery->fd, discovery->beacon.data, discovery->beacon.length, 0,
-                   (const struct sockaddr *)&discovery->to.address, discovery->to.length);
-        (void)sent; /* a lost datagram is replaced by the next one */
-        uint64_t pause = discovery->stats.sent++ < EARLY_BEACONS ? EARLY_MS : discovery->pause_ms;
+        say(discovery);
+        uint64_t pause = take_pause(discovery);
         discovery->beacon_at =
             now_ms + pause - pause / 4 + ph_prng_below(&discovery->prng, pause / 2);
     }

@@ -28,6 +28,9 @@ struct ph_discovery_setup {
     const char *listen; /* where the node listens; NULL: at `endpoint` */
     bool keyed;         /* the links have keys */
     uint64_t seed;
+    /* Like `link_error` of a mesh's port: told again while the reason lasts. */
+    void (*link_error)(void *context, const char *endpoint, const char *text, bool usual);
+    void *context;
 };
 
 /* Numbers of datagrams: sent, received (including the node's own), invalid, of other clusters. Then
@@ -44,11 +47,12 @@ void ph_discovery_destroy(struct ph_discovery *);
 /* Sets the pause between datagrams after the first ten. */
 void ph_discovery_say_every(struct ph_discovery *, uint64_t ms);
 
-/* Is readable when a datagram has arrived. */
+/* Is readable when a datagram has arrived. A turn may replace it; the former one stays open until
+ * the next turn. */
 int ph_discovery_fd(const struct ph_discovery *);
 
-/* Reads the datagrams that have arrived, and sends one if it is time. Returns the milliseconds
- * until the next one. */
+/* Reads the datagrams that have arrived, and sends one if it is time, by the device that has the
+ * address by then. Returns the milliseconds until the next one. */
 int ph_discovery_turn(struct ph_discovery *, struct ph_mesh *, uint64_t now_ms);
 
 /* Writes and reads a datagram. PH_EUSAGE: it is invalid. */

@@ -410,6 +410,8 @@ static int start_discovery(struct ph_links *links, const struct ph_links_config 
             .listen = config->listen,
             .keyed = links->share.keys,
             .seed = random_number(),
+            .link_error = mesh_error,
+            .context = links,
         },
         &links->discovery, error);
 }
