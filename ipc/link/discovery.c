@@ -27,6 +27,8 @@ enum {
     SHORTEST_MS = 100,
     MEET_MS = 30000, /* for so long the sender of a beacon is called */
     DATAGRAMS_PER_TURN = 64,
+    TWIN_LASTS_MS = 3000,   /* a former run of this node may still be ending for so long */
+    TWIN_SILENT_MS = 30000, /* then another one may take its place */
 };
 
 static const char magic[] = "prochub";
@@ -47,6 +49,10 @@ struct ph_discovery {
     uint64_t beacon_at, pause_ms;
     uint64_t second_ms; /* start of the second for which `calls` counts */
     unsigned calls;
+    struct twin { /* another sender with this node's name */
+        char endpoint[PH_ENDPOINT_MAX + 1];
+        uint64_t first_ms, until_ms;
+    } twin;
     struct ph_discovery_stats stats;
 };
 
@@ -320,6 +326,25 @@ static void call_node(struct ph_discovery *discovery, struct ph_mesh *mesh,
     ph_mesh_meet(mesh, beacon->name, beacon->endpoint, MEET_MS, now_ms);
 }
 
+/* A beacon has this node's name. Anyone can send one, so it is only told, and of one endpoint at a
+ * time. */
+static void note_twin(struct ph_discovery *discovery, const char *endpoint, uint64_t now_ms)
+{
+    struct twin *twin = &discovery->twin;
+    if (strcmp(endpoint, discovery->endpoint) == 0)
+        return;
+    if (now_ms >= twin->until_ms) {
+        *twin = (struct twin){.first_ms = now_ms};
+        memcpy(twin->endpoint, endpoint, strnlen(endpoint, PH_ENDPOINT_MAX));
+    }
+    if (strcmp(endpoint, twin->endpoint) != 0)
+        return;
+    twin->until_ms = now_ms + TWIN_SILENT_MS;
+    if (now_ms - twin->first_ms >= TWIN_LASTS_MS)
+        discovery->link_error(discovery->context, endpoint,
+                              "beacons say that a node there has the name of this one", false);
+}
+
 static void hear(struct ph_discovery *discovery, struct ph_mesh *mesh, uint64_t now_ms)
 {
     char bytes[PH_DISCOVERY_BYTES_MAX];
@@ -335,6 +360,8 @@ static void hear(struct ph_discovery *discovery, struct ph_mesh *mesh, uint64_t 
             discovery->stats.foreign++;
         else if (strcmp(beacon.name, discovery->name) != 0)
             call_node(discovery, mesh, &beacon, now_ms);
+        else
+            note_twin(discovery, beacon.endpoint, now_ms);
     }
 }
 

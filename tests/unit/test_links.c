@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -323,6 +324,71 @@ static void nodes_find_each_other_by_their_beacons(void **state)
     find_each_other("127.255.255.255", true);
 }
 
+struct told {
+    unsigned count;
+    char endpoint[PH_ENDPOINT_MAX + 1];
+};
+
+/* All that is told has to be about one endpoint. */
+static void note_told(void *context, const char *endpoint, const char *text, bool usual)
+{
+    struct told *told = context;
+    assert_non_null(strstr(text, "the name of this one"));
+    assert_false(usual);
+    if (told->count++)
+        assert_string_equal(endpoint, told->endpoint);
+    snprintf(told->endpoint, sizeof told->endpoint, "%s", endpoint);
+}
+
+/* Virtual time may not go on until the first node has heard all that was sent. */
+static void await_beacons(struct ph_discovery *const *nodes, size_t count, uint64_t now_ms)
+{
+    struct ph_discovery_stats stats = {0};
+    uint64_t sent = 0;
+    for (size_t i = count; i-- > 0;) {
+        ph_discovery_get_stats(nodes[i], &stats);
+        sent += stats.sent;
+    }
+    while (stats.heard < sent) {
+        struct pollfd polled = {.fd = ph_discovery_fd(nodes[0]), .events = POLLIN};
+        assert_int_equal(poll(&polled, 1, 60000), 1);
+        ph_discovery_turn(nodes[0], NULL, now_ms);
+        ph_discovery_get_stats(nodes[0], &stats);
+    }
+}
+
+/* Of several nodes with its name a node tells one, and none whose beacons end soon, as those of a
+ * former run do. */
+static void lasting_beacons_with_the_own_name_are_told(void **state)
+{
+    (void)state;
+    static const char *const endpoints[] = {"loop://own", "loop://former", "loop://a", "loop://b"};
+    static const uint64_t from_ms[] = {0, 0, 40000, 42000},
+                          until_ms[] = {60000, 2000, 60000, 60000};
+    struct ph_discovery *nodes[PH_COUNT_OF(endpoints)];
+    struct told told[PH_COUNT_OF(endpoints)] = {0};
+    char address[64];
+    snprintf(address, sizeof address, "239.255.71.17:%u", free_port());
+    for (size_t i = 0; i < PH_COUNT_OF(nodes); i++) {
+        const struct ph_discovery_setup setup = {.address = address,
+                                                 .cluster = "",
+                                                 .name = "n1",
+                                                 .endpoint = endpoints[i],
+                                                 .link_error = note_told,
+                                                 .context = &told[i]};
+        assert_int_equal(ph_discovery_create(&setup, &nodes[i], NULL), 0);
+    }
+    for (uint64_t now_ms = 0; now_ms < until_ms[0]; now_ms += 100) {
+        for (size_t i = 0; i < PH_COUNT_OF(nodes); i++)
+            if (from_ms[i] <= now_ms && now_ms < until_ms[i])
+                ph_discovery_turn(nodes[i], NULL, now_ms);
+        await_beacons(nodes, PH_COUNT_OF(nodes), now_ms);
+    }
+    assert_string_equal(told[0].endpoint, "loop://a");
+    for (size_t i = 0; i < PH_COUNT_OF(nodes); i++)
+        ph_discovery_destroy(nodes[i]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -333,6 +399,7 @@ int main(void)
         cmocka_unit_test(second_listener_is_refused_and_joins_are_counted),
         cmocka_unit_test(beacons_are_read_within_bounds),
         cmocka_unit_test(nodes_find_each_other_by_their_beacons),
+        cmocka_unit_test(lasting_beacons_with_the_own_name_are_told),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
