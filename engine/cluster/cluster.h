@@ -72,9 +72,8 @@
 /* What the node tells its hub when the hub begins. */
 struct ph_cluster_setup {
     const char *node, *endpoint;
-    /* Made from the incarnation of the node. The hub's clock begins at the start time in it.
-     * Therefore two runs of a node never write different intents with one version, or activate two
-     * instances with one epoch, even before the later run has heard from other nodes. */
+    /* Made from the node's incarnation, at whose start time the hub's clock begins. So two runs of
+     * a node never use one version or epoch, even before the later one has heard from others. */
     uint64_t generation;
     uint64_t heartbeat_ms, dead_after_ms, lease_ms;
     uint64_t meets_until_ms; /* end of the wait for other nodes; 0: it starts alone */
