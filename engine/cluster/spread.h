@@ -14,6 +14,10 @@
  * counted after the others of its domain, so that it drives none away. Its age must not matter:
  * each new instance is the youngest, and a restart would change which children are too many.
  *
+ * A new child with rules drives none away if the group is at rest once it has begun. Older members
+ * lack this rule. It needs no protocol, because it only leaves out moves: each child goes where
+ * they would send it, or stays. A rule that gave a child another node would move it to and fro.
+ *
  * Each node computes this by itself, shortly after a change, and notes each child's node in its
  * entry. They may differ for a moment. That does no harm, because the assignment decides nothing
  * but where the node that has a child moves it: who starts a child does not depend on it.
@@ -33,7 +37,7 @@ struct ph_spread_child {
     const struct ph_spec *spec;
     uint16_t slot; /* the result; PH_NO_MEMBER: no node can have it */
     /* For ph_spread_assign itself. */
-    uint16_t holder;
+    uint16_t holder, first_slot;
     bool bound, stays;
     uint64_t group, seniority, hash;
 };

@@ -214,7 +214,7 @@ static void divide(const struct ph_members *members, struct ph_spread_child *chi
     struct division division = {.members = members, .children = children, .count = count};
     list_domains(&division);
     for (size_t i = 0; i < count; i++) {
-        uint16_t holder = ph_spread_holder(members, children[i].entry);
+        uint16_t holder = children[i].holder;
         children[i].holder = may_have(&division, &children[i], holder) ? holder : PH_NO_MEMBER;
         if (children[i].holder != PH_NO_MEMBER)
             division.domain_of[holder]->held++;
@@ -225,6 +225,39 @@ static void divide(const struct ph_members *members, struct ph_spread_child *chi
     keep_or_place(&division, false);
 }
 
+static bool moves_any(const struct ph_spread_child *children, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (children[i].holder != PH_NO_MEMBER && children[i].slot != children[i].holder)
+            return true;
+    return false;
+}
+
+/* No child makes room for new ones if the group is at rest once those have begun. The result is
+ * otherwise that of the first division, which is all that older members know (spread.h). */
+static void divide_sparingly(const struct ph_members *members, struct ph_spread_child *children,
+                             size_t count)
+{
+    bool has_new = false;
+    divide(members, children, count);
+    if (!moves_any(children, count))
+        return;
+    for (size_t i = 0; i < count; i++) {
+        children[i].first_slot = children[i].slot;
+        if (children[i].holder == PH_NO_MEMBER && children[i].slot != PH_NO_MEMBER) {
+            children[i].holder = children[i].slot;
+            has_new = true;
+        }
+    }
+    if (!has_new)
+        return;
+    divide(members, children, count);
+    if (!moves_any(children, count))
+        return;
+    for (size_t i = 0; i < count; i++)
+        children[i].slot = children[i].first_slot;
+}
+
 void ph_spread_assign(const struct ph_members *members, struct ph_spread_child *children,
                       size_t count)
 {
@@ -233,13 +266,14 @@ void ph_spread_assign(const struct ph_members *members, struct ph_spread_child *
         children[i].hash = ph_entry_hash(children[i].entry);
         children[i].seniority = ph_spread_seniority(members, children[i].entry);
         children[i].bound = children[i].spec->on || children[i].spec->not_on;
-        children[i].stays = ph_replica_keeps_primary_rcu(
-            members, children[i].entry, ph_spread_holder(members, children[i].entry));
+        children[i].holder = ph_spread_holder(members, children[i].entry);
+        children[i].stays =
+            ph_replica_keeps_primary_rcu(members, children[i].entry, children[i].holder);
     }
     qsort(children, count, sizeof *children, compare);
     for (size_t first = 0, end = 0; first < count; first = end) {
         while (end < count && children[end].group == children[first].group)
             end++;
-        divide(members, children + first, end - first);
+        divide_sparingly(members, children + first, end - first);
     }
 }
