@@ -99,9 +99,9 @@ static int change_members(struct ph_members *members, const struct ph_plan_chang
         members->list[slot].traits = *change->traits;
     else if (joins && !members->list[slot].traits.weight)
         members->list[slot].traits = plain;
+    /* `in_view` stays as it is: what runs on a node that goes is handed over, and a node that
+     * returns has lost what is still listed there. */
     set_owner(members, slot, joins && !drained);
-    /* What runs there is handed over, and is not lost. */
-    members->list[slot].in_view = true;
     members->list[slot].leaving = change->kind == PH_PLAN_LEAVE;
     members->list[slot].draining = change->kind == PH_PLAN_DRAIN;
     return 0;

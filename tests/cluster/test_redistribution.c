@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "engine/base/alloc.h"
+#include "engine/base/base.h"
 #include "engine/base/op.h"
 #include "engine/base/prng.h"
 #include "ipc/command/plan.h"
@@ -369,6 +370,20 @@ static void what_happens_is_what_was_planned(void **state)
     }
 }
 
+/* What a node had before its crash runs elsewhere, and gives it no claim when it returns. */
+static void return_after_a_crash_is_as_planned(void **state)
+{
+    (void)state;
+    static const char *const options[] = {"", "distribution=even", "distribution=balancer"};
+    for (size_t i = 0; i < PH_COUNT_OF(options); i++) {
+        struct fake_cluster *c = begin(3, options[i]);
+        fc_kill(c, 2, false);
+        fc_settle(c);
+        carry_out(c, PH_PLAN_JOIN, 2);
+        fc_destroy(c);
+    }
+}
+
 /* It does not wrap around into the past. */
 static void deadline_beyond_the_clock_forces_no_drain(void **state)
 {
@@ -399,6 +414,7 @@ int main(void)
         cmocka_unit_test(paused_moves_do_not_keep_a_node_from_leaving),
         cmocka_unit_test(joins_in_a_row_move_each_child_once),
         cmocka_unit_test(what_happens_is_what_was_planned),
+        cmocka_unit_test(return_after_a_crash_is_as_planned),
         cmocka_unit_test(refused_pin_can_be_retried_and_aborted),
         cmocka_unit_test(retry_on_another_node_fails_with_its_link),
     };
