@@ -23,6 +23,7 @@ struct planner {
     uint16_t emptied; /* slot of the node that leaves or is drained, or PH_NO_MEMBER */
     struct ph_spread_child spread[PH_SPREAD_MAX]; /* these are planned together, at the end */
     size_t spread_count;
+    bool too_many; /* then none is spread */
 };
 
 /* With room for one more. */
@@ -181,23 +182,39 @@ static uint16_t origin_of(const struct planner *planner, const struct ph_entry *
     return owner != to || at->member == planner->emptied ? at->member : owner;
 }
 
+static void plan_alone(struct planner *planner, const char *id, const struct ph_entry *entry,
+                       const struct ph_spec *spec)
+{
+    uint64_t hash = ph_name_hash(id, strlen(id));
+    uint16_t owner = owner_of(planner->before, id, hash, entry, spec);
+    uint16_t to = owner_of(planner->after, id, hash, entry, spec);
+    note_move(planner, id, entry, origin_of(planner, entry, owner, to), to);
+}
+
+static void give_up_spreading(struct planner *planner)
+{
+    for (size_t i = 0; i < planner->spread_count; i++) {
+        const struct ph_spread_child *child = &planner->spread[i];
+        plan_alone(planner, child->entry->id, child->entry, child->spec);
+    }
+    planner->spread_count = 0;
+    planner->too_many = true;
+}
+
 static bool look(void *arg, struct ph_subject *subject)
 {
     struct planner *planner = arg;
     struct ph_entry *entry = (struct ph_entry *)(uintptr_t)subject->entry;
     const struct ph_spec *spec = ph_subject_spec_rcu(subject);
     size_t length;
-    const char *id = ph_subject_id(subject, &length);
-    uint64_t hash = ph_name_hash(id, length);
-    if (entry && planner->spread_count < PH_SPREAD_MAX &&
-        ph_spread_applies(planner->after, spec, planner->children)) {
+    bool spreads = entry && ph_spread_applies(planner->after, spec, planner->children);
+    if (spreads && planner->spread_count == PH_SPREAD_MAX)
+        give_up_spreading(planner);
+    if (spreads && !planner->too_many)
         planner->spread[planner->spread_count++] =
             (struct ph_spread_child){.entry = entry, .spec = spec};
-        return true;
-    }
-    uint16_t owner = owner_of(planner->before, id, hash, entry, spec);
-    uint16_t to = owner_of(planner->after, id, hash, entry, spec);
-    note_move(planner, id, entry, origin_of(planner, entry, owner, to), to);
+    else
+        plan_alone(planner, ph_subject_id(subject, &length), entry, spec);
     return true;
 }
 

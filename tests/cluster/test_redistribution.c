@@ -384,6 +384,23 @@ static void return_after_a_crash_is_as_planned(void **state)
     }
 }
 
+/* Above the limit of spreading, a plan places all children by their hashes, as the hub does. */
+static void plan_spreads_none_of_too_many(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "c-[1..1100]", "spread=node"), 10000), 0);
+    fc_settle(c);
+    struct ph_plan plan = plan_for(c, PH_PLAN_JOIN, "n4");
+    join(c, 3);
+    fc_settle(c);
+    assert_int_equal(plan.moves, fc_local(c, 3));
+    for (size_t i = 0; i < plan.count; i++)
+        assert_int_equal(fc_where(c, plan.rows[i].id), 3);
+    ph_plan_fini(&plan);
+    fc_destroy(c);
+}
+
 /* It does not wrap around into the past. */
 static void deadline_beyond_the_clock_forces_no_drain(void **state)
 {
@@ -415,6 +432,7 @@ int main(void)
         cmocka_unit_test(joins_in_a_row_move_each_child_once),
         cmocka_unit_test(what_happens_is_what_was_planned),
         cmocka_unit_test(return_after_a_crash_is_as_planned),
+        cmocka_unit_test(plan_spreads_none_of_too_many),
         cmocka_unit_test(refused_pin_can_be_retried_and_aborted),
         cmocka_unit_test(retry_on_another_node_fails_with_its_link),
     };
