@@ -116,12 +116,15 @@ static void put_delay(struct ph_hub *hub, const struct ph_entry *entry, struct p
 static void put_pin(const struct ph_members *members, const struct ph_entry *entry,
                     struct ph_text *out)
 {
+    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
     const struct ph_member_info *to = members->list, *end = to + members->count;
     while (to < end && !ph_pin_is_to(ph_entry_pin(entry), to->name_hash))
         to++;
     if (to == end || !to->in_view)
         ph_text_printf(out, ", since it is pinned to %s, which is not in the hub",
                        to == end ? "another node" : to->name);
+    else if (spec && !ph_member_may_run(to, spec, NULL))
+        ph_text_printf(out, ", since it is pinned to %s, which its rules do not allow", to->name);
     else if (to->draining || to->leaving)
         ph_text_printf(out, ", since it is pinned to %s, which is %s", to->name,
                        to->leaving ? "leaving" : "drained");
@@ -148,6 +151,9 @@ static void put_why(struct ph_hub *hub, const struct ph_child_row *row, struct p
     uint64_t pin = ph_entry_pin(entry);
     if (!owner)
         ph_text_put(out, "no node may have it");
+    else if (owner->draining)
+        ph_text_printf(out, "%s is drained, but keeps it since no other node can take it",
+                       owner->name);
     else if (ph_pin_is_to(pin, owner->name_hash))
         ph_text_printf(out, "it is pinned to %s", owner->name);
     else if (ph_entry_spread_to(entry) == owner->name_hash)
@@ -158,7 +164,7 @@ static void put_why(struct ph_hub *hub, const struct ph_child_row *row, struct p
         put_delay(hub, entry, out);
     else if (ph_entry_rare(entry)->retry_ms == PH_NEVER)
         ph_text_put(out, "; a move was aborted, so it stays until `migrations retry ID`");
-    else if (owner && pin && !ph_pin_is_to(pin, owner->name_hash))
+    else if (owner && !owner->draining && pin && !ph_pin_is_to(pin, owner->name_hash))
         put_pin(members, entry, out);
     put_rules(members, ph_entry_spec_rcu(entry), out);
     struct ph_text lack = PH_TEXT_INIT;

@@ -75,6 +75,25 @@ on n1 'undrain n3' 'migrations resume'
 eventually "$patience" gone $drain
 settled n1 n2 n3
 
+rule "a child says that its rules forbid the node of its pin"
+why_is()
+{
+    [ "$(ask n1 "child $1" 'v["why"]')" = "$2" ]
+}
+on n1 'start tied module=echo on=n1,n3' 'migrate tied to n1' 'start tied module=echo on=n3 if_exists=replace'
+eventually "$patience" why_is tied \
+    'the distribution gives it to n3, since it is pinned to n1, which its rules do not allow; it has on=n3'
+
+rule "a child says that a drained node keeps it"
+on n1 'stop tied' 'start kept module=echo on=n3'
+at n1 -e 'drain n3' >/dev/null 2>&1 &
+drain=$!
+own $drain
+eventually "$patience" why_is kept 'n3 is drained, but keeps it since no other node can take it; it has on=n3'
+on n1 'stop kept' 'undrain n3'
+eventually "$patience" gone $drain
+settled n1 n2 n3
+
 rule "children wait for their node, say so, and return with it"
 node_leave n2
 settled n1 n3
