@@ -114,6 +114,17 @@ static int64_t base_of(struct ph_hub *hub, struct ph_child *child,
     return base_ms;
 }
 
+/* The time of day for a new mark. A crontab's mark does not follow a clock that is a little behind
+ * it, as after a step back or a move: the time of the last run would come once more. */
+static int64_t time_to_mark(const struct ph_hub *hub, const struct ph_child *child,
+                            const struct ph_schedule *schedule)
+{
+    const struct ph_supervision *supervision = child->supervision;
+    int64_t now_ms = time_of_day(hub), last_ms = since(supervision->mark);
+    bool corrected = supervision->set_back_ms || is_ahead(schedule, last_ms - now_ms);
+    return !schedule->interval_ms && last_ms > now_ms && !corrected ? last_ms : now_ms;
+}
+
 int64_t ph_repeat_next(struct ph_hub *hub, struct ph_child *child)
 {
     struct ph_schedule schedule = schedule_of(ph_child_spec_rcu(child));
@@ -142,7 +153,8 @@ void ph_repeat_changes(struct ph_hub *hub, struct ph_child *child, const struct 
         child->supervision->mark = 0;
     if (gets_new_times(ph_child_spec_rcu(child), next) && ph_repeat_next(hub, child)) {
         uint64_t mark = child->supervision->mark;
-        set_mark(hub, child, time_of_day(hub), how(mark), (int)(mark & 0xff));
+        struct ph_schedule schedule = schedule_of(next);
+        set_mark(hub, child, time_to_mark(hub, child, &schedule), how(mark), (int)(mark & 0xff));
     }
 }
 
@@ -190,19 +202,22 @@ struct ph_exit *ph_repeat_exit(const struct ph_hub *hub, const struct ph_child *
 
 /* ---- Runs ------------------------------------------------------------------------------------ */
 
-void ph_repeat_begins(struct ph_hub *hub, struct ph_child *child)
+/* A run begins or ends, and the times before that are over. */
+static void mark_run(struct ph_hub *hub, struct ph_child *child, unsigned ended, int value)
 {
     struct ph_schedule schedule = schedule_of(ph_child_spec_rcu(child));
-    uint64_t mark = mark_of(hub, child);
-    if (how(mark) != RUN_UNDER_WAY)
-        set_mark(hub, child, ph_schedule_pass(&schedule, since(mark), time_of_day(hub)),
-                 RUN_UNDER_WAY, 0);
+    int64_t last_ms = since(mark_of(hub, child));
+    int64_t now_ms = time_to_mark(hub, child, &schedule);
+    set_mark(hub, child, ph_schedule_pass(&schedule, last_ms, now_ms), ended, value);
+}
+
+void ph_repeat_begins(struct ph_hub *hub, struct ph_child *child)
+{
+    if (how(mark_of(hub, child)) != RUN_UNDER_WAY)
+        mark_run(hub, child, RUN_UNDER_WAY, 0);
 }
 
 void ph_repeat_ends(struct ph_hub *hub, struct ph_child *child, const struct ph_exit *exit)
 {
-    struct ph_schedule schedule = schedule_of(ph_child_spec_rcu(child));
-    int64_t since_ms = since(mark_of(hub, child));
-    set_mark(hub, child, ph_schedule_pass(&schedule, since_ms, time_of_day(hub)),
-             RUN_ENDED + (unsigned)exit->how, exit->value);
+    mark_run(hub, child, RUN_ENDED + (unsigned)exit->how, exit->value);
 }

@@ -134,6 +134,42 @@ static void clock_that_is_behind_for_a_while_causes_no_run(void **state)
     assert_int_equal(runs(fake), 1);
 }
 
+/* A time of a crontab runs once, if a run ends or begins, or an edit comes, while the clock shows
+ * an earlier one again. */
+static void small_step_back_repeats_no_run(void **state)
+{
+    struct fake_hub *fake = *state; /* it is 00:16:40 */
+    const struct ph_start_options line = {.if_exists = PH_IF_EXISTS_KEEP};
+    fake_start_with(fake, "job", "every=30\t*\t*\t*\t*", line);
+    fake_advance(fake, 800 * SECOND);
+    fake->hub.wall_offset_ms = -5 * SECOND;
+    run_for(fake, SECOND, 0);
+    assert_reason(fake, "next run 1970-01-01T01:30:00.000Z, the last one exited with code 0");
+    fake_restart(fake, "job");
+    run_for(fake, SECOND, 0);
+    assert_reason(fake, "next run 1970-01-01T01:30:00.000Z, the last one exited with code 0");
+    fake_start_with(fake, "job", "every=30,45\t*\t*\t*\t*", line);
+    assert_reason(fake, "next run 1970-01-01T00:45:00.000Z, the last one exited with code 0");
+}
+
+/* After a step back of more than three hours a crontab follows the new time, also when that has
+ * come closer to the old one by the next run. */
+static void large_step_back_corrects_a_crontab(void **state)
+{
+    struct fake_hub *fake = *state;
+    fake->hub.wall_offset_ms = 10 * HOUR; /* it is 10:16:40 */
+    fake_start(fake, "job", "every=30\t*\t*\t*\t*");
+    fake->hub.wall_offset_ms = 7 * HOUR - 5 * MINUTE;
+    fake_advance(fake, MINUTE);
+    fake_advance(fake, 1040 * SECOND);
+    run_for(fake, 0, 0);
+    assert_reason(fake, "next run 1970-01-01T08:30:00.000Z, the last one exited with code 0");
+    fake_advance(fake, HOUR);
+    fake->hub.wall_offset_ms -= 4 * HOUR;
+    run_for(fake, SECOND, 0);
+    assert_reason(fake, "next run 1970-01-01T05:30:00.000Z, the last one exited with code 0");
+}
+
 /* A restart runs it now, and changes no later time. A stop ends the schedule. */
 static void requests_reach_a_waiting_job(void **state)
 {
@@ -235,6 +271,8 @@ int main(void)
         REPEAT_TEST(clock_of_the_node_counts),
         REPEAT_TEST(interval_outlasts_a_clock_that_is_set_back),
         REPEAT_TEST(clock_that_is_behind_for_a_while_causes_no_run),
+        REPEAT_TEST(small_step_back_repeats_no_run),
+        REPEAT_TEST(large_step_back_corrects_a_crontab),
         REPEAT_TEST(requests_reach_a_waiting_job),
         REPEAT_TEST(failed_run_waits_for_the_next_time),
         REPEAT_TEST(edit_changes_only_the_next_time),
