@@ -229,6 +229,7 @@ const struct ph_child_watch ph_cluster_watch = {
     .remembers = ph_journal_past_changed,
     .mark = ph_marks_get,
     .marked = ph_marks_set,
+    .mark_may_be_stale = ph_marks_may_be_stale,
     .wanted = wanted,
     .orders = orders,
     .note_end = ph_failed_jobs_note,

@@ -9,6 +9,7 @@
 #include "engine/base/base.h"
 #include "engine/base/extras.h"
 #include "engine/cluster/move.h"
+#include "engine/hub/repeat.h"
 #include "engine/hub/role.h"
 #include "engine/spec/spec.h"
 
@@ -166,8 +167,7 @@ static void begin_again(struct ph_hub *hub, struct ph_entry *entry)
     enum ph_state state =
         ph_entry_child(entry) ? ph_child_state(ph_entry_child(entry)) : PH_STATE_RUNNING;
     if ((state == PH_STATE_FAILED || state == PH_STATE_BACKOFF) && !ph_entry_move(entry) &&
-        !ph_super_waits_for_time(ph_entry_child(entry)) &&
-        ph_cluster_owner(hub->cluster, entry) == 0)
+        !ph_repeat_waits(ph_entry_child(entry)) && ph_cluster_owner(hub->cluster, entry) == 0)
         ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 

@@ -104,9 +104,9 @@ void ph_cluster_disown(struct ph_hub *, struct ph_entry *);
 
 /* ---- marks.c --------------------------------------------------------------------------------- */
 
-/* The mark of a job (struct ph_child_watch); 0: none. / Sets it on all nodes. */
-uint64_t ph_marks_get(struct ph_hub *, const struct ph_child *);
-void ph_marks_set(struct ph_hub *, const struct ph_child *, uint64_t mark);
+uint64_t ph_marks_get(struct ph_hub *, const struct ph_child *); /* see struct ph_child_watch */
+void ph_marks_set(struct ph_hub *, const struct ph_child *, uint64_t mark); /* on all nodes */
+bool ph_marks_may_be_stale(const struct ph_hub *, const struct ph_child *);
 /* The child with that spec is not wanted any more, or is no such job from now on. */
 void ph_marks_forget(struct ph_hub *, const struct ph_entry *, const struct ph_spec *);
 /* The wanted child is about to get the spec `next`. */

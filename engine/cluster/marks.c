@@ -43,6 +43,33 @@ void ph_marks_set(struct ph_hub *hub, const struct ph_child *child, uint64_t val
         set(hub, ph_child_entry(child), value);
 }
 
+/* Has every member of the view answered since this node woke, and sent all that it knows? */
+static bool has_heard_all(const struct ph_hub *hub)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+        const struct ph_member *member = cluster->members[slot];
+        if (member->info.in_view && !(member->answered && ph_member_has_basis(member) &&
+                                      ph_member_is_heard(cluster, member, hub->now_ms)))
+            return false;
+    }
+    return true;
+}
+
+/* The others may have taken the job over while this node was suspended. If one of them still has
+ * it, one of the two is about to end (rivals.h). The time is limited, so that no run starves. */
+bool ph_marks_may_be_stale(const struct ph_hub *hub, const struct ph_child *child)
+{
+    const struct ph_cluster *cluster = hub->cluster;
+    if (!ph_child_entry(child) || cluster->in_view == 1)
+        return false;
+    if (hub->now_ms - cluster->reviewed_ms >= ph_cluster_suspect_ms(cluster))
+        return true; /* no review has noticed the suspension yet */
+    if (!cluster->awake_ms || hub->now_ms - cluster->awake_ms >= 2 * cluster->dead_after_ms)
+        return false;
+    return !has_heard_all(hub) || ph_cluster_live_placement(cluster, ph_child_entry(child), 0);
+}
+
 void ph_marks_forget(struct ph_hub *hub, const struct ph_entry *entry, const struct ph_spec *spec)
 {
     if (spec->every)

@@ -8,6 +8,7 @@
 #include "engine/cluster/intents.h"
 #include "engine/cluster/rivals.h"
 #include "engine/cluster/wire_numbers.h"
+#include "engine/hub/repeat.h"
 #include "engine/spec/spec.h"
 
 /* ---- Outcomes for others -------------------------------------------------------------------- */
@@ -213,7 +214,7 @@ static void answer_whether_up(struct ph_hub *hub, struct ph_member *member, stru
         ph_cluster_send_told(hub, member);
     if (state == PH_STATE_RUNNING)
         ph_cluster_outcome(hub, asker, child, PH_OUTCOME_SAME, 0, NULL);
-    else if (ph_super_waits(child) || ph_super_waits_for_time(child))
+    else if (ph_super_waits(child) || ph_repeat_waits(child))
         ph_cluster_outcome(hub, asker, child, PH_OUTCOME_CHANGED, 0, NULL);
     else if (state == PH_STATE_FAILED ? has_failed_since(child, token)
                                       : ph_cluster_keeps_crashing(child))

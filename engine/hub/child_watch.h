@@ -40,6 +40,8 @@ struct ph_child_watch {
      */
     uint64_t (*mark)(struct ph_hub *, const struct ph_child *);
     void (*marked)(struct ph_hub *, const struct ph_child *, uint64_t mark);
+    /* Has this node stood still, and has yet to learn whether another one has run that job? */
+    bool (*mark_may_be_stale)(const struct ph_hub *, const struct ph_child *);
     /* Of a hub with a cluster: see ph_after_find. / Has any spec of the hub named an order? */
     const struct ph_spec *(*wanted)(struct ph_hub *, const char *id, size_t length,
                                     enum ph_state *);

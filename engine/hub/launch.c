@@ -17,6 +17,7 @@
 
 enum {
     LEASE_WAIT_MS = 100,  /* pause before the next try while no child may run here */
+    HELD_RUN_MS = 100,    /* pause before the next look at a run that another node may have made */
     RETRY_WAIT_MS = 1000, /* pause before the dependencies of a failed child are checked again */
     BACKLOG_MS = 1000,    /* workers that have ended no child for so long have none left to end */
 };
@@ -453,12 +454,6 @@ bool ph_super_would_wait(const struct ph_child *child)
            (ph_child_spec_rcu(child)->after && ph_super_is_idle(child) && !was_interrupted(child));
 }
 
-bool ph_super_waits_for_time(const struct ph_child *child)
-{
-    return child->supervision && child->supervision->next_ms &&
-           ph_child_state(child) == PH_STATE_BACKOFF;
-}
-
 /* A child that has to wait for its first instance has an epoch, too: other nodes order its rows by
  * that. */
 static void give_epoch(struct ph_hub *hub, struct ph_child *child)
@@ -529,10 +524,11 @@ static bool has_to_wait_for_time(struct ph_hub *hub, struct ph_child *child)
         return false;
     struct ph_supervision *supervision = child->supervision;
     int64_t next_ms = ph_repeat_next(hub, child);
-    if (!next_ms)
+    bool held = !next_ms && ph_repeat_is_held(hub, child);
+    if (!next_ms && !held)
         return false;
-    ph_super_set_deadline(hub, child, ph_repeat_left(hub, next_ms));
-    if (supervision->next_ms == next_ms && ph_child_state(child) == PH_STATE_BACKOFF) {
+    ph_super_set_deadline(hub, child, held ? HELD_RUN_MS : ph_repeat_left(hub, next_ms));
+    if (held || (supervision->next_ms == next_ms && ph_child_state(child) == PH_STATE_BACKOFF)) {
         ph_super_settle(hub, child, PH_OUTCOME_CHANGED, 0, NULL); /* a new spec, if anything */
         return true;
     }

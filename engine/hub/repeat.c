@@ -125,9 +125,32 @@ static int64_t time_to_mark(const struct ph_hub *hub, const struct ph_child *chi
     return !schedule->interval_ms && last_ms > now_ms && !corrected ? last_ms : now_ms;
 }
 
+bool ph_repeat_waits(const struct ph_child *child)
+{
+    return child->supervision && child->supervision->next_ms &&
+           ph_child_state(child) == PH_STATE_BACKOFF;
+}
+
+/* Has it waited for a time, and no request has asked for a run since? */
+static bool is_between_runs(const struct ph_child *child)
+{
+    return ph_repeat_waits(child) && how(child->supervision->mark) != RUN_UNDER_WAY;
+}
+
+/* Another node may have run the job while this one counted as dead. */
+static void take_later_run(struct ph_hub *hub, struct ph_child *child)
+{
+    uint64_t theirs = is_between_runs(child) ? hub->watch->mark(hub, child) : 0;
+    if (how(theirs) >= RUN_ENDED && since(theirs) > since(child->supervision->mark)) {
+        child->supervision->mark = theirs;
+        child->supervision->set_back_ms = 0;
+    }
+}
+
 int64_t ph_repeat_next(struct ph_hub *hub, struct ph_child *child)
 {
     struct ph_schedule schedule = schedule_of(ph_child_spec_rcu(child));
+    take_later_run(hub, child);
     uint64_t mark = mark_of(hub, child);
     int64_t now_ms = time_of_day(hub);
     if (how(mark) == RUN_UNDER_WAY || (!mark && schedule.interval_ms))
@@ -136,6 +159,11 @@ int64_t ph_repeat_next(struct ph_hub *hub, struct ph_child *child)
         set_mark(hub, child, now_ms, RUN_NONE, 0);
     int64_t next_ms = next_after(hub, &schedule, base_of(hub, child, &schedule));
     return next_ms > now_ms ? next_ms : 0;
+}
+
+bool ph_repeat_is_held(const struct ph_hub *hub, const struct ph_child *child)
+{
+    return is_between_runs(child) && hub->watch->mark_may_be_stale(hub, child);
 }
 
 static bool gets_new_times(const struct ph_spec *spec, const struct ph_spec *next)

@@ -17,6 +17,7 @@
 #ifndef PH_ENGINE_HUB_REPEAT_H
 #define PH_ENGINE_HUB_REPEAT_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct ph_child;
@@ -24,9 +25,14 @@ struct ph_exit;
 struct ph_hub;
 struct ph_spec;
 
+/* Any child: does it wait for its next run? */
+bool ph_repeat_waits(const struct ph_child *);
 /* Before a launch: the time of day until which the child has to wait for its next run. 0: it may
  * start. */
 int64_t ph_repeat_next(struct ph_hub *, struct ph_child *);
+/* When that says 0: is it the time that the child has waited for, and must the run be held because
+ * another node may have made it? */
+bool ph_repeat_is_held(const struct ph_hub *, const struct ph_child *);
 /* Any child, before it gets the spec `next`. New times of a crontab count from now on, so those
  * since the last run were not missed. A run that is due stays so. */
 void ph_repeat_changes(struct ph_hub *, struct ph_child *, const struct ph_spec *next);

@@ -138,7 +138,6 @@ bool ph_super_restarts(const struct ph_child *);
 
 /* Does it wait for others before it starts (after.h)? */
 bool ph_super_waits(const struct ph_child *);
-bool ph_super_waits_for_time(const struct ph_child *); /* the same for its next run (repeat.h) */
 /* The same as ph_super_waits, or it has no instance, and its next one depends on others. */
 bool ph_super_would_wait(const struct ph_child *);
 

@@ -85,6 +85,54 @@ static void next_node_keeps_the_time(void **state)
     assert_int_equal(fc_where(c, "job"), node);
 }
 
+/* Stops the node of the waiting job from shortly before its next time until a minute after. */
+static unsigned suspend_over_next_run(struct fake_cluster *c)
+{
+    uint64_t begun_ms = c->now_ms;
+    unsigned node = (unsigned)start_job(c, 0);
+    end_run(c);
+    fc_run(c, begun_ms + HOUR - MINUTE - c->now_ms);
+    c->nodes[node]->paused_ms = c->now_ms + 2 * MINUTE;
+    fc_run(c, MINUTE + 1000);
+    return node;
+}
+
+/* A node that wakes does not repeat the run that another one has made meanwhile. */
+static void suspended_node_repeats_no_run(void **state)
+{
+    struct fake_cluster *c = *state;
+    uint64_t begun_ms = c->now_ms;
+    suspend_over_next_run(c);
+    assert_int_equal(fc_starts(c), 2);
+    fc_exit(c, (unsigned)fc_where(c, "job"), "job", 0);
+    fc_run(c, 2 * MINUTE);
+    assert_int_equal(fc_starts(c), 2);
+    assert_waits_until(c, begun_ms + 2 * HOUR);
+}
+
+/* Nor does it start a second instance beside a run that is still under way there. */
+static void suspended_node_doubles_no_run(void **state)
+{
+    struct fake_cluster *c = *state;
+    unsigned node = suspend_over_next_run(c);
+    for (unsigned other = 0; other < 3; other++)
+        c->pipes[node][other].late_ms = 50; /* so it hears of the run before it may give way */
+    fc_run(c, 2 * MINUTE);
+    assert_int_equal(c->doubled, 0);
+    assert_true(fc_where(c, "job") >= 0);
+}
+
+/* If the others have died meanwhile, it runs the job as soon as they count as dead. */
+static void suspended_node_runs_the_job_when_it_is_alone(void **state)
+{
+    struct fake_cluster *c = *state;
+    unsigned node = suspend_over_next_run(c);
+    fc_kill(c, (node + 1) % 3, true);
+    fc_kill(c, (node + 2) % 3, true);
+    fc_run(c, MINUTE + fc_hub(c, node)->hub.cluster->dead_after_ms);
+    assert_int_equal(fc_where(c, "job"), node);
+}
+
 /* A run that ends with its node is not lost. */
 static void run_that_was_cut_off_begins_again(void **state)
 {
@@ -336,6 +384,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         REPEATS_TEST(next_node_keeps_the_time),
+        REPEATS_TEST(suspended_node_repeats_no_run),
+        REPEATS_TEST(suspended_node_doubles_no_run),
+        REPEATS_TEST(suspended_node_runs_the_job_when_it_is_alone),
         REPEATS_TEST(run_that_was_cut_off_begins_again),
         REPEATS_TEST(requested_run_outlasts_a_move),
         REPEATS_TEST(waiting_job_can_be_moved),
