@@ -1,6 +1,7 @@
 /* Reads the fields into bit sets, and looks for the next time by steps over the clock. */
 #include "engine/spec/schedule.h"
 
+#include <stdarg.h>
 #include <string.h>
 #include <strings.h>
 
@@ -18,6 +19,7 @@ enum {
 /* ---- Reading --------------------------------------------------------------------------------- */
 
 struct field {
+    const char *what;
     unsigned min, max;
     const char *const *names; /* of `min` and those that follow; NULL: only numbers */
 };
@@ -31,11 +33,11 @@ static const char *const day_names[] = {"sunday",   "monday", "tuesday",  "wedne
 enum { MINUTE, HOUR, DAY, MONTH, WEEKDAY, FIELDS };
 
 static const struct field fields[FIELDS] = {
-    [MINUTE] = {.max = 59},
-    [HOUR] = {.max = 23},
-    [DAY] = {.min = 1, .max = 31},
-    [MONTH] = {.min = 1, .max = 12, .names = month_names},
-    [WEEKDAY] = {.max = 7, .names = day_names}, /* 0 and 7 are Sunday */
+    [MINUTE] = {.what = "minute", .max = 59},
+    [HOUR] = {.what = "hour", .max = 23},
+    [DAY] = {.what = "day", .min = 1, .max = 31},
+    [MONTH] = {.what = "month", .min = 1, .max = 12, .names = month_names},
+    [WEEKDAY] = {.what = "weekday", .max = 7, .names = day_names}, /* 0 and 7 are Sunday */
 };
 
 /* A number, or at least three letters of a name. `least`: the lowest value that is meant. */
@@ -61,8 +63,57 @@ static bool read_value(const struct field *field, const char **at, unsigned leas
     return false;
 }
 
+static const char five_fields[] = "crontab's five fields in quotes: every='0 2 * * *'";
+
+/* Appends what to use instead, if `cure` is not NULL. Returns false. */
+__attribute__((format(printf, 2, 3))) static bool refuse(struct ph_text *cure, const char *format,
+                                                         ...)
+{
+    char text[160];
+    va_list args;
+    va_start(args, format);
+    ph_format(text, sizeof text, format, args);
+    va_end(args);
+    if (cure)
+        ph_text_put(cure, text);
+    return false;
+}
+
+static bool refuse_value(const struct field *field, struct ph_text *cure)
+{
+    if (!field->names)
+        return refuse(cure, "%u to %u for the %s", field->min, field->max, field->what);
+    return refuse(cure, "%u to %u, or names such as %.3s, for the %s", field->min, field->max,
+                  field->names[1], field->what);
+}
+
+/* The end of a range that begins with `first`. */
+static bool read_last(const struct field *field, const char **at, unsigned first, unsigned *last,
+                      struct ph_text *cure)
+{
+    if (read_value(field, at, first, last))
+        return true;
+    if (!read_value(field, at, field->min, last))
+        return refuse_value(field, cure);
+    return refuse(cure, "two ranges for the %s, since none wraps around: %u-%u,%u-%u", field->what,
+                  first, field->max, field->min, *last);
+}
+
+static bool read_step(const struct field *field, const char **at, uint64_t *step,
+                      struct ph_text *cure)
+{
+    size_t digits = strspn(*at, "0123456789");
+    if (!digits || digits > 2 || !ph_parse_digits(*at, digits, step) || !*step)
+        return refuse(cure,
+                      "a step from 1 to %u for the %s, or a time instead of the fields: every=2h",
+                      field->max, field->what);
+    *at += digits;
+    return true;
+}
+
 /* One element of a list: `*`, `N` or `N-M`; the first and the last with a step. */
-static bool read_range(const struct field *field, const char **at, uint64_t *set)
+static bool read_range(const struct field *field, const char **at, uint64_t *set,
+                       struct ph_text *cure)
 {
     unsigned first = field->min, last = field->max;
     uint64_t step = 1;
@@ -71,30 +122,41 @@ static bool read_range(const struct field *field, const char **at, uint64_t *set
         ++*at;
     } else {
         if (!read_value(field, at, field->min, &first))
-            return false;
+            return refuse_value(field, cure);
         last = first;
         range = **at == '-';
-        if (range && (++*at, !read_value(field, at, first, &last)))
+        if (range && (++*at, !read_last(field, at, first, &last, cure)))
             return false;
     }
-    if (range && **at == '/') {
-        size_t digits = strspn(++*at, "0123456789");
-        if (!digits || digits > 2 || !ph_parse_digits(*at, digits, &step) || !step)
+    if (**at == '/') {
+        ++*at;
+        if (!read_step(field, at, &step, cure))
             return false;
-        *at += digits;
+        if (!range)
+            return refuse(cure, "a range before the step of the %s: %u-%u/%u", field->what, first,
+                          field->max, (unsigned)step);
     }
     for (uint64_t value = first; value <= last; value += step)
         *set |= UINT64_C(1) << value;
     return true;
 }
 
-static bool read_field(const struct field *field, const char **at, uint64_t *set)
+static bool read_field(const struct field *field, const char **at, uint64_t *set,
+                       struct ph_text *cure)
 {
     do {
-        if (!read_range(field, at, set))
+        if (!read_range(field, at, set, cure))
             return false;
     } while (**at == ',' && *++*at);
-    return !**at || strchr(" \t", **at);
+    return !**at || strchr(" \t", **at) || refuse_value(field, cure);
+}
+
+static size_t count_words(const char *text)
+{
+    size_t count = 0;
+    for (; *(text += strspn(text, " \t")); count++)
+        text += strcspn(text, " \t");
+    return count;
 }
 
 static const char *spell_out(const char *text)
@@ -109,15 +171,17 @@ static const char *spell_out(const char *text)
     return text;
 }
 
-static bool read_fields(const char *text, struct ph_schedule *schedule)
+static bool read_fields(const char *text, struct ph_schedule *schedule, struct ph_text *cure)
 {
     uint64_t sets[FIELDS] = {0};
     bool star[FIELDS];
     const char *at = spell_out(text);
+    if (count_words(at) != FIELDS)
+        return refuse(cure, "a time such as 1h, or %s", five_fields);
     for (size_t i = 0; i < FIELDS; i++) {
         at += strspn(at, " \t");
         star[i] = *at == '*';
-        if (!read_field(&fields[i], &at, &sets[i]))
+        if (!read_field(&fields[i], &at, &sets[i], cure))
             return false;
     }
     sets[WEEKDAY] |= sets[WEEKDAY] >> 7;
@@ -130,7 +194,7 @@ static bool read_fields(const char *text, struct ph_schedule *schedule)
         .both_days = star[DAY] || star[WEEKDAY],
         .fixed = !star[MINUTE] && !star[HOUR],
     };
-    return at[strspn(at, " \t")] == '\0';
+    return true;
 }
 
 static int64_t no_offset(int64_t utc_s)
@@ -139,13 +203,21 @@ static int64_t no_offset(int64_t utc_s)
     return 0;
 }
 
+static bool read_schedule(const char *text, struct ph_schedule *schedule, struct ph_text *cure)
+{
+    if (ph_parse_duration(text, &schedule->interval_ms))
+        return schedule->interval_ms >= PH_EVERY_MIN_MS ||
+               refuse(cure, "a time of at least %dms, or %s", PH_EVERY_MIN_MS, five_fields);
+    if (!read_fields(text, schedule, cure))
+        return false;
+    return ph_schedule_next(schedule, 0, no_offset) != INT64_MAX ||
+           refuse(cure, "a day that the month has: this date never comes");
+}
+
 bool ph_schedule_parse(const char *text, struct ph_schedule *schedule)
 {
     struct ph_schedule read = {0};
-    bool valid =
-        ph_parse_duration(text, &read.interval_ms)
-            ? read.interval_ms >= PH_EVERY_MIN_MS
-            : read_fields(text, &read) && ph_schedule_next(&read, 0, no_offset) != INT64_MAX;
+    bool valid = read_schedule(text, &read, NULL);
     if (valid)
         *schedule = read;
     return valid;
@@ -155,6 +227,11 @@ bool ph_schedule_is_valid(const char *text)
 {
     struct ph_schedule schedule;
     return ph_schedule_parse(text, &schedule);
+}
+
+void ph_schedule_advise(const char *text, struct ph_text *cure)
+{
+    (void)read_schedule(text, &(struct ph_schedule){0}, cure);
 }
 
 /* ---- The next time --------------------------------------------------------------------------- */

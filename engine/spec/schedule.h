@@ -16,6 +16,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct ph_text;
+
 enum { PH_EVERY_MIN_MS = 100 };
 
 struct ph_schedule {
@@ -32,6 +34,8 @@ typedef int64_t (*ph_utc_offset_fn)(int64_t utc_s);
 /* False: the text makes no sense, or names a day that never comes. */
 bool ph_schedule_parse(const char *text, struct ph_schedule *);
 bool ph_schedule_is_valid(const char *text);
+/* Appends what to use instead of a text that is not valid. */
+void ph_schedule_advise(const char *text, struct ph_text *cure);
 
 /* The first time to run after `last_ms` (since 1970, in UTC). INT64_MAX: none for years. */
 int64_t ph_schedule_next(const struct ph_schedule *, int64_t last_ms, ph_utc_offset_fn);

@@ -157,8 +157,7 @@ static const struct ph_spec_key keys[] = {
          "a module's name: letters, digits and . _ -, at most 64"),
     TEXT("args", MODULE, TEXT, args, is_any, NULL),
     CHOICE("restart", ANY, restart, "permanent", "transient", "temporary"),
-    {KEY("every", ANY, TEXT, every), LATER, .valid = is_schedule,
-     .use = "a time such as 1h, or crontab's five fields in quotes: every='0 2 * * *'"},
+    {KEY("every", ANY, TEXT, every), LATER, .valid = is_schedule, .advise = ph_schedule_advise},
     {KEY("exit_ok", PROCESS, TEXT, exit_ok), LATER, .valid = is_exits,
      .use = "exit codes and signals joined by commas: exit_ok=0,2,TERM"},
     NUMBER("max_restarts", ANY, NUMBER, max_restarts, 0, PH_RESTARTS_MAX, 10),
@@ -489,7 +488,10 @@ int ph_spec_key_refuse(const struct ph_spec_key *row, const char *key, const cha
     ph_text_put(&message, "=");
     ph_spec_key_quote(&message, value);
     ph_text_put(&message, ": use ");
-    put_use(row, &message);
+    if (row->advise)
+        row->advise(value, &message);
+    else
+        put_use(row, &message);
     int rc = ph_error_set(error, PH_EUSAGE, "%s", ph_text_str(&message));
     ph_text_fini(&message);
     return rc;

@@ -52,7 +52,7 @@ eventually has_run tick $((stopped + 2))
 
 # What is no time is refused, and the message shows the right form.
 expect_code 2 attach "start x every='0 25 * * *' -- true"
-has "every=0 25 \* \* \*: use a time such as 1h, or crontab's five fields" "$DIR/err"
+has "every=0 25 \* \* \*: use 0 to 23 for the hour" "$DIR/err"
 expect_code 2 attach 'start x every=1h wait=exit -- true'
 expect_code 2 attach 'start tick wait=exit'
 

@@ -147,6 +147,31 @@ static void what_makes_no_sense_is_refused(void **state)
             fail_msg("every='%s' is taken", texts[i]);
 }
 
+/* The advice for a wrong schedule names the field and what to write instead. */
+static void refusal_names_the_field_and_the_cure(void **state)
+{
+    static const char *const cases[][2] = {
+        {"5/15 * * * *", "a range before the step of the minute: 5-59/15"},
+        {"0 22-2 * * *", "two ranges for the hour, since none wraps around: 22-23,0-2"},
+        {"0 0 * * fri-mon", "two ranges for the weekday, since none wraps around: 5-7,0-1"},
+        {"0 0 31 2 *", "a day that the month has: this date never comes"},
+        {"*/120 * * * *",
+         "a step from 1 to 59 for the minute, or a time instead of the fields: every=2h"},
+        {"0 0 L * *", "1 to 31 for the day"},
+        {"0 *x * * *", "0 to 23 for the hour"},
+        {"0 0 * 1-13 *", "1 to 12, or names such as feb, for the month"},
+        {"0", "a time of at least 100ms, or crontab's five fields in quotes: every='0 2 * * *'"},
+        {"0 0 0 * * *", "a time such as 1h, or crontab's five fields in quotes: every='0 2 * * *'"},
+    };
+    (void)state;
+    for (size_t i = 0; i < PH_COUNT_OF(cases); i++) {
+        struct ph_text cure = PH_TEXT_INIT;
+        ph_schedule_advise(cases[i][0], &cure);
+        assert_string_equal(ph_text_str(&cure), cases[i][1]);
+        ph_text_fini(&cure);
+    }
+}
+
 /* A fixed time keeps its rhythm, however late a run begins. */
 static void late_run_keeps_the_rhythm(void **state)
 {
@@ -167,6 +192,7 @@ int main(void)
         cmocka_unit_test(fields_are_those_of_a_crontab),
         cmocka_unit_test(daylight_saving_neither_drops_nor_doubles),
         cmocka_unit_test(what_makes_no_sense_is_refused),
+        cmocka_unit_test(refusal_names_the_field_and_the_cure),
         cmocka_unit_test(late_run_keeps_the_rhythm),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
