@@ -226,6 +226,18 @@ bool ph_restart_hand_on(struct ph_hub *hub, struct ph_child *child, struct ph_ex
     return true;
 }
 
+/* Fails the requests that wait for a job which has ended. A normal end alone would explain nothing.
+ */
+static void fail_requests(struct ph_hub *hub, struct ph_child *child, bool normal, const char *why)
+{
+    struct ph_text text = PH_TEXT_INIT;
+    if (normal && ph_super_is_starting(child))
+        ph_text_put(&text, "ended before it was ready: ");
+    ph_text_put(&text, why);
+    ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_EFAILED, ph_text_str(&text));
+    ph_text_fini(&text);
+}
+
 /* A job has ended, and is not restarted; `exit` is moved. One with `every=` waits for its next run.
  */
 static void end_job(struct ph_hub *hub, struct ph_child *child, struct ph_exit *exit,
@@ -237,7 +249,7 @@ static void end_job(struct ph_hub *hub, struct ph_child *child, struct ph_exit *
     if (normal && spec->exit_ok)
         ph_super_settle(hub, child, PH_OUTCOME_CHANGED, 0, NULL);
     else
-        ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_EFAILED, why);
+        fail_requests(hub, child, normal, why);
     if (spec->every) {
         ph_repeat_ends(hub, child, exit);
         ph_super_publish_exit(hub, child, exit);

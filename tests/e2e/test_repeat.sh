@@ -50,6 +50,10 @@ expect "$stopped" runs tick
 expect_code 0 attach 'start tick wait=no'
 eventually has_run tick $((stopped + 2))
 
+# A job that succeeds before its check does has failed to start, and the message says why.
+expect_code 1 attach 'start brief wait=exit check=exec:false -- true'
+has 'brief: ended before it was ready: exited with code 0' "$DIR/err"
+
 # What is no time is refused, and the message shows the right form.
 expect_code 2 attach "start x every='0 25 * * *' -- true"
 has "every=0 25 \* \* \*: use 0 to 23 for the hour" "$DIR/err"
