@@ -346,6 +346,17 @@ static void command_is_asked(void **state)
     ph_process_destroy_any(place.process);
 }
 
+/* The reason is the last line, however much output comes before it. */
+static void last_line_of_a_long_output_is_the_reason(void **state)
+{
+    struct place place;
+    place_init(&place, *state);
+    LAUNCH(&place, "check=exec:seq 100000; echo real reason; false", "check.every=1ms", "--",
+           "sleep", "1000");
+    await_note(&place, "exited with code 1: real reason");
+    place_end(&place);
+}
+
 /* It has the same variables as the program: those that the env_file= had at the start, too. */
 static void command_has_the_variables_of_the_file(void **state)
 {
@@ -397,6 +408,7 @@ int main(void)
         TEST(http_status_decides),
         TEST(silence_holds_up_nobody),
         TEST(command_is_asked),
+        TEST(last_line_of_a_long_output_is_the_reason),
         TEST(command_has_the_variables_of_the_file),
         TEST(command_that_hangs_is_ended),
     };

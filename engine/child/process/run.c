@@ -32,7 +32,7 @@ struct ph_run {
     struct ph_run_request request; /* its texts are `path` and `input` */
     uint64_t began_ms;
     bool timed_out;
-    char *output; /* the first OUTPUT_MAX bytes */
+    char *output; /* at most OUTPUT_MAX bytes: the first of a hook, the last of a check */
     size_t output_length;
     struct ph_run *next; /* in the list of finished runs */
 };
@@ -44,10 +44,24 @@ static struct ph_run *of_spawn(struct ph_spawn *spawn)
 
 /* ---- Output ---------------------------------------------------------------------------------- */
 
+/* Drops the oldest output, so that `length` more bytes fit. Half of it goes at once, or each short
+ * line would move all the others. */
+static void make_room(struct ph_run *run, size_t length)
+{
+    _Static_assert((size_t)PH_MONITOR_READ_BYTES <= OUTPUT_MAX, "one read fits");
+    if (length <= OUTPUT_MAX - run->output_length)
+        return;
+    size_t kept = length < OUTPUT_MAX / 2 ? OUTPUT_MAX / 2 : OUTPUT_MAX - length;
+    memmove(run->output, run->output + run->output_length - kept, kept);
+    run->output_length = kept;
+}
+
 static void keep_output(struct ph_run *run, const char *bytes, size_t length)
 {
     if (!run->output)
         run->output = ph_alloc(OUTPUT_MAX);
+    if (run->request.child) /* a check, whose last line is its reason */
+        make_room(run, length);
     if (length > OUTPUT_MAX - run->output_length)
         length = OUTPUT_MAX - run->output_length; /* the rest is read and dropped */
     memcpy(run->output + run->output_length, bytes, length);
