@@ -125,6 +125,8 @@ struct ph_order {
     struct ph_saved_state *saved_state; /* for MERGE; the kind takes its own reference */
 };
 
+typedef int (*ph_look_fn)(const struct ph_spec *, const char *modules_dir, struct ph_error *);
+
 struct ph_kind {
     const char *name;   /* "module", "process" */
     size_t child_bytes; /* size of the kind's part of a child (ph_child_tail), zeroed */
@@ -142,7 +144,9 @@ struct ph_kind {
     /* Checks whether this node has what the spec needs. On a thread of its own (look.h), which may
      * hang, and therefore uses nothing of the node but its parameters. The error says what is
      * missing. */
-    int (*look)(const struct ph_spec *, const char *modules_dir, struct ph_error *);
+    ph_look_fn look;
+    /* The same without judging rights and limits, which an alter hook may adapt. NULL: `look`. */
+    ph_look_fn look_before_alter;
     /* Initialises the kind's part of a child. */
     void (*init)(struct ph_child *);
     /* Hub's actor: no instance follows, but the child may be remembered. Gives up what it kept for

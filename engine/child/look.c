@@ -25,7 +25,7 @@ struct asker {
 
 struct look {
     struct look *next;
-    const struct ph_kind *kind;
+    ph_look_fn check;
     struct ph_spec *spec;
     char *modules_dir;
     struct asker *askers, **last;
@@ -111,7 +111,7 @@ static void check_locked(struct ph_looks *looks, struct look *look)
     struct ph_error error = {0};
     look->began_ms = ph_now_ms();
     pthread_mutex_unlock(&looks->lock);
-    int rc = look->kind->look(look->spec, look->modules_dir, &error);
+    int rc = look->check(look->spec, look->modules_dir, &error);
     pthread_mutex_lock(&looks->lock);
     end_locked(looks, look, rc ? error.text : NULL);
 }
@@ -138,11 +138,11 @@ static bool start_thread(struct ph_looks *looks)
     return true;
 }
 
-static void add_look_locked(struct ph_looks *looks, const struct ph_kind *kind,
-                            struct ph_spec *spec, const char *modules_dir)
+static void add_look_locked(struct ph_looks *looks, ph_look_fn check, struct ph_spec *spec,
+                            const char *modules_dir)
 {
     struct look *look = ph_alloc(sizeof *look);
-    look->kind = kind;
+    look->check = check;
     look->spec = ph_spec_get(spec);
     look->modules_dir = modules_dir ? ph_copy_text(modules_dir, strlen(modules_dir)) : NULL;
     look->last = &look->askers;
@@ -156,7 +156,7 @@ static bool may_join(const struct look *look, const struct ph_spec *spec)
            (!look->began_ms || ph_now_ms() < look->began_ms + FRESH_MS);
 }
 
-void ph_looks_begin(struct ph_looks *looks, const struct ph_kind *kind, struct ph_spec *spec,
+void ph_looks_begin(struct ph_looks *looks, ph_look_fn check, struct ph_spec *spec,
                     const char *modules_dir, const char *id, uint64_t number)
 {
     size_t id_bytes = strlen(id) + 1;
@@ -166,7 +166,7 @@ void ph_looks_begin(struct ph_looks *looks, const struct ph_kind *kind, struct p
     pthread_mutex_lock(&looks->lock);
     bool joins = may_join(looks->newest, spec);
     if (!joins)
-        add_look_locked(looks, kind, spec, modules_dir);
+        add_look_locked(looks, check, spec, modules_dir);
     *looks->newest->last = asker;
     looks->newest->last = &asker->next;
     if (!joins && looks->threads < LOOKS_MAX)

@@ -25,8 +25,8 @@ typedef void (*ph_looked_fn)(void *arg, const char *id, uint64_t number, const c
 struct ph_looks *ph_looks_create(ph_looked_fn, void *arg);
 /* Starts a check. Takes a reference to the spec, and copies the texts. `modules_dir` may be
  * NULL, and is the same in all calls. */
-void ph_looks_begin(struct ph_looks *, const struct ph_kind *, struct ph_spec *,
-                    const char *modules_dir, const char *id, uint64_t number);
+void ph_looks_begin(struct ph_looks *, ph_look_fn, struct ph_spec *, const char *modules_dir,
+                    const char *id, uint64_t number);
 /* Ends the looks: no result is reported any more. NULL is allowed. */
 void ph_looks_close(struct ph_looks *);
 

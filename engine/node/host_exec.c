@@ -11,6 +11,7 @@
 #include "engine/child/look.h"
 #include "engine/child/modules.h"
 #include "engine/child/process/monitor.h"
+#include "engine/hub/hooks.h"
 #include "engine/node/hook_runner.h"
 
 /* ---- What children report ------------------------------------------------------------------ */
@@ -111,8 +112,10 @@ static void exec_look(void *context, struct ph_spec *spec, const char *id, uint6
     }
     if (!host->looks)
         host->looks = ph_looks_create(looked, host);
-    ph_looks_begin(host->looks, host->hub.kind_of(spec), spec, ph_modules_directory(modules), id,
-                   number);
+    const struct ph_kind *kind = host->hub.kind_of(spec);
+    bool alters = kind->look_before_alter && ph_hooks_wanted(&host->hub, PH_HOOK_CHILD_DATA_ALTER);
+    ph_looks_begin(host->looks, alters ? kind->look_before_alter : kind->look, spec,
+                   ph_modules_directory(modules), id, number);
 }
 
 void ph_host_close_looks(struct ph_host *host)

@@ -113,3 +113,14 @@ begin n2
 settled n1 n2 n3
 runs_on n2 "$moved" || fail "n2 has $(count_on n2)"
 runs_on n3 0 || fail "n3 cannot run any"
+
+rule "a limit that no node can grant keeps a child from none whose alter hook lowers it"
+printf '#!/bin/sh\ncat >/dev/null\necho limit.nofile=64\n' >"$dir/lower"
+chmod +x "$dir/lower"
+for name in n1 n2 n3; do
+    at $name -e "hook add child_data_alter exec=$dir/lower" >/dev/null
+done
+at n1 -e "start greedy limit.nofile=$(($(</proc/sys/fs/nr_open) + 1)) -- sleep 9000" >/dev/null
+for name in n1 n2 n3; do
+    at n1 -e "migrate greedy to $name" >/dev/null
+done

@@ -1,5 +1,6 @@
 #include "engine/child/look.h"
 
+#include <linux/securebits.h>
 #include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -7,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
@@ -139,6 +141,9 @@ static void modes_bar_another_user(void **state)
     assert_true(ph_identity_is_barred(&other, dir));
     assert_true(ph_identity_is_barred(&other, below));
     assert_false(ph_identity_is_barred(&(struct ph_identity){.changes = true}, dir));
+    bool keeps_rights = prctl(PR_SET_SECUREBITS, SECBIT_NO_SETUID_FIXUP) == 0; /* only root may */
+    assert_int_equal(ph_identity_is_barred(&other, dir), !keeps_rights);
+    prctl(PR_SET_SECUREBITS, 0);
     assert_int_equal(chmod(dir, 0701), 0);
     assert_false(ph_identity_is_barred(&other, below));
     assert_int_equal(chmod(dir, 0710), 0);
@@ -200,7 +205,7 @@ static void module_is_looked_for_in_its_directory(void **state)
 
 enum { LOOKS = 40 };
 
-/* A kind whose looks for "/hangs" do not return until the gate is open. */
+/* Looks for "/hangs" do not return until the gate is open. */
 static struct {
     pthread_mutex_t lock;
     pthread_cond_t changed;
@@ -223,8 +228,6 @@ static int look(const struct ph_spec *spec, const char *modules_dir, struct ph_e
     return strcmp(spec->argv[0], "/lacks") == 0 ? ph_error_set(error, PH_EFAILED, "lacking") : 0;
 }
 
-static const struct ph_kind kind = {.look = look};
-
 static void looked(void *arg, const char *id, uint64_t number, const char *why)
 {
     assert_ptr_equal(arg, &gate);
@@ -242,7 +245,7 @@ static void begin(struct ph_looks *looks, const char *program, unsigned count)
 {
     for (unsigned i = 1; i <= count; i++) {
         struct ph_spec *spec = spec_of(program, NULL, NULL);
-        ph_looks_begin(looks, &kind, spec, "/modules", "a", i);
+        ph_looks_begin(looks, look, spec, "/modules", "a", i);
         ph_spec_put(spec);
     }
 }
@@ -300,7 +303,7 @@ static unsigned ask_until_second_look(struct ph_looks *looks)
     unsigned asked = 0;
     for (unsigned inside = 0; inside < 2;) {
         for (unsigned i = 1; i <= LOOKS; i++, asked++)
-            ph_looks_begin(looks, &kind, spec, "/modules", "a", i);
+            ph_looks_begin(looks, look, spec, "/modules", "a", i);
         assert_in_range(asked, 1, 20000 * LOOKS);
         inside = inside_soon();
     }

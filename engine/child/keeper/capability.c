@@ -1,5 +1,6 @@
 #include "engine/child/keeper/capability.h"
 
+#include <linux/securebits.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -15,6 +16,13 @@ bool ph_capability_lacks(int capability)
 bool ph_capability_needed_for(uid_t uid)
 {
     return uid != geteuid() && uid != getuid();
+}
+
+bool ph_capability_passes_on(int capability)
+{
+    bool is_root = getuid() == 0 || geteuid() == 0;
+    bool cleared = is_root && !(prctl(PR_GET_SECUREBITS) & SECBIT_NO_SETUID_FIXUP);
+    return !cleared && !ph_capability_lacks(capability);
 }
 
 int ph_capability_withhold(int capability)

@@ -177,6 +177,8 @@ bool ph_identity_is_barred(const struct ph_identity *identity, const char *path)
 {
     if (!identity->changes || identity->uid == 0 || !ph_capability_needed_for(identity->uid))
         return false;
+    if (ph_capability_passes_on(CAP_DAC_OVERRIDE) || ph_capability_passes_on(CAP_DAC_READ_SEARCH))
+        return false;
     char *way = ph_copy_text(path, strlen(path));
     bool barred = *path != '/' && mode_bars(identity, ".");
     for (char *end = way + strlen(way); end && !barred; end = strrchr(way, '/')) {

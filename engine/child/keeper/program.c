@@ -317,55 +317,59 @@ static int look_for_user(const struct ph_program *program, struct ph_exit *failu
 {
     if (!program->identity.changes || geteuid() == 0)
         return 0;
-    bool lacks = ph_capability_lacks(CAP_SETGID) ||
-                 (ph_capability_needed_for(program->identity.uid) &&
-                  (ph_capability_lacks(CAP_SETUID) || ph_capability_lacks(CAP_KILL)));
-    return lacks ? not_allowed(program, EPERM, failure) : 0;
+    bool other = ph_capability_needed_for(program->identity.uid);
+    if (ph_capability_lacks(CAP_SETGID) || (other && ph_capability_lacks(CAP_SETUID)))
+        return not_allowed(program, EPERM, failure);
+    if (other && ph_capability_lacks(CAP_KILL))
+        return ph_exec_failure(failure, EPERM,
+                               "could not stop a program of another user: give the node CAP_KILL");
+    return 0;
 }
 
 /* Why the program may not enter that directory or execute that file: an errno; 0 if it may, or if
  * only a start can tell. */
-static int refusal(const struct ph_program *program, const char *path)
+static int refusal(const struct ph_program *program, bool final, const char *path)
 {
-    if (ph_identity_is_barred(&program->identity, path))
+    if (final && ph_identity_is_barred(&program->identity, path))
         return EACCES;
     int error = access(path, X_OK) < 0 ? errno : 0;
     /* Another user may have rights that the node lacks. */
     return error == EACCES && program->identity.changes && geteuid() != 0 ? 0 : error;
 }
 
-static int look_for_directory(const struct ph_program *program, struct ph_exit *failure)
+static int look_for_directory(const struct ph_program *program, bool final, struct ph_exit *failure)
 {
     char path[PATH_BYTES];
     snprintf(path, sizeof path, "%s/.", program->cwd); /* "/." makes sure that it is a directory */
-    int error = refusal(program, path);
+    int error = refusal(program, final, path);
     return error ? ph_exec_failure(failure, error, "cannot change to directory '%.120s': %s",
                                    program->cwd, strerror(error))
                  : 0;
 }
 
-static int look_for_file(const struct ph_program *program, struct ph_exit *failure)
+static int look_for_file(const struct ph_program *program, bool final, struct ph_exit *failure)
 {
     char found[PATH_BYTES], path[PATH_BYTES];
     struct stat status;
     int rc = ph_program_find(program, found, sizeof found, failure);
     if (rc < 0 || strlen(program->argv[0]) >= sizeof found || !resolve(program, found, path))
         return rc; /* if the path is too long, only a start can tell */
-    int error =
-        stat(path, &status) == 0 && !S_ISREG(status.st_mode) ? EACCES : refusal(program, path);
+    int error = stat(path, &status) == 0 && !S_ISREG(status.st_mode)
+                    ? EACCES
+                    : refusal(program, final, path);
     return error ? ph_exec_failure(failure, error, "cannot execute '%.120s': %s", program->argv[0],
                                    strerror(error))
                  : 0;
 }
 
-int ph_program_look(const struct ph_program *program, struct ph_exit *failure)
+int ph_program_look(const struct ph_program *program, bool final, struct ph_exit *failure)
 {
-    int rc = ph_bounds_look(&program->bounds, failure);
+    int rc = final ? ph_bounds_look(&program->bounds, failure) : 0;
     if (rc == 0)
         rc = look_for_user(program, failure);
     if (rc == 0 && program->cwd)
-        rc = look_for_directory(program, failure);
-    return rc < 0 ? rc : look_for_file(program, failure);
+        rc = look_for_directory(program, final, failure);
+    return rc < 0 ? rc : look_for_file(program, final, failure);
 }
 
 /* Reads which interpreter the first line of a script names. As for the kernel, the name ends at a

@@ -75,8 +75,9 @@ PH_MUST_CHECK int ph_program_find(const struct ph_program *, char *found, size_t
                                   struct ph_exit *failure);
 
 /* Checks bounds, identity, directory and program without starting it. Fails only if a start
- * certainly would. Any thread; may wait for files. Errors as above. */
-PH_MUST_CHECK int ph_program_look(const struct ph_program *, struct ph_exit *failure);
+ * certainly would, or a stop. Bounds and modes count only if the settings are `final`. Any thread;
+ * may wait for files. Errors as above. */
+PH_MUST_CHECK int ph_program_look(const struct ph_program *, bool final, struct ph_exit *failure);
 
 /* The user as which the program of a packet will run. */
 uid_t ph_packet_uid(const struct ph_packet *);

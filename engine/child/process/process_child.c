@@ -47,13 +47,13 @@ static bool kind_may_lack(const struct ph_spec *spec)
 
 /* The file itself is made by the start. The rights behind a link prove nothing, since it may be
  * /dev/stdout, which the node shares. */
-static int look_at_log(const char *path, struct ph_exit *failure)
+static int look_at_log(const char *path, bool final, struct ph_exit *failure)
 {
     struct stat status;
     const char *slash = strrchr(path, '/');
     char *directory = slash ? ph_copy_text(path, (size_t)(slash - path) + 1) : NULL;
     int code = 0;
-    if (lstat(path, &status) == 0 && S_ISREG(status.st_mode))
+    if (final && lstat(path, &status) == 0 && S_ISREG(status.st_mode))
         code = faccessat(AT_FDCWD, path, W_OK, AT_EACCESS) < 0 ? errno : 0;
     else if (stat(path, &status) == 0)
         code = S_ISDIR(status.st_mode) ? EISDIR : 0;
@@ -65,11 +65,11 @@ static int look_at_log(const char *path, struct ph_exit *failure)
                 : 0;
 }
 
-static int kind_look(const struct ph_spec *spec, const char *modules_dir, struct ph_error *error)
+/* `final`: no hook changes the spec before the start. */
+static int look_at(const struct ph_spec *spec, bool final, struct ph_error *error)
 {
     struct ph_environ base;
     struct ph_exit failure;
-    (void)modules_dir;
     if (!ph_fds_are_free(PH_FDS_CHILDREN, START_FDS))
         return ph_error_set(error, PH_EFAILED, PH_FDS_NONE_FOR_CHILD, ph_fds_limit());
     ph_environ_init(&base);
@@ -88,14 +88,27 @@ static int kind_look(const struct ph_spec *spec, const char *modules_dir, struct
     if (rc == 0)
         rc = ph_identity_find(spec->user, spec->group, &program.identity, &failure);
     if (rc == 0)
-        rc = ph_program_look(&program, &failure);
+        rc = ph_program_look(&program, final, &failure);
     if (rc == 0 && spec->log)
-        rc = look_at_log(spec->log, &failure);
+        rc = look_at_log(spec->log, final, &failure);
     ph_identity_fini(&program.identity);
     ph_environ_fini(&base);
     if (rc == 0 && ph_bounds_memory(spec) != UINT64_MAX)
         return ph_memory_groups_look(error);
     return rc ? ph_error_set(error, PH_EFAILED, "%s", failure.text) : 0;
+}
+
+static int kind_look(const struct ph_spec *spec, const char *modules_dir, struct ph_error *error)
+{
+    (void)modules_dir;
+    return look_at(spec, true, error);
+}
+
+static int kind_look_before_alter(const struct ph_spec *spec, const char *modules_dir,
+                                  struct ph_error *error)
+{
+    (void)modules_dir;
+    return look_at(spec, false, error);
 }
 
 static void kind_init(struct ph_child *child)
@@ -184,6 +197,7 @@ const struct ph_kind ph_kind_process = {
     .check = kind_check,
     .may_lack = kind_may_lack,
     .look = kind_look,
+    .look_before_alter = kind_look_before_alter,
     .init = kind_init,
     .retire = kind_retire,
     .fini = kind_fini,
