@@ -223,7 +223,10 @@ bool ph_cluster_note_pause(struct ph_hub *hub)
     if (paused_ms >= pause_ms(cluster) && !again)
         cluster->awake_ms = hub->now_ms;
     cluster->reviewed_ms = hub->now_ms;
-    return paused_ms >= ph_cluster_suspect_ms(cluster);
+    bool missed = paused_ms >= ph_cluster_suspect_ms(cluster);
+    if (missed)
+        cluster->missed_ms = hub->now_ms;
+    return missed;
 }
 
 /* Is a member of the view silent, but not for long enough to be dead? Then plans the decision for

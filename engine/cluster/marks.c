@@ -65,7 +65,7 @@ bool ph_marks_may_be_stale(const struct ph_hub *hub, const struct ph_child *chil
         return false;
     if (hub->now_ms - cluster->reviewed_ms >= ph_cluster_suspect_ms(cluster))
         return true; /* no review has noticed the suspension yet */
-    if (!cluster->awake_ms || hub->now_ms - cluster->awake_ms >= 2 * cluster->dead_after_ms)
+    if (!cluster->missed_ms || hub->now_ms - cluster->missed_ms >= 2 * cluster->dead_after_ms)
         return false;
     return !has_heard_all(hub) || ph_cluster_live_placement(cluster, ph_child_entry(child), 0);
 }

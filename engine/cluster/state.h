@@ -73,6 +73,7 @@ struct ph_cluster {
     uint64_t rows_seen;       /* its value at the last review */
     uint64_t reviewed_ms;     /* time of the last review */
     uint64_t awake_ms;        /* end of the last suspension of this node */
+    uint64_t missed_ms;       /* the same of one that was long enough for others to miss it */
     uint64_t matrix_since_ms; /* time of the last change of the reachability matrix */
     uint64_t review_ms;       /* next review, even if nothing changes */
     uint64_t decide_ms;       /* next decision about the view */

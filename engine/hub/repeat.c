@@ -114,15 +114,15 @@ static int64_t base_of(struct ph_hub *hub, struct ph_child *child,
     return base_ms;
 }
 
-/* The time of day for a new mark. A crontab's mark does not follow a clock that is a little behind
- * it, as after a step back or a move: the time of the last run would come once more. */
+/* The time of day for the mark of a run. That of a fixed time does not follow a clock that is a
+ * little behind it, as after a step back or a move: the time of the last run would come again. */
 static int64_t time_to_mark(const struct ph_hub *hub, const struct ph_child *child,
                             const struct ph_schedule *schedule)
 {
     const struct ph_supervision *supervision = child->supervision;
     int64_t now_ms = time_of_day(hub), last_ms = since(supervision->mark);
     bool corrected = supervision->set_back_ms || is_ahead(schedule, last_ms - now_ms);
-    return !schedule->interval_ms && last_ms > now_ms && !corrected ? last_ms : now_ms;
+    return schedule->fixed && last_ms > now_ms && !corrected ? last_ms : now_ms;
 }
 
 bool ph_repeat_waits(const struct ph_child *child)
@@ -181,8 +181,7 @@ void ph_repeat_changes(struct ph_hub *hub, struct ph_child *child, const struct 
         child->supervision->mark = 0;
     if (gets_new_times(ph_child_spec_rcu(child), next) && ph_repeat_next(hub, child)) {
         uint64_t mark = child->supervision->mark;
-        struct ph_schedule schedule = schedule_of(next);
-        set_mark(hub, child, time_to_mark(hub, child, &schedule), how(mark), (int)(mark & 0xff));
+        set_mark(hub, child, time_of_day(hub), how(mark), (int)(mark & 0xff));
     }
 }
 

@@ -133,6 +133,23 @@ static void suspended_node_runs_the_job_when_it_is_alone(void **state)
     assert_int_equal(fc_where(c, "job"), node);
 }
 
+/* After a stall that was too short for a takeover, a run does not wait for a silent member. */
+static void short_stall_holds_no_run(void **state)
+{
+    struct fake_cluster *c = *state;
+    uint64_t due_ms = c->now_ms + HOUR;
+    unsigned node = (unsigned)start_job(c, 0);
+    struct ph_cluster *cluster = fc_hub(c, node)->hub.cluster;
+    end_run(c);
+    fc_run(c, due_ms - 2 * cluster->dead_after_ms + 500 - c->now_ms);
+    c->nodes[node]->paused_ms = cluster->reviewed_ms + 2 * cluster->heartbeat_ms + 10;
+    fc_run(c, due_ms - cluster->dead_after_ms + 1000 - c->now_ms);
+    assert_true(cluster->awake_ms > 0);
+    c->nodes[(node + 1) % 3]->paused_ms = due_ms + MINUTE;
+    fc_run(c, due_ms + 200 - c->now_ms);
+    assert_int_equal(fc_starts(c), 2);
+}
+
 /* A run that ends with its node is not lost. */
 static void run_that_was_cut_off_begins_again(void **state)
 {
@@ -387,6 +404,7 @@ int main(void)
         REPEATS_TEST(suspended_node_repeats_no_run),
         REPEATS_TEST(suspended_node_doubles_no_run),
         REPEATS_TEST(suspended_node_runs_the_job_when_it_is_alone),
+        REPEATS_TEST(short_stall_holds_no_run),
         REPEATS_TEST(run_that_was_cut_off_begins_again),
         REPEATS_TEST(requested_run_outlasts_a_move),
         REPEATS_TEST(waiting_job_can_be_moved),

@@ -139,8 +139,7 @@ static void clock_that_is_behind_for_a_while_causes_no_run(void **state)
 static void small_step_back_repeats_no_run(void **state)
 {
     struct fake_hub *fake = *state; /* it is 00:16:40 */
-    const struct ph_start_options line = {.if_exists = PH_IF_EXISTS_KEEP};
-    fake_start_with(fake, "job", "every=30\t*\t*\t*\t*", line);
+    fake_start(fake, "job", "every=30\t0,1\t*\t*\t*");
     fake_advance(fake, 800 * SECOND);
     fake->hub.wall_offset_ms = -5 * SECOND;
     run_for(fake, SECOND, 0);
@@ -148,8 +147,18 @@ static void small_step_back_repeats_no_run(void **state)
     fake_restart(fake, "job");
     run_for(fake, SECOND, 0);
     assert_reason(fake, "next run 1970-01-01T01:30:00.000Z, the last one exited with code 0");
-    fake_start_with(fake, "job", "every=30,45\t*\t*\t*\t*", line);
-    assert_reason(fake, "next run 1970-01-01T00:45:00.000Z, the last one exited with code 0");
+}
+
+/* A frequent job does not stall for hours if the clock is set back during its run. */
+static void frequent_job_follows_a_step_back(void **state)
+{
+    struct fake_hub *fake = *state;
+    fake->hub.wall_offset_ms = 2 * HOUR; /* it is 02:16:40 */
+    fake_start(fake, "job", "every=*\t*\t*\t*\t*");
+    fake_advance(fake, 20 * SECOND);
+    fake->hub.wall_offset_ms = 0;
+    run_for(fake, SECOND, 0);
+    assert_reason(fake, "next run 1970-01-01T00:18:00.000Z, the last one exited with code 0");
 }
 
 /* After a step back of more than three hours a crontab follows the new time, also when that has
@@ -158,7 +167,7 @@ static void large_step_back_corrects_a_crontab(void **state)
 {
     struct fake_hub *fake = *state;
     fake->hub.wall_offset_ms = 10 * HOUR; /* it is 10:16:40 */
-    fake_start(fake, "job", "every=30\t*\t*\t*\t*");
+    fake_start(fake, "job", "every=30\t0-23\t*\t*\t*");
     fake->hub.wall_offset_ms = 7 * HOUR - 5 * MINUTE;
     fake_advance(fake, MINUTE);
     fake_advance(fake, 1040 * SECOND);
@@ -272,6 +281,7 @@ int main(void)
         REPEAT_TEST(interval_outlasts_a_clock_that_is_set_back),
         REPEAT_TEST(clock_that_is_behind_for_a_while_causes_no_run),
         REPEAT_TEST(small_step_back_repeats_no_run),
+        REPEAT_TEST(frequent_job_follows_a_step_back),
         REPEAT_TEST(large_step_back_corrects_a_crontab),
         REPEAT_TEST(requests_reach_a_waiting_job),
         REPEAT_TEST(failed_run_waits_for_the_next_time),
