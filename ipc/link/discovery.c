@@ -43,7 +43,7 @@ struct ph_discovery {
     void (*link_error)(void *context, const char *endpoint, const char *text, bool usual);
     void *context;
     char cluster[PH_NAME_MAX + 1], name[PH_NAME_MAX + 1];
-    char endpoint[PH_ENDPOINT_MAX + 1], listen[PH_ENDPOINT_MAX + 1];
+    char endpoint[PH_ENDPOINT_MAX + 1];
     struct ph_text beacon;
     struct ph_prng prng;
     uint64_t beacon_at, pause_ms;
@@ -114,38 +114,26 @@ static bool has_address(const struct ifaddrs *device, const struct ph_endpoint *
                               &v6->sin6_addr);
 }
 
-/* The device that has that address; 0: none. */
-static int device_with(const struct ph_endpoint *address)
+/* The device that has the address of the node's endpoint; 0: none of this machine, so the kernel
+ * chooses one. */
+static int device_of(const char *text)
 {
+    struct ph_endpoint endpoint;
     struct ifaddrs *devices = NULL;
     unsigned index = 0;
+    if (strncmp(text, "tcp://", 6) != 0)
+        return (int)if_nametoindex("lo"); /* no other machine can reach such an endpoint */
+    if (ph_endpoint_parse(text, false, &endpoint, NULL) != 0)
+        return 0;
+    if (ph_endpoint_is_loopback(&endpoint))
+        return (int)if_nametoindex("lo"); /* it has all of 127.0.0.0/8, and lists one address */
     if (getifaddrs(&devices) != 0)
         return 0;
     for (const struct ifaddrs *device = devices; device && !index; device = device->ifa_next)
-        if (has_address(device, address))
+        if (has_address(device, &endpoint))
             index = if_nametoindex(device->ifa_name);
     freeifaddrs(devices);
     return (int)index;
-}
-
-/* The device that has the address of the node's endpoint, or else the one at which it listens; 0:
- * none of this machine, so the kernel chooses one. */
-static int device_of(const struct ph_discovery *discovery)
-{
-    struct ph_endpoint address;
-    int device = 0;
-    if (strncmp(discovery->endpoint, "tcp://", 6) != 0)
-        return (int)if_nametoindex("lo"); /* no other machine can reach such an endpoint */
-    if (ph_endpoint_parse(discovery->endpoint, false, &address, NULL) == 0) {
-        if (ph_endpoint_is_loopback(&address))
-            return (int)if_nametoindex("lo"); /* it has all of 127.0.0.0/8, and lists one address */
-        device = device_with(&address);
-    }
-    /* Behind a proxy a node listens on the loopback device, but its peers are elsewhere. */
-    if (!device && ph_endpoint_parse(discovery->listen, true, &address, NULL) == 0 &&
-        !ph_endpoint_is_loopback(&address))
-        device = device_with(&address);
-    return device;
 }
 
 /* What is sent to a multicast address leaves by that device. */
@@ -243,7 +231,7 @@ static void close_former(struct ph_discovery *discovery)
  * old number. While no device has the address, the present one stays. */
 static int follow_device(struct ph_discovery *discovery)
 {
-    int device = device_of(discovery);
+    int device = device_of(discovery->endpoint);
     if (!device)
         device = discovery->device;
     return device != discovery->device || discovery->failing ? open_socket(discovery, device) : 0;
@@ -255,13 +243,11 @@ int ph_discovery_create(const struct ph_discovery_setup *setup, struct ph_discov
     struct ph_discovery *discovery = ph_alloc(sizeof *discovery);
     discovery->fd = discovery->former_fd = -1;
     memcpy(discovery->endpoint, setup->endpoint, strnlen(setup->endpoint, PH_ENDPOINT_MAX));
-    if (setup->listen)
-        memcpy(discovery->listen, setup->listen, strnlen(setup->listen, PH_ENDPOINT_MAX));
     int rc = ph_endpoint_parse_udp(setup->address, &discovery->to, error);
     if (rc == 0 && !setup->keyed && !is_multicast(&discovery->to))
         rc = ph_endpoint_check_reach(&discovery->to, setup->address, error);
     if (rc == 0) {
-        rc = open_socket(discovery, device_of(discovery));
+        rc = open_socket(discovery, device_of(discovery->endpoint));
         if (rc != 0)
             ph_error_set(error, rc, "no beacon at '%s': %s%s", setup->address, ph_error_text(rc),
                          rc == -ENETUNREACH && discovery->to.address.ss_family == AF_INET6

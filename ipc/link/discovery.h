@@ -1,9 +1,8 @@
 /*
  * Finds the nodes of a cluster without a seed. Each node sends a small datagram with its endpoint
  * to one UDP address, and calls the nodes that it hears of. The address is a multicast one, used on
- * the device that has the node's endpoint, or else the address at which it listens; or a broadcast
- * address. Datagrams of a node without keys do not leave the machine: its endpoint is on the
- * loopback device.
+ * the device that has the node's endpoint, or a broadcast address. Datagrams of a node without keys
+ * do not leave the machine: its endpoint is on the loopback device.
  *
  * A datagram is a MessagePack array: "prochub", version, cluster, name, endpoint. Anyone can send
  * one, so all it causes is an attempt to connect, at most PH_DISCOVERY_CALLS each second, and none
@@ -25,8 +24,7 @@ struct ph_discovery;
 struct ph_discovery_setup {
     const char *address; /* "ADDR:PORT" */
     const char *cluster, *name, *endpoint;
-    const char *listen; /* where the node listens; NULL: at `endpoint` */
-    bool keyed;         /* the links have keys */
+    bool keyed; /* the links have keys */
     uint64_t seed;
     /* Like `link_error` of a mesh's port: told again while the reason lasts. */
     void (*link_error)(void *context, const char *endpoint, const char *text, bool usual);

@@ -407,7 +407,6 @@ static int start_discovery(struct ph_links *links, const struct ph_links_config 
             .cluster = config->cluster ? config->cluster : "",
             .name = ph_node_name(links->node),
             .endpoint = links->endpoint,
-            .listen = config->listen,
             .keyed = links->share.keys,
             .seed = random_number(),
             .link_error = mesh_error,

@@ -34,11 +34,13 @@ n1_hears_more_than()
     [ "$(beacons_of_n1 heard)" -gt "$1" ]
 }
 
-rule "a node that advertises a name uses the device at which it listens"
+rule "a node that advertises a name uses the device of the route"
+on_host 2 ip route add ${beacon%:*} dev eth0
 beacon_node 1 --listen tcp://10.0.0.1:7600
 beacon_node 2 --listen tcp://10.0.0.2:7600 --advertise tcp://n2.test:7600
 wait_on 1 'wait nodes = 2 timeout=20s'
 node_end n2
+on_host 2 ip route del ${beacon%:*} dev eth0
 
 rule "a beacon that cannot be sent is told once, and not counted"
 on_host 1 ip link del eth0
