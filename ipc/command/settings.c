@@ -312,10 +312,31 @@ static bool is_list(enum ph_setting_key key)
     return key == PH_SETTING_LABEL || key == PH_SETTING_JOIN;
 }
 
+static bool has_item(const char *all, const char *item)
+{
+    size_t length = strlen(item);
+    for (const char *at = all; (at = strstr(at, item)); at++)
+        if ((at == all || at[-1] == ',') && (at[length] == ',' || !at[length]))
+            return true;
+    return false;
+}
+
+static bool has_each_item(const char *all, const char *items)
+{
+    char *copy = ph_copy_text(items, strlen(items)), *rest = copy;
+    bool has = true;
+    for (const char *item; has && (item = strsep(&rest, ","));)
+        has = !*item || has_item(all, item);
+    ph_free(copy);
+    return has;
+}
+
 static int add_items(struct ph_setting *setting, enum ph_setting_key key, const char *items,
                      struct ph_error *error)
 {
     struct ph_text all = PH_TEXT_INIT;
+    if (key == PH_SETTING_JOIN && has_each_item(setting->value, items))
+        return 0;
     ph_text_printf(&all, "%s,%s", setting->value, items);
     int rc = key == PH_SETTING_JOIN ? check_join(keys[key].name, all.data, error) : 0;
     if (rc == 0) {
@@ -324,15 +345,6 @@ static int add_items(struct ph_setting *setting, enum ph_setting_key key, const 
     }
     ph_text_fini(&all);
     return rc;
-}
-
-static bool has_items(const char *all, const char *items)
-{
-    size_t length = strlen(items);
-    for (const char *at = all; (at = strstr(at, items)); at++)
-        if ((at == all || at[-1] == ',') && (at[length] == ',' || !at[length]))
-            return true;
-    return false;
 }
 
 int ph_settings_set(struct ph_settings *settings, const char *name, const char *value,
@@ -360,22 +372,12 @@ int ph_settings_differ(const struct ph_settings *settings, const char *name, con
         const struct ph_setting *setting = &settings->list[key];
         bool overruled = setting->source && strcmp(setting->source, "option") == 0;
         *have = setting->value;
-        bool same = setting->value && (is_list(key) ? has_items(setting->value, value)
+        bool same = setting->value && (is_list(key) ? has_each_item(setting->value, value)
                                                     : strcmp(setting->value, kept.data) == 0);
         *differ = !overruled && !same;
     }
     ph_text_fini(&kept);
     return rc;
-}
-
-static bool has_each_item(const char *all, const char *items)
-{
-    char *copy = ph_copy_text(items, strlen(items)), *rest = copy;
-    bool has = true;
-    for (const char *item; has && (item = strsep(&rest, ","));)
-        has = !*item || has_items(all, item);
-    ph_free(copy);
-    return has;
 }
 
 bool ph_settings_are_edited(const struct ph_settings *settings, const struct ph_settings *file,

@@ -2,6 +2,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -158,6 +159,8 @@ static void labels_add_up_and_none_is_empty(void **state)
     assert_int_equal(ph_settings_differ(&settings, "label", "zone=a", &differ, &have, &error), 0);
     assert_false(differ);
     assert_string_equal(have, "ssd,zone=a");
+    assert_int_equal(ph_settings_differ(&settings, "label", "zone=a,ssd", &differ, &have, NULL), 0);
+    assert_false(differ);
     assert_int_equal(ph_settings_differ(&settings, "label", "zone", &differ, &have, &error), 0);
     assert_true(differ);
     assert_int_equal(ph_settings_differ(&settings, "label", "", &differ, &have, &error), PH_EUSAGE);
@@ -165,7 +168,7 @@ static void labels_add_up_and_none_is_empty(void **state)
     ph_settings_fini(&settings);
 }
 
-/* A second --join adds its seeds, up to the limit of all. A configuration adds none to them. */
+/* A second --join adds its new seeds, up to the limit of all. A configuration adds none to them. */
 static void seeds_add_up(void **state)
 {
     (void)state;
@@ -174,9 +177,13 @@ static void seeds_add_up(void **state)
     assert_int_equal(ph_settings_set(&settings, "join", "tcp://a:1", "option", &error), 0);
     assert_int_equal(ph_settings_set(&settings, "join", "tcp://b:1", "option", &error), 0);
     assert_int_equal(ph_settings_set(&settings, "join", "tcp://c:1", "config", &error), 0);
+    assert_int_equal(ph_settings_set(&settings, "join", "tcp://a:1", "option", &error), 0);
     assert_string_equal(ph_settings_get(&settings, PH_SETTING_JOIN), "tcp://a:1,tcp://b:1");
-    for (int count = 2; count < 64; count++)
-        assert_int_equal(ph_settings_set(&settings, "join", "tcp://d:1", "option", &error), 0);
+    for (int count = 2; count < 64; count++) {
+        char seed[32];
+        snprintf(seed, sizeof seed, "tcp://d:%d", count);
+        assert_int_equal(ph_settings_set(&settings, "join", seed, "option", &error), 0);
+    }
     assert_int_equal(ph_settings_set(&settings, "join", "tcp://e:1", "option", &error), PH_EUSAGE);
     assert_string_equal(error.text, "join: at most 64 endpoints");
     ph_settings_fini(&settings);
