@@ -528,7 +528,8 @@ static int next_probe(const struct carrier *carrier)
 static const char no_key_fits[] =
     "none of the allowed keys is that of the node there, or it has no keys, or hangs";
 static const char has_keys[] = "the node there has keys and this one has none, or it hangs";
-static const char no_key[] = "this node allows the key of no other one: see `key allow`";
+static const char no_key[] =
+    "this node allows the key of no other one: none was added, or all are revoked";
 
 /* Hangs up, and says why. The first frame after a pause connects again. */
 static void try_later(struct carrier *carrier, struct ph_mesh *mesh, struct channel *channel,
