@@ -335,9 +335,12 @@ static int add_items(struct ph_setting *setting, enum ph_setting_key key, const 
                      struct ph_error *error)
 {
     struct ph_text all = PH_TEXT_INIT;
-    if (key == PH_SETTING_JOIN && has_each_item(setting->value, items))
-        return 0;
-    ph_text_printf(&all, "%s,%s", setting->value, items);
+    char *copy = ph_copy_text(items, strlen(items)), *rest = copy;
+    ph_text_put(&all, setting->value);
+    for (const char *item; (item = strsep(&rest, ","));)
+        if (key != PH_SETTING_JOIN || !has_item(all.data, item)) /* a seed counts once */
+            ph_text_printf(&all, ",%s", item);
+    ph_free(copy);
     int rc = key == PH_SETTING_JOIN ? check_join(keys[key].name, all.data, error) : 0;
     if (rc == 0) {
         ph_free(setting->value);

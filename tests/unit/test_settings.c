@@ -175,9 +175,8 @@ static void seeds_add_up(void **state)
     struct ph_settings settings = {0};
     struct ph_error error = {0};
     assert_int_equal(ph_settings_set(&settings, "join", "tcp://a:1", "option", &error), 0);
-    assert_int_equal(ph_settings_set(&settings, "join", "tcp://b:1", "option", &error), 0);
+    assert_int_equal(ph_settings_set(&settings, "join", "tcp://a:1,tcp://b:1", "option", NULL), 0);
     assert_int_equal(ph_settings_set(&settings, "join", "tcp://c:1", "config", &error), 0);
-    assert_int_equal(ph_settings_set(&settings, "join", "tcp://a:1", "option", &error), 0);
     assert_string_equal(ph_settings_get(&settings, PH_SETTING_JOIN), "tcp://a:1,tcp://b:1");
     for (int count = 2; count < 64; count++) {
         char seed[32];
