@@ -80,7 +80,9 @@ stop_amid_sleeps()
     if is_gone "$LAST"; then background spawner "$PROCHUB" bench spawn --children 100 --rounds 1; fi
     measurer=$(descendants "$LAST" 1) && pgrep -x sleep -P "$measurer" || return
     kill -STOP "$measurer"
-    pgrep -x sleep -P "$measurer" >sleeps || ! kill -CONT "$measurer"
+    pgrep -x sleep -P "$measurer" >sleeps && return
+    kill -CONT "$measurer"
+    return 1
 }
 SOON=60 PAUSE_MS_MAX=10 eventually stop_amid_sleeps
 kill -TERM "$LAST"
