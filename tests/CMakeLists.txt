@@ -506,6 +506,7 @@ if(NOT PH_SANITIZE STREQUAL "thread")
   # The first run builds the old program, so it begins early.
   set_tests_properties(e2e/upgrade PROPERTIES TIMEOUT 1500 COST 100)
   ph_scaled(e2e cluster_fit)
+  ph_scaled(e2e cold_start)
   ph_scaled(e2e cluster_configuration)
   ph_scaled(e2e returning)
   set_tests_properties(accept/cluster_grow accept/cluster_pause accept/cluster_partition
