@@ -123,11 +123,27 @@ void ph_link_guard_brought(struct ph_link_guard *guard, int fd)
         connection->brought = true;
 }
 
-void ph_link_guard_trust(struct ph_link_guard *guard, int fd, uint64_t now_ms)
+void ph_link_guard_trust(struct ph_link_guard *guard, int fd, uint32_t channel, uint64_t now_ms)
 {
     struct ph_guarded *connection = find(guard, fd);
-    if (connection)
-        connection->trusted_ms = now_ms + PH_GUARD_TRUST_MS;
+    if (!connection)
+        return;
+    connection->trusted_ms = now_ms + PH_GUARD_TRUST_MS;
+    if (connection->channel == channel)
+        return;
+    /* A connection that the peer gave up during a partition still looks open here. */
+    for (size_t i = 0; i < guard->count; i++)
+        if (guard->connections[i].channel == channel)
+            guard->connections[i].channel = 0;
+    connection->channel = channel;
+}
+
+bool ph_link_guard_hears(const struct ph_link_guard *guard, uint32_t channel)
+{
+    for (size_t i = 0; i < guard->count; i++)
+        if (guard->connections[i].channel == channel)
+            return true;
+    return false;
 }
 
 /* Bytes that the kernel has received on a connection; 0: not known. */

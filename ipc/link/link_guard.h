@@ -38,6 +38,7 @@ struct ph_guarded {
     struct in6_addr from; /* IPv4 addresses are mapped; zeros: loopback, which has no limit */
     uint64_t base;        /* bytes received up to the last complete message, as far as known */
     uint64_t trusted_ms;  /* it is not checked before this time; 0: it has had no session */
+    uint32_t channel;     /* the peer of that channel sends on it; 0: none does */
     bool brought;         /* a message has arrived since the last check */
 };
 
@@ -60,8 +61,10 @@ void ph_link_guard_closed(struct ph_link_guard *, int fd);
 void ph_link_guard_cut_last(struct ph_link_guard *);
 /* A complete message has arrived on the connection. */
 void ph_link_guard_brought(struct ph_link_guard *, int fd);
-/* That message was a frame of an open session. */
-void ph_link_guard_trust(struct ph_link_guard *, int fd, uint64_t now_ms);
+/* That message was a frame of the open session with the peer of that channel. */
+void ph_link_guard_trust(struct ph_link_guard *, int fd, uint32_t channel, uint64_t now_ms);
+/* Is the connection still open on which that peer has sent last? */
+bool ph_link_guard_hears(const struct ph_link_guard *, uint32_t channel);
 
 /* Checks the connections if it is time. Returns the milliseconds until the next check; -1: there is
  * no connection. */

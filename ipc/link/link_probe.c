@@ -5,34 +5,84 @@
 #include <netinet/in.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <unistd.h>
 
-enum { PROBE_MS = 3 }; /* longest wait for the result of a connect */
+enum {
+    AGAIN_MS = 2,      /* first pause between two connects; it doubles */
+    AGAIN_MAX_MS = 64, /* last pause; later the retries of libzmq tell */
+};
 
-/* Result of a connect in progress, after a short wait; 0: not known yet, or connected. */
-static int connect_error(int fd)
+static void disconnect(struct ph_probe *probe)
+{
+    if (probe->connecting)
+        close(probe->fd);
+    probe->connecting = false;
+}
+
+void ph_probe_start(struct ph_probe *probe, const struct ph_endpoint *address, bool lost,
+                    uint64_t now_ms)
+{
+    disconnect(probe);
+    probe->address = *address;
+    probe->due_ms = now_ms;
+    if (lost)
+        probe->pause_ms = AGAIN_MS;
+}
+
+void ph_probe_stop(struct ph_probe *probe)
+{
+    disconnect(probe);
+    probe->due_ms = probe->pause_ms = 0;
+}
+
+/* Returns 0 or an errno, as connect does. The event comes once, since a program that is being
+ * started may hold a copy of the descriptor beyond its close. */
+static int begin_connect(struct ph_probe *probe, int epoll_fd, uint64_t about)
+{
+    const struct ph_endpoint *to = &probe->address;
+    const struct linger abort = {.l_onoff = 1};
+    struct epoll_event event = {.events = EPOLLOUT | EPOLLONESHOT, .data.u64 = about};
+    probe->fd = socket(to->address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (probe->fd < 0)
+        return errno;
+    probe->connecting = true;
+    (void)setsockopt(probe->fd, SOL_SOCKET, SO_LINGER, &abort, sizeof abort);
+    if (connect(probe->fd, (const struct sockaddr *)&to->address, to->length) == 0)
+        return 0;
+    if (errno != EINPROGRESS || epoll_ctl(epoll_fd, EPOLL_CTL_ADD, probe->fd, &event) < 0)
+        return errno;
+    return EINPROGRESS;
+}
+
+static int connect_result(int fd)
 {
     struct pollfd polled = {.fd = fd, .events = POLLOUT};
-    int error = 0;
+    int error = EINPROGRESS;
     socklen_t size = sizeof error;
-    if (poll(&polled, 1, PROBE_MS) == 1)
+    if (poll(&polled, 1, 0) == 1)
         getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size);
     return error;
 }
 
-bool ph_probe_is_refused(const struct ph_endpoint *address)
+enum ph_probe_result ph_probe_turn(struct ph_probe *probe, int epoll_fd, uint64_t about,
+                                   uint64_t now_ms)
 {
-    int fd = socket(address->address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0)
-        return false;
-    const struct linger abort = {.l_onoff = 1};
-    int rc = setsockopt(fd, SOL_SOCKET, SO_LINGER, &abort, sizeof abort);
-    (void)rc;
-    int error = 0;
-    if (connect(fd, (const struct sockaddr *)&address->address, address->length) < 0)
-        error = errno == EINPROGRESS ? connect_error(fd) : errno;
-    close(fd);
-    return error == ECONNREFUSED;
+    int error;
+    if (probe->connecting) {
+        error = connect_result(probe->fd);
+    } else if (probe->due_ms && probe->due_ms <= now_ms) {
+        error = begin_connect(probe, epoll_fd, about);
+        probe->due_ms = now_ms + PH_PROBE_MS;
+    } else {
+        return PH_PROBE_NOTHING_NEW;
+    }
+    if (error == EINPROGRESS && now_ms < probe->due_ms)
+        return PH_PROBE_NOTHING_NEW;
+    disconnect(probe);
+    probe->due_ms = probe->pause_ms ? now_ms + probe->pause_ms : 0;
+    probe->pause_ms = probe->pause_ms < AGAIN_MAX_MS ? 2 * probe->pause_ms : 0;
+    return error == ECONNREFUSED ? PH_PROBE_REFUSED : PH_PROBE_NOT_REFUSED;
 }
 
 /* An IPv4 address is mapped, so that both kinds compare. */

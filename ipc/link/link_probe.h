@@ -1,11 +1,40 @@
-/* What can be found out about an address at once, beside the sockets of libzmq. Any thread. */
+/*
+ * What can be found out about an address beside the sockets of libzmq, which do not say why a
+ * connection has failed.
+ *
+ * A *probe* connects to an address to learn whether anything listens there. It never waits, and
+ * holds one descriptor for PH_PROBE_MS at most. Only for the links' thread.
+ */
 #ifndef PH_IPC_LINK_LINK_PROBE_H
 #define PH_IPC_LINK_LINK_PROBE_H
 
 #include "engine/spec/endpoint.h"
 
-/* Does nothing listen there? True only if that is certain within 3 ms. */
-bool ph_probe_is_refused(const struct ph_endpoint *);
+enum { PH_PROBE_MS = 1500 }; /* TCP repeats a lost first packet after a second */
+
+/* Zeros: it is idle. */
+struct ph_probe {
+    struct ph_endpoint address;
+    uint64_t due_ms;   /* of the next turn; 0: it is idle */
+    uint64_t pause_ms; /* before the next connect; 0: none follows */
+    bool connecting;   /* then `fd` is open */
+    int fd;
+};
+
+enum ph_probe_result {
+    PH_PROBE_NOTHING_NEW,
+    PH_PROBE_REFUSED,
+    PH_PROBE_NOT_REFUSED, /* accepted, unreachable or silent */
+};
+
+/* Begins at the next turn, in place of a connect that is under way. A dying process may close its
+ * connections before it stops listening, so after a `lost` one it is repeated a few times. */
+void ph_probe_start(struct ph_probe *, const struct ph_endpoint *, bool lost, uint64_t now_ms);
+/* Call it at `due_ms`, and when `epoll_fd` reports the value `about`. */
+enum ph_probe_result ph_probe_turn(struct ph_probe *, int epoll_fd, uint64_t about,
+                                   uint64_t now_ms);
+void ph_probe_stop(struct ph_probe *);
+
 /* Would a connection to it arrive at that listening socket, unless a firewall forwards it? */
 bool ph_probe_is_own(const struct ph_endpoint *, int listener);
 

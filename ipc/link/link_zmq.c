@@ -32,11 +32,9 @@ enum {
     SOCKETS_MAX = 4096, /* each channel needs three */
     FRAMES_PER_WAIT = 256,
     EVENTS_PER_WAIT = 32,
-    PROBE_AGAIN_MS = 2,      /* first pause between two probes; it doubles */
-    PROBE_AGAIN_MAX_MS = 64, /* last pause; later the retries of libzmq tell */
-    RECONNECT_MS = 100,      /* first pause of libzmq between two attempts; it doubles */
-    KEYS_AGAIN_MS = 1000,    /* pause after a refusal, or after all keys were tried in vain */
-    LOOKUP_AGAIN_MS = 1000,  /* shortest time between two lookups of a host */
+    RECONNECT_MS = 100,     /* first pause of libzmq between two attempts; it doubles */
+    KEYS_AGAIN_MS = 1000,   /* pause after a refusal, or after all keys were tried in vain */
+    LOOKUP_AGAIN_MS = 1000, /* shortest time between two lookups of a host */
     STOP_LINGER_MS = 200,
     /* Hubs send heartbeats all the time, so this finds a dead connection first. */
     UNACKNOWLEDGED_MS = 3500,
@@ -53,6 +51,7 @@ enum {
     ABOUT_ACCEPTS,
     ABOUT_GATE,
     ABOUT_LOOKUPS,
+    ABOUT_PROBES,
     ABOUT_CHANNEL,
 };
 
@@ -65,14 +64,15 @@ struct channel {
     struct ph_endpoint address;  /* length 0: not known yet */
     struct ph_named_host *named; /* NULL: the endpoint has a numeric address */
     void *dealer, *monitor;
-    bool fresh;                  /* its monitor was not read yet, and signals nothing before that */
-    uint64_t probe_ms, pause_ms; /* probe_ms: time of the next probe; 0: none */
-    uint64_t retry_ms;           /* when libzmq tries to connect again; 0: it does not pause */
-    char name[PH_NAME_MAX + 1];  /* of the node that is probably there; "": unknown */
-    unsigned keys_tried;         /* that did not fit */
+    bool fresh;                 /* its monitor was not read yet, and signals nothing before that */
+    uint64_t retry_ms;          /* when libzmq tries to connect again; 0: it does not pause */
+    char name[PH_NAME_MAX + 1]; /* of the node that is probably there; "": unknown */
+    unsigned keys_tried;        /* that did not fit */
     bool lacks_key; /* the last attempt found no key to try; such a channel is `fresh` */
     /* No handshake succeeded with that version of the list: earliest time of the next one. */
     uint64_t keys_version, again_ms;
+    struct ph_probe probe;
+    bool unanswered; /* an attempt has failed, and the probe has yet to say why */
 };
 
 struct carrier {
@@ -85,7 +85,7 @@ struct carrier {
     bool more;         /* the last wait left frames unread */
     bool called;       /* the gate or the monitor of the router may have something to read */
     bool fresh;        /* some channel is fresh */
-    bool probing;      /* a channel has a probe_ms */
+    uint64_t probe_ms; /* earliest turn of a probe; 0: all are idle */
     unsigned monitors; /* created so far, for their names */
     struct ph_lookups *lookups; /* NULL: no name was looked up yet */
     struct ph_known_hosts known;
@@ -190,6 +190,7 @@ static void zmq_transport_stop(void *transport)
     struct carrier *carrier = transport;
     for (size_t i = 0; i < carrier->count; i++) {
         hang_up(carrier, &carrier->channels[i], STOP_LINGER_MS);
+        ph_probe_stop(&carrier->channels[i].probe);
         ph_free(carrier->channels[i].named);
     }
     ph_lookups_close(carrier->lookups);
@@ -300,13 +301,6 @@ static void look_up(struct carrier *carrier, struct channel *channel)
     ph_lookups_ask(carrier->lookups, channel->number, named->endpoint);
 }
 
-/* Sets the next address of the host; length 0: all were tried. */
-static void take_address(struct channel *channel)
-{
-    channel->address = ph_named_host_next(channel->named);
-    channel->probe_ms = channel->pause_ms = 0;
-}
-
 /* The candidate to try (ph_keys_candidate). A handshake also fails with the right key if a node is
  * too busy, so every second attempt uses the key of the expected name. */
 static unsigned key_turn(const struct channel *channel)
@@ -390,6 +384,7 @@ static void zmq_transport_close(void *transport, uint32_t number)
     if (!channel)
         return;
     hang_up(carrier, channel, 0);
+    ph_probe_stop(&channel->probe);
     ph_free(channel->named);
     size_t after = carrier->count - (size_t)(channel - carrier->channels) - 1;
     memmove(channel, channel + 1, after * sizeof *channel);
@@ -480,48 +475,45 @@ static void take_callers(struct carrier *carrier, struct ph_mesh *mesh)
     take_accepts(carrier, mesh);
 }
 
-/* Checks whether something still listens at the channel's endpoint. A dying process may close its
- * connections before it stops listening, so after a lost connection the check is repeated a few
- * times. True: nothing does. */
-static bool probe(struct carrier *carrier, struct ph_mesh *mesh, struct channel *channel)
+/* A firewall or a proxy also refuses for a node that runs. A process that has ended has closed its
+ * own connection to this node, too. */
+static void turn_probe(struct carrier *carrier, struct ph_mesh *mesh, struct channel *channel)
 {
     uint64_t now_ms = ph_now_ms();
-    bool again = channel->pause_ms && channel->pause_ms <= PROBE_AGAIN_MAX_MS;
-    bool refused = ph_probe_is_refused(&channel->address);
-    channel->probe_ms = again && !refused ? now_ms + channel->pause_ms : 0;
-    channel->pause_ms = channel->probe_ms ? 2 * channel->pause_ms : 0;
-    carrier->probing |= channel->probe_ms != 0;
-    if (refused)
-        ph_mesh_refused(mesh, channel->number, now_ms);
-    return refused;
-}
-
-static void probe_again(struct carrier *carrier, struct ph_mesh *mesh)
-{
-    uint64_t now_ms = ph_now_ms();
-    carrier->probing = false;
-    for (size_t i = carrier->count; i-- > 0;) {
-        if (i >= carrier->count || !carrier->channels[i].probe_ms)
-            continue;
-        if (carrier->channels[i].probe_ms <= now_ms)
-            probe(carrier, mesh, &carrier->channels[i]);
-        else
-            carrier->probing = true;
+    enum ph_probe_result result =
+        ph_probe_turn(&channel->probe, carrier->epoll_fd, ABOUT_PROBES, now_ms);
+    if (result == PH_PROBE_NOTHING_NEW)
+        return;
+    bool unanswered = channel->unanswered;
+    channel->unanswered = false;
+    if (result == PH_PROBE_REFUSED && !ph_link_guard_hears(&carrier->guard, channel->number)) {
+        ph_probe_stop(&channel->probe);
+        ph_mesh_refused(mesh, channel->number, now_ms); /* may close channels */
+    } else if (unanswered) {
+        ph_mesh_unanswered(mesh, channel->number);
     }
 }
 
-/* Milliseconds until the next probe; -1: there is none. */
+static void turn_probes(struct carrier *carrier, struct ph_mesh *mesh)
+{
+    for (size_t i = carrier->count; i-- > 0;)
+        if (i < carrier->count)
+            turn_probe(carrier, mesh, &carrier->channels[i]);
+    carrier->probe_ms = 0;
+    for (size_t i = 0; i < carrier->count; i++) {
+        uint64_t due_ms = carrier->channels[i].probe.due_ms;
+        if (due_ms && (!carrier->probe_ms || due_ms < carrier->probe_ms))
+            carrier->probe_ms = due_ms;
+    }
+}
+
+/* Milliseconds until the next turn of a probe; -1: all are idle. */
 static int next_probe(const struct carrier *carrier)
 {
+    if (!carrier->probe_ms)
+        return -1;
     uint64_t now_ms = ph_now_ms();
-    int next_ms = -1;
-    for (size_t i = 0; carrier->probing && i < carrier->count; i++) {
-        uint64_t when_ms = carrier->channels[i].probe_ms;
-        int in_ms = when_ms > now_ms ? (int)(when_ms - now_ms) : 0;
-        if (when_ms)
-            next_ms = ph_sooner_ms(next_ms, in_ms);
-    }
-    return next_ms;
+    return carrier->probe_ms > now_ms ? (int)(carrier->probe_ms - now_ms) : 0;
 }
 
 /* A handshake that ends without a word looks the same for each of these reasons. */
@@ -543,7 +535,7 @@ static void try_later(struct carrier *carrier, struct ph_mesh *mesh, struct chan
                ph_probe_is_own(&channel->address, carrier->listener);
     ph_mesh_explain(mesh, channel->number, own ? "that is this node itself" : why, own);
     if (channel->named)
-        take_address(channel);
+        channel->address = ph_named_host_next(channel->named);
 }
 
 /* A node whose key is not the expected one ends the handshake without a word, so the next key is
@@ -565,21 +557,22 @@ static void try_next_key(struct carrier *carrier, struct ph_mesh *mesh, struct c
  * reached only after a new attempt has failed: its node may have restarted, or ended, which the
  * probe finds out. */
 static void note_unconnected(struct carrier *carrier, struct ph_mesh *mesh, struct channel *channel,
-                             bool attempt_failed)
+                             bool lost, bool attempt_failed)
 {
-    uint32_t number = channel->number;
     bool probes = !channel->named || channel->named->reached;
     bool goes_on = channel->named && (attempt_failed || !channel->named->reached);
-    bool refused = probes && probe(carrier, mesh, channel); /* may close channels */
-    if (attempt_failed && !refused && !goes_on)
-        ph_mesh_unanswered(mesh, number);
-    channel = goes_on ? find_channel(carrier, number) : NULL;
-    if (!channel)
+    if (probes) {
+        carrier->probe_ms = ph_now_ms();
+        ph_probe_start(&channel->probe, &channel->address, lost, carrier->probe_ms);
+    }
+    if (!goes_on) {
+        channel->unanswered |= attempt_failed;
         return;
+    }
     hang_up(carrier, channel, 0);
-    take_address(channel);
+    channel->address = ph_named_host_next(channel->named);
     if (!channel->address.length)
-        ph_mesh_explain(mesh, number, "no address of that host answers", true);
+        ph_mesh_explain(mesh, channel->number, "no address of that host answers", true);
     connect_channel(carrier, channel);
 }
 
@@ -599,7 +592,7 @@ static void take_addresses(void *arg, uint32_t number, const struct ph_addresses
         ph_mesh_explain(answering->mesh, number, addresses->why, false);
     if (!ph_named_host_learn(channel->named, addresses, &channel->address)) {
         hang_up(carrier, channel, 0);
-        take_address(channel);
+        channel->address = ph_named_host_next(channel->named);
         if (channel->address.length)
             connect_channel(carrier, channel);
     }
@@ -635,11 +628,10 @@ static void take_events(struct carrier *carrier, struct ph_mesh *mesh, uint32_t 
     if (!channel || !channel->monitor)
         return;
     unsigned last = 0, failure = 0;
-    bool attempt_failed = false;
+    bool lost = false, attempt_failed = false;
     int value;
     for (unsigned event; (event = ph_socket_next_event(channel->monitor, &value)); last = event) {
-        if (event == ZMQ_EVENT_DISCONNECTED)
-            channel->pause_ms = PROBE_AGAIN_MS;
+        lost |= event == ZMQ_EVENT_DISCONNECTED;
         if (event & HANDSHAKE_FAILURES)
             failure = event;
         if (event & (ZMQ_EVENT_CLOSED | ZMQ_EVENT_HANDSHAKE_SUCCEEDED))
@@ -661,13 +653,14 @@ static void take_events(struct carrier *carrier, struct ph_mesh *mesh, uint32_t 
         ph_mesh_explain(mesh, number, has_keys, false);
     ph_socket_refresh(channel->dealer);
     if (last != ZMQ_EVENT_HANDSHAKE_SUCCEEDED) {
-        note_unconnected(carrier, mesh, channel, attempt_failed);
+        note_unconnected(carrier, mesh, channel, lost, attempt_failed);
         return;
     }
     bool expected = !channel->name[0] || key_turn(channel) == 0;
     if (channel->named)
         ph_named_host_reached(channel->named, &carrier->known, &channel->address, expected);
-    channel->probe_ms = channel->pause_ms = 0;
+    ph_probe_stop(&channel->probe);
+    channel->unanswered = false;
     ph_mesh_connected(mesh, number, ph_now_ms());
 }
 
@@ -676,12 +669,12 @@ static void pass_frame(struct carrier *carrier, struct ph_mesh *mesh, zmq_msg_t 
     uint64_t now_ms = ph_now_ms();
     const void *bytes = zmq_msg_data(body);
     size_t length = zmq_msg_size(body);
-    bool in_session = carrier->curve.keys
+    uint32_t number = carrier->curve.keys
                           ? ph_mesh_receive_from(mesh, ph_curve_sender(&carrier->curve, body),
                                                  bytes, length, now_ms)
                           : ph_mesh_receive(mesh, bytes, length, now_ms);
-    if (in_session)
-        ph_link_guard_trust(&carrier->guard, zmq_msg_get(body, ZMQ_SRCFD), now_ms);
+    if (number)
+        ph_link_guard_trust(&carrier->guard, zmq_msg_get(body, ZMQ_SRCFD), number, now_ms);
 }
 
 /* Receives one message; false: there is none. A valid one has exactly two parts, an identity and a
@@ -745,13 +738,15 @@ static void zmq_transport_wait(void *transport, struct ph_mesh *mesh, int extra_
     for (int i = 0; i < count; i++) {
         if (events[i].data.u64 == ABOUT_ACCEPTS || events[i].data.u64 == ABOUT_GATE) {
             carrier->called = true;
+        } else if (events[i].data.u64 == ABOUT_PROBES) {
+            carrier->probe_ms = ph_now_ms();
         } else if (events[i].data.u64 >= ABOUT_CHANNEL) {
             take_events(carrier, mesh, (uint32_t)(events[i].data.u64 - ABOUT_CHANNEL));
         }
     }
-    if (carrier->probing)
-        probe_again(carrier, mesh);
     take_callers(carrier, mesh);
+    if (next_probe(carrier) == 0)
+        turn_probes(carrier, mesh);
     if (count == 1 && events[0].data.u64 == ABOUT_WAKE && !carrier->more)
         return; /* a frame waits to be sent, and a look at the router costs system calls */
     /* Reads until nothing is left, because the descriptor signals changes and not a state. */

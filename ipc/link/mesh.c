@@ -240,29 +240,31 @@ static struct ph_mesh_link *link_of_frame(struct ph_mesh *mesh, const struct ph_
     return NULL;
 }
 
-/* Handles a frame of an open session. False: there is no such session. */
-static bool take_frame(struct ph_mesh *mesh, const struct ph_wire_header *header, const void *body)
+/* Handles a frame of an open session. Returns its channel; 0: there is no such session. */
+static uint32_t take_frame(struct ph_mesh *mesh, const struct ph_wire_header *header,
+                           const void *body)
 {
     struct ph_mesh_link *link = link_of_frame(mesh, header);
     if (!link || link->broken)
-        return false;
+        return 0;
+    uint32_t channel = link->channel;
     link->heard_ms = mesh->now_ms;
     link->spoken_ms = 0;
     link->stats.frames_in++;
     link->stats.bytes_in += PH_WIRE_HEADER + header->body_length;
     if (header->class == PH_WIRE_GOODBYE) {
         take_goodbye(mesh, link);
-        return true;
+        return channel;
     }
     ph_mesh_take_ack(mesh, link, header);
     if (header->class == PH_WIRE_STREAM)
         ph_mesh_take_stream(mesh, link, header, body);
     else if (header->class == PH_WIRE_HEARTBEAT)
         take_heartbeat(mesh, link, header, body);
-    return true;
+    return channel;
 }
 
-bool ph_mesh_receive(struct ph_mesh *mesh, const void *bytes, size_t length, uint64_t now_ms)
+uint32_t ph_mesh_receive(struct ph_mesh *mesh, const void *bytes, size_t length, uint64_t now_ms)
 {
     static const enum ph_mesh_refusal refusals[] = {
         [PH_WIRE_MALFORMED] = PH_MESH_MALFORMED,
@@ -276,33 +278,33 @@ bool ph_mesh_receive(struct ph_mesh *mesh, const void *bytes, size_t length, uin
     enum ph_wire_fault fault = ph_wire_read(bytes, length, &header);
     if (fault != PH_WIRE_GOOD) {
         ph_mesh_refuse(mesh, refusals[fault]);
-        return false;
+        return 0;
     }
-    bool in_session = false;
+    uint32_t channel = 0;
     const char *body = (const char *)bytes + PH_WIRE_HEADER;
     if (header.class == PH_WIRE_HELLO)
         ph_mesh_take_hello(mesh, &header, body);
     else if (header.class == PH_WIRE_REFUSE)
         ph_mesh_take_refuse(mesh, &header, body);
     else if (header.class >= PH_WIRE_STREAM && header.class <= PH_WIRE_GOODBYE)
-        in_session = take_frame(mesh, &header, body);
+        channel = take_frame(mesh, &header, body);
     else
         ph_mesh_refuse(mesh, PH_MESH_MALFORMED);
     ph_mesh_sweep(mesh);
-    return in_session;
+    return channel;
 }
 
-bool ph_mesh_receive_from(struct ph_mesh *mesh, const char *name, const void *bytes, size_t length,
-                          uint64_t now_ms)
+uint32_t ph_mesh_receive_from(struct ph_mesh *mesh, const char *name, const void *bytes,
+                              size_t length, uint64_t now_ms)
 {
     if (!name) {
         ph_mesh_refuse(mesh, PH_MESH_KEY);
-        return false;
+        return 0;
     }
     mesh->sender = name;
-    bool in_session = ph_mesh_receive(mesh, bytes, length, now_ms);
+    uint32_t channel = ph_mesh_receive(mesh, bytes, length, now_ms);
     mesh->sender = NULL;
-    return in_session;
+    return channel;
 }
 
 void ph_mesh_refused(struct ph_mesh *mesh, uint32_t channel, uint64_t now_ms)

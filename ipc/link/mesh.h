@@ -103,12 +103,13 @@ int ph_mesh_join(struct ph_mesh *, const char *endpoint, uint64_t now_ms);
 void ph_mesh_meet(struct ph_mesh *, const char *name, const char *endpoint, uint64_t ms,
                   uint64_t now_ms);
 
-/* Handles a frame that has arrived. Returns true if it belongs to an open session. */
-bool ph_mesh_receive(struct ph_mesh *, const void *bytes, size_t length, uint64_t now_ms);
+/* Handles a frame that has arrived. Returns the channel of its sender if it belongs to an open
+ * session, otherwise 0. */
+uint32_t ph_mesh_receive(struct ph_mesh *, const void *bytes, size_t length, uint64_t now_ms);
 /* The same for links with keys. `name` is the one that the sender's key belongs to: a frame from a
  * node with another name is refused. NULL: the key may not link any more. */
-bool ph_mesh_receive_from(struct ph_mesh *, const char *name, const void *bytes, size_t length,
-                          uint64_t now_ms);
+uint32_t ph_mesh_receive_from(struct ph_mesh *, const char *name, const void *bytes, size_t length,
+                              uint64_t now_ms);
 
 /* The transport has refused a connection from that address, because its key may not link. `key` is
  * "" if it had none. */

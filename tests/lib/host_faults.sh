@@ -2,13 +2,19 @@
 # shellcheck shell=bash
 need nft
 
+# filter HOST RULE: of nft, for the packets that arrive there.
+filter()
+{
+    on_host "$1" nft "add table ip faults
+        add chain ip faults input { type filter hook input priority 0; }
+        add rule ip faults input $2"
+}
+
 # lose FROM TO PERCENT: of the packets in that direction. They are dropped on arrival, so that their
 # sender is told nothing.
 lose()
 {
-    on_host "$2" nft "add table ip faults
-        add chain ip faults input { type filter hook input priority 0; }
-        add rule ip faults input ip saddr 10.0.0.$1 numgen random mod 100 <= $(($3 - 1)) drop"
+    filter "$2" "ip saddr 10.0.0.$1 numgen random mod 100 <= $(($3 - 1)) drop"
 }
 
 # lose_nothing HOST: all packets to it arrive again.

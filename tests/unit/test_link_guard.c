@@ -10,7 +10,7 @@
 
 #include "engine/base/alloc.h"
 
-enum { BEGIN_MS = 5000 };
+enum { BEGIN_MS = 5000, CHANNEL = 7 };
 
 struct line {
     struct ph_link_guard guard;
@@ -59,7 +59,7 @@ static void send_too_much(const struct line *line)
 static void trust_ends_without_frames(void **state)
 {
     struct line *line = *state;
-    ph_link_guard_trust(&line->guard, line->accepted, BEGIN_MS);
+    ph_link_guard_trust(&line->guard, line->accepted, CHANNEL, BEGIN_MS);
     send_too_much(line);
     assert_int_equal(ph_link_guard_look(&line->guard, BEGIN_MS), PH_GUARD_TRUST_MS);
     assert_int_equal(line->guard.cut, 0);
@@ -71,7 +71,7 @@ static void trust_ends_without_frames(void **state)
 static void new_connection_is_not_trusted(void **state)
 {
     struct line *line = *state;
-    ph_link_guard_trust(&line->guard, line->accepted, BEGIN_MS);
+    ph_link_guard_trust(&line->guard, line->accepted, CHANNEL, BEGIN_MS);
     ph_link_guard_look(&line->guard, BEGIN_MS);
     ph_link_guard_accepted(&line->guard, line->accepted);
     send_too_much(line);
@@ -83,7 +83,7 @@ static void new_connection_is_not_trusted(void **state)
 static void session_keeps_its_descriptor(void **state)
 {
     struct line *line = *state;
-    ph_link_guard_trust(&line->guard, line->accepted, BEGIN_MS);
+    ph_link_guard_trust(&line->guard, line->accepted, CHANNEL, BEGIN_MS);
     ph_link_guard_look(&line->guard, BEGIN_MS + 2 * PH_GUARD_TRUST_MS);
     ph_link_guard_cut_last(&line->guard);
     assert_int_equal(line->guard.cut, 0);
@@ -92,12 +92,28 @@ static void session_keeps_its_descriptor(void **state)
     assert_int_equal(line->guard.cut, 1);
 }
 
+/* A connection that a peer has given up must not hide the end of its next one. */
+static void peer_is_heard_on_its_last_connection(void **state)
+{
+    struct line *line = *state;
+    int next = line->caller;
+    assert_false(ph_link_guard_hears(&line->guard, CHANNEL));
+    ph_link_guard_trust(&line->guard, line->accepted, CHANNEL, BEGIN_MS);
+    ph_link_guard_accepted(&line->guard, next);
+    ph_link_guard_trust(&line->guard, next, CHANNEL, BEGIN_MS);
+    assert_true(ph_link_guard_hears(&line->guard, CHANNEL));
+    assert_false(ph_link_guard_hears(&line->guard, CHANNEL + 1));
+    ph_link_guard_closed(&line->guard, next);
+    assert_false(ph_link_guard_hears(&line->guard, CHANNEL));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(trust_ends_without_frames, set_up, tear_down),
         cmocka_unit_test_setup_teardown(new_connection_is_not_trusted, set_up, tear_down),
         cmocka_unit_test_setup_teardown(session_keeps_its_descriptor, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(peer_is_heard_on_its_last_connection, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
