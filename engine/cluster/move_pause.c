@@ -4,6 +4,7 @@
 #include "engine/cluster/fit.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/move.h"
+#include "engine/cluster/replicas.h"
 
 /* How much it costs if a child stays on this node. */
 enum urgency { URGENCY_NONE = 1, URGENCY_OVERDUE, URGENCY_LEAVING, URGENCY_ENDING };
@@ -16,6 +17,14 @@ static enum urgency urgency_of(const struct ph_hub *hub)
     return self->info.overdue ? URGENCY_OVERDUE : URGENCY_NONE;
 }
 
+/* Another child of its group has left or ended since the move began. Without replicas the move
+ * itself cannot have caused that. */
+static bool is_spread_here(const struct ph_hub *hub, const struct ph_transfer *move)
+{
+    return !move->idle && !ph_replicas_matter(hub, move->entry) &&
+           ph_entry_spread_to(move->entry) == hub->cluster->members[0]->info.name_hash;
+}
+
 /* Where strategies choose the owner, the move itself may change it: a replica that becomes the
  * standby instance counts no more. The target takes such a child all the same. */
 bool ph_move_is_misdirected(const struct ph_hub *hub, const struct ph_transfer *move)
@@ -25,6 +34,7 @@ bool ph_move_is_misdirected(const struct ph_hub *hub, const struct ph_transfer *
     if (move->left || owner == move->member)
         return false;
     return !ph_members_may_differ(ph_members_rcu(hub), move->entry) ||
+           (owner == 0 && is_spread_here(hub, move)) ||
            !ph_member_may_own(cluster->members[move->member]) ||
            (owner != PH_NO_MEMBER &&
             ph_pin_is_to(ph_entry_pin(move->entry), cluster->members[owner]->info.name_hash));

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "engine/cluster/move.h"
+#include "tests/lib/fakecluster_many.h"
 
 enum { SOON_MS = 1500 /* less than any pause */ };
 
@@ -190,6 +191,31 @@ static void slow_save_after_a_late_standby_is_not_killed(void **state)
     assert_slow_save_is_taken("migration=hot hot.child_timeout=1s", "shutdown=20s");
 }
 
+/* A stop makes room on the source while the target prepares, so the spread child is not paused. */
+static void move_of_a_spread_child_is_called_off_when_it_may_stay(void **state)
+{
+    (void)state;
+    for (unsigned hot = 0; hot < 2; hot++) {
+        struct fake_cluster *c = fc_create_settled(2, hot ? "migration=hot" : "");
+        assert_int_equal(fc_wait(c, fc_drain(c, 0, "n2", true), SOON_MS), 0);
+        fc_start_many(c, 2, "spread=node args=program");
+        c->pipes[1][0].stream_ms = 200;
+        fc_drain(c, 0, "n2", false);
+        const struct ph_move_desk *moves = &fc_hub(c, 0)->hub.cluster->moves;
+        for (unsigned ms = 0; ms < SOON_MS && !moves->first; ms++)
+            fc_run(c, 1);
+        assert_non_null(moves->first);
+        bool first_goes = strcmp(moves->first->entry->id, "c-1") == 0;
+        fake_stop(fc_hub(c, 0), first_goes ? "c-2" : "c-1");
+        fc_run(c, SOON_MS);
+        fc_settle(c);
+        assert_string_equal(fc_state(c, first_goes ? "c-1" : "c-2"), "born n1");
+        assert_int_equal(aborts(c), 1);
+        fc_assert_at_rest(c);
+        fc_destroy(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -197,6 +223,7 @@ int main(void)
         cmocka_unit_test(pauses_begin_anew_when_the_node_ends),
         cmocka_unit_test(refusal_holds_for_no_other_target),
         cmocka_unit_test(prepared_move_is_called_off_for_another_target),
+        cmocka_unit_test(move_of_a_spread_child_is_called_off_when_it_may_stay),
         cmocka_unit_test(move_to_a_replica_is_not_called_off),
         cmocka_unit_test(urgent_move_is_cold_after_a_late_standby),
         cmocka_unit_test(slow_save_after_a_late_standby_is_not_killed),
