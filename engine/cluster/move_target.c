@@ -514,6 +514,8 @@ static void stand_down_or_keep(struct ph_hub *hub, struct ph_entry *entry)
  *   arrived, and gone since            PH_EGONE: its messages may have been handled
  *   never arrived, another one runs    PH_EEXISTS: the states are merged
  *   never arrived                      PH_ECANCELED: the source continues
+ *
+ * The standby instance of another move does not run, and can take no state.
  */
 static void cancel(struct ph_hub *hub, struct ph_member *member, struct offer *offer,
                    struct ph_entry *entry)
@@ -521,14 +523,15 @@ static void cancel(struct ph_hub *hub, struct ph_member *member, struct offer *o
     struct ph_child *child = entry ? ph_entry_child(entry) : NULL;
     bool younger =
         child && atomic_load_explicit(&child->epoch, memory_order_relaxed) > offer->epoch;
+    bool rival = younger && !ph_move_is_standby(entry);
     if (is_ours(entry, member, offer))
         stand_down_or_keep(hub, entry);
     else if (ph_move_has_come(hub, entry, member->slot, offer->about.number, offer->epoch))
         ph_move_answer(member, offer->about, younger ? 0 : PH_EGONE,
                        younger ? "" : "it came there, and is gone");
     else
-        ph_move_answer(member, offer->about, younger ? PH_EEXISTS : PH_ECANCELED,
-                       younger ? "another one runs there" : "it never came there");
+        ph_move_answer(member, offer->about, rival ? PH_EEXISTS : PH_ECANCELED,
+                       rival ? "another one runs there" : "it never came there");
 }
 
 /* One function for each request. */

@@ -466,12 +466,40 @@ static void forgotten_standby_gives_way_to_a_newer_instance(void **state)
     fc_destroy(c);
 }
 
+/* The standby instance of an earlier move is still ending when the source asks for its child back:
+ * that is no instance to give way to. */
+static void child_does_not_give_way_to_a_standby_instance(void **state)
+{
+    char id[16];
+    (void)state;
+    struct fake_cluster *c = create("migration=hot hot.child_timeout=1s migrate.timeout=1s", id);
+    c->nodes[TARGET]->slow = c->nodes[TARGET]->lingers = true;
+    fc_pin(c, SOURCE, id, "n3");
+    fc_run(c, 1100);
+    c->pipes[TARGET][SOURCE].stream_ms = 1200;
+    fc_pin_mode(c, SOURCE, id, "n3", PH_MOVE_COLD);
+    for (unsigned ms = 0; ms < 2 * PH_MOVE_RETRY_MS && !move_of(c, id); ms++)
+        fc_run(c, 1);
+    c->drop[PH_FRAME_MOVE_REPLIES] = 1; /* the refusal of the state */
+    fc_run(c, 3000);
+    assert_int_equal(fake_count_records(fc_hub(c, SOURCE), "merge_aborted"), 0);
+    assert_string_equal(fake_last(fc_hub(c, SOURCE), "move_aborted", id)->text,
+                        "to n3: it never came there");
+    c->pipes[TARGET][SOURCE].stream_ms = 0;
+    c->nodes[TARGET]->slow = c->nodes[TARGET]->lingers = false;
+    fc_exit(c, TARGET, id, 0);
+    fc_settle(c);
+    assert_string_equal(fc_state(c, id), "born n1 n1 n3");
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(child_that_is_called_back_has_read_nothing),
         cmocka_unit_test(child_comes_back_from_a_start_that_hangs),
         cmocka_unit_test(forgotten_standby_gives_way_to_a_newer_instance),
+        cmocka_unit_test(child_does_not_give_way_to_a_standby_instance),
         cmocka_unit_test(stall_makes_no_save_late),
         cmocka_unit_test(stall_makes_no_arrival_late),
         cmocka_unit_test(late_answer_is_asked_for_once_a_heartbeat),
