@@ -466,6 +466,17 @@ static bool is_last_holder(const struct sim *sim, const struct sim_hub *hub, uns
     return false;
 }
 
+/* A start that still waits there would make a title, of which that node is the only holder. */
+static bool will_make_title(const struct sim *sim, const struct sim_hub *hub)
+{
+    if (!hub || !hub->hub.cluster->titles.apply || hub->hub.cluster->titles.held)
+        return false;
+    for (const struct sim_request *at = sim->pending; at; at = at->next)
+        if (at->hub == hub && at->verb == PH_EVENT_START)
+            return true;
+    return false;
+}
+
 /* Has the hub lost this node before it could join it? It would wait for `quorum reset`, too. */
 static bool is_awaited(const struct sim *sim, const struct sim_hub *hub, unsigned node)
 {
@@ -487,7 +498,7 @@ static bool is_needed(const struct sim *sim, unsigned node)
 {
     if (!sim->config.majority)
         return false;
-    if (is_half_without(sim, node) || is_forming(sim))
+    if (is_half_without(sim, node) || is_forming(sim) || will_make_title(sim, sim->nodes[node].hub))
         return true;
     for (unsigned i = 0; i < sim->config.nodes; i++) {
         const struct sim_hub *hub = sim->nodes[i].hub;
