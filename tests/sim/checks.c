@@ -267,6 +267,7 @@ static void note_written(struct sim_hub *hub, const struct ph_entry *entry, unsi
         .id = id,
         .node = hub->node->index,
         .life = hub->generation,
+        .written_us = hub->node->sim->now_us,
         .stopped = !ph_entry_spec_rcu(entry),
         .by_exit = hub->handles_exit,
     };

@@ -159,6 +159,21 @@ void sim_check_refused(const struct sim_request *request, int code, const char *
 
 /* ---- Ends ------------------------------------------------------------------------------------ */
 
+/* It was taken over from a node where it had ended by itself, and a clog held that news up. */
+static bool had_ended_elsewhere(const struct sim_instance *instance, const struct ph_entry *entry)
+{
+    const struct sim_oracle *oracle = instance->node->sim->oracle;
+    if (oracle->seen[instance->node->index].clogged_us <= instance->started_us)
+        return false;
+    for (size_t i = 0; i < oracle->written_count; i++) {
+        const struct sim_written *at = &oracle->written[i];
+        if (at->id == instance->id && ph_version_compare(at->version, ph_entry_version(entry)) == 0)
+            return at->stopped && at->by_exit && at->node != instance->node->index &&
+                   at->written_us < instance->started_us;
+    }
+    return false;
+}
+
 /* Its hub ends it, and not for a move. */
 void sim_check_ended(const struct sim_instance *instance)
 {
@@ -170,7 +185,7 @@ void sim_check_ended(const struct sim_instance *instance)
     excused |= sim_has(&sim->config, SIM_BUSY) && entry && ph_entry_child(entry) &&
                (!ph_entry_child(entry)->announced || ph_super_is_promoted(ph_entry_child(entry)));
     if (!sim_is_quiet(sim) || !instance->up || instance->stopping || instance->standby || excused ||
-        !entry || sim_was_asked(sim, instance->id))
+        !entry || sim_was_asked(sim, instance->id) || had_ended_elsewhere(instance, entry))
         return;
     BROKEN(sim, SIM_GOES_ON, "%s stops c%u, which is healthy, and nobody has asked for that",
            instance->node->name, instance->id);

@@ -35,7 +35,7 @@ struct sim_log {
 struct sim_written {
     struct ph_version version;
     unsigned id, node;
-    uint64_t life;
+    uint64_t life, written_us;
     bool stopped;
     bool by_exit; /* the end of an instance wrote it, not a request */
 };
