@@ -2,12 +2,14 @@
 
 #include <string.h>
 
+#include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/op.h"
 #include "engine/cluster/replicas.h"
 #include "engine/spec/spec_keys.h"
 #include "engine/spec/specs.h"
+#include "ipc/command/changes.h"
 #include "ipc/command/command_result.h"
 #include "ipc/command/configuration.h"
 #include "ipc/command/inquiry.h"
@@ -296,6 +298,20 @@ static int start(struct ph_session *session, const struct ph_args *args, struct 
     return rc;
 }
 
+/* A line with if_exists= is not compared: it runs each time, as other commands do. Its row leaves
+ * out the spec, which may have secrets. */
+static void see_command(struct ph_session *session, const struct ph_args *args)
+{
+    struct ph_statement shown = {.words = ph_alloc((args->word_count + 2) * sizeof *shown.words)};
+    shown.words[shown.count++] = args->statement->words[0];
+    for (size_t i = 0; i < args->word_count; i++)
+        shown.words[shown.count++] = *args->words[i];
+    shown.words[shown.count++] = *ph_args_value(args, "if_exists");
+    ph_changes_add_command(ph_configuration_changes(session->place.lines),
+                           session->hub ? ph_hub_name(session->hub) : session->coming, &shown);
+    ph_free(shown.words);
+}
+
 int ph_command_start(struct ph_session *session, const struct ph_args *args)
 {
     struct ph_ids ids = {0};
@@ -310,6 +326,8 @@ int ph_command_start(struct ph_session *session, const struct ph_args *args)
     if (rc == 0 && by_difference && ph_args_value(args, "request"))
         rc = ph_session_error(session, ph_args_value(args, "request"), PH_EUSAGE,
                               "a line of a configuration is no request: leave out request=");
+    if (rc == 0 && looks && session->place.again && !by_difference)
+        see_command(session, args);
     if (rc == 0)
         rc = by_difference || looks ? configure(session, args, &ids, by_difference)
                                     : start(session, args, &ids);

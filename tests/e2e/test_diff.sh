@@ -120,3 +120,16 @@ expect_code 0 on n6 'stop a'
 printf '%s\n' 'start a module=echo' 'start w-1 module=echo' 'stop b w-1' 'start b -- sleep 1000' 'start w-1 module=kv' >six
 expect 0 grep -c refused <(changes n6 diff)
 expect_code 0 on n6 reload
+
+# A line with if_exists= runs each time and has a row for that, without its spec. Its child outlives it.
+echo 'start a w-[1..2] if_exists=replace env.KEY=secret -- sleep 1000' >seven
+node n7 -c seven
+before=$(pid_of n7 a)
+sed -i s/1000/2000/ seven
+expect $'runs\tstart a w-[1..2] if_exists=replace\t' changes n7 diff
+expect "$before" pid_of n7 a
+expect $'runs\tstart a w-[1..2] if_exists=replace\t' changes n7 reload
+[ "$(pid_of n7 a)" != "$before" ] || fail "the line has not replaced a"
+: >seven
+expect '' changes n7 reload
+expect_code 0 on n7 'assert running = 3'
