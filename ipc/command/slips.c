@@ -61,6 +61,52 @@ static void warn_of_times(struct ph_session *session, const struct ph_args *args
     }
 }
 
+/* Keys of a spec that look as if they could add up. `joins`: commas make a list of their values. */
+static const struct {
+    const char *name;
+    bool joins;
+} list_keys[] = {
+    {"after", true},   {"on", true},        {"not_on", true},  {"tags", true},
+    {"exit_ok", true}, {"env_file", false}, {"listen", false}, {"check", false},
+};
+
+/* The last word that sets the key, if an earlier one gives it another value. */
+static const struct ph_word *find_repeat(const struct ph_statement *statement, const char *key)
+{
+    const struct ph_word *last = NULL;
+    size_t length = strlen(key);
+    bool differ = false;
+    for (size_t i = 1; i < statement->argv; i++) {
+        const struct ph_word *word = &statement->words[i];
+        if (strncmp(word->text, key, length) != 0 || ph_word_key(word) != length)
+            continue;
+        differ |= last && strcmp(last->text, word->text) != 0;
+        last = word;
+    }
+    return differ ? last : NULL;
+}
+
+static void warn_of_repeats(struct ph_session *session, const struct ph_statement *statement)
+{
+    for (size_t i = 0; i < PH_COUNT_OF(list_keys); i++) {
+        const char *key = list_keys[i].name;
+        const struct ph_word *last = find_repeat(statement, key);
+        if (last)
+            ph_session_note(session,
+                            "%s:%u:%u: warning: %s= is given more than once, and only the last "
+                            "counts; %s%s%s",
+                            session->script, (unsigned)last->line, (unsigned)last->column, key,
+                            list_keys[i].joins ? "for all of them write " : "a child has one ", key,
+                            list_keys[i].joins ? "=A,B" : "=");
+    }
+}
+
+/* A configuration has two passes. The first one is silent at the start, and all that `diff` has. */
+static bool is_pass_that_warns(const struct ph_session_place *place)
+{
+    return !place->configuration || place->looks == place->again;
+}
+
 /* Warns if the condition compares that field of a child with none of these words. */
 static void warn_of_word(struct ph_session *session, const struct ph_expr *expr, const char *field,
                          const char *const *words, size_t count)
@@ -116,6 +162,8 @@ void ph_slips_warn(struct ph_session *session, const struct ph_args *args)
 {
     const struct ph_resolver *resolver = ph_command_resolver(args->command);
     warn_of_times(session, args);
+    if (args->spec && is_pass_that_warns(&session->place))
+        warn_of_repeats(session, args->statement);
     if (!args->expr || session->served || (resolver != &ph_child_resolver && !resolver->children))
         return;
     warn_of_words(session, args->expr);

@@ -109,3 +109,12 @@ for command in diff reload; do
 done
 echo 'use default' >"$DIR/use.conf"
 expect '' eval 'on use diff 2>&1 | grep warning'
+
+# A repeated key gets one warning from the start, from `diff` and from `reload`, although they read the file twice.
+echo 'start a module=echo tags=x tags=y' >"$DIR/repeat.conf"
+node repeat -c "$DIR/repeat.conf"
+expect 1 grep -c 'tags= is given more than once' "$DIR/repeat.log"
+sed -i s/=y/=z/ "$DIR/repeat.conf"
+for command in diff reload; do
+    expect 1 grep -c 'tags= is given more than once' <(on repeat $command 2>&1)
+done

@@ -154,3 +154,15 @@ has 'for=5 is 5 milliseconds' "$DIR/err"
 expect_code 0 "$PROCHUB" -e 'start a module=echo shutdown=30ms backoff=5 max_seconds=100' -e 'stop a timeout=0 wait=off' \
     -e 'start b module=echo' -e 'call b timeout=5 is text' -e 'sleep 5'
 [ ! -s "$DIR/err" ] || fail "a warning that nobody needs: $(cat "$DIR/err")"
+
+# Of a repeated key the last value counts. One that looks like a list gets a warning, once for a whole range.
+expect_code 0 "$PROCHUB" -e 'start w-[1..3] each=yes module=echo tags=x tags=y' -e 'count tag:y'
+has '^3$' "$DIR/out"
+cp "$DIR/err" "$DIR/repeats"
+expect '-e1:1:44: warning: tags= is given more than once, and only the last counts; for all of them write tags=A,B' \
+    cat "$DIR/repeats"
+: >"$DIR/empty.env"
+expect_code 0 "$PROCHUB" -e "start a env_file=$DIR/nowhere env_file=$DIR/empty.env -- sleep 1000"
+has 'warning: env_file= is given more than once.*a child has one env_file=$' "$DIR/err"
+expect_code 0 "$PROCHUB" -e 'start a tags=x tags=x env.A=1 env.A=2 backoff=1s backoff=2s -- sh -c "sleep 1000" tags=y'
+[ ! -s "$DIR/err" ] || fail "a warning that nobody needs: $(cat "$DIR/err")"
