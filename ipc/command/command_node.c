@@ -15,6 +15,7 @@
 #include "engine/cluster/members.h"
 #include "engine/node/host.h"
 #include "engine/node/node.h"
+#include "ipc/command/changes.h"
 #include "ipc/command/settings.h"
 #include "ipc/link/discovery.h"
 #include "ipc/link/links.h"
@@ -424,26 +425,56 @@ int ph_command_config(struct ph_session *session, const struct ph_args *args)
     return ph_rows_finish(rows);
 }
 
+static bool is_sourced(const struct ph_session *session)
+{
+    return strcmp(session->script, session->place.main_file) != 0;
+}
+
+/* Would a restart of the node not take this setting of its configuration either? */
+static bool is_passed_over(const struct ph_session *session, const char *key, const char *value,
+                           struct ph_error *why)
+{
+    return session->place.configuration &&
+           ph_settings_pass_over(
+               is_sourced(session) ? NULL : ph_configuration_settings(session->place.lines), key,
+               value, why);
+}
+
 /* Checks a setting of a `node` line. The node already runs with its settings when the configuration
  * runs, so the line only has to agree with them. */
-static int check_setting(struct ph_session *session, const char *key, const char *value)
+static int check_setting(const struct ph_session *session, const char *key, const char *value,
+                         struct ph_error *error)
 {
     static const struct ph_settings none = {0};
     const struct ph_settings *settings = session->place.settings;
     const char *have = NULL;
     bool differ = false;
-    struct ph_error error = {0};
-    int rc = ph_settings_differ(settings ? settings : &none, key, value, &differ, &have, &error);
+    int rc = ph_settings_differ(settings ? settings : &none, key, value, &differ, &have, error);
     if (rc < 0)
-        return ph_session_error(session, NULL, rc, "%s", error.text);
+        return rc;
     if (strcmp(key, "name") == 0 && strcmp(value, ph_node_name(session->node)) == 0)
         return 0;
     if (!differ)
         return 0;
-    return ph_session_error(session, NULL, PH_EREFUSED,
-                            "%s is set when the node starts: it is %s, restart the node to "
-                            "change it",
-                            key, have ? have : "not set");
+    if (is_passed_over(session, key, value, error))
+        return PH_EREFUSED;
+    return ph_error_set(error, PH_EREFUSED,
+                        "%s is set when the node starts: it is %s, restart the node to change it",
+                        key, have ? have : "not set");
+}
+
+/* The first pass. It warns of a setting without effect, unless a second pass will refuse it. */
+static void see_setting(struct ph_session *session, const char *key, const char *value)
+{
+    const struct ph_word *first = &session->statement->words[0];
+    struct ph_error why = {0}, refusal = {0};
+    if (!is_sourced(session))
+        ph_configuration_see_setting(session->place.lines, key, value);
+    if (is_passed_over(session, key, value, &why) &&
+        (ph_configuration_changes(session->place.lines)->explains ||
+         check_setting(session, key, value, &refusal) == 0))
+        ph_session_note(session, "%s:%u:%u: warning: %s", session->script, (unsigned)first->line,
+                        (unsigned)first->column, why.text);
 }
 
 int ph_command_node(struct ph_session *session, const struct ph_args *args)
@@ -455,13 +486,14 @@ int ph_command_node(struct ph_session *session, const struct ph_args *args)
         if (!value)
             continue;
         *value++ = '\0';
+        struct ph_error error = {0};
         int rc = 0;
         if (session->place.looks)
-            ph_configuration_see_setting(session->place.lines, pair, value);
+            see_setting(session, pair, value);
         else
-            rc = check_setting(session, pair, value);
+            rc = check_setting(session, pair, value, &error);
         if (rc < 0)
-            return rc;
+            return ph_session_error(session, NULL, rc, "%s", error.text);
     }
     return 0;
 }

@@ -382,6 +382,11 @@ void ph_configuration_see_setting(struct ph_configuration *configuration, const 
     (void)!ph_settings_set(&configuration->settings, key, value, "config", &ignored);
 }
 
+const struct ph_settings *ph_configuration_settings(const struct ph_configuration *configuration)
+{
+    return &configuration->settings;
+}
+
 /* Adds the changes of the children that had the same spec in the last run. */
 static int compare_group(struct ph_configuration *configuration, struct ph_session *session,
                          struct ph_ids *ids, struct ph_spec *line, uint64_t applied)

@@ -86,6 +86,7 @@ static int look(struct ph_configure *configure, const struct ph_script *script,
     struct pass pass;
     configure->place.configuration = configure->place.looks = configure->sink.looks = true;
     configure->place.again = !hubs;
+    configure->place.main_file = ph_script_name(script);
     configure->sink.quiet = hubs != NULL;
     ph_configuration_begin(configure->place.lines, !hubs);
     int code = begin_pass(configure, &pass), fatal = code;

@@ -58,6 +58,7 @@ struct ph_session_place {
      * folder. */
     int (*ask)(struct ph_remote *, const struct ph_remote_question *);
     struct ph_configuration *lines; /* what the node's configuration names; NULL: it has none */
+    const char *main_file;          /* name of its script, which sources the others */
     bool configuration;             /* the statements are the node's configuration */
     bool looks;                     /* its first pass (configuration.h) */
     bool again;                     /* the configuration has run before */

@@ -383,6 +383,27 @@ int ph_settings_differ(const struct ph_settings *settings, const char *name, con
     return rc;
 }
 
+bool ph_settings_pass_over(const struct ph_settings *file, const char *key, const char *value,
+                           struct ph_error *why)
+{
+    const char *first = NULL;
+    bool differ = false;
+    if (!file) {
+        ph_error_set(
+            why, PH_EREFUSED,
+            "%.80s has no effect in a file that is sourced: move it to a `node` line of the "
+            "main file, where it counts from the next start on",
+            key);
+        return true;
+    }
+    if (ph_settings_differ(file, key, value, &differ, &first, why) < 0 || !differ || !first)
+        return false;
+    ph_error_set(why, PH_EREFUSED,
+                 "%s is given twice, and the first value counts, %.80s: remove one of the two", key,
+                 first);
+    return true;
+}
+
 bool ph_settings_are_edited(const struct ph_settings *settings, const struct ph_settings *file,
                             enum ph_setting_key key)
 {

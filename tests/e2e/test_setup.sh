@@ -34,3 +34,30 @@ expect_code 0 "$PROCHUB" --name two --state "$DIR/state" -e 'hub create x' -e 'u
 printf '%s\n' 'hub create x bad=1' 'hub create y' >"$FILE"
 node two -c "$FILE" --state "$DIR/state"
 has 'hub x does not run here: mend its `hub create`' "$DIR/two.log"
+
+# A setting in a sourced file, or a second value, is one that no restart applies: all say so, and none advises one.
+echo 'node label=ssd' >"$DIR/part"
+printf '%s\n' 'node weight=2 workers=1 workers=1' 'node weight=5' 'source part' >"$FILE"
+says_why()
+{
+    cp "$1" "$DIR/said"
+    expect 1 grep -c 'conf:2:.* weight is given twice, and the first value counts, 2: remove one' "$DIR/said"
+    expect 1 grep -c 'part:1:.* label has no effect in a file that is sourced: move it' "$DIR/said"
+    expect 0 grep -c 'restart\|workers' "$DIR/said"
+}
+expect_code 0 "$PROCHUB" node -c "$FILE" --check
+says_why "$DIR/err"
+node unused -c "$FILE"
+says_why "$DIR/unused.log"
+expect_code 0 on unused diff
+[ ! -s "$DIR/out" ] || fail "a row for what never changes: $(cat "$DIR/out")"
+says_why "$DIR/err"
+expect_code 1 on unused reload
+says_why "$DIR/err"
+
+# A setting that is moved to a sourced file is lost at the next start, and `reload` says that.
+printf '%s\n' 'node workers=1' 'source part' >"$FILE"
+echo 'node weight=2' >"$DIR/part"
+expect_code 0 on unused reload
+has '^node.weight=[[:space:]]' "$DIR/out"
+has 'part:1:1: warning: weight has no effect' "$DIR/err"

@@ -201,6 +201,8 @@ static int read_setup(struct ph_program *program)
                            &program->config_creates_hubs, &error);
     if (rc == 0)
         rc = check_hubs(program, &included, &error);
+    if (rc == 0 && program->options->check)
+        ph_setup_warn(program->config);
     const char *file = included.length ? included.data : ph_script_name(program->config);
     if (rc < 0)
         ph_say_error(&program->output.sink, program->run.form,

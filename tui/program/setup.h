@@ -15,6 +15,10 @@
 PH_MUST_CHECK int ph_setup_read(const struct ph_script *, struct ph_settings *, bool *creates_hubs,
                                 struct ph_script_error *);
 
+/* For --check, after ph_setup_read: warns on standard error of the settings that no start takes,
+ * also in the files that the script sources. */
+void ph_setup_warn(const struct ph_script *);
+
 /* Checks the options of the script's `hub create` lines, and returns the first error. */
 PH_MUST_CHECK int ph_setup_check_hubs(const struct ph_script *, struct ph_script_error *);
 /* The same, but there is no error if one of these lines may succeed, or a `source` may have one. */
