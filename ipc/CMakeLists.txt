@@ -62,6 +62,7 @@ add_library(ph_ipc STATIC
   command/gather.c
   command/gone.c
   command/handlers.c
+  command/hub_lines.c
   command/inquiry.c
   command/include.c
   command/instance_list.c

@@ -68,6 +68,8 @@ static int run_command(struct ph_session *session, const struct ph_args *args)
     struct ph_lasting_lines *lasting = lasting_lines(session, args);
     if (lasting && ph_lasting_lines_have(lasting, session->statement))
         return 0;
+    if (args->command->run == ph_command_hub_stop)
+        ph_hub_lines_forget(&session->hub_lines, args->words[0]->text);
     if (session->place.looks && args->command->flags & PH_COMMAND_ACTS) {
         ph_configuration_see_command(session->place.lines, session);
         return args->command->run == ph_command_hook_add ? ph_command_hook_add(session, args) : 0;

@@ -10,6 +10,7 @@
 #include "engine/base/op.h"
 #include "engine/node/host.h"
 #include "engine/node/node.h"
+#include "ipc/command/changes.h"
 #include "ipc/command/subject.h"
 
 enum { SET_TIMEOUT_MS = 30000 };
@@ -216,7 +217,7 @@ static void see_hub(struct ph_session *session, const struct ph_args *args, cons
     ph_hub_put(hub);
 }
 
-int ph_command_hub_create(struct ph_session *session, const struct ph_args *args)
+static int create_hub(struct ph_session *session, const struct ph_args *args)
 {
     const char *name = args->words[0]->text;
     if (session->place.looks) {
@@ -246,6 +247,44 @@ int ph_command_hub_create(struct ph_session *session, const struct ph_args *args
     if (session->place.configuration)
         ph_configuration_hub_came(session->place.lines, session);
     return say_hub(session, "hub_created", name, 1);
+}
+
+/* Handles a `hub create` of a configuration for a hub that an earlier line has: it sets nothing. */
+static int repeat_hub(struct ph_session *session, const struct ph_args *args,
+                      const struct ph_hub_options *asked, const struct ph_hub_options *first)
+{
+    static const char why[] = "an earlier line of the configuration creates it with other options, "
+                              "and holds; make one line of them, or write `hub set`";
+    const char *name = args->words[0]->text;
+    struct ph_hub *hub = ph_hub_get(session->node, name);
+    bool agrees = ph_hub_line_agrees(asked, first, hub);
+    char shown[sizeof "hub create " + PH_NAME_MAX];
+    ph_hub_put(hub);
+    if (agrees)
+        return session->place.looks ? 0 : say_hub(session, "hub_created", name, 0);
+    snprintf(shown, sizeof shown, "hub create %s", name);
+    if (!session->place.looks)
+        return ph_session_error(session, args->words[0], PH_EEXISTS, "%s: %s", shown, why);
+    ph_changes_add_refused(ph_configuration_changes(session->place.lines), session, name, shown,
+                           why);
+    return 0;
+}
+
+int ph_command_hub_create(struct ph_session *session, const struct ph_args *args)
+{
+    const char *name = args->words[0]->text;
+    const struct ph_hub_options *first = ph_hub_lines_find(&session->hub_lines, name);
+    struct ph_hub_options asked;
+    struct ph_error ignored = {0};
+    if (!session->place.again || ph_hub_options_parse(&asked, args->keys, args->key_count, NULL))
+        return create_hub(session, args);
+    if (first)
+        return repeat_hub(session, args, &asked, first);
+    int rc = create_hub(session, args);
+    /* A line that cannot create its hub leaves that to the next one, as at the start. */
+    if ((rc == 0 && !session->place.looks) || ph_hub_options_check(&asked, &ignored) == 0)
+        ph_hub_lines_put(&session->hub_lines, name, &asked);
+    return rc;
 }
 
 static int see_options(struct ph_session *session, const struct ph_args *args,

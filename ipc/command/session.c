@@ -35,6 +35,7 @@ void ph_session_fini(struct ph_session *session)
     if (session->hub)
         ph_hub_put(session->hub);
     ph_free(session->locks);
+    ph_hub_lines_fini(&session->hub_lines);
 }
 
 struct ph_links *ph_session_links(const struct ph_session *session)

@@ -7,6 +7,7 @@
 
 #include "engine/node/node.h"
 #include "ipc/command/command.h"
+#include "ipc/command/hub_lines.h"
 #include "ipc/output/row.h"
 #include "ipc/prochub.h"
 
@@ -92,6 +93,7 @@ struct ph_session {
     char coming[PH_NAME_MAX + 1];
     /* In the first pass: do the children of the statement have just its line, as it was applied? */
     enum { PH_SAME_UNKNOWN, PH_SAME_ALL, PH_SAME_NOT } same;
+    struct ph_hub_lines hub_lines; /* of this pass, if the configuration has run before */
     struct ph_own_lock {
         char hub[PH_NAME_MAX + 1], name[PH_NAME_MAX + 1];
         uint64_t taken_ms;

@@ -118,3 +118,31 @@ sed -i s/=y/=z/ "$DIR/repeat.conf"
 for command in diff reload; do
     expect 1 grep -c 'tags= is given more than once' <(on repeat $command 2>&1)
 done
+
+# Of two lines for one hub the first counts, at the start and at each reload: no option changes in between.
+partition() { on twice "use ${1:-default}" config | grep -P '^[a-z]+\tpartition\t' | cut -f3; }
+printf '%s\n' 'hub create default partition=diverge' 'source drop-in' >"$DIR/twice.conf"
+echo 'hub create default partition=majority' >"$DIR/drop-in"
+node twice -c "$DIR/twice.conf" --listen 'tcp://127.0.0.1:*'
+expect $'refused\thub create default\tdefault\t' on twice diff
+has 'drop-in:1:1: warning: `reload` will refuse hub create default: an earlier line' "$DIR/err"
+for _ in 1 2; do
+    expect_code 1 on twice reload
+    has 'drop-in:1:12: refused: hub create default: an earlier line' "$DIR/err"
+    expect diverge partition
+done
+expect 0 grep -c 'new options' "$DIR/twice.log"
+
+# A second line that asks for nothing else is accepted, and an edit of the first one is applied.
+sed -i s/diverge/majority/ "$DIR/twice.conf"
+echo 'hub create default' >>"$DIR/drop-in"
+expect $'option\tpartition=majority\tdefault\t' on twice reload
+expect_code 0 on twice reload
+expect majority partition
+
+# A line that cannot create its hub is not the first, nor is one whose hub the file has stopped.
+printf '%s\n' 'try hub create x partition=static' 'hub create x' 'hub stop x' 'hub create x partition=majority' \
+    >"$DIR/drop-in"
+expect 0 grep -c refused <(on twice diff)
+expect_code 0 on twice reload
+expect majority partition x
