@@ -365,6 +365,18 @@ int ph_settings_set(struct ph_settings *settings, const char *name, const char *
     return rc;
 }
 
+void ph_settings_unset(struct ph_settings *settings, enum ph_setting_key key)
+{
+    ph_free(settings->list[key].value);
+    settings->list[key] = (struct ph_setting){0};
+}
+
+bool ph_setting_adds_up(const char *name)
+{
+    enum ph_setting_key key;
+    return find(name, &key) && is_list(key);
+}
+
 int ph_settings_differ(const struct ph_settings *settings, const char *name, const char *value,
                        bool *differ, const char **have, struct ph_error *error)
 {

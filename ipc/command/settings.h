@@ -66,6 +66,10 @@ const char *ph_setting_unit(enum ph_setting_key);
 PH_MUST_CHECK int ph_settings_set(struct ph_settings *, const char *key, const char *value,
                                   const char *source, struct ph_error *);
 
+void ph_settings_unset(struct ph_settings *, enum ph_setting_key);
+/* Do the values of the key add up? */
+bool ph_setting_adds_up(const char *key);
+
 /* Checks that the settings fit together, after all sources were read. PH_EUSAGE says what is
  * missing. */
 PH_MUST_CHECK int ph_settings_check(const struct ph_settings *, struct ph_error *);

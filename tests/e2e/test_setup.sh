@@ -61,3 +61,24 @@ echo 'node weight=2' >"$DIR/part"
 expect_code 0 on unused reload
 has '^node.weight=[[:space:]]' "$DIR/out"
 has 'part:1:1: warning: weight has no effect' "$DIR/err"
+
+# Of two configurations the last runs, and `config` shows it. A warning says which value of an option counts.
+echo 'start a module=echo' >"$DIR/a.conf"
+echo 'start b module=echo' >"$DIR/b.conf"
+node both -c "$DIR/a.conf" -c "$DIR/b.conf" --name other --log-format json
+expect_code 0 on both 'wait child b state = running' 'assert children = 1' config
+has "^node.config.$DIR/b.conf" "$DIR/out"
+has '^\{.*"warning".*--config is given more than once, and the last value counts: .*/b.conf"' "$DIR/both.log"
+has '^\{.*--name is given more than once, and the first value counts: both"' "$DIR/both.log"
+expect 0 "$PROCHUB" -o json -o tsv -e count
+has '^prochub: warning: --output is given more than once, and the last value counts: tsv$' "$DIR/err"
+expect_code 0 "$PROCHUB" --name x --name x --label a --label b --hub a --hub b -k -k -e count -e hubs
+[ ! -s "$DIR/err" ] || fail "a warning that nobody needs: $(cat "$DIR/err")"
+
+# A mode behind an option is explained, and `node` stays a command there.
+expect_code 2 "$PROCHUB" -c "$DIR/a.conf" node
+has 'the mode comes first: write `prochub node OPTIONS`' "$DIR/err"
+expect_code 3 "$PROCHUB" -o json attach
+has 'the mode comes first: write `prochub attach OPTIONS`' "$DIR/err"
+expect_code 0 "$PROCHUB" --name both node
+has 'warning: this starts no node; the mode comes first' "$DIR/err"

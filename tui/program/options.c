@@ -12,11 +12,18 @@
 #include "ipc/prochub.h"
 #include "tui/program/verb.h"
 
+/* The values that an option was given. */
+struct given {
+    const char *first, *last;
+    bool differ;
+};
+
 struct reader {
     struct ph_options *options;
     char **argv;
     int argc, at;
     struct ph_verb verb; /* the command of `prochub VERB …` */
+    struct given *given; /* for each row of the table */
     struct ph_error *error;
 };
 
@@ -25,6 +32,7 @@ typedef int (*option_fn)(struct reader *, const char *value);
 static int set_config(struct reader *reader, const char *value)
 {
     reader->options->config = value;
+    ph_settings_unset(&reader->options->settings, PH_SETTING_CONFIG); /* the last file runs */
     return ph_settings_set(&reader->options->settings, "config", value, "option", reader->error);
 }
 
@@ -203,8 +211,17 @@ static int refuse_unknown(struct reader *reader, const char *name)
                         nearest.word ? "?" : "");
 }
 
+static void note_value(struct given *given, const char *value)
+{
+    given->first = given->first ? given->first : value;
+    given->last = value;
+    given->differ |= strcmp(given->first, value) != 0;
+}
+
 static int apply(struct reader *reader, size_t row, const char *value)
 {
+    if (value)
+        note_value(&reader->given[row], value);
     if (table[row].set)
         return table[row].set(reader, value);
     /* Shells replace the ~/ of `--state ~/x`, but not that of `--state=~/x`. */
@@ -281,9 +298,22 @@ static bool begins_verb(const struct reader *reader, const char *word)
            ph_verb_is(word);
 }
 
+#define MODE_COMES_FIRST "the mode comes first: write `prochub %s OPTIONS`"
+
+static bool is_mode(const char *word)
+{
+    const struct ph_usage *mode;
+    for (size_t i = 0; (mode = ph_options_mode_at(i)); i++)
+        if (*word && strcmp(mode->name, word) == 0)
+            return true;
+    return false;
+}
+
 static int refuse_verb(const struct reader *reader, const char *word)
 {
     const char *meant = ph_verb_nearest(word);
+    if (is_mode(word))
+        return ph_error_set(reader->error, PH_ENOTFOUND, MODE_COMES_FIRST, word);
     return ph_error_set(reader->error, PH_ENOTFOUND,
                         "%.60s: there is neither such a script nor such a command; %s%s%s", word,
                         meant ? "did you mean the command " : "see `prochub help`",
@@ -361,8 +391,37 @@ static int read_words(struct reader *reader)
     return 0;
 }
 
+/* Behind an option, `node` is the command of that name. Without settings that does nothing. */
+static bool has_late_mode(const struct ph_options *options)
+{
+    return options->verb && strcmp(options->verb, "node") == 0;
+}
+
+static bool is_repeatable(size_t row)
+{
+    return table[row].set == add_command || table[row].set == add_hub ||
+           ph_setting_adds_up(table[row].usage.name);
+}
+
+static void collect_warnings(const struct reader *reader)
+{
+    struct ph_text *warnings = &reader->options->warnings;
+    for (size_t row = 0; row < PH_COUNT_OF(table); row++) {
+        const struct given *given = &reader->given[row];
+        bool first = ph_options_is_setting(row);
+        if (given->differ && !is_repeatable(row))
+            ph_text_printf(warnings, "--%s is given more than once, and the %s value counts: %s%c",
+                           table[row].usage.name, first ? "first" : "last",
+                           first ? given->first : given->last, '\0');
+    }
+    if (has_late_mode(reader->options))
+        ph_text_printf(warnings, "this starts no node; " MODE_COMES_FIRST "%c", "node", '\0');
+}
+
 static int check(const struct ph_options *options, struct ph_error *error)
 {
+    if (options->config && has_late_mode(options))
+        return ph_error_set(error, PH_EUSAGE, MODE_COMES_FIRST, "node");
     if (options->mode == PH_MODE_ATTACH && options->config)
         return ph_error_set(error, PH_EUSAGE,
                             "-c sets a node up; run a script against it with attach FILE");
@@ -398,8 +457,9 @@ static void read_topic(struct reader *reader)
 
 int ph_options_read(struct ph_options *options, int argc, char **argv, struct ph_error *error)
 {
+    struct given given[PH_COUNT_OF(table)] = {0};
     struct reader reader = {
-        .options = options, .argv = argv, .argc = argc, .at = 1, .error = error};
+        .options = options, .argv = argv, .argc = argc, .at = 1, .given = given, .error = error};
     *options = (struct ph_options){
         .commands = ph_alloc((size_t)argc * sizeof *options->commands),
         .hubs = ph_alloc((size_t)argc * sizeof *options->hubs),
@@ -416,6 +476,7 @@ int ph_options_read(struct ph_options *options, int argc, char **argv, struct ph
     options->verb = reader.verb.line.data;
     if (options->verb)
         options->commands[options->command_count++] = options->verb;
+    collect_warnings(&reader);
     return rc < 0 ? rc : check(options, error);
 }
 
@@ -426,6 +487,7 @@ void ph_options_fini(struct ph_options *options)
     ph_free(options->hubs);
     ph_free(options->topic);
     ph_free(options->verb);
+    ph_text_fini(&options->warnings);
 }
 
 const struct ph_usage *ph_options_at(size_t index)

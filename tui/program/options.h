@@ -38,6 +38,7 @@ struct ph_options {
     enum ph_form form;
     bool form_given, keep_going, check, demo;
     struct ph_console_options console;
+    struct ph_text warnings; /* about the command line; each ends with a NUL */
 };
 
 /* PH_EUSAGE with a text that names the option; PH_EREFUSED for what only clusters have. Fini in any

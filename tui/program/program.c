@@ -242,6 +242,21 @@ static void open_log(struct ph_program *program)
         program->output.sink.note = note_error;
 }
 
+/* In the log of `prochub node`, since a program may read that. */
+static void warn_of_options(struct ph_program *program)
+{
+    const struct ph_text *all = &program->options->warnings;
+    for (size_t at = 0; at < all->length; at += strlen(all->data + at) + 1) {
+        struct ph_text shown = PH_TEXT_INIT;
+        ph_text_printable(&shown, all->data + at, strlen(all->data + at));
+        if (program->log)
+            ph_node_log_say(program->log, PH_LOG_WARNING, "%s", all->data + at);
+        else
+            fprintf(stderr, "prochub: warning: %s\n", shown.data);
+        ph_text_fini(&shown);
+    }
+}
+
 static int create_node(struct ph_program *program, struct ph_error *error)
 {
     const struct ph_settings *settings = &program->options->settings;
@@ -377,6 +392,8 @@ static int start_node(struct ph_program *program)
 {
     struct ph_error error = {0};
     open_log(program);
+    if (program->options->mode == PH_MODE_NODE)
+        warn_of_options(program);
     if (!ph_predecessor_await(program))
         return code_of(ph_program_signal(program));
     int rc = create_node(program, &error);
@@ -662,6 +679,8 @@ int ph_program_main(struct ph_options *options)
     init(&program, options);
     if (options->mode == PH_MODE_NODE && !options->check)
         open_log(&program);
+    else
+        warn_of_options(&program);
     ph_signals_start(&program.signals, on_signal, &program);
     int code = read_scripts(&program);
     if (code == 0 && options->mode != PH_MODE_ATTACH)
