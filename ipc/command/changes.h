@@ -8,8 +8,7 @@
  *   restart  it restarts with its new line
  *   gone     it stops, because the file no longer names it
  *   stays    the same, but the configuration of another node names it, or may name it
- *   refused  the line is not applied: it is a second one, also for a hub, or for another kind of
- * child
+ *   refused  the line is not applied: a second one, also for a hub, or for another kind of child
  *
  * or it is something else that the file says:
  *
