@@ -563,6 +563,7 @@ ph_test(unit discover ph_simwire ph_realnode)
 ph_test(unit links ph_simwire)
 ph_test(unit keys ph_ipc)
 ph_test(unit link_guard ph_ipc)
+ph_test(unit link_probe ph_ipc)
 ph_test(unit link_notes ph_ipc)
 ph_test(unit named_host ph_ipc)
 

@@ -2,14 +2,19 @@
  * has of them. */
 #include "ipc/link/link_guard.h"
 
+#include <fcntl.h>
 #include <linux/tcp.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include "engine/base/alloc.h"
 #include "engine/base/fds.h"
 #include "engine/spec/endpoint.h"
 #include "ipc/link/mesh.h"
+
+/* Of <netinet/tcp.h>, which cannot be included beside the header of the kernel. */
+enum { STATE_CLOSE_WAIT = 8 };
 
 void ph_link_guard_init(struct ph_link_guard *guard, uint16_t port)
 {
@@ -19,8 +24,18 @@ void ph_link_guard_init(struct ph_link_guard *guard, uint16_t port)
         guard->most = ph_fds_limit() / 2;
 }
 
+static void release(struct ph_guarded *connection)
+{
+    if (connection->copy >= 0)
+        close(connection->copy);
+    connection->copy = -1;
+    connection->channel = 0;
+}
+
 void ph_link_guard_fini(struct ph_link_guard *guard)
 {
+    for (size_t i = 0; i < guard->count; i++)
+        release(&guard->connections[i]);
     ph_free(guard->connections);
 }
 
@@ -95,16 +110,30 @@ void ph_link_guard_accepted(struct ph_link_guard *guard, int fd)
         guard->connections =
             ph_realloc(guard->connections, guard->room * sizeof *guard->connections);
     }
-    guard->connections[guard->count++] = (struct ph_guarded){.fd = fd, .from = from};
+    guard->connections[guard->count++] = (struct ph_guarded){.fd = fd, .copy = -1, .from = from};
     if (guard->look_at > guard->looked_ms + PH_GUARD_CALM_MS)
         guard->look_at = guard->looked_ms + PH_GUARD_CALM_MS;
 }
 
-void ph_link_guard_closed(struct ph_link_guard *guard, int fd)
+/* Zeros: not known. */
+static struct tcp_info info_of(int fd)
+{
+    struct tcp_info info = {0};
+    socklen_t size = sizeof info;
+    (void)getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size);
+    return info;
+}
+
+uint32_t ph_link_guard_closed(struct ph_link_guard *guard, int fd)
 {
     struct ph_guarded *connection = find(guard, fd);
-    if (connection)
-        *connection = guard->connections[--guard->count];
+    if (!connection)
+        return 0;
+    bool by_peer = connection->copy < 0 || info_of(connection->copy).tcpi_state == STATE_CLOSE_WAIT;
+    uint32_t channel = by_peer ? connection->channel : 0;
+    release(connection);
+    *connection = guard->connections[--guard->count];
+    return channel;
 }
 
 void ph_link_guard_cut_last(struct ph_link_guard *guard)
@@ -123,35 +152,31 @@ void ph_link_guard_brought(struct ph_link_guard *guard, int fd)
         connection->brought = true;
 }
 
-void ph_link_guard_trust(struct ph_link_guard *guard, int fd, uint32_t channel, uint64_t now_ms)
+static int copy_of(const struct ph_link_guard *guard, int fd)
+{
+    int copy = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+    if (copy < 0 || (ph_fds_fit(copy, PH_FDS_LINKS) && is_ours(guard, copy)))
+        return copy;
+    close(copy);
+    return -1;
+}
+
+bool ph_link_guard_trust(struct ph_link_guard *guard, int fd, uint32_t channel, uint64_t now_ms)
 {
     struct ph_guarded *connection = find(guard, fd);
     if (!connection)
-        return;
+        return false;
     connection->trusted_ms = now_ms + PH_GUARD_TRUST_MS;
     if (connection->channel == channel)
-        return;
-    /* A connection that the peer gave up during a partition still looks open here. */
+        return false;
+    /* The end of a connection that the peer has given up says nothing about the peer. */
     for (size_t i = 0; i < guard->count; i++)
         if (guard->connections[i].channel == channel)
-            guard->connections[i].channel = 0;
+            release(&guard->connections[i]);
     connection->channel = channel;
-}
-
-bool ph_link_guard_hears(const struct ph_link_guard *guard, uint32_t channel)
-{
-    for (size_t i = 0; i < guard->count; i++)
-        if (guard->connections[i].channel == channel)
-            return true;
-    return false;
-}
-
-/* Bytes that the kernel has received on a connection; 0: not known. */
-static uint64_t taken_bytes(int fd)
-{
-    struct tcp_info info = {0};
-    socklen_t size = sizeof info;
-    return getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 ? info.tcpi_bytes_received : 0;
+    if (connection->copy < 0)
+        connection->copy = copy_of(guard, fd);
+    return true;
 }
 
 /* Returns the milliseconds after which the connection needs its next check. */
@@ -159,7 +184,7 @@ static uint64_t check(struct ph_link_guard *guard, struct ph_guarded *connection
 {
     if (connection->trusted_ms > now_ms + PH_GUARD_CALM_MS)
         return connection->trusted_ms - now_ms;
-    uint64_t taken = taken_bytes(connection->fd);
+    uint64_t taken = info_of(connection->fd).tcpi_bytes_received;
     if (connection->brought || taken < connection->base)
         connection->base = taken;
     connection->brought = false;

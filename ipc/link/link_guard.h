@@ -14,6 +14,9 @@
  * close and reuse them at any time. So it only touches a descriptor that is a TCP socket with the
  * node's own port.
  *
+ * libzmq does not say how a connection has ended. To tell a close from a reset, the guard holds a
+ * copy of the descriptor on which each peer sends.
+ *
  * Uses the caller's memory. Only for the links' thread.
  */
 #ifndef PH_IPC_LINK_LINK_GUARD_H
@@ -34,7 +37,7 @@ enum {
 };
 
 struct ph_guarded {
-    int fd;
+    int fd, copy;         /* copy: -1 without a channel, or if no descriptor was left */
     struct in6_addr from; /* IPv4 addresses are mapped; zeros: loopback, which has no limit */
     uint64_t base;        /* bytes received up to the last complete message, as far as known */
     uint64_t trusted_ms;  /* it is not checked before this time; 0: it has had no session */
@@ -55,16 +58,17 @@ void ph_link_guard_init(struct ph_link_guard *, uint16_t port);
 void ph_link_guard_fini(struct ph_link_guard *);
 
 void ph_link_guard_accepted(struct ph_link_guard *, int fd);
-void ph_link_guard_closed(struct ph_link_guard *, int fd);
+/* Returns the channel whose peer has closed that connection itself; 0: it was none that a peer sent
+ * on last, or it was reset, or has timed out. */
+uint32_t ph_link_guard_closed(struct ph_link_guard *, int fd);
 /* Closes one of the newest connections, because its descriptor is needed; but none that has had a
  * session. */
 void ph_link_guard_cut_last(struct ph_link_guard *);
 /* A complete message has arrived on the connection. */
 void ph_link_guard_brought(struct ph_link_guard *, int fd);
-/* That message was a frame of the open session with the peer of that channel. */
-void ph_link_guard_trust(struct ph_link_guard *, int fd, uint32_t channel, uint64_t now_ms);
-/* Is the connection still open on which that peer has sent last? */
-bool ph_link_guard_hears(const struct ph_link_guard *, uint32_t channel);
+/* That message was a frame of the open session with the peer of that channel. Returns true if it is
+ * the first one of that peer on this connection. */
+bool ph_link_guard_trust(struct ph_link_guard *, int fd, uint32_t channel, uint64_t now_ms);
 
 /* Checks the connections if it is time. Returns the milliseconds until the next check; -1: there is
  * no connection. */

@@ -33,7 +33,18 @@ void ph_probe_start(struct ph_probe *probe, const struct ph_endpoint *address, b
 void ph_probe_stop(struct ph_probe *probe)
 {
     disconnect(probe);
-    probe->due_ms = probe->pause_ms = 0;
+    probe->due_ms = probe->pause_ms = probe->refused_ms = 0;
+}
+
+/* A close may be late, if a packet is lost. One that comes long after a refusal is that of a node
+ * that has outlived it, and gives up its session. */
+void ph_probe_peer_closed(struct ph_probe *probe, uint64_t now_ms)
+{
+    if (probe->refused_ms && now_ms - probe->refused_ms > PH_PROBE_MS)
+        return;
+    probe->peer_may_run = false;
+    if (probe->refused_ms && !probe->connecting)
+        probe->due_ms = now_ms;
 }
 
 /* Returns 0 or an errno, as connect does. The event comes once, since a program that is being
@@ -82,7 +93,13 @@ enum ph_probe_result ph_probe_turn(struct ph_probe *probe, int epoll_fd, uint64_
     disconnect(probe);
     probe->due_ms = probe->pause_ms ? now_ms + probe->pause_ms : 0;
     probe->pause_ms = probe->pause_ms < AGAIN_MAX_MS ? 2 * probe->pause_ms : 0;
-    return error == ECONNREFUSED ? PH_PROBE_REFUSED : PH_PROBE_NOT_REFUSED;
+    if (error != ECONNREFUSED)
+        return PH_PROBE_NOT_REFUSED;
+    if (!probe->peer_may_run)
+        ph_probe_stop(probe);
+    else if (!probe->refused_ms)
+        probe->refused_ms = now_ms;
+    return PH_PROBE_REFUSED;
 }
 
 /* An IPv4 address is mapped, so that both kinds compare. */

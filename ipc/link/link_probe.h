@@ -4,6 +4,10 @@
  *
  * A *probe* connects to an address to learn whether anything listens there. It never waits, and
  * holds one descriptor for PH_PROBE_MS at most. Only for the links' thread.
+ *
+ * A refusal alone does not prove that a peer has ended: a firewall, a proxy or the next holder of
+ * the address refuses, too. The kernel also closes the connection on which an ended process has
+ * sent, whereas those reset it or leave it open. So the peer *may run* until that close.
  */
 #ifndef PH_IPC_LINK_LINK_PROBE_H
 #define PH_IPC_LINK_LINK_PROBE_H
@@ -19,6 +23,8 @@ struct ph_probe {
     uint64_t pause_ms; /* before the next connect; 0: none follows */
     bool connecting;   /* then `fd` is open */
     int fd;
+    bool peer_may_run;
+    uint64_t refused_ms; /* first refusal while the peer may run; 0: none */
 };
 
 enum ph_probe_result {
@@ -33,7 +39,9 @@ void ph_probe_start(struct ph_probe *, const struct ph_endpoint *, bool lost, ui
 /* Call it at `due_ms`, and when `epoll_fd` reports the value `about`. */
 enum ph_probe_result ph_probe_turn(struct ph_probe *, int epoll_fd, uint64_t about,
                                    uint64_t now_ms);
-void ph_probe_stop(struct ph_probe *);
+void ph_probe_stop(struct ph_probe *); /* also forgets a refusal */
+/* The peer has closed the connection on which it sends. A turn may be due now. */
+void ph_probe_peer_closed(struct ph_probe *, uint64_t now_ms);
 
 /* Would a connection to it arrive at that listening socket, unless a firewall forwards it? */
 bool ph_probe_is_own(const struct ph_endpoint *, int listener);

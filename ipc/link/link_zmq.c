@@ -399,6 +399,12 @@ static void zmq_transport_doubt(void *transport, uint32_t number)
         look_up(transport, channel);
 }
 
+static bool zmq_transport_may_run(void *transport, uint32_t number)
+{
+    const struct channel *channel = find_channel(transport, number);
+    return channel && channel->probe.peer_may_run;
+}
+
 /* A frame may answer a node that has just returned, and has reached all others already. If this one
  * answered seconds later, they would drop one of the two from their view. So the socket is replaced
  * by one that connects at once. The first pauses of that one are too short to be ended. */
@@ -449,6 +455,15 @@ static void shed_one(struct carrier *carrier)
     carrier->spare = ph_fds_spare();
 }
 
+static void take_close(struct carrier *carrier, int fd)
+{
+    struct channel *channel = find_channel(carrier, ph_link_guard_closed(&carrier->guard, fd));
+    if (!channel)
+        return;
+    carrier->probe_ms = ph_now_ms();
+    ph_probe_peer_closed(&channel->probe, carrier->probe_ms);
+}
+
 static void take_accepts(struct carrier *carrier, struct ph_mesh *mesh)
 {
     int fd;
@@ -461,7 +476,7 @@ static void take_accepts(struct carrier *carrier, struct ph_mesh *mesh)
         else if (event & BROKEN_HANDSHAKE)
             ph_mesh_cut_off(mesh, PH_MESH_HANDSHAKE, 1);
         else if (event != ZMQ_EVENT_ACCEPT_FAILED)
-            ph_link_guard_closed(&carrier->guard, fd);
+            take_close(carrier, fd);
     }
 }
 
@@ -475,8 +490,6 @@ static void take_callers(struct carrier *carrier, struct ph_mesh *mesh)
     take_accepts(carrier, mesh);
 }
 
-/* A firewall or a proxy also refuses for a node that runs. A process that has ended has closed its
- * own connection to this node, too. */
 static void turn_probe(struct carrier *carrier, struct ph_mesh *mesh, struct channel *channel)
 {
     uint64_t now_ms = ph_now_ms();
@@ -486,12 +499,10 @@ static void turn_probe(struct carrier *carrier, struct ph_mesh *mesh, struct cha
         return;
     bool unanswered = channel->unanswered;
     channel->unanswered = false;
-    if (result == PH_PROBE_REFUSED && !ph_link_guard_hears(&carrier->guard, channel->number)) {
-        ph_probe_stop(&channel->probe);
+    if (result == PH_PROBE_REFUSED)
         ph_mesh_refused(mesh, channel->number, now_ms); /* may close channels */
-    } else if (unanswered) {
+    else if (unanswered)
         ph_mesh_unanswered(mesh, channel->number);
-    }
 }
 
 static void turn_probes(struct carrier *carrier, struct ph_mesh *mesh)
@@ -673,8 +684,12 @@ static void pass_frame(struct carrier *carrier, struct ph_mesh *mesh, zmq_msg_t 
                           ? ph_mesh_receive_from(mesh, ph_curve_sender(&carrier->curve, body),
                                                  bytes, length, now_ms)
                           : ph_mesh_receive(mesh, bytes, length, now_ms);
-    if (number)
-        ph_link_guard_trust(&carrier->guard, zmq_msg_get(body, ZMQ_SRCFD), number, now_ms);
+    if (!number ||
+        !ph_link_guard_trust(&carrier->guard, zmq_msg_get(body, ZMQ_SRCFD), number, now_ms))
+        return;
+    struct channel *channel = find_channel(carrier, number);
+    if (channel)
+        channel->probe.peer_may_run = true;
 }
 
 /* Receives one message; false: there is none. A valid one has exactly two parts, an identity and a
@@ -769,6 +784,7 @@ const struct ph_transport *ph_link_zmq(void)
         .open = zmq_transport_open,
         .close = zmq_transport_close,
         .doubt = zmq_transport_doubt,
+        .may_run = zmq_transport_may_run,
         .transmit = zmq_transport_transmit,
         .wait = zmq_transport_wait,
         .listener = zmq_transport_listener,

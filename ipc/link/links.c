@@ -82,6 +82,12 @@ static void mesh_doubt(void *context, uint32_t channel)
         links->transport->doubt(links->carrier, channel);
 }
 
+static bool mesh_may_run(void *context, uint32_t channel)
+{
+    struct ph_links *links = context;
+    return links->transport->may_run && links->transport->may_run(links->carrier, channel);
+}
+
 static void mesh_transmit(void *context, uint32_t channel, const void *bytes, size_t length)
 {
     struct ph_links *links = context;
@@ -172,6 +178,7 @@ static const struct ph_mesh_port mesh_port = {
     .open = mesh_open,
     .close = mesh_close,
     .doubt = mesh_doubt,
+    .may_run = mesh_may_run,
     .transmit = mesh_transmit,
     .peer_up = mesh_peer_up,
     .peer_down = mesh_peer_down,

@@ -311,7 +311,7 @@ void ph_mesh_refused(struct ph_mesh *mesh, uint32_t channel, uint64_t now_ms)
 {
     mesh->now_ms = now_ms;
     struct ph_mesh_link *link = ph_mesh_link_by_channel(mesh, channel);
-    if (!link || link->parted)
+    if (!link || link->parted || (link->state == PH_MESH_UP && ph_mesh_may_run(mesh, link)))
         return;
     link->lost = false;
     if (link->state == PH_MESH_UP) {

@@ -48,6 +48,8 @@ struct ph_mesh_port {
     void (*close)(void *context, uint32_t channel);
     /* Hellos on the channel go unanswered: it may not lead where its endpoint says. May be NULL. */
     void (*doubt)(void *context, uint32_t channel);
+    /* May the peer of the channel run, whatever is found at its endpoint? NULL: no. */
+    bool (*may_run)(void *context, uint32_t channel);
     /* Sends the frame or drops it, but never waits. Copies the bytes. */
     void (*transmit)(void *context, uint32_t channel, const void *bytes, size_t length);
     void (*peer_up)(void *context, const struct ph_peer *);

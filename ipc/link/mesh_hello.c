@@ -196,6 +196,11 @@ void ph_mesh_take_refuse(struct ph_mesh *mesh, const struct ph_wire_header *head
 
 /* ---- Who it is ------------------------------------------------------------------------------ */
 
+static bool was_heard(const struct ph_mesh *mesh, const struct ph_mesh_link *link)
+{
+    return mesh->now_ms - link->heard_ms < mesh->setup.name_conflict_ms;
+}
+
 enum standing { HOLDS, IN_DOUBT, YIELDS };
 
 /* Does a peer keep its name when a node at another endpoint claims it? A peer that was heard
@@ -204,7 +209,7 @@ enum standing { HOLDS, IN_DOUBT, YIELDS };
  * was heard recently and has lost its session, since that one is being called again. */
 static enum standing standing_of(struct ph_mesh *mesh, struct ph_mesh_link *holder)
 {
-    bool heard = mesh->now_ms - holder->heard_ms < mesh->setup.name_conflict_ms;
+    bool heard = was_heard(mesh, holder);
     if (holder->state != PH_MESH_UP)
         return heard && holder->lost ? IN_DOUBT : YIELDS;
     if (heard)
@@ -228,6 +233,20 @@ static bool name_is_free(struct ph_mesh *mesh, uint64_t from, const struct ph_wi
             return false;
     }
     return true;
+}
+
+/* Would the sender of the hello displace a peer that still runs? A host name or an address may be
+ * given to another node meanwhile. That one has to wait and call again, since the hubs take a peer
+ * that it displaces for ended. `asked`: the link whose token it returns, or NULL. */
+static bool endpoint_is_held(const struct ph_mesh *mesh, const struct ph_mesh_link *asked,
+                             uint64_t from, const struct ph_wire_hello *hello)
+{
+    for (const struct ph_mesh_link *link = mesh->links; link; link = link->next)
+        if (link->state == PH_MESH_UP && !link->gone && link->nonce != from &&
+            (link == asked || same(link->peer.endpoint, hello->endpoint)) &&
+            was_heard(mesh, link) && ph_mesh_may_run(mesh, link))
+            return true;
+    return false;
 }
 
 /* The link for a caller that is not verified yet; NULL: it is refused or has to wait. */
@@ -580,6 +599,11 @@ void ph_mesh_take_hello(struct ph_mesh *mesh, const struct ph_wire_header *heade
      * Its own question still needs an answer, or two such nodes would wait for each other. */
     if (asked && asked->state > PH_MESH_UP)
         asked = NULL;
+    if (endpoint_is_held(mesh, asked, header->source, &hello)) {
+        tell(mesh, hello.endpoint, "a second node claims it, and waits until the first has ended",
+             true);
+        return;
+    }
     struct ph_mesh_link *link = asked        ? link_of_answer(mesh, asked, header->source, &hello)
                                 : hello.asks ? link_of_caller(mesh, header->source, &hello)
                                              : NULL;

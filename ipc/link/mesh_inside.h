@@ -145,6 +145,7 @@ void ph_mesh_transmit(struct ph_mesh *, struct ph_mesh_link *, struct ph_wire_he
 bool ph_mesh_close(struct ph_mesh *, struct ph_mesh_link *);
 /* The same, and reports the peer as down if the session was open. */
 void ph_mesh_down(struct ph_mesh *, struct ph_mesh_link *, enum ph_peer_end);
+bool ph_mesh_may_run(const struct ph_mesh *, const struct ph_mesh_link *); /* see ph_mesh_port */
 
 static inline uint64_t ph_mesh_first_window(const struct ph_mesh *mesh)
 {

@@ -326,6 +326,12 @@ bool ph_mesh_close(struct ph_mesh *mesh, struct ph_mesh_link *link)
     return was_up;
 }
 
+bool ph_mesh_may_run(const struct ph_mesh *mesh, const struct ph_mesh_link *link)
+{
+    const struct ph_mesh_port *port = mesh->setup.port;
+    return port->may_run && port->may_run(mesh->setup.context, link->channel);
+}
+
 void ph_mesh_down(struct ph_mesh *mesh, struct ph_mesh_link *link, enum ph_peer_end why)
 {
     uint64_t number = link->peer.number;

@@ -39,7 +39,8 @@ struct ph_transport {
     /* `name`: see ph_mesh_port. */
     void (*open)(void *transport, uint32_t channel, const char *endpoint, const char *name);
     void (*close)(void *transport, uint32_t channel);
-    void (*doubt)(void *transport, uint32_t channel); /* see ph_mesh_port; may be NULL */
+    void (*doubt)(void *transport, uint32_t channel);   /* see ph_mesh_port; may be NULL */
+    bool (*may_run)(void *transport, uint32_t channel); /* the same */
     void (*transmit)(void *transport, uint32_t channel, const void *bytes, size_t length);
     /* Waits until something arrives, at most `timeout_ms` (-1: for ever). Then passes a limited
      * number of frames, refused and new connections to the mesh. `extra_fd` also ends the wait when

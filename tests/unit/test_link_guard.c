@@ -1,6 +1,7 @@
 /* The guard of accepted connections, with a real connection and virtual time. */
 #include "ipc/link/link_guard.h"
 
+#include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <sys/socket.h>
@@ -92,19 +93,47 @@ static void session_keeps_its_descriptor(void **state)
     assert_int_equal(line->guard.cut, 1);
 }
 
-/* A connection that a peer has given up must not hide the end of its next one. */
-static void peer_is_heard_on_its_last_connection(void **state)
+/* The caller closes its end, or resets it, and the accepted one is told. Returns what the guard
+ * makes of that. */
+static uint32_t end_caller(struct line *line, bool resets)
+{
+    const struct linger linger = {.l_onoff = resets};
+    struct pollfd polled = {.fd = line->accepted, .events = POLLIN};
+    assert_int_equal(setsockopt(line->caller, SOL_SOCKET, SO_LINGER, &linger, sizeof linger), 0);
+    close(line->caller);
+    line->caller = -1;
+    assert_int_equal(poll(&polled, 1, 60000), 1);
+    close(line->accepted); /* as libzmq does before it reports the end */
+    uint32_t channel = ph_link_guard_closed(&line->guard, line->accepted);
+    line->accepted = -1;
+    return channel;
+}
+
+/* The kernel closes the connection of a process that ends. */
+static void close_names_the_peer(void **state)
 {
     struct line *line = *state;
-    int next = line->caller;
-    assert_false(ph_link_guard_hears(&line->guard, CHANNEL));
-    ph_link_guard_trust(&line->guard, line->accepted, CHANNEL, BEGIN_MS);
-    ph_link_guard_accepted(&line->guard, next);
-    ph_link_guard_trust(&line->guard, next, CHANNEL, BEGIN_MS);
-    assert_true(ph_link_guard_hears(&line->guard, CHANNEL));
-    assert_false(ph_link_guard_hears(&line->guard, CHANNEL + 1));
-    ph_link_guard_closed(&line->guard, next);
-    assert_false(ph_link_guard_hears(&line->guard, CHANNEL));
+    assert_true(ph_link_guard_trust(&line->guard, line->accepted, CHANNEL, BEGIN_MS));
+    assert_false(ph_link_guard_trust(&line->guard, line->accepted, CHANNEL, BEGIN_MS));
+    assert_int_equal(end_caller(line, false), CHANNEL);
+}
+
+/* A firewall resets the connection of a process that runs. */
+static void reset_names_no_peer(void **state)
+{
+    struct line *line = *state;
+    assert_true(ph_link_guard_trust(&line->guard, line->accepted, CHANNEL, BEGIN_MS));
+    assert_int_equal(end_caller(line, true), 0);
+}
+
+/* A peer that sends on a new connection outlives its former one. */
+static void close_of_a_former_connection_names_no_peer(void **state)
+{
+    struct line *line = *state;
+    assert_true(ph_link_guard_trust(&line->guard, line->accepted, CHANNEL, BEGIN_MS));
+    ph_link_guard_accepted(&line->guard, line->caller);
+    assert_true(ph_link_guard_trust(&line->guard, line->caller, CHANNEL, BEGIN_MS));
+    assert_int_equal(end_caller(line, false), 0);
 }
 
 int main(void)
@@ -113,7 +142,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(trust_ends_without_frames, set_up, tear_down),
         cmocka_unit_test_setup_teardown(new_connection_is_not_trusted, set_up, tear_down),
         cmocka_unit_test_setup_teardown(session_keeps_its_descriptor, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(peer_is_heard_on_its_last_connection, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(close_names_the_peer, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(reset_names_no_peer, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(close_of_a_former_connection_names_no_peer, set_up,
+                                        tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
