@@ -67,7 +67,9 @@ struct ph_rare {
     struct ph_stream *stream; /* or NULL */
 
     /* By replica_set.c, replicas.c: */
-    uint64_t awaits_ms; /* when its move began to wait for the target's replica; 0: it has not */
+    uint64_t awaits_ms;  /* when its move began to wait for the target's replica; 0: it has not */
+    uint16_t awaited;    /* with `awaits_ms`: that target, … */
+    uint64_t awaited_ms; /* … and since when it is this one */
 
     /* By consent.c: */
     _Atomic uint64_t deferred_ms; /* when it first put its move off; 0: it has not */

@@ -142,6 +142,19 @@ bool ph_replica_keeps_primary_rcu(const struct ph_members *members, const struct
     return holder == members->owner_slot[first] || has[holder];
 }
 
+/* A node that has to be empty soon would not wait for it. */
+bool ph_replica_goes_ahead_rcu(const struct ph_members *members, const struct ph_entry *entry,
+                               uint16_t primary, uint16_t target)
+{
+    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
+    const struct ph_member_info *from = &members->list[primary], *to = &members->list[target];
+    return ph_entry_spread_to(entry) == to->name_hash &&
+           !ph_pin_is_to(ph_entry_pin(entry), to->name_hash) && !from->leaving && !from->overdue &&
+           members->replica_model == PH_REPLICA_ACTIVE_PASSIVE && spec &&
+           ph_replica_wanted_rcu(members, entry, spec) > 1 &&
+           may_have(members, entry, spec, target);
+}
+
 bool ph_replica_lacks_nodes_rcu(const struct ph_members *members, const char *id,
                                 const struct ph_entry *entry, const struct ph_spec *spec,
                                 struct ph_text *why)
@@ -196,27 +209,57 @@ bool ph_replicas_remain(const struct ph_hub *hub, const struct ph_entry *entry)
     return at != NULL;
 }
 
+/* The move waits for the member: returns since when. */
+static uint64_t note_wait(const struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
+{
+    struct ph_rare *rare = ph_entry_edit(entry);
+    if (!rare->awaits_ms || rare->awaited != target)
+        rare->awaited_ms = hub->now_ms;
+    if (!rare->awaits_ms)
+        rare->awaits_ms = hub->now_ms;
+    rare->awaited = target;
+    return rare->awaited_ms;
+}
+
+/* A member of an older version will never do what is expected of it, and no protocol number tells
+ * which one that is. So it gets only the time that its news take. */
+static uint64_t news_due_ms(const struct ph_hub *hub, uint64_t since_ms)
+{
+    return since_ms + 2 * hub->cluster->heartbeat_ms;
+}
+
+static bool waits_until(const struct ph_hub *hub, uint64_t until_ms)
+{
+    bool waits = hub->now_ms < until_ms;
+    if (waits)
+        ph_due_scan_at(hub->cluster, until_ms);
+    return waits;
+}
+
+/* The same, but for migrate.timeout at most in all. */
+static bool awaits_until(const struct ph_hub *hub, const struct ph_entry *entry, uint64_t until_ms)
+{
+    uint64_t latest_ms = ph_entry_rare(entry)->awaits_ms + hub->options.migrate_timeout_ms;
+    return waits_until(hub, until_ms < latest_ms ? until_ms : latest_ms);
+}
+
 bool ph_replicas_await(const struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
 {
     const struct ph_member *self = hub->cluster->members[0];
     const struct ph_replica *replica = ph_entry_replica_rcu(entry, target);
     struct ph_replica_set set;
-    if (self->leaving || self->info.overdue || !look(hub, entry, &set) || !set.has[target])
+    if (self->leaving || self->info.overdue || !look(hub, entry, &set))
+        return false;
+    if (!set.has[target] && !ph_replica_goes_ahead_rcu(ph_members_rcu(hub), entry, 0, target))
         return false;
     if (ph_replica_is_outdated(replica, ph_directory_placement(hub->directory, entry, 0)))
         replica = NULL; /* the next one has yet to begin */
     if (replica && replica->report.state != PH_STATE_STARTING)
         return false;
-    if (!ph_entry_rare(entry)->awaits_ms)
-        ph_entry_edit(entry)->awaits_ms = hub->now_ms;
-    uint64_t since_ms = ph_entry_rare(entry)->awaits_ms;
-    if (replica && replica->report.since_ms < since_ms)
-        since_ms = replica->report.since_ms;
-    uint64_t until_ms = since_ms + hub->options.migrate_timeout_ms;
-    bool waits = hub->now_ms < until_ms;
-    if (waits)
-        ph_due_scan_at(hub->cluster, until_ms);
-    return waits;
+    uint64_t since_ms = note_wait(hub, entry, target);
+    if (replica)
+        return awaits_until(hub, entry, replica->report.since_ms + hub->options.migrate_timeout_ms);
+    return awaits_until(hub, entry, set.has[target] ? PH_NEVER : news_due_ms(hub, since_ms));
 }
 
 bool ph_replicas_await_recovery(const struct ph_hub *hub, const struct ph_entry *entry,
@@ -226,11 +269,7 @@ bool ph_replicas_await_recovery(const struct ph_hub *hub, const struct ph_entry 
     if (!replica || replica->report.state != PH_STATE_BACKOFF || replica->report.instance ||
         ph_child_state(ph_entry_child(entry)) != PH_STATE_RUNNING)
         return false;
-    uint64_t until_ms = ph_deadline(replica->report.since_ms, hub->options.recovery_wait_ms);
-    bool waits = hub->now_ms < until_ms;
-    if (waits)
-        ph_due_scan_at(hub->cluster, until_ms);
-    return waits;
+    return waits_until(hub, ph_deadline(replica->report.since_ms, hub->options.recovery_wait_ms));
 }
 
 /* ---- For commands ---------------------------------------------------------------------------- */

@@ -3,6 +3,7 @@
 #include "engine/cluster/replicas.h"
 
 #include "engine/base/base.h"
+#include "engine/cluster/spread.h"
 #include "engine/hub/role.h"
 #include "engine/spec/spec.h"
 
@@ -126,7 +127,10 @@ static void follow_primary(struct ph_hub *hub, struct ph_entry *entry, struct ph
                    ph_cluster_owner(hub->cluster, entry) == primary->member;
     /* A node that a lock keeps out has the hub in its view already, but is in nobody's. */
     bool admitted = hub->cluster->members[primary->member]->flags & PH_HEARTBEAT_IN_VIEW;
-    if (!child && set.has[0] && admitted)
+    bool wanted =
+        set.has[0] || (!ph_spread_is_due(hub, entry) &&
+                       ph_replica_goes_ahead_rcu(ph_members_rcu(hub), entry, primary->member, 0));
+    if (!child && wanted && admitted)
         begin(hub, entry);
     else if (surplus || (child && has_old_instance(entry, child, primary)))
         end(hub, child);

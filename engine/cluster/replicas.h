@@ -57,6 +57,11 @@ uint16_t ph_replica_heir_rcu(const struct ph_members *, const struct ph_entry *)
 bool ph_replica_keeps_primary_rcu(const struct ph_members *, const struct ph_entry *,
                                   uint16_t holder);
 
+/* Under active_passive: is that member to have a replica beyond the set, since the child is spread
+ * to it? Then the move there is a promotion. Nothing but that move waits for such a replica. */
+bool ph_replica_goes_ahead_rcu(const struct ph_members *, const struct ph_entry *, uint16_t primary,
+                               uint16_t target);
+
 /* Are there fewer nodes for the child than replica.factor asks for? Then appends how many. `entry`
  * may be NULL. */
 bool ph_replica_lacks_nodes_rcu(const struct ph_members *, const char *id, const struct ph_entry *,

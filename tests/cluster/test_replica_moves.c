@@ -1,0 +1,116 @@
+/* When a primary moves to another node, and what becomes of the replica there. */
+#include "tests/lib/fakecluster_many.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "engine/base/base.h"
+
+#define PASSIVE "redundancy=replica replica.model=active_passive "
+
+enum { NODES = 4, CHILDREN = 24 };
+
+static void come_to_rest(struct fake_cluster *c)
+{
+    fc_run(c, 1000);
+    fc_settle(c);
+}
+
+/* Those that began as a primary, or had to be restarted as one. */
+static unsigned count_cold_starts(struct fake_cluster *c)
+{
+    size_t count = 0;
+    for (unsigned node = 0; node < NODES; node++)
+        if (c->nodes[node])
+            count +=
+                c->nodes[node]->starts - fake_count_records(fc_hub(c, node), "replica_started");
+    return (unsigned)count;
+}
+
+static struct fake_cluster *create_spread(const char *options, const char *spec)
+{
+    struct fake_cluster *c = fc_create_settled(NODES, options);
+    fc_start_many(c, CHILDREN, spec);
+    return c;
+}
+
+/* After a drain, its end and a loss, also where the child's order gives its new node no replica. */
+static void spread_child_moves_by_promotion(void **state)
+{
+    (void)state;
+    for (unsigned even = 0; even < 2; even++) {
+        struct fake_cluster *c =
+            create_spread(even ? PASSIVE "distribution=even" : PASSIVE, even ? "" : "spread=node");
+        unsigned cold = count_cold_starts(c);
+        for (unsigned step = 0; step < 2; step++) {
+            assert_int_equal(fc_wait(c, fc_drain(c, 0, "n2", step == 0), 500), 0);
+            come_to_rest(c);
+            assert_int_equal(count_cold_starts(c), cold);
+        }
+        fc_kill(c, 2, false);
+        cold = count_cold_starts(c);
+        come_to_rest(c);
+        assert_int_equal(count_cold_starts(c), cold);
+        assert_int_equal(fc_count_on(c, CHILDREN, 0), CHILDREN / (NODES - 1));
+        fc_assert_copies(c, CHILDREN, 2, false);
+        fc_destroy(c);
+    }
+}
+
+/* A drain waits for it up to migrate.timeout, and a node that leaves does not wait. */
+static void replica_that_hangs_ahead_holds_no_child(void **state)
+{
+    (void)state;
+    for (unsigned leaves = 0; leaves < 2; leaves++) {
+        struct fake_cluster *c = create_spread(PASSIVE "migrate.timeout=5s", "spread=node");
+        for (unsigned node = 0; node < NODES; node++)
+            c->nodes[node]->slow = true;
+        (void)fc_drain(c, 0, "n2", true);
+        fc_run(c, 2000);
+        for (unsigned node = 0; node < NODES; node++)
+            c->nodes[node]->slow = false;
+        assert_int_not_equal(fc_count_on(c, CHILDREN, 1), 0);
+        if (leaves)
+            (void)fc_leave(c, 1);
+        fc_run(c, leaves ? 200 : 3200);
+        assert_int_equal(fc_count_on(c, CHILDREN, 1), 0);
+        fc_destroy(c);
+    }
+}
+
+static uint32_t just_one(const char *id, uint32_t factor)
+{
+    (void)id;
+    (void)factor;
+    return 1;
+}
+
+/* An older version starts none ahead; here the targets have a table that gives them none. */
+static void replica_that_never_goes_ahead_costs_two_heartbeats(void **state)
+{
+    (void)state;
+    static const struct ph_redundancy none = {.copies = just_one};
+    struct fake_cluster *c = fc_create(1, PASSIVE);
+    c->strategies.redundancy = &none;
+    for (unsigned node = 1; node < NODES; node++)
+        fc_add(c, node);
+    (void)fake_start(fc_hub(c, 1), "c-[1..24]", "spread=node");
+    fc_run(c, 1000);
+    (void)fc_drain(c, 0, "n1", true);
+    fc_run(c, 2 * fc_hub(c, 0)->hub.cluster->heartbeat_ms + 200);
+    assert_in_range(fc_count_on(c, CHILDREN, 0), 1, CHILDREN / NODES - 1);
+    fc_destroy(c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(spread_child_moves_by_promotion),
+        cmocka_unit_test(replica_that_hangs_ahead_holds_no_child),
+        cmocka_unit_test(replica_that_never_goes_ahead_costs_two_heartbeats),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
