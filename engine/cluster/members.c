@@ -166,6 +166,8 @@ void ph_cluster_publish(struct ph_hub *hub)
     ph_members_list_owners(list, may_own);
     if (before && !have_same_strategies(before, list))
         ph_cluster_scan(hub);
+    if (before && before->replica_factor && !list->replica_factor)
+        cluster->replicas_until_ms = hub->now_ms + hub->options.migrate_timeout_ms;
     note_basis(hub, &list->owners);
     ph_rcu_free(atomic_exchange_explicit(&cluster->published, list, memory_order_acq_rel));
 }

@@ -83,13 +83,28 @@ static bool lingers(struct ph_hub *hub, const struct ph_entry *entry)
     return true;
 }
 
+/* After `redundancy=single` a primary that has stayed moves to its owner, and promotes the replica
+ * there. That one does not wait for ever, since moves may be paused or put off. */
+static bool outlasts_redundancy(struct ph_hub *hub, const struct ph_entry *entry)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
+    const struct ph_child *child = ph_entry_rare(entry)->replica;
+    if (!child || ph_child_state(child) != PH_STATE_RUNNING || !spec || ph_spec_is_job(spec) ||
+        hub->now_ms >= cluster->replicas_until_ms ||
+        !(ph_spread_is_due(hub, entry) || ph_cluster_owner(cluster, entry) == 0))
+        return false;
+    ph_due_scan_at(cluster, cluster->replicas_until_ms);
+    return true;
+}
+
 /* May this node have a replica at all? */
 static bool is_allowed(struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_member *self = hub->cluster->members[0];
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
-    return ph_hub_replicates(hub, spec) && !hub->fenced && !self->info.overdue &&
-           ph_member_may_run(&self->info, spec, NULL) &&
+    return (ph_hub_replicates(hub, spec) || outlasts_redundancy(hub, entry)) && !hub->fenced &&
+           !self->info.overdue && ph_member_may_run(&self->info, spec, NULL) &&
            (!(hub->stopping || self->leaving) || lingers(hub, entry));
 }
 
@@ -124,6 +139,7 @@ static void follow_primary(struct ph_hub *hub, struct ph_entry *entry, struct ph
         return;
     ph_replica_set_rcu(ph_members_rcu(hub), entry, primary->member, &set);
     bool surplus = child && !set.has[0] && set.ready && !ph_replica_pauses(ph_child_state(child)) &&
+                   !ph_spread_is_due(hub, entry) &&
                    ph_cluster_owner(hub->cluster, entry) == primary->member;
     /* A node that a lock keeps out has the hub in its view already, but is in nobody's. */
     bool admitted = hub->cluster->members[primary->member]->flags & PH_HEARTBEAT_IN_VIEW;

@@ -36,6 +36,7 @@ static uint64_t basis_of(const struct ph_hub *hub, const struct ph_entry *entry)
     basis = ph_mix(basis, ph_entry_pin(entry)); /* it may be older than the intent, and change */
     basis = ph_mix(basis, ph_spread_seniority(members, entry));
     basis = ph_mix(basis, ph_replica_keeps_primary_rcu(members, entry, holder));
+    basis = ph_mix(basis, members->replica_factor); /* it decides whether the others stay, too */
     for (const struct ph_unfit *at = ph_entry_first_unfit_rcu(entry); at;
          at = ph_unfit_next_rcu(at))
         basis += at->node;

@@ -149,6 +149,9 @@ struct ph_cluster {
     uint64_t by_state[PH_STATES];
     uint64_t takeovers, duplicates; /* counters for `stats` */
 
+    /* By members.c: */
+    uint64_t replicas_until_ms; /* after `redundancy=single`: when the last replicas end */
+
     /* By spread.c: */
     struct ph_spread *spread; /* NULL: no child is spread */
 

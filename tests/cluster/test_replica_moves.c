@@ -105,12 +105,68 @@ static void replica_that_never_goes_ahead_costs_two_heartbeats(void **state)
     fc_destroy(c);
 }
 
+static uint64_t count_moves(struct fake_cluster *c)
+{
+    uint64_t moves = 0;
+    for (unsigned node = 0; node < NODES; node++)
+        moves += c->nodes[node] ? fc_hub(c, node)->hub.cluster->moves.moved_in : 0;
+    return moves;
+}
+
+/* Under active_active, with primaries that have stayed on the first two nodes. */
+static struct fake_cluster *create_grown(const char *spec)
+{
+    struct fake_cluster *c =
+        fc_create_settled(2, "redundancy=replica replica.factor=all migrate.timeout=5s");
+    fc_start_many(c, CHILDREN, spec);
+    fc_add(c, 2);
+    fc_add(c, 3);
+    come_to_rest(c);
+    return c;
+}
+
+/* Each node has an instance of each child, so each move can be a promotion. */
+static void fewer_replicas_spare_the_one_on_the_owner(void **state)
+{
+    (void)state;
+    static const char *const lines[] = {"replica.factor=1\n", "redundancy=single\n"};
+    for (unsigned way = 0; way < 2 * PH_COUNT_OF(lines); way++) {
+        struct fake_cluster *c = create_grown(way % 2 ? "spread=node" : "");
+        uint64_t moves = count_moves(c);
+        assert_int_equal(fc_set(c, 0, lines[way / 2]), 0);
+        come_to_rest(c);
+        assert_true(count_moves(c) > moves);
+        for (unsigned i = 1; i <= CHILDREN; i++) {
+            struct fake_hub *hub = fc_hub(c, (unsigned)fc_where(c, fc_id(i)));
+            assert_string_equal(fake_last(hub, "replica_stopped", fc_id(i))->id, "");
+        }
+        fc_assert_copies(c, CHILDREN, 1, true);
+        fc_destroy(c);
+    }
+}
+
+/* The replica that waits for a move ends after migrate.timeout. */
+static void paused_moves_keep_no_replica_in_a_hub_without(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_grown("");
+    assert_int_equal(fc_wait(c, fc_moves(c, 0, PH_MOVES_PAUSE), 1000), 0);
+    assert_int_equal(fc_set(c, 0, "redundancy=single\n"), 0);
+    fc_run(c, 4500);
+    assert_int_not_equal(fc_local(c, 2), 0);
+    fc_run(c, 1000);
+    assert_int_equal(fc_local(c, 2), 0);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(spread_child_moves_by_promotion),
         cmocka_unit_test(replica_that_hangs_ahead_holds_no_child),
         cmocka_unit_test(replica_that_never_goes_ahead_costs_two_heartbeats),
+        cmocka_unit_test(fewer_replicas_spare_the_one_on_the_owner),
+        cmocka_unit_test(paused_moves_keep_no_replica_in_a_hub_without),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
