@@ -153,10 +153,20 @@ static void take_changes(struct ph_configuration *lines, struct ph_reload *reloa
     reload->changes = ph_text_take(&ph_configuration_changes(lines)->rows);
 }
 
+/* Warnings and remarks may stand before it. Without any error the notes themselves are returned. */
+static const char *first_error(const char *notes)
+{
+    for (const char *at = notes; *at; at += strcspn(at, "\n"), at += *at == '\n')
+        if (ph_note_kind_of(at) == PH_NOTE_ERROR)
+            return at;
+    return notes;
+}
+
 /* The event says where, with the first line of the errors. */
 static bool note_refusal(void *notes, struct ph_hub *hub)
 {
-    char *first = ph_copy_text(ph_text_str(notes), strcspn(ph_text_str(notes), "\n"));
+    const char *error = first_error(ph_text_str(notes));
+    char *first = ph_copy_text(error, strcspn(error, "\n"));
     ph_hub_note(hub, "config_refused", first);
     ph_free(first);
     return true;

@@ -2,6 +2,7 @@
  * then writes the result to the sink. */
 #include "ipc/output/row.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "engine/base/alloc.h"
@@ -254,4 +255,19 @@ void ph_say_error(struct ph_sink *sink, enum ph_form form, struct ph_position at
     }
     sink->note(sink, out.data, out.length);
     ph_text_fini(&out);
+}
+
+enum ph_note_kind ph_note_kind_of(const char *line)
+{
+    static const char warning[] = " warning: ";
+    if (*line == '{')
+        return PH_NOTE_ERROR;
+    if (*line == ' ') /* a quotation of the script, or its caret */
+        return PH_NOTE_OTHER;
+    for (const char *at = line; *at && *at != '\n'; at++) {
+        int end = 0;
+        if (*at == ':' && sscanf(at, ":%*[0-9]:%*[0-9]:%n", &end) == 0 && end && at[end] == ' ')
+            return strncmp(at + end, warning, strlen(warning)) ? PH_NOTE_ERROR : PH_NOTE_WARNING;
+    }
+    return PH_NOTE_OTHER;
 }

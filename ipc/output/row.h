@@ -141,4 +141,8 @@ struct ph_position {
 void ph_say_error(struct ph_sink *, enum ph_form, struct ph_position at, int code,
                   const char *message);
 
+/* What a line of a note is. A warning has the word `warning` in place of the class of an error. */
+enum ph_note_kind { PH_NOTE_OTHER, PH_NOTE_WARNING, PH_NOTE_ERROR };
+enum ph_note_kind ph_note_kind_of(const char *line);
+
 #endif

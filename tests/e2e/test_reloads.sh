@@ -119,6 +119,12 @@ for command in diff reload; do
     expect 1 grep -c 'tags= is given more than once' <(on repeat $command 2>&1)
 done
 
+# The event of a broken file names its first error, not a warning before it.
+printf '%s\n' 'start b -- sleep $NOT_SET' 'start c -- sleep $NOR_THIS' >>"$DIR/repeat.conf"
+expect_code 1 on repeat reload
+expect_code 0 on repeat 'events where type = config_refused'
+has 'config_refused.*repeat.conf:2:.*NOT_SET' "$DIR/out"
+
 # Of two lines for one hub the first counts, at the start and at each reload: no option changes in between.
 partition() { on twice "use ${1:-default}" config | grep -P '^[a-z]+\tpartition\t' | cut -f3; }
 printf '%s\n' 'hub create default partition=diverge' 'source drop-in' >"$DIR/twice.conf"
