@@ -82,3 +82,11 @@ expect_code 3 "$PROCHUB" -o json attach
 has 'the mode comes first: write `prochub attach OPTIONS`' "$DIR/err"
 expect_code 0 "$PROCHUB" --name both node
 has 'warning: this starts no node; the mode comes first' "$DIR/err"
+
+# The log has a warning about the configuration at level warning, and an error at level error, also after a reload.
+echo 'start a module=echo tags=x tags=y' >"$FILE"
+node levels -c "$FILE" --log-format journal
+echo 'use "b:1:1: warning: c"' >>"$FILE"
+expect_code 1 on levels reload
+expect 2 grep -c '^<4>.*conf:1:.*warning: tags=' "$DIR/levels.log"
+has '^<3>.*conf:2:' "$DIR/levels.log"

@@ -212,12 +212,13 @@ static int read_setup(struct ph_program *program)
 }
 
 /* The errors of a configuration, where standard error is read by a program. */
-static int note_error(struct ph_sink *sink, const char *bytes, size_t length)
+static int log_note(struct ph_sink *sink, const char *bytes, size_t length)
 {
     struct ph_program *program = ph_container_of(sink, struct ph_program, output.sink);
     size_t end = length && bytes[length - 1] == '\n' ? length - 1 : length;
     char *text = ph_copy_text(bytes, end);
-    ph_program_note(program, PH_LOG_ERROR, text);
+    bool warns = ph_note_kind_of(text) == PH_NOTE_WARNING;
+    ph_program_note(program, warns ? PH_LOG_WARNING : PH_LOG_ERROR, text);
     ph_free(text);
     return 0;
 }
@@ -239,7 +240,7 @@ static void open_log(struct ph_program *program)
         return;
     replace_log(program, ph_node_log_create(&program->options->settings, full, program->waiter));
     if (full && ph_node_log_is_strict(program->log))
-        program->output.sink.note = note_error;
+        program->output.sink.note = log_note;
 }
 
 /* In the log of `prochub node`, since a program may read that. */
