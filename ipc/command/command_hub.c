@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/op.h"
@@ -249,40 +250,66 @@ static int create_hub(struct ph_session *session, const struct ph_args *args)
     return say_hub(session, "hub_created", name, 1);
 }
 
-/* Handles a `hub create` of a configuration for a hub that an earlier line has: it sets nothing. */
-static int repeat_hub(struct ph_session *session, const struct ph_args *args,
-                      const struct ph_hub_options *asked, const struct ph_hub_options *first)
+/* A line whose options cannot be set leaves them to the next one, as at the start. */
+static bool counts(const struct ph_session *session, int rc, const struct ph_hub_options *options)
 {
-    static const char why[] = "an earlier line of the configuration creates it with other options, "
-                              "and holds; make one line of them, or write `hub set`";
-    const char *name = args->words[0]->text;
-    struct ph_hub *hub = ph_hub_get(session->node, name);
-    bool agrees = ph_hub_line_agrees(asked, first, hub);
-    char shown[sizeof "hub create " + PH_NAME_MAX];
-    ph_hub_put(hub);
-    if (agrees)
-        return session->place.looks ? 0 : say_hub(session, "hub_created", name, 0);
-    snprintf(shown, sizeof shown, "hub create %s", name);
+    struct ph_error ignored = {0};
+    return (rc == 0 && !session->place.looks) || ph_hub_options_check(options, &ignored) == 0;
+}
+
+/* Refuses an option to which an earlier line has given another value. */
+static int refuse_option(struct ph_session *session, const struct ph_word *name, const char *option)
+{
+    char shown[sizeof "hub create " + PH_NAME_MAX], why[256];
+    snprintf(shown, sizeof shown, "hub create %s", name->text);
+    snprintf(why, sizeof why,
+             "an earlier line of the configuration has another %.*s=, and that line counts; "
+             "remove one of the two, or write `hub set`",
+             (int)strcspn(option, "="), option);
     if (!session->place.looks)
-        return ph_session_error(session, args->words[0], PH_EEXISTS, "%s: %s", shown, why);
-    ph_changes_add_refused(ph_configuration_changes(session->place.lines), session, name, shown,
-                           why);
+        return ph_session_error(session, name, PH_EEXISTS, "%s: %s", shown, why);
+    ph_changes_add_refused(ph_configuration_changes(session->place.lines), session, name->text,
+                           shown, why);
     return 0;
+}
+
+/* Applies the options of a line that do not contradict the `earlier` lines for its hub. */
+static int repeat_hub(struct ph_session *session, const struct ph_args *args,
+                      struct ph_hub_options *earlier)
+{
+    const char **keys = ph_alloc((args->key_count + 1) * sizeof *keys), *refused = NULL;
+    struct ph_hub_options all = *earlier;
+    struct ph_args rest = *args;
+    rest.keys = keys;
+    rest.key_count = 0;
+    for (size_t i = 0; i < args->key_count; i++)
+        if (!ph_hub_line_contradicts(earlier, args->keys[i]))
+            keys[rest.key_count++] = args->keys[i];
+        else if (!refused)
+            refused = args->keys[i];
+    int rc = 0;
+    /* A line without news is left out, or the next reload would take the earlier ones for new. */
+    if (ph_hub_options_change(&all, keys, rest.key_count, NULL) ||
+        strcmp(all.said, earlier->said) != 0)
+        rc = create_hub(session, &rest);
+    else if (!refused && !session->place.looks)
+        rc = say_hub(session, "hub_created", args->words[0]->text, 0);
+    if (counts(session, rc, &all))
+        *earlier = all;
+    ph_free(keys);
+    return rc == 0 && refused ? refuse_option(session, args->words[0], refused) : rc;
 }
 
 int ph_command_hub_create(struct ph_session *session, const struct ph_args *args)
 {
     const char *name = args->words[0]->text;
-    const struct ph_hub_options *first = ph_hub_lines_find(&session->hub_lines, name);
-    struct ph_hub_options asked;
-    struct ph_error ignored = {0};
+    struct ph_hub_options *earlier = ph_hub_lines_find(&session->hub_lines, name), asked;
     if (!session->place.again || ph_hub_options_parse(&asked, args->keys, args->key_count, NULL))
         return create_hub(session, args);
-    if (first)
-        return repeat_hub(session, args, &asked, first);
+    if (earlier)
+        return repeat_hub(session, args, earlier);
     int rc = create_hub(session, args);
-    /* A line that cannot create its hub leaves that to the next one, as at the start. */
-    if ((rc == 0 && !session->place.looks) || ph_hub_options_check(&asked, &ignored) == 0)
+    if (counts(session, rc, &asked))
         ph_hub_lines_put(&session->hub_lines, name, &asked);
     return rc;
 }

@@ -20,16 +20,6 @@ static struct ph_hub_line *find(const struct ph_hub_lines *lines, const char *hu
     return NULL;
 }
 
-static bool changes_nothing(const struct ph_hub_options *line, const struct ph_hub_options *before)
-{
-    struct ph_hub_options after = *before;
-    struct ph_text ignored = PH_TEXT_INIT;
-    bool same = ph_hub_options_merge(&after, line->said, NULL) == 0 &&
-                ph_hub_options_differ(&after, before, &ignored) == 0;
-    ph_text_fini(&ignored);
-    return same;
-}
-
 void ph_hub_lines_fini(struct ph_hub_lines *lines)
 {
     ph_free(lines->list);
@@ -38,7 +28,6 @@ void ph_hub_lines_fini(struct ph_hub_lines *lines)
 void ph_hub_lines_put(struct ph_hub_lines *lines, const char *hub,
                       const struct ph_hub_options *options)
 {
-    ph_hub_lines_forget(lines, hub);
     if (lines->count == PH_HUBS_MAX) /* no further hub can be created */
         return;
     lines->list = ph_realloc(lines->list, (lines->count + 1) * sizeof *lines->list);
@@ -54,20 +43,22 @@ void ph_hub_lines_forget(struct ph_hub_lines *lines, const char *hub)
         memmove(line, &lines->list[--lines->count], sizeof *line);
 }
 
-const struct ph_hub_options *ph_hub_lines_find(const struct ph_hub_lines *lines, const char *hub)
+struct ph_hub_options *ph_hub_lines_find(const struct ph_hub_lines *lines, const char *hub)
 {
-    const struct ph_hub_line *line = find(lines, hub);
+    struct ph_hub_line *line = find(lines, hub);
     return line ? &line->options : NULL;
 }
 
-bool ph_hub_line_agrees(const struct ph_hub_options *later, const struct ph_hub_options *first,
-                        const struct ph_hub *hub)
+/* Values are compared, not their spelling: would the earlier lines undo the option? */
+bool ph_hub_line_contradicts(const struct ph_hub_options *earlier, const char *option)
 {
-    struct ph_hub_options now;
-    if (changes_nothing(later, first))
-        return true;
-    if (!hub)
+    struct ph_hub_options with = *earlier;
+    if (ph_hub_options_change(&with, &option, 1, NULL))
         return false;
-    ph_hub_options_now(hub, &now, NULL);
-    return ph_hub_options_merge(&now, first->said, NULL) == 0 && changes_nothing(later, &now);
+    struct ph_hub_options undone = with;
+    struct ph_text ignored = PH_TEXT_INIT;
+    bool differ = ph_hub_options_merge(&undone, earlier->said, NULL) == 0 &&
+                  ph_hub_options_differ(&undone, &with, &ignored) > 0;
+    ph_text_fini(&ignored);
+    return differ;
 }

@@ -126,16 +126,16 @@ expect_code 0 on repeat 'events where type = config_refused'
 has 'config_refused.*repeat.conf:2:.*NOT_SET' "$DIR/out"
 
 # Of two lines for one hub the first counts, at the start and at each reload: no option changes in between.
-partition() { on twice "use ${1:-default}" config | grep -P '^[a-z]+\tpartition\t' | cut -f3; }
+option() { on twice "use ${2:-default}" config | grep -P "^[a-z]+\t$1\t" | cut -f3; }
 printf '%s\n' 'hub create default partition=diverge' 'source drop-in' >"$DIR/twice.conf"
 echo 'hub create default partition=majority' >"$DIR/drop-in"
 node twice -c "$DIR/twice.conf" --listen 'tcp://127.0.0.1:*'
 expect $'refused\thub create default\tdefault\t' on twice diff
-has 'drop-in:1:1: warning: `reload` will refuse hub create default: an earlier line' "$DIR/err"
+has 'drop-in:1:1: warning: `reload` will refuse hub create default: an earlier line.*that line counts' "$DIR/err"
 for _ in 1 2; do
     expect_code 1 on twice reload
     has 'drop-in:1:12: refused: hub create default: an earlier line' "$DIR/err"
-    expect diverge partition
+    expect diverge option partition
 done
 expect 0 grep -c 'new options' "$DIR/twice.log"
 
@@ -144,11 +144,32 @@ sed -i s/diverge/majority/ "$DIR/twice.conf"
 echo 'hub create default' >>"$DIR/drop-in"
 expect $'option\tpartition=majority\tdefault\t' on twice reload
 expect_code 0 on twice reload
-expect majority partition
+expect majority option partition
 
 # A line that cannot create its hub is not the first, nor is one whose hub the file has stopped.
 printf '%s\n' 'try hub create x partition=static' 'hub create x' 'hub stop x' 'hub create x partition=majority' \
     >"$DIR/drop-in"
 expect 0 grep -c refused <(on twice diff)
 expect_code 0 on twice reload
-expect majority partition x
+expect majority option partition x
+
+# A later line sets the keys that no earlier one names, and `diff` foresees no refusal, also behind a `hub set`.
+printf '%s\n' 'hub create default remember=7' 'hub set restart.rate=9' 'hub create default restart.rate=9' \
+    >"$DIR/drop-in"
+for command in diff reload; do
+    expect_code 0 on twice $command
+    ! grep refuse "$DIR/out" "$DIR/err" || fail "$command refuses a line that contradicts nothing"
+done
+expect 7 option remember
+
+# Of a line that contradicts any earlier one, only that key is refused.
+echo 'hub create default remember=8 migration=hot' >>"$DIR/drop-in"
+expect_code 1 on twice reload
+has 'drop-in:4:12: refused: .* another remember=' "$DIR/err"
+expect 7 option remember
+expect hot option migration
+
+# A later line without news does not make the first one undo a `hub set` of a command.
+echo 'hub create default' >"$DIR/drop-in"
+expect_code 0 on twice reload 'hub set partition=diverge' reload
+expect diverge option partition
