@@ -436,6 +436,7 @@ static bool is_passed_over(const struct ph_session *session, const char *key, co
 {
     return session->place.configuration &&
            ph_settings_pass_over(
+               session->place.settings,
                is_sourced(session) ? NULL : ph_configuration_settings(session->place.lines), key,
                value, why);
 }

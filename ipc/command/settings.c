@@ -377,6 +377,11 @@ bool ph_setting_adds_up(const char *name)
     return find(name, &key) && is_list(key);
 }
 
+static bool is_option(const struct ph_setting *setting)
+{
+    return setting->source && strcmp(setting->source, "option") == 0;
+}
+
 int ph_settings_differ(const struct ph_settings *settings, const char *name, const char *value,
                        bool *differ, const char **have, struct ph_error *error)
 {
@@ -385,34 +390,40 @@ int ph_settings_differ(const struct ph_settings *settings, const char *name, con
     int rc = read_setting(name, value, &key, &kept, error);
     if (rc == 0) {
         const struct ph_setting *setting = &settings->list[key];
-        bool overruled = setting->source && strcmp(setting->source, "option") == 0;
         *have = setting->value;
         bool same = setting->value && (is_list(key) ? has_each_item(setting->value, value)
                                                     : strcmp(setting->value, kept.data) == 0);
-        *differ = !overruled && !same;
+        *differ = !is_option(setting) && !same;
     }
     ph_text_fini(&kept);
     return rc;
 }
 
-bool ph_settings_pass_over(const struct ph_settings *file, const char *key, const char *value,
-                           struct ph_error *why)
+bool ph_settings_pass_over(const struct ph_settings *settings, const struct ph_settings *file,
+                           const char *name, const char *value, struct ph_error *why)
 {
+    enum ph_setting_key key;
     const char *first = NULL;
     bool differ = false;
-    if (!file) {
+    if (file &&
+        (ph_settings_differ(file, name, value, &differ, &first, why) < 0 || !differ || !first))
+        return false;
+    if (file && settings && find(name, &key) && is_option(&settings->list[key]))
+        ph_error_set(
+            why, PH_EREFUSED,
+            "%s is given twice, and the command line overrules both with %.80s: remove one "
+            "of the two",
+            name, settings->list[key].value);
+    else if (file)
+        ph_error_set(why, PH_EREFUSED,
+                     "%s is given twice, and the first value counts, %.80s: remove one of the two",
+                     name, first);
+    else
         ph_error_set(
             why, PH_EREFUSED,
             "%.80s has no effect in a file that is sourced: move it to a `node` line of the "
             "main file, where it counts from the next start on",
-            key);
-        return true;
-    }
-    if (ph_settings_differ(file, key, value, &differ, &first, why) < 0 || !differ || !first)
-        return false;
-    ph_error_set(why, PH_EREFUSED,
-                 "%s is given twice, and the first value counts, %.80s: remove one of the two", key,
-                 first);
+            name);
     return true;
 }
 
@@ -425,7 +436,7 @@ bool ph_settings_are_edited(const struct ph_settings *settings, const struct ph_
         return value != NULL;
     if (!value)
         return strcmp(has->source, "config") == 0;
-    if (strcmp(has->source, "option") == 0)
+    if (is_option(has))
         return false;
     if (is_list(key))
         return !has_each_item(has->value, value) || !has_each_item(value, has->value);

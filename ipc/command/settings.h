@@ -85,9 +85,9 @@ PH_MUST_CHECK int ph_settings_differ(const struct ph_settings *, const char *key
 
 /* Is a setting of a `node` line one that no start of the node takes? Then `why` gets the reason and
  * the cure. `file` has the settings of the main file, at least up to that line; NULL: the line is
- * in a file that is sourced. */
-bool ph_settings_pass_over(const struct ph_settings *file, const char *key, const char *value,
-                           struct ph_error *why);
+ * in a file that is sourced. The node's own settings may be NULL. */
+bool ph_settings_pass_over(const struct ph_settings *, const struct ph_settings *file,
+                           const char *key, const char *value, struct ph_error *why);
 
 /* Would a start with the settings of `file`, which are those of a configuration, change the key? */
 bool ph_settings_are_edited(const struct ph_settings *, const struct ph_settings *file,

@@ -90,3 +90,11 @@ echo 'use "b:1:1: warning: c"' >>"$FILE"
 expect_code 1 on levels reload
 expect 2 grep -c '^<4>.*conf:1:.*warning: tags=' "$DIR/levels.log"
 has '^<3>.*conf:2:' "$DIR/levels.log"
+
+# If the command line overrules a setting that is given twice, the warning names the value that counts.
+printf '%s\n' 'node weight=2' 'node weight=5' >"$FILE"
+expect_code 0 "$PROCHUB" node -c "$FILE" --weight 3 --check
+has 'conf:2:.* weight is given twice, and the command line overrules both with 3' "$DIR/err"
+node overruled -c "$FILE" --weight 3
+expect_code 0 on overruled diff
+has 'conf:2:.* weight is given twice, and the command line overrules both with 3' "$DIR/err"

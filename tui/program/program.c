@@ -202,7 +202,7 @@ static int read_setup(struct ph_program *program)
     if (rc == 0)
         rc = check_hubs(program, &included, &error);
     if (rc == 0 && program->options->check)
-        ph_setup_warn(program->config);
+        ph_setup_warn(program->config, &program->options->settings);
     const char *file = included.length ? included.data : ph_script_name(program->config);
     if (rc < 0)
         ph_say_error(&program->output.sink, program->run.form,

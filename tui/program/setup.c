@@ -79,7 +79,7 @@ int ph_setup_read(const struct ph_script *script, struct ph_settings *settings, 
 
 /* `file` collects the settings of the main file; NULL: the script is sourced. */
 static void warn_of_pair(const struct ph_script *script, const struct ph_statement *statement,
-                         size_t index, struct ph_settings *file)
+                         size_t index, const struct ph_settings *settings, struct ph_settings *file)
 {
     const struct ph_word *word = &statement->words[index];
     struct ph_text value = PH_TEXT_INIT, line = PH_TEXT_INIT, shown = PH_TEXT_INIT;
@@ -88,7 +88,7 @@ static void warn_of_pair(const struct ph_script *script, const struct ph_stateme
     put_value(statement, index, &value);
     if (file)
         (void)!ph_settings_set(file, name, ph_text_str(&value), "config", &why);
-    if (ph_settings_pass_over(file, name, ph_text_str(&value), &why)) {
+    if (ph_settings_pass_over(settings, file, name, ph_text_str(&value), &why)) {
         ph_text_printf(&line, "%s:%u:%u: warning: %s", ph_script_name(script), (unsigned)word->line,
                        (unsigned)word->column, why.text);
         ph_text_printable(&shown, line.data, line.length);
@@ -100,7 +100,8 @@ static void warn_of_pair(const struct ph_script *script, const struct ph_stateme
     ph_free(name);
 }
 
-static void warn_of_script(const struct ph_script *script, struct ph_settings *file)
+static void warn_of_script(const struct ph_script *script, const struct ph_settings *settings,
+                           struct ph_settings *file)
 {
     for (size_t i = 0; i < ph_script_count(script); i++) {
         const struct ph_statement *statement = ph_script_at(script, i);
@@ -108,23 +109,23 @@ static void warn_of_script(const struct ph_script *script, struct ph_settings *f
             continue;
         for (size_t word = 1; word < statement->count; word++)
             if (ph_word_key(&statement->words[word]))
-                warn_of_pair(script, statement, word, file);
+                warn_of_pair(script, statement, word, settings, file);
     }
 }
 
 static int warn_of_sourced(const struct ph_script *script, struct ph_script_error *error)
 {
     (void)error;
-    warn_of_script(script, NULL);
+    warn_of_script(script, NULL, NULL);
     return 0;
 }
 
-void ph_setup_warn(const struct ph_script *script)
+void ph_setup_warn(const struct ph_script *script, const struct ph_settings *settings)
 {
     struct ph_settings file = {0};
     struct ph_text broken = PH_TEXT_INIT;
     struct ph_script_error error = {0};
-    warn_of_script(script, &file);
+    warn_of_script(script, settings, &file);
     (void)!ph_includes_check(script, warn_of_sourced, &broken, &error); /* they were checked */
     ph_text_fini(&broken);
     ph_settings_fini(&file);

@@ -17,7 +17,7 @@ PH_MUST_CHECK int ph_setup_read(const struct ph_script *, struct ph_settings *, 
 
 /* For --check, after ph_setup_read: warns on standard error of the settings that no start takes,
  * also in the files that the script sources. */
-void ph_setup_warn(const struct ph_script *);
+void ph_setup_warn(const struct ph_script *, const struct ph_settings *);
 
 /* Checks the options of the script's `hub create` lines, and returns the first error. */
 PH_MUST_CHECK int ph_setup_check_hubs(const struct ph_script *, struct ph_script_error *);
