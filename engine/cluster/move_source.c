@@ -25,7 +25,6 @@
 #include "engine/cluster/move_pause.h"
 #include "engine/cluster/move_request.h"
 #include "engine/cluster/move_time.h"
-#include "engine/cluster/replicas.h"
 #include "engine/cluster/rivals.h"
 #include "engine/spec/spec.h"
 
@@ -355,7 +354,6 @@ static void end_if_seen(struct ph_hub *hub, struct ph_transfer *move)
     if (move->asked)
         note_loaded_module(hub, move);
     ph_parting_drain(hub, ph_entry_child(entry), move->grace);
-    ph_stream_keep_sent(hub, move);
     ph_move_finish(hub, move, PH_MOVE_DONE, "");
     ph_super_handle(hub, ph_entry_child(entry), &call);
 }

@@ -9,9 +9,6 @@
  *
  * When the primary is lost, one node has to start the child (ph_cluster_starter), and may lack the
  * state. Then the nodes that have it relay it there, and the start waits for that.
- *
- * A move to the node of the only replica uses that one up. So the source keeps the state that it
- * has sent, in place of its last streamed one, until a replica has a state; and relays it like one.
  */
 #include "engine/cluster/replicas.h"
 
@@ -21,8 +18,6 @@
 #include "engine/base/base.h"
 #include "engine/base/extras.h"
 #include "engine/base/prng.h"
-#include "engine/cluster/move.h"
-#include "engine/cluster/rivals.h"
 #include "engine/cluster/stream.h"
 #include "engine/hub/role.h"
 
@@ -131,21 +126,6 @@ static bool has_cold(const struct ph_hub *hub, const struct ph_entry *entry)
     return at != NULL;
 }
 
-static bool is_warm(const struct ph_replica *replica)
-{
-    return replica && replica->report.passive && !replica->report.cold;
-}
-
-/* On another member that speaks at least that protocol. */
-static bool has_warm(const struct ph_hub *hub, const struct ph_entry *entry, uint32_t protocol)
-{
-    const struct ph_replica *at = ph_entry_first_replica_rcu(entry);
-    while (at && !(receives(hub, at) && is_warm(at) &&
-                   hub->cluster->members[at->member]->protocol >= protocol))
-        at = ph_replica_next_rcu(at);
-    return at != NULL;
-}
-
 static bool runs_here(const struct ph_entry *entry)
 {
     return entry->has_child && ph_child_state(ph_entry_child(entry)) == PH_STATE_RUNNING &&
@@ -236,8 +216,6 @@ static void tick(struct ph_hub *hub, struct ph_hub_timer *timer)
         return; /* the next look at the entry sets the timer again */
     if (!runs_here(stream->entry)) {
         relay(hub, stream);
-        if (stream->sent_until_ms)
-            ph_cluster_touch(hub, stream->entry); /* its time may be over */
         return;
     }
     if (stream->due_ms <= hub->now_ms) {
@@ -301,61 +279,13 @@ static bool starts_here(const struct ph_hub *hub, const struct ph_entry *entry)
     return !hub->fenced && starter_of_lost(hub, entry) == 0;
 }
 
-static bool wants_replicas(const struct ph_hub *hub, const struct ph_entry *entry)
-{
-    const struct ph_members *members = ph_members_rcu(hub);
-    return members->replica_factor &&
-           members->redundancy->copies(entry->id, members->replica_factor) > 1;
-}
-
-/* Time for a replica to come up, and to notice that the target was lost just before. */
-static uint64_t sent_is_kept_ms(const struct ph_hub *hub)
-{
-    return ph_deadline(hub->options.migrate_timeout_ms, 2 * hub->cluster->dead_after_ms);
-}
-
-/* A state that is too large to be streamed leaves nothing here: the streamed one is older, and
- * would come before that of retention.h. */
-void ph_stream_keep_sent(struct ph_hub *hub, const struct ph_transfer *move)
-{
-    struct ph_entry *entry = move->entry;
-    const struct ph_text *state = &move->state.text;
-    if (!ph_stream_applies(hub, entry) || !wants_replicas(hub, entry) || has_warm(hub, entry, 0) ||
-        state->length > PH_STREAM_BYTES_MAX)
-        return;
-    struct ph_stream *stream = stream_of(entry);
-    ph_wheel_cancel(&hub->wheel, &stream->timer.timer);
-    ph_text_fini(&stream->state);
-    *stream = (struct ph_stream){
-        .entry = entry,
-        .clock = move->version.clock,
-        .epoch = move->epoch,
-        .timer.fire = tick,
-        .sent_until_ms = ph_deadline(hub->now_ms, sent_is_kept_ms(hub)),
-        .sent_clock = move->began_clock,
-        .due_ms = PH_NEVER,
-    };
-    if (!move->hot || hub->options.hot_handover)
-        ph_text_append(&stream->state, ph_text_str(state), state->length);
-}
-
-/* Any state of another node is newer. */
-static bool keeps_sent(const struct ph_hub *hub, const struct ph_entry *entry)
-{
-    const struct ph_stream *stream = ph_entry_rare(entry)->stream;
-    return stream && hub->now_ms < stream->sent_until_ms && !hub->fenced &&
-           ph_stream_is_warm(entry) && !has_warm(hub, entry, 0) &&
-           !ph_rivals_restarted_since(entry, stream->sent_clock);
-}
-
-/* Without an instance only after a move, or for a start that gets it by a relay. A node that is cut
- * off is the starter of all children, and the state of its former replica would get old. */
+/* Without an instance only for a start that gets it by a relay. A node that is cut off is the
+ * starter of all children, and the state of its former replica would get old. */
 static bool has_use_here(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_rare *rare = ph_entry_rare(entry);
     bool relayed = rare->stream && rare->stream->awaits_ms && starts_here(hub, entry);
-    return ph_stream_applies(hub, entry) &&
-           (entry->has_child || rare->replica || relayed || keeps_sent(hub, entry));
+    return ph_stream_applies(hub, entry) && (entry->has_child || rare->replica || relayed);
 }
 
 void ph_stream_review(struct ph_hub *hub, struct ph_entry *entry)
@@ -369,7 +299,7 @@ void ph_stream_review(struct ph_hub *hub, struct ph_entry *entry)
         ph_entry_edit(entry)->stream = NULL;
     } else if (runs_here(entry)) {
         stream = stream_of(entry);
-        stream->awaits_ms = stream->sent_until_ms = stream->relayed_to = 0;
+        stream->awaits_ms = stream->relayed_to = 0;
         uint64_t due_ms = hub->now_ms + hub->options.replica_stream_ms;
         if (!ph_wheel_is_armed(&stream->timer.timer) || due_ms < stream->due_ms) {
             stream->due_ms = due_ms;
@@ -379,8 +309,6 @@ void ph_stream_review(struct ph_hub *hub, struct ph_entry *entry)
         note_replicas(hub, stream);
     } else if (stream) {
         relay(hub, stream);
-        if (hub->now_ms < stream->sent_until_ms && !ph_wheel_is_armed(&stream->timer.timer))
-            ph_wheel_add(&hub->wheel, &stream->timer.timer, stream->sent_until_ms);
     }
 }
 
@@ -423,6 +351,11 @@ void ph_stream_on_snapshot(struct ph_hub *hub, struct ph_event *event)
 }
 
 /* ---- A lost primary -------------------------------------------------------------------------- */
+
+static bool is_warm(const struct ph_replica *replica)
+{
+    return replica && replica->report.passive && !replica->report.cold;
+}
 
 /* A starter without a replica passes the child on to its owner, whose replica may be ready. */
 static bool needs_relay(const struct ph_hub *hub, const struct ph_entry *entry, uint16_t starter)
@@ -471,48 +404,29 @@ static void relay(struct ph_hub *hub, struct ph_stream *stream)
     ph_wheel_add(&hub->wheel, &stream->timer.timer, hub->now_ms + pause_ms);
 }
 
-/* Has the last instance come by a move, so short a time ago that the source may keep its state? */
-static bool came_lately(const struct ph_hub *hub, const struct ph_entry *entry)
+static bool has_relayer(const struct ph_hub *hub, const struct ph_entry *entry)
 {
-    struct ph_placed last = {0}, placed;
-    for (struct ph_placement *at = ph_entry_first_rcu(entry); at; at = ph_placement_next_rcu(at)) {
-        ph_placement_read_rcu(at, &placed);
-        placed.claim = ph_placement_claim(at);
-        if (placed.epoch > last.epoch)
-            last = placed;
-    }
-    return last.claim.born && last.claim.born < last.epoch &&
-           ph_age_ms(last.since_ms, hub->now_ms) < sent_is_kept_ms(hub);
-}
-
-/* No row tells whether the source still has the state, so the wait for it is a short one. */
-static bool expects_sent(const struct ph_hub *hub, const struct ph_entry *entry)
-{
-    return !has_warm(hub, entry, 0) && !ph_entry_more(entry)->retained &&
-           wants_replicas(hub, entry) && came_lately(hub, entry);
+    const struct ph_replica *at = ph_entry_first_replica_rcu(entry);
+    while (at && !(receives(hub, at) && is_warm(at) &&
+                   hub->cluster->members[at->member]->protocol >= PH_PROTOCOL_RELAY))
+        at = ph_replica_next_rcu(at);
+    return at != NULL;
 }
 
 bool ph_stream_is_awaited(struct ph_hub *hub, struct ph_entry *entry)
 {
-    if (!ph_stream_applies(hub, entry) || ph_stream_is_warm(entry))
+    if (!has_relayer(hub, entry) || !ph_stream_applies(hub, entry) || ph_stream_is_warm(entry) ||
+        !needs_relay(hub, entry, 0))
         return false;
-    bool sent = expects_sent(hub, entry);
-    if (!(sent || has_warm(hub, entry, PH_PROTOCOL_RELAY)) || !needs_relay(hub, entry, 0))
-        return false;
-    uint64_t wait_ms = hub->options.migrate_timeout_ms;
-    if (sent)
-        wait_ms = hub->cluster->in_view > 1 ? hub->cluster->dead_after_ms : 0;
     struct ph_stream *stream = stream_of(entry);
     if (!stream->awaits_ms)
         stream->awaits_ms = hub->now_ms;
-    uint64_t until_ms = ph_deadline(stream->awaits_ms, wait_ms);
+    uint64_t until_ms = ph_deadline(stream->awaits_ms, hub->options.migrate_timeout_ms);
     if (hub->now_ms < until_ms)
         ph_due_scan_at(hub->cluster, until_ms);
     else
-        ph_hub_record_text(
-            hub, "state_lost", entry->id, 0,
-            sent ? "its node was lost after a move, and no other one has sent its state"
-                 : "the state of its replica has not arrived within migrate.timeout");
+        ph_hub_record_text(hub, "state_lost", entry->id, 0,
+                           "the state of its replica has not arrived within migrate.timeout");
     return hub->now_ms < until_ms;
 }
 
@@ -541,7 +455,6 @@ void ph_cluster_read_state(struct ph_hub *hub, struct ph_member *from, struct ph
         ph_cluster_touch(hub, entry);
     stream->clock = clock;
     stream->epoch = epoch;
-    stream->sent_until_ms = 0;
     stream->passed_on = false;
     ph_text_fini(&stream->state);
     ph_text_append(&stream->state, state, length);

@@ -128,8 +128,6 @@ bool ph_stream_is_awaited(struct ph_hub *, struct ph_entry *);
 bool ph_stream_copy(struct ph_hub *, const struct ph_entry *, struct ph_text *copy);
 /* If this node has such a state, the next instance of the child here begins with it. */
 void ph_stream_restore(struct ph_hub *, struct ph_child *);
-/* The child has left by that move. Its state is kept until a replica has one. */
-void ph_stream_keep_sent(struct ph_hub *, const struct ph_transfer *);
 /* See `passes_state_on` in child_watch.h. */
 bool ph_stream_pass_on(struct ph_hub *, const struct ph_child *);
 /* The state of the primary has changed, although it has handled no message. */

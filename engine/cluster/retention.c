@@ -99,9 +99,15 @@ void ph_retention_keep(struct ph_hub *hub, const struct ph_transfer *move, struc
     ph_entry_edit_more(entry)->retained = retained;
 }
 
+/* The placements of a lost node stay, and say which restart its instance has followed. That
+ * of a node which was lost earlier may tell of a restart before the move. */
 static bool was_restarted(const struct ph_retained *retained)
 {
-    return ph_rivals_restarted_since(retained->entry, retained->began_clock);
+    for (const struct ph_placement *at = ph_entry_first_rcu(retained->entry); at;
+         at = ph_placement_next_rcu(at))
+        if (ph_placement_claim(at).obeys > retained->began_clock)
+            return true;
+    return false;
 }
 
 void ph_retention_drop_if_restarted(struct ph_hub *hub, struct ph_entry *entry)

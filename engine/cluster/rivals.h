@@ -53,14 +53,4 @@ void ph_rivals_note(struct ph_entry *, const struct ph_placement *other);
 /* As ph_cluster_note_restart, for a restart that was asked for at that clock. */
 void ph_rivals_note_restart_at(struct ph_child *, uint64_t clock);
 
-/* Does an instance follow a `restart` or replacement after that hub clock? The placements of a lost
- * node stay, and say so. That of a node which was lost earlier may tell of an earlier restart. */
-static inline bool ph_rivals_restarted_since(const struct ph_entry *entry, uint64_t clock)
-{
-    for (struct ph_placement *at = ph_entry_first_rcu(entry); at; at = ph_placement_next_rcu(at))
-        if (ph_placement_claim(at).obeys > clock)
-            return true;
-    return false;
-}
-
 #endif

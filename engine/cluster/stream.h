@@ -21,10 +21,6 @@ struct ph_stream {
     uint16_t relayed_to; /* slot of the starter that lacks the state; 0: none */
     uint16_t relays;     /* doublings of the pause before it is sent there again */
 
-    /* On the source of a move, while the state is the one that it has sent. */
-    uint64_t sent_until_ms; /* end of the time for which it is kept; 0: it is no such state */
-    uint64_t sent_clock;    /* hub clock when the move began */
-
     /* On the primary's node. */
     uint64_t asked;          /* number of the instance that is saving; 0: none */
     uint64_t asked_epoch;    /* tells it from one of an earlier child here */

@@ -479,115 +479,6 @@ static void streamed_state_that_no_node_loads_does_not_circle(void **state)
     }
 }
 
-/* Three nodes. c-1 has the streamed state "old", and moves with "new" to the node of its replica,
- * whose states do not arrive. The next replica is on the source, or else on the third node. */
-static struct fake_cluster *create_just_moved(bool back, enum ph_move_mode mode, unsigned *source)
-{
-    struct fake_cluster *c;
-    unsigned spare = create_warm_of_three(&c), target = 3 - spare - primary_of(c);
-    if (!back) {
-        target = primary_of(c);
-        assert_int_equal(fc_wait(c, fc_pin(c, 0, "c-1", name_of(spare)), 5000), 0);
-        fc_settle(c);
-    }
-    *source = primary_of(c);
-    c->drop[PH_FRAME_STATE] = 1000;
-    snprintf(primary_kid(c, 1)->state, sizeof primary_kid(c, 1)->state, "new");
-    assert_int_equal(fc_wait(c, fc_pin_mode(c, 0, "c-1", name_of(target), mode), 1000), 0);
-    fc_run(c, 10);
-    assert_int_equal(primary_of(c), target);
-    return c;
-}
-
-static void lose_primary(struct fake_cluster *c, bool silent)
-{
-    fc_kill(c, primary_of(c), silent);
-    c->drop[PH_FRAME_STATE] = 0;
-    fc_run(c, 8000);
-}
-
-static bool holds_state(struct fake_cluster *c, unsigned node)
-{
-    return ph_stream_is_warm(ph_directory_find_rcu(c->nodes[node]->directory, "c-1", 3));
-}
-
-/* The source starts the child with the state that it has sent, or relays it to the node that does.
- */
-static void state_outlives_a_target_that_had_the_only_replica(void **state)
-{
-    (void)state;
-    for (unsigned way = 0; way < 8; way++) {
-        unsigned source;
-        struct fake_cluster *c =
-            create_just_moved(way & 1, way & 2 ? PH_MOVE_HOT : PH_MOVE_COLD, &source);
-        lose_primary(c, way & 4);
-        assert_int_equal(primary_of(c) == source, way & 1);
-        assert_state_begins(c, "new n");
-        fc_destroy(c);
-    }
-}
-
-/* The source frees it as soon as a replica has a newer one, and in the end also without that. */
-static void source_keeps_the_sent_state_only_so_long(void **state)
-{
-    (void)state;
-    for (unsigned arrives = 0; arrives < 2; arrives++) {
-        unsigned source;
-        struct fake_cluster *c = create_just_moved(false, PH_MOVE_COLD, &source);
-        assert_true(holds_state(c, source));
-        c->drop[PH_FRAME_STATE] = arrives ? 0 : 1000;
-        fc_run(c, arrives ? 2000 : 22000);
-        assert_false(holds_state(c, source));
-        fc_destroy(c);
-    }
-}
-
-/* A replica on the source is warm at once, and gets the work of the target all the same. */
-static void sent_state_gives_way_to_a_streamed_one(void **state)
-{
-    (void)state;
-    unsigned source;
-    struct fake_cluster *c = create_just_moved(true, PH_MOVE_COLD, &source);
-    snprintf(primary_kid(c, 1)->state, sizeof primary_kid(c, 1)->state, "newer");
-    c->drop[PH_FRAME_STATE] = 0;
-    fc_run(c, 1100);
-    lose_primary(c, false);
-    assert_state_begins(c, "newer");
-    fc_destroy(c);
-}
-
-/* The state from before a `restart` does not come back by the source of a move. */
-static void restart_voids_the_sent_state(void **state)
-{
-    (void)state;
-    for (unsigned back = 0; back < 2; back++) {
-        unsigned source;
-        struct fake_cluster *c = create_just_moved(back, PH_MOVE_COLD, &source);
-        assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, source), "c-1"), 1000), 0);
-        fc_run(c, 100);
-        lose_primary(c, false);
-        assert_state_begins(c, "born");
-        fc_destroy(c);
-    }
-}
-
-/* The child starts empty if the source is gone too, or its relay is lost, and that is told. */
-static void loss_of_the_sent_state_is_told(void **state)
-{
-    (void)state;
-    for (unsigned gone = 0; gone < 2; gone++) {
-        unsigned source;
-        struct fake_cluster *c = create_just_moved(false, PH_MOVE_COLD, &source);
-        fc_kill(c, primary_of(c), false);
-        if (gone)
-            fc_kill(c, source, false);
-        fc_run(c, gone ? 1000 : 4000);
-        assert_state_begins(c, "born");
-        assert_int_equal(fake_count_records(fc_hub(c, primary_of(c)), "state_lost"), 1);
-        fc_destroy(c);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -609,11 +500,6 @@ int main(void)
         cmocka_unit_test(restart_stays_without_the_state_in_a_move),
         cmocka_unit_test(child_that_is_handed_on_takes_the_streamed_state_along),
         cmocka_unit_test(streamed_state_that_no_node_loads_does_not_circle),
-        cmocka_unit_test(state_outlives_a_target_that_had_the_only_replica),
-        cmocka_unit_test(source_keeps_the_sent_state_only_so_long),
-        cmocka_unit_test(sent_state_gives_way_to_a_streamed_one),
-        cmocka_unit_test(restart_voids_the_sent_state),
-        cmocka_unit_test(loss_of_the_sent_state_is_told),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "engine/child/saved_state.h"
-#include "engine/cluster/replicas.h"
 #include "engine/cluster/rivals.h"
 #include "tests/lib/ballast.h"
 #include "tests/sim/oracle.h"
@@ -97,25 +96,13 @@ static bool is_just_younger(const struct ph_entry *entry)
     return false;
 }
 
-/* The source of a warm child keeps the state of the move. Used again, it is like a streamed one. */
-static bool is_kept_warm(const struct sim_instance *instance)
-{
-    if (!instance->author)
-        return false;
-    const struct ph_entry *entry = sim_entry_of(instance->hub, instance->id);
-    bool again = instance->author->continued;
-    instance->author->continued = true;
-    return again && ph_stream_applies(&instance->hub->hub, entry);
-}
-
 /* Moves preserve the age of a child, also without a state, and also those that fail. */
 void sim_check_age(const struct sim_instance *instance)
 {
     struct sim *sim = instance->node->sim;
     const struct sim_instance *before = instance->forerunner;
     const struct ph_entry *entry = sim_entry_of(instance->hub, instance->id);
-    if (is_kept_warm(instance) || !before || !before->up || sim_has_old(&sim->config) ||
-        instance->stopping ||
+    if (!before || !before->up || sim_has_old(&sim->config) || instance->stopping ||
         instance->instance > (before->child == instance->child ? before->instance + 1 : 1) ||
         ph_rivals_claim(entry).born < instance->epoch ||
         (before->node == instance->node && before->child != instance->child &&
