@@ -53,7 +53,6 @@ static void say(struct ph_hub *hub, struct ph_entry *entry, const char *why)
                                        .now_ms = hub->now_ms,
                                        .why = why};
     bool first = !own_word(entry);
-    ph_entry_rare(entry)->fit->wards = false;
     if (!ph_directory_note_unfit(hub->directory, entry, &note))
         return;
     if (first)
@@ -235,8 +234,6 @@ static void time_has_come(struct ph_hub *hub, struct ph_hub_timer *timer)
         forget(hub, fit);
     } else if (ph_fit_hangs(fit->entry)) {
         arm(hub, fit, PAUSE_MS);
-    } else if (fit->wards) {
-        arm(hub, fit, PAUSE_MAX_MS);
     } else if (ph_fit_needs_look(hub, fit->entry)) {
         begin_look(hub, fit);
     } else {
@@ -259,23 +256,6 @@ void ph_fit_refuse(struct ph_hub *hub, struct ph_entry *entry, const char *why)
         begin_look(hub, fit);
     else
         arm(hub, fit, pause_ms);
-}
-
-bool ph_fit_wards_off(const struct ph_entry *entry)
-{
-    return ph_entry_rare(entry)->fit && ph_entry_rare(entry)->fit->wards && own_word(entry);
-}
-
-void ph_fit_ward_off(struct ph_hub *hub, struct ph_entry *entry, const char *why)
-{
-    if (!why && ph_fit_wards_off(entry)) {
-        take_back(hub, entry);
-    } else if (why && !own_word(entry)) {
-        struct ph_fit *fit = fit_of(hub, entry);
-        fit->gave_up = false;
-        say(hub, entry, why);
-        fit->wards = true;
-    }
 }
 
 /* Did a shell end because it did not find its program? Not assumed if the policy never

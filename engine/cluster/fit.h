@@ -39,7 +39,6 @@ struct ph_fit {
     bool waits;   /* the child waits here until another node takes it */
     bool gave_up; /* the announcement is that of ph_fit_gives_up */
     bool by_all;  /* … and the child has since been given up everywhere */
-    bool wards;   /* the announcement is that of ph_fit_ward_off */
     bool starved; /* the last start failed for lack of processes or memory */
     bool shell;   /* the last start failed although its instance ran: a shell found no program */
 };
@@ -59,10 +58,6 @@ bool ph_fit_gives_up(struct ph_hub *, struct ph_child *, const char *why);
 bool ph_fit_never_ran(struct ph_hub *, const struct ph_child *);
 /* Announces that this node cannot run the child, after a failed start. */
 void ph_fit_refuse(struct ph_hub *, struct ph_entry *, const char *why);
-/* The same for as long as the replica here fails, so that a healthy primary is not stopped for
- * this node; NULL: that has ended. Any other announcement comes first, and is left as it is. */
-void ph_fit_ward_off(struct ph_hub *, struct ph_entry *, const char *why);
-bool ph_fit_wards_off(const struct ph_entry *);
 /* The child runs here: takes the announcement back. */
 void ph_fit_runs(struct ph_hub *, struct ph_entry *);
 /* Does the child wait here for a node that can run it? It is moved there, or tried here if there is

@@ -155,15 +155,6 @@ bool ph_replica_goes_ahead_rcu(const struct ph_members *members, const struct ph
            may_have(members, entry, spec, target);
 }
 
-bool ph_replica_move_is_optional_rcu(const struct ph_members *members, const struct ph_entry *entry,
-                                     uint16_t primary, uint16_t target)
-{
-    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
-    const struct ph_member_info *from = &members->list[primary];
-    return spec && !from->leaving && !from->draining && ph_member_may_run(from, spec, entry) &&
-           !ph_pin_is_to(ph_entry_pin(entry), members->list[target].name_hash);
-}
-
 bool ph_replica_lacks_nodes_rcu(const struct ph_members *members, const char *id,
                                 const struct ph_entry *entry, const struct ph_spec *spec,
                                 struct ph_text *why)
@@ -252,14 +243,6 @@ static bool awaits_until(const struct ph_hub *hub, const struct ph_entry *entry,
     return waits_until(hub, until_ms < latest_ms ? until_ms : latest_ms);
 }
 
-/* The target is about to announce that it cannot run the child, which changes the owner. */
-static bool awaits_refusal(const struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
-{
-    uint64_t since_ms = note_wait(hub, entry, target);
-    uint64_t paused_ms = ph_entry_replica_rcu(entry, target)->report.since_ms;
-    return awaits_until(hub, entry, news_due_ms(hub, paused_ms > since_ms ? paused_ms : since_ms));
-}
-
 bool ph_replicas_await(const struct ph_hub *hub, struct ph_entry *entry, uint16_t target)
 {
     const struct ph_member *self = hub->cluster->members[0];
@@ -267,9 +250,6 @@ bool ph_replicas_await(const struct ph_hub *hub, struct ph_entry *entry, uint16_
     struct ph_replica_set set;
     if (self->leaving || self->info.overdue || !look(hub, entry, &set))
         return false;
-    if (ph_replica_has_crashed(replica) &&
-        ph_replica_move_is_optional_rcu(ph_members_rcu(hub), entry, 0, target))
-        return awaits_refusal(hub, entry, target);
     if (!set.has[target] && !ph_replica_goes_ahead_rcu(ph_members_rcu(hub), entry, 0, target))
         return false;
     if (ph_replica_is_outdated(replica, ph_directory_placement(hub->directory, entry, 0)))

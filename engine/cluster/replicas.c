@@ -3,7 +3,6 @@
 #include "engine/cluster/replicas.h"
 
 #include "engine/base/base.h"
-#include "engine/cluster/fit.h"
 #include "engine/cluster/spread.h"
 #include "engine/hub/role.h"
 #include "engine/spec/spec.h"
@@ -174,34 +173,6 @@ static void end_wait(const struct ph_hub *hub, struct ph_entry *entry)
         ph_entry_edit(entry)->awaits_ms = 0;
 }
 
-/* Is the replica here on its way to another try? It may never come up while it is passive. */
-static bool tries_again(struct ph_hub *hub, const struct ph_replica *replica)
-{
-    uint64_t until_ms = replica->report.since_ms + hub->options.migrate_timeout_ms;
-    if (replica->report.state == PH_STATE_RUNNING || hub->now_ms >= until_ms)
-        return false;
-    ph_due_scan_at(hub->cluster, until_ms);
-    return true;
-}
-
-/* Where the replica crashes, the primary probably would, too. An announcement gives it another
- * owner on all members, also on those of older versions, so the hub settles. It lasts through the
- * next tries: otherwise each of them would spread the whole group anew. */
-static void ward_off_primary(struct ph_hub *hub, struct ph_entry *entry)
-{
-    const struct ph_replica *replica = ph_entry_replica_rcu(entry, 0);
-    bool crashed = ph_replica_has_crashed(replica);
-    if (!crashed && !ph_fit_wards_off(entry))
-        return;
-    const struct ph_placement *primary = ph_cluster_live_placement(hub->cluster, entry, 0);
-    if (!replica || !primary ||
-        !ph_replica_move_is_optional_rcu(ph_members_rcu(hub), entry, primary->member, 0) ||
-        !(crashed || tries_again(hub, replica)))
-        ph_fit_ward_off(hub, entry, NULL);
-    else if (!ph_spread_is_due(hub, entry) && ph_cluster_owner(hub->cluster, entry) == 0)
-        ph_fit_ward_off(hub, entry, "its replica has crashed, and has not come up since");
-}
-
 void ph_replicas_review(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_child *child = ph_entry_rare(entry)->replica;
@@ -209,14 +180,11 @@ void ph_replicas_review(struct ph_hub *hub, struct ph_entry *entry)
     ph_directory_drop_replicas(hub->directory, entry);
     ph_stream_review(hub, entry);
     report(hub, entry);
-    /* A replica is not surplus for its own announcement, whose end causes the next look. */
-    bool warded = ph_fit_wards_off(entry);
-    ward_off_primary(hub, entry);
     bool allowed = !entry->has_child && is_allowed(hub, entry);
     if (child && !(allowed && ph_child_role(child) == wanted_role(hub) &&
                    follows_spec(hub, entry, child) && !yields_to_warm(hub, entry)))
         end(hub, child);
-    else if (allowed && !warded)
+    else if (allowed)
         follow_primary(hub, entry, child);
 }
 

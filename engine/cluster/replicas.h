@@ -39,12 +39,6 @@ static inline bool ph_replica_pauses(enum ph_state state)
     return state == PH_STATE_BACKOFF || state == PH_STATE_FAILED;
 }
 
-/* Does it pause after an instance, and not before its first one? NULL is allowed. */
-static inline bool ph_replica_has_crashed(const struct ph_replica *replica)
-{
-    return replica && ph_replica_pauses(replica->report.state) && replica->report.instance;
-}
-
 /* Did it begin before the `restart` or replacement that the primary follows? For the actor. */
 static inline bool ph_replica_is_outdated(const struct ph_replica *replica,
                                           const struct ph_placement *primary)
@@ -68,10 +62,6 @@ bool ph_replica_keeps_primary_rcu(const struct ph_members *, const struct ph_ent
 bool ph_replica_goes_ahead_rcu(const struct ph_members *, const struct ph_entry *, uint16_t primary,
                                uint16_t target);
 
-/* May the primary stay where it is, so that a move to that member is only for a better balance? */
-bool ph_replica_move_is_optional_rcu(const struct ph_members *, const struct ph_entry *,
-                                     uint16_t primary, uint16_t target);
-
 /* Are there fewer nodes for the child than replica.factor asks for? Then appends how many. `entry`
  * may be NULL. */
 bool ph_replica_lacks_nodes_rcu(const struct ph_members *, const char *id, const struct ph_entry *,
@@ -90,8 +80,8 @@ bool ph_replicas_are_missing(const struct ph_hub *, const struct ph_entry *);
 bool ph_replicas_change(const struct ph_hub *, const struct ph_entry *);
 /* Does a member of the view have one? */
 bool ph_replicas_remain(const struct ph_hub *, const struct ph_entry *);
-/* Should the move to that member wait, since its replica is about to be ready for it, or has
- * crashed? It waits for migrate.timeout at most, and the next look is planned for that time. */
+/* Should the move to that member wait, since its replica is about to be ready for it? It waits
+ * for migrate.timeout at most, and the next look is planned for that time. */
 bool ph_replicas_await(const struct ph_hub *, struct ph_entry *, uint16_t target);
 /* The same for a replica that its node holds back, for recovery.wait at most. */
 bool ph_replicas_await_recovery(const struct ph_hub *, const struct ph_entry *, uint16_t target);

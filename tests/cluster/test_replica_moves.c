@@ -159,68 +159,6 @@ static void paused_moves_keep_no_replica_in_a_hub_without(void **state)
     fc_destroy(c);
 }
 
-/* The instances that have started on the node crash, for so long. */
-static void keep_crashing(struct fake_cluster *c, unsigned node, uint64_t ms)
-{
-    for (uint64_t until_ms = c->now_ms + ms; c->now_ms < until_ms; fc_run(c, 20)) {
-        const struct ph_child *child = fake_child(fc_hub(c, node), "c-1");
-        if (child && ph_child_state(child) == PH_STATE_STARTING)
-            fc_crash(c, node, "c-1");
-    }
-}
-
-/* The owner of c-1 is back after a drain, and its replica keeps crashing. Returns the other node.
- */
-static unsigned return_broken(struct fake_cluster *c, uint64_t ms)
-{
-    fc_start_many(c, 1, "backoff=3s");
-    unsigned owner = (unsigned)fc_where(c, "c-1");
-    assert_int_equal(fc_wait(c, fc_drain(c, 0, owner ? "n2" : "n1", true), 1000), 0);
-    c->nodes[owner]->slow = true;
-    (void)fc_drain(c, 0, owner ? "n2" : "n1", false);
-    keep_crashing(c, owner, ms);
-    c->nodes[owner]->slow = false;
-    return 1 - owner;
-}
-
-/* The hub is settled meanwhile, and the primary moves once that replica runs. */
-static void primary_is_not_stopped_for_a_crashing_replica(void **state)
-{
-    (void)state;
-    struct fake_cluster *c = fc_create_settled(2, PASSIVE);
-    unsigned holder = return_broken(c, 100000);
-    assert_int_equal(fake_count_records(fc_hub(c, holder), "move_aborted"), 0);
-    assert_int_equal(fake_count_records(fc_hub(c, 1 - holder), "child_unfit"), 1);
-    assert_true(fc_settle_some(c, ~0u, 2, 500));
-    assert_int_equal(fc_where(c, "c-1"), holder);
-    fc_run(c, 120000);
-    assert_int_equal(fc_where(c, "c-1"), 1 - holder);
-    fc_assert_copies(c, 1, 2, false);
-    fc_destroy(c);
-}
-
-/* Neither `migrate`, a drain, a leave nor a loss waits for the next try of that replica. */
-static void crashed_replica_holds_up_no_forced_move(void **state)
-{
-    (void)state;
-    for (unsigned way = 0; way < 4; way++) {
-        struct fake_cluster *c = fc_create_settled(2, PASSIVE);
-        unsigned holder = return_broken(c, 500);
-        assert_int_equal(fc_where(c, "c-1"), holder);
-        if (way == 0)
-            assert_int_equal(fc_wait(c, fc_pin(c, holder, "c-1", holder ? "n1" : "n2"), 500), 0);
-        else if (way == 1)
-            assert_int_equal(fc_wait(c, fc_drain(c, 0, holder ? "n2" : "n1", true), 500), 0);
-        else if (way == 2)
-            assert_int_equal(fc_wait(c, fc_leave(c, holder), 500), 0);
-        else
-            fc_kill(c, holder, false);
-        fc_run(c, 500);
-        assert_int_equal(fc_where(c, "c-1"), 1 - holder);
-        fc_destroy(c);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -229,8 +167,6 @@ int main(void)
         cmocka_unit_test(replica_that_never_goes_ahead_costs_two_heartbeats),
         cmocka_unit_test(fewer_replicas_spare_the_one_on_the_owner),
         cmocka_unit_test(paused_moves_keep_no_replica_in_a_hub_without),
-        cmocka_unit_test(primary_is_not_stopped_for_a_crashing_replica),
-        cmocka_unit_test(crashed_replica_holds_up_no_forced_move),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
