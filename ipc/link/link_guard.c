@@ -129,7 +129,8 @@ uint32_t ph_link_guard_closed(struct ph_link_guard *guard, int fd)
     struct ph_guarded *connection = find(guard, fd);
     if (!connection)
         return 0;
-    bool by_peer = connection->copy < 0 || info_of(connection->copy).tcpi_state == STATE_CLOSE_WAIT;
+    bool by_peer =
+        connection->copy >= 0 && info_of(connection->copy).tcpi_state == STATE_CLOSE_WAIT;
     uint32_t channel = by_peer ? connection->channel : 0;
     release(connection);
     *connection = guard->connections[--guard->count];

@@ -59,7 +59,7 @@ void ph_link_guard_fini(struct ph_link_guard *);
 
 void ph_link_guard_accepted(struct ph_link_guard *, int fd);
 /* Returns the channel whose peer has closed that connection itself; 0: it was none that a peer sent
- * on last, or it was reset, or has timed out. */
+ * on last, or it was reset, has timed out, or has no copy. */
 uint32_t ph_link_guard_closed(struct ph_link_guard *, int fd);
 /* Closes one of the newest connections, because its descriptor is needed; but none that has had a
  * session. */
