@@ -31,6 +31,7 @@ struct ph_runner {
     int fd;     /* where its rows go, or -1; like `form`, constant while it runs */
     enum ph_form form;
     bool stopping, stale;
+    bool canceled;             /* since the command was handed over */
     char hub[PH_NAME_MAX + 1]; /* for the next client */
     struct ph_run *run;        /* the current run, or NULL */
     struct ph_text output;
@@ -145,24 +146,31 @@ static int prepare(struct ph_runner *runner, struct ph_run *run, const char *tex
     return 0;
 }
 
+/* Returns the exit code. Ctrl-C may have come before the thread was ready for the command. */
+static int run_unless_canceled(struct ph_runner *runner, struct ph_run *run, const char *text)
+{
+    run->exit_code = 0;
+    run->form = runner->form;
+    ph_run_reset(run);
+    pthread_mutex_lock(&runner->lock);
+    bool canceled = runner->canceled;
+    runner->run = canceled ? NULL : run;
+    pthread_mutex_unlock(&runner->lock);
+    if (canceled)
+        return ph_run_exit_code(PH_ECANCELED);
+    int code = ph_run_text(run, "console", text, strlen(text));
+    pthread_mutex_lock(&runner->lock);
+    runner->run = NULL;
+    pthread_mutex_unlock(&runner->lock);
+    return code;
+}
+
 static void run_one(struct ph_runner *runner, struct ph_run *run, char *text)
 {
     struct ph_runner_result result = {.done = true};
     uint64_t began = ph_now_ms();
     int rc = prepare(runner, run, text);
-    result.code = rc < 0 ? (int)ph_error_class(rc) : 0;
-    if (!rc) {
-        run->exit_code = 0;
-        run->form = runner->form;
-        ph_run_reset(run);
-        pthread_mutex_lock(&runner->lock);
-        runner->run = run;
-        pthread_mutex_unlock(&runner->lock);
-        result.code = ph_run_text(run, "console", text, strlen(text));
-        pthread_mutex_lock(&runner->lock);
-        runner->run = NULL;
-        pthread_mutex_unlock(&runner->lock);
-    }
+    result.code = rc < 0 ? (int)ph_error_class(rc) : run_unless_canceled(runner, run, text);
     if (result.code == PH_CLASS_NO_CONNECTION)
         ph_connection_close(&runner->connection);
     result.took_ms = ph_now_ms() - began;
@@ -221,6 +229,7 @@ struct ph_runner *ph_runner_create(ph_console_open open_client, void *arg, int e
 void ph_runner_cancel(struct ph_runner *runner)
 {
     pthread_mutex_lock(&runner->lock);
+    runner->canceled = true;
     if (runner->run)
         ph_run_cancel(runner->run);
     pthread_mutex_unlock(&runner->lock);
@@ -269,6 +278,7 @@ void ph_runner_start_into(struct ph_runner *runner, const char *text, int fd, en
     pthread_mutex_lock(&runner->lock);
     runner->fd = fd;
     runner->form = form;
+    runner->canceled = false;
     runner->text = ph_copy_text(text, strlen(text));
     ph_text_clear(&runner->output);
     runner->result = (struct ph_runner_result){0};

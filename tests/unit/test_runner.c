@@ -1,0 +1,88 @@
+/* The thread of the console that runs typed commands, with a client that opens when the test says.
+ */
+#include "tui/console/runner.h"
+
+#include <poll.h>
+#include <semaphore.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "engine/base/base.h"
+#include "ipc/command/client.h"
+
+enum { PATIENCE_MS = 60000 };
+
+struct slow_client {
+    struct ph_client client;
+    sem_t may_open;
+    int statements;
+};
+
+static int count_statement(struct ph_client *client, const char *script,
+                           const struct ph_statement *statement, enum ph_form form,
+                           struct ph_sink *sink)
+{
+    (void)script, (void)statement, (void)form, (void)sink;
+    ph_container_of(client, struct slow_client, client)->statements++;
+    return 0;
+}
+
+static void do_nothing(struct ph_client *client)
+{
+    (void)client;
+}
+
+static int open_slowly(void *arg, struct ph_client **client, struct ph_error *error)
+{
+    struct slow_client *slow = arg;
+    (void)error;
+    *client = &slow->client;
+    return sem_wait(&slow->may_open);
+}
+
+static int await_code(struct ph_runner *runner, int event_fd)
+{
+    struct ph_text output = PH_TEXT_INIT;
+    struct ph_runner_result result = {0};
+    while (!result.done) {
+        struct pollfd polled = {.fd = event_fd, .events = POLLIN};
+        eventfd_t count;
+        assert_int_equal(poll(&polled, 1, PATIENCE_MS), 1);
+        assert_int_equal(eventfd_read(event_fd, &count), 0);
+        ph_runner_take(runner, &output, &result);
+    }
+    ph_text_fini(&output);
+    return result.code;
+}
+
+/* The console shows a command as running before the thread has begun it. */
+static void early_cancel_ends_that_command_only(void **state)
+{
+    (void)state;
+    struct slow_client slow = {
+        .client = {.run = count_statement, .cancel = do_nothing, .close = do_nothing}};
+    int event_fd = eventfd(0, EFD_CLOEXEC);
+    assert_int_equal(sem_init(&slow.may_open, 0, 0), 0);
+    struct ph_runner *runner = ph_runner_create(open_slowly, &slow, event_fd);
+    ph_runner_start(runner, "stop w");
+    ph_runner_cancel(runner);
+    assert_int_equal(sem_post(&slow.may_open), 0);
+    assert_int_equal(await_code(runner, event_fd), 130);
+    assert_int_equal(slow.statements, 0);
+    ph_runner_start(runner, "stop w");
+    assert_int_equal(await_code(runner, event_fd), 0);
+    assert_int_equal(slow.statements, 1);
+    ph_runner_destroy(runner);
+    sem_destroy(&slow.may_open);
+    close(event_fd);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(early_cancel_ends_that_command_only)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
