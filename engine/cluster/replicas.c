@@ -152,16 +152,21 @@ static void follow_primary(struct ph_hub *hub, struct ph_entry *entry, struct ph
         end(hub, child);
 }
 
-/* Is this node to start the child, without the state that its owner has and is too old to relay? A
- * promotion here would lose it. Without a replica the child only waits here, and moves there. */
-static bool yields_to_warm(const struct ph_hub *hub, const struct ph_entry *entry)
+/* Is this node to start the child, while its owner has a better replica? The one here has crashed,
+ * and would keep the child through all its restarts; or it lacks the state that the owner is too
+ * old to relay. Without a replica the child only waits here, and moves there. */
+static bool yields_to_owner(const struct ph_hub *hub, const struct ph_entry *entry,
+                            const struct ph_child *child)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    if (ph_stream_is_warm(entry) || ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER) ||
-        !ph_stream_applies(hub, entry) || ph_cluster_starter(cluster, entry) != 0)
+    bool crashed = ph_replica_pauses(ph_child_state(child));
+    bool cold = !ph_stream_is_warm(entry) && ph_stream_applies(hub, entry);
+    if (!(crashed || cold) || ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER) ||
+        ph_cluster_starter(cluster, entry) != 0)
         return false;
     uint16_t owner = ph_cluster_owner(cluster, entry);
-    return owner != PH_NO_MEMBER && cluster->members[owner]->protocol < PH_PROTOCOL_RELAY &&
+    return owner != PH_NO_MEMBER &&
+           (crashed || cluster->members[owner]->protocol < PH_PROTOCOL_RELAY) &&
            ph_replica_is_ready(ph_entry_replica_rcu(entry, owner));
 }
 
@@ -182,7 +187,7 @@ void ph_replicas_review(struct ph_hub *hub, struct ph_entry *entry)
     report(hub, entry);
     bool allowed = !entry->has_child && is_allowed(hub, entry);
     if (child && !(allowed && ph_child_role(child) == wanted_role(hub) &&
-                   follows_spec(hub, entry, child) && !yields_to_warm(hub, entry)))
+                   follows_spec(hub, entry, child) && !yields_to_owner(hub, entry, child)))
         end(hub, child);
     else if (allowed)
         follow_primary(hub, entry, child);
@@ -201,7 +206,8 @@ void ph_replicas_child_changed(struct ph_hub *hub, struct ph_child *child, bool 
 bool ph_replicas_block(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_child *child = ph_entry_rare(entry)->replica;
-    return child && (ph_cluster_is_other_kind(hub, entry, child) || yields_to_warm(hub, entry));
+    return child &&
+           (ph_cluster_is_other_kind(hub, entry, child) || yields_to_owner(hub, entry, child));
 }
 
 struct ph_child *ph_replicas_take(struct ph_hub *hub, struct ph_entry *entry)

@@ -92,8 +92,8 @@ bool ph_replicas_await_recovery(const struct ph_hub *, const struct ph_entry *, 
 void ph_replicas_review(struct ph_hub *, struct ph_entry *);
 /* A child without an entry has changed its state, or is being removed. */
 void ph_replicas_child_changed(struct ph_hub *, struct ph_child *, bool gone);
-/* Does a replica hold the id here that cannot be promoted, being of another kind or without the
- * state? No child can begin until it has ended. */
+/* Does a replica hold the id here that cannot be promoted, being of another kind, or crashed or
+ * without the state while the owner's is ready? No child can begin until it has ended. */
 bool ph_replicas_block(const struct ph_hub *, const struct ph_entry *);
 /* The replica here is no replica any more. Returns it, or NULL. */
 struct ph_child *ph_replicas_take(struct ph_hub *, struct ph_entry *);

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "engine/base/base.h"
+#include "engine/cluster/replicas.h"
 
 #define PASSIVE "redundancy=replica replica.model=active_passive "
 
@@ -159,6 +160,58 @@ static void paused_moves_keep_no_replica_in_a_hub_without(void **state)
     fc_destroy(c);
 }
 
+/* The node that starts c-1 after the loss of its primary has a replica that has crashed. Returns
+ * that node; the primary's is killed. */
+static unsigned lose_primary_after_crash(struct fake_cluster *c, const char *spec)
+{
+    fc_start_many(c, 1, spec);
+    unsigned primary = (unsigned)fc_where(c, "c-1"), starter = 0;
+    while (starter == primary || !fake_child(fc_hub(c, starter), "c-1"))
+        starter++;
+    c->nodes[starter]->slow = true;
+    for (unsigned i = 0; i < 2; i++) {
+        fc_crash(c, starter, "c-1");
+        fc_run(c, 100);
+    }
+    assert_true(ph_replica_pauses(ph_child_state(fake_child(fc_hub(c, starter), "c-1"))));
+    fc_kill(c, primary, false);
+    return starter;
+}
+
+/* The ready replica is promoted, whether the crashed one waits for its next try or was given up,
+ * and also while moves are paused. */
+static void ready_replica_comes_before_a_crashed_one(void **state)
+{
+    (void)state;
+    const char *const options[] = {"redundancy=replica", PASSIVE, PASSIVE "replica.stream=1s"};
+    for (unsigned way = 0; way < 4 * PH_COUNT_OF(options); way++) {
+        struct fake_cluster *c = fc_create_settled(3, options[way / 4]);
+        if (way & 2)
+            assert_int_equal(fc_wait(c, fc_moves(c, 0, PH_MOVES_PAUSE), 1000), 0);
+        unsigned starter = lose_primary_after_crash(c, way & 1 ? "max_restarts=1" : "backoff=5s");
+        fc_run(c, 1000);
+        int heir = fc_where(c, "c-1");
+        assert_true(heir >= 0 && heir != (int)starter);
+        struct fake_hub *hub = fc_hub(c, (unsigned)heir);
+        assert_int_equal(ph_child_state(fake_child(hub, "c-1")), PH_STATE_RUNNING);
+        assert_int_equal(fake_count_records(hub, "replica_started"), 1);
+        assert_int_equal(fake_count_records(hub, "replica_promoted"), 1);
+        fc_destroy(c);
+    }
+}
+
+/* Without another replica the crashed one becomes the primary. */
+static void only_replica_is_taken_although_it_has_crashed(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, PASSIVE);
+    struct fake_hub *hub = fc_hub(c, lose_primary_after_crash(c, "backoff=5s"));
+    fc_run(c, 1000);
+    assert_false(ph_child_is_replica(fake_child(hub, "c-1")));
+    assert_int_equal(fake_count_records(hub, "replica_stopped"), 0);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -167,6 +220,8 @@ int main(void)
         cmocka_unit_test(replica_that_never_goes_ahead_costs_two_heartbeats),
         cmocka_unit_test(fewer_replicas_spare_the_one_on_the_owner),
         cmocka_unit_test(paused_moves_keep_no_replica_in_a_hub_without),
+        cmocka_unit_test(ready_replica_comes_before_a_crashed_one),
+        cmocka_unit_test(only_replica_is_taken_although_it_has_crashed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
