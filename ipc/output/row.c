@@ -2,7 +2,6 @@
  * then writes the result to the sink. */
 #include "ipc/output/row.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "engine/base/alloc.h"
@@ -257,17 +256,24 @@ void ph_say_error(struct ph_sink *sink, enum ph_form form, struct ph_position at
     ph_text_fini(&out);
 }
 
+/* What follows ":NUMBER" at the start of the text; NULL: it starts otherwise, or is NULL. */
+static const char *skip_number(const char *text)
+{
+    size_t digits = text && *text == ':' ? strspn(text + 1, "0123456789") : 0;
+    return digits ? text + 1 + digits : NULL;
+}
+
 enum ph_note_kind ph_note_kind_of(const char *line)
 {
-    static const char warning[] = " warning: ";
+    static const char warning[] = ": warning: ";
     if (*line == '{')
         return PH_NOTE_ERROR;
     if (*line == ' ') /* a quotation of the script, or its caret */
         return PH_NOTE_OTHER;
     for (const char *at = line; *at && *at != '\n'; at++) {
-        int end = 0;
-        if (*at == ':' && sscanf(at, ":%*[0-9]:%*[0-9]:%n", &end) == 0 && end && at[end] == ' ')
-            return strncmp(at + end, warning, strlen(warning)) ? PH_NOTE_ERROR : PH_NOTE_WARNING;
+        const char *rest = skip_number(skip_number(at));
+        if (rest && strncmp(rest, ": ", 2) == 0)
+            return strncmp(rest, warning, strlen(warning)) ? PH_NOTE_ERROR : PH_NOTE_WARNING;
     }
     return PH_NOTE_OTHER;
 }
