@@ -126,6 +126,17 @@ static void reset_names_no_peer(void **state)
     assert_int_equal(end_caller(line, true), 0);
 }
 
+/* Without a copy of the descriptor nobody can tell a close from a reset. */
+static void end_without_a_copy_names_no_peer(void **state)
+{
+    struct line *line = *state;
+    int fd = line->accepted;
+    close(fd);
+    line->accepted = -1;
+    assert_true(ph_link_guard_trust(&line->guard, fd, CHANNEL, BEGIN_MS));
+    assert_int_equal(ph_link_guard_closed(&line->guard, fd), 0);
+}
+
 /* A peer that sends on a new connection outlives its former one. */
 static void close_of_a_former_connection_names_no_peer(void **state)
 {
@@ -144,6 +155,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(session_keeps_its_descriptor, set_up, tear_down),
         cmocka_unit_test_setup_teardown(close_names_the_peer, set_up, tear_down),
         cmocka_unit_test_setup_teardown(reset_names_no_peer, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(end_without_a_copy_names_no_peer, set_up, tear_down),
         cmocka_unit_test_setup_teardown(close_of_a_former_connection_names_no_peer, set_up,
                                         tear_down),
     };
