@@ -68,8 +68,9 @@ PH_MUST_CHECK int ph_configuration_create_hub(struct ph_configuration *, struct 
                                               const char *name, const char *const *options,
                                               size_t count, struct ph_error *);
 /* First pass: a `node` line of the main file has that setting. If it is invalid, the second pass
- * says so. / Those that were seen. */
+ * says so. */
 void ph_configuration_see_setting(struct ph_configuration *, const char *key, const char *value);
+/* The settings that this pass has seen so far. */
 const struct ph_settings *ph_configuration_settings(const struct ph_configuration *);
 /* First pass: the file names these children. `line` is their spec, or NULL if the statement is not
  * applied by difference. Takes over `ids`. */

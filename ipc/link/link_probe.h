@@ -6,8 +6,8 @@
  * holds one descriptor for PH_PROBE_MS at most. Only for the links' thread.
  *
  * A refusal alone does not prove that a peer has ended: a firewall, a proxy or the next holder of
- * the address refuses, too. The kernel also closes the connection on which an ended process has
- * sent, whereas those reset it or leave it open. So the peer *may run* until that close.
+ * the address refuses, too. But they reset the connection on which the peer sends, or leave it
+ * open, whereas the end of its process closes it. So the peer *may run* until that close.
  */
 #ifndef PH_IPC_LINK_LINK_PROBE_H
 #define PH_IPC_LINK_LINK_PROBE_H
