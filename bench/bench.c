@@ -58,10 +58,17 @@ static int write_data(struct ph_sink *sink, const char *bytes, size_t length)
     return PH_EFAILED;
 }
 
-static int write_note(struct ph_sink *sink, const char *bytes, size_t length)
+static int write_error(struct ph_sink *sink, const char *bytes, size_t length)
 {
     (void)sink;
     return fwrite(bytes, 1, length, stderr) == length ? 0 : PH_EFAILED;
+}
+
+static int write_note(struct ph_sink *sink, enum ph_note_kind kind, const char *bytes,
+                      size_t length)
+{
+    (void)kind;
+    return write_error(sink, bytes, length);
 }
 
 static struct ph_sink standard_sink(void)
@@ -494,7 +501,7 @@ static int refuse_value(const char *option, const char *what, const char *why)
 {
     fprintf(stderr, "prochub bench: %s%s'%s': %s\n", option, *option ? " " : "",
             ph_shown(what, strlen(what)).text, why);
-    write_usage(write_note, NULL);
+    write_usage(write_error, NULL);
     return EXIT_USAGE;
 }
 

@@ -9,8 +9,9 @@ static int drop_data(struct ph_sink *sink, const char *bytes, size_t length)
     return 0;
 }
 
-static int take_note(struct ph_sink *sink, const char *bytes, size_t length)
+static int take_note(struct ph_sink *sink, enum ph_note_kind kind, const char *bytes, size_t length)
 {
+    (void)kind;
     struct ph_caller_sink *caller = ph_container_of(sink, struct ph_caller_sink, sink);
     for (size_t i = 0; i < length; i++) {
         if (caller->ended)

@@ -48,8 +48,7 @@ void ph_changes_add_refused(struct ph_changes *changes, struct ph_session *sessi
     const struct ph_word *first = &session->statement->words[0];
     add(changes, "refused", hub, id, NULL);
     if (changes->explains)
-        ph_session_note(session, "%s:%u:%u: warning: `reload` will refuse %s: %s", session->script,
-                        (unsigned)first->line, (unsigned)first->column,
+        ph_session_warn(session, first, "`reload` will refuse %s: %s",
                         ph_shown(id, strlen(id)).text, why);
 }
 
@@ -90,7 +89,8 @@ void ph_changes_add_settings(struct ph_changes *changes, struct ph_session *sess
         ph_text_printf(&pair, "%s=%s", ph_setting_name(key), value ? value : "");
         add(changes, "node", "", pair.data, ph_node_name(session->node));
         ph_text_fini(&pair);
-        ph_session_note(session, "%s changes only with a restart of the node: until then it is %s",
+        ph_session_warn(session, NULL,
+                        "%s changes only with a restart of the node: until then it is %s",
                         ph_setting_name(key), has ? has : "not set");
     }
 }
@@ -218,7 +218,7 @@ int ph_changes_add_line(struct ph_changes *changes, struct ph_session *session, 
 void ph_changes_say_kept(const struct ph_changes *changes, struct ph_session *session)
 {
     if (changes->kept_count)
-        ph_session_note(session,
+        ph_session_warn(session, NULL,
                         "the hub has newer lines than this file, which stay, for: %s%s; `reload "
                         "force=yes` applies the file",
                         ph_text_str(&changes->kept), changes->kept_count > KEPT_SHOWN ? ", …" : "");

@@ -236,7 +236,8 @@ static int start_new(struct ph_session *session, const struct ph_args *args, str
     rc = rc < 0 ? ph_session_refuse(session, NULL, rc, &error)
                 : report_start(session, args, &asked, awaited, op);
     if (rc == 0 && lack.length)
-        ph_session_note(session, "%s: add or undrain a node that matches, or lower replica.factor",
+        ph_session_warn(session, NULL,
+                        "%s: add or undrain a node that matches, or lower replica.factor",
                         lack.data);
     ph_text_fini(&lack);
     ph_ids_fini(&asked);

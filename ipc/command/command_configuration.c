@@ -46,8 +46,10 @@ static int refuse_descriptor(struct ph_session *session, const struct ph_word *p
 
 static void say_notes(struct ph_session *session, const struct ph_reload *reload)
 {
-    if (reload->notes.length)
-        (void)session->sink->note(session->sink, reload->notes.data, reload->notes.length);
+    const struct ph_config_notes *notes = &reload->notes;
+    if (notes->text.length)
+        (void)session->sink->note(session->sink, notes->gravest, notes->text.data,
+                                  notes->text.length);
 }
 
 /* ---- reload ---------------------------------------------------------------------------------- */
@@ -125,7 +127,7 @@ int ph_command_reload(struct ph_session *session, const struct ph_args *args)
         return rc;
     session->place.reload(session->place.reload_arg, &reload);
     if (reload.code && reload.keys.code) /* a command has only one error */
-        ph_text_printf(&reload.notes, "prochub: %s\n", reload.keys.text);
+        ph_text_printf(&reload.notes.text, "prochub: %s\n", reload.keys.text);
     say_notes(session, &reload);
     if (reload.code && !ph_session_is_json(session))
         (void)!answer_reload(session, &reload); /* the other lines were applied */
@@ -137,7 +139,7 @@ int ph_command_reload(struct ph_session *session, const struct ph_args *args)
         rc = answer_reload(session, &reload);
     if (rc >= 0 && reload.keys.code)
         rc = ph_session_error(session, NULL, PH_EFAILED, "%s", reload.keys.text);
-    ph_text_fini(&reload.notes);
+    ph_text_fini(&reload.notes.text);
     ph_text_fini(&reload.changes);
     return rc;
 }
@@ -165,7 +167,7 @@ int ph_command_diff(struct ph_session *session, const struct ph_args *args)
                                       "the configuration is broken: `reload` would change "
                                       "nothing")
                    : ph_changes_print(&diff.changes, session->sink, session->form);
-    ph_text_fini(&diff.notes);
+    ph_text_fini(&diff.notes.text);
     ph_text_fini(&diff.changes);
     return rc;
 }

@@ -51,8 +51,8 @@ static void note_near_hook(struct ph_session *session, const char *name)
         ph_nearest_offer(&nearest, name, ph_hook_name((enum ph_hook)hook));
     }
     if (nearest.word)
-        ph_session_note(session, "note: %s is a custom event; did you mean the hook %s?", name,
-                        nearest.word);
+        ph_session_warn(session, NULL, "note: %s is a custom event; did you mean the hook %s?",
+                        name, nearest.word);
 }
 
 static int parse_priority(struct ph_session *session, const struct ph_args *args, int *priority)

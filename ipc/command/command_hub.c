@@ -394,11 +394,10 @@ static void warn_of_lack(struct ph_session *session, const struct ph_word *name)
 {
     if (session->place.looks && !session->statement->tolerated &&
         ph_configuration_lacks_hub(session->place.lines, name->text))
-        ph_session_note(
-            session,
-            "%s:%u:%u: warning: no earlier line creates the hub %s, so this one fails at "
-            "the next start of the node; add `hub create %s`",
-            session->script, (unsigned)name->line, (unsigned)name->column, name->text, name->text);
+        ph_session_warn(session, name,
+                        "no earlier line creates the hub %s, so this one fails at "
+                        "the next start of the node; add `hub create %s`",
+                        name->text, name->text);
 }
 
 int ph_command_use(struct ph_session *session, const struct ph_args *args)

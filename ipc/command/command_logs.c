@@ -226,10 +226,11 @@ static int answer_data(struct ph_sink *sink, const char *bytes, size_t length)
     return 0;
 }
 
-static int answer_note(struct ph_sink *sink, const char *bytes, size_t length)
+static int answer_note(struct ph_sink *sink, enum ph_note_kind kind, const char *bytes,
+                       size_t length)
 {
     struct ph_sink *notes = ph_container_of(sink, struct answer, sink)->notes;
-    return notes->note(notes, bytes, length);
+    return notes->note(notes, kind, bytes, length);
 }
 
 /* Gets the lines of other nodes. One that does not answer is reported, and the rest is shown. */

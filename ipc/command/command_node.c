@@ -474,8 +474,7 @@ static void see_setting(struct ph_session *session, const char *key, const char 
     if (is_passed_over(session, key, value, &why) &&
         (ph_configuration_changes(session->place.lines)->explains ||
          check_setting(session, key, value, &refusal) == 0))
-        ph_session_note(session, "%s:%u:%u: warning: %s", session->script, (unsigned)first->line,
-                        (unsigned)first->column, why.text);
+        ph_session_warn(session, first, "%s", why.text);
 }
 
 int ph_command_node(struct ph_session *session, const struct ph_args *args)

@@ -130,7 +130,8 @@ static void name_silent_nodes(struct ph_session *session, const struct recall *r
 {
     for (size_t i = 0; i < recall->node_count; i++) {
         if (recall->errors[i])
-            ph_session_note(session, "node %s has not said which children were stopped there (%s)",
+            ph_session_warn(session, NULL,
+                            "node %s has not said which children were stopped there (%s)",
                             recall->nodes[i], ph_error_text(recall->errors[i]));
     }
 }

@@ -110,7 +110,7 @@ static void say_failures(struct ph_session *session, const struct failures *fail
                          ids.length ? ": " : "", reason_of(first));
     }
     if (failed > said && !ph_session_is_json(session))
-        ph_session_note(session, "… and %llu more", (unsigned long long)(failed - said));
+        ph_session_warn(session, NULL, "… and %llu more", (unsigned long long)(failed - said));
     ph_text_fini(&ids);
 }
 

@@ -64,6 +64,9 @@ int ph_session_line(struct ph_session *, const char *text, size_t length);
 /* Prints a remark to standard error. */
 void ph_session_note(struct ph_session *, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/* Prints a warning there. With a word it begins with "SCRIPT:LINE:COLUMN: warning: ". */
+void ph_session_warn(struct ph_session *, const struct ph_word *, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 
 /* Waits for a request that has no other result, such as a lock or a hook. Returns 0 or its error,
  * which is printed. The caller keeps the op. */

@@ -87,18 +87,39 @@ int ph_session_line(struct ph_session *session, const char *text, size_t length)
     return rc;
 }
 
-void ph_session_note(struct ph_session *session, const char *format, ...)
+__attribute__((format(printf, 4, 0))) static void say(struct ph_session *session,
+                                                      enum ph_note_kind kind,
+                                                      const struct ph_word *word,
+                                                      const char *format, va_list list)
 {
-    char note[1024];
-    va_list list;
-    va_start(list, format);
-    vsnprintf(note, sizeof note, format, list);
-    va_end(list);
+    char note[1024] = "";
+    if (word)
+        snprintf(note, sizeof note, "%s:%u:%u: warning: ", session->script, (unsigned)word->line,
+                 (unsigned)word->column);
+    size_t place = strlen(note);
+    vsnprintf(note + place, sizeof note - place, format, list);
     struct ph_text out = PH_TEXT_INIT;
     ph_text_printable(&out, note, strlen(note));
     ph_text_put(&out, "\n");
-    session->sink->note(session->sink, out.data, out.length);
+    session->sink->note(session->sink, kind, out.data, out.length);
     ph_text_fini(&out);
+}
+
+void ph_session_note(struct ph_session *session, const char *format, ...)
+{
+    va_list list;
+    va_start(list, format);
+    say(session, PH_NOTE_REMARK, NULL, format, list);
+    va_end(list);
+}
+
+void ph_session_warn(struct ph_session *session, const struct ph_word *word, const char *format,
+                     ...)
+{
+    va_list list;
+    va_start(list, format);
+    say(session, PH_NOTE_WARNING, word, format, list);
+    va_end(list);
 }
 
 int ph_session_wait(struct ph_session *session, struct ph_op *op, uint64_t timeout_ms)

@@ -8,15 +8,27 @@ static int take_data(struct ph_sink *sink, const char *bytes, size_t length)
     return config->looks ? 0 : config->outer->data(config->outer, bytes, length);
 }
 
-static int take_note(struct ph_sink *sink, const char *bytes, size_t length)
+static void keep(struct ph_config_notes *notes, enum ph_note_kind kind, const char *bytes,
+                 size_t length)
+{
+    if (kind > notes->gravest) {
+        notes->gravest = kind;
+        notes->gravest_at = notes->text.length;
+    }
+    ph_text_append(&notes->text, bytes, length);
+}
+
+static int take_note(struct ph_sink *sink, enum ph_note_kind kind, const char *bytes, size_t length)
 {
     const struct ph_config_sink *config = ph_container_of(sink, struct ph_config_sink, sink);
     if (config->notes)
-        ph_text_append(config->notes, bytes, length);
-    return config->quiet || !config->outer ? 0 : config->outer->note(config->outer, bytes, length);
+        keep(config->notes, kind, bytes, length);
+    return config->quiet || !config->outer
+               ? 0
+               : config->outer->note(config->outer, kind, bytes, length);
 }
 
-struct ph_config_sink ph_config_sink(struct ph_sink *outer, struct ph_text *notes)
+struct ph_config_sink ph_config_sink(struct ph_sink *outer, struct ph_config_notes *notes)
 {
     return (struct ph_config_sink){
         .sink = {.data = take_data, .note = take_note}, .outer = outer, .notes = notes};

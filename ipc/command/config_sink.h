@@ -9,14 +9,21 @@
 
 #include "ipc/output/row.h"
 
-struct ph_config_sink {
-    struct ph_sink sink;
-    struct ph_sink *outer; /* NULL: errors only go to `notes` */
-    struct ph_text *notes; /* gets the errors, too; or NULL */
-    bool looks;            /* the first pass has no results */
-    bool quiet;            /* errors do not go to `outer` */
+/* The notes of a run, as they were printed. */
+struct ph_config_notes {
+    struct ph_text text;
+    enum ph_note_kind gravest;
+    size_t gravest_at; /* where the first note of that kind begins */
 };
 
-struct ph_config_sink ph_config_sink(struct ph_sink *outer, struct ph_text *notes);
+struct ph_config_sink {
+    struct ph_sink sink;
+    struct ph_sink *outer;         /* NULL: errors only go to `notes` */
+    struct ph_config_notes *notes; /* gets the errors, too; or NULL */
+    bool looks;                    /* the first pass has no results */
+    bool quiet;                    /* errors do not go to `outer` */
+};
+
+struct ph_config_sink ph_config_sink(struct ph_sink *outer, struct ph_config_notes *notes);
 
 #endif

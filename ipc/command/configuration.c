@@ -164,7 +164,7 @@ static void save_or_say(struct ph_configuration *configuration, struct ph_sessio
     pthread_mutex_lock(&configuration->lock);
     configuration->unsaved = true; /* the node's end tries again */
     pthread_mutex_unlock(&configuration->lock);
-    ph_session_note(session,
+    ph_session_warn(session, NULL,
                     "%s cannot be written: %s; an edit of the configuration while "
                     "this node is down may not be noticed",
                     configuration->path, ph_error_text(rc));

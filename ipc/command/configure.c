@@ -153,19 +153,11 @@ static void take_changes(struct ph_configuration *lines, struct ph_reload *reloa
     reload->changes = ph_text_take(&ph_configuration_changes(lines)->rows);
 }
 
-/* Warnings and remarks may stand before it. Without any error the notes themselves are returned. */
-static const char *first_error(const char *notes)
+/* The event says where, with the first error; without any, with the first warning. */
+static bool note_refusal(void *arg, struct ph_hub *hub)
 {
-    for (const char *at = notes; *at; at += strcspn(at, "\n"), at += *at == '\n')
-        if (ph_note_kind_of(at) == PH_NOTE_ERROR)
-            return at;
-    return notes;
-}
-
-/* The event says where, with the first line of the errors. */
-static bool note_refusal(void *notes, struct ph_hub *hub)
-{
-    const char *error = first_error(ph_text_str(notes));
+    const struct ph_config_notes *notes = arg;
+    const char *error = ph_text_str(&notes->text) + notes->gravest_at;
     char *first = ph_copy_text(error, strcspn(error, "\n"));
     ph_hub_note(hub, "config_refused", first);
     ph_free(first);

@@ -184,7 +184,7 @@ int ph_gather_finish(struct ph_session *session, const struct ph_gather *gather,
         ph_rows_str(rows, gather->missing.data);
         ph_rows_end_row(rows);
     } else if (gather->missing.length) {
-        ph_session_note(session, "no answer from %s", gather->missing.data);
+        ph_session_warn(session, NULL, "no answer from %s", gather->missing.data);
     }
     return ph_rows_finish(rows);
 }

@@ -130,7 +130,7 @@ int ph_gone_stop(struct ph_session *session, struct ph_hub *hub, struct ph_ids *
         why = result->text;
     }
     if (*refused)
-        ph_session_note(session,
+        ph_session_warn(session, NULL,
                         "children whose lines are gone were not stopped (%s): reload again", why);
     else
         (void)!ph_forget(hub, &stopped, NULL);

@@ -55,10 +55,11 @@ static int colour_data(struct ph_sink *sink, const char *bytes, size_t length)
     return rc;
 }
 
-static int colour_note(struct ph_sink *sink, const char *bytes, size_t length)
+static int colour_note(struct ph_sink *sink, enum ph_note_kind kind, const char *bytes,
+                       size_t length)
 {
     struct ph_sink *terminal = ph_container_of(sink, struct ph_log_colours, sink)->terminal;
-    return terminal->note(terminal, bytes, length);
+    return terminal->note(terminal, kind, bytes, length);
 }
 
 enum said { NO_LOGS, OF_ONE, OF_SEVERAL };

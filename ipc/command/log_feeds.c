@@ -66,8 +66,10 @@ static int take_lines(struct ph_sink *sink, const char *bytes, size_t length)
     return rc;
 }
 
-static int take_notes(struct ph_sink *sink, const char *bytes, size_t length)
+static int take_notes(struct ph_sink *sink, enum ph_note_kind kind, const char *bytes,
+                      size_t length)
 {
+    (void)kind;
     struct feed *feed = ph_container_of(sink, struct feed, sink);
     pthread_mutex_lock(&feed->lock);
     if (feed->notes.length + length < PH_LOG_FEED_MAX)
@@ -173,11 +175,11 @@ void ph_log_feeds_add(struct ph_log_feeds *feeds, const char *node)
 static void tell_end(struct ph_log_feeds *feeds, struct feed *feed)
 {
     if (is_lost(feed) && !feed->told)
-        ph_session_note(feeds->session,
+        ph_session_warn(feeds->session, NULL,
                         "no connection to node %s: its lines are missing until it is back",
                         feed->node);
     else if (feed->rc == PH_ELIMIT)
-        ph_session_note(feeds->session,
+        ph_session_warn(feeds->session, NULL,
                         "node %s runs as many statements for others as it takes: its lines are "
                         "missing",
                         feed->node);
@@ -216,7 +218,7 @@ bool ph_log_feeds_take(struct ph_log_feeds *feeds, struct ph_log_lines *lines)
         size_t before = lines->count;
         take_new(feed, &text, repeats, lines);
         if (notes.length)
-            sink->note(sink, notes.data, notes.length);
+            sink->note(sink, PH_NOTE_ERROR, notes.data, notes.length);
         feed->told &= lines->count == before;
         ph_text_fini(&text);
         ph_text_fini(&notes);

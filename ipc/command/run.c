@@ -108,12 +108,13 @@ static int place_data(struct ph_sink *sink, const char *bytes, size_t length)
     return outer->data(outer, bytes, length);
 }
 
-static int place_note(struct ph_sink *sink, const char *bytes, size_t length)
+static int place_note(struct ph_sink *sink, enum ph_note_kind kind, const char *bytes,
+                      size_t length)
 {
     struct place *place = ph_container_of(sink, struct place, sink);
     struct ph_sink *outer = place->run->sink;
     uint32_t line, column;
-    int rc = outer->note(outer, bytes, length);
+    int rc = outer->note(outer, kind, bytes, length);
     if (rc || !place->run->caret || place->shown ||
         !find_position(place, bytes, length, &line, &column))
         return rc;
@@ -123,7 +124,7 @@ static int place_note(struct ph_sink *sink, const char *bytes, size_t length)
         return 0;
     struct ph_text out = PH_TEXT_INIT;
     put_caret(&out, text, line_length, column);
-    rc = outer->note(outer, out.data, out.length);
+    rc = outer->note(outer, kind, out.data, out.length);
     ph_text_fini(&out);
     place->shown = true;
     return rc;

@@ -7,6 +7,7 @@
 
 #include "engine/node/node.h"
 #include "ipc/command/command.h"
+#include "ipc/command/config_sink.h"
 #include "ipc/command/hub_lines.h"
 #include "ipc/output/row.h"
 #include "ipc/prochub.h"
@@ -33,11 +34,11 @@ struct ph_reload {
     const char *file; /* becomes the configuration; NULL: the file that the node has */
     bool force;       /* also lines that the hub has replaced by others */
 
-    int code;               /* exit code */
-    bool refused;           /* nothing was changed */
-    struct ph_text notes;   /* the errors, as they were printed */
-    struct ph_text changes; /* rows (changes.h) */
-    struct ph_error keys;   /* why the keys were not read again; `code` is not about them */
+    int code;                     /* exit code */
+    bool refused;                 /* nothing was changed */
+    struct ph_config_notes notes; /* errors, warnings and remarks */
+    struct ph_text changes;       /* rows (changes.h) */
+    struct ph_error keys;         /* why the keys were not read again; `code` is not about them */
 };
 
 /* The links of the node of a program, which may start while there are sessions. They stay until the

@@ -53,11 +53,8 @@ static void warn_of_times(struct ph_session *session, const struct ph_args *args
         if (!key || !ends_something(word->text, key) || !is_key(args, word) ||
             !ph_parse_uint(word->text + key + 1, SUSPICIOUS_MS - 1, &ms) || ms == 0)
             continue;
-        ph_session_note(session,
-                        "%s:%u:%u: warning: %s is %llu milliseconds; write %ss for seconds, or "
-                        "%sms",
-                        session->script, (unsigned)word->line, (unsigned)word->column, word->text,
-                        (unsigned long long)ms, word->text, word->text);
+        ph_session_warn(session, word, "%s is %llu milliseconds; write %ss for seconds, or %sms",
+                        word->text, (unsigned long long)ms, word->text, word->text);
     }
 }
 
@@ -92,10 +89,8 @@ static void warn_of_repeats(struct ph_session *session, const struct ph_statemen
         const char *key = list_keys[i].name;
         const struct ph_word *last = find_repeat(statement, key);
         if (last)
-            ph_session_note(session,
-                            "%s:%u:%u: warning: %s= is given more than once, and only the last "
-                            "counts; %s%s%s",
-                            session->script, (unsigned)last->line, (unsigned)last->column, key,
+            ph_session_warn(session, last,
+                            "%s= is given more than once, and only the last counts; %s%s%s", key,
                             list_keys[i].joins ? "for all of them write " : "a child has one ", key,
                             list_keys[i].joins ? "=A,B" : "=");
     }
@@ -117,8 +112,7 @@ static void warn_of_word(struct ph_session *session, const struct ph_expr *expr,
     for (size_t i = 0; odd && i < count; i++)
         ph_text_printf(&list, "%s%s", i ? ", " : "", words[i]);
     if (odd)
-        ph_session_note(session, "%s:%u:%u: warning: %s is never %s, but one of %s",
-                        session->script, (unsigned)first->line, (unsigned)first->column, field,
+        ph_session_warn(session, first, "%s is never %s, but one of %s", field,
                         ph_shown(odd, strlen(odd)).text, list.data);
     ph_text_fini(&list);
 }
@@ -152,10 +146,9 @@ static void warn_of_queue(struct ph_session *session, const struct ph_args *args
     const char *scope = ph_args_text(args, "scope");
     if (ph_expr_reads(args->expr, "queue") && !(scope && strcmp(scope, "local") == 0) &&
         has_other_nodes(session))
-        ph_session_note(session,
-                        "%s:%u:%u: warning: children on other nodes have no queue here; "
-                        "`top where …` asks all nodes",
-                        session->script, (unsigned)first->line, (unsigned)first->column);
+        ph_session_warn(session, first,
+                        "children on other nodes have no queue here; "
+                        "`top where …` asks all nodes");
 }
 
 void ph_slips_warn(struct ph_session *session, const struct ph_args *args)

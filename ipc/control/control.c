@@ -119,8 +119,9 @@ static int sink_data(struct ph_sink *sink, const char *bytes, size_t length)
     return send_frame(client, PH_FRAME_OUTPUT, bytes, length);
 }
 
-static int sink_note(struct ph_sink *sink, const char *bytes, size_t length)
+static int sink_note(struct ph_sink *sink, enum ph_note_kind kind, const char *bytes, size_t length)
 {
+    (void)kind;
     struct client *client = ph_container_of(sink, struct client, sink);
     return send_frame(client, PH_FRAME_ERROR, bytes, length);
 }

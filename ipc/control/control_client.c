@@ -114,7 +114,7 @@ static bool handle(const char *frame, size_t length, struct ph_sink *sink, int *
         *rc = sink->data(sink, body, body_length);
         return *rc < 0;
     case PH_FRAME_ERROR:
-        sink->note(sink, body, body_length);
+        sink->note(sink, PH_NOTE_ERROR, body, body_length);
         return false;
     case PH_FRAME_EXIT:
         *lost = ph_frame_read_exit(body, body_length, rc) < 0;

@@ -120,7 +120,7 @@ static bool handle(const struct ph_remote_question *question, const char *frame,
     if (frame[4] == PH_FRAME_OUTPUT)
         *rc = question->sink->data(question->sink, body, body_length);
     else
-        question->sink->note(question->sink, body, body_length);
+        question->sink->note(question->sink, PH_NOTE_ERROR, body, body_length);
     return false;
 }
 

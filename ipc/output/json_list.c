@@ -25,10 +25,10 @@ static int take_lines(struct ph_sink *sink, const char *bytes, size_t length)
     return rc;
 }
 
-static int pass_note(struct ph_sink *sink, const char *bytes, size_t length)
+static int pass_note(struct ph_sink *sink, enum ph_note_kind kind, const char *bytes, size_t length)
 {
     struct ph_sink *outer = ph_container_of(sink, struct ph_json_list, sink)->outer;
-    return outer->note(outer, bytes, length);
+    return outer->note(outer, kind, bytes, length);
 }
 
 void ph_json_list_begin(struct ph_json_list *list, struct ph_sink *outer)

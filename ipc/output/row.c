@@ -39,8 +39,9 @@ static int append_data(struct ph_sink *sink, const char *bytes, size_t length)
     return 0;
 }
 
-static int drop_note(struct ph_sink *sink, const char *bytes, size_t length)
+static int drop_note(struct ph_sink *sink, enum ph_note_kind kind, const char *bytes, size_t length)
 {
+    (void)kind;
     (void)sink;
     (void)bytes;
     (void)length;
@@ -252,28 +253,6 @@ void ph_say_error(struct ph_sink *sink, enum ph_form form, struct ph_position at
         say_line(&out, message);
         ph_text_put(&out, "\n");
     }
-    sink->note(sink, out.data, out.length);
+    sink->note(sink, PH_NOTE_ERROR, out.data, out.length);
     ph_text_fini(&out);
-}
-
-/* What follows ":NUMBER" at the start of the text; NULL: it starts otherwise, or is NULL. */
-static const char *skip_number(const char *text)
-{
-    size_t digits = text && *text == ':' ? strspn(text + 1, "0123456789") : 0;
-    return digits ? text + 1 + digits : NULL;
-}
-
-enum ph_note_kind ph_note_kind_of(const char *line)
-{
-    static const char warning[] = ": warning: ";
-    if (*line == '{')
-        return PH_NOTE_ERROR;
-    if (*line == ' ') /* a quotation of the script, or its caret */
-        return PH_NOTE_OTHER;
-    for (const char *at = line; *at && *at != '\n'; at++) {
-        const char *rest = skip_number(skip_number(at));
-        if (rest && strncmp(rest, ": ", 2) == 0)
-            return strncmp(rest, warning, strlen(warning)) ? PH_NOTE_ERROR : PH_NOTE_WARNING;
-    }
-    return PH_NOTE_OTHER;
 }

@@ -19,11 +19,15 @@
 
 #include "engine/base/text.h"
 
+/* Whoever makes a note says what it is; its text, which may quote a user, does not. The gravest
+ * kind is the last. Frames have no kind, so a note from another process counts as an error. */
+enum ph_note_kind { PH_NOTE_REMARK, PH_NOTE_WARNING, PH_NOTE_ERROR };
+
 /* Where output goes: `data` is standard output, `note` is standard error. A negative result means
  * that nobody reads the output any more, and the command has to stop. */
 struct ph_sink {
     int (*data)(struct ph_sink *, const char *bytes, size_t length);
-    int (*note)(struct ph_sink *, const char *bytes, size_t length);
+    int (*note)(struct ph_sink *, enum ph_note_kind, const char *bytes, size_t length);
     bool terminal; /* `data` is a terminal, so it gets no control characters of programs … */
     bool colours;  /* … and it shows colours */
 };
@@ -140,9 +144,5 @@ struct ph_position {
  * docs/commands.md describes. */
 void ph_say_error(struct ph_sink *, enum ph_form, struct ph_position at, int code,
                   const char *message);
-
-/* What a line of a note is. A warning has the word `warning` in place of the class of an error. */
-enum ph_note_kind { PH_NOTE_OTHER, PH_NOTE_WARNING, PH_NOTE_ERROR };
-enum ph_note_kind ph_note_kind_of(const char *line);
 
 #endif

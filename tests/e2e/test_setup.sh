@@ -91,6 +91,31 @@ expect_code 1 on levels reload
 expect 2 grep -c '^<4>.*conf:1:.*warning: tags=' "$DIR/levels.log"
 has '^<3>.*conf:2:' "$DIR/levels.log"
 
+# A remark has the level notice, and the need of a restart is a warning, although neither names a place.
+printf '%s\n' 'node weight=2' 'start a module=echo' >"$FILE"
+node remarks -c "$FILE" --state "$DIR/remarks"
+expect_code 0 on remarks 'stop a' shutdown
+eventually is_gone "$LAST"
+node remarks -c "$FILE" --state "$DIR/remarks" --log-format journal
+echo 'start a module=echo' >"$FILE"
+expect_code 0 on remarks reload
+has '^<5>stopped earlier by a command' "$DIR/remarks.log"
+has '^<4>weight changes only with a restart' "$DIR/remarks.log"
+expect 0 grep -c '^<3>' "$DIR/remarks.log"
+
+# The name of a file makes no warning of an error and no error of a warning, in the log and in `config_refused`.
+for name in 'a:1:1: warning: b' 'a:1:1: usage: b'; do
+    echo 'start a module=echo tags=x tags=y' >"$DIR/$name"
+    node named -c "$DIR/$name" --log-format journal
+    echo 'use nohub' >>"$DIR/$name"
+    expect_code 1 on named reload
+    expect 2 grep -c '^<4>.*b:1:.*tags=' "$DIR/named.log"
+    has '^<3>/.*b:2:.*nohub' "$DIR/named.log"
+    eventually sh -c "'$PROCHUB' --name named events where type = config_refused | grep -q 'b:2:.*nohub'"
+    expect_code 0 on named shutdown
+    eventually is_gone "$LAST"
+done
+
 # If the command line overrules a setting that is given twice, the warning names the value that counts.
 printf '%s\n' 'node weight=2' 'node weight=5' >"$FILE"
 expect_code 0 "$PROCHUB" node -c "$FILE" --weight 3 --check

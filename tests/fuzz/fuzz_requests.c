@@ -32,7 +32,13 @@ static int on_bytes(struct ph_sink *sink, const char *bytes, size_t length)
     return 0;
 }
 
-static struct ph_sink sink = {.data = on_bytes, .note = on_bytes};
+static int on_note(struct ph_sink *sink, enum ph_note_kind kind, const char *bytes, size_t length)
+{
+    (void)kind;
+    return on_bytes(sink, bytes, length);
+}
+
+static struct ph_sink sink = {.data = on_bytes, .note = on_note};
 
 static void check_children(void)
 {

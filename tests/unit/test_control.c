@@ -45,8 +45,9 @@ static int said_data(struct ph_sink *sink, const char *bytes, size_t length)
     return 0;
 }
 
-static int said_note(struct ph_sink *sink, const char *bytes, size_t length)
+static int said_note(struct ph_sink *sink, enum ph_note_kind kind, const char *bytes, size_t length)
 {
+    (void)kind;
     ph_text_append(&ph_container_of(sink, struct said, sink)->notes, bytes, length);
     return 0;
 }

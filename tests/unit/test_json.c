@@ -179,7 +179,7 @@ static void failures_and_floods_are_told(void **state)
     struct ph_collector collector;
     struct ph_data *data = ph_data_create(0);
     ph_collector_init(&collector, data);
-    collector.sink.note(&collector.sink, note, sizeof note - 1);
+    collector.sink.note(&collector.sink, PH_NOTE_ERROR, note, sizeof note - 1);
     ph_collector_finish(&collector, PH_ENOTFOUND);
     assert_int_equal(data->code, PH_ENOTFOUND);
     assert_string_equal(ph_text_str(&data->error), "no child x");

@@ -79,8 +79,9 @@ static int take_data(struct ph_sink *sink, const char *bytes, size_t length)
     return 0;
 }
 
-static int take_note(struct ph_sink *sink, const char *bytes, size_t length)
+static int take_note(struct ph_sink *sink, enum ph_note_kind kind, const char *bytes, size_t length)
 {
+    (void)kind;
     struct end *end = ph_container_of(sink, struct end, sink);
     ph_text_append(&end->notes, bytes, length);
     return 0;

@@ -28,7 +28,7 @@ static int record(struct ph_sink *sink, const char *bytes, size_t length)
 
 static struct recorder make_recorder(void)
 {
-    return (struct recorder){.sink = {.data = record, .note = record}};
+    return (struct recorder){.sink = {.data = record}};
 }
 
 static const struct ph_column columns[] = {

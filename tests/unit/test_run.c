@@ -34,8 +34,10 @@ static int bench_data(struct ph_sink *sink, const char *bytes, size_t length)
     return 0;
 }
 
-static int bench_note(struct ph_sink *sink, const char *bytes, size_t length)
+static int bench_note(struct ph_sink *sink, enum ph_note_kind kind, const char *bytes,
+                      size_t length)
 {
+    (void)kind;
     ph_text_append(&ph_container_of(sink, struct bench, sink)->notes, bytes, length);
     return 0;
 }

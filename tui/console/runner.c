@@ -63,6 +63,13 @@ static int collect(struct ph_sink *sink, const char *bytes, size_t length)
     return 0;
 }
 
+static int collect_note(struct ph_sink *sink, enum ph_note_kind kind, const char *bytes,
+                        size_t length)
+{
+    (void)kind;
+    return collect(sink, bytes, length);
+}
+
 static int write_rows(struct ph_sink *sink, const char *bytes, size_t length)
 {
     const struct ph_runner *runner = ph_container_of(sink, struct ph_runner, sink);
@@ -218,7 +225,7 @@ struct ph_runner *ph_runner_create(ph_console_open open_client, void *arg, int e
 {
     struct ph_runner *runner = ph_alloc(sizeof *runner);
     runner->event_fd = fcntl(event_fd, F_DUPFD_CLOEXEC, 3);
-    runner->sink = (struct ph_sink){.data = write_rows, .note = collect};
+    runner->sink = (struct ph_sink){.data = write_rows, .note = collect_note};
     ph_connection_init(&runner->connection, open_client, arg);
     pthread_mutex_init(&runner->lock, NULL);
     pthread_cond_init(&runner->changed, NULL);

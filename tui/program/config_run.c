@@ -13,7 +13,7 @@ static void on_running(void *program, struct ph_run *run)
     ph_program_set_running(program, run);
 }
 
-static struct ph_configure configure_of(struct ph_program *program, struct ph_text *notes)
+static struct ph_configure configure_of(struct ph_program *program, struct ph_config_notes *notes)
 {
     return (struct ph_configure){
         .node = program->node,
@@ -84,7 +84,7 @@ bool ph_config_serve(struct ph_program *program)
         return any;
     struct ph_reload reload = {0};
     read_again(program, &reload);
-    ph_text_fini(&reload.notes);
+    ph_text_fini(&reload.notes.text);
     ph_text_fini(&reload.changes);
     return true;
 }

@@ -158,7 +158,8 @@ int ph_demo_start(struct ph_program *program, struct ph_error *error)
     static const char *const names[OTHERS] = {"n2", "n3"};
     struct ph_demo *demo = program->demo = ph_alloc(sizeof *demo);
     int rc = 0;
-    demo->silence = (struct ph_sink){.data = ignore, .note = ignore};
+    demo->silence = ph_text_sink(NULL).sink; /* it drops the notes */
+    demo->silence.data = ignore;
     demo->waiter = ph_waiter_create();
     ph_run_init(&demo->run, NULL, &demo->silence, PH_FORM_TSV, true);
     for (size_t i = 0; i < OTHERS && rc == 0; i++)

@@ -97,8 +97,10 @@ static int write_within(int fd, const char *bytes, size_t length, int patience_m
     return 0;
 }
 
-static int output_note(struct ph_sink *sink, const char *bytes, size_t length)
+static int output_note(struct ph_sink *sink, enum ph_note_kind kind, const char *bytes,
+                       size_t length)
 {
+    (void)kind;
     struct ph_output_sink *output = ph_container_of(sink, struct ph_output_sink, sink);
     size_t done = 0;
     if (!output->serves)
@@ -114,7 +116,7 @@ static void say_broken(struct ph_output_sink *output, int rc)
     int length = snprintf(line, sizeof line, "prochub: failed: cannot write standard output: %s\n",
                           strerror(-rc));
     output->broken = true;
-    (void)output->sink.note(&output->sink, line, (size_t)length);
+    (void)output->sink.note(&output->sink, PH_NOTE_ERROR, line, (size_t)length);
 }
 
 /* A line of the configuration has done its work, whether or not anybody sees its output. */
@@ -127,7 +129,7 @@ static void write_or_drop(struct ph_output_sink *output, const char *bytes, size
         snprintf(line, sizeof line,
                  "prochub: what the configuration prints is dropped: standard output: %s\n",
                  rc == -EAGAIN ? "nobody reads it" : strerror(-rc));
-        (void)output->sink.note(&output->sink, line, strlen(line));
+        (void)output->sink.note(&output->sink, PH_NOTE_WARNING, line, strlen(line));
     }
     if (length)
         output->broken = rc < 0;

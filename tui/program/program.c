@@ -211,14 +211,18 @@ static int read_setup(struct ph_program *program)
     return ph_run_exit_code(rc);
 }
 
-/* The errors of a configuration, where standard error is read by a program. */
-static int log_note(struct ph_sink *sink, const char *bytes, size_t length)
+/* The notes of a configuration, where standard error is read by a program. */
+static int log_note(struct ph_sink *sink, enum ph_note_kind kind, const char *bytes, size_t length)
 {
+    static const enum ph_log_level levels[] = {
+        [PH_NOTE_REMARK] = PH_LOG_NOTICE,
+        [PH_NOTE_WARNING] = PH_LOG_WARNING,
+        [PH_NOTE_ERROR] = PH_LOG_ERROR,
+    };
     struct ph_program *program = ph_container_of(sink, struct ph_program, output.sink);
     size_t end = length && bytes[length - 1] == '\n' ? length - 1 : length;
     char *text = ph_copy_text(bytes, end);
-    bool warns = ph_note_kind_of(text) == PH_NOTE_WARNING;
-    ph_program_note(program, warns ? PH_LOG_WARNING : PH_LOG_ERROR, text);
+    ph_program_note(program, levels[kind], text);
     ph_free(text);
     return 0;
 }

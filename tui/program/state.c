@@ -46,7 +46,7 @@ int ph_program_fail(struct ph_program *program, const struct ph_error *error)
         ph_text_printf(&line, "prochub: %s: ", ph_class_name(ph_error_class(error->code)));
         ph_text_printable(&line, error->text, strlen(error->text));
         ph_text_put(&line, "\n");
-        sink->note(sink, line.data, line.length);
+        sink->note(sink, PH_NOTE_ERROR, line.data, line.length);
         ph_text_fini(&line);
     }
     return ph_run_exit_code(error->code);
@@ -56,7 +56,7 @@ void ph_program_note(struct ph_program *program, enum ph_log_level level, const 
 {
     struct ph_text line = PH_TEXT_INIT;
     ph_node_log_line(program->log, level, text, &line);
-    program->write_note(&program->output.sink, line.data, line.length);
+    program->write_note(&program->output.sink, PH_NOTE_REMARK, line.data, line.length);
     ph_text_fini(&line);
 }
 

@@ -33,7 +33,7 @@ struct ph_program {
     struct ph_text endpoint; /* of the node attached to */
     struct ph_node_log *log; /* NULL before there is a node, and with a console */
     /* That of the output, which writes what it gets. */
-    int (*write_note)(struct ph_sink *, const char *, size_t);
+    int (*write_note)(struct ph_sink *, enum ph_note_kind, const char *, size_t);
     bool said_end; /* the log has said that the node ends, so it says when that is over */
     struct ph_node *node;
     struct ph_demo *demo;       /* NULL: there is none */

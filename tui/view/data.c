@@ -113,8 +113,10 @@ static int collect_data(struct ph_sink *sink, const char *bytes, size_t length)
     return 0;
 }
 
-static int collect_note(struct ph_sink *sink, const char *bytes, size_t length)
+static int collect_note(struct ph_sink *sink, enum ph_note_kind kind, const char *bytes,
+                        size_t length)
 {
+    (void)kind;
     struct ph_collector *collector = ph_container_of(sink, struct ph_collector, sink);
     if (collector->note.length + length <= NOTE_MAX)
         ph_text_append(&collector->note, bytes, length);
