@@ -75,6 +75,28 @@ has '^prochub: warning: --output is given more than once, and the last value cou
 expect_code 0 "$PROCHUB" --name x --name x --label a --label b --hub a --hub b -k -k -e count -e hubs
 [ ! -s "$DIR/err" ] || fail "a warning that nobody needs: $(cat "$DIR/err")"
 
+# A client runs its command in spite of an option that it does not use, and says in one line why that has no effect.
+warns_once()
+{
+    expect_code 0 "$PROCHUB" "${@:2}"
+    [ "$(cat "$DIR/out")" = 1 ] || fail "another output: $(cat "$DIR/out")"
+    has "^prochub: warning: $1" "$DIR/err"
+    [ "$(wc -l <"$DIR/err")" = 1 ] || fail "more than one line: $(cat "$DIR/err")"
+}
+BOTH=ipc://$DIR/prochub/both.sock
+warns_once '--name has no effect: --control chooses' --control "$BOTH" --name two count
+warns_once '--name has no effect: the endpoint' attach "$BOTH" --name two -e count
+warns_once '--control has no effect: the endpoint' attach --control "ipc://$DIR/none" "$BOTH" -e count
+warns_once '--state has no effect: it sets a node up' --name both count --state "$DIR/x" --state "$DIR/y"
+warns_once '--label has no effect: it sets a node up' attach --name both --label ssd -e count
+warns_once '--hub is given more than once, and the first value counts: default' --name both --hub default --hub x count
+
+# What chooses the node or its hub gets no warning.
+for choice in --name=both "--control=$BOTH" "$BOTH"; do
+    expect 1 "$PROCHUB" attach "$choice" --hub default -e count
+    [ ! -s "$DIR/err" ] || fail "a warning that nobody needs: $(cat "$DIR/err")"
+done
+
 # A mode behind an option is explained, and `node` stays a command there.
 expect_code 2 "$PROCHUB" -c "$DIR/a.conf" node
 has 'the mode comes first: write `prochub node OPTIONS`' "$DIR/err"

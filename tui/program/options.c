@@ -397,10 +397,28 @@ static bool has_late_mode(const struct ph_options *options)
     return options->verb && strcmp(options->verb, "node") == 0;
 }
 
-static bool is_repeatable(size_t row)
+/* A client uses one hub, while a node starts all. */
+static bool is_repeatable(const struct ph_options *options, size_t row)
 {
-    return table[row].set == add_command || table[row].set == add_hub ||
-           ph_setting_adds_up(table[row].usage.name);
+    if (table[row].set == add_hub)
+        return options->mode != PH_MODE_ATTACH;
+    return table[row].set == add_command || ph_setting_adds_up(table[row].usage.name);
+}
+
+/* Why a client does not use the option; NULL: it does, or this is no client. The endpoint,
+ * --control and --name choose the node, in that order. */
+static const char *why_unused(const struct ph_options *options, size_t row)
+{
+    bool is_name = strcmp(table[row].usage.name, "name") == 0;
+    if (options->mode != PH_MODE_ATTACH || !ph_options_is_setting(row))
+        return NULL;
+    if (!is_name && strcmp(table[row].usage.name, "control") != 0)
+        return "it sets a node up, and this call speaks to one that runs already";
+    if (options->endpoint)
+        return "the endpoint behind `attach` chooses the node";
+    if (is_name && ph_settings_get(&options->settings, PH_SETTING_CONTROL))
+        return "--control chooses the node";
+    return NULL;
 }
 
 static void collect_warnings(const struct reader *reader)
@@ -408,8 +426,12 @@ static void collect_warnings(const struct reader *reader)
     struct ph_text *warnings = &reader->options->warnings;
     for (size_t row = 0; row < PH_COUNT_OF(table); row++) {
         const struct given *given = &reader->given[row];
-        bool first = ph_options_is_setting(row);
-        if (given->differ && !is_repeatable(row))
+        const char *unused = given->first ? why_unused(reader->options, row) : NULL;
+        bool first = ph_options_is_setting(row) || table[row].set == add_hub;
+        if (unused)
+            ph_text_printf(warnings, "--%s has no effect: %s%c", table[row].usage.name, unused,
+                           '\0');
+        else if (given->differ && !is_repeatable(reader->options, row))
             ph_text_printf(warnings, "--%s is given more than once, and the %s value counts: %s%c",
                            table[row].usage.name, first ? "first" : "last",
                            first ? given->first : given->last, '\0');
