@@ -13,6 +13,7 @@
 
 #include "bench/ending.h"
 #include "bench/scratch.h"
+#include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 
@@ -28,15 +29,10 @@ struct series {
     double ours[PH_BENCH_ROUNDS_MAX], ceiling[PH_BENCH_ROUNDS_MAX], ratio[PH_BENCH_ROUNDS_MAX];
 };
 
-/* mallctl(3) of jemalloc; NULL in programs that are linked without it. */
-extern int mallctl(const char *name, void *old, size_t *old_size, void *new, size_t new_size)
-    __attribute__((weak));
-
 pid_t ph_bench_fork(void)
 {
-    bool on = true;
     pid_t pid = fork();
-    if (pid == 0 && mallctl && mallctl("background_thread", NULL, NULL, &on, sizeof on))
+    if (pid == 0 && !ph_alloc_start_purging())
         fprintf(stderr, "prochub bench: memory is given back by those who free it\n");
     return pid;
 }

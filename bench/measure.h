@@ -26,9 +26,8 @@ PH_MUST_CHECK int ph_bench_measure(const struct ph_bench_case *, const struct ph
                                    unsigned rounds, struct ph_bench_result *results,
                                    struct ph_error *error);
 
-/* fork() for processes that measure, or are a node of what is measured. jemalloc's thread, which
- * gives memory back, does not live on in a child, and there whoever frees would do it, in the midst
- * of what is measured: it is started again. */
+/* fork() for processes that measure, or are a node of what is measured. Like a node, they leave it
+ * to a thread of jemalloc to give memory back. */
 pid_t ph_bench_fork(void);
 
 #endif

@@ -542,6 +542,7 @@ if(NOT PH_SANITIZE STREQUAL "thread")
 endif()
 ph_e2e(completion)
 if(PH_SANITIZE STREQUAL "")
+  ph_e2e(allocator)
   ph_scaled(accept install)
   ph_scaled(accept package) # fetches a Debian system
   set_tests_properties(accept/package PROPERTIES LABELS slow TIMEOUT 1800

@@ -85,6 +85,16 @@ char *ph_copy_text(const char *text, size_t length)
     return copy;
 }
 
+/* mallctl(3) of jemalloc; NULL in programs that are linked without it. */
+extern int mallctl(const char *name, void *old, size_t *old_size, void *new, size_t new_size)
+    __attribute__((weak));
+
+bool ph_alloc_start_purging(void)
+{
+    bool on = true;
+    return !mallctl || mallctl("background_thread", NULL, NULL, &on, sizeof on) == 0;
+}
+
 void ph_assert_failed(const char *condition, const char *file, int line)
 {
     fprintf(stderr, "prochub: %s:%d: assertion failed: %s\n", file, line, condition);

@@ -9,6 +9,7 @@
 #ifndef PH_ENGINE_BASE_ALLOC_H
 #define PH_ENGINE_BASE_ALLOC_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdlib.h>
 
@@ -36,6 +37,11 @@ void *ph_try_alloc(size_t bytes) __attribute__((malloc));
 
 /* A copy of `length` bytes with a NUL after them. */
 char *ph_copy_text(const char *text, size_t length) __attribute__((returns_nonnull));
+
+/* If the program allocates with jemalloc, starts the thread that gives freed memory back to the
+ * system. Otherwise whoever frees does that, and an idle process never. A forked process has to
+ * call it again. Returns false if the thread cannot be started. */
+bool ph_alloc_start_purging(void);
 
 /* Inline, because most optional fields of a record are NULL. */
 static inline void ph_free(void *memory)

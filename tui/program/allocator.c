@@ -1,5 +1,7 @@
 /* What jemalloc reads before main (docs/decisions/0009-jemalloc.md, jemalloc(3) TUNING): memory
- * that was freed goes back to the system after half a second: by who frees more then, else by a
- * thread of jemalloc's own. */
+ * that was freed goes back to the system after half a second.
+ *
+ * Its thread is not started here but by ph_alloc_start_purging. liburcu registers for membarrier(2)
+ * before main, and if a second thread exists by then, the kernel waits for a grace period. */
 extern const char *const malloc_conf;
-const char *const malloc_conf = "background_thread:true,dirty_decay_ms:500,muzzy_decay_ms:0";
+const char *const malloc_conf = "dirty_decay_ms:500,muzzy_decay_ms:0";

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "bench/bench.h"
+#include "engine/base/alloc.h"
 #include "engine/base/error.h"
 #include "engine/base/text.h"
 #include "engine/prochub.h"
@@ -70,6 +71,7 @@ static int run(struct ph_options *options)
     case PH_MODE_EMBEDDED:
     case PH_MODE_NODE:
     case PH_MODE_ATTACH:
+        (void)ph_alloc_start_purging(); /* without the thread, memory only goes back later */
         return ph_program_main(options);
     }
     return PH_CLASS_USAGE;
