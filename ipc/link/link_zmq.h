@@ -1,6 +1,6 @@
 /*
  * The transport over ZeroMQ. One bound ROUTER socket receives everything, and one DEALER socket for
- * each channel only sends.
+ * each channel only sends (link_channels.h).
  *
  * ZeroMQ loses frames when a connection breaks, and drops what does not fit into its queues. The
  * mesh sends them again, and keeps less in flight than the queues hold. A DEALER queues nothing
