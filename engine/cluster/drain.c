@@ -69,13 +69,23 @@ static void count_drained(struct ph_member *member, uint64_t placed)
     member->undrained = placed;
 }
 
+static bool no_node_takes_children(const struct ph_hub *hub)
+{
+    return ph_rcu_load(&hub->cluster->published)->owners.count == 0;
+}
+
 /* Is each child in one place, and where it belongs? Then the children left on a drained node are
- * those that no other node can run. */
+ * those that no other node can run. If no node takes any, those of a lost node never get a place.
+ */
 static bool all_stay(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
     uint64_t placed = 0;
-    if (cluster->scanning || cluster->dirty.count || hub->fenced || cluster->misplaced)
+    if (cluster->scanning || cluster->dirty.count || hub->fenced)
+        return false;
+    if (no_node_takes_children(hub) && !cluster->moves.out && !cluster->moves.in)
+        return true;
+    if (cluster->misplaced)
         return false;
     for (uint16_t slot = 0; slot < cluster->count; slot++)
         if (cluster->members[slot]->info.in_view)
@@ -100,8 +110,11 @@ static void give_up(struct ph_hub *hub, struct ph_member *member)
     uint64_t forced = atomic_load_explicit(&member->drain->forced, memory_order_relaxed);
     forced -= forced < member->undrained ? forced : member->undrained;
     atomic_store_explicit(&member->drain->forced, forced, memory_order_relaxed);
-    end_drain(hub, member, PH_EFAILED,
-              "no other node can run what is left there: `children node:NAME` lists it, and `child "
+    end_drain(
+        hub, member, PH_EFAILED,
+        no_node_takes_children(hub)
+            ? "no node is left that could take its children: bring one back, or `undrain` it"
+            : "no other node can run what is left there: `children node:NAME` lists it, and `child "
               "ID` says why");
 }
 

@@ -117,6 +117,22 @@ static void drain_outlives_the_node_that_was_asked(void **state)
     fc_destroy(c);
 }
 
+/* The children of the lost target have no place until the drain is taken back. */
+static void drain_fails_when_its_last_target_is_lost(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = begin(2, "move.rate=2", "a-[1..60]");
+    struct ph_op *drain = fc_drain(c, SOURCE, "n1", true);
+    fc_run(c, 1000);
+    fc_kill(c, TARGET, false);
+    assert_int_equal(fc_wait(c, drain, 15000), PH_EFAILED);
+    assert_non_null(strstr(ph_op_result(drain)->text, "`undrain`"));
+    assert_int_equal(fc_wait(c, fc_drain(c, SOURCE, "n1", false), 1000), 0);
+    fc_settle(c);
+    assert_int_equal(fc_local(c, SOURCE), 60);
+    fc_destroy(c);
+}
+
 /* The child is paused for its move, so the request is complete only when it runs again. */
 static void pin_to_the_source_waits_for_a_paused_child(void **state)
 {
@@ -273,6 +289,7 @@ int main(void)
         cmocka_unit_test(pinned_children_go_before_a_throttled_drain),
         cmocka_unit_test(second_drain_keeps_a_deadline_that_has_passed),
         cmocka_unit_test(drain_outlives_the_node_that_was_asked),
+        cmocka_unit_test(drain_fails_when_its_last_target_is_lost),
         cmocka_unit_test(pin_to_the_source_waits_for_a_paused_child),
         cmocka_unit_test(pin_to_the_source_spares_a_running_child),
         cmocka_unit_test(repeated_pin_tries_a_failed_target_again),
