@@ -139,6 +139,12 @@ void ph_cluster_check_drains(struct ph_hub *hub)
                       "the node is gone: what was left there begins anew elsewhere");
             continue;
         }
+        if (hub->fenced && member->undrained) { /* the fence empties the node, too */
+            end_drain(
+                hub, member, PH_EREFUSED,
+                "this node is partitioned: nobody takes over; the drain holds until `undrain`");
+            continue;
+        }
         count_drained(member, placed);
         if (placed == 0 && !ph_directory_replicas(cluster->directory, slot) && !cluster->scanning &&
             has_told_all(member))

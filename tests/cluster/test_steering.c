@@ -133,6 +133,21 @@ static void drain_fails_when_its_last_target_is_lost(void **state)
     fc_destroy(c);
 }
 
+/* Children that the fence has killed have not moved. */
+static void drain_fails_when_the_quorum_is_lost(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = begin(3, "partition=majority", "a-[1..30]");
+    assert_int_equal(fc_wait(c, fc_moves(c, SOURCE, PH_MOVES_PAUSE), 1000), 0);
+    struct ph_op *drain = fc_drain(c, SOURCE, "n1", true);
+    fc_run(c, 100);
+    fc_kill(c, TARGET, false);
+    fc_kill(c, THIRD, false);
+    assert_int_equal(fc_wait(c, drain, 15000), PH_EREFUSED);
+    assert_int_equal(ph_op_result(drain)->changed, 0);
+    fc_destroy(c);
+}
+
 /* The child is paused for its move, so the request is complete only when it runs again. */
 static void pin_to_the_source_waits_for_a_paused_child(void **state)
 {
@@ -290,6 +305,7 @@ int main(void)
         cmocka_unit_test(second_drain_keeps_a_deadline_that_has_passed),
         cmocka_unit_test(drain_outlives_the_node_that_was_asked),
         cmocka_unit_test(drain_fails_when_its_last_target_is_lost),
+        cmocka_unit_test(drain_fails_when_the_quorum_is_lost),
         cmocka_unit_test(pin_to_the_source_waits_for_a_paused_child),
         cmocka_unit_test(pin_to_the_source_spares_a_running_child),
         cmocka_unit_test(repeated_pin_tries_a_failed_target_again),
