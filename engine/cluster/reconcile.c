@@ -64,7 +64,9 @@ static void drop_void(struct ph_hub *hub, struct ph_entry *entry)
 static void take_over(struct ph_hub *hub, struct ph_entry *entry)
 {
     if (ph_journal_holds(hub, entry) || ph_cluster_is_too_early(hub, entry) ||
-        ph_replicas_block(hub, entry) || ph_outdated_holds(hub, entry))
+        ph_outdated_holds(hub, entry))
+        return;
+    if (ph_replicas_block(hub, entry) && !ph_replicas_give_way(hub, entry))
         return;
     if (ph_entry_has_rare(entry) && ph_stream_is_awaited(hub, entry))
         return;

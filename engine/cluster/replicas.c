@@ -186,8 +186,8 @@ void ph_replicas_review(struct ph_hub *hub, struct ph_entry *entry)
     ph_stream_review(hub, entry);
     report(hub, entry);
     bool allowed = !entry->has_child && is_allowed(hub, entry);
-    if (child && !(allowed && ph_child_role(child) == wanted_role(hub) &&
-                   follows_spec(hub, entry, child) && !yields_to_owner(hub, entry, child)))
+    if (child &&
+        !(allowed && ph_child_role(child) == wanted_role(hub) && follows_spec(hub, entry, child)))
         end(hub, child);
     else if (allowed)
         follow_primary(hub, entry, child);
@@ -208,6 +208,13 @@ bool ph_replicas_block(const struct ph_hub *hub, const struct ph_entry *entry)
     const struct ph_child *child = ph_entry_rare(entry)->replica;
     return child &&
            (ph_cluster_is_other_kind(hub, entry, child) || yields_to_owner(hub, entry, child));
+}
+
+bool ph_replicas_give_way(struct ph_hub *hub, struct ph_entry *entry)
+{
+    end(hub, ph_entry_rare(entry)->replica);
+    report(hub, entry);
+    return !ph_entry_rare(entry)->replica;
 }
 
 struct ph_child *ph_replicas_take(struct ph_hub *hub, struct ph_entry *entry)

@@ -95,6 +95,9 @@ void ph_replicas_child_changed(struct ph_hub *, struct ph_child *, bool gone);
 /* Does a replica hold the id here that cannot be promoted, being of another kind, or crashed or
  * without the state while the owner's is ready? No child can begin until it has ended. */
 bool ph_replicas_block(const struct ph_hub *, const struct ph_entry *);
+/* Ends such a replica. True: it is gone, as a crashed one is at once. Only for a start that follows
+ * in the same look, and so gets the streamed state: the owner may be lost, and only seem ready. */
+bool ph_replicas_give_way(struct ph_hub *, struct ph_entry *);
 /* The replica here is no replica any more. Returns it, or NULL. */
 struct ph_child *ph_replicas_take(struct ph_hub *, struct ph_entry *);
 /* It has only stood by for a move, and is the replica again. */

@@ -3,6 +3,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -161,8 +162,8 @@ static void paused_moves_keep_no_replica_in_a_hub_without(void **state)
 }
 
 /* The node that starts c-1 after the loss of its primary has a replica that has crashed. Returns
- * that node; the primary's is killed. */
-static unsigned lose_primary_after_crash(struct fake_cluster *c, const char *spec)
+ * that node. */
+static unsigned crash_next_in_line(struct fake_cluster *c, const char *spec)
 {
     fc_start_many(c, 1, spec);
     unsigned primary = (unsigned)fc_where(c, "c-1"), starter = 0;
@@ -174,7 +175,13 @@ static unsigned lose_primary_after_crash(struct fake_cluster *c, const char *spe
         fc_run(c, 100);
     }
     assert_true(ph_replica_pauses(ph_child_state(fake_child(fc_hub(c, starter), "c-1"))));
-    fc_kill(c, primary, false);
+    return starter;
+}
+
+static unsigned lose_primary_after_crash(struct fake_cluster *c, const char *spec)
+{
+    unsigned starter = crash_next_in_line(c, spec);
+    fc_kill(c, (unsigned)fc_where(c, "c-1"), false);
     return starter;
 }
 
@@ -212,6 +219,30 @@ static void only_replica_is_taken_although_it_has_crashed(void **state)
     fc_destroy(c);
 }
 
+/* The node of the ready replica falls silent before the primary is lost, and the crashed one stays;
+ * or only after that one has ended for it. */
+static void state_of_a_crashed_replica_outlives_the_ready_one(void **state)
+{
+    (void)state;
+    for (unsigned late = 0; late < 2; late++) {
+        struct fake_cluster *c = fc_create_settled(3, PASSIVE "replica.stream=1s");
+        unsigned starter = crash_next_in_line(c, "backoff=10s");
+        unsigned primary = (unsigned)fc_where(c, "c-1"), ready = 3 - primary - starter;
+        struct fc_kid *kid = ph_child_tail(fake_child(fc_hub(c, primary), "c-1"));
+        snprintf(kid->state, sizeof kid->state, "work");
+        fc_run(c, 1010);
+        c->nodes[starter]->slow = false;
+        c->pipes[starter][ready].full = true; /* so the child does not get there */
+        fc_kill(c, late ? primary : ready, !late);
+        fc_run(c, 500);
+        fc_kill(c, late ? ready : primary, late);
+        fc_run(c, 10000);
+        assert_int_equal(fake_count_records(fc_hub(c, starter), "replica_stopped"), late);
+        assert_memory_equal(fc_state(c, "c-1"), "work", strlen("work"));
+        fc_destroy(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -222,6 +253,7 @@ int main(void)
         cmocka_unit_test(paused_moves_keep_no_replica_in_a_hub_without),
         cmocka_unit_test(ready_replica_comes_before_a_crashed_one),
         cmocka_unit_test(only_replica_is_taken_although_it_has_crashed),
+        cmocka_unit_test(state_of_a_crashed_replica_outlives_the_ready_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
