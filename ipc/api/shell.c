@@ -1,4 +1,5 @@
 /* A shell (ipc/prochub.h) is a client with the runner of scripts that the program uses. */
+#include <sched.h>
 #include <string.h>
 
 #include "engine/base/alloc.h"
@@ -15,6 +16,9 @@ struct ph_shell {
     struct ph_caller_sink sink;
     struct ph_shell_options options; /* of the script that runs */
     bool enough;                     /* the caller wants no more of its output */
+    /* Written by any thread. There is no lock, since a signal handler may cancel. */
+    atomic_bool canceled;  /* no script has answered for that yet */
+    atomic_uint canceling; /* calls of ph_shell_cancel that are under way */
 };
 
 static struct ph_shell *create(struct ph_client *client)
@@ -65,18 +69,23 @@ static int pass_output(struct ph_sink *sink, const char *bytes, size_t length)
     struct ph_shell *shell = ph_container_of(sink, struct ph_shell, sink.sink);
     if (!shell->enough && !shell->options.output(shell->options.arg, bytes, length)) {
         shell->enough = true;
-        ph_run_cancel(&shell->run);
+        ph_shell_cancel(shell);
     }
     return 0;
 }
 
-/* A client keeps a cancellation that came between two statements for the next one. A statement
- * without effect uses it up, so that it does not end a second script. */
-static void forget_cancellation(struct ph_shell *shell)
+/* Was the script that ends cancelled? Nothing of that is left for the next one, also if the script
+ * was faster than ph_shell_cancel. All orders pair with those there. */
+static bool take_cancellation(struct ph_shell *shell)
 {
-    ph_run_reset(&shell->run);
-    ph_caller_sink_init(&shell->sink);
-    (void)ph_run_text(&shell->run, "script", "hubs", strlen("hubs"));
+    bool taken = false;
+    while (atomic_exchange_explicit(&shell->canceled, false, memory_order_seq_cst)) {
+        while (atomic_load_explicit(&shell->canceling, memory_order_seq_cst))
+            sched_yield();
+        ph_run_reset(&shell->run);
+        taken = true;
+    }
+    return taken;
 }
 
 int ph_shell_run(struct ph_shell *shell, const char *script, const struct ph_shell_options *given,
@@ -96,15 +105,17 @@ int ph_shell_run(struct ph_shell *shell, const char *script, const struct ph_she
     run->exited = run->exit_given = run->lacks_hub = false;
     run->exit_code = 0;
     int code = code_of(ph_run_text(run, "script", script, strlen(script)));
-    code = shell->enough ? PH_ECANCELED : code;
-    if (ph_caller_sink_result(&shell->sink, code, error) == PH_ECANCELED)
-        forget_cancellation(shell);
-    return code;
+    return ph_caller_sink_result(&shell->sink, take_cancellation(shell) ? PH_ECANCELED : code,
+                                 error);
 }
 
 void ph_shell_cancel(struct ph_shell *shell)
 {
+    /* These pair with take_cancellation. */
+    atomic_fetch_add_explicit(&shell->canceling, 1, memory_order_seq_cst);
+    atomic_store_explicit(&shell->canceled, true, memory_order_seq_cst);
     ph_run_cancel(&shell->run);
+    atomic_fetch_sub_explicit(&shell->canceling, 1, memory_order_seq_cst);
 }
 
 void ph_shell_close(struct ph_shell *shell)

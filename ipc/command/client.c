@@ -136,6 +136,11 @@ static void local_cancel(struct ph_client *client)
     ph_waiter_cancel(&ph_container_of(client, struct local_client, client)->session.waiter);
 }
 
+static void local_reset(struct ph_client *client)
+{
+    ph_waiter_reset(&ph_container_of(client, struct local_client, client)->session.waiter);
+}
+
 static void local_close(struct ph_client *client)
 {
     struct local_client *local = ph_container_of(client, struct local_client, client);
@@ -146,8 +151,8 @@ static void local_close(struct ph_client *client)
 int ph_client_local(struct ph_node *node, const char *hub, struct ph_client **client)
 {
     struct local_client *local = ph_alloc(sizeof *local);
-    local->client =
-        (struct ph_client){.run = local_run, .cancel = local_cancel, .close = local_close};
+    local->client = (struct ph_client){
+        .run = local_run, .cancel = local_cancel, .reset = local_reset, .close = local_close};
     ph_session_init(&local->session, node, hub);
     if (hub && !local->session.hub) {
         local_close(&local->client);

@@ -21,9 +21,11 @@ struct ph_client {
      * code. */
     int (*run)(struct ph_client *, const char *script, const struct ph_statement *, enum ph_form,
                struct ph_sink *);
-    /* Cancels the current statement, if there is one; it returns PH_ECANCELED. For any thread, and
-     * may be repeated. */
+    /* Cancels the current statement, or else the next one; it returns PH_ECANCELED. For any thread,
+     * and may be repeated. */
     void (*cancel)(struct ph_client *);
+    /* Drops a cancellation that no statement has taken. */
+    void (*reset)(struct ph_client *);
     void (*close)(struct ph_client *);
     /* In the first pass over a configuration: the last statement was a `start`, and its children
      * are as it says. */

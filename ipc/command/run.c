@@ -705,7 +705,8 @@ void ph_run_cancel(struct ph_run *run)
 
 void ph_run_reset(struct ph_run *run)
 {
-    /* The owner thread reads it next; nothing is published with it. */
-    atomic_store_explicit(&run->canceled, false, memory_order_relaxed);
+    /* Pairs with the release in ph_run_cancel: the caller learns of what it clears. */
+    atomic_exchange_explicit(&run->canceled, false, memory_order_acquire);
     ph_waiter_reset(run->waiter);
+    run->client->reset(run->client);
 }

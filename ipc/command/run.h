@@ -61,7 +61,8 @@ int ph_run_text(struct ph_run *, const char *name, const char *text, size_t leng
 
 /* Cancels the run (exit code 130). For any thread. */
 void ph_run_cancel(struct ph_run *);
-/* Clears a cancellation, for a console that reads the next line. Only for the thread of the run. */
+/* Clears a cancellation, also in the client, so that it does not end the next script. Only for the
+ * thread of the run. A ph_run_cancel that is under way may be cleared in part. */
 void ph_run_reset(struct ph_run *);
 
 /* The exit code for a result: 0, the class of the error, or 130 for PH_ECANCELED. */

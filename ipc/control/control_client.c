@@ -186,6 +186,11 @@ static void remote_cancel(struct ph_client *client)
     pthread_mutex_unlock(&remote->lock);
 }
 
+static void remote_reset(struct ph_client *client)
+{
+    (void)end(ph_container_of(client, struct remote_client, client), false);
+}
+
 static void remote_close(struct ph_client *client)
 {
     struct remote_client *remote = ph_container_of(client, struct remote_client, client);
@@ -222,8 +227,8 @@ int ph_client_connect(const char *endpoint, struct ph_client **client, struct ph
     if (fd < 0)
         return fd;
     struct remote_client *remote = ph_alloc(sizeof *remote);
-    remote->client =
-        (struct ph_client){.run = remote_run, .cancel = remote_cancel, .close = remote_close};
+    remote->client = (struct ph_client){
+        .run = remote_run, .cancel = remote_cancel, .reset = remote_reset, .close = remote_close};
     remote->fd = fd;
     pthread_mutex_init(&remote->lock, NULL);
     *client = &remote->client;

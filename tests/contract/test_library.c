@@ -204,6 +204,21 @@ static void try_shell(struct ph_shell *shell)
     run(shell, "call $who hello", "hello\n");
 }
 
+/* A cancellation ends one script, whether it comes before it or during its last statement. */
+static void try_cancellations(struct ph_shell *shell)
+{
+    const struct ph_shell_options cancels = {.output = cancel, .arg = shell};
+    static const char *const scripts[] = {"count", "echo last", "echo last ; exit"};
+    for (size_t i = 0; i < sizeof scripts / sizeof *scripts; i++) {
+        assert_int_equal(ph_shell_run(shell, scripts[i], &cancels, NULL), PH_ECANCELED);
+        assert_int_equal(ph_shell_run(shell, "wait count = 9 timeout=10ms", NULL, NULL),
+                         PH_ETIMEOUT);
+    }
+    ph_shell_cancel(shell);
+    assert_int_equal(ph_shell_run(shell, "sleep 1h", NULL, NULL), PH_ECANCELED);
+    assert_int_equal(ph_shell_run(shell, "wait count = 9 timeout=10ms", NULL, NULL), PH_ETIMEOUT);
+}
+
 /* A shell outlives `exit`, errors and cancellations, here and over a control socket. */
 static void shell_runs_script_after_script(void **state)
 {
@@ -212,9 +227,11 @@ static void shell_runs_script_after_script(void **state)
     const struct ph_control_options options = {.endpoint = "ipc://./control.sock"};
     struct ph_shell *far;
     try_shell(one.shell);
+    try_cancellations(one.shell);
     assert_int_equal(ph_node_control(one.node, &options, NULL), 0);
     assert_int_equal(ph_shell_connect(ph_node_endpoint(one.node, PH_PORT_CONTROL), &far, NULL), 0);
     try_shell(far);
+    try_cancellations(far);
     end(&one);
     assert_int_equal(ph_shell_run(far, "count", NULL, NULL), PH_ECONNECTION); /* and no SIGPIPE */
     ph_shell_close(far);

@@ -88,11 +88,17 @@ static void bench_cancel(struct ph_client *client)
     ph_container_of(client, struct bench, client)->cancels++;
 }
 
+static void bench_reset(struct ph_client *client)
+{
+    ph_container_of(client, struct bench, client)->cancels = 0;
+}
+
 static struct bench *make_bench(enum ph_form form, bool keep_going)
 {
     struct bench *bench = calloc(1, sizeof *bench);
     assert_non_null(bench);
-    bench->client = (struct ph_client){.run = bench_run, .cancel = bench_cancel};
+    bench->client =
+        (struct ph_client){.run = bench_run, .cancel = bench_cancel, .reset = bench_reset};
     bench->sink = (struct ph_sink){.data = bench_data, .note = bench_note};
     ph_run_init(&bench->run, &bench->client, &bench->sink, form, keep_going);
     return bench;
@@ -365,6 +371,7 @@ static void watch_repeats_until_interrupted(void **state)
     assert_int_equal(bench->cancels, 1);
     assert_int_equal(run_text(bench, "status"), 130);
     ph_run_reset(&bench->run);
+    assert_int_equal(bench->cancels, 0);
     assert_int_equal(run_text(bench, "status"), 0);
     end_bench(bench);
     assert_run("watch stop no every=10ms", 4, "stop|no\n", "s:1:12: refused: no\n");

@@ -12,6 +12,8 @@
 #include <cmocka.h>
 
 #include "engine/base/base.h"
+#include "engine/base/error.h"
+#include "engine/prochub.h"
 #include "ipc/command/client.h"
 
 enum { PATIENCE_MS = 60000 };
@@ -63,8 +65,10 @@ static int await_code(struct ph_runner *runner, int event_fd)
 static void early_cancel_ends_that_command_only(void **state)
 {
     (void)state;
-    struct slow_client slow = {
-        .client = {.run = count_statement, .cancel = do_nothing, .close = do_nothing}};
+    struct slow_client slow = {.client = {.run = count_statement,
+                                          .cancel = do_nothing,
+                                          .reset = do_nothing,
+                                          .close = do_nothing}};
     int event_fd = eventfd(0, EFD_CLOEXEC);
     assert_int_equal(sem_init(&slow.may_open, 0, 0), 0);
     struct ph_runner *runner = ph_runner_create(open_slowly, &slow, event_fd);
@@ -81,8 +85,39 @@ static void early_cancel_ends_that_command_only(void **state)
     close(event_fd);
 }
 
+static int open_local(void *node, struct ph_client **client, struct ph_error *error)
+{
+    (void)error;
+    return ph_client_local(node, NULL, client);
+}
+
+/* The node's client has no statement that could take a Ctrl-C during `sleep`. */
+static void cancel_of_sleep_spares_the_next_command(void **state)
+{
+    (void)state;
+    struct ph_node *node;
+    struct ph_hub *hub;
+    struct pollfd echoed = {.fd = eventfd(0, EFD_CLOEXEC), .events = POLLIN};
+    assert_int_equal(ph_node_create(NULL, &node, NULL), 0);
+    assert_int_equal(ph_hub_create(node, "h", NULL, 0, &hub, NULL), 0);
+    struct ph_runner *runner = ph_runner_create(open_local, node, echoed.fd);
+    ph_runner_start(runner, "echo begun ; sleep 1h");
+    assert_int_equal(poll(&echoed, 1, PATIENCE_MS), 1);
+    ph_runner_cancel(runner);
+    assert_int_equal(await_code(runner, echoed.fd), 130);
+    ph_runner_start(runner, "wait count = 9 timeout=10ms");
+    assert_int_equal(await_code(runner, echoed.fd), PH_CLASS_TIMEOUT);
+    ph_runner_destroy(runner);
+    close(echoed.fd);
+    ph_hub_put(hub);
+    ph_node_destroy(node);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(early_cancel_ends_that_command_only)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(early_cancel_ends_that_command_only),
+        cmocka_unit_test(cancel_of_sleep_spares_the_next_command),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -92,11 +92,10 @@ static bool may_change_hub(const char *text)
            strchr(text, '$');
 }
 
-/* The first question may be taken by a Ctrl-C that came between two statements. A client whose hub
- * is not known is closed, so that the next one uses the hub that is shown. */
+/* A client whose hub is not known is closed, so that the next one uses the hub that is shown. */
 static void ask_for_hub(struct ph_runner *runner, char hub[PH_NAME_MAX + 1])
 {
-    for (int tries = 0; tries < 2 && !hub[0] && runner->connection.client; tries++) {
+    if (runner->connection.client) {
         struct ph_data *data = ph_data_create(0);
         ph_connection_run(&runner->connection, "status", data);
         snprintf(hub, PH_NAME_MAX + 1, "%s", ph_json_str(ph_data_row(data, 0), "hub"));
@@ -158,7 +157,6 @@ static int run_unless_canceled(struct ph_runner *runner, struct ph_run *run, con
 {
     run->exit_code = 0;
     run->form = runner->form;
-    ph_run_reset(run);
     pthread_mutex_lock(&runner->lock);
     bool canceled = runner->canceled;
     runner->run = canceled ? NULL : run;
@@ -169,6 +167,7 @@ static int run_unless_canceled(struct ph_runner *runner, struct ph_run *run, con
     pthread_mutex_lock(&runner->lock);
     runner->run = NULL;
     pthread_mutex_unlock(&runner->lock);
+    ph_run_reset(run); /* Ctrl-C cannot reach it any more */
     return code;
 }
 

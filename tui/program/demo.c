@@ -112,8 +112,7 @@ static int start_play(struct ph_program *program, struct ph_demo *demo, struct p
     return rc;
 }
 
-/* Without children the nodes have nothing to hand over to each other, and end at once. The client
- * of the play may still hold its cancellation, so this takes a new one. */
+/* Without children the nodes have nothing to hand over to each other, and end at once. */
 static void stop_children(struct ph_program *program, struct ph_demo *demo)
 {
     static const char script[] = "stop all timeout=5s";
