@@ -568,6 +568,19 @@ static int read_line(struct ph_hub *hub, const char *said, struct ph_text *news,
     return 0;
 }
 
+/* Adds lines to the configuration with which the hub has begun. One that was written while the node
+ * was down is left out, so that the next reload finds it new. */
+static int add_lines(struct ph_hub *hub, const char *said, struct ph_error *error)
+{
+    struct ph_shared_options *shared = hub->shared;
+    struct ph_text known = PH_TEXT_INIT;
+    ph_hub_options_common(said, shared->was_stored ? shared->stored_wanted : said, &known);
+    int rc = ph_hub_options_merge(&shared->wanted, ph_text_str(&known), error);
+    shared->unsaved = true;
+    ph_text_fini(&known);
+    return rc;
+}
+
 static void wait_for_members(struct ph_hub *hub, struct ph_op *op)
 {
     if (!op)
@@ -615,12 +628,14 @@ void ph_options_on_set(struct ph_hub *hub, struct ph_event *event)
     struct ph_text news = PH_TEXT_INIT;
     struct ph_error error = {0};
     int rc = 0;
-    if (event->options.configured)
+    if (event->options.adds)
+        rc = add_lines(hub, event->options.said, &error);
+    else if (event->options.configured)
         rc = read_line(hub, event->options.said, &news, &error);
     else
         ph_text_put(&news, event->options.said);
     publish(hub);
-    if (rc)
+    if (rc || event->options.adds)
         ph_hub_finish_op(hub, event->op, rc, error.text);
     else
         set_lines(hub, ph_text_str(&news), event->op);

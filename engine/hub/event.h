@@ -124,6 +124,7 @@ struct ph_event {
         struct {
             char *said;      /* lines of struct ph_hub_options; owned */
             bool configured; /* the lines are this node's complete configuration */
+            bool adds;       /* … or a further part of it, which is only noted */
             bool same;       /* they change nothing on this node */
         } options;
         struct {

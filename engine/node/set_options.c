@@ -25,20 +25,18 @@ static bool changes_nothing(const struct ph_hub *hub, const char *said, bool con
     return same;
 }
 
-int ph_hub_set_options(struct ph_hub *hub, const char *const *texts, size_t count, bool configured,
+int ph_hub_set_options(struct ph_hub *hub, const char *said, enum ph_options_source source,
                        struct ph_op **op, struct ph_error *error)
 {
-    struct ph_hub_options said;
-    int rc = ph_hub_options_parse(&said, texts, count, error);
-    if (rc)
-        return rc;
     struct ph_event *event = ph_event_create(PH_EVENT_OPTIONS);
-    event->options.said = ph_copy_text(said.said, strlen(said.said));
-    event->options.configured = configured;
-    event->options.same = changes_nothing(hub, said.said, configured);
+    event->options.said = ph_copy_text(said, strlen(said));
+    event->options.configured = source == PH_OPTIONS_CONFIGURED;
+    event->options.adds = source == PH_OPTIONS_ADDED;
+    event->options.same =
+        event->options.adds || changes_nothing(hub, said, event->options.configured);
     event->op = ph_op_create();
     *op = event->op;
-    rc = ph_host_post(ph_host_of(hub), event);
+    int rc = ph_host_post(ph_host_of(hub), event);
     if (rc == 0)
         return 0;
     ph_op_put(*op);

@@ -365,6 +365,21 @@ void ph_hub_options_news(const char *said, const char *before, struct ph_text *o
             ph_text_append(out, at, line_length(at));
 }
 
+void ph_hub_options_common(const char *said, const char *other, struct ph_text *out)
+{
+    for (const char *at = said; *at; at += line_length(at))
+        if (has_line(other, at, line_length(at)))
+            ph_text_append(out, at, line_length(at));
+}
+
+const char *ph_hub_options_line(const struct ph_hub_options *source, const char *option)
+{
+    for (const char *at = source->said; *at; at += line_length(at))
+        if (compare_keys(at, option) == 0)
+            return at;
+    return NULL;
+}
+
 /* ---- For operators --------------------------------------------------------------------------- */
 
 void ph_hub_options_print(const struct ph_hub_options *source, struct ph_text *out)

@@ -103,11 +103,19 @@ const char *ph_partition_name(enum ph_partition);
  * configuration asks for. */
 void ph_hub_options_now(const struct ph_hub *, struct ph_hub_options *,
                         struct ph_hub_options *wanted);
-/* Changes options of the hub on all its nodes. The op completes when every member has them, and
- * counts the changes. With `configured` the texts are the complete configuration of this node: only
- * what differs from its previous one is a change. */
-PH_MUST_CHECK int ph_hub_set_options(struct ph_hub *, const char *const *texts, size_t count,
-                                     bool configured, struct ph_op **op, struct ph_error *);
+enum ph_options_source {
+    PH_OPTIONS_COMMAND,
+    /* The complete configuration of this node: only what differs from its previous one is a
+     * change. */
+    PH_OPTIONS_CONFIGURED,
+    /* Further keys of the configuration with which the hub has begun. They change nothing. */
+    PH_OPTIONS_ADDED,
+};
+
+/* Changes options of the hub on all its nodes; `said` has their lines. The op completes when every
+ * member has them, and counts the changes. */
+PH_MUST_CHECK int ph_hub_set_options(struct ph_hub *, const char *said, enum ph_options_source,
+                                     struct ph_op **op, struct ph_error *);
 
 /* How often nodes without a link are searched for: the shortest discover.interval of the node's
  * hubs. */
@@ -124,6 +132,10 @@ PH_MUST_CHECK int ph_hub_options_merge(struct ph_hub_options *, const char *said
                                        struct ph_error *error);
 /* Appends the lines of `said` that `before` does not contain. */
 void ph_hub_options_news(const char *said, const char *before, struct ph_text *out);
+/* Appends the lines that both contain. */
+void ph_hub_options_common(const char *said, const char *other, struct ph_text *out);
+/* The line of `said` with the key of an option, KEY=VALUE; NULL: that key was not set. */
+const char *ph_hub_options_line(const struct ph_hub_options *, const char *option);
 /* Returns how many options differ, and appends a description of them: "partition=majority instead
  * of diverge, …". */
 unsigned ph_hub_options_differ(const struct ph_hub_options *, const struct ph_hub_options *before,

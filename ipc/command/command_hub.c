@@ -152,14 +152,35 @@ static int say_hub(struct ph_session *session, const char *type, const char *nam
                              PH_VALUES(PH_STR("name", name), PH_NUMBER("changed", UINT, changed)));
 }
 
+/* A reload gives the hub all `hub create` lines at once: the earlier ones, and of the later ones
+ * what it has already. */
+static void put_other_lines(struct ph_session *session, struct ph_hub *hub, struct ph_text *said)
+{
+    const char *name = ph_hub_name(hub);
+    const struct ph_hub_options *earlier = ph_hub_lines_find(&session->hub_lines, name);
+    struct ph_hub_options now, wanted;
+    ph_hub_options_now(hub, &now, &wanted);
+    ph_hub_lines_keep(ph_configuration_hub_lines(session->place.lines), name, &wanted, said);
+    ph_text_put(said, earlier ? earlier->said : "");
+}
+
 /* Changes options of the hub on all nodes, and waits until all members have them. */
 static int set_options(struct ph_session *session, const struct ph_args *args, struct ph_hub *hub,
-                       bool configured)
+                       enum ph_options_source source)
 {
+    struct ph_hub_options asked;
+    struct ph_text said = PH_TEXT_INIT;
     struct ph_error error = {0};
     struct ph_op *op;
-    const char *type = configured ? "hub_created" : "hub_set";
-    int rc = ph_hub_set_options(hub, args->keys, args->key_count, configured, &op, &error);
+    const char *type = source == PH_OPTIONS_COMMAND ? "hub_set" : "hub_created";
+    int rc = ph_hub_options_parse(&asked, args->keys, args->key_count, &error);
+    if (rc < 0)
+        return ph_session_error(session, NULL, rc, "%s", error.text);
+    if (source == PH_OPTIONS_CONFIGURED)
+        put_other_lines(session, hub, &said);
+    ph_text_put(&said, asked.said);
+    rc = ph_hub_set_options(hub, ph_text_str(&said), source, &op, &error);
+    ph_text_fini(&said);
     if (rc < 0)
         return ph_session_error(session, NULL, rc, "%s", error.text);
     uint64_t meeting_ms = 2 * session->node->dead_after_ms; /* it may wait for that first */
@@ -167,6 +188,29 @@ static int set_options(struct ph_session *session, const struct ph_args *args, s
     uint64_t changed = rc == 0 ? ph_op_result(op)->changed : 0;
     ph_op_put(op);
     return rc < 0 ? rc : say_hub(session, type, ph_hub_name(hub), changed);
+}
+
+/* A copy of the arguments without their keys, and with room for them. The caller frees `keys`. */
+static struct ph_args without_keys(const struct ph_args *args)
+{
+    struct ph_args rest = *args;
+    rest.keys = ph_alloc((args->key_count + 1) * sizeof *rest.keys);
+    rest.key_count = 0;
+    return rest;
+}
+
+/* The start has accepted a further line for a hub. Its keys are not new for the next reload. */
+static int add_line(struct ph_session *session, const struct ph_args *args, struct ph_hub *hub,
+                    const struct ph_hub_options *wanted)
+{
+    struct ph_args rest = without_keys(args);
+    for (size_t i = 0; i < args->key_count; i++)
+        if (!ph_hub_options_line(wanted, args->keys[i]))
+            rest.keys[rest.key_count++] = args->keys[i];
+    int rc = rest.key_count ? set_options(session, &rest, hub, PH_OPTIONS_ADDED)
+                            : say_hub(session, "hub_created", ph_hub_name(hub), 0);
+    ph_free(rest.keys);
+    return rc;
 }
 
 /* Handles `hub create` for a hub that exists. That is no error if the options are the same. If a
@@ -179,7 +223,7 @@ static int same_hub(struct ph_session *session, const struct ph_args *args, stru
     const char *name = args->words[0]->text;
     struct ph_status status;
     if (session->place.again)
-        return set_options(session, args, hub, true);
+        return set_options(session, args, hub, PH_OPTIONS_CONFIGURED);
     ph_status(hub, &status);
     if (status.stopping)
         return ph_session_error(session, args->words[0], PH_ESTOPPING,
@@ -191,6 +235,8 @@ static int same_hub(struct ph_session *session, const struct ph_args *args, stru
     bool same = ph_hub_options_differ(&asked, &now, &ignored) == 0 ||
                 ph_hub_options_differ(&asked, &wanted, &ignored) == 0;
     ph_text_fini(&ignored);
+    if (same && session->place.configuration)
+        return add_line(session, args, hub, &wanted);
     if (same)
         return say_hub(session, "hub_created", name, 0);
     return ph_session_error(session, args->words[0], PH_EEXISTS,
@@ -273,30 +319,26 @@ static int refuse_option(struct ph_session *session, const struct ph_word *name,
     return 0;
 }
 
-/* Applies the options of a line that do not contradict the `earlier` lines for its hub. */
+/* Applies the options of a line that the `earlier` lines for its hub do not name. */
 static int repeat_hub(struct ph_session *session, const struct ph_args *args,
                       struct ph_hub_options *earlier)
 {
-    const char **keys = ph_alloc((args->key_count + 1) * sizeof *keys), *refused = NULL;
+    const char *refused = NULL;
     struct ph_hub_options all = *earlier;
-    struct ph_args rest = *args;
-    rest.keys = keys;
-    rest.key_count = 0;
+    struct ph_args rest = without_keys(args);
     for (size_t i = 0; i < args->key_count; i++)
-        if (!ph_hub_line_contradicts(earlier, args->keys[i]))
-            keys[rest.key_count++] = args->keys[i];
-        else if (!refused)
+        if (!ph_hub_options_line(earlier, args->keys[i]))
+            rest.keys[rest.key_count++] = args->keys[i];
+        else if (!refused && ph_hub_line_contradicts(earlier, args->keys[i]))
             refused = args->keys[i];
     int rc = 0;
-    /* A line without news is left out, or the next reload would take the earlier ones for new. */
-    if (ph_hub_options_change(&all, keys, rest.key_count, NULL) ||
-        strcmp(all.said, earlier->said) != 0)
+    if (ph_hub_options_change(&all, rest.keys, rest.key_count, NULL) || rest.key_count)
         rc = create_hub(session, &rest);
     else if (!refused && !session->place.looks)
         rc = say_hub(session, "hub_created", args->words[0]->text, 0);
     if (counts(session, rc, &all))
         *earlier = all;
-    ph_free(keys);
+    ph_free(rest.keys);
     return rc == 0 && refused ? refuse_option(session, args->words[0], refused) : rc;
 }
 
@@ -344,13 +386,13 @@ int ph_command_hub_set(struct ph_session *session, const struct ph_args *args)
         return see_options(session, args, name);
     if (!name) {
         int rc = ph_session_hub(session, &hub);
-        return rc < 0 ? rc : set_options(session, args, hub, false);
+        return rc < 0 ? rc : set_options(session, args, hub, PH_OPTIONS_COMMAND);
     }
     hub = ph_hub_get(session->node, name->text);
     if (!hub)
         return ph_session_error(session, name, PH_ENOTFOUND,
                                 "there is no hub %s; `hubs` lists them", name->text);
-    int rc = set_options(session, args, hub, false);
+    int rc = set_options(session, args, hub, PH_OPTIONS_COMMAND);
     ph_hub_put(hub);
     return rc;
 }

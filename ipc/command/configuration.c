@@ -244,6 +244,7 @@ void ph_configuration_destroy(struct ph_configuration *configuration)
     ph_settings_fini(&configuration->settings);
     ph_line_hooks_fini(&configuration->hooks);
     ph_line_hooks_fini(&configuration->seen_hooks);
+    ph_hub_lines_fini(&configuration->hub_lines);
     ph_free(configuration->file);
     ph_free(configuration->path);
     ph_free(configuration);
@@ -474,6 +475,9 @@ static void name_new(const void *node, VISIT when, void *any)
 int ph_configuration_stop_gone(struct ph_configuration *configuration, struct ph_session *session)
 {
     configuration->complete = true;
+    ph_hub_lines_fini(&configuration->hub_lines);
+    configuration->hub_lines = session->hub_lines;
+    session->hub_lines = (struct ph_hub_lines){0};
     pthread_mutex_lock(&configuration->lock);
     bool any_new = false;
     twalk_r(configuration->lines, drop_unseen, NULL);

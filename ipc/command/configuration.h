@@ -47,6 +47,9 @@ struct ph_changes *ph_configuration_changes(struct ph_configuration *);
 /* First pass: the file creates this hub. / Does it, in the lines so far? */
 void ph_configuration_see_hub(struct ph_configuration *, const char *name);
 bool ph_configuration_creates_hub(const struct ph_configuration *, const char *name);
+/* Second pass of a reload: the lines for hubs that the first one has met. They are moved from its
+ * session by ph_configuration_stop_gone. */
+const struct ph_hub_lines *ph_configuration_hub_lines(const struct ph_configuration *);
 /* Before the first run of a node, and before other threads: its program creates these hubs. */
 void ph_configuration_give_hubs(struct ph_configuration *, const struct ph_ids *names);
 /* First pass: would the node not have that hub at this line, if it started again? */

@@ -31,6 +31,11 @@ bool ph_configuration_creates_hub(const struct ph_configuration *configuration, 
     return has(&configuration->hubs, name);
 }
 
+const struct ph_hub_lines *ph_configuration_hub_lines(const struct ph_configuration *configuration)
+{
+    return &configuration->hub_lines;
+}
+
 /* Whether a node creates `default` by itself depends on the whole file, which is not read yet. */
 bool ph_configuration_lacks_hub(const struct ph_configuration *configuration, const char *name)
 {

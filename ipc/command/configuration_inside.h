@@ -53,9 +53,10 @@ struct ph_configuration {
     bool retries;       /* it is asked about again, outside of a run */
     bool complete;      /* the first pass has seen all children that the file names */
     struct ph_ids hubs; /* that the file creates */
-    struct ph_ids given_hubs;    /* that the program creates; a copy borrows them */
-    bool began_node;             /* the node was started with the file */
-    struct ph_settings settings; /* of its `node` lines */
+    struct ph_ids given_hubs;      /* that the program creates; a copy borrows them */
+    bool began_node;               /* the node was started with the file */
+    struct ph_settings settings;   /* of its `node` lines */
+    struct ph_hub_lines hub_lines; /* all that the first pass has met */
     struct ph_changes changes;
     struct ph_line_starts starts;
     struct ph_lasting_lines *lasting; /* a copy borrows them */

@@ -49,6 +49,14 @@ struct ph_hub_options *ph_hub_lines_find(const struct ph_hub_lines *lines, const
     return line ? &line->options : NULL;
 }
 
+void ph_hub_lines_keep(const struct ph_hub_lines *lines, const char *hub,
+                       const struct ph_hub_options *wanted, struct ph_text *said)
+{
+    const struct ph_hub_line *line = find(lines, hub);
+    if (line)
+        ph_hub_options_common(wanted->said, line->options.said, said);
+}
+
 /* Values are compared, not their spelling: would the earlier lines undo the option? */
 bool ph_hub_line_contradicts(const struct ph_hub_options *earlier, const char *option)
 {

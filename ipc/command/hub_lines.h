@@ -1,7 +1,10 @@
 /*
  * The `hub create` lines that one pass over a configuration has met. Of several values for an
  * option of one hub the first counts, as at the start of the node. Otherwise each reload would set
- * one after the other. For the thread of the pass.
+ * one after the other. The hub is told of them as one configuration: with each line for itself,
+ * the keys of the others would be new at each reload, and undo a `hub set` of a command.
+ *
+ * For the thread of the pass.
  */
 #ifndef PH_IPC_COMMAND_HUB_LINES_H
 #define PH_IPC_COMMAND_HUB_LINES_H
@@ -10,6 +13,7 @@
 #include <stddef.h>
 
 struct ph_hub_options;
+struct ph_text;
 
 struct ph_hub_lines {
     struct ph_hub_line *list;
@@ -25,6 +29,10 @@ void ph_hub_lines_forget(struct ph_hub_lines *, const char *hub);
 /* The options of the hub's lines so far, or NULL; the caller adds those of a further line. Borrowed
  * until the next change. */
 struct ph_hub_options *ph_hub_lines_find(const struct ph_hub_lines *, const char *hub);
+
+/* Appends those of the `wanted` options that the lines still have. */
+void ph_hub_lines_keep(const struct ph_hub_lines *, const char *hub,
+                       const struct ph_hub_options *wanted, struct ph_text *said);
 
 /* Do the `earlier` lines name the key of an option, KEY=VALUE, with another value? */
 bool ph_hub_line_contradicts(const struct ph_hub_options *earlier, const char *option);

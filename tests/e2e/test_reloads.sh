@@ -173,3 +173,31 @@ expect hot option migration
 echo 'hub create default' >"$DIR/drop-in"
 expect_code 0 on twice reload 'hub set partition=diverge' reload
 expect diverge option partition
+
+# Lines with different keys or spellings are one configuration: unchanged, it leaves a `hub set` alone.
+printf '%s\n' 'hub create default remember=7 lock.timeout=60s' 'hub create default lock.timeout=1m restart.rate=9' \
+    >"$DIR/drop-in"
+expect_code 0 on twice reload 'hub set remember=50 restart.rate=60 lock.timeout=5s'
+before=$(on twice config)
+expect "" on twice diff reload reload
+expect "$before" on twice config
+
+# A key that has left these lines is new when it comes back.
+sed -i 's/ restart.rate=9/ #&/' "$DIR/drop-in"
+expect "" on twice reload
+sed -i 's/ #//' "$DIR/drop-in"
+expect $'option\trestart.rate=9\tdefault\t' on twice reload
+expect 9 option restart.rate
+
+# A later line that the start has accepted is not new either, unless it was written while the node was down.
+mkdir -m 700 "$DIR/kept"
+printf '%s\n' 'hub create default remember=7' 'hub create default remember=7 partition=diverge' >"$DIR/kept.conf"
+node first -c "$DIR/kept.conf" --state "$DIR/kept"
+expect_code 0 on first 'hub set partition=majority migration=hot'
+expect "" on first diff
+expect_code 0 on first shutdown
+wait "$LAST"
+echo 'hub create default remember=7 migration=cold' >>"$DIR/kept.conf"
+node first -c "$DIR/kept.conf" --state "$DIR/kept"
+expect $'option\tmigration=cold\tdefault\t' on first reload
+expect 1 grep -cP '\tpartition\tmajority' <(on first config)

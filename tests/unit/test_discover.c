@@ -52,7 +52,7 @@ static void seeds_are_called_as_often_as_is_said(void **state)
 static void shortest_interval_of_a_nodes_hubs_counts(void **state)
 {
     (void)state;
-    static const char *const texts[] = {"discover.interval=4s", "discover.interval=2s"};
+    static const char *const texts[] = {"discover.interval=4s"};
     struct ph_node *node = real_node(1);
     struct ph_hub *one, *two;
     struct ph_error error = {0};
@@ -61,7 +61,8 @@ static void shortest_interval_of_a_nodes_hubs_counts(void **state)
     assert_int_equal(ph_hub_create(node, "one", NULL, 0, &one, &error), 0);
     assert_int_equal(ph_hub_create(node, "two", texts, 1, &two, &error), 0);
     assert_int_equal(ph_node_discover_ms(node), 4000);
-    assert_int_equal(ph_hub_set_options(one, &texts[1], 1, false, &op, &error), 0);
+    assert_int_equal(
+        ph_hub_set_options(one, "discover.interval=2s\n", PH_OPTIONS_COMMAND, &op, &error), 0);
     assert_int_equal(real_finish(op), 0);
     assert_int_equal(ph_node_discover_ms(node), 2000);
     ph_hub_put(one);
