@@ -483,6 +483,11 @@ bool ph_directory_has_stops(const struct ph_directory *directory, uint64_t from_
     return directory->tombstones.count && directory->stop_ms >= from_ms;
 }
 
+const struct ph_entry *ph_directory_next_to_purge(const struct ph_directory *directory, size_t turn)
+{
+    return ph_fifo_peek(&directory->tombstones, turn);
+}
+
 bool ph_directory_purge(struct ph_directory *directory, uint64_t before_ms, unsigned limit)
 {
     for (unsigned i = 0; i < limit && directory->tombstones.count; i++) {

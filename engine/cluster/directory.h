@@ -153,6 +153,8 @@ struct ph_placement *ph_directory_placement(const struct ph_directory *, const s
 /* Frees tombstones that are older than `before_ms` and that nothing refers to. Looks at `limit` of
  * them at most. True: there may be more. */
 bool ph_directory_purge(struct ph_directory *, uint64_t before_ms, unsigned limit);
+/* The entry that a purge looks at in that turn, from 0, or NULL. */
+const struct ph_entry *ph_directory_next_to_purge(const struct ph_directory *, size_t turn);
 /* May it have tombstones that came at `from_ms` or later? */
 bool ph_directory_has_stops(const struct ph_directory *, uint64_t from_ms);
 

@@ -186,6 +186,8 @@ static void stop_wanting(struct ph_hub *hub, struct ph_entry *entry)
 {
     ph_after_ended(hub, entry->id, entry->id_length, false);
     ph_marks_forget(hub, entry, ph_entry_spec_rcu(entry));
+    if (hub->last_epoch <= entry->clock)
+        (void)ph_hub_clock(hub); /* the very next clock would say that it has ended by itself */
     ph_cluster_want(hub, entry, NULL, 0);
 }
 

@@ -23,6 +23,7 @@
 #include "engine/cluster/gossip.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/intents.h"
+#include "engine/cluster/job_versions.h"
 #include "engine/cluster/journal.h"
 #include "engine/cluster/labels.h"
 #include "engine/cluster/requests.h"
@@ -546,6 +547,7 @@ void ph_cluster_purge(struct ph_hub *hub)
     if (needed_ms < before_ms)
         before_ms = needed_ms;
     bool more = ph_directory_log_purge(cluster->directory, ph_hub_slice(hub, REMOVALS_PER_STEP));
+    ph_job_versions_before_purge(hub, ph_hub_slice(hub, STONES_PER_STEP));
     more |= ph_directory_purge(cluster->directory, before_ms, ph_hub_slice(hub, STONES_PER_STEP));
     cluster->purge_ms = more ? hub->now_ms + STONES_GAP_MS : PH_NEVER;
 }

@@ -33,6 +33,7 @@
 struct ph_child;
 struct ph_hub;
 struct ph_job_past;
+struct ph_job_versions;
 
 /* Counts this node's intents, and the changes for its journal. A request is answered when
  * everything up to its commit point is durable. */
@@ -80,6 +81,8 @@ struct ph_job {
     struct ph_specs *replaced_specs; /* … with these; NULL: none */
     struct ph_job_past *pasts;       /* … and what to remember as it was */
     uint64_t failed;                 /* children so far */
+    /* See engine/cluster/job_versions.h. NULL: none. */
+    struct ph_job_versions *versions;
     bool rolling_back;
     bool aborted;       /* a rolling restart has failed: the remaining ids are skipped */
     bool cut_off;       /* the remaining ids fail, and nothing is rolled back */

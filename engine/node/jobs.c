@@ -14,11 +14,13 @@
 #include "engine/cluster/guide.h"
 #include "engine/cluster/intents.h"
 #include "engine/cluster/job_place.h"
+#include "engine/cluster/job_versions.h"
 #include "engine/cluster/outdated.h"
 #include "engine/hub/hub.h"
 #include "engine/hub/job_order.h"
 #include "engine/hub/supervisor.h"
 #include "engine/node/configured.h"
+#include "engine/node/job_yield.h"
 #include "engine/spec/specs.h"
 
 /* ---- Hooks of a start ---------------------------------------------------------------------- */
@@ -50,6 +52,7 @@ static void drop_job(struct ph_hub *hub, struct ph_job *job)
 {
     ph_after_end_sort(job);
     ph_job_drop_pasts(job);
+    ph_job_versions_drop(job);
     ph_job_destroy(hub, job);
 }
 
@@ -162,26 +165,9 @@ void ph_hub_jobs_fini(struct ph_hub *hub)
 
 /* ---- One child ----------------------------------------------------------------------------- */
 
-/* Why the job has to leave the child alone for a later one, or NULL. See job_order.h. */
-static const char *later_word(struct ph_hub *hub, const struct ph_job *job, const char *id)
-{
-    struct ph_later later = ph_job_find_later(&hub->jobs, job, id);
-    if (job->verb == PH_EVENT_STOP)
-        return later.started ? "started again by another request" : NULL;
-    if (job->verb != PH_EVENT_START && job->verb != PH_EVENT_RESTART)
-        return NULL;
-    if (later.stopped)
-        return "stopped by another request";
-    const struct ph_spec *holds = later.specified ? ph_latest_spec(hub, id, strlen(id)) : NULL;
-    bool replaces = job->verb == PH_EVENT_START && job->options.if_exists == PH_IF_EXISTS_REPLACE;
-    return replaces && holds && !ph_spec_equal(holds, job->spec)
-               ? "another request changed its spec"
-               : NULL;
-}
-
 static bool gives_way(struct ph_hub *hub, struct ph_job *job, const char *id)
 {
-    const char *why = hub->jobs.notes ? later_word(hub, job, id) : NULL;
+    const char *why = hub->jobs.notes ? ph_job_later_word(hub, job, id) : NULL;
     if (why)
         ph_job_pass_over(hub, job, id, why);
     return why;
@@ -389,7 +375,8 @@ static void start_own(struct ph_hub *hub, struct ph_job *job, const char *id, si
     ph_spec_put(job->replaced); /* its successor has the spec of the child before */
     job->replaced = NULL;
     /* A rollback may pass through a circle on its way to the specs that had none. */
-    if (job->rolling_back || !makes_circle(hub, job, id, length))
+    if (job->rolling_back ? !ph_job_spares_overruled(hub, job, id, length)
+                          : !makes_circle(hub, job, id, length))
         start_one(hub, job, id, length);
 }
 
@@ -577,16 +564,6 @@ static const char *begin_next(struct ph_hub *hub, struct ph_job *job, size_t *le
     return id;
 }
 
-/* Has a later job pinned the child to another node than `target`, which may be NULL? */
-static bool is_pinned_since(struct ph_hub *hub, const struct ph_job *job,
-                            const struct ph_member *target, const struct ph_entry *entry)
-{
-    if (!hub->jobs.notes || !entry || !ph_job_find_later(&hub->jobs, job, entry->id).pinned)
-        return false;
-    uint64_t pin = ph_entry_pin(entry);
-    return target ? !ph_pin_is_to(pin, target->info.name_hash) : pin != 0;
-}
-
 static void refuse_cut_off(struct ph_hub *hub, struct ph_job *job, const char *id)
 {
     ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ESTOPPING,
@@ -599,7 +576,7 @@ static bool pin_one(struct ph_hub *hub, struct ph_job *job, const struct ph_memb
 {
     if (job->cut_off)
         refuse_cut_off(hub, job, id);
-    else if (is_pinned_since(hub, job, target, entry))
+    else if (ph_job_is_pinned_since(hub, job, target, entry))
         ph_job_pass_over(hub, job, id, "another request moved it, or called it off");
     else
         return ph_cluster_pin_one(hub, job, target, entry, id);
@@ -634,7 +611,9 @@ static void run_one(struct ph_hub *hub, struct ph_job *job, const char *id, size
         start_own(hub, job, id, length);
     else if (job->verb == PH_EVENT_START)
         start_one(hub, job, id, length);
-    else if (gives_way(hub, job, id) || could_not_return(hub, job, id, length))
+    else if (gives_way(hub, job, id) ||
+             (job->rolling_back && ph_job_spares_overruled(hub, job, id, length)) ||
+             could_not_return(hub, job, id, length))
         return;
     else if (job->verb == PH_EVENT_STOP && hub->cluster)
         ph_cluster_stop_one(hub, job, id, length);
@@ -647,6 +626,8 @@ static void run_slice(struct ph_hub *hub, struct ph_job *job, bool overtakes)
     struct ph_ahead ahead;
     const char *id;
     size_t length;
+    bool may_roll_back = hub->cluster && job->options.rollback && !job->rolling_back;
+    bool notes = overtakes || may_roll_back;
     list_slice(job, &ahead);
     ph_registry_prefetch(hub->registry, &ahead);
     for (size_t i = 0, slice = ph_hub_slice(hub, PH_JOB_STEP);
@@ -654,6 +635,10 @@ static void run_slice(struct ph_hub *hub, struct ph_job *job, bool overtakes)
         uint64_t failed = job->failed;
         job->hash = ahead.hashes[i];
         run_one(hub, job, id, length);
+        if (!notes)
+            continue;
+        if (may_roll_back)
+            ph_job_versions_note(hub, job, id, length);
         if (overtakes && job->failed == failed && !job->aborted)
             ph_job_note_overtaking(hub, job, id);
     }

@@ -7,8 +7,10 @@
 
 #include <cmocka.h>
 
+#include "engine/base/base.h"
 #include "engine/base/op.h"
 #include "engine/spec/spec.h"
+#include "engine/spec/specs.h"
 
 static const char all[] = "c-[1..500]", last[] = "c-500";
 
@@ -206,6 +208,87 @@ static void rollback_leaves_later_requests_alone(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* On n1: replaces a, b and c, which run on n2, and starts d there. The start of `hangs` on n3 is
+ * not answered, so the request stays open. */
+static struct ph_op *begin_open_start(struct fake_cluster *c)
+{
+    struct ph_spec *usual = fake_spec("on=n2 args=2 restart=transient"),
+                   *hangs = fake_spec("on=n3");
+    struct ph_spec *const specs[] = {usual, usual, usual, usual, hangs};
+    struct ph_op *op;
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "a b c", "on=n2 args=1"), 5000), 0);
+    fc_settle(c);
+    c->nodes[2]->slow = true;
+    struct ph_event *event = fake_event(fc_hub(c, 0), PH_EVENT_START, &op);
+    event->start.ids = fake_ids("a b c d hangs");
+    event->start.specs = ph_specs_create(specs, PH_COUNT_OF(specs));
+    event->start.spec = usual;
+    event->start.kind = fc_hub(c, 0)->hub.kind_of(usual);
+    event->start.options =
+        (struct ph_start_options){.if_exists = PH_IF_EXISTS_REPLACE, .rollback = true};
+    fake_submit(fc_hub(c, 0), event);
+    ph_spec_put(hangs);
+    return op;
+}
+
+static void make_it_roll_back(struct fake_cluster *c, struct ph_op *start)
+{
+    assert_int_equal(fake_code(start), 1);
+    fake_stop(fc_hub(c, 1), "hangs");
+    assert_true(fc_wait(c, start, 60000) < 0 && ph_op_result(start)->rolled_back);
+    fc_settle(c);
+}
+
+/* What another node has stopped or replaced stays so, whether the start has replaced or begun it.
+ */
+static void rollback_leaves_requests_of_other_nodes_alone(void **state)
+{
+    struct fake_cluster *c = *state;
+    const struct ph_start_options options = {.if_exists = PH_IF_EXISTS_REPLACE};
+    struct ph_op *start = begin_open_start(c);
+    fc_run(c, 100);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 1), "a"), 5000), 0);
+    assert_int_equal(
+        fc_wait(c, fake_start_with(fc_hub(c, 1), "b d", "on=n2 args=3", options), 5000), 0);
+    make_it_roll_back(c, start);
+    assert_int_equal(fc_where(c, "a"), FC_NOWHERE);
+    assert_string_equal(args_of(c, "b"), "3");
+    assert_string_equal(args_of(c, "c"), "1");
+    assert_string_equal(args_of(c, "d"), "3");
+}
+
+/* A stop stays apart from the end of a child, also when neither has a tombstone any more. */
+static void late_rollback_restores_what_has_ended_but_not_what_was_stopped(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_op *start = begin_open_start(c);
+    fc_run(c, 100);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 1), "a"), 5000), 0);
+    fc_exit(c, 1, "b", 0);
+    fc_run(c, 100);
+    assert_int_equal(fc_where(c, "b"), FC_NOWHERE);
+    fc_run(c, 120000);
+    assert_null(ph_directory_find_rcu(c->nodes[0]->directory, "a", 1));
+    make_it_roll_back(c, start);
+    assert_int_equal(fc_where(c, "a"), FC_NOWHERE);
+    assert_string_equal(args_of(c, "b"), "1");
+}
+
+/* A stop that follows an intent at once does not get the clock that stands for an end. */
+static void stop_is_never_taken_for_an_end(void **state)
+{
+    struct fake_cluster *c = *state;
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "p", "on=n2"), 5000), 0);
+    fc_settle(c);
+    replace(c, "p", "on=n2 args=2", false); /* no instance begins here, which would use a clock */
+    const struct ph_entry *entry = ph_directory_find_rcu(c->nodes[0]->directory, "p", 1);
+    uint64_t intent = entry->clock;
+    fake_stop(fc_hub(c, 0), "p");
+    assert_null(ph_entry_spec_rcu(entry));
+    assert_true(entry->clock > intent + 1);
+    fc_settle(c);
+}
+
 /* The second start asks for the spec that still runs, while the child is being saved. Its move is
  * put off, so no new instance tells the asker that it may ask again. */
 static void start_is_answered_after_a_move_that_is_put_off(void **state)
@@ -284,6 +367,9 @@ int main(void)
         TEST(start_after_a_stop_lets_the_restart_go_on),
         TEST(rollback_restores_replaced_children),
         TEST(rollback_leaves_later_requests_alone),
+        TEST(rollback_leaves_requests_of_other_nodes_alone),
+        TEST(late_rollback_restores_what_has_ended_but_not_what_was_stopped),
+        TEST(stop_is_never_taken_for_an_end),
         TEST(start_is_answered_after_a_move_that_is_put_off),
         cmocka_unit_test(replacement_that_is_replaced_on_its_way_fails),
         cmocka_unit_test(restart_of_a_child_that_is_stopped_on_its_way_fails),

@@ -1,0 +1,110 @@
+/* A table for each job, by id. See job_versions.h. */
+#include "engine/cluster/job_versions.h"
+
+#include <string.h>
+
+#include "engine/base/alloc.h"
+#include "engine/base/arena.h"
+#include "engine/base/table.h"
+#include "engine/cluster/ended_start.h"
+#include "engine/cluster/inside.h"
+
+struct record {
+    struct ph_version version;
+    bool overruled;    /* by a tombstone that may be gone */
+    uint8_t id_length; /* right before the id, as a table wants it */
+    char id[];
+};
+
+struct ph_job_versions {
+    struct ph_table table;
+    struct ph_arena memory;
+};
+
+static struct record *find(const struct ph_job *job, const char *id, size_t length)
+{
+    char *key = job->versions ? ph_table_find_rcu(&job->versions->table, id, length) : NULL;
+    return key ? (struct record *)(void *)(key - offsetof(struct record, id)) : NULL;
+}
+
+/* An intent stays the same when it is lifted (withdraw.h) or disowned (ph_cluster_disown). */
+static bool is_same_intent(struct ph_version noted, struct ph_version present)
+{
+    if (ph_version_is_lifted(present))
+        return ph_version_origin(present) == ph_version_origin(noted);
+    return present.clock == noted.clock && present.author - noted.author <= 1;
+}
+
+static bool has_ended(const struct ph_hub *hub, const struct ph_entry *entry, uint64_t intent)
+{
+    if (ph_entry_spec_rcu(entry))
+        return false;
+    const struct ph_member *author =
+        ph_member_by_hash(hub->cluster, ph_entry_version(entry).author);
+    return entry->clock == intent + 1 || (author && ph_ended_on(entry, intent, author));
+}
+
+static bool overrules(const struct ph_hub *hub, const struct ph_entry *entry,
+                      const struct record *record)
+{
+    return entry->clock && !is_same_intent(record->version, ph_entry_version(entry)) &&
+           !has_ended(hub, entry, record->version.clock);
+}
+
+void ph_job_versions_note(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
+{
+    const struct ph_entry *entry = ph_directory_find_rcu(hub->directory, id, length);
+    if (!entry)
+        return;
+    if (!job->versions) {
+        job->versions = ph_alloc(sizeof *job->versions);
+        ph_table_init(&job->versions->table, ph_registry_table(hub->registry)->secret);
+    }
+    struct ph_job_versions *versions = job->versions;
+    struct record *record =
+        ph_arena_take(&versions->memory, offsetof(struct record, id) + length + 1);
+    record->version = ph_entry_version(entry);
+    record->id_length = (uint8_t)length;
+    memcpy(record->id, id, length);
+    ph_table_put(&versions->table, ph_table_seek(&versions->table, id, length), record->id);
+}
+
+bool ph_job_is_overruled(const struct ph_hub *hub, const struct ph_job *job, const char *id,
+                         size_t length)
+{
+    const struct record *record = find(job, id, length);
+    if (!record)
+        return false;
+    const struct ph_entry *entry = ph_directory_find_rcu(hub->directory, id, length);
+    return record->overruled || (entry && overrules(hub, entry, record));
+}
+
+static void judge_tombstones(const struct ph_hub *hub, const struct ph_job *job, unsigned limit)
+{
+    const struct ph_entry *entry;
+    for (unsigned i = 0; i < limit && (entry = ph_directory_next_to_purge(hub->directory, i));
+         i++) {
+        struct record *record = find(job, entry->id, entry->id_length);
+        if (record && overrules(hub, entry, record))
+            record->overruled = true;
+    }
+}
+
+void ph_job_versions_before_purge(struct ph_hub *hub, unsigned limit)
+{
+    struct ph_job *job;
+    cds_list_for_each_entry (job, &hub->jobs.walking, walking) {
+        if (job->versions)
+            judge_tombstones(hub, job, limit);
+    }
+}
+
+void ph_job_versions_drop(struct ph_job *job)
+{
+    if (!job->versions)
+        return;
+    ph_arena_fini(&job->versions->memory);
+    ph_table_fini(&job->versions->table);
+    ph_free(job->versions);
+    job->versions = NULL;
+}

@@ -1,0 +1,27 @@
+/*
+ * The version that each intent had after its turn in a start with `rollback`. A rollback takes back
+ * only what is still the start's own, and requests on other nodes show only in the intents.
+ *
+ * There is one record for each id of the job. Only for the hub's actor, in a hub with a cluster.
+ */
+#ifndef PH_ENGINE_CLUSTER_JOB_VERSIONS_H
+#define PH_ENGINE_CLUSTER_JOB_VERSIONS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct ph_hub;
+struct ph_job;
+
+void ph_job_versions_note(struct ph_hub *, struct ph_job *, const char *id, size_t length);
+
+/* Has another request written the intent since? A child that fails or ends is no such request. */
+bool ph_job_is_overruled(const struct ph_hub *, const struct ph_job *, const char *id,
+                         size_t length);
+
+/* Before a purge of so many tombstones: a start may take longer than they are kept. */
+void ph_job_versions_before_purge(struct ph_hub *, unsigned limit);
+
+void ph_job_versions_drop(struct ph_job *);
+
+#endif
