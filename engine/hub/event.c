@@ -7,6 +7,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/op.h"
 #include "engine/base/pool.h"
+#include "engine/spec/id_set.h"
 #include "engine/spec/specs.h"
 
 static const struct {
@@ -73,6 +74,7 @@ static void release_dispatch(struct ph_event *event)
 static void release_start(struct ph_event *event)
 {
     ph_specs_destroy(event->start.specs);
+    ph_id_set_destroy(event->start.may_return);
     ph_ids_fini(&event->start.ids);
     ph_spec_put(event->start.spec);
 }
@@ -80,6 +82,7 @@ static void release_start(struct ph_event *event)
 static void release_target(struct ph_event *event)
 {
     ph_specs_destroy(event->target.recalled);
+    ph_id_set_destroy(event->target.may_return);
     ph_ids_fini(&event->target.ids);
 }
 

@@ -33,7 +33,8 @@ struct ph_event {
         struct {
             struct ph_ids ids;
             struct ph_spec *spec;
-            struct ph_specs *specs; /* one for each id, or NULL; see also ph_hub_bring_back */
+            struct ph_specs *specs;       /* one for each id, or NULL; see also ph_hub_bring_back */
+            struct ph_id_set *may_return; /* without a spec, see there */
             const struct ph_kind *kind;
             struct ph_start_options options;
         } start;
@@ -42,8 +43,9 @@ struct ph_event {
         } view;
         struct {
             struct ph_ids ids;
-            struct ph_specs *recalled; /* of a restart, see ph_hub_bring_back */
-            int signal, at_a_time;     /* the latter of a restart; 0: no limit */
+            struct ph_specs *recalled;    /* of a restart, see ph_hub_bring_back */
+            struct ph_id_set *may_return; /* the same */
+            int signal, at_a_time;        /* the latter of a restart; 0: no limit */
         } target; /* stop, restart, signal; retry move: `signal` 1 aborts it instead */
         struct {
             char name[PH_NAME_MAX + 1]; /* "": lock: the gate chooses one; unlock: all locks */

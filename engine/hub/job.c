@@ -8,6 +8,7 @@
 #include "engine/child/child.h"
 #include "engine/hub/hub.h"
 #include "engine/hub/job_order.h"
+#include "engine/spec/id_set.h"
 #include "engine/spec/specs.h"
 
 void ph_jobs_init(struct ph_jobs *jobs)
@@ -88,6 +89,7 @@ void ph_job_destroy(struct ph_hub *hub, struct ph_job *job)
     ph_specs_destroy(job->replaced_specs);
     ph_spec_put(job->spec);
     ph_specs_destroy(job->specs);
+    ph_id_set_destroy(job->may_return);
     ph_spec_put(job->replaced);
     ph_spec_put(job->successor);
     ph_free(job->pauses);

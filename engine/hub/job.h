@@ -70,6 +70,7 @@ struct ph_job {
     /* With `known`, or for a restart, `specs` has what other nodes remember. This is the present
      * id's, borrowed, or NULL. */
     struct ph_spec *recalled;
+    struct ph_id_set *may_return; /* of the same two: see struct ph_return */
     /* Spec that the last child had, and the one that replaced it. */
     struct ph_spec *replaced, *successor;
     const struct ph_kind *kind;

@@ -11,7 +11,9 @@
 #include "engine/base/error.h"
 #include "engine/cluster/cluster.h"
 #include "engine/node/host.h"
+#include "engine/node/job_yield.h"
 #include "engine/node/node.h"
+#include "engine/spec/id_set.h"
 #include "engine/spec/specs.h"
 
 const char *ph_state_name(enum ph_state state)
@@ -155,9 +157,11 @@ int ph_hub_bring_back(struct ph_hub *hub, struct ph_ids *ids, const struct ph_re
     *ids = (struct ph_ids){0};
     if (verb == PH_EVENT_START) {
         event->start.specs = how->recalled;
+        event->start.may_return = how->may_return;
         event->start.options = how->options;
     } else {
         event->target.recalled = how->recalled;
+        event->target.may_return = how->may_return;
         event->target.at_a_time =
             (int)(how->at_a_time < PH_JOB_WINDOW ? how->at_a_time : PH_JOB_WINDOW);
     }
@@ -174,11 +178,29 @@ int ph_forget(struct ph_hub *hub, struct ph_ids *ids, struct ph_op **op)
     return target(hub, PH_EVENT_FORGET, ids, 0, op);
 }
 
+static int find_absent(struct ph_hub *hub, const struct ph_ids *ids, struct ph_id_set **set)
+{
+    struct ph_ids absent = {0};
+    size_t cursor = 0, length;
+    int rc = 0;
+    for (const char *id; rc == 0 && (id = ph_ids_next(ids, &cursor, &length));) {
+        ph_rcu_enter();
+        bool wanted = ph_job_is_wanted_rcu(hub, id, length);
+        ph_rcu_exit();
+        rc = wanted ? 0 : ph_ids_add(&absent, id, length);
+    }
+    if (rc == 0)
+        *set = ph_id_set_create(&absent);
+    ph_ids_fini(&absent);
+    return rc;
+}
+
 int ph_restart_in_turn(struct ph_hub *hub, struct ph_ids *ids, uint32_t at_a_time,
                        struct ph_op **op)
 {
-    const struct ph_return how = {.verb = PH_EVENT_RESTART, .at_a_time = at_a_time};
-    return ph_hub_bring_back(hub, ids, &how, op);
+    struct ph_return how = {.verb = PH_EVENT_RESTART, .at_a_time = at_a_time};
+    int rc = ids->count > 1 ? find_absent(hub, ids, &how.may_return) : 0;
+    return rc ? rc : ph_hub_bring_back(hub, ids, &how, op);
 }
 
 int ph_signal(struct ph_hub *hub, struct ph_ids *ids, int signal_number, struct ph_op **op)

@@ -8,6 +8,18 @@
 #include "engine/cluster/job_versions.h"
 #include "engine/hub/job_order.h"
 #include "engine/node/configured.h"
+#include "engine/spec/id_set.h"
+
+static const char stopped[] = "stopped by another request";
+
+/* Of a child that is not wanted. How it has ended on another node is not known here. */
+static bool was_stopped(const struct ph_hub *hub, const char *id, size_t length)
+{
+    const struct ph_child *past = ph_past_find(hub, id, length);
+    if (past)
+        return ph_child_state(past) == (enum ph_state)PH_CHILD_STOPPED;
+    return ph_registry_find_rcu(hub->registry, id, length) != NULL;
+}
 
 const char *ph_job_later_word(struct ph_hub *hub, const struct ph_job *job, const char *id)
 {
@@ -17,7 +29,7 @@ const char *ph_job_later_word(struct ph_hub *hub, const struct ph_job *job, cons
     if (job->verb != PH_EVENT_START && job->verb != PH_EVENT_RESTART)
         return NULL;
     if (later.stopped)
-        return "stopped by another request";
+        return stopped;
     const struct ph_spec *holds = later.specified ? ph_latest_spec(hub, id, strlen(id)) : NULL;
     bool replaces = job->verb == PH_EVENT_START && job->options.if_exists == PH_IF_EXISTS_REPLACE;
     return replaces && holds && !ph_spec_equal(holds, job->spec)
@@ -40,4 +52,25 @@ bool ph_job_spares_overruled(struct ph_hub *hub, struct ph_job *job, const char 
     if (overruled)
         ph_job_pass_over(hub, job, id, "another request has stopped or replaced it");
     return overruled;
+}
+
+bool ph_job_spares_gone(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
+{
+    if (!job->may_return || ph_job_is_wanted_rcu(hub, id, length) ||
+        ph_id_set_has(job->may_return, id))
+        return false;
+    if (was_stopped(hub, id, length))
+        ph_job_pass_over(hub, job, id, stopped);
+    else if (job->verb == PH_EVENT_START)
+        ph_job_settle(hub, job, id, PH_OUTCOME_SAME, 0, NULL); /* it ran, as was asked */
+    else
+        ph_job_pass_over(hub, job, id, "it has ended, or was stopped, meanwhile");
+    return true;
+}
+
+bool ph_job_is_wanted_rcu(const struct ph_hub *hub, const char *id, size_t length)
+{
+    if (hub->directory)
+        return ph_cluster_wanted_spec(hub, id, length) != NULL;
+    return ph_registry_find_rcu(hub->registry, id, length) != NULL;
 }

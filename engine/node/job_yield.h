@@ -1,5 +1,5 @@
 /* When a job leaves a child alone, since something has happened to it before its turn. Only for the
- * hub's actor. */
+ * hub's actor, except for ph_job_is_wanted_rcu. */
 #ifndef PH_ENGINE_NODE_JOB_YIELD_H
 #define PH_ENGINE_NODE_JOB_YIELD_H
 
@@ -19,5 +19,12 @@ bool ph_job_is_pinned_since(struct ph_hub *, const struct ph_job *, const struct
 /* For a job that rolls back. True: a request on any node has stopped or replaced the child since,
  * so it is passed over. */
 bool ph_job_spares_overruled(struct ph_hub *, struct ph_job *, const char *id, size_t length);
+
+/* For a restart, or a start without a spec. True: the child ran when it was selected, and has been
+ * stopped or has ended since. It has its outcome then. */
+bool ph_job_spares_gone(struct ph_hub *, struct ph_job *, const char *id, size_t length);
+
+/* Has the hub that child, on whichever node? A remembered one does not count. */
+bool ph_job_is_wanted_rcu(const struct ph_hub *, const char *id, size_t length);
 
 #endif

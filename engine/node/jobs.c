@@ -413,6 +413,8 @@ static void refuse_unknown(struct ph_hub *hub, struct ph_job *job, const char *i
 /* Starts a child with the spec that it had. One that runs is not changed. */
 static void start_known(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
+    if (job->verb == PH_EVENT_START && ph_job_spares_gone(hub, job, id, length))
+        return;
     struct ph_spec *spec = former_spec(hub, job, id, length);
     enum ph_state state;
     if (!spec) {
@@ -613,7 +615,8 @@ static void run_one(struct ph_hub *hub, struct ph_job *job, const char *id, size
         start_one(hub, job, id, length);
     else if (gives_way(hub, job, id) ||
              (job->rolling_back && ph_job_spares_overruled(hub, job, id, length)) ||
-             could_not_return(hub, job, id, length))
+             (job->verb == PH_EVENT_RESTART &&
+              (ph_job_spares_gone(hub, job, id, length) || could_not_return(hub, job, id, length))))
         return;
     else if (job->verb == PH_EVENT_STOP && hub->cluster)
         ph_cluster_stop_one(hub, job, id, length);
@@ -726,6 +729,8 @@ void ph_hub_on_start(struct ph_hub *hub, struct ph_event *event)
     event->start.spec = NULL;
     job->specs = event->start.specs;
     event->start.specs = NULL;
+    job->may_return = event->start.may_return;
+    event->start.may_return = NULL;
     job->kind = event->start.kind;
     job->options = event->start.options;
     size_t cursor = 0, length;
@@ -752,6 +757,8 @@ void ph_hub_on_target(struct ph_hub *hub, struct ph_event *event)
         job->at_a_time = (uint32_t)event->target.at_a_time;
         job->specs = event->target.recalled;
         event->target.recalled = NULL;
+        job->may_return = event->target.may_return;
+        event->target.may_return = NULL;
     }
     size_t cursor = 0, length;
     const char *first = ph_ids_next(&job->ids, &cursor, &length);

@@ -254,33 +254,53 @@ static int report_up(struct ph_session *session, const struct ph_args *args, str
               : ph_session_outcome(session, NULL, 0, op, type, 0);
 }
 
-/* Starts or restarts children with the specs that they had. Moves `ids`. */
-static int request_up(struct ph_session *session, const struct ph_args *args, struct ph_ids *ids,
-                      enum ph_event_type verb, uint32_t at_a_time)
+/* Selects the children that are to begin as they were, and sets `may_return`. A child that `start`
+ * names, or the only one of `restart`, is meant in whatever state it is at its turn. */
+static int select_up(struct ph_session *session, const struct ph_args *args, struct ph_ids *ids,
+                     struct ph_return *how)
 {
-    const char *type = verb == PH_EVENT_START ? "started" : "restarted";
+    struct ph_target target;
+    enum ph_target_past past = args->expr ? ph_where_asks_past(args->expr) : PH_PAST_STOPPED;
+    int rc = ph_session_init_target(session, args, args->word_count, past, &target);
+    if (rc < 0)
+        return rc;
+    bool only_one = target.ids.count == 1 && !target.matcher_count && !args->expr;
+    rc = ph_target_ids_to_return(&target, how->verb == PH_EVENT_START || only_one, ids,
+                                 &how->may_return);
+    ph_target_fini(&target);
+    return rc < 0 ? ph_session_refuse(session, NULL, rc, NULL) : 0;
+}
+
+/* Starts or restarts children with the specs that they had. Moves `ids` and `may_return`. */
+static int request_up(struct ph_session *session, const struct ph_args *args, struct ph_ids *ids,
+                      struct ph_return *how)
+{
+    const char *type = how->verb == PH_EVENT_START ? "started" : "restarted";
     struct ph_op *op = NULL, **result = ph_args_op(args, &op);
     struct ph_ids asked = {0};
     int rc = result ? copy_ids(ids, &asked) : 0;
-    struct ph_return how = {.verb = verb, .at_a_time = at_a_time};
     struct ph_start_options options = start_options(session, args);
-    how.options.rollback = options.rollback;
+    how->options.rollback = options.rollback;
     if (options.if_exists == PH_IF_EXISTS_FAIL)
-        how.options.if_exists = options.if_exists;
+        how->options.if_exists = options.if_exists;
     if (rc == 0 && !args->expr) /* it cannot be tested on a child that another node remembers */
-        rc = ph_session_recall(session, ids, ph_args_timeout(args, UINT64_MAX), &how.recalled);
-    if (rc == 0)
-        rc = ph_hub_bring_back(session->hub, ids, &how, result);
-    else
-        ph_specs_destroy(how.recalled);
+        rc = ph_session_recall(session, ids, ph_args_timeout(args, UINT64_MAX), &how->recalled);
+    if (rc == 0) {
+        rc = ph_hub_bring_back(session->hub, ids, how, result);
+        how->may_return = NULL;
+    } else {
+        ph_specs_destroy(how->recalled);
+    }
     rc = rc < 0 ? ph_session_refuse(session, NULL, rc, NULL)
                 : report_up(session, args, op, &asked, type);
     ph_ids_fini(&asked);
     return rc;
 }
 
-/* Starts the children and, with wait=exit, waits for their end. */
-static int start(struct ph_session *session, const struct ph_args *args, struct ph_ids *ids)
+/* Starts the children and, with wait=exit, waits for their end. `how` is for a start without a
+ * spec. */
+static int start(struct ph_session *session, const struct ph_args *args, struct ph_ids *ids,
+                 struct ph_return *how)
 {
     struct ph_awaited awaited = {0};
     uint64_t before_ms = ph_now_ms(), timeout_ms = ph_args_timeout(args, UINT64_MAX);
@@ -290,7 +310,7 @@ static int start(struct ph_session *session, const struct ph_args *args, struct 
         rc = ph_session_prepare_end(session, ids, !args->spec, &awaited);
     if (rc == 0)
         rc = args->spec ? start_new(session, args, ids, &awaited)
-                        : request_up(session, args, ids, PH_EVENT_START, 0);
+                        : request_up(session, args, ids, how);
     uint64_t took_ms = ph_now_ms() - before_ms;
     if (rc == 0 && until_end)
         rc = ph_session_await_end(session, &awaited,
@@ -316,12 +336,11 @@ static void see_command(struct ph_session *session, const struct ph_args *args)
 int ph_command_start(struct ph_session *session, const struct ph_args *args)
 {
     struct ph_ids ids = {0};
-    struct ph_hub *hub;
+    struct ph_return how = {.verb = PH_EVENT_START};
     bool looks = session->place.looks;
     if (!args->spec && looks)
         return 0;
-    int rc = args->spec ? read_ids(session, args, &ids)
-                        : ph_session_past_targets(session, args, PH_PAST_STOPPED, &hub, &ids);
+    int rc = args->spec ? read_ids(session, args, &ids) : select_up(session, args, &ids, &how);
     bool by_difference = args->spec && session->place.configuration &&
                          start_options(session, args).if_exists == PH_IF_EXISTS_KEEP;
     if (rc == 0 && by_difference && ph_args_value(args, "request"))
@@ -331,7 +350,8 @@ int ph_command_start(struct ph_session *session, const struct ph_args *args)
         see_command(session, args);
     if (rc == 0)
         rc = by_difference || looks ? configure(session, args, &ids, by_difference)
-                                    : start(session, args, &ids);
+                                    : start(session, args, &ids, &how);
+    ph_id_set_destroy(how.may_return);
     ph_ids_fini(&ids);
     return rc;
 }
@@ -345,18 +365,17 @@ int ph_command_stop(struct ph_session *session, const struct ph_args *args)
 
 int ph_command_restart(struct ph_session *session, const struct ph_args *args)
 {
-    struct ph_hub *hub;
     struct ph_ids ids = {0};
     uint64_t at_a_time = 0;
     bool in_turn = ph_args_number(args, "at_a_time", &at_a_time);
     if (in_turn && (at_a_time == 0 || at_a_time > UINT32_MAX))
         return ph_session_error(session, ph_args_value(args, "at_a_time"), PH_EUSAGE,
                                 "use a number from 1 on");
-    enum ph_target_past past = args->expr ? ph_where_asks_past(args->expr) : PH_PAST_STOPPED;
-    int rc = ph_session_past_targets(session, args, past, &hub, &ids);
-    if (rc < 0)
-        return rc;
-    rc = request_up(session, args, &ids, PH_EVENT_RESTART, (uint32_t)at_a_time);
+    struct ph_return how = {.verb = PH_EVENT_RESTART, .at_a_time = (uint32_t)at_a_time};
+    int rc = select_up(session, args, &ids, &how);
+    if (rc == 0)
+        rc = request_up(session, args, &ids, &how);
+    ph_id_set_destroy(how.may_return);
     ph_ids_fini(&ids);
     return rc;
 }

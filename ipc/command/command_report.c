@@ -225,26 +225,37 @@ bool ph_args_waits(const struct ph_args *args)
     return !wait || strcmp(wait, "no") != 0;
 }
 
-static int find_targets(struct ph_session *session, const struct ph_args *args, size_t count,
-                        enum ph_target_past past, struct ph_hub **hub, struct ph_ids *ids)
+int ph_session_init_target(struct ph_session *session, const struct ph_args *args, size_t count,
+                           enum ph_target_past past, struct ph_target *target)
 {
-    struct ph_target target;
+    struct ph_hub *hub;
     struct ph_script_error error = {0};
-    int rc = ph_session_hub(session, hub);
+    int rc = ph_session_hub(session, &hub);
     if (rc < 0)
         return rc;
     if (count == 0 && !args->expr)
         return ph_session_error(session, NULL, PH_EUSAGE,
                                 "which children? an id, a glob, a range, tag:NAME, node:NAME, "
                                 "all, or where EXPR");
-    rc = ph_target_init(&target, *hub, args->words, count, args->expr, &error);
+    rc = ph_target_init(target, hub, args->words, count, args->expr, &error);
     if (rc < 0) {
         ph_say_error(session->sink, session->form,
                      (struct ph_position){session->script, error.line, error.column}, rc,
                      error.error.text);
         return rc;
     }
-    target.past = past;
+    target->past = past;
+    return 0;
+}
+
+static int find_targets(struct ph_session *session, const struct ph_args *args, size_t count,
+                        enum ph_target_past past, struct ph_hub **hub, struct ph_ids *ids)
+{
+    struct ph_target target = {0};
+    int rc = ph_session_init_target(session, args, count, past, &target);
+    if (rc < 0)
+        return rc;
+    *hub = target.hub;
     rc = ph_target_ids(&target, ids);
     ph_target_fini(&target);
     return rc < 0 ? ph_session_refuse(session, NULL, rc, NULL) : 0;

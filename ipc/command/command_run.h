@@ -30,6 +30,9 @@ PH_MUST_CHECK int ph_session_targets(struct ph_session *, const struct ph_args *
 PH_MUST_CHECK int ph_session_past_targets(struct ph_session *, const struct ph_args *,
                                           enum ph_target_past, struct ph_hub **hub,
                                           struct ph_ids *ids);
+/* Only reads the first `count` words. Needs ph_target_fini after a success. */
+PH_MUST_CHECK int ph_session_init_target(struct ph_session *, const struct ph_args *, size_t count,
+                                         enum ph_target_past, struct ph_target *);
 /* Waits for a request and prints an object of `type` with the numbers of changed children, of
  * unchanged ones (if `same`), and the failures. Releases the op. ph_session_report_rest continues
  * after the caller has waited itself. */

@@ -345,15 +345,24 @@ void ph_target_each(const struct ph_target *target, ph_subject_fn fn, void *arg)
 
 struct collection {
     struct ph_ids ids;
+    struct ph_ids *absent; /* gets those of them that do not run, unless it is NULL */
     int rc;
 };
+
+static void add_id(struct collection *collection, const char *id, size_t length, bool absent)
+{
+    collection->rc = ph_ids_add(&collection->ids, id, length);
+    if (collection->rc == 0 && absent && collection->absent)
+        collection->rc = ph_ids_add(collection->absent, id, length);
+}
 
 static bool collect(void *arg, struct ph_subject *subject)
 {
     struct collection *collection = arg;
     size_t length;
     const char *id = ph_subject_id(subject, &length);
-    collection->rc = ph_ids_add(&collection->ids, id, length);
+    add_id(collection, id, length,
+           subject->state == (int)PH_CHILD_STOPPED || subject->state == (int)PH_CHILD_DONE);
     return collection->rc == 0;
 }
 
@@ -378,14 +387,14 @@ static void collect_missing(const struct ph_target *target, struct collection *c
         bool missing = is_missing_rcu(target, &subject, id);
         ph_rcu_exit();
         if (missing)
-            collection->rc = ph_ids_add(&collection->ids, id, strlen(id));
+            add_id(collection, id, strlen(id), true);
     }
     ph_subject_fini(&subject);
 }
 
-int ph_target_ids(const struct ph_target *target, struct ph_ids *ids)
+static int select_ids(const struct ph_target *target, struct ph_ids *ids, struct ph_ids *absent)
 {
-    struct collection collection = {.rc = 0};
+    struct collection collection = {.absent = absent};
     ph_target_each(target, collect, &collection);
     collect_missing(target, &collection);
     size_t count;
@@ -397,4 +406,28 @@ int ph_target_ids(const struct ph_target *target, struct ph_ids *ids)
     if (collection.rc < 0)
         ph_ids_fini(ids);
     return collection.rc;
+}
+
+int ph_target_ids(const struct ph_target *target, struct ph_ids *ids)
+{
+    return select_ids(target, ids, NULL);
+}
+
+int ph_target_ids_to_return(const struct ph_target *target, bool named_return, struct ph_ids *ids,
+                            struct ph_id_set **may_return)
+{
+    if (named_return && !target->matcher_count) {
+        *may_return = NULL;
+        return ph_target_ids(target, ids);
+    }
+    struct ph_ids returning = {0};
+    int rc = 0;
+    for (size_t i = 0; named_return && i < target->ids.count && rc == 0; i++)
+        rc = ph_ids_add(&returning, target->sorted[i], strlen(target->sorted[i]));
+    if (rc == 0)
+        rc = select_ids(target, ids, &returning);
+    if (rc == 0)
+        *may_return = ph_id_set_create(&returning);
+    ph_ids_fini(&returning);
+    return rc;
 }

@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "engine/spec/id_set.h"
 #include "ipc/command/subject.h"
 #include "ipc/language/script.h"
 #include "ipc/language/target_word.h"
@@ -56,6 +57,10 @@ void ph_target_each(const struct ph_target *, ph_subject_fn fn, void *arg);
 /* The selected ids in natural order. They include named ids that do not exist, because the request
  * reports each of them as not found. */
 PH_MUST_CHECK int ph_target_ids(const struct ph_target *, struct ph_ids *ids);
+/* The same for a request that starts children as they were. `*may_return` is for struct ph_return:
+ * those that do not run now, and with `named_return` all that are named. */
+PH_MUST_CHECK int ph_target_ids_to_return(const struct ph_target *, bool named_return,
+                                          struct ph_ids *ids, struct ph_id_set **may_return);
 
 /* Compares in natural order: w-2 < w-10. Only equal texts are equal. */
 int ph_natural_compare(const char *a, const char *b);
