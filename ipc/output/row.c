@@ -256,3 +256,17 @@ void ph_say_error(struct ph_sink *sink, enum ph_form form, struct ph_position at
     sink->note(sink, PH_NOTE_ERROR, out.data, out.length);
     ph_text_fini(&out);
 }
+
+/* No string has these bytes, since its quotes are escaped. */
+bool ph_error_amend_exit(const char *bytes, size_t length, int exit_code, struct ph_text *out)
+{
+    static const char interrupted[] = ",\"exit\":130,";
+    const char *found = memmem(bytes, length, interrupted, strlen(interrupted));
+    if (!found || *bytes != '{')
+        return false;
+    const char *rest = found + strlen(interrupted);
+    ph_text_append(out, bytes, (size_t)(found - bytes));
+    ph_text_printf(out, ",\"exit\":%d,", exit_code);
+    ph_text_append(out, rest, (size_t)(bytes + length - rest));
+    return true;
+}

@@ -144,5 +144,8 @@ struct ph_position {
  * docs/commands.md describes. */
 void ph_say_error(struct ph_sink *, enum ph_form, struct ph_position at, int code,
                   const char *message);
+/* A node says "exit":130 of each interruption, since only its client knows the signal. Appends such
+ * an error with `exit_code` in that place. False: the bytes are something else. */
+bool ph_error_amend_exit(const char *bytes, size_t length, int exit_code, struct ph_text *out);
 
 #endif

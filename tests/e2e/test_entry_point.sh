@@ -41,6 +41,13 @@ kill -KILL "$(pgrep -P "$entry" -x prochub-keeper)"
 expect_code 0 on entry 'wait child p restarts = 1'
 expect_code 0 kill -0 "$(cat "$DIR/second.pid")"
 
+# The error of an interrupted client has the code with which it exits.
+background json "$PROCHUB" attach --name entry -o json -e 'start never ready=notify stdin=open -- cat'
+expect_code 0 on entry 'wait count(never) = 1'
+kill -TERM "$LAST"
+expect_code 143 wait "$LAST"
+has '"exit":143,' "$DIR/json.log"
+
 # One signal ends the client of a node that does not answer.
 background client "$PROCHUB" attach --name entry -e 'events follow'
 eventually grep -q child_ "$DIR/client.out"

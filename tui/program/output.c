@@ -97,17 +97,28 @@ static int write_within(int fd, const char *bytes, size_t length, int patience_m
     return 0;
 }
 
-static int output_note(struct ph_sink *sink, enum ph_note_kind kind, const char *bytes,
-                       size_t length)
+static int write_note(struct ph_output_sink *output, const char *bytes, size_t length)
 {
-    (void)kind;
-    struct ph_output_sink *output = ph_container_of(sink, struct ph_output_sink, sink);
     size_t done = 0;
     if (!output->serves)
         return write_all(STDERR_FILENO, bytes, length);
     int rc = write_within(STDERR_FILENO, bytes, length, output->unread ? 0 : PATIENCE_MS, &done);
     output->unread = rc == -EAGAIN;
     return output->unread ? 0 : rc;
+}
+
+static int output_note(struct ph_sink *sink, enum ph_note_kind kind, const char *bytes,
+                       size_t length)
+{
+    (void)kind;
+    struct ph_output_sink *output = ph_container_of(sink, struct ph_output_sink, sink);
+    struct ph_text amended = PH_TEXT_INIT;
+    int code = atomic_load_explicit(&output->signal_code, memory_order_relaxed);
+    int rc = code && ph_error_amend_exit(bytes, length, code, &amended)
+                 ? write_note(output, amended.data, amended.length)
+                 : write_note(output, bytes, length);
+    ph_text_fini(&amended);
+    return rc;
 }
 
 static void say_broken(struct ph_output_sink *output, int rc)

@@ -20,6 +20,9 @@ struct ph_output_sink {
     bool unread;          /* the last one was dropped, so the next one does not wait */
     bool scripted;        /* a node runs its -e, whose output waits for the reader … */
     atomic_bool canceled; /* … until any thread sets this; relaxed, since it publishes nothing */
+    /* The exit code for the signal that ends the program, or 0. Set by any thread before it cancels
+     * the run, which orders it. */
+    atomic_int signal_code;
 };
 
 void ph_output_init(struct ph_output_sink *);

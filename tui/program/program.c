@@ -68,6 +68,9 @@ static void on_signal(void *arg, int signal_number)
      * processes of a node that ends like this. */
     if (reading || !first)
         _exit(code_of(signal_number));
+    if (program->options->mode != PH_MODE_NODE) /* a signal is the normal end of a node */
+        atomic_store_explicit(&program->output.signal_code, code_of(signal_number),
+                              memory_order_relaxed);
     ph_program_cancel(program);
 }
 
