@@ -28,6 +28,7 @@ enum {
 struct ph_snapshot {
     struct ph_status status;
     uint64_t members; /* version of the list of members */
+    bool stopped;     /* the hub has ended, which its status does not show */
     struct rcu_head rcu;
     struct ph_snapshot *next; /* next one to be freed with it */
 };
@@ -61,7 +62,7 @@ static bool is_news(struct ph_host *host, const struct ph_snapshot *next)
     const struct ph_snapshot *snapshot =
         atomic_load_explicit(&host->snapshot, memory_order_relaxed);
     const struct ph_status *old = snapshot ? &snapshot->status : NULL, *now = &next->status;
-    return !old || snapshot->members != next->members ||
+    return !old || snapshot->members != next->members || snapshot->stopped != next->stopped ||
            memcmp(old->by_state, now->by_state, sizeof now->by_state) != 0 ||
            old->children != now->children || old->local != now->local || old->nodes != now->nodes ||
            old->migrating != now->migrating || old->settled != now->settled ||
@@ -82,6 +83,7 @@ static bool publish(struct ph_host *host)
     const struct ph_members *members = ph_members_rcu(&host->hub);
     ph_hub_snapshot(&host->hub, &snapshot->status);
     snapshot->members = members ? members->version : 0;
+    snapshot->stopped = host->hub.stopped;
     if (!is_news(host, snapshot)) {
         ph_free(snapshot);
         return false;
@@ -526,6 +528,7 @@ static bool run_host(struct ph_actor *actor)
         ph_host_close_looks(host);
         note_last_generation(host);
         host->ended(host); /* before the stop is answered, so that the name is free then */
+        changed = true;
     }
     if (done || host->held.count)
         end_batch(host, changed, expects_report(host, starting));

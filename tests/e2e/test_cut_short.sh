@@ -1,0 +1,47 @@
+#!/usr/bin/env bash
+# A command that waits ends when what it waits for cannot come any more, and says why.
+. "$PH_SOURCE_DIR/tests/lib/e2e.sh"
+
+node n1 --listen 'tcp://127.0.0.1:*' --dead-after 10m
+seed=$(sed -n 's/.*listen \(tcp[^,]*\),.*/\1/p' "$DIR/n1.log")
+node n2 --listen 'tcp://127.0.0.1:*' --join "$seed" --dead-after 10m
+together() { on n1 'wait nodes = 2 and settled = true' || fail "two nodes"; }
+together
+
+# waiting NODE COMMAND...: they run there in the background, and the first one has answered.
+waiting()
+{
+    local name=$1 words=()
+    shift
+    for command in "$@"; do
+        words+=(-e "$command")
+    done
+    background waiting "$PROCHUB" attach --name "$name" "${words[@]}"
+    waiting=$LAST
+    eventually test -s "$DIR/waiting.out"
+}
+
+# ends_with CODE [REGEX]: those commands end by themselves, with that message.
+ends_with()
+{
+    eventually is_gone "$waiting"
+    expect_code "$1" wait "$waiting"
+    [ $# = 1 ] || has "$2" "$DIR/waiting.log"
+}
+
+stop_the_hub()
+{
+    on n1 'hub stop default' || fail "hub stop"
+    ends_with 3 'hub default has been stopped'
+    on n1 'hub create default' >/dev/null
+    together
+}
+
+# The end of a hub wakes those who wait, also if its last step changes nothing else.
+on n1 'start far on=n2 -- sleep 1000' >/dev/null
+for _ in {1..5}; do
+    for command in 'wait children = 7 timeout=1h' 'status after=100000000'; do
+        waiting n1 'echo begun' "$command"
+        stop_the_hub
+    done
+done
