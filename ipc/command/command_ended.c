@@ -279,8 +279,8 @@ static int pause_look(struct ph_session *session, uint64_t version, uint64_t loo
     while (rc == 0 && ph_now_ms() < rested_ms)
         rc = ph_waiter_sleep(&session->waiter, rested_ms < latest_ms ? rested_ms : latest_ms);
     now_ms = ph_now_ms();
-    if (rc != PH_ECANCELED && now_ms < latest_ms)
-        rc = ph_wait_change(session->hub, version, latest_ms - now_ms, &session->waiter);
+    if (rc != PH_ECANCELED)
+        rc = ph_session_await_change(session, version, now_ms < latest_ms ? latest_ms - now_ms : 0);
     return rc == PH_ETIMEOUT ? 0 : rc;
 }
 
@@ -385,6 +385,6 @@ int ph_session_await_end(struct ph_session *session, struct ph_awaited *awaited,
             rc = pause_look(session, status.version, looked_ms, deadline_ms);
     }
     if (rc < 0)
-        rc = ph_session_refuse(session, NULL, rc, NULL);
+        rc = ph_session_end_wait(session, rc);
     return first ? first : rc;
 }

@@ -45,3 +45,8 @@ for _ in {1..5}; do
         stop_the_hub
     done
 done
+
+# wait=exit ends with the hub of its node, while the job goes on elsewhere.
+waiting n1 'start job on=n2 wait=exit -- sleep 1000'
+stop_the_hub
+on n1 'stop job' >/dev/null || fail "the job has not gone on"
