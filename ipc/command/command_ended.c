@@ -79,12 +79,13 @@ int ph_command_ended(struct ph_session *session, const struct ph_args *args)
 /* A child whose end is waited for. */
 struct ph_awaited_job {
     const char *id;
-    uint64_t since;   /* instances of earlier epochs do not count */
-    uint64_t lost_ms; /* it is over, and given up for lost then; 0: it is not over */
-    bool ran_before;  /* the start may yet replace the instance of `since` */
-    bool known;       /* it needs no further look */
-    bool lost;        /* no node remembers its end */
-    char *failure;    /* how it has ended, unless well */
+    uint64_t since;      /* instances of earlier epochs do not count */
+    uint64_t lost_ms;    /* it is over, and given up for lost then; 0: it is not over */
+    uint64_t generation; /* of this node when it last knew of the job */
+    bool ran_before;     /* the start may yet replace the instance of `since` */
+    bool known;          /* it needs no further look */
+    bool lost;           /* no node remembers its end */
+    char *failure;       /* how it has ended, unless well */
 };
 
 /* Jobs that are over, and whose end this node does not know. */
@@ -184,13 +185,24 @@ static void read_clock(const struct ph_hub *hub, struct ph_text *out)
     ph_text_printf(out, "%llu", (unsigned long long)hub->last_epoch);
 }
 
+/* It changes when this node has left the hub and forgotten its children. 0: it has no links. */
+static uint64_t own_generation(const struct ph_hub *hub)
+{
+    ph_rcu_enter();
+    uint64_t generation = ph_hub_directory(hub) ? ph_members_rcu(hub)->list[0].generation : 0;
+    ph_rcu_exit();
+    return generation;
+}
+
 /* An instance that runs already counts, and otherwise the next one. */
 static struct ph_awaited_job plan_job(struct ph_child_row *row, struct ph_hub *hub, const char *id,
                                       size_t length, uint64_t clock)
 {
     bool runs =
         ph_child_row_find(row, hub, id, length) && row->info.state < PH_STATES && row->info.epoch;
-    return (struct ph_awaited_job){.since = runs ? row->info.epoch : clock + 1, .ran_before = runs};
+    return (struct ph_awaited_job){.since = runs ? row->info.epoch : clock + 1,
+                                   .generation = own_generation(hub),
+                                   .ran_before = runs};
 }
 
 /* Is it a job that runs again and again, running or remembered? */
@@ -300,19 +312,22 @@ static void look_at(struct ph_session *session, struct ph_awaited_job *jobs, siz
                     uint64_t deadline_ms, bool starts)
 {
     struct question question = {.deadline_ms = deadline_ms, .starts = starts};
+    uint64_t generation = own_generation(session->hub);
     question.node_count = ph_session_others(session, session->hub, question.nodes);
     for (struct ph_awaited_job *job = jobs; job < jobs + count; job++) {
         struct end end = {0};
         if (job->known)
             continue;
-        if (!is_over(session->hub, job->id, &end))
+        if (!is_over(session->hub, job->id, &end)) {
             job->lost_ms = 0;
-        else if (end.how[0]
-                     ? !starts
-                     : (find_here(session->hub, job->id, &end) && counts(&question, job, &end)))
+            job->generation = generation;
+        } else if (end.how[0]
+                       ? !starts
+                       : (find_here(session->hub, job->id, &end) && counts(&question, job, &end))) {
             take_end(job, &end);
-        else
+        } else {
             question.jobs[question.count++] = job;
+        }
         if (question.count == PH_INQUIRY_IDS)
             ask_others(session, &question);
     }
@@ -347,6 +362,12 @@ uint64_t ph_session_watch_ends(struct ph_session *session, struct ph_awaited *aw
 
 static int say_end(struct ph_session *session, const struct ph_awaited_job *job)
 {
+    bool untold = job->known ? job->lost : job->lost_ms != 0;
+    if (untold && job->generation && job->generation != own_generation(session->hub))
+        return ph_session_error(session, NULL, job->known ? PH_EFAILED : PH_ETIMEOUT,
+                                "%s: this node has left the hub, and the job goes on without it: "
+                                "ask another node",
+                                job->id);
     if (!job->known)
         return ph_session_error(session, NULL, PH_ETIMEOUT,
                                 job->lost_ms ? "%s has ended, and no node has said how yet"

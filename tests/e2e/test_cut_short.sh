@@ -50,3 +50,11 @@ done
 waiting n1 'start job on=n2 wait=exit -- sleep 1000'
 stop_the_hub
 on n1 'stop job' >/dev/null || fail "the job has not gone on"
+
+# A node that has left does not take the job for ended.
+waiting n1 'start job on=n2 wait=exit -- sleep 1000'
+on n1 leave >/dev/null
+ends_with 1 'job: this node has left the hub, and the job goes on'
+on n1 "join $(sed -n 's/.*listen \(tcp[^,]*\),.*/\1/p' "$DIR/n2.log")" >/dev/null
+together
+on n1 'stop job' >/dev/null || fail "the job has not gone on"
