@@ -307,7 +307,7 @@ static int start(struct ph_session *session, const struct ph_args *args, struct 
     bool until_end = waits_for_end(args);
     int rc = until_end && args->spec ? make_jobs(session, args) : 0;
     if (rc == 0 && until_end)
-        rc = ph_session_prepare_end(session, ids, !args->spec, &awaited);
+        rc = ph_session_prepare_end(session, args, ids, &awaited);
     if (rc == 0)
         rc = args->spec ? start_new(session, args, ids, &awaited)
                         : request_up(session, args, ids, how);

@@ -79,13 +79,15 @@ int ph_command_ended(struct ph_session *session, const struct ph_args *args)
 /* A child whose end is waited for. */
 struct ph_awaited_job {
     const char *id;
-    uint64_t since;      /* instances of earlier epochs do not count */
-    uint64_t lost_ms;    /* it is over, and given up for lost then; 0: it is not over */
-    uint64_t generation; /* of this node when it last knew of the job */
-    bool ran_before;     /* the start may yet replace the instance of `since` */
-    bool known;          /* it needs no further look */
-    bool lost;           /* no node remembers its end */
-    char *failure;       /* how it has ended, unless well */
+    struct ph_spec *spec; /* referenced; NULL: the start has none, and no look has found it yet */
+    uint64_t seen;        /* epoch of the last instance that was seen while that spec was wanted */
+    uint64_t since;       /* instances of earlier epochs do not count */
+    uint64_t lost_ms;     /* it is over, and given up for lost then; 0: it is not over */
+    uint64_t generation;  /* of this node when it last knew of the job */
+    bool ran_before;      /* the start may yet replace the instance of `since` */
+    bool known;           /* it needs no further look */
+    bool lost;            /* no node remembers its end */
+    char *failure;        /* how it has ended, unless well */
 };
 
 /* Jobs that are over, and whose end this node does not know. */
@@ -111,6 +113,46 @@ static void take_end(struct ph_awaited_job *job, const struct end *end)
     job->failure = end->well ? NULL : ph_copy_text(end->how, strlen(end->how));
 }
 
+/* Is `spec` that of another request? An edit with which the instance goes on is none, unless the
+ * job never ends with it. */
+static bool is_replaced_by(const struct ph_awaited_job *job, const struct ph_spec *spec)
+{
+    spec = spec->asked ? spec->asked : spec;
+    return job->spec && (ph_spec_replaces(spec, job->spec) ||
+                         (ph_spec_runs_once(job->spec) && !ph_spec_runs_once(spec)));
+}
+
+/* Also instead of an end that was taken for the job's own. */
+static void take_replacement(struct ph_awaited_job *job)
+{
+    ph_free(job->failure);
+    take_end(job, &(struct end){.how = "another request changed its spec"});
+}
+
+/* Finds out whether the ends that a node has told are those of other specs, which may have come and
+ * gone between two looks. Without an answer the ends count. `asked` is the inquiry for the ends. */
+static void check_specs(struct ph_session *session, const struct ph_inquiry *asked,
+                        struct ph_awaited_job **jobs, size_t count)
+{
+    const char *ids[PH_INQUIRY_IDS];
+    struct ph_text rows = PH_TEXT_INIT;
+    struct ph_inquiry inquiry = *asked;
+    inquiry.verb = "recall";
+    inquiry.ids = ids;
+    inquiry.count = count;
+    for (size_t i = 0; i < count; i++)
+        ids[i] = jobs[i]->id;
+    char *rest = ph_session_inquire(session, &inquiry, &rows) == 0 ? rows.data : NULL;
+    for (size_t i = 0; i < count; i++) {
+        const char *hex = ph_inquiry_take_row(&rest, ids[i]);
+        struct ph_spec *spec = hex ? ph_recall_read_spec(hex) : NULL;
+        if (spec && is_replaced_by(jobs[i], spec))
+            take_replacement(jobs[i]);
+        ph_spec_put(spec);
+    }
+    ph_text_fini(&rows);
+}
+
 /* `row`: the columns of `ended` after the id. */
 static bool read_end(const char *row, struct end *end)
 {
@@ -128,6 +170,8 @@ static bool read_end(const char *row, struct end *end)
 static bool ask_node(struct ph_session *session, const char *node, struct question *question)
 {
     const char *ids[PH_INQUIRY_IDS];
+    struct ph_awaited_job *unseen[PH_INQUIRY_IDS];
+    size_t unseen_count = 0;
     struct ph_text rows = PH_TEXT_INIT;
     uint64_t least_ms = ph_now_ms() + LOOK_MS;
     const struct ph_inquiry inquiry = {
@@ -147,11 +191,16 @@ static bool ask_node(struct ph_session *session, const char *node, struct questi
         struct ph_awaited_job *job = question->jobs[i];
         struct end end;
         const char *row = ph_inquiry_take_row(&rest, job->id);
-        if (row && read_end(row, &end) && counts(question, job, &end))
-            take_end(job, &end);
-        else
+        if (!row || !read_end(row, &end) || !counts(question, job, &end)) {
             question->jobs[question->count++] = job;
+            continue;
+        }
+        take_end(job, &end);
+        if (!question->starts && end.epoch != job->seen)
+            unseen[unseen_count++] = job;
     }
+    if (unseen_count)
+        check_specs(session, &inquiry, unseen, unseen_count);
     ph_text_fini(&rows);
     return rc != PH_ETIMEOUT;
 }
@@ -219,8 +268,8 @@ static bool repeats(struct ph_hub *hub, const char *id, size_t length)
     return every;
 }
 
-int ph_session_prepare_end(struct ph_session *session, const struct ph_ids *ids, bool again,
-                           struct ph_awaited *awaited)
+int ph_session_prepare_end(struct ph_session *session, const struct ph_args *args,
+                           const struct ph_ids *ids, struct ph_awaited *awaited)
 {
     struct ph_text clock = PH_TEXT_INIT;
     struct ph_child_row row = {0};
@@ -229,15 +278,17 @@ int ph_session_prepare_end(struct ph_session *session, const struct ph_ids *ids,
     int rc = ph_session_inspect(session, session->hub, read_clock, &clock);
     awaited->jobs = ph_alloc((ids->count + 1) * sizeof *awaited->jobs);
     while (rc == 0 && (id = ph_ids_next(ids, &cursor, &length))) {
-        if (again && repeats(session->hub, id, length)) {
+        if (!args->spec && repeats(session->hub, id, length)) {
             rc =
                 ph_session_error(session, NULL, PH_EUSAGE,
                                  "%s: with every= it never ends for good: leave out wait=exit", id);
             break;
         }
-        awaited->jobs[awaited->ids.count] =
-            plan_job(&row, session->hub, id, length, strtoull(clock.data, NULL, 10));
+        struct ph_awaited_job *job = &awaited->jobs[awaited->ids.count];
+        struct ph_spec *spec = args->specs ? args->specs[awaited->ids.count] : args->spec;
+        *job = plan_job(&row, session->hub, id, length, strtoull(clock.data, NULL, 10));
         rc = ph_ids_add(&awaited->ids, id, length);
+        job->spec = rc == 0 && spec ? ph_spec_get(spec) : NULL;
     }
     cursor = 0;
     for (size_t i = 0; i < awaited->ids.count; i++)
@@ -249,8 +300,10 @@ int ph_session_prepare_end(struct ph_session *session, const struct ph_ids *ids,
 
 void ph_awaited_fini(struct ph_awaited *awaited)
 {
-    for (size_t i = 0; i < awaited->ids.count; i++)
+    for (size_t i = 0; i < awaited->ids.count; i++) {
         ph_free(awaited->jobs[i].failure);
+        ph_spec_put(awaited->jobs[i].spec);
+    }
     ph_ids_fini(&awaited->ids);
     ph_free(awaited->jobs);
     awaited->jobs = NULL;
@@ -276,6 +329,42 @@ static bool is_over(struct ph_hub *hub, const char *id, struct end *end)
     ph_subject_fini(&subject);
     ph_child_row_fini(&row);
     return over;
+}
+
+/* Is the child wanted with another spec? A job without one takes the first that is found. Without a
+ * directory, a child that stops still shows the spec that is being replaced. */
+static bool is_wanted_otherwise(struct ph_hub *hub, struct ph_awaited_job *job)
+{
+    struct ph_subject subject = {0};
+    ph_rcu_enter();
+    ph_subject_open_rcu(&subject, hub);
+    bool shown = ph_subject_find_rcu(&subject, job->id, strlen(job->id)) &&
+                 (subject.entry || subject.state != PH_STATE_STOPPING);
+    struct ph_spec *spec =
+        shown ? (struct ph_spec *)(uintptr_t)ph_subject_spec_rcu(&subject) : NULL;
+    if (spec && !job->spec)
+        job->spec = ph_spec_get(ph_spec_asked(spec));
+    bool other = spec && is_replaced_by(job, spec);
+    ph_rcu_exit();
+    ph_subject_fini(&subject);
+    return other;
+}
+
+/* Takes the end that this node remembers, if it counts. */
+static bool take_end_here(const struct ph_hub *hub, const struct question *question,
+                          struct ph_awaited_job *job)
+{
+    struct end end;
+    if (!find_here(hub, job->id, &end) || !counts(question, job, &end))
+        return false;
+    take_end(job, &end);
+    ph_rcu_enter();
+    const struct ph_child *child =
+        ph_registry_find_past_rcu(hub->registry, job->id, strlen(job->id));
+    if (child && end.epoch != job->seen && is_replaced_by(job, ph_child_spec_rcu(child)))
+        take_replacement(job);
+    ph_rcu_exit();
+    return true;
 }
 
 /* Sleeps until the hub has changed. On a busy hub the pause grows with the time of the last look.
@@ -318,14 +407,17 @@ static void look_at(struct ph_session *session, struct ph_awaited_job *jobs, siz
         struct end end = {0};
         if (job->known)
             continue;
-        if (!is_over(session->hub, job->id, &end)) {
+        /* The state is read before the spec, so that it is not that of a replacement. */
+        bool over = is_over(session->hub, job->id, &end), given_up = end.how[0];
+        if (!starts && is_wanted_otherwise(session->hub, job)) {
+            take_replacement(job);
+        } else if (!over) {
             job->lost_ms = 0;
             job->generation = generation;
-        } else if (end.how[0]
-                       ? !starts
-                       : (find_here(session->hub, job->id, &end) && counts(&question, job, &end))) {
+            job->seen = starts ? 0 : end.epoch;
+        } else if (given_up && !starts) {
             take_end(job, &end);
-        } else {
+        } else if (given_up || !take_end_here(session->hub, &question, job)) {
             question.jobs[question.count++] = job;
         }
         if (question.count == PH_INQUIRY_IDS)

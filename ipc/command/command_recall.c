@@ -64,7 +64,7 @@ struct recall {
     struct ph_spec *last;
 };
 
-static struct ph_spec *unpack_spec(const char *hex)
+struct ph_spec *ph_recall_read_spec(const char *hex)
 {
     struct ph_text packed = PH_TEXT_INIT;
     struct ph_unpack in;
@@ -82,7 +82,7 @@ static struct ph_spec *read_spec(struct recall *recall, const char *hex)
 {
     if (strcmp(hex, ph_text_str(&recall->hex)) != 0) {
         ph_spec_put(recall->last);
-        recall->last = unpack_spec(hex);
+        recall->last = ph_recall_read_spec(hex);
         ph_text_clear(&recall->hex);
         ph_text_put(&recall->hex, hex);
     }

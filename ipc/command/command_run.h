@@ -127,14 +127,14 @@ PH_MUST_CHECK int ph_session_child(struct ph_session *, const struct ph_word *wo
 /* command_ended.c */
 ph_command_fn ph_command_ended, ph_command_recall;
 /* For `start … wait=exit`: the ids whose end is waited for. Prepare it before the start, so that an
- * earlier run does not count (`again`: without a new spec). */
+ * earlier run does not count. */
 struct ph_awaited {
     struct ph_ids ids;
     struct ph_awaited_job *jobs; /* one for each id */
     bool shared;                 /* the start has found some that another request had begun */
 };
-PH_MUST_CHECK int ph_session_prepare_end(struct ph_session *, const struct ph_ids *, bool again,
-                                         struct ph_awaited *);
+PH_MUST_CHECK int ph_session_prepare_end(struct ph_session *, const struct ph_args *,
+                                         const struct ph_ids *, struct ph_awaited *);
 /* If the jobs are more than a node remembers, notes their ends until the start is done. Returns how
  * much of the time-out that has taken. */
 uint64_t ph_session_watch_ends(struct ph_session *, struct ph_awaited *, struct ph_op *start,

@@ -29,6 +29,9 @@ size_t ph_session_others(struct ph_session *, const struct ph_hub *, char names[
 /* Is it a node of the first version? Its `logs` takes one id, and it lacks `ended`. */
 bool ph_session_node_is_old(const struct ph_hub *, const char *node);
 
+/* The spec in a row of `recall`, with one reference. NULL: it is damaged. */
+struct ph_spec *ph_recall_read_spec(const char *hex);
+
 /* Asks the other nodes for the ids that this one does not know (command_recall.c). `*recalled` is
  * for ph_hub_bring_back: NULL without other nodes, else for each id its spec or NULL. A node that
  * gives no answer is named in a note. The only error is PH_ECANCELED. */

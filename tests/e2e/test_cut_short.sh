@@ -3,6 +3,7 @@
 . "$PH_SOURCE_DIR/tests/lib/e2e.sh"
 
 node n1 --listen 'tcp://127.0.0.1:*' --dead-after 10m
+n1=$LAST
 seed=$(sed -n 's/.*listen \(tcp[^,]*\),.*/\1/p' "$DIR/n1.log")
 node n2 --listen 'tcp://127.0.0.1:*' --join "$seed" --dead-after 10m
 together() { on n1 'wait nodes = 2 and settled = true' || fail "two nodes"; }
@@ -58,3 +59,39 @@ ends_with 1 'job: this node has left the hub, and the job goes on'
 on n1 "join $(sed -n 's/.*listen \(tcp[^,]*\),.*/\1/p' "$DIR/n2.log")" >/dev/null
 together
 on n1 'stop job' >/dev/null || fail "the job has not gone on"
+
+# What another request runs under the id of a job is not the job, whether it ends or not.
+node alone
+for way in 'n1 n1' 'n1 n2' 'alone alone'; do
+    read -r asked place <<<"$way"
+    for other in 'restart=temporary -- true' '-- sleep 2000' 'every=1h -- true'; do
+        waiting "$asked" "start job on=$place wait=exit -- sleep 1000"
+        on "$asked" "start job on=$place if_exists=replace $other" >/dev/null
+        ends_with 1 'job: another request changed its spec'
+        on "$asked" 'stop job*' 'wait count(job*) = 0' >/dev/null
+    done
+done
+
+# Neither if it has come and gone between two looks.
+waiting n1 'start job on=n2 wait=exit -- sleep 1000'
+kill -STOP "$n1"
+on n2 'start job on=n2 if_exists=replace wait=no restart=temporary -- true' >/dev/null
+eventually on n2 'assert count(job*) = 0'
+kill -CONT "$n1"
+ends_with 1 'job: another request changed its spec'
+
+# A job is followed through a restart and a move, also if it was started without a spec.
+mkfifo "$DIR/go"
+on n1 "start moved restart=temporary -- cat $DIR/go" 'stop moved' >/dev/null
+waiting n1 'start moved wait=exit'
+on n2 'restart moved' 'migrate moved to n1' 'migrate moved to n2' >/dev/null || fail "the job stays"
+: >"$DIR/go"
+ends_with 0
+
+# What an alter hook makes of a job is no other spec.
+printf '%s\n' '#!/bin/sh' 'cat >/dev/null' 'echo tags=made' 'echo env.CODE=0' >"$DIR/alter"
+chmod +x "$DIR/alter"
+for place in n1 n2; do
+    on "$place" "hook add child_data_alter exec=$DIR/alter" >/dev/null
+    expect_code 0 on n1 "start altered on=$place wait=exit env.CODE=1 -- sh -c 'exit \$CODE'"
+done
