@@ -56,8 +56,10 @@ struct search {
     uint64_t last_ms;           /* time of the last search */
     uint64_t next_ms;           /* time of the next one, if the hub has changed */
     size_t living;              /* children that the target selects now */
-    uint64_t over_ms;           /* since when there is none, and no line has come; 0: there are */
-    uint64_t retry_ms;          /* when to ask lost nodes again */
+    struct ph_ids ids; /* those of them in the directory, and earlier ones that still stop */
+    size_t stopping;   /* number of the latter */
+    uint64_t over_ms;  /* since when there is none, and no line has come; 0: there are */
+    uint64_t retry_ms; /* when to ask lost nodes again */
 };
 
 struct reader {
@@ -349,6 +351,8 @@ static bool add_subject(void *arg, struct ph_subject *subject)
     reader->too_many = reader->count + reader->others == SOURCES_MAX;
     if (reader->too_many)
         return false;
+    if (subject->entry)
+        (void)!ph_ids_add(&reader->search.ids, id, length);
     if (process) {
         ph_process_hold_rcu(process);
         add_source(reader, id, process, reader->from_ms);
@@ -497,6 +501,8 @@ static bool add_new(void *arg, struct ph_subject *subject)
     if (child ? !process : ph_subject_spec_rcu(subject)->module != NULL)
         return true;
     search->living += !past;
+    if (subject->entry)
+        (void)!ph_ids_add(&search->ids, id, length);
     if (!process || is_known(reader, process))
         return true;
     /* Those that ended earlier were seen by the last search. Relaxed: it is only compared. */
@@ -539,12 +545,13 @@ static void add_feeds(struct reader *reader)
         ph_log_feeds_add(reader->search.feeds, reader->nodes[i]);
 }
 
-/* Looks for new children if the hub has changed. Returns when to look again. */
+/* Looks for new children if the hub has changed, or some stop: their end may change nothing that
+ * it shows. Returns when to look again. */
 static uint64_t search_again(struct reader *reader, const struct ph_status *status)
 {
     struct search *search = &reader->search;
     uint64_t now_ms = ph_now_ms();
-    if (status->version == search->version)
+    if (status->version == search->version && !search->stopping)
         return UINT64_MAX;
     if (now_ms < search->next_ms)
         return search->next_ms;
@@ -553,7 +560,11 @@ static uint64_t search_again(struct reader *reader, const struct ph_status *stat
     search->living = 0;
     search->target.past = PH_PAST_ALL;
     reader->too_many = false;
+    struct ph_ids earlier = search->ids;
+    search->ids = (struct ph_ids){0};
     ph_target_each(&search->target, add_new, reader);
+    search->stopping = ph_target_add_stopping(&search->target, &earlier, &search->ids);
+    ph_ids_fini(&earlier);
     if (reader->too_many && !reader->said_too_many)
         ph_session_note(reader->session,
                         "logs of more than %d children on a node: further ones are left out; "
@@ -565,7 +576,7 @@ static uint64_t search_again(struct reader *reader, const struct ph_status *stat
     search->next_ms = now_ms + SEARCH_MS + SEARCH_FACTOR * cost_ms;
     if (search->feeds)
         add_feeds(reader);
-    return UINT64_MAX;
+    return search->stopping ? search->next_ms : UINT64_MAX;
 }
 
 /* Takes the lines of other nodes. A link may come back without any change of the hub, so lost nodes
@@ -734,6 +745,7 @@ static void fini(struct reader *reader)
         ph_free(reader->sources[i].id);
     }
     ph_free(reader->sources);
+    ph_ids_fini(&reader->search.ids);
     if (reader->search.target.matchers)
         ph_target_fini(&reader->search.target);
     ph_log_lines_fini(&reader->lines);

@@ -180,6 +180,14 @@ bool ph_subject_find_past_rcu(struct ph_subject *subject, const char *id, size_t
     return set_past(subject, ph_registry_find_past_rcu(subject->hub->registry, id, length));
 }
 
+bool ph_subject_lingers_rcu(const struct ph_subject *subject, const char *id, size_t length)
+{
+    const struct ph_entry *entry =
+        subject->members ? ph_directory_find_rcu(ph_hub_directory(subject->hub), id, length) : NULL;
+    return entry && !ph_entry_spec_rcu(entry) &&
+           counting(subject, ph_entry_first_rcu(entry), false);
+}
+
 struct walk {
     struct ph_subject *subject;
     ph_subject_fn fn;

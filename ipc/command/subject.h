@@ -53,6 +53,9 @@ void ph_subject_fini(struct ph_subject *);
 bool ph_subject_find_rcu(struct ph_subject *, const char *id, size_t length);
 /* The same for a child that has ended here and is remembered (engine/hub/past.h). */
 bool ph_subject_find_past_rcu(struct ph_subject *, const char *id, size_t length);
+/* Is that child not wanted any more, but still on a node in the view? Selects nothing. Without a
+ * directory it is false, since such a child is found like any other. */
+bool ph_subject_lingers_rcu(const struct ph_subject *, const char *id, size_t length);
 /* Back from another placement to the one that is shown for the child. */
 void ph_subject_reset_rcu(struct ph_subject *);
 /* Selects a child of this node's registry. */

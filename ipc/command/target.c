@@ -343,6 +343,22 @@ void ph_target_each(const struct ph_target *target, ph_subject_fn fn, void *arg)
     ph_subject_fini(&walk.subject);
 }
 
+size_t ph_target_add_stopping(const struct ph_target *target, const struct ph_ids *earlier,
+                              struct ph_ids *ids)
+{
+    struct ph_subject subject = {0};
+    size_t cursor = 0, length, count = 0;
+    for (const char *id; (id = ph_ids_next(earlier, &cursor, &length));) {
+        ph_rcu_enter();
+        ph_subject_open_rcu(&subject, target->hub);
+        bool stops = ph_subject_lingers_rcu(&subject, id, length);
+        ph_rcu_exit();
+        count += stops && ph_ids_add(ids, id, length) == 0;
+    }
+    ph_subject_fini(&subject);
+    return count;
+}
+
 struct collection {
     struct ph_ids ids;
     struct ph_ids *absent; /* gets those of them that do not run, unless it is NULL */

@@ -54,6 +54,11 @@ enum ph_target_past ph_where_asks_past(const struct ph_expr *where);
  * it returns false. */
 void ph_target_each(const struct ph_target *, ph_subject_fn fn, void *arg);
 
+/* Adds those ids of an `earlier` selection whose children still stop. No target selects them any
+ * more on a node with links. Returns their number. */
+size_t ph_target_add_stopping(const struct ph_target *, const struct ph_ids *earlier,
+                              struct ph_ids *ids);
+
 /* The selected ids in natural order. They include named ids that do not exist, because the request
  * reports each of them as not found. */
 PH_MUST_CHECK int ph_target_ids(const struct ph_target *, struct ph_ids *ids);

@@ -44,6 +44,18 @@ for target in 'job' 'jo*'; do
     done
 done
 
+# Several children are followed until they have stopped, not only until they are told to.
+printf '%s\n' "trap 'sleep 1; echo bye; exit' TERM" 'echo begun' 'sleep 1000 & wait' >"$DIR/slow"
+for place in n1 n2; do
+    on n1 "start slow on=$place -- sh $DIR/slow" >/dev/null
+    follow slow 'logs slo* follow'
+    on n1 'stop slow' >/dev/null
+    eventually is_gone "$follower"
+    expect_code 0 wait "$follower"
+    has 'bye$' "$DIR/slow.out"
+    on "$place" 'forget slow' >/dev/null
+done
+
 # Ended children are shown if they are named.
 on n1 'start a b j-[1..2] on=n1 wait=exit -- echo hello' >/dev/null
 expect $'a | hello\nb | hello\nj-2 | hello' sh -c "'$PROCHUB' attach --name n1 -e 'logs a b j-[2..3]' | sort"
