@@ -167,6 +167,11 @@ static void settle_failed(struct ph_hub *hub, struct ph_pending *pending)
     ph_text_fini(&why);
 }
 
+static void settle_overtaken(struct ph_hub *hub, struct ph_pending *pending)
+{
+    settle(hub, pending, PH_OUTCOME_FAILED, PH_ESUPERSEDED, "another request changed its spec");
+}
+
 /* The child of a start is not wanted any more. The job of a line may have run for another node. */
 static void settle_unwanted(struct ph_hub *hub, struct ph_pending *pending)
 {
@@ -310,6 +315,27 @@ static void ask_whether_up(struct ph_hub *hub, struct ph_pending *pending)
     ask(member, PH_EVENT_CHILD_UP, 0, pending);
 }
 
+/* Is the primary lost, or between two instances? A node that ends does not wait for the next. */
+static bool awaits_primary(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    const struct ph_placement *at = ph_cluster_live_placement(hub->cluster, entry, PH_NO_MEMBER);
+    return !hub->stopping && (!at || ph_placement_state(at) == PH_STATE_STOPPING ||
+                              ph_placement_state(at) == PH_STATE_STARTING);
+}
+
+/* No replica is missing for a start. That also holds for a child that does not run any more. */
+static void try_settle_replicated(struct ph_hub *hub, struct ph_pending *pending)
+{
+    if (!ph_entry_spec_rcu(pending->entry))
+        settle(hub, pending, PH_OUTCOME_FAILED, PH_ESUPERSEDED, "stopped by another request");
+    else if (hub->fenced)
+        settle(hub, pending, PH_OUTCOME_FAILED, PH_EREFUSED, "this node is partitioned");
+    else if (is_overtaken(pending))
+        settle_overtaken(hub, pending);
+    else if (!awaits_primary(hub, pending->entry))
+        settle(hub, pending, PH_OUTCOME_CHANGED, 0, NULL);
+}
+
 /* Completes the request if the entry shows its outcome. See the head of this file. False: the
  * child's node may have to be asked. */
 static __attribute__((noinline)) bool try_settle(struct ph_hub *hub, struct ph_pending *pending)
@@ -321,7 +347,7 @@ static __attribute__((noinline)) bool try_settle(struct ph_hub *hub, struct ph_p
     if (pending->verb == PH_EVENT_STOP && wanted)
         stop_again_or_fail(hub, pending);
     else if (pending->verb == AWAITS_REPLICAS && !ph_replicas_are_missing(hub, entry))
-        settle(hub, pending, PH_OUTCOME_CHANGED, 0, NULL);
+        try_settle_replicated(hub, pending);
     else if (pending->verb == PH_EVENT_STOP && !entry->has_child &&
              !ph_replicas_remain(hub, entry) &&
              !ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER))
@@ -331,7 +357,7 @@ static __attribute__((noinline)) bool try_settle(struct ph_hub *hub, struct ph_p
     else if (starts && has_started(cluster, pending))
         settle(hub, pending, PH_OUTCOME_CHANGED, 0, NULL);
     else if (is_overtaken(pending))
-        settle(hub, pending, PH_OUTCOME_FAILED, PH_ESUPERSEDED, "another request changed its spec");
+        settle_overtaken(hub, pending);
     else if (has_failed_here(pending))
         settle_failed(hub, pending);
     else

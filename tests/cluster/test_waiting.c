@@ -1,0 +1,84 @@
+/* What a request that waits is told when something else happens to its child, or to its node. */
+#include "tests/lib/fakecluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#include "engine/base/op.h"
+
+static const char replicated[] = "redundancy=replica partition=majority";
+
+static unsigned primary_of(const struct fake_cluster *c)
+{
+    return (unsigned)fc_owner(c, 0, "p");
+}
+
+/* A start on that node whose primary runs, while no replica comes up. */
+static struct ph_op *await_replica(struct fake_cluster *c, unsigned asked)
+{
+    for (unsigned node = 0; node < 3; node++)
+        c->nodes[node]->slow = node != primary_of(c);
+    struct ph_op *start = fake_start(fc_hub(c, asked), "p", "");
+    assert_int_equal(fc_wait(c, start, 1000), 1);
+    fake_assert_state(fc_hub(c, primary_of(c)), "p", PH_STATE_RUNNING);
+    return start;
+}
+
+/* A child that is stopped lacks no replica, but has not been started either. */
+static void start_that_awaits_a_replica_fails_by_a_stop(void **state)
+{
+    (void)state;
+    for (unsigned asked = 0; asked < 3; asked++) {
+        struct fake_cluster *c = fc_create_settled(3, replicated);
+        struct ph_op *start = await_replica(c, asked);
+        unsigned stops = (asked + 1) % 3 == primary_of(c) ? (asked + 2) % 3 : (asked + 1) % 3;
+        c->nodes[primary_of(c)]->lingers = true;
+        c->pipes[stops][asked].stream_ms = 100; /* it sees the primary stop before it hears why */
+        fake_stop(fc_hub(c, stops), "p");
+        assert_int_equal(fc_wait(c, start, 5000), PH_ESUPERSEDED);
+        assert_string_equal(fc_failure(start), "stopped by another request");
+        fc_destroy(c);
+    }
+}
+
+/* The loss of the primary is no success, and that of the quorum is a refusal. */
+static void start_that_awaits_a_replica_fails_without_a_quorum(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, replicated);
+    unsigned primary = primary_of(c);
+    struct ph_op *start = await_replica(c, (primary + 1) % 3);
+    fc_kill(c, primary, false);
+    assert_int_equal(fc_wait(c, start, 1000), 1);
+    fc_kill(c, (primary + 2) % 3, false);
+    assert_int_equal(fc_wait(c, start, 10000), PH_EREFUSED);
+    fc_destroy(c);
+}
+
+/* The start succeeds when the child runs on the nodes that are left. */
+static void start_that_awaits_a_replica_outlasts_its_primary(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, replicated);
+    unsigned primary = primary_of(c);
+    struct ph_op *start = await_replica(c, (primary + 1) % 3);
+    fc_kill(c, primary, false);
+    assert_int_equal(fc_wait(c, start, 1000), 1);
+    c->nodes[(primary + 1) % 3]->slow = c->nodes[(primary + 2) % 3]->slow = false;
+    fc_crash(c, (unsigned)fc_owner(c, (primary + 1) % 3, "p"), "p");
+    assert_int_equal(fc_wait(c, start, 10000), 0);
+    fc_assert_listed_everywhere(c, "p");
+    fc_destroy(c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(start_that_awaits_a_replica_fails_by_a_stop),
+        cmocka_unit_test(start_that_awaits_a_replica_fails_without_a_quorum),
+        cmocka_unit_test(start_that_awaits_a_replica_outlasts_its_primary),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
