@@ -690,7 +690,8 @@ void ph_super_begin_stop(struct ph_hub *hub, struct ph_child *child, struct ph_s
                          bool again)
 {
     struct ph_supervision *supervision = ph_super_record_of(child);
-    ph_super_fail_starts(hub, child);
+    if (call->event != PH_SUPER_RESTART) /* or the next instance has the spec that they asked for */
+        ph_super_fail_starts(hub, child);
     ph_super_await(child, call);
     if (has_run_for_long(hub, child))
         supervision->failures = supervision->retries = 0;

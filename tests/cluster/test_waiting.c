@@ -73,12 +73,31 @@ static void start_that_awaits_a_replica_outlasts_its_primary(void **state)
     fc_destroy(c);
 }
 
+/* The instance that a restart begins has the spec of the start, so both succeed. */
+static void start_outlasts_a_restart(void **state)
+{
+    (void)state;
+    const struct ph_start_options options = {.rollback = true};
+    for (unsigned node = 0; node < 2; node++) {
+        struct fake_cluster *c = fc_create_settled(3, "");
+        c->nodes[node]->slow = true;
+        struct ph_op *start = fake_start_with(fc_hub(c, 0), "p", node ? "on=n2" : "on=n1", options);
+        assert_int_equal(fc_wait(c, start, 1000), 1);
+        c->nodes[node]->slow = false;
+        assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, 2), "p"), 5000), 0);
+        assert_int_equal(fc_wait(c, start, 5000), 0);
+        fake_assert_state(fc_hub(c, node), "p", PH_STATE_RUNNING);
+        fc_destroy(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(start_that_awaits_a_replica_fails_by_a_stop),
         cmocka_unit_test(start_that_awaits_a_replica_fails_without_a_quorum),
         cmocka_unit_test(start_that_awaits_a_replica_outlasts_its_primary),
+        cmocka_unit_test(start_outlasts_a_restart),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
