@@ -91,6 +91,23 @@ static void start_outlasts_a_restart(void **state)
     }
 }
 
+/* Both the move that waits and a later one are answered, and their pin holds. */
+static void move_is_refused_without_a_quorum(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "partition=majority");
+    fc_start(c, 0, "p");
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "p", "n2"), 5000), 0);
+    fc_settle(c);
+    fc_split(c, 1);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "p", "n1"), 10000), PH_EREFUSED);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "p", "n1"), 100), PH_EREFUSED);
+    fc_heal(c);
+    fc_settle(c);
+    assert_int_equal(fc_where(c, "p"), 0);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -98,6 +115,7 @@ int main(void)
         cmocka_unit_test(start_that_awaits_a_replica_fails_without_a_quorum),
         cmocka_unit_test(start_that_awaits_a_replica_outlasts_its_primary),
         cmocka_unit_test(start_outlasts_a_restart),
+        cmocka_unit_test(move_is_refused_without_a_quorum),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
