@@ -71,12 +71,17 @@ const struct ph_placement *ph_cluster_live_placement(const struct ph_cluster *cl
     return survey(cluster, entry, but).live;
 }
 
+bool ph_placement_says_it_waits(const struct ph_placement *at)
+{
+    const char *reason = ph_placement_reason_rcu(at);
+    return reason && strncmp(reason, PH_WAITS_FOR, strlen(PH_WAITS_FOR)) == 0;
+}
+
 /* For a child in `backoff` that has had an instance, only the reason in its row tells that. */
 static bool waits_for_others(const struct ph_placement *at)
 {
-    const char *reason = ph_placement_reason_rcu(at);
     return !atomic_load_explicit(&at->instance, memory_order_relaxed) ||
-           (reason && strncmp(reason, PH_WAITS_FOR, strlen(PH_WAITS_FOR)) == 0);
+           ph_placement_says_it_waits(at);
 }
 
 /* A child that has failed for good stays on a node that can run it. One that waits for others

@@ -41,6 +41,9 @@ static inline uint64_t ph_placement_epoch(const struct ph_placement *placement)
                                 memory_order_relaxed);
 }
 
+/* Is the reason in its row that the child waits for others (after.h)? */
+bool ph_placement_says_it_waits(const struct ph_placement *);
+
 /* The slot of the node that starts the child if it runs nowhere; PH_NO_MEMBER: none. */
 uint16_t ph_cluster_starter(const struct ph_cluster *, const struct ph_entry *);
 /* The slot of the node where the child belongs; PH_NO_MEMBER: none. */

@@ -136,17 +136,20 @@ static bool has_started(const struct ph_cluster *cluster, const struct ph_pendin
     return younger && (!claim.born || ph_claim_follows(claim, pending->token));
 }
 
-/* Is the child on the target of the pin and nowhere else? It may have crashed there already. */
+/* Is the child on the target of the pin and nowhere else? It may have crashed there already, or
+ * wait for its time or for others. */
 static bool has_arrived(const struct ph_pending *pending, struct ph_survey found)
 {
     const struct ph_placement *placement = found.live;
     if (found.count != 1 || placement->member != pending->member)
         return false;
     enum ph_state state = ph_placement_state(placement);
-    bool ran = atomic_load_explicit(&placement->instance, memory_order_relaxed) > 0 &&
-               !ph_entry_unfit_rcu(pending->entry, pending->member);
-    return state == PH_STATE_RUNNING || state == PH_STATE_FAILED ||
-           (state == PH_STATE_BACKOFF && (ran || ph_entry_spec_rcu(pending->entry)->every));
+    if (state != PH_STATE_BACKOFF)
+        return state == PH_STATE_RUNNING || state == PH_STATE_FAILED;
+    const struct ph_spec *spec = ph_entry_spec_rcu(pending->entry);
+    bool ran = atomic_load_explicit(&placement->instance, memory_order_relaxed) > 0;
+    bool waits = spec->after && ph_placement_says_it_waits(placement);
+    return spec->every || ((ran || waits) && !ph_entry_unfit_rcu(pending->entry, pending->member));
 }
 
 /* Has the child here been started for this request, and crashed? That on another node is reported

@@ -108,6 +108,25 @@ static void move_is_refused_without_a_quorum(void **state)
     fc_destroy(c);
 }
 
+/* The source is lost together with what the child needs, so the target has it but cannot start it.
+ */
+static void move_ends_with_a_child_that_waits_for_others(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "db", "on=n2"), 5000), 0);
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "p", "after=db"), 5000), 0);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, "p", "n2"), 5000), 0);
+    fc_settle(c);
+    c->nodes[1]->busy = true;
+    struct ph_op *move = fc_pin(c, 0, "p", "n1"); /* which starts it when n2 is lost */
+    assert_int_equal(fc_wait(c, move, 100), 1);
+    fc_kill(c, 1, false);
+    assert_int_equal(fc_wait(c, move, 10000), 0);
+    fake_assert_state(fc_hub(c, 0), "p", PH_STATE_BACKOFF);
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -116,6 +135,7 @@ int main(void)
         cmocka_unit_test(start_that_awaits_a_replica_outlasts_its_primary),
         cmocka_unit_test(start_outlasts_a_restart),
         cmocka_unit_test(move_is_refused_without_a_quorum),
+        cmocka_unit_test(move_ends_with_a_child_that_waits_for_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
