@@ -360,7 +360,15 @@ int ph_command_start(struct ph_session *session, const struct ph_args *args)
 
 int ph_command_stop(struct ph_session *session, const struct ph_args *args)
 {
-    return request(session, args, PH_PAST_NONE, "stopped", ph_stop);
+    struct ph_status status = {0};
+    int rc = request(session, args, PH_PAST_NONE, "stopped", ph_stop);
+    if (rc == 0 && !session->place.configuration) /* that may run before the first quorum */
+        ph_status(session->hub, &status);
+    if (status.partitioned)
+        ph_session_warn(session, NULL,
+                        "this node is partitioned: other nodes may run what was stopped until it "
+                        "is back");
+    return rc;
 }
 
 int ph_command_restart(struct ph_session *session, const struct ph_args *args)

@@ -46,3 +46,13 @@ json 'v[0]["partitioned"] and v[0]["quorum_seen"] == 1 and v[0]["quorum_needed"]
 on n1 'assert quorum_seen = 1 and quorum_needed = 2 and quorum_seen < quorum_needed'
 on n1 'hub set dynamic.window=1s'
 eventually 10 runs service 6
+
+rule "a stop on a fenced node is accepted, with a warning that other nodes may run the child"
+on n1 'stop s-1'
+[ ! -s "$dir/err" ] || fail "a node with a quorum warns"
+start_node n2
+settled n1 n2
+on n1 'hub set partition=static static.size=2'
+node_kill n2
+on n1 'wait partitioned = true' 'stop s-2'
+grep -q 'this node is partitioned' "$dir/err" || fail "no warning"
