@@ -12,6 +12,7 @@
 #include "engine/cluster/directory_inside.h"
 #include "engine/cluster/stream.h"
 #include "engine/hub/registry.h"
+#include "engine/spec/replaced.h"
 #include "engine/spec/spec.h"
 #include "engine/spec/spec_pack.h"
 

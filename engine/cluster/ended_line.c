@@ -39,7 +39,8 @@ static uint64_t value_of(struct ph_line_to_keep kept, unsigned number)
     if (!kept.line)
         return 0;
     if (number < PH_ENDED_LINE_ONCE)
-        return number ? ph_spec_replaced_hash(kept.line, number - 1) : ph_spec_runs_hash(kept.line);
+        return number ? ph_lineage_of(kept.line).replaced[number - 1]
+                      : ph_spec_runs_hash(kept.line);
     if (!ph_spec_runs_once(kept.line))
         return 0;
     return kept.cut_short ? ONCE_STOPPED : ONCE_DONE;
@@ -96,11 +97,12 @@ static bool ran_once(const struct ph_hub *hub, const char *id, size_t length)
 struct ph_ended_line ph_ended_line_find(const struct ph_hub *hub, const char *id, size_t length)
 {
     struct ph_ended_line line = {.runs = hub->cluster ? get(hub, id, length, 0) : 0};
+    line.lineage.hash = line.runs;
     line.once = line.runs && ran_once(hub, id, length);
     line.cut_short = line.once && get(hub, id, length, PH_ENDED_LINE_ONCE) == ONCE_STOPPED;
     for (unsigned i = 0; line.runs && i < PH_SPEC_REPLACED_MAX; i++) {
-        line.replaced[i] = get(hub, id, length, i + 1);
-        if (!line.replaced[i])
+        line.lineage.replaced[i] = get(hub, id, length, i + 1);
+        if (!line.lineage.replaced[i])
             break;
     }
     return line;

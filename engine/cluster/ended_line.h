@@ -17,16 +17,17 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "engine/spec/replaced.h"
 #include "engine/spec/spec.h"
 
 struct ph_entry;
 struct ph_hub;
 
 struct ph_ended_line {
-    uint64_t runs;                           /* ph_spec_runs_hash; 0: there is no such line */
-    uint64_t replaced[PH_SPEC_REPLACED_MAX]; /* ph_spec_replaced_hash */
-    bool once;                               /* ph_spec_runs_once; older versions do not write it */
-    bool cut_short;                          /* with `once`: it is stopped, not done */
+    uint64_t runs;             /* ph_spec_runs_hash; 0: there is no such line */
+    struct ph_lineage lineage; /* of which only the replaced specs are known */
+    bool once;                 /* ph_spec_runs_once; older versions do not write it */
+    bool cut_short;            /* with `once`: it is stopped, not done */
 };
 
 /* What is written of a line. */

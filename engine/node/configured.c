@@ -76,19 +76,10 @@ static enum ph_line judge_other(const struct ph_spec *holds, const struct ph_spe
                                 const struct ph_start_options *options)
 {
     uint64_t hash = ph_spec_hash(line), applied = options->applied;
-    /* The current spec came from this node, so the node may also go back to an older one. */
-    bool back = applied == ph_spec_hash(holds);
-    if (!options->force && (applied == hash || (!back && ph_spec_has_replaced(holds, hash))))
+    const struct ph_lineage lineage = ph_lineage_of(holds);
+    if (!options->force && (applied == hash || ph_lineage_outdates(&lineage, hash, applied)))
         return PH_LINE_OLD;
     return ph_spec_runs_same(holds, line) ? PH_LINE_UPDATE : PH_LINE_CHANGE;
-}
-
-static bool has_replaced(const struct ph_ended_line *ended, uint64_t hash)
-{
-    for (size_t i = 0; i < PH_COUNT_OF(ended->replaced); i++)
-        if (ended->replaced[i] == hash)
-            return true;
-    return false;
 }
 
 /* The same where only hashes of the current spec are known. */
@@ -99,8 +90,10 @@ static enum ph_line judge_by_hashes(const struct ph_ended_line *ended, const str
     bool gets_schedule = ended->once && line->every && applied != hash;
     if (ph_spec_runs_hash(line) == ended->runs && !gets_schedule)
         return PH_LINE_ENDED;
-    bool back = applied > PH_APPLIED_GONE && !has_replaced(ended, applied);
-    bool old = applied == hash || (!back && has_replaced(ended, hash));
+    /* A line that the hub has not replaced may be an edit of the present one that starts nothing.
+     */
+    bool back = applied > PH_APPLIED_GONE && !ph_lineage_has_replaced(&ended->lineage, applied);
+    bool old = applied == hash || (!back && ph_lineage_outdates(&ended->lineage, hash, applied));
     return old && !options->force ? PH_LINE_OLD : PH_LINE_START;
 }
 

@@ -3,7 +3,7 @@
  * old one changes nothing. Part of the hub's state machine: only for its actor.
  *
  * The hub knows the current spec of a child, and the latest ones that this spec has replaced
- * (ph_spec_has_replaced). So it can tell a node that comes back with an old file from one whose
+ * (spec/replaced.h). So it can tell a node that comes back with an old file from one whose
  * file was edited. If the file is edited on one node after the other, each child changes only once.
  * For a child that was stopped or has ended, hashes of these stand in (cluster/ended_line.h).
  */

@@ -21,6 +21,7 @@
 #include "engine/hub/supervisor.h"
 #include "engine/node/configured.h"
 #include "engine/node/job_yield.h"
+#include "engine/spec/replaced.h"
 #include "engine/spec/specs.h"
 
 /* ---- Hooks of a start ---------------------------------------------------------------------- */

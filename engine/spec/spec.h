@@ -164,15 +164,6 @@ bool ph_spec_runs_same(const struct ph_spec *, const struct ph_spec *);
 uint64_t ph_spec_runs_hash(const struct ph_spec *); /* the same for such specs */
 /* Does `next` need a new instance? If it differs, unless it is a line that runs the same. */
 bool ph_spec_replaces(const struct ph_spec *next, const struct ph_spec *before);
-/* Records that `before` was replaced by this spec. The other functions tell whether the hash is
- * that of one of the latest specs that it has replaced, and which these are: 0 after the last. */
-enum { PH_SPEC_REPLACED_MAX = 8 };
-void ph_spec_note_replaced(struct ph_spec *, const struct ph_spec *before);
-bool ph_spec_has_replaced(const struct ph_spec *, uint64_t hash);
-uint64_t ph_spec_replaced_hash(const struct ph_spec *, size_t index);
-/* After ph_spec_note_replaced: is it wanted as an edit, which needs no new instance? */
-void ph_spec_mark_edit(struct ph_spec *, bool edit);
-bool ph_spec_is_edit(const struct ph_spec *);
 
 struct ph_spec *ph_spec_copy(const struct ph_spec *); /* with one reference, and may be changed */
 /* `next`, which is moved, with what alter hooks have changed in `has`, except tags and metadata. */

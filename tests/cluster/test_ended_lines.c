@@ -62,6 +62,17 @@ static void request(struct fake_cluster *c, unsigned node, enum ph_event_type ty
     fc_settle(c);
 }
 
+/* A `start` by command, with the argument `number`. */
+static void command(struct fake_cluster *c, unsigned node, unsigned number,
+                    enum ph_if_exists if_exists)
+{
+    char spec[64];
+    snprintf(spec, sizeof spec, "on=n1 args=%u", number);
+    const struct ph_start_options options = {.if_exists = if_exists};
+    assert_int_equal(fc_wait(c, fake_start_with(fc_hub(c, node), "x", spec, options), 5000), 0);
+    fc_settle(c);
+}
+
 static void stop_child(struct fake_cluster *c)
 {
     assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 1), "x"), 5000), 0);
@@ -137,6 +148,36 @@ static void replaced_child_stays_stopped(void **state)
     assert_null(ph_past_find(&fc_hub(c, 2)->hub, "x", 1)); /* `start x` asks the first node */
     apply(c, 2, LINE("args=2"), hash_of(LINE("args=1")));
     assert_string_equal(running_args(c), "2");
+}
+
+/* However many commands have replaced the child, its line is old for a node without a disk. */
+static void replacements_never_push_out_the_line(void **state)
+{
+    struct fake_cluster *c = *state;
+    apply(c, 0, LINE("args=0"), 0);
+    apply(c, 0, LINE("args=1"), hash_of(LINE("args=0")));
+    for (unsigned number = 2; number <= 20; number++)
+        command(c, 1, number, PH_IF_EXISTS_REPLACE);
+    apply(c, 2, LINE("args=1"), 0);
+    assert_string_equal(running_args(c), "20");
+    stop_child(c);
+    apply(c, 2, LINE("args=1"), 0);
+    assert_int_equal(fc_where(c, "x"), FC_NOWHERE);
+}
+
+/* After a command, only a node with the last line goes back, and only to an earlier line. */
+static void edit_goes_back_behind_a_command(void **state)
+{
+    struct fake_cluster *c = *state;
+    apply(c, 0, LINE("args=1"), 0);
+    apply(c, 0, LINE("args=2"), hash_of(LINE("args=1")));
+    command(c, 1, 3, PH_IF_EXISTS_REPLACE);
+    command(c, 1, 4, PH_IF_EXISTS_REPLACE);
+    apply(c, 2, LINE("args=2"), hash_of(LINE("args=1")));
+    apply(c, 2, LINE("args=3"), hash_of(LINE("args=2")));
+    assert_string_equal(running_args(c), "4");
+    apply(c, 0, LINE("args=1"), hash_of(LINE("args=2")));
+    assert_string_equal(running_args(c), "1");
 }
 
 /* Two nodes read the line at once, and only one is told how the job has ended. */
@@ -240,6 +281,8 @@ int main(void)
         LINES_TEST(job_runs_once_for_each_line),
         LINES_TEST(ended_job_starts_when_it_gains_a_schedule),
         LINES_TEST(replaced_child_stays_stopped),
+        LINES_TEST(replacements_never_push_out_the_line),
+        LINES_TEST(edit_goes_back_behind_a_command),
         LINES_TEST(job_of_two_reloads_refuses_neither),
         LINES_TEST(only_an_edit_of_what_runs_starts_it),
         LINES_TEST(old_file_starts_nothing),

@@ -11,6 +11,7 @@
 #include "engine/base/base.h"
 #include "engine/base/limits.h"
 #include "engine/base/prng.h"
+#include "engine/spec/replaced.h"
 #include "engine/spec/spec_keys.h"
 
 static void set(struct ph_spec *spec, const char *key, const char *value)
@@ -170,7 +171,8 @@ static void origin_of_a_spec_survives(void **state)
     struct ph_spec *copy = ph_spec_copy(spec);
     ph_spec_pack(copy, &bytes);
     struct ph_spec *sent = unpack(bytes.data, bytes.length);
-    assert_true(sent->configured && ph_spec_has_replaced(sent, ph_spec_hash(before)));
+    const struct ph_lineage lineage = ph_lineage_of(sent);
+    assert_true(sent->configured && ph_lineage_has_replaced(&lineage, ph_spec_hash(before)));
     ph_text_fini(&bytes);
     ph_spec_put(sent);
     ph_spec_put(copy);
