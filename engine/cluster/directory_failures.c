@@ -1,8 +1,9 @@
-/* See failure_list.h. */
+/* The settings that the directory keeps track of. See failure_list.h and line_settings.h. */
 #include <string.h>
 
 #include "engine/cluster/directory_inside.h"
 #include "engine/cluster/failure_list.h"
+#include "engine/cluster/line_settings.h"
 
 /* Without printf, since each stop of a child may come here. */
 struct ph_failure_id ph_failure_id_of(uint64_t hash)
@@ -34,6 +35,12 @@ void ph_directory_set_setting(struct ph_directory *directory, struct ph_entry *e
         cds_list_add_tail(&rare->failure, &directory->failures);
         directory->failure_count++;
     }
+    directory->has_lines |= ph_entry_may_be_line(entry);
+}
+
+bool ph_directory_has_lines(const struct ph_directory *directory)
+{
+    return directory->has_lines;
 }
 
 size_t ph_directory_failures(const struct ph_directory *directory)

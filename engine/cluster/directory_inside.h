@@ -39,6 +39,7 @@ struct ph_directory {
     uint64_t replicas[PH_MEMBERS_MAX];
     uint64_t hash, bucket[PH_BUCKETS];
     bool has_order;   /* see ph_directory_has_order */
+    bool has_lines;   /* see line_settings.h */
     uint64_t touched; /* entries looked at so far */
     uint32_t round[PH_MEMBERS_MAX], valid_from[PH_MEMBERS_MAX];
     struct ph_fifo tombstones;

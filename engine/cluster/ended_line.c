@@ -1,13 +1,15 @@
 /* One setting for each hash: number 0 is that of what runs, the replaced lines follow. The number
- * PH_ENDED_LINE_ONCE is set for a job without `every=`, and says how it came to its end. */
+ * PH_ENDED_LINE_ONCE is set for a job without `every=`, and says how it came to its end.
+ * PH_ENDED_LINE_HASH has the hash of the whole line, unless that is the one of what runs. */
 #include "engine/cluster/ended_line.h"
 
 #include "engine/cluster/inside.h"
+#include "engine/cluster/line_settings.h"
 
 /* The name of a setting: the hash of the id, the number, and as much of the id as fits. */
-#define NAME_FORMAT PH_MARK_SETTING "%016llx.%u %.*s"
-enum { ID_AT = sizeof PH_MARK_SETTING - 1 + 16 + 3, ID_ROOM = PH_ID_MAX - ID_AT };
-_Static_assert(PH_ENDED_LINE_ONCE < 10, "the number has one digit");
+#define NAME_FORMAT PH_MARK_SETTING "%016llx.%x %.*s"
+enum { ID_AT = PH_LINE_SETTING_ID_AT, ID_ROOM = PH_ID_MAX - ID_AT };
+_Static_assert(PH_ENDED_LINE_HASH < 16, "the number has one digit");
 
 enum { ONCE_DONE = 1, ONCE_STOPPED = 2 };
 
@@ -41,6 +43,10 @@ static uint64_t value_of(struct ph_line_to_keep kept, unsigned number)
     if (number < PH_ENDED_LINE_ONCE)
         return number ? ph_lineage_of(kept.line).replaced[number - 1]
                       : ph_spec_runs_hash(kept.line);
+    if (number == PH_ENDED_LINE_HASH) {
+        uint64_t hash = ph_spec_hash(kept.line);
+        return hash == ph_spec_runs_hash(kept.line) ? 0 : hash;
+    }
     if (!ph_spec_runs_once(kept.line))
         return 0;
     return kept.cut_short ? ONCE_STOPPED : ONCE_DONE;
@@ -81,29 +87,34 @@ void ph_ended_line_review(struct ph_hub *hub, const struct ph_entry *entry)
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
     if (spec && outdates(spec, ph_ref_load_rare(&entry->published)))
         (void)ph_past_forget(hub, entry->id, entry->id_length);
-    else if (!spec && entry->id_length > ID_AT && entry->id[ID_AT - 1] == ' ' &&
-             !ph_entry_setting(entry))
+    else if (!spec && ph_entry_may_be_line(entry) && !ph_entry_setting(entry))
         review_dropped(hub, entry);
 }
 
-/* It is written last. If it is older than number 0, an earlier version has left it behind. */
-static bool ran_once(const struct ph_hub *hub, const char *id, size_t length)
+/* For the numbers that are written last. If one is older than number 0, an earlier version has left
+ * it behind. */
+static uint64_t get_newer(const struct ph_hub *hub, const char *id, size_t length, unsigned number)
 {
-    const struct ph_entry *once = find(hub, id, length, PH_ENDED_LINE_ONCE);
-    const struct ph_entry *runs = find(hub, id, length, 0);
-    return once && runs && ph_entry_setting(once) && once->clock > runs->clock;
+    const struct ph_entry *setting = find(hub, id, length, number);
+    const struct ph_entry *runs = setting ? find(hub, id, length, 0) : NULL;
+    return runs && setting->clock > runs->clock ? ph_entry_setting(setting) : 0;
 }
 
 struct ph_ended_line ph_ended_line_find(const struct ph_hub *hub, const char *id, size_t length)
 {
     struct ph_ended_line line = {.runs = hub->cluster ? get(hub, id, length, 0) : 0};
-    line.lineage.hash = line.runs;
-    line.once = line.runs && ran_once(hub, id, length);
-    line.cut_short = line.once && get(hub, id, length, PH_ENDED_LINE_ONCE) == ONCE_STOPPED;
-    for (unsigned i = 0; line.runs && i < PH_SPEC_REPLACED_MAX; i++) {
+    if (!line.runs)
+        return line;
+    uint64_t once = get_newer(hub, id, length, PH_ENDED_LINE_ONCE);
+    uint64_t hash = get_newer(hub, id, length, PH_ENDED_LINE_HASH);
+    line.once = once != 0;
+    line.cut_short = once == ONCE_STOPPED;
+    line.lineage.hash = hash ? hash : line.runs;
+    for (unsigned i = 0; i < PH_SPEC_REPLACED_MAX; i++) {
         line.lineage.replaced[i] = get(hub, id, length, i + 1);
         if (!line.lineage.replaced[i])
             break;
     }
+    line.lineage.line = !ph_lineage_follows_lines(&line.lineage);
     return line;
 }

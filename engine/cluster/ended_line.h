@@ -24,10 +24,10 @@ struct ph_entry;
 struct ph_hub;
 
 struct ph_ended_line {
-    uint64_t runs;             /* ph_spec_runs_hash; 0: there is no such line */
-    struct ph_lineage lineage; /* of which only the replaced specs are known */
-    bool once;                 /* ph_spec_runs_once; older versions do not write it */
-    bool cut_short;            /* with `once`: it is stopped, not done */
+    uint64_t runs; /* ph_spec_runs_hash; 0: there is no such line */
+    struct ph_lineage lineage;
+    bool once;      /* ph_spec_runs_once; older versions do not write it */
+    bool cut_short; /* with `once`: it is stopped, not done */
 };
 
 /* What is written of a line. */
@@ -36,7 +36,8 @@ struct ph_line_to_keep {
     bool cut_short;             /* a command has stopped its child */
 };
 
-enum { PH_ENDED_LINE_ONCE = PH_SPEC_REPLACED_MAX + 1 }; /* the number of its setting */
+/* The numbers of the settings after those of the replaced specs. */
+enum { PH_ENDED_LINE_ONCE = PH_SPEC_REPLACED_MAX + 1, PH_ENDED_LINE_HASH };
 
 /* For want.c: the setting with that number, from 0, and the value that it is to get. Returns NULL
  * if it need not be written, or if the directory is full. */

@@ -55,18 +55,20 @@ static bool write_line(struct ph_hub *hub, const char *id, size_t length,
     unsigned number = 0;
     while (number < PH_ENDED_LINE_ONCE && write_line_setting(hub, id, length, kept, number))
         number++;
-    if (number)
-        (void)write_line_setting(hub, id, length, kept, PH_ENDED_LINE_ONCE);
-    return number > 0;
+    if (!number)
+        return false;
+    (void)write_line_setting(hub, id, length, kept, PH_ENDED_LINE_ONCE);
+    (void)write_line_setting(hub, id, length, kept, PH_ENDED_LINE_HASH);
+    return true;
 }
 
 /* Before the tombstone of the entry is written, or a command replaces its line. The spec of that
- * command stands for the line from then on. */
+ * command stands for the line from then on, unless it is rolled back. */
 static void keep_line(struct ph_hub *hub, const struct ph_entry *entry, bool cut_short)
 {
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
-    if (spec && (spec->configured ||
-                 (spec->replaced && ph_ended_line_find(hub, entry->id, entry->id_length).runs)))
+    if (spec && (spec->configured || (spec->replaced && !hub->jobs.rolls_back &&
+                                      ph_ended_line_find(hub, entry->id, entry->id_length).runs)))
         (void)write_line(hub, entry->id, entry->id_length,
                          (struct ph_line_to_keep){spec, cut_short});
 }

@@ -112,6 +112,8 @@ struct ph_jobs {
     bool durability_changed; /* more has become durable in this step */
     bool quorum_came;        /* the first quorum was reached in this step */
     bool cut_off;            /* from ph_jobs_cut_off until the node has left: new jobs are, too */
+    bool has_lines;          /* ph_directory_has_lines, as the present slice began */
+    bool rolls_back;         /* the present slice is one of a rollback */
     bool stops_all;          /* the hub ends, and a job was created that stops all children */
     bool in_order; /* they may have an order, so the cluster half leaves them to that job */
 };

@@ -15,13 +15,14 @@
 #include "engine/cluster/intents.h"
 #include "engine/cluster/job_place.h"
 #include "engine/cluster/job_versions.h"
+#include "engine/cluster/line_settings.h"
 #include "engine/cluster/outdated.h"
 #include "engine/hub/hub.h"
 #include "engine/hub/job_order.h"
 #include "engine/hub/supervisor.h"
 #include "engine/node/configured.h"
+#include "engine/node/job_lines.h"
 #include "engine/node/job_yield.h"
-#include "engine/spec/replaced.h"
 #include "engine/spec/specs.h"
 
 /* ---- Hooks of a start ---------------------------------------------------------------------- */
@@ -247,57 +248,16 @@ static void start_plain(struct ph_hub *hub, struct ph_job *job, const char *id, 
         start_new(hub, job, place, id, length);
 }
 
-/* Replaces the spec of a child that continues to run, or that is remembered. */
-static void update(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
-{
-    struct ph_child *child = ph_registry_find_rcu(hub->registry, id, length);
-    if (ph_cluster_wanted_spec(hub, id, length))
-        ph_cluster_update_spec(hub, id, length, job->spec);
-    else if (child)
-        ph_super_update(hub, child, ph_spec_get(job->spec));
-    else
-        ph_past_update(hub, ph_past_find(hub, id, length), ph_spec_get(job->spec));
-    ph_hub_record(hub, "child_updated", id, job->cause, "it continues with new options");
-    ph_job_settle(hub, job, id, PH_OUTCOME_CHANGED, 0, NULL);
-}
-
-static struct ph_spec *make_successor(struct ph_job *job, struct ph_spec *holds,
-                                      const struct ph_spec *model)
-{
-    ph_spec_put(job->replaced);
-    ph_spec_put(job->successor);
-    job->replaced = ph_spec_get(holds);
-    job->successor = ph_spec_copy(model);
-    return job->successor;
-}
-
-/* The spec that replaces the current one. Children that shared a spec share the new one, too. */
-static struct ph_spec *successor(struct ph_job *job, struct ph_spec *holds, bool edit)
-{
-    if (job->replaced != holds || ph_spec_is_edit(job->successor) != edit) {
-        ph_spec_note_replaced(make_successor(job, holds, job->spec), holds);
-        ph_spec_mark_edit(job->successor, edit);
-    }
-    return job->successor;
-}
-
-/* A spec that came by an edit is none when it starts a child again. */
-static struct ph_spec *without_mark(struct ph_job *job, struct ph_spec *holds)
-{
-    if (!ph_spec_is_edit(holds))
-        return holds;
-    if (job->replaced != holds)
-        ph_spec_mark_edit(make_successor(job, holds, holds), false);
-    return job->successor;
-}
-
+/* Gives the child the spec of the job, with a record of those before it. */
 static void replace_with(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length,
-                         void (*how)(struct ph_hub *, struct ph_job *, const char *, size_t))
+                         bool edit)
 {
-    struct ph_spec *asked = job->spec, *holds = ph_latest_spec(hub, id, length);
-    if (holds && !ph_spec_equal(holds, asked))
-        job->spec = successor(job, holds, how == update);
-    how(hub, job, id, length);
+    struct ph_spec *asked = job->spec;
+    job->spec = ph_job_successor(hub, job, id, length, edit);
+    if (edit)
+        ph_job_update(hub, job, id, length);
+    else
+        start_plain(hub, job, id, length);
     job->spec = asked;
 }
 
@@ -316,33 +276,13 @@ static bool makes_circle(struct ph_hub *hub, struct ph_job *job, const char *id,
     return circle;
 }
 
-/* So that `start ID` knows the child, unless a command has given it another spec since. */
-static void remember_line(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
-{
-    const struct ph_spec *holds = ph_known_spec(hub, id, length);
-    bool done = ph_spec_runs_once(job->spec) && !ph_ended_line_find(hub, id, length).cut_short;
-    if (job->options.applied == PH_APPLIED_ENDED)
-        ph_cluster_restore_line(hub, id, length, job->spec);
-    if (holds && holds->configured)
-        (void)ph_past_forget(hub, id, length);
-    struct ph_exit *exit =
-        done && ph_after_has_failed(hub, id, length) ? ph_alloc(sizeof *exit) : NULL;
-    if (exit)
-        *exit = (struct ph_exit){.how = PH_EXIT_FAILED,
-                                 .value = PH_EFAILED,
-                                 .text = "on another node, or before this one began"};
-    ph_past_add(hub, done ? PH_CHILD_DONE : PH_CHILD_STOPPED, id, length, job->spec, exit);
-    ph_hub_record(hub, "config_differs", id, job->cause,
-                  "it was stopped, or has ended: that stays");
-}
-
 /* Applies a line of a configuration. See configured.h. */
 static void apply_line(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
     enum ph_line judged = ph_line_judge(hub, id, length, job->spec, &job->options);
     ph_outdated_release(hub, id, length);
     if (judged == PH_LINE_ENDED)
-        remember_line(hub, job, id, length);
+        ph_job_remember_line(hub, job, id, length);
     if (judged == PH_LINE_OLD)
         ph_hub_record(hub, "config_differs", id, job->cause,
                       "the hub has it with another spec: that stays");
@@ -351,7 +291,7 @@ static void apply_line(struct ph_hub *hub, struct ph_job *job, const char *id, s
         return;
     }
     if (!makes_circle(hub, job, id, length))
-        replace_with(hub, job, id, length, judged == PH_LINE_UPDATE ? update : start_plain);
+        replace_with(hub, job, id, length, judged == PH_LINE_UPDATE);
 }
 
 static void start_one(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
@@ -360,8 +300,9 @@ static void start_one(struct ph_hub *hub, struct ph_job *job, const char *id, si
         return;
     if (job->options.if_exists == PH_IF_EXISTS_KEEP && !hub->stopping)
         apply_line(hub, job, id, length);
-    else if (job->options.if_exists == PH_IF_EXISTS_REPLACE)
-        replace_with(hub, job, id, length, start_plain);
+    else if (job->options.if_exists == PH_IF_EXISTS_REPLACE ||
+             (hub->jobs.has_lines && ph_job_ended_line(hub, id, length).runs))
+        replace_with(hub, job, id, length, false);
     else
         start_plain(hub, job, id, length);
 }
@@ -424,7 +365,7 @@ static void start_known(struct ph_hub *hub, struct ph_job *job, const char *id, 
     }
     bool recalled = spec == job->recalled;
     ph_spec_put(job->spec);
-    job->spec = ph_spec_get(without_mark(job, spec));
+    job->spec = ph_spec_get(ph_job_without_mark(job, spec));
     job->kind = hub->kind_of(spec);
     bool may_close_circle = spec->after && !ph_after_find(hub, id, length, &state);
     if ((recalled && refuses_recalled(hub, job, id)) ||
@@ -666,12 +607,15 @@ void ph_hub_jobs_run(struct ph_hub *hub)
         ph_job_link(hub, job);
     }
     bool overtakes = ph_job_overtakes(&hub->jobs, job);
+    hub->jobs.has_lines = hub->cluster && ph_directory_has_lines(hub->directory);
+    hub->jobs.rolls_back = job->rolling_back;
     if (job->chore)
         run_chore(hub, job);
     else if (job->verb == PH_EVENT_PIN && hub->cluster)
         pin_slice(hub, job, overtakes);
     else
         run_slice(hub, job, overtakes);
+    hub->jobs.rolls_back = false;
     if (job->walked && !job->options.rollback && !job->rolling_back) /* those come to ids again */
         ph_job_order_leave(&hub->jobs, job);
 }

@@ -56,6 +56,11 @@ struct ph_lineage ph_lineage_after(const struct ph_lineage *before, const struct
     return next;
 }
 
+bool ph_lineage_follows_lines(const struct ph_lineage *lineage)
+{
+    return index_of(lineage, LINES_FOLLOW) < MOST;
+}
+
 bool ph_lineage_has_replaced(const struct ph_lineage *lineage, uint64_t hash)
 {
     return index_of(lineage, hash) < MOST;

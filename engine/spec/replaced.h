@@ -24,6 +24,8 @@ struct ph_lineage ph_lineage_of(const struct ph_spec *);
 /* That of the spec if it follows the one of `before`, which may be equal to it. */
 struct ph_lineage ph_lineage_after(const struct ph_lineage *before, const struct ph_spec *);
 
+/* Do the replaced specs show that it is that of a command, after a line? */
+bool ph_lineage_follows_lines(const struct ph_lineage *);
 bool ph_lineage_has_replaced(const struct ph_lineage *, uint64_t hash);
 /* Was the line with that hash replaced, and is it no step back by a node whose last line, the one
  * with the hash `applied`, is the latest? */

@@ -180,6 +180,84 @@ static void edit_goes_back_behind_a_command(void **state)
     assert_string_equal(running_args(c), "1");
 }
 
+/* The line is old after a stop and a plain start, also if that node has never known the line. */
+static void start_after_a_stop_outdates_the_line(void **state)
+{
+    struct fake_cluster *c = *state;
+    apply(c, 0, LINE("args=1 tags=a"), 0);
+    for (unsigned number = 2; number <= 12; number++) {
+        stop_child(c);
+        command(c, 1, number, PH_IF_EXISTS_SAME);
+        apply(c, 2, LINE("args=1 tags=a"), 0);
+    }
+    assert_string_equal(running_args(c), "12");
+    const struct ph_start_options force = {.if_exists = PH_IF_EXISTS_KEEP, .force = true};
+    struct ph_op *forced = fake_start_with(fc_hub(c, 2), "x", LINE("args=1 tags=a"), force);
+    assert_int_equal(fc_wait(c, forced, 5000), 0);
+    assert_string_equal(running_args(c), "1");
+}
+
+/* Each edit starts the stopped child. No earlier line does, but for a node that goes back to it. */
+static void edits_between_stops_outdate_all_earlier_lines(void **state)
+{
+    struct fake_cluster *c = *state;
+    const char *const lines[] = {LINE("args=1 tags=a"), LINE("args=2 tags=a"), LINE("args=3")};
+    for (unsigned i = 0; i < 3; i++) {
+        apply(c, 1, lines[i], i ? hash_of(lines[i - 1]) : 0);
+        stop_child(c);
+    }
+    apply(c, 2, lines[0], 0);
+    apply(c, 2, lines[1], hash_of(lines[0]));
+    assert_int_equal(fc_where(c, "x"), FC_NOWHERE);
+    for (unsigned i = 0; i < 3; i++) {
+        apply(c, 1, lines[i % 2 * 2], hash_of(lines[2 - i % 2 * 2]));
+        assert_string_equal(running_args(c), i % 2 ? "3" : "1");
+        stop_child(c);
+    }
+}
+
+/* `start ID` on a node that remembers only the bare line does not lose the lines before it. */
+static void start_by_id_keeps_the_replaced_lines(void **state)
+{
+    struct fake_cluster *c = *state;
+    apply(c, 0, LINE("args=1"), 0);
+    apply(c, 0, LINE("args=2"), hash_of(LINE("args=1")));
+    stop_child(c);
+    apply(c, 1, LINE("args=2"), hash_of(LINE("args=2")));
+    request(c, 1, PH_EVENT_START);
+    stop_child(c);
+    apply(c, 2, LINE("args=1"), 0);
+    assert_int_equal(fc_where(c, "x"), FC_NOWHERE);
+}
+
+/* A node with an old file starts the child by its id, and the present line still applies. */
+static void start_by_id_outdates_no_later_line(void **state)
+{
+    struct fake_cluster *c = *state;
+    apply(c, 0, LINE("args=1"), 0);
+    apply(c, 0, LINE("args=1 tags=a"), hash_of(LINE("args=1")));
+    stop_child(c);
+    apply(c, 1, LINE("args=1"), 0);
+    request(c, 1, PH_EVENT_START);
+    apply(c, 2, LINE("args=1 tags=a"), 0);
+    assert_int_equal(ph_child_spec_rcu(fake_child(fc_hub(c, 0), "x"))->tag_count, 1);
+}
+
+/* A start that is rolled back leaves the line as it was, so other tags start nothing. */
+static void rolled_back_start_does_not_stand_for_the_line(void **state)
+{
+    struct fake_cluster *c = *state;
+    const struct ph_start_options rollback = {.rollback = true};
+    apply(c, 0, LINE("args=1"), 0);
+    stop_child(c);
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 1), "y", "args=1"), 5000), 0);
+    struct ph_op *op = fake_start_with(fc_hub(c, 1), "x y", "on=n1 args=2", rollback);
+    assert_true(fc_wait(c, op, 5000) < 0 && op->result.rolled_back);
+    fc_settle(c);
+    apply(c, 2, LINE("args=1 tags=a"), hash_of(LINE("args=1")));
+    assert_int_equal(fc_where(c, "x"), FC_NOWHERE);
+}
+
 /* Two nodes read the line at once, and only one is told how the job has ended. */
 static void job_of_two_reloads_refuses_neither(void **state)
 {
@@ -262,7 +340,7 @@ static void dropped_line_leaves_nothing(void **state)
     struct fake_cluster *c = *state;
     uint64_t entries = ph_directory_entries(c->nodes[2]->directory);
     apply(c, 0, LINE("args=1"), 0);
-    apply(c, 0, LINE("args=2"), hash_of(LINE("args=1")));
+    apply(c, 0, LINE("args=2 tags=a"), hash_of(LINE("args=1")));
     stop_child(c);
     request(c, 1, PH_EVENT_FORGET);
     outlive_tombstone(c);
@@ -283,6 +361,11 @@ int main(void)
         LINES_TEST(replaced_child_stays_stopped),
         LINES_TEST(replacements_never_push_out_the_line),
         LINES_TEST(edit_goes_back_behind_a_command),
+        LINES_TEST(start_after_a_stop_outdates_the_line),
+        LINES_TEST(edits_between_stops_outdate_all_earlier_lines),
+        LINES_TEST(start_by_id_keeps_the_replaced_lines),
+        LINES_TEST(start_by_id_outdates_no_later_line),
+        LINES_TEST(rolled_back_start_does_not_stand_for_the_line),
         LINES_TEST(job_of_two_reloads_refuses_neither),
         LINES_TEST(only_an_edit_of_what_runs_starts_it),
         LINES_TEST(old_file_starts_nothing),
