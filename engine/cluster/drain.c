@@ -69,23 +69,13 @@ static void count_drained(struct ph_member *member, uint64_t placed)
     member->undrained = placed;
 }
 
-static bool no_node_takes_children(const struct ph_hub *hub)
-{
-    return ph_rcu_load(&hub->cluster->published)->owners.count == 0;
-}
-
 /* Is each child in one place, and where it belongs? Then the children left on a drained node are
- * those that no other node can run. If no node takes any, those of a lost node never get a place.
- */
+ * those that no other node can run. */
 static bool all_stay(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
     uint64_t placed = 0;
-    if (cluster->scanning || cluster->dirty.count || hub->fenced)
-        return false;
-    if (no_node_takes_children(hub) && !cluster->moves.out && !cluster->moves.in)
-        return true;
-    if (cluster->misplaced)
+    if (cluster->scanning || cluster->dirty.count || hub->fenced || cluster->misplaced)
         return false;
     for (uint16_t slot = 0; slot < cluster->count; slot++)
         if (cluster->members[slot]->info.in_view)
@@ -104,18 +94,22 @@ static bool is_stuck(const struct ph_hub *hub, struct ph_member *member)
     return hub->now_ms >= member->undrained_ms + 2 * hub->cluster->dead_after_ms;
 }
 
+/* No node has taken children for 2 x dead-after. all_stay does not show that if one was lost, since
+ * its children get no place. */
+static bool lacks_targets(const struct ph_hub *hub, struct ph_member *member)
+{
+    if (hub->fenced || ph_rcu_load(&hub->cluster->published)->owners.count)
+        member->targets_ms = hub->now_ms;
+    return hub->now_ms >= member->targets_ms + 2 * hub->cluster->dead_after_ms;
+}
+
 /* What stays was not forced to move, whatever the deadline has counted. */
-static void give_up(struct ph_hub *hub, struct ph_member *member)
+static void give_up(struct ph_hub *hub, struct ph_member *member, const char *why)
 {
     uint64_t forced = atomic_load_explicit(&member->drain->forced, memory_order_relaxed);
     forced -= forced < member->undrained ? forced : member->undrained;
     atomic_store_explicit(&member->drain->forced, forced, memory_order_relaxed);
-    end_drain(
-        hub, member, PH_EFAILED,
-        no_node_takes_children(hub)
-            ? "no node is left that could take its children: bring one back, or `undrain` it"
-            : "no other node can run what is left there: `children node:NAME` lists it, and `child "
-              "ID` says why");
+    end_drain(hub, member, PH_EFAILED, why);
 }
 
 /* Does the drained node know of the drain, and has its log arrived up to then? */
@@ -139,10 +133,12 @@ void ph_cluster_check_drains(struct ph_hub *hub)
                       "the node is gone: what was left there begins anew elsewhere");
             continue;
         }
-        if (hub->fenced && member->undrained) { /* the fence empties the node, too */
-            end_drain(
-                hub, member, PH_EREFUSED,
-                "this node is partitioned: nobody takes over; the drain holds until `undrain`");
+        bool alone = lacks_targets(hub, member);
+        /* The fence empties a node, too. Another one may be in a quorum, and go on. */
+        if (hub->fenced && member->undrained) {
+            if (member->info.self)
+                end_drain(hub, member, PH_EREFUSED,
+                          "this node is partitioned: it has stopped its children");
             continue;
         }
         count_drained(member, placed);
@@ -151,8 +147,15 @@ void ph_cluster_check_drains(struct ph_hub *hub)
             end_drain(hub, member, 0, NULL);
         else if (!member->info.draining)
             end_drain(hub, member, PH_ESUPERSEDED, "taken back by another request");
+        else if (alone)
+            give_up(
+                hub, member,
+                "no node is left that could take its children: bring one back, or `undrain` it");
         else if (has_told_all(member) && is_stuck(hub, member))
-            give_up(hub, member);
+            give_up(hub, member,
+                    "no other node can run what is left there: `children node:NAME` lists it, and "
+                    "`child "
+                    "ID` says why");
     }
 }
 
@@ -216,6 +219,7 @@ void ph_cluster_on_drain(struct ph_hub *hub, struct ph_event *event)
         member->drain = op;
         member->undrained = ph_directory_placed(hub->directory, member->slot);
         member->undrained_ms = 0;
+        member->targets_ms = hub->now_ms;
         atomic_store_explicit(&op->forced, overdue ? member->undrained : 0, memory_order_relaxed);
         member->drain_deadline.fire = force;
         if (event->place.deadline_ms)

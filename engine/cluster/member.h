@@ -194,6 +194,7 @@ struct ph_member {
     struct ph_hub_timer drain_deadline; /* of that request, if it has one */
     uint64_t undrained;                 /* number of children left there at the last check */
     uint64_t undrained_ms; /* since when no other node can run them; 0: another one may */
+    uint64_t targets_ms;   /* when some node last took children */
 };
 
 #endif

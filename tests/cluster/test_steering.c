@@ -133,6 +133,25 @@ static void drain_fails_when_its_last_target_is_lost(void **state)
     fc_destroy(c);
 }
 
+/* Each absence of the only target is counted by itself. */
+static void drain_outlasts_short_restarts_of_its_target(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = begin(2, "move.rate=1", "a-[1..60]");
+    assert_int_equal(fc_wait(c, fc_moves(c, SOURCE, PH_MOVES_PAUSE), 1000), 0);
+    struct ph_op *drain = fc_drain(c, SOURCE, "n1", true);
+    for (unsigned i = 0; i < 2; i++) {
+        fc_run(c, 100);
+        fc_kill(c, TARGET, false);
+        fc_run(c, 500);
+        fc_begin(c, TARGET, "move.rate=1");
+        fc_link_all(c);
+        fc_run(c, 8000);
+    }
+    assert_false(ph_op_is_done(drain));
+    fc_destroy(c);
+}
+
 /* Children that the fence has killed have not moved. */
 static void drain_fails_when_the_quorum_is_lost(void **state)
 {
@@ -145,6 +164,20 @@ static void drain_fails_when_the_quorum_is_lost(void **state)
     fc_kill(c, THIRD, false);
     assert_int_equal(fc_wait(c, drain, 15000), PH_EREFUSED);
     assert_int_equal(ph_op_result(drain)->changed, 0);
+    fc_destroy(c);
+}
+
+/* The asked node stands still for longer than its lease, while the others keep their quorum. */
+static void deadline_of_a_drain_outlasts_a_short_fence(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = begin(3, "partition=majority", "a-[1..30]");
+    assert_int_equal(fc_wait(c, fc_moves(c, THIRD, PH_MOVES_PAUSE), 1000), 0);
+    struct ph_op *drain = drain_within(c, THIRD, 10000);
+    fc_run(c, 100);
+    c->nodes[THIRD]->paused_ms = fc_hub(c, THIRD)->hub.now_ms + 4000;
+    assert_int_equal(fc_wait(c, drain, 20000), 0);
+    assert_int_equal(fc_local(c, SOURCE), 0);
     fc_destroy(c);
 }
 
@@ -305,7 +338,9 @@ int main(void)
         cmocka_unit_test(second_drain_keeps_a_deadline_that_has_passed),
         cmocka_unit_test(drain_outlives_the_node_that_was_asked),
         cmocka_unit_test(drain_fails_when_its_last_target_is_lost),
+        cmocka_unit_test(drain_outlasts_short_restarts_of_its_target),
         cmocka_unit_test(drain_fails_when_the_quorum_is_lost),
+        cmocka_unit_test(deadline_of_a_drain_outlasts_a_short_fence),
         cmocka_unit_test(pin_to_the_source_waits_for_a_paused_child),
         cmocka_unit_test(pin_to_the_source_spares_a_running_child),
         cmocka_unit_test(repeated_pin_tries_a_failed_target_again),
