@@ -11,14 +11,17 @@
 
 struct record {
     struct ph_version version;
-    bool overruled;    /* by a tombstone that may be gone */
-    uint8_t id_length; /* right before the id, as a table wants it */
+    uint64_t spec_hash; /* 0: the child was not wanted */
+    bool overruled;     /* by a tombstone that may be gone */
+    uint8_t id_length;  /* right before the id, as a table wants it */
     char id[];
 };
 
 struct ph_job_versions {
     struct ph_table table;
     struct ph_arena memory;
+    struct ph_spec *hashed; /* referenced: most ids have the spec of the one before */
+    uint64_t hash;
 };
 
 static struct record *find(const struct ph_job *job, const char *id, size_t length)
@@ -44,11 +47,28 @@ static bool has_ended(const struct ph_hub *hub, const struct ph_entry *entry, ui
     return entry->clock == intent + 1 || (author && ph_ended_on(entry, intent, author));
 }
 
+/* Another request may have restored what the job wrote, by its own rollback. */
+static bool has_same_spec(const struct ph_entry *entry, const struct record *record)
+{
+    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
+    return spec && ph_spec_hash(spec) == record->spec_hash;
+}
+
+static uint64_t hash_of(struct ph_job_versions *versions, struct ph_spec *spec)
+{
+    if (spec && spec != versions->hashed) {
+        ph_spec_put(versions->hashed);
+        versions->hashed = ph_spec_get(spec);
+        versions->hash = ph_spec_hash(spec);
+    }
+    return spec ? versions->hash : 0;
+}
+
 static bool overrules(const struct ph_hub *hub, const struct ph_entry *entry,
                       const struct record *record)
 {
     return entry->clock && !is_same_intent(record->version, ph_entry_version(entry)) &&
-           !has_ended(hub, entry, record->version.clock);
+           !has_ended(hub, entry, record->version.clock) && !has_same_spec(entry, record);
 }
 
 void ph_job_versions_note(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
@@ -64,6 +84,7 @@ void ph_job_versions_note(struct ph_hub *hub, struct ph_job *job, const char *id
     struct record *record =
         ph_arena_take(&versions->memory, offsetof(struct record, id) + length + 1);
     record->version = ph_entry_version(entry);
+    record->spec_hash = hash_of(versions, ph_entry_spec_rcu(entry));
     record->id_length = (uint8_t)length;
     memcpy(record->id, id, length);
     ph_table_put(&versions->table, ph_table_seek(&versions->table, id, length), record->id);
@@ -103,6 +124,7 @@ void ph_job_versions_drop(struct ph_job *job)
 {
     if (!job->versions)
         return;
+    ph_spec_put(job->versions->hashed);
     ph_arena_fini(&job->versions->memory);
     ph_table_fini(&job->versions->table);
     ph_free(job->versions);

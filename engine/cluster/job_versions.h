@@ -15,7 +15,8 @@ struct ph_job;
 
 void ph_job_versions_note(struct ph_hub *, struct ph_job *, const char *id, size_t length);
 
-/* Has another request written the intent since? A child that fails or ends is no such request. */
+/* Has another request stopped the child since, or given it another spec? A child that fails or ends
+ * is no such request. */
 bool ph_job_is_overruled(const struct ph_hub *, const struct ph_job *, const char *id,
                          size_t length);
 

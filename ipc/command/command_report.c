@@ -193,7 +193,8 @@ int ph_session_report_rest(struct ph_session *session, struct ph_op *op, const c
                          result->text[0] ? result->text : ph_error_text(rc));
     if (rc < 0 && result->rolled_back)
         ph_session_note(session,
-                        "what this command had started was stopped again, or has its former spec");
+                        "what this command had started was stopped again, or has its former spec, "
+                        "unless another request has changed it since");
     free(failures.list);
     ph_op_put(op);
     return rc;

@@ -257,6 +257,21 @@ static void rollback_leaves_requests_of_other_nodes_alone(void **state)
     assert_string_equal(args_of(c, "d"), "3");
 }
 
+/* As after a second deploy that has failed, and was rolled back first. */
+static void rollback_restores_a_child_that_has_its_spec_again(void **state)
+{
+    struct fake_cluster *c = *state;
+    const struct ph_start_options options = {.if_exists = PH_IF_EXISTS_REPLACE};
+    const char *const specs[] = {"on=n2 args=3", "on=n2 args=2 restart=transient"};
+    struct ph_op *start = begin_open_start(c);
+    fc_run(c, 100);
+    for (size_t i = 0; i < PH_COUNT_OF(specs); i++)
+        assert_int_equal(fc_wait(c, fake_start_with(fc_hub(c, 1), "b", specs[i], options), 5000),
+                         0);
+    make_it_roll_back(c, start);
+    assert_string_equal(args_of(c, "b"), "1");
+}
+
 /* A stop stays apart from the end of a child, also when neither has a tombstone any more. */
 static void late_rollback_restores_what_has_ended_but_not_what_was_stopped(void **state)
 {
@@ -368,6 +383,7 @@ int main(void)
         TEST(rollback_restores_replaced_children),
         TEST(rollback_leaves_later_requests_alone),
         TEST(rollback_leaves_requests_of_other_nodes_alone),
+        TEST(rollback_restores_a_child_that_has_its_spec_again),
         TEST(late_rollback_restores_what_has_ended_but_not_what_was_stopped),
         TEST(stop_is_never_taken_for_an_end),
         TEST(start_is_answered_after_a_move_that_is_put_off),
