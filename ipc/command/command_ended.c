@@ -85,6 +85,7 @@ struct ph_awaited_job {
     uint64_t lost_ms;     /* it is over, and given up for lost then; 0: it is not over */
     uint64_t generation;  /* of this node when it last knew of the job */
     bool ran_before;      /* the start may yet replace the instance of `since` */
+    bool single;          /* the command waits for no other */
     bool known;           /* it needs no further look */
     bool lost;            /* no node remembers its end */
     char *failure;        /* how it has ended, unless well */
@@ -127,6 +128,13 @@ static void take_replacement(struct ph_awaited_job *job)
 {
     ph_free(job->failure);
     take_end(job, &(struct end){.how = "another request changed its spec"});
+}
+
+/* Has another instance ended than the one that was seen? Of many jobs, those that were never seen
+ * are too short for a replacement to be likely, and their specs would cost too much. */
+static bool may_be_replaced(const struct ph_awaited_job *job, const struct end *end)
+{
+    return (job->seen || job->single) && end->epoch != job->seen;
 }
 
 /* Finds out whether the ends that a node has told are those of other specs, which may have come and
@@ -196,7 +204,7 @@ static bool ask_node(struct ph_session *session, const char *node, struct questi
             continue;
         }
         take_end(job, &end);
-        if (!question->starts && end.epoch != job->seen)
+        if (!question->starts && may_be_replaced(job, &end))
             unseen[unseen_count++] = job;
     }
     if (unseen_count)
@@ -287,6 +295,7 @@ int ph_session_prepare_end(struct ph_session *session, const struct ph_args *arg
         struct ph_awaited_job *job = &awaited->jobs[awaited->ids.count];
         struct ph_spec *spec = args->specs ? args->specs[awaited->ids.count] : args->spec;
         *job = plan_job(&row, session->hub, id, length, strtoull(clock.data, NULL, 10));
+        job->single = ids->count == 1;
         rc = ph_ids_add(&awaited->ids, id, length);
         job->spec = rc == 0 && spec ? ph_spec_get(spec) : NULL;
     }
@@ -361,7 +370,7 @@ static bool take_end_here(const struct ph_hub *hub, const struct question *quest
     ph_rcu_enter();
     const struct ph_child *child =
         ph_registry_find_past_rcu(hub->registry, job->id, strlen(job->id));
-    if (child && end.epoch != job->seen && is_replaced_by(job, ph_child_spec_rcu(child)))
+    if (child && may_be_replaced(job, &end) && is_replaced_by(job, ph_child_spec_rcu(child)))
         take_replacement(job);
     ph_rcu_exit();
     return true;
