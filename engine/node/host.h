@@ -145,7 +145,7 @@ struct ph_return {
     /* Moved, or NULL: for each id NULL, or the spec that it gets if this node knows none. */
     struct ph_specs *recalled;
     /* Moved: the ids that are started if they do not run at their turn; NULL: all. The others ran
-     * when they were selected, and stay as they are if they have stopped or ended since. */
+     * when they were selected, and stay as they are if they were stopped since (job_yield.h). */
     struct ph_id_set *may_return;
 };
 PH_MUST_CHECK int ph_hub_bring_back(struct ph_hub *, struct ph_ids *, const struct ph_return *,

@@ -63,6 +63,8 @@ bool ph_job_spares_gone(struct ph_hub *hub, struct ph_job *job, const char *id, 
         ph_job_pass_over(hub, job, id, stopped);
     else if (job->verb == PH_EVENT_START)
         ph_job_settle(hub, job, id, PH_OUTCOME_SAME, 0, NULL); /* it ran, as was asked */
+    else if (ph_past_find(hub, id, length))
+        return false; /* it may have ended because the job has restarted what it depends on */
     else
         ph_job_pass_over(hub, job, id, "it has ended, or was stopped, meanwhile");
     return true;

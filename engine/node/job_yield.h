@@ -21,7 +21,8 @@ bool ph_job_is_pinned_since(struct ph_hub *, const struct ph_job *, const struct
 bool ph_job_spares_overruled(struct ph_hub *, struct ph_job *, const char *id, size_t length);
 
 /* For a restart, or a start without a spec. True: the child ran when it was selected, and has been
- * stopped or has ended since. It has its outcome then. */
+ * stopped or has ended since. It has its outcome then. A restart goes on with one that has ended on
+ * this node by itself. */
 bool ph_job_spares_gone(struct ph_hub *, struct ph_job *, const char *id, size_t length);
 
 /* Has the hub that child, on whichever node? A remembered one does not count. */

@@ -1,5 +1,4 @@
 /* Specs, metadata and results of each child, and results that are fetched later, on one node. */
-#include <signal.h>
 #include <stdlib.h>
 
 #include "tests/contract/results.h"
@@ -124,25 +123,6 @@ static void aborted_rolling_restart_has_a_row_for_each_child(void **state)
     prints(one->shell, "tsv", "requests", "r\trestart\tfailed\t4\t1\t0\t1\t");
 }
 
-/* The lock holds the restart up until `job` has ended. `old` was stopped before, and is meant. */
-static void restart_in_turn_leaves_out_what_has_ended_since(void **state)
-{
-    struct embedded *one = *state;
-    struct ph_ids ids = ids_of("job");
-    struct ph_op *op;
-    assert_int_equal(ph_ids_add_range(&ids, "old", NULL), 0);
-    run(one->shell,
-        "start old module=echo ; stop old ; start job restart=temporary stdin=open -- cat\n"
-        "lock name=hold priority=11",
-        NULL);
-    assert_int_equal(ph_restart_in_turn(one->hub, &ids, 1, &op), 0);
-    assert_int_equal(kill((pid_t)pid_of(one->hub, "job"), SIGKILL), 0);
-    run(one->shell, "wait count(job) = 0 ; unlock name=hold", NULL);
-    HAS_OUTCOME(op, .id = "old", .changed = true, .node = "n1");
-    ph_op_put(op);
-    run(one->shell, "assert count(job) = 0", NULL);
-}
-
 /* A bad name is found before the script runs. Only requests for children are kept. */
 static void bad_and_unknown_names_are_refused(void **state)
 {
@@ -231,7 +211,6 @@ int main(void)
         TEST(list_has_a_value_for_each_id),
         TEST(result_is_fetched_later),
         TEST(aborted_rolling_restart_has_a_row_for_each_child),
-        TEST(restart_in_turn_leaves_out_what_has_ended_since),
         TEST(bad_and_unknown_names_are_refused),
         TEST(oldest_of_too_many_results_expires),
         TEST(results_are_bounded_in_bytes),

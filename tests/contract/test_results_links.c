@@ -96,10 +96,35 @@ static void drain_without_an_op_has_its_hook(void **state)
     close(called.fd);
 }
 
+/* The lock holds the restart up until `job` is stopped. `old` was stopped before, and is meant. */
+static void restart_in_turn_leaves_out_what_was_stopped_since(void **state)
+{
+    (void)state;
+    struct embedded one = embed("n1", &(struct ph_listen_options){0});
+    const char *endpoint = ph_node_endpoint(one.node, PH_PORT_LINKS);
+    struct embedded two = embed("n2", &(struct ph_listen_options){.join = endpoint});
+    struct ph_ids ids = ids_of("job");
+    struct ph_op *op;
+    assert_int_equal(ph_ids_add_range(&ids, "old", NULL), 0);
+    run(one.shell,
+        "wait nodes = 2 ; wait settled = true ; start old job module=echo on=n1\n"
+        "stop old ; wait settled = true ; lock name=hold priority=11",
+        NULL);
+    assert_int_equal(ph_restart_in_turn(one.hub, &ids, 1, &op), 0);
+    run(two.shell, "stop job", NULL);
+    run(one.shell, "unlock name=hold", NULL);
+    HAS_OUTCOME(op, .id = "old", .changed = true, .node = "n1");
+    ph_op_put(op);
+    run(one.shell, "assert count(job) = 0", NULL);
+    end(&one);
+    end(&two);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(results_name_the_node_of_each_child),
+        cmocka_unit_test(restart_in_turn_leaves_out_what_was_stopped_since),
         cmocka_unit_test(drain_without_an_op_has_its_hook),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

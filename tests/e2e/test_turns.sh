@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A request does not bring back a child that ran when it was selected, and is gone at its turn.
+# A request does not bring back a child that ran when it was selected, and is stopped at its turn.
 . "${BASH_SOURCE[0]%/*}/../lib/e2e.sh"
 
 node n1 --listen 'tcp://127.0.0.1:*'
@@ -14,7 +14,8 @@ start_job()
 }
 end_job() { expect_code 0 on n1 'signal job KILL' 'wait count(job) = 0'; }
 
-# `a` is ready only while its file exists, so it holds the restart up. What was stopped before is started.
+# `a` is ready only while its file exists, so it holds the restart up. What was stopped before is started,
+# and so is what ends by itself.
 : >"$DIR/ready"
 expect_code 0 on n1 "start a on=n1 stdin=open check='exec:test -e $DIR/ready' check.every=20ms -- cat" \
     'start here old z module=counter on=n1' 'start far module=counter on=n2' 'stop old'
@@ -28,11 +29,10 @@ end_job
 expect_code 7 on n1 'result roll'
 has '^here\sfailed.*stopped by another request' "$DIR/out"
 has '^far\sfailed.*or was stopped, meanwhile' "$DIR/out"
-has '^job\sfailed.*it has ended' "$DIR/out"
+has '^job\schanged' "$DIR/out"
 has '^z\schanged' "$DIR/out"
-expect 3 on n1 'count a old z'
-expect 3 on n1 count
-expect 1 grep -c . "$DIR/runs"
+expect 4 on n1 'count a job old z'
+expect 4 on n1 count
 
 # Named children that are gone beforehand are started, on whichever node they were.
 expect_code 0 on n1 'restart far here job at_a_time=1' 'stop job'
