@@ -422,9 +422,6 @@ static void correct(struct ph_hub *hub, struct ph_entry *entry)
         ph_move_look_incoming(hub, ph_entry_move(entry));
     if (hub->fenced) {
         stop_fenced(hub, entry);
-        if (hub->was_whole) /* the first quorum is waited for */
-            ph_cluster_end_waiting(hub, entry, PH_EVENT_PIN, PH_EREFUSED,
-                                   "this node is partitioned: it moves when that is over");
     } else if (ph_merge_is_loser(entry)) {
         ph_merge_look(hub, entry);
     } else if (cluster->abandoned && !ph_entry_move(entry)) {

@@ -318,11 +318,12 @@ static void ask_whether_up(struct ph_hub *hub, struct ph_pending *pending)
     ask(member, PH_EVENT_CHILD_UP, 0, pending);
 }
 
-/* Is the primary lost, or between two instances? A node that ends does not wait for the next. */
+/* Is the primary lost, out of sight, or between two instances? A node that ends does not wait for
+ * the next. */
 static bool awaits_primary(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_placement *at = ph_cluster_live_placement(hub->cluster, entry, PH_NO_MEMBER);
-    return !hub->stopping && (!at || ph_placement_state(at) == PH_STATE_STOPPING ||
+    return !hub->stopping && (!at || hub->fenced || ph_placement_state(at) == PH_STATE_STOPPING ||
                               ph_placement_state(at) == PH_STATE_STARTING);
 }
 
@@ -331,8 +332,6 @@ static void try_settle_replicated(struct ph_hub *hub, struct ph_pending *pending
 {
     if (!ph_entry_spec_rcu(pending->entry))
         settle(hub, pending, PH_OUTCOME_FAILED, PH_ESUPERSEDED, "stopped by another request");
-    else if (hub->fenced)
-        settle(hub, pending, PH_OUTCOME_FAILED, PH_EREFUSED, "this node is partitioned");
     else if (is_overtaken(pending))
         settle_overtaken(hub, pending);
     else if (!awaits_primary(hub, pending->entry))

@@ -43,8 +43,8 @@ static void start_that_awaits_a_replica_fails_by_a_stop(void **state)
     }
 }
 
-/* The loss of the primary is no success, and that of the quorum is a refusal. */
-static void start_that_awaits_a_replica_fails_without_a_quorum(void **state)
+/* The loss of the primary is no success, nor that of the quorum, which may be a short one. */
+static void start_that_awaits_a_replica_waits_for_a_quorum(void **state)
 {
     (void)state;
     struct fake_cluster *c = fc_create_settled(3, replicated);
@@ -53,7 +53,7 @@ static void start_that_awaits_a_replica_fails_without_a_quorum(void **state)
     fc_kill(c, primary, false);
     assert_int_equal(fc_wait(c, start, 1000), 1);
     fc_kill(c, (primary + 2) % 3, false);
-    assert_int_equal(fc_wait(c, start, 10000), PH_EREFUSED);
+    assert_int_equal(fc_wait(c, start, 10000), 1);
     fc_destroy(c);
 }
 
@@ -91,23 +91,6 @@ static void start_outlasts_a_restart(void **state)
     }
 }
 
-/* Both the move that waits and a later one are answered, and their pin holds. */
-static void move_is_refused_without_a_quorum(void **state)
-{
-    (void)state;
-    struct fake_cluster *c = fc_create_settled(3, "partition=majority");
-    fc_start(c, 0, "p");
-    assert_int_equal(fc_wait(c, fc_pin(c, 0, "p", "n2"), 5000), 0);
-    fc_settle(c);
-    fc_split(c, 1);
-    assert_int_equal(fc_wait(c, fc_pin(c, 0, "p", "n1"), 10000), PH_EREFUSED);
-    assert_int_equal(fc_wait(c, fc_pin(c, 0, "p", "n1"), 100), PH_EREFUSED);
-    fc_heal(c);
-    fc_settle(c);
-    assert_int_equal(fc_where(c, "p"), 0);
-    fc_destroy(c);
-}
-
 /* The source is lost together with what the child needs, so the target has it but cannot start it.
  */
 static void move_ends_with_a_child_that_waits_for_others(void **state)
@@ -131,10 +114,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(start_that_awaits_a_replica_fails_by_a_stop),
-        cmocka_unit_test(start_that_awaits_a_replica_fails_without_a_quorum),
+        cmocka_unit_test(start_that_awaits_a_replica_waits_for_a_quorum),
         cmocka_unit_test(start_that_awaits_a_replica_outlasts_its_primary),
         cmocka_unit_test(start_outlasts_a_restart),
-        cmocka_unit_test(move_is_refused_without_a_quorum),
         cmocka_unit_test(move_ends_with_a_child_that_waits_for_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
