@@ -595,6 +595,7 @@ static void replace(struct ph_hub *hub, struct ph_job *job, struct ph_entry *ent
     if (!here)
         return; /* the next node with the child applies it */
     call.spec = ph_spec_get(spec);
+    ph_super_fail_overtaken(hub, ph_entry_child(entry));
     ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 

@@ -170,6 +170,14 @@ bool ph_super_has_job(const struct ph_child *child)
     return at || (child->supervision && child->supervision->job);
 }
 
+void ph_super_fail_overtaken(struct ph_hub *hub, struct ph_child *child)
+{
+    struct ph_job *job;
+    while (ph_child_state(child) == PH_STATE_STOPPING && (job = ph_super_take_start(child)))
+        ph_job_settle(hub, job, child->id, PH_OUTCOME_FAILED, PH_ESUPERSEDED,
+                      "another request changed its spec");
+}
+
 struct ph_job *ph_super_take_start(struct ph_child *child)
 {
     struct ph_supervision *supervision = child->supervision;

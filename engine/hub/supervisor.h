@@ -97,6 +97,8 @@ bool ph_super_is_barred(const struct ph_child *);
 bool ph_super_has_job(const struct ph_child *);
 /* Takes one of the jobs away that wait for its start, for the caller to answer. NULL: none. */
 struct ph_job *ph_super_take_start(struct ph_child *);
+/* Before a start with another spec: if it is stopping, fails those that await its next instance. */
+void ph_super_fail_overtaken(struct ph_hub *, struct ph_child *);
 /* Is it `starting`, and past its alter hooks, so that it has an instance? */
 bool ph_super_is_coming_up(const struct ph_child *);
 bool ph_super_is_starting(const struct ph_child *); /* `starting`, or being tried */

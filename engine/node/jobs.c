@@ -225,10 +225,7 @@ static void start_existing(struct ph_hub *hub, struct ph_job *job, struct ph_chi
             .spec = equal ? NULL : ph_spec_get(job->spec),
             .cause = job->cause,
         };
-        for (struct ph_job *earlier;
-             state == PH_STATE_STOPPING && (earlier = ph_super_take_start(child));)
-            ph_job_settle(hub, earlier, child->id, PH_OUTCOME_FAILED, PH_ESUPERSEDED,
-                          "another request changed its spec");
+        ph_super_fail_overtaken(hub, child);
         ph_super_handle(hub, child, &call);
     }
 }

@@ -91,6 +91,22 @@ static void start_outlasts_a_restart(void **state)
     }
 }
 
+/* The instance that comes up after the stop has another spec than the first start asked for. */
+static void start_fails_by_a_replacement_during_a_stop(void **state)
+{
+    (void)state;
+    const struct ph_start_options options = {.if_exists = PH_IF_EXISTS_REPLACE};
+    struct fake_cluster *c = fc_create_settled(3, "");
+    unsigned own = primary_of(c);
+    fc_start(c, own, "p");
+    c->nodes[own]->lingers = true;
+    struct ph_op *start = fake_start_with(fc_hub(c, own), "p", "args=1", options);
+    assert_int_equal(fc_wait(c, start, 100), 1);
+    fake_start_with(fc_hub(c, own), "p", "args=2", options);
+    assert_int_equal(fc_wait(c, start, 100), PH_ESUPERSEDED);
+    fc_destroy(c);
+}
+
 /* The source is lost together with what the child needs, so the target has it but cannot start it.
  */
 static void move_ends_with_a_child_that_waits_for_others(void **state)
@@ -117,6 +133,7 @@ int main(void)
         cmocka_unit_test(start_that_awaits_a_replica_waits_for_a_quorum),
         cmocka_unit_test(start_that_awaits_a_replica_outlasts_its_primary),
         cmocka_unit_test(start_outlasts_a_restart),
+        cmocka_unit_test(start_fails_by_a_replacement_during_a_stop),
         cmocka_unit_test(move_ends_with_a_child_that_waits_for_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
