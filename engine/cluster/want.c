@@ -67,8 +67,9 @@ static bool write_line(struct ph_hub *hub, const char *id, size_t length,
 static void keep_line(struct ph_hub *hub, const struct ph_entry *entry, bool cut_short)
 {
     const struct ph_spec *spec = ph_entry_spec_rcu(entry);
-    if (spec && (spec->configured || (spec->replaced && !hub->jobs.rolls_back &&
-                                      ph_ended_line_find(hub, entry->id, entry->id_length).runs)))
+    if (spec &&
+        (spec->configured || (spec->replaced && !ph_spec_is_ad_hoc(spec) && !hub->jobs.rolls_back &&
+                              ph_ended_line_find(hub, entry->id, entry->id_length).runs)))
         (void)write_line(hub, entry->id, entry->id_length,
                          (struct ph_line_to_keep){spec, cut_short});
 }

@@ -90,8 +90,7 @@ static enum ph_line judge_by_hashes(const struct ph_ended_line *ended, const str
     bool gets_schedule = ended->once && line->every && applied != hash;
     if (ph_spec_runs_hash(line) == ended->runs && !gets_schedule)
         return PH_LINE_ENDED;
-    /* A line that the hub has not replaced may be an edit of the present one that starts nothing.
-     */
+    /* A line that the hub has not replaced may be an edit of the present one, without a start. */
     bool back = applied > PH_APPLIED_GONE && !ph_lineage_has_replaced(&ended->lineage, applied);
     bool old = applied == hash || (!back && ph_lineage_outdates(&ended->lineage, hash, applied));
     return old && !options->force ? PH_LINE_OLD : PH_LINE_START;

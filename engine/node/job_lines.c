@@ -33,7 +33,7 @@ static struct ph_spec *successor(struct ph_job *job, struct ph_spec *holds, bool
 /* What this node remembers of the child may be older than what the hub keeps, or a later edit. */
 static struct ph_lineage latest_of(const struct ph_lineage *ended, const struct ph_spec *holds)
 {
-    if (!holds)
+    if (!holds || ph_spec_is_ad_hoc(holds))
         return *ended;
     const struct ph_lineage own = ph_lineage_of(holds);
     if (own.hash == ended->hash || ph_lineage_has_replaced(ended, own.hash))
@@ -41,12 +41,22 @@ static struct ph_lineage latest_of(const struct ph_lineage *ended, const struct 
     return ph_lineage_has_replaced(&own, ended->hash) ? own : ph_lineage_after(ended, holds);
 }
 
-static bool fits(const struct ph_spec *spec, const struct ph_lineage *lineage, bool edit)
+/* Does a command start the child without replacing its line? `start ID` leaves that as it was. */
+static bool starts_ad_hoc(const struct ph_job *job)
+{
+    if (job->spec->configured)
+        return false;
+    return job->spec->replaced ? ph_spec_is_ad_hoc(job->spec)
+                               : job->options.if_exists != PH_IF_EXISTS_REPLACE;
+}
+
+static bool fits(const struct ph_job *job, const struct ph_spec *spec,
+                 const struct ph_lineage *lineage, bool edit)
 {
     const struct ph_lineage has = ph_lineage_of(spec);
     return has.hash == lineage->hash && has.line == lineage->line &&
            memcmp(has.replaced, lineage->replaced, sizeof has.replaced) == 0 &&
-           ph_spec_is_edit(spec) == edit;
+           ph_spec_is_edit(spec) == edit && ph_spec_is_ad_hoc(spec) == starts_ad_hoc(job);
 }
 
 /* The same as `successor` for a child that the hub keeps an ended line of. */
@@ -58,12 +68,14 @@ static struct ph_spec *successor_of_ended(struct ph_job *job, struct ph_lineage 
         ph_lineage_has_replaced(&before, hash))
         before.hash = hash;
     const struct ph_lineage next = ph_lineage_after(&before, job->spec);
-    if (fits(job->spec, &next, edit))
+    if (fits(job, job->spec, &next, edit))
         return job->spec;
-    if (!job->successor || !fits(job->successor, &next, edit)) {
+    if (!job->successor || !fits(job, job->successor, &next, edit)) {
         ph_spec_set_replaced(make_successor(job, NULL, job->spec), &next);
         if (edit && job->successor->replaced)
             ph_spec_mark_edit(job->successor, true);
+        else if (starts_ad_hoc(job) && job->successor->replaced)
+            ph_spec_mark_ad_hoc(job->successor);
     }
     return job->successor;
 }

@@ -11,6 +11,7 @@
 
 enum { DIGITS = 16, MOST = PH_SPEC_REPLACED_MAX };
 #define EDIT_MARK "="
+#define AD_HOC_MARK EDIT_MARK "0000000000000000" /* older versions take it for no mark */
 /* Among the hashes of a command's spec, the last line follows this one. It has the form of a hash,
  * so that older versions pass it on. */
 #define LINES_FOLLOW UINT64_MAX
@@ -105,4 +106,18 @@ bool ph_spec_is_edit(const struct ph_spec *spec)
 {
     const char *mark = spec->replaced ? strstr(spec->replaced, EDIT_MARK) : NULL;
     return mark && strncmp(mark + 1, spec->replaced, DIGITS) == 0;
+}
+
+void ph_spec_mark_ad_hoc(struct ph_spec *spec)
+{
+    struct ph_text text = PH_TEXT_INIT;
+    ph_text_printf(&text, "%s" AD_HOC_MARK, spec->replaced);
+    ph_free(spec->replaced);
+    spec->replaced = ph_copy_text(text.data, text.length);
+    ph_text_fini(&text);
+}
+
+bool ph_spec_is_ad_hoc(const struct ph_spec *spec)
+{
+    return spec->replaced && strstr(spec->replaced, AD_HOC_MARK);
 }

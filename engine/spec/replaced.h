@@ -39,5 +39,9 @@ void ph_spec_note_replaced(struct ph_spec *, const struct ph_spec *before);
 /* Of a spec that has replaced another one: is it wanted as an edit, which needs no new instance? */
 void ph_spec_mark_edit(struct ph_spec *, bool edit);
 bool ph_spec_is_edit(const struct ph_spec *);
+/* In place of that mark: a command has started it after its line had ended. It outdates the line,
+ * but does not stand for it (ended_line.h), so the line is still the one that has ended. */
+void ph_spec_mark_ad_hoc(struct ph_spec *);
+bool ph_spec_is_ad_hoc(const struct ph_spec *);
 
 #endif

@@ -197,6 +197,21 @@ static void start_after_a_stop_outdates_the_line(void **state)
     assert_string_equal(running_args(c), "1");
 }
 
+/* What was tried by hand changes nothing for the line: other tags start nothing, an edit does. */
+static void start_after_a_stop_does_not_stand_for_the_line(void **state)
+{
+    struct fake_cluster *c = *state;
+    apply(c, 0, LINE("args=1"), 0);
+    stop_child(c);
+    command(c, 0, 2, PH_IF_EXISTS_SAME);
+    stop_child(c);
+    apply(c, 0, LINE("args=1 tags=a"), hash_of(LINE("args=1")));
+    assert_int_equal(fc_where(c, "x"), FC_NOWHERE);
+    command(c, 0, 3, PH_IF_EXISTS_SAME);
+    apply(c, 0, LINE("args=2"), hash_of(LINE("args=1 tags=a")));
+    assert_string_equal(running_args(c), "2");
+}
+
 /* Each edit starts the stopped child. No earlier line does, but for a node that goes back to it. */
 static void edits_between_stops_outdate_all_earlier_lines(void **state)
 {
@@ -362,6 +377,7 @@ int main(void)
         LINES_TEST(replacements_never_push_out_the_line),
         LINES_TEST(edit_goes_back_behind_a_command),
         LINES_TEST(start_after_a_stop_outdates_the_line),
+        LINES_TEST(start_after_a_stop_does_not_stand_for_the_line),
         LINES_TEST(edits_between_stops_outdate_all_earlier_lines),
         LINES_TEST(start_by_id_keeps_the_replaced_lines),
         LINES_TEST(start_by_id_outdates_no_later_line),
