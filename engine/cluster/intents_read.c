@@ -11,6 +11,7 @@
 #include "engine/base/series.h"
 #include "engine/cluster/directory_ahead.h"
 #include "engine/cluster/ended_line.h"
+#include "engine/cluster/job_versions.h"
 #include "engine/cluster/journal.h"
 #include "engine/cluster/routine.h"
 #include "engine/cluster/withdraw.h"
@@ -137,6 +138,8 @@ static void take_intent(struct ph_hub *hub, struct ph_entry *entry, struct ph_in
     if (ph_entry_spec_rcu(entry))
         ph_titles_note(hub, ph_entry_title(entry));
     ph_ended_line_review(hub, entry);
+    if (!cds_list_empty(&hub->jobs.versions))
+        ph_job_versions_follow(hub, entry);
     ph_journal_note(hub, entry);
     if (cluster->journal.restoring) /* the child ran before this node's restart */
         ph_entry_ran(entry);

@@ -18,15 +18,16 @@ struct record {
 };
 
 struct ph_job_versions {
+    struct cds_list_head in_hub;
     struct ph_table table;
     struct ph_arena memory;
     struct ph_spec *hashed; /* referenced: most ids have the spec of the one before */
     uint64_t hash;
 };
 
-static struct record *find(const struct ph_job *job, const char *id, size_t length)
+static struct record *find(const struct ph_job_versions *versions, const char *id, size_t length)
 {
-    char *key = job->versions ? ph_table_find_rcu(&job->versions->table, id, length) : NULL;
+    char *key = versions ? ph_table_find_rcu(&versions->table, id, length) : NULL;
     return key ? (struct record *)(void *)(key - offsetof(struct record, id)) : NULL;
 }
 
@@ -47,13 +48,6 @@ static bool has_ended(const struct ph_hub *hub, const struct ph_entry *entry, ui
     return entry->clock == intent + 1 || (author && ph_ended_on(entry, intent, author));
 }
 
-/* Another request may have restored what the job wrote, by its own rollback. */
-static bool has_same_spec(const struct ph_entry *entry, const struct record *record)
-{
-    const struct ph_spec *spec = ph_entry_spec_rcu(entry);
-    return spec && ph_spec_hash(spec) == record->spec_hash;
-}
-
 static uint64_t hash_of(struct ph_job_versions *versions, struct ph_spec *spec)
 {
     if (spec && spec != versions->hashed) {
@@ -68,7 +62,7 @@ static bool overrules(const struct ph_hub *hub, const struct ph_entry *entry,
                       const struct record *record)
 {
     return entry->clock && !is_same_intent(record->version, ph_entry_version(entry)) &&
-           !has_ended(hub, entry, record->version.clock) && !has_same_spec(entry, record);
+           !has_ended(hub, entry, record->version.clock);
 }
 
 void ph_job_versions_note(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
@@ -79,6 +73,7 @@ void ph_job_versions_note(struct ph_hub *hub, struct ph_job *job, const char *id
     if (!job->versions) {
         job->versions = ph_alloc(sizeof *job->versions);
         ph_table_init(&job->versions->table, ph_registry_table(hub->registry)->secret);
+        cds_list_add(&job->versions->in_hub, &hub->jobs.versions);
     }
     struct ph_job_versions *versions = job->versions;
     struct record *record =
@@ -93,19 +88,33 @@ void ph_job_versions_note(struct ph_hub *hub, struct ph_job *job, const char *id
 bool ph_job_is_overruled(const struct ph_hub *hub, const struct ph_job *job, const char *id,
                          size_t length)
 {
-    const struct record *record = find(job, id, length);
+    const struct record *record = find(job->versions, id, length);
     if (!record)
         return false;
     const struct ph_entry *entry = ph_directory_find_rcu(hub->directory, id, length);
     return record->overruled || (entry && overrules(hub, entry, record));
 }
 
-static void judge_tombstones(const struct ph_hub *hub, const struct ph_job *job, unsigned limit)
+void ph_job_versions_follow(struct ph_hub *hub, const struct ph_entry *entry)
+{
+    struct ph_spec *spec = ph_entry_spec_rcu(entry);
+    struct ph_job_versions *versions;
+    cds_list_for_each_entry (versions, &hub->jobs.versions, in_hub) {
+        struct record *record = spec ? find(versions, entry->id, entry->id_length) : NULL;
+        if (record && record->spec_hash == hash_of(versions, spec)) {
+            record->version = ph_entry_version(entry);
+            record->overruled = false;
+        }
+    }
+}
+
+static void judge_tombstones(const struct ph_hub *hub, const struct ph_job_versions *versions,
+                             unsigned limit)
 {
     const struct ph_entry *entry;
     for (unsigned i = 0; i < limit && (entry = ph_directory_next_to_purge(hub->directory, i));
          i++) {
-        struct record *record = find(job, entry->id, entry->id_length);
+        struct record *record = find(versions, entry->id, entry->id_length);
         if (record && overrules(hub, entry, record))
             record->overruled = true;
     }
@@ -113,17 +122,16 @@ static void judge_tombstones(const struct ph_hub *hub, const struct ph_job *job,
 
 void ph_job_versions_before_purge(struct ph_hub *hub, unsigned limit)
 {
-    struct ph_job *job;
-    cds_list_for_each_entry (job, &hub->jobs.walking, walking) {
-        if (job->versions)
-            judge_tombstones(hub, job, limit);
-    }
+    struct ph_job_versions *versions;
+    cds_list_for_each_entry (versions, &hub->jobs.versions, in_hub)
+        judge_tombstones(hub, versions, limit);
 }
 
 void ph_job_versions_drop(struct ph_job *job)
 {
     if (!job->versions)
         return;
+    cds_list_del(&job->versions->in_hub);
     ph_spec_put(job->versions->hashed);
     ph_arena_fini(&job->versions->memory);
     ph_table_fini(&job->versions->table);

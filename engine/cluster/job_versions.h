@@ -10,10 +10,16 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+struct ph_entry;
 struct ph_hub;
 struct ph_job;
 
 void ph_job_versions_note(struct ph_hub *, struct ph_job *, const char *id, size_t length);
+
+/* After a new intent, if the hub's list `versions` has any. One with the spec that a job wrote
+ * counts as the job's own: somebody has tried the child again, or rolled a later replacement back.
+ */
+void ph_job_versions_follow(struct ph_hub *, const struct ph_entry *);
 
 /* Has another request stopped the child since, or given it another spec? A child that fails or ends
  * is no such request. */

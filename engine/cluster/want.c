@@ -4,6 +4,7 @@
 #include "engine/base/base.h"
 #include "engine/cluster/ended_line.h"
 #include "engine/cluster/inside.h"
+#include "engine/cluster/job_versions.h"
 #include "engine/cluster/journal.h"
 
 void ph_cluster_push(struct ph_cluster *cluster, struct ph_entry *entry)
@@ -22,6 +23,8 @@ static void write_intent(struct ph_hub *hub, struct ph_entry *entry, const struc
     if (intent->version.clock)
         entry->written = true;
     ph_ended_line_review(hub, entry);
+    if (!cds_list_empty(&hub->jobs.versions))
+        ph_job_versions_follow(hub, entry);
     ph_cluster_push(hub->cluster, entry);
     ph_journal_note(hub, entry);
     ph_cluster_touch(hub, entry);

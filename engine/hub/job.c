@@ -16,6 +16,7 @@ void ph_jobs_init(struct ph_jobs *jobs)
     jobs->runnable_last = &jobs->runnable;
     jobs->settled_last = &jobs->settled;
     CDS_INIT_LIST_HEAD(&jobs->walking);
+    CDS_INIT_LIST_HEAD(&jobs->versions);
 }
 
 /* ---- Lists --------------------------------------------------------------------------------- */
