@@ -6,6 +6,12 @@
 
 enum { OUTCOME_WAIT_MS = 30 * 1000 }; /* a log that is always late proves nothing */
 
+uint64_t ph_cluster_end_clock(uint64_t clock, uint64_t generation)
+{
+    uint64_t began = ph_incarnation_ms(generation);
+    return (clock > began ? clock : began) + 1;
+}
+
 bool ph_ended_on(const struct ph_entry *entry, uint64_t intent, const struct ph_member *member)
 {
     struct ph_version end = {

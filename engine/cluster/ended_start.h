@@ -14,6 +14,11 @@ struct ph_hub;
 struct ph_member;
 struct ph_pending;
 
+/* The clock of the tombstone, unless it is lifted (withdraw.h), that a node of that generation
+ * writes when the child of the intent with `clock` ends by itself. Earlier programs lift none for
+ * an intent from before their begin. */
+uint64_t ph_cluster_end_clock(uint64_t clock, uint64_t generation);
+
 /* Is the entry's tombstone the one that the member writes when the child of the intent with that
  * clock ends by itself? */
 bool ph_ended_on(const struct ph_entry *, uint64_t intent, const struct ph_member *);

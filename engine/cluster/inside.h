@@ -95,9 +95,6 @@ void ph_cluster_pin(struct ph_hub *, struct ph_entry *, uint64_t pin);
 void ph_cluster_want_no_more(struct ph_hub *, struct ph_entry *);
 /* The same for an intent that has failed before any instance of it ran: see withdraw.h. */
 void ph_cluster_withdraw(struct ph_hub *, struct ph_entry *);
-/* The clock of such a tombstone that is not lifted, for an intent with `clock`, by a node of that
- * generation. Earlier programs lift none for an intent from before their begin. */
-uint64_t ph_cluster_end_clock(uint64_t clock, uint64_t generation);
 /* Writes the intent again under an author that no node has, for members with protocol 1: see
  * want.c. */
 void ph_cluster_disown(struct ph_hub *, struct ph_entry *);

@@ -117,12 +117,6 @@ void ph_cluster_want_since(struct ph_hub *hub, struct ph_entry *entry, struct ph
     write_intent(hub, entry, &intent);
 }
 
-uint64_t ph_cluster_end_clock(uint64_t clock, uint64_t generation)
-{
-    uint64_t began = ph_incarnation_ms(generation);
-    return (clock > began ? clock : began) + 1;
-}
-
 static void want_none_at(struct ph_hub *hub, struct ph_entry *entry, struct ph_version version)
 {
     keep_line(hub, entry, false);
