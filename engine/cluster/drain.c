@@ -119,6 +119,11 @@ static bool has_told_all(const struct ph_member *member)
                                  ph_member_has_basis(member));
 }
 
+static const char no_target[] =
+    "no node is left that could take its children: bring one back, or `undrain` it";
+static const char no_fit[] = "no other node can run what is left there: `children node:NAME` lists "
+                             "it, and `child ID` says why";
+
 /* Completes the request when the node has no children left, or only those that must stay. */
 void ph_cluster_check_drains(struct ph_hub *hub)
 {
@@ -148,14 +153,9 @@ void ph_cluster_check_drains(struct ph_hub *hub)
         else if (!member->info.draining)
             end_drain(hub, member, PH_ESUPERSEDED, "taken back by another request");
         else if (alone)
-            give_up(
-                hub, member,
-                "no node is left that could take its children: bring one back, or `undrain` it");
+            give_up(hub, member, no_target);
         else if (has_told_all(member) && is_stuck(hub, member))
-            give_up(hub, member,
-                    "no other node can run what is left there: `children node:NAME` lists it, and "
-                    "`child "
-                    "ID` says why");
+            give_up(hub, member, no_fit);
     }
 }
 
