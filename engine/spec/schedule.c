@@ -298,6 +298,17 @@ static bool has_skipped(const struct ph_schedule *schedule, int64_t utc_s, ph_ut
     return false;
 }
 
+/* Goes on to shortly before the next day that fits. It needs no time zone, which is slow to ask:
+ * none is more than a day from UTC. */
+static int64_t near_next_day(const struct ph_schedule *schedule, int64_t utc_s, int64_t end_s)
+{
+    int64_t days = utc_s / DAY_S - 1;
+    while (days * DAY_S < end_s && !is_day(schedule, days))
+        days++;
+    int64_t near_s = (days - 1) * DAY_S;
+    return near_s > utc_s ? near_s : utc_s;
+}
+
 int64_t ph_schedule_next(const struct ph_schedule *schedule, int64_t last_ms,
                          ph_utc_offset_fn offset)
 {
@@ -305,6 +316,7 @@ int64_t ph_schedule_next(const struct ph_schedule *schedule, int64_t last_ms,
         return last_ms + (int64_t)schedule->interval_ms;
     int64_t first_s = (last_ms / 1000 / MINUTE_S + 1) * MINUTE_S, skip;
     for (int64_t utc_s = first_s; utc_s < first_s + SEARCH_S; utc_s += skip) {
+        utc_s = near_next_day(schedule, utc_s, first_s + SEARCH_S);
         int64_t offset_s = offset(utc_s);
         bool runs = fits(schedule, utc_s + offset_s, &skip);
         if (schedule->fixed)

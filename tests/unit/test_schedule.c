@@ -186,6 +186,32 @@ static void late_run_keeps_the_rhythm(void **state)
     assert_int_equal(ph_schedule_pass(&schedule, 5000, 15003), 15003);
 }
 
+static int64_t zone_s;
+static unsigned zone_questions;
+
+static int64_t counted_zone(int64_t utc_s)
+{
+    (void)utc_s;
+    zone_questions++;
+    return zone_s;
+}
+
+/* A date that is years away is found with few questions to the time zone, in each zone. */
+static void rare_date_asks_the_zone_seldom(void **state)
+{
+    struct ph_schedule schedule;
+    (void)state;
+    assert_true(ph_schedule_parse("30 0,23 29 2 *", &schedule));
+    for (zone_s = -12 * 3600L; zone_s <= 14 * 3600L; zone_s += 3600) {
+        zone_questions = 0;
+        int64_t first_ms = ph_schedule_next(&schedule, time_of("2026-01-10T00:00"), counted_zone);
+        assert_in_range(zone_questions, 1, 200);
+        assert_int_equal(first_ms, time_of("2028-02-29T00:30") - zone_s * 1000);
+        assert_int_equal(ph_schedule_next(&schedule, first_ms + 22 * 3600000L, counted_zone),
+                         time_of("2028-02-29T23:30") - zone_s * 1000);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -194,6 +220,7 @@ int main(void)
         cmocka_unit_test(what_makes_no_sense_is_refused),
         cmocka_unit_test(refusal_names_the_field_and_the_cure),
         cmocka_unit_test(late_run_keeps_the_rhythm),
+        cmocka_unit_test(rare_date_asks_the_zone_seldom),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
