@@ -10,6 +10,7 @@
 
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
+#include "tests/lib/numbered.h"
 
 /* The head of each frame; bytes that follow from the number come behind it. */
 struct head {
@@ -28,11 +29,6 @@ static struct inbox {
     uint32_t heartbeats_before_stream; /* of node 1: when its first stream arrived */
 } inbox = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-static unsigned char byte_at(uint32_t number, size_t at)
-{
-    return (unsigned char)(number * 31 + at * 7);
-}
-
 void link_contract_take(unsigned index, const void *bytes, size_t length)
 {
     struct head head;
@@ -45,8 +41,7 @@ void link_contract_take(unsigned index, const void *bytes, size_t length)
     } else if (good && head.from < LINK_NODES_MAX) {
         const unsigned char *at = bytes;
         good = head.number == inbox.next[index][head.from]++;
-        for (size_t i = sizeof head; i < length; i++)
-            good &= at[i] == byte_at(head.number, i);
+        good &= numbered_is_whole(at + sizeof head, length - sizeof head, head.number);
         inbox.bytes[index] += length;
         if (index == 1 && head.number == 0)
             inbox.heartbeats_before_stream = inbox.heartbeats[1];
@@ -75,9 +70,8 @@ static void send_stream(unsigned from, unsigned to, uint32_t number, size_t leng
     struct head head = {.number = number, .from = from};
     length = length < sizeof head ? sizeof head : length;
     unsigned char *bytes = ph_alloc(length);
-    for (size_t i = 0; i < length; i++)
-        bytes[i] = byte_at(number, i);
     memcpy(bytes, &head, sizeof head);
+    numbered_fill(bytes + sizeof head, length - sizeof head, number);
     inbox.ops->send(inbox.net, from, peer_of(from, to), PH_LINK_STREAM, bytes, length);
     ph_free(bytes);
 }

@@ -10,20 +10,39 @@
 
 #include "engine/base/alloc.h"
 
-static unsigned char byte_at(uint32_t number, size_t at)
+/* Whole periods are copied and compared, because a sanitizer makes each single byte slow. */
+enum { PERIOD = 256 };
+
+static void make_period(uint32_t number, unsigned char *period, size_t length)
 {
-    return (unsigned char)(number * 31 + at);
+    for (size_t i = 0; i < length && i < PERIOD; i++)
+        period[i] = (unsigned char)(number * 31 + (unsigned)i);
+}
+
+void numbered_fill(void *bytes, size_t length, uint32_t number)
+{
+    make_period(number, bytes, length);
+    for (size_t done = PERIOD; done < length; done *= 2)
+        memcpy((char *)bytes + done, bytes, done < length - done ? done : length - done);
+}
+
+bool numbered_is_whole(const void *bytes, size_t length, uint32_t number)
+{
+    unsigned char period[PERIOD];
+    make_period(number, period, length);
+    if (length <= PERIOD)
+        return memcmp(bytes, period, length) == 0;
+    return memcmp(bytes, period, PERIOD) == 0 &&
+           memcmp(bytes, (const char *)bytes + PERIOD, length - PERIOD) == 0;
 }
 
 void numbered_check(const void *message, size_t length)
 {
     struct numbered_head head;
-    const unsigned char *at = message;
     assert_true(length >= sizeof head);
     memcpy(&head, message, sizeof head);
-    for (size_t i = sizeof head; i < length; i++)
-        if (at[i] != byte_at(head.number, i))
-            fail_msg("message %u is wrong at %zu", head.number, i);
+    if (!numbered_is_whole((const char *)message + sizeof head, length - sizeof head, head.number))
+        fail_msg("message %u is damaged", head.number);
 }
 
 void numbered_take(void *arg, struct sim_node *node, uint64_t peer, const char *hub,
@@ -55,8 +74,7 @@ void numbered_send(struct sim_net *net, unsigned from, unsigned to, uint32_t num
     struct numbered_head head = {.number = number, .from = from, .sent_ms = net->now_ms};
     unsigned char *bytes = ph_alloc(length + sizeof head);
     memcpy(bytes, &head, sizeof head);
-    for (size_t i = sizeof head; i < length + sizeof head; i++)
-        bytes[i] = byte_at(number, i);
+    numbered_fill(bytes + sizeof head, length, number);
     snprintf(name, sizeof name, "n%u", to);
     sim_send(net, from, sim_peer(net, from, name), "stream", PH_LINK_STREAM, bytes,
              length + sizeof head);

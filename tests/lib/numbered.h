@@ -20,6 +20,10 @@ struct numbered_head {
     uint64_t sent_ms;
 };
 
+/* Bytes that follow from a number. For any thread. */
+void numbered_fill(void *bytes, size_t length, uint32_t number);
+bool numbered_is_whole(const void *bytes, size_t length, uint32_t number);
+
 /* Fails unless all bytes behind the head are those of its number. */
 void numbered_check(const void *message, size_t length);
 
