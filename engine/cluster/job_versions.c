@@ -10,10 +10,10 @@
 #include "engine/cluster/inside.h"
 
 struct record {
-    struct ph_version version;
-    uint64_t spec_hash; /* 0: the child was not wanted */
-    bool overruled;     /* by a tombstone that may be gone */
-    uint8_t id_length;  /* right before the id, as a table wants it */
+    struct ph_version version; /* clock 0: the child had no intent */
+    uint64_t spec_hash;        /* 0: it was not wanted */
+    bool overruled;            /* by a tombstone that may be gone */
+    uint8_t id_length;         /* right before the id, as a table wants it */
     char id[];
 };
 
@@ -61,14 +61,21 @@ static uint64_t hash_of(struct ph_job_versions *versions, struct ph_spec *spec)
 static bool overrules(const struct ph_hub *hub, const struct ph_entry *entry,
                       const struct record *record)
 {
-    return entry->clock && !is_same_intent(record->version, ph_entry_version(entry)) &&
+    return entry->clock && record->version.clock &&
+           !is_same_intent(record->version, ph_entry_version(entry)) &&
            !has_ended(hub, entry, record->version.clock);
 }
 
-void ph_job_versions_note(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
+static const struct ph_entry *entry_of(const struct ph_hub *hub, const char *id, size_t length)
 {
-    const struct ph_entry *entry = ph_directory_find_rcu(hub->directory, id, length);
-    if (!entry)
+    return hub->cluster ? ph_directory_find_rcu(hub->directory, id, length) : NULL;
+}
+
+void ph_job_versions_note(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length,
+                          struct ph_spec *spec)
+{
+    const struct ph_entry *entry = entry_of(hub, id, length);
+    if (!entry && !spec)
         return;
     if (!job->versions) {
         job->versions = ph_alloc(sizeof *job->versions);
@@ -78,8 +85,8 @@ void ph_job_versions_note(struct ph_hub *hub, struct ph_job *job, const char *id
     struct ph_job_versions *versions = job->versions;
     struct record *record =
         ph_arena_take(&versions->memory, offsetof(struct record, id) + length + 1);
-    record->version = ph_entry_version(entry);
-    record->spec_hash = hash_of(versions, ph_entry_spec_rcu(entry));
+    record->version = entry ? ph_entry_version(entry) : (struct ph_version){0};
+    record->spec_hash = hash_of(versions, spec);
     record->id_length = (uint8_t)length;
     memcpy(record->id, id, length);
     ph_table_put(&versions->table, ph_table_seek(&versions->table, id, length), record->id);
@@ -91,8 +98,14 @@ bool ph_job_is_overruled(const struct ph_hub *hub, const struct ph_job *job, con
     const struct record *record = find(job->versions, id, length);
     if (!record)
         return false;
-    const struct ph_entry *entry = ph_directory_find_rcu(hub->directory, id, length);
+    const struct ph_entry *entry = entry_of(hub, id, length);
     return record->overruled || (entry && overrules(hub, entry, record));
+}
+
+bool ph_job_has_given(const struct ph_job *job, const char *id, size_t length, struct ph_spec *spec)
+{
+    const struct record *record = find(job->versions, id, length);
+    return record && record->spec_hash == hash_of(job->versions, spec);
 }
 
 void ph_job_versions_follow(struct ph_hub *hub, const struct ph_entry *entry)

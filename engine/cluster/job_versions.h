@@ -1,8 +1,10 @@
 /*
- * The version that each intent had after its turn in a start with `rollback`. A rollback takes back
- * only what is still the start's own, and requests on other nodes show only in the intents.
+ * The spec that each child had after its turn in a start with `rollback`, and the version of its
+ * intent. A rollback takes back only what is still the start's own, and requests on other nodes
+ * show only in the intents.
  *
- * There is one record for each id of the job. Only for the hub's actor, in a hub with a cluster.
+ * There is one record for each id of the job. Only for the hub's actor. A hub without a cluster
+ * has no intents, so only the specs count there.
  */
 #ifndef PH_ENGINE_CLUSTER_JOB_VERSIONS_H
 #define PH_ENGINE_CLUSTER_JOB_VERSIONS_H
@@ -13,8 +15,14 @@
 struct ph_entry;
 struct ph_hub;
 struct ph_job;
+struct ph_spec;
 
-void ph_job_versions_note(struct ph_hub *, struct ph_job *, const char *id, size_t length);
+/* The spec is that with which the child is wanted now, or NULL. */
+void ph_job_versions_note(struct ph_hub *, struct ph_job *, const char *id, size_t length,
+                          struct ph_spec *);
+
+/* Had the child that spec after its turn? */
+bool ph_job_has_given(const struct ph_job *, const char *id, size_t length, struct ph_spec *);
 
 /* After a new intent, if the hub's list `versions` has any. One with the spec that a job wrote
  * counts as the job's own: somebody has tried the child again, or rolled a later replacement back.

@@ -12,6 +12,7 @@
 
 struct note {
     uint64_t started_or_stopped_by, specified_by, pinned_by; /* numbers of jobs; 0: none */
+    uint64_t asked_to_stop_by;
     bool stopped;
     uint8_t id_length; /* right before the id, as a table wants it */
     char id[];
@@ -75,6 +76,8 @@ void ph_job_note_overtaking(struct ph_hub *hub, const struct ph_job *job, const 
         note->pinned_by = job->number;
     if (job->verb == PH_EVENT_START && !job->known && job->number > note->specified_by)
         note->specified_by = job->number;
+    if (stops && !job->rolling_back && job->number > note->asked_to_stop_by)
+        note->asked_to_stop_by = job->number;
     if (!pins && job->number > note->started_or_stopped_by) {
         note->started_or_stopped_by = job->number;
         note->stopped = stops;
@@ -91,6 +94,7 @@ struct ph_later ph_job_find_later(const struct ph_jobs *jobs, const struct ph_jo
     return (struct ph_later){
         .stopped = later && note->stopped,
         .started = later && !note->stopped,
+        .asked_to_stop = note->asked_to_stop_by > job->number,
         .specified = note->specified_by > job->number,
         .pinned = note->pinned_by > job->number,
     };

@@ -25,6 +25,7 @@ void ph_job_note_overtaking(struct ph_hub *, const struct ph_job *, const char *
 /* What jobs after this one have done to the child. Only if there are `notes`. */
 struct ph_later {
     bool stopped, started; /* by the last one that did either; a restart counts as a start */
+    bool asked_to_stop;    /* by any of them, other than in its rollback */
     bool specified;        /* started with a spec that the request names */
     bool pinned;           /* or unpinned */
 };

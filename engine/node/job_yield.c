@@ -11,6 +11,7 @@
 #include "engine/spec/id_set.h"
 
 static const char stopped[] = "stopped by another request";
+static const char changed[] = "another request changed its spec";
 
 /* Of a child that is not wanted. How it has ended on another node is not known here. */
 static bool was_stopped(const struct ph_hub *hub, const char *id, size_t length)
@@ -21,9 +22,32 @@ static bool was_stopped(const struct ph_hub *hub, const char *id, size_t length)
     return ph_registry_find_rcu(hub->registry, id, length) != NULL;
 }
 
+/* A later start with the job's own spec, as by a repetition of the request, has replaced nothing.
+ * Its rollback is no wish to stop the child either. */
+static const char *word_against_rollback(struct ph_hub *hub, const struct ph_job *job,
+                                         const char *id, struct ph_later later)
+{
+    size_t length = strlen(id);
+    struct ph_spec *holds = ph_latest_spec(hub, id, length);
+    bool foreign = holds && !ph_job_has_given(job, id, length, holds);
+    if (job->verb == PH_EVENT_STOP)
+        return foreign ? changed : NULL;
+    if (later.stopped && later.asked_to_stop)
+        return stopped;
+    return foreign && later.specified && !ph_spec_equal(holds, job->spec) ? changed : NULL;
+}
+
+void ph_job_note_turn(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
+{
+    bool wanted = ph_job_is_wanted_rcu(hub, id, length);
+    ph_job_versions_note(hub, job, id, length, wanted ? ph_latest_spec(hub, id, length) : NULL);
+}
+
 const char *ph_job_later_word(struct ph_hub *hub, const struct ph_job *job, const char *id)
 {
     struct ph_later later = ph_job_find_later(&hub->jobs, job, id);
+    if (job->rolling_back)
+        return word_against_rollback(hub, job, id, later);
     if (job->verb == PH_EVENT_STOP)
         return later.started ? "started again by another request" : NULL;
     if (job->verb != PH_EVENT_START && job->verb != PH_EVENT_RESTART)
@@ -32,9 +56,7 @@ const char *ph_job_later_word(struct ph_hub *hub, const struct ph_job *job, cons
         return stopped;
     const struct ph_spec *holds = later.specified ? ph_latest_spec(hub, id, strlen(id)) : NULL;
     bool replaces = job->verb == PH_EVENT_START && job->options.if_exists == PH_IF_EXISTS_REPLACE;
-    return replaces && holds && !ph_spec_equal(holds, job->spec)
-               ? "another request changed its spec"
-               : NULL;
+    return replaces && holds && !ph_spec_equal(holds, job->spec) ? changed : NULL;
 }
 
 bool ph_job_is_pinned_since(struct ph_hub *hub, const struct ph_job *job,

@@ -8,6 +8,9 @@
 struct ph_entry;
 struct ph_member;
 
+/* After the child's turn in a job that may roll back: notes what is the job's own. */
+void ph_job_note_turn(struct ph_hub *, struct ph_job *, const char *id, size_t length);
+
 /* Why the job has to leave the child alone for a later one, or NULL. Only if there are `notes`: see
  * job_order.h. */
 const char *ph_job_later_word(struct ph_hub *, const struct ph_job *, const char *id);

@@ -568,7 +568,7 @@ static void run_slice(struct ph_hub *hub, struct ph_job *job, bool overtakes)
     struct ph_ahead ahead;
     const char *id;
     size_t length;
-    bool may_roll_back = hub->cluster && job->options.rollback && !job->rolling_back;
+    bool may_roll_back = job->options.rollback && !job->rolling_back;
     bool notes = overtakes || may_roll_back;
     list_slice(job, &ahead);
     ph_registry_prefetch(hub->registry, &ahead);
@@ -580,7 +580,7 @@ static void run_slice(struct ph_hub *hub, struct ph_job *job, bool overtakes)
         if (!notes)
             continue;
         if (may_roll_back)
-            ph_job_versions_note(hub, job, id, length);
+            ph_job_note_turn(hub, job, id, length);
         if (overtakes && job->failed == failed && !job->aborted)
             ph_job_note_overtaking(hub, job, id);
     }

@@ -272,6 +272,22 @@ static void rollback_restores_a_child_that_has_its_spec_again(void **state)
     assert_string_equal(args_of(c, "b"), "1");
 }
 
+/* The same start again on the same node, also for a child that has ended, replaces nothing. */
+static void rollback_outlasts_a_repetition(void **state)
+{
+    struct fake_cluster *c = *state;
+    struct ph_op *start = begin_open_start(c);
+    fc_run(c, 100);
+    fc_exit(c, 1, "b", 0);
+    fc_run(c, 100);
+    assert_int_equal(fc_wait(c, replace(c, "a b d", "on=n2 args=2 restart=transient", true), 5000),
+                     0);
+    make_it_roll_back(c, start);
+    assert_string_equal(args_of(c, "a"), "1");
+    assert_string_equal(args_of(c, "b"), "1");
+    assert_int_equal(fc_where(c, "d"), FC_NOWHERE);
+}
+
 /* Somebody starts the replacement again, and it ends again. That is no stop. */
 static void rollback_restores_a_child_that_was_tried_again(void **state)
 {
@@ -399,6 +415,7 @@ int main(void)
         TEST(rollback_restores_replaced_children),
         TEST(rollback_leaves_later_requests_alone),
         TEST(rollback_leaves_requests_of_other_nodes_alone),
+        TEST(rollback_outlasts_a_repetition),
         TEST(rollback_restores_a_child_that_was_tried_again),
         TEST(rollback_restores_a_child_that_has_its_spec_again),
         TEST(late_rollback_restores_what_has_ended_but_not_what_was_stopped),

@@ -107,6 +107,54 @@ static void rollback_remembers_a_stopped_child_as_it_was(void **state)
     assert_int_equal(ph_child_exit_rcu(ph_past_find(&fake->hub, "job", 3))->value, 3);
 }
 
+static const struct ph_start_options deploy = {.if_exists = PH_IF_EXISTS_REPLACE, .rollback = true};
+static const char deployed[] = "args=2 restart=temporary";
+
+/* Replaces `old`, which is left starting. The request stays open until `bad` fails. */
+static struct ph_op *begin_deploy(struct fake_hub *fake, const char *ids)
+{
+    fake_run_child(fake, "old", "args=1");
+    struct ph_op *op = fake_start_with(fake, ids, deployed, deploy);
+    fake_down(fake, "old", PH_EXIT_CODE, 0);
+    return op;
+}
+
+static void assert_restores_old(struct fake_hub *fake, struct ph_op *op)
+{
+    fake_up(fake, "old");
+    assert_true(fake_code(op) < 0 && ph_op_result(op)->rolled_back);
+    assert_string_equal(ph_child_spec_rcu(fake_child(fake, "old"))->args, "1");
+}
+
+/* A start that asks for the same again has replaced nothing. */
+static void rollback_outlasts_a_repetition(void **state)
+{
+    struct fake_hub *fake = *state;
+    struct ph_op *op = begin_deploy(fake, "old new bad");
+    fake_up(fake, "old");
+    fake_up(fake, "new");
+    assert_int_equal(fake_code(fake_start_with(fake, "old new bad", deployed, deploy)), 0);
+    fake_down(fake, "bad", PH_EXIT_EXEC, 2);
+    fake_assert_state(fake, "new", PH_STATE_STOPPING);
+    fake_down(fake, "new", PH_EXIT_CODE, 0);
+    fake_assert_state(fake, "old", PH_STATE_STOPPING);
+    fake_down(fake, "old", PH_EXIT_CODE, 0);
+    assert_restores_old(fake, op);
+}
+
+/* The repetition begins `old` anew and takes that back, which is nobody's wish to stop it. */
+static void rollback_outlasts_that_of_a_repetition(void **state)
+{
+    struct fake_hub *fake = *state;
+    struct ph_op *op = begin_deploy(fake, "old bad");
+    fake_down(fake, "old", PH_EXIT_CODE, 1);
+    struct ph_op *again = fake_start_with(fake, "old bad", deployed, deploy);
+    fake_down(fake, "old", PH_EXIT_CODE, 1);
+    assert_int_equal(fake_code(again), PH_EPARTIAL);
+    fake_down(fake, "bad", PH_EXIT_EXEC, 2);
+    assert_restores_old(fake, op);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fake_set_up, fake_tear_down)
 
 int main(void)
@@ -117,6 +165,8 @@ int main(void)
         TEST(rollback_gives_a_replaced_child_its_spec_again),
         TEST(rollback_leaves_refused_children_alone),
         TEST(rollback_remembers_a_stopped_child_as_it_was),
+        TEST(rollback_outlasts_a_repetition),
+        TEST(rollback_outlasts_that_of_a_repetition),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
