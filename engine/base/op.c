@@ -51,6 +51,7 @@ static void destroy(struct ph_op *op)
     ph_text_fini(&op->text);
     ph_text_fini(&op->reply);
     ph_text_fini(&op->outcomes);
+    ph_text_fini(&op->spared);
     ph_waitlist_fini(&op->waiters);
     ph_free(op);
 }
@@ -92,13 +93,15 @@ size_t ph_op_bytes(const struct ph_op *op)
 {
     size_t listed = op->children < PH_FAILURES_MAX ? op->children : PH_FAILURES_MAX;
     size_t nodes = PH_MEMBERS_MAX, failure_bytes = listed * (PH_ID_MAX + REASON_MAX + 2);
+    size_t spared_bytes = 0;
     if (ph_op_is_done(op)) {
+        spared_bytes = op->spared.length;
         listed = op->failure_count;
         nodes = op->node_count;
         failure_bytes = op->failure_bytes;
     }
     return sizeof *op + op->outcome_bytes + nodes * sizeof *op->nodes +
-           listed * sizeof *op->failures + failure_bytes;
+           listed * sizeof *op->failures + failure_bytes + spared_bytes;
 }
 
 void ph_op_expect(struct ph_op *op, const struct ph_ids *ids)
@@ -150,6 +153,12 @@ void ph_op_skip(struct ph_op *op, const char *id)
 {
     if (op)
         list_outcome(op, id, OUTCOME_SKIPPED);
+}
+
+void ph_op_spare(struct ph_op *op, const char *id)
+{
+    if (op)
+        ph_text_append(&op->spared, id, strlen(id) + 1);
 }
 
 void ph_op_fail(struct ph_op *op, const char *id, int code, const char *text)

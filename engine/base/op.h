@@ -33,6 +33,7 @@ struct ph_op {
     struct ph_op_result unfinished;         /* what ph_op_result returns until then */
     struct ph_text text, reply;
     struct ph_text outcomes;        /* for each child a head (op.c), then its id with the NUL */
+    struct ph_text spared;          /* the ids that a rollback has left alone, with NULs */
     char (*nodes)[PH_NAME_MAX + 1]; /* names of the slots that outcomes refer to */
     size_t node_count;
     _Atomic uint64_t forced; /* of a drain: children that were left at its deadline */
@@ -60,7 +61,8 @@ struct ph_op *ph_op_get(struct ph_op *);
 /* Before a request for children is posted: says what it is, and the name of this node. `verb` is
  * static. */
 void ph_op_describe(struct ph_op *, const char *verb, const struct ph_ids *, const char *node);
-/* Any thread: the memory of such an op. Until it is done, the most that it can come to. */
+/* Any thread: the memory of such an op. Until it is done, the most that it can come to
+ * without `spared`. */
 size_t ph_op_bytes(const struct ph_op *);
 
 /* Makes room for the outcomes of these children, so that no step of a hub has to copy them. */
@@ -70,6 +72,8 @@ void ph_op_changed(struct ph_op *, const char *id);
 void ph_op_same(struct ph_op *, const char *id);
 /* Lists a child that the request has left alone. It is in none of the counts. */
 void ph_op_skip(struct ph_op *, const char *id);
+/* Notes a child that the rollback leaves alone. Its outcome stays. */
+void ph_op_spare(struct ph_op *, const char *id);
 /* Counts a failure, and lists the first PH_FAILURES_MAX. The texts are copied. */
 void ph_op_fail(struct ph_op *, const char *id, int code, const char *text);
 /* Adds the place to the outcome that was counted last. */

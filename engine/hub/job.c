@@ -206,6 +206,8 @@ void ph_job_skip(struct ph_hub *hub, struct ph_job *job, const char *id)
 
 void ph_job_pass_over(struct ph_hub *hub, struct ph_job *job, const char *id, const char *why)
 {
+    if (job->rolling_back)
+        ph_op_spare(job->op, id);
     settle(hub, job, id, PH_OUTCOME_FAILED, PH_ESUPERSEDED, why);
 }
 

@@ -128,7 +128,8 @@ void ph_jobs_cut_off(struct ph_jobs *);
 enum ph_outcome { PH_OUTCOME_CHANGED, PH_OUTCOME_SAME, PH_OUTCOME_FAILED };
 void ph_job_settle(struct ph_hub *, struct ph_job *, const char *id, enum ph_outcome, int code,
                    const char *text);
-/* The child fails because a later job has the word. A rolling restart goes on with the next one. */
+/* The child fails because a later job has the word. A rolling restart goes on with the next one.
+ * In a rollback it keeps its outcome, and is noted as spared. */
 void ph_job_pass_over(struct ph_hub *, struct ph_job *, const char *id, const char *why);
 /* In place of an outcome, for the remaining children of an aborted job. */
 void ph_job_skip(struct ph_hub *, struct ph_job *, const char *id);

@@ -1,9 +1,12 @@
 #include "ipc/command/command_result.h"
 
+#include <string.h>
+
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/base/op.h"
 #include "engine/node/host.h"
+#include "engine/spec/id_set.h"
 #include "ipc/command/command_run.h"
 
 enum { RESULT_TIMEOUT_MS = 30000 };
@@ -45,8 +48,27 @@ static unsigned long long so_far(const _Atomic uint64_t *counter)
 
 struct listing {
     struct ph_rows *rows;
-    const char *changed; /* the word for a child that the request has changed */
+    struct ph_id_set *spared; /* by the rollback; NULL: there was none */
 };
+
+static int find_spared(const struct ph_op *op, struct ph_id_set **set)
+{
+    struct ph_ids ids = {0};
+    int rc = 0;
+    for (size_t at = 0, length; rc == 0 && at < op->spared.length; at += length + 1) {
+        length = strlen(op->spared.data + at);
+        rc = ph_ids_add(&ids, op->spared.data + at, length);
+    }
+    if (rc == 0)
+        *set = ph_id_set_create(&ids);
+    ph_ids_fini(&ids);
+    return rc;
+}
+
+static const char *word_for_changed(const struct listing *listing, const char *id)
+{
+    return listing->spared && !ph_id_set_has(listing->spared, id) ? "rolled-back" : "changed";
+}
 
 static bool put_outcome(void *arg, const struct ph_op_outcome *outcome)
 {
@@ -54,7 +76,7 @@ static bool put_outcome(void *arg, const struct ph_op_outcome *outcome)
     struct ph_rows *rows = listing->rows;
     ph_rows_str(rows, outcome->id);
     ph_rows_str(rows, outcome->code      ? "failed"
-                      : outcome->changed ? listing->changed
+                      : outcome->changed ? word_for_changed(listing, outcome->id)
                       : outcome->skipped ? "skipped"
                                          : "same");
     ph_rows_str(rows, *outcome->node ? outcome->node : NULL);
@@ -75,12 +97,14 @@ static int say_result(struct ph_session *session, const struct ph_word *name, st
         {.key = "class", .type = PH_COLUMN_TEXT}, {.key = "reason", .type = PH_COLUMN_TEXT},
     };
     const struct ph_op_result *result = ph_op_result(op);
-    struct listing listing = {
-        .rows = ph_session_rows(session, "outcome", columns, PH_COUNT_OF(columns), false),
-        .changed = result->rolled_back ? "rolled-back" : "changed",
-    };
+    struct listing listing = {0};
+    int rc = result->rolled_back ? find_spared(op, &listing.spared) : 0;
+    if (rc < 0)
+        return ph_session_refuse(session, NULL, rc, NULL);
+    listing.rows = ph_session_rows(session, "outcome", columns, PH_COUNT_OF(columns), false);
     ph_op_each(op, put_outcome, &listing);
-    int rc = ph_rows_finish(listing.rows);
+    ph_id_set_destroy(listing.spared);
+    rc = ph_rows_finish(listing.rows);
     if (rc < 0 || result->code == 0)
         return rc;
     /* Another node takes PH_EGONE for a child that has moved on. */

@@ -105,6 +105,21 @@ static void result_is_fetched_later(void **state)
            "d\trolled-back\tn1\t");
 }
 
+/* `hold` never gets ready, and fails the start when it is stopped. By then `b` has another spec. */
+static void spared_child_is_not_listed_as_rolled_back(void **state)
+{
+    struct embedded *one = *state;
+    run(one->shell,
+        "start a b hold each=yes ready=%{none,none,notify} stdin=open on_failure=rollback "
+        "wait=no request=r -- cat\n"
+        "wait child a state = running ; wait child b state = running\n"
+        "start b if_exists=replace stdin=open -- cat - ; stop hold",
+        NULL);
+    prints(one->shell, "tsv", "try result r", "a\trolled-back\t");
+    prints(one->shell, "tsv", "try result r", "b\tchanged\t");
+    run(one->shell, "assert count(a) = 0 ; assert count(b) = 1", NULL);
+}
+
 /* A rolling restart that ends early names the children that it has left alone. They have not
  * failed. */
 static void aborted_rolling_restart_has_a_row_for_each_child(void **state)
@@ -210,6 +225,7 @@ int main(void)
         TEST(each_child_has_its_spec_node_and_pid),
         TEST(list_has_a_value_for_each_id),
         TEST(result_is_fetched_later),
+        TEST(spared_child_is_not_listed_as_rolled_back),
         TEST(aborted_rolling_restart_has_a_row_for_each_child),
         TEST(bad_and_unknown_names_are_refused),
         TEST(oldest_of_too_many_results_expires),
