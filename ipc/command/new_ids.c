@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "engine/spec/spec_keys.h"
 #include "ipc/language/target_word.h"
 
 /* The word before or after `word` in the statement; NULL at its ends. */
@@ -31,13 +32,32 @@ static int refuse_value(const struct ph_args *args, const struct ph_word *word,
                           alone ? ph_word_shown(value).text : "");
 }
 
+/* Refuses a word that has a = and begins like a family of keys, but is no key: `env.PATH+=/x`. */
+static int check_family(const struct ph_word *word, struct ph_script_error *error)
+{
+    if (!strchr(word->text, '='))
+        return 0;
+    for (size_t i = 0; i < ph_spec_key_count(); i++) {
+        const struct ph_spec_key *row = ph_spec_key_at(i);
+        const char *dot = strchr(row->name, '.');
+        if (!dot || !ph_word_begins(word, row->name, (size_t)(dot + 1 - row->name)))
+            continue;
+        return ph_word_refuse(
+            word, error, PH_EUSAGE,
+            "%s: is no key, and an id like this is quoted as a whole; write a bare %s",
+            ph_word_shown(word).text, row->type == PH_KEY_PAIR ? row->use : "key of `help start`");
+    }
+    return 0;
+}
+
 /* Refuses a bare word that begins like an option, a comment or a value. */
 static int check_begin(const struct ph_args *args, const struct ph_word *word,
                        struct ph_script_error *error)
 {
     const char *text = word->text + strspn(word->text, "-");
-    if (word->quoted)
-        return 0;
+    int rc = check_family(word, error);
+    if (rc || word->quoted)
+        return rc;
     if (word->text[0] == '=')
         return refuse_value(args, word, error);
     if (strncmp(word->text, "//", 2) == 0)

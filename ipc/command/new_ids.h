@@ -3,8 +3,8 @@
  *
  * Almost any word can be an id, so a typing error could create a child: `start web --shutdown=5s`,
  * `restart = permanent`, or a value with a blank and without quotes. Therefore all ids have to be
- * next to each other, before or after the keys, and a bare word that begins like an option, a
- * comment or a value is refused. A quoted word can always be an id. No state; for any thread.
+ * next to each other, before or after the keys, and a bare word that begins like an option, a key,
+ * a comment or a value is refused. A word in quotes can always be an id. No state; for any thread.
  */
 #ifndef PH_IPC_COMMAND_NEW_IDS_H
 #define PH_IPC_COMMAND_NEW_IDS_H

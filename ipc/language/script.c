@@ -49,6 +49,12 @@ bool ph_word_is(const struct ph_word *word, const char *keyword)
     return bare_length(word) == word->length && !word->quoted && strcmp(word->text, keyword) == 0;
 }
 
+bool ph_word_begins(const struct ph_word *word, const char *prefix, size_t length)
+{
+    size_t bare = word->literal_end ? word->literal : bare_length(word);
+    return bare >= length && strncmp(word->text, prefix, length) == 0;
+}
+
 static bool in_key(char byte)
 {
     return (byte >= 'A' && byte <= 'Z') || (byte >= 'a' && byte <= 'z') ||

@@ -72,6 +72,9 @@ struct ph_script_error {
 /* Is the word this keyword? It is not if any part is quoted or comes from a variable. */
 bool ph_word_is(const struct ph_word *, const char *keyword);
 
+/* Are its first `length` bytes those of `prefix`, and bare? The rest may be quoted: tag:"a". */
+bool ph_word_begins(const struct ph_word *, const char *prefix, size_t length);
+
 /* The index of '=' in a word KEY=VALUE, or 0 if the word has another form. The key is bare, begins
  * with a letter and consists of [A-Za-z0-9_.-]. */
 size_t ph_word_key(const struct ph_word *);

@@ -264,6 +264,31 @@ static void slips_are_no_ids(void **state)
                         "stands behind --, and an id like this in quotes");
 }
 
+/* A key with characters that no key has makes no child, but such an id may be quoted. */
+static void mistyped_keys_are_no_ids(void **state)
+{
+    (void)state;
+    static const char *const slips[][2] = {
+        {"meta.a.io/name=web", "meta.KEY with letters, digits and . _ -, at most 64"},
+        {"meta.größe=1", "meta.KEY with letters, digits and . _ -, at most 64"},
+        {"env.PATH+=/x", "env.NAME with letters, digits and _, at most 64, no digit first"},
+        {"log.max:=1M", "key of `help start`"},
+    };
+    for (size_t i = 0; i < PH_COUNT_OF(slips); i++) {
+        char line[64], says[200];
+        snprintf(line, sizeof line, "start a %s -- x", slips[i][0]);
+        snprintf(says, sizeof says,
+                 "1:9: %s: is no key, and an id like this is quoted as a whole; write a bare %s",
+                 slips[i][0], slips[i][1]);
+        ph_lang_assert_says(line, says);
+    }
+    ph_lang_assert_says("start a log.'max'=1M -- x",
+                        "1:9: log.max=1M: is no key, and an id like this is quoted as a whole; "
+                        "write a bare key of `help start`");
+    ph_lang_assert_says("start 'env.PATH+=/x' env.prod a/b=c größe=1 -- x", "");
+    ph_lang_assert_says("stop env.PATH+=/x", "");
+}
+
 /* What a variable hides is left to run time; the rest is checked. */
 static void variables_are_left_to_run_time(void **state)
 {
@@ -369,6 +394,7 @@ int main(void)
         cmocka_unit_test(spec_mistakes_have_a_place),
         cmocka_unit_test(option_mistakes_are_explained),
         cmocka_unit_test(slips_are_no_ids),
+        cmocka_unit_test(mistyped_keys_are_no_ids),
         cmocka_unit_test(variables_are_left_to_run_time),
         cmocka_unit_test(client_commands_are_checked),
         cmocka_unit_test(nested_commands_are_cut_out),
