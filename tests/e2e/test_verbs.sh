@@ -40,6 +40,26 @@ expect '"$HOME"' "$PROCHUB" call e '"$HOME"'
 expect '-x timeout=1s' "$PROCHUB" call e -- -x timeout=1s
 expect 'timeout=5 is short' "$PROCHUB" call e 'timeout=5 is short'
 expect_code 2 "$PROCHUB" send e grep -n x
+
+# Messages and values keep Unicode blanks and quotes; other words stay globs, and a pasted dash is named.
+wide=$'山田\xe3\x80\x80太郎'
+for text in "$wide" $'12\xe2\x80\xaf000' '«a»' '—'; do expect "$text" "$PROCHUB" call e "$text"; done
+expect_code 0 "$PROCHUB" call e $'👩\xe2\x80\x8d💻'
+expect_code 0 "$PROCHUB" start "meta.who=$wide" 'meta.t=«a»' 'env.D=~/größe' 日本 -- sleep 100
+expect 1 "$PROCHUB" count '日*' where "meta.who=$wide" and meta.who = "$wide" and '(' 'meta.t=«a»' and 'id=日本)'
+expect_code 0 "$PROCHUB" child 日本 -o json
+has "env.D='$DIR/größe'" "$DIR/out"
+expect_code 0 "$PROCHUB" stop 日本
+for verb in stop call; do
+    expect_code 2 "$PROCHUB" $verb –name n1 e
+    has 'typographic dash' "$DIR/err"
+done
+
+# A mistyped key makes no child, also if its value needs quotes.
+expect_code 2 "$PROCHUB" start job 'env.PATH+=$x' -- sleep 100
+has 'is no key' "$DIR/err"
+
+# Outside of a message, ; separates commands.
 expect_code 0 "$PROCHUB" echo elsewhere it separates ';' stop e
 expect 0 "$PROCHUB" count 'e*'
 expect 1 "$PROCHUB" count 'w*'

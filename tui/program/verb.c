@@ -9,6 +9,7 @@
 #include "ipc/command/command.h"
 #include "ipc/command/condition.h"
 #include "ipc/command/subject.h"
+#include "ipc/language/characters.h"
 
 #define OPERATORS "=<>!"
 #define NAME_BYTES "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-"
@@ -118,6 +119,20 @@ static bool is_plain(const char *word)
     return *word && *word != '#' && !strpbrk(word, " \t\n\r'\"\\$") && strcmp(word, "--") != 0;
 }
 
+/* Would the language split the word or refuse a character, from that byte on? Other text beyond
+ * ASCII stays bare, so that `cwd=~/größe` and `id=é)` keep their meaning. */
+static bool is_misread(const char *word, size_t from)
+{
+    struct ph_text why = PH_TEXT_INIT;
+    size_t length = strlen(word);
+    bool found = false;
+    for (size_t at = from; at < length && !found; at++)
+        found = ph_blank_length(word + at, length - at) ||
+                ph_character_deceives(word + at, length - at, word, at, &why);
+    ph_text_fini(&why);
+    return found;
+}
+
 /* Bytes of KEY= in front of a value. */
 static size_t key_length(const char *word)
 {
@@ -144,19 +159,24 @@ bool ph_verb_is_message(const struct ph_verb *verb)
     return flags_of(verb) & PH_COMMAND_TEXT && flags_of(verb) & PH_COMMAND_HUB;
 }
 
-/* May the word go into the line as it is? A message stays text, whatever it looks like. */
-static bool needs_no_quotes(const struct ph_verb *verb, const char *word)
+/* May the word go into the line as it is? A message stays text, whatever it looks like.
+ * Where a word is neither text nor a value, the language names a pasted dash or quote. */
+static bool needs_no_quotes(const struct ph_verb *verb, const char *word, size_t key)
 {
+    bool is_text = ph_verb_is_message(verb) ? verb->has_argument
+                                            : key || (verb->compares && verb->after_operator);
+    bool plain = is_plain(word) && !(is_text && is_misread(word, key));
     if (ph_verb_is_message(verb))
-        return is_plain(word) && strcmp(word, ";") != 0;
-    return is_plain(word) || is_in_quotes(word) ||
+        return plain && strcmp(word, ";") != 0;
+    return plain || is_in_quotes(word) ||
            (verb->compares && !verb->after_operator && is_expression(word));
 }
 
 /* Notes what the word means for those behind it. */
 static void follow(struct ph_verb *verb, const char *word)
 {
-    if (!verb->command || flags_of(verb) & PH_COMMAND_NESTED) {
+    verb->has_argument = verb->command && !(flags_of(verb) & PH_COMMAND_NESTED);
+    if (!verb->has_argument) {
         verb->command = find_row(word);
         verb->compares = flags_of(verb) & PH_COMMAND_EXPR;
     } else if (!ph_verb_is_message(verb) && strcmp(word, ";") == 0) {
@@ -175,9 +195,12 @@ void ph_verb_put(struct ph_verb *verb, const char *word)
     if (verb->compares && !verb->literal && !verb->after_operator)
         key = comparison_length(word);
     ph_text_put(line, line->length ? " " : "");
-    if (!verb->literal && needs_no_quotes(verb, word)) {
+    if (!verb->literal && needs_no_quotes(verb, word, key)) {
         ph_text_put(line, word);
     } else {
+        /* `start` knows a mistyped key by its bare beginning: env.PATH"+=$x". */
+        if (!key && !verb->literal && flags_of(verb) & PH_COMMAND_SPEC && strchr(word, '='))
+            key = strspn(word, NAME_BYTES);
         ph_text_append(line, word, key);
         put_quoted(line, word + key);
     }

@@ -18,6 +18,7 @@ struct ph_command;
 struct ph_verb {
     struct ph_text line;
     const struct ph_command *command; /* behind `watch` the inner one; NULL: none yet */
+    bool has_argument;                /* a word stands behind the command: the ID of a message */
     bool compares;                    /* an expression has begun */
     bool after_operator;              /* the next word is a value */
     bool literal;                     /* the next word stands behind `--` */
