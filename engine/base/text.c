@@ -344,6 +344,21 @@ static bool read_digits(const char **text, uint64_t max, uint64_t *value)
     return true;
 }
 
+size_t ph_utf8_marks(const char *text)
+{
+    static const char mark[] = "\xef\xbb\xbf";
+    size_t length = 0;
+    while (strncmp(text + length, mark, strlen(mark)) == 0)
+        length += strlen(mark);
+    return length;
+}
+
+const char *ph_line_end_of(const char *text)
+{
+    const char *last = strrchr(text, '\r');
+    return last && !last[1] && !strchr(text, '\n') ? "\r" : "\n";
+}
+
 bool ph_parse_uint(const char *text, uint64_t max, uint64_t *value)
 {
     uint64_t number;

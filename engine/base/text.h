@@ -149,6 +149,14 @@ size_t ph_utf8_cut(const char *text, size_t most);
 /* Writes a code point (up to 0x10ffff) as UTF-8 and returns the number of bytes. */
 size_t ph_utf8_put(char bytes[4], uint32_t rune);
 
+/* The length of the byte order marks at the start of `text`. Some editors write one before UTF-8,
+ * and files that are joined keep theirs. */
+size_t ph_utf8_marks(const char *text);
+
+/* What ends the lines of a file, for strsep: "\r" if it ends with that and has no "\n", else "\n".
+ */
+const char *ph_line_end_of(const char *text);
+
 /* Reads an unsigned decimal number of at most `max`. A sign, a space or an empty text is
  * refused. */
 bool ph_parse_uint(const char *text, uint64_t max, uint64_t *value);

@@ -452,6 +452,30 @@ static void an_environment_comes_from_a_file(void **state)
     place_destroy(&place);
 }
 
+/* Lines of an env_file may end with CR and begin with a byte order mark; a CR in a value stays. */
+static void an_environment_file_may_come_from_any_editor(void **state)
+{
+    static const char script[] = "echo \"$A|$B|$C\" | tr '\\r' R";
+    static const char *const files[][2] = {
+        {"# c\rA=1\r\rB='2'\r", "1|2|\n"},        {"A=1\rB=2", "1|2|\n"},
+        {"A=1\rB=2\rC=3\n", "1|2|3\n"},           {"A=1\n\ufeffB=2\n\ufeff# c\n", "1|2|\n"},
+        {"A=x\ry\nB='x\rC=3'\n", "xRy|xRC=3|\n"},
+    };
+    struct fixture *fixture = *state;
+    struct place place;
+    char key[128];
+    snprintf(key, sizeof key, "env_file=%s", fixture->file);
+    place_init(&place, fixture);
+    for (size_t i = 0; i < PH_COUNT_OF(files); i++) {
+        write_file(fixture->file, files[i][0]);
+        ASSERT_PRINTS(&place, files[i][1], script, key);
+    }
+    write_file(fixture->file, "A=1\rB\r");
+    LAUNCH(&place, key, "--", "true");
+    assert_non_null(strstr(place_await_down(&place).exit.text, "line 2: write NAME=VALUE"));
+    place_destroy(&place);
+}
+
 /* ---- Standard descriptors -------------------------------------------------------------------- */
 
 /* With stdin=open the standard input never ends, for programs that exit at its end. */
@@ -505,6 +529,7 @@ int main(int argc, char **argv)
         TEST(configured_children_have_the_bounds_of_the_node),
         TEST(a_group_is_taken_on),
         TEST(an_environment_comes_from_a_file),
+        TEST(an_environment_file_may_come_from_any_editor),
         TEST(standard_input_may_stay_open),
         TEST(output_can_be_opened_by_name),
     };

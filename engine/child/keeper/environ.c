@@ -10,6 +10,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
+#include "engine/base/text.h"
 #include "engine/child/keeper/program.h"
 
 static const char *const environ_keys[] = {
@@ -106,10 +107,10 @@ static bool is_name(const char *name)
     return *name && !(*name >= '0' && *name <= '9') && !strpbrk(name, " \t'\"");
 }
 
-/* Reads a line. Returns NULL, or what is wrong with it. */
+/* Reads a line; without `all` it only checks it. Returns NULL, or what is wrong with it. */
 static const char *take_line(struct ph_environ *all, char *line)
 {
-    line = trim(line);
+    line = trim(line + ph_utf8_marks(line));
     if (!*line || *line == '#' || *line == ';')
         return NULL;
     if (strncmp(line, "export ", 7) == 0)
@@ -124,8 +125,25 @@ static const char *take_line(struct ph_environ *all, char *line)
     char *value = unquote(trim(equals + 1));
     if (!value)
         return "a quote has no partner, or something follows it";
-    ph_environ_set(all, line, value);
+    if (all)
+        ph_environ_set(all, line, value);
     return NULL;
+}
+
+/* In a file with mixed line ends a CR may also be part of a value. It ends a line if all parts make
+ * sense as lines. */
+static const char *take_parts(struct ph_environ *all, char *line)
+{
+    char *copy = ph_copy_text(line, strlen(line));
+    const char *why = NULL;
+    for (char *rest = copy; rest && !why;)
+        why = take_line(NULL, strsep(&rest, "\r"));
+    ph_free(copy);
+    if (why)
+        return take_line(all, line);
+    while (line && !why)
+        why = take_line(all, strsep(&line, "\r"));
+    return why;
 }
 
 /* Reads a regular file of at most PH_ENV_FILE_MAX bytes, never blocking on a pipe. 0 or -errno. */
@@ -155,11 +173,10 @@ static int read_text(const char *path, char *text, size_t *length)
 
 static int take_lines(struct ph_environ *all, const char *path, char *text, struct ph_exit *failure)
 {
-    static const char mark[] = "\xef\xbb\xbf"; /* which some editors put before UTF-8 */
+    const char *end = ph_line_end_of(text);
     int number = 0;
-    char *rest = strncmp(text, mark, strlen(mark)) == 0 ? text + strlen(mark) : text;
-    for (char *line = strsep(&rest, "\n"); line; line = strsep(&rest, "\n")) {
-        const char *why = take_line(all, line);
+    while (text) {
+        const char *why = take_parts(all, strsep(&text, end));
         number++;
         if (why)
             return ph_exec_failure(failure, PH_EUSAGE, "environment file '%.100s', line %d: %s",
