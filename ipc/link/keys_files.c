@@ -91,21 +91,48 @@ static int write_key(const char *directory, const char *name, const struct ph_ke
 
 /* ---- The list of allowed keys ---------------------------------------------------------------- */
 
-static int read_line(const char *path, unsigned number, char *line, struct ph_allowed *allowed,
-                     struct ph_error *error)
+static const char *first_word(const char *line)
 {
-    size_t length = strcspn(line, "\r \t#");
+    line += ph_utf8_marks(line);
+    return line + strspn(line, " \t");
+}
+
+static size_t word_length(const char *word)
+{
+    return strcspn(word, "\n\r \t#");
+}
+
+/* Reads "KEY" or "revoked KEY". What follows is ignored. */
+static bool read_entry(const char *line, struct ph_allowed *allowed)
+{
+    size_t length = word_length(line);
     if (length == strlen(revoked_word) && strncmp(line, revoked_word, length) == 0) {
         allowed->revoked = true;
         line += length + strspn(line + length, " \t");
-        length = strcspn(line, "\r \t#");
     }
-    if (ph_key_read(line, length, &allowed->key))
-        return 0;
-    return ph_error_set(error, PH_EUSAGE,
-                        "%s:%u: that is no key: a line has the %d characters of "
-                        "a node's node.pub",
-                        path, number, PH_KEY_TEXT);
+    return ph_key_read(line, word_length(line), &allowed->key);
+}
+
+/* In a file with mixed line ends, further keys may follow behind a CR. Other text there is ignored,
+ * like all text behind a key. PH_EUSAGE: the line begins with no key; PH_ELIMIT: the list is full.
+ */
+static int read_line(char *line, const char *name, struct ph_key_list *list)
+{
+    for (bool first = true; line;) {
+        struct ph_allowed allowed = {0};
+        const char *part = first_word(strsep(&line, "\r"));
+        bool is_entry = read_entry(part, &allowed);
+        if (!is_entry && first && *part && *part != '#')
+            return PH_EUSAGE;
+        first = first && !*part;
+        if (!is_entry)
+            continue;
+        if (list->count == PH_KEYS_MAX)
+            return PH_ELIMIT;
+        memcpy(allowed.name, name, strlen(name));
+        ph_key_list_unite(list, &allowed);
+    }
+    return 0;
 }
 
 static int read_allowed(const char *path, const char *name, struct ph_key_list *list,
@@ -113,20 +140,16 @@ static int read_allowed(const char *path, const char *name, struct ph_key_list *
 {
     struct ph_text text = PH_TEXT_INIT;
     int rc = read_file(path, &text, error);
-    unsigned number = 0;
+    const char *end = rc ? "" : ph_line_end_of(ph_text_str(&text));
     char *rest = text.data;
-    for (char *line; rc == 0 && (line = strsep(&rest, "\n"));) {
-        struct ph_allowed allowed = {0};
-        memcpy(allowed.name, name, strlen(name));
-        number++;
-        line += strspn(line, "\r \t");
-        if (!*line || *line == '#')
-            continue;
-        rc = read_line(path, number, line, &allowed, error);
-        if (rc == 0 && list->count == PH_KEYS_MAX)
-            rc = ph_error_set(error, PH_ELIMIT, "%s: more than %d keys", path, PH_KEYS_MAX);
-        if (rc == 0)
-            ph_key_list_unite(list, &allowed);
+    for (unsigned number = 1; rc == 0 && rest; number++) {
+        rc = read_line(strsep(&rest, end), name, list);
+        if (rc == PH_ELIMIT)
+            ph_error_set(error, rc, "%s: more than %d keys", path, PH_KEYS_MAX);
+        else if (rc)
+            ph_error_set(error, rc,
+                         "%s:%u: that is no key: a line has the %d characters of a node's node.pub",
+                         path, number, PH_KEY_TEXT);
     }
     ph_text_fini(&text);
     return rc;
@@ -330,8 +353,8 @@ static int read_secret(struct ph_keys *keys, struct ph_error *error)
                           path.data);
     else
         rc = read_file(path.data, &text, error);
-    if (rc == 0 &&
-        !ph_key_read(ph_text_str(&text), strcspn(ph_text_str(&text), "\r\n"), &keys->secret))
+    const char *word = first_word(ph_text_str(&text));
+    if (rc == 0 && !ph_key_read(word, word_length(word), &keys->secret))
         rc = ph_error_set(error, PH_EUSAGE, "%s:1: that is no key", path.data);
     if (rc == 0)
         crypto_scalarmult_base(keys->open.bytes, keys->secret.bytes);

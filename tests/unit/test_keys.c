@@ -243,6 +243,52 @@ static void blanks_in_a_line_do_not_count(void **state)
     ph_keys_close(keys);
 }
 
+/* Lines may end with CR and begin with a byte order mark, and text behind a key is ignored. */
+static void files_may_come_from_any_editor(void **state)
+{
+    static const char *const around[][3] = {
+        {"# two\r", "\rrevoked ", "\r"},
+        {"", "\rrevoked ", "\n"},
+        {"\ufeff", "\r\n\ufeffrevoked ", "\r\n"},
+        {"", " laptop\rof Ada\nrevoked ", " lost\n"},
+    };
+    struct ph_error error = {0};
+    struct ph_keys *keys = open_new(*state, "n1");
+    char one[PH_KEY_TEXT + 1], two[PH_KEY_TEXT + 1], text[256], wanted[16];
+    for (unsigned char i = 0; i < PH_COUNT_OF(around); i++) {
+        struct ph_key allowed = some_key(i), revoked = some_key(0x10 + i);
+        ph_key_write(&allowed, one);
+        ph_key_write(&revoked, two);
+        snprintf(text, sizeof text, "%s%s%s%s%s", around[i][0], one, around[i][1], two,
+                 around[i][2]);
+        put_line(*state, "n1/allowed/b.pub", text);
+        assert_int_equal(ph_keys_reload(keys, &error), 0);
+        snprintf(wanted, sizeof wanted, "b+0%d b-1%d ", i, i);
+        assert_non_null(strstr(list_of(keys).text, wanted));
+    }
+    put_line(*state, "n1/allowed/b.pub", "# one\rtypo\r");
+    assert_int_equal(ph_keys_reload(keys, &error), PH_EUSAGE);
+    assert_non_null(strstr(error.text, "b.pub:2: that is no key"));
+    ph_keys_close(keys);
+}
+
+/* A byte order mark before the secret key and a blank behind it do not count. */
+static void secret_may_come_from_any_editor(void **state)
+{
+    struct ph_error error = {0};
+    struct ph_keys *keys = open_new(*state, "n1");
+    struct ph_key key = some_key(7), secret, open;
+    char word[PH_KEY_TEXT + 1], text[64];
+    ph_keys_close(keys);
+    ph_key_write(&key, word);
+    snprintf(text, sizeof text, "\ufeff%s \r", word);
+    put_line(*state, "n1/node.key", text);
+    assert_int_equal(ph_keys_open(inside(*state, "n1"), "n1", &keys, &error), 0);
+    ph_keys_own(keys, &secret, &open);
+    assert_memory_equal(&secret, &key, sizeof key);
+    ph_keys_close(keys);
+}
+
 /* A revoked key stays so if an older file is put back, under whatever name, or the file is removed;
  * the next save mends the file. Of two lines for a key the one that revokes it counts. */
 static void revocation_outlasts_any_file(void **state)
@@ -358,6 +404,8 @@ int main(void)
         KEYS_TEST(lists_agree_in_any_order),
         KEYS_TEST(files_are_the_list),
         KEYS_TEST(blanks_in_a_line_do_not_count),
+        KEYS_TEST(files_may_come_from_any_editor),
+        KEYS_TEST(secret_may_come_from_any_editor),
         KEYS_TEST(revocation_outlasts_any_file),
         KEYS_TEST(reload_forgets_only_what_was_removed),
         KEYS_TEST(saving_keeps_an_edit),
