@@ -37,6 +37,18 @@ static void set_port(struct ph_endpoint *endpoint, uint16_t port)
         ((struct sockaddr_in6 *)&endpoint->address)->sin6_port = htons(port);
 }
 
+static int refuse_host(const char *host, bool bracketed, struct ph_error *error)
+{
+    struct ph_endpoint other;
+    const char *why = "is no numeric address (127.0.0.1, [::1] or localhost)";
+    if (set_host(&other, host, !bracketed))
+        why = bracketed ? "is no IPv6 address: write it without brackets"
+                        : "is an IPv6 address: write it in brackets, as in [::1]:7600";
+    else if (strchr(host, '%') && strchr(host, ':'))
+        why = "has a zone, which is not supported: use an address that needs no %";
+    return ph_error_set(error, PH_EUSAGE, "'%s' %s", host, why);
+}
+
 /* Parses "HOST:PORT" at `at`. `text` is the whole endpoint, for messages. */
 static int parse_host_port(const char *at, const char *text, bool listen,
                            struct ph_endpoint *endpoint, struct ph_error *error)
@@ -54,8 +66,7 @@ static int parse_host_port(const char *at, const char *text, bool listen,
     memcpy(copy, host, length);
     copy[length] = '\0';
     if (!set_host(&parsed, copy, bracketed))
-        return ph_error_set(error, PH_EUSAGE,
-                            "'%s' is no numeric address (127.0.0.1, [::1] or localhost)", copy);
+        return refuse_host(copy, bracketed, error);
     const char *port_text = end + (bracketed ? 2 : 1);
     uint64_t port = 0;
     if (!(listen && strcmp(port_text, "*") == 0) &&

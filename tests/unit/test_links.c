@@ -69,6 +69,23 @@ static void endpoints_are_read_or_refused_with_a_reason(void **state)
     }
 }
 
+/* The error for wrong brackets or a zone says what to write instead. */
+static void slips_in_addresses_name_their_cure(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {
+        {"tcp://::1:5", "write it in brackets"},
+        {"tcp://[127.0.0.1]:5", "write it without brackets"},
+        {"tcp://[fe80::1%d0]:5", "use an address that needs no %"},
+    };
+    for (size_t i = 0; i < PH_COUNT_OF(cases); i++) {
+        struct ph_endpoint endpoint;
+        struct ph_error error = {0};
+        assert_int_equal(ph_endpoint_parse(cases[i][0], false, &endpoint, &error), PH_EUSAGE);
+        assert_non_null(strstr(error.text, cases[i][1]));
+    }
+}
+
 /* What has a letter in its last part is the name of a host, which the links look up. */
 static void names_of_hosts_are_told_from_addresses(void **state)
 {
@@ -393,6 +410,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(endpoints_are_read_or_refused_with_a_reason),
+        cmocka_unit_test(slips_in_addresses_name_their_cure),
         cmocka_unit_test(names_of_hosts_are_told_from_addresses),
         cmocka_unit_test(links_without_keys_stay_on_this_machine),
         cmocka_unit_test(bad_configurations_are_refused),
