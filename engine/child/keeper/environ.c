@@ -49,6 +49,14 @@ void ph_environ_init(struct ph_environ *base)
     }
 }
 
+struct ph_environ ph_environ_copy(const struct ph_environ *all)
+{
+    struct ph_environ copy = {0};
+    for (size_t i = 0; i < all->count; i++)
+        add(&copy, all->pairs[i].key, strlen(all->pairs[i].key), all->pairs[i].value);
+    return copy;
+}
+
 void ph_environ_fini(struct ph_environ *all)
 {
     for (size_t i = 0; i < all->count; i++) {

@@ -23,6 +23,7 @@ struct ph_environ {
 
 /* Copies the variables that every program gets from the environment of this process. */
 void ph_environ_init(struct ph_environ *);
+struct ph_environ ph_environ_copy(const struct ph_environ *);
 void ph_environ_fini(struct ph_environ *);
 
 /* Sets or replaces a variable. Both texts are copied. */

@@ -128,12 +128,9 @@ int ph_identity_find(const char *user, const char *group, struct ph_identity *id
 
 struct ph_identity ph_identity_copy(const struct ph_identity *identity)
 {
-    const struct ph_environ *variables = &identity->variables;
     struct ph_identity copy = *identity;
     copy.groups = copy_groups(identity->groups, identity->group_count);
-    copy.variables = (struct ph_environ){0};
-    for (size_t i = 0; i < variables->count; i++)
-        ph_environ_set(&copy.variables, variables->pairs[i].key, variables->pairs[i].value);
+    copy.variables = ph_environ_copy(&identity->variables);
     return copy;
 }
 

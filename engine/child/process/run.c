@@ -227,9 +227,7 @@ static void set_command(struct ph_run *run)
     run->argv[run->argc++] = run->path;
     ph_spec_get(run->request.spec);
     const struct ph_prepared *prepared = run->request.prepared;
-    for (size_t i = 0; i < prepared->environ.count; i++)
-        ph_environ_set(&run->environ, prepared->environ.pairs[i].key,
-                       prepared->environ.pairs[i].value);
+    run->environ = ph_environ_copy(&prepared->environ);
     run->identity = ph_identity_copy(&prepared->identity);
     run->id = ph_copy_text(child->id, strlen(child->id));
     run->epoch =
