@@ -59,6 +59,8 @@ static int join_again(struct ph_session *session)
 {
     struct ph_hub *hub;
     struct ph_op *op;
+    if (session->place.configuration && !session->hub)
+        return 0; /* a later line may create the first one */
     int rc = ph_session_hub(session, &hub);
     if (rc < 0)
         return rc;
@@ -79,14 +81,17 @@ int ph_command_join(struct ph_session *session, const struct ph_args *args)
         return ph_session_error(session, NULL, PH_EREFUSED,
                                 "this node has no links: first `listen 'tcp://127.0.0.1:*'`, so "
                                 "that the others can reach it");
-    int rc = ph_links_join(links, word->text, &error);
+    int rc = ph_links_check(links, word->text, &error);
+    if (rc < 0)
+        return ph_session_refuse(session, word, rc, &error);
+    rc = join_again(session); /* first, since it may be refused, and a link cannot be taken back */
+    if (rc < 0)
+        return rc;
+    rc = ph_links_join(links, word->text, &error);
     if (rc < 0)
         return ph_session_refuse(session, word, rc, &error);
     if (rc != PH_LINKS_KNOWN) /* each reload repeats the line */
         ph_node_expect_others(session->node);
-    rc = join_again(session);
-    if (rc < 0)
-        return rc;
     return ph_session_answer(session, NULL, "joining", PH_VALUES(PH_STR("endpoint", word->text)));
 }
 

@@ -557,9 +557,14 @@ const char *ph_links_endpoint(const struct ph_links *links)
     return links->endpoint;
 }
 
+int ph_links_check(const struct ph_links *links, const char *endpoint, struct ph_error *error)
+{
+    return links->transport->check(endpoint, links->share.keys, error);
+}
+
 int ph_links_join(struct ph_links *links, const char *endpoint, struct ph_error *error)
 {
-    int rc = links->transport->check(endpoint, links->share.keys, error);
+    int rc = ph_links_check(links, endpoint, error);
     if (rc != 0)
         return rc;
     rc = ph_seed_set_add(&links->joins, ph_name_hash(endpoint, strlen(endpoint)));

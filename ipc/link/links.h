@@ -58,6 +58,9 @@ void ph_links_stop(struct ph_links *);
 /* The endpoint at which other nodes reach this one. */
 const char *ph_links_endpoint(const struct ph_links *);
 
+/* Would ph_links_join take that endpoint? 0, or its error. */
+PH_MUST_CHECK int ph_links_check(const struct ph_links *, const char *endpoint, struct ph_error *);
+
 enum { PH_LINKS_KNOWN = 1 };
 
 /* Adds a seed, which is called until it answers. Beyond PH_LINKS_JOINS_MAX seeds it is called like
