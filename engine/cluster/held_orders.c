@@ -44,6 +44,14 @@ static bool is_exempt(const struct ph_event *event)
            (event->type == PH_EVENT_LEAVE && event->place.on);
 }
 
+static void append(struct ph_held_orders *orders, struct ph_event *event)
+{
+    struct ph_gated *held = &event->gated;
+    held->next = NULL;
+    *(orders->first ? &orders->last->next : &orders->first) = held;
+    orders->last = held;
+}
+
 bool ph_orders_hold(struct ph_hub *hub, struct ph_event *event)
 {
     if (!hub->cluster || hub->stopping || is_exempt(event))
@@ -51,10 +59,7 @@ bool ph_orders_hold(struct ph_hub *hub, struct ph_event *event)
     struct ph_held_orders *orders = &hub->cluster->orders;
     if (!orders->first && !must_wait(hub))
         return false;
-    struct ph_gated *held = &move_out(event)->gated;
-    held->next = NULL;
-    *(orders->first ? &orders->last->next : &orders->first) = held;
-    orders->last = held;
+    append(orders, move_out(event));
     ph_due_at_end(hub->cluster, PH_DUE_REVIEW);
     return true;
 }
@@ -95,6 +100,23 @@ void ph_orders_review(struct ph_hub *hub)
         cluster->orders.joins_until_ms = 0;
     if (cluster->orders.first && hub->now_ms < end_of_wait(cluster))
         ph_cluster_look_again(cluster, end_of_wait(cluster));
+}
+
+void ph_orders_take_back_leaves(struct ph_hub *hub)
+{
+    static const char why[] = "a later `join` has taken the leave back";
+    struct ph_held_orders *orders = &hub->cluster->orders, before = *orders;
+    orders->first = NULL;
+    while (before.first) {
+        struct ph_event *event = take(&before);
+        if (event->type != PH_EVENT_LEAVE) {
+            append(orders, event);
+            continue;
+        }
+        ph_hub_record_text(hub, "leave_aborted", "", 0, why);
+        ph_hub_answer(hub, event, PH_EREFUSED, why);
+        ph_event_destroy(event);
+    }
 }
 
 void ph_orders_fail(struct ph_hub *hub)

@@ -35,6 +35,7 @@ bool ph_orders_await_seed(const struct ph_hub *);
 
 void ph_orders_await_join(struct ph_hub *, uint64_t until_ms); /* its node calls a new seed */
 void ph_orders_review(struct ph_hub *);                        /* with each review of the view */
+void ph_orders_take_back_leaves(struct ph_hub *);              /* a `join` overtakes them */
 void ph_orders_fail(struct ph_hub *);                          /* the hub ends */
 
 #endif

@@ -38,6 +38,8 @@ static void join_again(struct ph_hub *hub, struct ph_op *op)
 {
     struct ph_cluster *cluster = hub->cluster;
     bool leaving = cluster && (cluster->leaving || cluster->forgetting || hub->stopping);
+    if (cluster && !leaving)
+        ph_orders_take_back_leaves(hub);
     if (cluster && cluster->away && !leaving)
         connect_all(hub);
     ph_hub_finish_op(hub, op, leaving ? PH_ESTOPPING : 0, leaving ? "it is leaving" : NULL);

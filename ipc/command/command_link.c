@@ -19,12 +19,10 @@ static int check_keys(struct ph_session *session, const struct ph_args *args)
 /* The hub has seen what was posted to it before: it shows its children to other nodes. */
 static bool await_hub(void *arg, struct ph_hub *hub)
 {
-    struct ph_op *op;
-    if (ph_join(hub, &op) == 0) { /* changes nothing: it has not left */
-        int rc = ph_session_wait(arg, op, UINT64_MAX);
-        (void)rc; /* the node listens, also if this hub ends or the wait is cancelled */
-        ph_op_put(op);
-    }
+    struct ph_op *op = ph_hub_ping(hub);
+    int rc = ph_session_wait(arg, op, UINT64_MAX);
+    (void)rc; /* the node listens, also if this hub ends or the wait is cancelled */
+    ph_op_put(op);
     return true;
 }
 

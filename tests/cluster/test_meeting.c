@@ -358,6 +358,23 @@ static void leave_right_after_a_join_leaves(void **state)
     assert_int_equal(fc_hub(c, 0)->hub.cluster->in_view, 1);
 }
 
+/* A `join` takes back a `leave` that waits, and leaves the other orders as they are. */
+static void join_takes_back_a_leave_that_waits(void **state)
+{
+    struct fake_cluster *c = *state;
+    fc_begin(c, 2, "");
+    struct ph_op *pause = fc_moves(c, 2, PH_MOVES_PAUSE), *leave = fc_leave(c, 2);
+    assert_int_equal(fc_wait(c, leave, 1000), 1);
+    assert_int_equal(fc_wait(c, fc_join(c, 2), 10), 0);
+    assert_int_equal(fake_code(leave), PH_EREFUSED);
+    struct ph_op *drain = fc_drain(c, 2, "n3", true);
+    fc_link_all(c);
+    assert_int_equal(fc_wait(c, pause, 5000), 0);
+    assert_int_equal(fc_wait(c, drain, 5000), 0);
+    fc_run(c, 5000);
+    assert_int_equal(fc_hub(c, 0)->hub.cluster->in_view, 3);
+}
+
 /* Also after a `join` that nobody answers. */
 static void orders_wait_for_the_time_out_at_most(void **state)
 {
@@ -419,6 +436,7 @@ int main(void)
         MEETING_TEST(set_on_a_returning_node_keeps_the_other_options),
         MEETING_TEST(orders_of_a_new_node_wait),
         MEETING_TEST(leave_right_after_a_join_leaves),
+        MEETING_TEST(join_takes_back_a_leave_that_waits),
         MEETING_TEST(orders_wait_for_the_time_out_at_most),
         MEETING_TEST(orders_go_on_while_a_node_is_kept_out),
         MEETING_TEST(held_order_fails_when_its_hub_ends),
