@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "engine/base/alloc.h"
@@ -346,6 +347,36 @@ static void command_is_asked(void **state)
     ph_process_destroy_any(place.process);
 }
 
+static bool misses_its_directory(void *arg)
+{
+    struct ph_process_info info;
+    ph_process_inspect_any(((struct place *)arg)->process, &info);
+    return strstr(info.unwell, strerror(ENOENT));
+}
+
+/* A first check that cannot be made says why, and is repeated soon all the same. */
+static void first_check_is_repeated_soon_without_its_directory(void **state)
+{
+    struct fixture *fixture = *state;
+    struct place place;
+    char cwd[128], key[256];
+    snprintf(cwd, sizeof cwd, "cwd=%s", fixture->file);
+    snprintf(key, sizeof key, "check=exec:test -e well && rmdir well || { rmdir %s; false; }",
+             fixture->file);
+    assert_int_equal(mkdir(fixture->file, 0700), 0);
+    place_init(&place, *state);
+    LAUNCH(&place, cwd, key, "check.every=1h", "--", "sleep", "1000");
+    assert_true(eventually(misses_its_directory, &place, SOON_MS));
+    snprintf(key, sizeof key, "%s/back", fixture->dir);
+    snprintf(cwd, sizeof cwd, "%s/back/well", fixture->dir);
+    assert_int_equal(mkdir(key, 0700), 0);
+    assert_int_equal(mkdir(cwd, 0700), 0);
+    assert_int_equal(rename(key, fixture->file), 0);
+    place_await_up(&place);
+    place_end(&place);
+    assert_int_equal(rmdir(fixture->file), 0);
+}
+
 /* The reason is the last line, however much output comes before it. */
 static void last_line_of_a_long_output_is_the_reason(void **state)
 {
@@ -408,6 +439,7 @@ int main(void)
         TEST(http_status_decides),
         TEST(silence_holds_up_nobody),
         TEST(command_is_asked),
+        TEST(first_check_is_repeated_soon_without_its_directory),
         TEST(last_line_of_a_long_output_is_the_reason),
         TEST(command_has_the_variables_of_the_file),
         TEST(command_that_hangs_is_ended),

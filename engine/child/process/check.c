@@ -57,9 +57,9 @@ uint64_t ph_check_next_pause_ms(uint64_t pause_ms)
     return pause_ms + (pause_ms < DOUBLED_UNTIL_MS ? pause_ms : pause_ms / GROWTH);
 }
 
-/* A failure before the first success. The pause grows slowly, since a program that serves counts as
- * starting until the next check, and a move may call it back. One is reported each `check.every`.
- */
+/* Any other answer before the first success. The pause grows slowly, since a program that serves
+ * counts as starting until the next check, and a move may call it back. One is reported each
+ * `check.every`. */
 static void wait_for_the_first(struct ph_check *check, const char *why)
 {
     uint64_t every_ms = check->spec->check_every_ms;
@@ -98,6 +98,10 @@ static void take_failure(struct ph_check *check, const char *why)
 
 static void take_nothing(struct ph_check *check, const char *why)
 {
+    if (!check->well) {
+        wait_for_the_first(check, why);
+        return;
+    }
     check->calls->note(check, why);
     ask_later(check, check->spec->check_every_ms);
 }

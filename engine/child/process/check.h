@@ -27,7 +27,7 @@ struct ph_check_calls {
     void (*well)(struct ph_check *);                    /* the first check has succeeded */
     void (*unwell)(struct ph_check *, const char *why); /* too many failures in a row */
     void (*note)(struct ph_check *, const char *why);   /* a failure that operators should see */
-    void (*yet)(struct ph_check *, const char *why);    /* any failure before the first success */
+    void (*yet)(struct ph_check *, const char *why);    /* any answer before the first success */
 };
 
 struct ph_check {
