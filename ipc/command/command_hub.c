@@ -284,6 +284,8 @@ static int create_hub(struct ph_session *session, const struct ph_args *args)
         .name = name, .options = args->keys, .option_count = args->key_count};
     if (session->place.configuration)
         ph_configuration_prepare_hub(session->place.lines, &wanted);
+    else if (session->place.lines)
+        ph_configuration_prepare_other_hub(session->place.lines, &wanted);
     int rc = ph_hub_create_from(session->node, &wanted, &hub, &error);
     if (rc < 0)
         return ph_session_refuse(session, args->words[0], rc, &error);

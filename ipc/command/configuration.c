@@ -362,6 +362,21 @@ void ph_configuration_prepare_hub(struct ph_configuration *configuration, struct
     hub->arg = configuration;
 }
 
+static void give_handlers(void *arg, struct ph_hub *hub)
+{
+    struct ph_configuration *configuration = arg;
+    pthread_mutex_lock(&configuration->lock);
+    ph_line_hooks_prepare(&configuration->hooks, hub);
+    pthread_mutex_unlock(&configuration->lock);
+}
+
+void ph_configuration_prepare_other_hub(struct ph_configuration *configuration,
+                                        struct ph_new_hub *hub)
+{
+    hub->prepare = give_handlers;
+    hub->arg = configuration;
+}
+
 int ph_configuration_create_hub(struct ph_configuration *configuration, struct ph_node *node,
                                 const char *name, const char *const *options, size_t count,
                                 struct ph_error *error)

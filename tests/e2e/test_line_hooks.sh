@@ -43,6 +43,11 @@ for _ in first again; do
     end_node "$LAST"
 done
 
+# A hub that a command creates again has them, too, ahead of the children of its journal.
+node n1 -c "$DIR/conf" --state "$DIR/state"
+expect_code 0 on n1 'hub stop shop' 'hub create shop' 'use shop' 'wait running = 9' 'assert count(tag:old) = 9'
+end_node "$LAST"
+
 # A reload replaces the handlers of edited lines, and removes those of deleted ones. It leaves alone
 # the others, and those of commands.
 printf '%s\n' "hook add ping exec=$DIR/old id=named" "hook add pong exec=$DIR/old" \
