@@ -8,6 +8,11 @@
 #include "engine/hub/hooks_inside.h"
 #include "engine/spec/spec.h"
 
+enum {
+    RELEASE_MS = 100, /* so that a mass stop does not search the lines in each of its steps */
+    RELEASES_PER_STEP = 256,
+};
+
 /* The next alter handler after `handler` (NULL: the first one). A handler that is stuck is skipped
  * until it has answered, so that it delays no other child. A hub that is stopping calls none. */
 static struct ph_hook_handler *next_alter(const struct ph_hub *hub,
@@ -36,6 +41,8 @@ static void alter_with(struct ph_hub *hub, struct ph_hook_handler *handler, stru
     ph_text_fini(&printed);
     ph_text_fini(&fields);
     ph_hook_enqueue(hub, handler, call);
+    if (ph_child_state(child) == PH_STATE_STOPPING)
+        ph_hooks_release_soon(hub);
 }
 
 static bool same_meta(const struct ph_spec *a, const struct ph_spec *b, const char *key)
@@ -110,6 +117,64 @@ bool ph_hooks_alter(struct ph_hub *hub, struct ph_child *child, struct ph_spec *
     else if (has->asked && !hub->stopping)
         *plain = unalter(has);
     return first;
+}
+
+/* Ends at most that many waiting calls of stopped children. Returns how many. */
+static unsigned release_waiting(struct ph_hub *hub, struct ph_hook_handler *handler, unsigned most)
+{
+    struct ph_hook_waiting **link = &handler->line.first;
+    unsigned count = 0;
+    for (uint32_t i = 0; i < handler->offered; i++)
+        link = &(*link)->next;
+    for (; count < most && *link; count++) {
+        if (!ph_hook_is_needless(*link))
+            ph_hook_hasten_needless(&handler->line, link);
+        struct ph_hook_waiting *call = *link;
+        if (!ph_hook_is_needless(call))
+            break;
+        *link = call->next;
+        if (!*link)
+            handler->line.last = link;
+        handler->waiting--;
+        hub->hooks.busy--;
+        hub->hooks.altered(hub, call->child, NULL);
+        ph_hook_call_destroy(call);
+    }
+    return count;
+}
+
+/* A hub that ends waits for the running call like for any other, after its children. */
+static void release_running(struct ph_hub *hub, struct ph_hook_handler *handler)
+{
+    struct ph_hook_waiting *call = handler->line.first;
+    if (handler->late || call->went_on || !ph_hook_is_needless(call))
+        return;
+    call->went_on = true;
+    hub->hooks.altered(hub, call->child, NULL);
+}
+
+static void release(struct ph_hub *hub, struct ph_hub_timer *timer)
+{
+    unsigned left = ph_hub_slice(hub, RELEASES_PER_STEP);
+    for (struct ph_hook_handler *handler = hub->hooks.handlers; handler; handler = handler->next) {
+        if (handler->hook != PH_HOOK_CHILD_DATA_ALTER || !handler->offered)
+            continue;
+        left -= release_waiting(hub, handler, left);
+        if (hub->stopping)
+            release_running(hub, handler);
+    }
+    if (left)
+        return;
+    ph_wheel_add(&hub->wheel, &timer->timer, hub->now_ms + 1);
+}
+
+void ph_hooks_release_soon(struct ph_hub *hub)
+{
+    struct ph_hub_timer *timer = &hub->hooks.release;
+    if (!hub->hooks.busy || ph_wheel_is_armed(&timer->timer))
+        return;
+    timer->fire = release;
+    ph_wheel_add(&hub->wheel, &timer->timer, hub->now_ms + RELEASE_MS);
 }
 
 void ph_hook_alter_next(struct ph_hub *hub, struct ph_hook_handler *handler, struct ph_child *child,

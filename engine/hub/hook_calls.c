@@ -123,26 +123,26 @@ static int do_nothing(void *arg, const struct ph_hook_call *call)
     return 0;
 }
 
-/* The handler is spared a child that has been stopped meanwhile. The call takes the usual way all
- * the same, so that many of them do not end in one step. */
-static bool is_needless(const struct ph_hook_waiting *call)
+/* The handler is spared such a call. It takes the usual way all the same, so that many of them do
+ * not end in one step. */
+bool ph_hook_is_needless(const struct ph_hook_waiting *call)
 {
     return call->child && ph_child_state(call->child) == PH_STATE_STOPPING;
 }
 
-void ph_hook_hasten_needless(struct ph_hook_handler *handler)
+void ph_hook_hasten_needless(struct ph_hook_line *line, struct ph_hook_waiting **from)
 {
-    struct ph_hook_waiting *call = handler->line.first, *next;
+    struct ph_hook_waiting *call = *from, *next;
     struct ph_hook_line rest;
     ph_hook_line_init(&rest);
-    ph_hook_line_init(&handler->line);
+    line->last = from;
     for (; call; call = next) {
         next = call->next;
-        append(is_needless(call) ? &handler->line : &rest, call);
+        append(ph_hook_is_needless(call) ? line : &rest, call);
     }
-    *handler->line.last = rest.first;
+    *line->last = rest.first;
     if (rest.first)
-        handler->line.last = rest.last;
+        line->last = rest.last;
 }
 
 static uint32_t fill_batch(const struct ph_hook_handler *handler, struct ph_hook_item *items)
@@ -150,7 +150,7 @@ static uint32_t fill_batch(const struct ph_hook_handler *handler, struct ph_hook
     bool many = handler->waiting >= BACKLOG && (handler->function || handler->spared);
     uint32_t count = 0, most = many ? PH_HOOK_BATCH_MAX : 1;
     for (const struct ph_hook_waiting *call = handler->line.first;
-         call && count < most && is_needless(call) == handler->spared; call = call->next)
+         call && count < most && ph_hook_is_needless(call) == handler->spared; call = call->next)
         items[count++] = (struct ph_hook_item){
             .fields = call->news->fields, .alter = call->spec, .now_ms = call->news->now_ms};
     return count;
@@ -159,7 +159,7 @@ static uint32_t fill_batch(const struct ph_hook_handler *handler, struct ph_hook
 void ph_hook_run_first(struct ph_hub *hub, struct ph_hook_handler *handler)
 {
     struct ph_hook_item items[PH_HOOK_BATCH_MAX];
-    handler->spared = is_needless(handler->line.first);
+    handler->spared = ph_hook_is_needless(handler->line.first);
     handler->offered = fill_batch(handler, items);
     struct ph_hook_request request = {
         .handler = handler->number,
@@ -392,6 +392,7 @@ bool ph_hooks_have_ended(struct ph_hub *hub)
     if (hooks->busy)
         return false;
     ph_wheel_cancel(&hub->wheel, &hooks->end.timer);
+    ph_wheel_cancel(&hub->wheel, &hooks->release.timer);
     for (struct ph_hook_handler *handler = hooks->handlers; handler; handler = handler->next)
         ph_hook_tell_dropped(hub, handler);
     return true;

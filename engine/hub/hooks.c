@@ -124,7 +124,7 @@ static void end_call(struct ph_hub *hub, struct ph_hook_handler *handler, struct
     hub->hooks.busy--;
     if (!call->child) {
         ph_hook_go_on(hub, handler, call);
-    } else if (!handler->late) {
+    } else if (!handler->late && !call->went_on) {
         if (altered && ph_hook_alter_check(hub, handler, altered, call->child))
             altered->asked = ph_spec_get(ph_spec_asked(call->spec));
         else
@@ -174,7 +174,7 @@ void ph_hooks_on_done(struct ph_hub *hub, struct ph_event *event)
     handler->late = false;
     ph_hook_go_on_with_lost(hub, handler);
     if (may_delay_stops(hub, handler))
-        ph_hook_hasten_needless(handler);
+        ph_hook_hasten_needless(&handler->line, &handler->line.first);
     if (handler->line.first)
         ph_hook_run_first(hub, handler);
     else if (handler->removing)
@@ -223,7 +223,8 @@ static void late(struct ph_hub *hub, struct ph_hub_timer *timer)
     if (handler->misses < PH_HOOK_MISSES_MAX)
         handler->misses++;
     if (call->child) {
-        ph_hook_alter_next(hub, handler, call->child, ph_spec_get(call->spec));
+        if (!call->went_on)
+            ph_hook_alter_next(hub, handler, call->child, ph_spec_get(call->spec));
         alter_late(hub, handler);
         return;
     }

@@ -30,7 +30,7 @@ struct ph_hook_news {
 struct ph_hook_waiting {
     struct ph_hook_waiting *next;
     struct ph_hook_news *news;
-    bool went_on;           /* the next handlers have been told of the event already */
+    bool went_on;           /* the next handlers have been told already, or `child` is void */
     struct ph_child *child; /* alter call: the child that waits for its spec … */
     struct ph_spec *spec;   /* … and the spec as the previous handlers have altered it */
 };
@@ -53,9 +53,11 @@ void ph_hook_drop(struct ph_hub *, struct ph_hook_handler *, const char *why);
 void ph_hook_lose_waiting(struct ph_hub *, struct ph_hook_handler *, const char *why);
 /* Records the dropped calls that have not been recorded yet. */
 void ph_hook_tell_dropped(struct ph_hub *, struct ph_hook_handler *);
-/* Moves the calls of stopped children to the front of an idle handler's line, so that their stops
- * do not wait for the calls of others. */
-void ph_hook_hasten_needless(struct ph_hook_handler *);
+/* Is it an alter call whose child has been stopped meanwhile? */
+bool ph_hook_is_needless(const struct ph_hook_waiting *);
+/* Moves such calls ahead of the others, from that link of the line on, so that their stops do not
+ * wait for those. */
+void ph_hook_hasten_needless(struct ph_hook_line *, struct ph_hook_waiting **from);
 /* Runs the first call of the handler's line, or a batch. */
 void ph_hook_run_first(struct ph_hub *, struct ph_hook_handler *);
 /* Tells the next handlers of the event of a call, or of all events whose calls this handler has

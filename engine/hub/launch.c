@@ -710,8 +710,10 @@ void ph_super_begin_stop(struct ph_hub *hub, struct ph_child *child, struct ph_s
     ph_super_set_again(child, again);
     supervision->killed = false;
     supervision->restarting = supervision->resumes = false;
-    if (supervision->altering)
-        return; /* it has no instance yet: PH_SUPER_ALTERED ends it */
+    if (supervision->altering) { /* it has no instance yet: PH_SUPER_ALTERED ends it */
+        ph_hooks_release_soon(hub);
+        return;
+    }
     ph_child_order(child, (struct ph_order){.type = PH_ORDER_STOP});
     ph_super_give_grace(hub, child);
 }

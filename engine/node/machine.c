@@ -362,6 +362,7 @@ static void on_shutdown(struct ph_hub *hub, struct ph_event *event)
     ph_hub_record(hub, "hub_stopping", "", 0, "%llu children",
                   (unsigned long long)hub->snapshot.children);
     ph_hooks_fire(hub, PH_HOOK_COORDINATOR_SHUTDOWN, "\"reason\":\"stop\"");
+    ph_hooks_release_soon(hub);
     hub->shutdown_timer.fire = shutdown_late;
     ph_wheel_add(&hub->wheel, &hub->shutdown_timer.timer,
                  hub->now_ms + hub->options.shutdown_timeout_ms);

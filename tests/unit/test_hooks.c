@@ -491,6 +491,35 @@ static void shutdown_waits_for_one_alter_call(void **state)
     assert_int_equal(fake_code(op), 0);
 }
 
+/* An alter call that hangs holds up the end like any other call, also if its child was stopped. */
+static void shutdown_does_not_wait_for_the_timeout_of_an_alter_call(void **state)
+{
+    struct fake_hub *fake = *state;
+    add_executable(fake, "child_data_alter", "h", 0, 120000);
+    fake_start(fake, "hangs", "");
+    fake_stop(fake, "hangs");
+    fake_advance(fake, 1000);
+    struct ph_op *op = fake_shutdown(fake);
+    fake_advance(fake, 200);
+    assert_int_equal(fake->hub.snapshot.children, 0);
+    fake_advance(fake, PH_HOOKS_END_MS);
+    assert_int_equal(fake_code(op), 0);
+}
+
+/* The answer of such a call concerns no child any more. */
+static void alter_call_may_answer_after_its_child_has_ended(void **state)
+{
+    struct fake_hub *fake = *state;
+    add_executable(fake, "child_data_alter", "h", 0, 120000);
+    fake_start(fake, "a b", "");
+    struct ph_op *op = fake_shutdown(fake);
+    fake_advance(fake, 200);
+    assert_int_equal(fake->hub.snapshot.children, 0);
+    fake_hook_done(fake, assert_called(fake, "h"), 0, fake_spec("args=1"));
+    assert_int_equal(fake_code(op), 0);
+    assert_int_equal(fake_count_calls(fake, FAKE_START, NULL), 0);
+}
+
 /* ---- Listeners of custom events ------------------------------------------------------------ */
 
 /* A custom event reaches the listeners of its name, with its payload, and no others. */
@@ -620,6 +649,43 @@ static void alter_handler_is_spared_stopped_children(void **state)
     }
     assert_int_equal(fake_code(stop), 0);
     assert_int_equal(handler_of(fake, "h")->calls, 2);
+}
+
+/* Stops do not wait behind the call of another child that hangs, and the rest keeps its order. */
+static void stop_does_not_wait_for_the_alter_call_of_another(void **state)
+{
+    struct fake_hub *fake = *state;
+    add_executable(fake, "child_data_alter", "h", 0, 120000);
+    fake_start(fake, "hangs before c-[1..600] behind last", "");
+    uint64_t number = assert_called(fake, "h");
+    struct ph_op *many = fake_stop(fake, "c-[1..600] last"), *own = fake_stop(fake, "hangs");
+    fake_advance(fake, 200);
+    assert_int_equal(fake_code(many), 0);
+    assert_int_equal(fake_code(own), 1);
+    fake_start(fake, "new", "");
+    fake_hook_done(fake, number, 0, NULL);
+    assert_int_equal(fake_code(own), 0);
+    static const char *const rest[] = {"before", "behind", "new"};
+    for (size_t i = 0; i < PH_COUNT_OF(rest); i++) {
+        end_call_of(fake, "h");
+        assert_int_equal(fake_count_calls(fake, FAKE_START, rest[i]), 1);
+    }
+    assert_int_equal(fake->hub.hooks.busy, 0);
+}
+
+/* Nor does a child that was stopped during its call wait in the line of the next handler. */
+static void stop_does_not_wait_at_the_next_alter_handler(void **state)
+{
+    struct fake_hub *fake = *state;
+    add_executable(fake, "child_data_alter", "one", 1, 120000);
+    add_executable(fake, "child_data_alter", "two", 0, 120000);
+    fake_start(fake, "hangs c", "");
+    end_call_of(fake, "one");
+    struct ph_op *stop = fake_stop(fake, "c");
+    fake_advance(fake, 200);
+    fake_hook_done(fake, handler_of(fake, "one")->number, 0, NULL);
+    fake_advance(fake, 200);
+    assert_int_equal(fake_code(stop), 0);
 }
 
 /* Each start begins with the spec that was asked for: alterations do not pile up. */
@@ -756,6 +822,8 @@ int main(void)
         NARRATIVE(shutdown_waits_for_its_calls),
         NARRATIVE(shutdown_waits_once_for_all_calls),
         NARRATIVE(shutdown_waits_for_one_alter_call),
+        NARRATIVE(shutdown_does_not_wait_for_the_timeout_of_an_alter_call),
+        NARRATIVE(alter_call_may_answer_after_its_child_has_ended),
         NARRATIVE(custom_events_reach_their_listeners),
         NARRATIVE(members_choose_who_hears_a_custom_event),
         NARRATIVE(alter_handlers_thread_the_spec),
@@ -763,6 +831,8 @@ int main(void)
         NARRATIVE(failing_alter_handler_changes_nothing),
         NARRATIVE(stuck_alter_handler_holds_up_no_child),
         NARRATIVE(alter_handler_is_spared_stopped_children),
+        NARRATIVE(stop_does_not_wait_for_the_alter_call_of_another),
+        NARRATIVE(stop_does_not_wait_at_the_next_alter_handler),
         NARRATIVE(alterations_do_not_pile_up_over_restarts),
         NARRATIVE(restart_of_an_altering_child_asks_once_more),
         NARRATIVE(update_of_an_altering_child_asks_once_more),
