@@ -358,6 +358,8 @@ static void give_up(struct ph_hub *hub, struct ph_hook_handler *handler)
 {
     struct ph_hook_waiting *call;
     ph_wheel_cancel(&hub->wheel, &handler->deadline.timer);
+    if (handler->offered && !handler->late && !handler->spared)
+        ph_hook_note_failure(hub, handler, "it still ran when the hub ended");
     handler->late = handler->offered > 0;
     ph_hook_fail_removal(hub, handler);
     ph_hook_let_go(hub, handler);

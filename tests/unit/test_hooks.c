@@ -474,6 +474,20 @@ static void shutdown_waits_once_for_all_calls(void **state)
     assert_int_equal(handler_of(fake, "slow")->calls, 2);
 }
 
+/* A call that still runs then is told of, unless it has been as late. */
+static void shutdown_tells_of_the_call_that_it_leaves(void **state)
+{
+    struct fake_hub *fake = *state;
+    add_executable(fake, "coordinator_shutdown", "late", 1, 1000);
+    add_executable(fake, "coordinator_shutdown", "long", 0, 60000);
+    struct ph_op *op = fake_shutdown(fake);
+    fake_advance(fake, PH_HOOKS_END_MS);
+    assert_int_equal(fake_code(op), 0);
+    assert_int_equal(fake_count_records(fake, "hook_failed"), 2);
+    assert_string_equal(fake_last(fake, "hook_failed", NULL)->text,
+                        "long on coordinator_shutdown: it still ran when the hub ended");
+}
+
 /* Children that wait for an alter handler when the hub ends are not held up by one after the other.
  */
 static void shutdown_waits_for_one_alter_call(void **state)
@@ -821,6 +835,7 @@ int main(void)
         NARRATIVE(removed_executable_leaves_its_queue),
         NARRATIVE(shutdown_waits_for_its_calls),
         NARRATIVE(shutdown_waits_once_for_all_calls),
+        NARRATIVE(shutdown_tells_of_the_call_that_it_leaves),
         NARRATIVE(shutdown_waits_for_one_alter_call),
         NARRATIVE(shutdown_does_not_wait_for_the_timeout_of_an_alter_call),
         NARRATIVE(alter_call_may_answer_after_its_child_has_ended),
