@@ -485,6 +485,29 @@ static void name_new(const void *node, VISIT when, void *any)
     *(bool *)any = true;
 }
 
+/* Puts the handlers of this run in force for new hubs. Returns the former ones. */
+static struct ph_line_hooks adopt_hooks(struct ph_configuration *configuration)
+{
+    pthread_mutex_lock(&configuration->lock);
+    struct ph_line_hooks before = configuration->hooks;
+    configuration->hooks = (struct ph_line_hooks){0};
+    ph_line_hooks_add_all(&configuration->hooks, &configuration->seen_hooks);
+    pthread_mutex_unlock(&configuration->lock);
+    return before;
+}
+
+/* The list changes first, so that a hub which a command creates meanwhile gets the new handlers. */
+static int change_hooks(struct ph_configuration *configuration, struct ph_session *session)
+{
+    struct ph_line_hooks before = adopt_hooks(configuration);
+    int rc = 0;
+    if (configuration->compares) /* at the start the hubs have begun with them */
+        rc = ph_line_hooks_change(&before, &configuration->seen_hooks, session,
+                                  &configuration->changes, configuration->is_copy);
+    ph_line_hooks_fini(&before);
+    return rc;
+}
+
 /* All lines are dropped before the first question. So of nodes that reload at the same time, at
  * least the last one finds that no other names the child. */
 int ph_configuration_stop_gone(struct ph_configuration *configuration, struct ph_session *session)
@@ -504,10 +527,7 @@ int ph_configuration_stop_gone(struct ph_configuration *configuration, struct ph
     if (configuration->compares)
         ph_changes_add_settings(&configuration->changes, session, &configuration->settings);
     ph_changes_say_kept(&configuration->changes, session);
-    int rc = 0;
-    if (configuration->compares) /* at the start the hubs have begun with them */
-        rc = ph_line_hooks_change(&configuration->hooks, &configuration->seen_hooks, session,
-                                  &configuration->changes, configuration->is_copy);
+    int rc = change_hooks(configuration, session);
     return rc || configuration->joins ? rc : ph_dropped_lines_stop(configuration, session);
 }
 
@@ -698,10 +718,8 @@ int ph_configuration_end(struct ph_configuration *configuration, struct ph_sessi
 {
     configuration->joins = 0;
     ph_configuration_hub_came(configuration, session); /* for all that could not be asked before */
-    pthread_mutex_lock(&configuration->lock);
-    ph_line_hooks_fini(&configuration->hooks);
-    ph_line_hooks_add_all(&configuration->hooks, &configuration->seen_hooks);
-    pthread_mutex_unlock(&configuration->lock);
+    struct ph_line_hooks before = adopt_hooks(configuration); /* a first pass may have failed */
+    ph_line_hooks_fini(&before);
     int refusal = ph_line_starts_end(&configuration->starts, session);
     ph_node_each_hub(session->node, end_outdated, NULL);
     if (!configuration->home[0])

@@ -70,7 +70,7 @@ void ph_configuration_prepare_hub(struct ph_configuration *, struct ph_new_hub *
 PH_MUST_CHECK int ph_configuration_create_hub(struct ph_configuration *, struct ph_node *,
                                               const char *name, const char *const *options,
                                               size_t count, struct ph_error *);
-/* Lets a hub that a command creates begin with the handlers of the last run. For any thread. */
+/* Lets a hub that a command creates begin with the handlers of the file. For any thread. */
 void ph_configuration_prepare_other_hub(struct ph_configuration *, struct ph_new_hub *);
 /* First pass: a `node` line of the main file has that setting. If it is invalid, the second pass
  * says so. */

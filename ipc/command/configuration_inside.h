@@ -60,8 +60,8 @@ struct ph_configuration {
     struct ph_changes changes;
     struct ph_line_starts starts;
     struct ph_lasting_lines *lasting; /* a copy borrows them */
-    struct ph_line_hooks hooks;       /* of the last run; `lock` guards it as it does `lines` */
-    struct ph_line_hooks seen_hooks;  /* of this one */
+    struct ph_line_hooks hooks;       /* in force; `lock` guards it as it does `lines` */
+    struct ph_line_hooks seen_hooks;  /* of this run */
 };
 
 static inline int ph_named_line_compare(const void *a, const void *b)

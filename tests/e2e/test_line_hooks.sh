@@ -48,6 +48,21 @@ node n1 -c "$DIR/conf" --state "$DIR/state"
 expect_code 0 on n1 'hub stop shop' 'hub create shop' 'use shop' 'wait running = 9' 'assert count(tag:old) = 9'
 end_node "$LAST"
 
+# During a reload it gets those of the new file.
+printf '%s\n' 'hub create shop ; use shop' "hook add ping exec=$DIR/old id=old" >"$DIR/conf"
+node n1 --hub default -c "$DIR/conf"
+reloaded=$LAST
+expect_code 0 on n1 'hub stop shop'
+printf '%s\n' 'start begun module=echo ; wait count(go) = 1' 'hub create shop ; use shop' \
+    "hook add pong exec=$DIR/new id=new" >"$DIR/conf"
+background reloader "$PROCHUB" attach --name n1 -e reload
+expect_code 0 on n1 'wait count(begun) = 1' 'hub create shop' 'use shop' hooks
+has pong "$DIR/out"
+! grep -q ping "$DIR/out" || fail "the hub has the handler of a deleted line"
+expect_code 0 on n1 'start go module=echo'
+wait "$LAST" || fail "the reload has failed"
+end_node "$reloaded"
+
 # A reload replaces the handlers of edited lines, and removes those of deleted ones. It leaves alone
 # the others, and those of commands.
 printf '%s\n' "hook add ping exec=$DIR/old id=named" "hook add pong exec=$DIR/old" \
