@@ -27,14 +27,14 @@ static bool was_stopped(const struct ph_hub *hub, const char *id, size_t length)
 static const char *word_against_rollback(struct ph_hub *hub, const struct ph_job *job,
                                          const char *id, struct ph_later later)
 {
+    if (later.asked_to_stop)
+        return stopped;
     size_t length = strlen(id);
     struct ph_spec *holds = ph_latest_spec(hub, id, length);
     bool foreign = holds && !ph_job_has_given(job, id, length, holds);
-    if (job->verb == PH_EVENT_STOP)
-        return foreign ? changed : NULL;
-    if (later.stopped && later.asked_to_stop)
-        return stopped;
-    return foreign && later.specified && !ph_spec_equal(holds, job->spec) ? changed : NULL;
+    if (foreign && job->verb != PH_EVENT_STOP)
+        foreign = later.specified && !ph_spec_equal(holds, job->spec);
+    return foreign ? changed : NULL;
 }
 
 void ph_job_note_turn(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)

@@ -155,6 +155,21 @@ static void rollback_outlasts_that_of_a_repetition(void **state)
     assert_restores_old(fake, op);
 }
 
+/* A stop holds, also if somebody has tried another program since. */
+static void rollback_does_not_start_what_was_stopped(void **state)
+{
+    struct fake_hub *fake = *state;
+    struct ph_op *op = begin_deploy(fake, "old bad");
+    fake_up(fake, "old");
+    fake_stop(fake, "old");
+    fake_down(fake, "old", PH_EXIT_CODE, 0);
+    fake_start_with(fake, "old", "args=3", deploy);
+    fake_down(fake, "old", PH_EXIT_EXEC, 2);
+    fake_down(fake, "bad", PH_EXIT_EXEC, 2);
+    assert_true(fake_code(op) < 0);
+    assert_null(fake_child(fake, "old"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fake_set_up, fake_tear_down)
 
 int main(void)
@@ -167,6 +182,7 @@ int main(void)
         TEST(rollback_remembers_a_stopped_child_as_it_was),
         TEST(rollback_outlasts_a_repetition),
         TEST(rollback_outlasts_that_of_a_repetition),
+        TEST(rollback_does_not_start_what_was_stopped),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
