@@ -82,7 +82,10 @@ int ph_command_join(struct ph_session *session, const struct ph_args *args)
     int rc = ph_links_check(links, word->text, &error);
     if (rc < 0)
         return ph_session_refuse(session, word, rc, &error);
-    rc = join_again(session); /* first, since it may be refused, and a link cannot be taken back */
+    /* The hub comes first, since it may refuse, and a link cannot be taken back. A line that a
+     * reload repeats is no wish to take a `leave` back. */
+    bool repeated = session->place.again && ph_links_has_seed(links, word->text);
+    rc = repeated ? 0 : join_again(session);
     if (rc < 0)
         return rc;
     rc = ph_links_join(links, word->text, &error);

@@ -562,6 +562,11 @@ int ph_links_check(const struct ph_links *links, const char *endpoint, struct ph
     return links->transport->check(endpoint, links->share.keys, error);
 }
 
+bool ph_links_has_seed(const struct ph_links *links, const char *endpoint)
+{
+    return ph_seed_set_has(&links->joins, ph_name_hash(endpoint, strlen(endpoint)));
+}
+
 int ph_links_join(struct ph_links *links, const char *endpoint, struct ph_error *error)
 {
     int rc = ph_links_check(links, endpoint, error);

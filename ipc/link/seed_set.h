@@ -30,4 +30,12 @@ static inline int ph_seed_set_add(struct ph_seed_set *set, uint64_t hash)
     return PH_ELIMIT;
 }
 
+static inline bool ph_seed_set_has(const struct ph_seed_set *set, uint64_t hash)
+{
+    for (size_t i = 0; i < PH_LINKS_JOINS_MAX; i++)
+        if (atomic_load_explicit(&set->hashes[i], memory_order_relaxed) == (hash | 1))
+            return true;
+    return false;
+}
+
 #endif

@@ -35,3 +35,7 @@ printf '%s\n' "join $(endpoint_of b)" 'hub create other' >"$DIR/conf"
 node early "${linked[@]}" -c "$DIR/conf"
 expect_code 0 on early 'wait nodes = 2'
 ! grep -q 'no hub' "$DIR/early.log" || fail "the line has failed"
+
+# A reload of that file does not bring back a node that has left.
+expect_code 0 on b 'use other' 'start stays module=echo on=b'
+expect_code 0 on early 'wait count(stays) = 1' leave reload 'start probe module=echo' 'assert nodes = 1'
