@@ -74,8 +74,7 @@ static int check_begin(const struct ph_args *args, const struct ph_word *word,
                           ph_word_shown(word).text);
 }
 
-/* Is the value of this key free text, which may contain a blank? */
-static bool takes_text(const char *key)
+bool ph_key_takes_text(const char *key)
 {
     return strncmp(key, "env.", 4) == 0 || strncmp(key, "meta.", 5) == 0 ||
            strncmp(key, "args=", 5) == 0;
@@ -89,7 +88,7 @@ static int check_group(const struct ph_args *args, size_t index, struct ph_scrip
     if (index == 0 || args->words[index - 1] + 1 == word || !before)
         return 0;
     size_t key = ph_word_key(before) + 1;
-    if (takes_text(before->text))
+    if (ph_key_takes_text(before->text))
         return ph_word_refuse(word, error, PH_EUSAGE, "%s: quote a value with blanks: %.*s'%s %s'",
                               ph_word_shown(word).text, (int)key, before->text,
                               ph_shown(before->text + key, before->length - key).text,

@@ -15,4 +15,7 @@
  * that was probably meant. */
 PH_MUST_CHECK int ph_new_ids_check(const struct ph_args *, bool check, struct ph_script_error *);
 
+/* Is the value in this KEY=VALUE free text, which may contain a blank? */
+bool ph_key_takes_text(const char *key);
+
 #endif

@@ -46,7 +46,9 @@ wide=$'山田\xe3\x80\x80太郎'
 for text in "$wide" $'12\xe2\x80\xaf000' '«a»' '—'; do expect "$text" "$PROCHUB" call e "$text"; done
 expect_code 0 "$PROCHUB" call e $'👩\xe2\x80\x8d💻'
 expect_code 0 "$PROCHUB" start "meta.who=$wide" 'meta.t=«a»' 'env.D=~/größe' 日本 -- sleep 100
-expect 1 "$PROCHUB" count '日*' where "meta.who=$wide" and meta.who = "$wide" and '(' 'meta.t=«a»' and 'id=日本)'
+expect 1 "$PROCHUB" count '日*' where "meta.who='$wide'" and '(' "meta.t='«a»'" and 'id=日本)'
+expect_code 2 "$PROCHUB" stop where id != “e”
+expect_code 2 "$PROCHUB" start job tags=“web” -- sleep 100
 expect_code 0 "$PROCHUB" child 日本 -o json
 has "env.D='$DIR/größe'" "$DIR/out"
 expect_code 0 "$PROCHUB" stop 日本

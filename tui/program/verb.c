@@ -8,6 +8,7 @@
 #include "engine/base/nearest.h"
 #include "ipc/command/command.h"
 #include "ipc/command/condition.h"
+#include "ipc/command/new_ids.h"
 #include "ipc/command/subject.h"
 #include "ipc/language/characters.h"
 
@@ -159,12 +160,13 @@ bool ph_verb_is_message(const struct ph_verb *verb)
     return flags_of(verb) & PH_COMMAND_TEXT && flags_of(verb) & PH_COMMAND_HUB;
 }
 
-/* May the word go into the line as it is? A message stays text, whatever it looks like.
- * Where a word is neither text nor a value, the language names a pasted dash or quote. */
+/* May the word go into the line as it is? A message stays text, whatever it looks like, and so does
+ * a key's free text. Elsewhere the language names a pasted quote: as part of a value it would make
+ * `stop where id != “db”` stop all. */
 static bool needs_no_quotes(const struct ph_verb *verb, const char *word, size_t key)
 {
     bool is_text = ph_verb_is_message(verb) ? verb->has_argument
-                                            : key || (verb->compares && verb->after_operator);
+                                            : key && !verb->compares && ph_key_takes_text(word);
     bool plain = is_plain(word) && !(is_text && is_misread(word, key));
     if (ph_verb_is_message(verb))
         return plain && strcmp(word, ";") != 0;
