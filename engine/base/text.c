@@ -355,8 +355,7 @@ size_t ph_utf8_marks(const char *text)
 
 const char *ph_line_end_of(const char *text)
 {
-    const char *last = strrchr(text, '\r');
-    return last && !last[1] && !strchr(text, '\n') ? "\r" : "\n";
+    return strchr(text, '\n') ? "\n" : "\r";
 }
 
 bool ph_parse_uint(const char *text, uint64_t max, uint64_t *value)

@@ -153,8 +153,7 @@ size_t ph_utf8_put(char bytes[4], uint32_t rune);
  * and files that are joined keep theirs. */
 size_t ph_utf8_marks(const char *text);
 
-/* What ends the lines of a file, for strsep: "\r" if it ends with that and has no "\n", else "\n".
- */
+/* What ends the lines of a file, for strsep: "\n", or "\r" if it has none. */
 const char *ph_line_end_of(const char *text);
 
 /* Reads an unsigned decimal number of at most `max`. A sign, a space or an empty text is

@@ -94,7 +94,7 @@ static int write_key(const char *directory, const char *name, const struct ph_ke
 static const char *first_word(const char *line)
 {
     line += ph_utf8_marks(line);
-    return line + strspn(line, " \t");
+    return line + strspn(line, "\r \t");
 }
 
 static size_t word_length(const char *word)
@@ -113,28 +113,6 @@ static bool read_entry(const char *line, struct ph_allowed *allowed)
     return ph_key_read(line, word_length(line), &allowed->key);
 }
 
-/* In a file with mixed line ends, further keys may follow behind a CR. Other text there is ignored,
- * like all text behind a key. PH_EUSAGE: the line begins with no key; PH_ELIMIT: the list is full.
- */
-static int read_line(char *line, const char *name, struct ph_key_list *list)
-{
-    for (bool first = true; line;) {
-        struct ph_allowed allowed = {0};
-        const char *part = first_word(strsep(&line, "\r"));
-        bool is_entry = read_entry(part, &allowed);
-        if (!is_entry && first && *part && *part != '#')
-            return PH_EUSAGE;
-        first = first && !*part;
-        if (!is_entry)
-            continue;
-        if (list->count == PH_KEYS_MAX)
-            return PH_ELIMIT;
-        memcpy(allowed.name, name, strlen(name));
-        ph_key_list_unite(list, &allowed);
-    }
-    return 0;
-}
-
 static int read_allowed(const char *path, const char *name, struct ph_key_list *list,
                         struct ph_error *error)
 {
@@ -143,13 +121,20 @@ static int read_allowed(const char *path, const char *name, struct ph_key_list *
     const char *end = rc ? "" : ph_line_end_of(ph_text_str(&text));
     char *rest = text.data;
     for (unsigned number = 1; rc == 0 && rest; number++) {
-        rc = read_line(strsep(&rest, end), name, list);
-        if (rc == PH_ELIMIT)
-            ph_error_set(error, rc, "%s: more than %d keys", path, PH_KEYS_MAX);
-        else if (rc)
-            ph_error_set(error, rc,
-                         "%s:%u: that is no key: a line has the %d characters of a node's node.pub",
-                         path, number, PH_KEY_TEXT);
+        struct ph_allowed allowed = {0};
+        const char *line = first_word(strsep(&rest, end));
+        memcpy(allowed.name, name, strlen(name));
+        if (!*line || *line == '#')
+            continue;
+        if (!read_entry(line, &allowed))
+            rc = ph_error_set(
+                error, PH_EUSAGE,
+                "%s:%u: that is no key: a line has the %d characters of a node's node.pub", path,
+                number, PH_KEY_TEXT);
+        else if (list->count == PH_KEYS_MAX)
+            rc = ph_error_set(error, PH_ELIMIT, "%s: more than %d keys", path, PH_KEYS_MAX);
+        else
+            ph_key_list_unite(list, &allowed);
     }
     ph_text_fini(&text);
     return rc;

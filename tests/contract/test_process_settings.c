@@ -457,8 +457,9 @@ static void an_environment_file_may_come_from_any_editor(void **state)
 {
     static const char script[] = "echo \"$A|$B|$C\" | tr '\\r' R";
     static const char *const files[][2] = {
-        {"# c\rA=1\r\rB='2'\r", "1|2|\n"},        {"A=1\rB=2", "1|2|\n"},
-        {"A=1\rB=2\rC=3\n", "1|2|3\n"},           {"A=1\n\ufeffB=2\n\ufeff# c\n", "1|2|\n"},
+        {"# c\rA=1\r\rB='2'\r", "1|2|\n"},
+        {"A=1\rB=2", "1|2|\n"},
+        {"A=1\n\ufeffB=2\n\ufeff# c\n", "1|2|\n"},
         {"A=x\ry\nB='x\rC=3'\n", "xRy|xRC=3|\n"},
     };
     struct fixture *fixture = *state;
@@ -470,7 +471,7 @@ static void an_environment_file_may_come_from_any_editor(void **state)
         write_file(fixture->file, files[i][0]);
         ASSERT_PRINTS(&place, files[i][1], script, key);
     }
-    write_file(fixture->file, "A=1\rB\r");
+    write_file(fixture->file, "A=1\rB");
     LAUNCH(&place, key, "--", "true");
     assert_non_null(strstr(place_await_down(&place).exit.text, "line 2: write NAME=VALUE"));
     place_destroy(&place);

@@ -248,7 +248,7 @@ static void files_may_come_from_any_editor(void **state)
 {
     static const char *const around[][3] = {
         {"# two\r", "\rrevoked ", "\r"},
-        {"", "\rrevoked ", "\n"},
+        {"", "\rrevoked ", ""},
         {"\ufeff", "\r\n\ufeffrevoked ", "\r\n"},
         {"", " laptop\rof Ada\nrevoked ", " lost\n"},
     };
@@ -266,7 +266,7 @@ static void files_may_come_from_any_editor(void **state)
         snprintf(wanted, sizeof wanted, "b+0%d b-1%d ", i, i);
         assert_non_null(strstr(list_of(keys).text, wanted));
     }
-    put_line(*state, "n1/allowed/b.pub", "# one\rtypo\r");
+    put_line(*state, "n1/allowed/b.pub", "# one\rtypo");
     assert_int_equal(ph_keys_reload(keys, &error), PH_EUSAGE);
     assert_non_null(strstr(error.text, "b.pub:2: that is no key"));
     ph_keys_close(keys);

@@ -115,7 +115,7 @@ static bool is_name(const char *name)
     return *name && !(*name >= '0' && *name <= '9') && !strpbrk(name, " \t'\"");
 }
 
-/* Reads a line; without `all` it only checks it. Returns NULL, or what is wrong with it. */
+/* Reads a line. Returns NULL, or what is wrong with it. */
 static const char *take_line(struct ph_environ *all, char *line)
 {
     line = trim(line + ph_utf8_marks(line));
@@ -133,25 +133,8 @@ static const char *take_line(struct ph_environ *all, char *line)
     char *value = unquote(trim(equals + 1));
     if (!value)
         return "a quote has no partner, or something follows it";
-    if (all)
-        ph_environ_set(all, line, value);
+    ph_environ_set(all, line, value);
     return NULL;
-}
-
-/* In a file with mixed line ends a CR may also be part of a value. It ends a line if all parts make
- * sense as lines. */
-static const char *take_parts(struct ph_environ *all, char *line)
-{
-    char *copy = ph_copy_text(line, strlen(line));
-    const char *why = NULL;
-    for (char *rest = copy; rest && !why;)
-        why = take_line(NULL, strsep(&rest, "\r"));
-    ph_free(copy);
-    if (why)
-        return take_line(all, line);
-    while (line && !why)
-        why = take_line(all, strsep(&line, "\r"));
-    return why;
 }
 
 /* Reads a regular file of at most PH_ENV_FILE_MAX bytes, never blocking on a pipe. 0 or -errno. */
@@ -184,7 +167,7 @@ static int take_lines(struct ph_environ *all, const char *path, char *text, stru
     const char *end = ph_line_end_of(text);
     int number = 0;
     while (text) {
-        const char *why = take_parts(all, strsep(&text, end));
+        const char *why = take_line(all, strsep(&text, end));
         number++;
         if (why)
             return ph_exec_failure(failure, PH_EUSAGE, "environment file '%.100s', line %d: %s",
