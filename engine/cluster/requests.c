@@ -111,12 +111,15 @@ static void settle(struct ph_hub *hub, struct ph_pending *pending, enum ph_outco
     ph_job_settle(hub, job, entry->id, outcome, code, text);
 }
 
-/* Has another request replaced the spec that this start asked for? */
+/* Has another request changed the spec that this start asked for? Once the primary runs, an edit
+ * that restarts nothing does not count. */
 static bool is_overtaken(const struct ph_pending *pending)
 {
     struct ph_spec *wanted = ph_entry_spec_rcu(pending->entry);
-    return pending->spec && wanted && wanted != pending->spec &&
-           !ph_spec_equal(wanted, pending->spec);
+    if (!pending->spec || !wanted || wanted == pending->spec)
+        return false;
+    return pending->verb == AWAITS_REPLICAS ? ph_spec_replaces(wanted, pending->spec)
+                                            : !ph_spec_equal(wanted, pending->spec);
 }
 
 /* Does the child run, in an instance that began after the request's intent? An older one may have a
@@ -399,8 +402,11 @@ void ph_cluster_await_replicas(struct ph_hub *hub, struct ph_child *child)
     if (!entry || !ph_super_has_job(child))
         return;
     ph_cluster_note_own(hub, entry);
-    while (ph_replicas_are_missing(hub, entry) && (job = ph_super_take_start(child)))
-        wait_for(hub, entry, job, AWAITS_REPLICAS, PH_NO_MEMBER)->token = 0;
+    while (ph_replicas_are_missing(hub, entry) && (job = ph_super_take_start(child))) {
+        struct ph_pending *pending = wait_for(hub, entry, job, AWAITS_REPLICAS, PH_NO_MEMBER);
+        pending->token = 0;
+        pending->spec = ph_spec_get(ph_spec_asked(ph_child_spec_rcu(child)));
+    }
 }
 
 void ph_cluster_end_waiting(struct ph_hub *hub, struct ph_entry *entry, enum ph_event_type verb,

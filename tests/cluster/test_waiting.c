@@ -43,6 +43,23 @@ static void start_that_awaits_a_replica_fails_by_a_stop(void **state)
     }
 }
 
+/* The replicas that come up will have another spec. */
+static void replacement_that_awaits_a_replica_fails_by_a_later_one(void **state)
+{
+    (void)state;
+    const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
+    for (unsigned asked = 0; asked < 3; asked++) {
+        struct fake_cluster *c = fc_create_settled(3, replicated);
+        await_replica(c, asked);
+        struct ph_op *start = fake_start_with(fc_hub(c, asked), "p", "args=1", replace);
+        assert_int_equal(fc_wait(c, start, 1000), 1);
+        fake_start_with(fc_hub(c, 0), "p", "args=2", replace);
+        assert_int_equal(fc_wait(c, start, 1000), PH_ESUPERSEDED);
+        assert_string_equal(fc_failure(start), "another request changed its spec");
+        fc_destroy(c);
+    }
+}
+
 /* The loss of the primary is no success, nor that of the quorum, which may be a short one. */
 static void start_that_awaits_a_replica_waits_for_a_quorum(void **state)
 {
@@ -130,6 +147,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(start_that_awaits_a_replica_fails_by_a_stop),
+        cmocka_unit_test(replacement_that_awaits_a_replica_fails_by_a_later_one),
         cmocka_unit_test(start_that_awaits_a_replica_waits_for_a_quorum),
         cmocka_unit_test(start_that_awaits_a_replica_outlasts_its_primary),
         cmocka_unit_test(start_outlasts_a_restart),
