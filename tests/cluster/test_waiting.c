@@ -16,11 +16,11 @@ static unsigned primary_of(const struct fake_cluster *c)
 }
 
 /* A start on that node whose primary runs, while no replica comes up. */
-static struct ph_op *await_replica(struct fake_cluster *c, unsigned asked)
+static struct ph_op *await_replica(struct fake_cluster *c, unsigned asked, const char *spec)
 {
     for (unsigned node = 0; node < 3; node++)
         c->nodes[node]->slow = node != primary_of(c);
-    struct ph_op *start = fake_start(fc_hub(c, asked), "p", "");
+    struct ph_op *start = fake_start(fc_hub(c, asked), "p", spec);
     assert_int_equal(fc_wait(c, start, 1000), 1);
     fake_assert_state(fc_hub(c, primary_of(c)), "p", PH_STATE_RUNNING);
     return start;
@@ -32,13 +32,29 @@ static void start_that_awaits_a_replica_fails_by_a_stop(void **state)
     (void)state;
     for (unsigned asked = 0; asked < 3; asked++) {
         struct fake_cluster *c = fc_create_settled(3, replicated);
-        struct ph_op *start = await_replica(c, asked);
+        struct ph_op *start = await_replica(c, asked, "");
         unsigned stops = (asked + 1) % 3 == primary_of(c) ? (asked + 2) % 3 : (asked + 1) % 3;
         c->nodes[primary_of(c)]->lingers = true;
         c->pipes[stops][asked].stream_ms = 100; /* it sees the primary stop before it hears why */
         fake_stop(fc_hub(c, stops), "p");
         assert_int_equal(fc_wait(c, start, 5000), PH_ESUPERSEDED);
         assert_string_equal(fc_failure(start), "stopped by another request");
+        fc_destroy(c);
+    }
+}
+
+/* An edit of tags restarts nothing, so the start goes on waiting. */
+static void start_that_awaits_a_replica_outlasts_an_edit(void **state)
+{
+    (void)state;
+    const struct ph_start_options keep = {.if_exists = PH_IF_EXISTS_KEEP};
+    for (unsigned asked = 0; asked < 3; asked++) {
+        struct fake_cluster *c = fc_create_settled(3, replicated);
+        struct ph_op *start = await_replica(c, asked, "configured=yes");
+        fake_start_with(fc_hub(c, 0), "p", "configured=yes tags=new", keep);
+        assert_int_equal(fc_wait(c, start, 1000), 1);
+        assert_true(
+            ph_spec_has_tag(ph_child_spec_rcu(fake_child(fc_hub(c, primary_of(c)), "p")), "new"));
         fc_destroy(c);
     }
 }
@@ -50,7 +66,7 @@ static void replacement_that_awaits_a_replica_fails_by_a_later_one(void **state)
     const struct ph_start_options replace = {.if_exists = PH_IF_EXISTS_REPLACE};
     for (unsigned asked = 0; asked < 3; asked++) {
         struct fake_cluster *c = fc_create_settled(3, replicated);
-        await_replica(c, asked);
+        await_replica(c, asked, "");
         struct ph_op *start = fake_start_with(fc_hub(c, asked), "p", "args=1", replace);
         assert_int_equal(fc_wait(c, start, 1000), 1);
         fake_start_with(fc_hub(c, 0), "p", "args=2", replace);
@@ -66,7 +82,7 @@ static void start_that_awaits_a_replica_waits_for_a_quorum(void **state)
     (void)state;
     struct fake_cluster *c = fc_create_settled(3, replicated);
     unsigned primary = primary_of(c);
-    struct ph_op *start = await_replica(c, (primary + 1) % 3);
+    struct ph_op *start = await_replica(c, (primary + 1) % 3, "");
     fc_kill(c, primary, false);
     assert_int_equal(fc_wait(c, start, 1000), 1);
     fc_kill(c, (primary + 2) % 3, false);
@@ -80,7 +96,7 @@ static void start_that_awaits_a_replica_outlasts_its_primary(void **state)
     (void)state;
     struct fake_cluster *c = fc_create_settled(3, replicated);
     unsigned primary = primary_of(c);
-    struct ph_op *start = await_replica(c, (primary + 1) % 3);
+    struct ph_op *start = await_replica(c, (primary + 1) % 3, "");
     fc_kill(c, primary, false);
     assert_int_equal(fc_wait(c, start, 1000), 1);
     c->nodes[(primary + 1) % 3]->slow = c->nodes[(primary + 2) % 3]->slow = false;
@@ -147,6 +163,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(start_that_awaits_a_replica_fails_by_a_stop),
+        cmocka_unit_test(start_that_awaits_a_replica_outlasts_an_edit),
         cmocka_unit_test(replacement_that_awaits_a_replica_fails_by_a_later_one),
         cmocka_unit_test(start_that_awaits_a_replica_waits_for_a_quorum),
         cmocka_unit_test(start_that_awaits_a_replica_outlasts_its_primary),
