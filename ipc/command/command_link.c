@@ -82,8 +82,8 @@ int ph_command_join(struct ph_session *session, const struct ph_args *args)
     int rc = ph_links_check(links, word->text, &error);
     if (rc < 0)
         return ph_session_refuse(session, word, rc, &error);
-    /* The hub comes first, since it may refuse, and a link cannot be taken back. A line that a
-     * reload repeats is no wish to take a `leave` back. */
+    /* The hub comes first, since it may refuse, and a link cannot be taken back. A reload's
+     * line for a known seed is no wish to take a `leave` back. */
     bool repeated = session->place.again && ph_links_has_seed(links, word->text);
     rc = repeated ? 0 : join_again(session);
     if (rc < 0)

@@ -61,6 +61,7 @@ const char *ph_links_endpoint(const struct ph_links *);
 /* Would ph_links_join take that endpoint? 0, or its error. */
 PH_MUST_CHECK int ph_links_check(const struct ph_links *, const char *endpoint, struct ph_error *);
 
+/* Has ph_links_join made it a seed? */
 bool ph_links_has_seed(const struct ph_links *, const char *endpoint);
 
 enum { PH_LINKS_KNOWN = 1 };

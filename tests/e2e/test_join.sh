@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The command `join`: one that is refused has no effect.
+# `join` as a command and as a line: one that is refused or only repeated has no effect.
 . "$PH_SOURCE_DIR/tests/lib/e2e.sh"
 
 linked=(--listen 'tcp://127.0.0.1:*')
