@@ -128,7 +128,12 @@ int ph_command_hook_add(struct ph_session *session, const struct ph_args *args)
 
 int ph_command_hook_remove(struct ph_session *session, const struct ph_args *args)
 {
-    int rc = ph_handler_remove(session, session->hub, args->words[0]->text, args->words[0]);
+    struct ph_op *op;
+    int rc = ph_hook_remove(session->hub, args->words[0]->text, &op);
+    if (rc < 0)
+        return ph_session_refuse(session, args->words[0], rc, NULL);
+    rc = ph_session_wait(session, op, PH_HANDLER_WAIT_MS);
+    ph_op_put(op);
     return rc < 0 ? rc
                   : ph_session_answer(session, NULL, "hook_removed",
                                       PH_VALUES(PH_STR("id", args->words[0]->text)));

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "engine/base/alloc.h"
-#include "engine/base/op.h"
 #include "engine/node/host.h"
 #include "ipc/command/command_run.h"
 
@@ -99,16 +98,4 @@ const struct ph_hook_options *ph_handlers_find(const struct ph_handlers *handler
         if (!(but && but[i]) && ph_handler_satisfies(&handlers->list[i], wanted))
             return &handlers->list[i];
     return NULL;
-}
-
-int ph_handler_remove(struct ph_session *session, struct ph_hub *hub, const char *id,
-                      const struct ph_word *word)
-{
-    struct ph_op *op;
-    int rc = ph_hook_remove(hub, id, &op);
-    if (rc < 0)
-        return ph_session_refuse(session, word, rc, NULL);
-    rc = ph_session_wait(session, op, PH_HANDLER_WAIT_MS);
-    ph_op_put(op);
-    return rc;
 }

@@ -1,5 +1,5 @@
 /*
- * The hook handlers of a hub, as commands and configurations find and remove them. Any thread but
+ * The hook handlers of a hub, as commands and configurations find them. Any thread but
  * that of a hub. Errors are printed to the session.
  */
 #ifndef PH_IPC_COMMAND_HANDLERS_H
@@ -31,9 +31,5 @@ void ph_handlers_fini(struct ph_handlers *);
  * be NULL. */
 const struct ph_hook_options *
 ph_handlers_find(const struct ph_handlers *, const struct ph_hook_options *wanted, const bool *but);
-
-/* Removes a handler, and waits for its last call. `word`, or NULL, is the place of an error. */
-PH_MUST_CHECK int ph_handler_remove(struct ph_session *, struct ph_hub *, const char *id,
-                                    const struct ph_word *word);
 
 #endif

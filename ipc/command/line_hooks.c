@@ -8,7 +8,10 @@
 #include "engine/base/op.h"
 #include "engine/node/node.h"
 #include "ipc/command/changes.h"
+#include "ipc/command/command_run.h"
 #include "ipc/command/handlers.h"
+
+enum { ANSWER_MS = 100 }; /* least wait for a removal: an idle handler needs a step of its hub */
 
 struct ph_line_hook {
     char *hub, *hook, *exec, *id; /* `id` may be NULL */
@@ -99,6 +102,7 @@ struct change {
     struct ph_session *session;
     struct ph_changes *rows;
     bool only_rows;
+    uint64_t began_ms;
     int rc;
 };
 
@@ -211,8 +215,43 @@ static void add_lacking(const struct plan *plan, struct ph_hub *hub, bool with_t
             post(hub, plan->now.lines[i]);
 }
 
+/* A last call must not hold up the children of the file, so all of them together get the default
+ * timeout. One that keeps an id from a new line gets longer, since that line would fail. */
+static int await_removal(const struct change *change, const struct plan *plan, const char *id,
+                         struct ph_op *op)
+{
+    uint64_t limit_ms = names_id(&plan->now, id) ? PH_HANDLER_WAIT_MS : PH_HOOK_TIMEOUT_MS;
+    uint64_t spent_ms = ph_now_ms() - change->began_ms;
+    uint64_t left_ms = spent_ms + ANSWER_MS < limit_ms ? limit_ms - spent_ms : ANSWER_MS;
+    int rc = ph_op_wait(op, left_ms, &change->session->waiter);
+    if (rc != PH_ETIMEOUT)
+        return rc < 0 ? ph_session_refuse(change->session, NULL, rc, NULL) : 0;
+    ph_session_note(change->session,
+                    "the handler %s gets no more calls, and is removed when its last one has ended",
+                    id);
+    return 0;
+}
+
+/* All are asked first, so that none gets calls while another one is waited for. */
+static int remove_gone(const struct change *change, const struct plan *plan, struct ph_hub *hub)
+{
+    struct ph_op *ops[PH_HOOKS_MAX] = {0};
+    int rc = 0;
+    for (size_t at = 0; at < plan->has.count; at++) {
+        int refusal = goes(plan, at) ? ph_hook_remove(hub, plan->has.list[at].id, &ops[at]) : 0;
+        if (refusal < 0)
+            ph_session_refuse(change->session, NULL, refusal, NULL);
+    }
+    for (size_t at = 0; at < plan->has.count; at++) {
+        if (ops[at] && rc != PH_ECANCELED)
+            rc = await_removal(change, plan, plan->has.list[at].id, ops[at]);
+        ph_op_put(ops[at]);
+    }
+    return rc;
+}
+
 /* New handlers come first, but for those that need the id of one that goes. */
-static int carry_out(const struct plan *plan, struct ph_session *session, struct ph_hub *hub)
+static int carry_out(const struct change *change, const struct plan *plan, struct ph_hub *hub)
 {
     for (size_t at = 0; at < plan->has.count; at++) {
         if (!plan->edit[at])
@@ -221,10 +260,8 @@ static int carry_out(const struct plan *plan, struct ph_session *session, struct
         (void)!ph_hook_edit(hub, plan->has.list[at].id, &options);
     }
     add_lacking(plan, hub, false);
-    for (size_t at = 0; at < plan->has.count; at++)
-        if (goes(plan, at) &&
-            ph_handler_remove(session, hub, plan->has.list[at].id, NULL) == PH_ECANCELED)
-            return PH_ECANCELED;
+    if (remove_gone(change, plan, hub) == PH_ECANCELED)
+        return PH_ECANCELED;
     add_lacking(plan, hub, true);
     return 0;
 }
@@ -241,7 +278,7 @@ static bool change_hub(void *arg, struct ph_hub *hub)
         if (goes(plan, at))
             ph_changes_add_removal(change->rows, hub, plan->has.list[at].id);
     if (rc == 0 && !change->only_rows)
-        rc = carry_out(plan, change->session, hub);
+        rc = carry_out(change, plan, hub);
     ph_handlers_fini(&plan->has);
     ph_free(plan);
     change->rc = rc == PH_ECANCELED ? rc : 0;
@@ -251,7 +288,7 @@ static bool change_hub(void *arg, struct ph_hub *hub)
 int ph_line_hooks_change(const struct ph_line_hooks *before, const struct ph_line_hooks *now,
                          struct ph_session *session, struct ph_changes *rows, bool only_rows)
 {
-    struct change change = {before, now, session, rows, only_rows, 0};
+    struct change change = {before, now, session, rows, only_rows, ph_now_ms(), 0};
     if (before->count || now->count)
         ph_node_each_hub(session->node, change_hub, &change);
     return change.rc;
