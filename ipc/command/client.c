@@ -28,6 +28,12 @@ static bool follows(const struct ph_args *args)
            ph_args_flag(args, "follow");
 }
 
+static bool changes_hooks(const struct ph_args *args)
+{
+    return args->command->run == ph_command_hook_add ||
+           args->command->run == ph_command_hook_remove;
+}
+
 static int run_as_lines(struct ph_session *session, const struct ph_args *args)
 {
     struct ph_json_list list;
@@ -72,7 +78,7 @@ static int run_command(struct ph_session *session, const struct ph_args *args)
         ph_hub_lines_forget(&session->hub_lines, args->words[0]->text);
     if (session->place.looks && args->command->flags & PH_COMMAND_ACTS) {
         ph_configuration_see_command(session->place.lines, session);
-        return args->command->run == ph_command_hook_add ? ph_command_hook_add(session, args) : 0;
+        return changes_hooks(args) ? args->command->run(session, args) : 0;
     }
     if (session->place.configuration && args->command->run != ph_command_start)
         ph_configuration_release(session->place.lines);

@@ -129,6 +129,10 @@ int ph_command_hook_add(struct ph_session *session, const struct ph_args *args)
 int ph_command_hook_remove(struct ph_session *session, const struct ph_args *args)
 {
     struct ph_op *op;
+    if (session->place.looks) {
+        ph_configuration_see_hook_removal(session->place.lines, session, args->words[0]->text);
+        return 0;
+    }
     int rc = ph_hook_remove(session->hub, args->words[0]->text, &op);
     if (rc < 0)
         return ph_session_refuse(session, args->words[0], rc, NULL);

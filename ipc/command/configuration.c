@@ -323,14 +323,6 @@ void ph_configuration_see_command(struct ph_configuration *configuration,
                                session->statement);
 }
 
-void ph_configuration_see_hook(struct ph_configuration *configuration,
-                               const struct ph_session *session,
-                               const struct ph_hook_options *options)
-{
-    ph_line_hooks_add(&configuration->seen_hooks,
-                      session->hub ? ph_hub_name(session->hub) : session->coming, options);
-}
-
 struct outdated {
     const char *hub;
     struct ph_ids ids;
@@ -350,7 +342,7 @@ static void prepare_hub(void *arg, struct ph_hub *hub)
 {
     struct ph_configuration *configuration = arg;
     struct outdated outdated = {.hub = ph_hub_name(hub)};
-    ph_line_hooks_prepare(&configuration->seen_hooks, hub);
+    ph_line_hooks_prepare(&configuration->seen_hooks, hub, true);
     twalk_r(configuration->lines, collect_outdated, &outdated);
     if (outdated.ids.count)
         ph_hub_outdate(hub, &outdated.ids);
@@ -359,21 +351,6 @@ static void prepare_hub(void *arg, struct ph_hub *hub)
 void ph_configuration_prepare_hub(struct ph_configuration *configuration, struct ph_new_hub *hub)
 {
     hub->prepare = prepare_hub;
-    hub->arg = configuration;
-}
-
-static void give_handlers(void *arg, struct ph_hub *hub)
-{
-    struct ph_configuration *configuration = arg;
-    pthread_mutex_lock(&configuration->lock);
-    ph_line_hooks_prepare(&configuration->hooks, hub);
-    pthread_mutex_unlock(&configuration->lock);
-}
-
-void ph_configuration_prepare_other_hub(struct ph_configuration *configuration,
-                                        struct ph_new_hub *hub)
-{
-    hub->prepare = give_handlers;
     hub->arg = configuration;
 }
 

@@ -60,9 +60,11 @@ void ph_configuration_see_options(struct ph_configuration *, const char *hub,
                                   const struct ph_hub_options *,
                                   const struct ph_hub_options *before);
 void ph_configuration_see_command(struct ph_configuration *, const struct ph_session *);
-/* First pass: the file adds that handler (line_hooks.h). */
+/* First pass: the file adds that handler (line_hooks.h). / It removes one. */
 void ph_configuration_see_hook(struct ph_configuration *, const struct ph_session *,
                                const struct ph_hook_options *);
+void ph_configuration_see_hook_removal(struct ph_configuration *, const struct ph_session *,
+                                       const char *id);
 /* After the first pass: lets the hub begin with the handlers of the file, and hold back the
  * children of its journal whose lines are edited or gone. */
 void ph_configuration_prepare_hub(struct ph_configuration *, struct ph_new_hub *);

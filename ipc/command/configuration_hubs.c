@@ -1,6 +1,7 @@
-/* Which hubs a node has at its start: those of its program, and those that the file creates
- * (configuration.h). */
+/* Which hubs a node has at its start: those of its program, and those that the file creates; and
+ * the handlers with which they begin (configuration.h). */
 #include "engine/base/base.h"
+#include "engine/node/host.h"
 #include "ipc/command/configuration_inside.h"
 
 static bool has(const struct ph_ids *hubs, const char *name)
@@ -42,4 +43,34 @@ bool ph_configuration_lacks_hub(const struct ph_configuration *configuration, co
     if (!configuration->began_node || strcmp(name, "default") == 0)
         return false;
     return !has(&configuration->given_hubs, name) && !has(&configuration->hubs, name);
+}
+
+void ph_configuration_see_hook(struct ph_configuration *configuration,
+                               const struct ph_session *session,
+                               const struct ph_hook_options *options)
+{
+    ph_line_hooks_add(&configuration->seen_hooks,
+                      session->hub ? ph_hub_name(session->hub) : session->coming, options);
+}
+
+void ph_configuration_see_hook_removal(struct ph_configuration *configuration,
+                                       const struct ph_session *session, const char *id)
+{
+    ph_line_hooks_remove(&configuration->seen_hooks,
+                         session->hub ? ph_hub_name(session->hub) : session->coming, id);
+}
+
+static void give_handlers(void *arg, struct ph_hub *hub)
+{
+    struct ph_configuration *configuration = arg;
+    pthread_mutex_lock(&configuration->lock);
+    ph_line_hooks_prepare(&configuration->hooks, hub, false);
+    pthread_mutex_unlock(&configuration->lock);
+}
+
+void ph_configuration_prepare_other_hub(struct ph_configuration *configuration,
+                                        struct ph_new_hub *hub)
+{
+    hub->prepare = give_handlers;
+    hub->arg = configuration;
 }

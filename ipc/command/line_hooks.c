@@ -17,6 +17,7 @@ struct ph_line_hook {
     char *hub, *hook, *exec, *id; /* `id` may be NULL */
     int priority;
     uint64_t timeout_ms;
+    bool removed; /* by a later `hook remove` line */
 };
 
 static char *copy(const char *text)
@@ -45,23 +46,23 @@ void ph_line_hooks_fini(struct ph_line_hooks *hooks)
     *hooks = (struct ph_line_hooks){0};
 }
 
-/* Would `hook add` with that line take the handler of one of these for its own? */
-static bool satisfy(const struct ph_line_hooks *hooks, const char *hub,
-                    const struct ph_hook_options *wanted)
+/* The line whose handler `hook add` would take for its own, or else one whose handler it would
+ * bring back, or NULL. */
+static struct ph_line_hook *find_same(const struct ph_line_hooks *hooks, const char *hub,
+                                      const struct ph_hook_options *wanted)
 {
-    for (size_t i = 0; i < hooks->count; i++) {
+    struct ph_line_hook *same = NULL;
+    for (size_t i = 0; i < hooks->count && (!same || same->removed); i++) {
         struct ph_hook_options has = options_of(&hooks->list[i]);
         if (strcmp(hooks->list[i].hub, hub) == 0 && ph_handler_satisfies(&has, wanted))
-            return true;
+            same = &hooks->list[i];
     }
-    return false;
+    return same;
 }
 
-void ph_line_hooks_add(struct ph_line_hooks *hooks, const char *hub,
-                       const struct ph_hook_options *options)
+static void append(struct ph_line_hooks *hooks, const char *hub,
+                   const struct ph_hook_options *options, bool removed)
 {
-    if (hooks->count == (size_t)PH_HOOKS_MAX * PH_HUBS_MAX || satisfy(hooks, hub, options))
-        return;
     hooks->list = ph_realloc(hooks->list, (hooks->count + 1) * sizeof *hooks->list);
     hooks->list[hooks->count++] = (struct ph_line_hook){
         .hub = copy(hub),
@@ -70,14 +71,33 @@ void ph_line_hooks_add(struct ph_line_hooks *hooks, const char *hub,
         .id = copy(options->id),
         .priority = options->priority,
         .timeout_ms = options->timeout_ms,
+        .removed = removed,
     };
+}
+
+void ph_line_hooks_add(struct ph_line_hooks *hooks, const char *hub,
+                       const struct ph_hook_options *options)
+{
+    struct ph_line_hook *same = find_same(hooks, hub, options);
+    if (same)
+        same->removed = false;
+    else if (hooks->count < (size_t)PH_HOOKS_MAX * PH_HUBS_MAX)
+        append(hooks, hub, options, false);
+}
+
+void ph_line_hooks_remove(struct ph_line_hooks *hooks, const char *hub, const char *id)
+{
+    for (size_t i = 0; i < hooks->count; i++) {
+        struct ph_line_hook *line = &hooks->list[i];
+        line->removed |= line->id && strcmp(line->id, id) == 0 && strcmp(line->hub, hub) == 0;
+    }
 }
 
 void ph_line_hooks_add_all(struct ph_line_hooks *hooks, const struct ph_line_hooks *from)
 {
     for (size_t i = 0; i < from->count; i++) {
         struct ph_hook_options options = options_of(&from->list[i]);
-        ph_line_hooks_add(hooks, from->list[i].hub, &options);
+        append(hooks, from->list[i].hub, &options, from->list[i].removed);
     }
 }
 
@@ -88,10 +108,11 @@ static void post(struct ph_hub *hub, const struct ph_line_hook *line)
     (void)!ph_hook_add(hub, &options, NULL, NULL);
 }
 
-void ph_line_hooks_prepare(const struct ph_line_hooks *hooks, struct ph_hub *hub)
+void ph_line_hooks_prepare(const struct ph_line_hooks *hooks, struct ph_hub *hub, bool with_removed)
 {
     for (size_t i = 0; i < hooks->count; i++)
-        if (strcmp(hooks->list[i].hub, ph_hub_name(hub)) == 0)
+        if (strcmp(hooks->list[i].hub, ph_hub_name(hub)) == 0 &&
+            (with_removed || !hooks->list[i].removed))
             post(hub, &hooks->list[i]);
 }
 

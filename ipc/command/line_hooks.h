@@ -28,10 +28,14 @@ struct ph_line_hooks {
 void ph_line_hooks_fini(struct ph_line_hooks *);
 /* The options are copied. */
 void ph_line_hooks_add(struct ph_line_hooks *, const char *hub, const struct ph_hook_options *);
+/* Notes a `hook remove` line for the earlier lines with that `id=`. */
+void ph_line_hooks_remove(struct ph_line_hooks *, const char *hub, const char *id);
+/* Copies into an empty list. */
 void ph_line_hooks_add_all(struct ph_line_hooks *, const struct ph_line_hooks *from);
 
-/* Gives a new hub its handlers, and does not wait. */
-void ph_line_hooks_prepare(const struct ph_line_hooks *, struct ph_hub *);
+/* Gives a new hub its handlers, and does not wait. `with_removed`: the `hook remove` lines are yet
+ * to run. */
+void ph_line_hooks_prepare(const struct ph_line_hooks *, struct ph_hub *, bool with_removed);
 
 /* A reload: the handlers of the lines `before` become those of the lines `now`. That of an edited
  * line is edited, so that it keeps its waiting calls. That of a deleted one is removed, which adds

@@ -48,6 +48,16 @@ node n1 -c "$DIR/conf" --state "$DIR/state"
 expect_code 0 on n1 'hub stop shop' 'hub create shop' 'use shop' 'wait running = 9' 'assert count(tag:old) = 9'
 end_node "$LAST"
 
+# It lacks those that the file removes, unless a later line adds them again.
+printf '%s\n' "hook add ping exec=$DIR/old id=a" "hook add pong exec=$DIR/old id=b" "hook add pang exec=$DIR/old id=c" \
+    'hook remove a ; hook remove b' "hook add pong exec=$DIR/old id=b" \
+    "hub create shop ; use shop ; hook add pang exec=$DIR/old id=c ; hook remove c" \
+    'start done module=echo' >"$DIR/conf"
+node n1 --hub default -c "$DIR/conf"
+eventually on n1 'use shop' 'assert count(done) = 1'
+expect $'b\nc' cut -f1 <(on n1 'hub stop default' 'hub create default' 'use default' hooks)
+end_node "$LAST"
+
 # During a reload it gets those of the new file.
 printf '%s\n' 'hub create shop ; use shop' "hook add ping exec=$DIR/old id=old" >"$DIR/conf"
 node n1 --hub default -c "$DIR/conf"
