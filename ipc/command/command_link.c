@@ -1,5 +1,6 @@
 /* The commands listen, join and leave: the way of a node into a cluster and out of it. */
 #include "engine/base/error.h"
+#include "engine/base/op.h"
 #include "engine/node/node.h"
 #include "ipc/command/command_run.h"
 #include "ipc/command/move_wait.h"
@@ -51,6 +52,16 @@ int ph_command_listen(struct ph_session *session, const struct ph_args *args)
                              PH_VALUES(PH_STR("endpoint", endpoint)));
 }
 
+/* The line names no hub, so the message does. */
+static int refuse_join(struct ph_session *session, struct ph_hub *hub, const char *why)
+{
+    struct ph_status status;
+    ph_status(hub, &status);
+    return ph_session_error(session, NULL, PH_ESTOPPING,
+                            "the hub %s cannot join: %s; repeat this when that is over",
+                            ph_hub_name(hub), status.stopping ? "it is being stopped" : why);
+}
+
 /* Makes the hub a member again if it has left. It then joins all nodes that are linked, not only
  * the new one. */
 static int join_again(struct ph_session *session)
@@ -65,7 +76,10 @@ static int join_again(struct ph_session *session)
     rc = ph_join(hub, &op);
     if (rc < 0)
         return ph_session_refuse(session, NULL, rc, NULL);
-    rc = ph_session_wait(session, op, UINT64_MAX);
+    bool ends =
+        ph_op_wait(op, UINT64_MAX, &session->waiter) == 0 && ph_op_result(op)->code == PH_ESTOPPING;
+    rc = ends ? refuse_join(session, hub, ph_op_result(op)->text)
+              : ph_session_wait(session, op, UINT64_MAX);
     ph_op_put(op);
     return rc;
 }

@@ -18,7 +18,7 @@ background leaver "$PROCHUB" attach --name b -e leave
 leaver=$LAST
 expect_code 0 on b 'wait count(where state = moving) = 1'
 expect_code 4 on b "join $(endpoint_of stranger)"
-has 'it is leaving' "$DIR/err"
+has 'the hub default cannot join: it is leaving' "$DIR/err"
 : >"$DIR/go"
 rm "$DIR/go"
 wait "$leaver" || fail "the leave has failed"
@@ -39,3 +39,17 @@ expect_code 0 on early 'wait nodes = 2'
 # A reload of that file does not bring back a node that has left.
 expect_code 0 on b 'use other' 'start stays module=echo on=b'
 expect_code 0 on early 'wait count(stays) = 1' leave reload 'start probe module=echo' 'assert nodes = 1'
+
+# A new line that is refused while the first hub is being stopped names that hub.
+mkfifo "$DIR/end"
+: >"$DIR/ending.conf"
+node ending "${linked[@]}" --hub shop --hub other -c "$DIR/ending.conf"
+expect_code 0 on ending \
+    "start slow shutdown=1m -- sh -c 'trap \"cat $DIR/end; exit\" TERM; touch $DIR/set; tail -f /dev/null & wait'"
+eventually test -e "$DIR/set"
+background stopper "$PROCHUB" attach --name ending -e 'hub stop shop'
+expect_code 0 on ending 'wait stopping = 1'
+echo "join $(endpoint_of stranger)" >"$DIR/ending.conf"
+expect_code 1 on ending reload
+: >"$DIR/end"
+has 'ending.conf:1:1: refused: the hub shop cannot join: it is being stopped' "$DIR/err"
