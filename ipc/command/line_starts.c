@@ -250,16 +250,40 @@ static int refusal_of(const struct ph_op_result *result)
     return result->failure_count ? 0 : result->code;
 }
 
+/* Without this a reload would look as if it were applied. Once for the lines of one hub in a row:
+ * `told` is the hub that was named last. */
+static void say_locked(struct ph_session *session, const struct ph_line_start *start,
+                       char told[PH_NAME_MAX + 1])
+{
+    struct ph_status status = {0};
+    if (!session->place.again || strcmp(told, start->hub) == 0)
+        return;
+    struct ph_hub *hub = ph_hub_get(session->node, start->hub);
+    if (hub)
+        ph_status(hub, &status);
+    ph_hub_put(hub);
+    if (status.level <= PH_PRIORITY_LOCKED || !status.held)
+        return;
+    memcpy(told, start->hub, sizeof start->hub);
+    ph_session_warn(session, NULL,
+                    "the lock %s of the hub %s holds the `start` lines from %s:%u on: they are "
+                    "applied when it ends",
+                    status.holder, start->hub, start->script, (unsigned)start->line);
+}
+
 /* Prints the failures that are known by then, and returns the refusal, or 0. */
-static int settle(struct ph_session *session, const struct ph_line_start *start, uint64_t until_ms)
+static int settle(struct ph_session *session, const struct ph_line_start *start, uint64_t until_ms,
+                  char told[PH_NAME_MAX + 1])
 {
     uint64_t now_ms = ph_now_ms();
     if (!start->op) {
         say(session, start, start->code, start->why);
         return start->code;
     }
-    if (ph_op_wait(start->op, now_ms < until_ms ? until_ms - now_ms : 0, &session->waiter))
+    if (ph_op_wait(start->op, now_ms < until_ms ? until_ms - now_ms : 0, &session->waiter)) {
+        say_locked(session, start, told);
         return 0;
+    }
     say_failures(session, start);
     return refusal_of(ph_op_result(start->op));
 }
@@ -279,12 +303,13 @@ static void tell_failed(const struct ph_line_starts *starts, const struct ph_lin
 
 int ph_line_starts_end(struct ph_line_starts *starts, struct ph_session *session)
 {
+    char told[PH_NAME_MAX + 1] = "";
     int refusal = 0;
     ph_line_starts_release(starts);
     uint64_t until_ms = ph_now_ms() + SETTLE_MS;
     while (starts->first) {
         struct ph_line_start *start = starts->first;
-        int code = settle(session, start, until_ms);
+        int code = settle(session, start, until_ms, told);
         if (code)
             tell_failed(starts, start);
         if (!refusal && !start->tolerated)

@@ -201,3 +201,14 @@ echo 'hub create default remember=7 migration=cold' >>"$DIR/kept.conf"
 node first -c "$DIR/kept.conf" --state "$DIR/kept"
 expect $'option\tmigration=cold\tdefault\t' on first reload
 expect 1 grep -cP '\tpartition\tmajority' <(on first config)
+
+# A reload says once that a lock holds its lines, which are applied when that ends.
+echo 'start done module=echo' >"$DIR/held.conf"
+node held -c "$DIR/held.conf"
+expect_code 0 on held 'wait count(done) = 1'
+printf '%s\n' 'start done module=echo' 'start one module=echo' 'start two module=echo' >"$DIR/held.conf"
+expect_code 0 on held 'lock name=deploy priority=20 for=1h' reload
+cp "$DIR/err" "$DIR/said"
+expect 1 grep -c 'the lock deploy of the hub default holds' "$DIR/said"
+has 'lines from .*held.conf:2 on' "$DIR/said"
+expect_code 0 on held 'assert count = 1' 'unlock name=deploy' 'wait running = 3'
