@@ -125,15 +125,29 @@ static bool is_loopback(const char *host)
     return strcmp(host, "localhost") == 0;
 }
 
+/* `form` is what the setting takes. If the address looks like one of IPv6, says what is wrong with
+ * it. */
+static int refuse_endpoint(const char *key, const char *value, const char *form,
+                           struct ph_error *error)
+{
+    struct address address;
+    struct ph_endpoint parsed;
+    struct ph_error why = {0};
+    const char *rest = strncmp(value, "tcp://", 6) == 0 ? value + 6 : "";
+    if (strchr(rest, ':') != strrchr(rest, ':') && !read_address(rest, &address))
+        (void)!ph_endpoint_parse(value, true, &parsed, &why);
+    return ph_error_set(error, PH_EUSAGE, "%s '%.80s': %s", key, value,
+                        why.text[0] ? why.text : form);
+}
+
 static int check_listen(const char *key, const char *value, struct ph_error *error)
 {
     struct address address;
     bool tcp = strncmp(value, "tcp://", 6) == 0;
     if (!tcp || !read_address(value + 6, &address) ||
         (!is_port(address.port) && strcmp(address.port, "*") != 0))
-        return ph_error_set(error, PH_EUSAGE,
-                            "%s '%.80s': tcp://ADDR:PORT, where the port * picks a free one", key,
-                            value);
+        return refuse_endpoint(key, value, "tcp://ADDR:PORT, where the port * picks a free one",
+                               error);
     return 0;
 }
 
@@ -144,7 +158,7 @@ static int check_endpoint(const char *key, const char *value, struct ph_error *e
     if (tcp && read_address(value + 6, &address) && is_port(address.port) &&
         !strchr(address.host, '*'))
         return 0;
-    return ph_error_set(error, PH_EUSAGE, "%s '%.80s': tcp://ADDR:PORT", key, value);
+    return refuse_endpoint(key, value, "tcp://ADDR:PORT", error);
 }
 
 static int check_join(const char *key, const char *value, struct ph_error *error)
