@@ -52,6 +52,8 @@ bool ph_configuration_creates_hub(const struct ph_configuration *, const char *n
 const struct ph_hub_lines *ph_configuration_hub_lines(const struct ph_configuration *);
 /* Before the first run of a node, and before other threads: its program creates these hubs. */
 void ph_configuration_give_hubs(struct ph_configuration *, const struct ph_ids *names);
+/* Was the node started with the file, and without a hub of its program? */
+bool ph_configuration_makes_first_hub(const struct ph_configuration *);
 /* First pass: would the node not have that hub at this line, if it started again? */
 bool ph_configuration_lacks_hub(const struct ph_configuration *, const char *name);
 /* First pass: the file sets these options of a hub, in place of those `before`. / It has that

@@ -22,6 +22,11 @@ void ph_configuration_give_hubs(struct ph_configuration *configuration, const st
     configuration->began_node = true;
 }
 
+bool ph_configuration_makes_first_hub(const struct ph_configuration *configuration)
+{
+    return configuration->began_node && !configuration->given_hubs.count;
+}
+
 void ph_configuration_see_hub(struct ph_configuration *configuration, const char *name)
 {
     (void)!ph_ids_add(&configuration->hubs, name, strlen(name));

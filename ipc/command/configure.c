@@ -7,7 +7,7 @@
 #include "engine/spec/hub_options.h"
 #include "ipc/command/changes.h"
 #include "ipc/command/client.h"
-#include "ipc/command/command.h"
+#include "ipc/command/command_run.h"
 #include "ipc/command/configuration.h"
 #include "ipc/command/include.h"
 #include "ipc/command/run.h"
@@ -53,6 +53,42 @@ static int read_file(struct ph_configure *configure, const char *path, bool agai
     return code;
 }
 
+/* An earlier `start` gives the node the hub `default`, and a `source` may create one. */
+static const struct ph_statement *find_hubless(const struct ph_script *script)
+{
+    const struct ph_statement *found = NULL;
+    for (size_t i = 0; i < ph_script_count(script); i++) {
+        struct ph_script_error ignored = {0};
+        const struct ph_statement *statement = ph_script_at(script, i);
+        const struct ph_command *command = ph_command_find(statement, &ignored);
+        if (!command || command->run == ph_command_start ||
+            (!found && ph_word_is(&statement->words[0], "source")))
+            break;
+        if (command->run == ph_command_hub_create)
+            return found;
+        if (!found && !statement->tolerated && command->flags & PH_COMMAND_HUB)
+            found = statement;
+    }
+    return NULL;
+}
+
+void ph_configure_warn_of_order(const struct ph_script *script, struct ph_sink *sink)
+{
+    struct ph_text name = PH_TEXT_INIT, note = PH_TEXT_INIT;
+    const struct ph_statement *statement = find_hubless(script);
+    if (!statement)
+        return;
+    ph_text_printable(&name, ph_script_name(script), strlen(ph_script_name(script)));
+    ph_text_printf(&note,
+                   "%s:%u:%u: warning: this line needs a hub, so it fails at a start of the node; "
+                   "move it below the first `hub create`\n",
+                   ph_text_str(&name), (unsigned)statement->words[0].line,
+                   (unsigned)statement->words[0].column);
+    sink->note(sink, PH_NOTE_WARNING, note.data, note.length);
+    ph_text_fini(&name);
+    ph_text_fini(&note);
+}
+
 /* Each pass has its own variables and begins with the first hub in use. A line that fails does not
  * affect the others. */
 struct pass {
@@ -93,6 +129,8 @@ static int look(struct ph_configure *configure, const struct ph_script *script,
     if (code == 0) {
         if (hubs)
             ph_client_expect_hubs(pass.client, &hubs->names);
+        else if (ph_configuration_makes_first_hub(configure->place.lines))
+            ph_configure_warn_of_order(script, &configure->sink.sink);
         code = ph_run_look(&pass.run, script);
         configure->sink.quiet = false;
         if (hubs && code != canceled)

@@ -36,6 +36,10 @@ struct ph_first_hubs {
  * and one with variables is checked when it runs. */
 PH_MUST_CHECK int ph_configure_check_hub(const struct ph_statement *, struct ph_script_error *);
 
+/* For a node that gets no hub from its program: warns of the first line that needs a hub and stands
+ * above the `hub create` of the first one. It works in a reload, but fails at a start. */
+void ph_configure_warn_of_order(const struct ph_script *, struct ph_sink *);
+
 /* At the start of a node that has no hub yet, with a file that was read. The hubs are created
  * after the first pass, which finds their handlers. A line that makes no sense only fails itself.
  * Returns an exit code if the node cannot go on: that of `create`, or of a cancellation. */

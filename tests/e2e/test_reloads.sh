@@ -110,6 +110,20 @@ done
 echo 'use default' >"$DIR/use.conf"
 expect '' eval 'on use diff 2>&1 | grep warning'
 
+# So does a line that needs a hub above the first `hub create`, also from --check, unless the node has one by then.
+early() { "$@" 2>&1 | grep -o '[a-z]*.conf:[0-9:]* warning: this line needs a hub'; }
+check_order() { early "$PROCHUB" node -c "$DIR/above.conf" --check "$@"; }
+echo 'hub create x' >"$DIR/above.conf"
+node above -c "$DIR/above.conf"
+printf '%s\n' 'try hub set remember=3' 'hook add ping exec=/bin/true' 'hub create x' | tee "$DIR/hubs.conf" >"$DIR/above.conf"
+for asker in check_order 'early on above diff' 'early on above reload'; do
+    expect 'above.conf:2:1: warning: this line needs a hub' eval "$asker"
+done
+expect '' check_order --hub given
+expect '' early on hubs diff
+sed -i '2a start a module=echo' "$DIR/above.conf"
+expect '' check_order
+
 # A repeated key gets one warning from the start, from `diff` and from `reload`, although they read the file twice.
 echo 'start a module=echo tags=x tags=y' >"$DIR/repeat.conf"
 node repeat -c "$DIR/repeat.conf"

@@ -206,6 +206,8 @@ static int read_setup(struct ph_program *program)
         rc = check_hubs(program, &included, &error);
     if (rc == 0 && program->options->check)
         ph_setup_warn(program->config, &program->options->settings);
+    if (rc == 0 && program->options->check && !program->options->hub_count)
+        ph_configure_warn_of_order(program->config, &program->output.sink);
     const char *file = included.length ? included.data : ph_script_name(program->config);
     if (rc < 0)
         ph_say_error(&program->output.sink, program->run.form,
