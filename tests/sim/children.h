@@ -39,6 +39,7 @@ struct sim_instance {
     bool stored;                            /* what it saved is, or was, in a conflict store */
     const struct sim_instance *joined_into; /* … is in that one's state, since its last merge */
     bool resumed;                           /* … was loaded on its own node since then */
+    bool copy_joined;                       /* a state that it has streamed was merged */
 };
 
 /* The module of children that some nodes cannot run. */

@@ -116,7 +116,7 @@ void sim_check_age(const struct sim_instance *instance)
 /* ---- State of instances that give way -------------------------------------------------------- */
 
 /* Once, unless the node that has joined it before is dead, or its reply has not come and the loser
- * went on. */
+ * went on. A streamed state is a copy that several nodes may hold, beside the original. */
 void sim_check_joined(const struct sim_instance *instance, const char *state)
 {
     struct sim *sim = instance->node->sim;
@@ -124,13 +124,15 @@ void sim_check_joined(const struct sim_instance *instance, const char *state)
     if (!from)
         sim_fail(sim, "c%u joins '%s' on %s, which nobody has saved", instance->id, state,
                  instance->node->name);
+    else if (sim_is_streamed(state))
+        from->copy_joined = true;
     else if (from->joined_into && from->joined_into->hub && !from->resumed)
         sim_fail(sim, "c%u joins the state of epoch %llu on %s, and it was joined on %s",
                  instance->id, (unsigned long long)from->epoch, instance->node->name,
                  from->joined_into->node->name);
     else
         from->joined_into = instance;
-    if (from)
+    if (from && !sim_is_streamed(state))
         from->resumed = false;
     sim_check_spent(instance);
 }
@@ -181,9 +183,10 @@ void sim_check_gave_way(struct sim_hub *hub, const char *id, const char *text)
     const struct sim_instance *from = sim->oracle->acting[sim_id_of(id)][hub->node->index];
     if (!from || (strncmp(text, "it gave way to", 14) != 0 && !gave_way_idle(from, text)))
         return;
+    bool never_up = !from->up; /* then it may have had only a streamed copy */
     while (!from->up && from->author && !from->joined_into && !from->stored)
         from = from->author;
-    if (!from->joined_into && !from->stored)
+    if (!from->joined_into && !from->stored && !(never_up && from->copy_joined))
         sim_fail(sim, "the state of %s in epoch %llu on %s is in no other one and in no store", id,
                  (unsigned long long)from->epoch, hub->node->name);
 }
