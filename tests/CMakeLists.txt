@@ -445,6 +445,7 @@ if(PH_SANITIZE STREQUAL "" AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND
     RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
   ph_test_command(cost instructions ${CMAKE_CURRENT_SOURCE_DIR}/cost/test_instructions.sh)
   ph_test_command(cost reload ${CMAKE_CURRENT_SOURCE_DIR}/cost/test_reload.sh)
+  ph_test_command(cost growth ${CMAKE_CURRENT_SOURCE_DIR}/cost/test_growth.sh)
 endif()
 
 # The program as its users see it. Under a sanitizer their sizes are divided by PH_SCALE. Those that

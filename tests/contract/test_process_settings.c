@@ -452,6 +452,20 @@ static void an_environment_comes_from_a_file(void **state)
     place_destroy(&place);
 }
 
+/* A variable that is set again keeps its first place and gets its last value. */
+static void variables_keep_their_order(void **state)
+{
+    static const char script[] = "tr '\\0' '\\n' </proc/$$/environ | grep '^.='";
+    struct fixture *fixture = *state;
+    struct place place;
+    char key[128];
+    snprintf(key, sizeof key, "env_file=%s", fixture->file);
+    place_init(&place, fixture);
+    write_file(fixture->file, "Z=1\nB=2\nZ=3\nM=4\nZ=5\nB=6\n");
+    ASSERT_PRINTS(&place, "Z=5\nB=7\nM=4\nA=8\n", script, key, "env.B=7", "env.A=8");
+    place_destroy(&place);
+}
+
 /* Lines of an env_file may end with CR and begin with a byte order mark; a CR in a value stays. */
 static void an_environment_file_may_come_from_any_editor(void **state)
 {
@@ -530,6 +544,7 @@ int main(int argc, char **argv)
         TEST(configured_children_have_the_bounds_of_the_node),
         TEST(a_group_is_taken_on),
         TEST(an_environment_comes_from_a_file),
+        TEST(variables_keep_their_order),
         TEST(an_environment_file_may_come_from_any_editor),
         TEST(standard_input_may_stay_open),
         TEST(output_can_be_opened_by_name),

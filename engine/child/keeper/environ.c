@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -66,16 +67,61 @@ void ph_environ_fini(struct ph_environ *all)
     ph_free(all->pairs);
 }
 
+/* By name, and those of one name in the order of their list. */
+static int compare_pairs(const void *a, const void *b)
+{
+    const struct ph_pair *left = *(struct ph_pair *const *)a, *right = *(struct ph_pair *const *)b;
+    int order = strcmp(left->key, right->key);
+    return order ? order : (left > right) - (left < right);
+}
+
+static void close_gaps(struct ph_environ *all)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < all->count; i++)
+        if (all->pairs[i].key)
+            all->pairs[kept++] = all->pairs[i];
+    all->count = kept;
+    all->pairs = ph_realloc(all->pairs, kept * sizeof *all->pairs);
+}
+
+/* Each variable from `added` on gives its value to the first one of its name. They are sorted once,
+ * because a search for each would take quadratic time. */
+static void merge(struct ph_environ *all, size_t added)
+{
+    if (added == all->count)
+        return;
+    struct ph_pair **sorted = ph_alloc(all->count * sizeof *sorted);
+    for (size_t i = 0; i < all->count; i++)
+        sorted[i] = &all->pairs[i];
+    qsort(sorted, all->count, sizeof *sorted, compare_pairs);
+    struct ph_pair *first = sorted[0];
+    for (size_t i = 1; i < all->count; i++) {
+        struct ph_pair *pair = sorted[i];
+        if (strcmp(pair->key, first->key) != 0) {
+            first = pair;
+        } else if (pair >= all->pairs + added) {
+            ph_free(first->value);
+            first->value = pair->value;
+            ph_free(pair->key);
+            pair->key = NULL;
+        }
+    }
+    ph_free(sorted);
+    close_gaps(all);
+}
+
 void ph_environ_set(struct ph_environ *all, const char *name, const char *value)
 {
-    for (size_t i = 0; i < all->count; i++) {
-        if (strcmp(all->pairs[i].key, name) != 0)
-            continue;
-        ph_free(all->pairs[i].value);
-        all->pairs[i].value = ph_copy_text(value, strlen(value));
-        return;
-    }
     add(all, name, strlen(name), value);
+    merge(all, all->count - 1);
+}
+
+void ph_environ_set_all(struct ph_environ *all, const struct ph_pair *pairs, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        add(all, pairs[i].key, strlen(pairs[i].key), pairs[i].value);
+    merge(all, all->count - count);
 }
 
 /* ---- An env_file= ---------------------------------------------------------------------------- */
@@ -133,7 +179,7 @@ static const char *take_line(struct ph_environ *all, char *line)
     char *value = unquote(trim(equals + 1));
     if (!value)
         return "a quote has no partner, or something follows it";
-    ph_environ_set(all, line, value);
+    add(all, line, strlen(line), value);
     return NULL;
 }
 
@@ -178,7 +224,7 @@ static int take_lines(struct ph_environ *all, const char *path, char *text, stru
 
 int ph_environ_read(struct ph_environ *all, const char *path, struct ph_exit *failure)
 {
-    size_t length;
+    size_t length, before = all->count;
     char *text = ph_alloc(PH_ENV_FILE_MAX + 2);
     int rc = read_text(path, text, &length);
     text[length] = '\0';
@@ -189,6 +235,7 @@ int ph_environ_read(struct ph_environ *all, const char *path, struct ph_exit *fa
                              strerror(-rc));
     else
         rc = take_lines(all, path, text, failure);
+    merge(all, before);
     ph_free(text);
     return rc;
 }

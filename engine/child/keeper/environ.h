@@ -28,6 +28,9 @@ void ph_environ_fini(struct ph_environ *);
 
 /* Sets or replaces a variable. Both texts are copied. */
 void ph_environ_set(struct ph_environ *, const char *name, const char *value);
+/* The same for many, in their order and at the cost of one sort. A name keeps its first place and
+ * gets its last value. */
+void ph_environ_set_all(struct ph_environ *, const struct ph_pair *pairs, size_t count);
 
 /* Adds the variables of a file. May wait for the disk. On failure returns a negative code and fills
  * `failure` as PH_EXIT_EXEC with file and line. */

@@ -45,8 +45,8 @@ static int read_environ(struct ph_preparation *preparation)
     const struct ph_spec *spec = preparation->spec;
     struct ph_environ *all = &preparation->result.environ;
     int rc = spec->env_file ? ph_environ_read(all, spec->env_file, &preparation->failure) : 0;
-    for (size_t i = 0; rc == 0 && i < spec->env_count; i++)
-        ph_environ_set(all, spec->env[i].key, spec->env[i].value);
+    if (rc == 0)
+        ph_environ_set_all(all, spec->env, spec->env_count);
     return rc;
 }
 
