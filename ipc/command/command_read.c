@@ -27,6 +27,8 @@ struct reader {
     bool veiled;    /* … which a variable hides */
     struct ph_each each;
     struct ph_args *args;
+    const struct ph_word **pairs; /* the words that set keys of the spec */
+    size_t pair_count;
     const struct ph_word **expr; /* words of `where EXPR` or of a condition */
     size_t expr_count;
     bool in_where;
@@ -277,8 +279,10 @@ static int read_pair(struct reader *reader, const struct ph_word *word, size_t k
 {
     struct ph_args *args = reader->args;
     unsigned flags = reader->row->flags;
-    if (flags & PH_COMMAND_SPEC)
+    if (flags & PH_COMMAND_SPEC) {
+        reader->pairs[reader->pair_count++] = word;
         return set_spec(reader, word, key);
+    }
     if (!(flags & PH_COMMAND_KEYS))
         return refuse_key(reader, word, key);
     args->keys[args->key_count++] = word->text;
@@ -433,7 +437,7 @@ static int read_argv(struct reader *reader)
 
 /* With each=yes: reads the spec of the id `reader->each`. */
 static int read_own_spec(const struct reader *before, const struct ph_each *each,
-                         struct ph_spec **spec)
+                         struct ph_each_lists *lists, struct ph_spec **spec)
 {
     struct ph_args own = {.spec = ph_spec_create()};
     struct reader reader = *before;
@@ -442,13 +446,11 @@ static int read_own_spec(const struct reader *before, const struct ph_each *each
     int rc = 0;
     reader.args = &own;
     reader.each = *each;
-    reader.each.index = before->args->spec_count - 1;
     reader.each.count = before->each.count;
-    for (size_t i = name_words(reader.row); i < statement->argv && rc == 0; i++) {
-        size_t key = ph_word_key(&statement->words[i]);
-        if (key && option_of(reader.row, &statement->words[i]) == PH_OPTIONS_MAX)
-            rc = set_spec(&reader, &statement->words[i], key);
-    }
+    reader.each.lists = lists;
+    lists->next = 0;
+    for (size_t i = 0; i < reader.pair_count && rc == 0; i++)
+        rc = set_spec(&reader, reader.pairs[i], ph_word_key(reader.pairs[i]));
     if (rc == 0)
         rc = read_argv(&reader);
     if (rc == 0 && (rc = ph_spec_check(own.spec, &said)))
@@ -461,6 +463,7 @@ static int read_own_spec(const struct reader *before, const struct ph_each *each
 static int read_own_specs(const struct reader *reader)
 {
     struct ph_args *args = reader->args;
+    struct ph_each_lists lists = {0};
     size_t capacity = 0;
     int rc = 0;
     for (size_t i = 0; i < args->word_count && rc == 0; i++) {
@@ -471,9 +474,10 @@ static int read_own_specs(const struct reader *reader)
                 capacity = capacity ? 2 * capacity : 16;
                 args->specs = ph_realloc(args->specs, capacity * sizeof *args->specs);
             }
-            rc = read_own_spec(reader, &each, &args->specs[args->spec_count++]);
+            rc = read_own_spec(reader, &each, &lists, &args->specs[args->spec_count++]);
         } while (rc == 0 && args->spec_count < PH_IDS_MAX && ph_each_next(&each));
     }
+    ph_free(lists.places);
     return rc;
 }
 
@@ -669,14 +673,16 @@ int ph_command_read(const struct ph_statement *statement, bool check, struct ph_
         .row = args->command, .statement = statement, .check = check, .args = args, .error = error};
     args->words = ph_try_alloc(statement->count * sizeof *args->words);
     args->keys = ph_try_alloc(statement->count * sizeof *args->keys);
+    reader.pairs = ph_try_alloc(statement->count * sizeof *reader.pairs);
     reader.expr = ph_try_alloc(statement->count * sizeof *reader.expr);
     if (reader.row->flags & PH_COMMAND_SPEC)
         args->spec = ph_spec_create();
     int rc;
-    if (args->words && args->keys && reader.expr)
+    if (args->words && args->keys && reader.pairs && reader.expr)
         rc = read_row(&reader);
     else
         rc = ph_word_refuse(&statement->words[0], error, -ENOMEM, "%s", ph_error_text(-ENOMEM));
+    ph_free(reader.pairs);
     ph_free(reader.expr);
     if (rc)
         ph_args_fini(args);

@@ -3,7 +3,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "engine/base/alloc.h"
 #include "engine/base/error.h"
+
+struct ph_each_list {
+    const char *value; /* that of the next id */
+    const char *end;   /* behind the closing brace; NULL: the list is not checked yet */
+};
 
 static bool is_digit(char byte)
 {
@@ -83,32 +89,69 @@ static int put_sign(const struct ph_each *each, char letter, struct ph_text *out
     return 0;
 }
 
+/* Appends the next value of the list. */
+static int put_value(const struct ph_each *each, struct ph_each_list *list, struct ph_text *out,
+                     struct ph_error *error)
+{
+    const char *at = list->value;
+    int rc = 0;
+    for (; *at != ',' && *at != '}' && rc == 0; at++) {
+        bool sign = *at == '%';
+        at += sign;
+        if (!*at)
+            break;
+        if (sign && *at != ',' && *at != '}')
+            rc = put_sign(each, *at, out, error);
+        else
+            ph_text_append(out, at, 1);
+    }
+    list->value = at + (*at == ',');
+    return rc;
+}
+
+/* Counts the values of the list that begins at `at`, and finds its end. */
+static int check_list(const struct ph_each *each, const char *at, const char **end,
+                      struct ph_error *error)
+{
+    uint64_t count = 1;
+    for (; *at != '}'; at++) {
+        count += *at == ',';
+        at += *at == '%';
+        if (!*at)
+            return ph_error_set(error, PH_EUSAGE, "%%{ lacks its }; quote a list with blanks");
+    }
+    if (each->count && count != each->count)
+        return ph_error_set(
+            error, PH_EUSAGE,
+            "the list has %llu values for %llu ids: give one for each id, and write "
+            "%%, for a comma in a value",
+            (unsigned long long)count, (unsigned long long)each->count);
+    *end = at + 1;
+    return 0;
+}
+
+/* The place in the next list of the line. For the first id that is `unread`. */
+static struct ph_each_list *next_list(struct ph_each_lists *lists, struct ph_each_list unread)
+{
+    if (lists->next == lists->count) {
+        lists->places = ph_realloc(lists->places, (lists->count + 1) * sizeof *lists->places);
+        lists->places[lists->count++] = unread;
+    }
+    return &lists->places[lists->next++];
+}
+
 /* Appends the id's value of the list at `*text`, which goes behind the closing brace. */
 static int put_listed(const struct ph_each *each, const char **text, struct ph_text *out,
                       struct ph_error *error)
 {
-    const char *at = *text;
-    uint64_t index = 0;
-    int rc = 0;
-    for (; *at != '}' && rc == 0; at++) {
-        bool sign = *at == '%';
-        at += sign;
-        if (!*at)
-            return ph_error_set(error, PH_EUSAGE, "%%{ lacks its }; quote a list with blanks");
-        if (!sign && *at == ',')
-            index++;
-        else if (index == each->index && sign && *at != ',' && *at != '}')
-            rc = put_sign(each, *at, out, error);
-        else if (index == each->index)
-            ph_text_append(out, at, 1);
-    }
-    *text = at + 1;
-    if (rc || !each->count || index + 1 == each->count)
-        return rc;
-    return ph_error_set(error, PH_EUSAGE,
-                        "the list has %llu values for %llu ids: give one for each id, and write "
-                        "%%, for a comma in a value",
-                        (unsigned long long)index + 1, (unsigned long long)each->count);
+    struct ph_each_list unread = {.value = *text};
+    struct ph_each_list *list = each->lists ? next_list(each->lists, unread) : &unread;
+    int rc = put_value(each, list, out, error);
+    if (rc == 0 && !list->end)
+        rc = check_list(each, *text, &list->end, error);
+    if (rc == 0)
+        *text = list->end;
+    return rc;
 }
 
 int ph_each_fill(const struct ph_each *each, const char *text, struct ph_text *out,

@@ -11,7 +11,14 @@ variables()
     echo "echo ; start v env_file=$DIR/env$1 $(seq -s ' ' -f 'env.K%g=v' "$1") -- sleep 1000 ; echo"
 }
 
-cases=(variables) size=100
+# An id of each=yes reads neither the values nor the words of the other ids.
+lists()
+{
+    echo "echo ; start $(seq -s ' ' -f 'l-%g' "$1") each=yes module=echo" \
+        "meta.v=%{$(seq -s , "$1")} ; echo"
+}
+
+cases=(variables lists) size=100
 for name in "${cases[@]}"; do
     for n in $size $((10 * size)); do
         "$name" "$n"
