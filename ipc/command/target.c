@@ -149,6 +149,25 @@ static const char **sort_ids(const struct ph_ids *ids, size_t *count)
     return sorted;
 }
 
+static int compare_names(const void *a, const void *b)
+{
+    const struct ph_target_word *left = a, *right = b;
+    return strcmp(left->text, right->text);
+}
+
+/* Moves the tags to the front and sorts them, so that a child is not compared with each one. */
+static void sort_tags(struct ph_target *target)
+{
+    for (size_t i = 0; i < target->matcher_count; i++) {
+        struct ph_target_word matcher = target->matchers[i];
+        if (matcher.form != PH_TARGET_TAG)
+            continue;
+        target->matchers[i] = target->matchers[target->tag_count];
+        target->matchers[target->tag_count++] = matcher;
+    }
+    qsort(target->matchers, target->tag_count, sizeof *target->matchers, compare_names);
+}
+
 static bool asks_for(const struct ph_expr *where, enum ph_child_past state)
 {
     return where && ph_expr_asks_for(where, "state", ph_state_name((enum ph_state)state));
@@ -178,6 +197,7 @@ int ph_target_init(struct ph_target *target, struct ph_hub *hub, const struct ph
     }
     if (count == 0)
         target->matchers[target->matcher_count++].form = PH_TARGET_ALL;
+    sort_tags(target);
     target->sorted = sort_ids(&target->ids, &target->ids.count);
     return 0;
 }
@@ -206,17 +226,29 @@ static bool matches(const struct ph_target_word *matcher, const struct ph_subjec
     size_t length;
     if (matcher->form == PH_TARGET_ALL)
         return true;
-    if (matcher->form == PH_TARGET_TAG)
-        return ph_spec_has_tag(ph_subject_spec_rcu(subject), matcher->text);
     if (matcher->form == PH_TARGET_NODE)
         return ph_subject_is_on_rcu(subject, matcher->text);
     const char *id = ph_subject_id(subject, &length);
     return ph_target_word_matches(matcher, id, length);
 }
 
+static bool matches_tag(const struct ph_target *target, const struct ph_spec *spec)
+{
+    if (target->tag_count == 1) /* the usual case is cheaper without a search */
+        return ph_spec_has_tag(spec, target->matchers[0].text);
+    for (size_t i = 0; i < spec->tag_count; i++) {
+        const struct ph_target_word tag = {.text = spec->tags[i]};
+        if (bsearch(&tag, target->matchers, target->tag_count, sizeof tag, compare_names))
+            return true;
+    }
+    return false;
+}
+
 static bool matches_any(const struct ph_target *target, const struct ph_subject *subject)
 {
-    for (size_t i = 0; i < target->matcher_count; i++)
+    if (target->tag_count && matches_tag(target, ph_subject_spec_rcu(subject)))
+        return true;
+    for (size_t i = target->tag_count; i < target->matcher_count; i++)
         if (matches(&target->matchers[i], subject))
             return true;
     return false;
@@ -260,7 +292,7 @@ static bool visit_matching(void *arg, struct ph_subject *subject)
 
 static bool is_in_range(const struct ph_target *target, const struct ph_subject *subject)
 {
-    for (size_t i = 0; i < target->matcher_count; i++)
+    for (size_t i = target->tag_count; i < target->matcher_count; i++)
         if (target->matchers[i].form == PH_TARGET_RANGE && matches(&target->matchers[i], subject))
             return true;
     return false;

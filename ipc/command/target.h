@@ -36,6 +36,7 @@ struct ph_target {
     const struct ph_expr *where;
     struct ph_target_word *matchers; /* the words that are not ids */
     size_t matcher_count;
+    size_t tag_count;  /* the first matchers are the tags, sorted by name */
     struct ph_ids ids; /* the words that are ids */
     const char **sorted;
 };

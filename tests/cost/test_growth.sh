@@ -18,7 +18,14 @@ lists()
         "meta.v=%{$(seq -s , "$1")} ; echo"
 }
 
-cases=(variables lists) size=100
+# A child is not compared with each tag of a target.
+tags()
+{
+    echo "start t-[1..$1] module=echo tags=other"
+    echo "echo ; count $(seq -s ' ' -f 'tag:t%g' "$1") ; echo"
+}
+
+cases=(variables lists tags) size=100
 for name in "${cases[@]}"; do
     for n in $size $((10 * size)); do
         "$name" "$n"

@@ -117,6 +117,14 @@ static void overlapping_words_mean_a_child_once(void **state)
     expect(state, "tag:other x", "x");
 }
 
+/* A child needs one of the tags, in whatever order they stand among the other words. */
+static void any_tag_selects_a_child(void **state)
+{
+    expect(state, "tag:zz w-1? tag:y tag:x w-2* tag:other", "w-2 w-10 w-11 w-12 x");
+    expect(state, "tag:other tag:other tag:a tag:b tag:c", "x");
+    expect(state, "tag:othe tag:others tag:x", "");
+}
+
 /* A named id that does not exist stays, so that whoever acts on it says that it is not there. */
 static void named_ids_stay_when_they_do_not_exist(void **state)
 {
@@ -221,6 +229,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(ids_come_in_natural_order),
         cmocka_unit_test(overlapping_words_mean_a_child_once),
+        cmocka_unit_test(any_tag_selects_a_child),
         cmocka_unit_test(named_ids_stay_when_they_do_not_exist),
         cmocka_unit_test(quoted_words_are_ids),
         cmocka_unit_test(nodes_are_known_or_refused),
