@@ -290,19 +290,9 @@ static bool visit_matching(void *arg, struct ph_subject *subject)
     return !matches_any(walk->target, subject) || visit(walk);
 }
 
-static bool is_in_range(const struct ph_target *target, const struct ph_subject *subject)
-{
-    for (size_t i = target->tag_count; i < target->matcher_count; i++)
-        if (target->matchers[i].form == PH_TARGET_RANGE && matches(&target->matchers[i], subject))
-            return true;
-    return false;
-}
-
 static bool visit_past(void *arg, struct ph_subject *subject)
 {
     const struct walk *walk = arg;
-    if (walk->target->past == PH_PAST_NAMED && !is_in_range(walk->target, subject))
-        return true;
     bool stopped = subject->state == (int)PH_CHILD_STOPPED;
     bool meant = walk->target->past != (stopped ? PH_PAST_DONE : PH_PAST_STOPPED);
     return !meant || visit_matching(arg, subject);
@@ -324,11 +314,10 @@ static bool find_named(struct walk *walk, const char *id)
 static bool find_ended(struct walk *walk, const char *id)
 {
     return walk->target->past == PH_PAST_NAMED &&
-           ph_subject_find_past_rcu(&walk->subject, id, strlen(id)) &&
-           !is_in_range(walk->target, &walk->subject);
+           ph_subject_find_past_rcu(&walk->subject, id, strlen(id));
 }
 
-/* Visits the named children, except those that a glob or range also selects. */
+/* Visits the named children, except those that another word also selects. */
 static void walk_named(struct walk *walk)
 {
     const struct ph_target *target = walk->target;
@@ -369,7 +358,7 @@ void ph_target_each(const struct ph_target *target, ph_subject_fn fn, void *arg)
     if (!walk.stopped && target->matcher_count && target->past != PH_PAST_ONLY &&
         !walk_listed(&walk))
         ph_subject_each_rcu(&walk.subject, target->local, visit_matching, &walk);
-    if (!walk.stopped && target->matcher_count && target->past)
+    if (!walk.stopped && target->matcher_count && target->past && target->past != PH_PAST_NAMED)
         ph_subject_each_past_rcu(&walk.subject, visit_past, &walk);
     ph_rcu_exit();
     ph_subject_fini(&walk.subject);
