@@ -396,15 +396,25 @@ void sim_check_moved(const struct sim_instance *instance, const struct sim_insta
 
 /* ---- Children that nobody runs --------------------------------------------------------------- */
 
-/* Has every holder of the child's title ended, while a node is away that may have become one? */
+/* Has the node yet to join, while a lock holds the next view of some hub back? */
+static bool is_locked_out(const struct sim *sim, const struct sim_hub *hub)
+{
+    for (unsigned i = 0; !hub->hub.cluster->view && i < sim->config.nodes; i++)
+        if (sim->nodes[i].hub && sim->nodes[i].hub->hub.cluster->view_queued)
+            return true;
+    return false;
+}
+
+/* Is no holder of the child's title there, while a node is away that is or may have become one? */
 static bool has_lost_title(const struct sim *sim, unsigned id)
 {
     bool away = false;
     for (unsigned i = 0; i < sim->config.nodes; i++) {
         const struct sim_hub *hub = sim->nodes[i].hub;
-        away |= !hub;
-        if (hub && (!hub->hub.cluster->titles.apply ||
-                    sim_holds(hub, ph_entry_title(sim_entry_of(hub, id)))))
+        if (!hub || (hub->hub.cluster->titles.apply && is_locked_out(sim, hub)))
+            away = true;
+        else if (!hub->hub.cluster->titles.apply ||
+                 sim_holds(hub, ph_entry_title(sim_entry_of(hub, id))))
             return false;
     }
     return away;

@@ -47,7 +47,8 @@ for seed in 3103710 "720282 --nodes 9" 8002010 9002035 9002137 9004672 9100766 9
     "20991610 --world quiet,balancer,placed,uneven,looks" "53647623 --world quiet,leaves,operators" \
     "33952672 --world quiet,leaves,recovery,alter,clogs" "52 --world quiet,placed" \
     "76768939 --world jobs,static,alter,clogs" "910134 --world second,grows,breaks" \
-    "7100120 --world shrinks,leaves,clogs" "66546798 --world replicas,busy,breaks"; do
+    "7100120 --world shrinks,leaves,clogs" "66546798 --world replicas,busy,breaks" \
+    "56472621 --world shrinks,grows,balancer,alter,breaks"; do
     read -ra words <<<"--seed $seed --quiet"
     "$sim" "${words[@]}" || fail "seed $seed"
 done
