@@ -237,11 +237,13 @@ static void add_lacking(const struct plan *plan, struct ph_hub *hub, bool with_t
 }
 
 /* A last call must not hold up the children of the file, so all of them together get the default
- * timeout. One that keeps an id from a new line gets longer, since that line would fail. */
+ * timeout. One whose id a line names gets longer: a line with that id fails while it is there, also
+ * in the next reload. */
 static int await_removal(const struct change *change, const struct plan *plan, const char *id,
                          struct ph_op *op)
 {
-    uint64_t limit_ms = names_id(&plan->now, id) ? PH_HANDLER_WAIT_MS : PH_HOOK_TIMEOUT_MS;
+    bool named = names_id(&plan->before, id) || names_id(&plan->now, id);
+    uint64_t limit_ms = named ? PH_HANDLER_WAIT_MS : PH_HOOK_TIMEOUT_MS;
     uint64_t spent_ms = ph_now_ms() - change->began_ms;
     uint64_t left_ms = spent_ms + ANSWER_MS < limit_ms ? limit_ms - spent_ms : ANSWER_MS;
     int rc = ph_op_wait(op, left_ms, &change->session->waiter);

@@ -123,12 +123,12 @@ expect_code 0 on n1 reload
 expect_code 0 on n1 'wait count(tag:new) = 8' 'stop all' 'hook remove alter'
 
 # The long call of a deleted handler does not hold up a reload, which names it. An idle one goes at once.
-printf '%s\n' "hook add ping exec=$DIR/held id=busy timeout=1h" "hook add idle exec=$DIR/old id=idle" >"$DIR/conf"
+printf '%s\n' "hook add ping exec=$DIR/held timeout=1h" "hook add idle exec=$DIR/old id=idle" >"$DIR/conf"
 expect_code 0 on n1 reload 'dispatch ping'
 : >"$DIR/conf"
 expect_code 0 timeout 25 "$PROCHUB" attach --name n1 -e reload
-has '^the handler busy gets no more calls' "$DIR/err"
-expect 'busy=held mine=old twin=new' handlers
+has '^the handler hook-[0-9]+ gets no more calls' "$DIR/err"
+has '^hook-[0-9]+=held mine=old twin=new$' <(handlers)
 : >"$DIR/go"
 
 # A node hears of its own join, wherever the line stands.
