@@ -53,6 +53,12 @@ static int read_file(struct ph_configure *configure, const char *path, bool agai
     return code;
 }
 
+static bool needs_hub(const struct ph_command *command)
+{
+    return command->flags & (PH_COMMAND_HUB | PH_COMMAND_TARGET) ||
+           command->run == ph_command_hub_set;
+}
+
 /* An earlier `start` gives the node the hub `default`, and a `source` may create one. */
 static const struct ph_statement *find_hubless(const struct ph_script *script)
 {
@@ -66,7 +72,7 @@ static const struct ph_statement *find_hubless(const struct ph_script *script)
             break;
         if (command->run == ph_command_hub_create)
             return found;
-        if (!found && !statement->tolerated && command->flags & PH_COMMAND_HUB)
+        if (!found && !statement->tolerated && needs_hub(command))
             found = statement;
     }
     return NULL;

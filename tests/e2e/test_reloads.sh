@@ -121,6 +121,8 @@ for asker in check_order 'early on above diff' 'early on above reload'; do
 done
 expect '' check_order --hub given
 expect '' early on hubs diff
+sed -i 's/^try //' "$DIR/above.conf"
+expect 'above.conf:1:1: warning: this line needs a hub' check_order
 sed -i '2a start a module=echo' "$DIR/above.conf"
 expect '' check_order
 
