@@ -9,6 +9,9 @@
  *
  * When the primary is lost, one node has to start the child (ph_cluster_starter), and may lack the
  * state. Then the nodes that have it relay it there, and the start waits for that.
+ *
+ * A node drops the state with its last instance, as at a fence. It remembers that until it sees the
+ * child run, so that it can report the loss if it is the one that begins the child empty.
  */
 #include "engine/cluster/replicas.h"
 
@@ -18,6 +21,7 @@
 #include "engine/base/base.h"
 #include "engine/base/extras.h"
 #include "engine/base/prng.h"
+#include "engine/cluster/quorum.h"
 #include "engine/cluster/stream.h"
 #include "engine/hub/role.h"
 
@@ -62,12 +66,59 @@ bool ph_stream_copy(struct ph_hub *hub, const struct ph_entry *entry, struct ph_
     return true;
 }
 
+static bool receives(const struct ph_hub *hub, const struct ph_replica *replica)
+{
+    return replica->member && replica->report.passive &&
+           ph_cluster_in_view(hub->cluster, replica->member);
+}
+
+static bool is_warm(const struct ph_replica *replica)
+{
+    return replica && replica->report.passive && !replica->report.cold;
+}
+
+/* Has another member, with that protocol at least, a replica with the state? */
+static bool has_holder(const struct ph_hub *hub, const struct ph_entry *entry, uint32_t protocol)
+{
+    const struct ph_replica *at = ph_entry_first_replica_rcu(entry);
+    while (at && !(receives(hub, at) && is_warm(at) &&
+                   hub->cluster->members[at->member]->protocol >= protocol))
+        at = ph_replica_next_rcu(at);
+    return at != NULL;
+}
+
+/* Is the child still meant to go on with that state? Not after a stop, a `restart` or a
+ * replacement. Where two sides may run it, or a move was under way, a later state may yet come. */
+static bool is_missed(const struct ph_hub *hub, const struct ph_entry *entry,
+                      struct ph_dropped dropped)
+{
+    if (!dropped.clock || dropped.clock != entry->clock ||
+        ph_entry_rare(entry)->anew > dropped.epoch || ph_entry_more(entry)->retained ||
+        !ph_stream_applies(hub, entry) || !ph_quorum_is_exclusive(hub))
+        return false;
+    for (const struct ph_placement *at = ph_entry_first_rcu(entry); at;
+         at = ph_placement_next_rcu(at))
+        if (ph_placement_claim(at).obeys > dropped.epoch ||
+            ph_placement_state(at) == PH_STATE_STOPPING ||
+            ph_placement_state(at) == PH_STATE_MOVING)
+            return false;
+    return hub->fenced || !ph_cluster_live_placement(hub->cluster, entry, 0);
+}
+
 void ph_stream_restore(struct ph_hub *hub, struct ph_child *child)
 {
     struct ph_entry *entry = ph_child_entry(child);
+    struct ph_stream *stream = entry ? ph_entry_rare(entry)->stream : NULL;
     struct ph_text copy = PH_TEXT_INIT;
-    if (entry && !ph_super_keeps_state(child) && ph_stream_copy(hub, entry, &copy))
+    if (!stream || ph_super_keeps_state(child))
+        return;
+    if (ph_stream_copy(hub, entry, &copy))
         ph_super_keep_state(child, &copy);
+    else if (is_missed(hub, entry, stream->dropped) && !ph_stream_is_warm(entry) &&
+             !has_holder(hub, entry, 0))
+        ph_hub_record_text(hub, "state_lost", entry->id, 0,
+                           "its streamed state has ended with its instances, so it begins empty");
+    stream->dropped = (struct ph_dropped){0};
 }
 
 static bool has_other_node(const struct ph_cluster *cluster, const struct ph_entry *entry)
@@ -98,12 +149,6 @@ void ph_stream_note_change(struct ph_entry *entry)
 }
 
 /* ---- The primary ----------------------------------------------------------------------------- */
-
-static bool receives(const struct ph_hub *hub, const struct ph_replica *replica)
-{
-    return replica->member && replica->report.passive &&
-           ph_cluster_in_view(hub->cluster, replica->member);
-}
 
 /* A hash of the primary's instance, and of the sessions with the replicas that receive its state,
  * or only with those that lack one. */
@@ -288,18 +333,30 @@ static bool has_use_here(const struct ph_hub *hub, const struct ph_entry *entry)
     return ph_stream_applies(hub, entry) && (entry->has_child || rare->replica || relayed);
 }
 
+/* Of a state that is missed, only the fact that there was one stays. */
+static void drop(struct ph_hub *hub, struct ph_stream *stream)
+{
+    struct ph_entry *entry = stream->entry;
+    struct ph_dropped dropped = stream->dropped;
+    if (has_state(entry))
+        dropped = (struct ph_dropped){.clock = entry->clock, .epoch = stream->epoch};
+    ph_wheel_cancel(&hub->wheel, &stream->timer.timer);
+    ph_stream_free(stream);
+    ph_entry_edit(entry)->stream = NULL;
+    if (is_missed(hub, entry, dropped))
+        stream_of(entry)->dropped = dropped;
+}
+
 void ph_stream_review(struct ph_hub *hub, struct ph_entry *entry)
 {
     struct ph_stream *stream = ph_entry_rare(entry)->stream;
     if (!has_use_here(hub, entry)) {
-        if (!stream)
-            return;
-        ph_wheel_cancel(&hub->wheel, &stream->timer.timer);
-        ph_stream_free(stream);
-        ph_entry_edit(entry)->stream = NULL;
+        if (stream)
+            drop(hub, stream);
     } else if (runs_here(entry)) {
         stream = stream_of(entry);
         stream->awaits_ms = stream->relayed_to = 0;
+        stream->dropped = (struct ph_dropped){0};
         uint64_t due_ms = hub->now_ms + hub->options.replica_stream_ms;
         if (!ph_wheel_is_armed(&stream->timer.timer) || due_ms < stream->due_ms) {
             stream->due_ms = due_ms;
@@ -352,11 +409,6 @@ void ph_stream_on_snapshot(struct ph_hub *hub, struct ph_event *event)
 
 /* ---- A lost primary -------------------------------------------------------------------------- */
 
-static bool is_warm(const struct ph_replica *replica)
-{
-    return replica && replica->report.passive && !replica->report.cold;
-}
-
 /* A starter without a replica passes the child on to its owner, whose replica may be ready. */
 static bool needs_relay(const struct ph_hub *hub, const struct ph_entry *entry, uint16_t starter)
 {
@@ -404,19 +456,10 @@ static void relay(struct ph_hub *hub, struct ph_stream *stream)
     ph_wheel_add(&hub->wheel, &stream->timer.timer, hub->now_ms + pause_ms);
 }
 
-static bool has_relayer(const struct ph_hub *hub, const struct ph_entry *entry)
-{
-    const struct ph_replica *at = ph_entry_first_replica_rcu(entry);
-    while (at && !(receives(hub, at) && is_warm(at) &&
-                   hub->cluster->members[at->member]->protocol >= PH_PROTOCOL_RELAY))
-        at = ph_replica_next_rcu(at);
-    return at != NULL;
-}
-
 bool ph_stream_is_awaited(struct ph_hub *hub, struct ph_entry *entry)
 {
-    if (!has_relayer(hub, entry) || !ph_stream_applies(hub, entry) || ph_stream_is_warm(entry) ||
-        !needs_relay(hub, entry, 0))
+    if (!has_holder(hub, entry, PH_PROTOCOL_RELAY) || !ph_stream_applies(hub, entry) ||
+        ph_stream_is_warm(entry) || !needs_relay(hub, entry, 0))
         return false;
     struct ph_stream *stream = stream_of(entry);
     if (!stream->awaits_ms)

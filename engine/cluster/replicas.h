@@ -119,7 +119,8 @@ bool ph_stream_is_replicated(const struct ph_hub *, const struct ph_entry *);
 bool ph_stream_is_awaited(struct ph_hub *, struct ph_entry *);
 /* If this node has such a state, appends it to `copy` and records that the child is restored. */
 bool ph_stream_copy(struct ph_hub *, const struct ph_entry *, struct ph_text *copy);
-/* If this node has such a state, the next instance of the child here begins with it. */
+/* If this node has such a state, the next instance of the child here begins with it. If it
+ * has dropped one that no member has, records `state_lost`. */
 void ph_stream_restore(struct ph_hub *, struct ph_child *);
 /* See `passes_state_on` in child_watch.h. */
 bool ph_stream_pass_on(struct ph_hub *, const struct ph_child *);

@@ -7,6 +7,12 @@
 #include "engine/cluster/view.h"
 #include "engine/hub/hooks.h"
 
+/* A state that this node has had and dropped. */
+struct ph_dropped {
+    uint64_t clock; /* of the intent at that time; 0: there is none */
+    uint64_t epoch; /* of the primary that saved it */
+};
+
 struct ph_stream {
     struct ph_entry *entry;
     struct ph_text state;
@@ -20,6 +26,7 @@ struct ph_stream {
     uint64_t awaits_ms;  /* since when its start here expects a relay; 0: it does not */
     uint16_t relayed_to; /* slot of the starter that lacks the state; 0: none */
     uint16_t relays;     /* doublings of the pause before it is sent there again */
+    struct ph_dropped dropped;
 
     /* On the primary's node. */
     uint64_t asked;          /* number of the instance that is saving; 0: none */
