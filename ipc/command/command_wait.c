@@ -20,6 +20,7 @@ enum {
     PAUSE_MAX_MS = 1000,
     TIMED_MS = 100, /* pause if the condition uses fields that change without a snapshot */
     CATCH_UP_MS = 5000,
+    LOOK_MS = 1000, /* `timeout=0` only looks, but not at a snapshot from before the last request */
 };
 
 static uint64_t pause_of(struct ph_session *session, uint64_t cost_ns)
@@ -67,7 +68,7 @@ static int wait_for(struct ph_session *session, struct ph_condition *condition,
 {
     uint64_t now_ms = ph_now_ms();
     uint64_t deadline_ms = timeout_ms > UINT64_MAX - now_ms ? UINT64_MAX : now_ms + timeout_ms;
-    catch_up(session, timeout_ms);
+    catch_up(session, timeout_ms ? timeout_ms : LOOK_MS);
     for (;;) {
         uint64_t before_ns = ph_now_ns();
         if (ph_condition_holds(condition, expr))

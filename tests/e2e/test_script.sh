@@ -18,6 +18,11 @@ for round in $(seq 20); do
 done | "$PROCHUB" -o json >"$DIR/out" 2>"$DIR/err" || fail "$(cat "$DIR/err")"
 [ "$(grep '"t":"count"' "$DIR/out" | tr -dc '0-9\n')" = "$(seq 100 100 2000)" ] || fail "$(cat "$DIR/out")"
 
+# Neither does a `wait` that only looks.
+for round in $(seq 100); do
+    echo "start r$round module=counter wait=no ; wait count = $round timeout=0"
+done | "$PROCHUB" >"$DIR/out" 2>"$DIR/err" || fail "$(cat "$DIR/err")"
+
 # A list of failures that is cut says so.
 expect_code 4 "$PROCHUB" -o json -e 'start w-[1..1200] module=counter' -e 'start w-[1..1200] module=kv'
 has '"failed":\[\{"id":"w-.*\],"more_failed":200\}$' "$DIR/out"
