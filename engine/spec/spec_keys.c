@@ -133,6 +133,22 @@ static bool fits_limit(const char *name, const char *value)
     return ph_rlimit_parse(name, value, &limit);
 }
 
+static const char limit_use[] = "limit.NAME=SOFT:HARD, or one value for both (a number, a size or "
+                                "infinity), NAME is one of " PH_RLIMIT_NAMES;
+
+static void advise_limit(const char *key, const char *value, struct ph_text *use)
+{
+    (void)value;
+    bool memory = strcmp(key, "limit.memory") == 0;
+    ph_text_put(use, memory ? "one size above 0, such as 200M, or infinity" : limit_use);
+}
+
+static void advise_schedule(const char *key, const char *value, struct ph_text *use)
+{
+    (void)key;
+    ph_schedule_advise(value, use);
+}
+
 #define LATER .protocol = PH_PROTOCOL_EXTRAS
 #define KEY(key, children, what, member)                             \
     .name = (key), .kind = PH_KEY_##children, .type = PH_KEY_##what, \
@@ -157,7 +173,7 @@ static const struct ph_spec_key keys[] = {
          "a module's name: letters, digits and . _ -, at most 64"),
     TEXT("args", MODULE, TEXT, args, is_any, NULL),
     CHOICE("restart", ANY, restart, "permanent", "transient", "temporary"),
-    {KEY("every", ANY, TEXT, every), LATER, .valid = is_schedule, .advise = ph_schedule_advise},
+    {KEY("every", ANY, TEXT, every), LATER, .valid = is_schedule, .advise = advise_schedule},
     {KEY("exit_ok", PROCESS, TEXT, exit_ok), LATER, .valid = is_exits,
      .use = "exit codes and signals joined by commas: exit_ok=0,2,TERM"},
     NUMBER("max_restarts", ANY, NUMBER, max_restarts, 0, PH_RESTARTS_MAX, 10),
@@ -179,8 +195,7 @@ static const struct ph_spec_key keys[] = {
     {KEY("nice", PROCESS, TEXT, nice), LATER, .valid = is_nice,
      .use = "a number from -20 (served first) to 19"},
     {KEY("limit.", PROCESS, PAIR, limits), LATER, .valid = ph_rlimit_is_name, .fits = fits_limit,
-     .use = "limit.NAME=SOFT:HARD, or one value for both (a number, a size or infinity), NAME is "
-            "one of " PH_RLIMIT_NAMES},
+     .use = limit_use, .advise = advise_limit},
     {KEY("env_file", PROCESS, TEXT, env_file), LATER, .valid = is_filled, .use = "a file's path"},
     {KEY("stdin", PROCESS, CHOICE, stdin_open), LATER, .choices = {"null", "open"}},
     TEXT("log", PROCESS, TEXT, log, is_filled, "a file's path"),
@@ -489,7 +504,7 @@ int ph_spec_key_refuse(const struct ph_spec_key *row, const char *key, const cha
     ph_spec_key_quote(&message, value);
     ph_text_put(&message, ": use ");
     if (row->advise)
-        row->advise(value, &message);
+        row->advise(key, value, &message);
     else
         put_use(row, &message);
     int rc = ph_error_set(error, PH_EUSAGE, "%s", ph_text_str(&message));

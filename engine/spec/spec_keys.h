@@ -37,9 +37,9 @@ struct ph_spec_key {
     const char *choices[5]; /* valid words of PH_KEY_CHOICE, then NULL */
     /* What to use instead of a wrong value, for messages; NULL: made from the type. */
     const char *use;
-    void (*advise)(const char *value,
-                   struct ph_text *use); /* the same, if it depends on the value */
-    bool (*valid)(const char *text);     /* checks a text, the name of a pair, or each tag */
+    /* The same, if it depends on the name of a pair or on the value. */
+    void (*advise)(const char *key, const char *value, struct ph_text *use);
+    bool (*valid)(const char *text); /* checks a text, the name of a pair, or each tag */
     bool (*fits)(const char *name, const char *value); /* checks a pair; NULL: any value does */
     bool aside; /* hidden from operators, and ignored when specs are compared */
 };

@@ -1,3 +1,4 @@
+#include "engine/spec/rlimits.h"
 #include "engine/spec/spec.h"
 
 #include <setjmp.h>
@@ -239,6 +240,20 @@ static void wrong_values_name_the_key_and_what_it_takes(void **state)
     assert_int_equal(ph_spec_set(spec, "cwd", NULL, NULL), PH_EUSAGE);
     assert_int_equal(ph_spec_add_arg(spec, NULL, NULL), PH_EUSAGE);
     assert_int_equal(ph_spec_add_arg(spec, "", NULL), PH_EUSAGE);
+    ph_spec_put(spec);
+}
+
+/* Only the limits of setrlimit(2) have a soft and a hard value. */
+static void memory_limit_asks_for_one_size(void **state)
+{
+    (void)state;
+    struct ph_spec *spec = ph_spec_create();
+    assert_refused(spec, "limit.memory", "10M:40M", PH_EUSAGE,
+                   "limit.memory=10M:40M: use one size above 0, such as 200M, or infinity");
+    set(spec, "limit.memory", "infinity");
+    assert_refused(spec, "limit.core", "2:1", PH_EUSAGE,
+                   "limit.core=2:1: use limit.NAME=SOFT:HARD, or one value for both (a number, a "
+                   "size or infinity), NAME is one of " PH_RLIMIT_NAMES);
     ph_spec_put(spec);
 }
 
@@ -562,6 +577,7 @@ int main(void)
         cmocka_unit_test(defaults_are_the_documented_ones),
         cmocka_unit_test(every_key_is_set_and_read),
         cmocka_unit_test(wrong_values_name_the_key_and_what_it_takes),
+        cmocka_unit_test(memory_limit_asks_for_one_size),
         cmocka_unit_test(wrong_rules_show_a_right_one),
         cmocka_unit_test(unknown_keys_are_explained),
         cmocka_unit_test(contradictions_are_found),
