@@ -167,7 +167,7 @@ static void obey(struct ph_hub *hub, struct ph_member *member, struct ph_child *
                  enum ph_event_type verb, uint64_t token)
 {
     if (verb == PH_EVENT_RESTART && may_be_outdated(hub, member))
-        ph_rivals_note_restart_at(child, member->clock);
+        ph_rivals_note_restart_at(hub, child, member->clock);
     else if (verb == PH_EVENT_RESTART)
         ph_cluster_note_restart(hub, child);
     struct ph_super_call call = {

@@ -362,11 +362,17 @@ static void active_start(struct ph_hub *hub, struct ph_child *child, struct ph_s
     call->spec = NULL;
 }
 
+bool ph_super_is_held_by_move(const struct ph_hub *hub, const struct ph_child *child)
+{
+    return ph_child_state(child) == PH_STATE_MOVING &&
+           (!ph_moving_is_saving(child) || child->supervision->unloading ||
+            !hub->watch->saves_in_vain(child));
+}
+
 /* A child that hangs in its save can be restarted and replaced, once its move is called off. */
 static void moving_anew(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
-    if (!ph_moving_is_saving(child) || child->supervision->unloading ||
-        !hub->watch->saves_in_vain(child)) {
+    if (ph_super_is_held_by_move(hub, child)) {
         ph_moving_refuse(hub, child, call);
         return;
     }

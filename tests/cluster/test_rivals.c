@@ -172,7 +172,31 @@ static void later_restart_wins(void **state)
     assert_int_equal(strncmp(fc_state(c, id), other == 1 ? "born n2" : "born n3", 7), 0);
 }
 
-/* The same for one that was stopped and started again, or replaced, on one side. */
+/* A restart that was refused during a move does not let a later takeover by the source win. */
+static void refused_restart_does_not_count(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    fc_start_one(c, id);
+    fc_run(c, 1000);
+    c->nodes[2]->paused_ms = c->now_ms + 500;
+    struct ph_op *move = fc_pin_mode(c, 0, id, "n3", PH_MOVE_COLD);
+    fc_run(c, 50);
+    assert_int_equal(ph_child_state(fake_child(fc_hub(c, 0), id)), PH_STATE_MOVING);
+    assert_int_not_equal(fc_wait(c, fake_restart(fc_hub(c, 0), id), 100), 0);
+    assert_int_equal(fc_wait(c, move, 5000), 0);
+    fc_settle(c);
+    fc_split(c, 1 << 2);
+    fc_run(c, 10000);
+    assert_non_null(fake_child(fc_hub(c, 0), id));
+    fc_heal(c);
+    fc_run(c, 1000);
+    fc_settle(c);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "child_duplicate"), 1);
+    assert_int_equal(fake_count_records(fc_hub(c, 2), "child_duplicate"), 0);
+}
+
+/* One that was stopped and started again, or replaced, on one side stays like a restarted one. */
 static void later_start_wins(void **state)
 {
     struct fake_cluster *c = *state;
@@ -446,6 +470,7 @@ int main(void)
         RIVALS_TEST(retained_state_yields_to_its_successor),
         RIVALS_TEST(eldest_of_three_goes_on),
         RIVALS_TEST(later_restart_wins),
+        RIVALS_TEST(refused_restart_does_not_count),
         RIVALS_TEST(later_start_wins),
         RIVALS_TEST(instance_of_a_newcomer_follows_earlier_starts),
         RIVALS_TEST(moved_child_gets_no_rival),
