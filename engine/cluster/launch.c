@@ -296,7 +296,7 @@ bool ph_cluster_is_too_early(struct ph_hub *hub, const struct ph_entry *entry)
      * outside has the child, and no such node can still report it, or the intent is of this
      * side. */
     if (!is_excluded(hub) && !has && (!comes || is_ours(hub, entry)) &&
-        !ph_quorum_is_outside(hub, entry))
+        !ph_quorum_withholds(hub, entry))
         return false;
     ph_due_scan_at(cluster, hub->now_ms + cluster->heartbeat_ms / 2);
     return true;

@@ -79,18 +79,37 @@ static bool may_have_quorum(const struct ph_hub *hub, const struct ph_member *me
     return size == 1 || size > hub->options.majority_initial_size || member->quorum.size == 1;
 }
 
-bool ph_quorum_is_outside(const struct ph_hub *hub, const struct ph_entry *entry)
+/* A node of such a side, if possible one that has ended; NULL: there is none. */
+static const struct ph_member *find_outsider(const struct ph_hub *hub, const struct ph_entry *entry)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    bool outside = false;
+    const struct ph_member *found = NULL;
     if (!by_majority(hub) || is_inside(cluster, entry))
-        return false;
+        return NULL;
     /* With a title it is known whether the child belongs to a node that has ended. */
     bool titled = cluster->titles.apply && ph_entry_title(entry);
-    for (uint16_t slot = 1; slot < cluster->count; slot++) {
+    for (uint16_t slot = 1; slot < cluster->count && !(found && found->gone); slot++) {
         const struct ph_member *member = cluster->members[slot];
-        outside |= is_newcomer(member) && may_have_quorum(hub, member) &&
-                   !(titled && member->gone) && may_run(hub, member);
+        if (is_newcomer(member) && may_have_quorum(hub, member) && !(titled && member->gone) &&
+            may_run(hub, member))
+            found = member;
     }
-    return outside;
+    return found;
+}
+
+bool ph_quorum_is_outside(const struct ph_hub *hub, const struct ph_entry *entry)
+{
+    return find_outsider(hub, entry);
+}
+
+bool ph_quorum_withholds(struct ph_hub *hub, const struct ph_entry *entry)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    const struct ph_member *outsider = find_outsider(hub, entry);
+    if (outsider && outsider->gone && cluster->quorum.withheld_ms <= outsider->heard_ms &&
+        hub->now_ms > outsider->heard_ms + cluster->dead_after_ms) {
+        cluster->quorum.withheld_ms = hub->now_ms;
+        ph_titles_say_withheld(hub, outsider, entry);
+    }
+    return outsider;
 }

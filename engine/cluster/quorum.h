@@ -76,8 +76,9 @@ struct ph_quorum_change {
     uint64_t parts_ms;
     /* The size that it leaves to the others; clock 0: not written yet. */
     struct ph_quorum_size left;
-    bool parted;     /* the others have adopted it, or will not: this node may end */
-    uint64_t others; /* other nodes that count under a rule */
+    bool parted;          /* the others have adopted it, or will not: this node may end */
+    uint64_t others;      /* other nodes that count under a rule */
+    uint64_t withheld_ms; /* last report of ph_quorum_withholds */
 };
 
 /* Votes needed for a quorum, including that of this node; 1 without a quorum strategy. */
@@ -133,6 +134,9 @@ bool ph_quorum_reaches_only_fenced(const struct ph_hub *);
 /* Is the child wanted by a side that has yet to join this one, and may run it meanwhile? That side
  * may have nodes that are not reachable from here. */
 bool ph_quorum_is_outside(const struct ph_hub *, const struct ph_entry *);
+/* The same, for a start that waits then. The wait for a node that has ended has no limit, so it is
+ * reported once. */
+bool ph_quorum_withholds(struct ph_hub *, const struct ph_entry *);
 
 /* resign.c */
 /* The size after one more node has left in an orderly way. */

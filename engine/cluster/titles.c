@@ -155,6 +155,15 @@ void ph_titles_note(struct ph_hub *hub, uint32_t title)
         ph_due_at_end(hub->cluster, PH_DUE_REVIEW);
 }
 
+void ph_titles_say_withheld(struct ph_hub *hub, const struct ph_member *stranger,
+                            const struct ph_entry *entry)
+{
+    ph_hub_record(hub, "children_withheld", "", 0,
+                  "the hub of %s may run %s and others: they wait until it joins, or for "
+                  "`quorum reset`",
+                  stranger ? stranger->info.name : "another node", entry->id);
+}
+
 bool ph_titles_forbid(struct ph_hub *hub, const struct ph_entry *entry)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -167,12 +176,8 @@ bool ph_titles_forbid(struct ph_hub *hub, const struct ph_entry *entry)
     if (hub->now_ms < since_ms + cluster->dead_after_ms) {
         ph_due_scan_at(cluster, since_ms + cluster->dead_after_ms);
     } else if (!titles->reported) {
-        const struct ph_member *stranger = find_stranger(cluster);
         titles->reported = true;
-        ph_hub_record(hub, "children_withheld", "", 0,
-                      "the hub of %s may run %s and others: they wait until it joins, or for "
-                      "`quorum reset`",
-                      stranger ? stranger->info.name : "another node", entry->id);
+        ph_titles_say_withheld(hub, find_stranger(cluster), entry);
     }
     return true;
 }

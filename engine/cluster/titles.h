@@ -56,6 +56,8 @@ uint32_t ph_titles_choose(struct ph_hub *, const struct ph_entry *);
 void ph_titles_note(struct ph_hub *, uint32_t title);
 /* Must the start of the child wait for its title? Getting a title causes a scan. */
 bool ph_titles_forbid(struct ph_hub *, const struct ph_entry *);
+/* Records that this child and others wait for the hub of that node, which may be NULL. */
+void ph_titles_say_withheld(struct ph_hub *, const struct ph_member *, const struct ph_entry *);
 /* Not before the disk has the size: this node could return from it with a quorum of its own. */
 bool ph_titles_allow_moves(const struct ph_cluster *);
 

@@ -307,27 +307,30 @@ static void hub_that_may_return_is_not_taken_over(void **state)
     }
 }
 
-/* … until an operator says that it does not return. */
+/* … until an operator says that it does not return. Without titles the new node is not fenced
+ * meanwhile, so an event says why children wait. */
 static void hub_that_is_given_up_is_taken_over(void **state)
 {
     (void)state;
-    for (unsigned dies = 0; dies < 2; dies++) {
-        struct fake_cluster *c = fc_create(0, MAJORITY);
+    for (unsigned way = 0; way < 3; way++) {
+        const char *options = way < 2 ? MAJORITY : MAJORITY " majority.track_max=false";
+        struct fake_cluster *c = fc_create(0, options);
         struct ph_op *op;
         c->keeps = true;
-        fc_begin(c, 0, MAJORITY);
+        fc_begin(c, 0, options);
         fc_settle(c);
         fc_start(c, 0, "a-[1..12]");
         fake_lock(fc_hub(c, 0), "people", 10, 20000);
-        fc_begin(c, 1, MAJORITY);
+        fc_begin(c, 1, options);
         fc_link_all(c);
         fc_run_as_one(c, 2000);
-        if (dies)
+        if (way)
             fc_kill(c, 0, false);
         else
             end_without_the_newcomer(c);
         fc_run_as_one(c, 8000);
         assert_int_equal(fc_local(c, 1), 0);
+        assert_int_equal(fake_count_records(fc_hub(c, 1), "children_withheld"), way == 2);
         fake_submit(fc_hub(c, 1), fake_event(fc_hub(c, 1), PH_EVENT_QUORUM, &op));
         assert_int_equal(fc_wait(c, op, 1000), 0);
         fc_run(c, 8000);
