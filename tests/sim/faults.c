@@ -485,6 +485,15 @@ static bool is_awaited(const struct sim *sim, const struct sim_hub *hub, unsigne
            (member->hub_generation || member->lost_hub.size);
 }
 
+/* Without titles, which `majority.track_max=false` may yet take away, children wait for a node
+ * that a hub has lost before it counted it. */
+static bool may_withhold(const struct sim *sim, const struct sim_hub *hub, unsigned node)
+{
+    const struct ph_member *member = ph_member_by_name(hub->hub.cluster, sim->nodes[node].name);
+    return sim_has(&sim->config, SIM_OPTIONS) && sim->config.journals && !sim->config.strict &&
+           member && member->gone && !member->counted;
+}
+
 /* Before any size has settled, only a view with all nodes is sure to have a quorum. */
 static bool is_forming(const struct sim *sim)
 {
@@ -506,7 +515,8 @@ static bool is_needed(const struct sim *sim, unsigned node)
             hub && !sim->config.strict && hub->hub.cluster->quorum.settled < sim->config.nodes;
         if (hub && (!hub->hub.fenced || grows) && is_voter_of(sim, hub, node))
             return true;
-        if (hub && (is_last_holder(sim, hub, node) || is_awaited(sim, hub, node)))
+        if (hub && (is_last_holder(sim, hub, node) || is_awaited(sim, hub, node) ||
+                    may_withhold(sim, hub, node)))
             return true;
     }
     return false;

@@ -10,6 +10,7 @@
 #include "engine/cluster/move.h"
 #include "engine/cluster/requests.h"
 #include "engine/cluster/routine.h"
+#include "engine/hub/role.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/report.h"
 
@@ -91,15 +92,18 @@ static bool plans_look(const struct ph_hub *hub)
 }
 
 /* The budget, the timer of a merge and the next step of a move each cause one. And a change of the
- * loads gives an idle child another owner, but is no reason to move it. */
-static bool may_wait(const struct sim_config *config, const struct ph_entry *entry)
+ * loads gives an idle child another owner, but is no reason to move it. A replica may begin once
+ * its primary's node has admitted this one, but the scan for it follows when all have. */
+static bool may_wait(const struct sim_config *config, const struct ph_hub *hub,
+                     const struct ph_entry *entry)
 {
     const struct ph_transfer *move = ph_entry_move(entry);
     const struct ph_child *child = ph_entry_child(entry);
     enum ph_state state = child ? ph_child_state(child) : PH_STATES;
     return entry->waiting || entry->waits_pinned || ph_entry_rare(entry)->merge ||
            (state == PH_STATE_MOVING && move && !(move->arrived && move->seen)) ||
-           (state == PH_STATE_BACKOFF && sim_has(config, SIM_BALANCER));
+           (state == PH_STATE_BACKOFF && sim_has(config, SIM_BALANCER)) ||
+           (!child && !hub->cluster->agreed && ph_hub_replicates(hub, ph_entry_spec_rcu(entry)));
 }
 
 void sim_check_looks(struct sim_hub *sim_hub)
@@ -111,7 +115,7 @@ void sim_check_looks(struct sim_hub *sim_hub)
     if (!sim_has(config, SIM_LOOKS) || hub->stopped || plans_look(hub))
         return;
     while (ph_directory_walk(hub->directory, &cursor, &entry, 1))
-        if (!may_wait(config, entry))
+        if (!may_wait(config, hub, entry))
             look_again(hub, entry, ACTIONS, "is done with");
     hub->cluster->retry_ms = PH_NEVER; /* a scan that these looks plan would hide a missing one */
 }
