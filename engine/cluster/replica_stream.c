@@ -499,6 +499,7 @@ void ph_cluster_read_state(struct ph_hub *hub, struct ph_member *from, struct ph
     stream->clock = clock;
     stream->epoch = epoch;
     stream->passed_on = false;
+    stream->dropped = (struct ph_dropped){0};
     ph_text_fini(&stream->state);
     ph_text_append(&stream->state, state, length);
 }
