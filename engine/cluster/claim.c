@@ -99,15 +99,15 @@ void ph_rivals_forget(struct ph_entry *entry)
     entry->goes_on = entry->has_state = false;
 }
 
-void ph_rivals_note_restart_at(const struct ph_hub *hub, struct ph_child *child, uint64_t clock)
+void ph_rivals_note_restart_at(struct ph_hub *hub, struct ph_child *child, uint64_t clock)
 {
     struct ph_entry *entry = ph_child_entry(child);
-    if (entry && !ph_super_is_held_by_move(hub, child) && clock > ph_entry_rare(entry)->anew)
+    if (entry && !ph_super_why_no_restart(hub, child) && clock > ph_entry_rare(entry)->anew)
         ph_entry_edit(entry)->anew = clock;
 }
 
 void ph_cluster_note_restart(struct ph_hub *hub, struct ph_child *child)
 {
-    if (ph_child_entry(child) && !ph_super_is_held_by_move(hub, child))
+    if (ph_child_entry(child) && !ph_super_why_no_restart(hub, child))
         ph_entry_edit(ph_child_entry(child))->anew = ph_hub_clock(hub);
 }

@@ -161,7 +161,7 @@ void ph_cluster_forward_one(struct ph_hub *, struct ph_job *, enum ph_event_type
 bool ph_cluster_pin_one(struct ph_hub *, struct ph_job *, const struct ph_member *,
                         struct ph_entry *, const char *id);
 /* The child here is about to be restarted by a request. When two instances meet, the one that
- * follows the latest restart wins. One that a move refuses does not count. */
+ * follows the latest restart wins. One that will be refused does not count. */
 void ph_cluster_note_restart(struct ph_hub *, struct ph_child *);
 /* Retries the move of a local child now, or aborts it and removes the pin; then the child stays
  * here until the move is retried. Returns 0 or an error code, with the reason in `why`. */

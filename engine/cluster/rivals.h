@@ -51,6 +51,6 @@ void ph_rivals_outlive(struct ph_hub *, struct ph_entry *);
 void ph_rivals_note(struct ph_entry *, const struct ph_placement *other);
 
 /* As ph_cluster_note_restart, for a restart that was asked for at that clock. */
-void ph_rivals_note_restart_at(const struct ph_hub *, struct ph_child *, uint64_t clock);
+void ph_rivals_note_restart_at(struct ph_hub *, struct ph_child *, uint64_t clock);
 
 #endif

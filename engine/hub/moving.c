@@ -186,7 +186,7 @@ void ph_moving_stop(struct ph_hub *hub, struct ph_child *child, struct ph_super_
 
 void ph_moving_refuse(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
-    ph_super_refuse(hub, child, call, "is being moved: try again");
+    ph_super_refuse(hub, child, call, PH_MOVING_REFUSAL);
 }
 
 void ph_moving_return(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)

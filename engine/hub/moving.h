@@ -8,6 +8,8 @@
 
 #include "engine/hub/supervisor_inside.h"
 
+#define PH_MOVING_REFUSAL "is being moved: try again"
+
 /* Has the instance of a child that is being moved not ended yet? */
 static inline bool ph_moving_is_saving(const struct ph_child *child)
 {

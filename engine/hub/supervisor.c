@@ -343,13 +343,33 @@ static void begin_anew(struct ph_hub *hub, struct ph_child *child, struct ph_sup
     ph_super_begin_stop(hub, child, call, true);
 }
 
+static bool is_held_by_move(const struct ph_hub *hub, const struct ph_child *child)
+{
+    return ph_child_state(child) == PH_STATE_MOVING &&
+           (!ph_moving_is_saving(child) || child->supervision->unloading ||
+            !hub->watch->saves_in_vain(child));
+}
+
+const char *ph_super_why_no_restart(struct ph_hub *hub, const struct ph_child *child)
+{
+    enum ph_state state = ph_child_state(child);
+    if (state == PH_STATE_BACKOFF || state == PH_STATE_FAILED)
+        return NULL;
+    if (state == PH_STATE_STOPPING && !child->supervision->again)
+        return "is being stopped";
+    /* The source of a child that arrives still has the state, and may yet call the move off. */
+    if (is_held_by_move(hub, child) || hub->watch->arrives(child))
+        return PH_MOVING_REFUSAL;
+    if (state != PH_STATE_STOPPING && is_homeless(hub, child))
+        return "no node could start it again: change its on= or not_on=";
+    return NULL;
+}
+
 static void active_restart(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
-    if (hub->watch->arrives(child)) /* the other node still has the state */
-        ph_moving_refuse(hub, child, call);
-    else if (is_homeless(hub, child))
-        ph_super_refuse(hub, child, call,
-                        "no node could start it again: change its on= or not_on=");
+    const char *why = ph_super_why_no_restart(hub, child);
+    if (why)
+        ph_super_refuse(hub, child, call, why);
     else
         begin_anew(hub, child, call);
 }
@@ -362,17 +382,10 @@ static void active_start(struct ph_hub *hub, struct ph_child *child, struct ph_s
     call->spec = NULL;
 }
 
-bool ph_super_is_held_by_move(const struct ph_hub *hub, const struct ph_child *child)
-{
-    return ph_child_state(child) == PH_STATE_MOVING &&
-           (!ph_moving_is_saving(child) || child->supervision->unloading ||
-            !hub->watch->saves_in_vain(child));
-}
-
 /* A child that hangs in its save can be restarted and replaced, once its move is called off. */
 static void moving_anew(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
-    if (ph_super_is_held_by_move(hub, child)) {
+    if (is_held_by_move(hub, child)) {
         ph_moving_refuse(hub, child, call);
         return;
     }
@@ -535,10 +548,9 @@ static void stopping_stop(struct ph_hub *hub, struct ph_child *child, struct ph_
 
 static void stopping_restart(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
-    if (!child->supervision->again)
-        ph_super_refuse(hub, child, call, "is being stopped");
-    else if (hub->watch->arrives(child)) /* its move may yet be called off */
-        ph_moving_refuse(hub, child, call);
+    const char *why = ph_super_why_no_restart(hub, child);
+    if (why)
+        ph_super_refuse(hub, child, call, why);
     else
         await_end(hub, child, call);
 }
@@ -740,7 +752,7 @@ int ph_super_signal(struct ph_child *child, int signal, const char **why)
                             (struct ph_order){.type = PH_ORDER_SIGNAL, .signal_number = signal});
     *why = rc == 0                 ? ""
            : rc == PH_EUNSUPPORTED ? "a module child takes no signals"
-           : moves                 ? "is being moved: try again"
+           : moves                 ? PH_MOVING_REFUSAL
                                    : "does not run";
     return rc;
 }

@@ -138,8 +138,8 @@ bool ph_super_is_tried(const struct ph_child *);
  */
 bool ph_super_restarts(const struct ph_child *);
 
-/* Is a start or restart refused now, because the child is being moved? */
-bool ph_super_is_held_by_move(const struct ph_hub *, const struct ph_child *);
+/* The reason why a restart would be refused now, or NULL. */
+const char *ph_super_why_no_restart(struct ph_hub *, const struct ph_child *);
 /* Does it wait for others before it starts (after.h)? */
 bool ph_super_waits(const struct ph_child *);
 /* The same as ph_super_waits, or it has no instance, and its next one depends on others. */

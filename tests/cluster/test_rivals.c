@@ -172,19 +172,10 @@ static void later_restart_wins(void **state)
     assert_int_equal(strncmp(fc_state(c, id), other == 1 ? "born n2" : "born n3", 7), 0);
 }
 
-/* A restart that was refused during a move does not let a later takeover by the source win. */
-static void refused_restart_does_not_count(void **state)
+/* Cuts off n3, which has the child, so that n1 takes it over. That instance gives way afterwards.
+ */
+static void assert_takeover_yields(struct fake_cluster *c, const char *id)
 {
-    struct fake_cluster *c = *state;
-    char id[16];
-    fc_start_one(c, id);
-    fc_run(c, 1000);
-    c->nodes[2]->paused_ms = c->now_ms + 500;
-    struct ph_op *move = fc_pin_mode(c, 0, id, "n3", PH_MOVE_COLD);
-    fc_run(c, 50);
-    assert_int_equal(ph_child_state(fake_child(fc_hub(c, 0), id)), PH_STATE_MOVING);
-    assert_int_not_equal(fc_wait(c, fake_restart(fc_hub(c, 0), id), 100), 0);
-    assert_int_equal(fc_wait(c, move, 5000), 0);
     fc_settle(c);
     fc_split(c, 1 << 2);
     fc_run(c, 10000);
@@ -194,6 +185,40 @@ static void refused_restart_does_not_count(void **state)
     fc_settle(c);
     assert_int_equal(fake_count_records(fc_hub(c, 0), "child_duplicate"), 1);
     assert_int_equal(fake_count_records(fc_hub(c, 2), "child_duplicate"), 0);
+}
+
+/* A restart that the source of a move has refused does not let its later takeover win. */
+static void restart_refused_by_a_source_does_not_count(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    fc_start_one(c, id);
+    fc_run(c, 1000);
+    c->nodes[2]->paused_ms = c->now_ms + 500;
+    struct ph_op *move = fc_pin_mode(c, 0, id, "n3", PH_MOVE_COLD);
+    fc_run(c, 50);
+    assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, 0), id), 100), PH_ESTOPPING);
+    assert_int_equal(fc_wait(c, move, 5000), 0);
+    assert_takeover_yields(c, id);
+}
+
+/* The same for the target, while the child starts there. */
+static void restart_refused_by_a_target_does_not_count(void **state)
+{
+    struct fake_cluster *c = *state;
+    char id[16];
+    fc_start_one(c, id);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n3"), 5000), 0);
+    fc_run(c, 1000);
+    c->nodes[0]->slow = true;
+    struct ph_op *move = fc_pin_mode(c, 0, id, "n1", PH_MOVE_COLD);
+    fc_run(c, 50);
+    assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, 0), id), 100), PH_ESTOPPING);
+    c->nodes[0]->slow = false;
+    fake_up(fc_hub(c, 0), id);
+    assert_int_equal(fc_wait(c, move, 5000), 0);
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n3"), 5000), 0);
+    assert_takeover_yields(c, id);
 }
 
 /* One that was stopped and started again, or replaced, on one side stays like a restarted one. */
@@ -470,7 +495,8 @@ int main(void)
         RIVALS_TEST(retained_state_yields_to_its_successor),
         RIVALS_TEST(eldest_of_three_goes_on),
         RIVALS_TEST(later_restart_wins),
-        RIVALS_TEST(refused_restart_does_not_count),
+        RIVALS_TEST(restart_refused_by_a_source_does_not_count),
+        RIVALS_TEST(restart_refused_by_a_target_does_not_count),
         RIVALS_TEST(later_start_wins),
         RIVALS_TEST(instance_of_a_newcomer_follows_earlier_starts),
         RIVALS_TEST(moved_child_gets_no_rival),
