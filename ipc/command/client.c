@@ -174,6 +174,8 @@ static struct ph_session *session_for(struct ph_client *client, enum ph_form for
     struct ph_session *session = &ph_container_of(client, struct local_client, client)->session;
     session->form = form;
     session->sink = sink;
+    /* There may have been no statement, or the last one was of a sourced script. */
+    session->script = session->place.main_file ? session->place.main_file : "-";
     session->statement = NULL;
     return session;
 }

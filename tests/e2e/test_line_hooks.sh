@@ -131,6 +131,20 @@ has '^the handler hook-[0-9]+ gets no more calls' "$DIR/err"
 has '^hook-[0-9]+=held mine=old twin=new$' <(handlers)
 : >"$DIR/go"
 
+# A node that ends while the reload of an empty file waits for a handler does so in order.
+printf '%s\n' "hook add ping exec=$DIR/held id=busy timeout=1h" "hook add idle exec=$DIR/old id=idle" \
+    'start done module=echo' >"$DIR/emptied"
+node emptied -c "$DIR/emptied"
+emptied=$LAST
+expect_code 0 on emptied 'wait count(done) = 1' 'dispatch ping'
+: >"$DIR/emptied"
+kill -HUP "$emptied"
+eventually eval '[ "$(on emptied hooks | cut -f1)" = busy ]'
+kill -TERM "$emptied"
+eventually grep -q 'emptied:1:1: ' "$DIR/emptied.log"
+: <>"$DIR/go" # does not wait for a call that the node has ended already
+wait "$emptied" || fail "the node has ended with $?"
+
 # A node hears of its own join, wherever the line stands.
 program joined "cat >>$DIR/joins"
 printf '%s\n' 'wait nodes = 2' "hook add post_cluster_join exec=$DIR/joined" >"$DIR/conf2"
