@@ -104,12 +104,8 @@ bool ph_quorum_is_outside(const struct ph_hub *hub, const struct ph_entry *entry
 
 bool ph_quorum_withholds(struct ph_hub *hub, const struct ph_entry *entry)
 {
-    struct ph_cluster *cluster = hub->cluster;
     const struct ph_member *outsider = find_outsider(hub, entry);
-    if (outsider && outsider->gone && cluster->quorum.withheld_ms <= outsider->heard_ms &&
-        hub->now_ms > outsider->heard_ms + cluster->dead_after_ms) {
-        cluster->quorum.withheld_ms = hub->now_ms;
-        ph_titles_say_withheld(hub, outsider, entry);
-    }
+    if (outsider && outsider->gone)
+        ph_titles_report_wait(hub, outsider, entry);
     return outsider;
 }

@@ -76,9 +76,8 @@ struct ph_quorum_change {
     uint64_t parts_ms;
     /* The size that it leaves to the others; clock 0: not written yet. */
     struct ph_quorum_size left;
-    bool parted;          /* the others have adopted it, or will not: this node may end */
-    uint64_t others;      /* other nodes that count under a rule */
-    uint64_t withheld_ms; /* last report of ph_quorum_withholds */
+    bool parted;     /* the others have adopted it, or will not: this node may end */
+    uint64_t others; /* other nodes that count under a rule */
 };
 
 /* Votes needed for a quorum, including that of this node; 1 without a quorum strategy. */

@@ -155,13 +155,24 @@ void ph_titles_note(struct ph_hub *hub, uint32_t title)
         ph_due_at_end(hub->cluster, PH_DUE_REVIEW);
 }
 
-void ph_titles_say_withheld(struct ph_hub *hub, const struct ph_member *stranger,
-                            const struct ph_entry *entry)
+static void say_withheld(struct ph_hub *hub, const struct ph_member *stranger,
+                         const struct ph_entry *entry)
 {
     ph_hub_record(hub, "children_withheld", "", 0,
                   "the hub of %s may run %s and others: they wait until it joins, or for "
                   "`quorum reset`",
                   stranger ? stranger->info.name : "another node", entry->id);
+}
+
+void ph_titles_report_wait(struct ph_hub *hub, const struct ph_member *lost,
+                           const struct ph_entry *entry)
+{
+    struct ph_cluster *cluster = hub->cluster;
+    if (cluster->titles.waited_ms > lost->heard_ms ||
+        hub->now_ms <= lost->heard_ms + cluster->dead_after_ms)
+        return;
+    cluster->titles.waited_ms = hub->now_ms;
+    say_withheld(hub, lost, entry);
 }
 
 bool ph_titles_forbid(struct ph_hub *hub, const struct ph_entry *entry)
@@ -177,7 +188,7 @@ bool ph_titles_forbid(struct ph_hub *hub, const struct ph_entry *entry)
         ph_due_scan_at(cluster, since_ms + cluster->dead_after_ms);
     } else if (!titles->reported) {
         titles->reported = true;
-        ph_titles_say_withheld(hub, find_stranger(cluster), entry);
+        say_withheld(hub, find_stranger(cluster), entry);
     }
     return true;
 }

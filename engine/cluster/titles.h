@@ -42,6 +42,7 @@ struct ph_titles {
     uint64_t trustees;    /* their number, this node included */
     uint64_t view;        /* the view, while its size is settled; else 0 */
     uint64_t lacked_ms;   /* when the latest title that is not held was noted */
+    uint64_t waited_ms;   /* last event of ph_titles_report_wait */
     unsigned flags;       /* for heartbeats */
     bool apply;
     bool gives;      /* the settled size is on the disk */
@@ -56,8 +57,9 @@ uint32_t ph_titles_choose(struct ph_hub *, const struct ph_entry *);
 void ph_titles_note(struct ph_hub *, uint32_t title);
 /* Must the start of the child wait for its title? Getting a title causes a scan. */
 bool ph_titles_forbid(struct ph_hub *, const struct ph_entry *);
-/* Records that this child and others wait for the hub of that node, which may be NULL. */
-void ph_titles_say_withheld(struct ph_hub *, const struct ph_member *, const struct ph_entry *);
+/* A child without a title waits for a node that has ended. Reported once for each such loss, and
+ * not for a quick restart. */
+void ph_titles_report_wait(struct ph_hub *, const struct ph_member *, const struct ph_entry *);
 /* Not before the disk has the size: this node could return from it with a quorum of its own. */
 bool ph_titles_allow_moves(const struct ph_cluster *);
 
