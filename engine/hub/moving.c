@@ -184,11 +184,6 @@ void ph_moving_stop(struct ph_hub *hub, struct ph_child *child, struct ph_super_
         ph_moving_moved(hub, child, call); /* the other node will not answer any more */
 }
 
-void ph_moving_refuse(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
-{
-    ph_super_refuse(hub, child, call, PH_MOVING_REFUSAL);
-}
-
 void ph_moving_return(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     (void)call;

@@ -8,8 +8,6 @@
 
 #include "engine/hub/supervisor_inside.h"
 
-#define PH_MOVING_REFUSAL "is being moved: try again"
-
 /* Has the instance of a child that is being moved not ended yet? */
 static inline bool ph_moving_is_saving(const struct ph_child *child)
 {
@@ -29,9 +27,8 @@ void ph_moving_asks_time(struct ph_hub *, struct ph_child *, struct ph_super_cal
 void ph_moving_deadline(struct ph_hub *, struct ph_child *, struct ph_super_call *);
 void ph_moving_down(struct ph_hub *, struct ph_child *, struct ph_super_call *);
 
-/* Requests of users. */
+/* A user asks for the stop. */
 void ph_moving_stop(struct ph_hub *, struct ph_child *, struct ph_super_call *);
-void ph_moving_refuse(struct ph_hub *, struct ph_child *, struct ph_super_call *);
 
 /* The move ends: the child is removed, or begins here again. */
 void ph_moving_moved(struct ph_hub *, struct ph_child *, struct ph_super_call *);

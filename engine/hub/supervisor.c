@@ -343,6 +343,8 @@ static void begin_anew(struct ph_hub *hub, struct ph_child *child, struct ph_sup
     ph_super_begin_stop(hub, child, call, true);
 }
 
+static const char being_moved[] = "is being moved: try again";
+
 static bool is_held_by_move(const struct ph_hub *hub, const struct ph_child *child)
 {
     return ph_child_state(child) == PH_STATE_MOVING &&
@@ -359,7 +361,7 @@ const char *ph_super_why_no_restart(struct ph_hub *hub, const struct ph_child *c
         return "is being stopped";
     /* The source of a child that arrives still has the state, and may yet call the move off. */
     if (is_held_by_move(hub, child) || hub->watch->arrives(child))
-        return PH_MOVING_REFUSAL;
+        return being_moved;
     if (state != PH_STATE_STOPPING && is_homeless(hub, child))
         return "no node could start it again: change its on= or not_on=";
     return NULL;
@@ -386,7 +388,7 @@ static void active_start(struct ph_hub *hub, struct ph_child *child, struct ph_s
 static void moving_anew(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     if (is_held_by_move(hub, child)) {
-        ph_moving_refuse(hub, child, call);
+        ph_super_refuse(hub, child, call, being_moved);
         return;
     }
     (call->event == PH_SUPER_START ? active_start : active_restart)(hub, child, call);
@@ -752,7 +754,7 @@ int ph_super_signal(struct ph_child *child, int signal, const char **why)
                             (struct ph_order){.type = PH_ORDER_SIGNAL, .signal_number = signal});
     *why = rc == 0                 ? ""
            : rc == PH_EUNSUPPORTED ? "a module child takes no signals"
-           : moves                 ? PH_MOVING_REFUSAL
+           : moves                 ? being_moved
                                    : "does not run";
     return rc;
 }
