@@ -30,6 +30,7 @@ struct ring {
 
 struct ph_activity {
     struct ring seconds, minutes;
+    uint64_t restarts; /* of the hub at its last record; only for the writer */
 };
 
 #define LOAD(field) atomic_load_explicit(&(field), memory_order_relaxed)
@@ -43,8 +44,6 @@ static enum ph_activity_series series_of(const char *type)
     size_t length = strlen(type);
     if (IS("child_moved"))
         return PH_ACTIVITY_MOVES;
-    if (IS("child_restarted"))
-        return PH_ACTIVITY_RESTARTS;
     if (IS("child_failed") || IS("node_down") || IS("partitioned"))
         return PH_ACTIVITY_FAILURES;
     return PH_ACTIVITY_EVENTS;
@@ -70,11 +69,15 @@ static struct period *period_for(struct ring *ring, uint64_t length_ms, uint64_t
     return ring->newest;
 }
 
-static inline void count_in(struct period *period, enum ph_activity_series series, bool locked)
+static inline void count_in(struct period *period, enum ph_activity_series series,
+                            uint32_t restarts, bool locked)
 {
     STORE(period->counts[series], LOAD(period->counts[series]) + 1);
     if (series != PH_ACTIVITY_EVENTS)
         STORE(period->counts[PH_ACTIVITY_EVENTS], LOAD(period->counts[PH_ACTIVITY_EVENTS]) + 1);
+    if (restarts)
+        STORE(period->counts[PH_ACTIVITY_RESTARTS],
+              LOAD(period->counts[PH_ACTIVITY_RESTARTS]) + restarts);
     if (locked)
         STORE(period->counts[PH_ACTIVITY_LOCKED], 1);
     STORE(period->stays_locked, locked);
@@ -113,11 +116,14 @@ void ph_activity_destroy(struct ph_activity *activity)
     ph_free(activity);
 }
 
-void ph_activity_count(struct ph_activity *activity, const struct ph_record *record, bool locked)
+void ph_activity_count(struct ph_activity *activity, const struct ph_record *record,
+                       uint64_t restarts, bool locked)
 {
     enum ph_activity_series series = record->custom ? PH_ACTIVITY_EVENTS : series_of(record->type);
-    count_in(period_for(&activity->seconds, SECOND_MS, record->now_ms), series, locked);
-    count_in(period_for(&activity->minutes, MINUTE_MS, record->now_ms), series, locked);
+    uint32_t added = (uint32_t)(restarts - activity->restarts);
+    activity->restarts = restarts;
+    count_in(period_for(&activity->seconds, SECOND_MS, record->now_ms), series, added, locked);
+    count_in(period_for(&activity->minutes, MINUTE_MS, record->now_ms), series, added, locked);
 }
 
 uint64_t ph_activity_last_any(const struct ph_activity *activity, uint64_t until_ms)

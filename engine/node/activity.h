@@ -31,8 +31,11 @@ struct ph_activity;
 struct ph_activity *ph_activity_create(void);
 void ph_activity_destroy(struct ph_activity *);
 
-/* Hub's actor: counts a record. `locked` is the state of the gate after it. */
-void ph_activity_count(struct ph_activity *, const struct ph_record *, bool locked);
+/* Hub's actor: counts a record. `locked` is the state of the gate after it, and `restarts` the
+ * hub's total, since no type of record stands for a restart: `child_restarted` is missing if the
+ * instance does not come up, and also follows each run of a timed job. */
+void ph_activity_count(struct ph_activity *, const struct ph_record *, uint64_t restarts,
+                       bool locked);
 
 /* The latest time until `until_ms` at which something happened or the gate was raised. */
 uint64_t ph_activity_last_any(const struct ph_activity *, uint64_t until_ms);

@@ -247,7 +247,8 @@ static void keep_output(struct ph_host *host, const struct ph_record *record)
 static void trace_record(void *context, const struct ph_record *record)
 {
     struct ph_host *host = context;
-    ph_activity_count(host->activity, record, host->hub.gate.level > 0);
+    ph_activity_count(host->activity, record, host->hub.snapshot.restarts,
+                      host->hub.gate.level > 0);
     if (host->hub.child_host.has_processes)
         keep_output(host, record);
     if (host->node->trace)

@@ -14,7 +14,7 @@
 
 static void count(struct ph_activity *activity, const char *type, uint64_t now_ms, bool locked)
 {
-    ph_activity_count(activity, &(struct ph_record){.type = type, .now_ms = now_ms}, locked);
+    ph_activity_count(activity, &(struct ph_record){.type = type, .now_ms = now_ms}, 0, locked);
 }
 
 static uint64_t sum(struct ph_activity *activity, int64_t from_ms, uint64_t step_ms,
@@ -33,7 +33,8 @@ static void throughput_counts_every_event_once(void **state)
     (void)state;
     struct ph_activity *activity = ph_activity_create();
     for (uint64_t i = 0; i < 8 * PH_ACTIVITY_PERIODS; i++)
-        count(activity, i % 8 ? "start" : "child_restarted", i * 250, false);
+        ph_activity_count(activity, &(struct ph_record){.type = "start", .now_ms = i * 250},
+                          i / 8 + 1, false);
     assert_int_equal(sum(activity, -60000, 60000, PH_ACTIVITY_EVENTS), 8 * PH_ACTIVITY_PERIODS);
     assert_int_equal(sum(activity, 0, 60000, PH_ACTIVITY_RESTARTS), PH_ACTIVITY_PERIODS);
     assert_int_equal(sum(activity, PH_ACTIVITY_PERIODS * 1000, 1000, PH_ACTIVITY_EVENTS), 800);
