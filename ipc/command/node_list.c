@@ -19,6 +19,20 @@ struct members {
     } list[];
 };
 
+/* The rows of a lost node are kept for its return, but count only while no other node has taken
+ * their children over. */
+static uint64_t children_of(const struct ph_hub *hub, const struct ph_members *members,
+                            uint16_t slot)
+{
+    uint64_t placed = ph_directory_placed(ph_hub_directory(hub), slot);
+    if (members->list[slot].state != PH_MEMBER_DOWN)
+        return placed;
+    struct ph_status status;
+    ph_status(hub, &status);
+    uint64_t unknown = status.by_state[PH_STATE_UNKNOWN];
+    return placed < unknown ? placed : unknown;
+}
+
 static struct members *copy_members(struct ph_hub *hub)
 {
     struct members *copy = NULL;
@@ -32,7 +46,7 @@ static struct members *copy_members(struct ph_hub *hub)
                 continue;
             copy->list[copy->count].info = members->list[slot];
             copy->list[copy->count].leader = slot == members->leader;
-            copy->list[copy->count++].children = ph_directory_placed(ph_hub_directory(hub), slot);
+            copy->list[copy->count++].children = children_of(hub, members, slot);
         }
     }
     ph_rcu_exit();

@@ -68,6 +68,8 @@ expect 'n1 draining 0,n2 up 2,n3 draining 0' columns 1,2,4 "nodes at=$on_n2"
 act 'unlock name=deploy ; hook remove h ; stop bad ; start late-[1..30] module=echo ; wait settled = true'
 kill -KILL "$n3"
 act 'wait nodes = 2 ; wait settled = true ; wait running = 1532'
+expect_code 0 on n1 nodes -o jsonl
+has '"name":"n3".*"state":"down".*"children":0,' "$DIR/out"
 expect '' columns 1 "top at=$empty where id =~ late or not reason =~ presumed"
 expect 'n2 2,n3 1501' columns 1,2 "top by=node at=$night where prefix != late"
 expect 'bad n2 failed' columns 1-3 "top at=$night where unwell"
@@ -89,6 +91,14 @@ for wrong in 'top at=yesterday' 'top sort=size' 'top by=size' 'top w-1 at=-1s' '
     expect_code 2 on n1 "$wrong"
 done
 expect_code 3 on n1 'causes 99999999'
+
+# The restarts of `activity` are those of crashes, also before `alive=`, and not the runs of a job.
+node loop
+on loop 'start bad alive=1m max_restarts=1 backoff=1ms wait=no -- false ; wait failed = 1' >/dev/null
+on loop 'start job every=100ms -- true' >/dev/null
+eventually eval "on loop 'history job' | grep 'instance 3'"
+restarts() { on loop 'activity step=1m' -o jsonl | sed 's/.*"restarts":\[\([^]]*\).*/\1/' | tr , +; }
+expect 1 echo $(($(restarts)))
 
 # A moment whose events a mass operation has pushed out is answered with a warning.
 node full
