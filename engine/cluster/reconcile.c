@@ -70,10 +70,10 @@ static void take_over(struct ph_hub *hub, struct ph_entry *entry)
         return;
     if (ph_entry_has_rare(entry) && ph_stream_is_awaited(hub, entry))
         return;
-    if (entry->ran)
-        hub->cluster->takeovers++;
     if (hub->stopping || hub->snapshot.children >= PH_CHILDREN_MAX)
         return;
+    if (entry->ran)
+        hub->cluster->takeovers++;
     struct ph_text state = PH_TEXT_INIT;
     struct ph_launch launch = {.state = &state, .cause = ph_origin_record(hub, entry)};
     if (!ph_stream_is_warm(entry) && ph_retention_take(hub, entry, &state, &launch.claim))

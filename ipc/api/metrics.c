@@ -28,7 +28,8 @@
     X(SETTLED, "prochub_settled", "Whether nothing starts or moves, and all nodes agree.")     \
     X(PARTITIONED, "prochub_partitioned", "Whether this node lacks a quorum.")                 \
     X(CONFLICTS, "prochub_conflicts", "States in the conflict store.")                         \
-    X(TAKEOVERS, "prochub_takeovers_total", "Children taken over from lost nodes.")            \
+    X(TAKEOVERS, "prochub_takeovers_total",                                                    \
+      "Children started again after their node was lost, restarted or fenced.")                \
     X(MOVES, "prochub_moves_total", "Children that have moved to or from this node.")          \
     X(MOVE_ABORTS, "prochub_move_aborts_total", "Moves that were called off.")                 \
     X(MOVE_DURATION, "prochub_move_duration_seconds", "Duration of moves from this node.")     \
