@@ -75,6 +75,31 @@ void ph_intents_pack(struct ph_intents *intents, struct ph_text *body)
     *intents = (struct ph_intents){.count = 0};
 }
 
+/* Fields of INTENTS: number to acknowledge (0: none), and the record. */
+void ph_intents_send(struct ph_hub *hub, struct ph_member *member, uint64_t number,
+                     const struct ph_text *record)
+{
+    struct ph_text frame = PH_TEXT_INIT;
+    member->sync.intents_sent++;
+    ph_frame_start(hub, &frame, PH_FRAME_INTENTS, member->info.generation);
+    ph_pack_uint(&frame, number);
+    ph_intents_put_for(member->protocol, record, &frame);
+    ph_member_send(hub, member, PH_LINK_STREAM, &frame);
+}
+
+void ph_cluster_send_told(struct ph_hub *hub, struct ph_member *member)
+{
+    struct ph_text body = PH_TEXT_INIT;
+    if (!member->sync.told)
+        return;
+    ph_intents_pack(member->sync.told, &body);
+    if (ph_member_is_linked(member))
+        ph_intents_send(hub, member, 0, &body);
+    ph_text_fini(&body);
+    ph_free(member->sync.told);
+    member->sync.told = NULL;
+}
+
 bool ph_intents_tell(struct ph_member *member, const struct ph_entry *entry)
 {
     if (!member->sync.told) {
@@ -85,6 +110,13 @@ bool ph_intents_tell(struct ph_member *member, const struct ph_entry *entry)
     if (fits)
         ph_intents_add(member->sync.told, entry);
     return fits;
+}
+
+void ph_intents_tell_surely(struct ph_hub *hub, struct ph_member *member,
+                            const struct ph_entry *entry)
+{
+    while (!ph_intents_tell(member, entry))
+        ph_cluster_send_told(hub, member);
 }
 
 /* ---- For members of older protocols --------------------------------------------------------- */

@@ -44,9 +44,15 @@ void ph_intents_add(struct ph_intents *, const struct ph_entry *);
 /* Appends the record (specs, then entries), and empties the list. */
 void ph_intents_pack(struct ph_intents *, struct ph_text *record);
 
+/* Sends a record to a linked member, which acknowledges `number` unless that is 0. */
+void ph_intents_send(struct ph_hub *, struct ph_member *, uint64_t number,
+                     const struct ph_text *record);
+
 /* Sends an intent to a member before all other frames of this step, because the member may not have
  * received it yet from the node that wrote it. False: no more fit in this step. */
 bool ph_intents_tell(struct ph_member *, const struct ph_entry *);
+/* The same, but if no more fit, those before it are sent at once. */
+void ph_intents_tell_surely(struct ph_hub *, struct ph_member *, const struct ph_entry *);
 
 /* Appends a record in a form that a member with that protocol can read. Protocol 1 refuses a frame
  * with a key that it does not know, so such keys are left out of the specs. */

@@ -210,8 +210,8 @@ static void answer_whether_up(struct ph_hub *hub, struct ph_member *member, stru
         ph_cluster_outcome(hub, asker, child, PH_OUTCOME_FAILED, PH_ESTOPPING, "is being moved");
     if (ph_cluster_is_to_be_replaced(ph_child_entry(child)))
         return;
-    while (ph_child_entry(child)->clock > token && !ph_intents_tell(member, ph_child_entry(child)))
-        ph_cluster_send_told(hub, member);
+    if (ph_child_entry(child)->clock > token)
+        ph_intents_tell_surely(hub, member, ph_child_entry(child));
     if (state == PH_STATE_RUNNING)
         ph_cluster_outcome(hub, asker, child, PH_OUTCOME_SAME, 0, NULL);
     else if (ph_super_waits(child) || ph_repeat_waits(child))

@@ -318,6 +318,8 @@ static void ask_whether_up(struct ph_hub *hub, struct ph_pending *pending)
     pending->backoff_ms = backoff_ms;
     pending->member = placement->member;
     pending->epoch = ph_placement_epoch(placement);
+    if (member->sync.repairing) /* it may lack the intent, and would answer for an older one */
+        ph_intents_tell_surely(hub, member, pending->entry);
     ask(member, PH_EVENT_CHILD_UP, 0, pending);
 }
 

@@ -63,31 +63,6 @@ bool ph_cluster_is_durable(const struct ph_hub *hub, struct ph_commit_point prom
                         (!promise.record || ph_journal_has_size(cluster)));
 }
 
-/* Fields of INTENTS: number to acknowledge (0: none), and the record. */
-static void send_intents(struct ph_hub *hub, struct ph_member *member, uint64_t number,
-                         const struct ph_text *record)
-{
-    struct ph_text frame = PH_TEXT_INIT;
-    member->sync.intents_sent++;
-    ph_frame_start(hub, &frame, PH_FRAME_INTENTS, member->info.generation);
-    ph_pack_uint(&frame, number);
-    ph_intents_put_for(member->protocol, record, &frame);
-    ph_member_send(hub, member, PH_LINK_STREAM, &frame);
-}
-
-void ph_cluster_send_told(struct ph_hub *hub, struct ph_member *member)
-{
-    struct ph_text body = PH_TEXT_INIT;
-    if (!member->sync.told)
-        return;
-    ph_intents_pack(member->sync.told, &body);
-    if (ph_member_is_linked(member))
-        send_intents(hub, member, 0, &body);
-    ph_text_fini(&body);
-    ph_free(member->sync.told);
-    member->sync.told = NULL;
-}
-
 static bool all_read_series(const struct ph_cluster *cluster)
 {
     for (uint16_t slot = 1; slot < cluster->count; slot++)
@@ -116,7 +91,7 @@ static size_t push_some(struct ph_hub *hub, unsigned *left)
     ph_intents_pack(&intents, &body);
     for (uint16_t slot = 1; slot < cluster->count; slot++)
         if (ph_member_is_linked(cluster->members[slot]))
-            send_intents(hub, cluster->members[slot], cluster->push.sent, &body);
+            ph_intents_send(hub, cluster->members[slot], cluster->push.sent, &body);
     size_t bytes = body.length;
     ph_text_fini(&body);
     return bytes;
@@ -225,7 +200,7 @@ static void repair(struct ph_hub *hub, struct ph_member *member, bool many)
     bool more = may_lack_any(hub, member) && gather_repair(hub, member, &intents);
     if (intents.count) {
         ph_intents_pack(&intents, &body);
-        send_intents(hub, member, 0, &body);
+        ph_intents_send(hub, member, 0, &body);
     }
     ph_text_fini(&body);
     if (!more)

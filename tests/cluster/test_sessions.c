@@ -300,6 +300,29 @@ static void start_that_was_taken_back_is_no_success(void **state)
     fc_destroy(c);
 }
 
+/* A replacement is lost with its session, and the old instance must not answer for it in the next.
+ */
+static void replacement_is_not_answered_by_the_old_instance(void **state)
+{
+    (void)state;
+    for (unsigned moment = 0; moment < MOMENTS; moment++) {
+        char id[16];
+        struct fake_cluster *c = create("", id);
+        fc_start(c, 0, "a-[1..3000]"); /* so that a repair takes several steps */
+        fc_settle(c);
+        c->nodes[1]->slow = true;
+        c->pipes[0][1].stream_ms = 20;
+        struct ph_op *op = replace(c, 0, id, "args=new");
+        fc_run(c, moment);
+        fc_break(c, 0, 1);
+        assert_int_equal(fc_wait(c, op, 1000), 1);
+        c->nodes[1]->slow = false;
+        assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, 1), id), 5000), 0);
+        assert_int_equal(fc_wait(c, op, 5000), 0);
+        fc_destroy(c);
+    }
+}
+
 /* The end of a repair reaches a node that has yet to accept the hello of its sender, and is lost:
  * it is asked for again, and both nodes join. */
 static void repair_that_came_too_early_is_asked_for_again(void **state)
@@ -331,6 +354,7 @@ int main(void)
         SESSION_TEST(requests_wait_for_the_next_session),
         cmocka_unit_test(start_is_answered_when_a_silent_node_is_back),
         cmocka_unit_test(start_that_was_taken_back_is_no_success),
+        cmocka_unit_test(replacement_is_not_answered_by_the_old_instance),
         cmocka_unit_test(repair_that_came_too_early_is_asked_for_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

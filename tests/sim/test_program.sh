@@ -50,7 +50,8 @@ for seed in 3103710 "720282 --nodes 9" 8002010 9002035 9002137 9004672 9100766 9
     "7100120 --world shrinks,leaves,clogs" "66546798 --world replicas,busy,breaks" \
     "56472621 --world shrinks,grows,balancer,alter,breaks" \
     "73121245 --world replicas,recovery,slices,looks" "41341589 --world options,grows,balancer,consent" \
-    "49001712 --world services,busy,clogs,uneven,slices"; do
+    "49001712 --world services,busy,clogs,uneven,slices" \
+    "83688591 --world consent,needs,alter,uneven,breaks"; do
     read -ra words <<<"--seed $seed --quiet"
     "$sim" "${words[@]}" || fail "seed $seed"
 done
