@@ -276,7 +276,7 @@ const struct ph_command ph_commands[] = {
     {
         .name = "hub stop",
         .usage = "hub stop NAME",
-        .summary = "stop a hub and all its children",
+        .summary = "end a hub on this node; its children move to other nodes, or stop",
         .flags = PH_COMMAND_ACTS,
         .min = 1,
         .max = 1,
