@@ -446,13 +446,15 @@ static void drop_unread(struct ph_hub *hub, struct ph_transfer *move)
 }
 
 /* The instance here hangs beyond its kill, and the source must not wait for its end. From now on it
- * counts as a standby instance, which has no placement and gets no messages. */
+ * counts as a standby instance, which has no placement and gets no messages. That of a stopped
+ * child keeps its placement, since the stop is complete when none is left. */
 static void refuse_hanging(struct ph_hub *hub, struct ph_transfer *move)
 {
     static const char why[] = "it hangs in its start, and has outlived its kill";
-    if (move->phase == PH_MOVE_STARTING) {
-        move->phase = PH_MOVE_PREPARING;
+    if (move->phase == PH_MOVE_STARTING)
         drop_unread(hub, move);
+    if (move->phase == PH_MOVE_STARTING && ph_entry_spec_rcu(move->entry)) {
+        move->phase = PH_MOVE_PREPARING;
         ph_cluster_note_own(hub, move->entry);
         ph_cluster_touch(hub, move->entry);
     }

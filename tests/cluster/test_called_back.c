@@ -373,6 +373,42 @@ static void child_comes_back_from_a_start_that_hangs(void **state)
     }
 }
 
+/* On whichever node it is asked, a stop waits for the instance that hangs on the target. */
+static void stop_waits_for_a_start_that_hangs(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 6; i++) {
+        char id[16];
+        struct fake_cluster *c = create(i < 3 ? "" : "migration=hot", id);
+        hand_over(c, id);
+        c->nodes[TARGET]->slow = c->nodes[TARGET]->lingers = true;
+        fc_run(c, 100);
+        struct ph_op *stop = fake_stop(fc_hub(c, i % 3), id);
+        assert_int_equal(fc_wait(c, stop, 30000), 1);
+        assert_int_equal(fc_local(c, SOURCE), 0);
+        fc_exit(c, TARGET, id, 0);
+        assert_int_equal(fc_wait(c, stop, 100), 0);
+        fc_assert_at_rest(c);
+        fc_destroy(c);
+    }
+}
+
+/* The instance that hangs after its stop does not keep the next one from starting elsewhere. */
+static void start_passes_a_stopped_arrival_that_hangs(void **state)
+{
+    (void)state;
+    char id[16];
+    struct fake_cluster *c = create("", id);
+    hand_over(c, id);
+    c->nodes[TARGET]->slow = c->nodes[TARGET]->lingers = true;
+    fc_run(c, 100);
+    (void)fake_stop(fc_hub(c, BYSTANDER), id);
+    fc_run(c, 30000);
+    fc_start(c, BYSTANDER, id);
+    fake_assert_state(fc_hub(c, SOURCE), id, PH_STATE_RUNNING);
+    fc_destroy(c);
+}
+
 /* A stall of the source does not count against hot.state_timeout. */
 static void stall_makes_no_save_late(void **state)
 {
@@ -498,6 +534,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(child_that_is_called_back_has_read_nothing),
         cmocka_unit_test(child_comes_back_from_a_start_that_hangs),
+        cmocka_unit_test(stop_waits_for_a_start_that_hangs),
+        cmocka_unit_test(start_passes_a_stopped_arrival_that_hangs),
         cmocka_unit_test(forgotten_standby_gives_way_to_a_newer_instance),
         cmocka_unit_test(child_does_not_give_way_to_a_standby_instance),
         cmocka_unit_test(stall_makes_no_save_late),
