@@ -237,7 +237,7 @@ void ph_cluster_read_heartbeat(struct ph_hub *hub, struct ph_member *member,
             ph_view_decide_at(cluster, hub->now_ms);
     }
     member->view = view;
-    ph_quorum_note_heartbeat(member, quorum, flags);
+    ph_quorum_note_heartbeat(cluster, member, quorum, flags);
     if (flags & ~member->flags & PH_HEARTBEAT_FENCED)
         member->fenced_ms = hub->now_ms;
     if (~flags & member->flags & PH_HEARTBEAT_FENCED)

@@ -205,6 +205,11 @@ void ph_member_remove(struct ph_hub *hub, struct ph_member *member)
     uint32_t round = ph_directory_next_round(hub->directory, member->slot);
     ph_directory_void_before(hub->directory, member->slot, round);
     ph_sync_forget(member);
+    ph_member_count_as_left(member, false);
+}
+
+void ph_member_count_as_left(struct ph_member *member, bool remembers)
+{
     member->left = true;
-    member->remembers = false;
+    member->remembers = remembers;
 }

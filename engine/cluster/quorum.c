@@ -1,8 +1,6 @@
 /* The quorum size, and who votes. quorum.h explains the rules, and the states of a node. */
 #include "engine/cluster/quorum.h"
 
-#include <stdio.h>
-
 #include "engine/base/base.h"
 #include "engine/cluster/decide.h"
 #include "engine/cluster/inside.h"
@@ -166,8 +164,12 @@ uint64_t ph_quorum_nodes_max(const struct ph_hub *hub)
 
 /* ---- Sizes of other nodes ------------------------------------------------------------------- */
 
-void ph_quorum_note_heartbeat(struct ph_member *member, struct ph_quorum_size size, unsigned flags)
+void ph_quorum_note_heartbeat(struct ph_cluster *cluster, struct ph_member *member,
+                              struct ph_quorum_size size, unsigned flags)
 {
+    if (member->info.in_view && !(flags & PH_HEARTBEAT_IN_VIEW) &&
+        size.clock > cluster->quorum_clock)
+        cluster->quorum.missed = size.clock;
     if (!member->quorum.size)
         member->hub_generation = 0; /* is_above used an estimate of the size until now */
     if (is_newer(size, member->quorum))
@@ -356,7 +358,8 @@ static void count_view(struct ph_cluster *cluster)
 }
 
 /* Nodes that are away are declared gone for good: their placements are void, and no tombstones are
- * kept for them. */
+ * kept for them. But a size that was written while this node was away may as well be that of a node
+ * that has resigned and kept its journal. Then they only lose their seats, as after a goodbye. */
 static void forget_absent(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -364,7 +367,10 @@ static void forget_absent(struct ph_hub *hub)
         struct ph_member *member = cluster->members[slot];
         if (member->info.in_view || member->info.peer)
             continue;
-        ph_member_remove(hub, member);
+        if (cluster->quorum.missed == cluster->quorum_clock)
+            ph_member_count_as_left(member, may_return(member));
+        else
+            ph_member_remove(hub, member);
         member->counted = false;
     }
     count_view(cluster);
@@ -754,29 +760,6 @@ void ph_quorum_stand_alone(struct ph_cluster *cluster)
 
 /* ---- `quorum reset` -------------------------------------------------------------------------- */
 
-/* A rule has no size to set, and a reset that cannot end the fence would only forget nodes. */
-static bool refuse_reset(struct ph_hub *hub, struct ph_event *event)
-{
-    bool rule = ph_rule_applies(&hub->options);
-    if (!rule)
-        return false;
-    unsigned here = hub->cluster->in_view;
-    uint64_t needed = ph_rule_needed(hub, &hub->options, here);
-    char text[160];
-    if (needed > here)
-        snprintf(text, sizeof text,
-                 "%u nodes are here, and %llu stay needed: `hub set static.size=%u` lets them run",
-                 here, (unsigned long long)needed, here);
-    else if (event->place.size)
-        snprintf(text, sizeof text,
-                 "partition=%s has no size to reset: leave out the number, or use `hub set`",
-                 ph_partition_name(hub->options.partition));
-    else
-        return false;
-    ph_hub_answer(hub, event, PH_EREFUSED, text);
-    return true;
-}
-
 void ph_cluster_on_quorum(struct ph_hub *hub, struct ph_event *event)
 {
     struct ph_cluster *cluster = hub->cluster;
@@ -784,7 +767,7 @@ void ph_cluster_on_quorum(struct ph_hub *hub, struct ph_event *event)
         ph_hub_answer(hub, event, PH_EREFUSED, "this node has no links: start it with --listen");
         return;
     }
-    if (refuse_reset(hub, event))
+    if (ph_rule_refuses_reset(hub, event))
         return;
     uint64_t size = event->place.size ? event->place.size : cluster->in_view;
     take(cluster, (struct ph_quorum_size){size, ph_hub_clock(hub)});

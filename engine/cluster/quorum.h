@@ -78,6 +78,7 @@ struct ph_quorum_change {
     struct ph_quorum_size left;
     bool parted;     /* the others have adopted it, or will not: this node may end */
     uint64_t others; /* other nodes that count under a rule */
+    uint64_t missed; /* clock of the last size that was told by a member which had lost this node */
 };
 
 /* Votes needed for a quorum, including that of this node; 1 without a quorum strategy. */
@@ -98,7 +99,8 @@ bool ph_quorum_is_exclusive(const struct ph_hub *);
 uint64_t ph_quorum_nodes_max(const struct ph_hub *);
 
 /* Notes the size and flags of a member's heartbeat. */
-void ph_quorum_note_heartbeat(struct ph_member *, struct ph_quorum_size, unsigned flags);
+void ph_quorum_note_heartbeat(struct ph_cluster *, struct ph_member *, struct ph_quorum_size,
+                              unsigned flags);
 /* The member has restarted, but the hub that it belonged to may continue without it. */
 void ph_quorum_end_generation(struct ph_hub *, struct ph_member *);
 /* Adopts sizes that other nodes have announced, when it is safe. `anew`: the view has just

@@ -1,5 +1,7 @@
 #include "engine/cluster/quorum_rule.h"
 
+#include <stdio.h>
+
 #include "engine/base/extras.h"
 #include "engine/cluster/inside.h"
 
@@ -184,4 +186,27 @@ void ph_rule_read_absent(struct ph_hub *hub, struct ph_member *member, struct ph
             lose(&lost->presence, PH_PRESENCE_LOST,
                  age_ms < hub->now_ms ? hub->now_ms - age_ms : 0);
     }
+}
+
+/* A rule has no size to set, and a reset that cannot end the fence would only forget nodes. */
+bool ph_rule_refuses_reset(struct ph_hub *hub, struct ph_event *event)
+{
+    bool rule = ph_rule_applies(&hub->options);
+    if (!rule)
+        return false;
+    unsigned here = hub->cluster->in_view;
+    uint64_t needed = ph_rule_needed(hub, &hub->options, here);
+    char text[160];
+    if (needed > here)
+        snprintf(text, sizeof text,
+                 "%u nodes are here, and %llu stay needed: `hub set static.size=%u` lets them run",
+                 here, (unsigned long long)needed, here);
+    else if (event->place.size)
+        snprintf(text, sizeof text,
+                 "partition=%s has no size to reset: leave out the number, or use `hub set`",
+                 ph_partition_name(hub->options.partition));
+    else
+        return false;
+    ph_hub_answer(hub, event, PH_EREFUSED, text);
+    return true;
 }

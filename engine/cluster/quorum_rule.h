@@ -21,6 +21,7 @@
 #include "engine/strategies.h"
 
 struct ph_unpack;
+struct ph_event;
 struct ph_hub;
 struct ph_cluster;
 struct ph_member;
@@ -63,5 +64,8 @@ void ph_rule_forget_absent(struct ph_cluster *);
 bool ph_rule_tells_absent(const struct ph_hub *, const struct ph_member *);
 void ph_rule_pack_absent(const struct ph_hub *, struct ph_text *frame);
 void ph_rule_read_absent(struct ph_hub *, struct ph_member *, struct ph_unpack *frame);
+
+/* Answers a `quorum reset` that the rule does not allow. False: it may go on. */
+bool ph_rule_refuses_reset(struct ph_hub *, struct ph_event *);
 
 #endif

@@ -87,6 +87,8 @@ void ph_member_restore_own(struct ph_hub *, const char *name, const char *endpoi
 void ph_member_forget(struct ph_hub *, struct ph_member *); /* this node has left the hub */
 /* `quorum reset` declares that the member is gone for good. */
 void ph_member_remove(struct ph_hub *, struct ph_member *);
+/* Without its goodbye. `remembers`: tombstones are still kept for its journal. */
+void ph_member_count_as_left(struct ph_member *, bool remembers);
 /* The member has a new generation: discards what was known of the one before. */
 void ph_member_begin_generation(struct ph_hub *, struct ph_member *, uint64_t generation);
 

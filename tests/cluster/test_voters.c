@@ -682,6 +682,59 @@ static void resignation_heard_from_others_is_no_reset(void **state)
     fc_destroy(c);
 }
 
+static void expect_all_running_after_a_sleep(struct fake_cluster *c)
+{
+    fc_run(c, LONG_MS);
+    c->doubled = 0; /* no keeper has ended the children of the sleeper */
+    expect_all_running(c);
+}
+
+/* A node that has slept while a lost one returned, gave up its vote and crashed takes the smaller
+ * size for no reset, and keeps tombstones for the journal of that node. */
+static void resignation_that_was_slept_through_is_no_reset(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_hub(4, true);
+    fc_split(c, 1 << 1);
+    fc_run(c, LONG_MS);
+    c->nodes[2]->paused_ms = c->now_ms + 2 * (uint64_t)LONG_MS;
+    fc_heal(c);
+    fc_run(c, LONG_MS);
+    (void)fc_leave(c, 1);
+    for (unsigned ms = 0; ms < LONG_MS && fc_size(c, 0) == 4; ms++)
+        fc_run(c, 1);
+    fc_kill(c, 1, false);
+    expect_all_running_after_a_sleep(c);
+    fc_assert_sizes(c, 3);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 2), "a-1"), 1000), 0);
+    fc_run(c, 10 * LONG_MS);
+    assert_true(ph_cluster_was_stopped(&fc_hub(c, 2)->hub, "a-1", 3));
+    assert_true(ph_member_may_want(ph_member_by_name(fc_hub(c, 2)->hub.cluster, "n2")));
+    fc_destroy(c);
+}
+
+/* If it was a reset, the lost nodes do not count again on the sleeper when a replacement joins. */
+static void reset_that_was_slept_through_counts(void **state)
+{
+    (void)state;
+    for (unsigned silent = 0; silent < 2; silent++) {
+        struct fake_cluster *c = create_hub(5, true);
+        for (unsigned node = 3; node < 5; node++)
+            fc_kill(c, node, silent);
+        fc_run(c, LONG_MS);
+        c->nodes[2]->paused_ms = c->now_ms + LONG_MS;
+        fc_run(c, LONG_MS / 2);
+        fake_submit(fc_hub(c, 0), fake_event(fc_hub(c, 0), PH_EVENT_QUORUM, NULL));
+        expect_all_running_after_a_sleep(c);
+        c->renamed[3] = 1;
+        c->keeps = false;
+        begin_with(c, 3, ~0u);
+        expect_all_running(c);
+        fc_assert_sizes(c, 4);
+        fc_destroy(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -716,6 +769,8 @@ int main(void)
         cmocka_unit_test(leaver_says_goodbye_to_a_node_it_has_only_greeted),
         cmocka_unit_test(restart_in_the_larger_hub_fences_no_joiner),
         cmocka_unit_test(resignation_heard_from_others_is_no_reset),
+        cmocka_unit_test(resignation_that_was_slept_through_is_no_reset),
+        cmocka_unit_test(reset_that_was_slept_through_counts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

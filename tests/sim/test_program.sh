@@ -52,7 +52,8 @@ for seed in 3103710 "720282 --nodes 9" 8002010 9002035 9002137 9004672 9100766 9
     "73121245 --world replicas,recovery,slices,looks" "41341589 --world options,grows,balancer,consent" \
     "49001712 --world services,busy,clogs,uneven,slices" \
     "83688591 --world consent,needs,alter,uneven,breaks" \
-    "50327321 --world quiet,jobs,options,static,replicas"; do
+    "50327321 --world quiet,jobs,options,static,replicas" \
+    "1194808 --world grows,replicas,balancer,busy"; do
     read -ra words <<<"--seed $seed --quiet"
     "$sim" "${words[@]}" || fail "seed $seed"
 done
