@@ -169,7 +169,7 @@ int ph_mesh_join(struct ph_mesh *mesh, const char *endpoint, uint64_t now_ms)
         return 0;
     unsigned any = ~(1U << PH_MESH_REFUSING);
     struct ph_mesh_link *link = ph_mesh_link_by_endpoint(mesh, endpoint, any);
-    if (!link && mesh->count >= PH_MESH_PEERS_MAX)
+    if (!link && !ph_mesh_make_room(mesh, NULL))
         return PH_ELIMIT;
     if (!link)
         link = ph_mesh_link_create(mesh, endpoint, "");

@@ -39,6 +39,7 @@ enum {
     PH_MESH_LOOSE_BYTES = 64 * 1024 * 1024,
     PH_MESH_LOOSE_LEAST = 4096,           /* what a shorter one counts: 16,384 a second */
     PH_MESH_FORGET_MS = 24 * 3600 * 1000, /* time for a known node that is no seed to answer */
+    PH_MESH_IDLE_MS = 10 * 60 * 1000,     /* the same, if a new node needs its place */
 };
 
 struct ph_mesh_port {

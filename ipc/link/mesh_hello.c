@@ -264,7 +264,7 @@ static struct ph_mesh_link *link_of_caller(struct ph_mesh *mesh, uint64_t nonce,
         return NULL;
     link = ph_mesh_link_by_endpoint(mesh, hello->endpoint, 1U << PH_MESH_CALLING);
     if (!link) {
-        if (mesh->unverified >= PH_MESH_UNVERIFIED_MAX || mesh->count >= PH_MESH_PEERS_MAX) {
+        if (mesh->unverified >= PH_MESH_UNVERIFIED_MAX || !ph_mesh_make_room(mesh, NULL)) {
             ph_mesh_refuse(mesh, PH_MESH_LIMIT);
             return NULL;
         }
@@ -309,7 +309,7 @@ static void follow_endpoint(struct ph_mesh *mesh, struct ph_mesh_link *link, uin
     struct ph_mesh_link *real = ph_mesh_link_by_nonce(mesh, nonce);
     if (!real || real == link)
         real = ph_mesh_link_by_endpoint(mesh, hello->endpoint, STATES_CALLED);
-    if (!real && mesh->count < PH_MESH_PEERS_MAX) {
+    if (!real && ph_mesh_make_room(mesh, link)) {
         real = ph_mesh_link_create(mesh, hello->endpoint, hello->name);
         real->expires_at = mesh->now_ms + PH_MESH_FORGET_MS;
         real->announced = true;

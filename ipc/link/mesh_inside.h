@@ -11,7 +11,7 @@
  *   REFUSING  only sends a refusal to a node that has no link
  *
  * A seed is an endpoint that the operator has configured. Its link is never removed, while others
- * expire when their node does not answer.
+ * expire when their node does not answer, or give way to a new node at the limit.
  */
 #ifndef PH_IPC_LINK_MESH_INSIDE_H
 #define PH_IPC_LINK_MESH_INSIDE_H
@@ -63,6 +63,7 @@ struct ph_mesh_link {
     uint64_t heard_ms, spoken_ms; /* spoken: first send since the peer was heard; 0: none */
     uint64_t hello_at, pause_ms;  /* time of the next hello, also to a silent peer */
     uint64_t expires_at;
+    uint64_t idle_from_ms;  /* its creation, or the end of its last session */
     struct ph_text refusal; /* the frame that a REFUSING link sends */
     /* Hellos and heartbeats received since that time, at most a second ago. */
     uint64_t loose_from_ms, loose_bytes;
@@ -116,6 +117,9 @@ void ph_mesh_message_destroy(struct ph_mesh_message *);
 /* The list of links. The functions that search it skip links that are `gone`. */
 struct ph_mesh_link *ph_mesh_link_create(struct ph_mesh *, const char *endpoint, const char *hint);
 void ph_mesh_link_drop(struct ph_mesh *, struct ph_mesh_link *);
+/* Is there room for one more link? At the limit it drops one that has been without a session for
+ * PH_MESH_IDLE_MS, but no seed, and not `keep`, which may be NULL. */
+bool ph_mesh_make_room(struct ph_mesh *, const struct ph_mesh_link *keep);
 void ph_mesh_link_dial(struct ph_mesh *, struct ph_mesh_link *); /* with a new channel and token */
 void ph_mesh_link_set_nonce(struct ph_mesh *, struct ph_mesh_link *, uint64_t nonce);
 void ph_mesh_sweep(struct ph_mesh *); /* frees `gone` links; not inside a loop */

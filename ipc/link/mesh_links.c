@@ -123,6 +123,7 @@ struct ph_mesh_link *ph_mesh_link_create(struct ph_mesh *mesh, const char *endpo
     memcpy(link->hint, hint, strnlen(hint, PH_NAME_MAX));
     link->session = ph_mesh_next_session(mesh, 1);
     link->expires_at = UINT64_MAX;
+    link->idle_from_ms = mesh->now_ms;
     init_streams(mesh, link);
     *mesh->links_end = link;
     mesh->links_end = &link->next;
@@ -155,6 +156,34 @@ void ph_mesh_link_drop(struct ph_mesh *mesh, struct ph_mesh_link *link)
     unchain(mesh, PH_MESH_BY_ENDPOINT, link);
     link->gone = mesh->dropped = true;
     mesh->count--;
+}
+
+static bool has_ended(const struct ph_mesh_link *link)
+{
+    return link->heard_ms && !link->lost;
+}
+
+/* A node that has ended goes before a silent one, which may be behind a partition. */
+static bool goes_before(const struct ph_mesh_link *a, const struct ph_mesh_link *b)
+{
+    return has_ended(a) != has_ended(b) ? has_ended(a) : a->idle_from_ms < b->idle_from_ms;
+}
+
+bool ph_mesh_make_room(struct ph_mesh *mesh, const struct ph_mesh_link *keep)
+{
+    if (mesh->count < PH_MESH_PEERS_MAX)
+        return true;
+    struct ph_mesh_link *least = NULL;
+    for (struct ph_mesh_link *link = mesh->links; link; link = link->next) {
+        bool idle =
+            link->state == PH_MESH_CALLING && link->idle_from_ms + PH_MESH_IDLE_MS <= mesh->now_ms;
+        if (idle && !link->gone && !link->seed && link != keep &&
+            (!least || goes_before(link, least)))
+            least = link;
+    }
+    if (least)
+        ph_mesh_link_drop(mesh, least);
+    return least != NULL;
 }
 
 void ph_mesh_link_dial(struct ph_mesh *mesh, struct ph_mesh_link *link)
@@ -319,6 +348,8 @@ bool ph_mesh_close(struct ph_mesh *mesh, struct ph_mesh_link *link)
     link->peer.number = 0;
     link->broken = false;
     link->lost |= was_up;
+    if (was_up)
+        link->idle_from_ms = mesh->now_ms;
     link->spoken_ms = 0;
     link->expires_at = link->seed ? UINT64_MAX : mesh->now_ms + PH_MESH_FORGET_MS;
     mesh->totals.peers -= was_up;

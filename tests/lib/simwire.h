@@ -12,7 +12,7 @@
 #include "engine/base/prng.h"
 #include "ipc/link/mesh.h"
 
-enum { SIM_NODES_MAX = 8, SIM_CHANNELS_MAX = 512, SIM_PEERS_MAX = 64 };
+enum { SIM_NODES_MAX = 8, SIM_CHANNELS_MAX = 2 * PH_MESH_PEERS_MAX + 64, SIM_PEERS_MAX = 64 };
 
 struct sim_net;
 
