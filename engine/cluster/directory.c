@@ -683,6 +683,14 @@ uint64_t ph_directory_entries(const struct ph_directory *directory)
     return read_count(&directory->entries);
 }
 
+/* The list also has entries that were started again, and those that are not wanted include the
+ * settings. */
+uint64_t ph_directory_tombstones(const struct ph_directory *directory)
+{
+    uint64_t unwanted = read_count(&directory->entries) - read_count(&directory->wanted);
+    return directory->tombstones.count < unwanted ? directory->tombstones.count : unwanted;
+}
+
 uint64_t ph_directory_placed(const struct ph_directory *directory, uint16_t member)
 {
     return read_count(&directory->placed[member]);

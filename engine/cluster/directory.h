@@ -184,6 +184,7 @@ unsigned ph_directory_walk(struct ph_directory *, struct ph_cursor *, struct ph_
 
 uint64_t ph_directory_wanted_count(const struct ph_directory *); /* wanted children */
 uint64_t ph_directory_entries(const struct ph_directory *);      /* with tombstones and settings */
+uint64_t ph_directory_tombstones(const struct ph_directory *);   /* at most so many */
 uint64_t ph_directory_placed(const struct ph_directory *, uint16_t member);
 /* How many entries the hub has looked at so far, for tests of its cost: by walks, intents,
  * placements and the log. */

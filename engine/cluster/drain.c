@@ -8,6 +8,7 @@
 #include "engine/base/op.h"
 #include "engine/cluster/inside.h"
 #include "engine/cluster/requests.h"
+#include "engine/cluster/tombstones.h"
 
 /* ---- Drains --------------------------------------------------------------------------------- */
 
@@ -202,7 +203,8 @@ void ph_cluster_on_drain(struct ph_hub *hub, struct ph_event *event)
     event->op = NULL;
     struct ph_entry *entry = rc ? NULL : setting_of(hub, event->place.node);
     if (!entry) {
-        ph_hub_finish_op(hub, op, rc ? rc : PH_ELIMIT, rc ? why.text : "the directory is full");
+        rc = rc ? rc : ph_tombstones_explain_full(hub, &why);
+        ph_hub_finish_op(hub, op, rc, why.text);
         return;
     }
     bool overdue =

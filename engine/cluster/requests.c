@@ -28,6 +28,7 @@
 #include "engine/cluster/job_place.h"
 #include "engine/cluster/move.h"
 #include "engine/cluster/replicas.h"
+#include "engine/cluster/tombstones.h"
 #include "engine/cluster/wire_numbers.h"
 #include "engine/spec/spec.h"
 
@@ -644,7 +645,7 @@ void ph_cluster_start_one(struct ph_hub *hub, struct ph_job *job, struct ph_tabl
     }
     struct ph_entry *entry = ph_directory_make_at(hub->directory, place, id, length);
     if (!entry)
-        ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ELIMIT, "the directory is full");
+        ph_tombstones_refuse_start(hub, job, id);
     else if (ph_entry_spec_rcu(entry))
         start_existing(hub, job, &job->options, job->spec, entry);
     else if (entry->has_child && !ph_super_ends(ph_entry_child(entry)))

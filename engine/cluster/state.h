@@ -134,6 +134,9 @@ struct ph_cluster {
     uint64_t intents_ms; /* when intents last arrived, from whatever member */
     uint64_t purge_ms;   /* next removal of tombstones; PH_NEVER: none is planned */
 
+    /* By tombstones.c: */
+    uint64_t tombstones_told; /* their number in the last warning; 0: none since all were here */
+
     /* By intents_read.c: specs received recently, so that equal ones are shared. */
     struct ph_known_spec specs[PH_SPECS_KNOWN];
     unsigned specs_next;

@@ -28,6 +28,7 @@
 #include "engine/cluster/labels.h"
 #include "engine/cluster/requests.h"
 #include "engine/cluster/rows.h"
+#include "engine/cluster/tombstones.h"
 #include "engine/cluster/wire_numbers.h"
 
 enum {
@@ -519,6 +520,8 @@ void ph_cluster_purge(struct ph_hub *hub)
     struct ph_cluster *cluster = hub->cluster;
     uint64_t before_ms = hub->now_ms > STONE_MIN_MS ? hub->now_ms - STONE_MIN_MS : 0;
     uint64_t needed_ms = unconfirmed_from_ms(cluster, NULL);
+    if (needed_ms < before_ms || cluster->tombstones_told)
+        ph_tombstones_review(hub, before_ms);
     if (needed_ms < before_ms)
         before_ms = needed_ms;
     bool more = ph_directory_log_purge(cluster->directory, ph_hub_slice(hub, REMOVALS_PER_STEP));

@@ -21,6 +21,7 @@
     X(CHILDREN, "prochub_children", "Children of the whole hub by state.")                     \
     X(LOCAL, "prochub_children_local", "Children on this node.")                               \
     X(MIGRATING, "prochub_children_migrating", "Children that are not yet where they belong.") \
+    X(ENTRIES, "prochub_directory_entries", "Wanted and stopped children, and settings.")      \
     X(STARTS, "prochub_starts_total", "Starts of children on this node.")                      \
     X(RESTARTS, "prochub_restarts_total", "Restarts of children on this node.")                \
     X(GAVE_UP, "prochub_given_up_total", "Children that this node has given up.")              \
@@ -150,7 +151,7 @@ static void put_histogram(struct scrape *scrape, enum family family,
 /* ---- What only the hub's actor may read ------------------------------------------------------ */
 
 struct inside {
-    uint64_t moved_in, moved_out, move_aborts, takeovers;
+    uint64_t moved_in, moved_out, move_aborts, takeovers, entries;
     struct ph_histogram move_times;
     uint64_t journal_bytes, journal_behind;
     bool journal, journal_failed, copy_failed;
@@ -172,6 +173,7 @@ static void copy_inside(const struct ph_hub *hub, struct ph_text *reply)
             .moved_out = cluster->moves.moved_out,
             .move_aborts = cluster->moves.aborts,
             .takeovers = cluster->takeovers,
+            .entries = ph_directory_entries(cluster->directory),
             .move_times = cluster->moves.times,
             .journal = cluster->journal.on,
             .journal_bytes = cluster->journal.bytes,
@@ -195,6 +197,7 @@ static void put_inside(struct scrape *scrape, const struct inside *inside)
     put_by(scrape, MOVES, "direction", "out", inside->moved_out);
     put(scrape, MOVE_ABORTS, inside->move_aborts);
     put(scrape, TAKEOVERS, inside->takeovers);
+    put(scrape, ENTRIES, inside->entries);
     put_histogram(scrape, MOVE_DURATION, &inside->move_times);
     if (inside->journal) {
         put(scrape, JOURNAL, inside->journal_bytes);

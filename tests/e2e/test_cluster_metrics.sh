@@ -14,6 +14,7 @@ moves_total{hub="default",direction="out"} 7
 move_duration_seconds_bucket{hub="default",le="32.768"} 7
 move_duration_seconds_count{hub="default"} 7
 children_local{hub="default"} 13
+directory_entries{hub="default"} 20
 peer_up{hub="default",peer="n2"} 1
 journal_failed{hub="default"} 0
 links 1

@@ -118,6 +118,7 @@ static const struct row rows[] = {
     {.type = "start_failed", .level = PH_LOG_ERROR, .said = "could not be started: "},
     {.type = "state_lost", .level = PH_LOG_ERROR, .said = "lost its state: "},
     {.type = "stream_failed", .level = PH_LOG_WARNING, .said = "gives its replicas no state: "},
+    {.type = "tombstones_kept", .level = PH_LOG_WARNING, .said = ": "},
     {.type = "undrain", .level = PH_LOG_NOTICE, .said = " gives children again to node "},
     {.type = "unlinked", .level = PH_LOG_WARNING, .said = " begins without --listen: "},
     {.type = "waits", .level = PH_LOG_INFO, .said = " waits: "},
