@@ -461,7 +461,8 @@ void ph_fit_forget_refusals(struct ph_entry *entry)
 
 bool ph_fit_is_down_here(const struct ph_child *child)
 {
-    return ph_super_is_barred(child) || ph_fit_is_stranded(ph_child_entry(child));
+    const struct ph_fit *fit = ph_entry_rare(ph_child_entry(child))->fit;
+    return ph_super_is_barred(child) || (fit && fit->waits && ph_super_is_idle(child));
 }
 
 /* The pause is short, because the member announces in its log that it cannot run the child, and

@@ -597,12 +597,17 @@ void ph_move_bring_back(struct ph_hub *hub, struct ph_transfer *move, const char
 {
     struct ph_entry *entry = move->entry;
     struct ph_child *child = ph_entry_child(entry);
-    struct ph_super_call call = {.event = PH_SUPER_RETURN};
+    struct ph_text state = PH_TEXT_INIT;
+    struct ph_super_call call = {.event = PH_SUPER_RETURN, .saved = &state};
+    /* If this node has taken its announcement back meanwhile, the child may well run here now. */
+    call.stays_failed = ph_super_was_failed(child) && ph_fit_refusal(entry);
     failed(hub, move, why);
-    if (move->state.text.length)
-        ph_rivals_load(hub, entry, ph_lendable_own(&move->state));
-    else
+    if (!move->state.text.length)
         entry->goes_on |= !move->idle;
+    else if (call.stays_failed)
+        state = ph_text_take(ph_lendable_own(&move->state));
+    else
+        ph_rivals_load(hub, entry, ph_lendable_own(&move->state));
     if (move->sent_session)
         ph_mail_child_returned(entry);
     ph_mail_give_back(hub, entry, child, &move->unread);

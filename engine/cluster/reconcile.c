@@ -141,8 +141,7 @@ static bool may_have_sent_it_back(const struct ph_entry *entry, const struct ph_
 {
     const struct ph_child *child = ph_entry_child(entry);
     enum ph_state state = ph_placement_state(winner);
-    return ph_child_state(child) == PH_STATE_BACKOFF &&
-           (ph_super_is_barred(child) || ph_fit_refusal(entry)) &&
+    return ph_super_is_idle(child) && (ph_super_is_barred(child) || ph_fit_refusal(entry)) &&
            (state == PH_STATE_STARTING || state == PH_STATE_STOPPING);
 }
 

@@ -11,6 +11,11 @@ void ph_super_stand_by(struct ph_child *child)
     ph_super_record_of(child)->standby = true;
 }
 
+bool ph_super_was_failed(const struct ph_child *child)
+{
+    return child->supervision && child->supervision->was_failed && !child->supervision->stop_waits;
+}
+
 void ph_moving_activate(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     struct ph_text *state = call->saved->length ? call->saved : &child->supervision->unused;
@@ -65,6 +70,14 @@ static void unload(struct ph_child *child)
     ph_child_order(child, (struct ph_order){.type = PH_ORDER_UNLOAD});
 }
 
+/* The move needs the deadline for itself. */
+static void put_retry_aside(struct ph_supervision *supervision)
+{
+    bool planned = ph_wheel_is_armed(&supervision->deadline.timer);
+    supervision->was_failed = true;
+    supervision->retry_at_ms = planned ? supervision->deadline.timer.deadline_ms : PH_NEVER;
+}
+
 /* Moves a child without an instance, with the state that its next instance would have loaded. */
 void ph_moving_from_idle(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
@@ -72,6 +85,8 @@ void ph_moving_from_idle(struct ph_hub *hub, struct ph_child *child, struct ph_s
     struct ph_block_hashes none = {0};
     child->supervision->saving = child->supervision->unloading = false;
     child->supervision->waits_again = true;
+    if (ph_child_state(child) == PH_STATE_FAILED)
+        put_retry_aside(child->supervision);
     child->cause = call->cause;
     ph_super_clear_deadline(hub, child);
     ph_super_set_state(hub, child, PH_STATE_MOVING);
@@ -186,9 +201,14 @@ void ph_moving_stop(struct ph_hub *hub, struct ph_child *child, struct ph_super_
 
 void ph_moving_return(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
-    (void)call;
     struct ph_supervision *supervision = ph_super_record_of(child);
-    supervision->stop_waits = supervision->unready = false;
+    supervision->stop_waits = supervision->unready = supervision->was_failed = false;
+    if (call->stays_failed) {
+        if (call->saved->data)
+            supervision->unused = ph_text_take(call->saved);
+        ph_restart_stay_failed(hub, child);
+        return;
+    }
     supervision->resumes = !supervision->restarting && !supervision->next_ms;
     ph_super_relaunch(hub, child);
 }

@@ -30,7 +30,7 @@ void ph_moving_down(struct ph_hub *, struct ph_child *, struct ph_super_call *);
 /* A user asks for the stop. */
 void ph_moving_stop(struct ph_hub *, struct ph_child *, struct ph_super_call *);
 
-/* The move ends: the child is removed, or begins here again. */
+/* The move ends: the child is removed, or goes on here. */
 void ph_moving_moved(struct ph_hub *, struct ph_child *, struct ph_super_call *);
 void ph_moving_return(struct ph_hub *, struct ph_child *, struct ph_super_call *);
 

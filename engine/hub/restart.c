@@ -214,12 +214,25 @@ void ph_restart_follow_edit(struct ph_hub *hub, struct ph_child *child,
     }
 }
 
+/* A try that is due begins at once, or the next move would put it off again. */
+void ph_restart_stay_failed(struct ph_hub *hub, struct ph_child *child)
+{
+    struct ph_supervision *supervision = child->supervision;
+    ph_super_set_state(hub, child, PH_STATE_FAILED);
+    refuse_calls(child);
+    if (supervision->retry_at_ms <= hub->now_ms)
+        hub->child_deadline(hub, &supervision->deadline);
+    else if (supervision->retry_at_ms != PH_NEVER)
+        ph_super_set_deadline(hub, child, supervision->retry_at_ms - hub->now_ms);
+}
+
 /* Leaves a child to another node, if this one cannot run it and another one may. The child waits
  * here until it has been moved. */
 bool ph_restart_hand_on(struct ph_hub *hub, struct ph_child *child, struct ph_exit *exit,
                         uint64_t life_ms)
 {
-    if (!hub->watch->hands_on(hub, child, exit, life_ms))
+    if (!hub->watch->hands_on(hub, child, exit, life_ms) ||
+        (ph_super_is_tried(child) && ph_restart_is_wanted(ph_child_spec_rcu(child), exit)))
         return false;
     ph_super_publish_exit(hub, child, exit);
     wait_to_be_moved(hub, child);

@@ -36,7 +36,7 @@ enum ph_super_event {
     PH_SUPER_NOT_SAVED, /* it could not be saved and goes on */
     PH_SUPER_COPIED,    /* it was copied, and goes on */
     PH_SUPER_MOVED,     /* the other node has confirmed: the child can be removed here */
-    PH_SUPER_RETURN,    /* the other node has refused: the child starts here again */
+    PH_SUPER_RETURN,    /* the other node has refused: the child goes on here */
     PH_SUPER_FENCE,     /* no child may run here: kill the instance and remove the child */
     PH_SUPER_EVENTS
 };
@@ -64,6 +64,7 @@ struct ph_super_call {
         uint64_t more_ms;   /* ASKS_TIME: from now on */
         uint64_t copy_from; /* MOVE: copy a state of this size or more while it runs; 0: never */
         bool unwanted;      /* PH_SUPER_MOVED: it was stopped on its way */
+        bool stays_failed;  /* PH_SUPER_RETURN: no instance begins; its state is in `saved` */
     };
     struct ph_text *room; /* MOVE: memory of an earlier copy; moved */
 };
@@ -107,6 +108,8 @@ bool ph_super_is_starting(const struct ph_child *); /* `starting`, or being trie
 uint64_t ph_super_launched_ms(const struct ph_child *);
 /* Is it in `backoff` or `failed`, and not being tried, so that it has no instance? */
 bool ph_super_is_idle(const struct ph_child *);
+/* For a child that is being moved: had it been given up, and does no request wait for it? */
+bool ph_super_was_failed(const struct ph_child *);
 /* For a new child: forgets the remembered one with its id; false: there is none. If that had its
  * spec, it is remembered again when it cannot be executed. */
 bool ph_super_take_place(struct ph_hub *, struct ph_child *);

@@ -54,7 +54,8 @@ struct ph_supervision {
     bool saving;          /* moving: its instance has not ended yet */
     bool hot;             /* moving: it is a hot move */
     bool unready;         /* moving: it was still starting … */
-    bool came_up;         /* … and its instance has reported since that it runs */
+    bool came_up : 1;     /* … and its instance has reported since that it runs */
+    bool was_failed : 1;  /* moving: it had been given up */
     bool stop_waits;      /* moving: what waits for it now wants its end */
     bool standby;         /* starting: as a standby instance */
     bool promoted;        /* starting, stopping: the instance has run as a replica */
@@ -63,7 +64,10 @@ struct ph_supervision {
     uint64_t grace_ms;    /* time that the end may take, with all that the child has asked for */
     uint64_t launched_ms; /* when the last instance was started, if the record existed then */
     uint64_t turn_ms;     /* backoff: its turn in the restart queue; 0: it waits for none */
-    uint64_t running_since_ms; /* moving: for an instance that goes on */
+    union {
+        uint64_t running_since_ms; /* moving: for an instance that goes on */
+        uint64_t retry_at_ms;      /* with `was_failed`: time of its next try, or PH_NEVER */
+    };
 };
 
 typedef void (*ph_super_transition)(struct ph_hub *, struct ph_child *, struct ph_super_call *);
@@ -125,11 +129,14 @@ bool ph_restart_is_wanted(const struct ph_spec *, const struct ph_exit *);
 /* The child has got another spec in place of `before`. If it waits after a crash, plans its next
  * launch by that. */
 void ph_restart_follow_edit(struct ph_hub *, struct ph_child *, const struct ph_spec *before);
+/* Makes a child that was given up `failed` again after a move, with its next try as planned. */
+void ph_restart_stay_failed(struct ph_hub *, struct ph_child *);
 /* An instance has ended by itself after that time: restarts the child, gives it up, removes it or
  * leaves it to another node. `exit` is moved. */
 void ph_restart_recover(struct ph_hub *, struct ph_child *, struct ph_exit *, uint64_t life_ms);
 /* Leaves the child to another node, if this one cannot run it and another one may. Then `exit` is
- * moved, and the child waits here until it has been moved. */
+ * moved, and the child waits here until it has been moved. One that was given up and only tried
+ * again is moved as it is, `failed`, so for that the result is false. */
 bool ph_restart_hand_on(struct ph_hub *, struct ph_child *, struct ph_exit *, uint64_t life_ms);
 
 #endif

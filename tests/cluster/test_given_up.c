@@ -122,6 +122,142 @@ static void child_that_no_node_takes_in_a_try_is_given_up_again(void **state)
     fc_destroy(c);
 }
 
+/* n1 has given "p" up alone. Two nodes join, on which it cannot start either. */
+static struct fake_cluster *create_failing(const char *spec)
+{
+    struct fake_cluster *c = fc_create_settled(1, "");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "p", spec), 1000), 0);
+    c->nodes[0]->fails = "p";
+    fc_crash(c, 0, "p");
+    fc_run(c, 10);
+    fake_assert_state(fc_hub(c, 0), "p", PH_STATE_FAILED);
+    for (unsigned node = 1; node < 3; node++) {
+        fc_begin(c, node, "");
+        c->nodes[node]->fails = "p";
+    }
+    return c;
+}
+
+/* Has n1 made that many starts by that time after it has given "p" up? */
+static void assert_starts_at(struct fake_cluster *c, uint64_t ms, size_t starts)
+{
+    fc_run(c, fake_last(fc_hub(c, 0), "child_failed", "p")->now_ms + ms - c->now_ms);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "child_failed"), 1);
+    assert_int_equal(c->nodes[0]->starts, starts);
+}
+
+static void assert_pace(struct fake_cluster *c)
+{
+    size_t starts = c->nodes[0]->starts;
+    fc_link_all(c);
+    for (uint64_t ms = RETRY_MS; ms <= 7 * (uint64_t)RETRY_MS; ms = 2 * ms + RETRY_MS) {
+        assert_starts_at(c, ms - 500, starts);
+        assert_starts_at(c, ms + 500, ++starts);
+    }
+    assert_true(c->nodes[1]->starts > 2 && c->nodes[2]->starts > 2);
+    fc_destroy(c);
+}
+
+/* Its tries come after D, 2D, 4D, and it is given up once, however often other nodes fail. */
+static void starts_that_fail_elsewhere_keep_the_pace_of_retries(void **state)
+{
+    (void)state;
+    assert_pace(create_failing("max_restarts=0 retry=1m"));
+}
+
+static void begin_slow_start_on_n2(struct fake_cluster *c)
+{
+    c->nodes[1]->fails = NULL;
+    c->nodes[1]->slow = true;
+    fc_link(c, 0, 1);
+    fc_run_until_at(c, "p", 1);
+}
+
+/* The row of a start that has failed may outlast its answer, and is no rival. */
+static void late_row_of_a_failed_start_keeps_the_pace_of_retries(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_failing("max_restarts=0 retry=1m");
+    size_t starts = c->nodes[0]->starts;
+    begin_slow_start_on_n2(c);
+    fc_run(c, 500);
+    c->nodes[1]->fails = "p";
+    c->pipes[1][0].full = true;
+    fake_down(fc_hub(c, 1), "p", PH_EXIT_CODE, 1);
+    fc_run(c, 100);
+    fake_assert_state(fc_hub(c, 0), "p", PH_STATE_FAILED);
+    c->pipes[1][0].full = false;
+    assert_starts_at(c, RETRY_MS - 500, starts);
+    assert_starts_at(c, RETRY_MS + 500, starts + 1);
+    fc_destroy(c);
+}
+
+/* A try that cannot be executed is handed on as `failed`, so it is not given up once more. */
+static void try_that_is_handed_on_in_vain_stays_failed(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_failing("max_restarts=0 retry=1m");
+    size_t starts = c->nodes[0]->starts;
+    assert_int_equal(fc_wait(c, fc_moves(c, 0, PH_MOVES_PAUSE), 1000), 0);
+    fc_link_all(c);
+    assert_starts_at(c, RETRY_MS + 500, starts + 1);
+    fake_assert_state(fc_hub(c, 0), "p", PH_STATE_FAILED);
+    assert_int_equal(fc_wait(c, fc_moves(c, 0, PH_MOVES_RESUME), 1000), 0);
+    assert_starts_at(c, 3 * RETRY_MS - 500, starts + 1);
+    assert_true(c->nodes[1]->starts && c->nodes[2]->starts);
+    assert_starts_at(c, 3 * RETRY_MS + 500, starts + 2);
+    fc_destroy(c);
+}
+
+/* The one node that can run it gets it at once, with the state that it had. */
+static void failed_child_reaches_the_only_node_that_can_run_it(void **state)
+{
+    (void)state;
+    for (unsigned able = 1; able < 3; able++) {
+        struct fake_cluster *c = create_failing("max_restarts=0 retry=1m");
+        struct ph_text kept = PH_TEXT_INIT;
+        ph_text_put(&kept, "kept");
+        ph_super_keep_state(fake_child(fc_hub(c, 0), "p"), &kept);
+        fc_link(c, 0, 3 - able);
+        fc_run(c, 1000);
+        assert_int_equal(c->nodes[3 - able]->starts, 1);
+        assert_true(ph_super_keeps_state(fake_child(fc_hub(c, 0), "p")));
+        c->nodes[able]->fails = NULL;
+        fc_link_all(c);
+        fc_run(c, 500);
+        assert_string_equal(fc_state(c, "p"), able == 1 ? "kept n2" : "kept n3");
+        fc_destroy(c);
+    }
+}
+
+/* n1 is repaired while n2 is starting the child, which fails after a while. */
+static void assert_runs_after_a_long_start_elsewhere(const char *spec)
+{
+    struct fake_cluster *c = create_failing(spec);
+    begin_slow_start_on_n2(c);
+    c->nodes[0]->fails = NULL;
+    fc_run(c, 2500);
+    fake_assert_state(fc_hub(c, 0), "p", PH_STATE_MOVING);
+    fake_down(fc_hub(c, 1), "p", PH_EXIT_CODE, 1);
+    fc_run(c, 100);
+    fake_assert_state(fc_hub(c, 0), "p", PH_STATE_RUNNING);
+    fc_destroy(c);
+}
+
+/* A try that falls due while the child is away begins when it is back. */
+static void try_that_is_due_follows_a_failed_move(void **state)
+{
+    (void)state;
+    assert_runs_after_a_long_start_elsewhere("max_restarts=0 retry=2s");
+}
+
+/* What it lacked has come while it was away, so it starts without `retry=`. */
+static void repair_during_a_failed_move_starts_the_child(void **state)
+{
+    (void)state;
+    assert_runs_after_a_long_start_elsewhere("args=program max_restarts=1 backoff=0");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -132,6 +268,12 @@ int main(void)
         cmocka_unit_test(node_ends_at_once_although_all_others_gave_up),
         cmocka_unit_test(child_returns_after_a_lack_of_processes),
         cmocka_unit_test(child_that_no_node_takes_in_a_try_is_given_up_again),
+        cmocka_unit_test(starts_that_fail_elsewhere_keep_the_pace_of_retries),
+        cmocka_unit_test(late_row_of_a_failed_start_keeps_the_pace_of_retries),
+        cmocka_unit_test(try_that_is_handed_on_in_vain_stays_failed),
+        cmocka_unit_test(failed_child_reaches_the_only_node_that_can_run_it),
+        cmocka_unit_test(try_that_is_due_follows_a_failed_move),
+        cmocka_unit_test(repair_during_a_failed_move_starts_the_child),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
