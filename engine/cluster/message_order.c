@@ -18,7 +18,7 @@
  *
  *   a node was lost, or is back with another instance   it follows
  *   the child began anew for a new intent               it follows
- *   the child began anew, and its last node is leaving  it follows
+ *   the child began anew away from a node that leaves   it follows
  *   30 s without messages                               it does not follow
  *   a session was lost                                  it does not: messages were probably lost
  *   the child began anew, and a hub is new              it does not: that hub may wait in vain
@@ -133,10 +133,25 @@ static void renew_stream(struct ph_hub *hub, struct ph_mail *mail)
     mail->arrivals = cluster->mail.arrivals;
 }
 
+/* If the node that leaves has restarted the child itself, it hands the receive sequences on with
+ * that instance. Its row tells so only until the child has left, so the instance is noted now. */
+static void note_restart(const struct ph_cluster *cluster, struct ph_mail *mail)
+{
+    if (!mail->sent_to || !cluster->members[mail->sent_to]->leaving ||
+        mail->born < mail->entry->clock)
+        return;
+    const struct ph_placement *at =
+        ph_directory_placement(cluster->directory, mail->entry, mail->sent_to);
+    if (at && at->born > mail->born &&
+        atomic_load_explicit(&at->instance, memory_order_relaxed) > 1)
+        mail->born = at->born;
+}
+
 void ph_order_look(const struct ph_cluster *cluster, struct ph_mail *mail)
 {
     if (mail->born == BORN_LATER && receiver_born(cluster, mail) != BORN_UNKNOWN)
         mail->born = receiver_born(cluster, mail);
+    note_restart(cluster, mail);
 }
 
 void ph_order_stamp(struct ph_hub *hub, struct ph_mail *mail, struct ph_routed_message *message,

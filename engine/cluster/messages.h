@@ -158,7 +158,7 @@ void ph_mail_fini(struct ph_hub *);
  * here. */
 void ph_order_stamp(struct ph_hub *, struct ph_mail *, struct ph_routed_message *,
                     const struct ph_member *to);
-/* The placements may have changed: notes the instance that messages have waited for. */
+/* The placements may have changed: notes the instance that has got this node's messages. */
 void ph_order_look(const struct ph_cluster *, struct ph_mail *);
 /* A message has reached the node of its child: appends all messages that can be delivered now to
  * `due`. */

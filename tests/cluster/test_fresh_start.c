@@ -161,19 +161,48 @@ static void assert_not_overtaken(struct fake_cluster *c, const char *id)
     fc_destroy(c);
 }
 
+static void start_with_an_earlier_life(struct fake_cluster *c, char id[16])
+{
+    fc_start_one(c, id);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), id), 1000), 0);
+    fc_start(c, 0, id);
+    fc_settle(c);
+}
+
 /* Also for a child that had an earlier life, of which its node cannot tell what it has handled. */
 static void restart_before_a_move_keeps_the_order(void **state)
 {
     (void)state;
     struct fake_cluster *c = fc_create_settled(3, "");
     char id[16];
-    fc_start_one(c, id);
-    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), id), 1000), 0);
-    fc_start(c, 0, id);
-    fc_settle(c);
+    start_with_an_earlier_life(c, id);
     send_slowly(c, id);
     assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, 0), id), 1000), 0);
     assert_not_overtaken(c, id);
+}
+
+/* The child is restarted and then handed over by its ending node, which a slow message has yet to
+ * reach. The next message does not overtake that one, from the target or from a third node. */
+static void restart_before_a_node_ends_keeps_the_order(void **state)
+{
+    (void)state;
+    for (unsigned target = 1; target <= SENDER; target++) {
+        struct fake_cluster *c = fc_create_settled(3, "");
+        char id[16];
+        start_with_an_earlier_life(c, id);
+        assert_int_equal(fc_wait(c, fc_drain(c, 0, target == SENDER ? "n2" : "n3", true), 1000), 0);
+        fc_settle(c);
+        send_slowly(c, id);
+        assert_int_equal(fc_wait(c, fake_restart(fc_hub(c, 0), id), 1000), 0);
+        (void)fake_shutdown(fc_hub(c, 0));
+        fc_run_until_at(c, id, (int)target);
+        fc_run(c, 100);
+        fc_send(c, SENDER, id, "fast");
+        fc_run(c, 5000);
+        assert_int_equal(c->nodes[target]->heard_count, 2);
+        assert_string_equal(c->nodes[target]->heard[0].text, "slow");
+        fc_destroy(c);
+    }
 }
 
 /* A node of the first protocol does not say when a child began. */
@@ -228,6 +257,7 @@ int main(void)
         cmocka_unit_test(child_that_had_to_wait_hears_at_once_on_a_new_hub),
         cmocka_unit_test(child_that_waits_on_a_restarted_node_hears_when_it_runs),
         cmocka_unit_test(restart_before_a_move_keeps_the_order),
+        cmocka_unit_test(restart_before_a_node_ends_keeps_the_order),
         cmocka_unit_test(move_to_an_old_node_keeps_the_order),
         cmocka_unit_test(move_that_a_hook_delays_keeps_the_order),
     };
