@@ -39,6 +39,14 @@ const char *ph_fit_refusal(const struct ph_entry *entry)
     return word ? word->why : NULL;
 }
 
+/* If the announcement was taken back meanwhile, the child may well run here now. */
+bool ph_fit_may_stay_failed(const struct ph_entry *entry)
+{
+    const struct ph_fit *fit = ph_entry_rare(entry)->fit;
+    return own_word(entry) &&
+           ((fit && fit->lacks) || ph_spec_retry_ms(ph_child_spec_rcu(ph_entry_child(entry))));
+}
+
 bool ph_fit_hangs(const struct ph_entry *entry)
 {
     const struct ph_child *child = ph_entry_child(entry);

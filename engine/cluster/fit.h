@@ -67,6 +67,9 @@ bool ph_fit_is_stranded(const struct ph_entry *);
 void ph_fit_review(struct ph_hub *, struct ph_entry *);
 /* The reason why this node has announced that it cannot run the child, or NULL. */
 const char *ph_fit_refusal(const struct ph_entry *);
+/* For a child that was given up here: can it not run here, and will a check or `retry=` start it
+ * once it can? Otherwise only a start finds that out. */
+bool ph_fit_may_stay_failed(const struct ph_entry *);
 /* An instance here has outlived its kill. No other can start, so an announcement stands until it
  * has ended. */
 bool ph_fit_hangs(const struct ph_entry *);

@@ -599,8 +599,7 @@ void ph_move_bring_back(struct ph_hub *hub, struct ph_transfer *move, const char
     struct ph_child *child = ph_entry_child(entry);
     struct ph_text state = PH_TEXT_INIT;
     struct ph_super_call call = {.event = PH_SUPER_RETURN, .saved = &state};
-    /* If this node has taken its announcement back meanwhile, the child may well run here now. */
-    call.stays_failed = ph_super_was_failed(child) && ph_fit_refusal(entry);
+    call.stays_failed = ph_super_was_failed(child) && ph_fit_may_stay_failed(entry);
     failed(hub, move, why);
     if (!move->state.text.length)
         entry->goes_on |= !move->idle;

@@ -258,6 +258,24 @@ static void repair_during_a_failed_move_starts_the_child(void **state)
     assert_runs_after_a_long_start_elsewhere("args=program max_restarts=1 backoff=0");
 }
 
+/* No check sees its fault and no `retry=` tries it, so only the returns find the repair. */
+static void child_without_retries_is_tried_on_its_return(void **state)
+{
+    (void)state;
+    for (unsigned repaired = 0; repaired < 3; repaired++) {
+        struct fake_cluster *c = fc_create_settled(3, "");
+        assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "p", "max_restarts=1"), 1000), 0);
+        for (unsigned node = 0; node < 3; node++)
+            c->nodes[node]->fails = "p";
+        fc_crash(c, (unsigned)fc_where(c, "p"), "p");
+        fc_run(c, 12000);
+        c->nodes[repaired]->fails = NULL;
+        fc_run(c, RETRY_MS);
+        fake_assert_state(fc_hub(c, repaired), "p", PH_STATE_RUNNING);
+        fc_destroy(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -274,6 +292,7 @@ int main(void)
         cmocka_unit_test(failed_child_reaches_the_only_node_that_can_run_it),
         cmocka_unit_test(try_that_is_due_follows_a_failed_move),
         cmocka_unit_test(repair_during_a_failed_move_starts_the_child),
+        cmocka_unit_test(child_without_retries_is_tried_on_its_return),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
