@@ -258,6 +258,21 @@ static void repair_during_a_failed_move_starts_the_child(void **state)
     assert_runs_after_a_long_start_elsewhere("args=program max_restarts=1 backoff=0");
 }
 
+/* A check will find the repair, so it needs no `retry=` to stay failed on its return. */
+static void child_that_lacks_its_program_stays_failed_on_its_return(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = create_failing("args=program max_restarts=1 backoff=0");
+    size_t starts = c->nodes[0]->starts;
+    begin_slow_start_on_n2(c);
+    fc_run(c, 500);
+    fake_down(fc_hub(c, 1), "p", PH_EXIT_CODE, 1);
+    fc_run(c, 500);
+    assert_int_equal(c->nodes[0]->starts, starts);
+    fake_assert_state(fc_hub(c, 0), "p", PH_STATE_FAILED);
+    fc_destroy(c);
+}
+
 /* No check sees its fault and no `retry=` tries it, so only the returns find the repair. */
 static void child_without_retries_is_tried_on_its_return(void **state)
 {
@@ -292,6 +307,7 @@ int main(void)
         cmocka_unit_test(failed_child_reaches_the_only_node_that_can_run_it),
         cmocka_unit_test(try_that_is_due_follows_a_failed_move),
         cmocka_unit_test(repair_during_a_failed_move_starts_the_child),
+        cmocka_unit_test(child_that_lacks_its_program_stays_failed_on_its_return),
         cmocka_unit_test(child_without_retries_is_tried_on_its_return),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -92,6 +92,15 @@ for wrong in 'top at=yesterday' 'top sort=size' 'top by=size' 'top w-1 at=-1s' '
 done
 expect_code 3 on n1 'causes 99999999'
 
+# A lost node keeps its children in `nodes` while no other one may take them over.
+strict=(--listen 'tcp://127.0.0.1:*' --hub default:partition=static,static.size=2)
+node stays "${strict[@]}"
+node dies "${strict[@]}" --join "$(grep -om1 'tcp://[0-9.:]*' "$DIR/stays.log")"
+expect_code 0 on stays 'wait nodes = 2 ; start w-[1..5] module=echo ; migrate all to dies'
+kill -KILL "$LAST"
+expect_code 0 on stays 'wait nodes = 1 and unknown = 5 ; nodes' -o jsonl
+has '"name":"dies".*"state":"down".*"children":5,' "$DIR/out"
+
 # The restarts of `activity` are those of crashes, also before `alive=`, and not the runs of a job.
 node loop
 on loop 'start bad alive=1m max_restarts=1 backoff=1ms wait=no -- false ; wait failed = 1' >/dev/null
