@@ -29,7 +29,7 @@ begin()
 pause()
 {
     local stopped_ms
-    kill -STOP "${node_pid[n3]}"
+    freeze "${node_pid[n3]}"
     stopped_ms=$(now_ms)
     at n1 -e "wait nodes = 2 timeout=${patience}s" >/dev/null
     report "$1: seen as dead after $(($(now_ms) - stopped_ms)) ms"

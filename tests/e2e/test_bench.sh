@@ -79,7 +79,7 @@ stop_amid_sleeps()
     local measurer
     if is_gone "$LAST"; then background spawner "$PROCHUB" bench spawn --children 100 --rounds 1; fi
     measurer=$(descendants "$LAST" 1) && pgrep -x sleep -P "$measurer" || return
-    kill -STOP "$measurer"
+    freeze "$measurer"
     pgrep -x sleep -P "$measurer" >sleeps && return
     kill -CONT "$measurer"
     return 1

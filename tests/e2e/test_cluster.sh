@@ -127,7 +127,7 @@ expect 66 on n1 'count scope=local'
 node n2 --listen 'tcp://127.0.0.1:*' --join "$SEED" "${FAST[@]}"
 OLD=$LAST
 on n1 'wait nodes = 2' 'wait settled = true' || fail "n2 has not joined"
-kill -STOP "$OLD"
+freeze "$OLD"
 on n1 'wait nodes = 1 timeout=20s' || fail "n2 is still there"
 background another "$PROCHUB" node --name n2 --control "ipc://$DIR/another.sock" \
     --listen 'tcp://127.0.0.1:*' --join "$SEED" "${FAST[@]}"

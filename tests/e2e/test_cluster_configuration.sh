@@ -93,7 +93,7 @@ write 2
 write 3
 on n2 reload >/dev/null 2>&1 || fail "reload"
 on n3 reload >/dev/null 2>&1 || fail "reload"
-kill -STOP "$n3"
+freeze "$n3"
 background asking "$PROCHUB" attach --name n1 -e reload
 eventually is_silent n1 'configured x'
 on n1 'assert nodes = 3' || fail "n1 has named x until it gave up on n3"

@@ -82,6 +82,6 @@ if command -v fish >/dev/null; then
     expect migrations fish -Nc 'source $argv; complete -C "~/bin/prochub migrati" | cut -f1' "$scripts/prochub.fish"
 fi
 
-kill -STOP "$LAST"
+freeze "$LAST"
 expect 'wait=' offers stop w
 kill -CONT "$LAST"

@@ -74,7 +74,7 @@ done
 
 # Neither if it has come and gone between two looks.
 waiting n1 'start job on=n2 wait=exit -- sleep 1000'
-kill -STOP "$n1"
+freeze "$n1"
 on n2 'start job on=n2 if_exists=replace wait=no restart=temporary -- true' >/dev/null
 eventually on n2 'assert count(job*) = 0'
 kill -CONT "$n1"

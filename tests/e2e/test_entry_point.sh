@@ -51,7 +51,7 @@ has '"exit":143,' "$DIR/json.log"
 # One signal ends the client of a node that does not answer.
 background client "$PROCHUB" attach --name entry -e 'events follow'
 eventually grep -q child_ "$DIR/client.out"
-kill -STOP "$entry"
+freeze "$entry"
 kill -TERM "$LAST"
 eventually is_gone "$LAST"
 expect_code 143 wait "$LAST"

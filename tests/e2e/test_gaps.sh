@@ -69,7 +69,7 @@ says '^[0-9]+ lines are too much for one look' 'logs p-* n=1000'
 expect_code 0 on n1 'stop all'
 expect_code 3 on n1 'causes 99999999 node=n2'
 expect_code 3 on n1 'causes 1 node=nosuch'
-kill -STOP "$n2"
+freeze "$n2"
 expect_code 6 on n1 'causes 1 node=n2'
 kill -KILL "$n2"
 expect_code 0 on n1 'wait nodes = 1'

@@ -110,7 +110,7 @@ node old --listen 'tcp://127.0.0.1:*' --dead-after 30s --hub default --hub shop 
 node new --listen 'tcp://127.0.0.1:*' --dead-after 30s --hub default --hub shop
 seed=$(ask old nodes 'v[0]["endpoint"]')
 on old 'hub set shop move.rate=7' 'hub set later move.rate=7'
-kill -STOP "${node_pid[old]}"
+freeze "${node_pid[old]}"
 on new "join $seed" 'hub create later'
 for hub in shop later; do
     exits 5 at new -e "hub set $hub lock.timeout=5s timeout=200ms" # it stays in the queue
@@ -127,7 +127,7 @@ eventually 20 has_both later
 
 rule "orders that wait for a silent member take a time-out"
 on new 'wait nodes = 2 timeout=20s'
-kill -STOP "${node_pid[old]}"
+freeze "${node_pid[old]}"
 exits 5 at new -e 'undrain new timeout=200ms'
 exits 5 at new -e 'migrations resume timeout=200ms'
 

@@ -52,7 +52,7 @@ LOST=()
 for id in "${CHILDREN[@]}"; do
     LOST+=("$(awk -v id="$id" '$1 == id { pid = $2 } END { print pid }' "$DIR/starts")")
 done
-kill -STOP "$N3"
+freeze "$N3"
 ENDED=$(python3 -c "$last_end" "${LOST[@]}") || fail "$ENDED"
 
 # All of them come up again elsewhere, the first one after the last one has ended here.

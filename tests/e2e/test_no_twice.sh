@@ -35,7 +35,7 @@ remember()
 # strike NODE: its keeper stands still, and it is killed.
 strike()
 {
-    kill -STOP "${KEEPER[$1]}"
+    freeze "${KEEPER[$1]}"
     kill -KILL "${PID[$1]}"
     eventually is_gone "${PID[$1]}"
 }

@@ -46,8 +46,7 @@ has 'each child needs its nodes' "$DIR/errors"
 on n1 'hub set distribution=hash' >/dev/null || fail "the distribution stays guided"
 
 # A node that does not answer in time is named.
-kill -STOP "$N2"
-eventually grep -q '^State:.T' "/proc/$N2/status"
+freeze "$N2"
 on n1 'start x timeout=100ms' >/dev/null 2>"$DIR/errors" && fail "x has started"
 kill -CONT "$N2"
 has 'node n2 has not said which children were stopped there \(timed out\)' "$DIR/errors"

@@ -56,7 +56,7 @@ told='brief-[0-9]+(: exited with code 1$| has ended, and no node knows how.*reme
 [ "$(grep -cE "$told" "$DIR/err")" = 60 ] || fail "$(grep -vE "$told" "$DIR/err" | head -n 5)"
 
 # A node that does not answer holds up the wait no longer than its time-out.
-kill -STOP "$n2"
+freeze "$n2"
 expect_code 5 timeout "$SOON" "$PROCHUB" attach --name n1 -e 'start asked on=n1 wait=exit timeout=1s -- true'
 kill -CONT "$n2"
 

@@ -83,7 +83,7 @@ on n1 'start stay on=n1 -- sleep 1000' \
 follow away 'logs stay far follow'
 : >"$DIR/go"
 eventually grep -q '01$' "$DIR/away.out"
-kill -STOP "$n1"
+freeze "$n1"
 on n2 'wait nodes = 1' || fail "n1 stays"
 : >"$DIR/go"
 eventually sh -c "'$PROCHUB' attach --name n2 -e 'logs far' | grep -q away"

@@ -101,6 +101,8 @@ free_port()
 
 # ---- Processes ----
 
+. "${BASH_SOURCE[0]%/*}/freeze.sh"
+
 alive()
 {
     local stat

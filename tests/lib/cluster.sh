@@ -156,7 +156,7 @@ power_cut()
         unset "owned[${node_pid[$name]}]" "node_pid[$name]"
         node_forget "$name"
     done
-    kill -STOP "${pids[@]}"
+    freeze "${pids[@]}"
     kill -KILL "${pids[@]}"
     { wait "${pids[@]}"; } 2>/dev/null || true
 }

@@ -44,6 +44,8 @@ eventually()
     done
 }
 
+. "${BASH_SOURCE[0]%/*}/freeze.sh"
+
 # Gone, or a zombie that somebody else has to reap.
 is_gone()
 {
