@@ -159,7 +159,8 @@ settled n1 n2 n3
 rule "after a crash of the node the passive instances go on, with the streamed state"
 before="$(pid_on n2 p) $(pid_on n2 s)"
 node_kill n1
-on n3 'undrain n3'
+# A replica that n3 began before the promotions could be chosen instead.
+on n3 "wait count(where primary and node = n2 and state = running) = 3 timeout=${patience}s" 'undrain n3'
 settled n2 n3
 same 'n2:active n3:passive' "$(instances n3 s)"
 same "$before" "$(pid_on n2 p) $(pid_on n2 s)"
