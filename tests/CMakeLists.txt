@@ -519,6 +519,7 @@ if(NOT PH_SANITIZE STREQUAL "thread")
   ph_scaled(e2e cluster_fit)
   ph_scaled(e2e cold_start)
   ph_scaled(e2e cluster_configuration)
+  ph_scaled(e2e line_moves)
   ph_scaled(e2e returning)
   set_tests_properties(accept/cluster_grow accept/cluster_pause accept/cluster_partition
     accept/cluster_heal accept/cluster_bytes accept/cluster_steps PROPERTIES RUN_SERIAL TRUE)

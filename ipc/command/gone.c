@@ -112,6 +112,16 @@ static int await_end(struct ph_session *session, struct ph_hub *hub, struct ph_o
     return rc;
 }
 
+/* Waits like any request, until the disk and another member have it. A node that still remembers
+ * the children would take their lines for applied. */
+static int forget(struct ph_session *session, struct ph_hub *hub, struct ph_ids *ids)
+{
+    struct ph_op *op = NULL;
+    int rc = ph_forget(hub, ids, &op) == 0 ? await_end(session, hub, op) : 0;
+    ph_op_put(op);
+    return rc;
+}
+
 int ph_gone_stop(struct ph_session *session, struct ph_hub *hub, struct ph_ids *ids, bool *refused)
 {
     struct ph_ids stopped = {0};
@@ -132,8 +142,10 @@ int ph_gone_stop(struct ph_session *session, struct ph_hub *hub, struct ph_ids *
     if (*refused)
         ph_session_warn(session, NULL,
                         "children whose lines are gone were not stopped (%s): reload again", why);
+    else if (rc == 0)
+        rc = forget(session, hub, &stopped);
     else
-        (void)!ph_forget(hub, &stopped, NULL);
+        (void)!ph_forget(hub, &stopped, NULL); /* the wait was given up */
     ph_op_put(op);
     ph_ids_fini(&stopped);
     return rc;

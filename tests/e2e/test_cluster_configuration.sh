@@ -80,6 +80,7 @@ on n1 reload >/dev/null || fail "reload"
 eventually on n1 'assert running = 4'
 write 1 x
 on n1 reload >/dev/null || fail "reload"
+eventually is_silent n2 'children where state = stopped' # n3 may have confirmed it first
 write 2 x z
 on n2 reload >"$DIR/said" || fail "reload"
 has 'new.*z' "$DIR/said"
