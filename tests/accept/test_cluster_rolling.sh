@@ -57,7 +57,7 @@ done
 settled "${nodes[@]}"
 commands=()
 for ((i = 1; i <= counters; i++)); do
-    commands+=("send c-$i inc $i")
+    commands+=("send c-$i inc $i" "call c-$i get") # or the call from n2 may overtake the message
 done
 on n1 "${commands[@]}"
 seq "$counters" >"$dir/wanted"
