@@ -60,7 +60,7 @@ once=$(at n1 -o json -e 'pids once' | value 'v[0][0]["pid"]' /dev/stdin)
 at n1 -e "start hidden restart=temporary -- $sh -c \"(prlimit --locks=unlimited: setsid env -i $s 100019 &); exec $s 100020\"" \
     >/dev/null
 eventually 10 runs sleeper $((all + 3))
-hidden=$(pgrep -f "^$s 100019")
+hidden=$(eventually 10 pgrep -f "^$s 100019") # amid exec it has its program, but no arguments yet
 kill -KILL "$keeper"
 eventually 10 gone "$hidden"
 at n1 -e 'wait count(where state = running and restarts >= 1) = 7 timeout=30s' >/dev/null
