@@ -153,12 +153,11 @@ power_cut()
     local name pids=()
     for name in "$@"; do
         pids+=("${node_pid[$name]}")
-        unset "owned[${node_pid[$name]}]" "node_pid[$name]"
-        node_forget "$name"
     done
     freeze "${pids[@]}"
-    kill -KILL "${pids[@]}"
-    { wait "${pids[@]}"; } 2>/dev/null || true
+    for name in "$@"; do
+        node_kill "$name"
+    done
 }
 
 # node_leave NODE: SIGTERM; it must end with 0.

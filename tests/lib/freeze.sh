@@ -8,7 +8,7 @@ freeze()
     local pid end=$((SECONDS + 20))
     kill -STOP "$@" || return
     for pid in "$@"; do
-        while grep -qs '^State:.[^TZX]' "/proc/$pid"/task/*/status; do
+        while grep -qs '^State:.[^TtZX]' "/proc/$pid"/task/*/status; do
             [ $SECONDS -lt $end ] || fail "process $pid does not stand still"
         done
     done
