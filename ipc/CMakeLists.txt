@@ -73,8 +73,10 @@ add_library(ph_ipc STATIC
   command/line_starts.c
   command/log_colours.c
   command/log_feeds.c
+  command/log_follow.c
   command/log_lines.c
   command/log_marks.c
+  command/log_reader.c
   command/log_trail.c
   command/new_ids.c
   command/node_list.c
