@@ -27,10 +27,14 @@ struct feed {
     pthread_t thread;
     bool runs; /* the thread exists */
     bool told; /* its loss was reported */
+    bool owes; /* not all lines were taken that it has stored, or that a probe asks for */
+    _Atomic uint64_t probes; /* of this thread's statement; relaxed, since `waiter` orders it */
 
     pthread_mutex_t lock; /* protects everything below */
     struct ph_text lines, notes;
-    bool complete; /* the stored lines have come */
+    bool complete;     /* the stored lines have come */
+    bool confirms;     /* a receipt has come … */
+    uint64_t answered; /* … for that many probes */
     bool ended;
     int rc;
 };
@@ -59,6 +63,8 @@ static int take_lines(struct ph_sink *sink, const char *bytes, size_t length)
     }
     if (length == 1 && *bytes == '\n')
         feed->complete = true;
+    else if (ph_log_receipt_unpack(bytes, length, &feed->answered))
+        feed->confirms = true;
     else
         ph_text_append(&feed->lines, bytes, length);
     pthread_mutex_unlock(&feed->lock);
@@ -91,6 +97,7 @@ static void *run(void *arg)
         .form = session->form,
         .sink = &feed->sink,
         .waiter = &feed->waiter,
+        .probes = &feed->probes,
     };
     int rc = session->place.ask(ph_session_remote(session), &question);
     ph_thread_leave();
@@ -116,9 +123,11 @@ static bool is_too_old(struct feed *feed)
 
 static void start(struct feed *feed)
 {
-    feed->complete = feed->ended = false;
+    feed->complete = feed->ended = feed->confirms = false;
+    atomic_store_explicit(&feed->probes, 0, memory_order_relaxed);
     feed->runs =
         !is_too_old(feed) && ph_thread_start(&feed->thread, "ph-logs", run, feed, STACK_BYTES) == 0;
+    feed->owes = feed->runs;
     if (feed->runs)
         return; /* the thread has the rest now */
     feed->complete = feed->ended = true;
@@ -203,6 +212,12 @@ static void take_new(struct feed *feed, const struct ph_text *text, bool repeats
     ph_log_lines_fini(&came);
 }
 
+static bool owes_locked(const struct feed *feed)
+{
+    uint64_t probes = atomic_load_explicit(&feed->probes, memory_order_relaxed);
+    return !feed->ended && (!feed->complete || (feed->confirms && feed->answered < probes));
+}
+
 bool ph_log_feeds_take(struct ph_log_feeds *feeds, struct ph_log_lines *lines)
 {
     struct ph_sink *sink = feeds->session->sink;
@@ -213,6 +228,7 @@ bool ph_log_feeds_take(struct ph_log_feeds *feeds, struct ph_log_lines *lines)
         bool ended = feed->ended && feed->runs, repeats = feed->repeats;
         complete &= feed->complete;
         feed->repeats &= !feed->complete;
+        feed->owes = owes_locked(feed);
         pthread_mutex_unlock(&feed->lock);
         ph_waiter_wake(&feed->waiter);
         size_t before = lines->count;
@@ -229,6 +245,33 @@ bool ph_log_feeds_take(struct ph_log_feeds *feeds, struct ph_log_lines *lines)
     }
     feeds->begun = true;
     return complete;
+}
+
+void ph_log_feeds_probe(struct ph_log_feeds *feeds)
+{
+    for (struct feed *feed = feeds->first; feed; feed = feed->next) {
+        atomic_fetch_add_explicit(&feed->probes, 1, memory_order_relaxed);
+        pthread_mutex_lock(&feed->lock);
+        feed->owes |= feed->runs && feed->confirms;
+        pthread_mutex_unlock(&feed->lock);
+        ph_waiter_wake(&feed->waiter);
+    }
+}
+
+bool ph_log_feeds_are_drained(const struct ph_log_feeds *feeds)
+{
+    const struct feed *feed = feeds->first;
+    while (feed && !feed->owes)
+        feed = feed->next;
+    return feed == NULL;
+}
+
+void ph_log_feeds_give_up(struct ph_log_feeds *feeds)
+{
+    for (const struct feed *feed = feeds->first; feed; feed = feed->next)
+        if (feed->owes)
+            ph_session_warn(feeds->session, NULL,
+                            "no answer from node %s: its last lines may be missing", feed->node);
 }
 
 bool ph_log_feeds_have_lost(const struct ph_log_feeds *feeds)

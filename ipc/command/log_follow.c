@@ -10,6 +10,7 @@ enum {
     /* While other nodes are followed, a line is shown after that time, so that earlier ones of
      * other nodes can come before it. */
     HOLD_MS = 200,
+    ANSWER_MS = 5000,   /* so long the end waits for a node that is linked, but sends nothing */
     RETRY_MS = 500,     /* between two attempts to follow a node that was lost */
     SEARCH_MS = 100,    /* shortest time between two searches for new children … */
     SEARCH_FACTOR = 10, /* … which take a tenth of the time at most */
@@ -84,17 +85,20 @@ static void add_feeds(struct ph_log_reader *reader)
 }
 
 /* Looks for new children if the hub has changed, or some stop: their end may change nothing that
- * it shows. Returns when to look again. */
+ * it shows. A probe may also be ahead of what it shows. Returns when to look again. */
 static uint64_t search_again(struct ph_log_reader *reader, const struct ph_status *status)
 {
     struct ph_log_search *search = &reader->search;
     uint64_t now_ms = ph_now_ms();
-    if (status->version == search->version && !search->stopping)
+    /* Acquire: pairs with the release in remote_serve.c. */
+    uint64_t probes = atomic_load_explicit(&reader->session->probes, memory_order_acquire);
+    if (status->version == search->version && !search->stopping && probes == search->probes)
         return UINT64_MAX;
     if (now_ms < search->next_ms)
         return search->next_ms;
     drop_gone(reader);
     search->version = status->version;
+    search->probes = probes;
     search->living = 0;
     search->target.past = PH_PAST_ALL;
     reader->too_many = false;
@@ -144,18 +148,37 @@ static uint64_t put_due(struct ph_log_reader *reader)
     return reader->lines.count ? ph_now_ms() + HOLD_MS / 4 : UINT64_MAX;
 }
 
-/* Have all children been gone for so long that nothing more comes from other nodes? */
+/* Tells the asking node that all is sent that the last search has found. It is a frame of its own,
+ * so the lines have to be shown before. */
+static void send_receipt(struct ph_log_reader *reader)
+{
+    ph_log_receipt_pack(&reader->out, reader->search.probes);
+    ph_log_reader_show(reader);
+    reader->search.answered = reader->search.probes;
+}
+
+/* When to end, now that all children are gone. Nodes that give no receipts have HOLD_MS. */
+static uint64_t end_ms(const struct ph_log_search *search)
+{
+    return search->over_ms + (ph_log_feeds_are_drained(search->feeds) ? HOLD_MS : ANSWER_MS);
+}
+
+/* Are all children gone, and does nothing more come from other nodes? */
 static bool is_over(struct ph_log_reader *reader)
 {
     struct ph_log_search *search = &reader->search;
-    if (reader->packed || search->living) {
-        search->over_ms = 0;
+    if (reader->packed || search->living)
         return false;
-    }
-    if (!search->over_ms)
+    if (!search->feeds || !ph_log_feeds_count(search->feeds))
+        return true;
+    if (!search->over_ms) {
         search->over_ms = ph_now_ms();
-    return !search->feeds || !ph_log_feeds_count(search->feeds) ||
-           ph_now_ms() - search->over_ms >= HOLD_MS;
+        ph_log_feeds_probe(search->feeds);
+    }
+    if (ph_now_ms() < end_ms(search))
+        return false;
+    ph_log_feeds_give_up(search->feeds);
+    return true;
 }
 
 /* One turn. Returns when the next one is due at the latest, or 0: all children are gone. */
@@ -170,7 +193,7 @@ static uint64_t look_at_all(struct ph_log_reader *reader)
         ph_log_reader_read_new(reader, &reader->sources[i]);
     }
     uint64_t retry_ms = search->feeds ? take_feeds(reader) : UINT64_MAX;
-    if (reader->lines.count) /* more may wait behind them */
+    if (reader->lines.count || search->living || search->stopping) /* more may come */
         search->over_ms = 0;
     if (status.stopping) {
         ph_log_reader_put_sorted(reader);
@@ -178,10 +201,12 @@ static uint64_t look_at_all(struct ph_log_reader *reader)
         return 0;
     }
     uint64_t due_ms = put_due(reader);
+    if (search->answered != search->probes)
+        send_receipt(reader);
     if (search_ms == UINT64_MAX && due_ms == UINT64_MAX && is_over(reader))
         return 0;
-    if (search->over_ms && search->over_ms + HOLD_MS < due_ms)
-        due_ms = search->over_ms + HOLD_MS;
+    if (search_ms == UINT64_MAX && search->over_ms && end_ms(search) < due_ms)
+        due_ms = end_ms(search);
     due_ms = retry_ms < due_ms ? retry_ms : due_ms;
     return search_ms < due_ms ? search_ms : due_ms;
 }
@@ -218,6 +243,7 @@ int ph_log_follow_begin_feeds(struct ph_log_reader *reader, const struct ph_args
 void ph_log_follow_end_stored(struct ph_log_reader *reader)
 {
     ph_log_reader_show(reader);
+    send_receipt(reader);
     ph_text_put(&reader->out, "\n");
     ph_log_reader_show(reader);
 }

@@ -14,7 +14,7 @@
 PH_MUST_CHECK int ph_log_follow_all(struct ph_log_reader *);
 /* Gets the stored lines of other nodes, which go on with new ones. */
 PH_MUST_CHECK int ph_log_follow_begin_feeds(struct ph_log_reader *, const struct ph_args *);
-/* Tells the asking node that the stored lines are complete. */
+/* Tells the asking node that the stored lines are complete, and that probes are answered. */
 void ph_log_follow_end_stored(struct ph_log_reader *);
 
 #endif

@@ -120,3 +120,17 @@ void ph_log_lines_unpack(struct ph_log_lines *lines, const char *bytes, size_t l
         length -= whole;
     }
 }
+
+void ph_log_receipt_pack(struct ph_text *out, uint64_t probes)
+{
+    ph_text_printf(out, "sent %" PRIu64 "\n", probes);
+}
+
+bool ph_log_receipt_unpack(const char *bytes, size_t length, uint64_t *probes)
+{
+    char text[32] = "";
+    if (length >= sizeof text)
+        return false;
+    memcpy(text, bytes, length);
+    return sscanf(text, "sent %" SCNu64, probes) == 1;
+}

@@ -43,4 +43,10 @@ const char *ph_log_lines_at(const struct ph_log_lines *, size_t index, size_t *i
 void ph_log_line_pack(struct ph_text *out, const char *id, const struct ph_log_line *);
 void ph_log_lines_unpack(struct ph_log_lines *, const char *bytes, size_t length);
 
+/* Encodes that all lines were sent which had been written when that many probes had come: "sent
+ * PROBES" and a line feed. It has no tab, so ph_log_lines_unpack skips it in every version. */
+void ph_log_receipt_pack(struct ph_text *out, uint64_t probes);
+/* False: the bytes are something else than one receipt. */
+bool ph_log_receipt_unpack(const char *bytes, size_t length, uint64_t *probes);
+
 #endif

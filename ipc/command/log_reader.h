@@ -37,6 +37,8 @@ struct ph_log_search {
     size_t stopping;   /* number of the latter */
     uint64_t over_ms;  /* since when there is none, and no line has come; 0: there are */
     uint64_t retry_ms; /* when to ask lost nodes again */
+    uint64_t probes;   /* of the asking node, that had come before the last search */
+    uint64_t answered; /* those of them that have their receipt */
 };
 
 struct ph_log_reader {

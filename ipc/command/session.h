@@ -26,6 +26,8 @@ struct ph_remote_question {
     struct ph_sink *sink;
     struct ph_waiter *waiter; /* cancels the statement */
     uint64_t deadline_ms;     /* 0: as long as the node is linked */
+    /* Who raises it wakes `waiter`, and `probes` of the session there follows. May be NULL. */
+    const _Atomic uint64_t *probes;
 };
 
 /* A request to apply the configuration again, and its result. */
@@ -104,7 +106,8 @@ struct ph_session {
     struct ph_session_items *items; /* NULL: they are printed */
     /* Runs for another node: what is not here is PH_EGONE, and no further node is asked. */
     bool served;
-    atomic_bool node_ends; /* set before the waiter is cancelled for that reason */
+    _Atomic uint64_t probes; /* how often that node has asked whether all output was sent */
+    atomic_bool node_ends;   /* set before the waiter is cancelled for that reason */
 };
 
 /* After a cancellation, which orders the flag: is the end of the node its reason? */

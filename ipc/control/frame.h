@@ -26,7 +26,8 @@ enum ph_frame_type {
     PH_FRAME_OUTPUT = 'O',
     PH_FRAME_ERROR = 'E',
     PH_FRAME_EXIT = 'X',
-    /* Only between nodes, see remote.h: u32 number of output bytes that were handled. */
+    /* Only between nodes, see remote.h: u32 number of output bytes that were handled.
+     * 0 is a probe. */
     PH_FRAME_CREDIT = 'T',
 };
 

@@ -124,6 +124,24 @@ static bool handle(const struct ph_remote_question *question, const char *frame,
     return false;
 }
 
+static void acknowledge(struct ph_remote *remote, const struct ph_remote_ask *ask, size_t length)
+{
+    unsigned char taken[4];
+    for (int i = 0; i < 4; i++)
+        taken[i] = (unsigned char)(length >> (8 * i));
+    ph_remote_say(remote, ask->peer, ask->number, PH_FRAME_CREDIT, taken, sizeof taken);
+}
+
+static void send_probes(struct ph_remote *remote, const struct ph_remote_question *question,
+                        struct ph_remote_ask *ask)
+{
+    /* Relaxed: the waiter orders it. */
+    uint64_t wanted =
+        question->probes ? atomic_load_explicit(question->probes, memory_order_relaxed) : 0;
+    for (; ask->probes < wanted; ask->probes++)
+        acknowledge(remote, ask, 0);
+}
+
 /* Handles all received frames. True: the statement has ended with *rc, or the sink has failed. */
 static bool take(struct ph_remote *remote, const struct ph_remote_question *question,
                  struct ph_remote_ask *ask, int *rc)
@@ -138,12 +156,8 @@ static bool take(struct ph_remote *remote, const struct ph_remote_question *ques
         over = handle(question, in.data + at, length, rc);
         at += length;
     }
-    if (in.length && !over && *rc == 0) {
-        unsigned char taken[4];
-        for (int i = 0; i < 4; i++)
-            taken[i] = (unsigned char)(in.length >> (8 * i));
-        ph_remote_say(remote, ask->peer, ask->number, PH_FRAME_CREDIT, taken, sizeof taken);
-    }
+    if (in.length && !over && *rc == 0)
+        acknowledge(remote, ask, in.length);
     ph_text_fini(&in);
     return over || *rc < 0;
 }
@@ -157,6 +171,7 @@ static int follow(struct ph_remote *remote, const struct ph_remote_question *que
     while (!take(remote, question, ask, &rc)) {
         if (ph_now_ms() >= end_ms)
             return PH_ETIMEOUT;
+        send_probes(remote, question, ask);
         slept = ph_waiter_sleep(question->waiter, check_ms < end_ms ? check_ms : end_ms);
         if (slept == PH_ECANCELED)
             return slept;

@@ -13,7 +13,8 @@
  * asking side cancels it or its session with the node ends. If the serving node is lost, the asking
  * side notices within PH_REMOTE_CHECK_MS. At most PH_REMOTE_WINDOW bytes of output are in flight:
  * the serving side waits until the asking side has acknowledged some of them, so a slow reader does
- * not fill the memory of either node.
+ * not fill the memory of either node. An acknowledgement of no bytes is a probe: it is counted in
+ * the serving session, whose command may answer in its output. Older nodes ignore it.
  */
 #ifndef PH_IPC_CONTROL_REMOTE_H
 #define PH_IPC_CONTROL_REMOTE_H

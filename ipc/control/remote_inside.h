@@ -31,6 +31,7 @@ struct ph_remote_ask {
     uint64_t number, peer;
     struct ph_waiter *waiter;
     struct ph_text in; /* received frames that are not handled yet */
+    uint64_t probes;   /* that were sent */
 };
 
 /* A statement that runs here for another node. */

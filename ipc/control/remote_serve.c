@@ -222,6 +222,9 @@ static void take(struct ph_remote_run *run, const char *frame, size_t length)
     size_t taken = 0;
     for (size_t i = 0; i < 4 && length == PH_FRAME_HEADER + 4; i++)
         taken |= (size_t)(unsigned char)frame[PH_FRAME_HEADER + i] << (8 * i);
+    /* Release: the command, which acquires it, then sees all that the asking node knew of here. */
+    if (taken == 0)
+        atomic_fetch_add_explicit(&run->session.probes, 1, memory_order_release);
     run->under_way -= taken < run->under_way ? taken : run->under_way;
     ph_waiter_wake(&run->session.waiter);
 }

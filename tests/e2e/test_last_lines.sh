@@ -1,0 +1,60 @@
+#!/usr/bin/env bash
+# Who follows several children gets the last lines of a node that stalls, or is told that they lack.
+. "$PH_SOURCE_DIR/tests/lib/e2e.sh"
+
+PATIENT=(--dead-after 60s)
+node n1 --listen 'tcp://127.0.0.1:*' "${PATIENT[@]}"
+node n2 --listen 'tcp://127.0.0.1:*' --join "$(grep -om1 'tcp://[0-9.:]*' "$DIR/n1.log")" "${PATIENT[@]}"
+n2=$LAST
+on n1 'wait nodes = 2 and settled = true' || fail "two nodes"
+mkfifo "$DIR/go" "$DIR/pipe"
+LINE=%04000g
+COUNT=3500 # more than two takes of a feed, so that n2 keeps a rest while nobody reads
+
+# stall ID: that job has ended on n2, which stands still with lines that it has not sent. $follower
+# on n1 knows of the end, and $reader writes its lines to $DIR/lines.
+stall()
+{
+    local pipe
+    on n1 "start $1 on=n2 restart=temporary log_bytes=16M -- \
+        sh -c 'echo begun; cat $DIR/go; seq -f $LINE $COUNT'" >/dev/null || fail "no job"
+    background follower sh -c "exec '$PROCHUB' attach --name n1 -e 'logs $1* follow' >$DIR/pipe"
+    follower=$LAST
+    exec {pipe}<"$DIR/pipe"
+    read -rt "$SOON" _ <&"$pipe" || fail "no first line"
+    : >"$DIR/go"
+    on n1 'wait count = 0' || fail "the job goes on"
+    freeze "$n2"
+    : >"$DIR/lines"
+    background reader sh -c "exec cat <&3 >$DIR/lines" 3<&"$pipe"
+    reader=$LAST
+    exec {pipe}<&-
+}
+
+# ends CODE: the follower does so, and its lines are written.
+ends()
+{
+    eventually is_gone "$follower"
+    expect_code "$1" wait "$follower"
+    wait "$reader"
+}
+
+# A node that goes on sends the rest and confirms it, so the follower ends without a warning.
+stall late
+eventually test -s "$DIR/lines"
+kill -CONT "$n2"
+ends 0
+sed 's/.* //' "$DIR/lines" | cmp - <(seq -f $LINE $COUNT) >&2 || fail "lines are missing"
+expect '' cat "$DIR/follower.log"
+
+# Silence is not taken for the end: a node that stays linked is waited for a while, and then named.
+stall silent
+ends 0
+kill -CONT "$n2"
+has 'no answer from node n2: its last lines may be missing' "$DIR/follower.log"
+
+# A node that is lost meanwhile is reported as lost.
+stall lost
+kill -KILL "$n2"
+ends 0
+has 'no connection to node n2' "$DIR/follower.log"
