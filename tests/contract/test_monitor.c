@@ -9,6 +9,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "engine/base/alloc.h"
@@ -403,6 +404,73 @@ static void a_job_may_end_well_at_once(void **state)
     ph_process_destroy_any(place.process);
 }
 
+static bool has_pid(void *arg)
+{
+    return place_pid(arg) > 0;
+}
+
+/* Launches a program that is `starting`. Its keeper gets no timers, so that a stop of it lasts. */
+static void launch_starting(struct place *place, struct fixture *fixture)
+{
+    struct rlimit usual;
+    assert_int_equal(getrlimit(RLIMIT_SIGPENDING, &usual), 0);
+    assert_int_equal(setrlimit(RLIMIT_SIGPENDING, &(struct rlimit){0, usual.rlim_max}), 0);
+    place_init(place, fixture);
+    LAUNCH(place, "alive=1h", "--", "sleep", "1000");
+    assert_true(eventually(has_pid, place, SOON_MS));
+    assert_int_equal(setrlimit(RLIMIT_SIGPENDING, &usual), 0);
+}
+
+static void kill_behind_stopped_keeper(struct place *place)
+{
+    int pid = place_pid(place), keeper = keeper_pid();
+    assert_true(keeper > 0);
+    assert_int_equal(kill(keeper, SIGSTOP), 0);
+    assert_int_equal(waitpid(keeper, NULL, WUNTRACED), keeper);
+    assert_int_equal(kill(pid, SIGKILL), 0);
+    assert_true(eventually(pid_is_gone, &pid, SOON_MS));
+}
+
+static void let_alive_pass(struct place *place)
+{
+    struct ph_error error;
+    struct ph_spec *spec = ph_spec_create();
+    assert_int_equal(ph_spec_set(spec, "alive", "1ms", &error), 0);
+    atomic_store(&place->child.spec, spec);
+    place_order(place, PH_ORDER_UPDATE);
+    ph_spec_put(spec);
+}
+
+/* A program that is dead when alive=D has passed was not up, however late the keeper says so. */
+static void a_late_keeper_is_no_sign_of_life(void **state)
+{
+    struct place dead, living;
+    launch_starting(&dead, *state);
+    launch_starting(&living, *state);
+    kill_behind_stopped_keeper(&dead);
+    let_alive_pass(&dead);
+    let_alive_pass(&living);
+    place_await_up(&living);
+    kill(keeper_pid(), SIGCONT);
+    assert_int_equal(place_await_down(&dead).ups, 0);
+    place_destroy(&dead);
+    place_end(&living);
+}
+
+/* A start does not wait for ever for a keeper that reports nothing. */
+static void a_silent_keeper_holds_no_start_for_ever(void **state)
+{
+    struct place dead;
+    launch_starting(&dead, *state);
+    kill_behind_stopped_keeper(&dead);
+    let_alive_pass(&dead);
+    bool went_on = eventually(place_is_up, &dead, SOON_MS);
+    kill(keeper_pid(), SIGCONT);
+    place_await_down(&dead);
+    place_destroy(&dead);
+    assert_true(went_on);
+}
+
 /* Invalid datagrams and lines are counted and noted; the valid one after them still counts. */
 static void invalid_datagrams_are_counted(void **state)
 {
@@ -537,6 +605,8 @@ int main(int argc, char **argv)
         TEST(readiness_comes_with_the_datagram),
         TEST(a_program_has_to_live_for_a_while),
         TEST(a_job_may_end_well_at_once),
+        TEST(a_late_keeper_is_no_sign_of_life),
+        TEST(a_silent_keeper_holds_no_start_for_ever),
         TEST(invalid_datagrams_are_counted),
         TEST(a_missed_watchdog_kills),
         TEST(the_keeper_holds_what_it_is_given),

@@ -8,8 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/syscall.h>
 #include <unistd.h>
+
+#include "engine/child/keeper/proctree.h"
 
 #include "engine/base/waiter.h"
 
@@ -27,18 +28,6 @@ static pid_t read_holder(int fd)
     return at ? (pid_t)atol(at + sizeof key - 1) : 0;
 }
 
-/* Has the process ended? Also true if its parent has not waited for it yet. */
-static bool has_died(pid_t pid)
-{
-    int fd = (int)syscall(SYS_pidfd_open, pid, 0);
-    if (fd < 0)
-        return errno == ESRCH;
-    struct pollfd polled = {.fd = fd, .events = POLLIN};
-    bool died = poll(&polled, 1, 0) == 1;
-    close(fd);
-    return died;
-}
-
 static int lock_file(int fd)
 {
     uint64_t deadline_ms = ph_now_ms() + PH_HOLDER_MS;
@@ -46,7 +35,7 @@ static int lock_file(int fd)
         if (errno != EWOULDBLOCK)
             return -errno;
         pid_t holder = read_holder(fd);
-        if (holder <= 0 || !has_died(holder))
+        if (holder <= 0 || !ph_proctree_has_died(holder))
             return -EWOULDBLOCK;
         if (ph_now_ms() >= deadline_ms)
             return -ETIMEDOUT;
@@ -85,5 +74,5 @@ pid_t ph_holder_ending(const char *path)
     bool ends = fcntl(fd, F_OFD_GETLK, &mark) == 0 && mark.l_type == F_RDLCK;
     pid_t holder = ends ? read_holder(fd) : 0;
     close(fd);
-    return holder > 0 && !has_died(holder) ? holder : 0;
+    return holder > 0 && !ph_proctree_has_died(holder) ? holder : 0;
 }

@@ -6,12 +6,14 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -143,6 +145,17 @@ bool ph_proctree_runs(pid_t pid, uint64_t born_ms)
     uint64_t state = stat_field(pid, STAT_STATE);
     return state && (state != 'Z' || stat_field(pid, STAT_THREADS) > 1) &&
            ph_proctree_born_ms(pid) == born_ms;
+}
+
+bool ph_proctree_has_died(pid_t pid)
+{
+    int fd = (int)syscall(SYS_pidfd_open, pid, 0);
+    if (fd < 0)
+        return errno == ESRCH;
+    struct pollfd polled = {.fd = fd, .events = POLLIN};
+    bool died = poll(&polled, 1, 0) == 1;
+    close(fd);
+    return died;
 }
 
 bool ph_proctree_ignores(pid_t pid, int signal_number)

@@ -31,6 +31,8 @@ pid_t ph_proctree_parent(pid_t pid); /* 0: it is gone */
 uint64_t ph_proctree_born_ms(pid_t pid);
 /* Has the process that was born then not ended yet? A zombie has. */
 bool ph_proctree_runs(pid_t pid, uint64_t born_ms);
+/* Is it certain that the process is gone or a zombie? This does not depend on /proc. */
+bool ph_proctree_has_died(pid_t pid);
 bool ph_proctree_ignores(pid_t pid, int signal_number); /* false for real-time signals */
 bool ph_proctree_has_executed(pid_t pid);               /* a program, since its fork */
 uint64_t ph_proctree_now_ms(void);                      /* after the boot */

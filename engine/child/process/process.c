@@ -546,7 +546,7 @@ static void activate(struct ph_process *process, struct ph_text *state, uint64_t
 static void update_alive(struct ph_process *process, const struct ph_spec *old)
 {
     uint64_t before_ms = ph_spec_alive_ms(old), after_ms = ph_spec_alive_ms(process->spec);
-    if (process->alive.link && before_ms != after_ms)
+    if (process->alive.link && !process->overdue && before_ms != after_ms)
         ph_alarm_set(&process->monitor->loop, &process->alive,
                      process->alive.deadline_ms - before_ms + after_ms);
 }

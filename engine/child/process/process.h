@@ -91,6 +91,7 @@ struct ph_process {
     bool said_ready, up;     /* READY=1 came; that it is up was told to the hub */
     struct ph_alarm alive;   /* until it rings the program does not count as started (`alive=`) */
     uint64_t log_before;     /* last seq of the previous instance */
+    bool overdue;            /* `alive` has found it dead, and waits for the keeper's report */
     bool dismissed;          /* the owner has ordered its end */
     struct ph_check check;
     bool well;            /* a health check has succeeded */
@@ -141,8 +142,7 @@ void ph_process_notify_close(struct ph_process *);
 void ph_process_notify_drain(struct ph_process *, int limit);
 /* process_report.c: reports once that the instance stands by or is up, if it is. */
 void ph_process_check_ready(struct ph_process *);
-/* The program was executed: starts the timer of `alive=`. */
-void ph_process_alive_begin(struct ph_process *);
+void ph_process_alive_begin(struct ph_process *); /* it was executed: `alive=` counts from now */
 void ph_process_alive_ring(struct ph_alarm *);
 /* Ends the health checks. */
 void ph_process_check_end(struct ph_process *);

@@ -4,6 +4,7 @@
 
 #include "engine/base/base.h"
 #include "engine/base/wheel.h"
+#include "engine/child/keeper/proctree.h"
 #include "engine/child/process/monitor_inside.h"
 #include "engine/child/process/process.h"
 
@@ -229,13 +230,23 @@ void ph_process_alive_begin(struct ph_process *process)
 {
     enum { READ_MS = 100 }; /* after a stall the notice of its end may lie unread */
     uint64_t alive_ms = ph_spec_alive_ms(process->spec);
+    process->overdue = false;
     if (alive_ms)
         ph_alarm_limit(&process->monitor->loop, &process->alive, alive_ms, READ_MS);
 }
 
+/* The keeper may be late with the report of an end, so the kernel is asked. If no report comes at
+ * all, the start goes on, because only a report could end it. */
 void ph_process_alive_ring(struct ph_alarm *alarm)
 {
-    ph_process_check_ready(ph_container_of(alarm, struct ph_process, alive));
+    enum { REPORT_MS = 10000 }; /* the keeper may take 5 s for the rest of the tree */
+    struct ph_process *process = ph_container_of(alarm, struct ph_process, alive);
+    if (process->overdue || !ph_proctree_has_died(process->spawn.pid)) {
+        ph_process_check_ready(process);
+        return;
+    }
+    process->overdue = true;
+    ph_alarm_limit(&process->monitor->loop, alarm, REPORT_MS, REPORT_MS);
 }
 
 void ph_process_alive_end(struct ph_process *process, const struct ph_exit *exit)
