@@ -186,16 +186,17 @@ void ph_blocking_begin(struct ph_blocking *pool, struct ph_blocking_job *job)
     pthread_mutex_unlock(&pool->lock);
 }
 
-void ph_blocking_finish(struct ph_blocking *pool, uint64_t most_ms)
+bool ph_blocking_finish(struct ph_blocking *pool, uint64_t most_ms)
 {
     uint64_t now_ms = ph_now_ms(), deadline_ms = now_ms + most_ms;
     while (pool->open_jobs) {
         /* The last turn is after the deadline, so that alarms of that time have rung. */
         ph_loop_turn(pool->loop, now_ms < deadline_ms ? (int)(deadline_ms - now_ms) : 0);
         if (now_ms >= deadline_ms)
-            return;
+            break;
         now_ms = ph_now_ms();
     }
+    return !pool->open_jobs;
 }
 
 void ph_blocking_close(struct ph_blocking *pool)

@@ -13,6 +13,7 @@
 #ifndef PH_ENGINE_BASE_BLOCKING_H
 #define PH_ENGINE_BASE_BLOCKING_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "engine/base/loop.h"
@@ -35,8 +36,8 @@ PH_MUST_CHECK int ph_blocking_create(struct ph_loop *, struct ph_blocking **);
 /* Starts a job. Its memory belongs to the pool until `done`. */
 void ph_blocking_begin(struct ph_blocking *, struct ph_blocking_job *);
 /* Turns the loop until no job is left, or until `most_ms` have passed and the alarms of that time
- * have rung. */
-void ph_blocking_finish(struct ph_blocking *, uint64_t most_ms);
+ * have rung. Returns whether no job is left. */
+bool ph_blocking_finish(struct ph_blocking *, uint64_t most_ms);
 /* Frees the pool. Jobs that have not run never do; those that hang are left to their threads. */
 void ph_blocking_close(struct ph_blocking *);
 

@@ -6,6 +6,7 @@
 #include "engine/base/base.h"
 #include "engine/base/error.h"
 #include "engine/child/keeper/holder.h"
+#include "engine/child/process/monitor.h"
 #include "ipc/api/metrics_server.h"
 #include "ipc/command/settings.h"
 #include "ipc/control/control.h"
@@ -197,6 +198,12 @@ pid_t ph_frontend_ending(const char *state_dir)
     pid_t holder = ph_holder_ending(path.data);
     ph_text_fini(&path);
     return holder;
+}
+
+void ph_frontend_await_logs(struct ph_node *node, struct ph_text *losses)
+{
+    ph_monitor_await_logs_any(node->monitor, ph_deadline(ph_now_ms(), ph_node_stop_ms(node)),
+                              losses);
 }
 
 /* ---- Ports ---------------------------------------------------------------------------------- */

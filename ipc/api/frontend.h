@@ -27,4 +27,8 @@ void ph_frontend_note_end(struct ph_node *);
 /* The process of a node that has said so, and still has that state directory; otherwise 0. */
 pid_t ph_frontend_ending(const char *state_dir);
 
+/* Before the node ends: its end waits for the slow readers of log files, within ph_node_stop_ms
+ * from now. After it `losses` has a sentence and a NUL for each file that has lost output. */
+void ph_frontend_await_logs(struct ph_node *, struct ph_text *losses);
+
 #endif

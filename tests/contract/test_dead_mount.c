@@ -195,6 +195,7 @@ static void log_of_a_dead_mount_says_that_it_is_full(void **state)
     assert_false(ph_log_is_full(log));
     ph_log_close(log);
     ph_blocking_finish(threads, SOON_MS);
+    ph_logs_fini(&logs, NULL);
     ph_blocking_close(threads);
     ph_loop_fini(&loop);
 }

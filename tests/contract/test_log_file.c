@@ -75,6 +75,7 @@ static void end(struct logged *logged)
     ph_log_close(logged->log);
     settle(logged);
     assert_true(logged->closed);
+    ph_logs_fini(&logged->logs, NULL);
     ph_blocking_close(logged->threads);
     ph_loop_fini(&logged->loop);
 }

@@ -415,9 +415,26 @@ static int start_node(struct ph_program *program)
     return program->config ? open_configured(program) : open_hubs(program);
 }
 
-static void stop_node(struct ph_program *program)
+static void end_node(struct ph_program *program)
 {
     struct ph_error uncopied = {0};
+    struct ph_text losses = PH_TEXT_INIT;
+    if (program->node)
+        ph_frontend_await_logs(program->node, &losses);
+    ph_node_end(program->node, &uncopied);
+    program->node = NULL;
+    if (!program->log && (uncopied.code || losses.length)) /* the console had the terminal */
+        program->log = ph_node_log_create(&program->options->settings, false, program->waiter);
+    for (size_t at = 0; at < losses.length; at += strlen(losses.data + at) + 1)
+        ph_node_log_say(program->log, PH_LOG_WARNING, "%s", losses.data + at);
+    ph_text_fini(&losses);
+    if (uncopied.code)
+        ph_node_log_say(program->log, PH_LOG_ERROR,
+                        "the copy of a journal may lack the last changes: %s", uncopied.text);
+}
+
+static void stop_node(struct ph_program *program)
+{
     if (program->node)
         ph_frontend_note_end(program->node);
     ph_reloads_end(&program->reloads);
@@ -428,14 +445,7 @@ static void stop_node(struct ph_program *program)
     if (rc < 0 && program->log)
         ph_node_log_say(program->log, PH_LOG_WARNING,
                         "the list of stopped children cannot be saved: %s", ph_error_text(rc));
-    ph_node_end(program->node, &uncopied);
-    program->node = NULL;
-    if (!uncopied.code)
-        return;
-    if (!program->log) /* the console had the terminal until now */
-        program->log = ph_node_log_create(&program->options->settings, false, program->waiter);
-    ph_node_log_say(program->log, PH_LOG_ERROR,
-                    "the copy of a journal may lack the last changes: %s", uncopied.text);
+    end_node(program);
 }
 
 static void close_log(struct ph_program *program)

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "engine/base/base.h"
+#include "engine/base/waiter.h"
 
 /* ---- One file -------------------------------------------------------------------------------- */
 
@@ -137,20 +138,40 @@ static ssize_t write_some(const struct ph_log_file *log, const char *bytes, size
     return write(log->fd, bytes, length);
 }
 
-static void write_all(struct ph_log_file *log, const char *bytes, size_t length)
+/* Returns how many bytes were written, or -errno. */
+static ssize_t write_patiently(struct ph_log_file *log, const char *bytes, size_t length)
 {
-    while (length > 0) {
+    for (;;) {
         ssize_t written = write_some(log, bytes, length);
         int error = written < 0 ? errno : 0;
         if (error == EINTR || (error == EAGAIN && awaits_reader(log)))
             continue;
         if (written < 0) {
             fail(log, &log->broken, "write", error);
-            return;
+            return -error;
         }
         log->broken = false;
         log->size += (uint64_t)written;
         log->in_line = bytes[written - 1] != '\n';
+        atomic_store_explicit(&log->written_ms, ph_now_ms(), memory_order_relaxed);
+        return written;
+    }
+}
+
+static void settle(struct ph_log_file *log, size_t length)
+{
+    atomic_fetch_add_explicit(&log->settled_bytes, length, memory_order_relaxed);
+}
+
+static void write_all(struct ph_log_file *log, const char *bytes, size_t length)
+{
+    while (length > 0) {
+        ssize_t written = write_patiently(log, bytes, length);
+        if (written == -EPIPE || written == -ECONNRESET)
+            settle(log, length); /* a reader such as `head` has all that it wants */
+        if (written < 0)
+            return;
+        settle(log, (size_t)written);
         bytes += written;
         length -= (size_t)written;
     }
@@ -265,7 +286,9 @@ void ph_log_file_write(struct ph_log_file *log, const char *bytes, size_t length
     else if (length > 0 && !log->stale && is_replaced(log))
         (void)open_again(log); /* the file may not have its owner yet; a look reports what lasts */
     if (length > 0 && log->broken && log->in_line)
-        write_all(log, "\n", 1); /* the rest of that line was lost */
+        (void)write_patiently(log, "\n", 1); /* the rest of that line was lost */
+    if (log->fd < 0 && !log->stale)
+        settle(log, length); /* a named pipe without a reader */
     while (length > 0 && log->fd >= 0) {
         size_t now = fitting(log, bytes, length);
         write_all(log, bytes, now);

@@ -13,6 +13,7 @@
 #ifndef PH_ENGINE_CHILD_PROCESS_LOG_FILE_H
 #define PH_ENGINE_CHILD_PROCESS_LOG_FILE_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -34,6 +35,9 @@ struct ph_log_file {
     /* The last noted failure, for the caller to report and to clear. */
     const char *failed; /* what failed: "open", "write", "rotate"; or NULL */
     int error;
+    /* The bytes that were written or that no reader wants, and the time of the last write. These
+     * may be read while a call runs; relaxed, since they publish nothing. */
+    atomic_ullong settled_bytes, written_ms;
 };
 
 /* Opens or creates the file at `path`. Returns 0 or -errno. A named pipe without a reader is no

@@ -22,6 +22,7 @@ struct ph_log {
     void *owner; /* NULL: nobody is to be called */
     struct ph_log *next, **link;
     struct task later;
+    uint64_t given_bytes; /* by ph_log_write, in all */
     bool busy, full;
     bool late; /* its job takes very long, which was reported */
 
@@ -85,6 +86,24 @@ static void leave_list(struct ph_log *log)
         ph_alarm_cancel(&logs->look);
 }
 
+static void count_loss(const struct ph_log *log)
+{
+    struct ph_logs *logs = log->logs;
+    const char *path = log->file.path;
+    uint64_t bytes =
+        log->given_bytes - atomic_load_explicit(&log->file.settled_bytes, memory_order_relaxed);
+    for (size_t i = 0; bytes && i < PH_LOG_LOSSES_MAX; i++) {
+        struct ph_log_loss *loss = &logs->losses[i];
+        if (!loss->path)
+            loss->path = ph_copy_text(path, strlen(path));
+        if (strcmp(loss->path, path) == 0) {
+            loss->bytes += bytes;
+            return;
+        }
+    }
+    logs->other_lost_bytes += bytes;
+}
+
 static void tell_failure(struct ph_log *log)
 {
     const char *what = log->file.failed;
@@ -113,6 +132,7 @@ static void done(struct ph_blocking_job *job)
     if (task.close) {
         if (log->owner)
             log->calls->closed(log->owner);
+        count_loss(log);
         leave_list(log);
         free_log(log);
         return;
@@ -155,6 +175,52 @@ void ph_logs_init(struct ph_logs *logs, struct ph_loop *loop, struct ph_blocking
     *logs = (struct ph_logs){.loop = loop, .threads = threads, .look.ring = look};
 }
 
+static uint64_t last_write_ms(const struct ph_logs *logs)
+{
+    uint64_t last_ms = 0;
+    for (const struct ph_log *log = logs->first; log; log = log->next) {
+        uint64_t written_ms = atomic_load_explicit(&log->file.written_ms, memory_order_relaxed);
+        if (written_ms > last_ms)
+            last_ms = written_ms;
+    }
+    return last_ms;
+}
+
+void ph_logs_finish(struct ph_logs *logs, uint64_t quiet_ms, uint64_t until_ms)
+{
+    for (uint64_t wait_ms = quiet_ms; !ph_blocking_finish(logs->threads, wait_ms);) {
+        uint64_t end_ms = last_write_ms(logs) + quiet_ms, now_ms = ph_now_ms();
+        if (end_ms > until_ms)
+            end_ms = until_ms;
+        if (end_ms <= now_ms)
+            return;
+        wait_ms = end_ms - now_ms;
+    }
+}
+
+static void put_loss(struct ph_text *losses, uint64_t bytes, const char *path)
+{
+    if (!losses || !bytes)
+        return;
+    ph_text_printf(losses, "%llu bytes of output were not written to ", (unsigned long long)bytes);
+    if (path)
+        ph_text_printf(losses, "log file '%s'", path);
+    else
+        ph_text_put(losses, "other log files");
+    ph_text_append(losses, "", 1);
+}
+
+void ph_logs_fini(struct ph_logs *logs, struct ph_text *losses)
+{
+    for (const struct ph_log *log = logs->first; log; log = log->next)
+        count_loss(log);
+    for (size_t i = 0; i < PH_LOG_LOSSES_MAX; i++) {
+        put_loss(losses, logs->losses[i].bytes, logs->losses[i].path);
+        ph_free(logs->losses[i].path);
+    }
+    put_loss(losses, logs->other_lost_bytes, NULL);
+}
+
 struct ph_log *ph_log_open(struct ph_logs *logs, const char *path, uint64_t max, uint64_t keep,
                            const struct ph_log_calls *calls, void *owner)
 {
@@ -179,6 +245,7 @@ struct ph_log *ph_log_open(struct ph_logs *logs, const char *path, uint64_t max,
 
 void ph_log_write(struct ph_log *log, const char *bytes, size_t length)
 {
+    log->given_bytes += length;
     ph_text_append(&log->later.bytes, bytes, length);
     go_on(log);
     log->full |= ph_log_is_full(log);

@@ -17,8 +17,9 @@
 
 #include "engine/base/blocking.h"
 #include "engine/base/loop.h"
+#include "engine/base/text.h"
 
-enum { PH_LOG_LOOK_MS = 2000, PH_LOG_WAITING_MAX = 1024 * 1024 };
+enum { PH_LOG_LOOK_MS = 2000, PH_LOG_WAITING_MAX = 1024 * 1024, PH_LOG_LOSSES_MAX = 16 };
 
 struct ph_log;
 
@@ -29,16 +30,30 @@ struct ph_log_calls {
     void (*closed)(void *owner);  /* answers ph_log_close; the log is gone */
 };
 
+/* Output that a file has not got. */
+struct ph_log_loss {
+    char *path;
+    uint64_t bytes;
+};
+
 struct ph_logs {
     struct ph_loop *loop;
     struct ph_blocking *threads;
     struct ph_log *first;
     struct ph_alarm look;
+    struct ph_log_loss losses[PH_LOG_LOSSES_MAX]; /* of logs that were closed */
+    uint64_t other_lost_bytes;                    /* of files that found no place there */
 };
 
 void ph_logs_init(struct ph_logs *, struct ph_loop *, struct ph_blocking *threads);
 /* Checks all log files now. */
 void ph_logs_look(struct ph_logs *);
+/* Turns the loop until the threads have no work left, for `quiet_ms` at most. Each write renews
+ * that time, but not beyond `until_ms`. */
+void ph_logs_finish(struct ph_logs *, uint64_t quiet_ms, uint64_t until_ms);
+/* Gives up what is not written yet. Appends a sentence and a NUL to `losses`, unless that is NULL,
+ * for each file that has ever lost output. */
+void ph_logs_fini(struct ph_logs *, struct ph_text *losses);
 
 /* Opens or creates the file at `path`, which is copied. It is rotated at `max` bytes (0: never),
  * and `keep` old files remain. Also a log that could not be opened is closed by its owner. */

@@ -34,6 +34,7 @@ struct command {
     uint64_t until_ms;
     enum ph_keeper_place place;
     int fd;
+    struct ph_text *losses;
 };
 
 /* ---- Commands, on the monitor's thread ------------------------------------------------------- */
@@ -89,6 +90,12 @@ static void do_look_at_logs(struct ph_monitor *monitor, struct command *command)
     ph_logs_look(&monitor->logs);
 }
 
+static void do_await_logs(struct ph_monitor *monitor, struct command *command)
+{
+    monitor->logs_until_ms = command->until_ms;
+    monitor->log_losses = command->losses;
+}
+
 static void do_quit(struct ph_monitor *monitor, struct command *command)
 {
     (void)command;
@@ -131,12 +138,13 @@ static void *monitor_main(void *arg)
         ph_run_free_finished(monitor);
     }
     ph_keeper_client_fini(&monitor->keeper);
-    ph_blocking_finish(monitor->files, 2 * PH_PROCESS_CLOSE_MS);
+    ph_logs_finish(&monitor->logs, 2 * PH_PROCESS_CLOSE_MS, monitor->logs_until_ms);
     while (take_commands(monitor) >= 0) {
         /* Commands that are queued, and those of owners whose processes have just ended. */
     }
     ph_run_free_finished(monitor);
     ph_blocking_finish(monitor->closers, PH_PROCESS_CLOSE_MS);
+    ph_logs_fini(&monitor->logs, monitor->log_losses);
     ph_memory_groups_fini(&monitor->groups);
     ph_thread_leave(); /* the callbacks may have used RCU */
     return NULL;
@@ -234,6 +242,15 @@ void ph_monitor_hold_any(struct ph_monitor *monitor, enum ph_keeper_place place,
 void ph_monitor_look_at_logs_any(struct ph_monitor *monitor)
 {
     post(monitor, new_command(do_look_at_logs, NULL));
+}
+
+void ph_monitor_await_logs_any(struct ph_monitor *monitor, uint64_t until_ms,
+                               struct ph_text *losses)
+{
+    struct command *command = new_command(do_await_logs, NULL);
+    command->until_ms = until_ms;
+    command->losses = losses;
+    post(monitor, command);
 }
 
 /* ---- Life ------------------------------------------------------------------------------------ */

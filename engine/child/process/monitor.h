@@ -43,6 +43,9 @@ PH_MUST_CHECK int ph_monitor_create(const char *keeper_path, bool sole_parent, s
 void ph_monitor_destroy(struct ph_monitor *);
 /* In place of that, if other threads may still post to it: the same, but nothing is freed. */
 void ph_monitor_stop(struct ph_monitor *);
+/* Before either: the end waits for log files as long as they take output, until `until_ms` at most.
+ * Then it fills `losses` as ph_logs_fini does; that is borrowed until the monitor has ended. */
+void ph_monitor_await_logs_any(struct ph_monitor *, uint64_t until_ms, struct ph_text *losses);
 
 /* Creates the record of a child. Its instances run under the lease of the child's host (0: none).
  * Their events are reported by ph_kind_up and its siblings, on the monitor's thread. */

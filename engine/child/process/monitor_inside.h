@@ -36,6 +36,8 @@ struct ph_monitor {
     struct ph_blocking *files;   /* threads for work on files, which may hang */
     struct ph_blocking *closers; /* those of foreign_fd.h, which must not use up the former */
     struct ph_logs logs;
+    uint64_t logs_until_ms; /* see ph_monitor_await_logs_any */
+    struct ph_text *log_losses;
     struct ph_memory_groups groups;
     struct ph_source wake;
     bool stop;
