@@ -110,8 +110,10 @@ void ph_due_arm(struct ph_hub *hub)
         if (resume_ms > hub->now_ms && resume_ms < deadline)
             deadline = resume_ms;
     }
+    bool armed = ph_wheel_is_armed(&cluster->timer.timer);
+    /* A timer that is due stays so, or an event in each millisecond would put it off for ever. */
     if (deadline <= hub->now_ms)
-        deadline = hub->now_ms + 1;
-    if (deadline != cluster->armed_ms || !ph_wheel_is_armed(&cluster->timer.timer))
+        deadline = armed && cluster->armed_ms <= hub->now_ms ? cluster->armed_ms : hub->now_ms + 1;
+    if (deadline != cluster->armed_ms || !armed)
         ph_due_wake(hub, deadline);
 }

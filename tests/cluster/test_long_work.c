@@ -209,6 +209,22 @@ static void changes_elsewhere_keep_no_node_fenced(void **state)
     fc_destroy(c);
 }
 
+/* ---- Events without a pause ------------------------------------------------------------------ */
+
+/* In each millisecond N2 handles an event before it looks at its deadlines. */
+static void steady_events_hold_no_heartbeat_back(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(2, "");
+    for (unsigned ms = 0; ms < FAILOVER_MS; ms++) {
+        c->now_ms++;
+        fc_post_event(&fc_hub(c, N2)->hub, ph_event_create(PH_EVENT_JOB));
+        fc_run(c, 0);
+        assert_int_equal(half_of(c, N1)->in_view, 2);
+    }
+    fc_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -220,6 +236,7 @@ int main(void)
         cmocka_unit_test(drain_waits_for_the_log_of_its_node),
         cmocka_unit_test(start_amid_the_end_of_a_leave_is_kept_or_refused),
         cmocka_unit_test(changes_elsewhere_keep_no_node_fenced),
+        cmocka_unit_test(steady_events_hold_no_heartbeat_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
