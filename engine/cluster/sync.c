@@ -193,13 +193,15 @@ static bool gather_repair(struct ph_hub *hub, struct ph_member *member, struct p
     return true;
 }
 
-/* One step of a repair: sends the member the intents that it may lack, then REPAIRED. */
+/* One step of a repair: sends the member the intents that it may lack, then REPAIRED. A step that
+ * finds none sends an empty frame: a member that hears nothing asks again, and the walk would begin
+ * anew for ever. */
 static void repair(struct ph_hub *hub, struct ph_member *member, bool many)
 {
     struct ph_intents intents = {.series = many && member->protocol >= PH_PROTOCOL_BATCHES};
     struct ph_text body = PH_TEXT_INIT;
     bool more = may_lack_any(hub, member) && gather_repair(hub, member, &intents);
-    if (intents.count) {
+    if (intents.count || more) {
         ph_intents_pack(&intents, &body);
         ph_intents_send(hub, member, 0, &body);
     }

@@ -85,6 +85,27 @@ static void slow_newcomer_delays_no_quorum(void **state)
     fc_destroy(c);
 }
 
+/* N1 has a tombstone for the absent N3, so it looks through all its intents for each new session.
+ * That takes longer than N2 waits for the first one, and N2 stays in the view meanwhile. */
+static void long_repair_that_finds_little_comes_to_its_end(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "");
+    fc_start(c, N1, "a-[1..16384]");
+    fc_settle(c);
+    fc_split(c, 1 << N3);
+    fc_run(c, FAILOVER_MS);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, N1), "a-1"), 1000), 0);
+    fc_run(c, 30000);
+    fc_hub(c, N1)->hub.slice_max = 1;
+    fc_break(c, N1, N2);
+    fc_run(c, 1000);
+    assert_false(half_of(c, N2)->members[1]->sync.repaired);
+    fc_run(c, 30000);
+    assert_true(half_of(c, N2)->members[1]->sync.repaired);
+    fc_destroy(c);
+}
+
 /* ---- A log that is never sent to its end ----------------------------------------------------- */
 
 enum { CHURNED = 2000 };
@@ -231,6 +252,7 @@ int main(void)
         cmocka_unit_test(two_newcomers_with_requests_wait_for_all_placements),
         cmocka_unit_test(slow_newcomer_delays_no_takeover),
         cmocka_unit_test(slow_newcomer_delays_no_quorum),
+        cmocka_unit_test(long_repair_that_finds_little_comes_to_its_end),
         cmocka_unit_test(lost_gossip_is_made_up_for_amid_changes),
         cmocka_unit_test(starts_on_an_older_node_delay_no_agreement),
         cmocka_unit_test(drain_waits_for_the_log_of_its_node),
