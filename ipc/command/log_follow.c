@@ -181,13 +181,26 @@ static bool is_over(struct ph_log_reader *reader)
     return true;
 }
 
+static bool has_current(const struct ph_log_reader *reader)
+{
+    for (size_t i = 0; i < reader->count; i++)
+        if (ph_log_source_is_current(reader->hub, &reader->sources[i]))
+            return true;
+    return false;
+}
+
 /* One turn. Returns when the next one is due at the latest, or 0: all children are gone. */
 static uint64_t look_at_all(struct ph_log_reader *reader)
 {
     struct ph_log_search *search = &reader->search;
     struct ph_status status;
     ph_status(reader->hub, &status);
+    if (status.stopping && !search->hub_stops) /* there may be no later search */
+        search->next_ms = 0;
+    search->hub_stops = status.stopping;
     uint64_t search_ms = search_again(reader, &status);
+    /* Before the reading, so that it gets the last lines. */
+    bool last = status.stopping && !has_current(reader);
     for (size_t i = 0; i < reader->count; i++) {
         ph_log_source_follow(&reader->sources[i], reader->session);
         ph_log_reader_read_new(reader, &reader->sources[i]);
@@ -195,7 +208,7 @@ static uint64_t look_at_all(struct ph_log_reader *reader)
     uint64_t retry_ms = search->feeds ? take_feeds(reader) : UINT64_MAX;
     if (reader->lines.count || search->living || search->stopping) /* more may come */
         search->over_ms = 0;
-    if (status.stopping) {
+    if (last) {
         ph_log_reader_put_sorted(reader);
         ph_log_reader_show(reader);
         return 0;

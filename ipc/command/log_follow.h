@@ -10,7 +10,8 @@
 #include "ipc/command/log_reader.h"
 
 /* Shows new lines until all children are gone, the session is cancelled or its output is closed.
- * For another node (`packed`) it waits for new children, because that node decides. */
+ * For another node (`packed`) it waits for new children, because that node decides. If the hub
+ * stops, it ends with the last child on this node. */
 PH_MUST_CHECK int ph_log_follow_all(struct ph_log_reader *);
 /* Gets the stored lines of other nodes, which go on with new ones. */
 PH_MUST_CHECK int ph_log_follow_begin_feeds(struct ph_log_reader *, const struct ph_args *);

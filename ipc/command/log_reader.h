@@ -39,6 +39,7 @@ struct ph_log_search {
     uint64_t retry_ms; /* when to ask lost nodes again */
     uint64_t probes;   /* of the asking node, that had come before the last search */
     uint64_t answered; /* those of them that have their receipt */
+    bool hub_stops;    /* a turn has seen that */
 };
 
 struct ph_log_reader {

@@ -108,3 +108,14 @@ eventually is_gone "$n2"
 second
 eventually sh -c "[ \$(grep -c begun '$DIR/away.out') = 2 ]"
 kill -INT "$all"
+
+# When the hub stops, several children are followed until they have ended.
+node lone
+on lone 'hub create h' 'use h' "start slow -- sh $DIR/slow" >/dev/null || fail "no child"
+background slow "$PROCHUB" attach --name lone -e 'use h' -e 'logs slo* follow'
+follower=$LAST
+eventually grep -q begun "$DIR/slow.out"
+on lone 'hub stop h' >/dev/null
+eventually is_gone "$follower"
+expect_code 0 wait "$follower"
+has 'bye$' "$DIR/slow.out"
