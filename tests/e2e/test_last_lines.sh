@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Who follows several children gets the last lines of a node that stalls, or is told that they lack.
+# A follower that is held up misses no child that ends or moves meanwhile.
 . "$PH_SOURCE_DIR/tests/lib/e2e.sh"
 
 PATIENT=(--dead-after 60s)
@@ -10,6 +11,34 @@ on n1 'wait nodes = 2 and settled = true' || fail "two nodes"
 mkfifo "$DIR/go" "$DIR/pipe"
 LINE=%04000g
 COUNT=3500 # more than two takes of a feed, so that n2 keeps a rest while nobody reads
+
+BURST="echo begun; cat $DIR/go; seq -f %0200g 9000; exec sleep 1000"
+
+# held_up TARGET: its follower on n1 is stuck in the BURST of `loud`, until `release` reads on.
+held_up()
+{
+    background held sh -c "exec '$PROCHUB' attach --name n1 -e 'logs $1 follow' >$DIR/pipe"
+    follower=$LAST
+    exec {held}<"$DIR/pipe"
+    read -rt "$SOON" _ <&"$held" || fail "no first line"
+    : >"$DIR/go"
+    read -rt "$SOON" _ <&"$held" || fail "no burst"
+    eventually sh -c "'$PROCHUB' attach --name n1 -e 'logs loud n=1' | grep -q 9000"
+}
+
+release()
+{
+    background released sh -c 'exec cat <&3' 3<&"$held"
+    exec {held}<&-
+}
+
+# A named child is shown, also if it has come and gone between two searches.
+on n1 "start loud on=n1 log_bytes=16M -- sh -c '$BURST'" >/dev/null
+held_up 'loud j-[7..8] scope=local'
+on n1 'start j-7 on=n1 wait=exit -- echo brief' 'stop loud' >/dev/null
+release
+eventually is_gone "$follower"
+eventually grep -qx 'j-7 | brief' "$DIR/released.out"
 
 # stall ID: that job has ended on n2, which stands still with lines that it has not sent. $follower
 # on n1 knows of the end, and $reader writes its lines to $DIR/lines.
