@@ -12,6 +12,8 @@
 enum {
     LOOK_MS = 20,  /* between two looks at a child that is on its way */
     LAG_MS = 1000, /* so long this node may still see it on the one that it has left */
+    /* A node counts since= from the moment at which it handles the statement, so much later. */
+    TRANSIT_MS = 60000,
 };
 
 void ph_log_statement_write(struct ph_log_statement *copy, const struct ph_args *args,
@@ -85,12 +87,37 @@ static int await_next(struct ph_session *session, const struct ph_word *id, cons
     }
 }
 
+static void add_node(void *nodes, const struct ph_instance_item *instance)
+{
+    (void)!ph_ids_add(nodes, instance->node, strlen(instance->node));
+}
+
+/* Adds the nodes that have an instance of the child, also a replica. */
+static void add_holders(struct ph_hub *hub, const struct ph_word *id, struct ph_ids *nodes)
+{
+    struct ph_subject subject = {0};
+    ph_rcu_enter();
+    ph_subject_open_rcu(&subject, hub);
+    if (ph_subject_find_rcu(&subject, id->text, id->length))
+        ph_subject_instances_rcu(&subject, add_node, nodes);
+    ph_rcu_exit();
+    ph_subject_fini(&subject);
+}
+
+static bool is_among(const struct ph_ids *nodes, const char *node)
+{
+    size_t cursor = 0;
+    const char *at = ph_ids_next(nodes, &cursor, NULL);
+    while (at && strcmp(at, node) != 0)
+        at = ph_ids_next(nodes, &cursor, NULL);
+    return at != NULL;
+}
+
 /* Another node gets the statement of the session. */
-static int show_since(struct ph_session *session, const struct ph_args *args, uint64_t since_ms,
+static int show_since(struct ph_session *session, const struct ph_args *args, uint64_t ago_ms,
                       ph_log_show_fn *show)
 {
     struct ph_log_statement copy = {0};
-    uint64_t ago_ms = ph_now_ms() - since_ms + 1;
     ph_log_statement_write(&copy, args, ago_ms);
     session->statement = &copy.statement;
     int rc = show(session, args, ago_ms);
@@ -100,12 +127,15 @@ static int show_since(struct ph_session *session, const struct ph_args *args, ui
 }
 
 /* A child that arrives at a node begins with no stored lines. One that was started again on the
- * same node may have kept those that were shown. */
+ * same node may have kept those that were shown. Only a node that had an instance at the
+ * beginning can have older lines, so any other is asked for more than enough. */
 int ph_log_trail_follow(struct ph_session *session, const struct ph_args *args,
                         ph_log_show_fn *show)
 {
     const struct ph_word *id = args->words[0];
     uint64_t began_ms = ph_now_ms();
+    struct ph_ids holders = {0};
+    add_holders(session->hub, id, &holders);
     struct sighting last = sight(session->hub, id), next;
     int rc = show(session, args, 0);
     while (rc == 0 && last.wanted) {
@@ -117,7 +147,11 @@ int ph_log_trail_follow(struct ph_session *session, const struct ph_args *args,
         if (moved)
             ph_session_note(session, "%s is on node %s now", ph_word_shown(id).text, next.node);
         last = next;
-        rc = show_since(session, args, moved ? began_ms : ended_ms, show);
+        uint64_t ago_ms = ph_now_ms() - (moved ? began_ms : ended_ms) + 1;
+        if (moved && !is_among(&holders, next.node))
+            ago_ms += TRANSIT_MS;
+        rc = show_since(session, args, ago_ms, show);
     }
+    ph_ids_fini(&holders);
     return rc;
 }

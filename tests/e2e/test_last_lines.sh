@@ -40,6 +40,46 @@ release
 eventually is_gone "$follower"
 eventually grep -qx 'j-7 | brief' "$DIR/released.out"
 
+# roams THEN: `loud` writes its burst on n1, and runs THEN after a move.
+roams()
+{
+    echo "exec sleep 1000" >"$DIR/loud"
+    on n1 "start loud restart=transient log_bytes=16M -- sh $DIR/loud" 'migrate loud to n2' >/dev/null
+    echo "$BURST" >"$DIR/next"
+    mv "$DIR/next" "$DIR/loud"
+    on n1 'migrate loud to n1' >/dev/null
+    echo "$1" >"$DIR/next"
+}
+
+# moves: `loud` does so while its follower is held up.
+moves()
+{
+    held_up loud
+    mv "$DIR/next" "$DIR/loud"
+    on n1 'migrate loud to n2' >/dev/null
+}
+
+# The first lines on the next node are shown, also if the request reaches it later than they were
+# written after the beginning of the follow.
+roams 'echo arrived; exec sleep 1000'
+began_us=${EPOCHREALTIME/[.,]/}
+moves
+eventually sh -c "'$PROCHUB' attach --name n1 -e 'logs loud' | grep -q arrived"
+took_us=$((${EPOCHREALTIME/[.,]/} - began_us))
+freeze "$n2"
+release
+eventually grep -q 'on node n2 now' "$DIR/held.log"
+due_us=$((${EPOCHREALTIME/[.,]/} + took_us))
+is_due()
+{
+    ((${EPOCHREALTIME/[.,]/} > due_us))
+}
+eventually is_due
+kill -CONT "$n2"
+eventually grep -qx arrived "$DIR/released.out"
+on n1 'stop loud' >/dev/null
+eventually is_gone "$follower"
+
 # stall ID: that job has ended on n2, which stands still with lines that it has not sent. $follower
 # on n1 knows of the end, and $reader writes its lines to $DIR/lines.
 stall()
