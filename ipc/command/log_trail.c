@@ -6,12 +6,15 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/error.h"
+#include "engine/node/host.h"
 #include "ipc/command/command_run.h"
+#include "ipc/command/inquiry.h"
 #include "ipc/command/subject.h"
 
 enum {
     LOOK_MS = 20,  /* between two looks at a child that is on its way */
     LAG_MS = 1000, /* so long this node may still see it on the one that it has left */
+    ASK_MS = 1000, /* for a node's answer whether the child has ended there */
     /* A node counts since= from the moment at which it handles the statement, so much later. */
     TRANSIT_MS = 60000,
 };
@@ -87,6 +90,50 @@ static int await_next(struct ph_session *session, const struct ph_word *id, cons
     }
 }
 
+/* 1 if the node remembers that the child has ended there, 0 if not, or why it has not answered. */
+static int ask_ended(struct ph_session *session, const struct ph_word *id, const char *node)
+{
+    if (strcmp(node, ph_node_name(session->node)) == 0) {
+        ph_rcu_enter();
+        bool here = ph_registry_find_past_rcu(session->hub->registry, id->text, id->length);
+        ph_rcu_exit();
+        return here;
+    }
+    const char *ids[] = {id->text};
+    const struct ph_inquiry inquiry = {.hub = session->hub,
+                                       .node = node,
+                                       .verb = "ended",
+                                       .ids = ids,
+                                       .count = 1,
+                                       .deadline_ms = ph_now_ms() + ASK_MS};
+    struct ph_text rows = PH_TEXT_INIT;
+    int rc = ph_session_inquire(session, &inquiry, &rows);
+    char *cursor = rows.data;
+    if (rc == 0)
+        rc = ph_inquiry_take_row(&cursor, id->text) != NULL;
+    ph_text_fini(&rows);
+    return rc;
+}
+
+/* A child may move and end between two looks. Usually it has ended where it was followed, and then
+ * no other node is asked. */
+static void tell_end_elsewhere(struct ph_session *session, const struct ph_word *id,
+                               const char *left)
+{
+    struct ph_status status;
+    ph_status(session->hub, &status);
+    if (status.stopping || ask_ended(session, id, left) != 0)
+        return;
+    char nodes[PH_MEMBERS_MAX + 1][PH_NAME_MAX + 1];
+    snprintf(nodes[0], sizeof *nodes, "%s", ph_node_name(session->node));
+    size_t count = 1 + ph_session_others(session, session->hub, nodes + 1), at = 0;
+    while (at < count && ask_ended(session, id, nodes[at]) != 1)
+        at++;
+    if (at < count && strcmp(nodes[at], left) != 0)
+        ph_session_note(session, "%s has moved to node %s and ended: `tail` has its last lines",
+                        ph_word_shown(id).text, nodes[at]);
+}
+
 static void add_node(void *nodes, const struct ph_instance_item *instance)
 {
     (void)!ph_ids_add(nodes, instance->node, strlen(instance->node));
@@ -141,6 +188,8 @@ int ph_log_trail_follow(struct ph_session *session, const struct ph_args *args,
     while (rc == 0 && last.wanted) {
         uint64_t ended_ms = ph_now_ms();
         rc = await_next(session, id, last.node, &next);
+        if (rc == 0 && !next.wanted)
+            tell_end_elsewhere(session, id, last.node);
         if (rc < 0 || !next.wanted)
             break;
         bool moved = strcmp(next.node, last.node) != 0;

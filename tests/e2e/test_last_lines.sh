@@ -79,6 +79,16 @@ kill -CONT "$n2"
 eventually grep -qx arrived "$DIR/released.out"
 on n1 'stop loud' >/dev/null
 eventually is_gone "$follower"
+expect 'loud is on node n2 now' cat "$DIR/held.log"
+
+# If it has ended there before it is followed, a note tells where its lines are.
+roams 'echo result'
+moves
+on n1 'wait count = 0' || fail "the job goes on"
+release
+eventually is_gone "$follower"
+expect_code 0 wait "$follower"
+has 'loud has moved to node n2 and ended: `tail`' "$DIR/held.log"
 
 # stall ID: that job has ended on n2, which stands still with lines that it has not sent. $follower
 # on n1 knows of the end, and $reader writes its lines to $DIR/lines.
