@@ -15,6 +15,7 @@
 #include "engine/base/alloc.h"
 #include "engine/base/base.h"
 #include "engine/base/fds.h"
+#include "engine/base/limits.h"
 #include "tests/lib/eventually.h"
 #include "tests/lib/place.h"
 #include "tests/lib/victim.h"
@@ -460,11 +461,12 @@ static void a_late_keeper_is_no_sign_of_life(void **state)
 /* A start does not wait for ever for a keeper that reports nothing. */
 static void a_silent_keeper_holds_no_start_for_ever(void **state)
 {
+    enum { LONGEST_MS = (1 + PH_STALLS_MAX) * 10000 }; /* each stall begins the 10 s again */
     struct place dead;
     launch_starting(&dead, *state);
     kill_behind_stopped_keeper(&dead);
     let_alive_pass(&dead);
-    bool went_on = eventually(place_is_up, &dead, SOON_MS);
+    bool went_on = eventually(place_is_up, &dead, LONGEST_MS + SOON_MS);
     kill(keeper_pid(), SIGCONT);
     place_await_down(&dead);
     place_destroy(&dead);
