@@ -70,14 +70,19 @@ static void begin(struct logged *logged, const struct fixture *fixture, uint64_t
     assert_true(logged->opened);
 }
 
-static void end(struct logged *logged)
+static void end_with_losses(struct logged *logged, struct ph_text *losses)
 {
     ph_log_close(logged->log);
     settle(logged);
     assert_true(logged->closed);
-    ph_logs_fini(&logged->logs, NULL);
+    ph_logs_fini(&logged->logs, losses);
     ph_blocking_close(logged->threads);
     ph_loop_fini(&logged->loop);
+}
+
+static void end(struct logged *logged)
+{
+    end_with_losses(logged, NULL);
 }
 
 static void put(struct logged *logged, const char *text)
@@ -399,6 +404,35 @@ static void writers_share_a_rotated_file(void **state)
     end(&loud);
 }
 
+/* Losses add up over the logs of a path, files beyond the table share a sum, and rotation is none.
+ */
+static void losses_are_summed_for_each_file(void **state)
+{
+    struct logged logged;
+    struct ph_text losses = PH_TEXT_INIT, wanted = PH_TEXT_INIT;
+    char path[160];
+    begin(&logged, *state, 4, 0);
+    put(&logged, "one\ntwo\nthree\n");
+    for (int i = 0; i < PH_LOG_LOSSES_MAX + 2; i++) {
+        snprintf(path, sizeof path, "%s.none/%d", logged.path, i);
+        for (int instance = 0; instance < 2; instance++) {
+            struct ph_log *log = ph_log_open(&logged.logs, path, 0, 0, &calls, NULL);
+            ph_log_write(log, "lost\n", 5);
+            ph_log_close(log);
+            settle(&logged);
+        }
+        if (i < PH_LOG_LOSSES_MAX)
+            ph_text_printf(&wanted, "10 bytes of output were not written to log file '%s'%c", path,
+                           0);
+    }
+    ph_text_printf(&wanted, "20 bytes of output were not written to other log files%c", 0);
+    end_with_losses(&logged, &losses);
+    assert_int_equal(losses.length, wanted.length);
+    assert_memory_equal(losses.data, wanted.data, wanted.length);
+    ph_text_fini(&losses);
+    ph_text_fini(&wanted);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -418,6 +452,7 @@ int main(void)
         TEST(new_files_keep_owner_and_mode),
         TEST(endless_lines_are_cut),
         TEST(links_are_not_rotated),
+        TEST(losses_are_summed_for_each_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
