@@ -55,22 +55,6 @@ static bool add_new(void *arg, struct ph_subject *subject)
     return true;
 }
 
-static bool add_ended(void *arg, struct ph_subject *subject)
-{
-    return (int)subject->state < (int)PH_STATES || add_new(arg, subject);
-}
-
-/* PH_PAST_ALL is only about globs and the like, so ended children that are named need a walk of
- * their own. */
-static void add_named_ended(struct ph_log_reader *reader)
-{
-    struct ph_target named = reader->search.target;
-    named.matcher_count = named.tag_count = 0;
-    named.past = PH_PAST_NAMED;
-    if (!reader->too_many)
-        ph_target_each(&named, add_ended, reader);
-}
-
 /* Makes room. Children that were gone before the last search were read to their end, and are not
  * taken for new ones. */
 static void drop_gone(struct ph_log_reader *reader)
@@ -116,12 +100,11 @@ static uint64_t search_again(struct ph_log_reader *reader, const struct ph_statu
     search->version = status->version;
     search->probes = probes;
     search->living = 0;
-    search->target.past = PH_PAST_ALL;
+    search->target.past = PH_PAST_BOTH;
     reader->too_many = false;
     struct ph_ids earlier = search->ids;
     search->ids = (struct ph_ids){0};
     ph_target_each(&search->target, add_new, reader);
-    add_named_ended(reader);
     search->stopping = ph_target_add_stopping(&search->target, &earlier, &search->ids);
     ph_ids_fini(&earlier);
     if (reader->too_many && !reader->said_too_many)

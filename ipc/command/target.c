@@ -313,8 +313,10 @@ static bool find_named(struct walk *walk, const char *id)
 
 static bool find_ended(struct walk *walk, const char *id)
 {
-    return walk->target->past == PH_PAST_NAMED &&
-           ph_subject_find_past_rcu(&walk->subject, id, strlen(id));
+    enum ph_target_past past = walk->target->past;
+    return (past == PH_PAST_NAMED || past == PH_PAST_BOTH) &&
+           ph_subject_find_past_rcu(&walk->subject, id, strlen(id)) &&
+           (past == PH_PAST_NAMED || !matches_any(walk->target, &walk->subject));
 }
 
 /* Visits the named children, except those that another word also selects. */

@@ -18,13 +18,14 @@
 #include "ipc/language/target_word.h"
 
 /* Which of the children that have ended, and are remembered on this node, does the target
- * include? NAMED: those that an id or a range names. */
+ * include? NAMED: those that an id or a range names. ALL: those that the other words select. */
 enum ph_target_past {
     PH_PAST_NONE,
     PH_PAST_NAMED,
     PH_PAST_STOPPED,
     PH_PAST_DONE,
     PH_PAST_ALL,
+    PH_PAST_BOTH, /* NAMED and ALL */
     PH_PAST_ONLY
 };
 
