@@ -224,7 +224,9 @@ bool ph_log_feeds_take(struct ph_log_feeds *feeds, struct ph_log_lines *lines)
     bool complete = true;
     for (struct feed *feed = feeds->first; feed; feed = feed->next) {
         pthread_mutex_lock(&feed->lock);
-        struct ph_text text = ph_text_take(&feed->lines), notes = ph_text_take(&feed->notes);
+        struct ph_text text = ph_text_take(&feed->lines), notes = PH_TEXT_INIT;
+        if (feed->complete)
+            notes = ph_text_take(&feed->notes);
         bool ended = feed->ended && feed->runs, repeats = feed->repeats;
         complete &= feed->complete;
         feed->repeats &= !feed->complete;
@@ -233,7 +235,8 @@ bool ph_log_feeds_take(struct ph_log_feeds *feeds, struct ph_log_lines *lines)
         ph_waiter_wake(&feed->waiter);
         size_t before = lines->count;
         take_new(feed, &text, repeats, lines);
-        if (notes.length)
+        /* A lost node that has no hub now stays lost, which was reported. */
+        if (notes.length && !(ended && repeats && feed->rc == PH_ENOTFOUND))
             sink->note(sink, PH_NOTE_ERROR, notes.data, notes.length);
         feed->told &= lines->count == before;
         ph_text_fini(&text);

@@ -90,6 +90,24 @@ eventually is_gone "$follower"
 expect_code 0 wait "$follower"
 has 'loud has moved to node n2 and ended: `tail`' "$DIR/held.log"
 
+# A hub that stops on another node gives its last lines and a warning, but no error when that node is
+# asked again. It is asked only if its leaving is seen late, hence the rounds.
+printf '%s\n' "trap 'echo bye; exit' TERM" 'echo begun' 'sleep 1000 & wait' >"$DIR/far"
+for hub in h1 h2 h3 h4; do
+    on n1 "hub create $hub" >/dev/null
+    on n2 "hub create $hub" "use $hub" 'wait nodes = 2 and settled = true' \
+        'start stay on=n1 -- sleep 1000' "start far on=n2 -- sh $DIR/far" >/dev/null ||
+        fail "no children"
+    background left "$PROCHUB" attach --name n1 -e "use $hub" -e 'logs all follow'
+    eventually grep -q begun "$DIR/left.out"
+    on n2 "hub stop $hub" >/dev/null
+    eventually grep -q 'bye$' "$DIR/left.out"
+    eventually grep -q 'no connection to node n2' "$DIR/left.log"
+    on n1 "use $hub" 'wait nodes = 1' "hub stop $hub" >/dev/null
+    eventually is_gone "$LAST"
+    expect '' grep not-found "$DIR/left.log"
+done
+
 # stall ID: that job has ended on n2, which stands still with lines that it has not sent. $follower
 # on n1 knows of the end, and $reader writes its lines to $DIR/lines.
 stall()
