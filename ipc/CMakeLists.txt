@@ -96,6 +96,7 @@ add_library(ph_ipc STATIC
   command/top_fields.c
   command/top_groups.c
   command/unchanged.c
+  command/unwaited.c
   control/control.c
   control/control_access.c
   control/control_client.c

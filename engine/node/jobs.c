@@ -167,6 +167,25 @@ void ph_hub_jobs_fini(struct ph_hub *hub)
 
 /* ---- One child ----------------------------------------------------------------------------- */
 
+/* Nobody may wait for the answer. A hub without links and journal would have lost the children with
+ * its end anyway, and the lines of a configuration are applied again. */
+static void tell_dropped(struct ph_hub *hub, const struct ph_start_options *options, uint64_t count,
+                         const char *id, const char *why)
+{
+    if (hub->cluster && options->if_exists != PH_IF_EXISTS_KEEP)
+        ph_hub_record(hub, "start_dropped", "", 0, "%s; children not started: %llu, such as %s",
+                      why, (unsigned long long)count, id);
+}
+
+/* The end has come before the child's turn. A start is reported once, with its last child. */
+static __attribute__((cold, noinline)) void refuse_late(struct ph_hub *hub, struct ph_job *job,
+                                                        const char *id, const char *why)
+{
+    if (job->verb == PH_EVENT_START && job->walked && !job->rolling_back)
+        tell_dropped(hub, &job->options, job->failed + 1, id, why);
+    ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ESTOPPING, why);
+}
+
 static bool gives_way(struct ph_hub *hub, struct ph_job *job, const char *id)
 {
     const char *why = hub->jobs.notes ? ph_job_later_word(hub, job, id) : NULL;
@@ -236,7 +255,7 @@ static void start_plain(struct ph_hub *hub, struct ph_job *job, const char *id, 
     struct ph_child *child = hub->cluster ? NULL : ph_registry_find_at(place);
     bool restores = job->rolling_back && hub->cluster; /* the former spec outlives this node */
     if (hub->stopping && !restores)
-        ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ESTOPPING, "the hub is stopping");
+        refuse_late(hub, job, id, "the hub is stopping");
     else if (hub->cluster)
         ph_cluster_start_one(hub, job, place, id, length);
     else if (child)
@@ -507,8 +526,7 @@ static const char *begin_next(struct ph_hub *hub, struct ph_job *job, size_t *le
 
 static void refuse_cut_off(struct ph_hub *hub, struct ph_job *job, const char *id)
 {
-    ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ESTOPPING,
-                  "this node has left before its turn: ask another one");
+    refuse_late(hub, job, id, "this node has left before its turn: ask another one");
 }
 
 /* True: the pin stands, whatever the outcome. */
@@ -681,6 +699,15 @@ void ph_hub_on_start(struct ph_hub *hub, struct ph_event *event)
                                count == 1 ? "child" : "children");
     fire_with_ids(hub, PH_HOOK_PRE_CHILDREN_START, count, &job->ids);
     begin_job(hub, job);
+}
+
+void ph_hub_drop_held_start(struct ph_hub *hub, const struct ph_event *event)
+{
+    size_t cursor = 0;
+    const char *first = ph_ids_next(&event->start.ids, &cursor, NULL);
+    if (first)
+        tell_dropped(hub, &event->start.options, event->start.ids.count, first,
+                     "a lock has held it until the end");
 }
 
 void ph_hub_on_target(struct ph_hub *hub, struct ph_event *event)

@@ -95,8 +95,12 @@ static void complete_ops(struct ph_hub *hub)
 /* Requests fail when their events are destroyed. */
 static void drop_held(struct ph_hub *hub)
 {
-    for (struct ph_gated *gated; (gated = ph_gate_take_all(&hub->gate));)
-        ph_event_destroy(ph_container_of(gated, struct ph_event, gated));
+    for (struct ph_gated *gated; (gated = ph_gate_take_all(&hub->gate));) {
+        struct ph_event *event = ph_container_of(gated, struct ph_event, gated);
+        if (hub->stopped && event->type == PH_EVENT_START)
+            ph_hub_drop_held_start(hub, event);
+        ph_event_destroy(event);
+    }
 }
 
 void ph_hub_fini(struct ph_hub *hub)

@@ -14,6 +14,7 @@
 #include "ipc/command/log_colours.h"
 #include "ipc/command/session.h"
 #include "ipc/command/slips.h"
+#include "ipc/command/unwaited.h"
 #include "ipc/output/json_list.h"
 
 static bool only_reads(const struct ph_args *args)
@@ -83,6 +84,8 @@ static int run_command(struct ph_session *session, const struct ph_args *args)
     if (session->place.configuration && args->command->run != ph_command_start)
         ph_configuration_release(session->place.lines);
     ph_slips_warn(session, args);
+    if (!ph_args_waits(args))
+        ph_unwaited_note(session->node);
     bool relays = session->form == PH_FORM_JSON && !session->served && !session->items &&
                   ph_session_remote(session) && follows(args);
     rc = relays ? run_as_lines(session, args) : args->command->run(session, args);

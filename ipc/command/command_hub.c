@@ -13,6 +13,7 @@
 #include "engine/node/node.h"
 #include "ipc/command/changes.h"
 #include "ipc/command/subject.h"
+#include "ipc/command/unwaited.h"
 
 enum { SET_TIMEOUT_MS = 30000 };
 
@@ -416,6 +417,7 @@ int ph_command_hub_stop(struct ph_session *session, const struct ph_args *args)
     if (!hub && !session->place.looks) /* a configuration may create it */
         return ph_session_error(session, args->words[0], PH_ENOTFOUND,
                                 "there is no hub %s; `hubs` lists them", name);
+    ph_unwaited_await_hub(hub, &session->waiter);
     ph_configuration_note_ended(session->place.lines, hub);
     int rc = ph_hub_stop(hub, &op, &error);
     if (rc < 0) {
@@ -475,6 +477,7 @@ int ph_command_shutdown(struct ph_session *session, const struct ph_args *args)
     if (!session->place.shutdown)
         return ph_session_error(session, NULL, PH_EREFUSED,
                                 "the program around this node ends it; `exit` ends the script");
+    ph_unwaited_await_node(session->node, &session->waiter);
     session->place.shutdown(session->place.arg);
     return ph_session_answer(session, NULL, "shutdown",
                              PH_VALUES(PH_STR("node", ph_node_name(session->node))));

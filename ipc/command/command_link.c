@@ -5,6 +5,7 @@
 #include "ipc/command/command_run.h"
 #include "ipc/command/move_wait.h"
 #include "ipc/command/settings.h"
+#include "ipc/command/unwaited.h"
 #include "ipc/link/links.h"
 
 /* The node reads the keys, and may run in another directory. */
@@ -117,6 +118,7 @@ int ph_command_leave(struct ph_session *session, const struct ph_args *args)
     if (!ph_hub_directory(hub))
         /* Without links there is nothing to leave. */
         return ph_session_under_way(session, "left", false);
+    ph_unwaited_await_hub(hub, &session->waiter);
     int rc = ph_leave(hub, &op);
     if (rc < 0)
         return ph_session_refuse(session, NULL, rc, NULL);

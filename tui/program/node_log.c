@@ -29,6 +29,7 @@ struct row {
     const char *said; /* behind the id of a child, or behind "hub NAME" */
     const char *cure; /* behind the text of the event; NULL: nothing */
     bool plain;       /* it was said before there were times and levels, and scripts know it so */
+    bool always;      /* also said by the node of a script, as those that are plain */
     bool sum;         /* only the number is said */
 };
 
@@ -115,6 +116,7 @@ static const struct row rows[] = {
     {.type = "socket_failed",
      .level = PH_LOG_WARNING,
      .said = "broke the protocol of its socket: "},
+    {.type = "start_dropped", .level = PH_LOG_WARNING, .said = " drops a start: ", .always = true},
     {.type = "start_failed", .level = PH_LOG_ERROR, .said = "could not be started: "},
     {.type = "state_lost", .level = PH_LOG_ERROR, .said = "lost its state: "},
     {.type = "stream_failed", .level = PH_LOG_WARNING, .said = "gives its replicas no state: "},
@@ -311,7 +313,7 @@ static const struct row *row_of(const struct ph_node_log *log, const struct ph_r
     if (row && strcmp(row->type, job_done.type) == 0 &&
         strcmp(record->text, "exited with code 0") == 0)
         row = &job_done;
-    return row && row->level <= log->level && (log->full || row->plain) ? row : NULL;
+    return row && row->level <= log->level && (log->full || row->plain || row->always) ? row : NULL;
 }
 
 /* Events of a hub are like each other if they say the same, those of a child if it is the same. */

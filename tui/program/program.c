@@ -17,6 +17,7 @@
 #include "ipc/api/frontend.h"
 #include "ipc/command/configuration.h"
 #include "ipc/command/include.h"
+#include "ipc/command/unwaited.h"
 #include "ipc/control/control_find.h"
 #include "tui/console/console.h"
 #include "tui/program/config_run.h"
@@ -632,6 +633,13 @@ static int run_node(struct ph_program *program)
     return ph_program_signal(program) ? 0 : code;
 }
 
+/* Not after `shutdown`, which has done so, or a signal, which the console tells by its code. */
+static void await_unwaited(struct ph_program *program, int code)
+{
+    if (program->node && !is_told_to_end(program) && !(program->console && code > code_of(0)))
+        ph_unwaited_await_node(program->node, program->patience);
+}
+
 static int act(struct ph_program *program)
 {
     enum ph_mode mode = program->options->mode;
@@ -664,6 +672,7 @@ static void init(struct ph_program *program, struct ph_options *options)
         .scripts = ph_alloc((options->command_count + 1) * sizeof *program->scripts),
         .console = terminal && !has_script && options->mode != PH_MODE_NODE,
         .waiter = ph_waiter_create(),
+        .patience = ph_waiter_create(),
         .thread = pthread_self(),
     };
     pthread_mutex_init(&program->lock, NULL);
@@ -689,6 +698,7 @@ static void fini(struct ph_program *program)
     ph_run_fini(&program->run);
     ph_text_fini(&program->endpoint);
     ph_waiter_destroy(program->waiter);
+    ph_waiter_destroy(program->patience);
     ph_reloads_fini(&program->reloads);
     pthread_mutex_destroy(&program->lock);
 }
@@ -709,6 +719,7 @@ int ph_program_main(struct ph_options *options)
         code = act(&program);
     else if (code == 0 && options->verb) /* -n may have been meant for the command */
         fputs("prochub: checked only: -n is --check, which runs nothing\n", stderr);
+    await_unwaited(&program, code);
     stop_node(&program);
     close_log(&program);
     ph_signals_stop(&program.signals);

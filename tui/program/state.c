@@ -23,6 +23,7 @@ void ph_program_cancel(struct ph_program *program)
     if (program->running)
         ph_run_cancel(program->running);
     pthread_mutex_unlock(&program->lock);
+    ph_waiter_cancel(program->patience);
     ph_waiter_wake(program->waiter);
 }
 

@@ -42,8 +42,9 @@ struct ph_program {
     pthread_t thread; /* main's */
 
     /* Shared. */
-    struct ph_waiter *waiter; /* main's bed in `prochub node` */
-    atomic_int signal;        /* the one that ends the program; 0: none came */
+    struct ph_waiter *waiter;   /* main's bed in `prochub node` */
+    struct ph_waiter *patience; /* of an orderly end; cancelled for good by ph_program_cancel */
+    atomic_int signal;          /* the one that ends the program; 0: none came */
     atomic_bool reload, shutdown;
     pthread_mutex_t lock;
     struct ph_reloads reloads;
