@@ -417,7 +417,7 @@ int ph_command_hub_stop(struct ph_session *session, const struct ph_args *args)
     if (!hub && !session->place.looks) /* a configuration may create it */
         return ph_session_error(session, args->words[0], PH_ENOTFOUND,
                                 "there is no hub %s; `hubs` lists them", name);
-    ph_unwaited_await_hub(hub, &session->waiter);
+    ph_unwaited_await_hub(hub, &session->waiter, UINT64_MAX);
     ph_configuration_note_ended(session->place.lines, hub);
     int rc = ph_hub_stop(hub, &op, &error);
     if (rc < 0) {

@@ -118,10 +118,11 @@ int ph_command_leave(struct ph_session *session, const struct ph_args *args)
     if (!ph_hub_directory(hub))
         /* Without links there is nothing to leave. */
         return ph_session_under_way(session, "left", false);
-    ph_unwaited_await_hub(hub, &session->waiter);
+    uint64_t timeout_ms = ph_args_timeout(args, UINT64_MAX);
+    ph_unwaited_await_hub(hub, &session->waiter, timeout_ms);
     int rc = ph_leave(hub, &op);
     if (rc < 0)
         return ph_session_refuse(session, NULL, rc, NULL);
     return ph_session_report_moves(session, op, (struct ph_way){.from = session->node->name},
-                                   "left", ph_args_timeout(args, UINT64_MAX));
+                                   "left", timeout_ms);
 }

@@ -21,6 +21,11 @@ struct backlog {
     uint64_t runs;           /* it needs only its turn; as wide as the others, to have no padding */
 };
 
+struct patience {
+    struct ph_waiter *waiter;
+    uint64_t until_ms;
+};
+
 /* Rolling restarts and moves may take hours, so only their first slice counts. */
 static bool has_ids_left(const struct ph_job *job)
 {
@@ -56,24 +61,18 @@ static bool look(struct ph_hub *hub, struct ph_waiter *waiter, struct backlog *b
     return answered;
 }
 
-void ph_unwaited_note(struct ph_node *node)
-{
-    /* Relaxed: an end that has to see it is ordered behind the answer to the request. */
-    atomic_store_explicit(&node->had_unwaited, true, memory_order_relaxed);
-}
-
-void ph_unwaited_await_hub(struct ph_hub *hub, struct ph_waiter *waiter)
+static void await_until(struct ph_hub *hub, struct ph_waiter *waiter, uint64_t until_ms)
 {
     struct backlog now, before;
     if (!atomic_load_explicit(&ph_host_of(hub)->node->had_unwaited, memory_order_relaxed) ||
-        !ph_hub_directory(hub) || !look(hub, waiter, &now))
+        !ph_hub_directory(hub) || ph_now_ms() >= until_ms || !look(hub, waiter, &now))
         return;
     uint64_t last = now.newest; /* later requests of other sessions do not put the end off */
-    uint64_t began_ms = ph_now_ms(), moved_ms = began_ms;
+    uint64_t moved_ms = ph_now_ms();
     while (now.oldest && now.oldest <= last) {
         uint64_t now_ms = ph_now_ms();
         before = now;
-        if (now_ms >= began_ms + LIMIT_MS || now_ms >= moved_ms + STANDSTILL_MS ||
+        if (now_ms >= until_ms || now_ms >= moved_ms + STANDSTILL_MS ||
             ph_waiter_sleep(waiter, now_ms + PAUSE_MS) == PH_ECANCELED || !look(hub, waiter, &now))
             return;
         if (now.runs || now.oldest != before.oldest || now.cursor != before.cursor)
@@ -81,13 +80,25 @@ void ph_unwaited_await_hub(struct ph_hub *hub, struct ph_waiter *waiter)
     }
 }
 
-static bool await_one(void *waiter, struct ph_hub *hub)
+void ph_unwaited_note(struct ph_node *node)
 {
-    ph_unwaited_await_hub(hub, waiter);
+    /* Relaxed: an end that has to see it is ordered behind the answer to the request. */
+    atomic_store_explicit(&node->had_unwaited, true, memory_order_relaxed);
+}
+
+void ph_unwaited_await_hub(struct ph_hub *hub, struct ph_waiter *waiter, uint64_t timeout_ms)
+{
+    await_until(hub, waiter, ph_now_ms() + (timeout_ms < LIMIT_MS ? timeout_ms : LIMIT_MS));
+}
+
+static bool await_one(void *arg, struct ph_hub *hub)
+{
+    const struct patience *patience = arg;
+    await_until(hub, patience->waiter, patience->until_ms);
     return true;
 }
 
 void ph_unwaited_await_node(struct ph_node *node, struct ph_waiter *waiter)
 {
-    ph_node_each_hub(node, await_one, waiter);
+    ph_node_each_hub(node, await_one, &(struct patience){waiter, ph_now_ms() + LIMIT_MS});
 }
