@@ -2,9 +2,13 @@
 # A start with wait=no is wanted before an orderly end begins, or else it is reported.
 . "${BASH_SOURCE[0]%/*}/../lib/e2e.sh"
 
-# More than a job has in progress at a time, so the end cannot come late enough by chance.
-MANY=10000
-start="start c-[1..$MANY] module=counter wait=no"
+# So many that the end does not come late enough by chance. Each start is within what a job has in
+# progress at a time: a larger one waits for the disk or the other node, which get only 1 s.
+MANY=12000
+starts()
+{
+    printf "start %s-[1..$((MANY / 3))] module=counter wait=no $*\n" a b c
+}
 
 # script OPTIONS...: a script with a node of its own; what it says is in script.log.
 script()
@@ -15,7 +19,7 @@ script()
 # The journal has all children after each way to end.
 for end in echo exit shutdown 'hub stop default'; do
     rm -rf "$DIR/state"
-    script --state "$DIR/state" -e "$start" -e "$end"
+    script --state "$DIR/state" -e "$(starts)" -e "$end"
     [ ! -s "$DIR/script.log" ] || fail "a warning with $end"
     script --state "$DIR/state" -e "assert count = $MANY"
 done
@@ -25,8 +29,9 @@ node n1 --listen 'tcp://127.0.0.1:*'
 seed=$(on n1 config | awk -F'\t' '$2 == "advertise" { print $3 }')
 for end in echo leave; do
     script --listen 'tcp://127.0.0.1:*' --join "$seed" -e 'wait nodes = 2 and settled = true' \
-        -e "$start on=n1" -e "$end"
-    expect_code 0 on n1 "wait running = $MANY" 'stop all' 'wait nodes = 1 and count = 0'
+        -e "$(starts on=n1)" -e "$end"
+    expect_code 0 on n1 "wait running = $MANY timeout=$((3 * SOON))s" 'stop all' \
+        'wait nodes = 1 and count = 0'
 done
 
 # A lock does not hold the end up, and the start behind it is reported.
@@ -34,10 +39,23 @@ script --state "$DIR/locked" -e 'lock priority=11 for=1h' -e 'start x y module=c
 grep -q 'drops a start: a lock has held it .*: 2, such as x' "$DIR/script.log" || fail "lock: no warning"
 
 # Nor does a missing quorum.
-script --listen 'tcp://127.0.0.1:*' --hub 'default:partition=majority,majority.initial_size=3' \
-    -e 'start x y module=counter wait=no'
+no_quorum=default:partition=majority,majority.initial_size=3
+script --listen 'tcp://127.0.0.1:*' --hub "$no_quorum" -e 'start x y module=counter wait=no'
 grep -q 'drops a start: the hub is stopping.*: 2, such as y' "$DIR/script.log" || fail "quorum: no warning"
 
+# Many starts that are dropped take two lines, and each counts once.
+script --listen 'tcp://127.0.0.1:*' --hub "$no_quorum" \
+    -e "$(printf 'start c%d-[1..2] module=counter wait=no\n' {1..100})"
+expect 2 grep -c '' "$DIR/script.log"
+has 'drops a start: .* \(99 more\)$' "$DIR/script.log"
+
+# The lines of a configuration are not lost: the next start of the node applies them.
+echo 'start x module=counter wait=no' >"$DIR/lines"
+node n2 --listen 'tcp://127.0.0.1:*' --hub "$no_quorum" --config "$DIR/lines"
+expect_code 0 on n2 shutdown
+eventually is_gone "$LAST"
+expect 0 grep -c 'drops a start' "$DIR/n2.log"
+
 # Without links and journal nothing outlives the script, so nothing is lost.
-script -e "$start"
+script -e "$(starts)"
 [ ! -s "$DIR/script.log" ] || fail "a lone script warns"

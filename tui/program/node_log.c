@@ -30,6 +30,7 @@ struct row {
     const char *cure; /* behind the text of the event; NULL: nothing */
     bool plain;       /* it was said before there were times and levels, and scripts know it so */
     bool always;      /* also said by the node of a script, as those that are plain */
+    bool alike;       /* those of a hub are counted together, whatever their texts */
     bool sum;         /* only the number is said */
 };
 
@@ -116,7 +117,11 @@ static const struct row rows[] = {
     {.type = "socket_failed",
      .level = PH_LOG_WARNING,
      .said = "broke the protocol of its socket: "},
-    {.type = "start_dropped", .level = PH_LOG_WARNING, .said = " drops a start: ", .always = true},
+    {.type = "start_dropped",
+     .level = PH_LOG_WARNING,
+     .said = " drops a start: ",
+     .always = true,
+     .alike = true},
     {.type = "start_failed", .level = PH_LOG_ERROR, .said = "could not be started: "},
     {.type = "state_lost", .level = PH_LOG_ERROR, .said = "lost its state: "},
     {.type = "stream_failed", .level = PH_LOG_WARNING, .said = "gives its replicas no state: "},
@@ -321,7 +326,8 @@ static bool is_like(const struct slot *slot, const struct event *event)
 {
     return slot->row == event->row && slot->id_hash == event->id_hash &&
            strncmp(slot->id, event->id, PH_ID_MAX) == 0 && strcmp(slot->hub, event->hub) == 0 &&
-           (*slot->id || slot->row->sum || strncmp(slot->text, event->text, TEXT_BYTES) == 0);
+           (*slot->id || slot->row->sum || slot->row->alike ||
+            strncmp(slot->text, event->text, TEXT_BYTES) == 0);
 }
 
 /* The slot of events like this one, else a free one, else that of all others. */
