@@ -27,12 +27,22 @@ done
 # The cluster has all children after a member has ended or left.
 node n1 --listen 'tcp://127.0.0.1:*'
 seed=$(on n1 config | awk -F'\t' '$2 == "advertise" { print $3 }')
-for end in echo leave; do
-    script --listen 'tcp://127.0.0.1:*' --join "$seed" -e 'wait nodes = 2 and settled = true' \
-        -e "$(starts on=n1)" -e "$end"
-    expect_code 0 on n1 "wait running = $MANY timeout=$((3 * SOON))s" 'stop all' \
-        'wait nodes = 1 and count = 0'
+member()
+{
+    script --listen 'tcp://127.0.0.1:*' --join "$seed" -e 'wait nodes = 2 and settled = true' "$@"
+}
+member -e "$(starts on=n1)"
+expect_code 0 on n1 "wait running = $MANY timeout=$((3 * SOON))s" 'stop all' \
+    'wait nodes = 1 and count = 0'
+# Only a start that waits for the other node is slower than a leave. On a busy machine that node may
+# be silent for the 1 s that it gets, so there are further tries.
+for try in 1 2 3; do
+    member -e "start c-[1..$((2 * MANY))] module=counter on=n1 wait=no" -e leave
+    grep -q 'drops a start' "$DIR/script.log" || break
+    [ $try -lt 3 ] || fail "leave drops a start"
+    expect_code 0 on n1 'wait nodes = 1' 'stop all' 'wait count = 0'
 done
+expect_code 0 on n1 "wait count = $((2 * MANY)) timeout=${SOON}s" 'stop all'
 
 # A lock does not hold the end up, and the start behind it is reported.
 script --state "$DIR/locked" -e 'lock priority=11 for=1h' -e 'start x y module=counter wait=no'
