@@ -4,14 +4,16 @@
 
 #include "engine/base/op.h"
 #include "engine/base/waiter.h"
+#include "engine/cluster/cluster.h"
 #include "engine/node/host.h"
 #include "engine/node/jobs.h"
 #include "engine/node/node.h"
 
 enum {
     LIMIT_MS = 30000,
-    ANSWER_MS = 5000, /* for a hub that stalls */
-    STANDSTILL_MS = 1000,
+    ANSWER_MS = 5000,      /* for a hub that stalls */
+    STANDSTILL_MS = 10000, /* for requests that wait for a disk, a member or children */
+    APART_MS = 1000, /* for those of a hub without a quorum, or that has yet to meet the others */
     PAUSE_MS = 2,
 };
 
@@ -19,6 +21,7 @@ struct backlog {
     uint64_t newest, oldest; /* numbers: of the last job; of the first with ids left, or 0 */
     uint64_t cursor;         /* of that one */
     uint64_t runs;           /* it needs only its turn; as wide as the others, to have no padding */
+    uint64_t standstill_ms;  /* so long it may make no progress */
 };
 
 struct patience {
@@ -35,7 +38,10 @@ static bool has_ids_left(const struct ph_job *job)
 
 static void inspect_backlog(const struct ph_hub *hub, struct ph_text *out)
 {
-    struct backlog backlog = {.newest = hub->jobs.created};
+    struct backlog backlog = {
+        .newest = hub->jobs.created,
+        .standstill_ms = hub->fenced || ph_cluster_is_to_meet(hub) ? APART_MS : STANDSTILL_MS,
+    };
     const struct ph_job *job;
     cds_list_for_each_entry (job, &hub->jobs.walking, walking) {
         if (hub->stopping || !has_ids_left(job))
@@ -72,7 +78,7 @@ static void await_until(struct ph_hub *hub, struct ph_waiter *waiter, uint64_t u
     while (now.oldest && now.oldest <= last) {
         uint64_t now_ms = ph_now_ms();
         before = now;
-        if (now_ms >= until_ms || now_ms >= moved_ms + STANDSTILL_MS ||
+        if (now_ms >= until_ms || now_ms >= moved_ms + now.standstill_ms ||
             ph_waiter_sleep(waiter, now_ms + PAUSE_MS) == PH_ECANCELED || !look(hub, waiter, &now))
             return;
         if (now.runs || now.oldest != before.oldest || now.cursor != before.cursor)

@@ -4,9 +4,9 @@
  * It does not wait until the children run.
  *
  * For any thread but a worker. Nothing is waited for on a node that never had such a request, in a
- * hub without links and journal, or behind a lock. All hubs together are given 30 s, and each 1 s
- * if its requests do not get on, as without a quorum. A hub reports what it drops then. Cancelling
- * the waiter ends the wait.
+ * hub without links and journal, or behind a lock. All hubs together are given 30 s, and each less
+ * if its requests make no progress. A hub reports what it drops then. Cancelling the waiter ends
+ * the wait.
  */
 #ifndef PH_IPC_COMMAND_UNWAITED_H
 #define PH_IPC_COMMAND_UNWAITED_H

@@ -2,8 +2,7 @@
 # A start with wait=no is wanted before an orderly end begins, or else it is reported.
 . "${BASH_SOURCE[0]%/*}/../lib/e2e.sh"
 
-# So many that the end does not come late enough by chance. Each start is within what a job has in
-# progress at a time: a larger one waits for the disk or the other node, which get only 1 s.
+# So many that the end does not come late enough by chance.
 MANY=12000
 starts()
 {
@@ -34,14 +33,9 @@ member()
 member -e "$(starts on=n1)"
 expect_code 0 on n1 "wait running = $MANY timeout=$((3 * SOON))s" 'stop all' \
     'wait nodes = 1 and count = 0'
-# Only a start that waits for the other node is slower than a leave. On a busy machine that node may
-# be silent for the 1 s that it gets, so there are further tries.
-for try in 1 2 3; do
-    member -e "start c-[1..$((2 * MANY))] module=counter on=n1 wait=no" -e leave
-    grep -q 'drops a start' "$DIR/script.log" || break
-    [ $try -lt 3 ] || fail "leave drops a start"
-    expect_code 0 on n1 'wait nodes = 1' 'stop all' 'wait count = 0'
-done
+# Only a start that waits for the other node is slower than a leave: one of more children than a job
+# has in progress at a time.
+member -e "start c-[1..$((2 * MANY))] module=counter on=n1 wait=no" -e leave
 expect_code 0 on n1 "wait count = $((2 * MANY)) timeout=${SOON}s" 'stop all'
 
 # A lock does not hold the end up, and the start behind it is reported.
