@@ -130,8 +130,10 @@ static void take_intent(struct ph_hub *hub, struct ph_entry *entry, struct ph_in
     if (entry->id_length > sizeof PH_MARK_SETTING &&
         strncmp(entry->id, PH_MARK_SETTING, sizeof PH_MARK_SETTING - 1) == 0)
         setting = false; /* who starts the job next reads it */
-    if (ph_withdraw_lift(entry, &intent))
+    if (ph_withdraw_lift(entry, &intent)) {
         ph_cluster_push(cluster, entry);
+        ph_journal_note_lift(&cluster->journal);
+    }
     ph_directory_drop_old_pin(entry, &intent);
     if (!ph_directory_want(cluster->directory, entry, &intent, hub->now_ms))
         return;

@@ -97,6 +97,8 @@ bool ph_journal_is_of_intents(const struct ph_text *record);
 
 /* The intent of that entry has changed. */
 void ph_journal_note(struct ph_hub *, struct ph_entry *);
+/* An intent is lifted (withdraw.h). If that is amid the reading, no record has its new version. */
+void ph_journal_note_lift(struct ph_journal *);
 /* Are all changes up to that number on the disk? Also true if waiting is pointless, because the
  * disk fails. */
 bool ph_journal_has(const struct ph_journal *, uint64_t noted);

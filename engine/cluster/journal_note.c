@@ -22,6 +22,11 @@ void ph_journal_note(struct ph_hub *hub, struct ph_entry *entry)
     ph_fifo_put(&journal->changed, entry);
 }
 
+void ph_journal_note_lift(struct ph_journal *journal)
+{
+    journal->flawed |= journal->restoring;
+}
+
 bool ph_journal_owes(const struct ph_cluster *cluster, const struct ph_member *member)
 {
     const struct ph_journal *journal = &cluster->journal;

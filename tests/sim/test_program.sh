@@ -51,7 +51,7 @@ for seed in 3103710 "720282 --nodes 9" 8002010 9002035 9002137 9004672 9100766 9
     "56472621 --world shrinks,grows,balancer,alter,breaks" \
     "73121245 --world replicas,recovery,slices,looks" "41341589 --world options,grows,balancer,consent" \
     "49001712 --world services,busy,clogs,uneven,slices" \
-    "83688591 --world consent,needs,alter,uneven,breaks" \
+    "83688591 --world consent,needs,alter,uneven,breaks" "2413 --world unable,services" \
     "50327321 --world quiet,jobs,options,static,replicas" \
     "1194808 --world grows,replicas,balancer,busy" \
     "15583288 --world quiet,lines,balancer,busy,slices"; do
