@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "engine/base/base.h"
+#include "engine/hub/child_watch.h"
 #include "tests/lib/fakehub.h"
 
 static void run_child(struct fake_hub *fake, const char *id, const char *spec)
@@ -134,6 +135,37 @@ static void configured_child_is_tried_again_after_a_minute(void **state)
     assert_state(fake, "c", PH_STATE_RUNNING);
 }
 
+static bool always_hands_on(struct ph_hub *hub, struct ph_child *child, struct ph_exit *exit,
+                            uint64_t life_ms)
+{
+    (void)hub;
+    (void)child;
+    (void)exit;
+    (void)life_ms;
+    return true;
+}
+
+/* An edit amid a try ends the child's restarts, so it is left to another node when the try fails.
+ * While it waits for that one, it has no instance to stop. */
+static void try_ends_when_the_child_is_handed_on(void **state)
+{
+    struct fake_hub *fake = *state;
+    const struct ph_start_options line = {.if_exists = PH_IF_EXISTS_KEEP};
+    static struct ph_child_watch watch;
+    fake_start_with(fake, "c", "max_restarts=0 retry=1m", line);
+    fake_up(fake, "c");
+    fake_down(fake, "c", PH_EXIT_CODE, 3);
+    assert_int_equal(fake_advance_next(fake), 60000);
+    fake_start_with(fake, "c", "max_restarts=0 retry=1m restart=temporary", line);
+    watch = *fake->hub.watch;
+    watch.hands_on = always_hands_on;
+    fake->hub.watch = &watch;
+    fake_down(fake, "c", PH_EXIT_CODE, 127);
+    assert_state(fake, "c", PH_STATE_BACKOFF);
+    assert_int_equal(fake_code(fake_stop(fake, "c")), 0);
+    assert_int_equal(fake_count_calls(fake, FAKE_STOP, "c"), 0);
+}
+
 #define RETRY_TEST(name) cmocka_unit_test_setup_teardown(name, fake_set_up, fake_tear_down)
 
 int main(void)
@@ -144,6 +176,7 @@ int main(void)
         RETRY_TEST(restart_after_a_long_life_resets_the_delays),
         RETRY_TEST(request_ends_the_wait_for_the_next_try),
         RETRY_TEST(start_that_never_ran_is_tried_again),
+        RETRY_TEST(try_ends_when_the_child_is_handed_on),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
