@@ -111,6 +111,14 @@ static int reload_keys(struct ph_session *session)
     return answer_reload(session, &(struct ph_reload){0});
 }
 
+static const char *failure_of(const struct ph_reload *reload)
+{
+    if (reload->cut_short)
+        return "the node ends before the configuration is applied; its next start reads the file";
+    return reload->refused ? "the configuration is broken, nothing was changed"
+                           : "not all of the configuration was applied";
+}
+
 int ph_command_reload(struct ph_session *session, const struct ph_args *args)
 {
     const char *force = ph_args_text(args, "force");
@@ -132,9 +140,7 @@ int ph_command_reload(struct ph_session *session, const struct ph_args *args)
     if (reload.code && !ph_session_is_json(session))
         (void)!answer_reload(session, &reload); /* the other lines were applied */
     if (reload.code)
-        rc = ph_session_error(session, NULL, PH_EFAILED, "%s",
-                              reload.refused ? "the configuration is broken, nothing was changed"
-                                             : "not all of the configuration was applied");
+        rc = ph_session_error(session, NULL, PH_EFAILED, "%s", failure_of(&reload));
     else
         rc = answer_reload(session, &reload);
     if (rc >= 0 && reload.keys.code)

@@ -210,6 +210,7 @@ static bool note_refusal(void *arg, struct ph_hub *hub)
 
 void ph_configure_again(struct ph_configure *configure, const char *path, struct ph_reload *reload)
 {
+    const int canceled = ph_run_exit_code(PH_ECANCELED);
     struct ph_configuration *lines = configure->place.lines;
     struct ph_script *script = NULL;
     configure->place.force = reload->force;
@@ -219,13 +220,14 @@ void ph_configure_again(struct ph_configure *configure, const char *path, struct
         ph_configuration_set_file(lines, path);
     if (reload->code == 0 && (reload->code = look(configure, script, NULL)) && reload->file)
         ph_configuration_set_file(lines, NULL);
-    reload->refused = reload->code != 0;
-    if (reload->refused) {
-        ph_node_each_hub(configure->node, note_refusal, &reload->notes);
-    } else {
+    if (reload->code == 0) {
         reload->code = apply(configure, script);
         take_changes(lines, reload);
+    } else if (reload->code != canceled) {
+        reload->refused = true;
+        ph_node_each_hub(configure->node, note_refusal, &reload->notes);
     }
+    reload->cut_short = reload->code == canceled;
     ph_unchanged_fini(&configure->unchanged);
     ph_script_destroy(script);
 }

@@ -37,7 +37,8 @@ struct ph_reload {
     bool force;       /* also lines that the hub has replaced by others */
 
     int code;                     /* exit code */
-    bool refused;                 /* nothing was changed */
+    bool refused;                 /* the file is broken, and nothing was changed */
+    bool cut_short;               /* by the end of the node, perhaps before it began */
     struct ph_config_notes notes; /* errors, warnings and remarks */
     struct ph_text changes;       /* rows (changes.h) */
     struct ph_error keys;         /* why the keys were not read again; `code` is not about them */

@@ -228,3 +228,16 @@ cp "$DIR/err" "$DIR/said"
 expect 1 grep -c 'the lock deploy of the hub default holds' "$DIR/said"
 has 'lines from .*held.conf:2 on' "$DIR/said"
 expect_code 0 on held 'assert count = 1' 'unlock name=deploy' 'wait running = 3'
+
+# A reload that the end of the node cuts short does not blame the file. Here it waits to stop a child.
+held=$LAST
+sed -i '$d' "$DIR/held.conf"
+expect_code 0 on held 'lock priority=100 for=1h'
+background cut "$PROCHUB" attach --name held -e reload
+expect_code 0 on held 'wait held > 0'
+kill -TERM "$held"
+expect_code 1 wait "$LAST"
+wait "$held" || fail "the node has ended with $?"
+has 'the node ends before the configuration is applied' "$DIR/cut.log"
+has 'reload: cut short by the end of the node' "$DIR/held.log"
+expect '' grep broken "$DIR/held.log"

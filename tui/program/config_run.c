@@ -34,10 +34,14 @@ int ph_config_first(struct ph_program *program, const struct ph_first_hubs *hubs
 
 static void note_result(struct ph_program *program, const struct ph_reload *reload)
 {
-    ph_program_note(program, reload->code ? PH_LOG_ERROR : PH_LOG_NOTICE,
-                    reload->refused ? "reload: the configuration is broken, nothing was changed"
-                    : reload->code  ? "reload: the configuration ran and failed"
-                                    : "reload: the configuration ran");
+    if (reload->cut_short)
+        ph_program_note(program, PH_LOG_WARNING, "reload: cut short by the end of the node");
+    else if (reload->code)
+        ph_program_note(program, PH_LOG_ERROR,
+                        reload->refused ? "reload: the configuration is broken, nothing was changed"
+                                        : "reload: the configuration ran and failed");
+    else
+        ph_program_note(program, PH_LOG_NOTICE, "reload: the configuration ran");
 }
 
 static void read_again(void *arg, struct ph_reload *reload)

@@ -29,7 +29,7 @@ void ph_reloads_ask(struct ph_reloads *reloads, struct ph_reload *reload,
 {
     struct ph_reload_wait wait = {.reload = reload};
     reload->code = ph_run_exit_code(PH_ESTOPPING);
-    reload->refused = true;
+    reload->cut_short = true;
     pthread_mutex_lock(&reloads->lock);
     if (!reloads->over) {
         struct ph_reload_wait **link = &reloads->first;
