@@ -25,7 +25,8 @@ struct ph_spec;
 struct ph_past {
     /* Those that count towards the limit, oldest first. */
     struct ph_child *first, *last;
-    uint64_t count, displaced; /* the latter: how many had to make room so far */
+    uint64_t count, displaced;     /* the latter: how many had to make room so far */
+    uint64_t runs_ok, runs_failed; /* of jobs that have ended here, with or without `every=` */
     /* With a journal (engine/cluster/journal_past.c): the first of them that is not on the disk,
      * which has those before it, and the ids that it has, but that are remembered no more. */
     bool saves;

@@ -25,6 +25,7 @@
     X(STARTS, "prochub_starts_total", "Starts of children on this node.")                      \
     X(RESTARTS, "prochub_restarts_total", "Restarts of children on this node.")                \
     X(GAVE_UP, "prochub_given_up_total", "Children that this node has given up.")              \
+    X(JOB_RUNS, "prochub_job_runs_total", "Runs of jobs that have ended on this node.")        \
     X(NODES, "prochub_nodes", "Members in the view, with this one.")                           \
     X(SETTLED, "prochub_settled", "Whether nothing starts or moves, and all nodes agree.")     \
     X(PARTITIONED, "prochub_partitioned", "Whether this node lacks a quorum.")                 \
@@ -151,7 +152,7 @@ static void put_histogram(struct scrape *scrape, enum family family,
 /* ---- What only the hub's actor may read ------------------------------------------------------ */
 
 struct inside {
-    uint64_t moved_in, moved_out, move_aborts, takeovers, entries;
+    uint64_t moved_in, moved_out, move_aborts, takeovers, entries, runs_ok, runs_failed;
     struct ph_histogram move_times;
     uint64_t journal_bytes, journal_behind;
     bool journal, journal_failed, copy_failed;
@@ -181,6 +182,8 @@ static void copy_inside(const struct ph_hub *hub, struct ph_text *reply)
             .journal_failed = cluster->journal.failed,
             .copy_failed = cluster->journal.copy_failed,
         };
+    inside.runs_ok = hub->past.runs_ok;
+    inside.runs_failed = hub->past.runs_failed;
     ph_text_append(reply, &inside, sizeof inside);
     for (const struct ph_hook_handler *at = hub->hooks.handlers; at; at = at->next) {
         struct handler handler = {"", at->calls, at->failures, at->dropped, at->waiting};
@@ -193,6 +196,8 @@ static void copy_inside(const struct ph_hub *hub, struct ph_text *reply)
 
 static void put_inside(struct scrape *scrape, const struct inside *inside)
 {
+    put_by(scrape, JOB_RUNS, "outcome", "ok", inside->runs_ok);
+    put_by(scrape, JOB_RUNS, "outcome", "failed", inside->runs_failed);
     put_by(scrape, MOVES, "direction", "in", inside->moved_in);
     put_by(scrape, MOVES, "direction", "out", inside->moved_out);
     put(scrape, MOVE_ABORTS, inside->move_aborts);
