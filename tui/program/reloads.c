@@ -8,7 +8,7 @@
 struct ph_reload_wait {
     struct ph_reload_wait *next;
     struct ph_reload *reload;
-    bool done;
+    bool served, done;
 };
 
 void ph_reloads_init(struct ph_reloads *reloads)
@@ -28,8 +28,6 @@ void ph_reloads_ask(struct ph_reloads *reloads, struct ph_reload *reload,
                     struct ph_waiter *main_waiter)
 {
     struct ph_reload_wait wait = {.reload = reload};
-    reload->code = ph_run_exit_code(PH_ESTOPPING);
-    reload->cut_short = true;
     pthread_mutex_lock(&reloads->lock);
     if (!reloads->over) {
         struct ph_reload_wait **link = &reloads->first;
@@ -41,6 +39,10 @@ void ph_reloads_ask(struct ph_reloads *reloads, struct ph_reload *reload,
             pthread_cond_wait(&reloads->changed, &reloads->lock);
     }
     pthread_mutex_unlock(&reloads->lock);
+    if (wait.served)
+        return;
+    reload->code = ph_run_exit_code(PH_ESTOPPING);
+    reload->cut_short = true;
 }
 
 static struct ph_reload_wait *take_first(struct ph_reloads *reloads)
@@ -68,6 +70,7 @@ bool ph_reloads_serve(struct ph_reloads *reloads, void (*fn)(void *arg, struct p
     bool any = false;
     while ((wait = take_first(reloads))) {
         fn(arg, wait->reload);
+        wait->served = true;
         finish(reloads, wait);
         any = true;
     }
