@@ -1,4 +1,4 @@
-/* Serves the requests of other nodes, and sends them their outcomes. See requests.h. */
+/* Requests to a single node: sends and serves them, and sends their outcomes. See requests.h. */
 #include "engine/cluster/requests.h"
 
 #include <string.h>
@@ -206,6 +206,8 @@ static void answer_whether_up(struct ph_hub *hub, struct ph_member *member, stru
     const struct ph_asker asker = {member->slot, token};
     if (!ph_child_entry(child) || !ph_entry_spec_rcu(ph_child_entry(child)))
         return;
+    if (state == PH_STATE_MOVING && !has_failed_since(child, token))
+        ph_super_start_on_return(child);
     if (state == PH_STATE_MOVING)
         ph_cluster_outcome(hub, asker, child, PH_OUTCOME_FAILED, PH_ESTOPPING, "is being moved");
     if (ph_cluster_is_to_be_replaced(ph_child_entry(child)))
@@ -223,6 +225,20 @@ static void answer_whether_up(struct ph_hub *hub, struct ph_member *member, stru
         ph_super_await_remote(child, member->slot, token);
     else if (state == PH_STATE_FAILED)
         ph_super_handle(hub, child, &call);
+}
+
+/* The asker has seen the child failed. If it has been started since, that instance is left alone.
+ */
+static void start_if_failed(struct ph_hub *hub, struct ph_member *member, struct ph_child *child,
+                            uint64_t token)
+{
+    if (ph_child_state(child) == PH_STATE_FAILED || ph_super_ends(child)) {
+        obey(hub, member, child, PH_EVENT_START, token);
+        return;
+    }
+    ph_super_start_on_return(child);
+    ph_cluster_outcome(hub, (struct ph_asker){member->slot, token}, child, PH_OUTCOME_SAME, 0,
+                       NULL);
 }
 
 static void read_one_request(struct ph_hub *hub, struct ph_member *member, struct ph_unpack *frame)
@@ -248,6 +264,8 @@ static void read_one_request(struct ph_hub *hub, struct ph_member *member, struc
         int rc = verb == PH_EVENT_SIGNAL ? ph_super_signal(child, signal, &why)
                                          : ph_cluster_retry_or_abort(hub, child, signal, &why);
         refuse_request(member, id, length, token, rc, why);
+    } else if (verb == PH_EVENT_START) {
+        start_if_failed(hub, member, child, token);
     } else {
         obey(hub, member, child, verb, token);
     }
@@ -258,4 +276,31 @@ void ph_cluster_read_request(struct ph_hub *hub, struct ph_member *member, struc
     uint32_t count = ph_unpack_array(frame, PH_REQUESTS_MAX);
     for (uint32_t i = 0; i < count && !frame->broken; i++)
         read_one_request(hub, member, frame);
+}
+
+/* ---- Requests for others -------------------------------------------------------------------- */
+
+void ph_cluster_ask(struct ph_member *member, enum ph_event_type verb, int signal,
+                    const struct ph_entry *entry, uint64_t token)
+{
+    struct ph_text *records = &member->requests.records;
+    ph_pack_uint(records, ph_verb_number(verb));
+    ph_pack_uint(records, (uint64_t)signal);
+    ph_pack_str(records, entry->id, entry->id_length);
+    ph_pack_uint(records, token);
+    member->requests.count++;
+}
+
+/* Another node is asked whether the child is up: no version stops an instance for that. */
+void ph_cluster_start_on_return(struct ph_hub *hub, const struct ph_entry *entry)
+{
+    if (entry->has_child)
+        ph_super_start_on_return(ph_entry_child(entry));
+    for (struct ph_placement *at = ph_entry_first_rcu(entry); at; at = ph_placement_next_rcu(at)) {
+        struct ph_member *member = hub->cluster->members[at->member];
+        if (at->member && ph_placement_state(at) == PH_STATE_MOVING &&
+            ph_entry_unfit_rcu(entry, at->member) && ph_member_is_linked(member))
+            ph_cluster_ask(member, PH_EVENT_CHILD_UP, 0, entry,
+                           ph_cluster_number(hub->cluster) | PH_TO_ONE_NODE);
+    }
 }

@@ -29,7 +29,6 @@
 #include "engine/cluster/move.h"
 #include "engine/cluster/replicas.h"
 #include "engine/cluster/tombstones.h"
-#include "engine/cluster/wire_numbers.h"
 #include "engine/spec/spec.h"
 
 /* The verb of a start whose child runs, while its replicas do not yet. */
@@ -283,12 +282,7 @@ static void try_settle_pin(struct ph_hub *hub, struct ph_pending *pending, struc
 static void ask(struct ph_member *member, enum ph_event_type verb, int signal,
                 const struct ph_pending *pending)
 {
-    struct ph_text *records = &member->requests.records;
-    ph_pack_uint(records, ph_verb_number(verb));
-    ph_pack_uint(records, (uint64_t)signal);
-    ph_pack_str(records, pending->entry->id, pending->entry->id_length);
-    ph_pack_uint(records, pending->token);
-    member->requests.count++;
+    ph_cluster_ask(member, verb, signal, pending->entry, pending->token);
 }
 
 /* The child existed before the start was requested. Whether it satisfies the request is known only
@@ -619,6 +613,8 @@ static void start_existing(struct ph_hub *hub, struct ph_job *job,
     bool failed = placement && ph_placement_state(placement) == PH_STATE_FAILED;
     if (entry->has_child && !failed)
         failed = ph_child_state(ph_entry_child(entry)) == PH_STATE_FAILED;
+    if (equal && !failed && options->if_exists != PH_IF_EXISTS_FAIL && ph_entry_has_rare(entry))
+        ph_cluster_start_on_return(hub, entry);
     if (options->if_exists == PH_IF_EXISTS_FAIL)
         ph_job_settle(hub, job, entry->id, PH_OUTCOME_FAILED, PH_EEXISTS, "already exists");
     else if (equal && failed)

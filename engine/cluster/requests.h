@@ -59,6 +59,13 @@ void ph_cluster_end_waiting(struct ph_hub *, struct ph_entry *, enum ph_event_ty
 void ph_cluster_leave_requests(struct ph_hub *);
 void ph_cluster_requests_fini(struct ph_hub *);
 
+/* Queues a request for the child on that member. Its outcome comes with the token. */
+void ph_cluster_ask(struct ph_member *, enum ph_event_type verb, int signal,
+                    const struct ph_entry *, uint64_t token);
+/* For a start of a child that may have been given up, and is being offered to another node: if it
+ * fails there, its own node starts it. Nothing waits for that. */
+void ph_cluster_start_on_return(struct ph_hub *, const struct ph_entry *);
+
 /* Sends the outcomes whose placement updates were sent. Without a session they are dropped. */
 void ph_cluster_flush_outcomes(struct ph_hub *, struct ph_member *);
 bool ph_cluster_has_full_outcomes(const struct ph_member *); /* is a full frame ready? */

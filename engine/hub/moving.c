@@ -16,6 +16,14 @@ bool ph_super_was_failed(const struct ph_child *child)
     return child->supervision && child->supervision->was_failed && !child->supervision->stop_waits;
 }
 
+void ph_super_start_on_return(struct ph_child *child)
+{
+    if (!ph_super_was_failed(child))
+        return;
+    child->supervision->was_failed = false;
+    ph_super_count_anew(child->supervision);
+}
+
 void ph_moving_activate(struct ph_hub *hub, struct ph_child *child, struct ph_super_call *call)
 {
     struct ph_text *state = call->saved->length ? call->saved : &child->supervision->unused;

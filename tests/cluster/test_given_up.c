@@ -258,6 +258,51 @@ static void repair_during_a_failed_move_starts_the_child(void **state)
     assert_runs_after_a_long_start_elsewhere("args=program max_restarts=1 backoff=0");
 }
 
+/* A start is not lost because the child is away at that moment, whichever node is asked. */
+static void start_during_a_failed_move_starts_the_child(void **state)
+{
+    (void)state;
+    const char *spec = "max_restarts=0 retry=1h";
+    for (unsigned asked = 0; asked < 3; asked++) {
+        struct fake_cluster *c = create_failing(spec);
+        begin_slow_start_on_n2(c);
+        fc_link(c, 0, 2);
+        fc_link(c, 1, 2);
+        c->nodes[0]->fails = NULL;
+        fc_run(c, 500);
+        fake_assert_state(fc_hub(c, 0), "p", PH_STATE_MOVING);
+        assert_int_equal(fc_wait(c, fake_start(fc_hub(c, asked), "p", spec), 1000), 0);
+        fc_run(c, 100);
+        fake_down(fc_hub(c, 1), "p", PH_EXIT_CODE, 1);
+        fc_run(c, 100);
+        fake_assert_state(fc_hub(c, 0), "p", PH_STATE_RUNNING);
+        fc_destroy(c);
+    }
+}
+
+/* Two nodes start a child that was given up. The request that comes late restarts nothing. */
+static void late_start_leaves_the_new_instance_alone(void **state)
+{
+    (void)state;
+    const char *spec = "max_restarts=0";
+    struct fake_cluster *c = fc_create_settled(2, "");
+    assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "p", spec), 1000), 0);
+    unsigned node = (unsigned)fc_where(c, "p"), other = 1 - node;
+    fc_crash(c, node, "p");
+    fc_run(c, 1000);
+    uint64_t starts = fc_starts(c);
+    c->pipes[other][node].full = true;
+    struct ph_op *late = fake_start(fc_hub(c, other), "p", spec);
+    struct ph_op *first = fake_start(fc_hub(c, node), "p", spec);
+    fc_run(c, 100);
+    fake_assert_state(fc_hub(c, node), "p", PH_STATE_RUNNING);
+    c->pipes[other][node].full = false;
+    assert_int_equal(fc_wait(c, late, 1000), 0);
+    assert_int_equal(fc_wait(c, first, 1000), 0);
+    assert_int_equal(fc_starts(c), starts + 1);
+    fc_destroy(c);
+}
+
 /* A check will find the repair, so it needs no `retry=` to stay failed on its return. */
 static void child_that_lacks_its_program_stays_failed_on_its_return(void **state)
 {
@@ -307,6 +352,8 @@ int main(void)
         cmocka_unit_test(failed_child_reaches_the_only_node_that_can_run_it),
         cmocka_unit_test(try_that_is_due_follows_a_failed_move),
         cmocka_unit_test(repair_during_a_failed_move_starts_the_child),
+        cmocka_unit_test(start_during_a_failed_move_starts_the_child),
+        cmocka_unit_test(late_start_leaves_the_new_instance_alone),
         cmocka_unit_test(child_that_lacks_its_program_stays_failed_on_its_return),
         cmocka_unit_test(child_without_retries_is_tried_on_its_return),
     };
