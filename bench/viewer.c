@@ -82,9 +82,10 @@ void ph_viewer_open(struct ph_viewer *viewer, struct ph_stage *stage, bool conso
     }
     snprintf(endpoint, sizeof endpoint, "ipc://%s/node", stage->setup->directory);
     ph_bench_check(stage->setup,
-                   ph_control_start(stage->node, endpoint, &(struct ph_control_access){0},
-                                    &viewer->control, &error),
+                   ph_control_open(stage->node, endpoint, &(struct ph_control_access){0},
+                                   &(struct ph_control_owner){0}, &viewer->control, &error),
                    &error);
+    ph_bench_check(stage->setup, ph_control_serve(viewer->control, &error), &error);
     find_console(stage->setup, &path);
     spawn(viewer, path.data, "attach", endpoint);
     ph_text_fini(&path);

@@ -251,53 +251,71 @@ static int open_control(struct frontend *frontend, const struct ph_control_optio
                         struct ph_error *error)
 {
     struct ph_control_access access = {.beside = options->readers};
+    const struct ph_control_owner owner = {options->shutdown, options->moved, options->arg,
+                                           &frontend->place};
     int rc = ph_control_access_parse(options->group, &access, error);
     if (rc == 0)
-        rc =
-            ph_control_start(frontend->node, options->endpoint, &access, &frontend->control, error);
+        rc = ph_control_open(frontend->node, options->endpoint, &access, &owner, &frontend->control,
+                             error);
     if (rc < 0)
         return rc;
     ph_control_where(frontend->control, &frontend->control_endpoint);
-    ph_control_on_shutdown(frontend->control, options->shutdown, options->arg);
-    ph_control_on_move(frontend->control, options->moved, options->arg);
     if (frontend->place.settings)
         rc = ph_settings_set(frontend->place.settings, "control", frontend->control_endpoint.data,
                              "default", error);
-    ph_control_set_place(frontend->control, &frontend->place);
     return rc;
 }
 
 static int open_readers(struct frontend *frontend, const char *who, struct ph_error *error)
 {
     struct ph_control_access access = {0};
+    const struct ph_control_owner owner = {.place = &frontend->place};
     struct ph_text endpoint = PH_TEXT_INIT;
     int rc = ph_control_access_parse(who, &access, error);
     access.reads = true;
     ph_control_readers_endpoint(frontend->control_endpoint.data, &endpoint);
     if (rc == 0)
-        rc = ph_control_start(frontend->node, endpoint.data, &access, &frontend->readers, error);
-    if (rc == 0)
-        ph_control_set_place(frontend->readers, &frontend->place);
+        rc = ph_control_open(frontend->node, endpoint.data, &access, &owner, &frontend->readers,
+                             error);
     ph_text_fini(&endpoint);
     return rc;
 }
 
-int ph_node_control(struct ph_node *node, const struct ph_control_options *given,
-                    struct ph_error *error)
+static int close_if_failed(struct frontend *frontend, int rc)
 {
-    const struct ph_control_options options = given ? *given : (struct ph_control_options){0};
-    struct frontend *frontend = frontend_of(node);
-    if (frontend->control_endpoint.length)
-        return ph_error_set(error, PH_EEXISTS, "this node has a control socket already, at %s",
-                            frontend->control_endpoint.data);
-    int rc = open_control(frontend, &options, error);
-    if (rc == 0 && options.readers)
-        rc = open_readers(frontend, options.readers, error);
     if (rc < 0) {
         close_control(frontend);
         ph_text_clear(&frontend->control_endpoint);
     }
     return rc;
+}
+
+int ph_frontend_open_control(struct ph_node *node, const struct ph_control_options *options,
+                             struct ph_error *error)
+{
+    struct frontend *frontend = frontend_of(node);
+    if (frontend->control_endpoint.length)
+        return ph_error_set(error, PH_EEXISTS, "this node has a control socket already, at %s",
+                            frontend->control_endpoint.data);
+    int rc = open_control(frontend, options, error);
+    if (rc == 0 && options->readers)
+        rc = open_readers(frontend, options->readers, error);
+    return close_if_failed(frontend, rc);
+}
+
+int ph_frontend_serve_control(struct ph_node *node, struct ph_error *error)
+{
+    struct frontend *frontend = frontend_of(node);
+    int rc = ph_control_serve(frontend->readers, error);
+    return close_if_failed(frontend, rc ? rc : ph_control_serve(frontend->control, error));
+}
+
+int ph_node_control(struct ph_node *node, const struct ph_control_options *options,
+                    struct ph_error *error)
+{
+    const struct ph_control_options none = {0};
+    int rc = ph_frontend_open_control(node, options ? options : &none, error);
+    return rc ? rc : ph_frontend_serve_control(node, error);
 }
 
 int ph_node_metrics(struct ph_node *node, const char *address, struct ph_error *error)

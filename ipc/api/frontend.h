@@ -21,6 +21,12 @@ struct ph_session_place *ph_frontend_place(struct ph_node *);
 /* Any thread: the links, or NULL. */
 struct ph_links *ph_frontend_links(struct ph_node *);
 
+/* The two halves of ph_node_control. Between them clients can connect, and wait. The second one
+ * does nothing if there is no socket. */
+PH_MUST_CHECK int ph_frontend_open_control(struct ph_node *, const struct ph_control_options *,
+                                           struct ph_error *);
+PH_MUST_CHECK int ph_frontend_serve_control(struct ph_node *, struct ph_error *);
+
 /* Lets a new start know that this node ends, by the locks of its control socket and state directory
  * (holder.h). For the owner, and for a session of the node. */
 void ph_frontend_note_end(struct ph_node *);

@@ -72,17 +72,15 @@ struct ph_control {
     int epoll_fd, wake_fd;
     int spare_fd; /* of the accepting thread, see accept_one() */
     pthread_t thread;
+    bool has_thread;
     struct client *clients; /* list of the accepting thread */
     unsigned client_count;
     bool accepting;
     uint64_t look_at_ms; /* time of the next check of the socket's file */
-    atomic_bool stop, renew;
-    pthread_mutex_t lock; /* guards the rest, and changes of `socket` */
-    struct ph_session_place place;
-    void (*on_shutdown)(void *arg);
-    void *shutdown_arg;
-    void (*on_move)(void *arg, const char *endpoint);
-    void *move_arg;
+    atomic_bool stop, renew, told_shutdown;
+    struct ph_control_owner owner;
+    struct ph_session_place place; /* of each session */
+    pthread_mutex_t lock;          /* guards changes of `socket` */
 };
 
 static void wake(struct ph_control *control)
@@ -231,13 +229,9 @@ static void free_client(struct client *client)
 static void shutdown_once(void *arg)
 {
     struct ph_control *control = arg;
-    pthread_mutex_lock(&control->lock);
-    void (*fn)(void *) = control->on_shutdown;
-    void *fn_arg = control->shutdown_arg;
-    control->on_shutdown = NULL;
-    pthread_mutex_unlock(&control->lock);
-    if (fn)
-        fn(fn_arg);
+    /* Relaxed: it only picks the caller. */
+    if (!atomic_exchange_explicit(&control->told_shutdown, true, memory_order_relaxed))
+        control->owner.shutdown(control->owner.arg);
 }
 
 static struct client *create_client(struct ph_control *control, int fd)
@@ -249,9 +243,7 @@ static struct client *create_client(struct ph_control *control, int fd)
     pthread_mutex_init(&client->lock, NULL);
     pthread_cond_init(&client->cond, NULL);
     ph_session_init(&client->session, control->node, NULL);
-    pthread_mutex_lock(&control->lock);
     client->session.place = control->place;
-    pthread_mutex_unlock(&control->lock);
     return client;
 }
 
@@ -491,12 +483,8 @@ static void tell_move(struct ph_control *control)
 {
     struct ph_text endpoint = PH_TEXT_INIT;
     ph_control_where(control, &endpoint);
-    pthread_mutex_lock(&control->lock);
-    void (*on_move)(void *arg, const char *endpoint) = control->on_move;
-    void *arg = control->move_arg;
-    pthread_mutex_unlock(&control->lock);
-    if (on_move)
-        on_move(arg, endpoint.data);
+    if (control->owner.moved)
+        control->owner.moved(control->owner.arg, endpoint.data);
     ph_text_fini(&endpoint);
 }
 
@@ -577,7 +565,7 @@ static void *accept_clients(void *arg)
 
 /* ---- Start and stop -------------------------------------------------------------------------- */
 
-static int start_serving(struct ph_control *control)
+static int watch_socket(struct ph_control *control)
 {
     int rc;
     control->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
@@ -592,8 +580,6 @@ static int start_serving(struct ph_control *control)
     if (rc == 0)
         rc = watch_fd(control, control->socket.fd, &control->socket);
     if (rc == 0)
-        rc = ph_thread_start(&control->thread, "ph-control", accept_clients, control, 0);
-    if (rc == 0)
         return 0;
     close(control->wake_fd);
 err_close_epoll:
@@ -607,22 +593,40 @@ static void close_spare(const struct ph_control *control)
         close(control->spare_fd);
 }
 
-int ph_control_start(struct ph_node *node, const char *endpoint,
-                     const struct ph_control_access *access, struct ph_control **result,
-                     struct ph_error *error)
+static struct ph_session_place place_of(struct ph_control *control, bool reads)
+{
+    const struct ph_session_place none = {0};
+    const struct ph_session_place *given = control->owner.place ? control->owner.place : &none;
+    return (struct ph_session_place){
+        .settings = given->settings,
+        .linking = given->linking,
+        .ask = given->ask,
+        .lines = given->lines,
+        .reload = given->reload,
+        .reload_arg = given->reload_arg,
+        .shutdown = control->owner.shutdown ? shutdown_once : NULL,
+        .arg = control,
+        .reads = reads,
+        .attached = true,
+    };
+}
+
+int ph_control_open(struct ph_node *node, const char *endpoint,
+                    const struct ph_control_access *access, const struct ph_control_owner *owner,
+                    struct ph_control **result, struct ph_error *error)
 {
     struct ph_control *control = ph_alloc(sizeof *control);
     control->node = node;
     control->accepting = true;
     control->look_at_ms = ph_now_ms() + LOOK_MS;
-    control->place = (struct ph_session_place){
-        .shutdown = shutdown_once, .arg = control, .reads = access->reads, .attached = true};
+    control->owner = *owner;
+    control->place = place_of(control, access->reads);
     pthread_mutex_init(&control->lock, NULL);
     int rc = ph_control_socket_open(&control->socket, endpoint, ph_node_name(node), access, error);
     if (rc < 0)
         goto err_free;
     control->spare_fd = ph_fds_spare();
-    rc = start_serving(control);
+    rc = watch_socket(control);
     if (rc < 0) {
         ph_error_set(error, rc, "cannot watch %s: %s", control->socket.address.sun_path,
                      ph_error_text(rc));
@@ -641,42 +645,23 @@ err_free:
     return rc;
 }
 
+int ph_control_serve(struct ph_control *control, struct ph_error *error)
+{
+    if (!control)
+        return 0;
+    int rc = ph_thread_start(&control->thread, "ph-control", accept_clients, control, 0);
+    control->has_thread = rc == 0;
+    return rc ? ph_error_set(error, rc, "cannot watch %s: %s", control->socket.address.sun_path,
+                             ph_error_text(rc))
+              : 0;
+}
+
 void ph_control_renew(struct ph_control *control)
 {
     if (!control)
         return;
     atomic_store_explicit(&control->renew, true, memory_order_relaxed);
     wake(control);
-}
-
-void ph_control_on_shutdown(struct ph_control *control, void (*fn)(void *arg), void *arg)
-{
-    pthread_mutex_lock(&control->lock);
-    control->on_shutdown = fn;
-    control->place.shutdown = fn ? shutdown_once : NULL;
-    control->shutdown_arg = arg;
-    pthread_mutex_unlock(&control->lock);
-}
-
-void ph_control_on_move(struct ph_control *control, void (*fn)(void *arg, const char *endpoint),
-                        void *arg)
-{
-    pthread_mutex_lock(&control->lock);
-    control->on_move = fn;
-    control->move_arg = arg;
-    pthread_mutex_unlock(&control->lock);
-}
-
-void ph_control_set_place(struct ph_control *control, const struct ph_session_place *place)
-{
-    pthread_mutex_lock(&control->lock);
-    control->place.settings = place->settings;
-    control->place.linking = place->linking;
-    control->place.ask = place->ask;
-    control->place.lines = place->lines;
-    control->place.reload = place->reload;
-    control->place.reload_arg = place->reload_arg;
-    pthread_mutex_unlock(&control->lock);
 }
 
 /* Cancels all statements and waits for their threads. A thread that still writes to a client which
@@ -718,7 +703,8 @@ void ph_control_close(struct ph_control *control)
     if (!control || atomic_exchange_explicit(&control->stop, true, memory_order_release))
         return;
     wake(control);
-    pthread_join(control->thread, NULL);
+    if (control->has_thread)
+        pthread_join(control->thread, NULL);
     end_clients(control);
     ph_control_socket_close(&control->socket);
 }

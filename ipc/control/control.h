@@ -26,25 +26,28 @@ enum {
 
 struct ph_control;
 struct ph_control_access;
-
-/* Opens the socket at "ipc://PATH" and starts the thread. NULL: at a default place
- * (control_socket.h). If another node has the socket, the error names it. */
-PH_MUST_CHECK int ph_control_start(struct ph_node *, const char *endpoint,
-                                   const struct ph_control_access *, struct ph_control **,
-                                   struct ph_error *);
-/* Appends the endpoint. Only until ph_control_on_move is called. */
-void ph_control_where(const struct ph_control *, struct ph_text *endpoint);
-/* Sets the function that is called when the socket was made again at another place, on the
- * server's thread. */
-void ph_control_on_move(struct ph_control *, void (*fn)(void *arg, const char *endpoint),
-                        void *arg);
-/* Sets the function that is called when a client runs `shutdown`: once, on any thread. NULL: the
- * command is refused. */
-void ph_control_on_shutdown(struct ph_control *, void (*fn)(void *arg), void *arg);
-/* Sets what later connections know about the program: settings, links, `ask` and others. The
- * rest of `place` is ignored. */
 struct ph_session_place;
-void ph_control_set_place(struct ph_control *, const struct ph_session_place *);
+
+/* What the sessions know of the program around the node. Each member may be NULL. */
+struct ph_control_owner {
+    /* A client has run `shutdown`: called once, on any thread. NULL: the command is refused. */
+    void (*shutdown)(void *arg);
+    /* The socket was made again at another place: called on the server's thread. */
+    void (*moved)(void *arg, const char *endpoint);
+    void *arg;
+    /* Its settings, links, `ask` and configuration are copied; the rest is ignored. */
+    const struct ph_session_place *place;
+};
+
+/* Opens the socket at "ipc://PATH". NULL: at a default place (control_socket.h). If another node
+ * has the socket, the error names it. Clients can connect, and wait until it is served. */
+PH_MUST_CHECK int ph_control_open(struct ph_node *, const char *endpoint,
+                                  const struct ph_control_access *, const struct ph_control_owner *,
+                                  struct ph_control **, struct ph_error *);
+/* Appends the endpoint. Only before the socket is served. */
+void ph_control_where(const struct ph_control *, struct ph_text *endpoint);
+/* Starts the thread, once. After an error the server still has to be stopped. NULL is allowed. */
+PH_MUST_CHECK int ph_control_serve(struct ph_control *, struct ph_error *);
 /* Creates the socket again if its file was removed, at another default place if its directory is
  * gone, too. The server also checks that every few seconds.
  * Open connections are not affected. For any thread. */

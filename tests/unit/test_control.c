@@ -30,6 +30,7 @@ struct fixture {
     struct ph_node *node;
     struct ph_hub *hub;
     struct ph_control *control;
+    atomic_int shutdowns;
     char dir[64], path[96], endpoint[112];
 };
 
@@ -65,6 +66,18 @@ static void said_fini(struct said *said)
     ph_text_fini(&said->notes);
 }
 
+static void told(void *arg)
+{
+    atomic_fetch_add((atomic_int *)arg, 1);
+}
+
+static int open_at(struct fixture *fixture, const char *endpoint, struct ph_control **control,
+                   struct ph_error *error)
+{
+    const struct ph_control_owner owner = {.shutdown = told, .arg = &fixture->shutdowns};
+    return ph_control_open(fixture->node, endpoint, &own, &owner, control, error);
+}
+
 static int set_up(void **state)
 {
     struct fixture *fixture = calloc(1, sizeof *fixture);
@@ -77,7 +90,8 @@ static int set_up(void **state)
     snprintf(fixture->endpoint, sizeof fixture->endpoint, "ipc://%s", fixture->path);
     if (ph_node_create(&config, &fixture->node, &error) < 0 ||
         ph_hub_create(fixture->node, "test", NULL, 0, &fixture->hub, &error) < 0 ||
-        ph_control_start(fixture->node, fixture->endpoint, &own, &fixture->control, &error) < 0)
+        open_at(fixture, fixture->endpoint, &fixture->control, &error) < 0 ||
+        ph_control_serve(fixture->control, &error) < 0)
         return -1;
     *state = fixture;
     return 0;
@@ -153,8 +167,7 @@ static void second_node_is_told_who_has_the_socket(void **state)
     struct fixture *fixture = *state;
     struct ph_control *control;
     struct ph_error error = {0};
-    assert_int_equal(ph_control_start(fixture->node, fixture->endpoint, &own, &control, &error),
-                     PH_EEXISTS);
+    assert_int_equal(open_at(fixture, fixture->endpoint, &control, &error), PH_EEXISTS);
     assert_non_null(strstr(error.text, "node n1"));
     assert_int_equal(access(fixture->path, F_OK), 0);
 }
@@ -173,12 +186,12 @@ static void only_stale_sockets_are_replaced(void **state)
     FILE *file = fopen(address.sun_path, "w");
     assert_non_null(file);
     fclose(file);
-    assert_int_equal(ph_control_start(fixture->node, endpoint, &own, &control, &error), PH_EEXISTS);
+    assert_int_equal(open_at(fixture, endpoint, &control, &error), PH_EEXISTS);
     assert_int_equal(unlink(address.sun_path), 0);
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     assert_int_equal(bind(fd, (struct sockaddr *)&address, sizeof address), 0);
     close(fd);
-    assert_int_equal(ph_control_start(fixture->node, endpoint, &own, &control, &error), 0);
+    assert_int_equal(open_at(fixture, endpoint, &control, &error), 0);
     ph_control_stop(control);
     assert_int_equal(access(address.sun_path, F_OK), -1);
     assert_int_equal(access(lock, F_OK), -1);
@@ -474,23 +487,16 @@ static void stop_ends_open_waits(void **state)
     }
 }
 
-static void told(void *arg)
-{
-    atomic_fetch_add((atomic_int *)arg, 1);
-}
-
 /* `shutdown` tells the program, once. */
 static void shutdown_is_told_once(void **state)
 {
     struct fixture *fixture = *state;
-    atomic_int count = 0;
     struct said said;
     said_init(&said);
-    ph_control_on_shutdown(fixture->control, told, &count);
     struct ph_client *client = open_client(fixture);
     assert_int_equal(run_text(client, "shutdown", &said), 0);
     assert_int_equal(run_text(client, "shutdown", &said), 0);
-    assert_int_equal(atomic_load(&count), 1);
+    assert_int_equal(atomic_load(&fixture->shutdowns), 1);
     said_fini(&said);
     client->close(client);
 }

@@ -343,7 +343,7 @@ static int start_links(struct ph_program *program, struct ph_error *error)
     return options.listen ? ph_node_listen(program->node, &options, error) : 0;
 }
 
-static int start_control(struct ph_program *program, struct ph_error *error)
+static int open_control(struct ph_program *program, struct ph_error *error)
 {
     const struct ph_settings *settings = &program->options->settings;
     const struct ph_control_options options = {
@@ -357,7 +357,7 @@ static int start_control(struct ph_program *program, struct ph_error *error)
     bool wanted = options.endpoint ? strcmp(options.endpoint, "none") != 0
                                    : program->options->mode == PH_MODE_NODE;
     if (wanted)
-        return ph_node_control(program->node, &options, error);
+        return ph_frontend_open_control(program->node, &options, error);
     return ph_settings_set(&program->options->settings, "control", "none", "default", error);
 }
 
@@ -370,20 +370,21 @@ static int open_ports(struct ph_program *program, struct ph_error *error)
     return rc ? rc : start_links(program, error);
 }
 
-/* The control socket comes last, so that its clients find the hubs. Returns an exit code. */
+/* The control socket is there before the children of a journal, which may call it. It is served
+ * last, so that its clients find the hubs. Returns an exit code. */
 static int open_hubs(void *arg)
 {
     struct ph_program *program = arg;
     struct ph_error error = {0};
     const char *hub;
-    int rc = 0;
+    int rc = open_control(program, &error);
     for (size_t i = 0; rc == 0 && (hub = first_hub(program, i)); i++)
         rc = ph_setup_hub(program->node, program->lines, hub, &error);
     if (rc == 0 && program->options->demo)
         rc = ph_demo_start(program, &error);
     if (rc == 0) {
         ph_setup_defaults(&program->options->settings, program->node);
-        rc = start_control(program, &error);
+        rc = ph_frontend_serve_control(program->node, &error);
     }
     return rc < 0 ? ph_program_fail(program, &error) : 0;
 }
