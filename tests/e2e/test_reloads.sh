@@ -241,3 +241,14 @@ wait "$held" || fail "the node has ended with $?"
 has 'the node ends before the configuration is applied' "$DIR/cut.log"
 has 'reload: cut short by the end of the node' "$DIR/held.log"
 expect '' grep broken "$DIR/held.log"
+
+# After `shutdown`, a reload that has waited behind another one does not run.
+echo 'start done module=echo' >"$DIR/queued.conf"
+node queued -c "$DIR/queued.conf"
+queued=$LAST
+printf '%s\n' 'start more module=echo' 'wait count = 99 timeout=1h' >>"$DIR/queued.conf"
+background first "$PROCHUB" attach --name queued -e reload
+expect_code 0 on queued 'wait count = 2'
+kill -HUP "$queued"
+expect_code 0 on queued shutdown
+eventually is_gone "$queued"

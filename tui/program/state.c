@@ -31,7 +31,8 @@ void ph_program_set_running(struct ph_program *program, struct ph_run *run)
 {
     pthread_mutex_lock(&program->lock);
     program->running = run;
-    if (run && ph_program_signal(program))
+    /* Relaxed: ph_program_cancel sets it before it takes the lock. */
+    if (run && atomic_load_explicit(&program->output.canceled, memory_order_relaxed))
         ph_run_cancel(run);
     pthread_mutex_unlock(&program->lock);
 }

@@ -54,7 +54,7 @@ struct ph_program {
 
 /* The signal that ends the program, or 0. Any thread. */
 int ph_program_signal(struct ph_program *);
-/* Signals cancel this run from now on; NULL: none. */
+/* A signal or `shutdown` cancels this run, also one that came before; NULL: none. */
 void ph_program_set_running(struct ph_program *, struct ph_run *);
 /* Cancels that run and wakes main. Any thread. */
 void ph_program_cancel(struct ph_program *);
