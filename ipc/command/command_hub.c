@@ -265,6 +265,18 @@ static void see_hub(struct ph_session *session, const struct ph_args *args, cons
     ph_hub_put(hub);
 }
 
+static int create_missing(struct ph_session *session, const struct ph_args *args,
+                          struct ph_hub **hub, struct ph_error *error)
+{
+    struct ph_new_hub wanted = {
+        .name = args->words[0]->text, .options = args->keys, .option_count = args->key_count};
+    if (session->place.configuration)
+        ph_configuration_prepare_hub(session->place.lines, &wanted);
+    else if (session->place.lines)
+        ph_configuration_prepare_other_hub(session->place.lines, &wanted);
+    return ph_hub_create_from(session->node, &wanted, hub, error);
+}
+
 static int create_hub(struct ph_session *session, const struct ph_args *args)
 {
     const char *name = args->words[0]->text;
@@ -276,20 +288,16 @@ static int create_hub(struct ph_session *session, const struct ph_args *args)
     }
     struct ph_hub *hub = ph_hub_get(session->node, name);
     struct ph_error error = {0};
-    if (hub) {
+    int rc = hub ? PH_EEXISTS : create_missing(session, args, &hub, &error);
+    if (rc == PH_EEXISTS && !hub) /* another session was faster */
+        hub = ph_hub_get(session->node, name);
+    if (rc < 0 && !hub)
+        return ph_session_refuse(session, args->words[0], rc, &error);
+    if (rc < 0) {
         int same = same_hub(session, args, hub);
         ph_hub_put(hub);
         return same;
     }
-    struct ph_new_hub wanted = {
-        .name = name, .options = args->keys, .option_count = args->key_count};
-    if (session->place.configuration)
-        ph_configuration_prepare_hub(session->place.lines, &wanted);
-    else if (session->place.lines)
-        ph_configuration_prepare_other_hub(session->place.lines, &wanted);
-    int rc = ph_hub_create_from(session->node, &wanted, &hub, &error);
-    if (rc < 0)
-        return ph_session_refuse(session, args->words[0], rc, &error);
     if (!session->hub && !session->coming[0])
         session->hub = hub;
     else
