@@ -69,9 +69,9 @@ struct ph_member {
     bool left;      /* it said goodbye */
     bool remembers; /* its journal stays, so it may still want children that are stopped later */
     bool gone;      /* it said goodbye, or nothing listens at its endpoint any more */
-    uint64_t gone_ms;
-    uint64_t heard_ms; /* arrival of its last frame */
-    uint64_t clock;    /* its hub clock in that frame */
+    uint64_t gone_ms, bye_generation; /* the latter: the last one that has said goodbye */
+    uint64_t heard_ms;                /* arrival of its last frame */
+    uint64_t clock;                   /* its hub clock in that frame */
 
     /* By times.c: */
     struct ph_times times;

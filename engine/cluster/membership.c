@@ -289,8 +289,10 @@ static const char *why_lost(const struct ph_hub *hub, const struct ph_member *me
 
 static void tell_change(struct ph_hub *hub, struct ph_member *member, bool joined)
 {
-    const char *how = joined ? "node_up" : member->left ? "node_left" : "node_down";
-    const char *why = joined ? "" : why_lost(hub, member);
+    /* The hello of its next generation may have come before the view has changed. */
+    bool left = member->left || member->bye_generation == member->known_generation;
+    const char *how = joined ? "node_up" : left ? "node_left" : "node_down";
+    const char *why = joined || left ? "" : why_lost(hub, member);
     member->change_seq = ph_hub_record(hub, how, "", 0, "%s%s", member->info.name, why);
     enum ph_hook hook = joined ? PH_HOOK_POST_CLUSTER_JOIN : PH_HOOK_POST_CLUSTER_LEAVE;
     ph_hooks_tell(hub, hook, PH_HOOK_TEXT("node", member->info.name),

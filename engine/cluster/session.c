@@ -115,6 +115,7 @@ void ph_cluster_read_bye(struct ph_hub *hub, struct ph_member *member, struct ph
     if (ph_unpack_end(frame) < 0)
         return;
     member->bye_session = ph_member_session(member);
+    member->bye_generation = member->info.generation;
     note_goodbye(hub, member, remembers);
     if (!remembers)
         ph_departures_note(hub, member);
