@@ -558,13 +558,20 @@ bool ph_journal_has(const struct ph_journal *journal, uint64_t noted)
     return journal->persisted >= noted || journal->failed || journal->emptied;
 }
 
+static bool has_unwritten(const struct ph_hub *hub)
+{
+    return journal_of(hub)->changed.count || ph_journal_past_is_due(hub) || hub_changed(hub) ||
+           ph_options_are_unsaved(hub);
+}
+
+/* A hub that has stopped lives as long as somebody holds it, but the next hub of its name has the
+ * file then. A renewal that is under way is left, as after a crash. */
 bool ph_journal_has_work(const struct ph_hub *hub)
 {
     const struct ph_journal *journal = journal_of(hub);
-    return ph_journal_is_written(journal) && !journal->emptied &&
+    return ph_journal_is_written(journal) && !journal->emptied && !hub->stopped &&
            journal->calls - journal->done < CALLS_MAX &&
-           (journal->changed.count || ph_journal_past_is_due(hub) || journal->renewing ||
-            is_due(hub) || hub_changed(hub) || ph_options_are_unsaved(hub));
+           (has_unwritten(hub) || journal->renewing || is_due(hub));
 }
 
 void ph_journal_work(struct ph_hub *hub)
@@ -704,8 +711,7 @@ bool ph_journal_has_ended(struct ph_hub *hub)
     } else if (!journal->emptied) {
         probe_at_end(hub);
     }
-    return journal->done == journal->calls &&
-           (journal->emptied || !(journal->changed.count || ph_journal_past_is_due(hub)));
+    return journal->done == journal->calls && (journal->emptied || !has_unwritten(hub));
 }
 
 bool ph_journal_stays(const struct ph_hub *hub)

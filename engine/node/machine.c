@@ -464,7 +464,8 @@ static bool comes_too_late(const struct ph_hub *hub, enum ph_event_type type)
     return hub->stopped && hub->cluster &&
            (type == PH_EVENT_SEND || type == PH_EVENT_STOP || type == PH_EVENT_RESTART ||
             type == PH_EVENT_SIGNAL || type == PH_EVENT_PIN || type == PH_EVENT_DRAIN ||
-            type == PH_EVENT_MOVES || type == PH_EVENT_RETRY_MOVE || type == PH_EVENT_QUORUM);
+            type == PH_EVENT_MOVES || type == PH_EVENT_RETRY_MOVE || type == PH_EVENT_QUORUM ||
+            type == PH_EVENT_FORGET);
 }
 
 static __attribute__((noinline)) void handle_and_review(struct ph_hub *hub, struct ph_event *event)
