@@ -352,7 +352,8 @@ static __attribute__((noinline)) bool try_settle(struct ph_hub *hub, struct ph_p
         try_settle_replicated(hub, pending);
     else if (pending->verb == PH_EVENT_STOP && !entry->has_child &&
              !ph_replicas_remain(hub, entry) &&
-             !ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER))
+             !ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER) &&
+             !ph_cluster_is_on_its_way(hub, entry))
         settle_stopped(hub, pending);
     else if (starts && !wanted)
         settle_unwanted(hub, pending);
@@ -662,7 +663,8 @@ void ph_cluster_stop_one(struct ph_hub *hub, struct ph_job *job, const char *id,
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ENOTFOUND, "no such child");
         return;
     }
-    if (wanted && !entry->has_child && !placement) /* no other node would remember it */
+    bool unseen = !entry->has_child && !placement, coming = ph_cluster_is_on_its_way(hub, entry);
+    if (wanted && unseen && !coming) /* no other node would remember it */
         ph_past_add(hub, PH_CHILD_STOPPED, id, length, ph_entry_spec_rcu(entry), NULL);
     if (wanted)
         stop_wanting(hub, entry);
@@ -672,12 +674,12 @@ void ph_cluster_stop_one(struct ph_hub *hub, struct ph_job *job, const char *id,
     bool only_here = here && !replicas && !ph_cluster_live_placement(cluster, entry, 0);
     struct ph_super_call call = {
         .event = PH_SUPER_STOP, .job = only_here ? job : NULL, .cause = job->cause};
-    if (!only_here && (ph_entry_child(entry) || placement || replicas))
+    if (!only_here && (ph_entry_child(entry) || placement || replicas || coming))
         wait_for(hub, entry, job, PH_EVENT_STOP, placement ? placement->member : 0)->epoch =
             placement ? ph_placement_epoch(placement) : 0;
     if (here)
         ph_super_handle(hub, ph_entry_child(entry), &call);
-    else if (!entry->has_child && !placement && !replicas)
+    else if (unseen && !replicas && !coming)
         ph_job_settle(hub, job, id, PH_OUTCOME_CHANGED, 0, NULL);
 }
 
@@ -722,9 +724,9 @@ bool ph_cluster_pin_one(struct ph_hub *hub, struct ph_job *job, const struct ph_
     const struct ph_unfit *unfit = same && member ? ph_entry_unfit_rcu(entry, member->slot) : NULL;
     if (!same || (unfit && hub->now_ms >= unfit->since_ms + PH_MOVE_RETRY_MS))
         ph_cluster_pin(hub, entry, pin);
-    const struct ph_placement *placement = ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER);
-    if (!member || (placement && placement->member == member->slot &&
-                    ph_placement_state(placement) != PH_STATE_MOVING))
+    struct ph_survey found = ph_cluster_survey(cluster, entry);
+    if (!member || (found.count == 1 && found.live->member == member->slot &&
+                    ph_placement_state(found.live) != PH_STATE_MOVING))
         ph_job_settle(hub, job, id, same ? PH_OUTCOME_SAME : PH_OUTCOME_CHANGED, 0, NULL);
     else if (!member->info.in_view)
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ECONNECTION, target_lost);

@@ -70,17 +70,18 @@ static bool place_with_details(struct ph_hub *hub, struct ph_member *member, str
 }
 
 /* A row of the target shows that a move is over. One of a third node may not: the child may have
- * gone on to it, failed to start, and gone back. Returns whether a move of this node waits for it.
- */
+ * gone on to it, failed to start, and gone back. Returns whether a move or request of this node may
+ * wait for it. */
 static bool note_arrival(const struct ph_member *member, struct ph_entry *entry, uint64_t epoch)
 {
     struct ph_transfer *move = ph_entry_move(entry);
     bool awaited = move && move->member == member->slot && epoch > move->began_clock;
     if (awaited)
         move->seen = true;
-    if (ph_entry_rare(entry)->moved_to == member->info.name_hash)
-        ph_entry_arrived(entry, epoch);
-    return awaited;
+    if (ph_entry_rare(entry)->moved_to != member->info.name_hash)
+        return awaited;
+    ph_entry_arrived(entry, epoch);
+    return awaited || ph_entry_more(entry)->pending;
 }
 
 /* Is it known what has become of the instance of that epoch, which moved to the node with that

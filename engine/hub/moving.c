@@ -189,8 +189,13 @@ void ph_moving_moved(struct ph_hub *hub, struct ph_child *child, struct ph_super
              !ph_spec_is_patient(ph_child_spec_rcu(child)))
         ph_super_settle(hub, child, PH_OUTCOME_FAILED, PH_ESTOPPING,
                         "its node is being emptied, and no other one can run it");
+    if (call->ends_here)
+        ph_hub_record_key(hub, "child_stopped", child->id, child->cause, "during a move");
     ph_super_settle(hub, child, PH_OUTCOME_CHANGED, 0, NULL);
-    ph_super_retire(hub, child);
+    if (call->ends_here)
+        ph_super_retire_as(hub, child, PH_CHILD_STOPPED);
+    else
+        ph_super_retire(hub, child);
 }
 
 /* Stops a child that is being moved. After its state was sent, the other node decides about it, and

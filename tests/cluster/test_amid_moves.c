@@ -1,0 +1,93 @@
+/* Requests that meet a child on its way from n1 to n2. */
+#include "tests/lib/fakecluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "engine/base/op.h"
+
+static char id[16];
+
+static int set_up(void **state)
+{
+    *state = fc_create_settled(3, "migration=cold");
+    (void)fc_start_one(*state, id);
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    fc_destroy(*state);
+    return 0;
+}
+
+/* The target refuses the state, so only the source can remember the child. */
+static void child_that_is_stopped_on_its_way_is_remembered(void **state)
+{
+    struct fake_cluster *c = *state;
+    c->pipes[0][1].late_ms = 100;
+    (void)fc_pin(c, 0, id, "n2");
+    for (unsigned ms = 0; ms < 1000 && fc_where(c, id) == 0; ms++)
+        fc_run(c, 1);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 1), id), 2000), 0);
+    assert_int_equal(c->nodes[1]->starts, 0);
+    assert_non_null(ph_past_find(&fc_hub(c, 0)->hub, id, strlen(id)));
+    assert_non_null(fake_last(fc_hub(c, 0), "child_stopped", id));
+}
+
+/* A start on the target is not yet an arrival: it may fail. */
+static void repeated_migrate_waits_for_the_move(void **state)
+{
+    struct fake_cluster *c = *state;
+    c->nodes[1]->slow = true;
+    (void)fc_pin(c, 2, id, "n2");
+    fc_run_until_at(c, id, 1);
+    fc_run(c, 200);
+    struct ph_op *again = fc_pin(c, 2, id, "n2");
+    assert_int_equal(fc_wait(c, again, 200), 1);
+    fake_up(fc_hub(c, 1), id);
+    assert_int_equal(fc_wait(c, again, 200), 0);
+}
+
+/* n3 hears that the child has left n1 before it hears of it from n2, where it is slow to end. */
+static void stop_waits_for_an_instance_that_it_has_not_seen(void **state)
+{
+    struct fake_cluster *c = *state;
+    c->pipes[1][2].late_ms = 100;
+    c->nodes[1]->lingers = true;
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n2"), 50), 0);
+    fc_run(c, 10);
+    struct ph_op *stop = fake_stop(fc_hub(c, 2), id);
+    assert_int_equal(fc_wait(c, stop, 500), 1);
+    fake_down(fc_hub(c, 1), id, PH_EXIT_CODE, 0);
+    assert_int_equal(fc_wait(c, stop, 300), 0);
+}
+
+/* The same if it has come and gone between two frames: the stop does not wait for a time-out. */
+static void stop_ends_with_an_instance_that_it_never_sees(void **state)
+{
+    struct fake_cluster *c = *state;
+    c->pipes[1][2].full = true;
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n2"), 50), 0);
+    fc_run(c, 10);
+    struct ph_op *stop = fake_stop(fc_hub(c, 2), id);
+    assert_int_equal(fc_wait(c, stop, 50), 1);
+    c->pipes[1][2].full = false;
+    assert_int_equal(fc_wait(c, stop, 300), 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+        TEST(child_that_is_stopped_on_its_way_is_remembered),
+        TEST(repeated_migrate_waits_for_the_move),
+        TEST(stop_waits_for_an_instance_that_it_has_not_seen),
+        TEST(stop_ends_with_an_instance_that_it_never_sees),
+#undef TEST
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
