@@ -142,7 +142,7 @@ struct ph_member {
     /* By sync.c, sync_read.c, intents.c, gossip.c, hello.c, pace.c: */
     struct ph_member_sync sync;
 
-    /* By requests.c, move.c, move_batch.c, messages.c, calls.c, flush.c, merge.c: records that
+    /* By asks.c, move.c, move_batch.c, messages.c, calls.c, flush.c, merge.c: records that
      * outbox.c sends after the step. */
     struct ph_batch requests, move_requests, move_replies, mail, answers, merge_requests,
         merge_replies, flush_answers;

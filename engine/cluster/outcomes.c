@@ -1,4 +1,4 @@
-/* Requests to a single node: sends and serves them, and sends their outcomes. See requests.h. */
+/* Serves the requests of other nodes, and sends them their outcomes. See requests.h. */
 #include "engine/cluster/requests.h"
 
 #include <string.h>
@@ -276,31 +276,4 @@ void ph_cluster_read_request(struct ph_hub *hub, struct ph_member *member, struc
     uint32_t count = ph_unpack_array(frame, PH_REQUESTS_MAX);
     for (uint32_t i = 0; i < count && !frame->broken; i++)
         read_one_request(hub, member, frame);
-}
-
-/* ---- Requests for others -------------------------------------------------------------------- */
-
-void ph_cluster_ask(struct ph_member *member, enum ph_event_type verb, int signal,
-                    const struct ph_entry *entry, uint64_t token)
-{
-    struct ph_text *records = &member->requests.records;
-    ph_pack_uint(records, ph_verb_number(verb));
-    ph_pack_uint(records, (uint64_t)signal);
-    ph_pack_str(records, entry->id, entry->id_length);
-    ph_pack_uint(records, token);
-    member->requests.count++;
-}
-
-/* Another node is asked whether the child is up: no version stops an instance for that. */
-void ph_cluster_start_on_return(struct ph_hub *hub, const struct ph_entry *entry)
-{
-    if (entry->has_child)
-        ph_super_start_on_return(ph_entry_child(entry));
-    for (struct ph_placement *at = ph_entry_first_rcu(entry); at; at = ph_placement_next_rcu(at)) {
-        struct ph_member *member = hub->cluster->members[at->member];
-        if (at->member && ph_placement_state(at) == PH_STATE_MOVING &&
-            ph_entry_unfit_rcu(entry, at->member) && ph_member_is_linked(member))
-            ph_cluster_ask(member, PH_EVENT_CHILD_UP, 0, entry,
-                           ph_cluster_number(hub->cluster) | PH_TO_ONE_NODE);
-    }
 }
