@@ -192,7 +192,7 @@ void ph_cluster_on_frame(struct ph_hub *hub, struct ph_event *event)
  * needs one to be published. */
 bool ph_cluster_has_work(const struct ph_hub *hub)
 {
-    return hub->cluster &&
+    return hub->cluster && !hub->stopped &&
            (ph_cluster_reconcile_has_work(hub) || ph_moves_waiting(hub) ||
             ph_parting_has_work(&hub->cluster->mail.parting) ||
             ph_is_due(hub->cluster, PH_DUE_PUBLISH) || ph_cluster_sync_has_work(hub) ||
@@ -226,7 +226,7 @@ static void look_behind_gate(struct ph_hub *hub)
 void ph_cluster_end_step(struct ph_hub *hub)
 {
     struct ph_cluster *cluster = hub->cluster;
-    if (!cluster)
+    if (!cluster || hub->stopped)
         return;
     if (hub->gate_fell)
         look_behind_gate(hub);

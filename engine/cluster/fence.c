@@ -304,7 +304,7 @@ void ph_cluster_review_fence(struct ph_hub *hub)
 void ph_cluster_begin_step(struct ph_hub *hub)
 {
     uint64_t until_ms = ph_lease_end_ms(&hub->child_host.lease);
-    if (until_ms <= hub->now_ms && !hub->fenced)
+    if (until_ms <= hub->now_ms && !hub->fenced && !hub->stopped)
         ph_cluster_review_fence(hub);
 }
 

@@ -255,8 +255,7 @@ static bool is_due(const struct ph_hub *hub)
 static void retry_fired(struct ph_hub *hub, struct ph_hub_timer *timer)
 {
     (void)timer;
-    if (!hub->stopped)
-        begin_renewal(hub);
+    begin_renewal(hub);
 }
 
 /* ---- Answers --------------------------------------------------------------------------------- */
@@ -564,12 +563,10 @@ static bool has_unwritten(const struct ph_hub *hub)
            ph_options_are_unsaved(hub);
 }
 
-/* A hub that has stopped lives as long as somebody holds it, but the next hub of its name has the
- * file then. A renewal that is under way is left, as after a crash. */
 bool ph_journal_has_work(const struct ph_hub *hub)
 {
     const struct ph_journal *journal = journal_of(hub);
-    return ph_journal_is_written(journal) && !journal->emptied && !hub->stopped &&
+    return ph_journal_is_written(journal) && !journal->emptied &&
            journal->calls - journal->done < CALLS_MAX &&
            (has_unwritten(hub) || journal->renewing || is_due(hub));
 }

@@ -382,8 +382,9 @@ static void apply(struct ph_hub *hub, const bool *keep)
 bool ph_cluster_wants_view(const struct ph_hub *hub)
 {
     const struct ph_cluster *cluster = hub->cluster;
-    return cluster && (cluster->loss_wanted || cluster->view_shared ||
-                       (cluster->view_wanted && !cluster->view_queued));
+    return cluster && !hub->stopped &&
+           (cluster->loss_wanted || cluster->view_shared ||
+            (cluster->view_wanted && !cluster->view_queued));
 }
 
 /* Creates the event that carries the change through the gate. The table at the head of this file

@@ -285,7 +285,7 @@ static void on_tick(struct ph_hub *hub, struct ph_event *event)
 {
     (void)event;
     ph_hub_expire_locks(hub);
-    for (unsigned left = ph_hub_slice(hub, DEADLINES_PER_STEP); left; left--) {
+    for (unsigned left = hub->stopped ? 0 : ph_hub_slice(hub, DEADLINES_PER_STEP); left; left--) {
         struct ph_wheel_timer *timer = ph_wheel_expire(&hub->wheel, hub->now_ms);
         if (!timer)
             return;
@@ -437,6 +437,9 @@ static void stop_in_order(struct ph_hub *hub)
         ph_hub_stop_all(hub);
 }
 
+/* A hub that has stopped lives as long as somebody holds it, but its links and its journal belong
+ * to other hubs then. So no deadline fires in it, and its cluster half rests. A renewal of the
+ * journal that is under way is left, as after a crash. */
 static void check_stopped(struct ph_hub *hub)
 {
     if (!hub->stopping || hub->stopped || hub->snapshot.children || ph_hub_jobs_active(hub) ||
@@ -611,7 +614,7 @@ void ph_hub_work(struct ph_hub *hub, uint64_t now_ms)
 uint64_t ph_hub_next_deadline(const struct ph_hub *hub)
 {
     uint64_t gate = ph_gate_deadline(&hub->gate);
-    uint64_t wheel = ph_wheel_next(&hub->wheel);
+    uint64_t wheel = hub->stopped ? PH_NEVER : ph_wheel_next(&hub->wheel);
     return gate < wheel ? gate : wheel;
 }
 

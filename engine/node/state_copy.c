@@ -381,11 +381,13 @@ static bool copy_locked(struct ph_state_copy *copy, struct ph_copied_journal *jo
     if (aside.length)
         tell_aside_locked(journal, aside.data);
     ph_text_fini(&aside);
-    if (rc != PH_ENOTFOUND || !(journal->rewriting || journal->due)) /* else its writer did that */
+    bool superseded = has_successor_locked(journal); /* its hub has stopped, but may be held */
+    bool by_writer = rc == PH_ENOTFOUND && (journal->rewriting || journal->due);
+    if (!superseded && !by_writer)
         tell_locked(journal, rc ? &error : &copy->configuration->error);
     journal->error = error;
     /* Without its hub nobody writes a lost journal again. */
-    journal->due |= rc && (journal->news || !(is_lost || has_successor_locked(journal)));
+    journal->due |= rc && !superseded && (journal->news || !is_lost);
     return is_new;
 }
 

@@ -33,6 +33,21 @@ static void stopped_hub_does_not_renew_its_journal(void **state)
     fc_destroy(c);
 }
 
+/* It hears nobody any more, but must not call them dead: it would reset the links of its node. */
+static void stopped_hub_loses_no_member(void **state)
+{
+    (void)state;
+    struct fake_cluster *c = fc_create_settled(3, "partition=majority");
+    assert_int_equal(fc_wait(c, fake_lock(fc_hub(c, 0), "brief", 1, 2000), 1000), 0);
+    assert_int_equal(fc_wait(c, fc_begin_end(c, 0), 1000), 0);
+    uint64_t session = c->pipes[0][1].session;
+    fc_run(c, 30000);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "node_down"), 0);
+    assert_int_equal(fake_count_records(fc_hub(c, 0), "partitioned"), 0);
+    assert_int_equal(c->pipes[0][1].session, session);
+    fc_destroy(c);
+}
+
 /* A node that is late reads the goodbye and the next hello before it changes its view. */
 static void goodbye_before_a_new_hello_is_no_loss(void **state)
 {
@@ -55,6 +70,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(stopped_hub_does_not_renew_its_journal),
+        cmocka_unit_test(stopped_hub_loses_no_member),
         cmocka_unit_test(goodbye_before_a_new_hello_is_no_loss),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

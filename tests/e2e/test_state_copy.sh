@@ -245,3 +245,21 @@ eventually grep -q default/held "$copy/configuration"
 copy_works() { "$PROCHUB" attach -o json -e stats | grep -q '"journal_copy_failed":0'; }
 eventually copy_works
 end_by TERM
+
+# A session still holds a stopped hub, whose successor has changed the journal. That holds nothing back.
+echo 'start first module=counter' >"$DIR/conf"
+begin_anew -c "$DIR/conf"
+n1=$LAST
+background holder "$PROCHUB" attach -e 'echo holds' -e 'sleep 1h'
+eventually grep -q holds "$DIR/holder.out"
+expect_code 0 attach 'hub stop default' 'hub create default'
+mv "$state/hub-default.journal" "$DIR/gone" # so that it is renewed
+expect_code 0 attach 'try start last module=counter'
+eventually has_event journal_kept again
+eventually is_copied
+eventually rm -r "$copy"
+echo 'start second module=counter' >>"$DIR/conf"
+expect_code 0 attach reload
+eventually grep -q default/second "$copy/configuration"
+LAST=$n1
+end_by TERM
