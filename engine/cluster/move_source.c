@@ -631,7 +631,8 @@ void ph_move_discard(struct ph_hub *hub, struct ph_transfer *move, const char *w
                ph_ended_on(entry, move->version.clock, hub->cluster->members[move->member]);
     struct ph_super_call call = {.event = PH_SUPER_MOVED,
                                  .unwanted = !ph_entry_spec_rcu(entry) && !ran};
-    call.ends_here = call.unwanted && !move->seen;
+    call.ends_here = call.unwanted && (!move->seen || move->unfit ||
+                                       !ph_cluster_in_view(hub->cluster, move->member));
     ph_mail_give_back(hub, entry, NULL, &move->unread);
     ph_move_finish(hub, move, PH_MOVE_FAILED, why);
     ph_super_handle(hub, ph_entry_child(entry), &call);

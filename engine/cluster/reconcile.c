@@ -25,6 +25,7 @@
 #include "engine/cluster/directory_ahead.h"
 #include "engine/cluster/fit.h"
 #include "engine/cluster/guide.h"
+#include "engine/cluster/intents.h"
 #include "engine/cluster/journal.h"
 #include "engine/cluster/labels.h"
 #include "engine/cluster/move_time.h"
@@ -83,6 +84,19 @@ static void take_over(struct ph_hub *hub, struct ph_entry *entry)
     ph_text_fini(&state);
 }
 
+/* A starter that hears of the child's end before it has the stop of a third node would take it
+ * over. */
+static void warn_starter(struct ph_hub *hub, const struct ph_entry *entry,
+                         const struct ph_member *author)
+{
+    if (hub->cluster->in_view < 3 || !author || author->info.self)
+        return;
+    uint16_t starter = ph_cluster_starter(hub->cluster, entry);
+    if (starter && starter != PH_NO_MEMBER && starter != author->slot &&
+        ph_member_is_linked(hub->cluster->members[starter]))
+        ph_intents_tell_surely(hub, hub->cluster->members[starter], entry);
+}
+
 static void stop_unwanted(struct ph_hub *hub, struct ph_entry *entry)
 {
     const struct ph_member *author =
@@ -92,8 +106,10 @@ static void stop_unwanted(struct ph_hub *hub, struct ph_entry *entry)
         .member = author ? author->slot : 0,
         .token = entry->clock,
     };
-    if (!ph_super_ends(ph_entry_child(entry)))
-        ph_super_handle(hub, ph_entry_child(entry), &call);
+    if (ph_super_ends(ph_entry_child(entry)))
+        return;
+    warn_starter(hub, entry, author);
+    ph_super_handle(hub, ph_entry_child(entry), &call);
 }
 
 /* Has a child that is starting still time to come up? An instance may begin with a state, which a

@@ -208,6 +208,13 @@ static bool is_early_stop(const struct ph_pending *pending)
     return pending->verb == PH_EVENT_STOP && pending->entry->clock < pending->epoch;
 }
 
+/* Has the child moved, and has no row of a later instance come? */
+static bool arrives_unseen(struct ph_hub *hub, const struct ph_entry *entry)
+{
+    return entry->seen_epoch <= ph_entry_rare(entry)->moved_epoch &&
+           ph_cluster_is_on_its_way(hub, entry);
+}
+
 /* The child of a stop is wanted: again, or by the intent that the stop was meant for. */
 static void stop_again_or_fail(struct ph_hub *hub, struct ph_pending *pending)
 {
@@ -279,12 +286,6 @@ static void try_settle_pin(struct ph_hub *hub, struct ph_pending *pending, struc
         settle(hub, pending, PH_OUTCOME_FAILED, refusal, why);
 }
 
-static void ask(struct ph_member *member, enum ph_event_type verb, int signal,
-                const struct ph_pending *pending)
-{
-    ph_cluster_ask(member, verb, signal, pending->entry, pending->token);
-}
-
 /* The child existed before the start was requested. Whether it satisfies the request is known only
  * to its node, which is asked after it was sent the intent: once per session, and again for each
  * newer instance, since a child that is being restarted gives no answer. So is the node of a child
@@ -315,7 +316,7 @@ static void ask_whether_up(struct ph_hub *hub, struct ph_pending *pending)
     pending->epoch = ph_placement_epoch(placement);
     if (member->sync.repairing) /* it may lack the intent, and would answer for an older one */
         ph_intents_tell_surely(hub, member, pending->entry);
-    ask(member, PH_EVENT_CHILD_UP, 0, pending);
+    ph_cluster_ask(member, PH_EVENT_CHILD_UP, 0, pending->entry, pending->token);
 }
 
 /* Is the primary lost, out of sight, or between two instances? A node that ends does not wait for
@@ -353,7 +354,7 @@ static __attribute__((noinline)) bool try_settle(struct ph_hub *hub, struct ph_p
     else if (pending->verb == PH_EVENT_STOP && !entry->has_child &&
              !ph_replicas_remain(hub, entry) &&
              !ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER) &&
-             !ph_cluster_is_on_its_way(hub, entry))
+             !arrives_unseen(hub, entry))
         settle_stopped(hub, pending);
     else if (starts && !wanted)
         settle_unwanted(hub, pending);
@@ -571,8 +572,8 @@ static void start_failed(struct ph_hub *hub, struct ph_job *job, struct ph_entry
         ph_job_settle(hub, job, entry->id, PH_OUTCOME_FAILED, PH_ECONNECTION,
                       "its node is not linked");
     else
-        ask(hub->cluster->members[placement->member], PH_EVENT_START, 0,
-            wait_for(hub, entry, job, PH_EVENT_RESTART, placement->member));
+        ph_cluster_ask(hub->cluster->members[placement->member], PH_EVENT_START, 0, entry,
+                       wait_for(hub, entry, job, PH_EVENT_RESTART, placement->member)->token);
 }
 
 static void replace(struct ph_hub *hub, struct ph_job *job, struct ph_entry *entry,
@@ -663,7 +664,7 @@ void ph_cluster_stop_one(struct ph_hub *hub, struct ph_job *job, const char *id,
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ENOTFOUND, "no such child");
         return;
     }
-    bool unseen = !entry->has_child && !placement, coming = ph_cluster_is_on_its_way(hub, entry);
+    bool unseen = !entry->has_child && !placement, coming = arrives_unseen(hub, entry);
     if (wanted && unseen && !coming) /* no other node would remember it */
         ph_past_add(hub, PH_CHILD_STOPPED, id, length, ph_entry_spec_rcu(entry), NULL);
     if (wanted)
@@ -698,8 +699,8 @@ void ph_cluster_forward_one(struct ph_hub *hub, struct ph_job *job, enum ph_even
     else if (!ph_member_is_linked(cluster->members[placement->member]))
         ph_job_settle(hub, job, id, PH_OUTCOME_FAILED, PH_ECONNECTION, "its node is not linked");
     else
-        ask(cluster->members[placement->member], verb, signal,
-            wait_for(hub, entry, job, verb, placement->member));
+        ph_cluster_ask(cluster->members[placement->member], verb, signal, entry,
+                       wait_for(hub, entry, job, verb, placement->member)->token);
 }
 
 bool ph_cluster_pin_one(struct ph_hub *hub, struct ph_job *job, const struct ph_member *member,

@@ -49,7 +49,7 @@ struct ph_super_call {
     bool yields;          /* PH_SUPER_MOVE: to an instance that runs elsewhere */
     bool kept;            /* PH_SUPER_MOVED: to a node that may only keep it */
     bool placed;          /* PH_SUPER_MOVED: to the node that starts it, and says how that ends */
-    bool ends_here;       /* PH_SUPER_MOVED: it is `unwanted`, and has begun on no other node */
+    bool ends_here;       /* PH_SUPER_MOVED: it is `unwanted`, and no other node remembers it */
     bool goes_on;         /* START, RESTART: no request, so a state that it has stays */
     uint16_t member;      /* another member that waits for the outcome (0: none), with … */
     uint64_t token;       /* … its number for the request */

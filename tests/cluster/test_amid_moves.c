@@ -79,6 +79,55 @@ static void stop_ends_with_an_instance_that_it_never_sees(void **state)
     assert_int_equal(fc_wait(c, stop, 300), 0);
 }
 
+/* The target has shown the child, but keeps nothing of a start that has failed. */
+static void child_that_fails_on_its_target_is_remembered(void **state)
+{
+    struct fake_cluster *c = *state;
+    c->nodes[1]->slow = true;
+    (void)fc_pin(c, 0, id, "n2");
+    fc_run_until_at(c, id, 1);
+    fc_run(c, 200);
+    c->pipes[1][0].late_ms = 100;
+    fake_down(fc_hub(c, 1), id, PH_EXIT_CODE, 1);
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 0), id), 2000), 0);
+    assert_non_null(ph_past_find(&fc_hub(c, 0)->hub, id, strlen(id)));
+}
+
+/* n1 would start the child if it ran nowhere. It hears from n2 sooner than from n3, which stops it.
+ */
+static void stopped_child_is_not_taken_over(void **state)
+{
+    struct fake_cluster *c = *state;
+    assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n2"), 1000), 0);
+    fc_settle(c);
+    uint64_t starts = fc_starts(c);
+    c->pipes[2][0].late_ms = 200;
+    assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 2), id), 2000), 0);
+    fc_run(c, 1000);
+    assert_int_equal(fc_starts(c), starts);
+}
+
+/* Nodes that cannot run a child tell again where it went from there, long after it has gone on. */
+static void stop_does_not_wait_for_an_old_move(void **state)
+{
+    (void)state;
+    for (unsigned asked = 0; asked < 4; asked++) {
+        struct fake_cluster *c = fc_create_settled(4, "");
+        assert_int_equal(fc_wait(c, fake_start(fc_hub(c, 0), "p", "max_restarts=0 retry=1h"), 1000),
+                         0);
+        for (unsigned crashes = 0; crashes < 4; crashes++) {
+            fc_crash(c, (unsigned)fc_where(c, "p"), "p");
+            fc_run(c, 1000);
+        }
+        for (unsigned node = 0; node < 4; node++)
+            c->nodes[node]->fails = "p";
+        (void)fc_pin(c, 0, "p", "n1");
+        fc_run(c, 500);
+        assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, asked), "p"), 200), 0);
+        fc_destroy(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -87,6 +136,9 @@ int main(void)
         TEST(repeated_migrate_waits_for_the_move),
         TEST(stop_waits_for_an_instance_that_it_has_not_seen),
         TEST(stop_ends_with_an_instance_that_it_never_sees),
+        TEST(child_that_fails_on_its_target_is_remembered),
+        TEST(stopped_child_is_not_taken_over),
+        cmocka_unit_test(stop_does_not_wait_for_an_old_move),
 #undef TEST
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
