@@ -258,8 +258,10 @@ static void end_job(struct ph_hub *hub, struct ph_child *child, struct ph_exit *
 {
     const struct ph_spec *spec = ph_child_spec_rcu(child);
     bool normal = ph_exit_is_normal(exit, spec);
-    hub->past.runs_ok += normal;
-    hub->past.runs_failed += !normal;
+    bool unready = ph_super_is_starting(child) && !spec->exit_ok &&
+                   (spec->check || spec->ready_notify || spec->socket);
+    hub->past.runs_ok += normal && !unready;
+    hub->past.runs_failed += !normal || unready;
     /* With another code than 0 it may have ended before it counted as started. */
     if (normal && spec->exit_ok)
         ph_super_settle(hub, child, PH_OUTCOME_CHANGED, 0, NULL);

@@ -8,7 +8,7 @@ attach 'start w-[1..5] module=crash max_restarts=1' 'send w-1 crash' 'send w-1 c
     'wait child w-1 state = failed' 'hook add news exec=/bin/false id=bad' 'dispatch news' \
     'lock priority=100' 'dispatch news' >/dev/null || fail "the script failed"
 # A run counts once, however often it is tried.
-attach 'use other' 'start good restart=temporary wait=no -- true' \
+attach 'use other' 'start good restart=temporary wait=no -- true' 'start mute every=1h ready=notify wait=no -- true' \
     'start odd restart=temporary exit_ok=1 wait=no -- false' 'start bad every=1h wait=no -- false' \
     'start flaky every=1h restart=transient max_restarts=2 wait=no -- false' >/dev/null || fail "no jobs"
 while read -r sample; do
@@ -21,7 +21,7 @@ restarts_total{hub="default"} 1
 given_up_total{hub="default"} 1
 job_runs_total{hub="default",outcome="failed"} 0
 job_runs_total{hub="other",outcome="ok"} 2
-job_runs_total{hub="other",outcome="failed"} 2
+job_runs_total{hub="other",outcome="failed"} 3
 hub_up{hub="default"} 1
 gate_level{hub="default"} 100
 gate_held_events{hub="default"} 1
