@@ -73,12 +73,26 @@ descendants()
     echo "${pids//,/ }"
 }
 
+# awaits_sleep PID: until it has a child `sleep`, or ends. On a busy machine pgrep is too slow for that.
+awaits_sleep()
+{
+    local child name end=$((SECONDS + SOON))
+    while [ -e "/proc/$1" ] && [ $SECONDS -lt $end ]; do
+        child='' name=''
+        read -r child _ <"/proc/$1/task/$1/children"
+        read -r name <"/proc/${child:-$1}/comm"
+        [ "$name" != sleep ] || return 0
+        tick 0.002
+    done
+    return 1
+}
+
 # A signal leaves none of the ceiling's processes behind. A run whose moment is missed is repeated.
 stop_amid_sleeps()
 {
     local measurer
     if is_gone "$LAST"; then background spawner "$PROCHUB" bench spawn --children 100 --rounds 1; fi
-    measurer=$(descendants "$LAST" 1) && pgrep -x sleep -P "$measurer" || return
+    measurer=$(descendants "$LAST" 1) && awaits_sleep "$measurer" || return
     freeze "$measurer"
     pgrep -x sleep -P "$measurer" >sleeps && return
     kill -CONT "$measurer"
