@@ -80,8 +80,10 @@ static void take_back(void *arg, const char *hub, const char *id, uint64_t appli
     struct ph_configuration *configuration = arg;
     pthread_mutex_lock(&configuration->lock);
     struct ph_named_line *line = find(configuration, hub, id);
-    if (line && applied > PH_APPLIED_ENDED)
+    if (line && applied > PH_APPLIED_ENDED) {
         line->hash = applied;
+        configuration->unsaved = true;
+    }
     pthread_mutex_unlock(&configuration->lock);
 }
 
@@ -743,6 +745,7 @@ static bool note_ended_of(void *configuration, struct ph_hub *hub)
 
 int ph_configuration_save_ended(struct ph_configuration *configuration, struct ph_node *node)
 {
+    ph_line_starts_drop_locked(&configuration->starts);
     if (!configuration->path || !configuration->lines)
         return 0;
     ph_node_each_hub(node, note_ended_of, configuration);

@@ -35,6 +35,7 @@ struct ph_line_start {
     char *script;
     uint32_t line, column;
     bool tolerated; /* by `try` */
+    bool locked;    /* a lock held its request when the run ended */
     char hub[PH_NAME_MAX + 1];
     struct ph_ids ids; /* a copy, for a refusal of all */
     uint64_t applied;
@@ -250,42 +251,53 @@ static int refusal_of(const struct ph_op_result *result)
     return result->failure_count ? 0 : result->code;
 }
 
+/* Does a lock hold requests of the line's hub? */
+static bool is_locked(struct ph_session *session, const struct ph_line_start *start,
+                      struct ph_status *status)
+{
+    struct ph_hub *hub = ph_hub_get(session->node, start->hub);
+    if (hub)
+        ph_status(hub, status);
+    ph_hub_put(hub);
+    return status->level > PH_PRIORITY_LOCKED && status->held;
+}
+
 /* Without this a reload would look as if it were applied. Once for the lines of one hub in a row:
  * `told` is the hub that was named last. */
 static void say_locked(struct ph_session *session, const struct ph_line_start *start,
-                       char told[PH_NAME_MAX + 1])
+                       const char *holder, char told[PH_NAME_MAX + 1])
 {
-    struct ph_status status = {0};
     if (!session->place.again || strcmp(told, start->hub) == 0)
-        return;
-    struct ph_hub *hub = ph_hub_get(session->node, start->hub);
-    if (hub)
-        ph_status(hub, &status);
-    ph_hub_put(hub);
-    if (status.level <= PH_PRIORITY_LOCKED || !status.held)
         return;
     memcpy(told, start->hub, sizeof start->hub);
     ph_session_warn(session, NULL,
                     "the lock %s of the hub %s holds the `start` lines from %s:%u on: they are "
                     "applied when it ends",
-                    status.holder, start->hub, start->script, (unsigned)start->line);
+                    holder, start->hub, start->script, (unsigned)start->line);
 }
 
-/* Prints the failures that are known by then, and returns the refusal, or 0. */
-static int settle(struct ph_session *session, const struct ph_line_start *start, uint64_t until_ms,
+/* Prints the failures that are known by then, and returns the refusal, or 0. PH_ECANCELED: the node
+ * ends, and a lock holds the request. */
+static int settle(struct ph_session *session, struct ph_line_start *start, uint64_t until_ms,
                   char told[PH_NAME_MAX + 1])
 {
     uint64_t now_ms = ph_now_ms();
+    struct ph_status status = {0};
     if (!start->op) {
         say(session, start, start->code, start->why);
         return start->code;
     }
-    if (ph_op_wait(start->op, now_ms < until_ms ? until_ms - now_ms : 0, &session->waiter)) {
-        say_locked(session, start, told);
-        return 0;
+    int rc = ph_op_wait(start->op, now_ms < until_ms ? until_ms - now_ms : 0, &session->waiter);
+    if (rc == 0) {
+        say_failures(session, start);
+        return refusal_of(ph_op_result(start->op));
     }
-    say_failures(session, start);
-    return refusal_of(ph_op_result(start->op));
+    start->locked = is_locked(session, start, &status);
+    if (start->locked && rc == PH_ECANCELED)
+        return rc;
+    if (start->locked)
+        say_locked(session, start, status.holder, told);
+    return 0;
 }
 
 /* A line that a later request has overtaken was taken. */
@@ -301,26 +313,59 @@ static void tell_failed(const struct ph_line_starts *starts, const struct ph_lin
     }
 }
 
+static void destroy(struct ph_line_start *start)
+{
+    ph_op_put(start->op);
+    ph_ids_fini(&start->ids);
+    ph_free(start->why);
+    ph_free(start->script);
+    ph_free(start);
+}
+
+/* Forgets the requests that their locks have let through since. With `ends` also the others, whose
+ * lines are taken back then: the latest first, so that the oldest `applied` stays. */
+static void review_locked(struct ph_line_starts *starts, bool ends)
+{
+    for (struct ph_line_start **link = &starts->locked, *start; (start = *link);) {
+        bool waits = ph_op_wait(start->op, 0, NULL) != 0;
+        if (waits && !ends) {
+            link = &start->next;
+            continue;
+        }
+        if (waits)
+            tell_all_refused(starts, start->hub, &start->ids, start->applied);
+        *link = start->next;
+        destroy(start);
+    }
+}
+
 int ph_line_starts_end(struct ph_line_starts *starts, struct ph_session *session)
 {
     char told[PH_NAME_MAX + 1] = "";
     int refusal = 0;
+    review_locked(starts, false);
     ph_line_starts_release(starts);
     uint64_t until_ms = ph_now_ms() + SETTLE_MS;
     while (starts->first) {
         struct ph_line_start *start = starts->first;
         int code = settle(session, start, until_ms, told);
-        if (code)
+        if (code && !start->locked)
             tell_failed(starts, start);
         if (!refusal && !start->tolerated)
             refusal = code;
         starts->first = start->next;
-        ph_op_put(start->op);
-        ph_ids_fini(&start->ids);
-        ph_free(start->why);
-        ph_free(start->script);
-        ph_free(start);
+        if (start->locked) {
+            start->next = starts->locked;
+            starts->locked = start;
+        } else {
+            destroy(start);
+        }
     }
     starts->last = NULL;
     return refusal;
+}
+
+void ph_line_starts_drop_locked(struct ph_line_starts *starts)
+{
+    review_locked(starts, true);
 }

@@ -14,10 +14,11 @@
 
 #include "ipc/command/session.h"
 
-/* Begins with all zero but `refused` and `arg`, and is so again after ph_line_starts_end. */
+/* Begins with all zero but `refused` and `arg`. */
 struct ph_line_starts {
     struct ph_line_start *first, *last;
     struct ph_line_start *first_held;
+    struct ph_line_start *locked; /* of earlier runs, which a lock has held; the latest first */
     /* Is told the children whose line the hub has not taken, with the `applied` of the request. */
     void (*refused)(void *arg, const char *hub, const char *id, uint64_t applied);
     void *arg;
@@ -32,5 +33,8 @@ void ph_line_starts_release(struct ph_line_starts *);
 /* Releases them, waits a short time for the children to start, prints failures, and returns the
  * first refusal. Requests that take longer continue, and events report their result. */
 PH_MUST_CHECK int ph_line_starts_end(struct ph_line_starts *, struct ph_session *);
+/* The node ends, and its hubs will drop what their locks still hold: those lines count as refused.
+ */
+void ph_line_starts_drop_locked(struct ph_line_starts *);
 
 #endif

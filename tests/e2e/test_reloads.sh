@@ -252,3 +252,19 @@ expect_code 0 on queued 'wait count = 2'
 kill -HUP "$queued"
 expect_code 0 on queued shutdown
 eventually is_gone "$queued"
+
+# An edit that a lock holds until the node ends is applied at its next start.
+edited() { node edited -c "$DIR/edited.conf" --state "$DIR/edited.state"; }
+echo 'start a module=echo args=old' >"$DIR/edited.conf"
+edited
+expect_code 0 on edited 'wait running = 1' 'lock priority=20 for=1h'
+echo 'start a module=echo args=new' >"$DIR/edited.conf"
+expect_code 0 on edited reload shutdown
+wait "$LAST"
+edited
+eventually eval 'on edited "child a" | grep -q args.new'
+expect '' on edited diff
+
+# A node whose configuration says `shutdown` ends in order, although its script is cancelled.
+echo shutdown >"$DIR/brief.conf"
+expect_code 0 "$PROCHUB" node --name brief -c "$DIR/brief.conf" -e 'echo late'

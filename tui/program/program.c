@@ -631,7 +631,8 @@ static int run_node(struct ph_program *program)
     program->output.scripted = false;
     if (code == 0 || (program->options->keep_going && !program->run.exited))
         serve(program);
-    return ph_program_signal(program) ? 0 : code;
+    bool cut_short = is_told_to_end(program) && code == ph_run_exit_code(PH_ECANCELED);
+    return ph_program_signal(program) || cut_short ? 0 : code;
 }
 
 /* Not after `shutdown`, which has done so, or a signal, which the console tells by its code. */
