@@ -26,7 +26,8 @@ struct ph_op_place {
 
 struct ph_op {
     atomic_uint refs;
-    atomic_bool done; /* release by ph_op_complete, acquire by readers */
+    atomic_bool done;  /* release by ph_op_complete, acquire by readers */
+    atomic_bool begun; /* a start has passed the gate and become a job; relaxed */
     struct ph_waitlist waiters;
     _Atomic uint64_t changed, same, failed; /* readable while the request is in progress */
     struct ph_op_result result;             /* valid as soon as `done` is set */

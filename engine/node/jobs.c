@@ -684,6 +684,8 @@ void ph_hub_on_start(struct ph_hub *hub, struct ph_event *event)
     struct ph_job *job = ph_job_create(hub, PH_EVENT_START, &event->start.ids);
     job->op = event->op;
     event->op = NULL;
+    if (job->op)
+        atomic_store_explicit(&job->op->begun, true, memory_order_relaxed);
     job->spec = event->start.spec;
     job->known = !job->spec;
     event->start.spec = NULL;

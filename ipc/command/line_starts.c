@@ -251,7 +251,12 @@ static int refusal_of(const struct ph_op_result *result)
     return result->failure_count ? 0 : result->code;
 }
 
-/* Does a lock hold requests of the line's hub? */
+static bool has_begun(const struct ph_line_start *start)
+{
+    return atomic_load_explicit(&start->op->begun, memory_order_relaxed);
+}
+
+/* Does a lock hold the line's request? */
 static bool is_locked(struct ph_session *session, const struct ph_line_start *start,
                       struct ph_status *status)
 {
@@ -259,7 +264,7 @@ static bool is_locked(struct ph_session *session, const struct ph_line_start *st
     if (hub)
         ph_status(hub, status);
     ph_hub_put(hub);
-    return status->level > PH_PRIORITY_LOCKED && status->held;
+    return status->level > PH_PRIORITY_LOCKED && status->held && !has_begun(start);
 }
 
 /* Without this a reload would look as if it were applied. Once for the lines of one hub in a row:
@@ -322,17 +327,17 @@ static void destroy(struct ph_line_start *start)
     ph_free(start);
 }
 
-/* Forgets the requests that their locks have let through since. With `ends` also the others, whose
- * lines are taken back then: the latest first, so that the oldest `applied` stays. */
+/* Forgets the requests that no lock holds any more. With `ends` all, and takes back the lines of
+ * those that have never begun: the latest first, so that the oldest `applied` stays. */
 static void review_locked(struct ph_line_starts *starts, bool ends)
 {
     for (struct ph_line_start **link = &starts->locked, *start; (start = *link);) {
-        bool waits = ph_op_wait(start->op, 0, NULL) != 0;
-        if (waits && !ends) {
+        bool begun = has_begun(start);
+        if (!begun && !ends && ph_op_wait(start->op, 0, NULL) != 0) {
             link = &start->next;
             continue;
         }
-        if (waits)
+        if (!begun && ends)
             tell_all_refused(starts, start->hub, &start->ids, start->applied);
         *link = start->next;
         destroy(start);

@@ -254,16 +254,27 @@ expect_code 0 on queued shutdown
 eventually is_gone "$queued"
 
 # An edit that a lock holds until the node ends is applied at its next start.
+edit() { echo "start a alive=0 $*" >"$DIR/edited.conf"; }
 edited() { node edited -c "$DIR/edited.conf" --state "$DIR/edited.state"; }
-echo 'start a module=echo args=old' >"$DIR/edited.conf"
+runs_with() { on edited 'child a' | grep -q "running.*sleep $1"; }
+edit -- sleep 1001
 edited
 expect_code 0 on edited 'wait running = 1' 'lock priority=20 for=1h'
-echo 'start a module=echo args=new' >"$DIR/edited.conf"
+edit -- sleep 1002
 expect_code 0 on edited reload shutdown
 wait "$LAST"
 edited
-eventually eval 'on edited "child a" | grep -q args.new'
+eventually runs_with 1002
 expect '' on edited diff
+
+# One that the lock has let through counts as applied, also if its child never comes up. So it can be undone.
+edit ready=notify -- sleep 1003
+expect_code 0 on edited 'lock name=brief priority=20 for=1h' reload 'unlock name=brief' \
+    'wait child a state = starting' shutdown
+wait "$LAST"
+edit -- sleep 1002
+edited
+eventually runs_with 1002
 
 # A node whose configuration says `shutdown` ends in order, although its script is cancelled.
 echo shutdown >"$DIR/brief.conf"
