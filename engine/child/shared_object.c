@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <link.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -18,6 +19,10 @@
 #include "engine/base/text.h"
 
 enum { HEADERS_MAX = 128 };
+
+/* The loader's list is read after dlopen has returned, when its own lock is free again. Recursive
+ * like that one, because a constructor may load a module. */
+static pthread_mutex_t loading = PTHREAD_RECURSIVE_MUTEX_INITIALIZER_NP;
 
 /* ---- Is a file a whole shared object? ------------------------------------------------------- */
 
@@ -155,12 +160,14 @@ int ph_shared_object_open(const char *path, struct ph_shared_object *object, str
         return rc;
     /* Without a '/' dlopen would search the system's directories. */
     ph_text_printf(&place, "%s%s", strchr(path, '/') ? "" : "./", path);
+    pthread_mutex_lock(&loading);
     list_threads(&threads);
     object->handle = open_under_other_name(ph_text_str(&place));
     if (object->handle) /* other code may have started the thread */
         object->stays = may_have_run_code(object->handle) && has_new_thread(&threads);
     else
         rc = ph_error_set(error, PH_EFAILED, "cannot load a module: %s", dlerror());
+    pthread_mutex_unlock(&loading);
     ph_text_fini(&place);
     ph_text_fini(&threads);
     return rc;
@@ -168,6 +175,9 @@ int ph_shared_object_open(const char *path, struct ph_shared_object *object, str
 
 void ph_shared_object_close(const struct ph_shared_object *object)
 {
-    if (!object->stays)
-        dlclose(object->handle);
+    if (object->stays)
+        return;
+    pthread_mutex_lock(&loading);
+    dlclose(object->handle);
+    pthread_mutex_unlock(&loading);
 }

@@ -1,4 +1,5 @@
 #include <link.h>
+#include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -285,6 +286,29 @@ static void file_of_another_name_adds_no_module(void **state)
     ph_modules_destroy(modules);
 }
 
+static void *look_often(void *failures)
+{
+    for (unsigned i = 0; i < 100; i++)
+        *(unsigned *)failures += look_at("note", PH_TEST_MODULES_DIR) != 0;
+    return NULL;
+}
+
+/* As the workers do that start the first children of a module. One gets the object that another
+ * has opened, and ThreadSanitizer must see that they are ordered. */
+static void threads_open_one_file_at_once(void **state)
+{
+    (void)state;
+    pthread_t threads[4];
+    unsigned failures[PH_COUNT_OF(threads)] = {0};
+    for (size_t i = 0; i < PH_COUNT_OF(threads); i++)
+        assert_int_equal(pthread_create(&threads[i], NULL, look_often, &failures[i]), 0);
+    for (size_t i = 0; i < PH_COUNT_OF(threads); i++)
+        assert_int_equal(pthread_join(threads[i], NULL), 0);
+    for (size_t i = 0; i < PH_COUNT_OF(threads); i++)
+        assert_int_equal(failures[i], 0);
+    assert_int_equal(mapped("/note.so"), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -299,6 +323,7 @@ int main(void)
         cmocka_unit_test(object_with_a_thread_stays_mapped),
         cmocka_unit_test(refused_file_without_a_thread_can_be_overwritten),
         cmocka_unit_test(file_of_another_name_adds_no_module),
+        cmocka_unit_test(threads_open_one_file_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
