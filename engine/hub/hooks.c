@@ -231,6 +231,11 @@ static void late(struct ph_hub *hub, struct ph_hub_timer *timer)
     give_way(hub, handler);
 }
 
+bool ph_hooks_is_time_limit(const struct ph_hub_timer *timer)
+{
+    return timer->fire == late;
+}
+
 /* ---- Requests ------------------------------------------------------------------------------ */
 
 static int check_add(const struct ph_hooks *hooks, const struct ph_event *event, const char **why)

@@ -152,6 +152,7 @@ void ph_hooks_fire_custom(struct ph_hub *, const struct ph_record *);
 /* For a hub that has nothing else left to do before its end: have all calls ended, or is their time
  * up? */
 bool ph_hooks_have_ended(struct ph_hub *);
+bool ph_hooks_is_time_limit(const struct ph_hub_timer *); /* of a call? */
 
 /* Passes the child's spec through the alter handlers, and calls `altered` at the end. False: there
  * are none, so it can start at once; with `*plain`, if that is set, since former ones are gone. */

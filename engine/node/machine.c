@@ -285,14 +285,15 @@ static void on_tick(struct ph_hub *hub, struct ph_event *event)
 {
     (void)event;
     ph_hub_expire_locks(hub);
-    for (unsigned left = hub->stopped ? 0 : ph_hub_slice(hub, DEADLINES_PER_STEP); left; left--) {
+    for (unsigned left = ph_hub_slice(hub, DEADLINES_PER_STEP); left; left--) {
         struct ph_wheel_timer *timer = ph_wheel_expire(&hub->wheel, hub->now_ms);
         if (!timer)
             return;
         struct ph_hub_timer *deadline = ph_container_of(timer, struct ph_hub_timer, timer);
         if (hub->now_ms >= timer->deadline_ms + PH_STALL_MS)
             hub->woke_ms = hub->now_ms;
-        deadline->fire(hub, deadline);
+        if (!hub->stopped || ph_hooks_is_time_limit(deadline)) /* see check_stopped */
+            deadline->fire(hub, deadline);
     }
 }
 
@@ -438,8 +439,9 @@ static void stop_in_order(struct ph_hub *hub)
 }
 
 /* A hub that has stopped lives as long as somebody holds it, but its links and its journal belong
- * to other hubs then. So no deadline fires in it, and its cluster half rests. A renewal of the
- * journal that is under way is left, as after a crash. */
+ * to other hubs then. So its cluster half rests, and its only deadlines are those of the hooks
+ * that ph_dispatch still calls. A renewal of the journal that is under way is left, as after a
+ * crash. */
 static void check_stopped(struct ph_hub *hub)
 {
     if (!hub->stopping || hub->stopped || hub->snapshot.children || ph_hub_jobs_active(hub) ||
@@ -614,7 +616,7 @@ void ph_hub_work(struct ph_hub *hub, uint64_t now_ms)
 uint64_t ph_hub_next_deadline(const struct ph_hub *hub)
 {
     uint64_t gate = ph_gate_deadline(&hub->gate);
-    uint64_t wheel = hub->stopped ? PH_NEVER : ph_wheel_next(&hub->wheel);
+    uint64_t wheel = ph_wheel_next(&hub->wheel);
     return gate < wheel ? gate : wheel;
 }
 

@@ -528,6 +528,19 @@ static void members_choose_who_hears_a_custom_event(void **state)
     (void)state;
 }
 
+/* A program may dispatch on a hub that it has stopped. */
+static void call_on_a_stopped_hub_times_out(void **state)
+{
+    struct fake_hub *fake = *state;
+    fake_hook_add(fake, "note", "hangs", 1, 1000);
+    fake_hook_add(fake, "note", "next", 0, 0);
+    assert_int_equal(fake_code(fake_shutdown(fake)), 0);
+    send_notes(fake, 0, 1);
+    assert_called(fake, "hangs");
+    fake_advance(fake, 1000);
+    end_note_of(fake, "next", 0);
+}
+
 #define NARRATIVE(name) cmocka_unit_test_setup_teardown(name, fake_set_up, fake_tear_down)
 
 /* It does not wrap around into the past. */
@@ -555,6 +568,7 @@ int main(void)
         NARRATIVE(failing_handler_harms_nothing),
         NARRATIVE(late_handler_harms_nothing),
         NARRATIVE(timeout_beyond_the_clock_never_ends),
+        NARRATIVE(call_on_a_stopped_hub_times_out),
         NARRATIVE(stray_answers_are_ignored),
         NARRATIVE(function_is_called_for_every_event),
         NARRATIVE(full_queue_of_an_executable_loses_the_oldest_call),
