@@ -38,7 +38,7 @@
  *   gossip.c               placements that other members pass on
  *   journal*.c, salvage.c  what the hub reads again after a restart of its node
  *   requests.c, drain.c    start, stop, restart, signal, pin and drain, on any node
- *   asks.c, outcomes.c     requests to a single node, and the answers to them
+ *   pending.c, outcomes.c  those that wait, and the answers of other nodes; asks.c: the questions
  *   leave.c                a node hands its children over and leaves
  *   reconcile.c            compares intents with what runs, and acts on each difference
  *   routine.c              the same, quickly, for children without troubles

@@ -180,7 +180,7 @@ bool ph_cluster_reconcile_has_work(const struct ph_hub *);
 void ph_cluster_reconcile_work(struct ph_hub *);
 void ph_cluster_reconcile_fully(struct ph_hub *, struct ph_entry *); /* without routine.h */
 
-/* ---- requests.c ------------------------------------------------------------------------------ */
+/* ---- outcomes.c ------------------------------------------------------------------------------ */
 
 /* Sends the result of a request to the member that asked. */
 void ph_cluster_outcome(struct ph_hub *, struct ph_asker, const struct ph_child *, enum ph_outcome,

@@ -20,7 +20,7 @@ struct ph_more {
     /* By directory.c: only for the hub's actor, as are all fields below. */
     struct ph_version pinned; /* version of `pin` */
 
-    /* By requests.c: */
+    /* By pending.c: */
     struct ph_pending *pending; /* requests of this node that wait for this child */
 
     /* By move.c, moves.c, move_source.c, move_target.c: */

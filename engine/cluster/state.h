@@ -162,7 +162,7 @@ struct ph_cluster {
     struct ph_scoreboard *scoreboard;
     struct ph_gossip *gossip;
 
-    /* By requests.c: */
+    /* By pending.c: */
     struct ph_pending *pendings;
     bool outcome_is_late; /* a start may wait for the outcome of a child that has ended */
 
