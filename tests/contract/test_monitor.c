@@ -411,13 +411,13 @@ static bool has_pid(void *arg)
 }
 
 /* Launches a program that is `starting`. Its keeper gets no timers, so that a stop of it lasts. */
-static void launch_starting(struct place *place, struct fixture *fixture)
+static void launch_starting(struct place *place, struct fixture *fixture, const char *restart)
 {
     struct rlimit usual;
     assert_int_equal(getrlimit(RLIMIT_SIGPENDING, &usual), 0);
     assert_int_equal(setrlimit(RLIMIT_SIGPENDING, &(struct rlimit){0, usual.rlim_max}), 0);
     place_init(place, fixture);
-    LAUNCH(place, "alive=1h", "--", "sleep", "1000");
+    LAUNCH(place, "alive=1h", restart, "--", "sleep", "1000");
     assert_true(eventually(has_pid, place, SOON_MS));
     assert_int_equal(setrlimit(RLIMIT_SIGPENDING, &usual), 0);
 }
@@ -446,8 +446,8 @@ static void let_alive_pass(struct place *place)
 static void a_late_keeper_is_no_sign_of_life(void **state)
 {
     struct place dead, living;
-    launch_starting(&dead, *state);
-    launch_starting(&living, *state);
+    launch_starting(&dead, *state, "restart=permanent");
+    launch_starting(&living, *state, "restart=permanent");
     kill_behind_stopped_keeper(&dead);
     let_alive_pass(&dead);
     let_alive_pass(&living);
@@ -458,12 +458,28 @@ static void a_late_keeper_is_no_sign_of_life(void **state)
     place_end(&living);
 }
 
+/* A move would begin it again on its target. */
+static void job_that_has_ended_is_not_taken_for_saved(void **state)
+{
+    struct place job, living;
+    launch_starting(&job, *state, "restart=temporary");
+    launch_starting(&living, *state, "restart=permanent");
+    kill_behind_stopped_keeper(&job);
+    place_order(&job, PH_ORDER_SAVE);
+    let_alive_pass(&living);
+    place_await_up(&living); /* so the monitor has read the order */
+    kill(keeper_pid(), SIGCONT);
+    assert_true(place_await_down(&job).exit.unasked);
+    place_destroy(&job);
+    place_end(&living);
+}
+
 /* A start does not wait for ever for a keeper that reports nothing. */
 static void a_silent_keeper_holds_no_start_for_ever(void **state)
 {
     enum { LONGEST_MS = (1 + PH_STALLS_MAX) * 10000 }; /* each stall begins the 10 s again */
     struct place dead;
-    launch_starting(&dead, *state);
+    launch_starting(&dead, *state, "restart=permanent");
     kill_behind_stopped_keeper(&dead);
     let_alive_pass(&dead);
     bool went_on = eventually(place_is_up, &dead, LONGEST_MS + SOON_MS);
@@ -608,6 +624,7 @@ int main(int argc, char **argv)
         TEST(a_program_has_to_live_for_a_while),
         TEST(a_job_may_end_well_at_once),
         TEST(a_late_keeper_is_no_sign_of_life),
+        TEST(job_that_has_ended_is_not_taken_for_saved),
         TEST(a_silent_keeper_holds_no_start_for_ever),
         TEST(invalid_datagrams_are_counted),
         TEST(a_missed_watchdog_kills),

@@ -13,6 +13,7 @@
 #include "engine/base/base.h"
 #include "engine/base/wheel.h"
 #include "engine/child/keeper/bounds.h"
+#include "engine/child/keeper/proctree.h"
 #include "engine/child/process/monitor_inside.h"
 #include "engine/child/process/process_output.h"
 #include "engine/child/saved_state.h"
@@ -491,6 +492,8 @@ static void save(struct ph_process *process, bool forced)
         ph_check_spare(&process->check, ph_deadline(ph_now_ms(), process->spec->shutdown_ms));
         return;
     }
+    if (runs && ph_spec_is_job(process->spec) && ph_proctree_has_died(process->spawn.pid))
+        return; /* its end is yet to be reported, and is its own: it must not run again */
     if (runs && !ph_process_state_can_save(process, why, sizeof why)) {
         ph_kind_not_saved(process->child, process->instance, why);
         return;
