@@ -228,6 +228,9 @@ static void settle_stopped(struct ph_hub *hub, struct ph_pending *pending)
 {
     if (is_early_stop(pending))
         ph_cluster_want_since(hub, pending->entry, NULL, pending->epoch);
+    if (pending->spec && pending->lost_node)
+        ph_past_add(hub, PH_CHILD_STOPPED, pending->entry->id, pending->entry->id_length,
+                    pending->spec, NULL);
     settle(hub, pending, PH_OUTCOME_CHANGED, 0, NULL);
 }
 
@@ -421,6 +424,7 @@ void ph_cluster_requests_lost(struct ph_hub *hub, uint16_t member)
     struct ph_pending *after;
     for (struct ph_pending *pending = hub->cluster->pendings; pending; pending = after) {
         after = pending->after;
+        pending->lost_node |= pending->member == member;
         if (pending->verb == PH_EVENT_STOP)
             ph_cluster_touch(hub, pending->entry);
         else if (pending->member == member && pending->verb == PH_EVENT_START)

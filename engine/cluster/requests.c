@@ -142,11 +142,20 @@ void ph_cluster_start_one(struct ph_hub *hub, struct ph_job *job, struct ph_tabl
         start_new(hub, job, entry, job->spec);
 }
 
+/* The node that will remember a child that is stopped now: it has the child, or is getting it. */
+static uint16_t stopping_node(const struct ph_hub *hub, const struct ph_entry *entry,
+                              const struct ph_placement *placement, bool coming)
+{
+    if (placement)
+        return placement->member;
+    return coming ? ph_member_by_hash(hub->cluster, ph_entry_rare(entry)->moved_to)->slot : 0;
+}
+
 void ph_cluster_stop_one(struct ph_hub *hub, struct ph_job *job, const char *id, size_t length)
 {
     struct ph_cluster *cluster = hub->cluster;
     struct ph_entry *entry = ph_directory_find_rcu(cluster->directory, id, length);
-    bool wanted = entry && ph_entry_spec_rcu(entry);
+    struct ph_spec *wanted = entry ? ph_entry_spec_rcu(entry) : NULL;
     const struct ph_placement *placement =
         entry ? ph_cluster_live_placement(cluster, entry, PH_NO_MEMBER) : NULL;
     if (!entry || (!wanted && !entry->has_child && !placement)) {
@@ -154,8 +163,10 @@ void ph_cluster_stop_one(struct ph_hub *hub, struct ph_job *job, const char *id,
         return;
     }
     bool unseen = !entry->has_child && !placement, coming = ph_pending_arrives_unseen(hub, entry);
+    uint16_t node = stopping_node(hub, entry, placement, coming);
+    struct ph_spec *spec = wanted && node && !entry->has_child ? ph_spec_get(wanted) : NULL;
     if (wanted && unseen && !coming) /* no other node would remember it */
-        ph_past_add(hub, PH_CHILD_STOPPED, id, length, ph_entry_spec_rcu(entry), NULL);
+        ph_past_add(hub, PH_CHILD_STOPPED, id, length, wanted, NULL);
     if (wanted)
         ph_pending_unwant(hub, entry);
     /* Complete when no node has it any more, neither the target of a move nor a duplicate. */
@@ -164,9 +175,11 @@ void ph_cluster_stop_one(struct ph_hub *hub, struct ph_job *job, const char *id,
     bool only_here = here && !replicas && !ph_cluster_live_placement(cluster, entry, 0);
     struct ph_super_call call = {
         .event = PH_SUPER_STOP, .job = only_here ? job : NULL, .cause = job->cause};
-    if (!only_here && (ph_entry_child(entry) || placement || replicas || coming))
-        ph_pending_add(hub, entry, job, PH_EVENT_STOP, placement ? placement->member : 0)->epoch =
-            placement ? ph_placement_epoch(placement) : 0;
+    if (!only_here && (ph_entry_child(entry) || placement || replicas || coming)) {
+        struct ph_pending *pending = ph_pending_add(hub, entry, job, PH_EVENT_STOP, node);
+        pending->epoch = placement ? ph_placement_epoch(placement) : 0;
+        pending->spec = spec;
+    }
     if (here)
         ph_super_handle(hub, ph_entry_child(entry), &call);
     else if (unseen && !replicas && !coming)

@@ -29,13 +29,14 @@ struct ph_pending {
     struct ph_job *job;
     enum ph_event_type verb;
     uint64_t token;       /* see token_of */
-    struct ph_spec *spec; /* start: the spec that was asked for; referenced */
+    struct ph_spec *spec; /* referenced; start: the one asked for; stop elsewhere: the last one */
     /* Of an instance. start: the one that its node was last asked about; stop: the one it saw. */
     uint64_t epoch;
     uint64_t backoff_ms; /* start: since when that one was `backoff` or `starting`, or 0 */
     uint16_t member;     /* node that was asked, or target of a pin; PH_NO_MEMBER: none */
     bool replaces;       /* start: the child had another spec */
     bool lost_session;   /* start: one has ended meanwhile, perhaps with the outcome in it */
+    bool lost_node;      /* stop: `member` has left the view, so this node remembers the child */
 };
 
 /* The entry's intent or placements have changed: completes the requests that waited for that. */

@@ -64,6 +64,7 @@ static void stop_waits_for_an_instance_that_it_has_not_seen(void **state)
     assert_int_equal(fc_wait(c, stop, 500), 1);
     fake_down(fc_hub(c, 1), id, PH_EXIT_CODE, 0);
     assert_int_equal(fc_wait(c, stop, 300), 0);
+    assert_null(ph_past_find(&fc_hub(c, 2)->hub, id, strlen(id)));
 }
 
 /* The same if it has come and gone between two frames: the stop does not wait for a time-out. */
@@ -77,6 +78,23 @@ static void stop_ends_with_an_instance_that_it_never_sees(void **state)
     assert_int_equal(fc_wait(c, stop, 50), 1);
     c->pipes[1][2].full = false;
     assert_int_equal(fc_wait(c, stop, 300), 0);
+}
+
+/* Whether or not n3 has seen the child on n2, it is the only one left to remember it. */
+static void child_whose_node_is_lost_in_its_stop_is_remembered(void **state)
+{
+    (void)state;
+    for (unsigned seen = 0; seen < 2; seen++) {
+        struct fake_cluster *c = fc_create_settled(3, "migration=cold");
+        (void)fc_start_one(c, id);
+        c->pipes[1][2].full = !seen;
+        assert_int_equal(fc_wait(c, fc_pin(c, 0, id, "n2"), 50), 0);
+        fc_run(c, 10);
+        fc_kill(c, 1, true);
+        assert_int_equal(fc_wait(c, fake_stop(fc_hub(c, 2), id), 10000), 0);
+        assert_non_null(ph_past_find(&fc_hub(c, 2)->hub, id, strlen(id)));
+        fc_destroy(c);
+    }
 }
 
 /* The target has shown the child, but keeps nothing of a start that has failed. */
@@ -138,6 +156,7 @@ int main(void)
         TEST(stop_ends_with_an_instance_that_it_never_sees),
         TEST(child_that_fails_on_its_target_is_remembered),
         TEST(stopped_child_is_not_taken_over),
+        cmocka_unit_test(child_whose_node_is_lost_in_its_stop_is_remembered),
         cmocka_unit_test(stop_does_not_wait_for_an_old_move),
 #undef TEST
     };
